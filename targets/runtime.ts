@@ -80,8 +80,8 @@ export interface Clock {
 
 /** The timers of a node. */
 export interface Timers {
-  /** Calls `fire` once, after `ms` milliseconds of this node's monotonic clock. */
-  after(ms: number, fire: () => void): Timer;
+  /** Calls `fire` once, after `ms` milliseconds of this node's monotonic clock. `inspect --node` shows the `name`. */
+  after(ms: number, fire: () => void, name?: string): Timer;
 }
 
 /** A timer that can be cancelled. */

@@ -7,6 +7,7 @@ import { type OpenedRun, openRun } from '../../histories/index.ts';
 import type { Target } from '../../targets/target.ts';
 import { UserError, warnIfRefused } from '../core/errors.ts';
 import { targetOfPlan } from '../definitions/loaded.ts';
+import { keepActivity } from '../explain/activity/keeping.ts';
 import type { Cause } from '../explain/cause/steps.ts';
 import { causeOfStory, storedCause } from '../explain/cause/stored-cause.ts';
 import {
@@ -31,6 +32,7 @@ import { addReport } from './test.ts';
 /** Searches for the cause, and brings the report of the run up to date. */
 export async function explainRun(search: CauseSearch, context: SearchContext): Promise<FoundCause> {
   const found = await searchCause(search, context);
+  await keepActivity(search, context);
   // The report must not tell the cause of a reproduction that was replaced.
   if (found.cause !== undefined || found.shrunk?.kept === false) await addReport(search.run.path, context.warn);
   return found;

@@ -2,7 +2,7 @@
  * The record of what caused what in a simulated run. Each event is one turn of a node or a client: what woke it up,
  * which earlier event caused that, and what it did. Following `cause` backwards gives the chain that led to an event.
  */
-import type { NodeId } from '../../targets/runtime.ts';
+import type { InvariantStatement, NodeId } from '../../targets/runtime.ts';
 import type { NodeStatus, Violation } from '../../targets/target.ts';
 import type { Json } from '../core/json.ts';
 
@@ -21,6 +21,14 @@ export interface CausalEvent {
   readonly sent: readonly number[];
   /** What a program wrote to its files. */
   readonly writes: readonly FileWrite[];
+  /** @internal The files whose syncs it began. Those of services have no name. */
+  readonly syncs?: readonly (string | undefined)[];
+  /** @internal Why the sync that woke it up has failed. */
+  readonly syncError?: string;
+  /** @internal What a program passed to `Runtime.invariant`. */
+  readonly statements?: readonly InvariantStatement[];
+  /** @internal The error that ended its process. */
+  readonly error?: string;
   /** What a program passed to `Runtime.log`. */
   readonly logs: readonly LogEntry[];
   /**
@@ -38,7 +46,7 @@ export interface CausalEvent {
 
 export type Trigger =
   | { readonly kind: 'message'; readonly message: number }
-  | { readonly kind: 'timer'; readonly ms: number }
+  | { readonly kind: 'timer'; readonly ms: number; readonly name?: string | undefined }
   /** `file` is missing for the files of services. */
   | { readonly kind: 'sync'; readonly file?: string | undefined }
   /** The next turn of a process of a service, or of its client. */

@@ -2,8 +2,10 @@
  * The data types of a story. `story.ts` creates it; the terminal, the report and the store's page only need these
  * types.
  */
+
 import type { Validity } from '../../checkers/checker.ts';
 import type { DependencyStep, TriedOrder } from '../../histories/finding.ts';
+import type { Standstill } from './activity/activity.ts';
 
 export type { DependencyStep, TriedOrder };
 
@@ -28,6 +30,8 @@ export interface Story {
   readonly around: readonly ClusterEvent[];
   /** Set if the cluster made no progress: the last state of its nodes, and the links that were cut. */
   readonly stall?: Stall;
+  /** Set if the violation is a standstill. It is that of the shrunk run, if there is one. */
+  readonly standstill?: Standstill;
   /** The time around the violation. */
   readonly window: { readonly fromNs: number; readonly toNs: number } | undefined;
   readonly next: readonly NextStep[];
@@ -71,7 +75,7 @@ export interface ClusterEvent {
 }
 
 export interface Stall {
-  /** Each node at the end of the run: `candidate, term 12, log length 57`. */
+  /** Each node at the end of the run: `candidate term=12 logLength=57`. */
   readonly nodes: readonly { readonly node: string; readonly text: string }[];
   /** The partition in or after which the last operation succeeded, and later ones. Without `toNs` it was never healed. */
   readonly cuts: readonly { readonly fromNs: number; readonly toNs?: number; readonly text: string }[];

@@ -18,6 +18,8 @@ import { NS_PER_MS, NS_PER_S, nsToMs } from '../core/time.ts';
 import { count, duration, joinNames, number, shellWord } from '../core/wording.ts';
 import { isStalled } from '../runner/last-statuses.ts';
 import { START } from '../runner/result.ts';
+import { isStandstill } from './activity/loop.ts';
+import { storedStandstill } from './activity/stored.ts';
 import { nodeThatAnswered } from './answers.ts';
 import { attemptsOf } from './attempts.ts';
 import { clusterEventsIn, toldFaults, type Window } from './faults.ts';
@@ -54,6 +56,7 @@ export function storyOf(run: OpenedRun, { checker }: StoryOptions = {}): Story {
   // The state at the end says nothing about another violation, such as a stale read.
   const isAboutProgress = chosen?.valid === 'unknown' || chosen?.checker === 'liveness';
   const stall = isAboutProgress && isStalled(results) ? stallOf(records, results.nodes) : undefined;
+  const told = { ...explanation, verdict: chosen?.valid ?? verdict, checker: chosen?.checker };
   return {
     verdict,
     headline: explanation.headline,
@@ -72,6 +75,7 @@ export function storyOf(run: OpenedRun, { checker }: StoryOptions = {}): Story {
         ? []
         : clusterEventsIn(window, toldFaults(records.history, nodesIn(records.states)), records.states ?? [], focusNs),
     ...(stall && { stall }),
+    ...(isStandstill(told) && { standstill: storedStandstill(run, told, records) }),
     window,
     next: nextSteps(run, verdict, { others, focusNs, culprit }),
     missing: records.missing,

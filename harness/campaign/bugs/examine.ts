@@ -4,6 +4,7 @@ import { openRun } from '../../../histories/index.ts';
 import { UserError } from '../../core/errors.ts';
 import { count } from '../../core/wording.ts';
 import { stackOf } from '../../environments/stack.ts';
+import { keepActivity } from '../../explain/activity/keeping.ts';
 import { budgetOf, hasCause, searchCause, storedReproduction } from '../../explain/cause-search.ts';
 import { runKeepingEpisodes } from '../../explain/episode-traffic.ts';
 import { neededSettings } from '../../plan/drawn-settings.ts';
@@ -81,6 +82,7 @@ export async function examine(sighting: Sighting, options: ExamineOptions, ofSha
       answers: shrunk?.answers,
       text: shrunk ? shrunkText(shrunk) : (ofShard ?? null),
     };
+    await keepActivity(search, { signal });
   } catch (error) {
     // Even a crash, such as that of a monitor, must not cost the report of a whole night.
     warn(`${error instanceof UserError ? error.message : stackOf(error)}; the failure is reported but not shrunk`);

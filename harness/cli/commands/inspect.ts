@@ -2,6 +2,7 @@
 
 import { openRun } from '../../../histories/index.ts';
 import { causeOfRun } from '../../actions/explain.ts';
+import { standstillOf } from '../../actions/standstill.ts';
 import type { Json } from '../../core/json.ts';
 import { withDebugStep } from '../../explain/cause/debug-step.ts';
 import { causeFields } from '../../explain/cause/steps.ts';
@@ -14,6 +15,7 @@ import { page } from '../../report/terminal/page.ts';
 import type { Command, Session } from '../command.ts';
 import { CONFIG_FLAGS, OUTPUT_FLAGS, STORE_FLAG } from '../command.ts';
 import { CAUSE_FLAGS, searchContextOf } from '../explaining.ts';
+import { asksForNode, inspectNode, NODE_FLAGS } from '../inspect-node.ts';
 import { EXIT } from '../io.ts';
 import { storeOf } from '../output-file.ts';
 import { columnsOf } from '../session.ts';
@@ -46,6 +48,7 @@ export const inspect: Command = {
       isSwitch: true,
       isConfigurable: false,
     },
+    ...NODE_FLAGS,
     ...CAUSE_FLAGS,
     ...CONFIG_FLAGS,
     ...STORE_FLAG,
@@ -54,10 +57,12 @@ export const inspect: Command = {
   examples: [
     ['', 'Explain the newest run'],
     ['latest --checker linearizable', 'Explain the verdict of one checker'],
+    ['--node n2', 'List what n2 saw and did before the violation'],
     ['history.edn', 'Explain a history that was recorded elsewhere'],
     ['latest --json', 'Print the explanation as JSON'],
   ],
   async run({ positional = LATEST, values }, session) {
+    if (asksForNode(values)) return inspectNode(positional, values, session);
     const campaign = findCampaign(positional, storeOf(values));
     if (campaign !== undefined) {
       refuseFlagsForCampaign(positional, values);
@@ -86,7 +91,12 @@ export const inspect: Command = {
       told.verdict === false
         ? await causeOfRun(run, search, searchContextOf(session, { isOptional: true }))
         : undefined;
-    const story = { ...told, next: withDebugStep(told.next, run, cause) };
+    const standstill = await standstillOf(
+      { run: run.path, checker: told.checker },
+      search.cwd,
+      searchContextOf(session),
+    );
+    const story = { ...told, ...(standstill && { standstill }), next: withDebugStep(told.next, run, cause) };
     const about = { run: run.path, plan: planLine(run), pictureWidth: pictureWidth(session) };
     session.print(page({ story, cause, ...about, isVerbose: values.isOn('verbose') }, session));
     session.printJson({

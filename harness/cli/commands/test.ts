@@ -3,6 +3,7 @@
 import { episodePlanAfter, episodeRunOf } from '../../actions/episode-run.ts';
 import type { CauseFinder } from '../../actions/explain.ts';
 import type { ShortRunOptions } from '../../actions/short-runs.ts';
+import { standstillOf } from '../../actions/standstill.ts';
 import { runAndReport } from '../../actions/test.ts';
 import { StartFailure, UserError } from '../../core/errors.ts';
 import type { Json } from '../../core/json.ts';
@@ -11,6 +12,7 @@ import { DEFAULTS, type TestPlan, withFabric } from '../../plan/plan.ts';
 import { targetIn } from '../../plan/test.ts';
 import { causeText } from '../../report/cause.ts';
 import { detailsText, endingText, verdictText } from '../../report/summary.ts';
+import { standstillText } from '../../report/terminal/activity.ts';
 import type { TestResult } from '../../runner/result.ts';
 import type { RunOptions } from '../../runner/run-options.ts';
 import { overturns } from '../../runner/verdict/checklist.ts';
@@ -19,7 +21,7 @@ import { CI_FLAGS, CiOutputs } from '../ci-outputs.ts';
 import type { Command, Session } from '../command.ts';
 import { CONFIG_FLAGS, exitCodeOf, OUTPUT_FLAGS, STORE_FLAG } from '../command.ts';
 import { crashOf, guardedRun } from '../crash.ts';
-import { CAUSE_FLAGS, causeFinderOf } from '../explaining.ts';
+import { CAUSE_FLAGS, causeFinderOf, searchContextOf } from '../explaining.ts';
 import { prepareFabric } from '../fabric.ts';
 import { harderSearch } from '../harder-search.ts';
 import { writableStoreOf } from '../output-file.ts';
@@ -107,10 +109,16 @@ export async function runOne(run: OneRun, session: Session): Promise<number> {
   session.print(`${verdictText(result, session)}\n`);
   const cause = await run.causes.find(result);
   if (cause !== undefined) session.print(`${causeText(cause, session)}\n`);
+  const standstill = result.valid === false && (await standstillOf(result, session.io.cwd, searchContextOf(session)));
+  if (standstill) session.print(`${standstillText(standstill, session, { isShort: true })}\n`);
   session.print(detailsText(result, session, { hasReport: isReported(result), harder: harderSearch(result) }));
   const ending = endingText(result, session);
   if (ending !== undefined) session.print(ending);
-  session.printJson({ ...result, ...(cause && causeFields(cause)) } as unknown as Json);
+  session.printJson({
+    ...result,
+    ...(cause && causeFields(cause)),
+    ...(standstill && { standstill }),
+  } as unknown as Json);
   await run.outputs.writeRun(result);
   return run.outputs.exitCode(exitCodeOf(result.valid));
 }

@@ -199,7 +199,7 @@ export class LockstepNode implements HostedNode {
       this.#timers.delete(name);
       this.#step(`"event":"timer","name":${quoted(name)}`);
     };
-    this.#timers.set(name, this.#runtime.timers.after(Math.min(ms, MAX_TIMER_MS), fire));
+    this.#timers.set(name, this.#runtime.timers.after(Math.min(ms, MAX_TIMER_MS), fire, name));
   }
 
   #state({ name, kind, key, value, isVolatile }: Effect<'invariant'>): void {

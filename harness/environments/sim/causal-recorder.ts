@@ -2,8 +2,11 @@
  * Records which event caused each message, timer, sync and change of state. It exists only if the observer asks for
  * events, and changes nothing in the run.
  */
-import type { NodeId } from '../../../targets/runtime.ts';
+
+import type { InvariantStatement, NodeId } from '../../../targets/runtime.ts';
 import type { NodeStatus, Violation } from '../../../targets/target.ts';
+import { parseJson } from '../../core/input.ts';
+import { stringifyJson } from '../../core/json.ts';
 import type { CausalEvent, FileWrite, LogEntry, Trigger } from '../causality.ts';
 import type { Scheduler, SimEvent } from './scheduler.ts';
 
@@ -15,6 +18,8 @@ interface OpenEvent extends CausalEvent {
   readonly sent: number[];
   readonly writes: FileWrite[];
   readonly logs: LogEntry[];
+  syncs?: (string | undefined)[];
+  statements?: InvariantStatement[];
   timerMs?: number | undefined;
   status?: NodeStatus | undefined;
   violation?: Violation | undefined;
@@ -37,7 +42,9 @@ export class CausalRecorder {
 
   /** The host has set a timer, begun a sync or scheduled a callback. */
   scheduled(host: NamedHost, event: SimEvent, trigger: Trigger): void {
-    this.#pending.set(event, { trigger, cause: this.#current(host).id });
+    const current = this.#current(host);
+    this.#pending.set(event, { trigger, cause: current.id });
+    if (trigger.kind === 'sync') current.syncs = [...(current.syncs ?? []), trigger.file];
   }
 
   /** The host begins to handle an event. Does nothing for a message, which `received` records. */
@@ -62,6 +69,16 @@ export class CausalRecorder {
 
   logged(host: NamedHost, entry: LogEntry): void {
     this.#current(host).logs.push(copyOf(entry));
+  }
+
+  stated(host: NamedHost, statement: InvariantStatement): void {
+    const event = this.#current(host);
+    event.statements ??= [];
+    event.statements.push(copyOf(statement));
+  }
+
+  hadError(host: NamedHost, errors: Pick<CausalEvent, 'error' | 'syncError'>): void {
+    Object.assign(this.#current(host), errors);
   }
 
   /** See `CausalEvent.timerMs`. */
@@ -105,4 +122,4 @@ export class CausalRecorder {
 }
 
 /** The node may change its object later. */
-const copyOf = <T extends object>(value: T): T => JSON.parse(JSON.stringify(value)) as T;
+const copyOf = <T extends object>(value: T): T => parseJson(stringifyJson(value)) as T;

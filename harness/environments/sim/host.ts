@@ -275,10 +275,10 @@ function runtimeOf(
       wall: () => host.clock.wall(),
     },
     timers: {
-      after(ms, fire) {
+      after(ms, fire, name) {
         const timer = new HostTimer(incarnation, ms, fire);
         if (incarnation.retired) return timer;
-        causes?.scheduled(host, timer, { kind: 'timer', ms });
+        causes?.scheduled(host, timer, { kind: 'timer', ms, name });
         scheduler.push(timer.dueAt(), timer);
         return timer;
       },
@@ -528,6 +528,7 @@ class SyncCompletion extends HostEvent {
   }
 
   run(): void {
+    if (this.#error !== undefined) this.host.context.causes?.hadError(this.host, { syncError: this.#error.message });
     this.host.disk.errors[this.#error === undefined ? 'synced' : 'failed']();
     if (this.#error === undefined) this.#done();
     else this.#done(this.#error);

@@ -21,7 +21,10 @@ export class Invariants {
   /** Returns `Runtime.invariant` for a process of the host. `incarnation` counts its starts. */
   checkerFor(host: Host, incarnation: number): (statement: InvariantStatement) => void {
     const process = { node: host.id, incarnation };
-    return (statement) => this.#record(host, this.#statements.check(statement, process, host.context.scheduler.now));
+    return (statement) => {
+      this.#record(host, this.#statements.check(statement, process, host.context.scheduler.now));
+      host.context.causes?.stated(host, statement);
+    };
   }
 
   /** Also runs the monitor once, because the state recovered from disk may violate an invariant. */

@@ -289,6 +289,7 @@ export class NodeHost extends Host {
       return;
     }
     if (error instanceof ProcessEnded && this.#endAsExpected(error)) return;
+    this.context.causes?.hadError(this, { error: stackOf(error) });
     this.hasEndedAfterDamage = this.#damages > 0;
     const crash = { node: this.id, timeNs: this.context.scheduler.now, error: stackOf(error) };
     if (!this.hasEndedAfterDamage) this.#options.crashes.push(crash);

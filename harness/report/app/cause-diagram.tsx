@@ -37,13 +37,20 @@ interface Drawn {
   readonly colours: Palette;
 }
 
-export function RowNames({ layout, colours }: Drawn) {
+interface RowNamesProps extends Drawn {
+  /** The rows that can be clicked. For keys, the cards of the nodes do the same. */
+  readonly nodes?: readonly string[];
+  onNode?(node: string): void;
+}
+
+export function RowNames({ layout, colours, nodes = [], onNode }: RowNamesProps) {
   return (
     <g fill={colours.text} font-family={FONT_FAMILY} font-size={FONT_SIZE} font-weight="700" text-anchor="end">
       {layout.rows.flatMap(({ name, lines, y }) =>
         lines.map((line, at) => (
           <text
             key={`${name} ${at}`}
+            {...(nodes.includes(name) && { cursor: 'pointer', fill: colours.link, onClick: () => onNode?.(name) })}
             x={layout.namesWidth - 8}
             y={y + 4.5 + (at - (lines.length - 1) / 2) * LINE_HEIGHT}
           >

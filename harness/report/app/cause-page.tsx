@@ -12,10 +12,12 @@ import { Diagram, RowNames, sheetOf } from './cause-diagram.tsx';
 import { type Layout, layoutOf, newerLeaderAt, stateText, violationAmong } from './cause-layout.ts';
 import { headingsOf } from './cause-words.ts';
 import { InterleavingTable } from './interleaving-table.tsx';
+import { NodeButton } from './node-panel.tsx';
 import { usePage, usePalette } from './page.ts';
 import { Command, SchemeButton } from './parts.tsx';
 import { savePicture } from './save-picture.tsx';
 import { StateLegend, signsOf } from './state-legend.tsx';
+import { Stalled } from './story-lists.tsx';
 import { replayOf } from './verdicts-panel.tsx';
 import { RecordedViolation, ViolationFigure } from './violation-figure.tsx';
 import { count, lengthOf, number } from './words.ts';
@@ -33,6 +35,7 @@ export function CausePage({ report, cause, onWholeRun }: CausePageProps) {
   const go = (by: number): void => setStep((now) => Math.min(steps.length, Math.max(1, now + by)));
   useArrowKeys(go);
   const { scheme } = usePage();
+  const { standstill } = report.story;
   const { kind, title, symptom } = headingsOf(cause);
   const debug = report.story.next.find(({ command }) => command.startsWith('npx harness debug '));
   // Statements show a race better than the requests that sent them, so they come first.
@@ -89,6 +92,7 @@ export function CausePage({ report, cause, onWholeRun }: CausePageProps) {
           <Steps cause={cause} step={step} onStep={setStep} />
         </div>
         <Nodes cause={cause} step={step} />
+        {standstill !== undefined && <Stalled standstill={standstill} />}
         <Command line={replayOf(report)} what="the command that replays the run" label="Copy command" />
         {debug !== undefined && (
           <>
@@ -183,7 +187,7 @@ function SaveButtons({ report, cause }: Pick<CausePageProps, 'report' | 'cause'>
 }
 
 function ScrolledDiagram({ cause, step }: { readonly cause: ReportedCause; readonly step: number }) {
-  const { tip } = usePage();
+  const { tip, nodeTrail } = usePage();
   const colours = usePalette();
   const [whole, frame] = [useRef<HTMLDivElement>(null), useRef<HTMLElement>(null)];
   const [left, setLeft] = useState(0);
@@ -195,7 +199,12 @@ function ScrolledDiagram({ cause, step }: { readonly cause: ReportedCause; reado
   return (
     <div class="diagram" ref={whole}>
       <svg width={namesWidth} height={height} aria-hidden="true">
-        <RowNames layout={layout} colours={colours} />
+        <RowNames
+          layout={layout}
+          colours={colours}
+          nodes={cause.picture.nodes}
+          onNode={(node) => nodeTrail.set([{ of: 'cause', node }])}
+        />
       </svg>
       <section
         ref={frame}
@@ -239,13 +248,27 @@ interface AtStep {
   readonly step: number;
 }
 
-function Steps({ cause: { steps }, step, onStep }: AtStep & Pick<PlayerProps, 'onStep'>) {
+function Steps({ cause: { steps, picture }, step, onStep }: AtStep & Pick<PlayerProps, 'onStep'>) {
   const violation = violationAmong(steps);
+  const { nodeTrail } = usePage();
+  const open = (at: number): void => {
+    const { timeMs = 0, node: own, nodes = [] } = steps[at] ?? {};
+    // A fault has no node, and is in the list of each one.
+    const node = [own, ...nodes, nodeTrail.value.at(-1)?.node, ...picture.nodes].find(
+      (one) => one && picture.nodes.includes(one),
+    );
+    // The step of an operation begins at its client, before the node gets it.
+    const request = picture.messages.find(
+      ({ step, from, to }) => step === at + 1 && to === node && !picture.nodes.includes(from),
+    );
+    onStep(at + 1);
+    if (node !== undefined) nodeTrail.set([{ of: 'cause', node, atNs: request?.arrivedNs ?? msToNs(timeMs) }]);
+  };
   return (
     <ol class="steps" aria-label="Steps that led to the failure">
       {steps.map(({ timeMs, untilMs, text, detail = text, isNeeded }, at) => (
         <li key={`${timeMs} ${text}`} class={at + 1 === violation ? 'bad' : ''}>
-          <button type="button" aria-current={at + 1 === step ? 'step' : undefined} onClick={() => onStep(at + 1)}>
+          <button type="button" aria-current={at + 1 === step ? 'step' : undefined} onClick={() => open(at)}>
             <b>{at + 1}</b>
             <span>
               {at + 1 === step ? detail : text}{' '}
@@ -272,7 +295,10 @@ function Nodes({ cause: { picture, steps, smallest, interleaving }, step }: AtSt
         const contact = picture.contacts.find((one) => one.step === step && one.node === node);
         return (
           <li key={node} class={isOutdated ? 'outdated' : ''}>
-            <strong>{node}</strong> {state === undefined ? 'not started' : stateText(state)}
+            <strong>
+              <NodeButton of="cause" node={node} atNs={step === steps.length ? undefined : timeNs} />
+            </strong>{' '}
+            {state === undefined ? 'not started' : stateText(state)}
             {isOutdated && <em> (outdated: there is a newer one)</em>}
             {picture.nodes.length > 1 && knowsContacts && <p class="muted">{contactText(contact, timeNs)}</p>}
           </li>

@@ -7,7 +7,8 @@ import type uPlot from 'uplot';
 import { hasFinished } from '../../../histories/states.ts';
 import { nsToSeconds } from '../../core/time.ts';
 import type { FaultBand, NodeInterval, Report } from '../html/data.ts';
-import { usePage } from './page.ts';
+import { NodeButton } from './node-panel.tsx';
+import { type Page, usePage } from './page.ts';
 import {
   NO_LINES,
   Plot,
@@ -31,6 +32,7 @@ const AXIS_HEIGHT = 36;
 
 interface Lane {
   readonly label: string;
+  readonly node?: string;
   readonly intervals: readonly LaneInterval[];
 }
 
@@ -49,7 +51,7 @@ interface LaneInterval {
 export function Cluster() {
   const page = usePage();
   const lanes = useMemo(() => lanesOf(page.run.report), [page]);
-  const spec = useMemo(() => clusterSpec(lanes), [lanes]);
+  const spec = useMemo(() => clusterSpec(lanes, page), [lanes, page]);
   if (lanes.length === 0 && page.run.report.file) return null;
   if (lanes.length === 0)
     return <p class="empty">The run had no faults, and the states of the nodes were not stored.</p>;
@@ -59,6 +61,14 @@ export function Cluster() {
     <>
       <StateLegend shown={fills} />
       <Plot label="Faults, and the states of the nodes" height={lanes.length * ROW + AXIS_HEIGHT} spec={spec} />
+      {page.run.report.nodes.length > 0 && (
+        <p class="toolbar muted">
+          To list what a node saw, click its lane or its name:
+          {page.run.report.nodes.map(({ node }) => (
+            <NodeButton key={node} of="original" node={node} />
+          ))}
+        </p>
+      )}
     </>
   );
 }
@@ -72,6 +82,7 @@ function lanesOf({ faults, nodes }: Report): readonly Lane[] {
     })),
     ...nodes.map(({ node, intervals }) => ({
       label: node,
+      node,
       intervals: intervals.filter((one) => !hasFinished(one)).map((one) => nodeInterval(node, one)),
     })),
   ];
@@ -119,7 +130,7 @@ function clockText({ offsetMs, ppm, strobeMs }: NonNullable<NodeInterval['clock'
   return `its clock is ${parts.join(', ')}`;
 }
 
-function clusterSpec(lanes: readonly Lane[]): PlotSpec {
+function clusterSpec(lanes: readonly Lane[], { nodeTrail }: Page): PlotSpec {
   const find = (u: uPlot, x: number, y: number): LaneInterval | undefined => {
     const [at, reach] = [u.posToVal(x, 'x') * 1e9, (u.posToVal(3, 'x') - u.posToVal(0, 'x')) * 1e9];
     const { intervals = [] } = lanes[rowAt(u, y, lanes.length)] ?? {};
@@ -142,6 +153,10 @@ function clusterSpec(lanes: readonly Lane[]): PlotSpec {
       });
     },
     hover: (u, x, y) => find(u, x, y)?.lines,
+    tap(u, x, y) {
+      const { node } = lanes[rowAt(u, y, lanes.length)] ?? {};
+      if (node !== undefined) nodeTrail.set([{ of: 'original', node, atNs: Math.max(0, u.posToVal(x, 'x') * 1e9) }]);
+    },
   };
 }
 

@@ -10,7 +10,15 @@ import { type Json, objectOf, stringifyJson } from '../../core/json.ts';
 import { NS_PER_S, nsToMs, nsToSeconds } from '../../core/time.ts';
 import type { Attempt } from '../../explain/attempts.ts';
 import { descriptionFor, type ObjectDescription } from '../../explain/objects/index.ts';
-import { type Block, elementOf, KINDS, type NodeLane, type OperationsHead, type Report } from '../html/data.ts';
+import {
+  type Block,
+  elementOf,
+  KINDS,
+  type NodeLane,
+  type OperationsHead,
+  type Report,
+  type ReportedActivity,
+} from '../html/data.ts';
 import { type Operations, type OperationValues, readOperations, readValues } from '../html/operations.ts';
 
 /** The data of the run. The larger blocks are decoded on first use. */
@@ -21,18 +29,23 @@ export interface Run {
   values(): Promise<OperationValues | undefined>;
   /** Undefined if the report has no messages. */
   messages(): Promise<MessageLog | undefined>;
+  /** The page of a history file has none. */
+  activity(): Promise<ReportedActivity>;
 }
 
 export async function readRun(): Promise<Run> {
-  const report = parseJson(new TextDecoder().decode(await inflated('report'))) as unknown as Report;
+  const report = await parsed<Report>('report');
   const head = report.operations;
   return {
     report,
     operations: head && readOperations(await inflated('operations'), head, report.endNs),
     values: once(async () => head && valuesOf(head)),
     messages: once(async () => report.messages && messagesOf(report.messages.unitNs)),
+    activity: once(() => parsed<ReportedActivity>('activity')),
   };
 }
+
+const parsed = async <T>(block: Block): Promise<T> => parseJson(new TextDecoder().decode(await inflated(block))) as T;
 
 const valuesOf = async (head: OperationsHead): Promise<OperationValues> => readValues(await inflated('values'), head);
 

@@ -5,11 +5,13 @@ import 'uplot/dist/uPlot.min.css';
 import './style.css';
 import './cause.css';
 import './violation.css';
+import './node-panel.css';
 import type { Report } from '../html/data.ts';
 import { CausePage } from './cause-page.tsx';
 import { Charts } from './charts.tsx';
 import { Explorer } from './explorer.tsx';
 import { LogPanel } from './log-panel.tsx';
+import { NodePanel } from './node-panel.tsx';
 import { type Page, PageProvider, readPage, usePage } from './page.ts';
 import { SchemeButton, TipBox, VerdictWord } from './parts.tsx';
 import { StoryPanel } from './story-panel.tsx';
@@ -17,11 +19,12 @@ import { PlanPanel, TestedPanel, VerdictsPanel } from './verdicts-panel.tsx';
 
 /** Begins with the cause of the failure if it is known, unless the address names a part of the whole report. */
 function ReportPage() {
-  const { run, tip } = usePage();
+  const { run, tip, nodeTrail } = usePage();
   const { cause } = run.report;
   const [isWhole, setWhole] = useState(location.hash !== '');
   const show = (whole: boolean): void => {
     setWhole(whole);
+    nodeTrail.set([]);
     scrollTo(0, 0);
   };
   return (
@@ -31,6 +34,7 @@ function ReportPage() {
       ) : (
         <CausePage report={run.report} cause={cause} onWholeRun={() => show(true)} />
       )}
+      <NodePanel />
       <TipBox tip={tip} />
     </>
   );

@@ -4,6 +4,7 @@ import { useContext, useMemo } from 'preact/hooks';
 import { msToNs, nsToSeconds } from '../../core/time.ts';
 import { OperationList, type Run, readRun } from './data.ts';
 import { EVERYTHING, type Filter } from './filters.ts';
+import type { NodePlace } from './node-source.ts';
 import type { Tip } from './parts.tsx';
 import { Observable, useObservable, usePromise } from './store.ts';
 import { type Palette, palette, type Scheme, schemeOfPage } from './theme.ts';
@@ -15,6 +16,8 @@ export interface Page {
   /** The index of an operation in the columns. */
   readonly selected: Observable<number | undefined>;
   readonly tip: Observable<Tip | undefined>;
+  /** The list of a node that is open, after those that led to it. */
+  readonly nodeTrail: Observable<readonly NodePlace[]>;
   /** What the plots show. */
   readonly filter: Observable<Filter>;
   /** The witness: indexes of operations in the columns, and whether each one is the violation. */
@@ -65,6 +68,7 @@ export async function readPage(): Promise<Page> {
     scheme: schemeOfPage(),
     selected: new Observable<number | undefined>(undefined),
     tip: new Observable<Tip | undefined>(undefined),
+    nodeTrail: new Observable<readonly NodePlace[]>([]),
     filter: new Observable<Filter>(EVERYTHING),
     witness: marked,
     affected,

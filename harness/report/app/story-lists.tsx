@@ -3,6 +3,7 @@
  * witness.
  */
 import type { ComponentChildren } from 'preact';
+import { standstillSections } from '../../explain/activity/words.ts';
 import type { Story, WitnessOperation } from '../../explain/story.ts';
 import { cutLines } from '../../explain/telling.ts';
 import { Command } from './parts.tsx';
@@ -28,17 +29,17 @@ export function Around({ around, moment = (timeNs) => <span class="number">{inst
   );
 }
 
-export function Stalled({ stall }: Pick<Story, 'stall'>) {
-  if (stall === undefined) return null;
+export function Stalled({ stall, standstill }: Pick<Story, 'stall' | 'standstill'>) {
+  const nodes = { heading: 'Nodes at the end', lines: stall?.nodes.map(({ node, text }) => `${node}: ${text}`) ?? [] };
   const lists = [
-    ['Nodes at the end', stall.nodes.map(({ node, text }) => `${node}: ${text}`)],
-    ['Links that were cut', cutLines(stall)],
-  ] as const;
+    ...(standstill ? standstillSections(standstill) : [nodes]),
+    { heading: 'Links that were cut', lines: stall && standstill?.of !== 'shrunk' ? cutLines(stall) : [] },
+  ];
   return (
     <>
       {lists
-        .filter(([, lines]) => lines.length > 0)
-        .map(([heading, lines]) => (
+        .filter(({ lines }) => lines.length > 0)
+        .map(({ heading, lines }) => (
           <div key={heading}>
             <h3>{heading}</h3>
             <ul class="around">

@@ -2,10 +2,12 @@
  * The data types of an HTML report. `index.ts` writes this data into the file and `../app` draws it; both import these
  * types. Times are nanoseconds since the start of the run, unless a name says otherwise.
  */
+
 import type { Validity } from '../../../checkers/checker.ts';
 import type { Affected } from '../../../histories/finding.ts';
 import type { LogLine } from '../../../histories/runs/merged-log.ts';
 import type { Json } from '../../core/json.ts';
+import type { Activity } from '../../explain/activity/activity.ts';
 import type { Cause } from '../../explain/cause/steps.ts';
 import type { StoredCause } from '../../explain/cause/stored-cause.ts';
 import type { Story } from '../../explain/story.ts';
@@ -66,6 +68,19 @@ export interface ReportedLog {
   readonly notes: readonly string[];
   /** The time of the violation, or else the end of the run. */
   readonly focusNs: number;
+}
+
+/** The block `activity`, for the lists of the nodes. */
+export interface ReportedActivity {
+  /** Of the original run. The page adds its messages and its log. */
+  readonly outline: Activity;
+  /** The time before the violation, with all fields. */
+  readonly shrunk: Activity | undefined;
+  readonly original: Activity | undefined;
+  /** The run that the steps of the cause tell. */
+  readonly causeOf: Activity['of'];
+  /** `harness inspect` for this run. */
+  readonly command: string;
 }
 
 export interface ReportedCause extends Cause {
@@ -151,7 +166,7 @@ export interface MessagesHead {
 export const KINDS = ['invoke', 'ok', 'fail', 'info'] as const;
 
 /** The blocks of data in the page. Each one is compressed separately and decoded when it is needed. */
-export const BLOCKS = ['report', 'operations', 'values', 'messages'] as const;
+export const BLOCKS = ['report', 'operations', 'values', 'messages', 'activity'] as const;
 export type Block = (typeof BLOCKS)[number];
 
 /** The id of the element of a block, and the placeholder for its data in the template. */

@@ -32,6 +32,7 @@ import { reportedTested } from './tested.ts';
 interface GatheredRun {
   readonly report: Report;
   readonly history: readonly Op[];
+  readonly states: readonly StateChange[];
   readonly messages: MessageLog | undefined;
 }
 
@@ -101,6 +102,7 @@ export function gatherReport(run: OpenedRun): GatheredRun {
       messages: undefined,
     },
     history,
+    states: changes,
     messages,
   };
 }

@@ -8,6 +8,7 @@ import { deflateRawSync } from 'node:zlib';
 import { type OpenedRun, reportFile } from '../../../histories/index.ts';
 import { writeFileAtomically } from '../../../histories/runs/json-file.ts';
 import { stringifyJson } from '../../core/json.ts';
+import { packActivity } from './activity.ts';
 import { BLOCKS, type Block, placeOf, type Report } from './data.ts';
 import { gatherReport, packMessages } from './gather.ts';
 import { type PackedOperations, packOperations } from './operations.ts';
@@ -26,14 +27,15 @@ const UNITS_NS = [1_000, 10_000, 100_000];
 const LEVEL = 6;
 
 export function reportHtml(run: OpenedRun): string {
-  const { report, history, messages } = gatherReport(run);
+  const { report, history, states, messages } = gatherReport(run);
+  const activity = packActivity(run, { story: report.story, history, states, messages, missing: [] });
   const concurrency = typeof report.plan.concurrency === 'number' ? report.plan.concurrency : 64;
   const packed = history.length === 0 ? undefined : smallEnough(history, concurrency);
   const taken = packed === undefined ? 0 : packed.operations.length + packed.values.length;
   const { window } = report.story;
   const middleNs = window === undefined ? 0 : (window.fromNs + window.toNs) / 2;
   const ofLog = compressed(new TextEncoder().encode(JSON.stringify(report.log))).length;
-  const room = Math.max(ROOM_BYTES - taken - ofLog, ROOM_BYTES / 16);
+  const room = Math.max(ROOM_BYTES - taken - ofLog - activity.length, ROOM_BYTES / 16);
   const packedMessages = messages && packMessages(messages, middleNs, room);
   const blocks: { readonly [block in Block]: Uint8Array } = {
     report: compressed(
@@ -44,6 +46,7 @@ export function reportHtml(run: OpenedRun): string {
     operations: packed?.operations ?? NOTHING,
     values: packed?.values ?? NOTHING,
     messages: packedMessages?.bytes ?? NOTHING,
+    activity,
   };
   return pageWith(blocks);
 }
@@ -60,6 +63,7 @@ export function pageOf(
     operations: packed(operations),
     values: packed(values),
     messages: NOTHING,
+    activity: NOTHING,
   });
 }
 

@@ -2,11 +2,13 @@
  * Formats a story as text for the terminal: the verdict, the explanation, a picture of the operations, the cluster
  * events around them, and the next steps. `harness inspect`, JUnit files and the test library use it.
  */
+
 import type { Cause } from '../../explain/cause/steps.ts';
 import type { ClusterEvent, Story } from '../../explain/story-data.ts';
 import { cutLines, instant } from '../../explain/telling.ts';
 import { causeText } from '../cause.ts';
 import { type Canvas, commandLine, labelledPath, paragraph, verdictWord } from '../layout.ts';
+import { standstillText } from './activity.ts';
 import { lettersOf, picture } from './picture.ts';
 
 interface Page {
@@ -76,14 +78,16 @@ function section(heading: string, lines: readonly string[], { style }: Canvas): 
   return lines.length === 0 ? '' : [style.bold(heading), ...lines].join('\n');
 }
 
-function stallSections({ stall }: Story, canvas: Canvas): readonly string[] {
-  if (stall === undefined) return [];
+function stallSections({ stall, standstill }: Story, canvas: Canvas): readonly string[] {
+  const loop = standstill && standstillText(standstill, canvas);
+  // The cuts are those of the original run.
+  if (stall === undefined || standstill?.of === 'shrunk') return [loop ?? ''];
   const indent = Math.max(0, ...stall.nodes.map(({ node }) => node.length)) + 4;
   const nodes = stall.nodes.map(
     ({ node, text }) => `${`  ${node}`.padEnd(indent)}${paragraph(text, canvas.width, indent).trimStart()}`,
   );
   const cuts = cutLines(stall).map((text) => paragraph(text, canvas.width, 2));
-  return [section('Nodes at the end', nodes, canvas), section('Links that were cut', cuts, canvas)];
+  return [loop ?? section('Nodes at the end', nodes, canvas), section('Links that were cut', cuts, canvas)];
 }
 
 function aroundLines(story: Story, { style, width }: Canvas): readonly string[] {

@@ -1,0 +1,57 @@
+/** Turns what nodes send, write and report into JSON, without secrets and passwords. It shortens no text. */
+import { isUtf8 } from 'node:buffer';
+import { parseJson } from '../../core/input.ts';
+import { isObject, type Json } from '../../core/json.ts';
+import { hideSecrets } from '../../core/secrets.ts';
+import { count } from '../../core/wording.ts';
+import { HIDDEN, namesPassword, withoutPasswords } from '../cause/services/passwords.ts';
+import type { Content } from './arrivals.ts';
+
+export const plainText = (text: string): string => withoutPasswords(hideSecrets(text));
+
+const MAX_DEPTH = 64;
+
+/** A decoder may return maps, sets, bytes, and objects that contain themselves. */
+export function plainData(value: unknown, outer: readonly object[] = []): Json {
+  if (typeof value === 'boolean' || typeof value === 'bigint') return value;
+  if (typeof value === 'number' && Number.isFinite(value)) return value;
+  if (value === null || value === undefined) return null;
+  if (typeof value !== 'object') return plainText(String(value));
+  if (value instanceof Uint8Array) return bytesText(value);
+  if (value instanceof Date) return value.toJSON();
+  if (outer.includes(value) || outer.length > MAX_DEPTH) return '(nested too deeply)';
+  const path = [...outer, value];
+  if (Array.isArray(value) || value instanceof Set) return [...value].map((item) => plainData(item, path));
+  const fields = (value instanceof Map ? [...value] : Object.entries(value)).filter(([, inner]) => inner !== undefined);
+  return Object.fromEntries(
+    fields.map(([name, inner]) => [hideSecrets(String(name)), namesPassword(name) ? HIDDEN : plainData(inner, path)]),
+  );
+}
+
+/** Undefined for binary data. */
+export function textIn(bytes: Uint8Array): string | undefined {
+  const isText = isUtf8(bytes) && !bytes.some((byte) => byte < 9);
+  return isText ? Buffer.from(bytes).toString() : undefined;
+}
+
+const bytesText = (bytes: Uint8Array): string => plainText(textIn(bytes) ?? `(${count(bytes.length, 'bytes')})`);
+
+/** Fields for JSON, also with one value in each line. Otherwise the text, or the size of binary data. */
+export function contentIn(bytes: Uint8Array, name?: string): Content {
+  const text = textIn(bytes)?.trim() ?? '';
+  try {
+    const values = /^[[{]/.test(text) ? text.split(/(?<=[\]}])\n(?=[[{])/).map((line) => parseJson(line)) : [];
+    if (values.length > 0) return namedContent(values.length === 1 ? values[0] : values, name);
+  } catch {
+    // It is no JSON, or only a part of it.
+  }
+  return { name, text: bytesText(bytes).trimEnd() };
+}
+
+/** A `type` that only repeats the name is left out. */
+export function namedContent(value: unknown, name: string | undefined): Content {
+  const fields = plainData(value);
+  if (!isObject(fields)) return { name, fields };
+  const { type, ...others } = fields;
+  return typeof type === 'string' && type === (name ?? type) ? { name: type, fields: others } : { name, fields };
+}

@@ -1,0 +1,37 @@
+/** Replays the run that a failure is told by, and keeps its activity for the page and for `inspect`. */
+import type { OpenedRun } from '../../../histories/index.ts';
+import { UserError } from '../../core/errors.ts';
+import { planIn } from '../../plan/stored-plan.ts';
+import type { Targeted } from '../../plan/test.ts';
+import type { SearchContext } from '../cause-search.ts';
+import { isBackend } from '../first-replay.ts';
+import { storyOf } from '../story.ts';
+import { isKept, keep, toldSubject } from './kept.ts';
+import { replayFailing, replayOriginal } from './replayed.ts';
+
+interface FailedRun extends Targeted {
+  readonly run: OpenedRun;
+  readonly checker: string | undefined;
+}
+
+/** Returns whether it has written a file. A backend takes seconds to start, so only `inspect --node` replays it. */
+export async function keepActivity(failed: FailedRun, { signal }: Pick<SearchContext, 'signal'>): Promise<boolean> {
+  const { run, plan, target } = failed;
+  if (plan.env !== 'sim' || signal?.aborted === true || isBackend(failed)) return false;
+  try {
+    const checker = failed.checker ?? storyOf(run).checker;
+    const subject = toldSubject(run, checker);
+    if (isKept(subject)) return false;
+    const { shrunk } = subject;
+    const own = target.file !== undefined || plan.inProgram === true ? target : undefined;
+    const replayed = shrunk
+      ? await replayFailing({ plan: planIn(shrunk.plan, shrunk.file, own), target, signal })
+      : await replayOriginal(run, storyOf(run, { checker }), { plan, target, signal });
+    keep(subject, replayed);
+    return true;
+  } catch (error) {
+    // The page then says what it lacks, and `inspect --node` says why.
+    if (error instanceof UserError) return false;
+    throw error;
+  }
+}

@@ -1,0 +1,128 @@
+/** Chooses the steps of one node in one span, and folds those that only repeat an earlier step of the list. */
+import { type JsonObject, objectOf, stringifyJson } from '../../core/json.ts';
+import { countWhile } from '../../core/lists.ts';
+import type { Activity, ActivityStep, Entry } from './activity.ts';
+
+export interface ListRequest {
+  readonly node: string;
+  /** Default: as early as `rows` allows. */
+  readonly fromNs?: number | undefined;
+  /** Default: the violation, if it is not before `fromNs`. Without both times and a violation, the list has the first rows. */
+  readonly toNs?: number | undefined;
+  readonly rows?: number;
+  /** Whether a step must not be folded. */
+  isPinned?(step: ActivityStep): boolean;
+}
+
+/** One step, or several repetitions in a row. */
+export interface Row {
+  readonly steps: readonly ActivityStep[];
+  readonly isFolded: boolean;
+}
+
+export interface NodeList extends Pick<Activity, 'of' | 'source' | 'fromNs' | 'toNs' | 'endNs' | 'notes'> {
+  readonly node: string;
+  /** Before the first row. Undefined if the node was down. */
+  readonly status: JsonObject | undefined;
+  readonly rows: readonly Row[];
+}
+
+export const DEFAULT_ROWS = 60;
+const FIRST_REACH = 500;
+
+export const stepsOf = ({ steps, fromNs, toNs }: Activity, node: string): readonly ActivityStep[] =>
+  steps.filter((step) => (step.node ?? node) === node && step.timeNs >= fromNs && step.timeNs <= toNs);
+
+export function listOf(activity: Activity, request: ListRequest): NodeList {
+  const { of, source, endNs, focusNs, notes } = activity;
+  const { node, rows: most = DEFAULT_ROWS } = request;
+  let fromNs = Math.max(request.fromNs ?? 0, activity.fromNs);
+  let toNs = Math.min(endOf(request, activity), activity.toNs);
+  const steps = stepsOf({ ...activity, fromNs, toNs }, node);
+  const fold = (some: readonly ActivityStep[]) => folded(some, activity.nodes, request);
+  const isFromStart = (request.toNs ?? focusNs) === undefined;
+  for (let reach = FIRST_REACH; request.fromNs === undefined; reach *= 4) {
+    const rows = fold(isFromStart ? steps.slice(0, reach) : steps.slice(-reach));
+    const isAll = reach >= steps.length;
+    // The first rows of a part are new only there.
+    if (!isAll && rows.length <= 2 * most) continue;
+    if (rows.length > most && isFromStart) toNs = rows[most - 1]?.steps.at(-1)?.timeNs ?? toNs;
+    else if (rows.length > most) fromNs = rows.at(-most)?.steps[0]?.timeNs ?? fromNs;
+    break;
+  }
+  const rows = fold(steps.filter(({ timeNs }) => timeNs >= fromNs && timeNs <= toNs));
+  return { node, of, source, fromNs, toNs, endNs, notes, status: statusAt(activity, node, fromNs), rows };
+}
+
+export const endOf = ({ fromNs = 0, toNs }: ListRequest, { focusNs, endNs }: Activity): number =>
+  Math.min(endNs, toNs ?? (focusNs !== undefined && focusNs > fromNs ? focusNs : endNs));
+
+/** The whole status of a node just before a time. */
+export function statusAt({ steps }: Activity, node: string, beforeNs: number): JsonObject | undefined {
+  let status: JsonObject | undefined;
+  for (const step of steps.slice(
+    0,
+    countWhile(steps, ({ timeNs }) => timeNs < beforeNs),
+  )) {
+    if (step.node !== node) continue;
+    for (const { kind, fields } of step.entries) {
+      if (kind === 'start' || kind === 'down') status = undefined;
+      if (kind === 'status') status = { ...status, ...objectOf(fields) };
+    }
+  }
+  return status;
+}
+
+/** Steps that change the node are folded only among so many repetitions in a row, as in endless elections. */
+const LONG_STRETCH = 30;
+const CHANGES: readonly Entry['kind'][] = ['write', 'synced', 'status', 'states', 'file', 'query', 'result'];
+const NEVER_FOLDED: readonly Entry['kind'][] = ['start', 'down', 'fails', 'fault', 'broken'];
+
+function folded(steps: readonly ActivityStep[], nodes: readonly string[], { isPinned }: ListRequest): readonly Row[] {
+  const repetitions = new Repetitions(nodes);
+  const beforeViolation = steps[steps.findIndex(({ entries }) => entries[0]?.kind === 'broken') - 1];
+  const isQuiet = ({ entries }: ActivityStep): boolean => !entries.some(({ kind }) => CHANGES.includes(kind));
+  return rowsOf(steps, (step) => repetitions.add(step) && step !== beforeViolation && !isPinned?.(step))
+    .flatMap((row) => (row.isFolded && row.steps.length < LONG_STRETCH ? rowsOf(row.steps, isQuiet) : row))
+    .map((row) => (row.steps.length === 1 ? { ...row, isFolded: false } : row));
+}
+
+function rowsOf(steps: readonly ActivityStep[], folds: (step: ActivityStep) => boolean): readonly Row[] {
+  const rows: { readonly steps: ActivityStep[]; readonly isFolded: boolean }[] = [];
+  for (const step of steps) {
+    const [isFolded, last] = [folds(step), rows.at(-1)];
+    if (isFolded && last?.isFolded) last.steps.push(step);
+    else rows.push({ steps: [step], isFolded });
+  }
+  return rows;
+}
+
+const DIGITS = /\d+/g;
+
+/** A step repeats the last one of its shape if they differ only in counters: numbers that grew the last time, too. */
+class Repetitions {
+  readonly #nodes: readonly string[];
+  readonly #last = new Map<string, { readonly numbers: readonly bigint[]; readonly grew: readonly boolean[] }>();
+
+  constructor(nodes: readonly string[]) {
+    this.#nodes = nodes;
+  }
+
+  add({ entries }: ActivityStep): boolean {
+    if (entries.some(({ kind }) => kind === 'start')) this.#last.clear();
+    if (entries.some(({ kind, isWitness }) => isWitness || NEVER_FOLDED.includes(kind))) return false;
+    const content = stringifyJson(entries.map(({ fields, text }) => [fields, text]));
+    const heads = entries.map(({ kind, name, peer = '', copy = 1, isLate, lost }) =>
+      [kind, name, this.#nodes.indexOf(peer), copy > 1, isLate, lost].join(),
+    );
+    const shape = heads.join() + content.replaceAll(DIGITS, '#');
+    const numbers = (content.match(DIGITS) ?? []).map(BigInt);
+    const last = this.#last.get(shape);
+    if (last !== undefined && numbers.every((value, at) => value === last.numbers[at])) return true;
+    const grew = numbers.map((value, at) => value > (last?.numbers[at] ?? value));
+    this.#last.set(shape, { numbers, grew });
+    return (
+      last !== undefined && numbers.every((value, at) => value === last.numbers[at] || (grew[at] && last.grew[at]))
+    );
+  }
+}

@@ -1,0 +1,101 @@
+/** Turns the events that a replay has recorded into steps, and decodes their messages. */
+import type { Program, Service } from '../../../targets/target.ts';
+import type { JsonObject } from '../../core/json.ts';
+import { groupedBy } from '../../core/lists.ts';
+import { count } from '../../core/wording.ts';
+import type { CausalEvent } from '../../environments/causality.ts';
+import { messageKindOf } from '../../environments/sim/message-kind.ts';
+import { decodedBy } from '../cause/trace.ts';
+import { type ActivityStep, type Entry, inOrder } from './activity.ts';
+import type { Content } from './arrivals.ts';
+import { contentIn, namedContent, plainData, plainText } from './contents.ts';
+import { flatStatus, statusChange, type Told } from './outline.ts';
+import type { ActivityRecorder, Packet } from './recorder.ts';
+import { serviceActivity } from './services.ts';
+
+/** Undefined for a message that the list leaves out. */
+export type Reader = (bytes: Uint8Array, packet: Packet) => Content | undefined;
+
+export function replayedSteps(recorder: ActivityRecorder, program: Program | Service, told: Told): ActivityStep[] {
+  const { read, steps: others } =
+    program.kind === 'service' ? serviceActivity(recorder.records) : { read: readerOf(program), steps: [] };
+  const contents = new Map<Packet, Content | undefined>();
+  const contentOf = (packet: Packet): Content | undefined => {
+    if (!contents.has(packet)) contents.set(packet, read(Buffer.from(packet.body, 'latin1'), packet));
+    const content = contents.get(packet);
+    return content && isOfWitness(packet, told) ? { ...content, isWitness: true } : content;
+  };
+  const sent = (message: number): Entry[] => {
+    const packet = recorder.packets[message];
+    const content = packet && contentOf(packet);
+    const lost = packet?.copies === 0 && packet.lost;
+    return packet && content ? [{ kind: 'out', peer: packet.to, message, ...content, ...(lost && { lost }) }] : [];
+  };
+  const statuses = new Map<string, JsonObject>();
+  const changeIn = ({ host, status, trigger }: CausalEvent): readonly Entry[] => {
+    if (trigger.kind === 'start') statuses.delete(host);
+    if (status === undefined) return [];
+    const [before = {}, now] = [statuses.get(host), flatStatus({ ...status })];
+    statuses.set(host, now);
+    return statusChange(before, now);
+  };
+  const earlier = [...recorder.earlier.values()].map((event) => stepOf(event, changeIn(event)));
+  const steps = recorder.events.map(({ event, arrival }) => {
+    const content = arrival && contentOf(arrival.sent);
+    return stepOf(event, [
+      ...(arrival && content ? [recorder.arrivals.entryOf(arrival, content)] : triggerOf(event)),
+      ...effectsOf(event),
+      ...event.sent.flatMap(sent),
+      ...changeIn(event),
+      ...(event.error === undefined ? [] : [{ kind: 'fails', text: plainText(event.error) } as const]),
+    ]);
+  });
+  const within = others.filter(({ timeNs }) => timeNs >= recorder.fromNs && timeNs <= recorder.toNs);
+  return inOrder(earlier, steps, within).filter(({ entries }) => entries.length > 0);
+}
+
+const stepOf = ({ timeNs, host }: CausalEvent, entries: readonly Entry[]) => ({ timeNs, node: host, entries });
+
+function readerOf(program: Program): Reader {
+  const kindOf = messageKindOf(program);
+  return (bytes) => {
+    const [name, value] = [plainText(kindOf(bytes) ?? ''), decodedBy(program, bytes)];
+    return value === undefined ? contentIn(bytes, name) : namedContent(value, name);
+  };
+}
+
+const isOfWitness = ({ from, to, sentNs }: Packet, { witness }: Told): boolean =>
+  witness.some(
+    ({ process, fromNs, toNs = fromNs }) => sentNs >= fromNs && sentNs <= toNs && [from, to].includes(`c${process}`),
+  );
+
+function triggerOf({ trigger, timerMs, syncError }: CausalEvent): readonly Entry[] {
+  if (timerMs !== undefined) return timerMs === 0 ? [] : [{ kind: 'timer', ms: timerMs }];
+  switch (trigger.kind) {
+    case 'start':
+      return [{ kind: 'start' }];
+    case 'timer':
+      return [{ kind: 'timer', name: trigger.name, ms: trigger.ms }];
+    case 'sync':
+      return [{ kind: 'synced', name: trigger.file, text: syncError && `FAILED: ${syncError}` }];
+    case 'crash': {
+      const files = [...new Set(trigger.lost?.map(({ file }) => file))].join(', ');
+      const text = `loses ${count(trigger.lostWrites, 'unsynced writes')}${files && ` (${files})`}`;
+      return [{ kind: 'down', text: trigger.lostWrites > 0 || files !== '' ? text : 'loses no write' }];
+    }
+    default:
+      return [];
+  }
+}
+
+const effectsOf = ({ logs, writes, syncs = [], statements = [] }: CausalEvent): readonly Entry[] => [
+  ...logs.map(
+    ({ event, detail }): Entry => ({ kind: 'log', text: plainText(event), fields: detail && plainData(detail) }),
+  ),
+  ...writes.map(({ file, bytes }): Entry => ({ kind: 'write', ...contentIn(bytes, file) })),
+  ...syncs.map((name): Entry => ({ kind: 'sync', name })),
+  ...[...groupedBy(statements, ({ name }) => name)].map(([name, all]): Entry => {
+    const stated = all.map(({ key, value }) => ({ key, value }));
+    return { kind: 'states', name, fields: plainData(stated.length === 1 ? stated[0] : stated) };
+  }),
+];

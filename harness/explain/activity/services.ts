@@ -1,0 +1,52 @@
+/** What is special in the activity of simulated services: packets of TCP and UDP, statements, and calls of `node:fs`. */
+import type { ServiceRecord } from '../../environments/service-records.ts';
+import { dataOf, segmentName } from '../../environments/sim/process/tcp.ts';
+import { datagramName, datagramPayload, isDatagram } from '../../environments/sim/process/udp.ts';
+import { exchangesOf } from '../cause/services/exchanges.ts';
+import type { ActivityStep, Entry } from './activity.ts';
+import type { Content, Sent } from './arrivals.ts';
+import { contentIn, plainText } from './contents.ts';
+
+export const SERVICE_NOTE =
+  'Not listed: HTTP headers, the acknowledgements of TCP, encrypted data, the contents of files, and file calls outside of requests.';
+
+export function serviceActivity(records: readonly ServiceRecord[]) {
+  const statements = exchangesOf(records).filter(({ statement }) => statement !== undefined);
+  const links = new Set(statements.flatMap(({ from, to }) => [`${from} ${to}`, `${to} ${from}`]));
+  const steps = statements.flatMap(({ from, to, text, sent, received, answer }) => {
+    const atBothEnds = (timeNs: number | undefined, entry: Entry): ActivityStep[] =>
+      timeNs === undefined
+        ? []
+        : [from, to].map((node) => ({ timeNs, node, entries: [{ ...entry, peer: node === from ? to : from }] }));
+    return [
+      ...atBothEnds((sent ?? received)?.timeNs, { kind: 'query', text }),
+      ...atBothEnds(answer?.sent.timeNs, { kind: 'result', text: `${answer?.text} (${text})` }),
+    ];
+  });
+  const files = records.flatMap(({ timeNs, node, record }): ActivityStep[] =>
+    record.kind === 'file call'
+      ? [{ timeNs, node, entries: [{ kind: 'file', name: record.name, text: plainText(record.files.join(', ')) }] }]
+      : [],
+  );
+  return {
+    steps: [...steps, ...files],
+    // The bytes for a database have passwords, which its statements hide.
+    read: (bytes: Uint8Array, { from, to }: Sent) =>
+      links.has(`${from} ${to}`) && dataOf(bytes) !== undefined ? undefined : packetContent(bytes),
+  };
+}
+
+const HTTP_START = /^(?:([A-Z]+ \S+) HTTP\/1\.\d|HTTP\/1\.\d ([^\r]+))\r\n/;
+const ONE_CHUNK = /^[\da-f]+\r\n([^\r]*)\r\n(?:0\r\n\r\n)?$/i;
+
+function packetContent(bytes: Uint8Array): Content | undefined {
+  const [name, data] = isDatagram(bytes)
+    ? [datagramName(bytes), datagramPayload(bytes)]
+    : [segmentName(bytes), dataOf(bytes)];
+  if (data === undefined) return name === 'ACK' || name === 'SYN-ACK' ? undefined : { name };
+  const text = Buffer.from(data).toString('latin1');
+  const [, request, start = request] = HTTP_START.exec(text) ?? [];
+  if (start === undefined) return contentIn(data, name);
+  const body = text.split('\r\n\r\n').slice(1).join('\r\n\r\n');
+  return contentIn(Buffer.from(ONE_CHUNK.exec(body)?.[1] ?? body, 'latin1'), plainText(start));
+}

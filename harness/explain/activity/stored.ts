@@ -1,0 +1,96 @@
+/** Reads the activity and the standstill of a run from its folder. It runs no code of the target. */
+import { checksumOf, type MessageLog } from '../../../histories/codecs/messages.ts';
+import type { OpenedRun } from '../../../histories/index.ts';
+import { readMergedLog } from '../../../histories/runs/merged-log.ts';
+import { nodesWithEvents, readNodeEvents } from '../../../histories/runs/node-events.ts';
+import { nodesIn } from '../../../histories/states.ts';
+import { unlessRefused, warnIfRefused } from '../../core/errors.ts';
+import { objectOf } from '../../core/json.ts';
+import { groupedBy } from '../../core/lists.ts';
+import type { RunRecords } from '../stored-run.ts';
+import { instant } from '../telling.ts';
+import { type Activity, inOrder, type Standstill } from './activity.ts';
+import { contentIn, plainText } from './contents.ts';
+import { keptPart, toldSubject } from './kept.ts';
+import { LONGEST_SEARCH_NS, loopIn, statusesAtEnd } from './loop.ts';
+import { answerSteps, outlineOf, type Told } from './outline.ts';
+import { trafficIn, withRecords } from './recorded.ts';
+
+/** All but the messages and the logs, which the page has in other forms. */
+export function storedOutline(told: Told, { history, states }: RunRecords, messages: MessageLog | undefined): Activity {
+  const outline = outlineOf(told, history, states);
+  const steps = messages ? outline.steps : inOrder(answerSteps(history, told), outline.steps);
+  return { ...outline, steps, notes: storeNotes(messages) };
+}
+
+function storeNotes(messages: MessageLog | undefined): readonly string[] {
+  if (messages === undefined)
+    return [
+      'Not recorded: messages, timers, writes and syncs. The list has starts, roles as the harness saw them, logs, and the answers whose node is known.',
+    ];
+  return [
+    'Not stored: timers, writes, syncs, the details of a status, and the fields of messages that show none.',
+    ...(messages.omitted > 0 ? [`Messages after ${instant(messages.sentNs.at(-1) ?? 0)} were not stored.`] : []),
+  ];
+}
+
+export function storedActivity(run: OpenedRun, told: Told, records: RunRecords, node?: string): Activity {
+  const notes = [...records.missing];
+  const attempt = <T>(read: () => T) => warnIfRefused(read, (text) => notes.push(text));
+  const messages = attempt(() => run.messages());
+  const { lines: all = [], gaps = [] } = attempt(() => readMergedLog(run.path)) ?? {};
+  const lines = all
+    .filter((line) => line.node === (node ?? line.node))
+    .map((line) => ({ ...line, text: plainText(line.text) }));
+  if (lines.some(({ isUntimed }) => isUntimed))
+    notes.push('Lines of the log without a time have that of the line before.');
+  const outline = storedOutline(told, records, messages);
+  const whole = {
+    ...outline,
+    nodes: nodesIn([...outline.nodes.map((name) => ({ node: name })), ...all]),
+    notes: [...outline.notes, ...gaps, ...notes],
+  };
+  return withRecords(whole, { messages, lines, contentOf: messages && storedContents(run, messages) }, node);
+}
+
+/** That of the kept replay. Without one, the statuses are those at the end of the run. */
+export function storedStandstill(run: OpenedRun, told: Told, { history, states = [] }: RunRecords): Standstill {
+  const kept = keptPart(toldSubject(run, told.checker), 'standstill');
+  if (kept !== undefined) return kept;
+  const outline = outlineOf(told, history, states);
+  const nodes = statusesAtEnd(states, objectOf(run.results).nodes);
+  const standstill = { of: outline.of, atNs: outline.endNs, nodes };
+  const messages = unlessRefused(() => run.messages());
+  if (messages === undefined || messages.omitted > 0) return standstill;
+  const last = { ...outline, fromNs: Math.max(0, (outline.focusNs ?? 0) - LONGEST_SEARCH_NS) };
+  return {
+    ...standstill,
+    loop: loopIn(withRecords(last, { messages, lines: [], contentOf: storedContents(run, messages) })),
+  };
+}
+
+/** Runs under Maelstrom's protocol store their bodies, and nodes in lockstep all that they have read. */
+function storedContents(run: OpenedRun, log: MessageLog) {
+  const bodies = log.bodies ? Buffer.from(log.bodies.lines()).toString().split('\n') : lockstepBodies(run, log);
+  return (message: number, name: string | undefined) => {
+    const body = bodies[message];
+    return body ? contentIn(Buffer.from(body), name) : { name };
+  };
+}
+
+const MESSAGE_EVENT = /^\{"event":"message","from":"([^"]+)","body":(.*),"step":\d+,[^{}]*\}$/s;
+
+/** A node has read the messages of each sender in the order of their arrivals. The checksum confirms each pair. */
+function lockstepBodies({ path }: OpenedRun, log: MessageLog): readonly (string | undefined)[] {
+  const bodies = new Array<string | undefined>(log.count);
+  for (const node of nodesWithEvents(path)) {
+    const arrived = trafficIn(log, [node]).deliveries.filter(({ sent }) => sent.to === node);
+    const waiting = groupedBy(arrived.reverse(), ({ sent }) => `${sent.from} ${log.checksums?.[sent.message]}`);
+    for (const line of unlessRefused(() => readNodeEvents(path, node))?.split('\n') ?? []) {
+      const [, from, body = ''] = MESSAGE_EVENT.exec(line) ?? [];
+      const delivery = waiting.get(`${from} ${checksumOf(Buffer.from(body))}`)?.pop();
+      if (delivery !== undefined) bodies[delivery.sent.message] = body;
+    }
+  }
+  return bodies;
+}

@@ -1,0 +1,160 @@
+/** The texts of a node's list and of a standstill, for the terminal and the page. None has a control character. */
+import { isObject, type Json, type JsonObject } from '../../core/json.ts';
+import { groupedBy } from '../../core/lists.ts';
+import { nsToMs, nsToSeconds } from '../../core/time.ts';
+import { count, duration, joinNames, number, printable } from '../../core/wording.ts';
+import { instant } from '../telling.ts';
+import type { Entry, Loop, LoopMessage, Standstill } from './activity.ts';
+import type { NodeList, Row } from './list.ts';
+
+export interface Line {
+  /** Empty after the first line of a step. */
+  readonly time: string;
+  /** `from n1`, `to n2, n3`, `write`. */
+  readonly label: string;
+  /** `second copy, sent at 1.2040`. */
+  readonly mark: string;
+  readonly text: string;
+  /** Undefined for folded steps. */
+  readonly entry?: Entry;
+}
+
+const timeText = (ns: number): string => nsToSeconds(ns).toFixed(4);
+
+/** A line break would let a node write a line that looks like one of the list. */
+const oneLine = (text: string): string => printable(text).replaceAll('\n', '\\n').replaceAll('\t', ' ');
+
+export const listTitle = ({ node, of, fromNs, toNs }: NodeList): string =>
+  oneLine(`${node} in the ${of} run, from ${instant(fromNs)} to ${instant(toNs)}`);
+
+export const listSentences = ({ notes, status, rows }: NodeList): readonly string[] => [
+  ...notes.map(oneLine),
+  ...(status === undefined ? [] : [`Status before: ${statusText(status)}`]),
+  ...(rows.length === 0 ? ['Nothing is recorded of the node in this time.'] : []),
+];
+
+/** `isWhole`: long lists and texts keep their middle. */
+export function linesOf({ steps, isFolded }: Row, isWhole = false): readonly Line[] {
+  const time = timeText(steps[0]?.timeNs ?? 0);
+  const entries = steps.flatMap((step) => step.entries);
+  if (isFolded) {
+    const names = new Set(entries.map(({ kind, peer, name = kind }) => (peer === undefined ? kind : name)));
+    const text = `${number(steps.length)} repetitions: ${[...names].join(', ')}`;
+    return [{ time, label: '...', mark: '', text: oneLine(text) }];
+  }
+  const lines: Line[] = [];
+  for (const entry of entries) {
+    const [last, mark, text] = [lines.at(-1), markOf(entry), entryText(entry, isWhole)];
+    const isBroadcast = entry.kind === 'out' && last?.entry?.kind === 'out' && last.text === text && last.mark === mark;
+    if (isBroadcast) lines[lines.length - 1] = { ...last, label: oneLine(`${last.label},${entry.peer}`) };
+    else lines.push({ time: last ? '' : time, label: oneLine(labelOf(entry)), mark, text, entry });
+  }
+  return lines;
+}
+
+function labelOf({ kind, peer }: Entry): string {
+  if (peer === undefined) return kind === 'broken' ? 'INVALID' : kind;
+  return `${kind === 'in' ? 'from' : kind === 'out' ? 'to' : kind} ${peer}`;
+}
+
+const LOSSES = { cut: 'lost in a partition', loss: 'lost', nobody: 'lost: receiver is down' } as const;
+
+function markOf({ copy, isLate, isOvertaken, sentNs = 0, lost }: Entry): string {
+  if (lost !== undefined) return `[${LOSSES[lost]}]`;
+  const marks = copy ? [copy === 2 ? 'second copy' : `copy ${copy}`] : [isLate && 'late', isOvertaken && 'overtaken'];
+  return marks.some(Boolean) ? `[${marks.filter(Boolean).join(', ')}, sent at ${timeText(sentNs)}]` : '';
+}
+
+function entryText({ name, ms, text = '', fields }: Omit<Entry, 'kind'>, isWhole: boolean): string {
+  const parts = [name, ms !== undefined && `after ${duration(ms)}`, cut(text, isWhole), fieldsText(fields, isWhole)];
+  return oneLine(parts.filter(Boolean).join(' '));
+}
+
+/** Of a long list or text, so much stays at each end. An object keeps its fields, unless it has as many as a table. */
+const KEPT = { items: 3, fields: 20, characters: 300 };
+
+function cut(text: string, isWhole: boolean): string {
+  const more = text.length - 2 * KEPT.characters;
+  if (isWhole || more <= 0) return text;
+  return `${text.slice(0, KEPT.characters)} (${count(more, 'more characters')}) ${text.slice(-KEPT.characters)}`;
+}
+
+function joined<T>(all: readonly T[], kept: number, textOf: (one: T) => string): string {
+  if (all.length <= 2 * kept + 1) return all.map(textOf).join(' ');
+  const more = `(${number(all.length - 2 * kept)} more)`;
+  return [...all.slice(0, kept).map(textOf), more, ...all.slice(-kept).map(textOf)].join(' ');
+}
+
+/** `term=2 entries=[{key=1 value=a}]`, with the names of the target's code. */
+function fieldsText(value: Json | undefined, isWhole: boolean): string {
+  if (!isObject(value)) return value === undefined ? '' : valueText(value, isWhole);
+  const fields = Object.entries(value).filter(([, inner]) => inner !== undefined);
+  return joined(fields, isWhole ? fields.length : KEPT.fields, ([name, one]) => `${name}=${valueText(one, isWhole)}`);
+}
+
+function valueText(value: Json | undefined, isWhole: boolean): string {
+  if (isObject(value)) return `{${fieldsText(value, isWhole)}}`;
+  if (Array.isArray(value))
+    return `[${joined(value, isWhole ? value.length : KEPT.items, (item) => valueText(item, isWhole))}]`;
+  if (typeof value !== 'string') return String(value);
+  return cut(/^(?!(?:true|false|null)$)[a-z][\w.:/-]*$/i.test(value) ? value : JSON.stringify(value), isWhole);
+}
+
+/** `leader primary term=3 members=[n1 n2 n3]` */
+export function statusText({ role, paused, primary, ...others }: JsonObject): string {
+  const words = [role, primary === true && 'primary', paused === true && '(paused)', fieldsText(others, false)];
+  return oneLine([...new Set(words)].filter(Boolean).join(' '));
+}
+
+export interface Section {
+  readonly heading: string;
+  readonly lines: readonly string[];
+}
+
+/** `isShort`: one line for each name of a message, and one for all nodes with the same status. */
+export function standstillSections({ of, atNs, nodes, loop }: Standstill, isShort = false): [Section, Section] {
+  const alike = groupedBy(nodes, ({ node, status }) => (isShort ? statusText(status) : node));
+  const statuses = [...alike.values()].map(
+    (all) => `${oneLine(all.map(({ node }) => node).join())}: ${statusText(all[0]?.status ?? {})}`,
+  );
+  const span = loop === undefined ? '' : ` from ${instant(loop.fromNs)} to ${instant(loop.toNs)}`;
+  return [
+    {
+      heading: `What repeats${span}${of === 'shrunk' ? ' of the shrunk run' : ''}`,
+      lines: loop ? loopLines(loop, isShort).map(oneLine) : ['Unknown: the messages of that time were not recorded.'],
+    },
+    { heading: `Nodes at ${instant(atNs)}`, lines: statuses },
+  ];
+}
+
+function loopLines({ fromNs, toNs, messages, others, silent }: Loop, isShort: boolean): readonly string[] {
+  if (messages.length + others === 0) return [`Nothing is sent for ${duration(nsToMs(toNs - fromNs))}.`];
+  const groups = groupedBy(messages, (one) => (isShort ? one.name : `${one.from} ${one.lost} ${entryText(one, true)}`));
+  const isOthersTold = others > 0 && (!isShort || messages.length === 0);
+  return [
+    ...(silent.length > 0 ? [`${joinNames(silent)} ${silent.length === 1 ? 'sends' : 'send'} nothing.`] : []),
+    ...[...groups.values()].map(loopLine),
+    ...(isOthersTold ? [`${count(others, 'messages')} of kinds that do not repeat.`] : []),
+  ];
+}
+
+function loopLine(all: readonly LoopMessage[]): string {
+  const names = (of: (one: LoopMessage) => readonly string[]) => [...new Set(all.flatMap(of))].sort();
+  const [first] = all;
+  if (first === undefined) return '';
+  const [growing, varying] = [names((one) => one.growing), names((one) => one.varying)];
+  const remarks = [
+    `every ${duration(all.reduce((sum, { everyMs }) => sum + everyMs, 0) / all.length)}`,
+    growing.length > 0 && `growing: ${growing.join(', ')}`,
+    varying.length > 0 && `varying: ${varying.join(', ')}`,
+  ];
+  // Of several messages, only the fields in which they agree.
+  const isShared = ([name, value]: [string, Json | undefined]): boolean =>
+    all.every(({ fields }) => isObject(fields) && valueText(fields[name], true) === valueText(value, true));
+  const fields = isObject(first.fields)
+    ? Object.fromEntries(Object.entries(first.fields).filter(isShared))
+    : first.fields;
+  const lost = first.lost && all.every((one) => one.lost === first.lost) ? `[${LOSSES[first.lost]}] ` : '';
+  const link = `${names(({ from }) => [from]).join()} -> ${names(({ to }) => [to]).join()}`;
+  return `${link}: ${lost}${entryText({ name: first.name, fields }, false)} (${remarks.filter(Boolean).join('; ')})`;
+}
