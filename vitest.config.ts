@@ -27,7 +27,7 @@ const sharing = [
   `${pure}/*/**/*`,
   'bench/{checker,histories,transactions}/*',
   'harness/campaign/{campaign,journal,tested-code}',
-  'harness/cli/{cause-steps,causes,explaining,harder-search,headlines,help,known-answers,other-tools}',
+  'harness/cli/{cause-steps,causes,explaining,harder-search,headlines,help,inspect-node,known-answers,other-tools}',
   'harness/cli/{progress,regressions,replay-kinds,same-verdict,series,unchecked}',
   'harness/cli/commands/{bugs,diff,inspect,report,shrink}',
   'harness/{explain/story,generators/laws,report/formats/formats}',

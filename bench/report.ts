@@ -3,20 +3,26 @@
  * it in headless Chromium, its size, and the frames per second while a user drags the timeline. The run is a simulation
  * with partitions and kills. `-- --operations N` changes its size. Frames are counted at several zoom levels, because
  * these draw different things: thousands of bars, or a few operations with text.
+ *
+ * It also measures how long the list of one node takes to open, in the terminal and in the page, for runs of ten times
+ * the usual length. `-- --nodes-only` measures only that.
  */
+import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
-import { pathToFileURL } from 'node:url';
+import { fileURLToPath, pathToFileURL } from 'node:url';
 import { parseArgs } from 'node:util';
-import { chromium, type Page } from 'playwright-core';
+import { type Browser, chromium, type Page } from 'playwright-core';
 import { DEFAULTS } from '../harness/plan/plan.ts';
 import { planOf } from '../harness/plan/plan-of.ts';
 import { writeReport } from '../harness/report/html/index.ts';
 import { runTest } from '../harness/runner/run.ts';
 import { openRun } from '../histories/store.ts';
 
-const { values } = parseArgs({ options: { operations: { type: 'string', default: '100000' } } });
+const { values } = parseArgs({
+  options: { operations: { type: 'string', default: '100000' }, 'nodes-only': { type: 'boolean' } },
+});
 const operations = Number(values.operations);
 const RATE = 200;
 const REPEATS = 5;
@@ -34,6 +40,13 @@ const median = (numbers: readonly number[]): number => numbers.toSorted((a, b) =
 
 const folder = mkdtempSync(join(tmpdir(), 'harness-bench-report-'));
 try {
+  if (!values['nodes-only']) await measureReport();
+  await measureLists();
+} finally {
+  rmSync(folder, { recursive: true, force: true });
+}
+
+async function measureReport(): Promise<void> {
   // Add time, because clients call fewer operations while the cluster has no leader.
   const timeLimitSeconds = (1.35 * operations) / RATE;
   const plan = planOf({
@@ -58,20 +71,8 @@ try {
   line('operations', result.operations.toLocaleString('en'));
   line('writing the report (median)', `${Math.round(median(writeTimes))} ms`);
   line('size', `${size.toLocaleString('en')} bytes`, size < MAX_BYTES);
-  await inBrowser(pathToFileURL(file).href);
-} finally {
-  rmSync(folder, { recursive: true, force: true });
-}
-
-async function inBrowser(url: string): Promise<void> {
-  const executablePath = browserOnPath();
-  if (executablePath === undefined) {
-    console.log('Chromium is not in the PATH, so the report was not opened.');
-    return;
-  }
-  const args = ['--no-sandbox', '--disable-gpu', '--no-first-run', '--disable-background-networking'];
-  const browser = await chromium.launch({ executablePath, args });
-  try {
+  const url = pathToFileURL(file).href;
+  await inBrowser(async (browser) => {
     const openTimes: number[] = [];
     for (let i = 0; i < REPEATS; i++) {
       const page = await browser.newPage({ viewport: { width: 1440, height: 900 } });
@@ -80,6 +81,56 @@ async function inBrowser(url: string): Promise<void> {
       await page.close();
     }
     line('opening it (median)', `${Math.round(median(openTimes))} ms`, median(openTimes) < MAX_OPEN_MS);
+  });
+}
+
+async function measureLists(): Promise<void> {
+  const timeLimitSeconds = 10 * DEFAULTS.timeLimitSeconds;
+  const command = fileURLToPath(new URL('../bin/harness.js', import.meta.url));
+  // With two nodes, this bug is a standstill, so the violation is at the very end.
+  for (const bug of [[], ['leader-not-counted']]) {
+    const plan = planOf({
+      ...DEFAULTS,
+      nemesis: 'partition',
+      nodes: bug.length > 0 ? 2 : 5,
+      bug,
+      timeLimitSeconds,
+      seed: 1,
+    });
+    const { run, valid, counts } = await runTest(plan, { store: folder });
+    line(`a run of ${timeLimitSeconds} s, valid: ${valid}`, `${counts.messagesSent?.toLocaleString('en')} messages`);
+    const inspect = (what: string, ...flags: string[]): void => {
+      const startedAt = performance.now();
+      execFileSync(process.execPath, [command, 'inspect', run ?? '', '--node', 'n2', ...flags]);
+      line(`  inspect --node, ${what}`, `${Math.round(performance.now() - startedAt)} ms`);
+    };
+    inspect('the first time');
+    if (valid === true) inspect('its last second', '--from', String(timeLimitSeconds - 1));
+    else inspect('again');
+    await inBrowser(async (browser) => {
+      const page = await browser.newPage({ viewport: { width: 1440, height: 900 } });
+      await open(page, pathToFileURL(writeReport(openRun(run ?? ''))).href);
+      const ms = await page.evaluate<number>(`new Promise((done) => {
+        const startedAt = performance.now();
+        document.querySelector('[aria-label="What n2 saw"]').click();
+        const wait = () => document.querySelector('.activity li') ? done(performance.now() - startedAt) : requestAnimationFrame(wait);
+        wait();
+      })`);
+      line('  a click on the node in the page', `${Math.round(ms)} ms`, ms < MAX_OPEN_MS);
+    });
+  }
+}
+
+async function inBrowser(measure: (browser: Browser) => Promise<void>): Promise<void> {
+  const executablePath = browserOnPath();
+  if (executablePath === undefined) {
+    console.log('Chromium is not in the PATH, so the report was not opened.');
+    return;
+  }
+  const args = ['--no-sandbox', '--disable-gpu', '--no-first-run', '--disable-background-networking'];
+  const browser = await chromium.launch({ executablePath, args });
+  try {
+    await measure(browser);
   } finally {
     await browser.close();
   }

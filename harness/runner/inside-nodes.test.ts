@@ -62,6 +62,7 @@ test('the story of a cluster without progress has its nodes, and the links that 
     const statuses = Object.entries(result.nodes ?? {});
     expect(statuses.map(([, { role }]) => role).sort()).toEqual(['follower', 'leader']);
     for (const [node, { role, term, logLength }] of statuses)
-      expect(text).toContain(`  ${node}  ${role}, term ${term}, log length ${logLength}, commit index 0`);
+      expect(text).toMatch(new RegExp(`${node}: ${role}.* term=${term} logLength=${logLength} members=\\[n1 n2\\]`));
+    expect(text).toMatch(/What repeats[\s\S]+n\d -> n\d: appendEntries/);
     expect(text).toMatch(/Links that were cut\n {2}[\d.]+ s to [\d.]+ s: .*n1.*n2/);
   }));

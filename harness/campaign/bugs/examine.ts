@@ -82,7 +82,7 @@ export async function examine(sighting: Sighting, options: ExamineOptions, ofSha
       answers: shrunk?.answers,
       text: shrunk ? shrunkText(shrunk) : (ofShard ?? null),
     };
-    await keepActivity(search, { signal });
+    await keepActivity(search, { signal, warn });
   } catch (error) {
     // Even a crash, such as that of a monitor, must not cost the report of a whole night.
     warn(`${error instanceof UserError ? error.message : stackOf(error)}; the failure is reported but not shrunk`);

@@ -93,6 +93,8 @@ export interface Loop {
   readonly others: number;
   /** The nodes that sent nothing in that time. */
   readonly silent: readonly string[];
+  /** The last message to another node that each node sent and does not repeat. It got stuck after that. */
+  readonly lastOthers: readonly Pick<LoopMessage, 'timeNs' | 'from' | 'name'>[];
 }
 
 export interface LoopMessage extends Pick<Entry, 'name' | 'fields' | 'lost'> {

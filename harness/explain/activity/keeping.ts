@@ -15,7 +15,7 @@ interface FailedRun extends Targeted {
 }
 
 /** Returns whether it has written a file. A backend takes seconds to start, so only `inspect --node` replays it. */
-export async function keepActivity(failed: FailedRun, { signal }: Pick<SearchContext, 'signal'>): Promise<boolean> {
+export async function keepActivity(failed: FailedRun, { signal, warn }: SearchContext): Promise<boolean> {
   const { run, plan, target } = failed;
   if (plan.env !== 'sim' || signal?.aborted === true || isBackend(failed)) return false;
   try {
@@ -30,8 +30,8 @@ export async function keepActivity(failed: FailedRun, { signal }: Pick<SearchCon
     keep(subject, replayed);
     return true;
   } catch (error) {
-    // The page then says what it lacks, and `inspect --node` says why.
-    if (error instanceof UserError) return false;
-    throw error;
+    // This must not cost the verdict. The page says what it lacks, and `inspect --node` says why.
+    if (!(error instanceof UserError)) warn(`what the nodes saw was not recorded: ${String(error)}`);
+    return false;
   }
 }

@@ -27,7 +27,8 @@ export interface NodeList extends Pick<Activity, 'of' | 'source' | 'fromNs' | 't
   readonly rows: readonly Row[];
 }
 
-export const DEFAULT_ROWS = 60;
+/** All that is left in a shrunk run may matter. */
+const DEFAULT_ROWS = { original: 60, shrunk: 120 };
 const FIRST_REACH = 500;
 
 export const stepsOf = ({ steps, fromNs, toNs }: Activity, node: string): readonly ActivityStep[] =>
@@ -35,7 +36,7 @@ export const stepsOf = ({ steps, fromNs, toNs }: Activity, node: string): readon
 
 export function listOf(activity: Activity, request: ListRequest): NodeList {
   const { of, source, endNs, focusNs, notes } = activity;
-  const { node, rows: most = DEFAULT_ROWS } = request;
+  const { node, rows: most = DEFAULT_ROWS[of] } = request;
   let fromNs = Math.max(request.fromNs ?? 0, activity.fromNs);
   let toNs = Math.min(endOf(request, activity), activity.toNs);
   const steps = stepsOf({ ...activity, fromNs, toNs }, node);
@@ -75,15 +76,30 @@ export function statusAt({ steps }: Activity, node: string, beforeNs: number): J
 
 /** Steps that change the node are folded only among so many repetitions in a row, as in endless elections. */
 const LONG_STRETCH = 30;
-const CHANGES: readonly Entry['kind'][] = ['write', 'synced', 'status', 'states', 'file', 'query', 'result'];
+const CHANGES: readonly Entry['kind'][] = ['write', 'status', 'states', 'file', 'query', 'result'];
 const NEVER_FOLDED: readonly Entry['kind'][] = ['start', 'down', 'fails', 'fault', 'broken'];
+
+const has = ({ entries }: ActivityStep, ...kinds: readonly Entry['kind'][]): boolean =>
+  entries.some(({ kind }) => kinds.includes(kind));
 
 function folded(steps: readonly ActivityStep[], nodes: readonly string[], { isPinned }: ListRequest): readonly Row[] {
   const repetitions = new Repetitions(nodes);
-  const beforeViolation = steps[steps.findIndex(({ entries }) => entries[0]?.kind === 'broken') - 1];
-  const isQuiet = ({ entries }: ActivityStep): boolean => !entries.some(({ kind }) => CHANGES.includes(kind));
-  return rowsOf(steps, (step) => repetitions.add(step) && step !== beforeViolation && !isPinned?.(step))
-    .flatMap((row) => (row.isFolded && row.steps.length < LONG_STRETCH ? rowsOf(row.steps, isQuiet) : row))
+  const beforeViolation = steps[steps.findIndex((step) => has(step, 'broken')) - 1];
+  const changing = new Set<ActivityStep>();
+  // If a new write is shown, the end of its sync is, too.
+  let openSync: Likeness = 'equal';
+  const repeats = (step: ActivityStep): boolean => {
+    const likeness = repetitions.add(step);
+    const ended = has(step, 'synced') ? openSync : 'equal';
+    if (has(step, 'synced')) openSync = 'equal';
+    if (has(step, 'sync') && openSync !== 'new' && likeness !== 'equal') openSync = likeness;
+    if (ended === 'counting' || (likeness === 'counting' && has(step, ...CHANGES))) changing.add(step);
+    return likeness !== 'new' && ended !== 'new' && step !== beforeViolation && !isPinned?.(step);
+  };
+  return rowsOf(steps, repeats)
+    .flatMap((row) =>
+      row.isFolded && row.steps.length < LONG_STRETCH ? rowsOf(row.steps, (step) => !changing.has(step)) : row,
+    )
     .map((row) => (row.steps.length === 1 ? { ...row, isFolded: false } : row));
 }
 
@@ -99,7 +115,10 @@ function rowsOf(steps: readonly ActivityStep[], folds: (step: ActivityStep) => b
 
 const DIGITS = /\d+/g;
 
-/** A step repeats the last one of its shape if they differ only in counters: numbers that grew the last time, too. */
+/** `counting`: it differs only in numbers that grow, and have grown before. */
+type Likeness = 'new' | 'equal' | 'counting';
+
+/** Compares each step with the last one of the same shape since the start of the node. */
 class Repetitions {
   readonly #nodes: readonly string[];
   readonly #last = new Map<string, { readonly numbers: readonly bigint[]; readonly grew: readonly boolean[] }>();
@@ -108,9 +127,9 @@ class Repetitions {
     this.#nodes = nodes;
   }
 
-  add({ entries }: ActivityStep): boolean {
+  add({ entries }: ActivityStep): Likeness {
     if (entries.some(({ kind }) => kind === 'start')) this.#last.clear();
-    if (entries.some(({ kind, isWitness }) => isWitness || NEVER_FOLDED.includes(kind))) return false;
+    if (entries.some(({ kind, isWitness }) => isWitness || NEVER_FOLDED.includes(kind))) return 'new';
     const content = stringifyJson(entries.map(({ fields, text }) => [fields, text]));
     const heads = entries.map(({ kind, name, peer = '', copy = 1, isLate, lost }) =>
       [kind, name, this.#nodes.indexOf(peer), copy > 1, isLate, lost].join(),
@@ -118,11 +137,11 @@ class Repetitions {
     const shape = heads.join() + content.replaceAll(DIGITS, '#');
     const numbers = (content.match(DIGITS) ?? []).map(BigInt);
     const last = this.#last.get(shape);
-    if (last !== undefined && numbers.every((value, at) => value === last.numbers[at])) return true;
-    const grew = numbers.map((value, at) => value > (last?.numbers[at] ?? value));
-    this.#last.set(shape, { numbers, grew });
-    return (
-      last !== undefined && numbers.every((value, at) => value === last.numbers[at] || (grew[at] && last.grew[at]))
-    );
+    const grows = numbers.map((value, at) => value > (last?.numbers[at] ?? value));
+    this.#last.set(shape, { numbers, grew: grows.map((now, at) => now || last?.grew[at] === true) });
+    if (last === undefined) return 'new';
+    const changed = [...numbers.keys()].filter((at) => numbers[at] !== last.numbers[at]);
+    if (changed.length === 0) return 'equal';
+    return changed.every((at) => grows[at] && last.grew[at]) ? 'counting' : 'new';
   }
 }

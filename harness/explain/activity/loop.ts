@@ -73,7 +73,19 @@ export function loopIn(activity: Activity): Loop {
     messages: kinds.flatMap((all) => messageOf(all, startNs)).sort((a, b) => a.timeNs - b.timeNs),
     others: seen.length - kinds.flat().length,
     silent: nodes.filter((node) => !seen.some(({ from }) => from === node)),
+    lastOthers: nodes.flatMap((node) => lastOtherOf(node, activity, kinds)),
   };
+}
+
+function lastOtherOf(from: string, activity: Activity, kinds: readonly (readonly Seen[])[]): Loop['lastOthers'] {
+  const { nodes, steps, focusNs = activity.endNs } = activity;
+  const repeated = kinds.flatMap(([first]) => (first?.from === from ? [first.entry.name] : []));
+  const isOther = ({ kind, name, peer = '' }: Entry) =>
+    kind === 'out' && nodes.includes(peer) && !repeated.includes(name);
+  const step = steps.findLast(
+    ({ node, timeNs, entries }) => node === from && timeNs <= focusNs && entries.some(isOther),
+  );
+  return step === undefined ? [] : [{ timeNs: step.timeNs, from, name: step.entries.findLast(isOther)?.name }];
 }
 
 /** A granted vote and a refused one are two kinds. */

@@ -1,7 +1,9 @@
 /** The part of an activity that the history and the states of any run give: faults, roles, answers and the violation. */
+
 import type { Op } from '../../../histories/op.ts';
 import { nodesIn, type StateChange, sinceFirstStart } from '../../../histories/states.ts';
 import { type JsonObject, stringifyJson } from '../../core/json.ts';
+import { groupedBy } from '../../core/lists.ts';
 import { endText, toldFaults } from '../faults.ts';
 import type { Story } from '../story-data.ts';
 import { type Activity, type ActivityStep, type Entry, inOrder } from './activity.ts';
@@ -21,9 +23,13 @@ export function focusOf({ verdict, witness }: Told, endNs: number): number | und
 
 export function faultSteps(history: readonly Op[], nodes: readonly string[]): readonly ActivityStep[] {
   const faults = toldFaults(history, nodes).filter(({ isVoid }) => !isVoid);
+  const byStart = groupedBy(faults, ({ fromNs }) => fromNs);
   const step = (timeNs: number, text: string | undefined): ActivityStep[] =>
     text === undefined || !Number.isFinite(timeNs) ? [] : [{ timeNs, entries: [{ kind: 'fault', text }] }];
-  return faults.flatMap((fault) => [...step(fault.fromNs, fault.text), ...step(fault.toNs, endText(fault, faults))]);
+  return faults.flatMap((fault) => [
+    ...step(fault.fromNs, fault.text),
+    ...step(fault.toNs, endText(fault, byStart.get(fault.toNs) ?? [])),
+  ]);
 }
 
 export const violationSteps = ({ verdict, headline }: Told, timeNs: number | undefined): readonly ActivityStep[] =>

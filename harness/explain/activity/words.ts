@@ -38,12 +38,13 @@ export function linesOf({ steps, isFolded }: Row, isWhole = false): readonly Lin
   const time = timeText(steps[0]?.timeNs ?? 0);
   const entries = steps.flatMap((step) => step.entries);
   if (isFolded) {
-    const names = new Set(entries.map(({ kind, peer, name = kind }) => (peer === undefined ? kind : name)));
+    const told = entries.filter(({ kind }) => kind !== 'sync');
+    const names = new Set(told.map(({ kind, peer, name = kind }) => (peer === undefined ? kind : name)));
     const text = `${number(steps.length)} repetitions: ${[...names].join(', ')}`;
     return [{ time, label: '...', mark: '', text: oneLine(text) }];
   }
   const lines: Line[] = [];
-  for (const entry of entries) {
+  for (const entry of entries.flatMap(byLines)) {
     const [last, mark, text] = [lines.at(-1), markOf(entry), entryText(entry, isWhole)];
     const isBroadcast = entry.kind === 'out' && last?.entry?.kind === 'out' && last.text === text && last.mark === mark;
     if (isBroadcast) lines[lines.length - 1] = { ...last, label: oneLine(`${last.label},${entry.peer}`) };
@@ -51,6 +52,10 @@ export function linesOf({ steps, isFolded }: Row, isWhole = false): readonly Lin
   }
   return lines;
 }
+
+/** Each line of a stack gets a line of the list. */
+const byLines = (entry: Entry): readonly Entry[] =>
+  entry.kind === 'fails' ? (entry.text ?? '').split('\n').map((text) => ({ ...entry, text })) : [entry];
 
 function labelOf({ kind, peer }: Entry): string {
   if (peer === undefined) return kind === 'broken' ? 'INVALID' : kind;
@@ -127,14 +132,17 @@ export function standstillSections({ of, atNs, nodes, loop }: Standstill, isShor
   ];
 }
 
-function loopLines({ fromNs, toNs, messages, others, silent }: Loop, isShort: boolean): readonly string[] {
-  if (messages.length + others === 0) return [`Nothing is sent for ${duration(nsToMs(toNs - fromNs))}.`];
+function loopLines({ fromNs, toNs, messages, others, silent, lastOthers }: Loop, isShort: boolean): readonly string[] {
+  const last = lastOthers.map(({ from, name = 'a message', timeNs }) => `${from} sent ${name} at ${instant(timeNs)}`);
+  const before = isShort || last.length === 0 ? [] : [`The last messages outside of this: ${last.join(', ')}.`];
+  if (messages.length + others === 0) return [`Nothing is sent for ${duration(nsToMs(toNs - fromNs))}.`, ...before];
   const groups = groupedBy(messages, (one) => (isShort ? one.name : `${one.from} ${one.lost} ${entryText(one, true)}`));
   const isOthersTold = others > 0 && (!isShort || messages.length === 0);
   return [
     ...(silent.length > 0 ? [`${joinNames(silent)} ${silent.length === 1 ? 'sends' : 'send'} nothing.`] : []),
     ...[...groups.values()].map(loopLine),
     ...(isOthersTold ? [`${count(others, 'messages')} of kinds that do not repeat.`] : []),
+    ...before,
   ];
 }
 

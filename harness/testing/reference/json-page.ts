@@ -16,6 +16,9 @@ const OF_FILE: Fields = { source: SOURCE, valid: `For a history file: ${VALID}` 
 const INTERRUPTED = 'True if the user ended the command early';
 const WALL = 'The duration in real time';
 
+const STANDSTILL =
+  'For a standstill: [its `loop`, and the status of its `nodes`](explanations.md#the-loop-of-a-standstill)';
+
 const CAUSE: Fields = {
   cause: 'Why the violation happened, in one sentence, if a cause was found',
   rule: 'The rule that the planted bug breaks',
@@ -79,7 +82,7 @@ const CAMPAIGN: Fields = {
 /** By the name of the output in surface.txt. */
 const OUTPUTS: { readonly [output: string]: Fields } = {
   error: { error: 'The message of any command that ends with 254 or 255' },
-  test: CAUSE,
+  test: { ...CAUSE, standstill: STANDSTILL },
   'test --test-count': {
     valid: VALID,
     seed: 'The first seed',
@@ -132,6 +135,8 @@ const OUTPUTS: { readonly [output: string]: Fields } = {
     window: 'The time around the violation',
     around: 'Faults, leader changes and crashes in that time',
     stall: 'If the cluster made no progress: the last state of its `nodes`, and the `cuts` of links',
+    standstill: STANDSTILL,
+    activity: 'With `--node`, in place of the explanation: [the list of that node](explanations.md#the-list-of-a-node)',
     next: 'Commands to go on with',
     missing: 'A sentence for each file of the run that cannot be read',
     affected: 'All operations that the violation affects, if the checker can list them',

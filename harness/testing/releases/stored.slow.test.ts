@@ -71,6 +71,13 @@ describe.each(releasesWith('project'))('stored by %s', (release) => {
         expect(storedCause(stored)).toEqual(jsonIn(`${stored.path}/cause.json`));
     });
 
+    test('inspect lists a node, and says what it does not know', inGate(4), async () => {
+      const node = stored.states()?.[0]?.node;
+      const { activity } = await harness(`inspect ${run} --node ${node}`);
+      expect(activity.steps).toContainEqual(expect.objectContaining({ node }));
+      expect(activity.notes.join()).toContain(isSimulated ? 'Since the run' : 'Not recorded');
+    });
+
     test('export, report and serve show it', inGate(4), async () => {
       // Only runs in lockstep have events, and no release has made any.
       for (const format of Object.keys(formats).filter((name) => name !== 'events')) {

@@ -123,6 +123,7 @@ const JSON_COMMANDS: readonly (readonly [name: string, line: string])[] = [
   ['check FILE', 'check store/latest/history.jsonl'],
   ['shrink', 'shrink latest'],
   ['inspect', 'inspect latest'],
+  ['inspect', 'inspect latest --node n1'],
   ['export', 'export latest --out run.edn'],
   ['report', 'report latest'],
   ['accept', 'accept store/latest/reproduction.json --reason known --regressions known'],

@@ -1,0 +1,105 @@
+/** The rules of a node's list and of a loop, on steps that the test makes. */
+import { expect, test } from 'vitest';
+import type { Json } from '../../core/json.ts';
+import { msToNs } from '../../core/time.ts';
+import { type Activity, type ActivityStep, type Entry, inOrder } from './activity.ts';
+import { Arrivals } from './arrivals.ts';
+import { contentIn, plainData } from './contents.ts';
+import { listOf } from './list.ts';
+import { loopIn } from './loop.ts';
+import { linesOf, standstillSections } from './words.ts';
+
+const END_NS = msToNs(10_000);
+const activityOf = (...steps: readonly (readonly ActivityStep[])[]): Activity => ({
+  of: 'original',
+  source: 'replay',
+  nodes: ['n1', 'n2', 'n3'],
+  steps: inOrder(...steps),
+  fromNs: 0,
+  toNs: END_NS,
+  endNs: END_NS,
+  focusNs: END_NS,
+  notes: [],
+});
+const step = (ms: number, node: string, ...entries: Entry[]): ActivityStep => ({ timeNs: msToNs(ms), node, entries });
+const beat = (fields: Json, marks: Partial<Entry> = {}): Entry => ({
+  kind: 'in',
+  peer: 'n2',
+  name: 'beat',
+  fields,
+  ...marks,
+});
+const times = <T>(length: number, make: (at: number) => T): T[] => Array.from({ length }, (_, at) => make(at));
+
+test.each<[string, Entry[], number[]]>([
+  ['equal steps', times(9, () => beat({ round: 1 })), [1, 8]],
+  ['a counter', times(9, (round) => beat({ round })), [1, 1, 7]],
+  ['another field that changes', times(9, (round) => beat({ round, term: round < 5 ? 1 : 2 })), [1, 1, 3, 1, 3]],
+  ['a counter that falls', times(9, (round) => beat({ round: round % 5 })), [1, 1, 3, 1, 3]],
+  ['a second copy', times(9, (at) => beat({}, at === 4 ? { copy: 2 } : {})), [1, 3, 1, 4]],
+  ['another sender', times(9, (at) => beat({}, at === 4 ? { peer: 'n3' } : {})), [1, 3, 1, 4]],
+  ['the wrong answer', times(9, (at) => beat({}, at === 4 ? { isWitness: true } : {})), [1, 3, 1, 4]],
+  ['a restart', times(9, (at) => (at === 4 ? { kind: 'start' } : beat({}))), [1, 3, 1, 1, 3]],
+  ['a few writes', times(5, (term) => ({ kind: 'write', fields: { term } })), [1, 1, 1, 1, 1]],
+  ['endless writes', times(50, (term) => ({ kind: 'write', fields: { term } })), [1, 1, 48]],
+])('folds only repetitions: %s', (_, entries, sizes) => {
+  const { rows } = listOf(activityOf(entries.map((entry, at) => step(at, 'n1', entry))), { node: 'n1' });
+  expect(rows.map(({ steps }) => steps.length)).toEqual(sizes);
+});
+
+test('the list ends at the violation, and without one it begins at the start', () => {
+  const all = activityOf(times(3_000, (at) => step(at, 'n1', { kind: 'status', fields: { left: 3_000 - at } })));
+  const list = (focusNs?: number) => listOf({ ...all, focusNs }, { node: 'n1', rows: 10 });
+  expect(list(msToNs(2_000))).toMatchObject({ fromNs: msToNs(1_991), toNs: msToNs(2_000), status: { left: 1_010 } });
+  expect(list()).toMatchObject({ fromNs: 0, toNs: msToNs(9) });
+});
+
+test('marks late and overtaken messages, and further copies', () => {
+  const arrivals = new Arrivals();
+  const sent = (message: number) => ({ message, from: 'n2', to: 'n1', sentNs: msToNs(message), copies: 0 });
+  const [first, second] = [sent(0), sent(1)];
+  const all = [arrivals.add(second, msToNs(2)), arrivals.add(first, msToNs(50)), arrivals.add(second, msToNs(60))];
+  const steps = [step(0, 'n1', ...all.map((one) => arrivals.entryOf(one, {})))];
+  expect(linesOf({ steps, isFolded: false }).map(({ mark }) => mark)).toEqual([
+    '',
+    '[late, overtaken, sent at 0.0000]',
+    '[second copy, sent at 0.0010]',
+  ]);
+});
+
+test('a long list loses its middle, and no field after it', () => {
+  const row = { steps: [step(0, 'n1', beat({ log: times(9, (at) => at), index: 0, id: '0' }))], isFolded: false };
+  expect(linesOf(row)[0]?.text).toBe('beat log=[0 1 2 (3 more) 6 7 8] index=0 id="0"');
+  expect(linesOf(row, true)[0]?.text).toContain('[0 1 2 3 4 5 6 7 8]');
+});
+
+test('reads any value and any bytes', () => {
+  const value: { [name: string]: unknown } = { map: new Map([[1, new Set([2n])]]), bytes: new Uint8Array(2) };
+  value.self = value;
+  expect(plainData(value)).toEqual({ map: { 1: [2n] }, bytes: '(2 bytes)', self: '(nested too deeply)' });
+  expect(contentIn(Buffer.from('{"a":1}\n{"a":2}\n')).fields).toEqual([{ a: 1 }, { a: 2 }]);
+  expect(contentIn(Buffer.from('{"password":"abc')).text).toBe('{"password":"***"');
+});
+
+test('a loop has each kind once, a request before its answer, and no burst that has ended', () => {
+  const out = (peer: string, name: string, fields: Json): Entry => ({ kind: 'out', peer, name, fields });
+  const loop = loopIn(
+    activityOf(
+      times(100, (at) => step(100 * at + 1, 'n2', out('n1', 'no', { hint: at % 2 }))),
+      times(100, (term) => step(100 * term, 'n1', out('n2', 'vote', { term, index: 4 }))),
+      times(5, (at) => step(5_000 + at, 'n1', out('n3', 'snapshot', {}))),
+    ),
+  );
+  expect(standstillSections({ of: 'original', atNs: END_NS, nodes: [], loop })[0].lines).toEqual([
+    'n3 sends nothing.',
+    'n1 -> n2: vote term=98 index=4 (every 100 ms; growing: term)',
+    'n2 -> n1: no hint=0 (every 100 ms; varying: hint)',
+    '5 messages of kinds that do not repeat.',
+    'The last messages outside of this: n1 sent snapshot at 5.004 s.',
+  ]);
+});
+
+test('a cluster may also send nothing', () => {
+  const [{ lines }] = standstillSections({ of: 'original', atNs: END_NS, nodes: [], loop: loopIn(activityOf()) });
+  expect(lines).toEqual(['Nothing is sent for 6.7 s.']);
+});
