@@ -40,6 +40,7 @@ test.each<[string, Entry[], number[]]>([
   ['another sender', times(9, (at) => beat({}, at === 4 ? { peer: 'n3' } : {})), [1, 3, 1, 4]],
   ['the wrong answer', times(9, (at) => beat({}, at === 4 ? { isWitness: true } : {})), [1, 3, 1, 4]],
   ['a restart', times(9, (at) => (at === 4 ? { kind: 'start' } : beat({}))), [1, 3, 1, 1, 3]],
+  ['equal statements', times(3, () => ({ kind: 'query', text: 'GET a' })), [1, 1, 1]],
   ['a few writes', times(5, (term) => ({ kind: 'write', fields: { term } })), [1, 1, 1, 1, 1]],
   ['endless writes', times(50, (term) => ({ kind: 'write', fields: { term } })), [1, 1, 48]],
 ])('folds only repetitions: %s', (_, entries, sizes) => {

@@ -48,6 +48,7 @@ export interface Entry {
     | 'log'
     | 'status'
     | 'states'
+    | 'breaks'
     | 'fault'
     | 'broken';
   /** Of a message, timer, file or invariant. */

@@ -76,8 +76,10 @@ export function statusAt({ steps }: Activity, node: string, beforeNs: number): J
 
 /** Steps that change the node are folded only among so many repetitions in a row, as in endless elections. */
 const LONG_STRETCH = 30;
-const CHANGES: readonly Entry['kind'][] = ['write', 'status', 'states', 'file', 'query', 'result'];
-const NEVER_FOLDED: readonly Entry['kind'][] = ['start', 'down', 'fails', 'fault', 'broken'];
+const CHANGES: readonly Entry['kind'][] = ['write', 'status', 'states'];
+/** The same holds for these even if they are equal, because two equal statements may be a race. */
+const CALLS: readonly Entry['kind'][] = ['file', 'query', 'result'];
+const NEVER_FOLDED: readonly Entry['kind'][] = ['start', 'down', 'fails', 'breaks', 'fault', 'broken'];
 
 const has = ({ entries }: ActivityStep, ...kinds: readonly Entry['kind'][]): boolean =>
   entries.some(({ kind }) => kinds.includes(kind));
@@ -93,7 +95,7 @@ function folded(steps: readonly ActivityStep[], nodes: readonly string[], { isPi
     const ended = has(step, 'synced') ? openSync : 'equal';
     if (has(step, 'synced')) openSync = 'equal';
     if (has(step, 'sync') && openSync !== 'new' && likeness !== 'equal') openSync = likeness;
-    if (ended === 'counting' || (likeness === 'counting' && has(step, ...CHANGES))) changing.add(step);
+    if (ended === 'counting' || has(step, ...CALLS) || (likeness === 'counting' && has(step, ...CHANGES))) changing.add(step);
     return likeness !== 'new' && ended !== 'new' && step !== beforeViolation && !isPinned?.(step);
   };
   return rowsOf(steps, repeats)

@@ -46,6 +46,8 @@ function statusesAt(
 const MIN_REPETITIONS = 3;
 export const LONGEST_SEARCH_NS = 20 * NS_PER_S;
 const CLIENTS = 'clients';
+/** The host that asks services for their status. */
+const OBSERVER = 'harness';
 
 interface Seen extends Pick<LoopMessage, 'timeNs' | 'from' | 'to'> {
   readonly entry: Entry;
@@ -60,6 +62,7 @@ export function loopIn(activity: Activity): Loop {
     node === undefined || timeNs < fromNs || timeNs > toNs
       ? []
       : entries.flatMap((entry): Seen[] => {
+          if (entry.peer === OBSERVER) return [];
           const peer = nodes.find((one) => one === entry.peer) ?? CLIENTS;
           if (entry.kind === 'out') return [{ timeNs, from: node, to: peer, entry }];
           return entry.kind === 'in' && peer === CLIENTS ? [{ timeNs, from: peer, to: node, entry }] : [];

@@ -47,6 +47,7 @@ export function replayedSteps(recorder: ActivityRecorder, program: Program | Ser
       ...effectsOf(event),
       ...event.sent.flatMap(sent),
       ...changeIn(event),
+      ...(event.violations ?? []).map(({ invariant }): Entry => ({ kind: 'breaks', name: invariant })),
       ...(event.error === undefined ? [] : [{ kind: 'fails', text: plainText(event.error) } as const]),
     ]);
   });

@@ -43,7 +43,7 @@ export function nodeListText(list: NodeList, canvas: Canvas, { isVerbose = false
 
 function paintOf({ entry, mark }: Line, { style }: Canvas): (text: string) => string {
   if (entry === undefined) return style.dim;
-  if (['broken', 'fails', 'down'].includes(entry.kind)) return style.red;
+  if (['broken', 'breaks', 'fails', 'down'].includes(entry.kind)) return style.red;
   if (entry.kind === 'start' || entry.kind === 'status') return style.cyan;
   return mark !== '' || entry.kind === 'fault' ? style.yellow : String;
 }
