@@ -4,12 +4,16 @@ import { join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { expect, onTestFinished, test } from 'vitest';
 import { openRun } from '../../histories/index.ts';
+import { raft } from '../../targets/raft/index.ts';
 import type { Activity } from '../explain/activity/activity.ts';
-import type { Story } from '../explain/story.ts';
+import { keepActivity } from '../explain/activity/keeping.ts';
+import { type Story, storyOf } from '../explain/story.ts';
+import { runTest } from '../runner/run.ts';
 import { axeFindings, hasChromium, launchChromium, openReport } from '../testing/browser.ts';
 import { expectRefusal, Sandbox } from '../testing/cli.ts';
 import { PING_TARGET } from '../testing/ping-target.ts';
 import { ONLY_IN_FULL_RUN } from '../testing/rows.ts';
+import { tinyRun } from '../testing/search/event-faults.ts';
 
 const sandbox = new Sandbox();
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
@@ -76,6 +80,28 @@ test('a standstill shows its loop and each status, and text from nodes stays tex
   expect((await inspect('--node n2')).out).toBe(list);
   writeFileSync(latest('activity-original.jsonl.gz'), 'damaged');
   expect((await inspect('--node n2')).out).toMatch(/cannot be repeated[\s\S]+Not stored: timers[\s\S]+from n1/);
+});
+
+test('a majority that stands still is told at that time, and not at the end of the run', async () => {
+  const { claims, variants, monitor, ...plain } = raft;
+  const bugs = [{ name: 'leader-not-counted', rule: 'A leader counts its own copy.' }];
+  const { plan, target } = await tinyRun(
+    { ...plain, name: 'own', bugs, promises: 'consensus' },
+    {
+      nodes: 3,
+      nemesis: 'pause:n3@6',
+      timeLimitSeconds: 20,
+      rate: 10,
+      recoverySeconds: 2,
+      bug: ['leader-not-counted'],
+    },
+  );
+  const run = openRun(String((await runTest(plan, { store: sandbox.path('store'), target })).run));
+  expect(await keepActivity({ run, plan, target, checker: 'majority' }, { warn: expect.unreachable })).toBe(true);
+  const { loop, nodes } = storyOf(run, { checker: 'majority' }).standstill ?? {};
+  expect(loop?.silent).toEqual(['n3']);
+  expect(loop?.messages.map(({ name }) => name)).toEqual(expect.arrayContaining(['appendEntries', 'appended']));
+  expect(nodes?.[2]?.status).toMatchObject({ paused: true, members: ['n1', 'n2', 'n3'] });
 });
 
 test('lists the shrunk run, offers the original, and says what has changed', async () => {

@@ -44,6 +44,8 @@ function statusesAt(
 }
 
 const MIN_REPETITIONS = 3;
+/** Faults of a node that is out anyway can go on during a standstill. */
+const SHORTEST_SEARCH_NS = NS_PER_S;
 export const LONGEST_SEARCH_NS = 20 * NS_PER_S;
 const CLIENTS = 'clients';
 /** The host that asks services for their status. */
@@ -57,7 +59,8 @@ export function loopIn(activity: Activity): Loop {
   const { nodes, steps, focusNs: toNs = activity.endNs } = activity;
   const faultNs = steps.findLast(({ node, timeNs }) => node === undefined && timeNs < toNs)?.timeNs ?? 0;
   // At first, the nodes still react to the last fault or to its end.
-  const fromNs = Math.max(activity.fromNs, toNs - LONGEST_SEARCH_NS, Math.round(faultNs + (toNs - faultNs) / 3));
+  const searchNs = Math.max(SHORTEST_SEARCH_NS, Math.round((2 / 3) * (toNs - faultNs)));
+  const fromNs = Math.max(activity.fromNs, toNs - Math.min(searchNs, LONGEST_SEARCH_NS));
   const seen = steps.flatMap(({ timeNs, node, entries }) =>
     node === undefined || timeNs < fromNs || timeNs > toNs
       ? []
