@@ -66,6 +66,7 @@ describe.skipIf(!hasChromium)('the cause of a failure in report.html', () => {
     expect(await current.textContent()).toMatch(/^7n2 gets appendEntries/);
     await page.getByRole('button', { name: 'becomes leader of term 1' }).click();
     expect(await nodes.textContent()).not.toContain('outdated');
+    await page.getByRole('button', { name: 'Close' }).click();
     await page.getByRole('button', { name: '▶ Play' }).click();
     await expect.poll(() => current.textContent(), { timeout: 10_000 }).toMatch(/^2n1 is partitioned/);
 

@@ -9,7 +9,7 @@ const bytes = (value) => new TextEncoder().encode(JSON.stringify(value));
 export default {
   name: 'ping',
   workloads: ['register'],
-  nodes: [3],
+  nodes: [3, 3],
   start({ self, peers, network, timers, disk, log }) {
     let round = 0;
     const tick = () => {

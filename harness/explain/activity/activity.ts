@@ -84,7 +84,7 @@ export interface Standstill {
   readonly loop?: Loop;
 }
 
-export interface Loop {
+export interface Loop extends Pick<Activity, 'source'> {
   /** The time that was searched for repetitions. */
   readonly fromNs: number;
   readonly toNs: number;

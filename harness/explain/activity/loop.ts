@@ -46,7 +46,7 @@ function statusesAt(
 const MIN_REPETITIONS = 3;
 /** Faults of a node that is out anyway can go on during a standstill. */
 const SHORTEST_SEARCH_NS = NS_PER_S;
-export const LONGEST_SEARCH_NS = 20 * NS_PER_S;
+const LONGEST_SEARCH_NS = 20 * NS_PER_S;
 const CLIENTS = 'clients';
 /** The host that asks services for their status. */
 const OBSERVER = 'harness';
@@ -74,6 +74,7 @@ export function loopIn(activity: Activity): Loop {
   const kinds = [...groupedBy(seen, kindOf).values()].filter((all) => goesOn(all, toNs));
   const startNs = periodStart(kinds, seen);
   return {
+    source: activity.source,
     fromNs,
     toNs,
     messages: kinds.flatMap((all) => messageOf(all, startNs)).sort((a, b) => a.timeNs - b.timeNs),

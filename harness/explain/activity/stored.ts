@@ -6,13 +6,13 @@ import { nodesWithEvents, readNodeEvents } from '../../../histories/runs/node-ev
 import { nodesIn } from '../../../histories/states.ts';
 import { unlessRefused, warnIfRefused } from '../../core/errors.ts';
 import { objectOf } from '../../core/json.ts';
-import { groupedBy } from '../../core/lists.ts';
+import { countWhile, groupedBy } from '../../core/lists.ts';
 import type { RunRecords } from '../stored-run.ts';
 import { instant } from '../telling.ts';
 import { type Activity, inOrder, type Standstill } from './activity.ts';
 import { contentIn, plainText } from './contents.ts';
 import { keptPart, toldSubject } from './kept.ts';
-import { LONGEST_SEARCH_NS, loopIn, statusesAtEnd } from './loop.ts';
+import { loopIn, statusesAtEnd } from './loop.ts';
 import { answerSteps, outlineOf, type Told } from './outline.ts';
 import { trafficIn, withRecords } from './recorded.ts';
 
@@ -53,6 +53,8 @@ export function storedActivity(run: OpenedRun, told: Told, records: RunRecords, 
   return withRecords(whole, { messages, lines, contentOf: messages && storedContents(run, messages) }, node);
 }
 
+const MESSAGES_BEFORE_STANDSTILL = 10_000;
+
 /** That of the kept replay. Without one, the statuses are those at the end of the run. */
 export function storedStandstill(run: OpenedRun, told: Told, { history, states = [] }: RunRecords): Standstill {
   const kept = keptPart(toldSubject(run, told.checker), 'standstill');
@@ -62,7 +64,9 @@ export function storedStandstill(run: OpenedRun, told: Told, { history, states =
   const standstill = { of: outline.of, atNs: outline.endNs, nodes };
   const messages = unlessRefused(() => run.messages());
   if (messages === undefined || messages.omitted > 0) return standstill;
-  const last = { ...outline, fromNs: Math.max(0, (outline.focusNs ?? 0) - LONGEST_SEARCH_NS) };
+  const { focusNs: toNs = outline.endNs } = outline;
+  const fromNs = messages.sentNs[countWhile(messages.sentNs, (ns) => ns <= toNs) - MESSAGES_BEFORE_STANDSTILL] ?? 0;
+  const last = { ...outline, fromNs, toNs };
   return {
     ...standstill,
     loop: loopIn(withRecords(last, { messages, lines: [], contentOf: storedContents(run, messages) })),

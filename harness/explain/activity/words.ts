@@ -132,7 +132,10 @@ export function standstillSections({ of, atNs, nodes, loop }: Standstill, isShor
   ];
 }
 
-function loopLines({ fromNs, toNs, messages, others, silent, lastOthers }: Loop, isShort: boolean): readonly string[] {
+function loopLines(
+  { source, fromNs, toNs, messages, others, silent, lastOthers }: Loop,
+  isShort: boolean,
+): readonly string[] {
   const last = lastOthers.map(({ from, name = 'a message', timeNs }) => `${from} sent ${name} at ${instant(timeNs)}`);
   const before = isShort || last.length === 0 ? [] : [`The last messages outside of this: ${last.join(', ')}.`];
   if (messages.length + others === 0) return [`Nothing is sent for ${duration(nsToMs(toNs - fromNs))}.`, ...before];
@@ -143,6 +146,7 @@ function loopLines({ fromNs, toNs, messages, others, silent, lastOthers }: Loop,
     ...[...groups.values()].map(loopLine),
     ...(isOthersTold ? [`${count(others, 'messages')} of kinds that do not repeat.`] : []),
     ...before,
+    ...(source === 'store' && !isShort ? ['This is from the stored messages, which may lack their fields.'] : []),
   ];
 }
 

@@ -31,6 +31,8 @@ function OpenPanel({ place }: { readonly place: NodePlace }) {
   );
   const placed = useMemo(() => source?.listAt(place), [source, place]);
   const [isWhole, setWhole] = useState(false);
+  // The panel may cover what was clicked.
+  useLayoutEffect(() => void document.querySelector('button:focus')?.scrollIntoView({ block: 'nearest' }), [source]);
   if (source === undefined || placed === undefined) return null;
   const { list, activity, current } = placed;
   const { of, node, fromNs, toNs } = list;
