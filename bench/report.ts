@@ -31,6 +31,8 @@ const SCALES = [0.5, 0.1, 0.01];
 const MAX_OPEN_MS = 2_000;
 const MIN_FRAMES_PER_SECOND = 30;
 const MAX_BYTES = 2_000_000;
+const PRINT_PROCESSOR_MS =
+  'data:text/javascript,process.on("exit",()=>{const u=process.cpuUsage();console.log(Math.round((u.user+u.system)/1e3))})';
 
 const line = (what: string, value: string, isMet?: boolean): void => {
   console.log(`${what.padEnd(52)} ${value.padStart(16)}${isMet === undefined ? '' : isMet ? '  ok' : '  MISSED'}`);
@@ -101,8 +103,9 @@ async function measureLists(): Promise<void> {
     line(`a run of ${timeLimitSeconds} s, valid: ${valid}`, `${counts.messagesSent?.toLocaleString('en')} messages`);
     const inspect = (what: string, ...flags: string[]): void => {
       const startedAt = performance.now();
-      execFileSync(process.execPath, [command, 'inspect', run ?? '', '--node', 'n2', ...flags]);
-      line(`  inspect --node, ${what}`, `${Math.round(performance.now() - startedAt)} ms`);
+      const words = ['--import', PRINT_PROCESSOR_MS, command, 'inspect', run ?? '', '--node', 'n2', ...flags];
+      const processorMs = execFileSync(process.execPath, words).toString().split('\n').at(-2);
+      line(`  inspect, ${what} (processor: ${processorMs} ms)`, `${Math.round(performance.now() - startedAt)} ms`);
     };
     inspect('the first time');
     if (valid === true) inspect('its last second', '--from', String(timeLimitSeconds - 1));

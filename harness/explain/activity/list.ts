@@ -10,7 +10,7 @@ export interface ListRequest {
   /** Default: the violation, if it is not before `fromNs`. Without both times and a violation, the list has the first rows. */
   readonly toNs?: number | undefined;
   readonly rows?: number;
-  /** Whether a step must not be folded. */
+  /** Whether a step must not be folded. That does not change the span. */
   isPinned?(step: ActivityStep): boolean;
 }
 
@@ -40,10 +40,9 @@ export function listOf(activity: Activity, request: ListRequest): NodeList {
   let fromNs = Math.max(request.fromNs ?? 0, activity.fromNs);
   let toNs = Math.min(endOf(request, activity), activity.toNs);
   const steps = stepsOf({ ...activity, fromNs, toNs }, node);
-  const fold = (some: readonly ActivityStep[]) => folded(some, activity.nodes, request);
   const isFromStart = (request.toNs ?? focusNs) === undefined;
   for (let reach = FIRST_REACH; request.fromNs === undefined; reach *= 4) {
-    const rows = fold(isFromStart ? steps.slice(0, reach) : steps.slice(-reach));
+    const rows = folded(isFromStart ? steps.slice(0, reach) : steps.slice(-reach), activity.nodes);
     const isAll = reach >= steps.length;
     // The first rows of a part are new only there.
     if (!isAll && rows.length <= 2 * most) continue;
@@ -51,7 +50,8 @@ export function listOf(activity: Activity, request: ListRequest): NodeList {
     else if (rows.length > most) fromNs = rows.at(-most)?.steps[0]?.timeNs ?? fromNs;
     break;
   }
-  const rows = fold(steps.filter(({ timeNs }) => timeNs >= fromNs && timeNs <= toNs));
+  const within = steps.filter(({ timeNs }) => timeNs >= fromNs && timeNs <= toNs);
+  const rows = folded(within, activity.nodes, request.isPinned);
   return { node, of, source, fromNs, toNs, endNs, notes, status: statusAt(activity, node, fromNs), rows };
 }
 
@@ -84,7 +84,11 @@ const NEVER_FOLDED: readonly Entry['kind'][] = ['start', 'down', 'fails', 'break
 const has = ({ entries }: ActivityStep, ...kinds: readonly Entry['kind'][]): boolean =>
   entries.some(({ kind }) => kinds.includes(kind));
 
-function folded(steps: readonly ActivityStep[], nodes: readonly string[], { isPinned }: ListRequest): readonly Row[] {
+function folded(
+  steps: readonly ActivityStep[],
+  nodes: readonly string[],
+  isPinned?: ListRequest['isPinned'],
+): readonly Row[] {
   const repetitions = new Repetitions(nodes);
   const beforeViolation = steps[steps.findIndex((step) => has(step, 'broken')) - 1];
   const changing = new Set<ActivityStep>();
@@ -95,7 +99,8 @@ function folded(steps: readonly ActivityStep[], nodes: readonly string[], { isPi
     const ended = has(step, 'synced') ? openSync : 'equal';
     if (has(step, 'synced')) openSync = 'equal';
     if (has(step, 'sync') && openSync !== 'new' && likeness !== 'equal') openSync = likeness;
-    if (ended === 'counting' || has(step, ...CALLS) || (likeness === 'counting' && has(step, ...CHANGES))) changing.add(step);
+    if (ended === 'counting' || has(step, ...CALLS) || (likeness === 'counting' && has(step, ...CHANGES)))
+      changing.add(step);
     return likeness !== 'new' && ended !== 'new' && step !== beforeViolation && !isPinned?.(step);
   };
   return rowsOf(steps, repeats)
