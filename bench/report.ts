@@ -88,7 +88,7 @@ async function measureReport(): Promise<void> {
 
 async function measureLists(): Promise<void> {
   const timeLimitSeconds = 10 * DEFAULTS.timeLimitSeconds;
-  const command = fileURLToPath(new URL('../bin/harness.js', import.meta.url));
+  const command = fileURLToPath(new URL('../../bin/harness.js', import.meta.url));
   // With two nodes, this bug is a standstill, so the violation is at the very end.
   for (const bug of [[], ['leader-not-counted']]) {
     const plan = planOf({

@@ -23,7 +23,7 @@ export interface PlacedList {
   readonly current: ActivityStep | undefined;
 }
 
-const STEPS_AFTER = 20;
+const STEPS_AFTER = 40;
 
 export class NodeSource {
   readonly reported: ReportedActivity;
@@ -58,7 +58,10 @@ export class NodeSource {
       ...(isOutside ? ['This page has no room for the time that you asked for. The command below lists it.'] : []),
       ...activity.notes,
     ];
-    const list = listOf({ ...activity, notes }, { node, toNs, isPinned: (step) => step === current });
+    const list = listOf(
+      { ...activity, notes },
+      { node, toNs, ...(current && { rows: 3 * STEPS_AFTER }), isPinned: (step) => step === current },
+    );
     return { list, activity, current };
   }
 
