@@ -20,12 +20,13 @@ export function lastStatuses(cluster: Cluster): { readonly [node: NodeId]: NodeS
     cluster.nodes.flatMap((node) => {
       const status = cluster.status(node);
       if (status === undefined) return [];
-      const { role, primary, term, logLength, members } = status;
+      const { role, primary, term, logLength, members, witness } = status;
       const detail = Object.entries(status.detail ?? {}).map(([name, value]) => [name, keptDetail(value)]);
       const known = {
         ...(typeof term === 'number' && { term }),
         ...(typeof logLength === 'number' && { logLength }),
         ...(Array.isArray(members) && { members: [...members] }),
+        ...(witness && { witness }),
       };
       return [[node, { role, primary, ...known, detail: Object.fromEntries(detail) }]];
     }),
