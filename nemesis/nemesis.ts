@@ -160,6 +160,8 @@ export interface Nemesis<C extends FaultKind = FaultKind> {
    * the interval.
    */
   followUpMs?(op: FaultOp): number | undefined;
+  /** @internal Replaces `next` once in a run, if the drawn faults have left this node the only leader. */
+  depose?(leader: NodeId, view: ClusterView, previous: FaultOp | undefined): FaultOp | undefined;
   invoke(faults: Pick<Faults, C>, op: FaultOp): Promise<FaultOutcome>;
   /** Undoes every fault of this nemesis. It is idempotent, and safe if there was no fault. */
   heal(faults: Pick<Faults, C>, nodes: readonly NodeId[], clients: readonly NodeId[]): Promise<FaultOutcome>;

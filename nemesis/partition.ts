@@ -151,6 +151,12 @@ function partitionNemesis({ name, first, withClients = false }: PartitionOptions
       if (next === undefined) return { f: 'stop-partition', value: { nemesis: name } };
       return { f: 'change-partition', value: recorded(next) };
     },
+    depose(leader, { nodes, services }, previous) {
+      // A shape that the user has chosen stays.
+      if (first !== startAny || services !== undefined) return undefined;
+      const value = recorded({ nemesis: name, shape: 'primaries', grudge: isolate(nodes, [leader]) });
+      return { f: inForce(previous) === undefined ? 'start-partition' : 'change-partition', value };
+    },
     async invoke({ network }, op) {
       const effect = { cut: true, ...(fieldsOf(op).withClients === true ? { withClients: true } : {}) };
       const links = isStop(op) ? [] : linksOf(nodesByNodeOf(op, 'grudge'), effect);

@@ -5,6 +5,7 @@
  */
 import type { Random } from '../harness/core/random.ts';
 import { msToNs, secondsToNs } from '../harness/core/time.ts';
+import type { NodeId } from '../targets/runtime.ts';
 import type { ClusterView, FaultOp, Nemesis } from './nemesis.ts';
 
 /** A fault that a nemesis will inject at a given time. */
@@ -41,12 +42,21 @@ interface Timer {
   readonly drawDelayNs: () => number;
   timeNs: number;
   previous?: FaultOp;
+  decisions: number;
 }
+
+/**
+ * Chance gets this many decisions of a nemesis to change the leader. The next one comes after at most 10.5 intervals, so
+ * its fault still fits into a default run, which has 12.
+ */
+const DECISIONS_BY_CHANCE = 6;
 
 /** Each decision has a random stream of its own, so decisions do not affect each other. */
 export class RandomFaultSchedule implements FaultSchedule {
   readonly #timers: readonly Timer[];
   readonly #random: Random;
+  /** The nodes that have led at any decision. */
+  readonly #leaders = new Set<NodeId>();
   #decisions = 0;
   /** The time from the last decision to the next one of its nemesis, if that decision fixes it. */
   #followUpMs: number | undefined;
@@ -58,7 +68,7 @@ export class RandomFaultSchedule implements FaultSchedule {
     this.#timers = nemeses.map((nemesis) => {
       const own = random.fork(`schedule/${nemesis.name}`);
       const drawDelayNs = () => Math.round((0.5 + own.float()) * secondsToNs(nemesis.everySeconds ?? intervalSeconds));
-      return { nemesis, drawDelayNs, timeNs: startNs + (nemesis.startsAtOnce ? 0 : drawDelayNs()) };
+      return { nemesis, drawDelayNs, decisions: 0, timeNs: startNs + (nemesis.startsAtOnce ? 0 : drawDelayNs()) };
     });
   }
 
@@ -76,7 +86,12 @@ export class RandomFaultSchedule implements FaultSchedule {
   }
 
   #decide(timer: Timer, view: ClusterView): FaultOp | undefined {
-    const op = timer.nemesis.next(view, timer.previous, this.#random.fork(`decide/${this.#decisions++}`));
+    const random = this.#random.fork(`decide/${this.#decisions++}`);
+    for (const node of view.primaries) this.#leaders.add(node);
+    const isDue = timer.decisions++ === DECISIONS_BY_CHANCE && this.#leaders.size === 1;
+    const [leader] = isDue ? this.#leaders : [];
+    const aimed = leader === undefined ? undefined : timer.nemesis.depose?.(leader, view, timer.previous);
+    const op = aimed ?? timer.nemesis.next(view, timer.previous, random);
     if (op !== undefined) timer.previous = op;
     this.#followUpMs = op && timer.nemesis.followUpMs?.(op);
     return op;
