@@ -28,7 +28,7 @@ const sharing = [
   'bench/{checker,histories,transactions}/*',
   'harness/campaign/{campaign,journal,tested-code}',
   'harness/cli/{cause-steps,causes,explaining,harder-search,headlines,help,inspect-node,known-answers,other-tools}',
-  'harness/cli/{progress,regressions,replay-kinds,same-verdict,series,unchecked}',
+  'harness/cli/{one-screen,progress,regressions,replay-kinds,same-verdict,series,unchecked}',
   'harness/cli/commands/{bugs,diff,inspect,report,shrink}',
   'harness/{explain/story,generators/laws,report/formats/formats}',
   'harness/runner/{coverage,determinism,fail-fast,new-old-inversion,run-writer,script,survival}',

@@ -98,7 +98,8 @@ async function payments(): Promise<void> {
       for (const [at, bin] of bins.entries()) {
         const place = { project: copyOf('examples/payments'), unit };
         const failed = await harness([bin, 'test', '--target', 'target.yaml', '--seed', seed, ...flags], place);
-        const isExplained = failed.exitCode === 1 && /insert into payments/.test(failed.stdout);
+        const told = await harness([bin, 'inspect', '--no-shrink', '--verbose'], place);
+        const isExplained = failed.exitCode === 1 && /insert into payments/.test(told.stdout);
         failures[at]?.push(isExplained ? failed.cost : 'none');
         cpSync(join(place.project, 'repaired'), place.project, {
           recursive: true,

@@ -1,8 +1,11 @@
 /** Tests the times of decisions: the interval, the independence of nemeses, and a runner that is late. */
+import { isDeepStrictEqual } from 'node:util';
 import { expect, test } from 'vitest';
 import { randomOf } from '../harness/core/random.ts';
 import { secondsToNs } from '../harness/core/time.ts';
+import { fieldsOf } from './decision.ts';
 import { parseNemeses } from './index.ts';
+import { isolate } from './partition-shapes.ts';
 import { RandomFaultSchedule } from './schedule.ts';
 
 const intervalNs = secondsToNs(10);
@@ -76,4 +79,27 @@ test('refuses an interval that is not positive', () => {
       RangeError,
     );
   }
+});
+
+/** Whether a run of a minute isolates n2 for at least half an interval. `leaderAt` gets the number of the decision. */
+function isolatesN2(nemesis: string, seed: number, leaderAt: (decision: number) => string): boolean {
+  const nodes = ['n1', 'n2', 'n3', 'n4', 'n5'];
+  const schedule = new RandomFaultSchedule({
+    nemeses: parseNemeses(nemesis),
+    intervalSeconds: 5,
+    random: randomOf(seed),
+  });
+  for (let at = 0, fault = schedule.peek(); fault && fault.timeNs <= secondsToNs(57.5); at++, fault = schedule.peek()) {
+    const op = fault.decide({ nodes, up: nodes, paused: [], clients: [], primaries: [leaderAt(at)] });
+    if (op && isDeepStrictEqual(fieldsOf(op).grudge, isolate(nodes, ['n2']))) return true;
+    schedule.take(0);
+  }
+  return false;
+}
+
+test('random partitions isolate a leader that none of them has replaced, with every seed', () => {
+  const seeds = Array.from({ length: 200 }, (_, seed) => seed);
+  expect(seeds.filter((seed) => !isolatesN2('partition', seed, () => 'n2'))).toEqual([]);
+  expect(seeds.every((seed) => isolatesN2('partition', seed, (at) => (at === 1 ? 'n1' : 'n2')))).toBe(false);
+  expect(seeds.some((seed) => isolatesN2('partition:halves', seed, () => 'n2'))).toBe(false);
 });

@@ -11,6 +11,7 @@ import { shortPlans } from '../campaign/short-plans.ts';
 import { ProgramMistake, UserError } from '../core/errors.ts';
 import type { TestPlan } from '../plan/plan.ts';
 import type { ShortRuns, TestResult } from '../runner/result.ts';
+import { isMadeUpFor, type Served } from '../runner/tested.ts';
 import { overturns } from '../runner/verdict/checklist.ts';
 import { runMany, type Task } from '../search/engine.ts';
 import { outcomeWithAnyVictim, runPool } from '../search/run-pool.ts';
@@ -43,6 +44,7 @@ export async function makeShortRuns(
     faults: 0,
   };
   const pool = runPool(options.jobs ?? 1);
+  const served: Served[] = [];
   let work = 0;
   try {
     for await (const finished of runMany(tasksOf(first.plan, options), { pool, signal, lookahead: 2 * pool.jobs })) {
@@ -60,6 +62,9 @@ export async function makeShortRuns(
       if (outcome?.result && overturns(outcome.result, first))
         return { shortRuns: { ...counts, ...(outcome.valid !== false && { isLast: true }) }, failure: outcome.result };
       counts[outcome && outcomeWithAnyVictim(outcome).valid === true ? 'valid' : 'unknown']++;
+      const tested = outcome?.valid === true ? outcome.result?.tested : undefined;
+      if (tested?.served !== undefined && tested.warning === undefined) served.push(tested.served);
+      if (first.tested !== undefined && isMadeUpFor(first.tested, served)) counts.servedEnough = true;
       const because = outcome === undefined ? Object(finished.error).message : doubtIn(outcome)?.because;
       if (because !== undefined) counts.doubt ??= { because, replay: options.replayOf(task.plan) };
       work += outcome?.result === undefined ? budget / 4 : workOf(target, outcome.result);

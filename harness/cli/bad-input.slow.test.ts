@@ -17,7 +17,7 @@ test.each<[typed: string, ...parts: (string | RegExp)[]]>([
     'tset',
     'unknown command tset (did you mean test?); available: test, inspect, replay, check, init, campaign, accept, trends, report, serve, shrink, debug, diff, export, list, compare, bugs, verdicts, maelstrom, doctor, clean, completion',
   ],
-  ['--nemsis partition', 'unknown flag --nemsis; run harness --help to see all flags'],
+  ['--nemsis partition', 'unknown flag --nemsis; run harness --help --verbose to see all flags'],
   ['test --nemsis partition', 'unknown flag --nemsis (did you mean --nemesis?); run harness test --help'],
   ['test --nemesis-intervall 3', 'unknown flag --nemesis-intervall (did you mean --nemesis-interval?)'],
   ['test --timeLimit 3', 'unknown flag --timeLimit (did you mean --time-limit?)'],

@@ -19,6 +19,7 @@ import { OUTCOME_FLAGS } from './campaign-outcome.ts';
 import { CONFIG_FLAGS, type Flag, type Flags, type Input, OUTPUT_FLAGS, STORE_FLAG } from './command.ts';
 import type { Values } from './config.ts';
 import { environmentFlags, environmentOptionsFrom, flagOfRow, pathFrom, runOptionsFrom } from './option-flags.ts';
+import { namedSettings } from './plan-flags.ts';
 import { defaultSeed, JOBS_FLAG } from './shared-flags.ts';
 
 const of = (group: string, describe: string, more: Partial<Flag> = {}): Flag => {
@@ -181,15 +182,9 @@ function settingsIn(values: Values, { target = [] }: EntryRequest): Pick<EntryRe
   const named = target.filter((name) => isTargetFile(name) || isBuiltIn(name));
   for (const name of named.flatMap((one) => Object.keys(targetNamed(one).settings))) {
     const isSetting = !(name in CAMPAIGN_FLAGS || name in SESSION_FLAGS);
-    if (isSetting && values.has(name)) settings.set(name, [...values.list(name)]);
+    if (isSetting && values.ofSettings.has(name)) settings.set(name, [...values.ofSettings.list(name)]);
   }
-  for (const text of values.list('setting')) {
-    const [, name, value] = /^([^=]+)=(.+)$/.exec(text) ?? [];
-    if (name === undefined || value === undefined) {
-      throw new UserError(`--setting must be a name and a value, such as consistency=strong, got ${text}`);
-    }
-    settings.set(name, [...(settings.get(name) ?? []), value]);
-  }
+  for (const [name, texts] of namedSettings(values)) settings.set(name, [...(settings.get(name) ?? []), ...texts]);
   return settings.size === 0 ? {} : { settings: Object.fromEntries(settings) };
 }
 

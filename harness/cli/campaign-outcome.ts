@@ -21,12 +21,13 @@ import { duration, printable } from '../core/wording.ts';
 import { EFFORT, EFFORT_TIME, hasCause } from '../explain/cause-search.ts';
 import { targetNameIn } from '../plan/test.ts';
 import { LINE_EVERY_MS } from '../report/campaign/progress.ts';
-import { type CampaignReport, campaignSummary } from '../report/campaign/summary.ts';
+import type { CampaignReport } from '../report/campaign/summary.ts';
 import { CI_FLAGS, CiOutputs } from './ci-outputs.ts';
 import { exitCodeOf, type Flags, type Session } from './command.ts';
 import type { Values } from './config.ts';
 import { EXIT } from './io.ts';
 import { writableDirectory, writeOutput } from './output-file.ts';
+import { printCampaign } from './print-result.ts';
 
 export const MAX_STORED = 10;
 const MAX_EXTRA_MINUTES = 10_000;
@@ -183,7 +184,7 @@ export async function finishCampaign(
     interrupted,
   };
   const report = { ...all, resume };
-  session.print(campaignSummary(report, session));
+  printCampaign(report, session);
   session.printJson(all as unknown as Json);
   const { writeCampaignPage } = await import('../report/campaign/page.ts');
   outputs.attempt(() => {

@@ -76,7 +76,7 @@ test.each(releasesWith('project'))('a campaign of the release %s opens with its 
     { findings: [{ failing, replay: 'npx harness test', run: '/gone/a/b', shrunk: null, regression: null }] },
     release,
   );
-  expect(await harness('inspect night')).toMatchObject({
+  expect(await harness('inspect night --verbose')).toMatchObject({
     code: 0,
     out: expect.stringMatching(/campaign night.*Stale read/s),
   });

@@ -19,6 +19,8 @@ export interface Command {
   readonly positional?: Positional;
   readonly subcommands?: readonly Command[];
   readonly flags: Flags;
+  /** The flags that its short help shows. Default: all that fit. */
+  readonly commonFlags?: readonly string[];
   /**
    * Adds a flag for each setting of the target file that `--target` names. With `if free` it may name several, and a
    * setting that has the name of another flag is left out.
@@ -55,6 +57,9 @@ export interface Input {
 export interface Session extends Canvas {
   readonly io: Io;
   readonly isJson: boolean;
+  readonly isVerbose: boolean;
+  /** The rows of the screen that `print` and `warn` have filled so far. */
+  rowsUsed(): number;
   /** Prints text on stdout. Does nothing with --json. */
   print(text: string): void;
   /** Prints the result as one JSON object on stdout. Does nothing without --json. */
@@ -101,6 +106,15 @@ export const OUTPUT_FLAGS = {
   'no-color': {
     group: 'Output:',
     describe: 'Print without colours, as if NO_COLOR were set',
+    isSwitch: true,
+    isConfigurable: false,
+  },
+} as const satisfies Flags;
+
+export const VERBOSE_FLAG = {
+  verbose: {
+    group: 'Output:',
+    describe: 'Print all details, also if they do not fit on one screen',
     isSwitch: true,
     isConfigurable: false,
   },

@@ -110,7 +110,7 @@ function valuesOf(config: object, source: Source, known: readonly string[]): Rea
   for (const [key, value] of Object.entries(config)) {
     const flag = key.replaceAll(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
     if (!known.includes(flag)) {
-      const text = `unknown option ${key}${didYouMean(flag, known)}; run harness test --help to see most options`;
+      const text = `unknown option ${key}${didYouMean(flag, known)}; run harness test --help --verbose to see most options`;
       throw errorAt(source, { path: [key], text, isUnknown: true });
     }
     if (values.has(flag)) throw new UserError(`${file}: ${flag} is set twice, in two spellings`);

@@ -8,7 +8,7 @@ const sandbox = new Sandbox();
 const FAILING = 'test --bug answered-before-replication --nodes 3 --time-limit 2 --seed 1 --fail-fast';
 
 test('tells the cause after the verdict, and inspect reads it from the run', async () => {
-  const { code, out, err } = await sandbox.run(FAILING, { isExplained: true });
+  const { code, out, err } = await sandbox.run(`${FAILING} --verbose`, { isExplained: true });
   // On a busy machine, shrinking takes long enough to be announced.
   expect({ code, err }).toEqual({ code: 1, err: expect.stringMatching(/^(?:.*--no-shrink skips this\n)?$/) });
   expect(out).toMatch(/^INVALID [\s\S]+\n\nWhy it happened\n {2}\w[\s\S]+\n\nOperations {2}[\s\S]+\nReplay /);
@@ -34,7 +34,7 @@ test('tells the cause after the verdict, and inspect reads it from the run', asy
 test('tells the cause once for several runs that fail in the same way', async () => {
   // With --fail-fast the first failure would end the series.
   const typed = FAILING.replace('--seed 1', '--seed 1 --test-count 3').replace(' --fail-fast', '');
-  const { out } = await sandbox.run(typed, { isExplained: true });
+  const { out } = await sandbox.run(`${typed} --verbose`, { isExplained: true });
   const { result } = await sandbox.json<Series>(typed, { isExplained: true });
   const explained = result.failures.filter(({ steps }) => steps !== undefined);
   expect(result.failures.length).toBeGreaterThan(explained.length);

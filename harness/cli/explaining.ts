@@ -25,7 +25,10 @@ export const searchContextOf = (session: Session, { isOptional = false } = {}): 
   showProgress() {
     const progress = new Progress(session);
     const isSilent = isOptional && session.io.bar === undefined && !session.isJson;
-    const note = isSilent ? setTimeout(() => session.warn(STILL_SHRINKING), SILENCE_MS).unref() : undefined;
+    // Not counted as a row, because the result must not depend on the time. Without a terminal, no prompt needs the last row.
+    const note = isSilent
+      ? setTimeout(() => session.io.stderr.write(`${STILL_SHRINKING}\n`), SILENCE_MS).unref()
+      : undefined;
     return {
       update: ({ pass, size, spent }) =>
         progress.update(`without ${pass}: ${size.operations} operations, ${size.faults} faults`, spent, 1),

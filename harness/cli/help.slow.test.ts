@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { nemesisNames, shapesOf } from '../../nemesis/index.ts';
-import { Sandbox } from '../testing/cli.ts';
+import { rowsOnScreen, Sandbox } from '../testing/cli.ts';
 import { inGate } from '../testing/rows.ts';
 import { commands } from './main.ts';
 
@@ -10,17 +10,24 @@ const sandbox = new Sandbox();
 
 describe('harness --help', () => {
   test('lists the commands in their groups, and a first example', async () => {
-    const { code, out, err } = await sandbox.run('--help');
+    const { code, out, err } = await sandbox.run('--help --verbose');
     expect({ code, err }).toEqual({ code: 0, err: '' });
-    const groups = out.split('\n\n').slice(2, -2);
+    const groups = out.split('\n\n').slice(1, -2);
     expect(groups.map((text) => text.match(/^\S.+|(?<=^ {2})\w+/gm)?.join(' '))).toEqual([
-      'Find and explain bugs: test inspect replay check init',
-      'Search every night: campaign accept trends',
+      'Find and explain bugs: test inspect campaign replay check init',
+      'Track known bugs: accept trends',
       'Study a run: report serve shrink debug diff export',
       'Study targets: list compare bugs verdicts maelstrom',
       'Set up this machine: doctor clean completion',
     ]);
     expect(out).toMatch(/To get started:\n {2}harness test --nemesis partition\n$/);
+  });
+
+  test('names all commands on one screen, the daily ones first', async () => {
+    const { out } = await sandbox.run('--help');
+    expect(rowsOnScreen(out)).toBeLessThan(30);
+    expect(out.match(/(?<=^ {2})\w+/gm)?.slice(0, 3)).toEqual(['test', 'inspect', 'campaign']);
+    for (const { name } of commands) expect(out).toContain(` ${name}`);
   });
 
   test('prints the version', async () => {
@@ -53,8 +60,15 @@ test('docs/nightly.md uses existing flags', () => {
 });
 
 describe.each(all.map((command) => [command.name, command] as const))('harness %s --help', (name, command) => {
+  test('shows its common flags on one screen, and says how to see all', async () => {
+    const { out } = await sandbox.run(`${name} --help`);
+    expect(rowsOnScreen(out)).toBeLessThan(30);
+    for (const flag of command.commonFlags ?? []) expect(out).toContain(`\n  --${flag} `);
+    expect(out).toMatch(new RegExp(`harness ${name} --help --verbose\n$`));
+  });
+
   test('shows every flag in its group, and every example', async () => {
-    const { code, out } = await sandbox.run(`${name} --help`);
+    const { code, out } = await sandbox.run(`${name} --help --verbose`);
     expect(code).toBe(0);
     const lines = out.split('\n');
     for (const [flag, { group, isHidden }] of Object.entries(command.flags)) {
@@ -75,7 +89,7 @@ describe.each(all.map((command) => [command.name, command] as const))('harness %
     [80, 80],
     [200, 80],
   ])('in a terminal of %i columns no line is longer than %i', inGate(23), async (columns, widest) => {
-    for (const typed of [`${name} --help`, '--help']) {
+    for (const typed of [`${name} --help`, `${name} --help --verbose`, '--help']) {
       const { out } = await sandbox.run(typed, { columns });
       const tooLong = out.split('\n').filter((line) => line.length > widest);
       // A flag is never separated from its value.
@@ -84,7 +98,7 @@ describe.each(all.map((command) => [command.name, command] as const))('harness %
   });
 
   test('shows its own argument, and not that of its parent command', async () => {
-    const { out } = await sandbox.run(`${name} --help`);
+    const { out } = await sandbox.run(`${name} --help --verbose`);
     const [, positionals = ''] = /^Positionals:\n([\s\S]*?)\n\n/m.exec(out) ?? [];
     const names = [...positionals.matchAll(/^ {2}(\w+)/gm)].map(([, word]) => word);
     expect(names).toEqual(command.positional === undefined ? [] : [command.positional.name]);

@@ -128,7 +128,7 @@ describe('a crash of the harness', () => {
         replay: `npx harness test --seed ${seed} --workload crashing --time-limit 30`,
       })),
     );
-    const { out } = await sandbox.run(`${typed} --test-count 2`);
+    const { out } = await sandbox.run(`${typed} --test-count 2 --verbose`);
     expect(out).toMatch(/^CRASHED {2}seed 3\n/);
   });
 

@@ -33,8 +33,8 @@ import { runParsed } from './run-parsed.ts';
 
 /** In the order of --help: the daily commands come first. */
 const GROUPS = {
-  'Find and explain bugs:': [test, inspect, replay, check, init],
-  'Search every night:': [campaign, accept, trends],
+  'Find and explain bugs:': [test, inspect, campaign, replay, check, init],
+  'Track known bugs:': [accept, trends],
   'Study a run:': [report, serve, shrink, debug, diff, exportRun],
   'Study targets:': [list, compare, bugs, verdicts, maelstrom],
   'Set up this machine:': [doctor, clean],

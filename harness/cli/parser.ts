@@ -1,5 +1,5 @@
 /**
- * Parses the command line into a command and its values. yargs splits the arguments, prints the help and writes the
+ * Parses the command line into a command and its values. yargs splits the arguments, prints the full help of a command and writes the
  * completion script. Unknown flags and surplus arguments are refused here instead, so that the message can suggest the
  * nearest known name.
  */
@@ -10,9 +10,9 @@ import { UserError } from '../core/errors.ts';
 import { didYouMean } from '../core/input.ts';
 import { loadTargetFile } from '../definitions/loaded.ts';
 import { isTargetFile } from '../definitions/target-files.ts';
-import { commandLine, paragraph } from '../report/layout.ts';
 import { BUILT_IN_FLAGS, type Command, type Flag, type Flags, type Input } from './command.ts';
 import { type Config, isBlank, loadConfig, type Typed, Values } from './config.ts';
+import { COMPLETION, examplesOf, generalHelp, shortHelp, usageOf } from './help.ts';
 import type { Io } from './io.ts';
 import { withOwnSettings, withSettingsOf } from './plan-flags.ts';
 import { widthOf } from './session.ts';
@@ -25,10 +25,6 @@ export type Parsed =
 
 /** The completion script calls the program with this flag to get suggestions. */
 const COMPLETING = '--get-yargs-completions';
-const COMPLETION = {
-  name: 'completion',
-  summary: 'Print a shell completion script; install it with harness completion >> ~/.bashrc',
-};
 
 export async function parse(
   words: readonly string[],
@@ -41,7 +37,16 @@ export async function parse(
   let chosen: { command: Command; argv: Typed & { readonly _: readonly unknown[] } } | undefined;
   const parser = yargsFor(version, widthOf(io));
   const isCompleting = words.includes(COMPLETING);
-  const drawing = { isCompleting, mayShowHelp: words.some((word) => word.includes('help')), width: widthOf(io) };
+  const isVerbose = words.includes('--verbose');
+  let named: Command | undefined;
+  const drawing: Drawing = {
+    isCompleting,
+    mayShowHelp: isVerbose && words.some((word) => word.includes('help')),
+    width: widthOf(io),
+    onNamed(command) {
+      named = command;
+    },
+  };
   const hasList = commands.some(({ name, positional }) => name === words[0] && positional?.isList);
   for (const one of commands) {
     addCommand(parser, one, drawing, (command, argv) => {
@@ -49,13 +54,16 @@ export async function parse(
     });
   }
   parser.completion(COMPLETION.name, isCompleting && COMPLETION.summary);
-  const withCommands = (help: string): string => help.replace(COMMAND_LIST, () => commandList(commands, drawing.width));
   let text = '';
   const masked = words.map((word) => (hasList && word === '-' ? DASH : word));
   const argv = await parser.parseAsync(masked, {}, (error, _argv, output) => {
     if (error) throw error;
-    text = withCommands(output);
+    text = output;
   });
+  if (text !== '' && argv.help === true && !isCompleting) {
+    if (named === undefined) return { kind: 'text', text: generalHelp(commands, drawing.width, isVerbose) };
+    if (!isVerbose) return { kind: 'text', text: shortHelp(named, drawing.width) };
+  }
   // yargs escapes colons in suggestions for every shell, but only zsh understands the escapes.
   const isZsh = /zsh/.test(`${io.env.SHELL} ${io.env.ZSH_NAME}`);
   if (text !== '') return { kind: 'text', text: isCompleting && !isZsh ? text.replaceAll('\\:', ':') : text };
@@ -64,7 +72,7 @@ export async function parse(
   const [name] = argv._;
   if (name === undefined) {
     refuseUnknown(argv, [], 'harness');
-    return { kind: 'nothing', text: withCommands(await parser.getHelp()) };
+    return { kind: 'nothing', text: generalHelp(commands, drawing.width, false) };
   }
   const names = [...commands, COMPLETION].map((command) => command.name);
   if (isBlank(String(name))) throw new UserError(`the command is empty; available: ${names.join(', ')}`);
@@ -179,7 +187,7 @@ function refuseUnknown(argv: Typed, known: readonly string[], where: string): vo
   // No suggestion for a single letter, because every name is similar to it.
   const nearest = unknown.length === 1 ? '' : didYouMean(unknown, [...known, 'help', 'version']);
   throw new UserError(
-    `unknown flag ${dashes}${unknown}${nearest.replace('mean ', 'mean --')}; run ${where} --help to see all flags`,
+    `unknown flag ${dashes}${unknown}${nearest.replace('mean ', 'mean --')}; run ${where} --help --verbose to see all flags`,
   );
 }
 
@@ -191,9 +199,10 @@ function addCommand(to: Argv, command: Command, drawing: Drawing, onChosen: OnCh
   const usage = usageOf(command).slice(command.name.lastIndexOf(' ') + 1);
   to.command({
     command: usage,
-    // `commandList` shows the commands that have a group.
+    // `generalHelp` shows the commands that have a group.
     describe: (drawing.isCompleting || command.group === undefined) && command.summary,
     builder: (of) => {
+      drawing.onNamed(command);
       for (const subcommand of command.subcommands ?? []) addCommand(of, subcommand, drawing, onChosen);
       return describeCommand(of, command, drawing);
     },
@@ -207,14 +216,13 @@ interface Drawing {
   /** yargs lays out the help of every command that it runs, which is slow unless the flags are hidden. */
   readonly mayShowHelp: boolean;
   readonly width: number;
+  /** Called with the command that was typed, and then with its subcommand, also if only the help is shown. */
+  onNamed(command: Command): void;
 }
 
 function yargsFor(version: string, width: number): Argv {
   return yargs()
     .scriptName('harness')
-    .usage(
-      `harness <command> [options]\n\nTests whether a distributed system keeps its promises under faults.\n${COMMAND_LIST}`,
-    )
     .parserConfiguration({
       'parse-numbers': false,
       'parse-positional-numbers': false,
@@ -230,27 +238,7 @@ function yargsFor(version: string, width: number): Argv {
     .exitProcess(false)
     .fail((message, error) => {
       throw error ?? new UserError(message);
-    })
-    .epilogue('Run harness <command> --help for more. To get started:\n  harness test --nemesis partition');
-}
-
-/** Stands for the list in the help, because yargs has only one heading for commands, and removes the indents of a text. */
-const COMMAND_LIST = '{commands}';
-
-function commandList(commands: readonly Command[], width: number): string {
-  const all = [...commands, { ...COMPLETION, group: commands.at(-1)?.group }];
-  const indent = Math.max(...all.map(({ name }) => name.length)) + 4;
-  const lines = all.flatMap(({ name, summary, group }, at) => [
-    ...(group === all[at - 1]?.group ? [] : ['', group]),
-    `  ${name}`.padEnd(indent) + paragraph(summary, width, indent).trimStart(),
-  ]);
-  return lines.join('\n');
-}
-
-export function usageOf({ name, positional }: Command): string {
-  if (positional === undefined) return name;
-  const word = `${positional.name}${positional.isList ? '..' : ''}`;
-  return positional.ifMissing === undefined ? `${name} [${word}]` : `${name} <${word}>`;
+    });
 }
 
 /** Declares the argument and the flags of a command, so that yargs can print help and complete words in the shell. */
@@ -276,14 +264,6 @@ function describeCommand(of: Argv, command: Command, drawing: Drawing): Argv {
   for (const [flag, about] of Object.entries(flags)) of.option(flag, optionOf(about, drawing));
   of.group(['help', 'version'], 'Output:');
   return of;
-}
-
-/** Formats the examples. yargs would print them in two columns and break long command lines in the middle. */
-function examplesOf({ name, examples }: Command, width: number): string {
-  const lines = examples.map(([line, purpose]) => {
-    return `  ${purpose}:\n${commandLine(`harness ${name} ${line}`.trim(), width, 4)}`;
-  });
-  return ['Examples:', ...lines].join('\n');
 }
 
 function optionOf({ group, describe, isSwitch, isHidden, fallback, values }: Flag, drawing: Drawing): Options {

@@ -24,8 +24,8 @@ import type { Targeted } from '../plan/test.ts';
 import { workloads } from '../workloads/index.ts';
 import { kinds, settingText } from './catalogue.ts';
 import type { Command, Flag, Flags } from './command.ts';
-import { BUILT_IN_FLAGS } from './command.ts';
-import type { Values } from './config.ts';
+import { BUILT_IN_FLAGS, VERBOSE_FLAG } from './command.ts';
+import { Values } from './config.ts';
 import { environmentFlags, environmentOptionsFrom, flagOfRow, runOptionsFrom } from './option-flags.ts';
 import { defaultSeed } from './shared-flags.ts';
 
@@ -44,16 +44,34 @@ export const settingFlags = (target: Pick<Target, 'name' | 'settings'>): Flags =
  * Reads each value as the chosen target declares it. Settings of other targets are passed on as text, so that the plan
  * can refuse them and name the target that has them.
  */
-export function settingsFrom(
-  { ofSettings: values }: Values,
-  target: Target,
-  otherFlags: readonly string[] = [],
-): Settings {
-  const settings: { [name: string]: string | number } = {};
-  for (const name of new Set([...Object.keys(target.settings), ...knownSettings().keys()])) {
+export function settingsFrom(given: Values, target: Target, otherFlags: readonly string[] = []): Settings {
+  const named = namedSettings(given);
+  for (const [name, { length }] of named) {
+    const isFlag = name in target.settings && given.ofSettings.has(name) && given.origin(name) === undefined;
+    if (length > 1 || isFlag)
+      throw new UserError(`the setting ${name} is given more than once: give one value, or use harness campaign`);
+  }
+  const values = given.ofSettings.overriddenBy(
+    new Values(Object.fromEntries([...named].map(([name, [text]]) => [name, text]))),
+  );
+  const settings = new Map<string, string | number>();
+  for (const name of new Set([...Object.keys(target.settings), ...knownSettings().keys(), ...named.keys()])) {
     if (otherFlags.includes(name)) continue;
     const value = target.settings[name]?.kind === 'whole' ? values.number(name) : values.text(name);
-    if (value !== undefined) settings[name] = value;
+    if (value !== undefined) settings.set(name, value);
+  }
+  return Object.fromEntries(settings);
+}
+
+/** The values of each `--setting name=value`, by their name. */
+export function namedSettings(values: Values): ReadonlyMap<string, readonly string[]> {
+  const settings = new Map<string, readonly string[]>();
+  for (const text of values.list('setting')) {
+    const [, name, value] = /^([^=]+)=(.+)$/.exec(text) ?? [];
+    if (name === undefined || value === undefined) {
+      throw new UserError(`--setting must be a name and a value, such as consistency=strong, got ${text}`);
+    }
+    settings.set(name, [...(settings.get(name) ?? []), value]);
   }
   return settings;
 }
@@ -207,10 +225,14 @@ function targetIn(words: readonly string[]): string | undefined {
   return word === '--target' ? words[at + 1] : word?.slice('--target='.length);
 }
 
+/** `--verbose` is newer than the flags for settings, so a setting of that name keeps its flag. */
 function withFreeSettingsOf(target: Target, command: Command): Command {
   const free = Object.entries(settingFlags(target))
-    .filter(([name]) => !BUILT_IN_FLAGS.includes(name) && !(name in command.flags))
-    .map(([name, flag]) => [name, { ...flag, isConfigurable: false }]);
+    .filter(([name]) => !BUILT_IN_FLAGS.includes(name) && (!(name in command.flags) || name in VERBOSE_FLAG))
+    .map(([name, flag]) => [
+      name,
+      { ...flag, isConfigurable: false, ...(name in command.flags && { isReplacement: true }) },
+    ]);
   return { ...command, flags: { ...command.flags, ...Object.fromEntries(free) } };
 }
 

@@ -81,8 +81,8 @@ export function runProgress(progress: Progress): (at: RunProgress) => void {
   };
 }
 
-/** Prints one line for each step of a deployment, with the time that it took. */
-export function stepList({ io, isJson }: Session): OnStep {
+/** Prints one line for each step of a deployment, with the time that it took. Only --verbose keeps the lines. */
+export function stepList({ io, isJson, isVerbose }: Session): OnStep {
   const { bar } = io;
   // Draws one step after the other, so that their lines do not mix.
   let last: Promise<void> = Promise.resolve();
@@ -90,15 +90,20 @@ export function stepList({ io, isJson }: Session): OnStep {
     // The caller of the step handles its error. This handler only prevents an unhandled rejection.
     over.catch(() => undefined);
     if (bar === undefined || isJson) return;
-    last = last.then(() => draw(title, over, bar)).catch(() => undefined);
+    last = last.then(() => draw(title, over, bar, isVerbose)).catch(() => undefined);
   };
 }
 
-async function draw(title: string, over: Promise<void>, terminal: NodeJS.WritableStream): Promise<void> {
+async function draw(
+  title: string,
+  over: Promise<void>,
+  terminal: NodeJS.WritableStream,
+  stays: boolean,
+): Promise<void> {
   const { Listr, ListrLogger, PRESET_TIMER, ProcessOutput } = await import('listr2');
   const stream = terminal as NodeJS.WriteStream;
   const logger = new ListrLogger({ processOutput: new ProcessOutput(stream, stream) });
-  const rendererOptions = { logger, timer: PRESET_TIMER };
+  const rendererOptions = { logger, timer: PRESET_TIMER, clearOutput: !stays };
   const list = new Listr([{ title, task: () => over }], { registerSignalListeners: false, rendererOptions });
   await list.run();
 }

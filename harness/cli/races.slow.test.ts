@@ -71,7 +71,7 @@ describe.skipIf(reason).for([
 
   test('each race has its headline, reproduction and episode', { ...inGate(1), timeout }, async () => {
     writeTarget('none');
-    const { stdout, exitCode } = await harness(run);
+    const { stdout, exitCode } = await harness(`${run} --verbose`);
     expect(exitCode).toBe(1);
     expect(stdout.replaceAll(/\s+/g, ' ')).toMatch(
       /race 1 of 2 Race of deposit and deposit leaves data.*race 2 of 2 Race of tag and tag ends in an error[^.]*duplicate key.* Episodes .*reproduction-2\.json/,

@@ -18,6 +18,7 @@ import { count, printable } from '../core/wording.ts';
 import { EFFORT } from '../explain/cause-search.ts';
 import { bugCounts } from '../report/campaign/bug-text.ts';
 import { bugCase, bugsMarkdown, unreadableCase } from '../report/campaign/ci.ts';
+import { bugLine, bugParts } from '../report/campaign/screen.ts';
 import { bugsLines, campaignWord, colouredWord } from '../report/campaign/summary.ts';
 import { escaped } from '../report/formats/markdown.ts';
 import { validityOf } from '../runner/verdict/checklist.ts';
@@ -26,6 +27,7 @@ import { CiOutputs } from './ci-outputs.ts';
 import { exitCodeOf, type Input, type Session } from './command.ts';
 import { EXIT } from './io.ts';
 import { writableStoreOf } from './output-file.ts';
+import { printScreen } from './print-result.ts';
 import { Progress } from './progress.ts';
 
 export async function replayMany(
@@ -65,9 +67,9 @@ export async function replayMany(
   ];
   // People know these bugs by their files.
   const named = bugs.map((bug) => ({ ...bug, name: bug.file ?? bug.name, file: null }));
-  session.print(
-    [...bugsLines(named, session), '', `${colouredWord(word, session.style)}  ${title}`].join('\n').trimStart(),
-  );
+  const ending = ['', `${colouredWord(word, session.style)}  ${title}`];
+  if (session.isVerbose) session.print([...bugsLines(named, session), ...ending].join('\n').trimStart());
+  else printScreen([...bugParts(named, session), '', ...named.map((bug) => bugLine(bug, session)), ...ending], session);
   session.printJson(result as unknown as Json);
   const cases = [
     ...named.map((bug) => bugCase(bug, 'harness.replay')),

@@ -152,6 +152,8 @@ Replay        npx harness test --seed 9007199254740991 \\
                 --nemesis partition:majorities-ring,clock:strobe,packet:loss \\
                 --nemesis-interval 0.25 --bug overwritten-entry-acknowledged \\
                 --nodes 64 --concurrency 1000 --rate 12345.5
+
+Verdict       VALID: no violation in 1 run
 `);
 });
 

@@ -26,7 +26,11 @@ export async function runParsed(words: readonly string[], io: Io, parse: () => P
       return EXIT.badArguments;
     }
     const { command, input } = parsed;
-    const session = sessionOf(io, { isJson, isPlain: input.values.isOn('no-color') });
+    const session = sessionOf(io, {
+      isJson,
+      isPlain: input.values.isOn('no-color'),
+      isVerbose: input.values.isOn('verbose'),
+    });
     const code = await command.run(input, session);
     return interruptedExitCode(io.interrupted) ?? code;
   } catch (error) {

@@ -32,7 +32,7 @@ describe('a series', () => {
     expect(result.virtualMs).toBeGreaterThanOrEqual(3000);
     expect(runsIn('store')).toEqual([]);
     const { out } = await sandbox.run('test --time-limit 1 --seed 10 --test-count 3');
-    expect(out).toMatch(/^VALID {2}3 runs: 3 valid, 0 invalid, 0 unknown, 0 crashed\nraft, .* seeds 10 to 12,/);
+    expect(out).toMatch(/^raft, .* seeds 10 to 12,.*\nVALID {2}3 runs: 3 valid, 0 invalid, 0 unknown, 0 crashed\n$/s);
   });
 
   test('with one violation is invalid, and stores failing runs that can be checked again', async () => {
@@ -55,7 +55,9 @@ describe('a series', () => {
   });
 
   test('prints every failing run, and then the totals', async () => {
-    const { code, out } = await sandbox.run('test --nemesis kill:none --time-limit 1 --seed 1 --test-count 2');
+    const { code, out } = await sandbox.run(
+      'test --nemesis kill:none --time-limit 1 --seed 1 --test-count 2 --verbose',
+    );
     expect(code).toBe(2);
     expect(out).toMatch(
       /^UNKNOWN {2}seed 1 {2}nemesis: (?:.*\n)+? {2}Stored\s+\S+-1\n {2}Replay +npx harness test --seed 1 (?:.*\n)+UNKNOWN {2}seed 2 /,
@@ -90,7 +92,7 @@ describe('a series', () => {
     const { code, out } = await sandbox.run('test --time-limit 1 --test-count 5000', { interrupted, bar });
     expect(code).toBe(130);
     expect(out).toMatch(
-      /^VALID {2}(\d+) runs?: \1 valid, 0 invalid, 0 unknown, 0 crashed, interrupted after\s\1\sof\s5,000/,
+      /\nVALID {2}(\d+) runs?: \1 valid, 0 invalid, 0 unknown, 0 crashed, interrupted after\s\1\sof\s5,000/,
     );
   });
 });

@@ -7,11 +7,21 @@ import { ClientMistake, StartFailure, UserError } from '../core/errors.ts';
 import type { Json } from '../core/json.ts';
 import { count, duration, number, speed } from '../core/wording.ts';
 import { causeFields } from '../explain/cause/steps.ts';
+import { shellPath } from '../explain/story.ts';
 import type { TestPlan } from '../plan/plan.ts';
 import { causeText } from '../report/cause.ts';
 import { type Canvas, labelled, labelledCommand, labelledPath, paragraph, verdictWord } from '../report/layout.ts';
-import { planText } from '../report/summary.ts';
-import { rowLines, serverRows, testedRows, warningLines } from '../report/tested.ts';
+import { listPart, type Parts, RANK, textPart } from '../report/screen.ts';
+import { planText, reminder } from '../report/summary.ts';
+import {
+  rowLines,
+  serverRows,
+  testedParts,
+  testedRows,
+  warningLines,
+  warningPart,
+  warningsOf,
+} from '../report/tested.ts';
 import { notValid, type TestResult } from '../runner/result.ts';
 import { addTested } from '../runner/tested.ts';
 import { checklistOf, crashed, undecided } from '../runner/verdict/checklist.ts';
@@ -23,6 +33,7 @@ import type { CiOutputs, Series, SeriesFailure, SeriesRun } from './ci-outputs.t
 import { exitCodeOf, type Session } from './command.ts';
 import { crashReport, guardedRun } from './crash.ts';
 import { EXIT } from './io.ts';
+import { printScreen } from './print-result.ts';
 import { Progress } from './progress.ts';
 
 interface SeriesOptions {
@@ -82,12 +93,14 @@ async function reportRuns(options: SeriesOptions, pool: RunPool, session: Sessio
     showProgress();
     if (one.failure === undefined) continue;
     progress.end();
-    session.print(failureLines(one.failure, session));
+    if (session.isVerbose) session.print(failureLines(one.failure, session));
+    else if (outcome === 'invalid' && counts.invalid === 1)
+      session.print(`${verdictWord(false, session.style)}  seed ${one.failure.seed} is the first that failed`);
     const searchedAt = performance.now();
     const cause = one.result && (await causes?.find(one.result));
     searchingMs += performance.now() - searchedAt;
     failures.push({ ...one.failure, ...(cause && causeFields(cause)) });
-    if (cause !== undefined) session.print(`${causeText(cause, session)}\n`);
+    if (cause !== undefined && session.isVerbose) session.print(`${causeText(cause, session)}\n`);
     if (plan.failFast && outcome === 'invalid') break;
     progress = new Progress(session);
   }
@@ -106,7 +119,8 @@ async function reportRuns(options: SeriesOptions, pool: RunPool, session: Sessio
     wallMs,
     interrupted: interrupted.aborted,
   };
-  session.print(seriesSummary(series, plan, session));
+  if (session.isVerbose) session.print(seriesSummary(series, plan, session));
+  else printScreen(seriesParts(series, plan, session), session);
   session.printJson(series as unknown as Json);
   await outputs?.writeSeries(series, plan, runs);
   const exitCode = hasCrashed ? EXIT.crash : exitCodeOf(valid);
@@ -237,17 +251,53 @@ export function failureLines({ seed, outcome, checker, because, run, replay }: S
   ].join('\n');
 }
 
-export function seriesSummary(series: Series, plan: TestPlan, canvas: Canvas): string {
-  const { valid, counts, virtualMs, wallMs, testCount, interrupted, tested, servers } = series;
+/** The result on one screen. Failures with a cause come first, because each of them is of another kind. */
+function seriesParts(series: Series, plan: TestPlan, canvas: Canvas): Parts {
+  const { valid, tested } = series;
+  const weightOf = ({ cause, outcome }: SeriesFailure): number =>
+    cause ? 3 : outcome === 'invalid' ? 2 : Number(outcome === 'crashed');
+  const failures = series.failures.toSorted((a, b) => weightOf(b) - weightOf(a));
+  const told = failures.map((one) => failureLines({ ...one, because: reminder(one.cause ?? one.because) }, canvas));
+  const [first] = failures;
+  return [
+    seedsText(series, plan, canvas),
+    '',
+    listPart(RANK.tested, 'further runs', told, canvas, 1),
+    warningPart(warningsOf(valid, tested), canvas),
+    ...(valid === false ? [] : [...testedParts(tested, canvas), '']),
+    failures.length > 1
+      ? textPart(
+          RANK.story,
+          labelled('Not valid', `seeds ${series.failures.map(({ seed }) => seed).join(', ')}`, canvas),
+          canvas,
+        )
+      : undefined,
+    countsText(series, canvas),
+    first?.run ? labelledCommand('Explain', `npx harness inspect ${shellPath(first.run)}`, canvas) : undefined,
+  ];
+}
+
+const seedsText = ({ testCount }: Series, plan: TestPlan, { width }: Canvas): string =>
+  paragraph(planText(plan, `seeds ${plan.seed} to ${plan.seed + testCount - 1}`), width);
+
+function countsText({ valid, counts, testCount, interrupted }: Series, canvas: Canvas): string {
   const done = Object.values(counts).reduce((sum, n) => sum + n, 0);
   const why = interrupted ? 'interrupted' : 'stopped';
   const of = done < testCount ? `, ${why} after ${number(done)} of ${number(testCount)}` : '';
   const parts = Object.entries(counts).map(
     ([outcome, n]) => `${number(n)} ${outcome === 'notStarted' ? 'not started' : outcome}`,
   );
+  return paragraph(
+    `${verdictWord(valid, canvas.style)}  ${count(done, 'runs')}: ${parts.join(', ')}${of}`,
+    canvas.width,
+  );
+}
+
+export function seriesSummary(series: Series, plan: TestPlan, canvas: Canvas): string {
+  const { valid, virtualMs, wallMs, tested, servers } = series;
   return [
-    paragraph(`${verdictWord(valid, canvas.style)}  ${count(done, 'runs')}: ${parts.join(', ')}${of}`, canvas.width),
-    paragraph(planText(plan, `seeds ${plan.seed} to ${plan.seed + testCount - 1}`), canvas.width),
+    countsText(series, canvas),
+    seedsText(series, plan, canvas),
     ...warningLines(valid, tested, canvas).map((text) => `\n${text}`),
     '',
     ...rowLines(

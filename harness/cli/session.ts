@@ -5,28 +5,41 @@
 import { hasReport } from '../../histories/store.ts';
 import { stringifyJson } from '../core/json.ts';
 import { styleOf } from '../report/layout.ts';
+import { rowsOf } from '../report/screen.ts';
 import type { TestResult } from '../runner/result.ts';
 import type { Session } from './command.ts';
-import type { Io } from './io.ts';
+import type { Io, Output } from './io.ts';
 
 /** Columns. Longer lines are hard to read. This is also the width if the output is not a terminal. */
 const MAX_WIDTH = 80;
 const MIN_WIDTH = 40;
+const MAX_COUNTED_ROWS = 60;
 
-export function sessionOf(io: Io, options: { readonly isJson: boolean; readonly isPlain: boolean }): Session {
-  const { isJson, isPlain } = options;
+export function sessionOf(
+  io: Io,
+  options: { readonly isJson: boolean; readonly isPlain: boolean; readonly isVerbose: boolean },
+): Session {
+  const { isJson, isPlain, isVerbose } = options;
+  let rows = 0;
+  const write = (output: Output, text: string): void => {
+    // Measuring is slow for long texts, and nothing more fits after them anyway.
+    if (rows < MAX_COUNTED_ROWS) rows += rowsOf(text.slice(0, MAX_COUNTED_ROWS * MAX_WIDTH), widthOf(io));
+    output.write(`${text}\n`);
+  };
   return {
     io,
     isJson,
+    isVerbose,
+    rowsUsed: () => rows,
     style: styleOf(!isPlain && isColoured(io)),
     width: widthOf(io),
     print: (text) => {
-      if (!isJson) io.stdout.write(`${text}\n`);
+      if (!isJson) write(io.stdout, text);
     },
     printJson: (value) => {
       if (isJson) io.stdout.write(`${stringifyJson(value)}\n`);
     },
-    warn: (text) => io.stderr.write(`${text}\n`),
+    warn: (text) => write(io.stderr, text),
   };
 }
 

@@ -76,6 +76,12 @@ describe('settings', () => {
   test.each<[typed: string, ...parts: (string | RegExp)[]]>([
     ['--target tuned --grip losse', '--grip must be one of firm, loose, got losse (did you mean loose?)'],
     ['--target tuned --grip magnetic', '--grip must be one of firm, loose, got magnetic'],
+    ['--target tuned --setting grip', '--setting must be a name and a value'],
+    ['--target tuned --setting grap=firm', 'has no setting grap (did you mean grip?)'],
+    ['--target tuned --setting nodes=3', 'has no setting nodes'],
+    ['--target tuned --setting ttl-ms=soon', 'must be a number, got soon'],
+    ['--target tuned --setting grip=firm --setting grip=loose', 'grip is given more than once'],
+    ['--target tuned --setting grip=firm --grip loose', 'grip is given more than once'],
     ['--target tuned --grip', '--grip needs a value'],
     ['--target tuned --grip firm --grip loose', '--grip was given 2 times: give it once'],
     ['--target tuned --ttl-ms 0', '--ttl-ms must be a whole number from 1 to 60000, got 0'],
@@ -97,6 +103,12 @@ describe('settings', () => {
     ['--target nobody --grip firm', 'unknown target nobody'],
   ])('refuses harness test %s', async (typed, ...parts) => {
     expectRefusal(await sandbox.run(`test --nodes 3 ${typed}`), ...parts);
+  });
+
+  test('can be given with --setting, which overrides a configuration file', async () => {
+    sandbox.write('harness.config.json', '{ "ttlMs": 1000 }');
+    const { result } = await sandbox.json(`test --target tuned ${SHORT} --setting grip=loose --setting ttl-ms=3000`);
+    expect(result.plan.settings).toEqual({ grip: 'loose', 'ttl-ms': 3_000 });
   });
 
   test('can be set in a configuration file, which errors name', async () => {
@@ -122,8 +134,8 @@ describe('settings', () => {
   });
 
   test('appear in the help of their target, in completions and in harness list', async () => {
-    expect((await sandbox.run('test --help')).out).not.toContain('Target settings:');
-    const { out } = await sandbox.run('test --target tuned --help');
+    expect((await sandbox.run('test --help --verbose')).out).not.toContain('Target settings:');
+    const { out } = await sandbox.run('test --target tuned --help --verbose');
     const help = out.replaceAll(/\s+/g, ' ');
     expect(help).toContain('Target settings: --grip How to hold on; one of firm, loose (tuned) [default: firm]');
     expect(help).toMatch(/How long to hold on; a number from 1 to 60000 \(tuned\) ?\[default: 5000\]/);

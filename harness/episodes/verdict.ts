@@ -41,20 +41,32 @@ export const isComplete = ({ left, strayed, doubt }: TriedGroup, { obstacles }: 
 const MAX_LINES = 12;
 
 /** One line for each group, such as `all 6 orders of pay and pay`, and then what was left out. */
-export function episodeLines(tried: TriedEpisodes, { hasAdvice } = { hasAdvice: true }): readonly string[] {
-  const { groups, groupsLeft, namesLeft = [], neverRefused = [], obstacles, isOutOfTime } = tried;
-  const more = namesLeft.length < groupsLeft ? '; ...' : '';
-  const names = namesLeft.length === 0 ? '' : `: ${namesLeft.join('; ')}${more}`;
+export const episodeLines = (tried: TriedEpisodes, { hasAdvice } = { hasAdvice: true }): readonly string[] => [
+  ...groupLines(tried),
+  ...limitLines(tried, hasAdvice),
+];
+
+export function groupLines(tried: TriedEpisodes): readonly string[] {
+  const { groups } = tried;
   const complete = groups.filter((group) => isComplete(group, tried));
   // Those with a gap matter most, so they are never among the hidden ones while a complete one is shown.
   const hidden = [...groups.filter((group) => !complete.includes(group)), ...complete].slice(MAX_LINES);
   const whole = hidden.filter((group) => complete.includes(group)).length;
-  const hasGaps = groupsLeft > 0 || groups.some(({ left, doubt }) => left > 0 && doubt === undefined);
   return [
     ...groups.filter((group) => !hidden.includes(group)).map((group) => lineOf(group, complete.includes(group))),
     ...(hidden.length === 0
       ? []
       : [`${count(hidden.length, 'groups')} of requests not listed, ${number(whole)} of them fully tried`]),
+  ];
+}
+
+/** What the episodes have left out, and what they have compared. */
+export function limitLines(tried: TriedEpisodes, hasAdvice = true): readonly string[] {
+  const { groups, groupsLeft, namesLeft = [], neverRefused = [], obstacles, isOutOfTime } = tried;
+  const more = namesLeft.length < groupsLeft ? '; ...' : '';
+  const names = namesLeft.length === 0 ? '' : `: ${namesLeft.join('; ')}${more}`;
+  const hasGaps = groupsLeft > 0 || groups.some(({ left, doubt }) => left > 0 && doubt === undefined);
+  return [
     ...(groupsLeft === 0 ? [] : [`${count(groupsLeft, 'groups')} of requests not begun${names}`]),
     ...(neverRefused.length === 0
       ? []

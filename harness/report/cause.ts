@@ -1,9 +1,10 @@
 /** Formats the cause of a failure: for the terminal, and as plain text for reports of many runs. */
 
 import type { Cause, CauseFields, Step } from '../explain/cause/steps.ts';
-import { fitted } from './episode-fit.ts';
+import { cutTo, fitted, shorterInterleavings } from './episode-fit.ts';
 import { interleavingLines, interleavingText } from './interleaving.ts';
 import { type Canvas, paragraph, table } from './layout.ts';
+import { leftOut, type Parts, RANK, SCREEN, textPart } from './screen.ts';
 import { proofText, stepTime } from './step-text.ts';
 
 const RECORDED =
@@ -17,26 +18,80 @@ export function causeText(cause: Cause, canvas: Canvas, { isVerbose = false } = 
   return isVerbose ? draw(cause) : fitted(cause, canvas.width - beside, draw);
 }
 
-function wholeText(
-  { cause, rule, steps, untold, isRecorded, isReplayed, isShrunk, interleaving }: Cause,
-  canvas: Canvas,
-  isVerbose: boolean,
-): string {
-  const { style, width } = canvas;
-  const rows = steps.map((step, index) => [
-    `${index + 1}${step.isNeeded ? '*' : ''}`,
-    stepTime(step),
-    (isVerbose && step.detail) || step.text,
-  ]);
+function wholeText(cause: Cause, canvas: Canvas, isVerbose: boolean): string {
+  const { steps, interleaving } = cause;
+  const rows = steps.map((step, at) => stepRow(step, at, (isVerbose && step.detail) || step.text));
   return [
-    style.bold('Why it happened'),
-    paragraph(isRecorded || (isReplayed && !isShrunk) ? cause : `In the shrunk run: ${cause}`, width, 2),
-    ...(rule === undefined ? [] : [paragraph(`Rule of the planted bug: ${rule}`, width, 2)]),
-    '',
-    paragraph(isRecorded ? (interleaving ? OF_EPISODE : RECORDED) : proofText({ steps, untold, isReplayed }), width, 2),
-    table(['', 'at (s)', 'step'], rows, { indent: 2 }, canvas),
+    causeHead(cause, canvas),
+    table(STEP_HEAD, rows, { indent: 2 }, canvas),
     ...(interleaving === undefined ? [] : ['', interleavingText(interleaving, canvas)]),
   ].join('\n');
+}
+
+function causeHead(shown: Cause, { style, width }: Canvas): string {
+  const { cause, rule, isRecorded, interleaving } = shown;
+  return [
+    style.bold('Why it happened'),
+    paragraph(isOfShrunkRun(shown) ? `In the shrunk run: ${cause}` : cause, width, 2),
+    ...(rule === undefined ? [] : [paragraph(`Rule of the planted bug: ${rule}`, width, 2)]),
+    '',
+    paragraph(isRecorded ? (interleaving ? OF_EPISODE : RECORDED) : proofText(shown), width, 2),
+  ].join('\n');
+}
+
+export const isOfShrunkRun = ({ isRecorded, isReplayed, isShrunk }: Cause): boolean =>
+  !isRecorded && (!isReplayed || isShrunk === true);
+
+const STEP_HEAD = ['', 'at (s)', 'step'];
+
+const stepRow = (step: Step, at: number, text: string): readonly string[] => [
+  `${at + 1}${step.isNeeded ? '*' : ''}`,
+  stepTime(step),
+  text,
+];
+
+/** The cause for `harness inspect`. */
+export function causeParts(cause: Cause, canvas: Canvas): Parts {
+  const { interleaving } = cause;
+  const actions = interleaving && shorterInterleavings(interleaving).map((one) => `\n${interleavingText(one, canvas)}`);
+  return [
+    textPart(RANK.untested, causeHead(cause, canvas), canvas, 3),
+    { rank: RANK.story, forms: stepForms(cause, 'add --verbose', canvas) },
+    actions && { rank: RANK.story, forms: [...actions, leftOut('the actions of each request are', canvas)] },
+  ];
+}
+
+/** Only its steps, for the commands that end with its sentence. */
+export function stepParts(cause: Cause, canvas: Canvas): Parts {
+  const { steps, isRecorded, isReplayed } = cause;
+  const run = isOfShrunkRun(cause) ? 'the shrunk run' : isRecorded ? 'the recorded run' : 'a replay';
+  const proof =
+    isRecorded || isReplayed
+      ? ' (some steps may not matter)'
+      : steps.some(({ isNeeded }) => isNeeded)
+        ? ' (* the failure needs this step)'
+        : '';
+  return [
+    paragraph(`${canvas.style.bold('Why it happened')}, in ${run}${proof}`, canvas.width),
+    { rank: RANK.story, forms: stepForms(cause, 'see harness inspect', canvas) },
+  ];
+}
+
+/** In characters. */
+const LONGEST_STEP = 200;
+
+/** Leaves out the earliest steps first: those without a mark, then the needed ones, and the violation last. */
+function stepForms({ steps }: Cause, advice: string, canvas: Canvas): readonly string[] {
+  const weightOf = ({ isViolation, isNeeded }: Step): number => (isViolation ? 2 : Number(isNeeded === true));
+  const order = steps.toSorted((a, b) => weightOf(a) - weightOf(b));
+  const draw = (cut: number, length: number): string => {
+    const shown = new Set(order.slice(cut));
+    const rows = steps.flatMap((step, at) => (shown.has(step) ? [stepRow(step, at, cutTo(length, step.text))] : []));
+    const title = cut === 0 ? 'step' : `step (${cut} of ${steps.length} not shown: ${advice})`;
+    return table(STEP_HEAD.with(-1, title), rows, { indent: 2 }, canvas);
+  };
+  const cuts = Array.from({ length: steps.length + 1 }, (_, cut) => cut).slice(-2 * SCREEN.rows);
+  return [draw(0, Number.POSITIVE_INFINITY), ...cuts.map((cut) => draw(cut, LONGEST_STEP))];
 }
 
 /** `n1 becomes leader of term 1. (0.229 s)` */

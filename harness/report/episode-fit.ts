@@ -25,6 +25,17 @@ export function fitted<T extends CauseFields>(cause: T, room: number, draw: (cau
   return text;
 }
 
+/** Ever fewer actions. Outside of an episode no race is marked, so the last ones stay. */
+export function shorterInterleavings(whole: ShownInterleaving): readonly ShownInterleaving[] {
+  const { actions, episodeMs } = whole;
+  if (episodeMs === undefined)
+    return actions.map((_, cut) => ({ ...whole, actions: actions.slice(cut), cut })).slice(-MAX_LINES);
+  return [...shorterForms(whole)].map(([form, length]) => ({
+    ...form,
+    actions: form.actions.map((action) => withTextOf(length, action)),
+  }));
+}
+
 function* shorterForms(whole: ShownInterleaving): Iterable<readonly [ShownInterleaving, length: number]> {
   yield [whole, Number.POSITIVE_INFINITY];
   let actions: readonly Action[] = whole.actions.map((action) => ({ ...action, source: action.source.slice(0, 1) }));
@@ -54,7 +65,7 @@ function spareOnes(actions: readonly Action[]): readonly Action[] {
 }
 
 /** The start says what is done, and the end has the condition or the answer. */
-function cutTo(length: number, text: string): string {
+export function cutTo(length: number, text: string): string {
   const letters = [...text];
   const end = Math.max(4, Math.floor(length / 3));
   if (letters.length <= Math.max(length, 3 * end)) return text;

@@ -2,6 +2,7 @@
 
 import { count, joinNames, number, printable } from '../core/wording.ts';
 import { episodeLines } from '../episodes/verdict.ts';
+import type { Cause } from '../explain/cause/steps.ts';
 import type { StoredShrunk } from '../explain/cause-search.ts';
 import { neededSettings, settingTexts } from '../plan/drawn-settings.ts';
 import type { TestPlan } from '../plan/plan.ts';
@@ -9,7 +10,9 @@ import type { Size } from '../plan/reproduction/reproduction.ts';
 import { type Nearby, notValid, type Repeats, type TestResult } from '../runner/result.ts';
 import type { ShrunkRealRun } from '../search/real-runs.ts';
 import type { Shrunk } from '../search/shrink.ts';
+import { stepParts } from './cause.ts';
 import { type Canvas, labelled, labelledCommand, labelledPath, table } from './layout.ts';
+import { type Parts, RANK, textPart } from './screen.ts';
 
 /** Describes a reproduction by its content. The rates and limits of the plan do not apply to it. */
 export function sizeText({ operations, faults, messages, nodes, clients, seconds }: Size, episodes = 0): string {
@@ -91,7 +94,7 @@ export function realShrinkReport(
       change(`${number(before.timeLimitSeconds)} s`, `${number(plan.timeLimitSeconds)} s`),
       canvas,
     ),
-    labelled('Fails as', `${checker}: ${verdict?.because}`, canvas),
+    labelled('Fails as', `${checker}: ${verdict?.because.split('\n', 1)}`, canvas),
     tried,
     ...(run === null ? [] : [labelledPath('Stored', run, canvas)]),
     labelledCommand('Replay', replay, canvas),
@@ -104,25 +107,64 @@ export function shrinkReport(
   { file, replay }: { file: string; replay: string },
   canvas: Canvas,
 ): string {
-  const { before, after, plan, runs, cutShort, interrupted, kept, passesWithoutBug } = shrunk;
-  const ending = interrupted ? 'interrupted' : '--effort was used up';
-  const { failure, timing } = plan.reproduction;
+  const { before, after, plan, kept } = shrunk;
+  const { failure } = plan.reproduction;
   const rows = ROWS.map(([name, of]): string[] => [name, number(of(before)), number(of(after))]);
-  const drawn = Object.values(timing).includes('drawn');
-  const needs = settingTexts(neededSettings(plan));
   return [
     table(['Reproduction', 'before', 'after'], rows, { align: ['left', 'right', 'right'], isTitled: true }, canvas),
     [
       labelled('Fails as', `${failure.checker}: ${failure.because}`, canvas),
-      ...(needs.length === 0 ? [] : [labelled('Needs', printable(joinNames(needs)), canvas)]),
-      labelled('Times', drawn ? 'random, from the seed' : 'constant: every message takes the same time', canvas),
-      ...(passesWithoutBug === undefined ? [] : [labelled('Without bug', withoutBug(passesWithoutBug), canvas)]),
-      labelled('Runs', `${number(runs)}${cutShort ? `; ${ending} before everything was tried` : ''}`, canvas),
+      ...searchLines(shrunk, canvas),
       labelledPath(kept ? 'Kept' : 'Written', file, canvas),
-      ...(kept ? [labelled('', 'it still fails, and this search found no smaller one', canvas)] : []),
+      ...(kept ? [labelled('', KEPT, canvas)] : []),
       labelledCommand('Replay', replay, canvas),
     ].join('\n'),
   ].join('\n\n');
+}
+
+/** The same for one screen, around the steps of the cause. */
+export function shrinkParts(
+  shrunk: Shrunk & Partial<StoredShrunk>,
+  { replay, cause }: { readonly replay: string; readonly cause: Cause | undefined },
+  canvas: Canvas,
+): Parts {
+  const { before, after, plan, kept } = shrunk;
+  const { checker, because } = plan.reproduction.failure;
+  const size = ({ operations, faults, messages, nodes }: Size): string =>
+    [
+      count(operations, 'operations'),
+      count(faults, 'faults'),
+      count(messages, 'message events'),
+      count(nodes, 'nodes'),
+    ].join(', ');
+  return [
+    labelled('Before', size(before), canvas),
+    labelled('After', size(after), canvas),
+    ...searchLines(shrunk, canvas),
+    kept ? labelled('Kept', `the earlier reproduction: ${KEPT}`, canvas) : undefined,
+    ...(cause === undefined ? [] : ['', ...stepParts(cause, canvas)]),
+    '',
+    textPart(RANK.story, labelled('Fails as', printable(`${checker}: ${because}`), canvas), canvas, 3),
+    cause && cause.cause !== cause.symptom
+      ? textPart(RANK.reason, labelled('Cause', cause.cause, canvas), canvas)
+      : undefined,
+    labelledCommand('Replay', replay, canvas),
+  ];
+}
+
+const KEPT = 'it still fails, and this search found no smaller one';
+
+function searchLines(shrunk: Shrunk & Partial<StoredShrunk>, canvas: Canvas): readonly string[] {
+  const { plan, runs, cutShort, interrupted, passesWithoutBug } = shrunk;
+  const ending = interrupted ? 'interrupted' : '--effort was used up';
+  const drawn = Object.values(plan.reproduction.timing).includes('drawn');
+  const needs = settingTexts(neededSettings(plan));
+  return [
+    ...(needs.length === 0 ? [] : [labelled('Needs', printable(joinNames(needs)), canvas)]),
+    labelled('Times', drawn ? 'random, from the seed' : 'constant: every message takes the same time', canvas),
+    ...(passesWithoutBug === undefined ? [] : [labelled('Without bug', withoutBug(passesWithoutBug), canvas)]),
+    labelled('Runs', `${number(runs)}${cutShort ? `; ${ending} before everything was tried` : ''}`, canvas),
+  ];
 }
 
 const ROWS: readonly (readonly [name: string, of: (size: Size) => number])[] = [

@@ -1,5 +1,5 @@
 /**
- * Formats the summary of one run, as `harness test` prints it: the verdict, its reasons, what the run did, and the
+ * Formats the summary of one run, as `harness test --verbose` prints it: the verdict, its reasons, what the run did, and the
  * command that replays it. Pure functions from a result to text.
  */
 
@@ -12,12 +12,23 @@ import { DEFAULT_STORE } from '../../histories/store.ts';
 import { stepsIn } from '../../nemesis/adversary/index.ts';
 import { type Json, objectOf } from '../core/json.ts';
 import { otherOptions } from '../core/options.ts';
-import { count, counter, duration, milliseconds, number, printable, shellWord, speed } from '../core/wording.ts';
+import {
+  count,
+  counter,
+  duration,
+  joinNames,
+  milliseconds,
+  number,
+  printable,
+  shellWord,
+  speed,
+} from '../core/wording.ts';
 import { chosenSettings } from '../definitions/settings.ts';
 import { NetCounts } from '../environments/maelstrom/net.ts';
 import { ignoreLines } from '../episodes/serial/ignore.ts';
 import { differenceText } from '../episodes/serial/verdict.ts';
 import { episodeLines, isComplete } from '../episodes/verdict.ts';
+import type { Cause } from '../explain/cause/steps.ts';
 import { sentencesOf } from '../explain/violation.ts';
 import type { TestPlan } from '../plan/plan.ts';
 import { sizeOf } from '../plan/reproduction/reproduction.ts';
@@ -45,12 +56,12 @@ export const summary = (result: TestResult, canvas: Canvas, options: DetailOptio
 /** The first part of a summary: the verdict and its reasons. */
 export const verdictText = (result: TestResult, canvas: Canvas): string =>
   [
-    headline(result, canvas),
+    lines(headline(result, canvas), paragraph(planText(result.plan), canvas.width)),
     ...problems(result.checkers, canvas),
-    ...warningLines(result.valid, result.tested, canvas),
+    ...warningLines(result.valid, result.tested, canvas, result.shortRuns?.servedEnough),
   ].join('\n\n');
 
-interface DetailOptions {
+export interface DetailOptions {
   readonly hasReport?: boolean;
   /** The command that searches harder than this run. */
   readonly harder?: string | undefined;
@@ -95,28 +106,52 @@ export function detailsText(result: TestResult, canvas: Canvas, options: DetailO
 
 const LONGEST_REMINDER = 300;
 
-/**
- * The last part, for a run that is not valid: an empty line, the verdict again, and the next command. The first part
- * has usually scrolled off the screen by then.
- */
-export function endingText({ valid, checkers, run }: TestResult, canvas: Canvas): string | undefined {
-  const [first] = notValid(checkers);
-  if (valid === true || first === undefined) return undefined;
+/** The last part: an empty line, the verdict on all runs, and the next command if it is not valid. `cause` tells the failure. */
+export function endingText(result: TestResult, canvas: Canvas, cause?: Cause): string {
+  const { valid, checkers, run, plan } = result;
+  const word = verdictWord(valid, canvas.style);
+  const all = notValid(checkers);
+  const first = all.find(([name]) => cause && name === plan.reproduction?.failure.checker) ?? all[0];
+  if (valid === true || first === undefined)
+    return lines('', labelled('Verdict', valid === true ? `${word}: ${passedText(result)}` : word, canvas));
   const [checker, verdict] = first;
   const { because } = verdict;
   const finding = verdict.valid === false ? verdict.finding : undefined;
-  const [reason = ''] = (finding ? sentencesOf({ because, finding })[0] : printable(because)).split('\n', 1);
+  const reason = cause?.symptom ?? (finding ? sentencesOf({ because, finding })[0] : because);
   const which = finding?.others ? `, the first of ${count(finding.others.length + 1, 'races')}` : '';
-  const short =
-    reason.length > LONGEST_REMINDER ? `${reason.slice(0, LONGEST_REMINDER).replace(/ \S*$/, '')} ...` : reason;
   return lines(
     '',
-    labelled('Verdict', `${verdictWord(valid, canvas.style)} (${checker}${which}): ${short}`, canvas),
+    labelled('Verdict', `${word} (${checker}${which}): ${reminder(reason)}`, canvas),
+    cause && cause.cause !== reason ? labelled('Cause', reminder(cause.cause), canvas) : undefined,
     run === null ? undefined : labelledCommand('Explain', inspectLine(run), canvas),
   );
 }
 
-function episodeRunLines({ episodeRun }: TestResult, canvas: Canvas): string | undefined {
+/** The beginning of a reason, which can be as long as a stack trace. */
+export function reminder(text: string): string {
+  const [line = ''] = printable(text).split('\n', 1);
+  return line.length > LONGEST_REMINDER ? `${line.slice(0, LONGEST_REMINDER).replace(/ \S*$/, '')} ...` : line;
+}
+
+function passedText({ shortRuns, episodeRun, interrupted, nearby, repeats }: TestResult): string {
+  if (nearby !== undefined || repeats !== undefined) return 'the failure did not show again';
+  const others = [
+    ...(episodeRun?.valid === true ? ['1 run with episodes'] : []),
+    ...(shortRuns?.valid ? [count(shortRuns.valid, 'short runs')] : []),
+  ];
+  const unknown = (shortRuns?.unknown ?? 0) + Number(episodeRun?.valid === 'unknown');
+  return [
+    `no violation in ${others.length === 0 ? '1 run' : joinNames(['1 long run', ...others])}`,
+    ...(unknown === 0 ? [] : [`${count(unknown, 'other runs')} could not be judged`]),
+    ...(interrupted || shortRuns?.interrupted ? ['the test was interrupted'] : []),
+  ].join('; ');
+}
+
+export function episodeRunLines(
+  { episodeRun }: TestResult,
+  canvas: Canvas,
+  { hasEpisodes = true } = {},
+): string | undefined {
   if (episodeRun === undefined) return undefined;
   const { valid, because, episodes, replay } = episodeRun;
   if (valid === false)
@@ -128,12 +163,14 @@ function episodeRunLines({ episodeRun }: TestResult, canvas: Canvas): string | u
       canvas,
     ),
     because && labelled('  Unknown', because.split('\n', 1).join(), canvas),
-    ...(episodes ? episodeLines(episodes) : []).map((line, at) => labelled(at === 0 ? '  Episodes' : '', line, canvas)),
+    ...(episodes && hasEpisodes ? episodeLines(episodes) : []).map((line, at) =>
+      labelled(at === 0 ? '  Episodes' : '', line, canvas),
+    ),
     labelledCommand('  Replay', replay, canvas),
   );
 }
 
-function shortRunsLine({ shortRuns, valid: verdict }: TestResult, canvas: Canvas): string | undefined {
+export function shortRunsLine({ shortRuns, valid: verdict }: TestResult, canvas: Canvas): string | undefined {
   if (shortRuns === undefined) return undefined;
   const { runs, valid, unknown, operations, faults, doubt, interrupted } = shortRuns;
   const work = `${count(operations, 'operations')} and ${count(faults, 'faults')}`;
@@ -152,7 +189,7 @@ function shortRunsLine({ shortRuns, valid: verdict }: TestResult, canvas: Canvas
 }
 
 /** The lines to paste are neither indented nor wrapped, because YAML would read them otherwise. */
-function offerLines({ tested, plan }: TestResult, canvas: Canvas): string | undefined {
+export function offerLines({ tested, plan }: TestResult, canvas: Canvas): string | undefined {
   const { offered, decides } = tested?.episodes?.serial ?? {};
   if (offered === undefined || !decides) return undefined;
   const advice =
@@ -183,8 +220,8 @@ function raceLines({ run, checkers, plan }: TestResult, canvas: Canvas): readonl
 }
 
 /** A run with episodes says nothing about the groups that it has not tried. */
-function shareText({ valid, tested }: TestResult): string {
-  const tried = tested?.episodes;
+function shareText({ valid, tested, episodeRun }: TestResult): string {
+  const tried = tested?.episodes ?? episodeRun?.episodes;
   if (valid !== true || tried === undefined) return '';
   const begun = tried.groups.filter((group) => group.tried > 0);
   const complete = begun.filter((group) => isComplete(group, tried));
@@ -200,7 +237,7 @@ function warningsText({ valid, tested, episodeRun }: TestResult): string {
 }
 
 /** A planted bug shows only in some runs. */
-function bugHint({ valid, plan }: TestResult, canvas: Canvas): string | undefined {
+export function bugHint({ valid, plan }: TestResult, canvas: Canvas): string | undefined {
   if (valid !== true || plan.bug === null || plan.reproduction !== undefined) return undefined;
   const command = `npx harness bugs ${shellWord(plan.targetFile?.path ?? plan.target)} --bug ${plan.bug}`;
   return lines(
@@ -209,7 +246,7 @@ function bugHint({ valid, plan }: TestResult, canvas: Canvas): string | undefine
   );
 }
 
-function headline(result: TestResult, canvas: Canvas): string {
+export function headline(result: TestResult, canvas: Canvas): string {
   const { plan, valid, interrupted, checkers, virtualMs } = result;
   const passed = Object.values(checkers).filter((verdict) => verdict.valid === true).length;
   const all = Object.keys(checkers).length;
@@ -224,10 +261,7 @@ function headline(result: TestResult, canvas: Canvas): string {
         plan.episodes === undefined
       ? `, stopped at the first violation, ${when}`
       : '';
-  return lines(
-    paragraph(`${verdict}${shareText(result)}${warningsText(result)}${early}`, canvas.width),
-    paragraph(planText(plan), canvas.width),
-  );
+  return paragraph(`${verdict}${shareText(result)}${warningsText(result)}${early}`, canvas.width);
 }
 
 export const planText = (plan: TestPlan, seeds?: string): string => [plan.target, ...planParts(plan, seeds)].join(', ');
@@ -287,7 +321,8 @@ function lines(...texts: readonly (string | undefined)[]): string {
 }
 
 /** Without a path `harness inspect` explains the latest run of the default store, which is this run. */
-const inspectLine = (run: string): string => `npx harness inspect${isInDefaultStore(run) ? '' : ` ${shellWord(run)}`}`;
+export const inspectLine = (run: string): string =>
+  `npx harness inspect${isInDefaultStore(run) ? '' : ` ${shellWord(run)}`}`;
 
 /** The run that has just ended is the latest one of its store. Other stores have to be named. */
 const isInDefaultStore = (run: string): boolean => dirname(dirname(relative(process.cwd(), run))) === DEFAULT_STORE;
@@ -341,7 +376,7 @@ function sidesLine(availability: Verdict | undefined, canvas: Canvas): string | 
 }
 
 /** An error while a client was closed. Its operations had been recorded by then, so the verdict is not affected. */
-function closingLine(exceptions: Verdict | undefined, canvas: Canvas): string | undefined {
+export function closingLine(exceptions: Verdict | undefined, canvas: Canvas): string | undefined {
   const outside = exceptions?.evidence?.outside;
   const [first] = Array.isArray(outside) ? outside.map(objectOf).filter(({ kind }) => kind === 'close') : [];
   if (first === undefined) return undefined;
@@ -416,7 +451,7 @@ function figuresLine({ checkers }: TestResult, canvas: Canvas): string | undefin
 }
 
 /** The strongest consistency level that held, if the registers were not linearizable. */
-function levelLine(verdict: Verdict | undefined, canvas: Canvas): string | undefined {
+export function levelLine(verdict: Verdict | undefined, canvas: Canvas): string | undefined {
   const says = verdict?.evidence?.says;
   if (typeof says !== 'string' || heldLevels(verdict)?.includes('linearizable') !== false) return undefined;
   return labelled('Consistency', says, canvas);

@@ -4,10 +4,12 @@ import { changedMeaningsNote } from '../core/changed-meanings.ts';
 import type { Durations } from '../core/durations.ts';
 import type { MadeWith } from '../core/versions.ts';
 import { count, duration, number, wordsOf } from '../core/wording.ts';
-import { episodeLines } from '../episodes/verdict.ts';
+import { serialWarnings } from '../episodes/serial/verdict.ts';
+import { episodeLines, groupLines, limitLines } from '../episodes/verdict.ts';
 import { byFamily, hasEffect, type InjectedFaults, type Served, type Tested } from '../runner/tested.ts';
 import { type AnswerForms, mostFrequent } from '../workloads/api/answer-forms.ts';
 import { type Canvas, labelled, paragraph } from './layout.ts';
+import { listPart, type Part, type Parts, RANK } from './screen.ts';
 
 export type Row = readonly [label: string, text: string];
 
@@ -15,22 +17,83 @@ export const rowLines = (rows: readonly Row[], canvas: Canvas): readonly string[
   rows.map(([label, text]) => labelled(label, text, canvas));
 
 /** `mark` highlights what tested nothing. */
-export function testedRows(tested: Tested, mark = (text: string): string => text): readonly Row[] {
-  const { faults, leaderChanges, served, notTried, notReached, unseen = [], answers = {} } = tested;
+export const testedRows = (tested: Tested, mark = (text: string): string => text): readonly Row[] => [
+  ...requestRows(tested),
+  ...episodeRows(tested.episodes && episodeLines(tested.episodes)),
+  ...loadRows(tested, mark),
+  ...notTriedRows(tested),
+];
+
+/** The same for one screen, where what was not tested stays longer than what was. Warnings are not among them. */
+export function testedParts(tested: Tested | undefined, canvas: Canvas): Parts {
+  if (tested === undefined) return [];
+  return [
+    rowsPart(RANK.detail, 'lines of answers', requestRows(tested), canvas),
+    ...episodeParts(tested.episodes, canvas),
+    ...loadRows(tested, canvas.style.yellow).map((row) => rowsPart(RANK.tested, 'lines', [row], canvas, 1)),
+    rowsPart(RANK.untested, UNTESTED_LINES, notTriedRows(tested), canvas, 1),
+  ];
+}
+
+export function episodeParts(episodes: Tested['episodes'], canvas: Canvas): Parts {
+  if (episodes === undefined) return [];
+  const warnings = episodeWarnings(episodes);
+  const limits = limitLines(episodes).filter((line) => !warnings.includes(line));
+  return [
+    rowsPart(RANK.tested, 'lines of episodes', episodeRows(groupLines(episodes)), canvas, 1),
+    rowsPart(
+      RANK.untested,
+      UNTESTED_LINES,
+      limits.map((line) => ['', line]),
+      canvas,
+    ),
+  ];
+}
+
+export const episodeWarnings = (episodes: Tested['episodes']): readonly string[] =>
+  episodes?.serial === undefined ? [] : serialWarnings(episodes.serial);
+
+export const UNTESTED_LINES = 'lines on what was not tested';
+
+/** Rows that lose their last lines. */
+export const rowsPart = (rank: number, noun: string, rows: readonly Row[], canvas: Canvas, least = 0): Part =>
+  listPart(
+    rank,
+    noun,
+    rowLines(rows, canvas).flatMap((text) => text.split('\n')),
+    canvas,
+    least,
+  );
+
+export const warningPart = (warnings: readonly string[], canvas: Canvas): Part =>
+  listPart(
+    RANK.warning,
+    'warnings',
+    warnings.map((text) => paragraph(canvas.style.yellow(text), canvas.width)),
+    canvas,
+  );
+
+const requestRows = ({ answers = {}, calls = {} }: Tested): readonly Row[] => [
+  ...answerRows(answers),
+  ...answerRows(calls, 'Outside'),
+];
+
+function notTriedRows({ notTried, notReached, unseen = [] }: Tested): readonly Row[] {
+  const missed = [...unseen, ...(notTried.length === 0 ? [] : [`nemesis ${notTried.join(', ')}`]), ...notReached];
+  return missed.length === 0 ? [] : [['Not tried', missed.join('; ')]];
+}
+
+function loadRows(tested: Tested, mark: (text: string) => string): readonly Row[] {
+  const { faults, leaderChanges, served } = tested;
   const did = Object.entries(tested.trials ? byFamily(faults) : faults).map(([name, one]) =>
     faultText(name, one, mark),
   );
   const leaders =
     leaderChanges === undefined ? [] : [`${number(leaderChanges)} leader change${leaderChanges === 1 ? '' : 's'}`];
-  const missed = [...unseen, ...(notTried.length === 0 ? [] : [`nemesis ${notTried.join(', ')}`]), ...notReached];
   const rows: readonly Row[] = [
-    ...answerRows(answers),
-    ...answerRows(tested.calls ?? {}, 'Outside'),
-    ...episodeRows(tested.episodes && episodeLines(tested.episodes)),
     ...trialRows(tested.trials),
     ['Faults', did.length === 0 ? 'none' : [...did, ...leaders].join('; ')],
     ['Served', served === undefined ? '' : servedText(served)],
-    ['Not tried', missed.join('; ')],
   ];
   return rows.filter(([, text]) => text !== '');
 }
@@ -120,8 +183,12 @@ function faultAdvice(nemeses: readonly string[], gentle = GENTLE_FAULTS): string
 }
 
 /** The warnings below a verdict. A violation is one however little was tested. */
-export function warningsOf(valid: Validity | 'none', tested: Tested | undefined): readonly string[] {
-  const weak = valid === false ? undefined : tested && weakTestWarning(tested);
+export function warningsOf(
+  valid: Validity | 'none',
+  tested: Tested | undefined,
+  isMadeUpFor = false,
+): readonly string[] {
+  const weak = valid === false || isMadeUpFor ? undefined : tested && weakTestWarning(tested);
   const ofNodes = Object.values(tested?.warnings ?? {}).map((text) => `Warning: ${text}`);
   return [...ofNodes, weak, changedMeaningsNote(tested?.changedMeanings)].filter((text) => text !== undefined);
 }
@@ -130,7 +197,8 @@ export const warningLines = (
   valid: Validity,
   tested: Tested | undefined,
   { style, width }: Canvas,
-): readonly string[] => warningsOf(valid, tested).map((text) => paragraph(style.yellow(text), width));
+  isMadeUpFor = false,
+): readonly string[] => warningsOf(valid, tested, isMadeUpFor).map((text) => paragraph(style.yellow(text), width));
 
 /** How long things took inside the nodes. Empty if nothing was measured. */
 export function durationRows(durations: Durations = {}): readonly Row[] {

@@ -88,7 +88,7 @@ test('losses of all keys are split by the faults between them', async () => {
   expect(found).toHaveProperty('extent.sentences', [
     'The 3 missing writes were acknowledged from 4.300 s to 12.100 s, through n1 and n2.',
     '1 of them at 4.300 s. Next fault: n1 is killed (between 4.000 s and 4.500 s).',
-    '1 of them at 4.800 s. Active then: n1 is killed (since 4.500 s). Next fault, begun 3.2 s later: n2 is killed (between 8.000 s and 8.500 s).',
+    '1 of them at 4.800 s. Faults at that time: n1 is killed (since 4.500 s). Next fault, begun 3.2 s later: n2 is killed (between 8.000 s and 8.500 s).',
     '1 of them at 12.100 s.',
     'At the end, reads through n2 lack at least one of them.',
     'No other operation ever read them.',

@@ -183,7 +183,7 @@ function periodTexts(periods: readonly Period[], total: number): readonly string
 
 function faultTexts({ toNs, activeFaults = [], nextFault }: Omit<Period, 'count' | 'fromNs'>): readonly string[] {
   const active = activeFaults.map(({ text, fromNs }) => `${text} (since ${at(fromNs)})`);
-  const texts = active.length === 0 ? [] : [`Active then: ${active.join('; ')}.`];
+  const texts = active.length === 0 ? [] : [`Faults at that time: ${active.join('; ')}.`];
   if (nextFault === undefined) return texts;
   const { text, decidedNs, fromNs } = nextFault;
   // A real fault takes effect at some time between its decision and its outcome.

@@ -147,6 +147,8 @@ export interface ShortRuns {
   readonly faults: number;
   /** The first one that was unknown for another reason than its size, such as an error of a client or a failed start. */
   readonly doubt?: { readonly because: string; readonly replay: string };
+  /** The valid ones served as much as the first run lacks, so its `tested.warning` does not hold for the whole test. */
+  readonly servedEnough?: true;
   /** The result is that of the last one, in which a checker returned no verdict. */
   readonly isLast?: true;
   /** The user has ended them early. */

@@ -9,6 +9,7 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { Readable, Writable } from 'node:stream';
 import { fileURLToPath } from 'node:url';
+import { stripVTControlCharacters } from 'node:util';
 import { afterEach, beforeEach, expect } from 'vitest';
 import type { Io, Output } from '../cli/io.ts';
 import { main } from '../cli/main.ts';
@@ -145,6 +146,13 @@ export function expectRefusal({ code, out, err }: CommandResult, ...parts: reado
   expect(err).toMatch(/^[^\n]+\n$/);
   expect(err).not.toMatch(/^\s+at |Error:|\[object|undefined|NaN/m);
 }
+
+/** The rows that this output takes in a terminal of 80 columns. */
+export const rowsOnScreen = (text: string): number =>
+  stripVTControlCharacters(text)
+    .trimEnd()
+    .replaceAll(/.{80}(?=.)/g, '$&\n')
+    .split('\n').length;
 
 /** A port that no process uses now. */
 export async function freePort(): Promise<number> {

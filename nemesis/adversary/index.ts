@@ -71,7 +71,7 @@ export const adversary: BuiltInFamily<Needs> = {
       ...(holds || deadlines || lags || rareHolds ? ['holds messages'] : []),
     ];
     return {
-      text: `the adversary ${joinNames(fates.length > 0 ? fates : ['watches the nodes'])}`,
+      text: `the adversary ${joinNames(fates.length > 0 ? fates : ['aims faults at steps of the nodes'])}`,
       over: 'the adversary stops',
     };
   },

@@ -34,7 +34,7 @@ test('a campaign of correct code is valid, fits on a screen, and appears in harn
   expect(err).toBe('');
   expect(code).toBe(0);
   expect(out).toMatch(/^VALID {2}campaign quiet, seed 5: 6 runs\n/);
-  expect(out).toMatch(/Coverage +\d+ of \d+ situations reached/);
+  expect(out).toMatch(/Coverage +the runs reached \d+ of the \d+ situations/);
   expect(out.split('\n').length).toBeLessThan(24);
   const { campaigns } = (await sandbox.json<Trends>(`trends --store ${sandbox.path('store')}`)).result;
   const situations = Object.keys(targetNamed('raft').situations).length;

@@ -25,7 +25,15 @@ import { CampaignProgress } from '../../report/campaign/progress.ts';
 import { runPool } from '../../search/run-pool.ts';
 import { CAMPAIGN_FLAGS, campaignFrom, SESSION_FLAGS } from '../campaign-flags.ts';
 import { beginNight, type FinishOptions, finishCampaign, limitsOf, OUTCOME_FLAGS } from '../campaign-outcome.ts';
-import { CONFIG_FLAGS, type Command, type Input, OUTPUT_FLAGS, type Session, STORE_FLAG } from '../command.ts';
+import {
+  CONFIG_FLAGS,
+  type Command,
+  type Input,
+  OUTPUT_FLAGS,
+  type Session,
+  STORE_FLAG,
+  VERBOSE_FLAG,
+} from '../command.ts';
 import { prepareFabric } from '../fabric.ts';
 import { storeOf, writableDirectory, writableStoreOf } from '../output-file.ts';
 import { jobsOf } from '../shared-flags.ts';
@@ -39,7 +47,7 @@ const campaignMerge: Command = {
     ifMissing: 'name the folders of the shards, or a folder that contains them: harness campaign merge store',
     isList: true,
   },
-  flags: { ...OUTCOME_FLAGS, ...CONFIG_FLAGS, ...STORE_FLAG, ...OUTPUT_FLAGS },
+  flags: { ...OUTCOME_FLAGS, ...CONFIG_FLAGS, ...STORE_FLAG, ...VERBOSE_FLAG, ...OUTPUT_FLAGS },
   examples: [
     ['store', 'Merge the shards in one store'],
     ['artifacts --junit campaign.xml', 'Merge the stores of several machines and write JUnit XML'],
@@ -126,7 +134,8 @@ export const campaign: Command = {
   },
   subcommands: [campaignMerge],
   takesSettings: 'if free',
-  flags: { ...CAMPAIGN_FLAGS, ...SESSION_FLAGS },
+  flags: { ...CAMPAIGN_FLAGS, ...SESSION_FLAGS, ...VERBOSE_FLAG },
+  commonFlags: ['minutes', 'runs', 'target', 'nemesis', 'setting', 'env', 'seed', 'verbose'],
   examples: [
     ['--minutes 10', 'Test all simulated targets with all nemeses'],
     ['--minutes 10 --target raft --nodes 5', 'Test only Raft, always with five nodes'],

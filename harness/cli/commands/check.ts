@@ -29,6 +29,7 @@ export const check: Command = {
     },
     ...OUTPUT_FLAGS,
   },
+  commonFlags: ['model', 'checker', 'format', 'columns', 'level', 'assume', 'json'],
   examples: [
     ['latest', 'Check the newest run again'],
     ['bank.edn --level snapshot-isolation', 'Check transactions that promise snapshot isolation'],

@@ -41,6 +41,7 @@ export const compare: Command = {
     ...CONFIG_FLAGS,
     ...OUTPUT_FLAGS,
   },
+  commonFlags: ['nemesis', 'workload', 'nodes', 'time-limit', 'seed', 'test-count'],
   examples: [
     ['', 'Compare five ways to replicate registers'],
     ['raft multi-paxos --nemesis kill:primaries', 'Compare what happens when the leader crashes'],

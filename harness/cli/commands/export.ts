@@ -52,6 +52,7 @@ export const exportRun: Command = {
     ...STORE_FLAG,
     ...OUTPUT_FLAGS,
   },
+  commonFlags: ['format', 'plot', 'node', 'out', 'store'],
   examples: [
     ['latest --out history.edn', 'Write a history for tools that read Jepsen, such as Knossos and Elle'],
     ['latest --out bug.md', 'Write a bug report, with versions, witness, steps and the replay command'],

@@ -18,7 +18,7 @@ describe('harness inspect', () => {
   test('explains the latest run, with colours only in a terminal', async () => {
     await invalidRun();
     const store = `--store ${sandbox.path('store')}`;
-    const plain = await sandbox.run(`inspect ${store}`);
+    const plain = await sandbox.run(`inspect --verbose ${store}`);
     expect(plain).toMatchObject({ code: 0, err: '' });
     expect(plain.out).toMatch(
       /^INVALID {2}\w+\n[\s\S]*\n\n(?:Stale|Lost|Client|Two|A leader) [\s\S]+Around the violation\n[\s\S]*Next steps\n {2}Replay this run:\n {4}npx harness replay /,
@@ -30,7 +30,7 @@ describe('harness inspect', () => {
       expect((await sandbox.run(`inspect ${store}`, { columns: 60, env })).out).not.toContain('\u001b');
     }
     // A diagram may be wider than text.
-    const wide = await sandbox.run(`inspect ${store}`, { columns: 140, env: { NO_COLOR: '1' } });
+    const wide = await sandbox.run(`inspect --verbose ${store}`, { columns: 140, env: { NO_COLOR: '1' } });
     expect(Math.max(...wide.out.split('\n').map((line) => line.length))).toBeGreaterThan(100);
     const { result } = await sandbox.json(`inspect latest ${store}`);
     expect(result).toMatchObject({ verdict: false, headline: expect.any(String), witness: expect.any(Array) });

@@ -4,20 +4,23 @@ import { openRun } from '../../../histories/index.ts';
 import { causeOfRun } from '../../actions/explain.ts';
 import { standstillOf } from '../../actions/standstill.ts';
 import type { Json } from '../../core/json.ts';
+import { shellWord } from '../../core/wording.ts';
 import { withDebugStep } from '../../explain/cause/debug-step.ts';
-import { causeFields } from '../../explain/cause/steps.ts';
+import { type Cause, causeFields } from '../../explain/cause/steps.ts';
 import { storyOfFile } from '../../explain/file-story.ts';
 import { type StoredVerdict, toldVerdicts } from '../../explain/stored-verdicts.ts';
-import { planLine, type Story, storyOf } from '../../explain/story.ts';
+import { type NextStep, planLine, type Story, shellPath, storyOf } from '../../explain/story.ts';
 import { findCampaign } from '../../report/campaign/folder.ts';
-import { campaignSummary } from '../../report/campaign/summary.ts';
-import { page } from '../../report/terminal/page.ts';
+import { isOfShrunkRun } from '../../report/cause.ts';
+import { fit } from '../../report/screen.ts';
+import { type Page, page, pageParts } from '../../report/terminal/page.ts';
 import type { Command, Session } from '../command.ts';
 import { CONFIG_FLAGS, OUTPUT_FLAGS, STORE_FLAG } from '../command.ts';
 import { CAUSE_FLAGS, searchContextOf } from '../explaining.ts';
 import { asksForNode, inspectNode, NODE_FLAGS } from '../inspect-node.ts';
 import { EXIT } from '../io.ts';
 import { storeOf } from '../output-file.ts';
+import { printCampaign } from '../print-result.ts';
 import { columnsOf } from '../session.ts';
 import { FILE_FLAGS, judgeIfFile, refuseFlagsForCampaign } from '../shown-history.ts';
 
@@ -44,7 +47,8 @@ export const inspect: Command = {
     },
     verbose: {
       group: 'Explanation:',
-      describe: 'Show more fields of the messages in the steps, and all writes and syncs',
+      describe:
+        'Show all details: the whole run beside the shrunk one, more fields of messages, and all writes and syncs',
       isSwitch: true,
       isConfigurable: false,
     },
@@ -54,6 +58,7 @@ export const inspect: Command = {
     ...STORE_FLAG,
     ...OUTPUT_FLAGS,
   },
+  commonFlags: ['checker', 'model', 'node', 'from', 'to', 'verbose', 'store'],
   examples: [
     ['', 'Explain the newest run'],
     ['latest --checker linearizable', 'Explain the verdict of one checker'],
@@ -68,18 +73,16 @@ export const inspect: Command = {
       refuseFlagsForCampaign(positional, values);
       const { openCampaign } = await import('../../report/campaign/stored.ts');
       const { report, json } = openCampaign(campaign);
-      session.print(campaignSummary(report, session));
+      printCampaign(report, session);
       session.printJson(json);
       return EXIT.valid;
     }
     const file = await judgeIfFile(positional, values, session, { flagOfRuns: 'checker' });
     if (file !== undefined) {
       const story = storyOfFile(file);
-      session.print(
-        page(
-          { story, run: file.name, label: 'History', plan: file.summary, pictureWidth: pictureWidth(session) },
-          session,
-        ),
+      printPage(
+        { story, run: file.name, label: 'History', plan: file.summary, pictureWidth: pictureWidth(session) },
+        session,
       );
       session.printJson({ source: file.name, ...story, ...sizeOf(story, file.verdicts) } as unknown as Json);
       return EXIT.valid;
@@ -97,8 +100,13 @@ export const inspect: Command = {
       searchContextOf(session),
     );
     const story = { ...told, ...(standstill && { standstill }), next: withDebugStep(told.next, run, cause) };
-    const about = { run: run.path, plan: planLine(run), pictureWidth: pictureWidth(session) };
-    session.print(page({ story, cause, ...about, isVerbose: values.isOn('verbose') }, session));
+    // The shrunk run has other nodes, clients and faults than the plan.
+    const { target, workload, env, seed } = run.plan;
+    const isShrunk = cause !== undefined && isOfShrunkRun(cause) && !session.isVerbose;
+    const plan = isShrunk ? `${planLine({ plan: { target, workload, env, seed } })}: the shrunk run` : planLine(run);
+    const nodeStep = nodeStepOf(story, cause, { path: run.path, checker: values.text('checker') });
+    const about = { run: run.path, plan, nodeStep, pictureWidth: pictureWidth(session) };
+    printPage({ story, cause, ...about }, session);
     session.printJson({
       run: run.path,
       ...story,
@@ -109,6 +117,32 @@ export const inspect: Command = {
     return EXIT.valid;
   },
 };
+
+function printPage(shown: Page, session: Session): void {
+  const { isVerbose } = session;
+  const room = { width: shown.pictureWidth, screens: 2, used: session.rowsUsed() };
+  session.print(isVerbose ? page({ ...shown, isVerbose }, session) : fit(pageParts(shown, session), room));
+}
+
+/** Undefined if neither the steps nor the violation name a node. */
+function nodeStepOf(
+  { witness, standstill }: Story,
+  cause: Cause | undefined,
+  { path, checker }: { readonly path: string; readonly checker: string | undefined },
+): NextStep | undefined {
+  const culprit = witness.find(({ isCulprit }) => isCulprit);
+  const named = cause
+    ? [cause.steps.find(({ isViolation }) => isViolation)?.node, cause.focus?.node].find(
+        (one) => one && cause.picture.nodes.includes(one),
+      )
+    : typeof culprit?.process === 'string'
+      ? culprit.process
+      : culprit?.node;
+  const node = named ?? standstill?.nodes[0]?.node;
+  if (node === undefined) return undefined;
+  const flags = `--node ${shellWord(node)}${checker === undefined ? '' : ` --checker ${shellWord(checker)}`}`;
+  return { what: `List what ${node} saw and did`, command: `npx harness inspect ${shellPath(path)} ${flags}` };
+}
 
 function sizeOf(story: Story, verdicts: readonly StoredVerdict[]) {
   const { affected, extent } = verdicts.find(({ checker }) => checker === story.checker)?.finding ?? {};

@@ -89,7 +89,7 @@ describe.each(['sim', 'local'])('--env %s', (env) => {
 describe('the simulation', () => {
   test('the steps tell an answer of lin-kv that the node has not waited for', async () => {
     const node = NODE.replace('maelstrom-node', 'maelstrom-careless-log');
-    const words = '-w kafka --node-count 2 --concurrency 2n --time-limit 1 --rate 200 --latency 3 --seed 2';
+    const words = '-w kafka --node-count 2 --concurrency 2n --time-limit 1 --rate 200 --latency 3 --seed 2 --verbose';
     const { out } = await sandbox.run(command(words).replace(NODE, node), { isExplained: true });
     expect(out.replaceAll(/\s+/g, ' ')).toMatch(
       /has answered offset .+ lin-kv gets cas .+ answers error \(code 22.+ gets error from lin-kv, and sends nothing\./,
@@ -110,7 +110,7 @@ describe('the simulation', () => {
   /** Unlike a test, `shrink` does not give up on a busy machine. */
   async function explained(words: string): Promise<string> {
     await sandbox.run(command(`--no-shrink ${words}`));
-    return (await sandbox.run(`shrink latest --store ${sandbox.path('store')}`)).out.replaceAll(/\s+/g, ' ');
+    return (await sandbox.run(`shrink latest --verbose --store ${sandbox.path('store')}`)).out.replaceAll(/\s+/g, ' ');
   }
 
   test.each([
@@ -171,7 +171,7 @@ describe('the simulation', () => {
     async () => {
       const words = '-w lin-kv --node-count 2 --concurrency 2n --time-limit 5 --rate 30 ask';
       expect((await sandbox.run(command(`${words} lin-kv`))).code).toBe(0);
-      const { code, out } = await sandbox.run(command(`${words} seq-kv`));
+      const { code, out } = await sandbox.run(command(`--verbose ${words} seq-kv`));
       expect(code).toBe(1);
       // The old value shows in a read or in a refused compare-and-set, depending on the seed.
       expect(out).toMatch(/seq-kv gets (read|cas)/);
@@ -223,7 +223,7 @@ describe('real processes', () => {
     ONLY_IN_FULL_RUN,
     async () => {
       const words = '-w broadcast --node-count 2 --time-limit 2 --rate 20 --op-timeout 60 --nemesis partition@1000';
-      const { code, out } = await sandbox.run(command(`--env local ${words}`));
+      const { code, out } = await sandbox.run(command(`--verbose --env local ${words}`));
       expect(code).toBe(1);
       const text = out.replaceAll(/\s+/g, ' ');
       expect(text).toMatch(

@@ -16,7 +16,16 @@ import { paragraph } from '../../report/layout.ts';
 import { type MaelstromWorkload, maelstromWorkloads } from '../../workloads/maelstrom/index.ts';
 import { levelOfModels } from '../check-flags.ts';
 import { CI_FLAGS, CiOutputs } from '../ci-outputs.ts';
-import { type Command, type Flag, type Flags, type Input, OUTPUT_FLAGS, type Session, STORE_FLAG } from '../command.ts';
+import {
+  type Command,
+  type Flag,
+  type Flags,
+  type Input,
+  OUTPUT_FLAGS,
+  type Session,
+  STORE_FLAG,
+  VERBOSE_FLAG,
+} from '../command.ts';
 import type { Values } from '../config.ts';
 import { CAUSE_FLAGS, causeFinderOf } from '../explaining.ts';
 import { runOptionsFrom } from '../option-flags.ts';
@@ -108,8 +117,10 @@ const maelstromTest: Command = {
     ...CAUSE_FLAGS,
     ...STORE_FLAG,
     ...CI_FLAGS,
+    ...VERBOSE_FLAG,
     ...OUTPUT_FLAGS,
   },
+  commonFlags: ['bin', 'workload', 'node-count', 'rate', 'time-limit', 'nemesis', 'seed', 'test-count', 'verbose'],
   examples: [
     ['-w echo --bin ./echo.py --node-count 1 --time-limit 10', 'Test a node that answers echo'],
     ['-w broadcast --bin ./gossip --node-count 5 --rate 10 --nemesis partition', 'Test a broadcast under partitions'],

@@ -60,7 +60,7 @@ describe('harness replay', () => {
     await sandbox.run('test --target ./target.yaml --seed 1 --time-limit 0.2');
     appendFileSync(sandbox.path('api.mjs'), '// changed');
     const { out } = await sandbox.run('replay latest');
-    expect(out).toMatch(/\nChanged {7}the code of api.mjs or of its imports has changed\n(?:$|\nVerdict )/);
+    expect(out).toMatch(/\nChanged {7}the code of api.mjs or of its imports has changed\nReport\s/);
   });
 
   test('names the first line that differs', async () => {

@@ -24,22 +24,28 @@ import { changesBetween, planIn, planOfRun, replayLineOf } from '../../plan/stor
 import { loadTargetOfPlan, loadTargetOfRun } from '../../plan/target-file.ts';
 import type { Targeted } from '../../plan/test.ts';
 import { targetIn } from '../../plan/test.ts';
-import { causeText } from '../../report/cause.ts';
 import { differenceText } from '../../report/difference.ts';
 import { type Canvas, labelled, labelledPath, verdictWord } from '../../report/layout.ts';
-import { detailsText, endingText, verdictText } from '../../report/summary.ts';
 import type { TestResult } from '../../runner/result.ts';
 import type { RunProgress } from '../../runner/run-options.ts';
 import { CI_FLAGS, CiOutputs } from '../ci-outputs.ts';
-import { CONFIG_FLAGS, type Command, exitCodeOf, OUTPUT_FLAGS, type Session, STORE_FLAG } from '../command.ts';
+import {
+  CONFIG_FLAGS,
+  type Command,
+  exitCodeOf,
+  OUTPUT_FLAGS,
+  type Session,
+  STORE_FLAG,
+  VERBOSE_FLAG,
+} from '../command.ts';
 import type { Values } from '../config.ts';
 import { guardedRun } from '../crash.ts';
 import { CAUSE_FLAGS, causeFinderOf } from '../explaining.ts';
 import { prepareFabric } from '../fabric.ts';
 import { storeOf, writableStoreOf } from '../output-file.ts';
 import { replayLineWithConfig } from '../plan-flags.ts';
+import { printRun } from '../print-result.ts';
 import { Progress, runProgress } from '../progress.ts';
-import { isReported } from '../session.ts';
 
 const MAX_RUNS = 10_000;
 
@@ -75,6 +81,7 @@ export const replay: Command = {
     ...CONFIG_FLAGS,
     ...STORE_FLAG,
     ...CI_FLAGS,
+    ...VERBOSE_FLAG,
     ...OUTPUT_FLAGS,
   },
   examples: [
@@ -151,18 +158,15 @@ async function replayPlan(replay: Replay, values: Values, session: Session): Pro
     const changes = [...changesBetween(stored, repeated), ...answered];
     compared = original && compareWith(original, repeated, changes, session);
   });
-  session.print(`${verdictText(result, session)}\n`);
   const isNew = result.nearby?.foundBy !== undefined || replay.realFailure !== undefined;
-  const causes = causeFinderOf(values, session);
-  const cause = isNew ? await causes.find(result, replay.target) : undefined;
-  if (cause !== undefined) session.print(`${causeText(cause, session)}\n`);
-  session.print(detailsText(result, session, { hasReport: isReported(result) }));
+  const explain = async () =>
+    isNew ? { cause: await causeFinderOf(values, session).find(result, replay.target) } : {};
   const changed = [...changesBetween(stored, result), ...answered];
-  if (compared !== undefined) session.print(`\n${compared.text}`);
-  for (const [i, text] of changed.entries()) session.print(labelled(i === 0 ? 'Changed' : '', text, session));
-  if (compared?.difference !== undefined) session.print(`\n${compared.difference}`);
-  const ending = endingText(result, session);
-  if (ending !== undefined) session.print(ending);
+  const changes = changed.map((text, at) => labelled(at === 0 ? 'Changed' : '', text, session));
+  const remarks = [[...(compared ? [compared.text] : []), ...changes].join('\n'), compared?.difference ?? ''].filter(
+    Boolean,
+  );
+  const { cause } = await printRun(result, { remarks, explain }, session);
   session.printJson({
     ...compared?.fields,
     ...result,
@@ -197,7 +201,8 @@ async function runAgain(
   let done = 0;
   const onResult = ({ valid }: TestResult): void => {
     progress.end();
-    session.print(`Run ${++done}: ${verdictWord(valid, session.style)}`);
+    done++;
+    if (session.isVerbose) session.print(`Run ${done}: ${verdictWord(valid, session.style)}`);
     progress = new Progress(session);
   };
   return guardedRun({ plan, ...options }, async () => {
@@ -215,7 +220,7 @@ async function runAgain(
     const result = await (realFailure === undefined
       ? runAndReport(plan, options)
       : replayAndStore({ plan, failure: realFailure }, repeats));
-    if (done > 0) session.print('');
+    if (done > 0 && session.isVerbose) session.print('');
     onRepeated(result);
     return result;
   }).finally(() => progress.end());

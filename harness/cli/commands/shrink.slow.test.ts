@@ -18,7 +18,7 @@ async function shrunken(): Promise<{ file: string; text: string }> {
 describe('harness shrink', () => {
   test('writes a small reproduction into the folder of the run', async () => {
     const { result: run } = await sandbox.json(FAILING);
-    const { code, out, err } = await sandbox.run(inStore('shrink latest'));
+    const { code, out, err } = await sandbox.run(inStore('shrink latest --verbose'));
     expect({ code, err }).toEqual({ code: 0, err: '' });
     expect(out).toMatch(/^Reproduction +before +after\noperations +\d+ +[1-3]\nfaults +0 +0\n/);
     expect(out).toMatch(/\nWithout bug {3}passes/);
@@ -33,7 +33,7 @@ describe('harness shrink', () => {
   function interruptedShrink() {
     const stop = new AbortController();
     const bar = terminal((text) => /operations/.test(text) && stop.abort());
-    return sandbox.run(inStore('shrink latest'), { bar, interrupted: stop.signal });
+    return sandbox.run(inStore('shrink latest --verbose'), { bar, interrupted: stop.signal });
   }
 
   test('keeps a smaller reproduction and its cause after Ctrl+C', async () => {

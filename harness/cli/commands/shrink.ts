@@ -23,22 +23,26 @@ import { loadTargetOfRun } from '../../plan/target-file.ts';
 import { targetIn } from '../../plan/test.ts';
 import { causeText } from '../../report/cause.ts';
 import { paragraph } from '../../report/layout.ts';
-import { realShrinkReport, shrinkReport } from '../../report/reproduction.ts';
+import { realShrinkReport, shrinkParts, shrinkReport } from '../../report/reproduction.ts';
+import { leftOut } from '../../report/screen.ts';
 import { START } from '../../runner/result.ts';
 import { runTest } from '../../runner/run.ts';
 import { MOST_PLANS, shrinkRealRun } from '../../search/real-runs.ts';
-import { CONFIG_FLAGS, type Command, OUTPUT_FLAGS, type Session, STORE_FLAG } from '../command.ts';
+import { CONFIG_FLAGS, type Command, OUTPUT_FLAGS, type Session, STORE_FLAG, VERBOSE_FLAG } from '../command.ts';
 import type { Values } from '../config.ts';
 import { searchContextOf } from '../explaining.ts';
 import { prepareFabric } from '../fabric.ts';
 import { EXIT } from '../io.ts';
 import { storeOf, writableStoreOf } from '../output-file.ts';
 import { replayLineWithConfig } from '../plan-flags.ts';
+import { printScreen } from '../print-result.ts';
 
 const DEFAULT_EFFORT = 12;
 const MAX_EFFORT = 1_000;
 const DEFAULT_RUNS = 3;
 const MAX_RUNS = 1_000;
+/** The result needs the rest of the screen. */
+const ROWS_OF_RUNS = 12;
 
 export const shrink: Command = {
   name: 'shrink',
@@ -67,6 +71,7 @@ export const shrink: Command = {
     },
     ...CONFIG_FLAGS,
     ...STORE_FLAG,
+    ...VERBOSE_FLAG,
     ...OUTPUT_FLAGS,
   },
   examples: [
@@ -101,7 +106,8 @@ export const shrink: Command = {
     const file = reproductionPath(run.path, storedPlace(run.results, shrunk.plan.reproduction.failure));
     const replay = replayLineOf(file);
     const story = cause === undefined ? [] : [causeText(cause, session)];
-    session.print([shrinkReport(shrunk, { file, replay }, session), ...story].join('\n\n'));
+    if (!session.isVerbose) printScreen(shrinkParts(shrunk, { replay, cause }, session), session);
+    else session.print([shrinkReport(shrunk, { file, replay }, session), ...story].join('\n\n'));
     session.printJson({ ...shrunk, ...(cause && causeFields(cause)), file, replay } as unknown as Json);
     return EXIT.valid;
   },
@@ -126,6 +132,7 @@ async function shrinkRealProcesses(
   const signal = session.io.interrupted;
   session.print(`Trying each smaller plan up to ${runs} times, in at most ${MOST_PLANS * runs} runs.\n`);
   const trial = objectOf(objectOf(objectOf(run.results).tested).trials).failedIn;
+  let isListed = true;
   const shrunk = await shrinkRealRun(
     {
       plan: withFabric(plan, prepared.fabric),
@@ -140,7 +147,14 @@ async function shrinkRealProcesses(
       async run(smaller) {
         const result = await runTest(smaller, { ...stored, signal, replay: replayLineWithConfig(smaller, values) });
         const outcome = result.valid === false ? 'fails' : result.valid === true ? 'passes' : 'is unknown';
-        session.print(paragraph(`${smaller.timeLimitSeconds} s with ${smaller.nemesis} ${outcome}`, session.width, 2));
+        if (isListed)
+          session.print(
+            paragraph(`${smaller.timeLimitSeconds} s with ${smaller.nemesis} ${outcome}`, session.width, 2),
+          );
+        if (isListed && !session.isVerbose && session.rowsUsed() >= ROWS_OF_RUNS) {
+          session.print(leftOut('further runs are', session));
+          isListed = false;
+        }
         return result;
       },
     },

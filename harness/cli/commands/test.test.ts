@@ -141,7 +141,7 @@ describe('harness test', () => {
   });
 
   test('finds a planted bug and explains it', async () => {
-    const { code, out, err } = await sandbox.run(elusive.typed);
+    const { code, out, err } = await sandbox.run(`${elusive.typed} --verbose`);
     expect({ code, err }).toEqual({ code: 1, err: '' });
     expect(out).toMatch(/^INVALID {2}\d of \d checkers passed[,\n]/);
     expect(out.replaceAll('\n', ' ')).toContain(`planted bug ${elusive.name},`);

@@ -10,32 +10,34 @@ import type { Json } from '../../core/json.ts';
 import { causeFields } from '../../explain/cause/steps.ts';
 import { DEFAULTS, type TestPlan, withFabric } from '../../plan/plan.ts';
 import { targetIn } from '../../plan/test.ts';
-import { causeText } from '../../report/cause.ts';
-import { detailsText, endingText, verdictText } from '../../report/summary.ts';
-import { standstillText } from '../../report/terminal/activity.ts';
 import type { TestResult } from '../../runner/result.ts';
 import type { RunOptions } from '../../runner/run-options.ts';
 import { overturns } from '../../runner/verdict/checklist.ts';
 import { discard, keepByRepeating, keepOrDrop } from '../../search/kept-runs.ts';
 import { CI_FLAGS, CiOutputs } from '../ci-outputs.ts';
 import type { Command, Session } from '../command.ts';
-import { CONFIG_FLAGS, exitCodeOf, OUTPUT_FLAGS, STORE_FLAG } from '../command.ts';
+import { CONFIG_FLAGS, exitCodeOf, OUTPUT_FLAGS, STORE_FLAG, VERBOSE_FLAG } from '../command.ts';
 import { crashOf, guardedRun } from '../crash.ts';
 import { CAUSE_FLAGS, causeFinderOf, searchContextOf } from '../explaining.ts';
 import { prepareFabric } from '../fabric.ts';
 import { harderSearch } from '../harder-search.ts';
 import { writableStoreOf } from '../output-file.ts';
 import { loadOwnTarget, openLoadFrom, PLAN_FLAGS, planFrom, replayLineWithConfig } from '../plan-flags.ts';
+import { printRun } from '../print-result.ts';
 import { Progress, runProgress, stepList } from '../progress.ts';
-import { isReported } from '../session.ts';
 import { JOBS_FLAG, jobsOf } from '../shared-flags.ts';
 
 export const test: Command = {
   name: 'test',
-  summary: 'Run a test: start a cluster, send operations, inject faults, and check the history',
+  summary: 'Start a cluster, send operations, inject faults, and check the history',
   takesSettings: true,
   flags: {
     ...PLAN_FLAGS,
+    setting: {
+      group: 'What to test:',
+      describe: 'A setting of the target, such as pre-vote=off; repeat it for more settings',
+      isConfigurable: false,
+    },
     'test-count': {
       group: 'Repetition:',
       describe:
@@ -46,8 +48,10 @@ export const test: Command = {
     ...CONFIG_FLAGS,
     ...STORE_FLAG,
     ...CI_FLAGS,
+    ...VERBOSE_FLAG,
     ...OUTPUT_FLAGS,
   },
+  commonFlags: ['target', 'nemesis', 'workload', 'setting', 'env', 'time-limit', 'seed', 'verbose'],
   examples: [
     ['--nemesis partition', 'Test Raft with network partitions, in the simulation'],
     ['--nemesis all --test-count 100', 'Run 100 seeds with all nemeses'],
@@ -105,15 +109,12 @@ interface OneRun extends Pick<RunOptions, 'console'> {
 export async function runOne(run: OneRun, session: Session): Promise<number> {
   const first = await runAndStore(run, session);
   const result = await withShortRuns(await withEpisodes(first, run, session), run, session);
-  // The verdict is printed before the cause is searched, which takes some seconds.
-  session.print(`${verdictText(result, session)}\n`);
-  const cause = await run.causes.find(result);
-  if (cause !== undefined) session.print(`${causeText(cause, session)}\n`);
-  const standstill = result.valid === false && (await standstillOf(result, session.io.cwd, searchContextOf(session)));
-  if (standstill) session.print(`${standstillText(standstill, session, { isShort: true })}\n`);
-  session.print(detailsText(result, session, { hasReport: isReported(result), harder: harderSearch(result) }));
-  const ending = endingText(result, session);
-  if (ending !== undefined) session.print(ending);
+  const explain = async () => ({
+    cause: await run.causes.find(result),
+    standstill:
+      result.valid === false ? await standstillOf(result, session.io.cwd, searchContextOf(session)) : undefined,
+  });
+  const { cause, standstill } = await printRun(result, { harder: harderSearch(result), explain }, session);
   session.printJson({
     ...result,
     ...(cause && causeFields(cause)),

@@ -146,20 +146,28 @@ const listOf = (names: readonly string[]): string =>
 export const serialLines = (result: ComparedEpisodes): readonly string[] => [
   ...resultLines(result),
   ...gapLines(result).map(printable),
-  ...(result.unknownTables ?? []).map((name) =>
-    printable(`Warning: ignore.tables has ${name}, but no table has this name.`),
+  ...tableWarnings(result),
+];
+
+/** Those of its lines that are warnings. */
+export const serialWarnings = (result: ComparedEpisodes): readonly string[] => [
+  ...raceWarnings(result).map(printable),
+  ...tableWarnings(result),
+];
+
+const tableWarnings = ({ unknownTables = [] }: ComparedEpisodes): readonly string[] =>
+  unknownTables.map((name) => printable(`Warning: ignore.tables has ${name}, but no table has this name.`));
+
+const raceWarnings = ({ decides, races, warnings = [] }: ComparedEpisodes): readonly string[] => [
+  ...(decides ? [] : races).map(
+    (race) => `Warning: ${headlineOf(race)} If that is wrong, add a rule; otherwise ${ignoreAdvice(race)}.`,
   ),
+  ...warnings.map((race) => `Warning: ${headlineOf(race)}`),
 ];
 
 function resultLines(result: ComparedEpisodes): readonly string[] {
   const { decides, episodes, compared, races, warnings = [], doubt } = result;
-  const beside = decides ? [] : races;
-  const warned = [
-    ...beside.map(
-      (race) => `Warning: ${headlineOf(race)} If that is wrong, add a rule; otherwise ${ignoreAdvice(race)}.`,
-    ),
-    ...warnings.map((race) => `Warning: ${headlineOf(race)}`),
-  ];
+  const warned = raceWarnings(result);
   if (doubt !== undefined)
     return [
       ...warned,

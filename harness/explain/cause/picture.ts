@@ -21,7 +21,9 @@ export interface Picture {
   readonly messages: readonly PictureMessage[];
   readonly contacts: readonly Contact[];
   /** The violation of the run that the steps tell. Missing if that is the recorded run, and in files of older versions. */
-  readonly violation?: Pick<Story, 'witness' | 'dependencies'> | undefined;
+  readonly violation?:
+    | (Pick<Story, 'witness' | 'dependencies'> & Partial<Pick<Story, 'sentences' | 'tried'>>)
+    | undefined;
 }
 
 /** Targets without terms cannot tell which leader is newer, so the flag does. */
@@ -88,8 +90,13 @@ export const faultsUntil = (endNs: number, faults: readonly ToldFault[], nodes: 
 function violationIn({ plan, result, states }: Trace): Picture['violation'] {
   const verdict = result.checkers[plan.reproduction.failure.checker];
   if (verdict?.valid !== false || verdict.finding === undefined) return undefined;
-  const { witness, dependencies = [] } = explanationOf({ because: verdict.because, finding: verdict.finding }, states);
-  return { witness, dependencies };
+  const {
+    witness,
+    dependencies = [],
+    sentences,
+    tried = [],
+  } = explanationOf({ because: verdict.because, finding: verdict.finding }, states);
+  return { witness, dependencies, sentences, tried };
 }
 
 /** A message belongs to the first step that names it, or else to the first one that it led to. */

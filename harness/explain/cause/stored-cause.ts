@@ -115,6 +115,8 @@ const SHAPE: Shape = {
     contacts: [{ step: 'number', node: 'text', from: 'text', atNs: 'number' }],
     'violation?': {
       witness: [{ id: 'number', fromNs: 'number', toNs: 'number?', text: 'text', isCulprit: 'flag' }],
+      'sentences?': ['text'],
+      'tried?': [{ order: ['text'], state: 'text', rejected: 'text' }],
       'dependencies?': [{ from: 'text', to: 'text', relation: 'text', because: 'text' }],
     },
   },

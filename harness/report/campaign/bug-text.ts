@@ -53,7 +53,7 @@ export function bugFacts(bug: Bug): readonly Row[] {
     ['Place', site],
     ['Needs', needed.length > 0 && joinNames(needed)],
     ['Seen with', !isShrunk && needs && (needs.length === 0 && bug.times > 1 ? 'no common fault' : joinNames(faults))],
-    ['Classic', bug.classic],
+    ['Found with', bug.classic],
     ['Shrunk', shrunk],
     ['Since', firstNight && nightText(firstNight)],
     ['Unseen in', isFailing(bug) && nightBefore && nightText(nightBefore)],

@@ -34,7 +34,6 @@ export class CampaignProgress {
   readonly #failing: cliProgress.SingleBar | undefined;
   readonly #covered: cliProgress.SingleBar | undefined;
   readonly #reached = new Set<string>();
-  readonly #pairs = new Set<string>();
   readonly #causes = new Map<string, RunRecord>();
   #runs = 0;
   #failures = 0;
@@ -93,13 +92,12 @@ export class CampaignProgress {
   }
 
   #count(record: RunRecord): void {
-    const { target, outcome, cause, reached, under, virtualMs, bug } = record;
+    const { target, outcome, cause, reached, virtualMs, bug } = record;
     this.#runs++;
     this.#virtualMs += virtualMs;
     if (outcome === 'invalid' || outcome === 'crashed') this.#failures++;
     if (cause !== null) this.#causes.set(JSON.stringify([target, bug, symptomOf(cause)]), record);
     for (const index of reached) this.#reached.add(`${target}/${index}`);
-    for (const pair of under) this.#pairs.add(`${target}/${pair}`);
   }
 
   #draw(atMs: number): void {
@@ -133,6 +131,6 @@ export class CampaignProgress {
   }
 
   get #coverageText(): string {
-    return `${this.#reached.size} of ${this.#options.situations} situations, ${this.#pairs.size} with an active fault`;
+    return `${this.#reached.size} of ${this.#options.situations} situations reached`;
   }
 }

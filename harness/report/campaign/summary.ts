@@ -1,5 +1,5 @@
 /**
- * The summary of a campaign for the terminal: runs, faults, time and coverage, and for each failure the command that
+ * The summary of a campaign for --verbose: runs, faults, time and coverage, and for each failure the command that
  * repeats it.
  */
 
@@ -134,7 +134,7 @@ export function colouredWord(word: string, { bold, green, yellow, red }: Canvas[
   return bold((word === 'VALID' ? green : word === 'INVALID' || word === 'CRASHED' ? red : yellow)(word));
 }
 
-function headline(report: CampaignReport, { style, width }: Canvas): string {
+export function headline(report: CampaignReport, { style, width }: Canvas): string {
   const { valid, passed, totals, campaign, interrupted } = report;
   const word = colouredWord(campaignWord(report), style);
   const { index, of } = campaign.shard;
@@ -157,7 +157,7 @@ function headline(report: CampaignReport, { style, width }: Canvas): string {
 function runsText({ outcomes, environments, targets, idleEnvironments }: Totals): string {
   const { idle, ...others } = outcomes;
   const parts = Object.entries(others).flatMap(([outcome, n]) => (n === 0 ? [] : [`${number(n)} ${outcome}`]));
-  if (idle > 0) parts.push(`${number(idle)} only partly checked`);
+  if (idle > 0) parts.push(`${number(idle)} in which a check had nothing to judge`);
   const where = Object.entries(environments).map(([env, n]) => `${number(n)} in ${env}`);
   const idleTexts = idleEnvironments.map((env) => `no runs in ${env}`);
   const what = Object.entries(targets).map(([target, { runs }]) => `${target} ${number(runs)}`);
@@ -168,7 +168,7 @@ function runsText({ outcomes, environments, targets, idleEnvironments }: Totals)
 function waysRows({ ways, trials, runsWithout }: Totals): readonly Row[] {
   const classics = new Set(Object.keys(ways).flatMap((way) => classicOf(way)?.replace(IN_REAL_TIME, '') ?? []));
   return [
-    ['Classics', [...classics].join(', ')],
+    ['First runs', [...classics].join(', ')],
     ...trialRows(trials),
     ['Mix', mixText(Object.entries(ways).filter(([way]) => classicOf(way) === undefined))],
     [
@@ -180,11 +180,25 @@ function waysRows({ ways, trials, runsWithout }: Totals): readonly Row[] {
   ];
 }
 
+/** For the ways whose names say nothing to a user. */
+const WAY_TEXTS = new Map([
+  ['stormy', 'with many faults at once'],
+  ['extreme', 'with heavy load'],
+  ['sparse', 'with light load'],
+  ['adversarial', 'with aimed faults'],
+  ['long adversarial', 'long with aimed faults'],
+]);
+
+function wayText(way: string): string {
+  const name = way.replace(IN_REAL_TIME, '');
+  return way.replace(name, WAY_TEXTS.get(name) ?? name);
+}
+
 function mixText(ways: readonly (readonly [string, Totals['ways'][string]])[]): string {
   const all = ways.toSorted(([a, one], [b, other]) => other.runs - one.runs || a.localeCompare(b));
   const allMs = all.reduce((sum, [, { wallMs }]) => sum + wallMs, 0) || 1;
   const share = (ms: number, i: number): string => `${Math.round((100 * ms) / allMs)}%${i === 0 ? ' of the time' : ''}`;
-  return all.map(([way, { runs, wallMs }], i) => `${number(runs)} ${way} (${share(wallMs, i)})`).join(', ');
+  return all.map(([way, { runs, wallMs }], i) => `${number(runs)} ${wayText(way)} (${share(wallMs, i)})`).join(', ');
 }
 
 function timeText({ virtualMs, elapsedMs, cpuMs, runs, targets }: Totals): string {
@@ -214,7 +228,7 @@ function plantedText({ planted }: Totals): string {
 }
 
 function coverageText({ coverage }: Totals): string {
-  return `${number(coverage.reached)} of ${number(coverage.all)} situations reached, ${number(coverage.pairs)} with an active fault`;
+  return `the runs reached ${number(coverage.reached)} of the ${count(coverage.all, 'situations')} that the targets name`;
 }
 
 function listed(texts: readonly string[]): string {
@@ -236,7 +250,7 @@ function failures({ findings: all, directory }: CampaignReport, canvas: Canvas):
   ];
 }
 
-function unjudgedLines({ name, text, replay }: UnjudgedPart, canvas: Canvas): readonly string[] {
+export function unjudgedLines({ name, text, replay }: UnjudgedPart, canvas: Canvas): readonly string[] {
   return [
     '',
     paragraph(`${colouredWord('UNKNOWN', canvas.style)}  ${printable(name)}`, canvas.width),
@@ -254,7 +268,7 @@ function findingLines(finding: Finding, canvas: Canvas): readonly string[] {
   return [
     paragraph(`${word}  ${target}, ${checker}, ${count(times, 'runs')}: ${printable(sentence)}`, canvas.width),
     ...causeLines(cause, canvas),
-    ...(classic === undefined ? [] : [labelled('  Classic', classic, canvas)]),
+    ...(classic === undefined ? [] : [labelled('  Found with', classic, canvas)]),
     labelledCommand('  Replay', replay, canvas),
     ...(run === null ? [] : [labelledPath('  Stored', run, canvas)]),
     ...(shrunk === null

@@ -4,14 +4,15 @@
  */
 
 import type { Cause } from '../../explain/cause/steps.ts';
-import type { ClusterEvent, Story } from '../../explain/story-data.ts';
+import type { ClusterEvent, NextStep, Story } from '../../explain/story-data.ts';
 import { cutLines, instant } from '../../explain/telling.ts';
-import { causeText } from '../cause.ts';
+import { causeParts, causeText, isOfShrunkRun } from '../cause.ts';
 import { type Canvas, commandLine, labelledPath, paragraph, verdictWord } from '../layout.ts';
+import { leftOut, listPart, type Part, type Parts, RANK, textPart } from '../screen.ts';
 import { standstillText } from './activity.ts';
 import { lettersOf, picture } from './picture.ts';
 
-interface Page {
+export interface Page {
   readonly story: Story;
   /** Undefined if it was not searched. */
   readonly cause?: Cause | undefined;
@@ -22,6 +23,8 @@ interface Page {
   readonly plan: string;
   /** In columns. A picture may be wider than the text. */
   readonly pictureWidth: number;
+  /** Lists what the node of the violation saw. The two screens end with it. */
+  readonly nodeStep?: NextStep | undefined;
   /** Shows the steps of the cause with their details. */
   readonly isVerbose?: boolean;
 }
@@ -37,30 +40,87 @@ export function page(
     ...story.sentences.map((text) => paragraph(text, width)),
     picture(story, { style, width: pictureWidth }).join('\n'),
     cycleLine(story),
-    section(
-      'Why no order is legal',
-      story.tried.map(({ order, state, rejected }) => {
-        const after = order.length === 0 ? 'At the start' : `After ${order.join(', ')}`;
-        return paragraph(`${after}${state === '' ? '' : ` (${state})`}: ${rejected}.`, width, 2);
-      }),
-      canvas,
-    ),
+    orderSection(story, canvas),
     ...stallSections(story, canvas),
     section('Around the violation', aroundLines(story, canvas), canvas),
     cause === undefined ? '' : causeText(cause, canvas, { isVerbose }),
-    section(
-      'Missing data',
-      story.missing.map((text) => paragraph(text, width, 2)),
-      canvas,
-    ),
-    section(
-      'Next steps',
-      [...story.next.flatMap(({ what, command }) => [`  ${what}:`, style.cyan(commandLine(command, width, 4))])],
-      canvas,
-    ),
+    missingSection(story, canvas),
+    section('Next steps', nextLines(withoutShrinking(story.next, cause), canvas), canvas),
     labelledPath(label, run, canvas),
   ];
   return blocks.filter((block) => block !== '').join('\n\n');
+}
+
+/** The same for two screens. If the cause is from another run than the stored one, it tells only that run. */
+export function pageParts(
+  { story: stored, cause, run, label = 'Run', plan, pictureWidth, nodeStep }: Page,
+  canvas: Canvas,
+): Parts {
+  const { style, width } = canvas;
+  const story = storyOfCause(stored, cause);
+  const block = (rank: number, text: string, least = 2): Part | undefined =>
+    text === '' ? undefined : textPart(rank, `\n${text}`, canvas, least);
+  const drawing = picture(story, { style, width: pictureWidth }).join('\n');
+  const others = story.next.filter((step) => isCommand(step, 'inspect'));
+  const next = withoutShrinking(story.next, cause).filter((step) => !isCommand(step, 'test') && !others.includes(step));
+  return [
+    title(story, canvas),
+    paragraph(plan, width),
+    block(RANK.reason, paragraph(style.bold(story.headline), width)),
+    block(RANK.tested, story.sentences.map((text) => paragraph(text, width)).join('\n'), 4),
+    drawing === '' ? undefined : { rank: RANK.tested, forms: [`\n${drawing}`, leftOut('the diagram is', canvas)] },
+    block(RANK.story, cycleLine(story)),
+    block(RANK.detail, orderSection(story, canvas)),
+    ...stallSections(story, canvas).map((text, at) =>
+      at === 0 && story.standstill !== undefined
+        ? { rank: RANK.story, forms: [`\n${text}`, `\n${standstillText(story.standstill, canvas, { isShort: true })}`] }
+        : block(RANK.tested, text),
+    ),
+    block(RANK.detail, section('Around the violation', aroundLines(story, canvas), canvas)),
+    ...(cause === undefined ? [] : ['', ...causeParts(cause, canvas)]),
+    block(RANK.warning, missingSection(story, canvas)),
+    listPart(
+      RANK.tested,
+      'other violations',
+      nextLines(others, canvas).map((text, at) => (at === 0 ? `\n${style.bold('Also found')}\n${text}` : text)),
+      canvas,
+    ),
+    next.length === 0 ? '' : `\n${style.bold('Next steps')}`,
+    listPart(RANK.detail, 'further commands', nextLines(next, canvas), canvas, 1),
+    label === 'Run' ? undefined : labelledPath(label, run, canvas),
+    ...nextLines(nodeStep === undefined ? [] : [nodeStep], canvas),
+  ];
+}
+
+/** The steps tell the faults and elections, so the list of those is left out. */
+function storyOfCause(story: Story, cause: Cause | undefined): Story {
+  if (cause === undefined) return story;
+  if (cause.isRecorded) return { ...story, around: [] };
+  const { witness = [], dependencies = [], sentences = [], tried = [] } = cause.picture.violation ?? {};
+  return { ...story, headline: cause.symptom, witness, dependencies, sentences, tried, around: [] };
+}
+
+const isCommand = ({ command }: NextStep, name: string): boolean => command.startsWith(`npx harness ${name} `);
+
+const withoutShrinking = (next: readonly NextStep[], cause: Cause | undefined): readonly NextStep[] =>
+  cause !== undefined && isOfShrunkRun(cause) ? next.filter((step) => !isCommand(step, 'shrink')) : next;
+
+const nextLines = (next: readonly NextStep[], { style, width }: Canvas): readonly string[] =>
+  next.map(({ what, command }) => `${paragraph(`${what}:`, width, 2)}\n${style.cyan(commandLine(command, width, 4))}`);
+
+const missingSection = ({ missing }: Story, canvas: Canvas): string =>
+  section(
+    'Missing data',
+    missing.map((text) => paragraph(text, canvas.width, 2)),
+    canvas,
+  );
+
+function orderSection({ tried }: Story, canvas: Canvas): string {
+  const lines = tried.map(({ order, state, rejected }) => {
+    const after = order.length === 0 ? 'At the start' : `After ${order.join(' and then ')}`;
+    return paragraph(`${after}${state === '' ? '' : `, the state is ${state}`}: ${rejected}.`, canvas.width, 2);
+  });
+  return section('Why no order is legal', lines, canvas);
 }
 
 function title({ verdict, checker }: Story, { style }: Canvas): string {

@@ -2,9 +2,9 @@
 
 import { settingText } from '../../cli/catalogue.ts';
 import type { Command } from '../../cli/command.ts';
+import { usageOf } from '../../cli/help.ts';
 import { EXIT, INTERRUPTED } from '../../cli/io.ts';
 import { commands } from '../../cli/main.ts';
-import { usageOf } from '../../cli/parser.ts';
 import { targetNamed, targets, workloadNames } from '../../definitions/names.ts';
 import { describeVariant } from '../../plan/replay-line.ts';
 import { claimPlan } from '../../search/trial.ts';
@@ -28,7 +28,7 @@ export function commandsPage(): string {
   ];
   return page(
     'Commands and flags',
-    'Each command takes `--help`. `harness --version` prints the version, and `harness completion` a script that completes words in the shell.',
+    'Each command takes `--help`, which shows its common flags, and `--help --verbose`, which shows all. `harness --version` prints the version, and `harness completion` a script that completes words in the shell.',
     table(
       ['command', ''],
       allCommands.map(({ name, summary }) => [linkTo(name), sentence(summary)]),

@@ -33,7 +33,7 @@ const harness = resolve(clone);
 const table = fixtureOf(release, 'examples.json');
 const files = storeFiles(await releasedFiles());
 const verdicts = { ...(existsSync(table) && examplesOf(release).verdicts) };
-const { stdout: help } = await execa('node', [join(harness, 'bin/harness.js'), 'test', '--help']);
+const { stdout: help } = await execa('node', [join(harness, 'bin/harness.js'), 'test', '--help', '--verbose']);
 const withoutShrinking = /--(?:no-)?shrink\b/.test(help) ? ['--no-shrink'] : [];
 
 for (const line of EXAMPLE_LINES) {

@@ -113,7 +113,7 @@ test(
     await harness('test', '--target', example('booking/target.yaml'), '--seed=1', '--key-count=1', '--time-limit=3');
     const stored = realpathSync(join(store, 'latest'));
     expect(await harness('replay', stored)).toContain('the history is identical');
-    expect(await harness('shrink', stored)).toMatch(/operations +\d+ +3\n.*\nmessage events +0 +0\n/);
+    expect(await harness('shrink', stored, '--verbose')).toMatch(/operations +\d+ +3\n.*\nmessage events +0 +0\n/);
     expect(await harness('inspect', stored)).toMatch(/Why it happened\s+In the shrunk run: Lost update/);
     const { actions = [] } = storedCause(openRun(stored))?.interleaving ?? {};
     // Both requests read the seat before one of them writes it.

@@ -1,0 +1,40 @@
+/** Prints a result on one screen, or all of it with --verbose. */
+
+import { campaignParts } from '../report/campaign/screen.ts';
+import { type CampaignReport, campaignSummary } from '../report/campaign/summary.ts';
+import { causeText } from '../report/cause.ts';
+import { openingText, type RunScreen, runParts } from '../report/run-screen.ts';
+import { fit, type Parts } from '../report/screen.ts';
+import { detailsText, endingText, verdictText } from '../report/summary.ts';
+import { standstillText } from '../report/terminal/activity.ts';
+import type { TestResult } from '../runner/result.ts';
+import type { Session } from './command.ts';
+import { isReported } from './session.ts';
+
+/** Fills what the command has left of the screen. */
+export const printScreen = (parts: Parts, session: Session): void =>
+  session.print(fit(parts, { width: session.width, used: session.rowsUsed() }));
+
+type Explained = Pick<RunScreen, 'cause' | 'standstill'>;
+
+interface RunOutput extends Pick<RunScreen, 'harder' | 'remarks'> {
+  explain(): Promise<Explained>;
+}
+
+/** Prints the verdict before the cause is searched, which takes some seconds. */
+export async function printRun(result: TestResult, output: RunOutput, session: Session): Promise<Explained> {
+  session.print(session.isVerbose ? `${verdictText(result, session)}\n` : openingText(result, session));
+  const { cause, standstill } = await output.explain();
+  const options = { ...output, cause, standstill, hasReport: isReported(result) };
+  if (session.isVerbose) {
+    if (cause !== undefined) session.print(`${causeText(cause, session)}\n`);
+    if (standstill !== undefined) session.print(`${standstillText(standstill, session)}\n`);
+    session.print([detailsText(result, session, options), ...(output.remarks ?? [])].join('\n\n'));
+    session.print(endingText(result, session));
+  } else if (!session.isJson) printScreen(runParts(result, options, session), session);
+  return { cause, standstill };
+}
+
+/** It gets a whole screen, however many lines of progress came before. */
+export const printCampaign = (report: CampaignReport, session: Session): void =>
+  session.print(session.isVerbose ? campaignSummary(report, session) : fit(campaignParts(report, session), session));

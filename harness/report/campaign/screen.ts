@@ -1,0 +1,144 @@
+/** Tells a campaign on one screen, which ends with one line for each finding. summary.ts has the full text. */
+
+import { type Bug, isFailing } from '../../campaign/bugs/bug.ts';
+import type { Finding } from '../../campaign/findings.ts';
+import { groupedBy } from '../../core/lists.ts';
+import { count, printable } from '../../core/wording.ts';
+import { shellPath } from '../../explain/story.ts';
+import { type Canvas, labelled, labelledCommand, labelledPath, paragraph } from '../layout.ts';
+import { listPart, type Parts, RANK } from '../screen.ts';
+import { reminder } from '../summary.ts';
+import { rowLines, rowsPart, UNTESTED_LINES } from '../tested.ts';
+import { bugCommands, bugCounts, bugFacts, bugTitle, type Row } from './bug-text.ts';
+import { unjudgedParts } from './parts.ts';
+import {
+  CAMPAIGN_PAGE,
+  type CampaignReport,
+  colouredWord,
+  headline,
+  testedRows,
+  unjudgedLines,
+  untestedRows,
+} from './summary.ts';
+
+/** The other rows on what was not tested are warnings, or say why the night is unknown. */
+const GAPS = ['Not reached', 'Not tried', 'Partly'];
+const ONLY_VERBOSE = ['Code', 'First runs', 'Mix', 'Time'];
+
+export function campaignParts(report: CampaignReport, canvas: Canvas): Parts {
+  const { bugs, directory, interrupted, resume } = report;
+  const safe = (rows: readonly Row[]): readonly Row[] => rows.map(([label, text]) => [label, printable(text)]);
+  const tested = safe(testedRows(report)).filter(([label]) => !ONLY_VERBOSE.includes(label));
+  const episodes = tested.filter(([label]) => label === 'Episodes' || label === '');
+  const untested = safe(untestedRows(report));
+  const warnings = untested.filter(([label]) => !GAPS.includes(label));
+  const unnamed = report.findings.filter(({ name }) => name === undefined);
+  const unjudged = unjudgedParts(report);
+  const reasons = [
+    ...unnamed.filter(({ failing }) => failing.bug === null).map((one) => reasonText(one, canvas)),
+    ...unjudged.map((part) => unjudgedLines(part, canvas).slice(1).join('\n')),
+  ];
+  const findings = [
+    ...bugs.map((bug) => bugLine(bug, canvas)),
+    ...findingLines(unnamed, canvas),
+    ...unjudged.map(({ name }) => `${colouredWord('UNKNOWN', canvas.style)}  ${printable(name)}: not judged`),
+  ];
+  return [
+    headline(report, canvas),
+    '',
+    rowsPart(
+      RANK.tested,
+      'lines',
+      tested.filter((row) => !episodes.includes(row)),
+      canvas,
+      2,
+    ),
+    rowsPart(RANK.tested, 'lines on episodes, their gaps and their warnings', episodes, canvas),
+    listPart(RANK.warning, 'warnings', rowLines(warnings, canvas), canvas),
+    ...GAPS.map((gap) =>
+      rowsPart(
+        RANK.tested,
+        UNTESTED_LINES,
+        untested.filter(([label]) => label === gap),
+        canvas,
+        1,
+      ),
+    ),
+    ...bugParts(bugs, canvas),
+    listPart(
+      RANK.story,
+      'reasons',
+      reasons.map((text) => `\n${text}`),
+      canvas,
+    ),
+    '',
+    labelledPath('Report', `${directory}/${CAMPAIGN_PAGE}`, canvas),
+    labelledCommand('Details', `npx harness inspect ${shellPath(directory)} --verbose`, canvas),
+    interrupted ? labelledCommand('Resume', resume, canvas) : undefined,
+    bugs.length === 0 ? undefined : labelled('Findings', bugCounts(bugs), canvas),
+    ...findings,
+  ];
+}
+
+/** What each unaccepted bug is and how to replay it, and the remarks that qualify the state of any bug. */
+export function bugParts(bugs: readonly Bug[], canvas: Canvas): Parts {
+  const [open, others] = [true, false].map((isOpen) =>
+    bugs
+      .filter((bug) => isOpen === (isFailing(bug) && bug.accepted === null))
+      .flatMap((bug) => {
+        const facts = bugFacts(bug).filter(([label]) =>
+          ['Note', 'Accepted', 'Covers', 'Later', ...(isOpen ? ['Needs'] : [])].includes(label),
+        );
+        if (!isOpen && facts.length === 0) return [];
+        const commands = bugCommands(bug).filter(([label]) => isOpen && label === 'Replay');
+        return [
+          '',
+          paragraph(
+            `${canvas.style.bold(printable(bug.name))}${isOpen ? `: ${reminder(bug.cause?.cause ?? bug.headline)}` : ''}`,
+            canvas.width,
+          ),
+          ...facts.map(([label, text]) => labelled(`  ${label}`, printable(text), canvas)),
+          ...(isOpen && bug.regression !== null && bug.file === null
+            ? [labelledPath('  Commit', bug.regression, canvas)]
+            : []),
+          ...commands.map(([label, command]) => labelledCommand(`  ${label}`, command, canvas)),
+        ].join('\n');
+      }),
+  );
+  return [
+    listPart(RANK.story, 'causes of findings', open ?? [], canvas),
+    listPart(RANK.tested, 'notes on known bugs', others ?? [], canvas),
+  ];
+}
+
+export function bugLine(bug: Bug, { style }: Canvas): string {
+  const word = isFailing(bug) ? (bug.accepted === null ? 'INVALID' : 'ACCEPTED') : bug.isUnjudged && 'UNKNOWN';
+  return `${word ? `${colouredWord(word, style)}  ` : ''}${printable(bugTitle(bug))}`;
+}
+
+const reasonText = ({ failing: { target, checker, because }, replay }: Finding, canvas: Canvas): string =>
+  `${paragraph(`${printable(`${target}, ${checker}`)}: ${reminder(because)}`, canvas.width)}\n${labelledCommand('  Replay', replay, canvas)}`;
+
+/** A planted bug has one line, however many checkers found it. */
+function findingLines(findings: readonly Finding[], { style }: Canvas): readonly string[] {
+  const failures = findings.map(({ failing }) => failing);
+  const planted = groupedBy(
+    failures.filter(({ bug }) => bug !== null),
+    ({ target, bug }) => `${target}, planted bug ${bug}`,
+  );
+  return [
+    ...[...planted].map(
+      ([name, own]) =>
+        `${printable(name)}: found in ${count(
+          own.reduce((sum, { times }) => sum + times, 0),
+          'runs',
+        )}`,
+    ),
+    ...failures
+      .filter(({ bug }) => bug === null)
+      .map(
+        ({ outcome, target, checker, times }) =>
+          `${colouredWord(outcome.toUpperCase(), style)}  ${printable(`${target}, ${checker}`)}, ${count(times, 'runs')}`,
+      ),
+  ];
+}

@@ -1,0 +1,147 @@
+/**
+ * Tells the result of `harness test` or `harness replay` on one screen. It chooses among the lines of summary.ts, which
+ * --verbose prints in full. A failure with a cause is told only by the run of that cause.
+ */
+
+import { join } from 'node:path';
+import { reportFile } from '../../histories/store.ts';
+import { count, joinNames } from '../core/wording.ts';
+import type { Standstill } from '../explain/activity/activity.ts';
+import type { Cause } from '../explain/cause/steps.ts';
+import { racesIn } from '../runner/failure.ts';
+import { notValid, type TestResult } from '../runner/result.ts';
+import { stepParts } from './cause.ts';
+import { type Canvas, labelled, labelledCommand, labelledPath, paragraph } from './layout.ts';
+import { reproductionLines } from './reproduction.ts';
+import { leftOut, listPart, type Part, type Parts, RANK, textPart } from './screen.ts';
+import {
+  bugHint,
+  closingLine,
+  type DetailOptions,
+  endingText,
+  episodeRunLines,
+  headline,
+  levelLine,
+  offerLines,
+  planText,
+  reminder,
+  shortRunsLine,
+} from './summary.ts';
+import { standstillText } from './terminal/activity.ts';
+import {
+  episodeParts,
+  episodeWarnings,
+  rowsPart,
+  serverRows,
+  testedParts,
+  UNTESTED_LINES,
+  warningPart,
+  warningsOf,
+} from './tested.ts';
+import { problems } from './witness.ts';
+
+/** What is known before shrinking begins. The replay line has the rest of the plan of a failure. */
+export function openingText(result: TestResult, canvas: Canvas): string {
+  const { valid, plan, shortRuns, episodeRun } = result;
+  const later = shortRuns ? `, short run ${shortRuns.runs}` : episodeRun ? ', second run' : '';
+  const about =
+    valid === false
+      ? `${plan.target}, workload ${plan.workload}, environment ${plan.env}, seed ${plan.seed}${later}`
+      : planText(plan);
+  return `${headline(result, canvas)}\n${paragraph(about, canvas.width)}\n`;
+}
+
+export interface RunScreen extends DetailOptions {
+  readonly cause?: Cause | undefined;
+  readonly standstill?: Standstill | undefined;
+  /** What the command adds about the run. */
+  readonly remarks?: readonly string[];
+}
+
+/** All that follows the opening. */
+export function runParts(result: TestResult, options: RunScreen, canvas: Canvas): Parts {
+  const { valid, tested, episodeRun, shortRuns, checkers, run } = result;
+  const { cause, standstill, hasReport, harder, remarks = [] } = options;
+  const warnings = [
+    ...warningsOf(valid, tested, shortRuns?.servedEnough),
+    ...episodeWarnings(tested?.episodes ?? episodeRun?.episodes),
+  ];
+  return [
+    ...(cause === undefined ? problemParts(result, canvas) : stepParts(cause, canvas)),
+    standstill && textPart(RANK.untested, standstillText(standstill, canvas, { isShort: true }), canvas),
+    valid === true ? undefined : '',
+    warningPart(warnings, canvas),
+    ...(valid === false ? failureParts(result, cause, canvas) : coverageParts(result, canvas)),
+    textPart(RANK.warning, closingLine(checkers.exceptions, canvas), canvas),
+    textPart(RANK.reason, reproductionLines(result, canvas), canvas),
+    ...remarks.map((text) => textPart(RANK.untested, text, canvas)),
+    run === null
+      ? undefined
+      : labelledPath(hasReport ? 'Report' : 'Stored', hasReport ? join(run, reportFile) : run, canvas),
+    bugHint(result, canvas),
+    harder && { rank: RANK.tested, forms: [labelledCommand('Search more', harder, canvas), ''] },
+    valid === 'unknown'
+      ? labelled('What to do', 'docs/troubleshooting.md has the remedy for each reason', canvas)
+      : undefined,
+    labelledCommand('Replay', result.replay, canvas),
+    endingText(result, canvas, cause),
+  ];
+}
+
+function problemParts({ valid, checkers }: TestResult, canvas: Canvas): Parts {
+  const [first, ...others] = problems(checkers, canvas);
+  return [
+    textPart(valid === false ? RANK.story : RANK.reason, first, canvas),
+    valid === false ? undefined : listPart(RANK.warning, 'further reasons', others, canvas),
+  ];
+}
+
+/** A violation is one however little was tested, so this names only what else has failed. */
+function failureParts(result: TestResult, cause: Cause | undefined, canvas: Canvas): Parts {
+  const { checkers, tested } = result;
+  const all = notValid(checkers);
+  const named = (label: string, valid: false | 'unknown'): Part | undefined => {
+    const names = all.filter(([, verdict]) => verdict.valid === valid).map(([name]) => name);
+    return names.length > Number(valid === false)
+      ? textPart(
+          RANK.warning,
+          labelled(label, `the ${names.length === 1 ? 'checker' : 'checkers'} ${joinNames(names)}`, canvas),
+          canvas,
+        )
+      : undefined;
+  };
+  const races = racesIn(checkers).map(({ because }, at) => labelled(`Race ${at + 1}`, reminder(because), canvas));
+  const [offer, trial] = [offerLines(result, canvas), tested?.trials?.failedIn];
+  return [
+    named('Failed', false),
+    named('Undecided', 'unknown'),
+    listPart(RANK.tested, 'further races', races.slice(1), canvas),
+    // A part of these lines could not be pasted.
+    offer && { rank: RANK.detail, forms: [offer, leftOut('the lines that allow harmless differences are', canvas)] },
+    trial && labelled('Trial', `--nemesis trials:${trial} repeats it alone`, canvas),
+    cause === undefined ? textPart(RANK.detail, levelLine(checkers.consistency, canvas), canvas) : undefined,
+  ];
+}
+
+function coverageParts(result: TestResult, canvas: Canvas): Parts {
+  const { tested, episodeRun, checkers, operations } = result;
+  const further = (text: string | undefined): Part =>
+    listPart(RANK.untested, UNTESTED_LINES, text?.split('\n') ?? [], canvas, 1);
+  return [
+    textPart(
+      RANK.tested,
+      labelled(
+        'Checked',
+        `${count(operations, 'operations')}, by the checkers ${joinNames(Object.keys(checkers))}`,
+        canvas,
+      ),
+      canvas,
+    ),
+    textPart(RANK.untested, levelLine(checkers.consistency, canvas), canvas),
+    ...testedParts(tested, canvas),
+    rowsPart(RANK.detail, 'lines', serverRows(result.madeWith?.servers), canvas, 1),
+    episodeRun?.valid === 'unknown' ? further(episodeRunLines(result, canvas, { hasEpisodes: false })) : undefined,
+    ...episodeParts(episodeRun?.episodes, canvas),
+    further(shortRunsLine(result, canvas)),
+  ];
+}

@@ -1,0 +1,66 @@
+/** Results of any size fit one screen, and say what they leave out. */
+import { expect, test } from 'vitest';
+import type { Cause } from '../explain/cause/steps.ts';
+import type { TestResult } from '../runner/result.ts';
+import { isMadeUpFor, type Tested } from '../runner/tested.ts';
+import { rowsOnScreen } from '../testing/cli.ts';
+import { canvas, result } from '../testing/report.ts';
+import { openingText, runParts } from './run-screen.ts';
+import { fit, listPart, rowsOf } from './screen.ts';
+
+const many = (length: number, word: string): string[] =>
+  Array.from({ length }, (_, at) => `${word} ${at} ${'and so on '.repeat(9)}`);
+
+function screenOf(changes: Partial<TestResult>, cause?: Cause): string {
+  const shown = { ...result, interrupted: false, ...changes };
+  const opening = openingText(shown, canvas(80));
+  return `${opening}\n${fit(runParts(shown, { cause, hasReport: true }, canvas(80)), { width: 80, used: rowsOf(opening, 80) })}`;
+}
+
+const served = { loadMs: 60_000, outages: 1, outageMs: 40_000, longestGapMs: 40_000, invoked: 100, succeeded: 90 };
+const tested: Tested = { faults: {}, notTried: [], notReached: [], served };
+const VALID = { valid: true, checkers: { stats: { valid: true } } } as const;
+
+test('shortens the part of the lowest rank first, and counts wrapped lines', () => {
+  const part = (rank: number, word: string) => listPart(rank, `${word}s`, many(10, word), canvas(80));
+  const text = fit([part(1, 'high'), part(0, 'low')], { width: 80 });
+  expect(rowsOnScreen(text)).toBe(29);
+  expect(text).toMatch(/high 9 .*low 3 [^\n]+\n {2}\(6 lows not shown: add --verbose\)$/s);
+});
+
+test.each([0, 1, 5, 100])('a run with %i warnings and gaps shows or counts each warning', (size) => {
+  const warnings = Object.fromEntries(many(size, 'odd').entries());
+  const unknown = {
+    valid: 'unknown',
+    checkers: { stats: { valid: 'unknown', because: many(size + 1, 'why').join('\n') } },
+  } as const;
+  for (const verdict of [VALID, unknown, {}]) {
+    const text = screenOf({ ...verdict, tested: { ...tested, warnings, notReached: many(size, 'gap') } });
+    expect(rowsOnScreen(text), text).toBeLessThan(30);
+    const counted = Number(/(\d+) warnings? not shown/.exec(text)?.[1] ?? 0);
+    expect(text.split('Warning: odd').length - 1 + counted).toBe(size);
+    if (verdict === VALID && size > 0) expect(text).toMatch(new RegExp(`gap\\s+${size - 1}\\s|on what was not tested`));
+    expect(text).toMatch(/\nReplay .*\n\nVerdict /s);
+  }
+});
+
+test.each([1, 10, 100])('a failure with %i steps ends with its last step, its cause and one command', (size) => {
+  const steps = many(size, 'event').map((text, timeMs) => ({ text, timeMs }));
+  const picture = { nodes: [], endNs: 1, states: [], faults: [], messages: [], contacts: [] };
+  const text = screenOf({}, { cause: 'n1 forgets.', symptom: 'A write is lost.', steps, picture });
+  expect(rowsOnScreen(text)).toBeLessThan(30);
+  expect(text).toContain(`event ${size - 1} `);
+  expect(text.includes(`of ${size} not shown`)).toBe(size > 1);
+  expect(text).toMatch(/: A write is lost\.\nCause +n1 forgets\.\nExplain +npx harness inspect$/);
+});
+
+test('a long outage is a warning unless short runs made up for it', () => {
+  const weak = { ...tested, warning: 'mostly-outage' } as const;
+  const short = { ...served, loadMs: 7_000, outageMs: 1_000 };
+  expect([[], [short], [short, short]].map((runs) => isMadeUpFor(weak, runs))).toEqual([false, false, true]);
+  const shortRuns = { runs: 3, valid: 2, unknown: 1, operations: 9, faults: 9 };
+  expect(screenOf({ ...VALID, tested: weak, shortRuns })).toContain('says little');
+  const text = screenOf({ ...VALID, tested: weak, shortRuns: { ...shortRuns, servedEnough: true } });
+  expect(text).not.toContain('says little');
+  expect(text).toMatch(/1 long run and 2 short runs; 1 other run\s+could not be judged$/);
+});
