@@ -4,7 +4,7 @@ import type { Cause, CauseFields, Step } from '../explain/cause/steps.ts';
 import { cutTo, fitted, shorterInterleavings } from './episode-fit.ts';
 import { interleavingLines, interleavingText } from './interleaving.ts';
 import { type Canvas, paragraph, table } from './layout.ts';
-import { leftOut, type Parts, RANK, SCREEN, textPart } from './screen.ts';
+import { leftOut, listPart, type Parts, RANK, SCREEN, textPart } from './screen.ts';
 import { proofText, stepTime } from './step-text.ts';
 
 const RECORDED =
@@ -61,9 +61,12 @@ export function causeParts(cause: Cause, canvas: Canvas): Parts {
   ];
 }
 
-/** Only its steps, for the commands that end with its sentence. */
+/** Only its steps and the statements of a race, for the commands that end with its sentence. */
 export function stepParts(cause: Cause, canvas: Canvas): Parts {
-  const { steps, isRecorded, isReplayed } = cause;
+  const { steps, isRecorded, isReplayed, interleaving } = cause;
+  const marked = (interleaving?.actions ?? [])
+    .filter(({ mark }) => mark !== undefined)
+    .map(({ text, mark }) => paragraph(`${cutTo(LONGEST_STEP, text)} <- ${mark}`, canvas.width, 2));
   const run = isOfShrunkRun(cause) ? 'the shrunk run' : isRecorded ? 'the recorded run' : 'a replay';
   const proof =
     isRecorded || isReplayed
@@ -74,6 +77,7 @@ export function stepParts(cause: Cause, canvas: Canvas): Parts {
   return [
     paragraph(`${canvas.style.bold('Why it happened')}, in ${run}${proof}`, canvas.width),
     { rank: RANK.story, forms: stepForms(cause, 'see harness inspect', canvas) },
+    listPart(RANK.tested, 'statements of the race', marked, canvas),
   ];
 }
 

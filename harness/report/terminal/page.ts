@@ -62,7 +62,9 @@ export function pageParts(
     text === '' ? undefined : textPart(rank, `\n${text}`, canvas, least);
   const drawing = picture(story, { style, width: pictureWidth }).join('\n');
   const others = story.next.filter((step) => isCommand(step, 'inspect'));
-  const next = withoutShrinking(story.next, cause).filter((step) => !isCommand(step, 'test') && !others.includes(step));
+  // These repeat or shrink the original run.
+  const hidden = cause !== undefined && isOfShrunkRun(cause) ? ['test', 'replay', 'shrink'] : ['test'];
+  const next = story.next.filter((step) => !others.includes(step) && !hidden.some((name) => isCommand(step, name)));
   return [
     title(story, canvas),
     paragraph(plan, width),
@@ -80,7 +82,7 @@ export function pageParts(
     ...(cause === undefined ? [] : ['', ...causeParts(cause, canvas)]),
     block(RANK.warning, missingSection(story, canvas)),
     listPart(
-      RANK.tested,
+      RANK.story,
       'other violations',
       nextLines(others, canvas).map((text, at) => (at === 0 ? `\n${style.bold('Also found')}\n${text}` : text)),
       canvas,
@@ -96,6 +98,8 @@ export function pageParts(
 function storyOfCause(story: Story, cause: Cause | undefined): Story {
   if (cause === undefined) return story;
   if (cause.isRecorded) return { ...story, around: [] };
+  // An episode is replayed with other times and numbers, but it has the same differences.
+  if (!isOfShrunkRun(cause) && cause.picture.violation === undefined) return { ...story, witness: [], around: [] };
   const { witness = [], dependencies = [], sentences = [], tried = [] } = cause.picture.violation ?? {};
   return { ...story, headline: cause.symptom, witness, dependencies, sentences, tried, around: [] };
 }
