@@ -56,7 +56,7 @@ export function shortHelp(command: Command, width: number): string {
   );
   return fit(
     [
-      `harness ${usageOf(command)} [options]\n${paragraph(summary, width)}\n`,
+      paragraph(`harness ${usageOf(command)} [options]\n${summary}\n`, width),
       { rank: 1, forms: firstOf(entries, (left) => `  (${count(left.length, 'flags')} not shown)`) },
       { rank: 0, forms: exampleForms },
       paragraph(`All flags and examples: harness ${name} --help --verbose`, width),
@@ -90,7 +90,7 @@ export function usageOf({ name, positional }: Command): string {
 /** Formats the examples. yargs would print them in two columns and break long command lines in the middle. */
 export function examplesOf({ name, examples }: Command, width: number): string {
   const lines = examples.map(([line, purpose]) => {
-    return `  ${purpose}:\n${commandLine(`harness ${name} ${line}`.trim(), width, 4)}`;
+    return `${paragraph(`${purpose}:`, width, 2)}\n${commandLine(`harness ${name} ${line}`.trim(), width, 4)}`;
   });
   return ['Examples:', ...lines].join('\n');
 }
