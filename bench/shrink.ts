@@ -1,12 +1,16 @@
 /**
  * `npm run bench shrink [-- --write] [-- BUG...]`: finds every planted bug, shrinks the failing run, and prints its
  * size before and after and the time. With --write, the reproductions replace the regressions that `npm test` replays.
+ *
+ * `--against FOLDER --target FILE [--failures FILE] [--results FOLDER] [NAME...]` compares this build with another one
+ * on given failures instead (shrink/side-by-side.ts). Delete the results to measure the other build again.
  */
 
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { performance } from 'node:perf_hooks';
+import { parseArgs } from 'node:util';
 import { UserError } from '../harness/core/errors.ts';
 import { targetNamed, targets } from '../harness/definitions/names.ts';
 import { withVersions } from '../harness/plan/made-with.ts';
@@ -19,30 +23,45 @@ import { type HuntTarget, huntBug, huntPlan } from '../harness/search/hunt.ts';
 import { shrink } from '../harness/search/shrink.ts';
 import { openRun } from '../histories/index.ts';
 import { writeReproduction } from '../histories/runs/opened-run.ts';
+import { compareBuilds } from './shrink/side-by-side.ts';
 
 const MAX_RUNS = 200;
 /** The goal: a reproduction that a person can understand, in a short time. */
 const GOAL = { operations: 10, events: 6, seconds: 60 };
 const REGRESSIONS = 'histories/regressions';
 
-const args = process.argv.slice(2);
-const isWriting = args.includes('--write');
-const names = args.filter((word) => !word.startsWith('--'));
-const planted = Object.keys(targets)
-  .map(targetNamed)
-  .flatMap(({ name, bugs }) => bugs.map((bug): HuntTarget => ({ target: name, bug })));
-const unknown = names.find((name) => !planted.some(({ bug }) => bug.name === name));
-if (unknown !== undefined) throw new UserError(`unknown bug ${unknown}: run harness list bugs to see all bugs`);
+const { values, positionals: names } = parseArgs({
+  allowPositionals: true,
+  options: {
+    write: { type: 'boolean' },
+    against: { type: 'string' },
+    target: { type: 'string' },
+    failures: { type: 'string', default: 'bench/shrink/omnipaxos.json' },
+    results: { type: 'string', default: '.ci/results/shrink' },
+  },
+});
 
-console.log('| bug | failure | before | after | times | seconds | within the goal |');
-console.log('|---|---|---|---|---|---|---|');
-let withinGoal = 0;
-const selectedBugs = planted.filter(({ bug }) => names.length === 0 || names.includes(bug.name));
-for (const one of selectedBugs) if (await shrinkBug(one)) withinGoal++;
-console.log(
-  `${withinGoal} of ${selectedBugs.length} have at most ${GOAL.operations} operations and ${GOAL.events} faults and message events ` +
-    `in less than ${GOAL.seconds} s`,
-);
+if (values.against === undefined) await shrinkPlantedBugs();
+else if (values.target === undefined) throw new UserError('--against needs --target, the target of the failures');
+else await compareBuilds({ ...values, against: values.against, target: values.target }, names);
+
+async function shrinkPlantedBugs(): Promise<void> {
+  const planted = Object.keys(targets)
+    .map(targetNamed)
+    .flatMap(({ name, bugs }) => bugs.map((bug): HuntTarget => ({ target: name, bug })));
+  const unknown = names.find((name) => !planted.some(({ bug }) => bug.name === name));
+  if (unknown !== undefined) throw new UserError(`unknown bug ${unknown}: run harness list bugs to see all bugs`);
+
+  console.log('| bug | failure | before | after | times | seconds | within the goal |');
+  console.log('|---|---|---|---|---|---|---|');
+  let withinGoal = 0;
+  const selectedBugs = planted.filter(({ bug }) => names.length === 0 || names.includes(bug.name));
+  for (const one of selectedBugs) if (await shrinkBug(one)) withinGoal++;
+  console.log(
+    `${withinGoal} of ${selectedBugs.length} have at most ${GOAL.operations} operations and ${GOAL.events} faults and message events ` +
+      `in less than ${GOAL.seconds} s`,
+  );
+}
 
 async function shrinkBug({ target, bug }: HuntTarget): Promise<boolean> {
   const { seed } = await huntBug(target, bug, { seed: 1, maxRuns: MAX_RUNS });
@@ -63,7 +82,7 @@ async function shrinkBug({ target, bug }: HuntTarget): Promise<boolean> {
     const seconds = (performance.now() - startedAt) / 1000;
     if (result === undefined) return printRow([bug.name, 'does not fail again']);
     const { before, after, plan: shrunkPlan, passesWithoutBug } = result;
-    if (isWriting)
+    if (values.write)
       writeReproduction(
         join(REGRESSIONS, `${target}-${bug.name}.json`),
         formatReproduction(withVersions(shrunkPlan, targetIn(plan))),
