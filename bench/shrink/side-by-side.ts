@@ -5,16 +5,15 @@
 import { execFile } from 'node:child_process';
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { fileURLToPath, pathToFileURL } from 'node:url';
 import { UserError } from '../../harness/core/errors.ts';
 import { eventCount } from '../../harness/explain/cause/steps.ts';
 import { EFFORT } from '../../harness/explain/cause-search.ts';
-import { planOfRun } from '../../harness/plan/stored-plan.ts';
-import { loadTargetOfRun, storeReproduction } from '../../harness/plan/target-file.ts';
-import { targetIn } from '../../harness/plan/test.ts';
-import { failureOf } from '../../harness/runner/failure.ts';
+import type { loadTargetOfRun, storeReproduction } from '../../harness/plan/target-file.ts';
+import type { targetIn } from '../../harness/plan/test.ts';
+import type { failureOf } from '../../harness/runner/failure.ts';
 import type { TestResult } from '../../harness/runner/result.ts';
-import { type Shrunk, toReproductionPlan } from '../../harness/search/shrink.ts';
+import type { Shrunk, toReproductionPlan } from '../../harness/search/shrink.ts';
 import { openRun } from '../../histories/index.ts';
 import { measured } from '../episodes/processor-time.ts';
 
@@ -61,14 +60,27 @@ export async function compareBuilds(comparison: Comparison, names: readonly stri
   console.log(`${((100 * sums.own) / sums.other).toFixed(0)} % of the processor time of ${against}`);
 }
 
+/** Another build may not read the files of this one, so its own functions write the reproduction. */
+interface Recorder {
+  readonly failureOf: typeof failureOf;
+  readonly loadTargetOfRun: typeof loadTargetOfRun;
+  readonly storeReproduction: typeof storeReproduction;
+  readonly targetIn: typeof targetIn;
+  readonly toReproductionPlan: typeof toReproductionPlan;
+}
+
 async function record(build: string, flags: readonly string[], file: string): Promise<void> {
-  const { run: path, checkers } = await harness<TestResult>(build, ['test', '--no-shrink', ...flags]);
-  const failure = failureOf(checkers);
+  const modules = ['runner/failure', 'plan/target-file', 'plan/test', 'search/shrink'].map(
+    (name) => import(pathToFileURL(resolve(build, `dist/harness/${name}.js`)).href),
+  );
+  const other: Recorder = Object.assign({}, ...(await Promise.all(modules)));
+  const { run: path, plan, checkers } = await harness<TestResult>(build, ['test', '--no-shrink', ...flags]);
+  const failure = other.failureOf(checkers);
   if (path === null || failure === undefined) throw new UserError(`this test does not fail: ${flags.join(' ')}`);
   const run = openRun(path);
-  const plan = planOfRun(run, (await loadTargetOfRun(run, process.cwd())).own);
-  const target = targetIn(plan);
-  storeReproduction(file, { plan: toReproductionPlan({ plan, target }, run.history().history, failure), target });
+  const target = (await other.loadTargetOfRun(run, process.cwd())).own ?? other.targetIn(plan);
+  const whole = other.toReproductionPlan({ plan, target }, run.history().history, failure);
+  other.storeReproduction(file, { plan: whole, target });
 }
 
 /** The whole command with the effort of `harness test`, and with the programs of the nodes. */

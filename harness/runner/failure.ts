@@ -43,6 +43,14 @@ function siteOf(checker: string, witnessed: Json | undefined): Pick<Failure, 'si
   return {};
 }
 
+/** Each failure of a node, in the order of the run. */
+export function crashesIn({ nodes }: Verdicts): readonly { node: string; timeNs: number; error: string }[] {
+  const witness = nodes?.valid === false && Array.isArray(nodes.witness) ? nodes.witness : [];
+  return witness
+    .map(objectOf)
+    .map(({ node, timeNs, error }) => ({ node: String(node), timeNs: Number(timeNs), error: String(error) }));
+}
+
 /** The finding of this race, or else the first one of its checker. */
 export function findingOf(checkers: Verdicts, { checker, race }: Failure): Finding | undefined {
   const verdict = checkers[checker];

@@ -45,6 +45,17 @@ const ITEM = '#';
 /** The path of a field without the indices of lists. */
 export const namesOf = ({ path }: Field): readonly string[] => path.filter((name) => !name.startsWith(ITEM));
 
+export const nameOf = (field: Field): string => namesOf(field).at(-1) ?? '';
+
+/** The usual names of the numbers that pair a request with its answer. */
+const SERIAL = /^(?:(?:msg|message|req|request|rpc|call)_?id|id|in_?reply_?to|seq|sequence|session|request|nonce)$/i;
+
+export const isSerial = (field: Field): boolean => SERIAL.test(nameOf(field));
+
+/** Signatures, digests and random ids tell a reader little. */
+export const isOpaque = (value: unknown): boolean =>
+  value instanceof Uint8Array || /^(?![a-z-]+$)[\w-]{15,}$/.test(textOfValue(value));
+
 interface Shortening {
   readonly maxLength?: number;
   /** If the text is too long, the fields with the lowest numbers are left out, and of those the last. */

@@ -11,7 +11,7 @@ import type { NodeId } from '../../../targets/runtime.ts';
 import type { Json } from '../../core/json.ts';
 import { count, duration, joinNames, printable } from '../../core/wording.ts';
 import { callLabelled } from '../../episodes/labels.ts';
-import { type MessageEvent, msOf, nsOf, type Reproduction, threadCount } from '../../plan/reproduction/reproduction.ts';
+import { type MessageEvent, nsOf, type Reproduction, threadCount } from '../../plan/reproduction/reproduction.ts';
 import { nemesisNameOf } from '../../runner/script.ts';
 import { type ToldFault, toldFaults } from '../faults.ts';
 import { capitalize } from '../telling.ts';
@@ -19,7 +19,8 @@ import { type Moment, placeOf } from './moment.ts';
 import type { Operation, Telling } from './operations.ts';
 import { shortened } from './services/protocols.ts';
 import type { Trace, TracedMessage } from './trace.ts';
-import { hostName, LENGTH } from './turn-text.ts';
+import { hostName, isLate, LENGTH } from './turn-text.ts';
+import type { Turn, Turns } from './turns.ts';
 
 export interface Event {
   readonly kind: 'operation' | 'fault' | 'end of fault' | 'message';
@@ -31,8 +32,11 @@ export interface Event {
   /** The index of the event in the history whose fault it ends or replaces. */
   readonly ends?: number | undefined;
   readonly operation?: Operation;
-  /** It is a message that is delayed, or whose copy is. */
-  readonly isDelay?: boolean;
+  /** The ids of the recorded events in which it takes nodes down. */
+  readonly crashes?: readonly number[];
+  /** What it does to its message. */
+  readonly effect?: 'loss' | 'copy' | 'late' | 'order';
+  readonly delayMs?: number | undefined;
   /** For faults and lost messages: the event as a part of a sentence. */
   readonly clause?: string | undefined;
 }
@@ -99,7 +103,12 @@ function faults({ traced }: Telling): readonly Event[] {
       messages: [],
     };
     const without = scripted && { faults: reproduction.faults.filter((one) => one !== scripted) };
-    const common = { moment, without, ends: ended?.event.index };
+    // A crash at an event of its node is recorded after it has happened.
+    const victims = [fieldsIn(entry.decision)?.nodes, fieldsIn(entry.decision)?.node].flat();
+    const crashes = effects.flatMap(({ id, host, trigger }) =>
+      trigger.kind === 'crash' && (id > place || victims.includes(host)) ? id : [],
+    );
+    const common = { moment, without, crashes, ends: ended?.event.index };
     if (begun === undefined) return [{ kind: 'end of fault', ...common }];
     const clause = withClient(text).length <= MAX_CLAUSE_LENGTH ? withClient(text) : begun.short;
     return [{ kind: 'fault', ...common, fault: begun, clause }];
@@ -134,7 +143,7 @@ function lossText({ trigger, host }: Trace['events'][number], fault: string): st
 const fileText = (name: string): string => (/^\d+$/.test(name) ? `file ${name}` : printable(name));
 
 /** A longer sentence has too many details for a title. */
-const MAX_CLAUSE_LENGTH = 80;
+export const MAX_CLAUSE_LENGTH = 80;
 
 /** The node that a fault affects, if it is only one. */
 function nodeIn(value: Json | undefined, { nodes }: Reproduction): NodeId | undefined {
@@ -147,7 +156,7 @@ function nodeIn(value: Json | undefined, { nodes }: Reproduction): NodeId | unde
 const sentence = (text: string, { nodes }: Reproduction): string => `${capitalize(withClient(text), nodes)}.`;
 export const withClient = (text: string): string => text.replaceAll(/\bc(\d+)\b/g, 'client $1');
 
-function messages({ traced, words }: Telling): readonly Event[] {
+function messages({ traced, words, turns }: Telling): readonly Event[] {
   const { reproduction } = traced.plan;
   const taken = new Set<TracedMessage>();
   return reproduction.messages
@@ -175,11 +184,26 @@ function messages({ traced, words }: Telling): readonly Event[] {
             messages: [message],
           },
           without: { messages: reproduction.messages.filter((one) => one !== event) },
-          isDelay: event.fate === 'delay' || event.cue !== undefined,
+          effect: effectOf(event, message, turns),
+          delayMs: event.delayMs,
           clause: event.fate === 'drop' ? `${words.message(message, LENGTH.none)} ${rest}` : undefined,
         },
       ];
     });
+}
+
+/**
+ * A delayed message is late if a later one has overtaken it, or if its sender or receiver has restarted or changed its role or
+ * term meanwhile. Any other delay only orders events. A copy of a lost message is late, too.
+ */
+function effectOf({ fate }: MessageEvent, message: TracedMessage, turns: Turns): NonNullable<Event['effect']> {
+  if (fate === 'drop') return 'loss';
+  const [first, second] = turns.of(message.to).filter(({ received }) => received === message);
+  if (fate === 'duplicate') return first !== undefined && second === undefined ? 'late' : 'copy';
+  if (first === undefined || first.isOvertaken) return 'late';
+  const isChange = ({ id, became, trigger }: Turn): boolean =>
+    id > message.sentBy && id < first.id && (became !== undefined || trigger.kind === 'start');
+  return isLate(first) && [message.from, message.to].some((host) => turns.of(host).some(isChange)) ? 'late' : 'order';
 }
 
 const isMeant = (event: MessageEvent, { from, to, name, sentNs }: TracedMessage): boolean =>
@@ -187,13 +211,5 @@ const isMeant = (event: MessageEvent, { from, to, name, sentNs }: TracedMessage)
 
 function fateText({ fate, delayMs = 0 }: MessageEvent): string {
   if (fate === 'drop') return 'is lost';
-  return fate === 'delay' ? `is delayed by ${duration(delayMs)}` : 'is duplicated';
+  return fate === 'delay' ? `is delayed by ${duration(delayMs)}` : 'is followed by a second copy';
 }
-
-/** The change to a reproduction after which this message is lost. */
-export const withoutMessage = ({ from, to, name, sentNs }: TracedMessage, { plan }: Trace): Partial<Reproduction> => ({
-  messages: [
-    { afterMs: msOf(sentNs), from, to, ...(name === undefined ? {} : { name }), fate: 'drop' },
-    ...plan.reproduction.messages,
-  ],
-});

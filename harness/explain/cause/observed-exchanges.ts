@@ -4,11 +4,11 @@ import { groupedBy } from '../../core/lists.ts';
 import { msToNs, NS_PER_S } from '../../core/time.ts';
 import { joinNames, printable } from '../../core/wording.ts';
 import { contentText } from './content.ts';
-import { FieldChoice, type Said } from './field-choice.ts';
 import type { Message, Messages } from './observed-messages.ts';
 import type { Trail } from './observed-trail.ts';
 import { excerptOf, isMarked, withoutGaps } from './observed-values.ts';
 import type { PictureMessage } from './picture.ts';
+import { type FieldsText, fieldsTextIn } from './shown-fields.ts';
 
 interface Exchange {
   /** Equal messages of one sender, in the order in which they were sent. */
@@ -40,7 +40,7 @@ export class Exchanges {
   readonly #messages: Messages;
   readonly #named: ReadonlyMap<string, readonly Message[]>;
   readonly #trail: Trail;
-  readonly #choice: FieldChoice;
+  readonly #fieldsText: FieldsText;
 
   /** What is sent after `endNs` is left out. */
   constructor(messages: Messages, trail: Trail, endNs: number) {
@@ -65,17 +65,12 @@ export class Exchanges {
     this.all = exchanges.sort((a, b) => a.sent[0].number - b.sent[0].number);
     const names = new Set([...told].map(({ name }) => name));
     const samples = [...names].flatMap((name) => sampleOf(this.#named.get(name) ?? []));
-    const said = [...samples, ...told].map((one) => this.#said(one));
-    this.#choice = new FieldChoice(said, (field) => isMarked(field, trail.marks));
+    const said = [...samples, ...told].map((one) => ({ name: one.name, content: withoutGaps(this.#content(one)) }));
+    this.#fieldsText = fieldsTextIn(said);
   }
 
   #content(message: Message): JsonObject {
     return excerptOf(this.#messages.bodyOf(message), this.#trail.marks);
-  }
-
-  #said(message: Message): Said {
-    const content = withoutGaps(this.#content(message));
-    return { name: message.name, from: message.from, content, isAnswer: message.request !== undefined };
   }
 
   #excerpt(message: Message): string | undefined {
@@ -116,10 +111,9 @@ export class Exchanges {
     return back(message).find((one) => isUsual(one) && !/"c\d+"/.test(stringifyJson(this.#messages.bodyOf(one))));
   }
 
-  /** Call it in the order of the steps, because it shows the fields that have changed. `acts` are all steps. */
+  /** `acts` are all steps. */
   text({ sent, returned }: Exchange, acts: readonly Act[]): string {
     const [first] = sent;
-    this.#choice.beginStep();
     const withFate = (message: Message, name: string): string => {
       const fate = this.#fateOf(message, first.sentNs, acts);
       return fate === undefined ? name : `${name} (${fate})`;
@@ -165,7 +159,10 @@ export class Exchanges {
     if (whole === undefined) return message.name;
     const isOfService = [message.from, message.to].some((name) => this.#messages.isService(name));
     if (whole.length <= WHOLE_LENGTH * (isOfService ? 2 : 1)) return `${message.name} (${whole})`;
-    const chosen = this.#choice.text(this.#said(message), { changes: MOST_FIELDS, limit: MOST_FIELDS });
+    const chosen = this.#fieldsText(withoutGaps(this.#content(message)), {
+      most: MOST_FIELDS,
+      isWanted: (field) => isMarked(field, this.#trail.marks),
+    });
     return `${message.name} (${chosen === undefined ? '' : `${chosen}, `}…)`;
   }
 

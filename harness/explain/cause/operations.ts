@@ -5,19 +5,27 @@
 import type { NodeId } from '../../../targets/runtime.ts';
 import { joinNames } from '../../core/wording.ts';
 import { type Attempt, attemptsOf } from '../attempts.ts';
-import type { Brief, Briefing } from './brief.ts';
+import { type Brief, Briefing } from './brief.ts';
 import { type Moment, placeOf } from './moment.ts';
 import { phraseOf, unknownOutcomeText } from './operation-text.ts';
 import type { Phrase } from './phrases.ts';
 import type { Trace, TracedMessage } from './trace.ts';
-import type { TurnWords } from './turn-text.ts';
-import { haveSameBytes, type Turn, type Turns } from './turns.ts';
+import { TurnWords } from './turn-text.ts';
+import { haveSameBytes, type Turn, Turns } from './turns.ts';
 
 /** A traced run, with all that is needed to tell it. */
 export interface Telling {
   readonly traced: Trace;
   readonly turns: Turns;
   readonly words: TurnWords;
+  readonly briefing: Briefing;
+}
+
+/** `values` and `wanted` are those of `TurnWords`. */
+export function tellingOf(traced: Trace, values: ReadonlySet<unknown>, wanted?: readonly TracedMessage[]): Telling {
+  const turns = new Turns(traced);
+  const words = new TurnWords(traced, turns, values, wanted);
+  return { traced, turns, words, briefing: new Briefing({ traced, turns, words }) };
 }
 
 export interface Operation {
@@ -116,7 +124,7 @@ function operationOf(attempt: Attempt, phrase: Phrase, endPlace: number | undefi
     (briefing) => {
       // If a client has asked the only node several things, its last message says little about the result.
       const isTold = hasDetail && decision && (answering !== undefined || traced.plan.reproduction.nodes.length > 1);
-      const after = isTold ? briefing.reception(decision, { changes: 0, isOfOperation: true }) : undefined;
+      const after = isTold ? briefing.reception(decision, { most: 0, isOfOperation: true }) : undefined;
       const text = endTexts(attempt, phrase, answer, after)[part];
       return briefing.operation(
         attempt,

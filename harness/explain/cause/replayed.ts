@@ -9,15 +9,13 @@ import { nsOf } from '../../plan/reproduction/reproduction.ts';
 import type { Trying } from '../../runner/run-options.ts';
 import { attemptsOf } from '../attempts.ts';
 import { toldFaults } from '../faults.ts';
+import { candidateOfEvent } from './candidates.ts';
 import { type Event, eventsOf } from './events.ts';
-import { operationsOf } from './operations.ts';
+import { operationsOf, tellingOf } from './operations.ts';
 import { pictureOf } from './picture.ts';
-import { candidateOfEvent } from './selection.ts';
 import { focusedInterleaving } from './services/interleaving.ts';
 import { type Cause, failingTrace, withoutSecrets } from './steps.ts';
 import type { Trace } from './trace.ts';
-import { TurnWords } from './turn-text.ts';
-import { Turns } from './turns.ts';
 import { violationOf, witnessedIn } from './violation.ts';
 import { completed, stepsOf } from './wording.ts';
 
@@ -45,8 +43,7 @@ export function toldFrom(traced: Trace): Replayed {
     ({ from, received }) =>
       attempts.findLast(({ process, fromNs }) => `c${process}` === from && fromNs <= (received?.timeNs ?? 0))?.id ?? [],
   );
-  const turns = new Turns(traced);
-  const telling = { traced, turns, words: new TurnWords(traced, turns, violation.values, []) };
+  const telling = tellingOf(traced, violation.values);
   const setUp = interleaving?.episodeMs === undefined ? [] : (failedIn(traced.history)?.[0]?.before ?? []);
   const shown = ids.length > 0 ? new Set([...setUp, ...ids]) : violation.operations;
   // An episode with a kill has one request, which may be sent again.
@@ -59,11 +56,7 @@ export function toldFrom(traced: Trace): Replayed {
   ];
   const ofOperations = events.filter(({ operation }) => operation !== undefined);
   const told = hasKill ? events : [...ofOperations, ...faultsAt(times, events, traced)];
-  const moments = completed(
-    told.map((event) => candidateOfEvent(event, telling)),
-    { events, violation },
-    telling,
-  );
+  const moments = completed(told.map(candidateOfEvent), { events, violation }, telling);
   const messages = new Set(operations.flatMap((one) => [...one.turns].flatMap(({ sent }) => sent)));
   const cause: Cause = {
     cause: violation.headline,

@@ -12,17 +12,16 @@ import { targetIn } from '../../plan/test.ts';
 import type { Trying } from '../../runner/run-options.ts';
 import { repeated } from '../../search/search.ts';
 import { capitalize } from '../telling.ts';
-import { type Event, eventsOf, withClient, withoutMessage } from './events.ts';
+import { type Candidate, candidateOfEvent, candidateOfTurn } from './candidates.ts';
+import { type Event, eventsOf, withClient } from './events.ts';
 import { type Moment, withSentence } from './moment.ts';
-import { operationsOf, type Telling } from './operations.ts';
+import { operationsOf, type Telling, tellingOf } from './operations.ts';
 import { type Picture, pictureOf } from './picture.ts';
-import { type Suspicion, suspicionOf } from './ranking.ts';
-import { type Candidate, candidateOfEvent, candidateOfTurn, choose } from './selection.ts';
+import { choose } from './rules.ts';
 import { type Interleaving, interleavingOf } from './services/interleaving.ts';
 import { standstill, standstillOfMajority, titleOf, type WrongState } from './title.ts';
-import { type Trace, type TracedMessage, trace } from './trace.ts';
-import { TurnWords } from './turn-text.ts';
-import { isBlank, type Turn, Turns } from './turns.ts';
+import { type Trace, trace } from './trace.ts';
+import { isBlank, type Turn } from './turns.ts';
 import { type Violation, violationOf, witnessedIn } from './violation.ts';
 import { completed, type Step, stepsOf } from './wording.ts';
 import { lossesOfElement, type Sources, sourcesOf, sourcesOfElement, unheededAnswers } from './wrong-value.ts';
@@ -36,7 +35,7 @@ export interface Cause {
   readonly kind?: string | undefined;
   /** What the clients saw in the smallest run, in one sentence. */
   readonly symptom: string;
-  /** Ten or fewer, or about twelve if the failure needs many message events. In the order in which they begin. */
+  /** About 16 lines of text, or more if the failure needs many faults. In the order in which they begin. */
   readonly steps: readonly Step[];
   /** The number of operations, faults and message events that the failure needs, and that no step tells. */
   readonly untold?: number | undefined;
@@ -134,9 +133,8 @@ type Passes = (change: Partial<Reproduction>) => Promise<boolean>;
 async function explain(traced: Trace, { bugs }: Target, passes: Passes | undefined): Promise<Cause> {
   const { plan } = traced;
   const violation = violationOf(traced);
-  const turns = new Turns(traced);
   const losses = lossesOfElement(violation, traced);
-  const telling = { traced, turns, words: new TurnWords(traced, turns, violation.values, losses) };
+  const telling = tellingOf(traced, violation.values, losses);
   // What happens after an invariant is broken is no cause.
   const endPlace = violation.event?.id ?? Number.POSITIVE_INFINITY;
   const operations = operationsOf(telling, endPlace, passes ? undefined : violation.operations);
@@ -144,7 +142,6 @@ async function explain(traced: Trace, { bugs }: Target, passes: Passes | undefin
   const needed = passes === undefined ? nearViolation(events, violation) : [];
   for (const event of passes ? events : [])
     if (event.without === undefined || (await passes?.(event.without))) needed.push(event);
-  const suspicion = suspicionOf(violation, needed, telling, passes ? undefined : RECENT_TURNS);
   const { required, state } = endingOf(violation, { events, needed }, telling);
   const culprit = events.find(({ operation }) => operation && operation.attempt.id === violation.culprit)?.operation;
   const found: Sources =
@@ -153,18 +150,22 @@ async function explain(traced: Trace, { bugs }: Target, passes: Passes | undefin
       : sourcesOf(state === undefined ? culprit : undefined, violation, telling);
   const involved = operations.filter(({ attempt }) => violation.operations.has(attempt.id));
   const sources = { ...found, last: [...new Set([...found.last, ...unheededAnswers(involved, telling)])] };
-  const candidates = choose({ required, needed, suspicion, sources }, telling);
-  const proven = passes && (await provenAmong(candidates, { needed, suspicion, traced }, passes));
-  const chosen = candidates.map((one) => (proven?.has(one) ? marked(one, { isNeeded: true }) : one));
+  const fits = (some: readonly Candidate[]): boolean =>
+    linesOf(stepsOf(completed(some, { events, violation }, telling), violation, telling)) <= ROOM.lines;
+  const mostCrashes = passes ? undefined : RECENT_EVENTS;
+  const proven = passes ? needed.filter(({ without }) => without !== undefined) : [];
+  const chosen = choose({ ending: required, sources, events, needed, mostCrashes, fits }, telling).map((one) =>
+    proven.some((event) => one.tells.has(event)) ? marked(one, { isNeeded: true }) : one,
+  );
   const moments = completed(chosen, { events, violation }, telling);
   const isTold = (event: Event): boolean =>
-    chosen.some(({ tells }) => tells.get(event) === 1) || moments.some(({ place }) => place === event.moment.place);
+    chosen.some(({ tells }) => tells.has(event)) || moments.some(({ place }) => place === event.moment.place);
   return {
     // Only a fault that the failure is known to need can be named as its cause.
     cause:
       titleOf(
         passes ? needed : [],
-        { state, culprit: violation.missedNs === undefined ? culprit : undefined, isTold },
+        { state, culprit: violation.missedNs === undefined ? culprit : undefined },
         traced,
       ) ?? withClient(violation.headline),
     rule: bugs.find(({ name }) => name === plan.bug)?.rule,
@@ -172,14 +173,19 @@ async function explain(traced: Trace, { bugs }: Target, passes: Passes | undefin
     symptom: withClient(violation.headline),
     steps: stepsOf(moments, violation, telling),
     untold: passes && needed.filter((event) => !isTold(event)).length,
-    focus: focusOf(moments, suspicion, traced, sources.again ?? staleAnswerIn(moments, violation)),
+    focus: focusOf(moments, traced, sources.again),
     interleaving: interleavingOf(traced.records, traced.states, witnessedIn(traced, passes !== undefined)),
     picture: pictureOf(moments, traced),
   };
 }
 
-/** In a run that was not shrunk, only so many turns and events before the violation may become steps. */
-const RECENT_TURNS = 1_500;
+/** What a screen of 80 by 30 leaves for the texts of the steps. */
+const ROOM = { lines: 16, columns: 58 } as const;
+
+const linesOf = (steps: readonly Step[]): number =>
+  steps.reduce((sum, { text }) => sum + Math.ceil(text.length / ROOM.columns), 0);
+
+/** In a run that was not shrunk, only so many events, and so many crashes and restarts, before the violation become steps. */
 const RECENT_EVENTS = 4;
 
 /** Stands in for the events that the failure needs: the operations of the violation, and the last faults before its end. */
@@ -192,24 +198,6 @@ function nearViolation(events: readonly Event[], { culprit }: Violation): Event[
     ...events.filter(({ operation }) => operation).slice(-MAX_OPERATIONS),
   ];
   return events.filter((event) => recent.includes(event) || event.operation === (wrong ?? null));
-}
-
-/** The steps without whose event or received message the run does not fail. */
-async function provenAmong(
-  candidates: readonly Candidate[],
-  { needed, suspicion, traced }: { needed: readonly Event[]; suspicion: Suspicion; traced: Trace },
-  passes: Passes,
-): Promise<ReadonlySet<Candidate>> {
-  const proven = new Set(
-    candidates.filter(({ moment, tells }) =>
-      needed.some(
-        (one) => one.without && (one.kind === 'message' || one.moment.place === moment.place) && tells.has(one),
-      ),
-    ),
-  );
-  for (const [one, message] of receptionsAmong(candidates, suspicion, traced))
-    if (await passes(withoutMessage(message, traced))) proven.add(one);
-  return proven;
 }
 
 interface Ending {
@@ -230,7 +218,7 @@ function endingOf(
   const { event, clause } = violation;
   const broken = event && turns.withEvent(event.id);
   if (event !== undefined && broken !== undefined && clause !== undefined) {
-    const one = candidateOfTurn([broken], needed, telling);
+    const one = candidateOfTurn(broken, needed, telling);
     const untilNs = Math.max(broken.untilNs, event.timeNs);
     const told = isBlank(broken)
       ? { text: `${clause}.`, brief: undefined }
@@ -247,18 +235,18 @@ function endingOf(
     const timeNs = Math.max(state.timeNs, traced.events.at(-1)?.timeNs ?? 0, traced.history.at(-1)?.time ?? 0);
     const text = capitalize(`${state.clause}.`);
     const moment: Moment = { timeNs, place: Number.POSITIVE_INFINITY, text, messages: [], isViolation: true };
-    return { required: [{ moment, tells: new Map() }], state };
+    return { required: [{ moment, tells: new Set() }], state };
   }
   const involved = events.filter(({ operation }) => operation && violation.operations.has(operation.attempt.id));
   const culprit = involved.find(({ operation }) => operation?.attempt.id === violation.culprit);
   const others = involved.filter((one) => one !== culprit).slice(1 - MAX_OPERATIONS);
-  const wrong = culprit === undefined ? [] : [wrongAnswer(culprit, telling)];
-  return { required: [...wrong, ...others.reverse().map((one) => candidateOfEvent(one, telling))], state: undefined };
+  const wrong = culprit === undefined ? [] : [wrongAnswer(culprit)];
+  return { required: [...wrong, ...others.reverse().map(candidateOfEvent)], state: undefined };
 }
 
 /** A node that is behind the others is the most likely reason for a wrong answer. */
-function wrongAnswer(culprit: Event, telling: Telling): Candidate {
-  const { moment, halves, tells } = marked(candidateOfEvent(culprit, telling), { isViolation: true });
+function wrongAnswer(culprit: Event): Candidate {
+  const { moment, halves, tells } = marked(candidateOfEvent(culprit), { isViolation: true });
   const withState = (told: Moment): Moment => ({
     ...told,
     brief(briefing) {
@@ -282,52 +270,14 @@ function marked(candidate: Candidate, marks: Partial<Moment>): Candidate {
   };
 }
 
-/** Each message costs a run, so only the most suspicious ones of short runs are tried. */
-const TRIED = { messages: 2, events: 600 } as const;
-
-/** The steps that begin with a message, without which the run is repeated. */
-function receptionsAmong(
-  candidates: readonly Candidate[],
-  { shares }: Suspicion,
-  { events }: Trace,
-): readonly (readonly [Candidate, TracedMessage])[] {
-  if (events.length > TRIED.events) return [];
-  return candidates
-    .flatMap((one) => {
-      const { turn, place, nodes } = one.moment;
-      if (turn?.received === undefined || turn.id !== place || nodes !== undefined) return [];
-      return [{ one, message: turn.received, share: shares.get(turn) ?? 0 }];
-    })
-    .sort((a, b) => b.share - a.share)
-    .slice(0, TRIED.messages)
-    .map(({ one, message }) => [one, message]);
-}
-
-/** In a stale read, the election and the write at other nodes look suspicious, although those nodes did right. */
-const staleAnswerIn = (moments: readonly Moment[], { kind }: Violation): Turn | undefined =>
-  kind === 'stale-read' ? moments.find(({ isViolation }) => isViolation)?.turn : undefined;
-
 /**
- * The turn that is known to be `wrong`, or else the most suspicious one that a step tells. A debugger cannot stop in
- * a client, or in the start of a node.
+ * The turn that is known to be `wrong`, or else that of the violation, or else the last one that a step tells. A debugger
+ * cannot stop in a client, or in the start of a node.
  */
-function focusOf(
-  moments: readonly Moment[],
-  { shares }: Suspicion,
-  { plan }: Trace,
-  wrong: Turn | undefined,
-): Focus | undefined {
-  const [best] = moments
-    .flatMap(({ turn }, at) => {
-      if (turn === undefined || !plan.reproduction.nodes.includes(turn.host) || turn.trigger.kind === 'start')
-        return [];
-      return [
-        {
-          focus: { step: at + 1, node: turn.host, atNs: turn.timeNs },
-          share: turn === wrong ? Number.MAX_VALUE : (shares.get(turn) ?? 0),
-        },
-      ];
-    })
-    .sort((a, b) => b.share - a.share);
-  return best?.focus;
+function focusOf(moments: readonly Moment[], { plan }: Trace, wrong: Turn | undefined): Focus | undefined {
+  const stops = moments.filter(
+    ({ turn }) => turn !== undefined && plan.reproduction.nodes.includes(turn.host) && turn.trigger.kind !== 'start',
+  );
+  const stop = stops.find(({ turn }) => turn === wrong) ?? stops.find(({ isViolation }) => isViolation) ?? stops.at(-1);
+  return stop?.turn && { step: moments.indexOf(stop) + 1, node: stop.turn.host, atNs: stop.turn.timeNs };
 }

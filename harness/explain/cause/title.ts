@@ -5,9 +5,9 @@
 
 import { isHealing } from '../../../histories/faults.ts';
 import type { StateChange } from '../../../histories/states.ts';
-import { joinNames } from '../../core/wording.ts';
+import { count, joinNames } from '../../core/wording.ts';
 import { capitalize, instant } from '../telling.ts';
-import type { Event } from './events.ts';
+import { type Event, MAX_CLAUSE_LENGTH } from './events.ts';
 import type { Answer, Operation } from './operations.ts';
 import type { Phrase } from './phrases.ts';
 import type { Trace } from './trace.ts';
@@ -23,18 +23,11 @@ interface Wrong {
   readonly state: WrongState | undefined;
   /** The operation whose answer is wrong, if nothing else is. */
   readonly culprit: Operation | undefined;
-  /** A title names only what the steps show. */
-  isTold(event: Event): boolean;
 }
 
-export function titleOf(
-  needed: readonly Event[],
-  { state, culprit, isTold }: Wrong,
-  traced: Trace,
-): string | undefined {
-  const told = needed.filter((event) => event.kind !== 'fault' || isTold(event));
-  const trigger = triggerOf(told, state?.timeNs ?? culprit?.attempt.toNs ?? Number.POSITIVE_INFINITY);
-  const after = afterText(trigger);
+export function titleOf(needed: readonly Event[], { state, culprit }: Wrong, traced: Trace): string | undefined {
+  const triggers = triggersOf(needed, state?.timeNs ?? culprit?.attempt.toNs ?? Number.POSITIVE_INFINITY);
+  const after = afterText(triggers);
   const { checker } = traced.plan.reproduction.failure;
   if (state !== undefined)
     return after === '' && checker !== 'liveness' && checker !== 'majority'
@@ -43,10 +36,11 @@ export function titleOf(
   // These are not about a single answer.
   if (culprit?.answer === undefined || checker === 'limits' || checker === 'liveness') return undefined;
   const { answer, phrase, attempt } = culprit;
-  if (attempt.f === 'replicas') return missedWrite(told);
+  if (attempt.f === 'replicas') return missedWrite(needed);
   const old = oldLeader(answer, phrase, traced);
   if (old !== undefined) return old;
   // That the node asked no other one is no cause: the tail of a chain, or a leader with a lease, is right to do so.
+  const trigger = triggers.at(-1);
   if (trigger === undefined || after === '') return undefined;
   return `${after}${withNewRole(answer, trigger.moment.timeNs, traced)} ${phrase.deed}.`;
 }
@@ -56,20 +50,29 @@ function missedWrite(needed: readonly Event[]): string | undefined {
   const write = needed.find(({ operation }) => operation !== undefined && operation.missing.length > 0)?.operation;
   if (write === undefined) return undefined;
   const { missing, phrase, attempt } = write;
-  const after = afterText(triggerOf(needed, attempt.toNs));
+  const after = afterText(triggersOf(needed, attempt.toNs));
   return `${after}${joinNames(missing)} ${missing.length === 1 ? 'misses' : 'miss'} ${phrase.what ?? phrase.label}.`;
 }
 
-/** The last fault until then. Without a fault it is a lost message, but not one of several: none is more to blame. */
-function triggerOf(needed: readonly Event[], untilNs: number): Event | undefined {
-  const before = needed.filter(({ moment }) => moment.timeNs <= untilNs);
-  const messages = before.filter(({ kind }) => kind === 'message');
-  const fault = before.findLast(({ kind, clause }) => kind === 'fault' && clause !== undefined);
-  return fault ?? (messages.length === 1 ? messages[0] : undefined);
-}
+/** What a title can blame. */
+const NOUNS = { fault: 'faults', loss: 'lost messages', copy: 'repeated messages', late: 'late messages' } as const;
 
-const afterText = (trigger: Event | undefined): string =>
-  trigger?.clause === undefined ? '' : `After ${trigger.clause}, `;
+const triggersOf = (needed: readonly Event[], untilNs: number): readonly Event[] =>
+  needed.filter(({ moment, kind, effect }) => moment.timeNs <= untilNs && (effect ?? kind) in NOUNS);
+
+/** None of them is more to blame than another, so it names all, or else counts them. */
+function afterText(triggers: readonly Event[]): string {
+  if (triggers.length === 0) return '';
+  const clauses = triggers.flatMap(({ clause }) => clause ?? []);
+  const named = clauses.join(', and ');
+  if (clauses.length === triggers.length && (clauses.length === 1 || named.length <= MAX_CLAUSE_LENGTH))
+    return `After ${named}, `;
+  const counts = Object.entries(NOUNS).flatMap(([name, noun]) => {
+    const { length } = triggers.filter(({ kind, effect }) => (effect ?? kind) === name);
+    return length === 0 ? [] : count(length, noun);
+  });
+  return `After ${joinNames(counts)}, `;
+}
 
 /** A leader that answered although the cluster had a newer one. */
 function oldLeader({ node, atNs }: Answer, { deed }: Phrase, { states }: Trace): string | undefined {

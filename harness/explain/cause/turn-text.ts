@@ -3,8 +3,7 @@ import type { NodeId } from '../../../targets/runtime.ts';
 import type { NodeStatus } from '../../../targets/target.ts';
 import { msToNs, nsToMs } from '../../core/time.ts';
 import { count, duration, joinNames } from '../../core/wording.ts';
-import { contentText, type Field, fieldsOf, textOfValue } from './content.ts';
-import { isOpaque } from './field-choice.ts';
+import { contentText, type Field, fieldsOf, isOpaque, textOfValue } from './content.ts';
 import type { Trace, TracedMessage } from './trace.ts';
 import { haveSameBytes, newRoleOf, type Turn, type Turns } from './turns.ts';
 
@@ -22,7 +21,7 @@ export const LENGTH = { main: 80, side: 56, none: 0 } as const;
 /** A turn names only so many different messages that it sends. */
 const SENT_LENGTHS = [LENGTH.main, LENGTH.side];
 /** The age of a message is told from this on. */
-export const LATE_NS = msToNs(5);
+const LATE_NS = msToNs(5);
 
 export class TurnWords {
   readonly #traced: Trace;
@@ -48,24 +47,20 @@ export class TurnWords {
     return this.#wanted.includes(message);
   }
 
-  /** Continues `n2 and n3`: `get prepare (ballot 1) from n1, sync a write, and send promise (ballot 1) to n1` */
-  deeds(group: readonly [Turn, ...Turn[]]): Told {
-    const [turn] = group;
-    const verb = verbFor(group);
+  /** Continues `n2`: `gets prepare (ballot 1) from n1, syncs a write, and sends promise (ballot 1) to n1` */
+  deeds(turn: Turn): Told {
     const reception = this.reception(turn);
     const trigger =
-      reception === undefined
-        ? this.wakeUp(group, { hasLog: true, hasDelay: true })
-        : `${verb('get')} ${reception.text}`;
-    const messages = group.flatMap((one) => this.reception(one)?.messages ?? []);
-    const deeds = deedsText(group, {
+      reception === undefined ? this.wakeUp(turn, { hasLog: true, hasDelay: true }) : `gets ${reception.text}`;
+    const messages = [...(reception?.messages ?? [])];
+    const deeds = deedsText(turn, {
       trigger: trigger === undefined ? [] : [trigger],
       became: newRoleOf(turn),
       hasDisk: true,
       sent: (some) => {
         const told = this.#sent(some);
         messages.push(...told.messages);
-        return `${verb('send')} ${told.text}`;
+        return `sends ${told.text}`;
       },
     });
     const request = this.#requestOf(turn);
@@ -88,8 +83,7 @@ export class TurnWords {
     const whom = isOfOperation ? ` to ${requests[0]?.name ?? 'a message'}, sent to ${joinNames(asked)}` : '';
     const share = asked.length < 2 ? '' : ` (${earlier.length + 1} of ${asked.length} answers${whom})`;
     const message = this.message(received, length);
-    const origin =
-      oldMessageText(message, turn, this.#turns) ?? `${message} from ${hostName(received.from)}${ageText(turn)}`;
+    const origin = arrivalText({ message, sender: ` from ${hostName(received.from)}` }, turn, this.#turns);
     return {
       text: `${origin}${after}${share}`,
       messages: [...(isOfOperation && asked.length > 1 ? requests : []), ...earlier, received],
@@ -136,16 +130,15 @@ export class TurnWords {
     };
   }
 
-  /** The timer or the start that began the turns. `hasLog` adds what the node has logged at its start. */
+  /** The timer or the start that began the turn. `hasLog` adds what the node has logged at its start. */
   wakeUp(
-    group: readonly [Turn, ...Turn[]],
+    { trigger, logs, before }: Turn,
     { hasLog, hasDelay }: { readonly hasLog: boolean; readonly hasDelay: boolean },
   ): string | undefined {
-    const [[{ trigger, logs, before }], verb] = [group, verbFor(group)];
-    if (trigger.kind === 'timer') return `${verb('run')} a timer${hasDelay ? ` of ${duration(trigger.ms)}` : ''}`;
+    if (trigger.kind === 'timer') return `runs a timer${hasDelay ? ` of ${duration(trigger.ms)}` : ''}`;
     if (trigger.kind !== 'start') return undefined;
     const [logged] = logs.flatMap(({ detail }) => contentText(detail, { maxLength: LENGTH.main }) ?? []);
-    return `${verb(before === undefined ? 'start' : 'restart')}${logged === undefined || !hasLog ? '' : ` (${logged})`}`;
+    return `${before === undefined ? 'starts' : 'restarts'}${logged === undefined || !hasLog ? '' : ` (${logged})`}`;
   }
 
   /** The messages that a step names. Answers to clients come first, because heartbeats often leave with them. */
@@ -214,25 +207,35 @@ export function fateText(group: Group): string {
   return lost.length === group.length ? ' (lost)' : ` (lost to ${joinNames(receiversOf(lost))})`;
 }
 
+/** `a second copy of vote from n2 (sent 40 ms before)` */
+export function arrivalText(
+  { message, sender }: { message: string; sender: string },
+  turn: Turn,
+  turns: Turns,
+): string {
+  const text = oldMessageText(message, turn, turns) ?? `${message}${sender}${ageText(turn)}`;
+  return turn.isCopy ? `a second copy of ${text}` : text;
+}
+
 /** `the heartbeat that n1 sent in term 1`. Undefined unless the message is late, and its sender has left that term. */
-export function oldMessageText(message: string, turn: Turn, turns: Turns): string | undefined {
+function oldMessageText(message: string, turn: Turn, turns: Turns): string | undefined {
   const { received } = turn;
   const term = received && turns.senderOf(received)?.after?.term;
-  if (received === undefined || term === undefined || ageText(turn) === '') return undefined;
+  if (received === undefined || term === undefined || !isLate(turn)) return undefined;
   if (turns.of(received.from).findLast(({ id, after }) => id < turn.id && after)?.after?.term === term)
     return undefined;
   return `${received.name === undefined ? '' : 'the '}${message} that ${hostName(received.from)} sent in term ${term}`;
 }
 
-export function ageText({ received, timeNs }: Turn): string {
-  const ageNs = timeNs - (received?.sentNs ?? timeNs);
-  return ageNs < LATE_NS ? '' : ` (sent ${duration(nsToMs(ageNs))} before)`;
-}
+const ageNsOf = ({ received, timeNs }: Turn): number => timeNs - (received?.sentNs ?? timeNs);
 
-export const verbFor =
-  (group: readonly Turn[]) =>
-  (word: string): string =>
-    group.length === 1 ? `${word}s` : word;
+/** Whether the words of the turn show that its message was delayed. */
+export const isLate = (turn: Turn): boolean => turn.isOvertaken || ageNsOf(turn) >= LATE_NS;
+
+function ageText(turn: Turn): string {
+  if (ageNsOf(turn) >= LATE_NS) return ` (sent ${duration(nsToMs(ageNsOf(turn)))} before)`;
+  return turn.isOvertaken ? ' (out of order)' : '';
+}
 
 interface Deeds {
   readonly trigger: readonly string[];
@@ -242,26 +245,24 @@ interface Deeds {
   sent(messages: readonly TracedMessage[]): string;
 }
 
-/** What the turns did, in its order: `get ..., sync a write, and send ...` */
-export function deedsText(group: readonly [Turn, ...Turn[]], { trigger, became, hasDisk, sent }: Deeds): string {
-  const [[turn], verb] = [group, verbFor(group)];
+/** What the turn did, in its order: `gets ..., syncs a write, and sends ...` */
+export function deedsText(turn: Turn, { trigger, became, hasDisk, sent }: Deeds): string {
   const { files, sentBeforeSync } = turn;
-  const part = (of: (one: Turn) => readonly TracedMessage[]): readonly string[] =>
-    group.some((one) => of(one).length > 0) ? [sent(group.flatMap(of))] : [];
+  const part = (messages: readonly TracedMessage[]): readonly string[] => (messages.length > 0 ? [sent(messages)] : []);
   // What a node answers to its set-up is not recorded.
   const isSilent = turn.sent.length + files.length === 0 && became === undefined && turn.trigger.kind !== 'start';
   const isSyncedFirst = sentBeforeSync === 0;
   const withDisk = (): readonly string[] => [
-    ...(files.length === 0 ? [] : [isSyncedFirst ? `${verb('sync')} a write` : `${verb('write')} to disk`]),
-    ...part((one) => one.sent.slice(0, one.sentBeforeSync)),
-    ...(sentBeforeSync === undefined || (isSyncedFirst && files.length > 0) ? [] : [verb('sync')]),
-    ...part((one) => one.sent.slice(one.sentBeforeSync ?? one.sent.length)),
+    ...(files.length === 0 ? [] : [isSyncedFirst ? 'syncs a write' : 'writes to disk']),
+    ...part(turn.sent.slice(0, sentBeforeSync)),
+    ...(sentBeforeSync === undefined || (isSyncedFirst && files.length > 0) ? [] : ['syncs']),
+    ...part(turn.sent.slice(sentBeforeSync ?? turn.sent.length)),
   ];
   const texts = [
     ...trigger,
-    ...(became === undefined ? [] : [`${verb('become')} ${roleText(became)}`]),
-    ...(hasDisk ? withDisk() : part((one) => one.sent)),
-    ...(isSilent ? [`${verb('send')} nothing`] : []),
+    ...(became === undefined ? [] : [`becomes ${roleText(became)}`]),
+    ...(hasDisk ? withDisk() : part(turn.sent)),
+    ...(isSilent ? ['sends nothing'] : []),
   ];
   return texts.length === 1 ? texts.join('') : `${texts.slice(0, -1).join(', ')}, and ${texts.at(-1)}`;
 }

@@ -14,6 +14,10 @@ export interface Turn {
   readonly timeNs: number;
   readonly trigger: Trigger;
   readonly received: TracedMessage | undefined;
+  /** The host has received this message before. */
+  readonly isCopy: boolean;
+  /** It has received a later message of the same sender before. */
+  readonly isOvertaken: boolean;
   /** The turn that sent the message or set the timer. */
   readonly cause: Turn | undefined;
   /** The turn before it on the same host. */
@@ -49,6 +53,9 @@ export class Turns {
   readonly #ofHost = new Map<NodeId, Turn[]>();
   readonly #senders = new Map<TracedMessage, Turn>();
   readonly #answers = new Set<TracedMessage>();
+  readonly #received = new Set<TracedMessage>();
+  /** By link: the highest number of a message that has arrived. */
+  readonly #newest = new Map<string, number>();
 
   constructor(traced: Trace) {
     this.#traced = traced;
@@ -133,13 +140,17 @@ export class Turns {
   #begin(event: CausalEvent, before: NodeStatus | undefined, messages: ReadonlyMap<number, TracedMessage>): Turn {
     const { id, host, timeNs, trigger, logs } = event;
     const own = this.#ofHost.get(host) ?? [];
+    const received = trigger.kind === 'message' ? messages.get(trigger.message) : undefined;
+    const link = `${received?.from} ${host}`;
     const turn: Turn = {
       id,
       host,
       timeNs,
       untilNs: timeNs,
       trigger,
-      received: trigger.kind === 'message' ? messages.get(trigger.message) : undefined,
+      received,
+      isCopy: received !== undefined && this.#received.has(received),
+      isOvertaken: received !== undefined && received.number < (this.#newest.get(link) ?? 0),
       cause: this.#ofEvent[event.cause ?? -1],
       previous: own.at(-1),
       before,
@@ -147,6 +158,8 @@ export class Turns {
       sent: [],
       files: [],
     };
+    if (received !== undefined) this.#received.add(received);
+    if (received !== undefined && !turn.isOvertaken) this.#newest.set(link, received.number);
     own.push(turn);
     this.#ofHost.set(host, own);
     this.all.push(turn);

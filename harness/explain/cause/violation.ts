@@ -104,7 +104,11 @@ function wrongEvent(finding: Finding | undefined, { events }: Trace): Pick<Viola
   const crash = instant.find(({ trigger }) => trigger.kind === 'crash');
   const event = instant.find(({ id }) => id === crash?.previous);
   if (event === undefined || typeof error !== 'string') return { event: undefined, clause: undefined };
-  // An error of the node begins with its class, and a complaint of the harness is a sentence.
+  return { event, clause: failureText(event.host, error) };
+}
+
+/** An error of the node begins with its class, and a complaint of the harness is a sentence. */
+export function failureText(node: NodeId, error: string): string {
   const [first = ''] = error.split('\n', 1);
-  return { event, clause: `${node} fails${/^[a-z]+ /.test(first) ? ':' : ' with'} ${first.replace(/\.$/, '')}` };
+  return `${node} fails${/^[a-z]+ /.test(first) ? ':' : ' with'} ${first.replace(/\.$/, '')}`;
 }

@@ -8,11 +8,10 @@ import type { NodeId } from '../../../targets/runtime.ts';
 import { NS_PER_S, nsToMs } from '../../core/time.ts';
 import { attemptsOf } from '../attempts.ts';
 import { capitalize } from '../telling.ts';
-import { Briefing } from './brief.ts';
+import { type Candidate, candidateOf, candidateOfEvent, momentsOf } from './candidates.ts';
 import type { Event } from './events.ts';
 import { type Moment, placeOf } from './moment.ts';
 import type { Telling } from './operations.ts';
-import { type Candidate, candidateOfEvent, momentsOf } from './selection.ts';
 import { type LastWork, lastWorkIn } from './services/idle-workers.ts';
 import type { Trace } from './trace.ts';
 import type { Violation } from './violation.ts';
@@ -32,7 +31,7 @@ export interface Step {
   readonly detail?: string | undefined;
   /** It broke an invariant, or its answer was wrong. Without such a step, the last one is the violation. */
   readonly isViolation?: true | undefined;
-  /** The run was repeated without its operation, fault or received message, and did not fail in this way. */
+  /** The run was repeated without its operation, fault or message event, and did not fail in this way. */
   readonly isNeeded?: true | undefined;
 }
 
@@ -45,20 +44,17 @@ export function completed(
   const idle = violation.missedNs === undefined ? [] : lastWorkIn(telling.traced, violation.missedNs);
   const stopping = new Set(idle.flatMap(({ idleNs }) => faultNear(idleNs, events) ?? []));
   const untold = [...stopping].filter((event) => !given.some(({ tells }) => tells.has(event)));
-  const chosen = [...given, ...untold.map((event) => candidateOfEvent(event, telling))];
+  const chosen = [...given, ...untold.map(candidateOfEvent)];
   const work = [...chosen, ...idle.map((one) => candidateOfWork(one, telling.traced))];
   const lastPlace = Math.max(...momentsOf(work).map(({ place }) => place));
-  const isTold = (event: Event): boolean => chosen.some(({ tells }) => tells.get(event) === 1);
+  const isTold = (event: Event): boolean => chosen.some(({ tells }) => tells.has(event));
   const faults = events.filter(isTold).flatMap(({ fault }) => (fault?.lasts ? fault : []));
   const ends = events.filter((event) => !isTold(event) && faults.some((fault) => event.ends === fault.event.index));
   const hasProbe = telling.traced.plan.reproduction.faults.some(({ value }) => isProbeStep(value));
   const healing = telling.traced.history.find((op) => isHealing(op, hasProbe ? 'start' : 'done'));
   const isHealed = faults.some(({ event }) => !events.some(({ ends }) => ends === event.index));
   const heal = healing && { timeNs: healing.time, place: placeOf(healing.index, telling.traced), text: HEALED };
-  const added = [
-    ...ends.map((event) => candidateOfEvent(event, telling)),
-    ...(heal && isHealed ? [candidateOf(heal)] : []),
-  ];
+  const added = [...ends.map(candidateOfEvent), ...(heal && isHealed ? [candidateOf(heal)] : [])];
   // Without this word, a partition that replaces another one reads as a second one.
   const replacing = faults.flatMap(({ event }) => events.find(({ ends }) => ends === event.index) ?? []);
   return momentsOf([...work, ...added.filter(({ moment }) => moment.place < lastPlace)]).map((moment) => {
@@ -72,11 +68,6 @@ export function completed(
 const HEALED = 'All faults are healed.';
 
 const uncapitalized = ({ text }: Moment): string => `${text.charAt(0).toLowerCase()}${text.slice(1)}`;
-
-const candidateOf = (moment: Omit<Moment, 'messages'>): Candidate => ({
-  moment: { ...moment, messages: [] },
-  tells: new Map(),
-});
 
 function candidateOfWork({ node, timeNs, text }: LastWork, { events }: Trace): Candidate {
   return candidateOf({ node, timeNs, text, place: events.findLastIndex((one) => one.timeNs <= timeNs) + 0.25 });
@@ -101,11 +92,8 @@ export function stepsOf(moments: readonly Moment[], violation: Violation, tellin
   const attempts = attemptsOf(history);
   const involved = attempts.filter(({ id }) => violation.operations.has(id));
   const told = moments.flatMap(({ attempt }) => attempt ?? []);
-  const briefing = new Briefing(
-    telling,
-    told,
-    carrierOf(involved.length > 0 ? involved : [...told, ...attempts.slice(-LAST_OPERATIONS)]),
-  );
+  const { briefing } = telling;
+  briefing.begin(told, carrierOf(involved.length > 0 ? involved : [...told, ...attempts.slice(-LAST_OPERATIONS)]));
   return moments.map(({ timeNs, untilNs = timeNs, node, nodes, text: detail, brief, isViolation, isNeeded }) => {
     const text = brief === undefined ? detail : capitalize(briefing.step(brief), plan.reproduction.nodes);
     return {

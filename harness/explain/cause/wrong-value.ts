@@ -3,8 +3,7 @@
  * answers from its state, so no recorded cause leads from the answer to these turns.
  */
 import { type Attempt, attemptsOf } from '../attempts.ts';
-import { type Field, fieldsOf } from './content.ts';
-import { hasNameOfValue, isSerial, nameOf } from './field-choice.ts';
+import { type Field, fieldsOf, isSerial, nameOf } from './content.ts';
 import type { Operation, Telling } from './operations.ts';
 import type { Trace, TracedMessage } from './trace.ts';
 import { haveSameBytes, type Turn } from './turns.ts';
@@ -128,6 +127,8 @@ function isSame(field: Field, { path, value }: Field, key: unknown): boolean {
   if (name === own || (typeof value === 'number' && value >= LOWEST_VALUE)) return true;
   return !KEY_NAMES.has(own) && (hasNameOfValue(field) || name === String(key));
 }
+
+const hasNameOfValue = (field: Field): boolean => /^(?:v|val|value|message|element|item|data)s?$/i.test(nameOf(field));
 
 const KEY_NAMES = new Set(['key', 'resource']);
 

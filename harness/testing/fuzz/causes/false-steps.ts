@@ -86,12 +86,55 @@ interface Span {
 
 function problemsOf(step: Step, next: Step | undefined, run: RecordedRun): readonly string[] {
   const span = { step, fromNs: nsOf(step.timeMs), untilNs: nsOf(step.untilMs ?? step.timeMs), run };
-  const text = step.text.replace(AHEAD, '$1 gets').replace(FALL, '').replace(BEHIND, '').replace(OLD, '$1 from $4');
+  const text = step.text
+    .replace('a second copy of ', '')
+    .replace(' (out of order)', '')
+    .replace(AHEAD, '$1 gets')
+    .replace(FALL, '')
+    .replace(BEHIND, '')
+    .replace(OLD, '$1 from $4');
   return [
     ...stateProblems(span),
     ...termProblems(span),
+    ...arrivalProblems(span),
     ...deedProblems({ ...span, step: { ...step, text: spelledOut(text, run) } }, next),
   ];
+}
+
+function arrivalProblems({ step: { text }, untilNs, run }: Span): readonly string[] {
+  const [, name] = /a second copy of (?:the )?(\w+)/.exec(text) ?? [];
+  const isCopied = (one: RecordedMessage) => (one.name ?? 'a') === name && (one.arrivals[1] ?? Infinity) <= untilNs;
+  const isOvertaken = (one: RecordedMessage, at: number) =>
+    text.includes(one.name ?? '') &&
+    run.messages
+      .slice(at + 1)
+      .some(
+        ({ from, to, arrivals: [first = Infinity] }) =>
+          from === one.from && to === one.to && one.arrivals.some((ns) => first <= ns && ns <= untilNs),
+      );
+  return [
+    ...(name === undefined || run.messages.some(isCopied) ? [] : [`no ${name} has arrived twice`]),
+    ...(!text.includes('(out of order)') || run.messages.some(isOvertaken) ? [] : ['no such message was overtaken']),
+  ];
+}
+
+/** Undefined unless the step folds delays, or tells only that nodes go down or restart. */
+function summaryProblems({ step: { text }, fromNs, run }: Span): readonly string[] | undefined {
+  const [, delays] = /^Delays of up to .+ order (\d+) messages/.exec(text) ?? [];
+  if (delays !== undefined) {
+    const times = run.messages.map(({ sentNs, arrivals: [first = Infinity] }) => ({ sentNs, tookNs: first - sentNs }));
+    const fastestNs = Math.min(...times.map(({ tookNs }) => tookNs));
+    const slow = times.filter(({ sentNs, tookNs }) => sentNs >= fromNs && tookNs > fastestNs);
+    return slow.length >= Number(delays) ? [] : ['fewer messages are delayed'];
+  }
+  const [, hosts, verb] = new RegExp(`^(${HOSTS}) (restart\\.|goes down|fails(?::| with))`).exec(text) ?? [];
+  if (hosts === undefined) return undefined;
+  const kind = verb === 'restart.' ? 'start' : 'crash';
+  return hostsIn(hosts)
+    .filter(
+      (node) => !run.events.some((one) => one.host === node && one.timeNs === fromNs && one.trigger.kind === kind),
+    )
+    .map((node) => `${node} has no ${kind} then`);
 }
 
 const OLD = pattern(`the (${MESSAGE}) that (${HOST}) sent in term (\\d+)`);
@@ -161,6 +204,8 @@ function deedProblems(span: Span, next: Step | undefined): readonly string[] {
   const { step, run } = span;
   const nextNs = next === undefined ? Number.POSITIVE_INFINITY : nsOf(next.timeMs);
   const order = nextNs < span.fromNs ? ['it is listed before an earlier step'] : [];
+  const ofSummary = summaryProblems(span);
+  if (ofSummary !== undefined) return [...order, ...ofSummary];
   const { text, isViolation } = step;
   const turn = new RegExp(
     `(?:^|\\. )(${HOSTS}) ((?:gets?|runs? a timer|starts|restarts|becomes? (?!a traitor)|sends (?=.+, which is )|(?<=n\\d+ )(?:sends|writes|syncs))\\b.*)`,

@@ -1,0 +1,147 @@
+/**
+ * The rules that choose the steps of a story. None knows a protocol, or guesses where the mistake is. Always told are:
+ *
+ * 1. the violation, and where its wrong value came from;
+ * 2. each crash, failure and restart of a node;
+ * 3. each fault, lost message, second copy and late message that the failure needs;
+ * 4. in one step, the needed delays that only order events.
+ *
+ * `background` fills the room that is left.
+ */
+import { groupedBy } from '../../core/lists.ts';
+import { NS_PER_S } from '../../core/time.ts';
+import { count, duration } from '../../core/wording.ts';
+import { type Candidate, candidateOf, candidateOfEvent, candidateOfTurn, repeated } from './candidates.ts';
+import { fieldsOf } from './content.ts';
+import { crashesAmong } from './crashes.ts';
+import type { Event } from './events.ts';
+import { withSentence } from './moment.ts';
+import type { Telling } from './operations.ts';
+import type { TracedMessage } from './trace.ts';
+import { becomesPrimary, isBlank, type Turn } from './turns.ts';
+import type { Sources } from './wrong-value.ts';
+
+interface Material {
+  /** The steps that show the violation. */
+  readonly ending: readonly Candidate[];
+  readonly sources: Sources;
+  /** All events of the run, and those that the failure needs. */
+  readonly events: readonly Event[];
+  readonly needed: readonly Event[];
+  /** Only so many of the last crashes and restarts are told, because the run may be of any length. */
+  readonly mostCrashes?: number | undefined;
+  fits(chosen: readonly Candidate[]): boolean;
+}
+
+export function choose(material: Material, telling: Telling): readonly Candidate[] {
+  const { ending, sources, events, needed, mostCrashes = Infinity, fits } = material;
+  const { plan, hasConnections } = telling.traced;
+  const ends = ending.map(({ moment, halves }) => (halves?.[1] ?? moment).place);
+  const endPlace = ends.length === 0 ? Infinity : Math.max(...ends);
+  const turns = telling.turns.all.filter(({ id, host }) => id < endPlace && plan.reproduction.nodes.includes(host));
+  const chosen = [...ending];
+  const isTold = (part: Turn | Event): boolean => chosen.some(({ tells }) => tells.has(part));
+  const stepOf = (part: Turn | Event): Candidate =>
+    'moment' in part ? candidateOfEvent(part) : candidateOfTurn(part, needed, telling);
+  const tell = (part: Turn | Event): void => void (isTold(part) || chosen.push(stepOf(part)));
+
+  chosen.push(...crashesAmong(turns, events, telling).slice(-mostCrashes));
+  if (sources.givenUp !== undefined) {
+    const { moment, tells } = stepOf(sources.givenUp);
+    chosen.push({ moment: withSentence(moment, 'The lost message is never sent again.'), tells });
+  }
+  sources.last.forEach(tell);
+  for (const event of needed.filter(({ kind, effect }) => kind !== 'operation' && effect !== 'order')) {
+    const own = turnsWith(event, turns, telling).filter((turn) => stepOf(turn).tells.has(event));
+    [...own, event].forEach(tell);
+  }
+  chosen.push(...folded(needed.filter((event) => event.effect === 'order' && !isTold(event))));
+
+  // The packets of services say nothing. Their code is told by the interleaving.
+  const alike = alikeTurns(hasConnections ? [] : turns, telling);
+  for (const part of background(material, hasConnections ? [] : turns, alike, telling)) {
+    if (isTold(part)) continue;
+    const same = 'moment' in part ? [] : (alike.get(part) ?? []);
+    const step = isLoop(same) ? repeated(stepOf(part), same) : stepOf(part);
+    if (!fits([...chosen, step])) break;
+    chosen.push(step);
+  }
+  return chosen;
+}
+
+/** Each rule of the background adds at most so many turns, apart from the last one. */
+const MOST_TURNS = 2;
+
+/** In the order in which it gets room. Within a rule, the latest comes first. */
+function background(
+  { ending, sources, needed }: Material,
+  turns: readonly Turn[],
+  alike: ReadonlyMap<Turn, readonly Turn[]>,
+  telling: Telling,
+): readonly (Turn | Event)[] {
+  const last = (some: readonly Turn[]): readonly Turn[] => some.slice(-MOST_TURNS).reverse();
+  const chain = telling.turns.chainTo(ending[0]?.moment.turn).slice(1);
+  const lost = ending.flatMap(({ moment }) => moment.messages).filter(({ isLost }) => isLost);
+  const lostWrites = turns.flatMap(({ id, host, trigger }) => {
+    if (trigger.kind !== 'crash' || trigger.lostWrites === 0) return [];
+    return turns.findLast((one) => one.id < id && one.host === host && one.files.length > 0) ?? [];
+  });
+  return [
+    ...(sources.related ?? []),
+    ...last(lostWrites),
+    ...last(turns.filter((turn) => chain.includes(turn))),
+    ...last(turns.filter(({ sent }) => sent.some((message) => lost.includes(message)))),
+    ...last(turns.filter(becomesPrimary).slice(1)),
+    ...needed.filter(({ kind }) => kind === 'operation').reverse(),
+    ...[...alike.keys()].reverse(),
+  ];
+}
+
+/** A loss is told by the turn that sends the message, and a delay or a copy by the turn that gets it. */
+function turnsWith({ moment, effect }: Event, turns: readonly Turn[], { traced }: Telling): readonly Turn[] {
+  const [message] = moment.messages;
+  if (message === undefined || traced.hasConnections) return [];
+  return turns.filter(({ sent, received }) => (effect === 'loss' ? sent.includes(message) : received === message));
+}
+
+function folded(delays: readonly Event[]): readonly Candidate[] {
+  const [first, second] = delays;
+  if (first === undefined || second === undefined) return delays.map(candidateOfEvent);
+  const longest = duration(Math.max(...delays.map(({ delayMs = 0 }) => delayMs)));
+  const text = `Delays of up to ${longest} order ${count(delays.length, 'messages')} from here on.`;
+  return [{ ...candidateOf({ timeNs: first.moment.timeNs, place: first.moment.place, text }), tells: new Set(delays) }];
+}
+
+/**
+ * The turns in which a node does what none has done before, each with its repetitions on that node. All heartbeats are
+ * alike, but a granted vote is not like a refused one.
+ */
+function alikeTurns(turns: readonly Turn[], { traced }: Telling): ReadonlyMap<Turn, readonly Turn[]> {
+  const shapeOf = (message: TracedMessage): string => {
+    const fields = fieldsOf(traced.decoded(message));
+    const shapes = fields.map(({ path, value }) => `${path.at(-1)} ${typeof value === 'boolean' ? value : ''}`);
+    return `${message.name} ${[...new Set(shapes)]}`;
+  };
+  const groups = groupedBy(
+    turns.filter((turn) => !isBlank(turn) && (turn.received !== undefined || turn.sent.length > 0 || turn.became)),
+    ({ before, received, isCopy, sent, files, became }) =>
+      [
+        before?.role,
+        received && shapeOf(received),
+        isCopy,
+        [...new Set(sent.map(shapeOf))].sort(),
+        files.length > 0,
+        became?.role,
+      ].join('|'),
+  );
+  return new Map(
+    [...groups.values()].flatMap((all) =>
+      all.slice(0, 1).map((first) => [first, all.filter(({ host }) => host === first.host)] as const),
+    ),
+  );
+}
+
+const LOOP = { turns: 5, lengthNs: 2 * NS_PER_S } as const;
+
+const isLoop = (same: readonly Turn[]): boolean =>
+  same.length >= LOOP.turns && (same.at(-1)?.timeNs ?? 0) - (same[0]?.timeNs ?? 0) >= LOOP.lengthNs;
