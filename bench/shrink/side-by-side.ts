@@ -8,12 +8,12 @@ import { join, resolve } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { UserError } from '../../harness/core/errors.ts';
 import { eventCount } from '../../harness/explain/cause/steps.ts';
-import { EFFORT } from '../../harness/explain/cause-search.ts';
+import type { ReproductionPlan } from '../../harness/plan/plan.ts';
 import type { loadTargetOfRun, storeReproduction } from '../../harness/plan/target-file.ts';
 import type { targetIn } from '../../harness/plan/test.ts';
 import type { failureOf } from '../../harness/runner/failure.ts';
 import type { TestResult } from '../../harness/runner/result.ts';
-import type { Shrunk, toReproductionPlan } from '../../harness/search/shrink.ts';
+import type { toReproductionPlan } from '../../harness/search/shrink.ts';
 import { openRun } from '../../histories/index.ts';
 import { measured } from '../episodes/processor-time.ts';
 
@@ -31,7 +31,6 @@ interface Comparison {
 
 interface Row {
   readonly seconds: number;
-  readonly runs: number;
   readonly events: number;
 }
 
@@ -40,7 +39,7 @@ export async function compareBuilds(comparison: Comparison, names: readonly stri
   const { against, target, failures, results } = comparison;
   const all = JSON.parse(readFileSync(failures, 'utf8')) as { readonly [name: string]: string };
   const sums = { other: 0, own: 0 };
-  console.log('| failure | processor seconds | candidates | events left |\n|---|---|---|---|');
+  console.log('| failure | processor seconds | events left |\n|---|---|---|');
   for (const name of names.length > 0 ? names : Object.keys(all)) {
     const flags = all[name]?.split(' ');
     if (flags === undefined) throw new UserError(`${failures} has no failure ${name}`);
@@ -52,7 +51,7 @@ export async function compareBuilds(comparison: Comparison, names: readonly stri
       ? (JSON.parse(readFileSync(saved, 'utf8')) as Row)
       : await measure(against, file, join(folder, 'other'));
     const own = await measure(ROOT, file, join(folder, 'own'));
-    const cells = (['seconds', 'runs', 'events'] as const).map((column) => `${other[column]} -> ${own[column]}`);
+    const cells = (['seconds', 'events'] as const).map((column) => `${other[column]} -> ${own[column]}`);
     console.log(`| ${[name, ...cells].join(' | ')} |`);
     sums.other += other.seconds;
     sums.own += own.seconds;
@@ -83,14 +82,13 @@ async function record(build: string, flags: readonly string[], file: string): Pr
   other.storeReproduction(file, { plan: whole, target });
 }
 
-/** The whole command with the effort of `harness test`, and with the programs of the nodes. */
+/** `inspect` shrinks and explains as `test` does. Its start counts, and so do the programs of the nodes. */
 async function measure(build: string, file: string, store: string): Promise<Row> {
   const replay = await harness<TestResult>(build, ['replay', file, '--exact', '--no-shrink', '--store', store]);
   if (replay.reproduction?.failed !== true) throw new UserError(`${file} does not fail with ${build}`);
-  const shrinking = harness<Shrunk>(build, ['shrink', 'latest', '--effort', String(EFFORT), '--store', store]);
-  const seconds = await measured(shrinking);
-  const { plan, runs } = await shrinking;
-  const row = { seconds, runs, events: eventCount(plan) };
+  const seconds = await measured(harness(build, ['inspect', 'latest', '--store', store]));
+  const plan = JSON.parse(readFileSync(join(store, 'latest/reproduction.json'), 'utf8')) as ReproductionPlan;
+  const row = { seconds, events: eventCount(plan) };
   writeFileSync(`${store}.json`, JSON.stringify(row));
   return row;
 }

@@ -28,3 +28,15 @@ export class TimeSlice {
     this.#endsAtMs = performance.now() + SLICE_MS;
   }
 }
+
+const GRACE_MS = 10_000;
+
+/** Aborts ten seconds after the signal, for the work that keeps the result of an interrupted search. */
+export function withGrace(signal: AbortSignal | undefined): AbortSignal | undefined {
+  if (signal === undefined) return undefined;
+  const later = new AbortController();
+  const begin = (): void => void setTimeout(() => later.abort(signal.reason), GRACE_MS).unref();
+  if (signal.aborted) begin();
+  else signal.addEventListener('abort', begin, { once: true });
+  return later.signal;
+}

@@ -11,7 +11,8 @@ import { readMergedLog } from '../../histories/runs/merged-log.ts';
 import { hasReproduction, removeCause, reproductionFile, reproductionOf } from '../../histories/runs/opened-run.ts';
 import type { Target } from '../../targets/target.ts';
 import { UserError, warnIfRefused } from '../core/errors.ts';
-import { withTimeLimit } from '../core/time-limit.ts';
+import { objectOf } from '../core/json.ts';
+import { withGrace, withTimeLimit } from '../core/time-limit.ts';
 import { count, duration, shellWord } from '../core/wording.ts';
 import { DEFAULTS, hasEpisodes, type ReproductionPlan } from '../plan/plan.ts';
 import type { Failure } from '../plan/reproduction/reproduction.ts';
@@ -20,10 +21,11 @@ import { planIn } from '../plan/stored-plan.ts';
 import { storeReproduction } from '../plan/target-file.ts';
 import type { Targeted } from '../plan/test.ts';
 import { failureOf } from '../runner/failure.ts';
-import { START } from '../runner/result.ts';
+import { START, type Verdicts } from '../runner/result.ts';
 import { tryRun } from '../runner/run.ts';
 import type { Trying } from '../runner/run-options.ts';
 import { withHitRate } from '../search/measured.ts';
+import { hasNewCrash } from '../search/same-bug.ts';
 import { costOf, costOfModules, repeated } from '../search/search.ts';
 import { type ShrinkProgress, type Shrunk, shrink, toReproductionPlan } from '../search/shrink.ts';
 import { witnessEpisode, witnessRun } from '../search/witness-run.ts';
@@ -111,8 +113,7 @@ const UNCONFIRMED =
 /** Shrinks and explains, and stores the reproduction and the cause in the folder of the run. */
 export async function searchCause(search: CauseSearch, context: SearchContext): Promise<FoundCause> {
   const failure = search.failure ?? storedFailure(search.run.results, search.checker);
-  // Campaigns and `harness shrink` make files that later have to show a repair.
-  const confirms = search.known === undefined && (search.shrinks ?? 'if-needed') !== 'if-needed';
+  const confirms = search.known === undefined && isForRepair(search);
   if (search.plan.env !== DEFAULTS.env || failure?.race !== undefined)
     return failure
       ? episodesCause({ ...search, failure, confirms }, context)
@@ -141,6 +142,9 @@ export async function searchCause(search: CauseSearch, context: SearchContext): 
   const doubt = `the steps are from a run that was not shrunk, because ${why}. Go on: ${shrinkCommand(search)}`;
   return { shrunk, cause, doubt: isNeeded && !known && context.signal?.aborted !== true ? doubt : undefined };
 }
+
+/** Campaigns and `harness shrink` make files that later have to show a repair. */
+const isForRepair = ({ shrinks = 'if-needed' }: CauseSearch): boolean => shrinks !== 'if-needed';
 
 /** No time limit ends this replay, because it takes about as long as the run took. */
 async function replayStored(search: CauseSearch, { signal }: SearchContext): Promise<FirstReplay | undefined> {
@@ -200,17 +204,18 @@ async function shrunkCause(search: LaterSearch, context: SearchContext): Promise
     timeLimitMs === undefined ? context.signal : withTimeLimit(share * timeLimitMs, context.signal);
   const [shrinking, proving] = [within(SHRINKING_SHARE), within(1)];
   const shrunk = known ? undefined : await shrinkStored(search, { ...context, signal: shrinking }, proving);
-  const isLate = shrinking?.aborted === true;
+  const isLate = shrinking?.aborted === true && context.signal?.aborted !== true;
   const plan = known ?? shrunk?.plan ?? (isLate && first === undefined ? wholeRun(search) : undefined);
   const nothing = { shrunk, cause: undefined, doubt: undefined };
-  if (plan === undefined || context.signal?.aborted === true) return nothing;
-  const told = await causeOfSmallest(plan, search, { trying: { target, signal: context.signal }, proving });
+  if (plan === undefined) return nothing;
+  const told = await causeOfSmallest(plan, search, { trying: { target, signal: withGrace(context.signal) }, proving });
   if (told === undefined) return nothing;
   const cause: Cause = told.isReplayed && shrunk !== undefined ? { ...told, isShrunk: true } : told;
   store({ cause, plan }, search, context);
   const warning = unfinishedWarning(eventCount(plan), shrunk ?? { cutShort: false, interrupted: isLate });
-  const late = `Shrinking ended at its time limit of ${duration(timeLimitMs ?? 0)}. ${goOn}`;
-  return { shrunk, cause, doubt: warning && `${warning} ${isLate ? late : `Shrinking used up its effort. ${goOn}`}` };
+  const end = shrunk?.interrupted ? 'was interrupted' : 'used up its effort';
+  const why = isLate ? `ended at its time limit of ${duration(timeLimitMs ?? 0)}` : end;
+  return { shrunk, cause, doubt: warning && `${warning} Shrinking ${why}. ${goOn}` };
 }
 
 function wholeRun(search: CauseSearch): ReproductionPlan | undefined {
@@ -232,12 +237,12 @@ async function causeOfSmallest(
   const canProve = (most: number, cost: number): boolean => events <= most && events * cost <= budgetOf(search);
   if (first !== undefined && !canProve(FEW_EVENTS, first.startCost))
     return known ? first.cause : (await replayedCause(plan, trying))?.cause;
-  if (first !== undefined && proving?.aborted === true) return undefined;
   const traced = known && first ? first.traced : await failingTrace(plan, trying);
   if (traced === undefined) return undefined;
   const cost = costOf(trying.target, traced.result) + costOfModules(modulesIn(traced));
   const isProvable = first !== undefined || events <= FEW_EVENTS || canProve(MOST_EVENTS, cost);
-  const proven = isProvable ? await provenCause(traced, { ...trying, signal: proving }) : undefined;
+  const proven =
+    isProvable && !proving?.aborted ? await provenCause(traced, { ...trying, signal: proving }) : undefined;
   if (proven !== undefined || trying.signal?.aborted === true) return proven;
   return first === undefined ? unprovenCause(traced, trying) : toldFrom(traced).cause;
 }
@@ -274,7 +279,11 @@ async function shrinkStored(
   const { witness } = storyOf(run, { checker: failure.checker });
   const modules = first?.modules ?? (await modulesOfStart(toReproductionPlan(search, history, failure), trying));
   const startCost = first?.startCost ?? costOfModules(modules);
-  const start = await witnessRun({ plan, history, failure, witness }, trying, budgetOf(search) / startCost / 2);
+  const start = await witnessRun(
+    { plan, history, failure, witness, checkers: verdictsOf(run) },
+    trying,
+    budgetOf(search) / startCost / 2,
+  );
   const budget = Math.max(MIN_RUNS * startCost, budgetOf(search) * (start === undefined ? 1 : SHARE_AFTER_SHORTCUT));
   const smaller = await shrink(
     { plan: start ?? first?.plan ?? plan, target, history, failure },
@@ -304,6 +313,7 @@ async function shrinkStored(
     signal: measuring,
     budget: budgetOf(search),
     runCost: costOfModules(modules),
+    isBrief: 'lockstep' in target && !isForRepair(search),
   });
   storeReproduction(join(run.path, reproductionFile), { plan: measured, target }, shrunk.answers);
   return { ...shrunk, plan: measured };
@@ -317,7 +327,9 @@ export function storedReproduction(run: OpenedRun, own: Target | undefined): Rep
   return plan.reproduction === undefined ? undefined : { ...plan, reproduction: plan.reproduction };
 }
 
-/** The stored reproduction, if it still fails. A damaged one is not worth keeping. */
+const verdictsOf = ({ results }: OpenedRun): Verdicts => objectOf(objectOf(results).checkers) as unknown as Verdicts;
+
+/** The stored reproduction, if it still fails. A damaged one, or one of another bug, is not worth keeping. */
 async function failingReproduction(
   run: OpenedRun,
   trying: Trying,
@@ -325,7 +337,8 @@ async function failingReproduction(
 ): Promise<ReproductionPlan | undefined> {
   try {
     const stored = storedReproduction(run, trying.target.file && trying.target);
-    return stored && (await repeated(stored, trying)).reproduction?.failed === true ? stored : undefined;
+    const result = stored && (await repeated(stored, trying));
+    return result?.reproduction?.failed === true && !hasNewCrash(result.checkers, verdictsOf(run)) ? stored : undefined;
   } catch (error) {
     if (!(error instanceof UserError)) throw error;
     warn(`${error.message}; shrinking writes the file again`);

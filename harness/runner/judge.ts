@@ -72,19 +72,27 @@ export async function judgeRun(
   history: readonly Op[],
   report: ClusterReport | undefined,
   signal: AbortSignal,
-  { only, ...bounds }: CheckingOptions = {},
+  { only, thenAll, ...bounds }: CheckingOptions = {},
 ): Promise<JudgedRun> {
   const { plan, nemeses } = test;
   const breakdown = report && firstBreakdown(test, report);
   if (breakdown?.timeNs === -Infinity) return undecidedRun(history, breakdown.verdicts);
-  const ofCluster = report === undefined ? {} : clusterVerdicts(report, plan.reproduction?.failure);
+  const ofCluster: Verdicts = report === undefined ? {} : clusterVerdicts(report, plan.reproduction?.failure);
   const trusted = breakdown ? asStopped(historyBefore(history, breakdown.timeNs)) : history;
   const judged = historyToJudge(test, beforeLostNode(plan, ofCluster.nodes, trusted));
   const ofCheckers: NamedVerdict[] = [];
-  for (const { checker, ...item } of checkersOf(test, bounds)) {
-    if (only === undefined || mayBeNamed(checker.name, only))
+  const planned = checkersOf(test, bounds);
+  const isAsked = ({ checker }: Planned): boolean => only === undefined || mayBeNamed(checker.name, only);
+  const check = async (some: readonly Planned[]): Promise<void> => {
+    for (const { checker, ...item } of some)
       ofCheckers.push({ ...item, name: String(checker.name), verdict: await checkSafely(checker, judged, signal) });
-  }
+  };
+  await check(planned.filter(isAsked));
+  if (
+    thenAll &&
+    [ofCluster[only ?? ''], ...ofCheckers.map(({ verdict }) => verdict)].some((one) => one?.valid === false)
+  )
+    await check(planned.filter((one) => !isAsked(one)));
   const wanted = report?.failedPart ? exceptions.name : plan.reproduction?.failure.checker;
   const verdicts = wanted === undefined ? ofCheckers : withOptionalUnknowns(ofCheckers, wanted);
   const ops = Object.fromEntries(countsToJudge(history));

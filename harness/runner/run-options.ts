@@ -95,6 +95,8 @@ export class DeploymentSteps {
 export interface CheckingOptions extends LinearizableOptions {
   /** Runs only this checker, and keeps the verdicts of the cluster. The other checkers may take long. */
   readonly only?: string | undefined;
+  /** @internal If that checker finds a violation, the others run, too. */
+  readonly thenAll?: boolean;
 }
 
 /** What all runs of a search share. */

@@ -7,7 +7,8 @@ import type { TestPlan } from '../plan/plan.ts';
 import type { Failure, HitRate } from '../plan/reproduction/reproduction.ts';
 import { failsAs } from '../runner/failure.ts';
 import type { Trying } from '../runner/run-options.ts';
-import { checkingOnly, costOf, isOtherCrash, tryCandidate } from './search.ts';
+import { isOtherCrash } from './same-bug.ts';
+import { checkingOnly, costOf, tryCandidate } from './search.ts';
 
 export interface Measuring extends Trying {
   /** In events of the simulation. */
@@ -16,10 +17,13 @@ export interface Measuring extends Trying {
   readonly runCost: number;
   /** Asks only whether one of so many runs of the first source is a hit. */
   readonly anyOf?: number;
+  /** A user waits for the explanation, so a source gets only `BRIEF_BUDGET` for each hit. */
+  readonly isBrief?: boolean;
 }
 
 /** With fewer hits, a repair would need dozens of times as many runs as the measurement had. */
 const HITS = { fewest: 3, enough: 6 };
+const BRIEF_BUDGET = 15_000;
 const RUNS = { fewest: 12, most: 600 };
 /** The chance to miss a bug that is still there, although an edit has made it twice as rare. */
 const [MISS, RARER] = [0.01, 2];
@@ -32,12 +36,15 @@ export async function measureHitRate(
   failure: Failure,
   options: Measuring,
 ): Promise<HitRate> {
-  const { anyOf } = options;
-  const limit = anyOf === undefined ? { hits: HITS.enough, runs: RUNS.most } : { hits: 1, runs: anyOf };
+  const { anyOf, isBrief } = options;
+  const limit =
+    anyOf === undefined ? { hits: isBrief ? HITS.fewest : HITS.enough, runs: RUNS.most } : { hits: 1, runs: anyOf };
   let best = NEVER_HIT;
   for (const { of, planAt } of sources) {
     let [hits, passes, runs, events] = [0, 0, 0, 0];
-    while (hits < limit.hits && runs < limit.runs && (events < options.budget || runs < RUNS.fewest)) {
+    const hasTime = () =>
+      isBrief ? events < (hits + 1) * BRIEF_BUDGET : events < options.budget || runs < RUNS.fewest;
+    while (hits < limit.hits && runs < limit.runs && hasTime()) {
       const result = await tryCandidate(planAt(runs), options, { isTrial: true, judging: checkingOnly(failure) });
       if (result === undefined) break;
       runs++;

@@ -31,7 +31,8 @@ import { calmPlan, type Ending, endingsIn, suspects, tookEffect } from './calm-r
 import { outcomeOrThrow, runMany } from './engine.ts';
 import { canShowRepair, type Measuring, measureHitRate, passesForRepair, tooRareText } from './hit-rate.ts';
 import { outcomeWith, sameThreadPool } from './run-pool.ts';
-import { checkingOnly, checkingOptions, costOf, isOtherCrash, reusesProcesses, tryCandidate } from './search.ts';
+import { isOtherCrash } from './same-bug.ts';
+import { checkingOnly, checkingOptions, costOf, reusesProcesses, tryCandidate } from './search.ts';
 import { type Pace, variationOf } from './variations.ts';
 
 export interface NearbyOptions extends Trying {

@@ -5,19 +5,23 @@
  * the same on every machine.
  */
 
+import { createHash } from 'node:crypto';
 import { isReaction } from '../../nemesis/cue.ts';
 import type { Target } from '../../targets/target.ts';
 import { isService } from '../../targets/target.ts';
 import { ProgramMistake, UserError } from '../core/errors.ts';
+import { type Json, stringifyJson } from '../core/json.ts';
 import { type Random, randomOf } from '../core/random.ts';
+import { withGrace } from '../core/time-limit.ts';
 import type { ReproductionPlan, TestPlan } from '../plan/plan.ts';
 import { planOf } from '../plan/plan-of.ts';
 import type { Failure, Reproduction } from '../plan/reproduction/reproduction.ts';
-import { errorSiteOf } from '../runner/error-site.ts';
-import { failureOf, needsFinalReads } from '../runner/failure.ts';
+import { needsFinalReads } from '../runner/failure.ts';
 import type { TestResult } from '../runner/result.ts';
 import { tryRun } from '../runner/run.ts';
 import type { CheckingOptions, Trying } from '../runner/run-options.ts';
+import { isOtherCrash, isSameBug } from './same-bug.ts';
+import { asksLate, withRecovery } from './short-recovery.ts';
 
 interface SearchOptions extends Trying {
   /** The cost limit of the whole search, in events of the simulation. */
@@ -30,6 +34,8 @@ interface SearchOptions extends Trying {
 /** The cost limit of a candidate with all its seeds, in events of the simulation. One seed is always tried. */
 const CANDIDATE_BUDGET = 60_000;
 const MAX_SEEDS = 12;
+/** Other seeds are given up when they have cost so much since one of them last helped. In lockstep, that time is over sooner. */
+const PATIENCE = { usual: 1_000_000, lockstep: 40_000 } as const;
 /** Such an event takes about ten times as long, but a tenth of the candidates would leave most failures large. */
 const LOCKSTEP_EVENT_COST = 3;
 
@@ -54,6 +60,16 @@ export class Search {
   /** The limit of `events`. */
   budget: number;
   #lastSeed: number;
+  /** The cost of other seeds since one of them last helped. */
+  #wasted = 0;
+  /** Set while candidates run with a short recovery. */
+  #recoverySeconds: number | undefined;
+  /** The last one whose failure is certain, and the plans that were accepted since. */
+  #confirmed: Candidate;
+  #accepted: ReproductionPlan[] = [];
+  /** The hashes of runs that did not fail. Passes repeat, and often propose the same again. */
+  readonly #refused = new Set<string>();
+  readonly #original: Repeated;
   readonly #options: SearchOptions;
 
   /** Returns undefined if the plan does not fail. */
@@ -65,6 +81,8 @@ export class Search {
   private constructor(best: ReproductionPlan, result: Repeated, options: SearchOptions) {
     this.best = best;
     this.result = result;
+    this.#original = result;
+    this.#confirmed = { best, result };
     this.#options = options;
     this.budget = options.budget;
     this.#lastSeed = best.seed;
@@ -82,6 +100,19 @@ export class Search {
     return this.#options.signal;
   }
 
+  /** The best plan as it is run. */
+  get tried(): ReproductionPlan {
+    return withRecovery(this.best, this.#recoverySeconds) ?? this.best;
+  }
+
+  get triesSeeds(): boolean {
+    return this.#isPatient && !needsItsSeed(this.reproduction);
+  }
+
+  get #isPatient(): boolean {
+    return this.#wasted < PATIENCE['lockstep' in this.target ? 'lockstep' : 'usual'];
+  }
+
   get isFinished(): boolean {
     return this.events >= this.budget || this.#options.signal?.aborted === true;
   }
@@ -96,19 +127,71 @@ export class Search {
     const start = this.events;
     const seeds = needsItsSeed(reproduction) ? 1 : Math.max(1, MAX_SEEDS * budgetFactor);
     for (let attempt = 0; attempt < seeds && !this.isFinished; attempt++) {
+      if (attempt > 0 && !this.#isPatient) break;
       // Assume that the next run costs as much as the average of the runs before.
       if ((this.events - start) * (1 + 1 / Math.max(1, attempt)) > CANDIDATE_BUDGET * budgetFactor) break;
       const seed = attempt === 0 ? this.best.seed : this.#nextSeed();
       const varied = attempt === 0 ? undefined : vary?.(reproduction, randomOf(seed));
       const candidate = { ...this.best, ...plan, seed, reproduction: varied ?? reproduction };
       if (cutsFinalReads(this.best, candidate.reproduction)) return false;
-      const result = await this.#run(candidate);
-      if (result.reproduction?.failed !== true || askedShareOf(result) < askedShareOf(this.result)) continue;
-      if (this.mustPassWithoutBug && !(await this.#passesWithoutBug(candidate))) continue;
-      this.restore({ best: candidate, result });
-      return true;
+      if (asksLate(this.reproduction) && !asksLate(candidate.reproduction)) return false;
+      const before = this.events;
+      const isAccepted = await this.#accepts(candidate);
+      if (attempt > 0) this.#wasted = isAccepted ? 0 : this.#wasted + this.events - before;
+      if (isAccepted) return true;
     }
     return false;
+  }
+
+  async #accepts(candidate: ReproductionPlan): Promise<boolean> {
+    const tried = withRecovery(candidate, this.#recoverySeconds);
+    if (tried === undefined) return false;
+    const hash = createHash('sha1')
+      .update(stringifyJson(tried as unknown as Json))
+      .digest('base64');
+    if (this.#refused.has(hash)) return false;
+    const result = await this.#run(tried);
+    if (!this.#showsBug(result) || (this.mustPassWithoutBug && !(await this.#passesWithoutBug(tried)))) {
+      this.#refused.add(hash);
+      return false;
+    }
+    this.restore({ best: candidate, result });
+    this.#accepted.push(candidate);
+    return true;
+  }
+
+  #showsBug({ reproduction, checkers }: Repeated): boolean {
+    return reproduction?.failed === true && isSameBug(checkers, this.#original.checkers);
+  }
+
+  /** Runs candidates with this time for recovery until `confirm`. Returns false if the best one does not fail with it. */
+  async shortenRecovery(seconds: number): Promise<boolean> {
+    this.#recoverySeconds = seconds;
+    if ((await this.#accepts(this.best)) && (await this.passesWithoutBug())) return true;
+    this.#recoverySeconds = undefined;
+    this.restore(this.#confirmed);
+    return false;
+  }
+
+  /**
+   * Runs the best plan as a replay does: with the whole recovery, and in new threads. If it does not fail then, the search
+   * goes back to an earlier one that does, and this returns false.
+   */
+  async confirm(): Promise<boolean> {
+    if (this.#recoverySeconds === undefined && !reusesProcesses(this.target)) return true;
+    const plans = [...this.#accepted.filter((plan) => plan !== this.best), this.best];
+    const trying = { target: this.target, signal: withGrace(this.signal) };
+    let [failing, passing] = [-1, plans.length];
+    for (let at = passing - 1; at > failing; at = Math.floor((failing + passing) / 2)) {
+      const best = plans[at] ?? this.best;
+      const result = await tryCandidate(best, trying, { judging: comparingOptions(best) });
+      if (result !== undefined && this.#showsBug(result)) [failing, this.#confirmed] = [at, { best, result }];
+      else passing = at;
+    }
+    this.restore(this.#confirmed);
+    this.#accepted = [];
+    this.#recoverySeconds = undefined;
+    return passing === plans.length;
   }
 
   /**
@@ -127,7 +210,7 @@ export class Search {
 
   /** Whether the best reproduction passes without the planted bug. */
   passesWithoutBug(): Promise<boolean> {
-    return this.#passesWithoutBug(this.best);
+    return this.#passesWithoutBug(this.tried);
   }
 
   async #passesWithoutBug(plan: ReproductionPlan): Promise<boolean> {
@@ -194,7 +277,7 @@ export const reusesProcesses = (target: Target): boolean => isService(target) ||
 export async function repeated(
   plan: ReproductionPlan,
   trying: Trying,
-  judging = checkingOptions(plan),
+  judging = comparingOptions(plan),
 ): Promise<Repeated> {
   const result = await tryCandidate(plan, trying, { isTrial: true, judging });
   // A step that never ends costs its whole time limit.
@@ -202,12 +285,6 @@ export async function repeated(
     return { valid: 'unknown', checkers: {}, counts: { events: CANDIDATE_BUDGET }, virtualMs: 0 };
   const isOther = isOtherCrash(result, plan.reproduction.failure);
   return isOther ? { ...result, reproduction: { misfits: [], failed: false } } : result;
-}
-
-/** A search must not slip from one crash into another. The message may have data, which a search changes. */
-export function isOtherCrash({ checkers }: Pick<TestResult, 'checkers'>, failure: Failure): boolean {
-  const [wanted, found] = [failure, failureOf(checkers, failure.checker) ?? failure].map(errorSiteOf);
-  return wanted?.error !== found?.error && wanted?.frames[0] !== found?.frames[0];
 }
 
 type Repeated = Pick<TestResult, 'valid' | 'checkers' | 'counts' | 'virtualMs' | 'reproduction' | 'answers'>;
@@ -229,6 +306,12 @@ export const costOfModules = (modules: number): number =>
  */
 export const checkingOptions = ({ reproduction }: ReproductionPlan): CheckingOptions =>
   checkingOnly(reproduction.failure);
+
+/** A run that fails is judged by all checkers, to see which rule it breaks first. */
+export const comparingOptions = (plan: ReproductionPlan): CheckingOptions => ({
+  ...checkingOptions(plan),
+  thenAll: true,
+});
 
 export const checkingOnly = ({ checker }: Failure): CheckingOptions => ({
   only: checker,

@@ -59,7 +59,8 @@ import {
   useConstantLatency,
 } from './passes/schedule.ts';
 import { resetSettings } from './passes/settings.ts';
-import { checkingOptions, reusesProcesses, Search, tryCandidate } from './search.ts';
+import { Search, tryCandidate } from './search.ts';
+import { shortRecoveries } from './short-recovery.ts';
 
 interface ShrinkOptions {
   /** The cost limit, in events of the simulation. */
@@ -106,6 +107,7 @@ const ROUND_PASSES: readonly Pass[] = [
   ['random latency', useConstantLatency],
   ['faults', removeFaults],
   ['random latency', useConstantLatency],
+  ['time after the failure', endSoonAfterFailure],
   ['operations', removeOperations],
   ['revisions', removeRevisions],
   ['earlier requests', mergeReferences],
@@ -155,22 +157,17 @@ export async function shrink(
   const search =
     (await searchFrom({ ...complete, reproduction: byTimes })) ?? (recording && (await searchFrom(complete)));
   if (search === undefined) return undefined;
-  const first = { best: search.best, result: search.result };
-  // A large run may also fail for reasons other than the planted bug. If it fails even without the bug, accept only
-  // candidates that pass without it.
-  search.mustPassWithoutBug = !(await search.passesWithoutBug());
-  await runPasses(FIRST_PASSES, search);
-  for (let round = 0; round < MAX_ROUNDS && !search.isFinished; round++) {
-    const before = partCount(search);
-    await runPasses(ROUND_PASSES, search);
-    if (partCount(search) >= before) break;
+  let isExhausted = false;
+  for (const seconds of [...shortRecoveries(complete), undefined]) {
+    search.budget = budget;
+    if (seconds !== undefined && !(await search.shortenRecovery(seconds))) continue;
+    await runAllPasses(search);
+    isExhausted = search.isFinished;
+    // This takes one candidate for each setting, and tells the most about a run that has stayed large.
+    search.budget = Number.POSITIVE_INFINITY;
+    await runPasses([['settings', resetSettings]], search);
+    if ((await search.confirm()) || isExhausted) break;
   }
-  await runPasses(FINAL_PASSES, search);
-  const isExhausted = search.isFinished;
-  // This takes one candidate for each setting, and tells the most about a run that has stayed large.
-  search.budget = Number.POSITIVE_INFINITY;
-  await runPasses([['settings', resetSettings]], search);
-  if (reusesProcesses(target) && !(await failsInNewThreads(search))) search.restore(first);
   return {
     plan: finalPlan(search),
     before: sizeOf(complete.reproduction),
@@ -182,10 +179,17 @@ export async function shrink(
   };
 }
 
-/** The search has used the threads of a service many times. A replay has new ones. An abort keeps the result unconfirmed. */
-async function failsInNewThreads(search: Search): Promise<boolean> {
-  const result = await tryCandidate(search.best, search, { judging: checkingOptions(search.best) });
-  return search.signal?.aborted === true || result?.reproduction?.failed === true;
+async function runAllPasses(search: Search): Promise<void> {
+  // A large run may also fail for reasons other than the planted bug. If it fails even without the bug, accept only
+  // candidates that pass without it.
+  search.mustPassWithoutBug = !(await search.passesWithoutBug());
+  await runPasses(FIRST_PASSES, search);
+  for (let round = 0; round < MAX_ROUNDS && !search.isFinished; round++) {
+    const before = partCount(search);
+    await runPasses(ROUND_PASSES, search);
+    if (partCount(search) >= before) break;
+  }
+  await runPasses(FINAL_PASSES, search);
 }
 
 /** The runs of the search check only one rule, so their databases get fewer queries than those of a replay. */

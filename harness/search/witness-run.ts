@@ -8,8 +8,10 @@ import { isService } from '../../targets/target.ts';
 import { type Random, randomOf } from '../core/random.ts';
 import type { ReproductionPlan, TestPlan } from '../plan/plan.ts';
 import { type Failure, isScripted, msOf, type ScriptedOperation } from '../plan/reproduction/reproduction.ts';
+import type { Verdicts } from '../runner/result.ts';
 import type { Trying } from '../runner/run-options.ts';
 import { tryAllOrders } from './all-orders.ts';
+import { hasNewCrash } from './same-bug.ts';
 import { repeated } from './search.ts';
 import { toReproductionPlan } from './shrink.ts';
 
@@ -31,7 +33,7 @@ const CLOSE_MS = 20;
 
 /** Undefined if the operations alone, with the faults until then, do not fail in the same way. */
 export async function witnessRun(
-  witnessed: Witnessed,
+  witnessed: Witnessed & { readonly checkers: Verdicts },
   trying: Trying,
   mostRuns = ATTEMPTS,
 ): Promise<ReproductionPlan | undefined> {
@@ -49,7 +51,8 @@ export async function witnessRun(
       untilMs: endMs + SLACK_MS,
     } as const;
     const candidate = { ...whole, seed, reproduction: small };
-    if ((await repeated(candidate, trying)).reproduction?.failed === true) return candidate;
+    const result = await repeated(candidate, trying);
+    if (result.reproduction?.failed === true && !hasNewCrash(result.checkers, witnessed.checkers)) return candidate;
   }
   return undefined;
 }

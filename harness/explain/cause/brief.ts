@@ -89,12 +89,16 @@ export class Briefing {
       reception === undefined
         ? [this.#words.wakeUp(turn, { hasLog: before !== undefined && fall === undefined, hasDelay })]
         : [isImplied ? undefined : `gets ${reception}`];
-    const deeds = deedsText(turn, {
-      trigger: trigger.filter((text) => text !== undefined),
-      became,
-      hasDisk: isIdle || this.#crashing.has(host),
-      sent: (messages) => this.#sent(messages, turn, became === undefined ? {} : { most: 1 }),
-    });
+    // What a node sends at its start is the same each time.
+    const deeds =
+      turn.trigger.kind === 'start' && before !== undefined
+        ? trigger.join('')
+        : deedsText(turn, {
+            trigger: trigger.filter((text) => text !== undefined),
+            became,
+            hasDisk: isIdle || this.#crashing.has(host),
+            sent: (messages) => this.#sent(messages, turn, became === undefined ? {} : { most: 1 }),
+          });
     const subject = `${hostName(host)}${ahead ? ` (${ahead.text})` : ''}`;
     return `${subject} ${deeds}.${fall === undefined ? '' : ` The ${fall.name} of ${host} falls ${fall.text}.`}`;
   }

@@ -10,7 +10,9 @@ import type { ReproductionPlan } from '../../plan/plan.ts';
 import { faultEventCount, type Reproduction } from '../../plan/reproduction/reproduction.ts';
 import { targetIn } from '../../plan/test.ts';
 import type { Trying } from '../../runner/run-options.ts';
+import { isSameBug } from '../../search/same-bug.ts';
 import { repeated } from '../../search/search.ts';
+import { shortRecoveries, withRecovery } from '../../search/short-recovery.ts';
 import { capitalize } from '../telling.ts';
 import { type Candidate, candidateOfEvent, candidateOfTurn } from './candidates.ts';
 import { type Event, eventsOf, withClient } from './events.ts';
@@ -105,10 +107,18 @@ export async function failingTrace(
 export async function provenCause(traced: Trace, trying: Trying): Promise<Cause | undefined> {
   const { plan } = traced;
   const { target, signal } = trying;
+  const fails = async (changed: ReproductionPlan | undefined): Promise<boolean> => {
+    const result = changed && (await repeated(changed, trying));
+    return result?.reproduction?.failed === true && isSameBug(result.checkers, traced.result.checkers);
+  };
+  let seconds: number | undefined;
+  for (const short of shortRecoveries(plan)) seconds ??= (await fails(withRecovery(plan, short))) ? short : undefined;
   const passes = async (change: Partial<Reproduction>): Promise<boolean> => {
     if (signal?.aborted === true) return false;
-    const { reproduction } = await repeated({ ...plan, reproduction: { ...plan.reproduction, ...change } }, trying);
-    return reproduction?.failed === false;
+    const changed = { ...plan, reproduction: { ...plan.reproduction, ...change } };
+    // A cluster that recovers in a short time needs no longer one.
+    const short = seconds === undefined ? undefined : withRecovery(changed, seconds);
+    return (short !== undefined && !(await fails(short))) || !(await fails(changed));
   };
   const cause = await explain(traced, target, passes);
   return signal?.aborted === true ? undefined : withoutSecrets(cause, plan);

@@ -12,7 +12,7 @@ import type { ReproductionPlan, TestPlan } from '../../plan/plan.ts';
 import type { TestResult } from '../../runner/result.ts';
 import { runTest, tryRun } from '../../runner/run.ts';
 import type { Trying } from '../../runner/run-options.ts';
-import { checkingOptions } from '../../search/search.ts';
+import { comparingOptions } from '../../search/search.ts';
 import { contentText } from './content.ts';
 
 export interface TracedMessage {
@@ -65,7 +65,7 @@ export async function trace(plan: ReproductionPlan, { target, signal }: Trying, 
     target,
     store: null,
     abandon: signal,
-    judging: checkingOptions(plan),
+    judging: comparingOptions(plan),
     observer,
     onOp: ({ index }) => eventsBefore.set(index, observer.events.length),
     onHistory(recorded) {

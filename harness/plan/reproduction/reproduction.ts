@@ -192,6 +192,20 @@ export function mapAddresses(
   return { ...event, ...change(event), ...(cue && { cue: { ...cue, ...change(cue) } }) };
 }
 
+/** The change that moves each time of a reproduction. */
+export function mapTimes(
+  { operations, faults, messages, healAtMs, untilMs }: Reproduction,
+  to: (ms: number) => number,
+): Partial<Reproduction> {
+  return {
+    operations: operations.map((operation) => ({ ...operation, atMs: to(operation.atMs) })),
+    faults: faults.map((fault) => ({ ...fault, atMs: to(fault.atMs) })),
+    messages: messages.map((message) => mapAddresses(message, ({ afterMs }) => ({ afterMs: to(afterMs) }))),
+    healAtMs: healAtMs === undefined ? undefined : to(healAtMs),
+    untilMs: to(untilMs),
+  };
+}
+
 type Fate = 'drop' | 'delay' | 'duplicate';
 export const FATES: readonly Fate[] = ['drop', 'delay', 'duplicate'];
 

@@ -43,7 +43,7 @@ async function lateMessagesIn(search: Search): Promise<MessageEvent[]> {
   /** The messages of the present instant that have no event. */
   let sent: Address[] = [];
   const addresses = new Addresses();
-  await tryCandidate(best, search, {
+  await tryCandidate(search.tried, search, {
     isTrial: true,
     judging: { only: 'none' },
     observer: {

@@ -16,6 +16,7 @@ import {
   addressesOf,
   type MessageEvent,
   mapAddresses,
+  mapTimes,
   msOf,
   type Reproduction,
   type ScriptedFault,
@@ -23,15 +24,18 @@ import {
 } from '../../plan/reproduction/reproduction.ts';
 import { LATENCY_NS } from '../../runner/script.ts';
 import { type Search, tryCandidate } from '../search.ts';
+import { waitOf } from '../short-recovery.ts';
 
 /** Time that remains after the failure in the first rounds, because a changed run may fail a little later. */
 export const SLACK_MS = 500;
+/** The same if no other seeds are tried, which would give other election timeouts. */
+const SLACK_OF_SEED_MS = 50;
 /** The same in the final passes. */
 const PRECISION_MS = 5;
 
-/** Ends the reproduction half a second after its failure. */
+/** Ends the reproduction soon after its failure. */
 export async function endSoonAfterFailure(search: Search): Promise<void> {
-  await endAfter(search, SLACK_MS);
+  await endAfter(search, search.triesSeeds ? SLACK_MS : SLACK_OF_SEED_MS);
 }
 
 /** Ends the reproduction right after its failure. */
@@ -136,19 +140,6 @@ function eventTimes(search: Search): number[] {
   ];
   const last = hasRecovery(search) ? (healAtMs ?? 0) : untilMs;
   return [...new Set(all)].filter((ms) => ms <= last).sort((a, b) => a - b);
-}
-
-function mapTimes(
-  { operations, faults, messages, healAtMs, untilMs }: Reproduction,
-  to: (ms: number) => number,
-): Partial<Reproduction> {
-  return {
-    operations: operations.map((operation) => ({ ...operation, atMs: to(operation.atMs) })),
-    faults: faults.map((fault) => ({ ...fault, atMs: to(fault.atMs) })),
-    messages: messages.map((message) => mapAddresses(message, ({ afterMs }) => ({ afterMs: to(afterMs) }))),
-    healAtMs: healAtMs === undefined ? undefined : to(healAtMs),
-    untilMs: to(untilMs),
-  };
 }
 
 /** This pass may try more seeds than others, because constant latencies simplify a reproduction most. */
@@ -295,7 +286,9 @@ export async function replaceRandomFates(search: Search): Promise<void> {
 async function recordFates(search: Search, limit: number): Promise<void> {
   if (search.isFinished) return;
   const { best, result, reproduction } = search;
-  const messages = await fatesIn(best, search);
+  // A short recovery has other times than the plan.
+  const untilMs = (search.tried === best ? undefined : waitOf(best)?.fromMs) ?? Infinity;
+  const messages = (await fatesIn(search.tried, search)).filter(({ afterMs }) => afterMs <= untilMs);
   if (messages.length > MAX_CANDIDATES) return;
   const faults = reproduction.faults.filter((fault) => !isRandom(fault)).map(withoutLatency);
   const timing = { ...reproduction.timing, messages: 'constant' } as const;
