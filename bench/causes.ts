@@ -10,7 +10,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { parseArgs } from 'node:util';
-import { type Cause, causeOf } from '../harness/explain/cause/steps.ts';
+import { type Cause, causeOf, fitsScreen } from '../harness/explain/cause/steps.ts';
 import type { ReproductionPlan } from '../harness/plan/plan.ts';
 import { planIn } from '../harness/plan/stored-plan.ts';
 import { falseStatements } from '../harness/testing/fuzz/causes/false-steps.ts';
@@ -76,7 +76,7 @@ async function explainerIn(checkout: string): Promise<Explain> {
 async function measure(title: string, cases: readonly Case[], explain: Explain): Promise<number> {
   const LINE = 100;
   const missed: string[] = [];
-  const sums = { stories: 0, steps: 0, words: 0, short: 0, arrows: 0, untrue: 0, stops: 0, seconds: 0 };
+  const sums = { stories: 0, steps: 0, words: 0, short: 0, fitting: 0, arrows: 0, untrue: 0, stops: 0, seconds: 0 };
   for (const one of cases) {
     const { name, plan, effect } = one;
     const before = process.cpuUsage();
@@ -89,6 +89,7 @@ async function measure(title: string, cases: readonly Case[], explain: Explain):
       sums.words += text.split(' ').length;
       sums.short += Number(text.length <= LINE);
     }
+    sums.fitting += Number(fitsScreen(cause.steps));
     sums.arrows += cause.picture.messages.length;
     const problems = falseStatements(cause, await recorded(plan));
     if (problems.length > 0) console.log(`  false in ${name}: ${problems.join('; ')}`);
@@ -102,7 +103,7 @@ async function measure(title: string, cases: readonly Case[], explain: Explain):
   console.log(`${title}: ${stories} of ${cases.length} reproductions have a story, in ${seconds.toFixed(1)} s of processor time
   ${told} (${((100 * told) / stories).toFixed(0)} %) tell the first effect of the bug; the debugger stops at it for ${stops}
   ${untrue} have a false step or arrow
-  ${(steps / stories).toFixed(1)} steps and ${(arrows / stories).toFixed(1)} arrows on average
+  ${(steps / stories).toFixed(1)} steps and ${(arrows / stories).toFixed(1)} arrows on average; ${sums.fitting} stories fit one screen
   ${sums.words} words; ${((100 * sums.short) / steps).toFixed(0)} % of the steps have at most ${LINE} characters
   missed: ${missed.join(', ') || 'none'}`);
   return sums.words;

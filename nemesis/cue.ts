@@ -79,7 +79,9 @@ function fileText(kind: string): string {
 /** `sends the answer 200`, `syncs log` */
 function eventText(op: FaultOp): string {
   const [after, kind] = [textOf(op, 'after'), String(fieldsOf(op).kind ?? 'something')];
-  if (after === 'write' && kind.startsWith('the length of ')) return `sets ${kind}`;
+  const [, part, file = ''] = /^(the length of|directory entry) (.*)/.exec(kind) ?? [];
+  if (after === 'write' && part !== undefined)
+    return `${part === 'directory entry' ? 'creates, renames or removes' : 'sets the length of'} ${fileText(file)}`;
   if (after === 'write' || after === 'sync') return `${after}s ${fileText(kind)}`;
   if (/^\d{3}$/.test(kind)) return `${after}s the answer ${kind}`;
   if (kind.startsWith('{')) return `${after}s a message with the fields ${kind}`;

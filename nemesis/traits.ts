@@ -114,9 +114,9 @@ export const who = (nodes: readonly string[], [one, many]: Forms): string =>
   `${nodes.length === 0 ? 'no node' : joinNames(nodes)} ${nodes.length > 1 ? many : one}`;
 
 /** The sentences of a fault that puts nodes into a state, and ends it. */
-export const ofNodes = (nodes: readonly string[], begins: Forms, ends: Forms): Sentences => ({
-  text: who(nodes, begins),
-  over: who(nodes, ends),
-});
+export const ofNodes = (nodes: readonly string[], begins: Forms, ends: Forms): Sentences =>
+  nodes.length === 0
+    ? { text: 'a fault hits no node', over: 'the fault that hit no node ends', isVoid: true }
+    : { text: who(nodes, begins), over: who(nodes, ends) };
 
 export const percent = (share: number): string => `${number(Number(share.toPrecision(2)))} %`;

@@ -16,9 +16,9 @@ test.each(names)('%s', async (name) => {
   const found = await causeOf(plan);
   if (found === undefined) throw new Error('the regression has no cause');
   expect(falseStatements(found, await recorded(plan))).toEqual([]);
-  // The end of a fault is added to the ten steps, and may split an operation into two.
+  // A fault may need a second step for its restart.
   const { messages, faults } = plan.reproduction;
-  expect(found.steps.length).toBeLessThanOrEqual(10 + messages.length + faults.length + 1);
+  expect(found.steps.length).toBeLessThanOrEqual(Math.max(16, 10 + messages.length + 2 * faults.length));
   const wrong = found.steps.findIndex(({ isViolation }) => isViolation);
   const node = found.steps[wrong]?.node;
   // If a repeated message has brought the old value back, the debugger stops at that message.

@@ -368,7 +368,7 @@ export const recordedCause = (run: OpenedRun, checker: string | undefined): Caus
  * may have judged differently.
  */
 async function failureIn(of: FailedRun, trying: Trying): Promise<Failure | undefined> {
-  const { checkers = {}, valid } = (await tryRun(of.plan, trying)) ?? {};
+  const { checkers = {}, valid } = (await tryRun(of.plan, trying, { isTrial: 'lockstep' in of.target })) ?? {};
   const failure = failureOf(checkers, of.checker);
   if (failure !== undefined || valid === false) {
     if (failure !== undefined || of.checker === undefined) return failure;

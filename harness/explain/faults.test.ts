@@ -4,7 +4,7 @@ import type { Op } from '../../histories/op.ts';
 import { nemeses, nemesisNames } from '../../nemesis/index.ts';
 import type { Json } from '../core/json.ts';
 import { randomOf } from '../core/random.ts';
-import { toldFaults } from './faults.ts';
+import { clusterEventsIn, toldFaults } from './faults.ts';
 
 const event = (index: number, f: string, value: Json): Op => ({
   index,
@@ -26,6 +26,12 @@ describe('describes a decision', () => {
       'partition',
       { grudge: { n1: ['n2', 'n3'], n2: ['n1', 'n3'], n3: ['n1', 'n2'] } },
       'the links between n1 | n2 | n3 are cut',
+    ],
+    ['disk', { fault: 'fail-sync', nodes: [] }, 'a fault hits no node'],
+    [
+      'crash',
+      { fault: 'kill', nodes: ['n1'], node: 'n1', after: 'write', kind: 'directory entry #', downMs: 1 },
+      'n1 is killed right after it creates, renames or removes a file',
     ],
     ['partition:one-way', { grudge: { n1: ['n2', 'n3'] } }, 'n1 receives nothing from n2 and n3'],
     ['partition', { grudge: {} }, 'no node is partitioned'],
@@ -120,6 +126,18 @@ test('a fault ends when it is stopped, when it changes, or when all faults are h
     ['pause', 1, 4],
     ['partition', 2, 3],
     ['partition', 3, 5],
+  ]);
+});
+
+test('a real power failure is listed once, although its node goes down before it is recorded', () => {
+  const decided = { nemesis: 'disk', decision: { fault: 'lose-unsynced', nodes: ['n1'] } };
+  const faults = toldFaults([event(1, 'start-disk', decided), event(3, 'start-disk', { ...decided, bites: 1 })]);
+  const states = [0, 2e9].flatMap((time) =>
+    ['n1', 'n2'].map((node) => ({ time, node, up: time === 0, paused: false })),
+  );
+  expect(clusterEventsIn({ fromNs: 0, toNs: 9e9 }, faults, states, 0).map(({ text }) => text)).toEqual([
+    'n2 goes down',
+    'n1 loses power and its unsynced writes',
   ]);
 });
 

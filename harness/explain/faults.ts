@@ -2,10 +2,10 @@
  * Gives the faults of a history the sentences of their nemeses (`n3 is partitioned from n1 and n2`), and lists what
  * happened to the cluster around a violation: faults, leader changes and crashes.
  */
-import { type Fault, faultsIn } from '../../histories/faults.ts';
+import { type Fault, faultsIn, fieldsIn } from '../../histories/faults.ts';
 import type { Op } from '../../histories/op.ts';
 import { hasFinished, type StateChange } from '../../histories/states.ts';
-import { sentencesOf } from '../../nemesis/index.ts';
+import { sentencesOf, traitsOf } from '../../nemesis/index.ts';
 import type { Sentences } from '../../nemesis/traits.ts';
 import type { ClusterEvent } from './story-data.ts';
 
@@ -50,16 +50,25 @@ export function clusterEventsIn(
 ): readonly ClusterEvent[] {
   const { fromNs, toNs } = window;
   const isWithin = (timeNs: number): boolean => timeNs >= fromNs && timeNs <= toNs;
-  const ofFaults = faults
-    .filter((fault) => fault.fromNs <= toNs && fault.toNs >= fromNs)
-    .flatMap((fault): ClusterEvent[] => {
-      const start = { timeNs: fault.fromNs, text: fault.text, kind: 'fault' } as const;
-      const over = isWithin(fault.toNs) ? endText(fault, faults) : undefined;
-      return over === undefined ? [start] : [start, { timeNs: fault.toNs, text: over, kind: 'fault' }];
-    });
-  // A kill is listed as a fault already.
-  const isListed = ({ kind, timeNs }: ClusterEvent): boolean =>
-    kind === 'crash' && ofFaults.some((fault) => fault.timeNs === timeNs);
+  const near = faults.filter((fault) => fault.fromNs <= toNs && fault.toNs >= fromNs);
+  const ofFaults = near.flatMap((fault): ClusterEvent[] => {
+    const start = { timeNs: fault.fromNs, text: fault.text, kind: 'fault' } as const;
+    const over = isWithin(fault.toNs) ? endText(fault, faults) : undefined;
+    return over === undefined ? [start] : [start, { timeNs: fault.toNs, text: over, kind: 'fault' }];
+  });
+  // A kill is listed as a fault already. A real node goes down before that is recorded, which would read as a second time.
+  const isDuring = (
+    { decidedNs, fromNs, endingNs, toNs, event }: ToldFault,
+    { timeNs, node = '', change }: ClusterEvent,
+  ) =>
+    traitsOf(event.nemesis).stopsNodes &&
+    [fieldsIn(event.decision)?.nodes].flat().includes(node) &&
+    (change === 'loses'
+      ? timeNs >= decidedNs && timeNs <= fromNs
+      : timeNs >= endingNs && timeNs <= toNs && isWithin(toNs));
+  const isListed = (one: ClusterEvent): boolean =>
+    one.kind === 'crash' &&
+    (ofFaults.some(({ timeNs }) => timeNs === one.timeNs) || near.some((fault) => isDuring(fault, one)));
   const changes = changesIn(states, isWithin).filter((change) => !isListed(change));
   const all = [...ofFaults, ...changes, ...leadersAt(fromNs, states)];
   const distance = ({ timeNs }: ClusterEvent): number => Math.abs(timeNs - focusNs);

@@ -35,7 +35,7 @@ interface SearchOptions extends Trying {
 const CANDIDATE_BUDGET = 60_000;
 const MAX_SEEDS = 12;
 /** Other seeds are given up when they have cost so much since one of them last helped. In lockstep, that time is over sooner. */
-const PATIENCE = { usual: 1_000_000, lockstep: 40_000 } as const;
+const PATIENCE = { usual: 1_000_000, lockstep: 30_000 } as const;
 /** Such an event takes about ten times as long, but a tenth of the candidates would leave most failures large. */
 const LOCKSTEP_EVENT_COST = 3;
 
@@ -199,7 +199,7 @@ export class Search {
    * parts that even refusing each one would take minutes.
    */
   minimize<T>(items: readonly T[], holds: Predicate<T>): Promise<readonly T[]> {
-    return ddmin(items, holds, () => this.isFinished);
+    return (this.triesSeeds ? ddmin : sweep)(items, holds, () => this.isFinished);
   }
 
   /** Makes this candidate the best one again. */
@@ -361,6 +361,22 @@ export async function ddmin<T>(
     size = size === 1 ? 1 : Math.max(1, Math.min(Math.ceil(size / 2), Math.ceil(kept.length / 2)));
   }
   return kept;
+}
+
+const FEW_ITEMS = 16;
+
+/**
+ * For a run that fails only with its seed. It needs many of its events, so small chunks are hardly ever removed. Single items
+ * are tried once, because the passes repeat.
+ */
+async function sweep<T>(items: readonly T[], holds: Predicate<T>, isOver: () => boolean): Promise<readonly T[]> {
+  if (items.length > 0 && (await holds([]))) return [];
+  let kept = items;
+  for (let size = Math.ceil(kept.length / 2); size > 2 && kept.length > FEW_ITEMS; ) {
+    kept = await removeChunks(kept, size, { holds, isOver });
+    size = Math.ceil(Math.min(size, kept.length) / 2);
+  }
+  return removeChunks(kept, 1, { holds, isOver });
 }
 
 /** Begins at the end, because later items depend on earlier ones and not the other way round. */

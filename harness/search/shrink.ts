@@ -95,6 +95,11 @@ export interface Shrunk {
 
 type Pass = readonly [name: string, run: (search: Search) => Promise<void>];
 
+// With other seeds, many operations give a failure many chances, so they go late. With one seed, they only make runs costly,
+// and most gaps are needed.
+const withSeeds = (run: Pass[1]) => async (search: Search) => (search.triesSeeds ? run(search) : undefined);
+const withOneSeed = (run: Pass[1]) => async (search: Search) => (search.triesSeeds ? undefined : run(search));
+
 const FIRST_PASSES: readonly Pass[] = [['other requests', keepWitness]];
 const ROUND_PASSES: readonly Pass[] = [
   ['time after the failure', endSoonAfterFailure],
@@ -103,6 +108,7 @@ const ROUND_PASSES: readonly Pass[] = [
   ['late messages', scriptLateMessages],
   ['keys', removeKeys],
   ['random latency', useConstantLatency],
+  ['operations', withOneSeed(removeOperations)],
   ['idle time', removeTimeWindows],
   ['random latency', useConstantLatency],
   ['faults', removeFaults],
@@ -115,7 +121,7 @@ const ROUND_PASSES: readonly Pass[] = [
   ['messages', removeMessages],
   ['nodes', removeNodes],
   ['time after the failure', endSoonAfterFailure],
-  ['gaps', shortenGaps],
+  ['gaps', withSeeds(shortenGaps)],
 ];
 const FINAL_PASSES: readonly Pass[] = [
   ['random latency', useConstantLatency],

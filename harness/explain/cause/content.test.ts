@@ -1,7 +1,7 @@
 /** The content of messages in one line. */
 import { expect, test } from 'vitest';
 import { contentText, type Field } from './content.ts';
-import { FieldChoice } from './field-choice.ts';
+import { fieldsTextIn } from './shown-fields.ts';
 
 test('names the fields of a message, and shortens long ones', () => {
   expect(contentText({ type: 'vote', term: 1, voteGranted: false, to: undefined })).toBe('term 1, voteGranted false');
@@ -26,26 +26,16 @@ test('ends for a message that contains itself', () => {
   expect(contentText(message)).toMatch(/^term 1, left \{term 1, .+ \.\.\.$/);
 });
 
-test('a story shows the values of the violation, the verdicts of answers, and what has changed', () => {
-  const offer = (msg_id: number, epoch: number, value: number) => ({
-    name: 'offer',
-    from: 'n1',
-    content: { msg_id, epoch, shard: 7, retries: 0, item: { epoch: 1, value } },
-  });
-  const reply = { name: 'reply', from: 'n2', isAnswer: true, content: { in_reply_to: 1, epoch: 1, taken: true } };
-  const run = [offer(1, 1, 40), reply, offer(2, 1, 41), reply, offer(3, 2, 40)];
-  const choice = new FieldChoice(run, ({ value }) => value === 40);
-  const texts = run.map((message) => {
-    choice.beginStep();
-    return choice.text(message);
-  });
-  expect(texts).toEqual([
-    'epoch 1, value 40',
-    'taken true',
-    'item.epoch 1, value 41',
-    'taken true',
-    'epoch 2, value 40',
+test('a step shows the own fields of a message before its header, and a value of the violation', () => {
+  const header = (round: number) => ({ msg_id: round, ballot: { config: 1, round } });
+  const sync = { ...header(2), log: { stop: null, from: 0, entries: [{ key: 3, value: 40 }] } };
+  const text = fieldsTextIn([
+    { name: 'ask', content: header(1) },
+    { name: 'reply', content: { ...header(1), taken: true } },
+    { name: 'sync', content: sync },
   ]);
-  expect(choice.text(offer(3, 2, 40))).toBeUndefined();
-  expect(choice.text(offer(3, 2, 40), { isWanted: ({ path }) => path[0] === 'retries' })).toBe('retries 0');
+  expect(text(header(1))).toBe('round 1');
+  expect(text(sync, { most: 1 })).toBe('from 0');
+  expect(text(sync, { isWanted: ({ value }) => value === 40 })).toBe('from 0, key 3, value 40');
+  expect(text({ ...header(1), taken: true }, { said: new Set(['round 1']) })).toBe('taken true');
 });

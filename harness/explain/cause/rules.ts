@@ -18,7 +18,7 @@ import type { Event } from './events.ts';
 import { withSentence } from './moment.ts';
 import type { Telling } from './operations.ts';
 import type { TracedMessage } from './trace.ts';
-import { becomesPrimary, isBlank, type Turn } from './turns.ts';
+import { becomesPrimary, type Turn } from './turns.ts';
 import type { Sources } from './wrong-value.ts';
 
 interface Material {
@@ -80,7 +80,9 @@ function background(
   telling: Telling,
 ): readonly (Turn | Event)[] {
   const last = (some: readonly Turn[]): readonly Turn[] => some.slice(-MOST_TURNS).reverse();
-  const chain = telling.turns.chainTo(ending[0]?.moment.turn).slice(1);
+  const end = ending[0]?.moment.turn;
+  const sender = end?.received && end.cause;
+  const news = [...alike.keys()];
   const lost = ending.flatMap(({ moment }) => moment.messages).filter(({ isLost }) => isLost);
   const lostWrites = turns.flatMap(({ id, host, trigger }) => {
     if (trigger.kind !== 'crash' || trigger.lostWrites === 0) return [];
@@ -89,11 +91,15 @@ function background(
   return [
     ...(sources.related ?? []),
     ...last(lostWrites),
-    ...last(turns.filter((turn) => chain.includes(turn))),
+    ...last(turns.filter((turn) => turn.trigger.kind !== 'start' && telling.briefing.states.fallIn(turn))),
+    ...turns.filter(
+      (turn) => turn === sender && telling.words.deeds(turn).messages.some((one) => one === end?.received),
+    ),
     ...last(turns.filter(({ sent }) => sent.some((message) => lost.includes(message)))),
     ...last(turns.filter(becomesPrimary).slice(1)),
+    ...last(news.filter((turn) => turn.host === end?.host && turn.id < end.id)),
     ...needed.filter(({ kind }) => kind === 'operation').reverse(),
-    ...[...alike.keys()].reverse(),
+    ...news.toReversed(),
   ];
 }
 
@@ -123,7 +129,9 @@ function alikeTurns(turns: readonly Turn[], { traced }: Telling): ReadonlyMap<Tu
     return `${message.name} ${[...new Set(shapes)]}`;
   };
   const groups = groupedBy(
-    turns.filter((turn) => !isBlank(turn) && (turn.received !== undefined || turn.sent.length > 0 || turn.became)),
+    turns.filter(
+      (turn) => turn.trigger.kind !== 'start' && (turn.received !== undefined || turn.sent.length > 0 || turn.became),
+    ),
     ({ before, received, isCopy, sent, files, became }) =>
       [
         before?.role,

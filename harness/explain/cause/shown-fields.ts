@@ -27,9 +27,10 @@ export function fieldsTextIn(run: readonly Decoded[]): FieldsText {
   const byName = groupedBy(all, nameOf);
   const types = new Map([...byName].map(([name, own]) => [name, new Set(own.map(({ type }) => type)).size]));
   const typesWith = (field: Field): number => types.get(nameOf(field)) ?? 1;
-  // It is empty in the whole run, or a number that all headers repeat.
+  const byPath = groupedBy(all, (field) => namesOf(field).join());
+  // It is empty in the whole run, or a number in the header that never changes.
   const isUnused = (field: Field): boolean =>
-    (byName.get(nameOf(field)) ?? []).every(
+    (byPath.get(namesOf(field).join()) ?? [field]).every(
       (one) => isEmpty(one) || (typesWith(field) > 2 && typeof one.value === 'number' && one.value === field.value),
     );
   return (content, { most = 2, isWanted, said = new Set() } = {}) => {

@@ -161,7 +161,7 @@ async function explain(traced: Trace, { bugs }: Target, passes: Passes | undefin
   const involved = operations.filter(({ attempt }) => violation.operations.has(attempt.id));
   const sources = { ...found, last: [...new Set([...found.last, ...unheededAnswers(involved, telling)])] };
   const fits = (some: readonly Candidate[]): boolean =>
-    linesOf(stepsOf(completed(some, { events, violation }, telling), violation, telling)) <= ROOM.lines;
+    fitsScreen(stepsOf(completed(some, { events, violation }, telling), violation, telling));
   const mostCrashes = passes ? undefined : RECENT_EVENTS;
   const proven = passes ? needed.filter(({ without }) => without !== undefined) : [];
   const chosen = choose({ ending: required, sources, events, needed, mostCrashes, fits }, telling).map((one) =>
@@ -192,8 +192,8 @@ async function explain(traced: Trace, { bugs }: Target, passes: Passes | undefin
 /** What a screen of 80 by 30 leaves for the texts of the steps. */
 const ROOM = { lines: 16, columns: 58 } as const;
 
-const linesOf = (steps: readonly Step[]): number =>
-  steps.reduce((sum, { text }) => sum + Math.ceil(text.length / ROOM.columns), 0);
+export const fitsScreen = (steps: readonly Step[]): boolean =>
+  steps.reduce((sum, { text }) => sum + Math.ceil(text.length / ROOM.columns), 0) <= ROOM.lines;
 
 /** In a run that was not shrunk, only so many events, and so many crashes and restarts, before the violation become steps. */
 const RECENT_EVENTS = 4;

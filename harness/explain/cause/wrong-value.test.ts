@@ -105,7 +105,7 @@ test('every message event that the failure needs is a step', async () => {
     operations: [operation(0, 0, 67), operation(100, 1), operation(100, 1, 69), operation(200, 2), operation(200, 2)],
     messages: [lostAck(0), lostAck(100)],
   });
-  expect(cause).toMatch(/^Stale read: /);
+  expect(cause).toMatch(/^After 2 lost messages, n3 answers read/);
   expect(story?.match(/ack \(seq 1\) to n1(?: \(lost\)|, which is lost)/g)).toHaveLength(2);
   expect(story).toMatch(/write 69[\s\S]+n3 gets commit \(seq 1, key 0, value 67\)/);
 });
