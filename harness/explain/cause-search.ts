@@ -208,6 +208,9 @@ async function shrunkCause(search: LaterSearch, context: SearchContext): Promise
   const plan = known ?? shrunk?.plan ?? (isLate && first === undefined ? wholeRun(search) : undefined);
   const nothing = { shrunk, cause: undefined, doubt: undefined };
   if (plan === undefined) return nothing;
+  // One replay tells less than the stored cause of the same reproduction.
+  const stored = shrunk?.kept && proving?.aborted ? causeOfStory(plan.reproduction.failure, search.run) : undefined;
+  if (stored !== undefined) return { ...nothing, cause: stored };
   const told = await causeOfSmallest(plan, search, { trying: { target, signal: withGrace(context.signal) }, proving });
   if (told === undefined) return nothing;
   const cause: Cause = told.isReplayed && shrunk !== undefined ? { ...told, isShrunk: true } : told;

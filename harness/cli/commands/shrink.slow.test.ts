@@ -46,14 +46,14 @@ describe('harness shrink', () => {
     expect([readFileSync(file, 'utf8'), readFileSync(causeFile, 'utf8')]).toEqual([text, cause]);
   });
 
-  test('replaces a reproduction that does not fail, and removes its cause from the run and the report', async () => {
+  test('replaces a reproduction that does not fail, and its cause in the run and the report', async () => {
     const { file, text } = await shrunken();
     const [causeFile, report] = ['cause.json', 'report.html'].map((name) => file.replace('reproduction.json', name));
     const page = readFileSync(report ?? '', 'utf8');
     writeFileSync(file, text.replace(/"bug": "[\w-]+"/, '"bug": null'));
-    expect((await interruptedShrink()).out).toMatch(/interrupted before everything was tried\nWritten\s/);
+    expect((await interruptedShrink()).out).toMatch(/interrupted before everything was tried\nWritten\s[\s\S]+Why it happened/);
     expect(readFileSync(file, 'utf8')).toContain('"bug": "answered-before-replication"');
-    expect(existsSync(causeFile ?? '')).toBe(false);
+    expect(JSON.parse(readFileSync(causeFile ?? '', 'utf8'))).toMatchObject({ isReplayed: true });
     expect(readFileSync(report ?? '', 'utf8') === page).toBe(false);
   });
 

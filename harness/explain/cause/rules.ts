@@ -82,6 +82,7 @@ function background(
   const last = (some: readonly Turn[]): readonly Turn[] => some.slice(-MOST_TURNS).reverse();
   const end = ending[0]?.moment.turn;
   const sender = end?.received && end.cause;
+  const leaders = turns.filter(becomesPrimary);
   const news = [...alike.keys()];
   const lost = ending.flatMap(({ moment }) => moment.messages).filter(({ isLost }) => isLost);
   const lostWrites = turns.flatMap(({ id, host, trigger }) => {
@@ -96,7 +97,7 @@ function background(
       (turn) => turn === sender && telling.words.deeds(turn).messages.some((one) => one === end?.received),
     ),
     ...last(turns.filter(({ sent }) => sent.some((message) => lost.includes(message)))),
-    ...last(turns.filter(becomesPrimary).slice(1)),
+    ...(leaders.length > 1 ? last(leaders) : []),
     ...last(news.filter((turn) => turn.host === end?.host && turn.id < end.id)),
     ...needed.filter(({ kind }) => kind === 'operation').reverse(),
     ...news.toReversed(),

@@ -63,7 +63,7 @@ const triggersOf = (needed: readonly Event[], untilNs: number): readonly Event[]
 /** None of them is more to blame than another, so it names all, or else counts them. */
 function afterText(triggers: readonly Event[]): string {
   if (triggers.length === 0) return '';
-  const clauses = triggers.flatMap(({ clause }) => clause ?? []);
+  const clauses = [...new Set(triggers.flatMap(({ clause }) => clause ?? []))];
   const named = clauses.join(', and ');
   if (clauses.length === triggers.length && (clauses.length === 1 || named.length <= MAX_CLAUSE_LENGTH))
     return `After ${named}, `;
