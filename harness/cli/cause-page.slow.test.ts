@@ -59,11 +59,11 @@ describe.skipIf(!hasChromium)('the cause of a failure in report.html', () => {
     );
     const current = page.locator('.steps [aria-current=step]');
     const nodes = page.locator('.nodes');
-    expect(await current.textContent()).toMatch(/^9Client 0 sends read on key 1\. n1 answers null/);
+    expect(await current.textContent()).toMatch(/^\d+Client 0 sends read on key 1\. n1 answers null/);
     expect(await nodes.textContent()).toContain('n1 leader, term 1 (outdated');
     await page.keyboard.press('ArrowLeft');
     await page.getByRole('button', { name: '◀ Step' }).click();
-    expect(await current.textContent()).toMatch(/^7n2 gets appendEntries/);
+    expect(await current.textContent()).toMatch(/^\dn3 gets vote/);
     await page.getByRole('button', { name: 'becomes leader of term 1' }).click();
     expect(await nodes.textContent()).not.toContain('outdated');
     await page.getByRole('button', { name: 'Close' }).click();

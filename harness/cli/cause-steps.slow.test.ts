@@ -78,7 +78,7 @@ test.each([
   ],
   [
     'locks-token-not-checked',
-    [/^Client 0 sends increment/, /^Client 0 is paused/, /f store.+token 1/, /^Client 0 finishes/],
+    [/^Client 0 sends increment/, /^Client 0 is paused/, /^Client 0 resumes/, /^Client 0 finishes/],
   ],
   [
     'shards-last-committer-wins',
@@ -91,12 +91,12 @@ test.each([
   ['paxos-own-value-preferred', [/^n1 gets promise \(.+value 356\}\) from n2.+sends accept \(.+value 357\)/]],
   [
     'raft-candidate-log-not-compared',
-    [/^n4 gets appendEntries/, /lastLogIndex 0/, /^n5 gets vote \(term 2, voteGranted true.+from n4.+ Now n5 leads/],
+    [/lastLogIndex 0/, /^n5 gets vote \(term 2, voteGranted true.+from n4.+ Now n5 leads/],
   ],
   ['pbft-f-prepares-suffice', [/^n4 gets prePrepare .+ sends prepare .+ plus commit .+ Now n4 prepared/]],
   [
     'quorum-tombstone-collected-early',
-    [/remove on key 11\. .+ n\d (?:sends|has sent) \w+ to n1 \(lost\)\.$/, /sends digests.+This repeats \d+ times/],
+    [/remove on key 11\. .+ n\d (?:sends|has sent) \w+ to n1 \(lost\)\.$/, /^n3 gets store .+value 333/],
   ],
 ])('tells the events of %s in their order', async (name, patterns) => {
   let texts = (await causeOf(regression(name)))?.steps.map(wholeText) ?? [];
@@ -170,7 +170,7 @@ test('tells a run with too many events from one replay', async () => {
 test.each([
   [
     'raft-candidate-log-not-compared',
-    'n4 (lastIndex 1) gets requestVote (lastLogIndex 0) from n5, and answers vote (voteGranted true).',
+    'n4 (lastIndex 1) gets requestVote (lastLogIndex 0) from n5, and answers vote (voteGranted true, preVote false).',
   ],
   ['raft-candidate-log-not-compared', 'Instead, n4 and n5 receive nothing from n3.'],
   ['raft-late-snapshot-installed', 'The lastIndex of n2 falls from 4 to 3.'],
@@ -178,6 +178,8 @@ test.each([
   ['raft-log-cut-before-snapshot-synced', 'n1 loses 1 write to snapshot.'],
   ['raft-overwritten-entry-acknowledged', 'All faults are healed.'],
   ['locks-token-not-checked', 'Client 0 resumes.'],
+  ['quorum-answered-before-sync', 'n3 and n5 restart.'],
+  ['raft-deposed-leader-without-timer', 'This repeats 135 times'],
 ])('a step of %s says: %s', async (name, text) => {
   expect((await causeOf(regression(name)))?.steps.map((step) => step.text)).toContainEqual(
     expect.stringContaining(text),
@@ -190,9 +192,11 @@ test('the check of stories reads the short steps', async () => {
   for (const [from, to, problem] of [
     ['(lastIndex 1) gets', '(lastIndex 2) gets', /n4 has no lastIndex 2/],
     ['(lastLogIndex 0) from', '(lastLogIndex 1) from', /gets no such requestVote/],
-    ['answers vote (voteGranted true)', 'answers vote (voteGranted false)', /n4 sends no such vote to n5/],
-    ['to all (lost to n5)', 'to all (lost)', /sends no such requestVote to n4/],
-    ['a timer, and sends requestVote (term 2)', 'a timer, and sends requestVote (term 3)', /sends no such requestVote/],
+    ['answers vote (voteGranted true', 'answers vote (voteGranted false', /n4 sends no such vote to n5/],
+    ['to all. Now', 'to all (lost). Now', /sends no such appendEntries to n4/],
+    ['n5 gets vote', 'n5 gets a second copy of vote', /no vote has arrived twice/],
+    ['from n4 (1 of 2)', 'from n4 (out of order)', /no such message was overtaken/],
+    ['n5 receives nothing from n3 and n4."', 'n3 and n4 restart."', /n3 has no start then/],
   ] as const) {
     const changed = JSON.parse(JSON.stringify(found).replace(from, to)) as Cause;
     expect(falseStatements(changed, run).join('\n')).toMatch(problem);

@@ -138,7 +138,9 @@ test('a stale read after an old heartbeat shrinks to ordinary events, and is tol
   expect(parseReproduction(JSON.parse(JSON.stringify(reproduction)), 'a test')).toEqual(reproduction);
   const steps = (await causeOf(shrunk.plan))?.steps.map(({ text }) => text);
   expect(steps?.length).toBeLessThanOrEqual(12);
-  expect(steps).toContainEqual(expect.stringMatching(/gets the appendEntries.* that n\d sent in term \d/));
+  expect(steps).toContainEqual(
+    expect.stringMatching(/gets (?:a second copy of )?the appendEntries.* that n\d sent in term \d/),
+  );
 });
 
 test('no campaign has more clients than sessions, which would push each other out', () => {

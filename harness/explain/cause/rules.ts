@@ -97,9 +97,9 @@ function background(
       (turn) => turn === sender && telling.words.deeds(turn).messages.some((one) => one === end?.received),
     ),
     ...last(turns.filter(({ sent }) => sent.some((message) => lost.includes(message)))),
+    ...needed.filter(({ kind }) => kind === 'operation').reverse(),
     ...(leaders.length > 1 ? last(leaders) : []),
     ...last(news.filter((turn) => turn.host === end?.host && turn.id < end.id)),
-    ...needed.filter(({ kind }) => kind === 'operation').reverse(),
     ...news.toReversed(),
   ];
 }
@@ -126,7 +126,7 @@ function folded(delays: readonly Event[]): readonly Candidate[] {
 function alikeTurns(turns: readonly Turn[], { traced }: Telling): ReadonlyMap<Turn, readonly Turn[]> {
   const shapeOf = (message: TracedMessage): string => {
     const fields = fieldsOf(traced.decoded(message));
-    const shapes = fields.map(({ path, value }) => `${path.at(-1)} ${typeof value === 'boolean' ? value : ''}`);
+    const shapes = fields.map(({ path, value }) => `${path.at(-1)} ${isFlag(value) ? value : ''}`);
     return `${message.name} ${[...new Set(shapes)]}`;
   };
   const groups = groupedBy(
@@ -149,6 +149,9 @@ function alikeTurns(turns: readonly Turn[], { traced }: Telling): ReadonlyMap<Tu
     ),
   );
 }
+
+/** Such a value selects a branch of the code. */
+const isFlag = (value: unknown): boolean => typeof value !== 'object' && /^[a-z-]{1,14}$/i.test(String(value));
 
 const LOOP = { turns: 5, lengthNs: 2 * NS_PER_S } as const;
 
