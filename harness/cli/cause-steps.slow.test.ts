@@ -56,7 +56,7 @@ test.each([
   ['kv-absent-equals-empty', /finishes its transaction\. n1 has answered "then" at revision 2\.$/],
   [
     'quorum-tombstone-collected-early',
-    /n1 answers that n2 has 333, n3 has 333 and n1 has 333, after receiving fetched/,
+    /n1 has answered that n2 has 333, n3 has 333 and n1 has 333, after receiving fetched/,
   ],
   ['shards-coordinator-decides-in-memory', /read of all accounts\. It returns 104, 96, 100, 100, 102, together 502/],
   ['elections-lower-coordinator-followed', 'Client 0 asks who leads. n5 answers that n4 leads.'],
