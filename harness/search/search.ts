@@ -151,7 +151,9 @@ export class Search {
       .digest('base64');
     if (this.#refused.has(hash)) return false;
     const result = await this.#run(tried);
-    if (!this.#showsBug(result) || (this.mustPassWithoutBug && !(await this.#passesWithoutBug(tried)))) {
+    // The best plan itself sets the share for a new time for recovery.
+    const asksLess = candidate !== this.best && askedShareOf(result) < askedShareOf(this.result);
+    if (asksLess || !this.#showsBug(result) || (this.mustPassWithoutBug && !(await this.#passesWithoutBug(tried)))) {
       this.#refused.add(hash);
       return false;
     }
@@ -185,7 +187,8 @@ export class Search {
     for (let at = passing - 1; at > failing; at = Math.floor((failing + passing) / 2)) {
       const best = plans[at] ?? this.best;
       const result = await tryCandidate(best, trying, { judging: comparingOptions(best) });
-      if (result !== undefined && this.#showsBug(result)) [failing, this.#confirmed] = [at, { best, result }];
+      if (result !== undefined && this.#showsBug(result) && askedShareOf(result) >= askedShareOf(this.#original))
+        [failing, this.#confirmed] = [at, { best, result }];
       else passing = at;
     }
     this.restore(this.#confirmed);
