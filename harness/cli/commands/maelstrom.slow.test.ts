@@ -92,7 +92,7 @@ describe('the simulation', () => {
     const words = '-w kafka --node-count 2 --concurrency 2n --time-limit 1 --rate 200 --latency 3 --seed 2 --verbose';
     const { out } = await sandbox.run(command(words).replace(NODE, node), { isExplained: true });
     expect(out.replaceAll(/\s+/g, ' ')).toMatch(
-      /has answered offset .+ lin-kv gets cas .+ answers error \(code 22.+ gets error from lin-kv, and sends nothing\./,
+      /has answered offset .+ lin-kv gets cas .+ answers error \(code 22.+ gets error .+ from lin-kv, and sends nothing\./,
     );
   });
 
