@@ -22,7 +22,7 @@ import {
 } from './summary.ts';
 
 /** The other rows on what was not tested are warnings, or say why the night is unknown. */
-const GAPS = ['Not reached', 'Not tried', 'Partly'];
+const GAPS = ['Not reached', 'Not tried', 'Hardly ran', 'Partly'];
 const ONLY_VERBOSE = ['Code', 'First runs', 'Mix', 'Time'];
 
 export function campaignParts(report: CampaignReport, canvas: Canvas): Parts {

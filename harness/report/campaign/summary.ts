@@ -104,6 +104,7 @@ export function untestedRows(report: CampaignReport, list = listed): readonly Ro
         .filter(Boolean)
         .join('; '),
     ],
+    ['Hardly ran', list(hardlyRunTexts(report))],
     ...each('Partly', partlyJudgedTexts(report)),
     [
       'Not tried',
@@ -119,6 +120,11 @@ export function untestedRows(report: CampaignReport, list = listed): readonly Ro
     ...each('Left out', notReplayed),
   ]);
 }
+
+const hardlyRunTexts = ({ totals: { hardlyRun = [] }, campaign: { entries } }: CampaignReport): readonly string[] =>
+  hardlyRun.map(
+    ({ target, feature, runs }) => `${feature} (${entries.length === 1 ? '' : `${target}, `}${count(runs, 'runs')})`,
+  );
 
 type Verdicts = Pick<CampaignReport, 'valid' | 'passed' | 'validWithoutAccepted'>;
 

@@ -109,7 +109,8 @@ export class MajorityService {
     const [event, answer] = [faultEventOf(op), this.#options.history?.latestAnswer];
     const write = op.type === 'ok' && answer?.isWrite ? answer : undefined;
     if (write) this.#fastestWriteMs = Math.min(this.#fastestWriteMs ?? Infinity, write.endedMs - write.invokedMs);
-    if (answer?.isOk === false && answer.endedMs - answer.invokedMs >= this.#options.timeoutMs() / 2)
+    const isUnknown = op.type === 'info' && op.process !== 'nemesis';
+    if (answer?.isOk === false && (isUnknown || answer.endedMs - answer.invokedMs >= this.#options.timeoutMs() / 2))
       this.#timedOutMs = answer.endedMs;
     this.quorums.record(op, write?.invokedMs);
     if (progress && this.#options.repeatsWaits && !this.#isProbing && (event !== undefined || isHealing(op, 'start')))
@@ -123,7 +124,8 @@ export class MajorityService {
     if (event?.decision !== undefined && event.phase !== 'stop' && event.nemesis !== PROBE_FAULT) {
       const fault = { f: event.f, value: event.decision };
       if (isChangeOfMembers(fault)) this.#membersChangedMs = this.#faultMs;
-      const isSurvived = event.nemesis === FAILED_SYNC && this.#options.test.target.promises?.survivesFailedSync;
+      const isSurvived =
+        event.nemesis.startsWith(FAILED_SYNC) && this.#options.test.target.promises?.survivesFailedSync;
       this.#hasDamage ||= classOf(fault) === FAULTY_DISK && !isSurvived;
       const { out } = outageOf(fault, this.#options.cluster.view().nodes);
       for (const node of out) this.unproven.add(node);
