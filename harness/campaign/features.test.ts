@@ -1,21 +1,24 @@
 import { createHash } from 'node:crypto';
 import { expect, test } from 'vitest';
+import type { Target } from '../../targets/target.ts';
 import { targetNamed } from '../definitions/names.ts';
+import type { TestPlan } from '../plan/plan.ts';
 import { drawRun } from './campaign.ts';
 import { entriesOf } from './entries.ts';
+import type { Entry } from './entry.ts';
 import { featuresIn, hardlyRun } from './features.ts';
 
 const raft = targetNamed('raft');
 const plain = { ...raft, variants: [], promises: {} };
 
-function plansOf(target, length, entries = entriesOf({}, () => '', target)) {
+function plansOf(target: Target | undefined, length: number, entries = entriesOf({}, () => '', target)) {
   return Array.from(
     { length },
     (_, number) => drawRun({ seed: 1, entries }, { lane: 'simulated', number }, target).plan,
   );
 }
-const share = (plans, has) => plans.filter(has).length / plans.length;
-const shareWith = (plans, pattern) => share(plans, ({ nemesis }) => pattern.test(nemesis));
+const share = <T>(plans: T[], has: (one: T) => boolean) => plans.filter(has).length / plans.length;
+const shareWith = (plans: TestPlan[], pattern: RegExp) => share(plans, ({ nemesis }) => pattern.test(nemesis));
 
 test('each setting of Raft gets a share, and leases get drifting clocks', () => {
   const plans = plansOf(raft, 400);
@@ -53,15 +56,19 @@ test.each([
   [{ survivesFailedSync: true }, ['disk', 'partition'], true],
   [{ survivesFailedSync: true }, ['partition'], false],
 ])('syncs fail with the promises %j and the faults %j: %s', (promises, faults, fails) => {
-  const target = { ...plain, promises, variants: [{ workloads: ['register'], settings: {}, faults }] };
+  const target = {
+    ...plain,
+    promises,
+    variants: [{ workloads: ['register'], settings: {}, ...(faults && { faults }) }],
+  };
   expect(shareWith(plansOf(target, 60), /fail-sync/) > 0).toBe(fails);
 });
 
 test('names the settings and nemeses that were in hardly any run', () => {
   const target = { ...plain, variants: [{ workloads: ['register'], settings: { reads: ['index', 'log', 'lease'] } }] };
-  const [entry] = entriesOf({}, () => '', target);
+  const entry = entriesOf({}, () => '', target)[0] as Entry;
   const runs = [{ features: ['reads lease'] }, ...Array(20).fill({ features: ['reads log'] })];
-  const named = (all) => hardlyRun(entry, target, all).map(({ feature, runs }) => [feature, runs]);
+  const named = (all: typeof runs) => hardlyRun(entry, target, all).map(({ feature, runs }) => [feature, runs]);
   expect(named(runs)).toEqual([
     ['nemesis operator', 0],
     ['reads lease', 1],
@@ -74,7 +81,7 @@ test('a journal of 0.4.0 keeps its plans', () => {
   const entries = entriesOf({ target: ['raft', 'locks', 'quorum'] }, () => '').map((entry) => ({
     ...entry,
     nemeses: entry.nemeses.filter((name) => name !== 'disk:fail-sync'),
-    draws: { version: 4, fixed: [] },
+    draws: { version: 4 as const, fixed: [] },
   }));
   const texts = plansOf(undefined, 200, entries).map(({ seed, nemesis, nodes, workload, settings }) =>
     JSON.stringify([seed, nemesis, nodes, workload, settings]),

@@ -1,7 +1,9 @@
 import { expect, test } from 'vitest';
+import type { NodeStep } from '../steps.ts';
 import { RareSteps, Rarities } from './rare-steps.ts';
 
-const step = (changes = {}) => ({ node: 'n1', from: 'n2', cause: 'beat', sent: [], members: ['n1', 'n2'], ...changes });
+const step = (changes = {}) =>
+  ({ node: 'n1', from: 'n2', cause: 'beat', sent: [], members: ['n1', 'n2'], ...changes }) as unknown as NodeStep;
 
 test.each([
   ['a message of the start', {}, 0],
