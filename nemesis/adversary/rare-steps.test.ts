@@ -9,7 +9,6 @@ test.each([
   ['a message of the start', {}, 0],
   ['a request of a client', { from: 'c1', cause: 'cas', sent: [{ to: 'c1', kind: 'ok' }] }, 0],
   ['another kind from a peer', { cause: 'state' }, 1],
-  ['another kind to a peer', { sent: [{ to: 'n2', kind: 'state' }] }, 1],
   ['other members', { members: ['n1'] }, 1],
   ['a shorter log', { hasTruncated: true }, 1],
   ['what a restart has lost', { cause: 'start', from: undefined, hasTruncated: true, members: ['n1'] }, 0],
@@ -17,6 +16,11 @@ test.each([
   const steps = new RareSteps(['n1', 'n2']);
   steps.count(step(), false);
   expect(steps.count(step(changes), true)).toBe(rarity);
+});
+
+test('a rare message names its receiver, unless that is a client', () => {
+  const sent = ['n2', 'c1'].map((to) => ({ to, kind: 'state' }));
+  expect(new RareSteps(['n1', 'n2']).countSent(step({ sent }), true)).toEqual([{ to: 'n2', rarity: 1 }]);
 });
 
 test('neither a frequent label nor labels with data stay rare', () => {

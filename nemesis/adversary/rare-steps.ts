@@ -26,20 +26,27 @@ export class Rarities {
 export class RareSteps {
   readonly #nodes: readonly NodeId[];
   readonly #rarities = new Rarities();
+  readonly #ofSent = new Rarities();
   readonly #members = new Map<NodeId, string | undefined>();
 
   constructor(nodes: readonly NodeId[]) {
     this.#nodes = nodes;
   }
 
-  /** A step is as rare as the rarest thing that it receives, sends or changes. */
+  /** The rarity of each message that the step sends to a peer, which tells of the peer's step before it comes. */
+  countSent({ sent }: NodeStep, hasStarted: boolean): readonly { readonly to: NodeId; readonly rarity: number }[] {
+    return sent
+      .filter(({ to }) => this.#nodes.includes(to))
+      .map(({ to, kind }) => ({ to, rarity: this.#ofSent.count(kind, hasStarted) }));
+  }
+
+  /** A step is as rare as the rarest thing that it receives or changes. */
   count(step: NodeStep, hasStarted: boolean): number {
     return Math.max(0, ...this.#labelsOf(step).map((label) => this.#rarities.count(label, hasStarted)));
   }
 
-  #labelsOf({ node, from, cause, sent, members, isPrimary, hasTruncated }: NodeStep): readonly string[] {
-    const labels = sent.filter(({ to }) => this.#nodes.includes(to)).map(({ kind }) => `send ${kind}`);
-    if (from !== undefined && this.#nodes.includes(from)) labels.push(`receive ${cause}`);
+  #labelsOf({ node, from, cause, members, isPrimary, hasTruncated }: NodeStep): readonly string[] {
+    const labels = from !== undefined && this.#nodes.includes(from) ? [cause] : [];
     const [before, now] = [this.#members.get(node), members?.join()];
     this.#members.set(node, now);
     if (cause === 'start') return labels;

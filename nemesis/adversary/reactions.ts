@@ -56,6 +56,7 @@ export class AimedFaults {
   /** The members that each node has last reported as a leader. */
   readonly #members = new Map<NodeId, readonly NodeId[]>();
   #hasHadLeader = false;
+  #stalledUntilMs = 0;
   #minority: readonly NodeId[] = [];
   #round: Round = { isRest: false, length: 0, earliestEndMs: 0, answers: 0, strikes: 0 };
 
@@ -138,10 +139,8 @@ export class AimedFaults {
     this.#hasHadLeader ||= isPrimary;
     include(this.#leaders, node, isPrimary);
     include(this.#unsynced, node, step.hasUnsyncedWrites);
-    const rarity = this.#rareSteps.count(step, this.#context.successes() > 0);
-    if (event === undefined) return;
-    if (this.#random.chance(rarity * this.#strategy.rare)) this.#followRareStep(step, event);
-    if (!hasChanged && event.action === 'receive') return;
+    this.#watchRarity(step);
+    if (event === undefined || (!hasChanged && event.action === 'receive')) return;
     // With leaders only their answers count, because other nodes may just refuse or redirect.
     const isLeaderless = !this.#hasHadLeader && this.#context.successes() > 0;
     const answersClient = (isPrimary || isLeaderless) && sent.some(({ to }) => !this.#nodes.includes(to));
@@ -169,38 +168,43 @@ export class AimedFaults {
     this.#actions[rule.action](step, { event, lagMs: rule.isEarly ? instantMs(random) : this.#messageTimes() });
   }
 
+  #watchRarity(step: NodeStep): void {
+    const [{ node, event }, { rare }, random] = [step, this.#strategy, this.#random];
+    const hasStarted = this.#context.successes() > 0;
+    const [rarity, sent] = [this.#rareSteps.count(step, hasStarted), this.#rareSteps.countSent(step, hasStarted)];
+    if (event === undefined || this.#context.steps.nowMs() < this.#stalledUntilMs) return;
+    const stalled = sent.find((one) => this.#means.includes('disk') && random.chance(0.4 * rare * one.rarity));
+    if (stalled !== undefined) this.#stall(stalled.to, event);
+    else if (random.chance(rare * rarity)) this.#followRareStep(node, event);
+  }
+
   /** What a rare step has done must survive a restart and a lost answer, and its node must be able to lead with it. */
-  #followRareStep(step: NodeStep, event: NodeEvent): void {
-    const [{ node }, random] = [step, this.#random];
+  #followRareStep(node: NodeId, event: NodeEvent): void {
+    const [leader = node, random] = [this.#leader(), this.#random];
     const soon = (): Moment => ({ event, lagMs: random.chance(0.5) ? instantMs(random) : 2 * this.#messageTimes() });
-    const leader = this.#leader() ?? node;
     this.#beginRound();
     this.#probes.mayOperate(leader, 0);
-    if (random.chance(0.5) && this.#stallReceiver(step, event)) return;
     if (random.chance(0.3)) this.#probes.ask(node, 'snapshot', 0);
-    if (RESTARTS.some((one) => this.#means.includes(one)) && random.chance(0.4))
+    if (RESTARTS.some((one) => this.#means.includes(one)) && random.chance(0.5))
       this.#restart(random.chance(0.8) ? [node] : this.#nodes, soon());
     if (random.chance(0.3)) this.#probes.ask(node, 'transfer', this.#messageTimes());
-    if (this.#means.includes('partition') && random.chance(0.6))
+    if (this.#means.includes('partition') && random.chance(0.5))
       this.#isolate(random.chance(0.7) ? leader : node, soon());
     this.#probes.visit(node, 'read', 4 * this.#messageTimes());
   }
 
-  /** Its timers and further messages then meet a node that is in the middle of the rare work. */
-  #stallReceiver({ sent }: NodeStep, event: NodeEvent): boolean {
-    const nodes = this.#random.sample(
-      this.#nodes.filter((node) => sent.some(({ to }) => to === node)),
-      1,
-    );
-    if (nodes.length === 0 || !this.#means.includes('disk')) return false;
-    const fields = { fault: 'slow-sync', nodes, delayMs: Math.ceil(this.#timeouts(2, 20)) };
-    const arrivalMs = 3 + 3 * this.#messageTimes();
-    this.#strikes.startFor(arrivalMs, 'disk:slow-sync', fields, { event, lagMs: instantMs(this.#random) });
-    if (this.#means.includes('partition') && this.#random.chance(0.6)) {
-      this.#round.earliestEndMs = this.#context.steps.nowMs() + fields.delayMs;
-      this.#splitOff(nodes, { event, lagMs: arrivalMs });
-    }
-    return true;
+  /** Slows the sync that a rare message causes, so that timers and further messages meet its receiver in the middle of that work. */
+  #stall(node: NodeId, event: NodeEvent): void {
+    const delayMs = Math.ceil(this.#timeouts(4, 24));
+    const arrivalMs = 4 + 3 * this.#strategy.latencyMs + this.#messageTimes();
+    this.#stalledUntilMs = this.#context.steps.nowMs() + delayMs;
+    this.#beginRound();
+    this.#round.strikes = STRIKES_PER_ROUND;
+    this.#round.earliestEndMs = this.#stalledUntilMs;
+    const moment = { event, lagMs: instantMs(this.#random) };
+    this.#strikes.startFor(arrivalMs, 'disk:slow-sync', { fault: 'slow-sync', nodes: [node], delayMs }, moment);
+    if (this.#means.includes('partition') && this.#random.chance(0.6))
+      this.#splitOff([node], { event, lagMs: arrivalMs });
   }
 
   #leader(): NodeId | undefined {
