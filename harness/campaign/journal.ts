@@ -347,6 +347,7 @@ const isRecordShape = object({
   under: listOf(text),
   without: optional(listOf(text)),
   episodes: optional(listOf(text)),
+  episodeWarnings: optional(listOf(text)),
   changedMeanings: optional(listOf(text)),
   trials: optional(object({ names: listOf(text), begun: whole, failovers: whole })),
   warnings: optional((value) => typeof value === 'object' && value !== null && Object.values(value).every(text)),

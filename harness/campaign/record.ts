@@ -61,6 +61,8 @@ export interface RunRecord extends RunNumber {
   readonly warnings?: { readonly [kind: string]: string };
   /** What its episodes have tried, in lines of text. */
   readonly episodes?: readonly string[];
+  /** Those of these lines that are warnings. */
+  readonly episodeWarnings?: readonly string[];
   /** Why the run is not valid; null if it is. */
   readonly cause: Cause | null;
   /** A sentence, if the campaign was resumed with other code. */
@@ -153,6 +155,7 @@ export function recordOf(
     ...trialsAndWarningsIn([outcome]),
     ...(outcome.notReached && { notReached: outcome.notReached }),
     ...(outcome.episodes && { episodes: outcome.episodes }),
+    ...(outcome.episodeWarnings && { episodeWarnings: outcome.episodeWarnings }),
     cause: causeOf(outcome),
     ...(circumstances && { circumstances }),
     reached: reached.map(({ index }) => index),

@@ -41,6 +41,8 @@ export interface Totals {
   readonly runsWithout: { readonly [need: string]: number };
   /** What the episodes have tried, in lines of text such as `all 6 orders of pay and pay`. */
   readonly episodes: readonly string[];
+  /** Those of these lines that are warnings. */
+  readonly episodeWarnings?: readonly string[];
   readonly environments: { readonly [env: string]: number };
   /** Environments without a run, although this shard should have tested them. */
   readonly idleEnvironments: readonly string[];
@@ -136,7 +138,8 @@ export function totalsOf(campaign: Campaign, all: readonly RunRecord[], missing:
       records.flatMap(({ leftOut }) => leftOut ?? []),
       needText,
     ),
-    episodes: episodesIn(records),
+    episodes: episodesIn(records, 'episodes'),
+    episodeWarnings: episodesIn(records, 'episodeWarnings'),
     environments,
     idleEnvironments: idleEnvironmentsOf(campaign, environments),
     notTried: untriedFamilies(campaign, records, toothless),
@@ -175,10 +178,10 @@ function notReachedIn(records: readonly RunRecord[]): readonly string[] {
   return [...new Set(clauses)];
 }
 
-function episodesIn(records: readonly RunRecord[]): readonly string[] {
+function episodesIn(records: readonly RunRecord[], field: 'episodes' | 'episodeWarnings'): readonly string[] {
   const runs = records.filter(({ episodes }) => episodes !== undefined);
-  return runs.flatMap(({ episodes = [], target, env }) =>
-    episodes.map((line) => (runs.length === 1 ? line : `${target} in ${env}: ${line}`)),
+  return runs.flatMap(({ [field]: lines = [], target, env }) =>
+    lines.map((line) => (runs.length === 1 ? line : `${target} in ${env}: ${line}`)),
   );
 }
 

@@ -1,5 +1,6 @@
 /** Prints a result on one screen, or all of it with --verbose. */
 
+import { standstillOf } from '../actions/standstill.ts';
 import { campaignParts } from '../report/campaign/screen.ts';
 import { type CampaignReport, campaignSummary } from '../report/campaign/summary.ts';
 import { causeText } from '../report/cause.ts';
@@ -9,6 +10,7 @@ import { detailsText, endingText, verdictText } from '../report/summary.ts';
 import { standstillText } from '../report/terminal/activity.ts';
 import type { TestResult } from '../runner/result.ts';
 import type { Session } from './command.ts';
+import { searchContextOf } from './explaining.ts';
 import { isReported } from './session.ts';
 
 /** Fills what the command has left of the screen. */
@@ -18,13 +20,18 @@ export const printScreen = (parts: Parts, session: Session): void =>
 type Explained = Pick<RunScreen, 'cause' | 'standstill'>;
 
 interface RunOutput extends Pick<RunScreen, 'harder' | 'remarks'> {
-  explain(): Promise<Explained>;
+  explain(): Promise<RunScreen['cause']>;
 }
+
+/** Call this after the search for the cause, so that both tell the same run. */
+export const standstillIn = async (result: TestResult, session: Session): Promise<RunScreen['standstill']> =>
+  result.valid === false ? standstillOf(result, session.io.cwd, searchContextOf(session)) : undefined;
 
 /** Prints the verdict before the cause is searched, which takes some seconds. */
 export async function printRun(result: TestResult, output: RunOutput, session: Session): Promise<Explained> {
   session.print(session.isVerbose ? `${verdictText(result, session)}\n` : openingText(result, session));
-  const { cause, standstill } = await output.explain();
+  const cause = await output.explain();
+  const standstill = await standstillIn(result, session);
   const options = { ...output, cause, standstill, hasReport: isReported(result) };
   if (session.isVerbose) {
     if (cause !== undefined) session.print(`${causeText(cause, session)}\n`);

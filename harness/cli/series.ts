@@ -13,6 +13,7 @@ import { causeText } from '../report/cause.ts';
 import { type Canvas, labelled, labelledCommand, labelledPath, paragraph, verdictWord } from '../report/layout.ts';
 import { listPart, type Parts, RANK, textPart } from '../report/screen.ts';
 import { planText, reminder } from '../report/summary.ts';
+import { standstillText } from '../report/terminal/activity.ts';
 import {
   rowLines,
   serverRows,
@@ -33,7 +34,7 @@ import type { CiOutputs, Series, SeriesFailure, SeriesRun } from './ci-outputs.t
 import { exitCodeOf, type Session } from './command.ts';
 import { crashReport, guardedRun } from './crash.ts';
 import { EXIT } from './io.ts';
-import { printScreen } from './print-result.ts';
+import { printScreen, standstillIn } from './print-result.ts';
 import { Progress } from './progress.ts';
 
 interface SeriesOptions {
@@ -63,6 +64,7 @@ async function reportRuns(options: SeriesOptions, pool: RunPool, session: Sessio
   const { plan, testCount, outputs, causes } = options;
   const { interrupted } = session.io;
   const startedAt = performance.now();
+  let loop: string | undefined;
   const counts: Series['counts'] = { valid: 0, invalid: 0, unknown: 0, crashed: 0 };
   const failures: SeriesFailure[] = [];
   const runs: SeriesRun[] = [];
@@ -98,6 +100,7 @@ async function reportRuns(options: SeriesOptions, pool: RunPool, session: Sessio
       session.print(`${verdictWord(false, session.style)}  seed ${one.failure.seed} is the first that failed`);
     const searchedAt = performance.now();
     const cause = one.result && (await causes?.find(one.result));
+    loop ??= await loopText(one.result, session);
     searchingMs += performance.now() - searchedAt;
     failures.push({ ...one.failure, ...(cause && causeFields(cause)) });
     if (cause !== undefined && session.isVerbose) session.print(`${causeText(cause, session)}\n`);
@@ -119,8 +122,8 @@ async function reportRuns(options: SeriesOptions, pool: RunPool, session: Sessio
     wallMs,
     interrupted: interrupted.aborted,
   };
-  if (session.isVerbose) session.print(seriesSummary(series, plan, session));
-  else printScreen(seriesParts(series, plan, session), session);
+  if (session.isVerbose) session.print([loop, seriesSummary(series, plan, session)].filter(Boolean).join('\n\n'));
+  else printScreen(seriesParts(series, plan, loop, session), session);
   session.printJson(series as unknown as Json);
   await outputs?.writeSeries(series, plan, runs);
   const exitCode = hasCrashed ? EXIT.crash : exitCodeOf(valid);
@@ -251,8 +254,15 @@ export function failureLines({ seed, outcome, checker, because, run, replay }: S
   ].join('\n');
 }
 
+async function loopText(result: TestResult | undefined, session: Session): Promise<string | undefined> {
+  if (result === undefined || session.isJson) return undefined;
+  const standstill = await standstillIn(result, session);
+  const text = standstill && standstillText(standstill, session, { isShort: !session.isVerbose });
+  return text && `The standstill of seed ${result.plan.seed}:\n${text}`;
+}
+
 /** The result on one screen. Failures with a cause come first, because each of them is of another kind. */
-function seriesParts(series: Series, plan: TestPlan, canvas: Canvas): Parts {
+function seriesParts(series: Series, plan: TestPlan, loop: string | undefined, canvas: Canvas): Parts {
   const { valid, tested } = series;
   const weightOf = ({ cause, outcome }: SeriesFailure): number =>
     cause ? 3 : outcome === 'invalid' ? 2 : Number(outcome === 'crashed');
@@ -263,6 +273,7 @@ function seriesParts(series: Series, plan: TestPlan, canvas: Canvas): Parts {
     seedsText(series, plan, canvas),
     '',
     listPart(RANK.tested, 'further runs', told, canvas, 1),
+    textPart(RANK.story, loop, canvas),
     warningPart(warningsOf(valid, tested), canvas),
     ...(valid === false ? [] : [...testedParts(tested, canvas), '']),
     failures.length > 1

@@ -33,13 +33,13 @@ const GRACE_MS = 10_000;
 /** A night has one signal for many searches, which would each add a listener. */
 const graces = new WeakMap<AbortSignal, AbortSignal>();
 
-/** Aborts ten seconds after the signal, for the work that keeps the result of an interrupted search. */
+/** Aborts ten seconds after the signal or this call, whichever is later, for work that keeps the result of an interrupted search. */
 export function withGrace(signal: AbortSignal | undefined): AbortSignal | undefined {
+  if (signal?.aborted === true) return withTimeLimit(GRACE_MS);
   if (signal === undefined || graces.has(signal)) return signal && graces.get(signal);
   const later = new AbortController();
   graces.set(signal, later.signal);
   const begin = (): void => void setTimeout(() => later.abort(signal.reason), GRACE_MS).unref();
-  if (signal.aborted) begin();
-  else signal.addEventListener('abort', begin, { once: true });
+  signal.addEventListener('abort', begin, { once: true });
   return later.signal;
 }

@@ -25,7 +25,7 @@ import { START, type Verdicts } from '../runner/result.ts';
 import { tryRun } from '../runner/run.ts';
 import type { Trying } from '../runner/run-options.ts';
 import { withHitRate } from '../search/measured.ts';
-import { hasNewCrash } from '../search/same-bug.ts';
+import { isSameBug } from '../search/same-bug.ts';
 import { costOf, costOfModules, repeated } from '../search/search.ts';
 import { type ShrinkProgress, type Shrunk, shrink, toReproductionPlan } from '../search/shrink.ts';
 import { witnessEpisode, witnessRun } from '../search/witness-run.ts';
@@ -292,6 +292,7 @@ async function shrinkStored(
     { plan: start ?? first?.plan ?? plan, target, history, failure },
     {
       budget,
+      original: verdictsOf(run),
       runCost: costOfModules(modules) + (search.runCost ?? 0),
       signal: context.signal,
       onProgress: (at) => progress?.update(at),
@@ -341,7 +342,7 @@ async function failingReproduction(
   try {
     const stored = storedReproduction(run, trying.target.file && trying.target);
     const result = stored && (await repeated(stored, trying));
-    return result?.reproduction?.failed === true && !hasNewCrash(result.checkers, verdictsOf(run)) ? stored : undefined;
+    return result?.reproduction?.failed === true && isSameBug(result.checkers, verdictsOf(run)) ? stored : undefined;
   } catch (error) {
     if (!(error instanceof UserError)) throw error;
     warn(`${error.message}; shrinking writes the file again`);

@@ -149,15 +149,18 @@ function nextSteps(
   // The target is an object in a test program, so no command line can run it.
   if (replay?.startsWith('run(')) return [page];
   return [
-    { what: 'Replay this run', command: `npx harness replay ${path}` },
-    ...(replay === undefined ? [] : [{ what: rerunText(isReproduction), command: replay }]),
-    ...(canShrink ? [{ what: 'Shrink it to a minimal failing run', command: `npx harness shrink ${path}` }] : []),
+    { kind: 'replay', what: 'Replay this run', command: `npx harness replay ${path}` },
+    ...(replay === undefined ? [] : [{ kind: 'rerun' as const, what: rerunText(isReproduction), command: replay }]),
+    ...(canShrink
+      ? [{ kind: 'shrink' as const, what: 'Shrink it to a minimal failing run', command: `npx harness shrink ${path}` }]
+      : []),
     ...(isBad && run.plan.env === 'sim' ? [debuggerStep(run, focusNs, culprit)] : []),
     page,
     ...(verdict === 'none' || verdict === 'unknown'
       ? [{ what: 'Judge the recorded history', command: `npx harness check ${path}` }]
       : []),
     ...others.map(({ checker }) => ({
+      kind: 'other-violation' as const,
       what: `See what ${checker} found`,
       command: `npx harness inspect ${path} --checker ${shellWord(checker)}`,
     })),
@@ -172,6 +175,7 @@ function debuggerStep(run: OpenedRun, focusNs: number, culprit: WitnessOperation
   if (inLockstep.length === 0) {
     const only = node === undefined || typeof culprit?.process === 'string' ? '' : ` --node ${shellWord(node)}`;
     return {
+      kind: 'debug',
       what: 'Step through its code (debugger)',
       command: `npx harness debug ${path} --at ${Math.floor(focusNs / NS_PER_MS) / 1000}${only}`,
     };

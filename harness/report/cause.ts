@@ -4,8 +4,8 @@ import type { Cause, CauseFields, Step } from '../explain/cause/steps.ts';
 import { cutTo, fitted, shorterInterleavings } from './episode-fit.ts';
 import { interleavingLines, interleavingText } from './interleaving.ts';
 import { type Canvas, paragraph, table } from './layout.ts';
-import { leftOut, listPart, type Parts, RANK, SCREEN, textPart } from './screen.ts';
-import { proofText, stepTime } from './step-text.ts';
+import { leftOut, listPart, type Part, type Parts, RANK, SCREEN, textPart } from './screen.ts';
+import { proofText, stepTime, untoldText } from './step-text.ts';
 
 const RECORDED =
   'These steps are from the recorded run. It cannot be repeated exactly, so it is not known whether each step is needed.';
@@ -56,7 +56,7 @@ export function causeParts(cause: Cause, canvas: Canvas): Parts {
   const actions = interleaving && shorterInterleavings(interleaving).map((one) => `\n${interleavingText(one, canvas)}`);
   return [
     textPart(RANK.untested, causeHead(cause, canvas), canvas, 3),
-    { rank: RANK.story, forms: stepForms(cause, 'add --verbose', canvas) },
+    stepsPart(cause, 'add --verbose', canvas),
     actions && { rank: RANK.story, forms: [...actions, leftOut('the actions of each request are', canvas)] },
   ];
 }
@@ -76,7 +76,8 @@ export function stepParts(cause: Cause, canvas: Canvas): Parts {
         : '';
   return [
     paragraph(`${canvas.style.bold('Why it happened')}, in ${run}${proof}`, canvas.width),
-    { rank: RANK.story, forms: stepForms(cause, 'see harness inspect', canvas) },
+    stepsPart(cause, 'see harness inspect', canvas),
+    cause.untold ? paragraph(untoldText(cause.untold), canvas.width, 2) : undefined,
     listPart(RANK.tested, 'statements of the race', marked, canvas),
   ];
 }
@@ -84,10 +85,10 @@ export function stepParts(cause: Cause, canvas: Canvas): Parts {
 /** In characters. */
 const LONGEST_STEP = 200;
 
-/** Leaves out the earliest steps first: those without a mark, then the needed ones, and the violation last. */
-function stepForms({ steps }: Cause, advice: string, canvas: Canvas): readonly string[] {
-  const weightOf = ({ isViolation, isNeeded }: Step): number => (isViolation ? 2 : Number(isNeeded === true));
-  const order = steps.toSorted((a, b) => weightOf(a) - weightOf(b));
+/** Leaves out the background first, and the violation last. Otherwise the earliest steps go first. */
+function stepsPart({ steps }: Cause, advice: string, canvas: Canvas): Part {
+  const background = steps.filter(({ isBackground }) => isBackground);
+  const order = [...new Set([...background, ...steps.filter(({ isViolation }) => !isViolation), ...steps])];
   const draw = (cut: number, length: number): string => {
     const shown = new Set(order.slice(cut));
     const rows = steps.flatMap((step, at) => (shown.has(step) ? [stepRow(step, at, cutTo(length, step.text))] : []));
@@ -95,7 +96,8 @@ function stepForms({ steps }: Cause, advice: string, canvas: Canvas): readonly s
     return table(STEP_HEAD.with(-1, title), rows, { indent: 2 }, canvas);
   };
   const cuts = Array.from({ length: steps.length + 1 }, (_, cut) => cut).slice(-2 * SCREEN.rows);
-  return [draw(0, Number.POSITIVE_INFINITY), ...cuts.map((cut) => draw(cut, LONGEST_STEP))];
+  const forms = [draw(0, Number.POSITIVE_INFINITY), ...cuts.map((cut) => draw(cut, LONGEST_STEP))];
+  return { rank: RANK.story, forms, essential: draw(background.length, LONGEST_STEP) };
 }
 
 /** `n1 becomes leader of term 1. (0.229 s)` */

@@ -8,6 +8,7 @@ import { reportFile } from '../../histories/store.ts';
 import { count, joinNames } from '../core/wording.ts';
 import type { Standstill } from '../explain/activity/activity.ts';
 import type { Cause } from '../explain/cause/steps.ts';
+import { shellPath } from '../explain/story.ts';
 import { racesIn } from '../runner/failure.ts';
 import { notValid, type TestResult } from '../runner/result.ts';
 import { stepParts } from './cause.ts';
@@ -68,7 +69,7 @@ export function runParts(result: TestResult, options: RunScreen, canvas: Canvas)
   ];
   return [
     ...(cause === undefined ? problemParts(result, canvas) : stepParts(cause, canvas)),
-    standstill && textPart(RANK.untested, standstillText(standstill, canvas, { isShort: true }), canvas),
+    standstill && textPart(RANK.untested, standstillText(standstill, canvas, { isShort: true }), canvas, 3),
     valid === true ? undefined : '',
     warningPart(warnings, canvas),
     ...(valid === false ? failureParts(result, cause, canvas) : coverageParts(result, canvas)),
@@ -83,9 +84,15 @@ export function runParts(result: TestResult, options: RunScreen, canvas: Canvas)
     valid === 'unknown'
       ? labelled('What to do', 'docs/troubleshooting.md has the remedy for each reason', canvas)
       : undefined,
-    labelledCommand('Replay', result.replay, canvas),
+    replayPart(result, cause, canvas),
     endingText(result, canvas, cause),
   ];
+}
+
+/** The flags of a short run take the room of several steps. Its folder replays it, too. */
+function replayPart({ replay, run }: TestResult, cause: Cause | undefined, canvas: Canvas): Part {
+  const commands = cause === undefined || run === null ? [replay] : [replay, `npx harness replay ${shellPath(run)}`];
+  return { rank: RANK.tested, forms: commands.map((command) => labelledCommand('Replay', command, canvas)) };
 }
 
 function problemParts({ valid, checkers }: TestResult, canvas: Canvas): Parts {

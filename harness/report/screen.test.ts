@@ -54,10 +54,18 @@ test.each([1, 10, 100])('a failure with %i steps ends with its last step, its ca
   expect(text).toMatch(/: A write is lost\.\nCause +n1 forgets\.\nExplain +npx harness inspect$/);
 });
 
+test('the background is left out before an earlier restart, and untold events are counted', () => {
+  const background = many(20, 'event').map((text) => ({ text, timeMs: 1, isBackground: true as const }));
+  const steps = [{ text: 'n1 restarts.', timeMs: 0 }, ...background];
+  const picture = { nodes: [], endNs: 1, states: [], faults: [], messages: [], contacts: [] };
+  const text = screenOf({}, { cause: 'n1 forgets.', symptom: 'A write is lost.', steps, picture, untold: 2 });
+  expect(text).toMatch(/of 21 not shown.*n1 restarts.*also needs 2 more/s);
+});
+
 test('a long outage is a warning unless short runs made up for it', () => {
   const weak = { ...tested, warning: 'mostly-outage' } as const;
   const short = { ...served, loadMs: 7_000, outageMs: 1_000 };
-  expect([[], [short], [short, short]].map((runs) => isMadeUpFor(weak, runs))).toEqual([false, false, true]);
+  expect([0, 3, 4].map((runs) => isMadeUpFor(weak, Array(runs).fill(short)))).toEqual([false, false, true]);
   const shortRuns = { runs: 3, valid: 2, unknown: 1, operations: 9, faults: 9 };
   expect(screenOf({ ...VALID, tested: weak, shortRuns })).toContain('says little');
   const text = screenOf({ ...VALID, tested: weak, shortRuns: { ...shortRuns, servedEnough: true } });

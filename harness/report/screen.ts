@@ -13,12 +13,14 @@ export interface Part {
   readonly rank: number;
   /** The whole text, and then ever shorter ones. An empty one takes no row. */
   readonly forms: readonly string[];
+  /** The form with only what is essential. To shorten that further has the rank `essential`. */
+  readonly essential?: string;
 }
 
 /** A string is always shown, and an empty one is an empty line. */
 export type Parts = readonly (Part | string | undefined)[];
 
-export const RANK = { detail: 0, tested: 1, story: 2, untested: 3, warning: 4, reason: 5 } as const;
+export const RANK = { detail: 0, tested: 1, story: 2, untested: 3, essential: 4, warning: 5, reason: 6 } as const;
 
 export interface Room {
   readonly width: number;
@@ -53,17 +55,23 @@ export function fit(parts: Parts, { width, screens = 1, used = 0 }: Room): strin
 /** The form in which a part is shown. */
 class Choice {
   at = 0;
-  readonly rank: number;
+  readonly #rank: number;
+  readonly #essentialRows: number;
   readonly #forms: { readonly text: string; readonly rows: number }[] = [];
 
   constructor(part: Part | string, width: number) {
-    const { rank, forms } = typeof part === 'string' ? { rank: 0, forms: [part] } : part;
-    this.rank = rank;
+    const { rank, forms, essential }: Part = typeof part === 'string' ? { rank: 0, forms: [part] } : part;
+    this.#rank = rank;
+    this.#essentialRows = essential === undefined ? -1 : rowsOf(essential, width);
     for (const text of forms) {
       const rows = text === '' && typeof part !== 'string' ? 0 : rowsOf(text, width);
       // A note in place of a single line saves nothing.
       if (this.#forms.every((longer) => rows < longer.rows)) this.#forms.push({ text, rows });
     }
+  }
+
+  get rank(): number {
+    return this.rows() <= this.#essentialRows ? RANK.essential : this.#rank;
   }
 
   get text(): string {

@@ -7,6 +7,9 @@ export function stepTime({ timeMs, untilMs = timeMs }: Pick<Step, 'timeMs' | 'un
   return from === until ? `${from}` : `${from}-${until}`;
 }
 
+export const untoldText = (untold: number): string =>
+  `It also needs ${untold} more of the events in reproduction.json.`;
+
 /** What is known about the need for the steps. `*` marks those that the failure needs. */
 export function proofText({
   steps,
@@ -19,8 +22,8 @@ export function proofText({
 }): string {
   if (isReplayed) return 'These steps are from one replay, so it is not known whether each one is needed.';
   const marks = steps.some(({ isNeeded }) => isNeeded === true)
-    ? ' A * marks the steps whose operation, fault or received message the failure needs.'
+    ? ' A * marks the steps whose operation, fault or message event the failure needs.'
     : '';
-  const rest = untold ? ` It also needs ${untold} more of the events in reproduction.json.` : '';
+  const rest = untold ? ` ${untoldText(untold)}` : '';
   return `These steps are from the smallest run found that fails in this way, so times, nodes and values may differ from the whole run.${marks}${rest}`;
 }

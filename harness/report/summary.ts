@@ -58,7 +58,7 @@ export const verdictText = (result: TestResult, canvas: Canvas): string =>
   [
     lines(headline(result, canvas), paragraph(planText(result.plan), canvas.width)),
     ...problems(result.checkers, canvas),
-    ...warningLines(result.valid, result.tested, canvas, result.shortRuns?.servedEnough),
+    ...warningLines(result.valid, result.tested, canvas),
   ].join('\n\n');
 
 export interface DetailOptions {

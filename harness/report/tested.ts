@@ -197,8 +197,7 @@ export const warningLines = (
   valid: Validity,
   tested: Tested | undefined,
   { style, width }: Canvas,
-  isMadeUpFor = false,
-): readonly string[] => warningsOf(valid, tested, isMadeUpFor).map((text) => paragraph(style.yellow(text), width));
+): readonly string[] => warningsOf(valid, tested).map((text) => paragraph(style.yellow(text), width));
 
 /** How long things took inside the nodes. Empty if nothing was measured. */
 export function durationRows(durations: Durations = {}): readonly Row[] {

@@ -127,20 +127,18 @@ export class ClusterProgress implements Progress {
       .map(({ endedMs }) => endedMs);
   }
 
-  /** Whether this node was sent an operation in that time, which did not succeed, or was open for its whole second half. */
-  hasFailedBetween(fromMs: number, toMs: number, node: NodeId): boolean {
+  /** How many operations this node was sent in that time, which did not succeed, or were open for its whole second half. */
+  failuresBetween(fromMs: number, toMs: number, node: NodeId): number {
     const isEarly = (atMs: number): boolean => atMs >= fromMs && atMs <= (fromMs + toMs) / 2;
-    if (
-      [...this.#open].some(
-        ([process, { invokedMs }]) => isEarly(invokedMs) && this.#sources.contactOf(process) === node,
-      )
-    )
-      return true;
-    return this.#since(fromMs).some(
+    const open = [...this.#open].filter(
+      ([process, { invokedMs }]) => isEarly(invokedMs) && this.#sources.contactOf(process) === node,
+    );
+    const failed = this.#since(fromMs).filter(
       (answer) =>
         answer.node === node &&
         ((answer.endedMs <= toMs && !answer.isOk) || (answer.endedMs >= toMs && isEarly(answer.invokedMs))),
     );
+    return open.length + failed.length;
   }
 
   /** Call this during a wait. Clients avoid a node that has refused them, and would notice a new leader only seconds later. */

@@ -174,13 +174,7 @@ function warningOf(served: Served | undefined, trials: TrialCounts | undefined):
 /** Whether a run with a warning would have none if it had also served what these other runs did. */
 export function isMadeUpFor({ warning, served, trials }: Tested, others: readonly Served[]): boolean {
   if (warning === undefined || served === undefined || others.length === 0) return false;
-  const { loadMs, outageMs, succeeded } = others.reduce(addServed);
-  const together = {
-    ...served,
-    outageMs: served.outageMs - (loadMs - outageMs),
-    succeeded: served.succeeded + succeeded,
-  };
-  return warningOf(together, trials).warning === undefined;
+  return warningOf(others.reduce(addServed, served), trials).warning === undefined;
 }
 
 const NO_FAULTS: InjectedFaults = { times: 0, effects: {}, powerFailures: 0, powerFailuresWithLoss: 0, writesLost: 0 };

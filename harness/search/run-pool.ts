@@ -10,6 +10,7 @@ import type { LevelName } from '../../checkers/consistency/levels.ts';
 import { heldLevels } from '../../checkers/consistency/levels.ts';
 import type { Op } from '../../histories/op.ts';
 import { totalProcessorMs } from '../environments/sim/process/thread-time.ts';
+import { serialWarnings } from '../episodes/serial/verdict.ts';
 import { episodeLines } from '../episodes/verdict.ts';
 import type { TestPlan } from '../plan/plan.ts';
 import { type Circumstances, circumstancesOf } from '../runner/circumstances.ts';
@@ -57,6 +58,8 @@ export interface RunOutcome {
   readonly warnings?: { readonly [kind: string]: string };
   /** What its episodes have tried, in lines of text. */
   readonly episodes?: readonly string[];
+  /** Those of these lines that are warnings. */
+  readonly episodeWarnings?: readonly string[];
   /** Set if a pool has made the run, and it is invalid. */
   readonly circumstances?: Circumstances;
   /** The whole result, if `keepsResult` asked for it and the worker survived the run. */
@@ -224,6 +227,7 @@ export function outcomeOf(result: TestResult): RunOutcome {
     checklist: checklistOf(result),
     ...(levels && { levels }),
     ...(episodes && { episodes: episodeLines(episodes) }),
+    ...(episodes?.serial && { episodeWarnings: serialWarnings(episodes.serial) }),
     ...summary,
   };
 }

@@ -12,7 +12,7 @@ import { failuresByTime } from '../runner/failure.ts';
 import { runTest } from '../runner/run.ts';
 import type { Trying } from '../runner/run-options.ts';
 import { failedRelay, operationsAt, VALUES, withWholeRecovery } from '../testing/search/relay.ts';
-import { shortRecoveries, withRecovery } from './short-recovery.ts';
+import { missingLateRequests, shortRecoveries, withRecovery } from './short-recovery.ts';
 import { shrink } from './shrink.ts';
 
 const { jams, naps, guards, panics } = VALUES;
@@ -49,6 +49,15 @@ test('the rule that broke first stays, although the checker fails without it', a
   const { rules, values } = await replayed((await shrink(failed))?.plan, failed);
   expect(rules).toEqual(['linearizable', 'nodes']);
   expect(values).not.toContain(16);
+});
+
+test('late requests to one node do not replace those to another', async () => {
+  const { reproduction } = (await failedRelay('liveness', withWholeRecovery(jams))).plan;
+  const missing = (...contacts: string[]) => {
+    const operations = contacts.flatMap((contact) => operationsAt([26_000, 23]).map((one) => ({ ...one, contact })));
+    return missingLateRequests({ ...reproduction, nodes: ['n1', 'n2'], operations });
+  };
+  expect([missing(), missing('n1', 'n1', 'n1', 'n1'), missing('n1', 'n1', 'n1', 'n2')]).toEqual([6, 3, 2]);
 });
 
 test('a short recovery moves only the times of the wait', async () => {

@@ -11,7 +11,9 @@ import type { TestResult, Verdicts } from '../runner/result.ts';
 /** Whether a run has the same first broken rule as the original, and no failed node that the original lacks. */
 export function isSameBug(checkers: Verdicts, original: Verdicts): boolean {
   const [[first], [wanted]] = [failuresByTime(checkers), failuresByTime(original)];
-  if (wanted === undefined || first?.checker !== wanted.checker || hasNewCrash(checkers, original)) return false;
+  // A run that was killed has no verdicts to compare with.
+  if (wanted === undefined) return first !== undefined;
+  if (first?.checker !== wanted.checker || hasNewCrash(checkers, original)) return false;
   return wanted.checker === 'invariants'
     ? firstInvariantIn(checkers) === firstInvariantIn(original)
     : failsAs(checkers, wanted);
@@ -22,7 +24,7 @@ const firstInvariantIn = ({ invariants }: Verdicts) =>
   invariants?.valid === false && Array.isArray(invariants.witness) && objectOf(invariants.witness[0]).invariant;
 
 /** Nodes are counted, because their names change with the seed. */
-export function hasNewCrash(checkers: Verdicts, original: Verdicts): boolean {
+function hasNewCrash(checkers: Verdicts, original: Verdicts): boolean {
   const [found, known] = [crashesIn(checkers), crashesIn(original)];
   const nodesIn = (crashes: typeof found): number => new Set(crashes.map(({ node }) => node)).size;
   const sites = known.map(({ error }) => siteIn(error));
@@ -37,4 +39,4 @@ export const isOtherCrash = ({ checkers }: Pick<TestResult, 'checkers'>, failure
 
 /** The message may have data, which a search changes. */
 const isSameSite = (one: ErrorSite | undefined, other: ErrorSite | undefined): boolean =>
-  one?.error === other?.error || one?.frames[0] === other?.frames[0];
+  one?.error === other?.error || (one?.frames[0] !== undefined && one.frames[0] === other?.frames[0]);

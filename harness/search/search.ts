@@ -21,7 +21,7 @@ import type { TestResult } from '../runner/result.ts';
 import { tryRun } from '../runner/run.ts';
 import type { CheckingOptions, Trying } from '../runner/run-options.ts';
 import { isOtherCrash, isSameBug } from './same-bug.ts';
-import { asksLate, withRecovery } from './short-recovery.ts';
+import { missingLateRequests, withRecovery } from './short-recovery.ts';
 
 interface SearchOptions extends Trying {
   /** The cost limit of the whole search, in events of the simulation. */
@@ -134,7 +134,7 @@ export class Search {
       const varied = attempt === 0 ? undefined : vary?.(reproduction, randomOf(seed));
       const candidate = { ...this.best, ...plan, seed, reproduction: varied ?? reproduction };
       if (cutsFinalReads(this.best, candidate.reproduction)) return false;
-      if (asksLate(this.reproduction) && !asksLate(candidate.reproduction)) return false;
+      if (missingLateRequests(candidate.reproduction) > missingLateRequests(this.reproduction)) return false;
       const before = this.events;
       const isAccepted = await this.#accepts(candidate);
       if (attempt > 0) this.#wasted = isAccepted ? 0 : this.#wasted + this.events - before;
@@ -177,19 +177,24 @@ export class Search {
 
   /**
    * Runs the best plan as a replay does: with the whole recovery, and in new threads. If it does not fail then, the search
-   * goes back to an earlier one that does, and this returns false.
+   * goes back to an earlier one that does, and this returns false. A short recovery proves nothing, so no signal ends
+   * the run that confirms one. Any other plan has failed already, and stays if there is no time to confirm it.
    */
   async confirm(): Promise<boolean> {
     if (this.#recoverySeconds === undefined && !reusesProcesses(this.target)) return true;
     const plans = [...this.#accepted.filter((plan) => plan !== this.best), this.best];
-    const trying = { target: this.target, signal: withGrace(this.signal) };
+    const grace = withGrace(this.signal);
+    const trying = { target: this.target, signal: this.#recoverySeconds === undefined ? grace : undefined };
     let [failing, passing] = [-1, plans.length];
     for (let at = passing - 1; at > failing; at = Math.floor((failing + passing) / 2)) {
       const best = plans[at] ?? this.best;
       const result = await tryCandidate(best, trying, { judging: comparingOptions(best) });
       if (result !== undefined && this.#showsBug(result) && askedShareOf(result) >= askedShareOf(this.#original))
         [failing, this.#confirmed] = [at, { best, result }];
+      else if (result === undefined && trying.signal?.aborted === true && best === this.best)
+        this.#confirmed = { best, result: this.result };
       else passing = at;
+      if (grace?.aborted === true) break;
     }
     this.restore(this.#confirmed);
     this.#accepted = [];

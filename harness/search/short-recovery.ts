@@ -5,6 +5,7 @@
 import type { ReproductionPlan } from '../plan/plan.ts';
 import { mapTimes, type Reproduction } from '../plan/reproduction/reproduction.ts';
 import { PROMISE_CHECKERS } from '../runner/promises/verdict.ts';
+import { REPEATED_FAILURES } from '../runner/promises/write-gaps.ts';
 
 /** A few election timeouts of a fast system, and of a slow one. */
 const SHORT_SECONDS = [2, 8];
@@ -41,6 +42,19 @@ export function waitOf({
   return undefined;
 }
 
-/** Whether a client asks in the second half of the recovery. A correct cluster may fail a request right after the healing. */
-export const asksLate = ({ failure, operations, healAtMs = Infinity, untilMs }: Reproduction): boolean =>
-  failure.checker === 'liveness' && operations.some(({ atMs }) => atMs >= (healAtMs + untilMs) / 2);
+/**
+ * How many requests are missing until each node is asked repeatedly in the second half of the recovery. A correct cluster may
+ * fail a request right after the healing, and its followers may refuse all.
+ */
+export function missingLateRequests({
+  failure,
+  nodes,
+  operations,
+  healAtMs = Infinity,
+  untilMs,
+}: Reproduction): number {
+  if (failure.checker !== 'liveness') return 0;
+  const late = operations.filter(({ atMs }) => atMs >= (healAtMs + untilMs) / 2);
+  const asked = nodes.map((node) => late.filter(({ contact }) => contact === node).length);
+  return asked.reduce((sum, times) => sum + Math.max(0, REPEATED_FAILURES - times), 0);
+}

@@ -30,7 +30,7 @@ import {
 import type { Targeted } from '../plan/test.ts';
 import { contactOf, homeOf } from '../runner/contacts.ts';
 import { failureOf } from '../runner/failure.ts';
-import type { TestResult } from '../runner/result.ts';
+import type { TestResult, Verdicts } from '../runner/result.ts';
 import { nemesisNameOf } from '../runner/script.ts';
 import { isRuleEvent } from '../workloads/api/rule-event.ts';
 import { scriptLateMessages } from './passes/late-messages.ts';
@@ -59,10 +59,13 @@ import {
   useConstantLatency,
 } from './passes/schedule.ts';
 import { resetSettings } from './passes/settings.ts';
+import { isSameBug } from './same-bug.ts';
 import { Search, tryCandidate } from './search.ts';
 import { shortRecoveries } from './short-recovery.ts';
 
 interface ShrinkOptions {
+  /** The verdicts of the stored run. The search begins with a repetition that shows the same bug, if there is one. */
+  readonly original?: Verdicts;
   /** The cost limit, in events of the simulation. */
   readonly budget?: number;
   /** What each run costs beside its events. */
@@ -147,7 +150,7 @@ const DEFAULT_BUDGET = 12_000_000;
  */
 export async function shrink(
   { plan, target, history, failure }: Targeted & { history: readonly Op[]; failure: Failure },
-  { budget = DEFAULT_BUDGET, runCost, signal, onProgress }: ShrinkOptions = {},
+  { budget = DEFAULT_BUDGET, runCost, signal, onProgress, original = {} }: ShrinkOptions = {},
 ): Promise<Shrunk | undefined> {
   const complete = toReproductionPlan({ plan, target }, history, failure);
   const searchFrom = (start: ReproductionPlan) =>
@@ -160,8 +163,10 @@ export async function shrink(
         onProgress?.({ pass, runs, spent: Math.min(1, events / budget), size: sizeOf(reproduction) }),
     });
   const { recording, ...byTimes } = complete.reproduction;
-  const search =
-    (await searchFrom({ ...complete, reproduction: byTimes })) ?? (recording && (await searchFrom(complete)));
+  const timed = await searchFrom({ ...complete, reproduction: byTimes });
+  const isSame = (one: Search | undefined): boolean => one !== undefined && isSameBug(one.result.checkers, original);
+  const recorded = isSame(timed) ? undefined : recording && (await searchFrom(complete));
+  const search = isSame(recorded) ? recorded : (timed ?? recorded);
   if (search === undefined) return undefined;
   let isExhausted = false;
   for (const seconds of [...shortRecoveries(complete), undefined]) {

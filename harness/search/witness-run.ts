@@ -11,7 +11,7 @@ import { type Failure, isScripted, msOf, type ScriptedOperation } from '../plan/
 import type { Verdicts } from '../runner/result.ts';
 import type { Trying } from '../runner/run-options.ts';
 import { tryAllOrders } from './all-orders.ts';
-import { hasNewCrash } from './same-bug.ts';
+import { isSameBug } from './same-bug.ts';
 import { repeated } from './search.ts';
 import { toReproductionPlan } from './shrink.ts';
 
@@ -52,7 +52,7 @@ export async function witnessRun(
     } as const;
     const candidate = { ...whole, seed, reproduction: small };
     const result = await repeated(candidate, trying);
-    if (result.reproduction?.failed === true && !hasNewCrash(result.checkers, witnessed.checkers)) return candidate;
+    if (result.reproduction?.failed === true && isSameBug(result.checkers, witnessed.checkers)) return candidate;
   }
   return undefined;
 }

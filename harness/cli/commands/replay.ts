@@ -159,18 +159,18 @@ async function replayPlan(replay: Replay, values: Values, session: Session): Pro
     compared = original && compareWith(original, repeated, changes, session);
   });
   const isNew = result.nearby?.foundBy !== undefined || replay.realFailure !== undefined;
-  const explain = async () =>
-    isNew ? { cause: await causeFinderOf(values, session).find(result, replay.target) } : {};
+  const explain = async () => (isNew ? causeFinderOf(values, session).find(result, replay.target) : undefined);
   const changed = [...changesBetween(stored, result), ...answered];
   const changes = changed.map((text, at) => labelled(at === 0 ? 'Changed' : '', text, session));
   const remarks = [[...(compared ? [compared.text] : []), ...changes].join('\n'), compared?.difference ?? ''].filter(
     Boolean,
   );
-  const { cause } = await printRun(result, { remarks, explain }, session);
+  const { cause, standstill } = await printRun(result, { remarks, explain }, session);
   session.printJson({
     ...compared?.fields,
     ...result,
     ...(cause && causeFields(cause)),
+    ...(standstill && { standstill }),
     ...(changed.length > 0 && { changed }),
   } as unknown as Json);
   await outputs.writeRun(result);

@@ -3,7 +3,6 @@
 import { episodePlanAfter, episodeRunOf } from '../../actions/episode-run.ts';
 import type { CauseFinder } from '../../actions/explain.ts';
 import type { ShortRunOptions } from '../../actions/short-runs.ts';
-import { standstillOf } from '../../actions/standstill.ts';
 import { runAndReport } from '../../actions/test.ts';
 import { StartFailure, UserError } from '../../core/errors.ts';
 import type { Json } from '../../core/json.ts';
@@ -18,7 +17,7 @@ import { CI_FLAGS, CiOutputs } from '../ci-outputs.ts';
 import type { Command, Session } from '../command.ts';
 import { CONFIG_FLAGS, exitCodeOf, OUTPUT_FLAGS, STORE_FLAG, VERBOSE_FLAG } from '../command.ts';
 import { crashOf, guardedRun } from '../crash.ts';
-import { CAUSE_FLAGS, causeFinderOf, searchContextOf } from '../explaining.ts';
+import { CAUSE_FLAGS, causeFinderOf } from '../explaining.ts';
 import { prepareFabric } from '../fabric.ts';
 import { harderSearch } from '../harder-search.ts';
 import { writableStoreOf } from '../output-file.ts';
@@ -109,11 +108,7 @@ interface OneRun extends Pick<RunOptions, 'console'> {
 export async function runOne(run: OneRun, session: Session): Promise<number> {
   const first = await runAndStore(run, session);
   const result = await withShortRuns(await withEpisodes(first, run, session), run, session);
-  const explain = async () => ({
-    cause: await run.causes.find(result),
-    standstill:
-      result.valid === false ? await standstillOf(result, session.io.cwd, searchContextOf(session)) : undefined,
-  });
+  const explain = () => run.causes.find(result);
   const { cause, standstill } = await printRun(result, { harder: harderSearch(result), explain }, session);
   session.printJson({
     ...result,

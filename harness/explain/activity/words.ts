@@ -125,7 +125,7 @@ export function standstillSections({ of, atNs, nodes, loop }: Standstill, isShor
   const span = loop === undefined ? '' : ` from ${instant(loop.fromNs)} to ${instant(loop.toNs)}`;
   return [
     {
-      heading: `What repeats${span}${of === 'shrunk' ? ' of the shrunk run' : ''}`,
+      heading: `What repeats${span} ${loop ? 'of' : 'in'} the ${of} run`,
       lines: loop ? loopLines(loop, isShort).map(oneLine) : ['Unknown: the messages of that time were not recorded.'],
     },
     { heading: `Nodes at ${instant(atNs)}`, lines: statuses },

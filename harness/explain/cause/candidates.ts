@@ -38,7 +38,10 @@ export function momentsOf(chosen: readonly Candidate[]): readonly Moment[] {
     const { timeNs, place, isNeeded, attempt } = before;
     const both = [before, moment];
     const brief: Brief = (briefing) => both.map((one) => one.brief?.(briefing) ?? one.text).join(' ');
-    return [{ ...moment, timeNs, place, isNeeded, attempt, text: `${before.text} ${moment.text}`, brief }];
+    const isBackground = before.isBackground && moment.isBackground;
+    return [
+      { ...moment, timeNs, place, isNeeded, isBackground, attempt, text: `${before.text} ${moment.text}`, brief },
+    ];
   });
 }
 

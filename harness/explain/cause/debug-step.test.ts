@@ -14,7 +14,7 @@ afterAll(() => rmSync(path, { recursive: true, force: true }));
 
 const next = [
   { what: 'Replay this run', command: 'npx harness replay x' },
-  { what: 'Repeat it', command: 'npx harness debug x --at 9' },
+  { kind: 'debug' as const, what: 'Repeat it', command: 'npx harness debug x --at 9' },
 ];
 const cause: Cause = {
   cause: 'n1 answers.',

@@ -20,10 +20,8 @@ export function withDebugStep(
   const seconds = (atNs / NS_PER_S).toFixed(9).replace(/\.?0+$/, '');
   const command = `npx harness debug ${shellPath(join(run.path, reproductionFile))} --at ${seconds}${node === undefined ? '' : ` --node ${node}`}`;
   const what = `Step through the code${node === undefined ? '' : ` of ${node}`} from step ${step} on (the mistake may be in another step)`;
-  return next.map((one) => (isDebugStep(one) ? { what, command } : one));
+  return next.map((one) => (one.kind === 'debug' ? { ...one, what, command } : one));
 }
-
-const isDebugStep = ({ command }: NextStep): boolean => command.startsWith('npx harness debug ');
 
 /** For a service: the arrival of the request with the wrong answer, or of an earlier one that was still open then. */
 function firstRequestIn({ steps, picture, interleaving }: Cause): Focus | undefined {

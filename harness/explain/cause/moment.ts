@@ -29,6 +29,7 @@ export interface Moment {
   readonly turn?: Turn | undefined;
   readonly isViolation?: true | undefined;
   readonly isNeeded?: true | undefined;
+  readonly isBackground?: true | undefined;
 }
 
 /** Smaller than the distance of two events, also if all entries of a history lie between them. */

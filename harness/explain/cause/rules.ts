@@ -15,7 +15,7 @@ import { type Candidate, candidateOf, candidateOfEvent, candidateOfTurn, repeate
 import { fieldsOf } from './content.ts';
 import { crashesAmong } from './crashes.ts';
 import type { Event } from './events.ts';
-import { withSentence } from './moment.ts';
+import { type Moment, withSentence } from './moment.ts';
 import type { Telling } from './operations.ts';
 import type { TracedMessage } from './trace.ts';
 import { becomesPrimary, type Turn } from './turns.ts';
@@ -64,9 +64,14 @@ export function choose(material: Material, telling: Telling): readonly Candidate
     const same = 'moment' in part ? [] : (alike.get(part) ?? []);
     const step = isLoop(same) ? repeated(stepOf(part), same) : stepOf(part);
     if (!fits([...chosen, step])) break;
-    chosen.push(step);
+    chosen.push(asBackground(step));
   }
   return chosen;
+}
+
+function asBackground({ moment, halves, ...step }: Candidate): Candidate {
+  const mark = (one: Moment): Moment => ({ ...one, isBackground: true });
+  return { ...step, moment: mark(moment), halves: halves && [mark(halves[0]), mark(halves[1])] };
 }
 
 /** Each rule of the background adds at most so many turns, apart from the last one. */

@@ -107,18 +107,23 @@ export async function failingTrace(
 export async function provenCause(traced: Trace, trying: Trying): Promise<Cause | undefined> {
   const { plan } = traced;
   const { target, signal } = trying;
-  const fails = async (changed: ReproductionPlan | undefined): Promise<boolean> => {
-    const result = changed && (await repeated(changed, trying));
-    return result?.reproduction?.failed === true && isSameBug(result.checkers, traced.result.checkers);
+  const outcomeOf = async (changed: ReproductionPlan | undefined) => {
+    const result = changed && signal?.aborted !== true ? await repeated(changed, trying) : undefined;
+    if (result?.reproduction === undefined) return 'unknown';
+    if (result.reproduction.failed && isSameBug(result.checkers, traced.result.checkers)) return 'same';
+    const verdict = result.checkers[plan.reproduction.failure.checker];
+    if (verdict?.valid === 'unknown' && verdict.nothingToJudge !== true) return 'unknown';
+    return verdict?.valid === true ? 'valid' : 'other';
   };
   let seconds: number | undefined;
-  for (const short of shortRecoveries(plan)) seconds ??= (await fails(withRecovery(plan, short))) ? short : undefined;
-  const passes = async (change: Partial<Reproduction>): Promise<boolean> => {
-    if (signal?.aborted === true) return false;
+  for (const short of shortRecoveries(plan))
+    seconds ??= (await outcomeOf(withRecovery(plan, short))) === 'same' ? short : undefined;
+  const passes: Passes = async (change) => {
     const changed = { ...plan, reproduction: { ...plan.reproduction, ...change } };
     // A cluster that recovers in a short time needs no longer one.
-    const short = seconds === undefined ? undefined : withRecovery(changed, seconds);
-    return (short !== undefined && !(await fails(short))) || !(await fails(changed));
+    if (seconds !== undefined && (await outcomeOf(withRecovery(changed, seconds))) === 'valid') return true;
+    const outcome = await outcomeOf(changed);
+    return outcome === 'unknown' ? outcome : outcome !== 'same';
   };
   const cause = await explain(traced, target, passes);
   return signal?.aborted === true ? undefined : withoutSecrets(cause, plan);
@@ -138,7 +143,7 @@ function namesIn({ kind = '', interleaving }: Cause, { reproduction }: Reproduct
 }
 
 /** Whether the failure is gone after a change of the reproduction. */
-type Passes = (change: Partial<Reproduction>) => Promise<boolean>;
+type Passes = (change: Partial<Reproduction>) => Promise<boolean | 'unknown'>;
 
 async function explain(traced: Trace, { bugs }: Target, passes: Passes | undefined): Promise<Cause> {
   const { plan } = traced;
@@ -150,8 +155,13 @@ async function explain(traced: Trace, { bugs }: Target, passes: Passes | undefin
   const operations = operationsOf(telling, endPlace, passes ? undefined : violation.operations);
   const events = eventsOf(telling, operations).filter(({ moment }) => moment.place < endPlace);
   const needed = passes === undefined ? nearViolation(events, violation) : [];
-  for (const event of passes ? events : [])
-    if (event.without === undefined || (await passes?.(event.without))) needed.push(event);
+  // An event whose need stays unknown is told, but gets no mark.
+  const proven: Event[] = [];
+  for (const event of passes ? events : []) {
+    const isGone = event.without === undefined ? 'unknown' : await passes?.(event.without);
+    if (isGone !== false) needed.push(event);
+    if (isGone === true) proven.push(event);
+  }
   const { required, state } = endingOf(violation, { events, needed }, telling);
   const culprit = events.find(({ operation }) => operation && operation.attempt.id === violation.culprit)?.operation;
   const found: Sources =
@@ -163,7 +173,6 @@ async function explain(traced: Trace, { bugs }: Target, passes: Passes | undefin
   const fits = (some: readonly Candidate[]): boolean =>
     fitsScreen(stepsOf(completed(some, { events, violation }, telling), violation, telling));
   const mostCrashes = passes ? undefined : RECENT_EVENTS;
-  const proven = passes ? needed.filter(({ without }) => without !== undefined) : [];
   const chosen = choose({ ending: required, sources, events, needed, mostCrashes, fits }, telling).map((one) =>
     proven.some((event) => one.tells.has(event)) ? marked(one, { isNeeded: true }) : one,
   );

@@ -102,6 +102,7 @@ const SHAPE: Shape = {
       detail: 'text?',
       isViolation: 'flag?',
       isNeeded: 'flag?',
+      isBackground: 'flag?',
     },
   ],
   picture: {

@@ -33,6 +33,8 @@ export interface Step {
   readonly isViolation?: true | undefined;
   /** The run was repeated without its operation, fault or message event, and did not fail in this way. */
   readonly isNeeded?: true | undefined;
+  /** It is told only because there was room. */
+  readonly isBackground?: true | undefined;
 }
 
 /** The chosen steps, and those that complete them. `events` are all events of the run. */
@@ -94,7 +96,8 @@ export function stepsOf(moments: readonly Moment[], violation: Violation, tellin
   const told = moments.flatMap(({ attempt }) => attempt ?? []);
   const { briefing } = telling;
   briefing.begin(told, carrierOf(involved.length > 0 ? involved : [...told, ...attempts.slice(-LAST_OPERATIONS)]));
-  return moments.map(({ timeNs, untilNs = timeNs, node, nodes, text: detail, brief, isViolation, isNeeded }) => {
+  return moments.map((moment) => {
+    const { timeNs, untilNs = timeNs, node, nodes, text: detail, brief, isViolation, isNeeded, isBackground } = moment;
     const text = brief === undefined ? detail : capitalize(briefing.step(brief), plan.reproduction.nodes);
     return {
       timeMs: nsToMs(timeNs),
@@ -104,7 +107,7 @@ export function stepsOf(moments: readonly Moment[], violation: Violation, tellin
       text,
       ...(text !== detail && { detail }),
       ...(isViolation && { isViolation }),
-      ...(isNeeded && { isNeeded }),
+      ...(isNeeded ? { isNeeded } : isBackground && { isBackground }),
     };
   });
 }

@@ -8,7 +8,7 @@ import { shellPath } from '../../explain/story.ts';
 import { type Canvas, labelled, labelledCommand, labelledPath, paragraph } from '../layout.ts';
 import { listPart, type Parts, RANK } from '../screen.ts';
 import { reminder } from '../summary.ts';
-import { rowLines, rowsPart, UNTESTED_LINES } from '../tested.ts';
+import { episodeRows, rowLines, rowsPart, UNTESTED_LINES } from '../tested.ts';
 import { bugCommands, bugCounts, bugFacts, bugTitle, type Row } from './bug-text.ts';
 import { unjudgedParts } from './parts.ts';
 import {
@@ -28,10 +28,18 @@ const ONLY_VERBOSE = ['Code', 'First runs', 'Mix', 'Time'];
 export function campaignParts(report: CampaignReport, canvas: Canvas): Parts {
   const { bugs, directory, interrupted, resume } = report;
   const safe = (rows: readonly Row[]): readonly Row[] => rows.map(([label, text]) => [label, printable(text)]);
-  const tested = safe(testedRows(report)).filter(([label]) => !ONLY_VERBOSE.includes(label));
-  const episodes = tested.filter(([label]) => label === 'Episodes' || label === '');
+  const { episodes: lines, episodeWarnings = [] } = report.totals;
+  const withoutEpisodes = { ...report, totals: { ...report.totals, episodes: [] } };
+  const tested = safe(testedRows(withoutEpisodes)).filter(([label]) => !ONLY_VERBOSE.includes(label));
+  const episodes = safe(episodeRows(lines.filter((line) => !episodeWarnings.includes(line))));
   const untested = safe(untestedRows(report));
-  const warnings = untested.filter(([label]) => !GAPS.includes(label));
+  const warnings = [
+    ...rowLines(
+      untested.filter(([label]) => !GAPS.includes(label)),
+      canvas,
+    ),
+    ...episodeWarnings.map((text) => paragraph(printable(text), canvas.width)),
+  ];
   const unnamed = report.findings.filter(({ name }) => name === undefined);
   const unjudged = unjudgedParts(report);
   const reasons = [
@@ -46,15 +54,9 @@ export function campaignParts(report: CampaignReport, canvas: Canvas): Parts {
   return [
     headline(report, canvas),
     '',
-    rowsPart(
-      RANK.tested,
-      'lines',
-      tested.filter((row) => !episodes.includes(row)),
-      canvas,
-      2,
-    ),
-    rowsPart(RANK.tested, 'lines on episodes, their gaps and their warnings', episodes, canvas),
-    listPart(RANK.warning, 'warnings', rowLines(warnings, canvas), canvas),
+    rowsPart(RANK.tested, 'lines', tested, canvas, 2),
+    rowsPart(RANK.tested, 'lines on episodes and their gaps', episodes, canvas),
+    listPart(RANK.warning, 'warnings', warnings, canvas),
     ...GAPS.map((gap) =>
       rowsPart(
         RANK.tested,
@@ -90,7 +92,9 @@ export function bugParts(bugs: readonly Bug[], canvas: Canvas): Parts {
           ['Note', 'Accepted', 'Covers', 'Later', ...(isOpen ? ['Needs'] : [])].includes(label),
         );
         if (!isOpen && facts.length === 0) return [];
-        const commands = bugCommands(bug).filter(([label]) => isOpen && label === 'Replay');
+        const commands = bugCommands(bug).filter(
+          ([label]) => label === 'See later' || (isOpen && ['Replay', 'Accept'].includes(label)),
+        );
         return [
           '',
           paragraph(
@@ -107,7 +111,13 @@ export function bugParts(bugs: readonly Bug[], canvas: Canvas): Parts {
   );
   return [
     listPart(RANK.story, 'causes of findings', open ?? [], canvas),
-    listPart(RANK.tested, 'notes on known bugs', others ?? [], canvas),
+    // An accepted bug may hide a rule that broke later.
+    listPart(
+      bugs.some(({ later = [] }) => later.length > 0) ? RANK.story : RANK.tested,
+      'notes on known bugs',
+      others ?? [],
+      canvas,
+    ),
   ];
 }
 

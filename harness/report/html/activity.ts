@@ -2,7 +2,6 @@
 import { deflateRawSync } from 'node:zlib';
 import type { MessageLog } from '../../../histories/codecs/messages.ts';
 import type { OpenedRun } from '../../../histories/index.ts';
-import { hasReproduction } from '../../../histories/runs/opened-run.ts';
 import { stringifyJson } from '../../core/json.ts';
 import { countWhile } from '../../core/lists.ts';
 import type { Activity, ActivityStep } from '../../explain/activity/activity.ts';
@@ -34,7 +33,7 @@ export function packActivity(run: OpenedRun, { story, messages, ...records }: Ga
       outline: nearFocus(outline, most),
       shrunk: shrunk && nearFocus(shrunk, most),
       original: original && nearFocus(original, most),
-      causeOf: hasReproduction(run) ? 'shrunk' : 'original',
+      causeOf: told.shrunk ? 'shrunk' : 'original',
       command: `npx harness inspect ${shellPath(run.path)}`,
     };
     const bytes = deflateRawSync(stringifyJson(reported));

@@ -61,10 +61,8 @@ export function pageParts(
   const block = (rank: number, text: string, least = 2): Part | undefined =>
     text === '' ? undefined : textPart(rank, `\n${text}`, canvas, least);
   const drawing = picture(story, { style, width: pictureWidth }).join('\n');
-  const others = story.next.filter((step) => isCommand(step, 'inspect'));
-  // These repeat or shrink the original run.
-  const hidden = cause !== undefined && isOfShrunkRun(cause) ? ['test', 'replay', 'shrink'] : ['test'];
-  const next = story.next.filter((step) => !others.includes(step) && !hidden.some((name) => isCommand(step, name)));
+  const others = story.next.filter(({ kind }) => kind === 'other-violation');
+  const next = withoutShrinking(story.next, cause).filter((step) => !others.includes(step) && step.kind !== 'rerun');
   return [
     title(story, canvas),
     paragraph(plan, width),
@@ -104,10 +102,8 @@ function storyOfCause(story: Story, cause: Cause | undefined): Story {
   return { ...story, headline: cause.symptom, witness, dependencies, sentences, tried, around: [] };
 }
 
-const isCommand = ({ command }: NextStep, name: string): boolean => command.startsWith(`npx harness ${name} `);
-
 const withoutShrinking = (next: readonly NextStep[], cause: Cause | undefined): readonly NextStep[] =>
-  cause !== undefined && isOfShrunkRun(cause) ? next.filter((step) => !isCommand(step, 'shrink')) : next;
+  cause !== undefined && isOfShrunkRun(cause) ? next.filter(({ kind }) => kind !== 'shrink') : next;
 
 const nextLines = (next: readonly NextStep[], { style, width }: Canvas): readonly string[] =>
   next.map(({ what, command }) => `${paragraph(`${what}:`, width, 2)}\n${style.cyan(commandLine(command, width, 4))}`);

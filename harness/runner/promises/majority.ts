@@ -53,7 +53,7 @@ interface MajorityOptions {
 
 interface Silence {
   /** The answers of clients in that time. */
-  readonly progress: Pick<ClusterProgress, 'nowMs' | 'limitMs' | 'writesSince' | 'hasFailedBetween'>;
+  readonly progress: Pick<ClusterProgress, 'nowMs' | 'limitMs' | 'writesSince' | 'failuresBetween'>;
   readonly sinceMs: number;
   readonly out: readonly NodeId[];
   /** The former victims for whose sake the nodes of `out` were paused. */
@@ -205,8 +205,10 @@ export class MajorityService {
     }
     const asked = majority.filter((node) => contacts.includes(node));
     if (ms < progress.limitMs || asked.length === 0) return;
-    const violation = this.#withKind(violationOf({ sinceMs, untilMs }, { majority, out, probed }), out);
-    const unasked = asked.find((node) => !progress.hasFailedBetween((sinceMs + untilMs) / 2, untilMs, node));
+    const failuresOf = (node: NodeId): number => progress.failuresBetween((sinceMs + untilMs) / 2, untilMs, node);
+    const facts = { askedShare: askedShareOf(majority, failuresOf) };
+    const violation = this.#withKind(violationOf({ sinceMs, untilMs }, { majority, out, probed }, facts), out);
+    const unasked = asked.find((node) => failuresOf(node) === 0);
     const because =
       this.#disturbance(this.#options.latenessMs()) ??
       this.#excuse(out, sinceMs, progress.limitMs) ??
@@ -243,7 +245,7 @@ export class MajorityService {
         `no write to ${unasked} began and failed late enough: raise --rate or --concurrency, or lower --op-timeout`);
     if (because !== undefined && !isOver) return;
     const facts = {
-      askedShare: lateFailures.filter((node) => majority.includes(node)).length / (REPEATED_FAILURES * majority.length),
+      askedShare: askedShareOf(majority, (node) => lateFailures.filter((one) => one === node).length),
       isOfProbe: this.#isProbing,
     };
     const violation = this.#withKind(violationOf(gap, { majority, out, probed: [] }, facts), out);
@@ -287,6 +289,11 @@ export function obstacleToMajority({ plan, target, environment }: Test): string 
   if ((['network', 'process', 'pause'] as const).some((fault) => environment.offers.has(fault))) return undefined;
   return `--env ${plan.env} cannot take a node out: use another environment, or remove the promise`;
 }
+
+/** 1 if each node has failed repeatedly, late in the silence. Shrinking must not lower it. */
+const askedShareOf = (nodes: readonly NodeId[], failuresOf: (node: NodeId) => number): number =>
+  nodes.reduce((sum, node) => sum + Math.min(REPEATED_FAILURES, failuresOf(node)), 0) /
+  (REPEATED_FAILURES * nodes.length);
 
 const noProof = (because: string): string => `That proves nothing, because ${because}.`;
 
