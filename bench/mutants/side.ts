@@ -2,9 +2,10 @@
  * One side of a measurement: the built harness of a checkout, which searches for mutants and runs their failing plans
  * without them. A built-in target is that of the checkout. A wrapper is today's on every side.
  */
-import { cpSync, existsSync } from 'node:fs';
-import { dirname, join, resolve } from 'node:path';
+import { cpSync, existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { basename, dirname, join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
+import { parse, stringify } from 'yaml';
 import { hashOf } from '../../harness/campaign/blind/figures.ts';
 import type { Defect } from '../../harness/campaign/blind/measure.ts';
 import { UserError } from '../../harness/core/errors.ts';
@@ -55,16 +56,10 @@ export class Side {
   }
 
   async #inWrapper(mutant: Mutant) {
-    const source = this.#targetFiles.get(mutant.target) ?? (await this.#readableFile(mutant.target));
-    this.#targetFiles.set(mutant.target, source);
-    const fileIn = (built: string): string => {
-      if (source === join(ROOT, mutant.target)) return built;
-      const copy = join(dirname(built), `target-${hashOf(sourceOf(source, '/')).slice(0, 8)}.yaml`);
-      cpSync(source, copy);
-      return copy;
-    };
-    const target = fileIn(builtWrapper(mutant.target, mutant));
-    const correctTarget = fileIn(builtWrapper(mutant.target));
+    const correctTarget = this.#targetFiles.get(mutant.target) ?? (await this.#readable(builtWrapper(mutant.target)));
+    this.#targetFiles.set(mutant.target, correctTarget);
+    const target = join(dirname(builtWrapper(mutant.target, mutant)), basename(correctTarget));
+    if (!existsSync(target)) cpSync(correctTarget, target);
     return {
       target,
       correctTarget,
@@ -73,30 +68,48 @@ export class Side {
     };
   }
 
-  async #readableFile(target: string): Promise<string> {
-    const [built, own] = [builtWrapper(target), join(this.#root, target)];
-    const { findTarget, blindCampaign } = await modulesOf(join(this.#root, 'dist'));
-    try {
-      await findTarget(built, process.cwd());
-      blindCampaign({ target: built, bug: null, seed: 0, maxRuns: null });
-      return join(ROOT, target);
-    } catch (error) {
-      if (this.#root === ROOT || !existsSync(own)) throw error;
-      console.error(`using ${own}, because that harness cannot read today's file: ${(error as Error).message}`);
-      return own;
-    }
+  async #readable(file: string): Promise<string> {
+    if (this.#root === ROOT) return file;
+    const { findTarget } = await modulesOf(join(this.#root, 'dist'));
+    return withKnownPromises(file, (path) => findTarget(path, process.cwd()));
   }
 }
 
+/**
+ * Returns a copy of a target file without the promises that `load` refuses, and throws if it refuses anything else.
+ * The target file of the other checkout would not do, because today's wrapper needs today's settings.
+ */
+export async function withKnownPromises(file: string, load: (path: string) => Promise<unknown>): Promise<string> {
+  const { promises = {}, ...rest }: { promises?: string | object } = parse(readFileSync(file, 'utf8'));
+  const loadedCopy = async (kept: string | object): Promise<string> => {
+    const text = stringify({ ...rest, promises: kept });
+    const copy = join(dirname(file), `target-${hashOf(text).slice(0, 8)}.yaml`);
+    writeFileSync(copy, text);
+    await load(copy);
+    return copy;
+  };
+  if (typeof promises === 'string') return loadedCopy(promises);
+  let known = {};
+  let readable = await loadedCopy(known);
+  for (const [name, value] of Object.entries(promises)) {
+    try {
+      readable = await loadedCopy({ ...known, [name]: value });
+      known = { ...known, [name]: value };
+    } catch (error) {
+      console.error(`the other harness runs without the promise ${name}: ${(error as Error).message}`);
+    }
+  }
+  return readable;
+}
+
 type Modules = typeof import('../../harness/definitions/loaded.ts') &
-  typeof import('../../harness/runner/run.ts') &
-  typeof import('../../harness/campaign/blind/search.ts');
+  typeof import('../../harness/runner/run.ts');
 
 async function modulesOf(built: string): Promise<Modules> {
   const load = (name: string) => import(pathToFileURL(join(built, `harness/${name}.js`)).href);
   return Object.assign(
     {},
-    ...(await Promise.all(['definitions/loaded', 'runner/run', 'campaign/blind/search'].map(load))),
+    ...(await Promise.all(['definitions/loaded', 'runner/run'].map(load))),
   );
 }
 
