@@ -142,8 +142,8 @@ describe('failing runs', () => {
     }
   });
 
-  test('are stored for all held-out mistakes', () => {
-    expect(writtenMistakes(join(MISTAKES, 'held-out.json')).filter(({ id }) => !runs.has(id))).toEqual([]);
+  test.each(['held-out.json', 'standstills-and-snapshots.json'])('are stored for all mistakes of %s', (name) => {
+    expect(writtenMistakes(join(MISTAKES, name)).filter(({ id }) => !runs.has(id))).toEqual([]);
   });
 
   test('decide which searches count', () => {
