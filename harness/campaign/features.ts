@@ -43,6 +43,7 @@ export function drawFairVariant(target: Target, weighted: readonly Variant[], ra
   });
   for (const { offer, share } of offers) shares.set(offer.feature, (shares.get(offer.feature) ?? 0) + share);
   const lacking = [...shares.values()].reduce((sum, share) => sum + Math.max(0, FAIR_SHARE - share), 0);
+  if (lacking === 0) return random.pick(weighted);
   let position = random.float() * Math.max(1, lacking / MOST_FOR_RARE);
   for (const { variant, offer, share } of offers) {
     position -= share * Math.max(0, FAIR_SHARE / (shares.get(offer.feature) ?? share) - 1);

@@ -33,6 +33,9 @@ const sum = (numbers: readonly number[]) => numbers.reduce((total, one) => total
 
 /** What built-in targets have got since version 0.2.0. The defaults of the settings are how they behaved then. */
 const LATER_WORKLOADS = ['exists', 'reentrant-lock'];
+const LATER_NEMESES = ['disk:fail-sync', 'partition:majority-minority+clients'];
+const nemesesThen = ({ target, nemeses }: Pick<Entry, 'target' | 'nemeses'>) =>
+  nemeses.filter((name) => !(['raft', 'locks', 'quorum'].includes(target) && LATER_NEMESES.includes(name)));
 const LATER_SETTINGS: TestPlan['settings'] = {
   'batch-entries': 32,
   pr: 0,
@@ -63,6 +66,7 @@ test.each<[EntryRequest, string]>([
 ])('a journal without a version of its draws keeps its plans: %j', (request, hash) => {
   const entries = entriesFor(request).map(({ draws: _draws, ...entry }) => ({
     ...entry,
+    nemeses: nemesesThen(entry),
     workloads: entry.workloads.filter((name) => !LATER_WORKLOADS.includes(name)),
   }));
   const texts = runsOf(entries, 200).map(({ plan }) => JSON.stringify(Object.entries(asStoredThen(plan)).sort()));
@@ -70,7 +74,9 @@ test.each<[EntryRequest, string]>([
 });
 
 const ofVersion = (version: 2 | 3, entries: readonly Entry[]) =>
-  entries.map((entry): Entry => ({ ...entry, draws: { version, fixed: entry.draws?.fixed ?? [] } }));
+  entries.map(
+    (entry): Entry => ({ ...entry, nemeses: nemesesThen(entry), draws: { version, fixed: entry.draws?.fixed ?? [] } }),
+  );
 
 test('a journal of 0.3.0 keeps the plans that this version draws', () => {
   const runs = runsOf(ofVersion(3, entriesFor({ target: ['raft', 'locks', 'quorum'] })), 200);

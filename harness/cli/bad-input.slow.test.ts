@@ -15,7 +15,7 @@ test.each<[typed: string, ...parts: (string | RegExp)[]]>([
   // Unknown names, with a suggestion.
   [
     'tset',
-    'unknown command tset (did you mean test?); available: test, inspect, replay, check, init, campaign, accept, trends, report, serve, shrink, debug, diff, export, list, compare, bugs, verdicts, maelstrom, doctor, clean, completion',
+    'unknown command tset (did you mean test?); available: test, inspect, campaign, replay, check, init, accept, trends, report, serve, shrink, debug, diff, export, list, compare, bugs, verdicts, maelstrom, doctor, clean, completion',
   ],
   ['--nemsis partition', 'unknown flag --nemsis; run harness --help --verbose to see all flags'],
   ['test --nemsis partition', 'unknown flag --nemsis (did you mean --nemesis?); run harness test --help'],

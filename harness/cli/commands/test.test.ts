@@ -25,9 +25,17 @@ describe('harness test', () => {
       run: expect.stringContaining(sandbox.path('store', 'raft-register')),
       replay: 'npx harness test --seed 5 --nemesis partition --nemesis-interval 1 --time-limit 5',
       checkers: Object.fromEntries(
-        ['invariants', 'nodes', 'linearizable', 'stats', 'availability', 'exceptions', 'liveness', 'nemesis'].map(
-          (name) => [name, expect.objectContaining({ valid: true })],
-        ),
+        [
+          'invariants',
+          'nodes',
+          'linearizable',
+          'stats',
+          'availability',
+          'exceptions',
+          'liveness',
+          'nemesis',
+          'majority',
+        ].map((name) => [name, expect.objectContaining({ valid: true })]),
       ),
       checklist: expect.arrayContaining([
         { kind: 'checker', name: 'linearizable', state: 'held' },

@@ -39,6 +39,8 @@ const upgradeOfProgram: NemesisFamily = {
 const raft = targetNamed('raft');
 const target = {
   ...raft,
+  // A probe would add its pauses.
+  promises: {},
   nemeses: { ...raft.nemeses, ...nemesesOf(definition, undefined), upgrade: upgradeOfProgram },
 };
 
