@@ -15,7 +15,9 @@ test.each(['auto', 'proxy'])(
   inGate(1),
   async (fabric) => {
     const faults = '--nemesis kill:store@3,partition:worker-store@2';
-    const { results, output } = await runThroughKill(`--target ${SHOP} --env local --fabric ${fabric} ${faults}`);
+    const { results, output } = await runThroughKill(
+      `--target ${SHOP} --env local --fabric ${fabric} ${faults} --verbose`,
+    );
     expect(results.checkers, output).toMatchObject({ linearizable: { valid: true }, nodes: { valid: true } });
     expect(output).toMatch(/\d+ restarts?/);
   },

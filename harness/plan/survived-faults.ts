@@ -143,7 +143,10 @@ function promised<T>(
     Object.entries(settings).filter(
       ([name, value]) => !(variant.settings[name] ?? [target.settings[name]?.fallback]).includes(value),
     ).length;
-  const variants = target.variants.filter(({ workloads }) => workloads.includes(workload));
+  // A variant that a later release has added lists faults only to aim campaigns, and takes no promise back.
+  const variants = target.variants.filter(
+    ({ workloads, sinceDraws, faults }) => workloads.includes(workload) && !(sinceDraws && faults),
+  );
   const least = Math.min(...variants.map(differences));
   const nearest = variants.filter((one) => differences(one) === least).map(within);
   return nearest.sort((a, b) => a.length - b.length).at(least === 0 ? -1 : 0) ?? within({});

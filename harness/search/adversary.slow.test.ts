@@ -1,9 +1,11 @@
 /** The adversary in whole runs: what it may use, what it finds, and that reproductions repeat it. */
+
 import { expect, test } from 'vitest';
 import { loadOverNs } from '../../checkers/nemesis.ts';
 import { decisionsIn, isHealing } from '../../histories/faults.ts';
 import type { Op } from '../../histories/op.ts';
 import { MEANS } from '../../nemesis/adversary/means.ts';
+import { isProbeStep } from '../../nemesis/probe.ts';
 import { drawRun } from '../campaign/campaign.ts';
 import { entriesOf } from '../campaign/entries.ts';
 import { causeOf } from '../explain/cause/steps.ts';
@@ -33,7 +35,8 @@ test.each(MEANS.filter((means) => means !== 'client-links'))(
   async (means) => {
     const name = `adversary:${means}`;
     const { history, result } = await tinyRun('raft', { nemesis: `${name}@0.5`, nodes: 3, timeLimitSeconds: 4 });
-    expect([...new Set(decisionsIn(history).map(({ nemesis }) => nemesis))].sort()).toEqual([name, ...USED[means]]);
+    const decisions = decisionsIn(history).filter(({ decision }) => !isProbeStep(decision));
+    expect([...new Set(decisions.map(({ nemesis }) => nemesis))].sort()).toEqual([name, ...USED[means]]);
     expect(Boolean(result.counts.messagesDuplicated)).toBe(means === 'twice');
     expect(Boolean(result.nemesis[name]?.bites)).toBe(means === 'twice' || means === 'once');
     expect(result.checkers.nemesis?.valid).toBe(true);

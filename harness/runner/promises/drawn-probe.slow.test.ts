@@ -50,7 +50,9 @@ test.each<[string, Partial<PlanOptions>]>([
 ])('%s with %j is never whole before its probe, needs each node, and repeats', async (target, options) => {
   const played = await tinyRun(target, { ...SHORT, seed: 1, ...options });
   const { result, history } = played;
-  expect(result).toMatchObject({ valid: true, checkers: { majority: { valid: true } } });
+  // So short a run may leave another checker with nothing to judge.
+  expect(result.valid).not.toBe(false);
+  expect(result.checkers.majority).toMatchObject({ valid: true });
   expect(pausesIn(history)[0]?.time).toBe(history.find((op) => isHealing(op, 'start'))?.time);
   const paused: string[][] = pausesIn(history).map(({ decision }) => Object(decision).nodes);
   expect(paused[0]).toHaveLength((played.plan.nodes - 1) / 2);
