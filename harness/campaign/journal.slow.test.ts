@@ -198,7 +198,10 @@ test.each([
   [(lines: string[]) => ['{"seed":1}', ...lines.slice(1)], /journal\.jsonl:1: expected the campaign/],
   [(lines: string[]) => ['', ...lines.slice(1)], /journal\.jsonl:1: expected the campaign, got nothing/],
   [(lines: string[]) => [lines[0]?.replace('"version":1', '"version":9') ?? ''], /has version 9/],
-  [(lines: string[]) => [lines[0]?.replace('"draws":{"version":4', '"draws":{"version":9') ?? ''], /runs in version 9/],
+  [
+    (lines: string[]) => [lines[0]?.replace(/"draws":\{"version":\d/, '"draws":{"version":9') ?? ''],
+    /runs in version 9/,
+  ],
   [
     (lines: string[]) => lines.with(7, lines[7]?.slice(9) ?? ''),
     /journal\.jsonl:8: expected a run, got .*delete this line/,

@@ -9,7 +9,7 @@ import { beginsFault, fieldsIn, outcomesIn } from '../../histories/faults.ts';
 import type { Op } from '../../histories/op.ts';
 import { familyOf } from '../../nemesis/decision.ts';
 import { aimsAtLeader, traitsOf } from '../../nemesis/index.ts';
-import { probePause } from '../../nemesis/probe.ts';
+import { PROBE_FAULT, probePause } from '../../nemesis/probe.ts';
 import { rolesIn } from '../../nemesis/roles.ts';
 import { withSteps } from '../../nemesis/scenario.ts';
 import { gentleFaults } from '../../nemesis/services.ts';
@@ -215,11 +215,11 @@ function servedIn({ availability, stats }: Verdicts): Served | undefined {
   return { loadMs, outages, outageMs, longestGapMs, invoked: invoke, succeeded: ok };
 }
 
-/** The families of `all` of which no fault hit a node. A disk that was only slow has not lost power. */
+/** The families of `all` of which no fault hit a node. A disk that was only slow has not lost power, and a probe is no test of pauses. */
 function notTried({ target }: Test, faults: Tested['faults']): readonly string[] {
   const tried = new Set(
     Object.entries(faults)
-      .filter(([, one]) => hasEffect(one))
+      .filter(([name, one]) => name !== PROBE_FAULT && hasEffect(one))
       .flatMap(
         ([name, one]) => traitsOf(name).tries?.(name.split(/[:+]/).slice(1), one.powerFailures > 0) ?? familyOf(name),
       ),

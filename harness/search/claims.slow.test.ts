@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { targets } from '../definitions/names.ts';
 import { runTest } from '../runner/run.ts';
-import { inGate, SEED } from '../testing/rows.ts';
+import { fewer, inGate, SEED } from '../testing/rows.ts';
 import { claimPlan } from './trial.ts';
 
 /** The rarest violations show in about every tenth run. */
@@ -14,7 +14,12 @@ const violated = Object.values(targets)
     claims.flatMap((claim) => (claim.expect.verdict === 'holds' ? [] : { target, claim, ...claim.expect })),
   );
 
-test.each(violated)('$target: $claim.name', inGate(7), async ({ target, claim, checker }) => {
+/** The merge check leaves out runs that take minutes. */
+const MOST_OPERATIONS = fewer(Number.POSITIVE_INFINITY, 100_000);
+
+test.for(violated)('$target: $claim.name', inGate(7), async ({ target, claim, checker }, { skip }) => {
+  const { rate, timeLimitSeconds } = claimPlan(target, claim, SEED);
+  skip(rate * timeLimitSeconds > MOST_OPERATIONS);
   let isViolated = false;
   for (let seed = SEED; seed < SEED + MAX_SEEDS && !isViolated; seed++) {
     const { checkers } = await runTest(claimPlan(target, claim, seed), { store: null, judging: { only: checker } });

@@ -31,7 +31,7 @@ describe.skipIf(withoutPostgres)(withoutPostgres ?? 'with PostgreSQL', () => {
 });
 
 testGeneratedParts([
-  ['README.md', ['Stale read', '<- impossible']],
+  ['README.md', ['Stale read', 'Cause']],
   ['docs/faults.md', ['Faults        partition', 'isolate-leader, kill-leader']],
   ['docs/zones.md', ['Zone p50']],
   ['docs/test-a-service.md', ['request: GET /kv/{{key}}', 'Stale read']],
@@ -50,8 +50,8 @@ testGeneratedParts([
 // These pages repeat the failing run of README.md, which the merge check compares.
 testGeneratedParts(
   [
-    ['docs/reading-a-failure.md', ['read -> 4', '9*', 'n2 answers null']],
-    ['docs/runs.md', ['Reproduction    before  after', 'Not tried']],
+    ['docs/reading-a-failure.md', ['read -> null', '7*', 'n2 answers null']],
+    ['docs/runs.md', ['After         2 operations', 'Not tried']],
   ],
   ONLY_IN_FULL_RUN,
 );
