@@ -84,7 +84,8 @@ test('rare kinds are hit, too, and each crash ends after its own time', async ()
   for (const kind of kinds) expect(kinds.filter((one) => one === kind).length).toBeLessThan(kinds.length / 3);
   const ends = crashes.map(({ time, decision }) => time + Math.round(Number(decision.downMs) * 1e6));
   const healedNs = history.find(({ f }) => f === 'heal-all')?.time ?? 0;
-  expect(toldFaults(history).map(({ toNs }) => toNs)).toEqual(ends.map((ns) => Math.min(ns, healedNs)));
+  const beforeProbe = toldFaults(history).slice(0, crashes.length);
+  expect(beforeProbe.map(({ toNs }) => toNs)).toEqual(ends.map((ns) => Math.min(ns, healedNs)));
 });
 
 test('a scripted crash stays at its event if that moves, and is a misfit if the event is gone', async () => {

@@ -58,7 +58,7 @@ describe('harness bugs', () => {
   test('gives a bug without options the runs of a campaign', async () => {
     // Only the variant of this target has a single node, so the default options never show the bug.
     const alone = IDS_TARGET.replace('random, clock }', 'random, clock, peers }');
-    sandbox.write('alone.mjs', alone.replace("bug === 'throws'", "bug === 'throws' && peers.length === 1"));
+    sandbox.write('alone.mjs', alone.replace("bug === 'throws'", "bug === 'throws' && peers.length === 0"));
     const { code, result } = await sandbox.json<Hunt>('bugs ./alone.mjs --bug throws --max-runs 3 --jobs 1');
     expect([code, result.bugs]).toMatchObject([0, [{ found: true, seed: number }]]);
     expect((await sandbox.run(result.bugs[0]?.replay?.replace('npx harness ', '') ?? '')).code).toBe(1);
