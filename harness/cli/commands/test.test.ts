@@ -47,6 +47,7 @@ describe('harness test', () => {
       tested: expect.objectContaining({
         faults: {
           partition: expect.objectContaining({ effects: { 'messages dropped': result.nemesis.partition?.bites } }),
+          'pause:bystanders': expect.objectContaining({ times: 2 }),
         },
         served: expect.objectContaining({ loadMs: expect.closeTo(5_000, -2), invoked: number }),
         notTried: ['pause', 'kill', 'clock', 'packet', 'disk', 'operator'],
