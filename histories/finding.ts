@@ -30,6 +30,8 @@ export type Finding = {
   readonly extent?: Extent;
   /** The kind of a standstill, if the states of the nodes show it: `no-leader`, `no-commit`, `replica-behind` or `request-hangs`. */
   readonly standstill?: string;
+  /** For `replica-behind`: the replicas that never catch up. */
+  readonly behind?: readonly string[];
   /** For a race of requests: its identity, which is the same in each run that has this race. */
   readonly race?: string;
   /** The other distinct races of the run. */
@@ -174,7 +176,7 @@ export function isFinding(value: unknown): value is Finding {
   const { kind, headline, details, operations, nodes, timeNs, facts, tried = [], dependencies = [] } = value;
   return (
     [kind, headline].every(isText) &&
-    [details, nodes].every((list) => isListOf(list, isText)) &&
+    [details, nodes, value.behind ?? []].every((list) => isListOf(list, isText)) &&
     isListOf(operations, isOperation) &&
     isOptionalNumber(timeNs) &&
     isFields(facts) &&

@@ -100,4 +100,5 @@ export const nodesIn = (records: readonly { readonly node?: string | undefined }
 export interface Standstill {
   readonly kind: 'no-leader' | 'no-commit' | 'replica-behind' | 'request-hangs';
   readonly sentence: string;
+  readonly behind?: readonly string[];
 }

@@ -3,6 +3,7 @@
  * stored files. Each step down adds a note that says why.
  */
 import { type OpenedRun, planFile } from '../../histories/index.ts';
+import { nodesIn } from '../../histories/states.ts';
 import { UserError, warnIfRefused } from '../core/errors.ts';
 import type { JsonObject } from '../core/json.ts';
 import { changesSince } from '../core/versions.ts';
@@ -45,7 +46,7 @@ export async function nodeListOfRun(opened: OpenedRun, request: NodeRequest): Pr
       if (!(error instanceof UserError)) throw error;
       notes.push(`The ${subject === original ? 'original' : 'shrunk'} run cannot be repeated: ${error.message}.`);
     });
-    if (activity) return checkedList(activity, request, notes);
+    if (activity) return checkedList(activity, request, notes, run);
   }
   return checkedList(storedActivity(run, told, readRecords(run), request.node), request, notes);
 }
@@ -124,15 +125,23 @@ function wantedBy({ node, fromNs, toNs }: ListRequest): Wanted {
     : { ...wanted, mostEvents: MOST_EVENTS.last };
 }
 
-function checkedList(activity: Activity, request: ListRequest, reasons: readonly string[]): NodeList {
+function checkedList(
+  activity: Activity,
+  request: ListRequest,
+  reasons: readonly string[],
+  original?: OpenedRun,
+): NodeList {
   const [{ of, nodes, endNs, toNs }, { node, fromNs }] = [activity, request];
-  const other = of === 'shrunk' ? '; --original shows the run before shrinking' : '';
+  const other = (): string =>
+    of === 'shrunk' && original && nodesIn(readRecords(original).states).includes(node)
+      ? '; --original shows the run before shrinking'
+      : '';
   if (!nodes.includes(node))
     throw new UserError(
-      `--node names the unknown node ${node}: the ${of} run has ${nodes.join(', ') || 'none'}${other}`,
+      `--node names the unknown node ${node}: the ${of} run has ${nodes.join(', ') || 'none'}${other()}`,
     );
   if (fromNs !== undefined && fromNs > endNs)
-    throw new UserError(`--from is after the end of the ${of} run, at ${instant(endNs)}${other}`);
+    throw new UserError(`--from is after the end of the ${of} run, at ${instant(endNs)}${other()}`);
   const isCut = fromNs !== undefined && toNs < endOf(request, activity);
   const cut = isCut ? [`The span has too many steps, so the list ends at ${instant(toNs)}.`] : [];
   return listOf({ ...activity, notes: [...new Set(reasons), ...activity.notes, ...cut] }, request);

@@ -36,7 +36,7 @@ import { causeOfStory, storeCause } from './cause/stored-cause.ts';
 import { episodesCause } from './failed-episodes.ts';
 import { type FirstReplay, firstReplay, isBackend, modulesIn, modulesOfStart, untilViolation } from './first-replay.ts';
 import { storedFailure } from './stored-failure.ts';
-import { storyOf } from './story.ts';
+import { shellPath, storyOf } from './story.ts';
 
 export interface SearchContext {
   /** Ends the search early. */
@@ -139,7 +139,7 @@ export async function searchCause(search: CauseSearch, context: SearchContext): 
   const why = improves
     ? 'shrinking has not finished'
     : `each run starts the system again, with ${count(modules, 'modules')}`;
-  const doubt = `the steps are from a run that was not shrunk, because ${why}. Go on: ${shrinkCommand(search)}`;
+  const doubt = `the steps are from a run that was not shrunk,\nbecause ${why}.\n${goOnText(search)}`;
   return { shrunk, cause, doubt: isNeeded && !known && context.signal?.aborted !== true ? doubt : undefined };
 }
 
@@ -199,7 +199,7 @@ function storeUnshrunk(
 }
 
 async function shrunkCause(search: LaterSearch, context: SearchContext): Promise<FoundCause> {
-  const { known, first, target, timeLimitMs, goOn = `Go on: ${shrinkCommand(search)}` } = search;
+  const { known, first, target, timeLimitMs, goOn = goOnText(search) } = search;
   const within = (share: number) =>
     timeLimitMs === undefined ? context.signal : withTimeLimit(share * timeLimitMs, context.signal);
   const [shrinking, proving] = [within(SHRINKING_SHARE), within(1)];
@@ -218,7 +218,7 @@ async function shrunkCause(search: LaterSearch, context: SearchContext): Promise
   const warning = unfinishedWarning(eventCount(plan), shrunk ?? { cutShort: false, interrupted: isLate });
   const end = shrunk?.interrupted ? 'was interrupted' : 'used up its effort';
   const why = isLate ? `ended at its time limit of ${duration(timeLimitMs ?? 0)}` : end;
-  return { shrunk, cause, doubt: warning && `${warning} Shrinking ${why}. ${goOn}` };
+  return { shrunk, cause, doubt: warning && `${warning}\nShrinking ${why}. ${goOn}` };
 }
 
 function wholeRun(search: CauseSearch): ReproductionPlan | undefined {
@@ -250,8 +250,15 @@ async function causeOfSmallest(
   return first === undefined ? unprovenCause(traced, trying) : toldFrom(traced).cause;
 }
 
+const checkerFlag = (checker: string | undefined): string =>
+  checker === undefined ? '' : ` --checker ${shellWord(checker)}`;
+
 export const shrinkCommand = ({ run, checker }: Pick<FailedRun, 'run' | 'checker'>): string =>
-  `npx harness shrink ${shellWord(run.path)}${checker === undefined ? '' : ` --checker ${shellWord(checker)}`}`;
+  `npx harness shrink ${shellWord(run.path)}${checkerFlag(checker)}`;
+
+/** The path has its own line, so that the command fits the screen and can still be copied. */
+const goOnText = ({ run, checker }: Pick<FailedRun, 'run' | 'checker'>): string =>
+  `Go on: npx harness shrink \\\n  ${shellPath(run.path)}${checkerFlag(checker)}`;
 
 /** Undefined if shrinking has finished, or has left so little that more of it would hardly change the steps. */
 export function unfinishedWarning(

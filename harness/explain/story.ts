@@ -56,7 +56,12 @@ export function storyOf(run: OpenedRun, { checker }: StoryOptions = {}): Story {
   // The state at the end says nothing about another violation, such as a stale read.
   const isAboutProgress = chosen?.valid === 'unknown' || chosen?.checker === 'liveness';
   const stall = isAboutProgress && isStalled(results) ? stallOf(records, results.nodes) : undefined;
-  const told = { ...explanation, verdict: chosen?.valid ?? verdict, checker: chosen?.checker };
+  const told = {
+    ...explanation,
+    verdict: chosen?.valid ?? verdict,
+    checker: chosen?.checker,
+    behind: chosen?.finding?.behind,
+  };
   return {
     verdict,
     headline: explanation.headline,

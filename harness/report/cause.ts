@@ -85,10 +85,12 @@ export function stepParts(cause: Cause, canvas: Canvas): Parts {
 /** In characters. */
 const LONGEST_STEP = 200;
 
-/** Leaves out the background first, and the violation last. Otherwise the earliest steps go first. */
+/** Leaves out the background first, then steps without a star, and the violation last. Otherwise the earliest steps go first. */
 function stepsPart({ steps }: Cause, advice: string, canvas: Canvas): Part {
   const background = steps.filter(({ isBackground }) => isBackground);
-  const order = [...new Set([...background, ...steps.filter(({ isViolation }) => !isViolation), ...steps])];
+  const isMarked = steps.some(({ isViolation }) => isViolation);
+  const others = isMarked ? steps.filter(({ isViolation }) => !isViolation) : steps.slice(0, -1);
+  const order = [...new Set([...background, ...others.filter(({ isNeeded }) => !isNeeded), ...others, ...steps])];
   const draw = (cut: number, length: number): string => {
     const shown = new Set(order.slice(cut));
     const rows = steps.flatMap((step, at) => (shown.has(step) ? [stepRow(step, at, cutTo(length, step.text))] : []));

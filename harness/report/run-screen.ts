@@ -28,7 +28,7 @@ import {
   reminder,
   shortRunsLine,
 } from './summary.ts';
-import { standstillText } from './terminal/activity.ts';
+import { standstillForms } from './terminal/activity.ts';
 import {
   episodeParts,
   episodeWarnings,
@@ -69,7 +69,7 @@ export function runParts(result: TestResult, options: RunScreen, canvas: Canvas)
   ];
   return [
     ...(cause === undefined ? problemParts(result, canvas) : stepParts(cause, canvas)),
-    standstill && textPart(RANK.untested, standstillText(standstill, canvas, { isShort: true }), canvas, 3),
+    standstill && { rank: RANK.untested, forms: standstillForms(standstill, canvas) },
     valid === true ? undefined : '',
     warningPart(warnings, canvas),
     ...(valid === false ? failureParts(result, cause, canvas) : coverageParts(result, canvas)),

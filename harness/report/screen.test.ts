@@ -62,6 +62,14 @@ test('the background is left out before an earlier restart, and untold events ar
   expect(text).toMatch(/of 21 not shown.*n1 restarts.*also needs 2 more/s);
 });
 
+test('a needed step outlasts later steps that are not needed', () => {
+  const later = many(20, 'event').map((text) => ({ text, timeMs: 1 }));
+  const steps = [{ text: 'Client 4 writes.', timeMs: 0, isNeeded: true as const }, ...later];
+  const picture = { nodes: [], endNs: 1, states: [], faults: [], messages: [], contacts: [] };
+  const text = screenOf({}, { cause: 'n1 forgets.', symptom: 'A write is lost.', steps, picture });
+  expect(text).toMatch(/of 21 not shown.*Client 4 writes.*event 19 /s);
+});
+
 test('a long outage is a warning unless short runs made up for it', () => {
   const weak = { ...tested, warning: 'mostly-outage' } as const;
   const short = { ...served, loadMs: 7_000, outageMs: 1_000 };

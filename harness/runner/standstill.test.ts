@@ -25,6 +25,7 @@ test.each<[string | undefined, object, (second: number) => Partial<NodeStatus>[]
   const states = new RecentStates({ nodes, status });
   for (; second < 5; second++) states.sample();
   expect(states.standstill(options)?.kind).toBe(kind);
+  expect(states.standstill(options)?.behind).toEqual(kind === 'replica-behind' ? ['n2'] : undefined);
 });
 
 test.each([

@@ -59,7 +59,7 @@ export class RecentStates {
     // If no follower of a whole cluster gets entries, that points at the leader.
     if (behind.length > 0 && (servesSome || out.length > 0 || behind.length < followers.length)) {
       const sentence = `A replica never catches up: the log of ${joinNames(behind)} stays behind that of the leader ${leader}.`;
-      return { kind: 'replica-behind', sentence };
+      return { kind: 'replica-behind', sentence, behind };
     }
     return servesSome
       ? { kind: 'request-hangs', sentence: `A request never ends, although ${leader} leads and others succeed.` }
@@ -75,6 +75,11 @@ export function withStandstill<T extends Verdict>(verdict: T, standstill: Stands
   return {
     ...verdict,
     because: headline + because.slice(finding.headline.length),
-    finding: { ...finding, headline, standstill: standstill.kind },
+    finding: {
+      ...finding,
+      headline,
+      standstill: standstill.kind,
+      ...(standstill.behind && { behind: standstill.behind }),
+    },
   };
 }

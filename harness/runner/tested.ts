@@ -180,12 +180,13 @@ export function isMadeUpFor({ warning, served, trials }: Tested, others: readonl
 const NO_FAULTS: InjectedFaults = { times: 0, effects: {}, powerFailures: 0, powerFailuresWithLoss: 0, writesLost: 0 };
 
 /** A reproduction may have other nemeses than its plan. Those of reactions and trials are listed only if they were used. */
-function injectedFaults(history: readonly Op[], { nemeses }: Test): Tested['faults'] {
+function injectedFaults(history: readonly Op[], { nemeses, plan }: Test): Tested['faults'] {
   const units = new Map(
     withSteps([...nemeses, probePause()]).map((one) => [one.name, one.bitesBesidePower ?? one.bites]),
   );
   const planned = nemeses.flatMap((one) => (one.scenario?.without ? [] : [...(one.scenario?.steps ?? []), one]));
   const faults = new Map(planned.map(({ name }) => [name, NO_FAULTS]));
+  const active = new Set<string>();
   for (const event of outcomesIn(history)) {
     const [{ nemesis }, { bites, effects, detail }, begins] = [event, event.outcome, beginsFault(event)];
     if (event.phase === 'heal' && units.has(nemesis) && !faults.has(nemesis)) continue;
@@ -193,8 +194,12 @@ function injectedFaults(history: readonly Op[], { nemeses }: Test): Tested['faul
     // A power failure at the start of a fault counts its nodes as bites. One at the end follows failed syncs.
     const isPowerFailure = (writesLost ?? bytesLost) !== undefined && (bites > 0 || !begins);
     const unit = units.get(nemesis) ?? 'effects';
+    // Shrinking can remove the start of a fault. Its first change then begins it.
+    const isFirstChange = plan.reproduction !== undefined && event.phase === 'change' && !active.has(nemesis);
+    if (event.phase === 'stop' || event.phase === 'heal') active.delete(nemesis);
+    else active.add(nemesis);
     const one: InjectedFaults = {
-      times: event.phase === 'heal' ? (rounds ?? 0) : Number(begins),
+      times: event.phase === 'heal' ? (rounds ?? 0) : Number(begins || isFirstChange),
       effects: (isPowerFailure && begins) || bites === 0 ? effects : { [unit]: bites, ...effects },
       powerFailures: Number(isPowerFailure),
       powerFailuresWithLoss: Number((writesLost ?? 0) > 0 || (bytesLost ?? 0) > 0),

@@ -290,13 +290,14 @@ async function unavailableEnvironments({ entries }: Campaign): Promise<[env: str
   return probes.flatMap(({ name, probe }): [string, string][] => (probe.ok ? [] : [[name, probe.reason]]));
 }
 
-function progressOf({ campaign: plan, records }: Journal, { io, isJson, warn }: Session): CampaignProgress {
+function progressOf({ campaign: plan, records }: Journal, { io, isJson, warn, width }: Session): CampaignProgress {
   return new CampaignProgress({
     campaign: plan,
     records,
     situations: totalsOf(plan, []).coverage.all,
     bar: io.bar,
     isQuiet: isJson,
+    width,
     line: warn,
   });
 }

@@ -147,7 +147,7 @@ function nodeStepOf(
     : typeof culprit?.process === 'string'
       ? culprit.process
       : culprit?.node;
-  const node = named ?? standstill?.nodes[0]?.node;
+  const node = standstill?.behind?.[0] ?? named ?? standstill?.nodes[0]?.node;
   if (node === undefined) return undefined;
   const flags = `--node ${shellWord(node)}${checker === undefined ? '' : ` --checker ${shellWord(checker)}`}`;
   return { what: `List what ${node} saw and did`, command: `npx harness inspect ${shellPath(path)} ${flags}` };

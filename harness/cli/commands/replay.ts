@@ -48,6 +48,7 @@ import { printRun } from '../print-result.ts';
 import { Progress, runProgress } from '../progress.ts';
 
 const MAX_RUNS = 10_000;
+const SEARCHING = 'the exact schedule did not reproduce it; searching near it (--exact skips this)';
 
 export const replay: Command = {
   name: 'replay',
@@ -207,12 +208,17 @@ async function runAgain(
   };
   return guardedRun({ plan, ...options }, async () => {
     if (reproduction !== undefined) {
-      const onSearch = ({ runs: tried, spent }: { runs: number; spent: number }): void =>
+      let isSilent = session.io.bar === undefined && !session.isJson;
+      const onSearch = ({ runs: tried, spent }: { runs: number; spent: number }): void => {
+        // Without a terminal there is no progress bar, and no prompt that needs the last row.
+        if (isSilent) session.io.stderr.write(`${SEARCHING}\n`);
+        isSilent = false;
         progress.update(
           tried === 0 ? 'trying all orders of its statements' : `searching near it: ${number(tried)} runs`,
           spent,
           1,
         );
+      };
       const { failure } = reproduction;
       return replayAndStore({ plan, failure }, { ...options, target, isExact, onSearch, onRun: onRepeated });
     }

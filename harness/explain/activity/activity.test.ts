@@ -104,3 +104,23 @@ test('a cluster may also send nothing', () => {
   const [{ lines }] = standstillSections({ of: 'original', atNs: END_NS, nodes: [], loop: loopIn(activityOf()) });
   expect(lines).toEqual(['Nothing is sent for 6.7 s.']);
 });
+
+test('the short form begins with the replica that is behind, and ends with clients and paused nodes', () => {
+  const sends = (ms: number, from: string, peer: string, name: string) =>
+    times(100, (at) => step(100 * at + ms, from, { kind: 'out', peer, name }));
+  const activity = activityOf(
+    sends(0, 'n2', 'c1', 'refuse'),
+    sends(1, 'n2', 'n1', 'snapshot'),
+    sends(2, 'n3', 'n2', 'appended'),
+    sends(3, 'n2', 'n4', 'snapshot'),
+    sends(4, 'n4', 'n2', 'busy'),
+  );
+  const names = ['n1', 'n2', 'n3', 'n4'];
+  const nodes = names.map((node) => ({ node, status: { role: 'up', paused: node === 'n1', id: node } }));
+  const loop = loopIn({ ...activity, nodes: names });
+  const sections = standstillSections({ of: 'shrunk', atNs: END_NS, nodes, loop, behind: ['n4'] }, true);
+  expect(sections.map(({ lines }) => lines.map((line) => line.split(':')[0]))).toEqual([
+    ['n2 -> n4', 'n4 -> n2', 'n3 -> n2', 'n1 sends nothing.', 'n2 -> clients', 'n2 -> n1'],
+    ['n4', 'n2', 'n3', 'n1'],
+  ]);
+});

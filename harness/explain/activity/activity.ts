@@ -77,6 +77,10 @@ export type Loss = 'cut' | 'loss' | 'nobody';
 /** A cluster that makes no progress: what it repeats, and the state in which it does so. */
 export interface Standstill {
   readonly of: Activity['of'];
+  /** The stored run replays a reproduction, so the reader does not know it as the original. */
+  readonly isReproduction?: true;
+  /** The replicas that never catch up, by the finding of the same run. */
+  readonly behind?: readonly string[];
   /** The time of the statuses. */
   readonly atNs: number;
   readonly nodes: readonly { readonly node: string; readonly status: JsonObject }[];

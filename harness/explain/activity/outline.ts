@@ -9,7 +9,9 @@ import type { Story } from '../story-data.ts';
 import { type Activity, type ActivityStep, type Entry, inOrder } from './activity.ts';
 import { plainData } from './contents.ts';
 
-export type Told = Pick<Story, 'verdict' | 'checker' | 'headline' | 'witness'>;
+export type Told = Pick<Story, 'verdict' | 'checker' | 'headline' | 'witness'> & {
+  readonly behind?: readonly string[] | undefined;
+};
 
 /** See `Activity.focusNs`. */
 export function focusOf({ verdict, witness }: Told, endNs: number): number | undefined {
@@ -21,15 +23,29 @@ export function focusOf({ verdict, witness }: Told, endNs: number): number | und
   return times.length === 0 ? endNs : Math.max(...times);
 }
 
-export function faultSteps(history: readonly Op[], nodes: readonly string[]): readonly ActivityStep[] {
+/** Adds the faults to the steps of the nodes. If a node is killed and restarted at one instant, it goes down in between. */
+export function withFaults(
+  own: readonly ActivityStep[],
+  history: readonly Op[],
+  nodes: readonly string[],
+): readonly ActivityStep[] {
   const faults = toldFaults(history, nodes).filter(({ isVoid }) => !isVoid);
   const byStart = groupedBy(faults, ({ fromNs }) => fromNs);
   const step = (timeNs: number, text: string | undefined): ActivityStep[] =>
     text === undefined || !Number.isFinite(timeNs) ? [] : [{ timeNs, entries: [{ kind: 'fault', text }] }];
-  return faults.flatMap((fault) => [
-    ...step(fault.fromNs, fault.text),
-    ...step(fault.toNs, endText(fault, byStart.get(fault.toNs) ?? [])),
-  ]);
+  const lastDowns = new Map(own.filter(({ entries }) => entries[0]?.kind === 'down').map((one) => [one.timeNs, one]));
+  const endsAfter = new Map<ActivityStep, readonly ActivityStep[]>();
+  const first: ActivityStep[] = [];
+  for (const fault of faults) {
+    const end = step(fault.toNs, endText(fault, byStart.get(fault.toNs) ?? []));
+    const down = fault.fromNs === fault.toNs ? lastDowns.get(fault.toNs) : undefined;
+    first.push(...step(fault.fromNs, fault.text), ...(down ? [] : end));
+    if (down) endsAfter.set(down, [...(endsAfter.get(down) ?? []), ...end]);
+  }
+  return inOrder(
+    first,
+    own.flatMap((one) => [one, ...(endsAfter.get(one) ?? [])]),
+  );
 }
 
 export const violationSteps = ({ verdict, headline }: Told, timeNs: number | undefined): readonly ActivityStep[] =>
@@ -58,7 +74,7 @@ export function outlineOf(told: Told, history: readonly Op[], states: readonly S
   const focusNs = focusOf(told, endNs);
   // The harness stops every node at the end.
   const changes = stateSteps(states.filter(({ time, up }) => time < endNs || up));
-  const steps = inOrder(faultSteps(history, nodes), changes, violationSteps(told, focusNs));
+  const steps = inOrder(withFaults(changes, history, nodes), violationSteps(told, focusNs));
   return { of: 'original', source: 'store', nodes, steps, fromNs: 0, toNs: endNs, endNs, focusNs, notes: [] };
 }
 

@@ -19,7 +19,7 @@ import { instant } from '../telling.ts';
 import { type Activity, inOrder } from './activity.ts';
 import type { Replayed } from './kept.ts';
 import { isStandstill, standstillIn } from './loop.ts';
-import { faultSteps, focusOf, type Told, violationSteps } from './outline.ts';
+import { focusOf, type Told, violationSteps, withFaults } from './outline.ts';
 import { ActivityRecorder, type Wanted } from './recorder.ts';
 import { replayedSteps } from './replayed-steps.ts';
 import { SERVICE_NOTE } from './services.ts';
@@ -89,7 +89,7 @@ export const replayFailing = (replay: Replay): Promise<Replayed> =>
     if (verdict === undefined || result.reproduction?.failed === false)
       throw new UserError('it no longer fails in the same way');
     const { headline, witness } = explainViolation({}, verdict, { history, states: recorder.states });
-    const told = { verdict: false, checker: verdict.checker, headline, witness };
+    const told = { verdict: false, checker: verdict.checker, headline, witness, behind: verdict.finding?.behind };
     return resultOf(replay, { of: failure ? 'shrunk' : 'original', recorder, history, told });
   });
 
@@ -107,13 +107,16 @@ function resultOf(replay: Replay, { of, recorder, history, told }: Recording): R
   if (replay.wanted === undefined)
     recorder.keepLast(EVENTS_BEFORE_VIOLATION, Math.min(recorder.toNs, (focusNs ?? endNs) + AFTER_VIOLATION_NS));
   const own = replayedSteps(recorder, program, told);
-  const steps = inOrder(faultSteps(history, nodes), own, violationSteps(told, focusNs));
+  const steps = inOrder(withFaults(own, history, nodes), violationSteps(told, focusNs));
   const isUndecoded = own.some(({ entries }) => entries.some(({ kind, fields }) => kind === 'in' && !fields));
   const advice = 'Messages that are no JSON have fields only if decodeMessage of the target reads them.';
   const notes = program.kind === 'service' ? [SERVICE_NOTE] : isUndecoded ? [advice] : [];
   const [fromNs, toNs] = [recorder.fromNs, Math.min(recorder.toNs, endNs)];
   const activity: Activity = { of, source: 'replay', nodes, steps, fromNs, toNs, endNs, focusNs, notes };
   return isStandstill(told) && !replay.wanted
-    ? { activity, standstill: standstillIn(activity, recorder.states) }
+    ? {
+        activity,
+        standstill: { ...standstillIn(activity, recorder.states), ...(told.behind && { behind: told.behind }) },
+      }
     : { activity };
 }

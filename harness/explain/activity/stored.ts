@@ -56,9 +56,17 @@ export function storedActivity(run: OpenedRun, told: Told, records: RunRecords, 
 const MESSAGES_BEFORE_STANDSTILL = 10_000;
 
 /** That of the kept replay. Without one, the statuses are those at the end of the run. */
-export function storedStandstill(run: OpenedRun, told: Told, { history, states = [] }: RunRecords): Standstill {
+export function storedStandstill(run: OpenedRun, told: Told, records: RunRecords): Standstill {
   const kept = keptPart(toldSubject(run, told.checker), 'standstill');
-  if (kept !== undefined) return kept;
+  if (kept?.of === 'shrunk') return kept;
+  return {
+    ...(kept ?? recordedStandstill(run, told, records)),
+    ...(told.behind && { behind: told.behind }),
+    ...(run.plan.reproduction !== undefined && { isReproduction: true }),
+  };
+}
+
+function recordedStandstill(run: OpenedRun, told: Told, { history, states = [] }: RunRecords): Standstill {
   const outline = outlineOf(told, history, states);
   const nodes = statusesAtEnd(states, objectOf(run.results).nodes);
   const standstill = { of: outline.of, atNs: outline.endNs, nodes };

@@ -62,7 +62,7 @@ function labelOf({ kind, peer }: Entry): string {
   return `${kind === 'in' ? 'from' : kind === 'out' ? 'to' : kind} ${peer}`;
 }
 
-const LOSSES = { cut: 'lost in a partition', loss: 'lost', nobody: 'lost: receiver is down' } as const;
+const LOSSES = { cut: 'lost in a partition', loss: 'lost', nobody: 'receiver is down or paused' } as const;
 
 function markOf({ copy, isLate, isOvertaken, sentNs = 0, lost }: Entry): string {
   if (lost !== undefined) return `[${LOSSES[lost]}]`;
@@ -116,34 +116,59 @@ export interface Section {
   readonly lines: readonly string[];
 }
 
-/** `isShort`: one line for each name of a message, and one for all nodes with the same status. */
-export function standstillSections({ of, atNs, nodes, loop }: Standstill, isShort = false): [Section, Section] {
-  const alike = groupedBy(nodes, ({ node, status }) => (isShort ? statusText(status) : node));
+/** `isShort`: one line for each name of a message, the most telling first, and one for all nodes with the same status. */
+export function standstillSections(standstill: Standstill, isShort = false): [Section, Section] {
+  const { of, isReproduction, atNs, nodes, loop } = standstill;
+  const placeOf = (node: string): number => placeIn(standstill, [node]);
+  const sorted = nodes.toSorted((a, b) => placeOf(a.node) - placeOf(b.node));
+  const alike = groupedBy(sorted, ({ node, status }) => (isShort ? statusText(status) : node));
   const statuses = [...alike.values()].map(
     (all) => `${oneLine(all.map(({ node }) => node).join())}: ${statusText(all[0]?.status ?? {})}`,
   );
   const span = loop === undefined ? '' : ` from ${instant(loop.fromNs)} to ${instant(loop.toNs)}`;
   return [
     {
-      heading: `What repeats${span} ${loop ? 'of' : 'in'} the ${of} run`,
-      lines: loop ? loopLines(loop, isShort).map(oneLine) : ['Unknown: the messages of that time were not recorded.'],
+      heading: `What repeats${span} ${loop ? 'of' : 'in'} the ${isReproduction ? 'replayed' : of} run`,
+      lines: loop
+        ? loopLines(loop, standstill, isShort).map(oneLine)
+        : ['Unknown: the messages of that time were not recorded.'],
     },
     { heading: `Nodes at ${instant(atNs)}`, lines: statuses },
   ];
 }
 
+const PLACE = { behind: 0, running: 1, outside: 2 } as const;
+
+/** Where a line about these hosts stands. Clients are outside, and so are nodes that are down or paused. */
+function placeIn({ nodes, behind = [] }: Standstill, hosts: readonly string[]): number {
+  const runs = (host: string): boolean =>
+    nodes.some(({ node, status }) => node === host && status.paused !== true && status.role !== 'down');
+  if (!hosts.every(runs)) return PLACE.outside;
+  return hosts.some((host) => behind.includes(host)) ? PLACE.behind : PLACE.running;
+}
+
 function loopLines(
   { source, fromNs, toNs, messages, others, silent, lastOthers }: Loop,
+  standstill: Standstill,
   isShort: boolean,
 ): readonly string[] {
   const last = lastOthers.map(({ from, name = 'a message', timeNs }) => `${from} sent ${name} at ${instant(timeNs)}`);
   const before = isShort || last.length === 0 ? [] : [`The last messages outside of this: ${last.join(', ')}.`];
   if (messages.length + others === 0) return [`Nothing is sent for ${duration(nsToMs(toNs - fromNs))}.`, ...before];
-  const groups = groupedBy(messages, (one) => (isShort ? one.name : `${one.from} ${one.lost} ${entryText(one, true)}`));
+  const placeOf = ({ from, to, lost }: LoopMessage): number =>
+    lost === 'cut' ? PLACE.outside : placeIn(standstill, [from, to]);
+  const groups = groupedBy(messages, (one) =>
+    isShort ? `${placeOf(one)} ${one.name}` : `${one.from} ${one.lost} ${entryText(one, true)}`,
+  );
+  const lines = [...groups.values()].map((all) => ({ text: loopLine(all), place: Math.min(...all.map(placeOf)) }));
+  if (silent.length > 0) {
+    const text = `${joinNames(silent)} ${silent.length === 1 ? 'sends' : 'send'} nothing.`;
+    lines.unshift({ text, place: Math.min(...silent.map((node) => placeIn(standstill, [node]))) });
+  }
+  if (isShort) lines.sort((a, b) => a.place - b.place);
   const isOthersTold = others > 0 && (!isShort || messages.length === 0);
   return [
-    ...(silent.length > 0 ? [`${joinNames(silent)} ${silent.length === 1 ? 'sends' : 'send'} nothing.`] : []),
-    ...[...groups.values()].map(loopLine),
+    ...lines.map(({ text }) => text),
     ...(isOthersTold ? [`${count(others, 'messages')} of kinds that do not repeat.`] : []),
     ...before,
     ...(source === 'store' && !isShort ? ['This is from the stored messages, which may lack their fields.'] : []),

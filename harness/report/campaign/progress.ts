@@ -13,6 +13,7 @@ import type { RunRecord } from '../../campaign/record.ts';
 import { failuresIn } from '../../campaign/totals.ts';
 import { count, duration, number, printable } from '../../core/wording.ts';
 import { replayLine } from '../../plan/replay-line.ts';
+import { commandLine, paragraph } from '../layout.ts';
 
 interface ProgressOptions {
   readonly campaign: Campaign;
@@ -21,6 +22,7 @@ interface ProgressOptions {
   readonly situations: number;
   readonly bar: NodeJS.WritableStream | undefined;
   readonly isQuiet: boolean;
+  readonly width: number;
   line(text: string): void;
 }
 
@@ -77,11 +79,10 @@ export class CampaignProgress {
     if (this.#options.isQuiet) return;
     const what =
       known === undefined ? `a new bug of ${plan.target}` : `the ${isAccepted ? 'accepted' : 'known'} ${known.name}`;
-    const lines = [
-      `found ${what}: ${failure.because.split('\n')[0]}`,
-      ...(isAccepted ? [] : [`  ${run ?? replayLine(plan)}`]),
-    ];
-    for (const line of lines.map(printable)) {
+    const { width } = this.#options;
+    const where = run ? `  ${printable(run)}` : commandLine(printable(replayLine(plan)), width, 2);
+    const headline = paragraph(printable(`found ${what}: ${failure.because.split('\n')[0]}`), width);
+    for (const line of isAccepted ? [headline] : [headline, where]) {
       if (this.#multi === undefined) this.#options.line(line);
       else this.#multi.log(`${line}\n`);
     }

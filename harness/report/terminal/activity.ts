@@ -1,27 +1,62 @@
 /** Lays out the list of one node, and the loop of a standstill, for the terminal. Their words are those of the page. */
 import type { Standstill } from '../../explain/activity/activity.ts';
 import type { NodeList } from '../../explain/activity/list.ts';
-import { type Line, linesOf, listSentences, listTitle, standstillSections } from '../../explain/activity/words.ts';
+import {
+  type Line,
+  linesOf,
+  listSentences,
+  listTitle,
+  type Section,
+  standstillSections,
+} from '../../explain/activity/words.ts';
 import { type Canvas, paragraph } from '../layout.ts';
 
-const SHORT_LINES = 12;
-const SHORT_NODE_LINES = 5;
+/** The rows below the two headings. The loop also gets those of the first five that the statuses leave. */
+type Rows = readonly [loop: number, statuses: number];
 
-/** `isShort`: at most twelve lines, each cut at the width. */
-export function standstillText(standstill: Standstill, { style, width }: Canvas, { isShort = false } = {}): string {
-  const [loop, nodes] = standstillSections(standstill, isShort);
-  const block = (heading: string, lines: readonly string[]) =>
-    lines.length === 0 ? [] : [style.bold(heading), ...lines];
-  const whole = (lines: readonly string[]) =>
-    lines.flatMap((line) => wrapped(line, width - 4).map((part, at) => (at === 0 ? '  ' : '    ') + part));
-  const fitted = (lines: readonly string[], most: number): readonly string[] => {
-    if (!isShort || whole(lines).length <= most) return whole(lines);
-    const shown = lines.length > most ? [...lines.slice(0, most - 1), `(${lines.length - most + 1} more)`] : lines;
-    return shown.map((line) => `  ${line.length <= width - 2 ? line : `${wrapped(line, width - 6)[0]} ...`}`);
+const SHORT_ROWS: Rows = [5, 5];
+const FEWER_ROWS: readonly Rows[] = [
+  [4, 3],
+  [2, 3],
+  [2, 2],
+  [2, 1],
+];
+
+/** `isShort`: at most twelve lines. */
+export function standstillText(standstill: Standstill, canvas: Canvas, { isShort = false } = {}): string {
+  if (isShort) return shortText(standstill, canvas, SHORT_ROWS);
+  return standstillSections(standstill)
+    .filter(({ lines }) => lines.length > 0)
+    .map(({ heading, lines }) => [canvas.style.bold(heading), ...indented(lines, canvas)].join('\n'))
+    .join('\n\n');
+}
+
+/** Ever shorter texts. The last one still has a message, its answer, and a status. */
+export const standstillForms = (standstill: Standstill, canvas: Canvas): readonly string[] =>
+  [SHORT_ROWS, ...FEWER_ROWS].map((rows) => shortText(standstill, canvas, rows));
+
+export const shortLoopWithAllStatuses = (standstill: Standstill, canvas: Canvas): string =>
+  shortText(standstill, canvas, [SHORT_ROWS[0], Number.POSITIVE_INFINITY]);
+
+const indented = (lines: readonly string[], { width }: Canvas): readonly string[] =>
+  lines.flatMap((line) => wrapped(line, width - 4).map((part, at) => (at === 0 ? '  ' : '    ') + part));
+
+/** Messages are cut at the width. A status is whole or left out, unless not even the first one fits. */
+function shortText(standstill: Standstill, canvas: Canvas, [loopRows, statusRows]: Rows): string {
+  const { style, width } = canvas;
+  const [loop, nodes] = standstillSections(standstill, true);
+  const block = ({ heading, lines }: Section, most: number, rows: number): readonly string[] => {
+    if (lines.length === 0) return [];
+    const shown = lines.slice(0, most);
+    const whole = indented(shown, canvas);
+    const cut = shown.map((line) => `  ${line.length <= width - 2 ? line : `${wrapped(line, width - 6)[0]} ...`}`);
+    const note = lines.length > most ? ` (${lines.length - most} more: --verbose)` : '';
+    return [paragraph(style.bold(heading) + note, width), ...(whole.length <= rows ? whole : cut)];
   };
-  const statuses = block(nodes.heading, fitted(nodes.lines, SHORT_NODE_LINES));
-  const messages = block(loop.heading, fitted(loop.lines, SHORT_LINES - 1 - statuses.length));
-  return [...messages, ...(isShort ? [] : ['']), ...statuses].join('\n').trimEnd();
+  const fitting = nodes.lines.filter((_, at) => indented(nodes.lines.slice(0, at + 1), canvas).length <= statusRows);
+  const statuses = block(nodes, Math.max(1, fitting.length), statusRows);
+  const rows = loopRows + Math.max(0, Math.min(statusRows, SHORT_ROWS[1]) + 1 - statuses.length);
+  return [...block(loop, rows, rows), ...statuses].join('\n');
 }
 
 const LABEL_WIDTH = 8;

@@ -9,7 +9,7 @@ import { cutLines, instant } from '../../explain/telling.ts';
 import { causeParts, causeText, isOfShrunkRun } from '../cause.ts';
 import { type Canvas, commandLine, labelledPath, paragraph, verdictWord } from '../layout.ts';
 import { leftOut, listPart, type Part, type Parts, RANK, textPart } from '../screen.ts';
-import { standstillText } from './activity.ts';
+import { shortLoopWithAllStatuses, standstillForms, standstillText } from './activity.ts';
 import { lettersOf, picture } from './picture.ts';
 
 export interface Page {
@@ -73,7 +73,7 @@ export function pageParts(
     block(RANK.detail, orderSection(story, canvas)),
     ...stallSections(story, canvas).map((text, at) =>
       at === 0 && story.standstill !== undefined
-        ? { rank: RANK.story, forms: [`\n${text}`, `\n${standstillText(story.standstill, canvas, { isShort: true })}`] }
+        ? standstillPart(story.standstill, text, canvas)
         : block(RANK.tested, text),
     ),
     block(RANK.detail, section('Around the violation', aroundLines(story, canvas), canvas)),
@@ -90,6 +90,12 @@ export function pageParts(
     label === 'Run' ? undefined : labelledPath(label, run, canvas),
     ...nextLines(nodeStep === undefined ? [] : [nodeStep], canvas),
   ];
+}
+
+function standstillPart(standstill: NonNullable<Story['standstill']>, whole: string, canvas: Canvas): Part {
+  const essential = shortLoopWithAllStatuses(standstill, canvas);
+  const forms = [whole, essential, ...standstillForms(standstill, canvas)].map((text) => `\n${text}`);
+  return { rank: RANK.story, forms, essential: `\n${essential}` };
 }
 
 /** The steps tell the faults and elections, so the list of those is left out. */
