@@ -194,6 +194,17 @@ test.each([
   expect(toStoredCampaign(correct, records, end).testedTargets).toEqual(targets);
 });
 
+test('a promise is tried if one run has checked it', async () => {
+  const { campaign, records } = await whole();
+  const clause = 'the promise majorityServes, because it had no probe';
+  const notReachedWith = (held: string[]) =>
+    totalsOf(
+      campaign,
+      records.map((one, i) => ({ ...one, entry: 0, notReached: i ? [clause] : [], held: i ? [] : held })),
+    ).notReached;
+  expect([notReachedWith([]), notReachedWith(['promise majorityServes'])]).toEqual([[clause], []]);
+});
+
 test.each([
   [(lines: string[]) => ['{"seed":1}', ...lines.slice(1)], /journal\.jsonl:1: expected the campaign/],
   [(lines: string[]) => ['', ...lines.slice(1)], /journal\.jsonl:1: expected the campaign, got nothing/],

@@ -8,6 +8,7 @@ import { traitsOf } from '../../nemesis/index.ts';
 import { isService } from '../../targets/target.ts';
 import { groupedBy } from '../core/lists.ts';
 import { targetNamed } from '../definitions/names.ts';
+import { PROMISE_CHECKERS, untriedClause } from '../runner/promises/verdict.ts';
 import { changedMeaningsIn } from '../runner/tested.ts';
 import { type TrialCounts, trialsAndWarningsIn } from '../runner/trial-counts.ts';
 import { decide } from '../runner/verdict/decide.ts';
@@ -172,11 +173,18 @@ function notReachedIn(records: readonly RunRecord[]): readonly string[] {
         String,
       ),
     ]
-      .filter(([, times]) => times.length > runs.length / 2)
+      .filter(([clause, times]) => times.length > runs.length / 2 && !isOfKeptPromise(clause, runs))
       .map(([clause]) => clause),
   );
   return [...new Set(clauses)];
 }
+
+/** Only a share of the runs has a probe, so one run that has checked a promise is enough. */
+const isOfKeptPromise = (clause: string, runs: readonly RunRecord[]): boolean =>
+  Object.keys(PROMISE_CHECKERS).some(
+    (promise) =>
+      clause.startsWith(untriedClause(promise)) && runs.some(({ held }) => held?.includes(`promise ${promise}`)),
+  );
 
 function episodesIn(records: readonly RunRecord[], field: 'episodes' | 'episodeWarnings'): readonly string[] {
   const runs = records.filter(({ episodes }) => episodes !== undefined);

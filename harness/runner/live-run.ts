@@ -41,7 +41,7 @@ import { ClusterProgress } from './progress.ts';
 import { DrawnProbe, drawsProbe } from './promises/drawn-probe.ts';
 import { probeFormerVictims } from './promises/final-probe.ts';
 import { MajorityService, obstacleToMajority } from './promises/majority.ts';
-import { PROMISE_CHECKERS, type PromiseFindings } from './promises/verdict.ts';
+import { PROMISE_CHECKERS, type PromiseFindings, untriedClause } from './promises/verdict.ts';
 import { ReadBack } from './read-back.ts';
 import { readersOf } from './readers.ts';
 import { runRecording } from './recorded-phases.ts';
@@ -347,7 +347,7 @@ export class LiveRun {
         majorityServes: obstacleToMajority(this.#test),
       });
       const { verdicts, warnings, untried } = this.#findings;
-      const unchecked = untried.map(({ promise, because }) => `the promise ${promise}, because ${because}`);
+      const unchecked = untried.map(({ promise, because }) => untriedClause(promise, because));
       const [logs, loggedErrors] = [{ ...this.#logs.verdicts(), ...verdicts }, this.#logs.errors()];
       const notReached = [...(report.notReached ?? []), ...unchecked, ...this.#unprobed];
       return this.#parts.trusted({
