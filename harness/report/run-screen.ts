@@ -124,7 +124,10 @@ function failureParts(result: TestResult, cause: Cause | undefined, canvas: Canv
     named('Undecided', 'unknown'),
     listPart(RANK.tested, 'further races', races.slice(1), canvas),
     // A part of these lines could not be pasted.
-    offer && { rank: RANK.detail, forms: [offer, leftOut('the lines that allow harmless differences are', canvas)] },
+    offer && {
+      rank: RANK.detail,
+      forms: [`${offer}\n`, leftOut('the lines that allow harmless differences are', canvas)],
+    },
     trial && labelled('Trial', `--nemesis trials:${trial} repeats it alone`, canvas),
     cause === undefined ? textPart(RANK.detail, levelLine(checkers.consistency, canvas), canvas) : undefined,
   ];

@@ -79,7 +79,7 @@ describe.skipIf(obstacle)(obstacle ?? 'without rules', () => {
     test(`${name} is valid with the printed lines in a ${ending} file`, inGate(/declined/), async () => {
       const testOf = (target: object, lines: string) =>
         `test --target ${sandbox.write(`${lines ? 'pasted' : 'first'}.${ending}`, textOf(target, lines))} --episodes ${fewer(100, 30)}`;
-      const first = await sandbox.run(testOf({ ...targetOf(name), ignore: { tables: ['stock'] } }, ''));
+      const first = await sandbox.run(`${testOf({ ...targetOf(name), ignore: { tables: ['stock'] } }, '')} --verbose`);
       const [lines = ''] = /^"?ignore"?:.*(?:\n.+)+/m.exec(first.out) ?? [];
       const { code, result } = await sandbox.json(testOf(targetOf(name), lines));
       expect([first.code, code], JSON.stringify([lines, result.tested?.episodes?.serial?.offered])).toEqual([1, 0]);
