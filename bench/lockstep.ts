@@ -25,7 +25,13 @@ import { compareSpeeds } from './lockstep/speed.ts';
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
-  options: { seeds: { type: 'string' }, seconds: { type: 'string' }, seed: { type: 'string', default: '1' }, beside: { type: 'string' }, 'beside-target': { type: 'string' } },
+  options: {
+    seeds: { type: 'string' },
+    seconds: { type: 'string' },
+    seed: { type: 'string', default: '1' },
+    beside: { type: 'string' },
+    'beside-target': { type: 'string' },
+  },
 });
 const [mode = 'speed', file = 'examples/lockstep/go/target.yaml'] = positionals;
 const ALL_FAULTS = 'partition,kill,pause,clock,disk,packet,crash,late';

@@ -58,7 +58,12 @@ await driveCampaign({
     ...sameThreadPool,
     async run(...task) {
       const { user, system } = process.cpuUsage(start);
-      const totals: Totals = { runs: runs++, steps, ms: totalProcessorMs() - startMs, harnessMs: (user + system) / 1e3 };
+      const totals: Totals = {
+        runs: runs++,
+        steps,
+        ms: totalProcessorMs() - startMs,
+        harnessMs: (user + system) / 1e3,
+      };
       process.send?.(totals);
       await once(process, 'message');
       return sameThreadPool.run(...task);

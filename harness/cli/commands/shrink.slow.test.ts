@@ -51,7 +51,9 @@ describe('harness shrink', () => {
     const [causeFile, report] = ['cause.json', 'report.html'].map((name) => file.replace('reproduction.json', name));
     const page = readFileSync(report ?? '', 'utf8');
     writeFileSync(file, text.replace(/"bug": "[\w-]+"/, '"bug": null'));
-    expect((await interruptedShrink()).out).toMatch(/interrupted before everything was tried\nWritten\s[\s\S]+Why it happened/);
+    expect((await interruptedShrink()).out).toMatch(
+      /interrupted before everything was tried\nWritten\s[\s\S]+Why it happened/,
+    );
     expect(readFileSync(file, 'utf8')).toContain('"bug": "answered-before-replication"');
     expect(JSON.parse(readFileSync(causeFile ?? '', 'utf8'))).toMatchObject({ isReplayed: true });
     expect(readFileSync(report ?? '', 'utf8') === page).toBe(false);
