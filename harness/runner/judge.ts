@@ -72,8 +72,9 @@ export async function judgeRun(
   history: readonly Op[],
   report: ClusterReport | undefined,
   signal: AbortSignal,
-  { only, thenAll, ...bounds }: CheckingOptions = {},
+  options: CheckingOptions = {},
 ): Promise<JudgedRun> {
+  const { only, thenAll, ...bounds } = options;
   const { plan, nemeses } = test;
   const breakdown = report && firstBreakdown(test, report);
   if (breakdown?.timeNs === -Infinity) return undecidedRun(history, breakdown.verdicts);
