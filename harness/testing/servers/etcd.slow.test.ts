@@ -79,7 +79,7 @@ async function locks({ endpoints }: RunningService): Promise<void> {
   expect(await outcome(b, { f: 'acquire', value: { ...lease, owner: 'b', timeoutMs: 200 } })).toEqual(refused);
   expect(await outcome(b, { f: 'renew', value: { ...lease, owner: 'b' } })).toEqual({ fail: 'r is not held by b' });
   expect(await outcome(a, { f: 'renew', value: { ...lease, owner: 'a' } })).toEqual({
-    ok: { ...lease, owner: 'a', token: first },
+    ok: { ...lease, owner: 'a', token: first, beliefMs: expect.any(Number) },
   });
   // The refused requests left no entry in the queue behind the holder.
   const holder = { owner: 'a', token: first };
