@@ -54,7 +54,7 @@ export class Invariants {
   #record(host: Host, violation: Violation | undefined): void {
     if (violation === undefined || this.#broken.has(violation.invariant)) return;
     const { invariant, message, nodes, facts } = violation;
-    const { scheduler, counts, causes } = host.context;
+    const { scheduler, counts, causes, budget } = host.context;
     this.#broken.add(invariant);
     this.violations.push({
       invariant,
@@ -65,6 +65,7 @@ export class Invariants {
       step: counts.events,
       node: host.id,
     });
+    budget?.noteViolation();
     causes?.broke(host, violation);
   }
 }

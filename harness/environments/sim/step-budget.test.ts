@@ -21,3 +21,9 @@ test.each([
   scheduler.now *= 1_000;
   expect([budget.stormNs, budget.take()]).toEqual([stormSecond && stormSecond * 1e9, stormSecond === undefined]);
 });
+
+test('a burst ends sooner after a violation', () => {
+  const budget = new StepBudget(new Scheduler(), 3, COST);
+  budget.noteViolation();
+  expect(Array.from({ length: 1_500 }, () => budget.take()).filter(Boolean)).toHaveLength(50);
+});

@@ -8,6 +8,8 @@ import type { Scheduler } from './scheduler.ts';
 /** Both are divided by `Program.stepCost`. The reserve is for bursts, such as the messages that a pause has held back. */
 const RESERVE = 1_500_000;
 const PER_NODE_AND_SECOND = 25_000;
+/** Replicas that have diverged often refuse each other's messages without end. */
+const RESERVE_AFTER_VIOLATION = 50_000;
 /** For each message of a client, so many rounds in which all nodes send to all. */
 const ROUNDS_PER_REQUEST = 5;
 
@@ -16,18 +18,25 @@ export class StepBudget {
   /** When it ran out. From then on, no node makes a step. */
   stormNs: number | undefined;
   readonly #scheduler: Scheduler;
-  readonly #reserve: number;
   readonly #perNs: number;
   readonly #perRequest: number;
+  readonly #stepCost: number;
+  #reserve: number;
   #left: number;
   #filledAtNs = 0;
 
   constructor(scheduler: Scheduler, nodes: number, stepCost = 1) {
     this.#scheduler = scheduler;
+    this.#stepCost = stepCost;
     this.#reserve = RESERVE / stepCost;
     this.#perNs = (nodes * PER_NODE_AND_SECOND) / stepCost / NS_PER_S;
     this.#perRequest = ROUNDS_PER_REQUEST * nodes * nodes;
     this.#left = this.#reserve;
+  }
+
+  /** The run is invalid whatever follows, so a storm would only delay its verdict. */
+  noteViolation(): void {
+    this.#reserve = RESERVE_AFTER_VIOLATION / this.#stepCost;
   }
 
   addRequest(): void {
