@@ -101,6 +101,8 @@ export interface ReactionContext {
   successes(): number;
   /** Clients begin no more operations, as at the time limit. */
   endLoad(): void;
+  /** For this time, only `visit` sends operations. */
+  holdLoad(ms: number): void;
   after(ms: number, act: () => void): void;
   /** A decision with a cue needs the event that has just happened. Others are injected at once. */
   inject(op: FaultOp, event?: NodeEvent): void;

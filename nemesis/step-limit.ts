@@ -10,13 +10,24 @@ export type LoadContext = Pick<ReactionContext, 'steps' | 'random' | 'successes'
 /** A run with fewer gets up to twice its steps. */
 const FEW_SUCCESSES = 10;
 
-export function endLoadAfter(maxSteps: number, context: LoadContext): void {
-  let steps = 0;
-  const stopWatching = context.steps.watch(({ event }) => {
-    // An idle tick of a timer is no step here.
-    if (event === undefined || ++steps < maxSteps) return;
-    if (context.successes() < FEW_SUCCESSES && steps < 2 * maxSteps) return;
+export interface StepLimit {
+  /** Ends the load now, if at most so many of its steps are left, and a quarter is used. */
+  endWithin(steps: number): void;
+}
+
+export function endLoadAfter(maxSteps: number, context: LoadContext): StepLimit {
+  let [steps, hasEnded] = [0, false];
+  const endFrom = (least: number): void => {
+    if (hasEnded || steps < least || (context.successes() < FEW_SUCCESSES && steps < 2 * maxSteps)) return;
+    hasEnded = true;
     stopWatching();
     context.after(instantMs(context.random), () => context.endLoad());
+  };
+  const stopWatching = context.steps.watch(({ event }) => {
+    // An idle tick of a timer is no step here.
+    if (event === undefined) return;
+    steps++;
+    endFrom(maxSteps);
   });
+  return { endWithin: (left) => endFrom(Math.max(maxSteps - left, maxSteps / 4)) };
 }

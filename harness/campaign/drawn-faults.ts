@@ -106,7 +106,7 @@ const SHARES = {
   listedShape: 0.5,
   failedSync: 0.15,
   // Three nodes without one member stand still in each partition, so changes of members mostly get more nodes.
-  operator: { ofFewNodes: 0.25, ofMoreNodes: 0.8, snapshot: 0.5, transfer: 0.25 },
+  operator: { ofFewNodes: 0.25, ofMoreNodes: 0.8, snapshot: 0.8, transfer: 0.25 },
 };
 
 /** What the target offers beside the means of the adversary. */

@@ -96,6 +96,7 @@ export class Interpreter {
   /** Reads what a visitor has written last. The next visitors prefer it. */
   #readsOfVisit: Invocation[] = [];
   #isSuspended = false;
+  #heldUntilNs = 0;
   #mayLeave = false;
   #openOperations = 0;
   #wakeTimer: Timer | undefined;
@@ -120,6 +121,7 @@ export class Interpreter {
     if (this.#finished !== undefined) throw new Error('the interpreter runs one generator at a time');
     this.#generator = generator;
     this.#isSuspended = false;
+    this.#heldUntilNs = 0;
     this.#mayLeave = !atHome;
     return new Promise<void>((resolve, reject) => {
       this.#finished = { resolve, reject };
@@ -150,6 +152,11 @@ export class Interpreter {
   suspend(): void {
     this.#isSuspended = true;
     if (this.#finished !== undefined) this.#step();
+  }
+
+  /** Until this time, only visitors send operations. */
+  holdUntil(timeNs: number): void {
+    this.#heldUntilNs = timeNs;
   }
 
   /** Runs the rest of the suspended generator. After `stop`, nothing is left. */
@@ -315,7 +322,8 @@ export class Interpreter {
           throw new Error('the generator waits for an event, but nothing is under way');
         return;
       }
-      const { thread, time, op } = next.scheduled;
+      const { thread, op } = next.scheduled;
+      const time = Math.max(next.scheduled.time, this.#heldUntilNs);
       if (time > this.#workers.time) {
         this.#wakeAt(time);
         return;

@@ -43,6 +43,7 @@ interface NemesisLoopOptions extends RandomScheduleOptions {
   readonly stepLimit?: number | undefined;
   /** Left out if the workload allows no visitors. */
   readonly visit?: Interpreter['visit'] | undefined;
+  readonly holdLoad?: (untilNs: number) => void;
 }
 
 interface EventOptions {
@@ -269,6 +270,7 @@ export class NemesisLoop {
       operate: operators.length > 0 ? operate : undefined,
       view: () => cluster.view(),
       visit,
+      holdLoad: (ms) => this.#options.holdLoad?.(clock.now() + Math.round(msToNs(ms))),
       inject: (op, event) => {
         const nemesis = reactions.nemeses.find((one) => one.name === textOf(op, 'nemesis'));
         if (nemesis === undefined) throw new Error(`${name} may not inject ${textOf(op, 'nemesis')}`);

@@ -108,8 +108,8 @@ function adversaryNemesis(name: string, means: readonly Means[], maxSteps: numbe
     reactions: {
       nemeses: nemesesFor(means),
       begin(context) {
-        if (maxSteps !== undefined) endLoadAfter(maxSteps, context);
-        const faults = new AimedFaults(context, name, means);
+        const limit = maxSteps === undefined ? undefined : endLoadAfter(maxSteps, context);
+        const faults = new AimedFaults(context, name, means, limit);
         return (op) => faults.changeStrategy(strategyOf(numberOf(op, 'seed'), means));
       },
     },

@@ -193,7 +193,7 @@ export class AimedMessages implements MessageAim {
 
   #hitsRare(rate: 'rareHolds' | 'rareCopies', { from, to, kind, isCut }: SentMessage): boolean {
     if (this.#strategy[rate] === 0 || isCut || !this.#unanswered.has(from) || !this.#unanswered.has(to)) return false;
-    const rarity = this.#rarities[rate].count(kind, this.#sendingSteps > STEPS_OF_START);
+    const rarity = this.#rarities[rate].count(kind, this.#sendingSteps <= STEPS_OF_START);
     return this.#random.chance(this.#strategy[rate] * rarity);
   }
 

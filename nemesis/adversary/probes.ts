@@ -13,6 +13,8 @@ const BURST: readonly Access[] = ['write', 'read', 'write', 'read'];
 const MAX_OPEN_BEFORE_BURST = 6;
 
 export class Probes {
+  /** Whether a visitor's write has succeeded. Some workloads and clients allow none. */
+  hasWritten = false;
   readonly #context: ReactionContext;
   readonly #leaders: ReadonlySet<NodeId>;
   #open = 0;
@@ -41,9 +43,10 @@ export class Probes {
     }
   }
 
-  /** So many writes, one after the other, that a node which misses them may need more than the last entries. */
-  writes(node: NodeId, count: number): void {
-    if (count > 0) this.visit(node, 'write', 0, () => this.writes(node, count - 1));
+  /** Makes writes one after the other, as long as `goesOn` holds. */
+  writes(node: NodeId, count: number, goesOn: () => boolean, onDone: () => void): void {
+    if (count === 0) onDone();
+    else if (goesOn()) this.visit(node, 'write', 0, () => this.writes(node, count - 1, goesOn, onDone));
   }
 
   /** Does nothing unless the operator of the run can do that. */
@@ -64,6 +67,7 @@ export class Probes {
       this.#open++;
       void visit(node, access).then((hasSucceeded) => {
         this.#open--;
+        this.hasWritten ||= hasSucceeded && access === 'write';
         if (hasSucceeded) onSuccess?.();
       });
     });

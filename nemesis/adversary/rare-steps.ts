@@ -7,51 +7,85 @@ import type { NodeStep } from '../steps.ts';
 
 /** With more, the labels contain data, and each step would be rare. */
 const MAX_LABELS = 200;
-/** A label is as rare as can be until it has come so often. */
-const FEW = 3;
+/** A label is as rare as can be if it comes at most once among so many. */
+const RARE_AMONG = 40;
 
 export class Rarities {
   readonly #counts = new Map<string, number>();
+  #total = 0;
 
-  /** Counts the label, and returns its rarity from 0 to 1. What comes while the cluster starts is never rare. */
-  count(label: string, hasStarted: boolean): number {
+  /** Counts the label, and returns its rarity from 0 to 1. A label that was routine once is never rare again. */
+  count(label: string, isRoutine: boolean): number {
     const known = this.#counts.get(label);
     if (known === undefined && this.#counts.size === MAX_LABELS) return 0;
-    const count = hasStarted ? (known ?? 0) + 1 : Number.POSITIVE_INFINITY;
+    const count = isRoutine ? Number.POSITIVE_INFINITY : (known ?? 0) + 1;
     this.#counts.set(label, count);
-    return Math.min(1, (FEW / count) ** 2);
+    return Math.min(1, ++this.#total / RARE_AMONG / count) ** 2;
   }
+}
+
+export interface StepRarity {
+  /** That of the rarest thing which the step receives or changes. A sync is as rare as what it saves. */
+  readonly own: number;
+  /** Those of its messages to peers, which tell of the peer's step before it comes. */
+  readonly sent: readonly { readonly to: NodeId; readonly rarity: number }[];
 }
 
 export class RareSteps {
   readonly #nodes: readonly NodeId[];
   readonly #rarities = new Rarities();
-  readonly #ofSent = new Rarities();
+  /** The rarity of each kind of message when it was last sent. */
+  readonly #ofKinds = new Map<string, number>();
+  /** The rarity of the step that has caused the un-synced writes of each node. */
+  readonly #ofWrites = new Map<NodeId, number>();
   readonly #members = new Map<NodeId, string | undefined>();
 
   constructor(nodes: readonly NodeId[]) {
     this.#nodes = nodes;
   }
 
-  /** The rarity of each message that the step sends to a peer, which tells of the peer's step before it comes. */
-  countSent({ sent }: NodeStep, hasStarted: boolean): readonly { readonly to: NodeId; readonly rarity: number }[] {
-    return sent
-      .filter(({ to }) => this.#nodes.includes(to))
-      .map(({ to, kind }) => ({ to, rarity: this.#ofSent.count(kind, hasStarted) }));
+  /**
+   * A short run has few of any message. So these are routine at once: what comes while the cluster starts, what goes to
+   * all peers, what a follower sends for a client or for a routine message, and what lets a node answer a client.
+   */
+  count(step: NodeStep, hasStarted: boolean): StepRarity {
+    const { from, cause, isPrimary, hasChanged } = step;
+    const toPeers = step.sent.filter(({ to }) => this.#nodes.includes(to));
+    const isFromPeer = from !== undefined && this.#nodes.includes(from);
+    if (isFromPeer && !hasChanged && toPeers.length < step.sent.length) this.#countKind(cause, true);
+    const received = isFromPeer ? (this.#ofKinds.get(cause) ?? 0) : 0;
+    const isToAll = toPeers.length >= this.#nodes.length - 1 && toPeers.every(({ kind }) => kind === toPeers[1]?.kind);
+    const isRoutine = !hasStarted || isToAll || (from !== undefined && !isPrimary && received === 0);
+    const changes = this.#changesOf(step, toPeers[0]?.kind).map((label) => this.#rarities.count(label, !hasStarted));
+    return {
+      own: this.#withSync(step, Math.max(received, ...changes)),
+      sent: toPeers.map(({ to, kind }) => ({ to, rarity: this.#countKind(kind, isRoutine) })),
+    };
   }
 
-  /** A step is as rare as the rarest thing that it receives or changes. */
-  count(step: NodeStep, hasStarted: boolean): number {
-    return Math.max(0, ...this.#labelsOf(step).map((label) => this.#rarities.count(label, hasStarted)));
+  #countKind(kind: string, isRoutine: boolean): number {
+    const rarity = this.#rarities.count(kind, isRoutine);
+    if (rarity > 0) this.#ofKinds.set(kind, rarity);
+    else this.#ofKinds.delete(kind);
+    return rarity;
   }
 
-  #labelsOf({ node, from, cause, members, isPrimary, hasTruncated }: NodeStep): readonly string[] {
-    const labels = from !== undefined && this.#nodes.includes(from) ? [cause] : [];
+  #withSync({ node, cause, hasUnsyncedWrites }: NodeStep, own: number): number {
+    const withWrites = Math.max(own, this.#ofWrites.get(node) ?? 0);
+    // It fades, because a busy node may never have synced everything.
+    this.#ofWrites.set(node, hasUnsyncedWrites ? withWrites * (cause === 'sync' ? 0.5 : 1) : 0);
+    return cause === 'sync' ? withWrites : own;
+  }
+
+  #changesOf(step: NodeStep, sentKind: string | undefined): readonly string[] {
+    const { node, cause, members, isPrimary, hasTruncated, hasUnsyncedWrites } = step;
     const [before, now] = [this.#members.get(node), members?.join()];
     this.#members.set(node, now);
+    const labels: string[] = [];
     if (cause === 'start') return labels;
     if (before !== undefined && before !== now) labels.push(`members ${isPrimary}`);
     if (hasTruncated) labels.push('truncate');
+    if (hasUnsyncedWrites && sentKind !== undefined) labels.push(`unsynced ${sentKind}`);
     return labels;
   }
 }

@@ -54,6 +54,8 @@ const USUAL = {
   rare: [0, 0.3, 0.6],
   /** The probability that a round cuts off a follower in place of the leader, which then gets several writes. */
   laggards: [0, 0, 0.3],
+  /** With 1, the ordinary clients wait meanwhile, and until a majority with that follower has served. */
+  quiet: [0, 1, 1, 1],
   /** A round ends after at most so many answers to clients. With 0 it ends by the clock. */
   roundAnswers: [0, 4, 20],
   /** The probability that a round begins with a new partition, and that a partition cuts off clients, too. */
@@ -173,13 +175,15 @@ const THEMES: { readonly [name: string]: Theme } = {
   },
   // Followers fall behind and return, and faults wait for what is rare, such as their way to catch up.
   recoveries: {
-    weight: 5,
+    weight: 8,
     actions: ['isolate', 'restart', 'pause'],
     density: [0],
-    rare: [0.4, 0.8],
-    laggards: [0.4, 0.8],
-    partitions: [0.7],
-    roundAnswers: [4, 12],
+    rare: [0.4, 0.7],
+    laggards: [0.6, 0.9],
+    partitions: [1],
+    roundAnswers: [2, 4],
+    holds: [0],
+    lags: [0],
     unsynced: [0],
     synced: [0],
     withClients: [0],

@@ -99,15 +99,24 @@ export const raft = defineTarget({
       isExtreme: true,
       sinceDraws: 5,
       workloads: ['register'],
-      settings: { reads: ['lease'], 'election-timeout': [150, 300] },
+      settings: { reads: ['lease'], 'election-timeout': [150, 300], 'check-quorum': ['on', 'off'] },
       faults: ['clock:drift', 'operator:transfer', 'partition', 'kill', 'pause', 'packet'],
-      nodes: [3],
+      nodes: [3, 4, 5],
     },
     withSmallSizes({
       weight: 2,
       workloads: ['register'],
       settings: { 'pre-vote': ['on', 'off'], pipeline: [1, 8], apply: ['at-once', 'later'] },
     }),
+    // A leader that never steps down has to get each follower back by itself, also in the middle of a snapshot.
+    {
+      ...withSmallSizes({
+        weight: 2,
+        workloads: ['register'],
+        settings: { 'check-quorum': ['off'], pipeline: [1, 8] },
+      }),
+      sinceDraws: 5,
+    },
   ],
   start(runtime, { bug, settings }) {
     const planted = raftBugs.find(({ name }) => name === bug);

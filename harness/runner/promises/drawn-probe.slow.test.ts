@@ -8,7 +8,7 @@ import type { Runtime } from '../../../targets/runtime.ts';
 import type { RunOptions } from '../../../targets/target.ts';
 import type { PlanOptions } from '../../plan/plan.ts';
 import { shrink, toReproductionPlan } from '../../search/shrink.ts';
-import { follow, tinyRun } from '../../testing/search/event-faults.ts';
+import { firstFailure, follow, tinyRun } from '../../testing/search/event-faults.ts';
 import { failureOf } from '../failure.ts';
 
 const { claims, variants, monitor, bugs, ...plain } = raft;
@@ -22,22 +22,28 @@ const SHORT = {
 };
 const QUIET = { ...SHORT, nemesis: 'adversary:clock', timeLimitSeconds: 2, seed: 1, failFast: true };
 
-/** After a second, these nodes hear nothing of their peers. */
-const withDeaf = (...deaf: string[]) => ({
+/** A Raft whose nodes drop the messages of peers that their filter selects. */
+const withFilter = (filterOf: (runtime: Runtime) => (bytes: Uint8Array) => boolean) => ({
   ...plain,
   name: 'own',
   start(runtime: Runtime, options: RunOptions) {
-    const { network, timers, self, peers } = runtime;
-    let isDeaf = false;
-    timers.after(1_000, () => (isDeaf = deaf.includes(self)));
+    const [{ network, peers }, drops] = [runtime, filterOf(runtime)];
     const hearing: Runtime['network'] = {
       send: (to, bytes) => network.send(to, bytes),
       receive: (handle) =>
-        network.receive((from, bytes) => void ((isDeaf && peers.includes(from)) || handle(from, bytes))),
+        network.receive((from, bytes) => void ((peers.includes(from) && drops(bytes)) || handle(from, bytes))),
     };
     return raft.start?.({ ...runtime, network: hearing }, options);
   },
 });
+
+/** After a second, these nodes hear nothing of their peers. */
+const withDeaf = (...deaf: string[]) =>
+  withFilter(({ timers, self }) => {
+    let isDeaf = false;
+    timers.after(1_000, () => (isDeaf = deaf.includes(self)));
+    return () => isDeaf;
+  });
 
 const pausesIn = (history: readonly Op[]) =>
   decisionsIn(history).filter(({ phase, decision }) => phase === 'start' && isProbeStep(decision));
@@ -45,13 +51,13 @@ const pausesIn = (history: readonly Op[]) =>
 test.each<[string, Partial<PlanOptions>]>([
   ['raft', {}],
   ['raft', { nodes: 5, failoverSeconds: 0.1, readBack: true }],
-  ['locks', { concurrency: '6', settings: { 'ttl-ms': 500 } }],
+  // With fewer steps, each tryAcquire may find its lock held.
+  ['locks', { nemesis: 'adversary:kill+partition+steps=1000', concurrency: '6', settings: { 'ttl-ms': 500 } }],
   ['quorum', {}],
 ])('%s with %j is never whole before its probe, needs each node, and repeats', async (target, options) => {
   const played = await tinyRun(target, { ...SHORT, seed: 1, ...options });
   const { result, history } = played;
-  // So short a run may leave another checker with nothing to judge.
-  expect(result.valid).not.toBe(false);
+  expect(Object.entries(result.checkers).filter(([, { valid }]) => valid !== true)).toEqual([]);
   expect(result.checkers.majority).toMatchObject({ valid: true });
   expect(pausesIn(history)[0]?.time).toBe(history.find((op) => isHealing(op, 'start'))?.time);
   const paused: string[][] = pausesIn(history).map(({ decision }) => Object(decision).nodes);
@@ -96,4 +102,18 @@ test('a cluster that does not recover after its probe either has one finding', a
     standstill: 'no-leader',
     because: expect.stringContaining('no leader'),
   });
+});
+
+test('a standstill is found that any read, election or newer snapshot would end', async () => {
+  const answersSnapshotsOnce = withFilter(() => {
+    const seen = new Set<number>();
+    return (bytes) => {
+      const { type, lastIndex } = Object(raft.decodeMessage?.(bytes));
+      return type === 'installSnapshot' && seen.size === seen.add(lastIndex).size;
+    };
+  });
+  const settings = { 'check-quorum': 'off', 'snapshot-entries': 3 };
+  const options = { ...SHORT, nemesis: 'adversary:partition+steps=1200', timeLimitSeconds: 30, settings };
+  const found = await firstFailure(answersSnapshotsOnce, options, 30);
+  expect(found?.failure).toMatchObject({ checker: 'majority', standstill: 'replica-behind' });
 });

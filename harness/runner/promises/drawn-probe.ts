@@ -63,8 +63,12 @@ export class DrawnProbe {
     while (this.#goesOn && majority.quorums.members.some((node) => !needed.has(node))) {
       const termOf = (node: NodeId): number => cluster.status(node)?.term ?? 0;
       const [leader] = cluster.view().primaries.toSorted((a, b) => termOf(b) - termOf(a));
-      const order = random.shuffle(cluster.nodes).toSorted((a, b) => Number(needed.has(a)) - Number(needed.has(b)));
-      const kept = this.#bareMajority(order, keepsLeader || needed.size > 0 ? leader : undefined);
+      // A leader that commits nothing keeps its followers, because other ones could end its standstill.
+      const { silentWithout: away = [] } = majority;
+      const isStuck = leader !== undefined && away.length > 0 && !away.includes(leader);
+      const rankOf = (node: NodeId): number => Number(needed.has(node) || (isStuck && away.includes(node)));
+      const order = random.shuffle(cluster.nodes).toSorted((a, b) => rankOf(a) - rankOf(b));
+      const kept = this.#bareMajority(order, keepsLeader || isStuck || needed.size > 0 ? leader : undefined);
       if (kept === undefined || kept.every((node) => needed.has(node))) break;
       readBack?.putOff();
       if (!(await this.#round(kept))) break;

@@ -65,6 +65,9 @@ export class MajorityService {
   readonly #timeline = new FaultTimeline();
   /** The nodes that a fault has taken out, and that have not been needed since. */
   readonly unproven = new Set<NodeId>();
+  /** The nodes that the latest fault has taken out, if no write has succeeded since it began. */
+  silentWithout: readonly NodeId[] | undefined;
+  #outageMs = 0;
   readonly #gaps: WriteGaps | undefined;
   readonly quorums: Quorums;
   readonly #contacts: readonly NodeId[];
@@ -109,6 +112,7 @@ export class MajorityService {
     const [event, answer] = [faultEventOf(op), this.#options.history?.latestAnswer];
     const write = op.type === 'ok' && answer?.isWrite ? answer : undefined;
     if (write) this.#fastestWriteMs = Math.min(this.#fastestWriteMs ?? Infinity, write.endedMs - write.invokedMs);
+    if (write && write.invokedMs >= this.#outageMs) this.silentWithout = undefined;
     const isUnknown = op.type === 'info' && op.process !== 'nemesis';
     if (answer?.isOk === false && (isUnknown || answer.endedMs - answer.invokedMs >= this.#options.timeoutMs() / 2))
       this.#timedOutMs = answer.endedMs;
@@ -129,6 +133,7 @@ export class MajorityService {
       this.#hasDamage ||= classOf(fault) === FAULTY_DISK && !isSurvived;
       const { out } = outageOf(fault, this.#options.cluster.view().nodes);
       for (const node of out) this.unproven.add(node);
+      if (out.length > 0) [this.silentWithout, this.#outageMs] = [out, this.#faultMs];
     }
     if (progress !== undefined && waitOf(op) !== undefined) this.#judgeWait(progress, waitOf(op)?.ms ?? 0);
   }
