@@ -19,7 +19,7 @@ export function inForce(previous: FaultOp | undefined): FaultOp | undefined {
 export const isStop = (op: FaultOp): boolean => stepOf(op.f).phase === 'stop';
 
 /** `partition` for `partition:bridge`. */
-export const familyOf = (name: string): string => name.split(':')[0] ?? name;
+export const familyOf = (name: string): string => (name.includes(':') ? name.slice(0, name.indexOf(':')) : name);
 
 /**
  * The `next` of a nemesis that starts and stops its fault in turn. `draw` returns the fields of a start, and the stop

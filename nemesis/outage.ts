@@ -14,7 +14,19 @@ export interface Outage {
   readonly isClean: boolean;
 }
 
+/** A run asks for each active fault again whenever another one begins or ends. */
+const known = new WeakMap<object, { readonly f: string; readonly nodes: readonly NodeId[]; readonly outage: Outage }>();
+
 export function outageOf(op: FaultOp, nodes: readonly NodeId[]): Outage {
+  const key = fieldsIn(op.value) ?? op;
+  const last = known.get(key);
+  if (last?.f === op.f && last.nodes === nodes) return last.outage;
+  const outage = readOutage(op, nodes);
+  known.set(key, { f: op.f, nodes, outage });
+  return outage;
+}
+
+function readOutage(op: FaultOp, nodes: readonly NodeId[]): Outage {
   const [{ family }, fields = {}] = [stepOf(op.f), fieldsIn(op.value)];
   if (family === 'partition' && fields.grudge !== undefined) {
     const grudge = nodesByNodeOf(op, 'grudge');

@@ -39,6 +39,7 @@ interface Sources {
 }
 
 export class ClusterProgress implements Progress {
+  readonly #contacts = new Map<number, NodeId>();
   readonly #sources: Sources;
   readonly #open = new Map<number, Pick<Answer, 'invokedMs' | 'isWrite'>>();
   readonly #servers = new Map<number, NodeId>();
@@ -80,7 +81,7 @@ export class ClusterProgress implements Progress {
     }
     const invokedMs = this.#open.get(process)?.invokedMs ?? endedMs;
     this.#open.delete(process);
-    const [node, server] = [this.#sources.contactOf(process), this.#servers.get(process)];
+    const [node, server] = [this.#contactOf(process), this.#servers.get(process)];
     this.#servers.delete(process);
     // A lock that is taken is refused by a cluster that works.
     const mayBeService =
@@ -109,7 +110,13 @@ export class ClusterProgress implements Progress {
   get openWrites(): readonly Pick<Answer, 'node' | 'invokedMs'>[] {
     return [...this.#open]
       .filter(([, { isWrite }]) => isWrite)
-      .map(([process, { invokedMs }]) => ({ node: this.#sources.contactOf(process), invokedMs }));
+      .map(([process, { invokedMs }]) => ({ node: this.#contactOf(process), invokedMs }));
+  }
+
+  #contactOf(process: number): NodeId {
+    const node = this.#contacts.get(process) ?? this.#sources.contactOf(process);
+    this.#contacts.set(process, node);
+    return node;
   }
 
   termOf(node: NodeId): number | undefined {

@@ -131,7 +131,7 @@ export class MajorityService {
       const isSurvived =
         event.nemesis.startsWith(FAILED_SYNC) && this.#options.test.target.promises?.survivesFailedSync;
       this.#hasDamage ||= classOf(fault) === FAULTY_DISK && !isSurvived;
-      const { out } = outageOf(fault, this.#options.cluster.view().nodes);
+      const { out } = outageOf(fault, this.#options.cluster.nodes);
       for (const node of out) this.unproven.add(node);
       if (out.length > 0) [this.silentWithout, this.#outageMs] = [out, this.#faultMs];
     }

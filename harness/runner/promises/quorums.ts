@@ -16,6 +16,8 @@ import type { Cluster } from '../../environments/environment.ts';
 const WRITES_TO_SETTLE = 3;
 
 const keyOf = (members: readonly NodeId[]): string => members.toSorted().join();
+const isSameList = (members: readonly NodeId[], other: readonly NodeId[] | undefined): boolean =>
+  members.length === other?.length && members.every((node, at) => node === other[at]);
 
 export class Quorums {
   readonly #cluster: Pick<Cluster, 'nodes' | 'status'>;
@@ -54,7 +56,7 @@ export class Quorums {
     const statuses = this.#cluster.nodes.map((node) => this.#cluster.status(node));
     const members =
       membersIn(statuses).members ?? this.#reported ?? statuses.find((one) => one?.members?.length)?.members;
-    if (members === undefined) return;
+    if (members === undefined || isSameList(members, this.#reported)) return;
     if (this.#reported !== undefined && keyOf(members) !== keyOf(this.#reported)) {
       this.#unsettle(this.#reported, nowMs);
       this.changedMs = nowMs;
