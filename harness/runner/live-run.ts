@@ -4,19 +4,19 @@
  */
 
 import { eventOf } from '../../checkers/exceptions.ts';
-import { faultEventOf, fieldsIn, LOAD_OVER, restartEvent } from '../../histories/faults.ts';
+import { faultEventOf, LOAD_OVER, restartEvent } from '../../histories/faults.ts';
 import type { Op } from '../../histories/op.ts';
 import type { Inspector } from '../../targets/api-definition.ts';
 import type { NodeId } from '../../targets/runtime.ts';
 import type { ClientError } from '../../targets/target.ts';
 import type { DurationRecorder } from '../core/durations.ts';
 import { randomOf } from '../core/random.ts';
-import { msToNs, nsToMs, secondsToNs } from '../core/time.ts';
+import { nsToMs, secondsToNs } from '../core/time.ts';
 import type { Cluster, ClusterReport } from '../environments/environment.ts';
 import { zonesOf } from '../environments/zones.ts';
 import { DEFAULTS, hasEpisodes } from '../plan/plan.ts';
 import type { Mismatch } from '../plan/reproduction/reproduction.ts';
-import { promisesIn, type Test } from '../plan/test.ts';
+import type { Test } from '../plan/test.ts';
 import type { Companion } from '../workloads/workload.ts';
 import { hasLostNode } from './cluster-verdicts.ts';
 import { clientsFindLeader, contactOf, contactsOf, hasVisitors } from './contacts.ts';
@@ -37,11 +37,9 @@ import { openClient, openInspector } from './open-client.ts';
 import { eventOfCall } from './outside-calls.ts';
 import { probePages } from './page-probe.ts';
 import { type RunContext, runGeneratedPhases, runScript } from './phases.ts';
-import { ClusterProgress } from './progress.ts';
-import { DrawnProbe, drawsProbe } from './promises/drawn-probe.ts';
-import { probeFormerVictims } from './promises/final-probe.ts';
-import { MajorityService, obstacleToMajority } from './promises/majority.ts';
+import { obstacleToMajority } from './promises/majority.ts';
 import { PROMISE_CHECKERS, type PromiseFindings, untriedClause } from './promises/verdict.ts';
+import { PromiseWatch } from './promises/watch.ts';
 import { ReadBack } from './read-back.ts';
 import { readersOf } from './readers.ts';
 import { runRecording } from './recorded-phases.ts';
@@ -49,7 +47,6 @@ import { Recovery } from './recovery.ts';
 import type { LiveOptions, RunOptions, RunProgress } from './run-options.ts';
 import type { RunWriter } from './run-writer.ts';
 import type { Script } from './script.ts';
-import { RecentStates } from './standstill.ts';
 import { withVisits } from './visits.ts';
 
 /** How often the history and the logs are flushed, and progress is reported. */
@@ -79,13 +76,7 @@ export class LiveRun {
   readonly #parts: Deployment['parts'];
   readonly #findings: PromiseFindings;
   readonly #terms: Deployment['terms'];
-  readonly #isSilent: RunContext['isSilent'];
-  readonly #majority: MajorityService | undefined;
-  readonly #hasProbe: boolean;
-  readonly #hasDrawnProbe: boolean;
-  readonly #states: RecentStates;
-  /** What the final probe has left out, for "Not tried". */
-  #unprobed: readonly string[] = [];
+  readonly #watch: PromiseWatch;
   #phase: RunProgress['phase'] = 'running';
   #latenessNs = 0;
   #ended = false;
@@ -104,25 +95,8 @@ export class LiveRun {
   /** The share of its episodes that the run has made. */
   #spent: number | undefined;
 
-  constructor(
-    test: Test,
-    options: LiveOptions,
-    writer: RunWriter,
-    {
-      cluster,
-      faults,
-      script,
-      coverage,
-      leaders,
-      durations,
-      logs,
-      parts,
-      findings,
-      terms,
-      loggedMs,
-      watchRestarts,
-    }: Deployment,
-  ) {
+  constructor(test: Test, options: LiveOptions, writer: RunWriter, deployment: Deployment) {
+    const { cluster, faults, script, coverage, leaders, durations, logs, parts, findings, terms } = deployment;
     const { plan, target } = test;
     this.#test = test;
     this.#options = options;
@@ -146,45 +120,9 @@ export class LiveRun {
     const recovery = recoveryOf(test, cluster);
     this.#recovery = recovery;
     this.#readBack = readBackOf(test, cluster);
-    const hasScenario = script === undefined && test.nemeses.some(({ scenario }) => scenario);
-    const repeatsWaits =
-      plan.reproduction?.faults.some(({ value }) => fieldsIn(value)?.scenario !== undefined) === true;
-    const sources = {
-      hasWaits: hasScenario || repeatsWaits || plan.finalProbe === true,
-      test,
-      cluster,
-      loggedMs,
-      contactOf: (process: number) => contactOf(test, process),
-      onWritten: (process: number, server: NodeId | undefined, invokedMs: number) =>
-        terms?.served(
-          server ?? recovery.movedTo(process % plan.concurrency) ?? contactOf(test, process),
-          msToNs(invokedMs),
-          { isNamed: server !== undefined },
-        ),
-      isReadBack: () => !this.#readBack?.due.length,
-      hasLeaders: () => leaders.count !== undefined,
-    };
-    const judgesGaps = judgesWriteGaps(test);
-    this.#hasProbe = plan.finalProbe === true && judgesGaps && script === undefined && faults.pause !== undefined;
-    this.#hasDrawnProbe = judgesGaps && script === undefined && drawsProbe(test);
-    this.#states = new RecentStates(cluster);
-    const progress = hasScenario || judgesGaps || terms?.source.isPolled ? new ClusterProgress(sources) : undefined;
-    this.#majority =
-      findings.isWatched('majorityServes') && !target.services && (hasScenario || judgesGaps)
-        ? new MajorityService({
-            findings,
-            history: judgesGaps ? progress : undefined,
-            cluster,
-            test,
-            states: this.#states,
-            repeatsWaits,
-            timeoutMs: () => recovery.timeoutSeconds * 1_000,
-            disturbedMs: () => nsToMs(script?.messageOverrides.disturbedNs ?? 0),
-            latenessMs: () => nsToMs(this.#latenessNs),
-          })
-        : undefined;
-    const judgesWaits = promisesIn(test).majorityServes && test.nemeses.some(({ scenario }) => scenario?.waits?.length);
-    this.#isSilent = progress && judgesWaits ? () => this.#majority?.isSilent(progress) === true : undefined;
+    const latenessMs = (): number => nsToMs(this.#latenessNs);
+    this.#watch = new PromiseWatch(test, deployment, { recovery, readBack: this.#readBack, latenessMs });
+    const { progress, hasScenario } = this.#watch;
     const shown = new HiddenEvents(cluster.nodes);
     const sink = (op: Op): void => {
       writer.append(op);
@@ -197,9 +135,7 @@ export class LiveRun {
       if (faultEventOf(op)?.decision !== undefined) leaders.startCounting();
       recovery.record(op);
       this.#readBack?.record(op);
-      progress?.record(op);
-      terms?.record(op);
-      this.#majority?.record(op, progress);
+      this.#watch.record(op);
     };
     this.#recorder = new Recorder({ now: () => clock.now(), sink });
     cluster.watchCalls?.((call) => {
@@ -207,7 +143,7 @@ export class LiveRun {
       const event = eventOfCall(call);
       if (!this.#ended) this.#recorder.record({ process: 'nemesis', type: 'info', ...event });
     });
-    watchRestarts((restart) => {
+    deployment.watchRestarts((restart) => {
       if (!this.#ended) this.#recorder.record({ process: 'nemesis', type: 'info', ...restartEvent(restart) });
     });
     const companion = this.#openCompanion();
@@ -240,7 +176,7 @@ export class LiveRun {
       plainFaults: faults,
       recorder: this.#recorder,
       nemeses: script?.nemeses ?? withPossibleTrials(test.nemeses, { faults, effects: cluster.effects }),
-      progress: hasScenario || this.#hasProbe ? progress : undefined,
+      progress: hasScenario || this.#watch.hasProbe ? progress : undefined,
       stepLimit: plan.stepLimit,
       intervalSeconds: plan.nemesisIntervalSeconds,
       random: random.fork('nemesis'),
@@ -278,7 +214,7 @@ export class LiveRun {
   get #certainVerdicts() {
     const { verdicts } = this.#findings;
     const { [PROMISE_CHECKERS.majorityServes]: _, ...others } = verdicts;
-    return this.#hasDrawnProbe && this.#phase !== 'running' ? others : verdicts;
+    return this.#watch.hasDrawnProbe && this.#phase !== 'running' ? others : verdicts;
   }
 
   #fail(error: unknown): void {
@@ -350,12 +286,15 @@ export class LiveRun {
       const { verdicts, warnings, untried } = this.#findings;
       const unchecked = untried.map(({ promise, because }) => untriedClause(promise, because));
       const [logs, loggedErrors] = [{ ...this.#logs.verdicts(), ...verdicts }, this.#logs.errors()];
-      const notReached = [...(report.notReached ?? []), ...unchecked, ...this.#unprobed];
+      const notReached = [...(report.notReached ?? []), ...unchecked, ...this.#watch.unprobed];
       return this.#parts.trusted({
         ...report,
         notReached,
         untriedPromises: untried,
-        standstills: { ofAll: this.#states.standstill({}), ofSome: this.#states.standstill({ servesSome: true }) },
+        standstills: {
+          ofAll: this.#watch.states.standstill({}),
+          ofSome: this.#watch.states.standstill({ servesSome: true }),
+        },
         warnings: { ...report.warnings, ...warnings },
         lostMachines,
         logs,
@@ -442,13 +381,6 @@ export class LiveRun {
   }
 
   #phases(): Promise<void> {
-    const majority = this.#majority;
-    const probing = majority && {
-      majority,
-      test: this.#test,
-      cluster: this.#cluster,
-      contacts: contactsOf(this.#test),
-    };
     const context: RunContext = {
       plan: this.#test.plan,
       workload: this.#test.workload,
@@ -467,14 +399,7 @@ export class LiveRun {
       },
       isInterrupted: () => this.#isInterrupted,
       interrupted: this.#interrupted,
-      isSilent: this.#isSilent,
-      probe:
-        probing && this.#hasProbe
-          ? async () => {
-              this.#unprobed = await probeFormerVictims(context, probing);
-            }
-          : undefined,
-      drawnProbe: probing && this.#hasDrawnProbe ? () => new DrawnProbe(context, probing).run() : undefined,
+      ...this.#watch.phases(() => context),
       endLoad: () => this.#endLoad(),
       hasFailed: () => this.#hasFailed(),
       latenessMs: () => Math.round(nsToMs(this.#latenessNs)),
@@ -515,7 +440,7 @@ export class LiveRun {
   }
 
   #endLoad(): void {
-    if (this.#hasProbe || this.#hasDrawnProbe) this.#interpreter.suspend();
+    if (this.#watch.hasProbe || this.#watch.hasDrawnProbe) this.#interpreter.suspend();
     else this.#interpreter.stop();
   }
 
@@ -558,7 +483,7 @@ export class LiveRun {
     if (this.#ended) return;
     try {
       this.#writer.flush();
-      this.#states.sample();
+      this.#watch.states.sample();
       this.#options.onProgress?.(this.progress);
     } catch (error) {
       this.#failure ??= { error };
@@ -574,13 +499,6 @@ export class LiveRun {
       this.#tick();
     });
   }
-}
-
-/** Episodes hold requests, and the reproduction of another failure may drop messages, both with no fault in the history. */
-function judgesWriteGaps(test: Test): boolean {
-  const { plan } = test;
-  if (!promisesIn(test).majorityServes || hasEpisodes(plan) || obstacleToMajority(test) !== undefined) return false;
-  return plan.reproduction === undefined || plan.reproduction.failure.checker === PROMISE_CHECKERS.majorityServes;
 }
 
 function recoveryOf(test: Test, cluster: Cluster): Recovery {

@@ -1,0 +1,107 @@
+/** Chooses what a run needs to judge its promises, gives these parts each event, and offers the probe at its end. */
+import { fieldsIn } from '../../../histories/faults.ts';
+import type { Op } from '../../../histories/op.ts';
+import { msToNs, nsToMs } from '../../core/time.ts';
+import { hasEpisodes } from '../../plan/plan.ts';
+import { promisesIn, type Test } from '../../plan/test.ts';
+import { contactOf, contactsOf } from '../contacts.ts';
+import type { Deployment } from '../deployment.ts';
+import type { RunContext } from '../phases.ts';
+import { ClusterProgress } from '../progress.ts';
+import { RecentStates } from '../standstill.ts';
+import { DrawnProbe, drawsProbe } from './drawn-probe.ts';
+import { probeFormerVictims } from './final-probe.ts';
+import { MajorityService, obstacleToMajority } from './majority.ts';
+import { PROMISE_CHECKERS } from './verdict.ts';
+
+type RunParts = Pick<RunContext, 'recovery' | 'readBack' | 'latenessMs'>;
+
+export class PromiseWatch {
+  readonly progress: ClusterProgress | undefined;
+  readonly states: RecentStates;
+  readonly hasScenario: boolean;
+  readonly hasProbe: boolean;
+  readonly hasDrawnProbe: boolean;
+  /** What the final probe has left out, for "Not tried". */
+  unprobed: readonly string[] = [];
+  readonly #test: Test;
+  readonly #deployment: Deployment;
+  readonly #majority: MajorityService | undefined;
+
+  constructor(test: Test, deployment: Deployment, parts: RunParts) {
+    const [{ plan, target }, { cluster, faults, script, findings, terms }] = [test, deployment];
+    const judgesGaps = judgesWriteGaps(test);
+    const repeatsWaits =
+      plan.reproduction?.faults.some(({ value }) => fieldsIn(value)?.scenario !== undefined) === true;
+    this.#test = test;
+    this.#deployment = deployment;
+    this.hasScenario = script === undefined && test.nemeses.some(({ scenario }) => scenario);
+    this.hasProbe = plan.finalProbe === true && judgesGaps && script === undefined && faults.pause !== undefined;
+    this.hasDrawnProbe = judgesGaps && script === undefined && drawsProbe(test);
+    this.states = new RecentStates(cluster);
+    if (this.hasScenario || judgesGaps || terms?.source.isPolled)
+      this.progress = this.#progressOf(parts, this.hasScenario || repeatsWaits || plan.finalProbe === true);
+    if (!findings.isWatched('majorityServes') || target.services || !(this.hasScenario || judgesGaps)) return;
+    this.#majority = new MajorityService({
+      findings,
+      history: judgesGaps ? this.progress : undefined,
+      cluster,
+      test,
+      states: this.states,
+      repeatsWaits,
+      timeoutMs: () => parts.recovery.timeoutSeconds * 1_000,
+      disturbedMs: () => nsToMs(script?.messageOverrides.disturbedNs ?? 0),
+      latenessMs: parts.latenessMs,
+    });
+  }
+
+  /** Call this for each event of the history. */
+  record(op: Op): void {
+    this.progress?.record(op);
+    this.#deployment.terms?.record(op);
+    this.#majority?.record(op, this.progress);
+  }
+
+  /** These become a part of the context, so they ask for it only when they run. */
+  phases(contextOf: () => RunContext): Pick<RunContext, 'isSilent' | 'probe' | 'drawnProbe'> {
+    const [test, majority, { progress }] = [this.#test, this.#majority, this];
+    const judgesWaits = promisesIn(test).majorityServes && test.nemeses.some(({ scenario }) => scenario?.waits?.length);
+    const isSilent = progress && judgesWaits ? () => majority?.isSilent(progress) === true : undefined;
+    if (majority === undefined) return { isSilent };
+    const probing = { majority, test, cluster: this.#deployment.cluster, contacts: contactsOf(test) };
+    const probe = async (): Promise<void> => {
+      this.unprobed = await probeFormerVictims(contextOf(), probing);
+    };
+    return {
+      isSilent,
+      probe: this.hasProbe ? probe : undefined,
+      drawnProbe: this.hasDrawnProbe ? () => new DrawnProbe(contextOf(), probing).run() : undefined,
+    };
+  }
+
+  #progressOf({ recovery, readBack }: RunParts, hasWaits: boolean): ClusterProgress {
+    const [test, { cluster, loggedMs, terms, leaders }] = [this.#test, this.#deployment];
+    return new ClusterProgress({
+      hasWaits,
+      test,
+      cluster,
+      loggedMs,
+      contactOf: (process) => contactOf(test, process),
+      onWritten: (process, server, invokedMs) =>
+        terms?.served(
+          server ?? recovery.movedTo(process % test.plan.concurrency) ?? contactOf(test, process),
+          msToNs(invokedMs),
+          { isNamed: server !== undefined },
+        ),
+      isReadBack: () => !readBack?.due.length,
+      hasLeaders: () => leaders.count !== undefined,
+    });
+  }
+}
+
+/** Episodes hold requests, and the reproduction of another failure may drop messages, both with no fault in the history. */
+function judgesWriteGaps(test: Test): boolean {
+  const { plan } = test;
+  if (!promisesIn(test).majorityServes || hasEpisodes(plan) || obstacleToMajority(test) !== undefined) return false;
+  return plan.reproduction === undefined || plan.reproduction.failure.checker === PROMISE_CHECKERS.majorityServes;
+}
