@@ -1,6 +1,6 @@
 /**
  * `npm run bench lockstep -- speed|repeat|find TARGET [--seeds N] [--seconds N]` measures a built target with `lockstep`.
- * `speed` has one `--seed`, and compares with the built checkout `--beside FOLDER`, which may get its own `--beside-target`.
+ * `speed` has one `--seed`, and compares with the built checkout `--against FOLDER`, which may get its own `--against-target`.
  * All times are processor times of the harness and the program together, which only Linux gives.
  */
 import { createHash } from 'node:crypto';
@@ -29,8 +29,8 @@ const { values, positionals } = parseArgs({
     seeds: { type: 'string' },
     seconds: { type: 'string' },
     seed: { type: 'string', default: '1' },
-    beside: { type: 'string' },
-    'beside-target': { type: 'string' },
+    against: { type: 'string' },
+    'against-target': { type: 'string' },
   },
 });
 const [mode = 'speed', file = 'examples/lockstep/go/target.yaml'] = positionals;
@@ -43,8 +43,8 @@ const seeds = (fallback: number) => Array.from({ length: Number(values.seeds ?? 
 await lookUp('mode', { speed, repeat, find }, mode)();
 
 function speed(): Promise<void> {
-  const { beside, 'beside-target': target = file, seed, seconds = 15 } = values;
-  const other = beside === undefined ? [] : [{ name: beside, root: resolve(beside), target }];
+  const { against, 'against-target': target = file, seed, seconds = 15 } = values;
+  const other = against === undefined ? [] : [{ name: against, root: resolve(against), target }];
   const own = { name: 'this version', root: join(import.meta.dirname, '../..'), target: file };
   return compareSpeeds([...other, own], Number(seed), Number(seconds));
 }

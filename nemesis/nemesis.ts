@@ -101,8 +101,10 @@ export interface ReactionContext {
   successes(): number;
   /** Clients begin no more operations, as at the time limit. */
   endLoad(): void;
-  /** For this time, only `visit` sends operations. */
+  /** For this time, only `visit` sends operations. It replaces the time of an earlier call. */
   holdLoad(ms: number): void;
+  /** Whether a probe judges the state in which the load ends. */
+  readonly hasProbe: boolean;
   after(ms: number, act: () => void): void;
   /** A decision with a cue needs the event that has just happened. Others are injected at once. */
   inject(op: FaultOp, event?: NodeEvent): void;

@@ -99,8 +99,8 @@ function budgetOf(target: Target, first: TestResult): number {
   return isService(target) ? work : Math.min(Math.max(USUAL_WORK, 2 * work), 4 * work);
 }
 
-/** About three minutes of Raft. A first run that mostly stood still was cheap, and has tested little. */
-const USUAL_WORK = 250_000;
+/** Nearly three minutes of Raft. A first run that mostly stood still was cheap, and has tested little. */
+const USUAL_WORK = 220_000;
 /** In events. A node of a service loads its modules, or starts a database, at each start. */
 const WORK = { run: 500, operation: 5, fault: 90, startOfService: 2_000 };
 

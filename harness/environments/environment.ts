@@ -119,6 +119,8 @@ export interface DeployRequest extends GivenOptions {
   readonly signal?: AbortSignal | undefined;
   /** Ends a simulation at once, also during its start: `drive` rejects with the reason. */
   readonly abandon?: AbortSignal | undefined;
+  /** @internal Nothing after a broken invariant has to be judged. */
+  readonly endsAtViolation?: boolean | undefined;
   /** Fixed latencies and message fates that replace random ones. Only the simulation supports them. */
   readonly overrides?: MessageOverrides | undefined;
   /** @deprecated Use `overrides`. */

@@ -147,6 +147,7 @@ export async function deploy<T>(
     onThreadReuse: options.onThreadReuse,
     signal: options.signal,
     abandon: options.abandon,
+    endsAtViolation: plan.failFast && plan.reproduction === undefined,
     overrides: overridesOf(plan, script?.messageOverrides),
     reached,
     measured: options.isTrial && plan.limits === undefined ? undefined : durations.record,

@@ -154,8 +154,12 @@ export class Interpreter {
     if (this.#finished !== undefined) this.#step();
   }
 
-  /** Until this time, only visitors send operations. */
+  /** Until this time, only visitors send operations. It replaces the time of an earlier call. */
   holdUntil(timeNs: number): void {
+    if (timeNs < this.#heldUntilNs && this.#wakeTimer !== undefined) {
+      this.#wakeTimer.cancel();
+      this.#wakeAt(timeNs);
+    }
     this.#heldUntilNs = timeNs;
   }
 

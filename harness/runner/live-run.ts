@@ -186,6 +186,7 @@ export class LiveRun {
         this.#recorder.record({ process: 'nemesis', type: 'info', ...LOAD_OVER });
         this.#endLoad();
       },
+      hasDrawnProbe: this.#watch.hasDrawnProbe,
       holdLoad: (untilNs) => this.#interpreter.holdUntil(untilNs),
       visit: test.workload.independent && ((node, access) => this.#interpreter.visit(node, access)),
     });

@@ -43,6 +43,7 @@ interface NemesisLoopOptions extends RandomScheduleOptions {
   readonly stepLimit?: number | undefined;
   /** Left out if the workload allows no visitors. */
   readonly visit?: Interpreter['visit'] | undefined;
+  readonly hasDrawnProbe?: boolean;
   readonly holdLoad?: (untilNs: number) => void;
 }
 
@@ -270,6 +271,7 @@ export class NemesisLoop {
       operate: operators.length > 0 ? operate : undefined,
       view: () => cluster.view(),
       visit,
+      hasProbe: this.#options.hasDrawnProbe === true,
       holdLoad: (ms) => this.#options.holdLoad?.(clock.now() + Math.round(msToNs(ms))),
       inject: (op, event) => {
         const nemesis = reactions.nemeses.find((one) => one.name === textOf(op, 'nemesis'));

@@ -13,8 +13,8 @@ const BURST: readonly Access[] = ['write', 'read', 'write', 'read'];
 const MAX_OPEN_BEFORE_BURST = 6;
 
 export class Probes {
-  /** Whether a visitor's write has succeeded. Some workloads and clients allow none. */
-  hasWritten = false;
+  /** False until a visitor's write has succeeded, and after one was not even sent, as to a node that is no contact. */
+  canWrite = false;
   readonly #context: ReactionContext;
   readonly #leaders: ReadonlySet<NodeId>;
   #open = 0;
@@ -61,13 +61,14 @@ export class Probes {
   }
 
   visit(node: NodeId, access: Access, afterMs: number, onSuccess?: () => void): void {
-    const { visit, random } = this.#context;
+    const { visit, random, steps } = this.#context;
     if (visit === undefined) return;
     this.#context.after(afterMs + instantMs(random), () => {
+      const sentMs = steps.nowMs();
       this.#open++;
       void visit(node, access).then((hasSucceeded) => {
         this.#open--;
-        this.hasWritten ||= hasSucceeded && access === 'write';
+        if (access === 'write' && (hasSucceeded || steps.nowMs() === sentMs)) this.canWrite = hasSucceeded;
         if (hasSucceeded) onSuccess?.();
       });
     });

@@ -54,7 +54,8 @@ export class RareSteps {
     const isFromPeer = from !== undefined && this.#nodes.includes(from);
     if (isFromPeer && !hasChanged && toPeers.length < step.sent.length) this.#countKind(cause, true);
     const received = isFromPeer ? (this.#ofKinds.get(cause) ?? 0) : 0;
-    const isToAll = toPeers.length >= this.#nodes.length - 1 && toPeers.every(({ kind }) => kind === toPeers[1]?.kind);
+    const isToAll =
+      toPeers.length >= Math.max(2, this.#nodes.length - 1) && toPeers.every(({ kind }) => kind === toPeers[0]?.kind);
     const isRoutine = !hasStarted || isToAll || (from !== undefined && !isPrimary && received === 0);
     const changes = this.#changesOf(step, toPeers[0]?.kind).map((label) => this.#rarities.count(label, !hasStarted));
     return {

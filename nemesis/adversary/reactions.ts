@@ -88,6 +88,7 @@ export class AimedFaults {
     const earliestEndMs = this.#context.steps.nowMs() + this.#moves.shortTimeouts(0.4, 1);
     this.#round = { isRest, length: isRest ? REST.answers : length, earliestEndMs, answers: 0, strikes: 0 };
     for (const node of this.#nodes) this.#rules.restartCounts(node);
+    this.#recoveries.releaseLoad();
     this.#endByClock(this.#round, 0);
   }
 

@@ -31,7 +31,7 @@ const MISSED_WRITES = [2, 4, 8, 8, 12];
 /** For the steps of a returning node that are no routine. The chunks of a snapshot are too many to be rare by count. */
 const LEAST_RARITY = 0.4;
 /** After so many looks in vain, the probe begins up to so many steps early, before another nemesis changes the state. */
-const STUCK = { looks: 5, stepsLeft: 900 };
+const STUCK = { looks: 5, stepsLeft: 900, mostLooks: 40 };
 
 export class Recoveries {
   readonly #context: ReactionContext;
@@ -41,6 +41,7 @@ export class Recoveries {
   readonly #rareSteps: RareSteps;
   /** While this holds, rare steps get no fault, because a second one would often undo the damage of the first. */
   #isCalm = (): boolean => false;
+  #holdsLoad = false;
   #needed: { readonly node: NodeId; lasts(): boolean } | undefined;
 
   constructor(context: ReactionContext, moves: Moves, rounds: Rounds) {
@@ -80,12 +81,13 @@ export class Recoveries {
 
   /**
    * Leaves a bare majority with this node and the leader, until it accepts a write. If it never does, the load ends in
-   * that state, and the final probe judges it. Any further fault could end the standstill by an election.
+   * that state, for the probe to judge. Any further fault could end the standstill by an election.
    */
   rely(node: NodeId): () => boolean {
     const [moves, members] = [this.#moves, this.#moves.members().join()];
     const leader = moves.leader();
     if (leader === undefined || !moves.mayUse('partition')) {
+      moves.heal();
       this.#rounds.begin();
       return () => false;
     }
@@ -96,8 +98,9 @@ export class Recoveries {
     const end = (): void => this.#context.after(moves.messageTimes(), () => lasts() && this.#rounds.end());
     const look = (nth: number): void => {
       if (!lasts()) return;
-      const isServed = !moves.probes.hasWritten && this.#context.successes() > successes;
-      if (isServed || moves.leader() !== leader || moves.members().join() !== members) {
+      const isServed = !moves.probes.canWrite && this.#context.successes() > successes;
+      const givesUp = nth >= (this.#context.hasProbe && this.#rounds.limit ? STUCK.mostLooks : STUCK.looks);
+      if (isServed || givesUp || moves.leader() !== leader || moves.members().join() !== members) {
         end();
         return;
       }
@@ -109,6 +112,12 @@ export class Recoveries {
     look(1);
     this.#needed = { node, lasts };
     return lasts;
+  }
+
+  /** Call this when an ordinary round begins. */
+  releaseLoad(): void {
+    if (this.#holdsLoad) this.#context.holdLoad(instantMs(this.#random));
+    this.#holdsLoad = false;
   }
 
   stepped(step: NodeStep): void {
@@ -148,7 +157,7 @@ export class Recoveries {
     const delayMs = Math.ceil(moves.shortTimeouts(8, 24));
     const arrival = { event, lagMs: 4 + 3 * moves.strategy.latencyMs + moves.messageTimes() };
     const fields = { fault: 'slow-sync', nodes: [node], delayMs };
-    moves.strikes.startFor(arrival.lagMs, 'disk:slow-sync', fields, { event, lagMs: instantMs(random) });
+    if (!moves.strikes.startFor(arrival.lagMs, 'disk:slow-sync', fields, { event, lagMs: instantMs(random) })) return;
     if (moves.mayUse('partition') && random.chance(0.5)) moves.splitOff([node], arrival);
     else {
       this.#context.after(instantMs(random), () => moves.heal());
@@ -171,7 +180,10 @@ export class Recoveries {
 
   /** Ordinary requests can hide a standstill, such as a read that makes the leader ask its followers again. */
   #wait(ms: number, act: () => void): void {
-    if (this.#moves.probes.hasWritten && this.#moves.strategy.quiet > 0) this.#context.holdLoad(ms + 1);
+    if (this.#moves.probes.canWrite && this.#moves.strategy.quiet > 0) {
+      this.#holdsLoad = true;
+      this.#context.holdLoad(ms + 1);
+    }
     this.#context.after(ms, act);
   }
 

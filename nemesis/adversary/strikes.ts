@@ -39,11 +39,12 @@ export class Strikes {
     if (this.#active.delete(nemesis)) this.#inject('stop', nemesis, fields);
   }
 
-  /** Does nothing while the last fault of this nemesis lasts. */
-  startFor(ms: number, nemesis: string, fields: Fields, moment: Moment): void {
-    if (!this.#claim(nemesis, moment.lagMs + ms)) return;
+  /** Does nothing, and returns false, while the last fault of this nemesis lasts. */
+  startFor(ms: number, nemesis: string, fields: Fields, moment: Moment): boolean {
+    if (!this.#claim(nemesis, moment.lagMs + ms)) return false;
     this.start(nemesis, fields, moment);
     this.#context.after(moment.lagMs + ms, () => this.stop(nemesis, fields));
+    return true;
   }
 
   /** Returns the victims that no other crash has taken. */

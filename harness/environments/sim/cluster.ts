@@ -102,7 +102,8 @@ export class SimCluster implements Cluster {
       measured: program.kind === 'program' ? request.measured : undefined,
     };
     this.#driver = new Driver(scheduler, counts, request.abandon);
-    this.#invariants = program.kind === 'program' ? new Invariants(program) : undefined;
+    const onViolation = request.endsAtViolation ? () => this.#context.budget?.noteViolation() : undefined;
+    this.#invariants = program.kind === 'program' ? new Invariants(program, onViolation) : undefined;
     for (const id of this.nodes) {
       if (this.#hosts.has(id)) throw new Error(`duplicate node name: ${id}`);
       const peers = this.nodes.filter((other) => other !== id);

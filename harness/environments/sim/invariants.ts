@@ -11,10 +11,12 @@ import { Statements } from './statements.ts';
 export class Invariants {
   readonly violations: ClusterReport['violations'][number][] = [];
   readonly #monitor: Monitor | undefined;
+  readonly #onViolation: (() => void) | undefined;
   readonly #statements = new Statements();
   readonly #broken = new Set<string>();
 
-  constructor(program: Program) {
+  constructor(program: Program, onViolation?: () => void) {
+    this.#onViolation = onViolation;
     this.#monitor = program.monitor?.();
   }
 
@@ -54,7 +56,7 @@ export class Invariants {
   #record(host: Host, violation: Violation | undefined): void {
     if (violation === undefined || this.#broken.has(violation.invariant)) return;
     const { invariant, message, nodes, facts } = violation;
-    const { scheduler, counts, causes, budget } = host.context;
+    const { scheduler, counts, causes } = host.context;
     this.#broken.add(invariant);
     this.violations.push({
       invariant,
@@ -65,7 +67,7 @@ export class Invariants {
       step: counts.events,
       node: host.id,
     });
-    budget?.noteViolation();
+    this.#onViolation?.();
     causes?.broke(host, violation);
   }
 }

@@ -117,3 +117,17 @@ test('a standstill is found that any read, election or newer snapshot would end'
   const found = await firstFailure(answersSnapshotsOnce, options, 30);
   expect(found?.failure).toMatchObject({ checker: 'majority', standstill: 'replica-behind' });
 });
+
+test('clients do not wait for a write to a leader that is no contact', async () => {
+  const target = { ...withDeaf(), contacts: ['n1', 'n2'] };
+  for (let seed = 1; seed <= 8; seed++) {
+    const { history } = await tinyRun(target, {
+      ...SHORT,
+      nemesis: 'adversary:partition+kill@30',
+      timeLimitSeconds: 12,
+      seed,
+    });
+    const times = history.filter(({ type }) => type === 'invoke').map(({ time }) => time);
+    expect(Math.max(...times.map((time, at) => time - (times[at - 1] ?? 0)))).toBeLessThan(3e9);
+  }
+});
