@@ -12,6 +12,7 @@ import { classOf, FAULTY_DISK } from '../../../nemesis/fault-class.ts';
 import { isChangeOfMembers } from '../../../nemesis/operator.ts';
 import { outageOf } from '../../../nemesis/outage.ts';
 import { isProbeStep, PROBE_FAULT } from '../../../nemesis/probe.ts';
+import type { Steps } from '../../../nemesis/steps.ts';
 import { majorityOf } from '../../../nemesis/victims.ts';
 import type { NodeId } from '../../../targets/runtime.ts';
 import { isService } from '../../../targets/target.ts';
@@ -40,6 +41,7 @@ interface MajorityOptions {
   readonly cluster: Pick<Cluster, 'view' | 'nodes' | 'status'>;
   /** Set if the whole history is judged, and not only the waits. */
   readonly history: ClusterProgress | undefined;
+  readonly steps?: Steps | undefined;
   readonly test: Test;
   readonly states: RecentStates;
   /** The run repeats the faults of a scenario, so each time between two of them counts as a wait. */
@@ -87,9 +89,9 @@ export class MajorityService {
   constructor(options: MajorityOptions) {
     this.#options = options;
     const { history, cluster, findings, test } = options;
-    this.quorums = new Quorums(cluster);
     this.#contacts = contactsOf(test);
     this.#seesStates = test.plan.env === DEFAULTS.env && !isService(test.target);
+    this.quorums = new Quorums(cluster, this.#seesStates ? options.steps : undefined);
     this.#gaps =
       history &&
       new WriteGaps({

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import type { NodeStep, Steps } from '../../../nemesis/steps.ts';
 import type { NodeStatus } from '../../../targets/target.ts';
 import { Quorums, UNFINISHED_CHANGE } from './quorums.ts';
 
@@ -8,11 +9,14 @@ const [OLD, NEW] = [
   ['n1', 'n4', 'n5'],
 ];
 
-function quorumsOf(statusOf: (node: string) => Partial<NodeStatus>): Quorums {
-  const quorums = new Quorums({
-    nodes,
-    status: (node) => ({ role: 'node', primary: false, members: OLD, ...statusOf(node) }),
-  });
+function quorumsOf(statusOf: (node: string) => Partial<NodeStatus>, steps?: Pick<Steps, 'watch' | 'nowMs'>): Quorums {
+  const quorums = new Quorums(
+    {
+      nodes,
+      status: (node) => ({ role: 'node', primary: false, members: OLD, ...statusOf(node) }),
+    },
+    steps,
+  );
   quorums.record({ index: 0, time: 0, process: 0, type: 'fail', f: 'write', value: null });
   return quorums;
 }
@@ -30,6 +34,22 @@ test('former members count until three writes have followed each other', () => {
     quorums.record({ index: ms, time: ms * 1e6, process: 0, type: 'ok', f: 'write', value: null }, ms - 5);
   }
   expect(quorums.areMajority(['n1', 'n4'])).toBe(true);
+});
+
+test('members count that came and went between two events of the history', () => {
+  let [members, stepped] = [OLD, (_step: NodeStep) => {}];
+  const watch: Steps['watch'] = (listener) => {
+    stepped = listener;
+    return () => {};
+  };
+  const quorums = quorumsOf((node) => ({ primary: node === 'n1', members }), { watch, nowMs: () => 50 });
+  const value = { nemesis: 'operator', decision: { task: 'exchange', nodes: NEW } };
+  quorums.record({ index: 1, time: 0, process: 'nemesis', type: 'info', f: 'operator', value });
+  for (const ms of [10, 20, 30])
+    quorums.record({ index: ms, time: ms * 1e6, process: 0, type: 'ok', f: 'write', value: null }, ms - 5);
+  expect(quorums.areMajority(['n1', 'n2'])).toBe(true);
+  for (members of [NEW, OLD]) stepped({ isPrimary: true, members } as unknown as NodeStep);
+  expect(quorums.areMajority(['n1', 'n2'])).toBe(false);
 });
 
 test.each<[string[], { [node: string]: Partial<NodeStatus> }, unknown]>([

@@ -2,10 +2,12 @@
  * Tells from the reports of a simulated protocol whether some nodes are certainly enough to commit. A status has one list
  * of members, and does not show that it is joint or uncommitted. So they must be a majority of each list that may be in force.
  */
+
 import { faultEventOf } from '../../../histories/faults.ts';
 import type { Op } from '../../../histories/op.ts';
 import { nodesOf } from '../../../nemesis/decision.ts';
 import { isChangeOfMembers } from '../../../nemesis/operator.ts';
+import type { Steps } from '../../../nemesis/steps.ts';
 import { majorityOf } from '../../../nemesis/victims.ts';
 import type { NodeId } from '../../../targets/runtime.ts';
 import { membersIn } from '../../../targets/target.ts';
@@ -23,12 +25,14 @@ export class Quorums {
   readonly #cluster: Pick<Cluster, 'nodes' | 'status'>;
   /** What leaders have reported and operators have asked for, since the members were last settled. */
   readonly #possible = new Map<string, readonly NodeId[]>();
+  #unwatchedSteps: Pick<Steps, 'watch' | 'nowMs'> | undefined;
   #reported: readonly NodeId[] | undefined;
   #settling: { readonly sinceMs: number; readonly writes: number } | undefined;
   /** When a leader last reported other members. */
   changedMs = 0;
 
-  constructor(cluster: Pick<Cluster, 'nodes' | 'status'>) {
+  constructor(cluster: Pick<Cluster, 'nodes' | 'status'>, steps?: Pick<Steps, 'watch' | 'nowMs'>) {
+    this.#unwatchedSteps = steps;
     this.#cluster = cluster;
   }
 
@@ -67,6 +71,16 @@ export class Quorums {
   #unsettle(members: readonly NodeId[], sinceMs: number): void {
     this.#possible.set(keyOf(members), members);
     this.#settling = { sinceMs, writes: 0 };
+    this.#watchSteps();
+  }
+
+  /** Late requests can change the members and change them back between two events of the history, which leaves them joint. */
+  #watchSteps(): void {
+    const steps = this.#unwatchedSteps;
+    this.#unwatchedSteps = undefined;
+    steps?.watch(({ isPrimary, members }) => {
+      if (isPrimary && members !== undefined && !isSameList(members, this.#reported)) this.#look(steps.nowMs());
+    });
   }
 
   areMajority(nodes: readonly NodeId[]): boolean {

@@ -47,6 +47,7 @@ export class PromiseWatch {
       history: judgesGaps ? this.progress : undefined,
       cluster,
       test,
+      steps: faults.event?.steps,
       states: this.states,
       repeatsWaits,
       timeoutMs: () => parts.recovery.timeoutSeconds * 1_000,
