@@ -142,9 +142,12 @@ describe('failing runs', () => {
     }
   });
 
-  test.each(['held-out.json', 'standstills-and-snapshots.json'])('are stored for all mistakes of %s', (name) => {
-    expect(writtenMistakes(join(MISTAKES, name)).filter(({ id }) => !runs.has(id))).toEqual([]);
-  });
+  test.each(['held-out.json', 'standstills-and-snapshots.json', 'recoveries.json'])(
+    'are stored for all mistakes of %s',
+    (name) => {
+      expect(writtenMistakes(join(MISTAKES, name)).filter(({ id }) => !runs.has(id))).toEqual([]);
+    },
+  );
 
   test('decide which searches count', () => {
     const missed = (id: string) => ({ id, withMonitors: null });
