@@ -55,7 +55,10 @@ test.each([
   ['entries:\n  - target: raft\n    env: simm', /^campaign\.yaml:3: unknown environment simm/],
   ['entries:\n  - target: etcd\n    env: sim', /^campaign\.yaml:2: .*the nodes of etcd do not run Node.js programs/],
   ['entries:\n  - target: locks\n    settings: { ttl: 5 }', /^campaign\.yaml:3: target locks has no setting ttl/],
-  ['entries:\n  - target: locks\n    settings: { renewal: [on, of] }', /^campaign\.yaml:3: --renewal must be one of/],
+  [
+    'entries:\n  - target: locks\n    settings: { renewal: [on, of] }',
+    /^campaign\.yaml:3: the setting renewal must be one of/,
+  ],
   ['entries:\n  - target: raft\n    nodes: 7..3', /^campaign\.yaml:3: nodes must be a number, several/],
   ['entries:\n  - target: raft\n    nodes: 0', /^campaign\.yaml:3: nodes must be a number, several/],
   ['entries:\n  - target: raft\n    nodes: 99', /^campaign\.yaml:3: nodes must be at most 64, got 99$/],

@@ -8,7 +8,6 @@ import { FAILED_SYNC } from '../../nemesis/disk.ts';
 import { parseNemeses } from '../../nemesis/index.ts';
 import { isService, type Target } from '../../targets/target.ts';
 import { UserError } from '../core/errors.ts';
-import { parseDecimal } from '../core/input.ts';
 import { checkOption, type RunValues, rowsIn, valuesOf } from '../core/options.ts';
 import { randomOf } from '../core/random.ts';
 import {
@@ -21,7 +20,7 @@ import {
   workloadNames,
   workloadOf,
 } from '../definitions/names.ts';
-import { settingsOf } from '../definitions/settings.ts';
+import { namedValue } from '../definitions/settings.ts';
 import type { Environment } from '../environments/environment.ts';
 import { protocolOf } from '../environments/maelstrom/protocol.ts';
 import { listedNodes, readOptions, refuseForeignOptions } from '../environments/options.ts';
@@ -176,14 +175,8 @@ function workloadsOf(target: Target, names: readonly string[] | undefined): read
 /** Checks each value. Whether the values work together is checked when a plan is drawn. */
 function chosenSettings(target: Target, request: EntryRequest['settings']): Entry['settings'] {
   if (request === undefined) return null;
-  const checked = (name: string, given: string | number): string | number => {
-    const isNumber = typeof given === 'string' && target.settings[name]?.kind !== 'choice';
-    const value = isNumber ? (parseDecimal(given) ?? given) : given;
-    settingsOf(target, { [name]: value });
-    return value;
-  };
   return Object.fromEntries(
-    Object.entries(request).map(([name, values]) => [name, values.map((value) => checked(name, value))]),
+    Object.entries(request).map(([name, values]) => [name, values.map((value) => namedValue(target, name, value))]),
   );
 }
 

@@ -13,7 +13,7 @@ import { UserError } from '../core/errors.ts';
 import { type Field, OPTION_GROUPS, ROWS } from '../core/options.ts';
 import { findTarget, loadTargetFile } from '../definitions/loaded.ts';
 import { isBuiltIn, targetNamed, targets } from '../definitions/names.ts';
-import { knownSettings, type OwnedSetting } from '../definitions/settings.ts';
+import { knownSettings, namedValue, type OwnedSetting } from '../definitions/settings.ts';
 import { isTargetFile } from '../definitions/target-files.ts';
 import { ANY_FABRIC, type Environment } from '../environments/environment.ts';
 import { environments } from '../environments/index.ts';
@@ -46,10 +46,11 @@ export const settingFlags = (target: Pick<Target, 'name' | 'settings'>): Flags =
  */
 export function settingsFrom(given: Values, target: Target, otherFlags: readonly string[] = []): Settings {
   const named = namedSettings(given);
-  for (const [name, { length }] of named) {
+  for (const [name, texts] of named) {
     const isFlag = name in target.settings && given.ofSettings.has(name) && given.origin(name) === undefined;
-    if (length > 1 || isFlag)
+    if (texts.length > 1 || isFlag)
       throw new UserError(`the setting ${name} is given more than once: give one value, or use harness campaign`);
+    for (const text of texts) namedValue(target, name, text);
   }
   const values = given.ofSettings.overriddenBy(
     new Values(Object.fromEntries([...named].map(([name, [text]]) => [name, text]))),

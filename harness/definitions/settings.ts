@@ -31,15 +31,24 @@ export function knownSettings(): ReadonlyMap<string, readonly OwnedSetting[]> {
  * Returns one checked value for each setting of the target. Throws UserError for an unknown setting or a wrong value.
  */
 export function settingsOf(target: Target, given: Settings): Settings {
-  const { name: targetName, settings } = target;
+  const { settings } = target;
   const unknown = Object.keys(given).find((name) => !Object.hasOwn(settings, name));
-  if (unknown !== undefined) throw unknownSetting(targetName, unknown, Object.keys(settings));
+  if (unknown !== undefined) throw unknownSetting(target, unknown, `--${unknown}`);
   return Object.fromEntries(
     Object.entries(settings).map(([name, setting]) => {
       const value = Object.hasOwn(given, name) ? given[name] : undefined;
-      return [name, value === undefined ? setting.fallback : checkedValue(name, setting, value)];
+      return [name, value === undefined ? setting.fallback : checkedValue(`--${name}`, setting, value)];
     }),
   );
+}
+
+/** Checks a value that may come from `--setting` or from a file, so its errors name no flag. */
+export function namedValue(target: Target, name: string, given: string | number): string | number {
+  const setting = Object.hasOwn(target.settings, name) ? target.settings[name] : undefined;
+  if (setting === undefined) throw unknownSetting(target, name, name);
+  const value = typeof given === 'string' && setting.kind !== 'choice' ? (parseDecimal(given) ?? given) : given;
+  checkedValue(`the setting ${name}`, setting, value);
+  return value;
 }
 
 /** The settings whose value differs from the target's default. */
@@ -65,35 +74,36 @@ export function chosenSettings(plan: {
   return changedSettings(targetNamed(plan.target), plan.settings);
 }
 
-function checkedValue(name: string, setting: Setting, value: string | number): string | number {
+function checkedValue(label: string, setting: Setting, value: string | number): string | number {
   if (setting.kind === 'choice') {
     if (secretsIn(setting.fallback).length > 0 && !setting.values.includes(String(value))) {
       if (secretsIn(value).length > 0) return value;
       throw new UserError(
-        `--${name} is a secret, which a run must not store: give it as ${setting.fallback}, or name another variable`,
+        `${label} is a secret, which a run must not store: give it as ${setting.fallback}, or name another variable`,
       );
     }
     if (typeof value === 'string' && setting.values.includes(value)) return value;
     const nearest = didYouMean(String(value), setting.values);
-    throw new UserError(`--${name} must be one of ${setting.values.join(', ')}, got ${value}${nearest}`);
+    throw new UserError(`${label} must be one of ${setting.values.join(', ')}, got ${value}${nearest}`);
   }
   const { low, high } = setting;
   if (setting.kind === 'share') {
     const share = value === 'total' ? high : parseDecimal(String(value));
     if (share !== undefined && share >= low && share <= high) return share;
-    throw new UserError(`--${name} must be total or a share from 0 to 1, such as 0.99, got ${value}`);
+    throw new UserError(`${label} must be total or a share from 0 to 1, such as 0.99, got ${value}`);
   }
   if (typeof value === 'number' && Number.isSafeInteger(value) && value >= low && value <= high) return value;
-  throw new UserError(`--${name} must be a whole number from ${low} to ${high}, got ${value}`);
+  throw new UserError(`${label} must be a whole number from ${low} to ${high}, got ${value}`);
 }
 
-function unknownSetting(target: string, name: string, ownSettings: readonly string[]): UserError {
+function unknownSetting({ name: target, settings }: Target, name: string, label: string): UserError {
+  const ownSettings = Object.keys(settings);
   const owners = knownSettings()
     .get(name)
     ?.map((owned) => owned.target);
   if (owners !== undefined) {
     return new UserError(
-      `--${name} is a setting of ${owners.join(', ')}, not of target ${target}: leave it out, or choose --target ${owners[0]}`,
+      `${label} is a setting of ${owners.join(', ')}, not of target ${target}: leave it out, or choose --target ${owners[0]}`,
     );
   }
   return new UserError(
