@@ -350,12 +350,17 @@ const isRecordShape = object({
   episodeWarnings: optional(listOf(text)),
   changedMeanings: optional(listOf(text)),
   trials: optional(object({ names: listOf(text), begun: whole, failovers: whole })),
-  warnings: optional((value) => typeof value === 'object' && value !== null && Object.values(value).every(text)),
+  warnings: optional(isTextByName),
+  untriedPromises: optional(isTextByName),
   changed: optional(object({ nemesis: text, timeLimitSeconds: number })),
   notReached: optional(listOf(text)),
   run: orNull(text),
   atMs: number,
 } satisfies Fields<RunRecord>);
+
+function isTextByName(value: unknown): boolean {
+  return typeof value === 'object' && value !== null && Object.values(value).every(text);
+}
 
 const isCampaign = (value: unknown): value is Campaign => isCampaignShape(value as Json | undefined);
 const isRecord = (value: unknown): value is RunRecord => isRecordShape(value as Json | undefined);

@@ -53,6 +53,8 @@ export interface RunRecord extends RunNumber {
   readonly notHeld?: readonly Item[];
   /** What the environment could not test, in short clauses. */
   readonly notReached?: readonly string[];
+  /** Those of these clauses that are about a promise, by its name. */
+  readonly untriedPromises?: { readonly [promise: string]: string };
   /** Where the target file meant something else in 0.2.0, such as `cookies`. */
   readonly changedMeanings?: readonly string[];
   /** What the nemesis `trials` has done. */
@@ -154,6 +156,7 @@ export function recordOf(
     ...(outcome.changedMeanings && { changedMeanings: outcome.changedMeanings }),
     ...trialsAndWarningsIn([outcome]),
     ...(outcome.notReached && { notReached: outcome.notReached }),
+    ...(outcome.untriedPromises && { untriedPromises: outcome.untriedPromises }),
     ...(outcome.episodes && { episodes: outcome.episodes }),
     ...(outcome.episodeWarnings && { episodeWarnings: outcome.episodeWarnings }),
     cause: causeOf(outcome),

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { RunRecord } from './record.ts';
-import { failuresIn } from './totals.ts';
+import { failuresIn, notReachedIn } from './totals.ts';
 
 test.each([
   ['linearizable', ['read fits nowhere', 'cas fits nowhere', 'stale-read', 'not-linearizable'], [4]],
@@ -11,4 +11,14 @@ test.each([
   const run = { target: 'raft', bug: null, outcome: 'invalid', operations: 1, virtualMs: 1 };
   const records = shapes.map((shape) => ({ ...run, cause: { checker, shape, because: 'It is wrong.' } }) as RunRecord);
   expect(failuresIn(records).map(({ times }) => times)).toEqual(causes);
+});
+
+test('a promise is tried if one run of its entry has checked it, whatever the words of the others', () => {
+  const untried = { entry: 0, notReached: ['a', 'b', 'c'], untriedPromises: { majorityServes: 'a', risingTerms: 'b' } };
+  const withHeld = (entry: number): Partial<RunRecord>[] => [
+    untried,
+    untried,
+    { entry, held: ['promise majorityServes'] },
+  ];
+  expect([0, 1].map((entry) => notReachedIn(withHeld(entry) as RunRecord[]).join(''))).toEqual(['bc', 'abc']);
 });

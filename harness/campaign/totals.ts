@@ -8,7 +8,6 @@ import { traitsOf } from '../../nemesis/index.ts';
 import { isService } from '../../targets/target.ts';
 import { groupedBy } from '../core/lists.ts';
 import { targetNamed } from '../definitions/names.ts';
-import { PROMISE_CHECKERS, untriedClause } from '../runner/promises/verdict.ts';
 import { changedMeaningsIn } from '../runner/tested.ts';
 import { type TrialCounts, trialsAndWarningsIn } from '../runner/trial-counts.ts';
 import { decide } from '../runner/verdict/decide.ts';
@@ -165,26 +164,18 @@ const hardlyRunIn = ({ entries }: Campaign, records: readonly RunRecord[]): read
   });
 
 /** A single run may lack what the others have, such as a leader or several nodes. */
-function notReachedIn(records: readonly RunRecord[]): readonly string[] {
-  const clauses = [...groupedBy(records, ({ entry }) => entry).values()].flatMap((runs) =>
-    [
-      ...groupedBy(
-        runs.flatMap(({ notReached = [] }) => notReached),
-        String,
-      ),
-    ]
-      .filter(([clause, times]) => times.length > runs.length / 2 && !isOfKeptPromise(clause, runs))
-      .map(([clause]) => clause),
-  );
+export function notReachedIn(records: readonly RunRecord[]): readonly string[] {
+  const clauses = [...groupedBy(records, ({ entry }) => entry).values()].flatMap((runs) => {
+    // Only a share of the runs has a probe, so one run that has checked a promise is enough.
+    const held = new Set(runs.flatMap((run) => run.held ?? []));
+    const open = runs.flatMap(({ notReached = [], untriedPromises = {} }) => {
+      const checked = Object.keys(untriedPromises).filter((name) => held.has(`promise ${name}`));
+      return notReached.filter((clause) => !checked.some((name) => untriedPromises[name] === clause));
+    });
+    return [...groupedBy(open, String)].flatMap(([clause, times]) => (times.length > runs.length / 2 ? clause : []));
+  });
   return [...new Set(clauses)];
 }
-
-/** Only a share of the runs has a probe, so one run that has checked a promise is enough. */
-const isOfKeptPromise = (clause: string, runs: readonly RunRecord[]): boolean =>
-  Object.keys(PROMISE_CHECKERS).some(
-    (promise) =>
-      clause.startsWith(untriedClause(promise)) && runs.some(({ held }) => held?.includes(`promise ${promise}`)),
-  );
 
 function episodesIn(records: readonly RunRecord[], field: 'episodes' | 'episodeWarnings'): readonly string[] {
   const runs = records.filter(({ episodes }) => episodes !== undefined);

@@ -38,7 +38,7 @@ import { eventOfCall } from './outside-calls.ts';
 import { probePages } from './page-probe.ts';
 import { type RunContext, runGeneratedPhases, runScript } from './phases.ts';
 import { obstacleToMajority } from './promises/majority.ts';
-import { PROMISE_CHECKERS, type PromiseFindings, untriedClause } from './promises/verdict.ts';
+import { PROMISE_CHECKERS, type PromiseFindings } from './promises/verdict.ts';
 import { PromiseWatch } from './promises/watch.ts';
 import { ReadBack } from './read-back.ts';
 import { readersOf } from './readers.ts';
@@ -285,9 +285,8 @@ export class LiveRun {
         majorityServes: obstacleToMajority(this.#test),
       });
       const { verdicts, warnings, untried } = this.#findings;
-      const unchecked = untried.map(({ promise, because }) => untriedClause(promise, because));
       const [logs, loggedErrors] = [{ ...this.#logs.verdicts(), ...verdicts }, this.#logs.errors()];
-      const notReached = [...(report.notReached ?? []), ...unchecked, ...this.#watch.unprobed];
+      const notReached = [...(report.notReached ?? []), ...this.#watch.unprobed];
       return this.#parts.trusted({
         ...report,
         notReached,

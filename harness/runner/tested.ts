@@ -36,6 +36,8 @@ export interface Tested {
   readonly notTried: readonly string[];
   /** What the environment could not test, in short clauses. */
   readonly notReached: readonly string[];
+  /** For a single run: those of these clauses that are about a promise, by its name. */
+  readonly untriedPromises?: { readonly [promise: string]: string };
   /** Where the target file meant something else in 0.2.0, such as `cookies`. Left out if the file has `writtenFor`. */
   readonly changedMeanings?: readonly string[];
   /** The rules that held on something that never existed, such as a row, a field or a Redis key, in short clauses. */
@@ -83,12 +85,16 @@ interface Observed {
   readonly warnings?: NonNullable<Tested['warnings']>;
   readonly leaderChanges?: number | undefined;
   readonly notReached?: readonly string[] | undefined;
+  readonly untriedPromises?: readonly { readonly promise: string; readonly because: string }[] | undefined;
   readonly unknownHosts?: readonly string[] | undefined;
   readonly changedMeanings?: readonly ChangedMeaning[] | undefined;
 }
 
 export function testedBy(test: Test, history: readonly Op[], verdicts: Verdicts, observed: Observed): Tested {
   const { leaderChanges, notReached = [], unknownHosts = [] } = observed;
+  const untried = (observed.untriedPromises ?? []).map(
+    ({ promise, because }) => [promise, `the promise ${promise}, because ${because}`] as const,
+  );
   const faults = injectedFaults(history, test);
   const [served, episodes] = [servedIn(verdicts), triedIn(history)];
   const isBlind =
@@ -112,10 +118,12 @@ export function testedBy(test: Test, history: readonly Op[], verdicts: Verdicts,
       ...unknownHosts.map((host) => `calls to ${host}, a host that the run does not have (${standInAdvice(host)})`),
       ...unansweredCalls(history),
       ...notReached,
+      ...untried.map(([, clause]) => clause),
       ...blindSpotsOf(test),
       ...(isBlind ? [NO_LEADER] : []),
       ...(isAlone ? [ONE_NODE] : []),
     ],
+    ...(untried.length > 0 && { untriedPromises: Object.fromEntries(untried) }),
     ...(test.target.isOfAnyRelease && changedMeaningsIn([{ changedMeanings: changed }])),
     ...unseenOf(Object.values(verdicts).flatMap(({ evidence }) => textsIn(evidence?.unseen))),
     ...answersIn(verdicts.requests?.evidence?.answers),

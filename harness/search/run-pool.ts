@@ -50,6 +50,8 @@ export interface RunOutcome {
   readonly cpuMs?: number;
   /** What the environment could not test, in short clauses. */
   readonly notReached?: readonly string[];
+  /** Those of these clauses that are about a promise, by its name. */
+  readonly untriedPromises?: { readonly [promise: string]: string };
   /** Where the target file meant something else in 0.2.0, such as `cookies`. */
   readonly changedMeanings?: readonly string[];
   /** What the nemesis `trials` has done. */
@@ -206,9 +208,10 @@ export function outcomeOf(result: TestResult): RunOutcome {
   const problems = Object.fromEntries(notValid(checkers));
   const levels = heldLevels(checkers.consistency);
   const measures = measuresOf({ ...result, availability: checkers.availability });
-  const notReached = result.tested?.notReached ?? [];
+  const { notReached = [], untriedPromises } = result.tested ?? {};
   const summary = {
     ...(notReached.length > 0 && { notReached }),
+    ...(untriedPromises && { untriedPromises }),
     ...changedMeaningsIn([result.tested ?? {}]),
     ...trialsAndWarningsIn([result.tested ?? {}]),
     operations,

@@ -39,19 +39,32 @@ export const present = (rows: readonly (readonly [string, string | null | undefi
 export const coversText = (condition: string): string =>
   `${condition}. Another mistake with the same rule and conditions would be covered, too.`;
 
-export function bugFacts(bug: Bug): readonly Row[] {
-  const { identity, accepted, covers, later = [], notes, firstNight, nightBefore, shrunk } = bug;
-  const { site, needs, settings = {}, isShrunk } = identity;
-  const faults = needs?.length === 0 ? ['no fault'] : (needs ?? []);
-  const needed = [...settingTexts(settings), ...(isShrunk ? faults : [])];
-  return present([
+/** What qualifies the state of a bug. Even its shortest form has these. */
+export const bugRemarks = ({ accepted, covers, later = [], notes }: Bug): readonly Row[] =>
+  present([
     ['Accepted', accepted],
     ['Covers', covers && coversText(covers)],
     ...later.map(({ rule, times }) => ['Later', `${count(times, 'runs')} then broke ${rule}`] as const),
     ...notes.map((note) => ['Note', note] as const),
+  ]);
+
+const faultsOf = ({ identity: { needs } }: Bug): readonly string[] =>
+  needs?.length === 0 ? ['no fault'] : (needs ?? []);
+
+export function bugNeeds(bug: Bug): readonly Row[] {
+  const { settings = {}, isShrunk } = bug.identity;
+  const needed = [...settingTexts(settings), ...(isShrunk ? faultsOf(bug) : [])];
+  return present([['Needs', needed.length > 0 && joinNames(needed)]]);
+}
+
+export function bugFacts(bug: Bug): readonly Row[] {
+  const { identity, firstNight, nightBefore, shrunk } = bug;
+  const [{ site, needs, isShrunk }, faults] = [identity, faultsOf(bug)];
+  return present([
+    ...bugRemarks(bug),
     ['File', bug.file],
     ['Place', site],
-    ['Needs', needed.length > 0 && joinNames(needed)],
+    ...bugNeeds(bug),
     ['Seen with', !isShrunk && needs && (needs.length === 0 && bug.times > 1 ? 'no common fault' : joinNames(faults))],
     ['Found with', bug.classic],
     ['Shrunk', shrunk],
@@ -60,16 +73,19 @@ export function bugFacts(bug: Bug): readonly Row[] {
   ]);
 }
 
-export function bugCommands(bug: Bug): readonly Row[] {
+const COMMANDS = ['replay', 'later', 'bisect', 'accept', 'narrow'] as const;
+
+export function bugCommands(bug: Bug, wanted: readonly (typeof COMMANDS)[number][] = COMMANDS): readonly Row[] {
   const { replay, bisect, regression, accepted, covers, file, env } = bug;
   const mayAccept = isFailing(bug) && accepted === null && regression !== null;
   const folder = file && dirname(file) !== 'regressions' ? ` --regressions ${shellWord(dirname(file))}` : '';
   const mark = env === 'sim' ? "--reached 'SITUATION'" : "--log 'TEXT'";
-  return present([
-    ['Replay', replay],
-    ['See later', bug.later?.[0]?.replay],
-    ['Bisect', accepted === null && bisect],
-    ['Accept', mayAccept && `npx harness accept ${shellWord(regression)} --reason 'WHY'`],
-    ['Narrow', covers && file && `npx harness accept ${shellWord(file)}${folder} ${mark}`],
-  ]);
+  const rows = {
+    replay: ['Replay', replay],
+    later: ['See later', bug.later?.[0]?.replay],
+    bisect: ['Bisect', accepted === null && bisect],
+    accept: ['Accept', mayAccept && `npx harness accept ${shellWord(regression)} --reason 'WHY'`],
+    narrow: ['Narrow', covers && file && `npx harness accept ${shellWord(file)}${folder} ${mark}`],
+  } as const;
+  return present(wanted.map((name) => rows[name]));
 }

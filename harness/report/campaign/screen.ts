@@ -1,4 +1,4 @@
-/** Tells a campaign on one screen, which ends with one line for each finding. summary.ts has the full text. */
+/** Tells a campaign on one screen, which ends with one line for each finding, or else with the verdict. summary.ts has the full text. */
 
 import { type Bug, isFailing } from '../../campaign/bugs/bug.ts';
 import type { Finding } from '../../campaign/findings.ts';
@@ -9,35 +9,28 @@ import { type Canvas, labelled, labelledCommand, labelledPath, paragraph } from 
 import { listPart, type Parts, RANK } from '../screen.ts';
 import { reminder } from '../summary.ts';
 import { episodeRows, rowLines, rowsPart, UNTESTED_LINES } from '../tested.ts';
-import { bugCommands, bugCounts, bugFacts, bugTitle, type Row } from './bug-text.ts';
+import { bugCommands, bugCounts, bugNeeds, bugRemarks, bugTitle, type Row } from './bug-text.ts';
 import { unjudgedParts } from './parts.ts';
 import {
   CAMPAIGN_PAGE,
   type CampaignReport,
+  campaignWord,
   colouredWord,
   headline,
   testedRows,
   unjudgedLines,
-  untestedRows,
+  untestedIn,
 } from './summary.ts';
-
-/** The other rows on what was not tested are warnings, or say why the night is unknown. */
-const GAPS = ['Not reached', 'Not tried', 'Hardly ran', 'Partly'];
-const ONLY_VERBOSE = ['Code', 'First runs', 'Mix', 'Time'];
 
 export function campaignParts(report: CampaignReport, canvas: Canvas): Parts {
   const { bugs, directory, interrupted, resume } = report;
   const safe = (rows: readonly Row[]): readonly Row[] => rows.map(([label, text]) => [label, printable(text)]);
   const { episodes: lines, episodeWarnings = [] } = report.totals;
-  const withoutEpisodes = { ...report, totals: { ...report.totals, episodes: [] } };
-  const tested = safe(testedRows(withoutEpisodes)).filter(([label]) => !ONLY_VERBOSE.includes(label));
+  const tested = safe(testedRows(report, { hasDetails: false }));
   const episodes = safe(episodeRows(lines.filter((line) => !episodeWarnings.includes(line))));
-  const untested = safe(untestedRows(report));
+  const untested = untestedIn(report);
   const warnings = [
-    ...rowLines(
-      untested.filter(([label]) => !GAPS.includes(label)),
-      canvas,
-    ),
+    ...rowLines(safe(untested.warnings), canvas),
     ...episodeWarnings.map((text) => paragraph(printable(text), canvas.width)),
   ];
   const unnamed = report.findings.filter(({ name }) => name === undefined);
@@ -51,21 +44,14 @@ export function campaignParts(report: CampaignReport, canvas: Canvas): Parts {
     ...findingLines(unnamed, canvas),
     ...unjudged.map(({ name }) => `${colouredWord('UNKNOWN', canvas.style)}  ${printable(name)}: not judged`),
   ];
+  const hasFailure = bugs.some(isFailing) || unnamed.length + unjudged.length > 0;
   return [
     headline(report, canvas),
     '',
     rowsPart(RANK.tested, 'lines', tested, canvas, 2),
     rowsPart(RANK.tested, 'lines on episodes and their gaps', episodes, canvas),
     listPart(RANK.warning, 'warnings', warnings, canvas),
-    ...GAPS.map((gap) =>
-      rowsPart(
-        RANK.tested,
-        UNTESTED_LINES,
-        untested.filter(([label]) => label === gap),
-        canvas,
-        1,
-      ),
-    ),
+    ...untested.gaps.map((rows) => rowsPart(RANK.tested, UNTESTED_LINES, safe(rows), canvas, 1)),
     ...bugParts(bugs, canvas),
     listPart(
       RANK.story,
@@ -79,7 +65,15 @@ export function campaignParts(report: CampaignReport, canvas: Canvas): Parts {
     interrupted ? labelledCommand('Resume', resume, canvas) : undefined,
     bugs.length === 0 ? undefined : labelled('Findings', bugCounts(bugs), canvas),
     ...findings,
+    hasFailure ? undefined : `\n${verdictLine(report, canvas)}`,
   ];
+}
+
+function verdictLine(report: CampaignReport, canvas: Canvas): string {
+  const { valid, totals, interrupted } = report;
+  const passed = valid === true ? `: no violation in ${count(totals.runs, 'runs')}` : '';
+  const end = interrupted ? '; the campaign was interrupted' : '';
+  return labelled('Verdict', `${colouredWord(campaignWord(report), canvas.style)}${passed}${end}`, canvas);
 }
 
 /** What each unaccepted bug is and how to replay it, and the remarks that qualify the state of any bug. */
@@ -88,13 +82,9 @@ export function bugParts(bugs: readonly Bug[], canvas: Canvas): Parts {
     bugs
       .filter((bug) => isOpen === (isFailing(bug) && bug.accepted === null))
       .flatMap((bug) => {
-        const facts = bugFacts(bug).filter(([label]) =>
-          ['Note', 'Accepted', 'Covers', 'Later', ...(isOpen ? ['Needs'] : [])].includes(label),
-        );
+        const facts = [...bugRemarks(bug), ...(isOpen ? bugNeeds(bug) : [])];
         if (!isOpen && facts.length === 0) return [];
-        const commands = bugCommands(bug).filter(
-          ([label]) => label === 'See later' || (isOpen && ['Replay', 'Accept'].includes(label)),
-        );
+        const commands = bugCommands(bug, isOpen ? ['replay', 'later', 'accept'] : ['later']);
         return [
           '',
           paragraph(

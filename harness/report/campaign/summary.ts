@@ -17,7 +17,7 @@ import { shrunkCauseLines } from '../cause.ts';
 import { fitted } from '../episode-fit.ts';
 import { type Canvas, labelled, labelledCommand, labelledPath, paragraph, table } from '../layout.ts';
 import { episodeRows, trialRows } from '../tested.ts';
-import { bugCommands, bugCounts, bugFacts, bugTitle, present, type Row, shortCommit } from './bug-text.ts';
+import { bugCommands, bugCounts, bugFacts, bugRemarks, bugTitle, present, type Row, shortCommit } from './bug-text.ts';
 import { partlyJudgedTexts, partName, type UnjudgedPart, unjudgedParts, untriedParts } from './parts.ts';
 
 export interface CampaignReport extends Omit<NightResult, 'rest'> {
@@ -53,21 +53,34 @@ export function campaignSummary(report: CampaignReport, canvas: Canvas): string 
   ].join('\n');
 }
 
-export function testedRows({ totals, campaign }: CampaignReport): readonly Row[] {
+/** One screen has no room for the details, and lists the episodes by themselves. */
+export function testedRows({ totals, campaign }: CampaignReport, { hasDetails = true } = {}): readonly Row[] {
   const { commit, hasLocalChanges, entries } = campaign;
   return present([
-    ['Code', commit && `commit ${shortCommit(commit)}${hasLocalChanges ? ', with local changes' : ''}`],
+    ['Code', hasDetails && commit && `commit ${shortCommit(commit)}${hasLocalChanges ? ', with local changes' : ''}`],
     ['Runs', runsText(totals)],
-    ...episodeRows(totals.episodes),
-    ...waysRows(totals),
+    ...episodeRows(hasDetails ? totals.episodes : []),
+    ...waysRows(totals, hasDetails),
     ['Faults', `${number(totals.faults)} injected, ${count(totals.operations, 'operations')} by clients`],
-    ['Time', timeText(totals)],
+    ['Time', hasDetails && timeText(totals)],
     ['Bugs', entries.some(({ bugs }) => bugs.length > 0) && plantedText(totals)],
     ['Coverage', totals.coverage.all > 0 && coverageText(totals)],
   ]);
 }
 
 export function untestedRows(report: CampaignReport, list = listed): readonly Row[] {
+  const { warnings, gaps } = untestedIn(report, list);
+  return [...warnings, ...gaps.flat()];
+}
+
+interface Untested {
+  /** They also say why a night is unknown. */
+  readonly warnings: readonly Row[];
+  /** The rows of each kind of gap. */
+  readonly gaps: readonly (readonly Row[])[];
+}
+
+export function untestedIn(report: CampaignReport, list = listed): Untested {
   const { totals, refusals, unreadable, notReplayed } = report;
   const { runs, toothless, notTried, notReached, changedMeanings, missing, coverage, failedReplays } = totals;
   const idleNemeses = notTried.filter((family) => !toothless.includes(family));
@@ -83,7 +96,7 @@ export function untestedRows(report: CampaignReport, list = listed): readonly Ro
   // A run goes on after a race.
   const hasRace = totals.failures.some(({ race }) => race !== undefined);
   const lost = failedReplays.filter(({ run }) => run === null);
-  return present([
+  const warnings = present([
     ...each('Warning', Object.values(totals.warnings ?? {})),
     [
       'Warning',
@@ -93,22 +106,9 @@ export function untestedRows(report: CampaignReport, list = listed): readonly Ro
         totals.outcomes.invalid === 0 &&
         'No run had a fault. To test faults, give the campaign more minutes or runs.',
     ],
-    ['Not reached', list(unreached)],
     [
       'No effect',
       list(toothless) && `${list(toothless)}, so the campaign cannot be valid: choose other faults with --nemesis`,
-    ],
-    [
-      'Not tried',
-      [...(hasIdleNemeses ? [`nemesis ${list(idleNemeses)}${why}`] : []), ...notReached, list(untried)]
-        .filter(Boolean)
-        .join('; '),
-    ],
-    ['Hardly ran', list(hardlyRunTexts(report))],
-    ...each('Partly', partlyJudgedTexts(report)),
-    [
-      'Not tried',
-      runs > 0 && totals.outcomes.invalid === runs && !hasRace && 'a whole run, because each one ended at a violation',
     ],
     ['Upgrade', changedMeaningsNote(changedMeanings)],
     ...each('Missing', [...missing, ...lost.map(({ because }) => `the run of a failed replay: ${because}`)]),
@@ -119,6 +119,27 @@ export function untestedRows(report: CampaignReport, list = listed): readonly Ro
     ...each('Unreadable', unreadable),
     ...each('Left out', notReplayed),
   ]);
+  const gaps = [
+    present([['Not reached', list(unreached)]]),
+    present([
+      [
+        'Not tried',
+        [...(hasIdleNemeses ? [`nemesis ${list(idleNemeses)}${why}`] : []), ...notReached, list(untried)]
+          .filter(Boolean)
+          .join('; '),
+      ],
+      [
+        'Not tried',
+        runs > 0 &&
+          totals.outcomes.invalid === runs &&
+          !hasRace &&
+          'a whole run, because each one ended at a violation',
+      ],
+    ]),
+    present([['Hardly ran', list(hardlyRunTexts(report))]]),
+    each('Partly', partlyJudgedTexts(report)),
+  ];
+  return { warnings, gaps };
 }
 
 const hardlyRunTexts = ({ totals: { hardlyRun = [] }, campaign: { entries } }: CampaignReport): readonly string[] =>
@@ -171,19 +192,19 @@ function runsText({ outcomes, environments, targets, idleEnvironments }: Totals)
   return [parts.join(', ') || 'none', ...groups].join('; ');
 }
 
-function waysRows({ ways, trials, runsWithout }: Totals): readonly Row[] {
+function waysRows({ ways, trials, runsWithout }: Totals, hasDetails: boolean): readonly Row[] {
   const classics = new Set(Object.keys(ways).flatMap((way) => classicOf(way)?.replace(IN_REAL_TIME, '') ?? []));
-  return [
-    ['First runs', [...classics].join(', ')],
+  return present([
+    ['First runs', hasDetails && [...classics].join(', ')],
     ...trialRows(trials),
-    ['Mix', mixText(Object.entries(ways).filter(([way]) => classicOf(way) === undefined))],
+    ['Mix', hasDetails && mixText(Object.entries(ways).filter(([way]) => classicOf(way) === undefined))],
     [
       'Around',
       Object.entries(runsWithout)
         .map(([need, runs]) => `${count(runs, 'runs')} without ${need}`)
         .join(', '),
     ],
-  ];
+  ]);
 }
 
 /** For the ways whose names say nothing to a user. */
@@ -294,12 +315,12 @@ export function bugsLines(bugs: readonly Bug[], canvas: Canvas, mostInFull = MAX
     const { accepted, headline: sentence, cause, run, file, regression } = bug;
     const word = isFailing(bug) ? `${colouredWord(accepted === null ? 'INVALID' : 'ACCEPTED', canvas.style)}  ` : '';
     const title = paragraph(`${word}${printable(bugTitle(bug))}`, canvas.width);
-    const remarks = bugFacts(bug).filter(([label]) => ['Note', 'Accepted', 'Covers', 'Later'].includes(label));
+    const remarks = bugRemarks(bug);
     if (!isFailing(bug)) return [...(bugs[at - 1]?.state === bug.state ? [] : ['']), title, ...remarks.map(line)];
     const head = ['', title, paragraph(printable(sentence), canvas.width, 2)];
-    const commands = bugCommands(bug)
-      .filter(([label]) => inFull.includes(bug) || ['See later', 'Narrow', 'Accept'].includes(label))
-      .map(([label, command]) => labelledCommand(`  ${label}`, command, canvas));
+    const commands = bugCommands(bug, inFull.includes(bug) ? undefined : ['later', 'accept', 'narrow']).map(
+      ([label, command]) => labelledCommand(`  ${label}`, command, canvas),
+    );
     if (!inFull.includes(bug)) return [...head, ...remarks.map(line), ...commands];
     return [
       ...head,

@@ -183,6 +183,3 @@ export function withHintAtPromises(
   const hint = `All nodes ${what} in between: ${advice}.`;
   return withAdvice(verdict, hint);
 }
-
-/** A clause for "Not tried". Without a reason, it is how each such clause about this promise begins. */
-export const untriedClause = (promise: string, because = ''): string => `the promise ${promise}, because ${because}`;
