@@ -389,6 +389,11 @@ export interface ClusterObserver {
    * recorded only if this method exists.
    */
   event?(event: CausalEvent): void;
+  /**
+   * @internal Makes a long run cheaper. Only these hosts record their timers, syncs and statuses, and only from this time on
+   * also their writes, logs and statements. Default: all hosts, from the start.
+   */
+  readonly detailsOf?: { readonly nodes: readonly NodeId[]; readonly fromNs?: number | undefined };
   /** What the processes of a simulated Node.js service read and write. They record it only if this method exists. */
   serviceRecord?(record: ServiceRecord): void;
   /** Until this time, processes take no stack traces for their promises, because that slows their start. Default: 0. */

@@ -8,6 +8,7 @@ import type { NodeStatus, Violation } from '../../../targets/target.ts';
 import { parseJson } from '../../core/input.ts';
 import { stringifyJson } from '../../core/json.ts';
 import type { CausalEvent, FileWrite, LogEntry, Trigger } from '../causality.ts';
+import type { ClusterObserver } from '../environment.ts';
 import type { Scheduler, SimEvent } from './scheduler.ts';
 
 interface NamedHost {
@@ -33,15 +34,18 @@ export class CausalRecorder {
   readonly #pending = new WeakMap<SimEvent, { readonly trigger: Trigger; readonly cause: number }>();
   /** By the number of a message: the event that sent it. */
   readonly #senders: number[] = [];
+  readonly #detailsOf: ClusterObserver['detailsOf'];
   #count = 0;
 
-  constructor(scheduler: Scheduler, report: (event: CausalEvent) => void) {
+  constructor(scheduler: Scheduler, report: (event: CausalEvent) => void, detailsOf?: ClusterObserver['detailsOf']) {
+    this.#detailsOf = detailsOf;
     this.#scheduler = scheduler;
     this.#report = report;
   }
 
   /** The host has set a timer, begun a sync or scheduled a callback. */
   scheduled(host: NamedHost, event: SimEvent, trigger: Trigger): void {
+    if (!this.#follows(host)) return;
     const current = this.#current(host);
     this.#pending.set(event, { trigger, cause: current.id });
     if (trigger.kind === 'sync') current.syncs = [...(current.syncs ?? []), trigger.file];
@@ -64,14 +68,15 @@ export class CausalRecorder {
   }
 
   wrote(host: NamedHost, file: string, bytes: Uint8Array): void {
-    this.#current(host).writes.push({ file, bytes: bytes.slice() });
+    if (this.#needsContents(host)) this.#current(host).writes.push({ file, bytes: bytes.slice() });
   }
 
   logged(host: NamedHost, entry: LogEntry): void {
-    this.#current(host).logs.push(copyOf(entry));
+    if (this.#needsContents(host)) this.#current(host).logs.push(copyOf(entry));
   }
 
   stated(host: NamedHost, statement: InvariantStatement): void {
+    if (!this.#needsContents(host)) return;
     const event = this.#current(host);
     event.statements ??= [];
     event.statements.push(copyOf(statement));
@@ -88,7 +93,7 @@ export class CausalRecorder {
 
   /** The node has finished its event. */
   finished(host: NamedHost, status: NodeStatus | undefined): void {
-    this.#current(host).status = status && copyOf(status);
+    if (this.#follows(host)) this.#current(host).status = status && copyOf(status);
   }
 
   broke(host: NamedHost, violation: Violation): void {
@@ -112,6 +117,14 @@ export class CausalRecorder {
     this.#latest.set(host, event);
     this.#report(event);
     return event;
+  }
+
+  #follows({ id }: NamedHost): boolean {
+    return this.#detailsOf?.nodes.includes(id) ?? true;
+  }
+
+  #needsContents(host: NamedHost): boolean {
+    return this.#scheduler.now >= (this.#detailsOf?.fromNs ?? 0) && this.#follows(host);
   }
 
   /** An event lasts until the end of its instant, because clients and services continue in promises and threads. */

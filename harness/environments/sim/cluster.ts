@@ -65,7 +65,7 @@ export class SimCluster implements Cluster {
     const counts = new Counts();
     const { observer, onStatus, overrides = request.direction } = request;
     const attemptOf = program.kind === 'program' ? program.attemptOf : undefined;
-    const causes = observer?.event && new CausalRecorder(scheduler, observer.event.bind(observer));
+    const causes = observer?.event && new CausalRecorder(scheduler, observer.event.bind(observer), observer.detailsOf);
     const watched = { scheduler, nodes: request.nodes, hidden: this.#hidden, kindOf: messageKindOf(program) };
     const events = new NodeEvents({ ...watched, timers: () => pendingTimers(scheduler) });
     const timing = new MessageTiming({

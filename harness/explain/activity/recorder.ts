@@ -38,12 +38,12 @@ export class ActivityRecorder implements ClusterObserver {
   /** No event between these times is missing. */
   fromNs: number;
   toNs: number;
-  readonly #wanted: Wanted;
+  readonly detailsOf: Wanted;
   readonly #onSent: ClusterObserver['sent'] | undefined;
   #skipped: CausalEvent | undefined;
 
   constructor(wanted: Wanted, onSent?: ClusterObserver['sent']) {
-    this.#wanted = wanted;
+    this.detailsOf = wanted;
     this.#onSent = onSent;
     this.fromNs = wanted.fromNs ?? 0;
     this.toNs = wanted.toNs;
@@ -51,9 +51,9 @@ export class ActivityRecorder implements ClusterObserver {
 
   sent(sentNs: number, message: number, from: string, to: string, bytes: Uint8Array): void {
     this.#onSent?.(sentNs, message, from, to, bytes);
-    const { nodes } = this.#wanted;
+    const { nodes } = this.detailsOf;
     const isWanted = nodes.includes(from) || nodes.includes(to);
-    const body = isWanted && Buffer.from(bytes).toString('latin1');
+    const body = isWanted && Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('latin1');
     this.packets[message] =
       body === false ? undefined : { message, from, to, sentNs, body, copies: 0, lost: undefined };
   }
@@ -74,7 +74,7 @@ export class ActivityRecorder implements ClusterObserver {
   }
 
   event(event: CausalEvent): void {
-    const [{ timeNs, host, trigger }, { nodes, fromNs, mostEvents }] = [event, this.#wanted];
+    const [{ timeNs, host, trigger }, { nodes, fromNs, mostEvents }] = [event, this.detailsOf];
     // An event has its status only when it is over.
     if (this.#skipped !== undefined) this.#forget(this.#skipped);
     const packet = trigger.kind === 'message' ? this.packets[trigger.message] : undefined;
