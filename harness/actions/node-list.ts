@@ -15,7 +15,7 @@ import type { Wanted } from '../explain/activity/recorder.ts';
 import { replayFailing, replayOriginal } from '../explain/activity/replayed.ts';
 import { storedActivity } from '../explain/activity/stored.ts';
 import type { SearchContext } from '../explain/cause-search.ts';
-import { readRecords } from '../explain/stored-run.ts';
+import { type RunRecords, readRecords } from '../explain/stored-run.ts';
 import { storyOf } from '../explain/story.ts';
 import { instant } from '../explain/telling.ts';
 import { madeWith } from '../plan/made-with.ts';
@@ -132,10 +132,10 @@ function checkedList(
   original?: OpenedRun,
 ): NodeList {
   const [{ of, nodes, endNs, toNs }, { node, fromNs }] = [activity, request];
+  const hasIt = ({ states, history }: RunRecords): boolean =>
+    nodesIn(states).includes(node) && (fromNs ?? 0) <= (history.at(-1)?.time ?? 0);
   const other = (): string =>
-    of === 'shrunk' && original && nodesIn(readRecords(original).states).includes(node)
-      ? '; --original shows the run before shrinking'
-      : '';
+    of === 'shrunk' && original && hasIt(readRecords(original)) ? '; --original shows the run before shrinking' : '';
   if (!nodes.includes(node))
     throw new UserError(
       `--node names the unknown node ${node}: the ${of} run has ${nodes.join(', ') || 'none'}${other()}`,

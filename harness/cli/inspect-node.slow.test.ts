@@ -42,6 +42,10 @@ test('a replay and the stored files agree on each message of a passing run', asy
   const replayed = await listed(span);
   expect(replayed).toMatchObject({ source: 'replay', fromNs: 3e8, toNs: 19e8, notes: [] });
   expect(await listed('--node n2')).toMatchObject({ source: 'replay', fromNs: 0 });
+  // A replay records less before its span, which must not change the span.
+  const whole = await listed('--node n2 --from 0 --to 1.9');
+  const inSpan = ({ steps }: Activity) => steps.flatMap(({ timeNs, entries }) => (timeNs >= 3e8 ? entries : []));
+  expect(inSpan(replayed)).toEqual(inSpan(whole));
   edit(latest('plan.json'), /"seed": 1/, '"seed": 2');
   const stored = await listed(span);
   expect(stored.notes[0]).toMatch(
@@ -110,6 +114,7 @@ test('lists the shrunk run, offers the original, and says what has changed', asy
   const { out } = await inspect('--node n1');
   expect(out).toMatch(/^n1 in the shrunk run[\s\S]+INVALID +Stale read[\s\S]+--original\n$/);
   expect((await listed('--node n1', STALE_READ)).steps).toEqual((await listed('--node n1')).steps);
+  expectRefusal(await inspect('--node n1 --from 999'), /after the end of the shrunk run, at [\d.]+ s\s*$/);
   edit(latest('plan.json'), /"package": "[^"]+"/, '"package": "0.0.1"');
   expect((await inspect('--node n1 --original')).out).toMatch(
     /^n1 in the original run.*\nSince the run, the harness was 0\.0\.1/,

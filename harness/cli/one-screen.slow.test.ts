@@ -1,6 +1,7 @@
 /** The commands fit a screen of 80 by 30, in a terminal and in a pipe. */
-import { existsSync, realpathSync } from 'node:fs';
+import { existsSync, realpathSync, writeFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
+import type { NodeList } from '../explain/activity/list.ts';
 import { storedCause } from '../explain/cause/stored-cause.ts';
 import { rowsOnScreen, Sandbox } from '../testing/cli.ts';
 import { inGate } from '../testing/rows.ts';
@@ -34,9 +35,17 @@ test('test, inspect and shrink tell the shrunk run', async () => {
   for (const text of [told, inspected, await shown('shrink latest --effort 1')]) expect(text).toContain(cause);
   for (const text of [told, inspected]) expect(text).toContain(symptom);
   expect(told).toMatch(/Replay npx harness test .* Explain npx harness inspect/);
-  expect(inspected).toMatch(/--node n\d$/);
+  expect(inspected).toMatch(
+    /Next step \(--verbose lists more\) List what n\d saw and did: npx harness inspect \S+ --node n\d$/,
+  );
   expect(inspected).not.toMatch(/harness shrink|Around the violation/);
   expect(await shown(`replay ${run}/reproduction.json`)).toContain('Reproduced yes');
+  // The list of a node is of the run that the steps tell.
+  const listed = async () =>
+    (await sandbox.json<{ activity: NodeList }>(`inspect ${run} --node n1`)).result.activity.of;
+  expect(await listed()).toBe('shrunk');
+  writeFileSync(`${run}/cause.json`, JSON.stringify({ ...storedCause({ path: run }), isReplayed: true }));
+  expect(await listed()).toBe('original');
 });
 
 test('the verdict is printed before shrinking begins', async () => {
@@ -56,4 +65,9 @@ test('a campaign ends with one line for each finding', async () => {
     'campaign --target raft --bug answered-before-replication --runs 2 --most-kept 0 --seed 1 --jobs 1',
   );
   expect(text).toMatch(/planted bug answered-before-replication: found in \d runs?$/);
+});
+
+test('a campaign without a finding ends with its verdict', async () => {
+  const text = await shown('campaign --target raft --nemesis none --time-limit 1 --runs 1 --seed 1 --jobs 1');
+  expect(text).toMatch(/Verdict VALID: no violation in 1 run$/);
 });

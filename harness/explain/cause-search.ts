@@ -213,7 +213,9 @@ async function shrunkCause(search: LaterSearch, context: SearchContext): Promise
   if (stored !== undefined) return { ...nothing, cause: stored };
   const told = await causeOfSmallest(plan, search, { trying: { target, signal: withGrace(context.signal) }, proving });
   if (told === undefined) return nothing;
-  const cause: Cause = told.isReplayed && shrunk !== undefined ? { ...told, isShrunk: true } : told;
+  // The known reproduction of a backend may be its first replay.
+  const isSmaller = shrunk !== undefined || (known !== undefined && first === undefined);
+  const cause: Cause = told.isReplayed && isSmaller ? { ...told, isShrunk: true } : told;
   store({ cause, plan }, search, context);
   const warning = unfinishedWarning(eventCount(plan), shrunk ?? { cutShort: false, interrupted: isLate });
   const end = shrunk?.interrupted ? 'was interrupted' : 'used up its effort';

@@ -1,6 +1,7 @@
 /** Formats the cause of a failure: for the terminal, and as plain text for reports of many runs. */
 
 import type { Cause, CauseFields, Step } from '../explain/cause/steps.ts';
+import { isOfShrunkRun } from '../explain/cause/stored-cause.ts';
 import { cutTo, fitted, shorterInterleavings } from './episode-fit.ts';
 import { interleavingLines, interleavingText } from './interleaving.ts';
 import { type Canvas, paragraph, table } from './layout.ts';
@@ -38,9 +39,6 @@ function causeHead(shown: Cause, { style, width }: Canvas): string {
     paragraph(isRecorded ? (interleaving ? OF_EPISODE : RECORDED) : proofText(shown), width, 2),
   ].join('\n');
 }
-
-export const isOfShrunkRun = ({ isRecorded, isReplayed, isShrunk }: Cause): boolean =>
-  !isRecorded && (!isReplayed || isShrunk === true);
 
 const STEP_HEAD = ['', 'at (s)', 'step'];
 
@@ -109,8 +107,10 @@ export const stepText = ({ text, timeMs }: Step): string => `${text} (${(timeMs 
 export const shrunkCauseLines = (fields: CauseFields): readonly string[] =>
   causeLines({ ...fields, cause: `In ${sourceOf(fields)}: ${fields.cause}` });
 
-const sourceOf = ({ isReplayed, interleaving }: CauseFields): string =>
-  isReplayed ? 'a replay' : interleaving?.episodeMs === undefined ? 'the shrunk run' : 'one episode';
+function sourceOf(fields: CauseFields): string {
+  if (!isOfShrunkRun(fields)) return 'a replay';
+  return fields.interleaving?.episodeMs === undefined ? 'the shrunk run' : 'one episode';
+}
 
 /** The sentence and the numbered steps, one a line. */
 export const causeLines = ({ cause, steps, interleaving }: CauseFields): readonly string[] => [

@@ -5,14 +5,13 @@ import { causeOfRun } from '../../actions/explain.ts';
 import { standstillOf } from '../../actions/standstill.ts';
 import type { Json } from '../../core/json.ts';
 import { shellWord } from '../../core/wording.ts';
-import { type Subject, toldSubject } from '../../explain/activity/kept.ts';
 import { withDebugStep } from '../../explain/cause/debug-step.ts';
 import { type Cause, causeFields } from '../../explain/cause/steps.ts';
+import { isOfShrunkRun } from '../../explain/cause/stored-cause.ts';
 import { storyOfFile } from '../../explain/file-story.ts';
 import { type StoredVerdict, toldVerdicts } from '../../explain/stored-verdicts.ts';
 import { type NextStep, planLine, type Story, shellPath, storyOf } from '../../explain/story.ts';
 import { findCampaign } from '../../report/campaign/folder.ts';
-import { isOfShrunkRun } from '../../report/cause.ts';
 import { fit } from '../../report/screen.ts';
 import { type Page, page, pageParts } from '../../report/terminal/page.ts';
 import type { Command, Session } from '../command.ts';
@@ -107,8 +106,7 @@ export const inspect: Command = {
     const plan = isShrunk ? `${planLine({ plan: { target, workload, env, seed } })}: the shrunk run` : planLine(run);
     const nodeStep = nodeStepOf(story, cause, { path: run.path, checker: values.text('checker') });
     const about = { run: run.path, plan, nodeStep, pictureWidth: pictureWidth(session) };
-    const next = isShrunk ? withReplayOf(toldSubject(run, told.checker), story.next) : story.next;
-    printPage({ story: { ...story, next }, cause, ...about }, session);
+    printPage({ story, cause, ...about }, session);
     session.printJson({
       run: run.path,
       ...story,
@@ -119,13 +117,6 @@ export const inspect: Command = {
     return EXIT.valid;
   },
 };
-
-function withReplayOf({ shrunk }: Subject, next: readonly NextStep[]): readonly NextStep[] {
-  const replay = shrunk
-    ? { what: 'Replay the shrunk run', command: `npx harness replay ${shellPath(shrunk.file)}` }
-    : { what: 'Replay the original run' };
-  return next.map((step) => (step.kind === 'replay' ? { ...step, ...replay } : step));
-}
 
 function printPage(shown: Page, session: Session): void {
   const { isVerbose } = session;

@@ -8,6 +8,7 @@ import { readActivity, writeActivity } from '../../../histories/runs/activity-fi
 import { openReproduction, reproductionPath } from '../../../histories/runs/opened-run.ts';
 import { unlessRefused } from '../../core/errors.ts';
 import { type JsonObject, objectOf, stringifyJson } from '../../core/json.ts';
+import { causeOfStory, isOfShrunkRun } from '../cause/stored-cause.ts';
 import { storedPlace } from '../stored-failure.ts';
 import type { Activity, Standstill } from './activity.ts';
 
@@ -24,13 +25,17 @@ export interface Subject {
   readonly shrunk?: { readonly file: string; readonly plan: JsonObject };
 }
 
-/** The shrunk run, if this violation has one that the simulation can repeat. */
+/** The shrunk run, if this violation has one that the simulation can repeat, and if its steps tell no other. */
 export function toldSubject(run: OpenedRun, checker: string | undefined): Subject {
   const place = storedPlace(run.results, { checker });
   const file = reproductionPath(run.path, place);
   const plan = unlessRefused(() => openReproduction(file));
-  const isOwn = place > 0 || objectOf(objectOf(plan?.reproduction).failure).checker === checker;
-  return plan?.env === 'sim' && isOwn ? { run, checker, shrunk: { file, plan } } : { run, checker };
+  const { failure, episodes } = objectOf(plan?.reproduction);
+  const isOwn = place > 0 || objectOf(failure).checker === checker;
+  const cause = causeOfStory({ checker }, run);
+  // An episode needs no shrinking, and its steps have the times of its reproduction.
+  const isTold = cause === undefined || isOfShrunkRun(cause) || episodes !== undefined;
+  return plan?.env === 'sim' && isOwn && isTold ? { run, checker, shrunk: { file, plan } } : { run, checker };
 }
 
 /** Increase this when the shape of an activity changes. Older files are then replaced. */

@@ -72,6 +72,10 @@ export function causeOfStory(named: NamedFailure, run: Pick<OpenedRun, 'path'>):
   }
 }
 
+/** Decides which run a failure is told by. The steps, the loop and the lists of the nodes all follow it. */
+export const isOfShrunkRun = (cause: Pick<Cause, 'isRecorded' | 'isReplayed' | 'isShrunk'>): boolean =>
+  !cause.isRecorded && (!cause.isReplayed || cause.isShrunk === true);
+
 type Shape =
   | 'text'
   | 'text?'

@@ -4,9 +4,10 @@
  */
 
 import type { Cause } from '../../explain/cause/steps.ts';
+import { isOfShrunkRun } from '../../explain/cause/stored-cause.ts';
 import type { ClusterEvent, NextStep, Story } from '../../explain/story-data.ts';
 import { cutLines, instant } from '../../explain/telling.ts';
-import { causeParts, causeText, isOfShrunkRun } from '../cause.ts';
+import { causeParts, causeText } from '../cause.ts';
 import { type Canvas, commandLine, labelledPath, paragraph, verdictWord } from '../layout.ts';
 import { leftOut, listPart, type Part, type Parts, RANK, textPart } from '../screen.ts';
 import { shortLoopWithAllStatuses, standstillForms, standstillText } from './activity.ts';
@@ -30,7 +31,7 @@ export interface Page {
 }
 
 export function page(
-  { story, cause, run, label = 'Run', plan, pictureWidth, isVerbose = false }: Page,
+  { story, cause, run, label = 'Run', plan, pictureWidth, nodeStep, isVerbose = false }: Page,
   canvas: Canvas,
 ): string {
   const { style, width } = canvas;
@@ -45,7 +46,11 @@ export function page(
     section('Around the violation', aroundLines(story, canvas), canvas),
     cause === undefined ? '' : causeText(cause, canvas, { isVerbose }),
     missingSection(story, canvas),
-    section('Next steps', nextLines(withoutShrinking(story.next, cause), canvas), canvas),
+    section(
+      'Next steps',
+      nextLines([...withoutShrinking(story.next, cause), ...(nodeStep ? [nodeStep] : [])], canvas),
+      canvas,
+    ),
     labelledPath(label, run, canvas),
   ];
   return blocks.filter((block) => block !== '').join('\n\n');
@@ -62,7 +67,7 @@ export function pageParts(
     text === '' ? undefined : textPart(rank, `\n${text}`, canvas, least);
   const drawing = picture(story, { style, width: pictureWidth }).join('\n');
   const others = story.next.filter(({ kind }) => kind === 'other-violation');
-  const next = withoutShrinking(story.next, cause).filter((step) => !others.includes(step) && step.kind !== 'rerun');
+  const next = nodeStep ?? story.next.findLast((step) => !others.includes(step));
   return [
     title(story, canvas),
     paragraph(plan, width),
@@ -85,10 +90,8 @@ export function pageParts(
       nextLines(others, canvas).map((text, at) => (at === 0 ? `\n${style.bold('Also found')}\n${text}` : text)),
       canvas,
     ),
-    next.length === 0 ? '' : `\n${style.bold('Next steps')}`,
-    listPart(RANK.detail, 'further commands', nextLines(next, canvas), canvas, 1),
-    label === 'Run' ? undefined : labelledPath(label, run, canvas),
-    ...nextLines(nodeStep === undefined ? [] : [nodeStep], canvas),
+    label === 'Run' ? undefined : `\n${labelledPath(label, run, canvas)}`,
+    next && `\n${section('Next step (--verbose lists more)', nextLines([next], canvas), canvas)}`,
   ];
 }
 
