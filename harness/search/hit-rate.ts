@@ -9,6 +9,7 @@ import { failsAs } from '../runner/failure.ts';
 import type { Trying } from '../runner/run-options.ts';
 import { isOtherCrash } from './same-bug.ts';
 import { checkingOnly, costOf, tryCandidate } from './search.ts';
+import { shortRecoveries, withRecovery } from './short-recovery.ts';
 
 export interface Measuring extends Trying {
   /** In events of the simulation. */
@@ -45,10 +46,10 @@ export async function measureHitRate(
     const hasTime = () =>
       isBrief ? events < (hits + 1) * BRIEF_BUDGET : events < options.budget || runs < RUNS.fewest;
     while (hits < limit.hits && runs < limit.runs && hasTime()) {
-      const result = await tryCandidate(planAt(runs), options, { isTrial: true, judging: checkingOnly(failure) });
+      const { result, cost } = await judged(planAt(runs), failure, options);
       if (result === undefined) break;
       runs++;
-      events += costOf(options.target, result) + options.runCost;
+      events += cost;
       if (failsAs(result.checkers, failure) && !isOtherCrash(result, failure)) hits++;
       if (result.valid === true) passes++;
     }
@@ -56,6 +57,21 @@ export async function measureHitRate(
     if (anyOf !== undefined || canShowRepair(best)) break;
   }
   return best;
+}
+
+/** Most runs near a standstill recover at once, so only the others get the whole time for recovery. */
+async function judged(plan: TestPlan, failure: Failure, options: Measuring) {
+  let cost = 0;
+  const run = async (one: TestPlan) => {
+    const result = await tryCandidate(one, options, { isTrial: true, judging: checkingOnly(failure) });
+    if (result !== undefined) cost += costOf(options.target, result) + options.runCost;
+    return result;
+  };
+  const whole = plan.reproduction && { ...plan, reproduction: plan.reproduction };
+  const [short] = whole ? shortRecoveries(whole).map((seconds) => withRecovery(whole, seconds)) : [];
+  const early = short && (await run(short));
+  const result = early?.valid === true ? early : await run(plan);
+  return { result, cost };
 }
 
 export const canShowRepair = ({ hits }: HitRate): boolean => hits >= HITS.fewest;

@@ -21,7 +21,7 @@ import type { TestResult } from '../runner/result.ts';
 import { tryRun } from '../runner/run.ts';
 import type { CheckingOptions, Trying } from '../runner/run-options.ts';
 import { isOtherCrash, isSameBug } from './same-bug.ts';
-import { missingLateRequests, withRecovery } from './short-recovery.ts';
+import { missingLateRequests, requestsOfWait, withRecovery } from './short-recovery.ts';
 
 interface SearchOptions extends Trying {
   /** The cost limit of the whole search, in events of the simulation. */
@@ -151,15 +151,27 @@ export class Search {
       .digest('base64');
     if (this.#refused.has(hash)) return false;
     const result = await this.#run(tried);
-    // The best plan itself sets the share for a new time for recovery.
-    const asksLess = candidate !== this.best && askedShareOf(result) < askedShareOf(this.result);
-    if (asksLess || !this.#showsBug(result) || (this.mustPassWithoutBug && !(await this.#passesWithoutBug(tried)))) {
+    const isKept = this.#showsBug(result) && !(await this.#asksLess(candidate, result));
+    if (!isKept || (this.mustPassWithoutBug && !(await this.#passesWithoutBug(tried)))) {
       this.#refused.add(hash);
       return false;
     }
     this.restore({ best: candidate, result });
     this.#accepted.push(candidate);
     return true;
+  }
+
+  /**
+   * A request can be late in a short recovery, and early in the whole one. If it replaced a later request, `confirm` would
+   * undo all that follows. So only the whole recovery shows whether a majority can do without a request of its wait.
+   */
+  async #asksLess(candidate: ReproductionPlan, result: Repeated): Promise<boolean> {
+    // The best plan itself sets the share for a new time for recovery.
+    if (candidate === this.best) return false;
+    if (askedShareOf(result) < askedShareOf(this.result)) return true;
+    const share = askedShareOf(this.#original);
+    const isInDoubt = this.#recoverySeconds !== undefined && requestsOfWait(candidate) < requestsOfWait(this.best);
+    return isInDoubt && share > 0 && askedShareOf(await this.#run(candidate)) < share;
   }
 
   #showsBug({ reproduction, checkers }: Repeated): boolean {

@@ -42,6 +42,11 @@ export function waitOf({
   return undefined;
 }
 
+export function requestsOfWait(plan: ReproductionPlan): number {
+  const { fromMs = 0, toMs = 0 } = waitOf(plan) ?? {};
+  return plan.reproduction.operations.filter(({ atMs }) => atMs > fromMs && atMs <= toMs).length;
+}
+
 /**
  * How many requests are missing until each node is asked repeatedly in the second half of the recovery. A correct cluster may
  * fail a request right after the healing, and its followers may refuse all.

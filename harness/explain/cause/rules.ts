@@ -59,15 +59,19 @@ export function choose(material: Material, telling: Telling): readonly Candidate
 
   // The packets of services say nothing. Their code is told by the interleaving.
   const alike = alikeTurns(hasConnections ? [] : turns, telling);
+  let misfits = 0;
   for (const part of background(material, hasConnections ? [] : turns, alike, telling)) {
     if (isTold(part)) continue;
     const same = 'moment' in part ? [] : (alike.get(part) ?? []);
     const step = isLoop(same) ? repeated(stepOf(part), same) : stepOf(part);
-    if (!fits([...chosen, step])) break;
-    chosen.push(asBackground(step));
+    if (fits([...chosen, step])) chosen.push(asBackground(step));
+    else if (++misfits === MOST_MISFITS) break;
   }
   return chosen;
 }
+
+/** A long step leaves its room to shorter ones. Each try words all steps again, so they are few. */
+const MOST_MISFITS = 5;
 
 function asBackground({ moment, halves, ...step }: Candidate): Candidate {
   const mark = (one: Moment): Moment => ({ ...one, isBackground: true });

@@ -12,7 +12,7 @@ import { targetIn } from '../../plan/test.ts';
 import type { Trying } from '../../runner/run-options.ts';
 import { isSameBug } from '../../search/same-bug.ts';
 import { repeated } from '../../search/search.ts';
-import { shortRecoveries, withRecovery } from '../../search/short-recovery.ts';
+import { requestsOfWait, shortRecoveries, withRecovery } from '../../search/short-recovery.ts';
 import { capitalize } from '../telling.ts';
 import { type Candidate, candidateOfEvent, candidateOfTurn } from './candidates.ts';
 import { type Event, eventsOf, withClient } from './events.ts';
@@ -21,6 +21,7 @@ import { operationsOf, type Telling, tellingOf } from './operations.ts';
 import { type Picture, pictureOf } from './picture.ts';
 import { choose } from './rules.ts';
 import { type Interleaving, interleavingOf } from './services/interleaving.ts';
+import { stuckIn } from './stuck.ts';
 import { standstill, standstillOfMajority, titleOf, type WrongState } from './title.ts';
 import { type Trace, trace } from './trace.ts';
 import { isBlank, type Turn } from './turns.ts';
@@ -121,7 +122,10 @@ export async function provenCause(traced: Trace, trying: Trying): Promise<Cause 
   const passes: Passes = async (change) => {
     const changed = { ...plan, reproduction: { ...plan.reproduction, ...change } };
     // A cluster that recovers in a short time needs no longer one.
-    if (seconds !== undefined && (await outcomeOf(withRecovery(changed, seconds))) === 'valid') return true;
+    const short = seconds === undefined ? undefined : await outcomeOf(withRecovery(changed, seconds));
+    if (short === 'valid') return true;
+    // Each node is asked several times, only to show that the standstill goes on.
+    if (short === 'same' && requestsOfWait(changed) < requestsOfWait(plan)) return false;
     const outcome = await outcomeOf(changed);
     return outcome === 'unknown' ? outcome : outcome !== 'same';
   };
@@ -169,7 +173,13 @@ async function explain(traced: Trace, { bugs }: Target, passes: Passes | undefin
       ? sourcesOfElement(losses, violation, telling)
       : sourcesOf(state === undefined ? culprit : undefined, violation, telling);
   const involved = operations.filter(({ attempt }) => violation.operations.has(attempt.id));
-  const sources = { ...found, last: [...new Set([...found.last, ...unheededAnswers(involved, telling)])] };
+  const stuck = stuckIn(telling);
+  const last = [
+    ...found.last,
+    ...unheededAnswers(involved, telling),
+    ...(stuck?.lastProgress ? [stuck.lastProgress] : []),
+  ];
+  const sources = { ...found, last: [...new Set(last)] };
   const fits = (some: readonly Candidate[]): boolean =>
     fitsScreen(stepsOf(completed(some, { events, violation }, telling), violation, telling));
   const mostCrashes = passes ? undefined : RECENT_EVENTS;
@@ -184,7 +194,10 @@ async function explain(traced: Trace, { bugs }: Target, passes: Passes | undefin
     cause:
       titleOf(
         passes ? needed : [],
-        { state, culprit: violation.missedNs === undefined ? culprit : undefined },
+        {
+          state: stuck ? { timeNs: state?.timeNs ?? Infinity, clause: stuck.clause } : state,
+          culprit: violation.missedNs === undefined ? culprit : undefined,
+        },
         traced,
       ) ?? withClient(violation.headline),
     rule: bugs.find(({ name }) => name === plan.bug)?.rule,

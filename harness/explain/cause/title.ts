@@ -32,7 +32,7 @@ export function titleOf(needed: readonly Event[], { state, culprit }: Wrong, tra
   if (state !== undefined)
     return after === '' && checker !== 'liveness' && checker !== 'majority'
       ? undefined
-      : capitalize(`${after}${state.clause}.`);
+      : capitalize(`${after}${state.clause}.`, traced.plan.reproduction.nodes);
   // These are not about a single answer.
   if (culprit?.answer === undefined || checker === 'limits' || checker === 'liveness') return undefined;
   const { answer, phrase, attempt } = culprit;

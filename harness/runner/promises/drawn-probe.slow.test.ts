@@ -6,10 +6,13 @@ import { isProbeStep } from '../../../nemesis/probe.ts';
 import { raft } from '../../../targets/raft/index.ts';
 import type { Runtime } from '../../../targets/runtime.ts';
 import type { RunOptions } from '../../../targets/target.ts';
-import type { PlanOptions } from '../../plan/plan.ts';
+import { failingTrace, unprovenCause } from '../../explain/cause/steps.ts';
+import type { PlanOptions, ReproductionPlan } from '../../plan/plan.ts';
+import { Search } from '../../search/search.ts';
 import { shrink, toReproductionPlan } from '../../search/shrink.ts';
 import { firstFailure, follow, tinyRun } from '../../testing/search/event-faults.ts';
 import { failureOf } from '../failure.ts';
+import type { Trying } from '../run-options.ts';
 
 const { claims, variants, monitor, bugs, ...plain } = raft;
 const SHORT = {
@@ -44,6 +47,9 @@ const withDeaf = (...deaf: string[]) =>
     timers.after(1_000, () => (isDeaf = deaf.includes(self)));
     return () => isDeaf;
   });
+
+const toldOf = async (plan: ReproductionPlan, { target }: Trying) =>
+  unprovenCause((await failingTrace(plan, { target })) ?? expect.unreachable(), { target });
 
 const pausesIn = (history: readonly Op[]) =>
   decisionsIn(history).filter(({ phase, decision }) => phase === 'start' && isProbeStep(decision));
@@ -86,6 +92,7 @@ test('a replica that no longer counts is found and shrunk, and the repaired syst
   if (shrunk === undefined) throw new Error('the failure did not repeat');
   expect(shrunk.after.operations).toBeLessThan(shrunk.before.operations);
   expect((await follow(shrunk.plan, played.target)).result.reproduction?.failed).toBe(true);
+  expect((await toldOf(shrunk.plan, played)).cause).toMatch(/^n\d and n3 keep sending .*ote.*, and no write succeeds/);
   const { target: repaired } = await tinyRun(withDeaf(), QUIET);
   expect((await follow(shrunk.plan, repaired)).result).toMatchObject({
     valid: true,
@@ -130,4 +137,34 @@ test('clients do not wait for a write to a leader that is no contact', async () 
     const times = history.filter(({ type }) => type === 'invoke').map(({ time }) => time);
     expect(Math.max(...times.map((time, at) => time - (times[at - 1] ?? 0)))).toBeLessThan(3e9);
   }
+});
+
+test('a short recovery gives up no request that is needed with the whole one', async () => {
+  const played = await tinyRun(withDeaf('n3'), QUIET);
+  const whole = toReproductionPlan(played, played.history, failureOf(played.result.checkers) ?? expect.unreachable());
+  const { operations, faults, nodes } = whole.reproduction;
+  const pausedMs = faults.findLast(({ f }) => f === 'start-pause')?.atMs ?? 0;
+  // The wait is the last 6 s. The writes around 2.5 s are late only in the short recovery.
+  const withWrites = (...seconds: number[]) => [
+    ...operations.filter(({ atMs }) => atMs < pausedMs),
+    ...seconds
+      .flatMap((second) => nodes.map((contact) => ({ atMs: pausedMs + 1_000 * second, contact })))
+      .map((one, at) => ({ ...one, client: 100 + at, f: 'write', value: { key: 0, value: 1 } })),
+  ];
+  const reproduction = {
+    ...whole.reproduction,
+    operations: withWrites(0.1, 2.2, 2.5, 2.8, 4, 5, 5.5, 6, 8),
+    faults: faults.filter(({ atMs }) => atMs <= pausedMs),
+    recording: undefined,
+    healAtMs: undefined,
+    untilMs: pausedMs + 10_000,
+  };
+  const search = await Search.from({ ...whole, reproduction }, { target: played.target, budget: Infinity });
+  const keeps = (...seconds: number[]) => search?.try({ operations: withWrites(...seconds) }, { budgetFactor: 0 });
+  expect(await search?.shortenRecovery(2)).toBe(true);
+  expect([
+    await keeps(0.1, 2.2, 2.5, 2.8, 4, 5, 6, 8),
+    await keeps(0.1, 2.2, 2.5, 2.8, 6, 8),
+    await search?.confirm(),
+  ]).toEqual([true, false, true]);
 });

@@ -1,0 +1,56 @@
+/**
+ * Says what the nodes of a standstill do in place of progress. The finding has named the nodes already, so this reads
+ * only their turns. activity/loop.ts has the whole loop, with its fields.
+ */
+import { groupedBy } from '../../core/lists.ts';
+import { NS_PER_S } from '../../core/time.ts';
+import { joinNames } from '../../core/wording.ts';
+import { instant } from '../telling.ts';
+import type { Telling } from './operations.ts';
+import type { TracedMessage } from './trace.ts';
+import type { Turn } from './turns.ts';
+
+interface Stuck {
+  /** For the title. */
+  readonly clause: string;
+  /** The last turn in which the log of a replica that is behind has grown. */
+  readonly lastProgress: Turn | undefined;
+}
+
+const MIN_REPETITIONS = 3;
+
+/** Undefined unless a replica is behind or a majority stands still, and if nothing is known of their messages. */
+export function stuckIn({ traced, turns }: Telling): Stuck | undefined {
+  const { failure, nodes } = traced.plan.reproduction;
+  const verdict = traced.result.checkers[failure.checker];
+  const finding = verdict?.valid === false ? verdict.finding : undefined;
+  const [behind] = finding?.behind ?? [];
+  if (finding === undefined || traced.hasConnections || (behind === undefined && failure.checker !== 'majority'))
+    return undefined;
+  const endNs = (failure.checker === 'majority' ? finding.timeNs : turns.all.at(-1)?.timeNs) ?? 0;
+  const stuck = behind === undefined ? finding.nodes : [behind];
+  const own = turns.all.filter(({ host, timeNs }) => stuck.includes(host) && timeNs <= endNs);
+  const late = own.filter(({ timeNs }) => timeNs >= endNs - (traced.plan.recoverySeconds * NS_PER_S) / 2);
+  const repeatedIn = (messages: readonly TracedMessage[]): string => {
+    const names = messages.flatMap(({ from, to, name }) =>
+      name && nodes.includes(from) && nodes.includes(to) ? name : [],
+    );
+    const repeated = [...groupedBy(names, String)].flatMap(([name, all]) => (all.length < MIN_REPETITIONS ? [] : name));
+    return repeated.length === 0 ? '' : joinNames(repeated.sort());
+  };
+  const sent = repeatedIn(late.flatMap((turn) => turn.sent));
+  if (behind === undefined) {
+    if (stuck.length > 1 && !late.some((turn) => turn.sent.some(({ to }) => nodes.includes(to))))
+      return {
+        clause: `${joinNames(stuck)} send nothing to each other, and no write succeeds`,
+        lastProgress: undefined,
+      };
+    const clause = `${joinNames(stuck)} ${stuck.length === 1 ? 'keeps' : 'keep'} sending ${sent}, and no write succeeds`;
+    return sent ? { clause, lastProgress: undefined } : undefined;
+  }
+  const received = repeatedIn(late.flatMap((turn) => turn.received ?? []));
+  const lastProgress = own.findLast(({ before, after }) => (after?.logLength ?? 0) > (before?.logLength ?? 0));
+  const growth = lastProgress ? `stops growing at ${instant(lastProgress.timeNs)}` : 'never grows';
+  const loop = [...(received ? [`getting ${received}`] : []), ...(sent ? [`sending ${sent}`] : [])].join(', and ');
+  return { clause: `the log of ${behind} ${growth}${loop && `; it keeps ${loop}`}`, lastProgress };
+}
