@@ -38,6 +38,8 @@ export type Explained = 'yes' | 'no' | 'timed out' | 'failed' | 'not measured';
 
 export interface Place extends Installed {
   readonly store: string;
+  /** The program of another build. */
+  readonly harness?: string;
 }
 
 type Kinds = Pick<Bug, 'findings' | 'quote' | 'accepted'>;
@@ -93,7 +95,7 @@ export async function search(
 const contains = ({ because }: Cause, quote: readonly string[]): boolean =>
   quote.every((text) => because.includes(text));
 
-const isPublished = ({ findings, quote = [] }: Kinds, cause: Cause): boolean =>
+export const isPublished = ({ findings, quote = [] }: Kinds, cause: Cause): boolean =>
   findings.some((kind) => [cause.checker, cause.shape, cause.standstill].includes(kind)) && contains(cause, quote);
 
 const isAccepted = (bug: Kinds, cause: Cause): boolean =>
@@ -154,8 +156,17 @@ export async function explain({ checker, shape, race }: Seen, place: Place): Pro
   return finding.cause === undefined ? 'no' : 'yes';
 }
 
-function harness(words: string[], { project, programs, store }: Place, timeout: number) {
-  return execa(process.execPath, [HARNESS, ...words, '--store', store, '--no-config', '--json'], {
+/** The flags of `harness test` for a run of an earlier search that shows the published bug. */
+export function failingFlags(bug: Kinds, store: string): readonly string[] | undefined {
+  const path = join(folderIn({ store }), 'summary.json');
+  if (!existsSync(path)) return undefined;
+  const { findings } = JSON.parse(readFileSync(path, 'utf8')) as { readonly findings: readonly Finding[] };
+  const found = findings.find(({ failing }) => failing.outcome === 'invalid' && isPublished(bug, failing));
+  return found?.replay.split(' ').slice('npx harness test'.split(' ').length);
+}
+
+function harness(words: string[], { project, programs, store, harness = HARNESS }: Place, timeout: number) {
+  return execa(process.execPath, [harness, ...words, '--store', store, '--no-config', '--json'], {
     cwd: project,
     env: { PATH: [...programs, process.env.PATH].join(delimiter), DO_NOT_TRACK: '1' },
     reject: false,
@@ -165,7 +176,7 @@ function harness(words: string[], { project, programs, store }: Place, timeout: 
   });
 }
 
-const folderIn = ({ store }: Place): string => join(store, 'campaigns', NAME);
+const folderIn = ({ store }: Pick<Place, 'store'>): string => join(store, 'campaigns', NAME);
 
 /** The first line is the campaign, and the last one is empty or not yet complete. */
 function recordsIn(place: Place): RunRecord[] {

@@ -68,7 +68,7 @@ interface Recorder {
   readonly toReproductionPlan: typeof toReproductionPlan;
 }
 
-async function record(build: string, flags: readonly string[], file: string): Promise<void> {
+export async function record(build: string, flags: readonly string[], file: string): Promise<void> {
   const modules = ['runner/failure', 'plan/target-file', 'plan/test', 'search/shrink'].map(
     (name) => import(pathToFileURL(resolve(build, `dist/harness/${name}.js`)).href),
   );
