@@ -18,6 +18,7 @@ import { zonesOf } from '../environments/zones.ts';
 import { DEFAULTS, hasEpisodes, nodeNames, type TestPlan } from '../plan/plan.ts';
 import { promisesIn, type Test } from '../plan/test.ts';
 import { Coverage } from './coverage.ts';
+import { stopsEarly } from './fail-fast.ts';
 import { PartFailedAtStart, PartWatch } from './failed-part.ts';
 import { refuseImpossible } from './impossible.ts';
 import { LeaderChanges } from './leader-changes.ts';
@@ -147,7 +148,7 @@ export async function deploy<T>(
     onThreadReuse: options.onThreadReuse,
     signal: options.signal,
     abandon: options.abandon,
-    endsAtViolation: plan.failFast && plan.reproduction === undefined,
+    endsAtViolation: stopsEarly(test, options) && plan.reproduction === undefined,
     overrides: overridesOf(plan, script?.messageOverrides),
     reached,
     measured: options.isTrial && plan.limits === undefined ? undefined : durations.record,

@@ -2,6 +2,7 @@
  * Tells whether a run has failed already: an invariant is broken, a node has crashed or logged a defect, or a checker of
  * the workload refuses the history so far. It only ends the load early; `judge.ts` gives the verdict.
  */
+
 import { type AnyChecker, checkAll } from '../../checkers/checker.ts';
 import { checkLinearizable } from '../../checkers/linearizable/index.ts';
 import { type AnyModel, modelFor } from '../../checkers/models/index.ts';
@@ -11,9 +12,15 @@ import { operationsOf } from '../../histories/operations.ts';
 import { withTimeLimit } from '../core/time-limit.ts';
 import { isBuiltIn } from '../definitions/names.ts';
 import type { Cluster } from '../environments/environment.ts';
+import { hasEpisodes } from '../plan/plan.ts';
 import type { Test } from '../plan/test.ts';
 import { levelOf } from './judge.ts';
 import type { Verdicts } from './result.ts';
+import type { LiveOptions } from './run-options.ts';
+
+/** Episodes end at their first violation by themselves. */
+export const stopsEarly = ({ plan }: Test, { runsToEnd }: Pick<LiveOptions, 'runsToEnd'>): boolean =>
+  plan.failFast && !runsToEnd && !hasEpisodes(plan);
 
 /**
  * The history is judged again when it has grown by this share, so that the total cost is proportional to the cost of

@@ -23,7 +23,7 @@ import { clientsFindLeader, contactOf, contactsOf, hasVisitors } from './contact
 import type { Coverage } from './coverage.ts';
 import type { Deployment } from './deployment.ts';
 import { runEpisodes } from './episode-phases.ts';
-import { FailFast } from './fail-fast.ts';
+import { FailFast, stopsEarly } from './fail-fast.ts';
 import { Failover } from './failover.ts';
 import { HiddenEvents } from './hidden-run.ts';
 import { withPossibleTrials } from './impossible.ts';
@@ -112,9 +112,7 @@ export class LiveRun {
     this.#terms = terms;
     const random = randomOf(plan.seed);
     const { clock } = cluster;
-    // Episodes end at their first violation by themselves.
-    const stopsEarly = plan.failFast && !options.runsToEnd && !hasEpisodes(plan);
-    this.#failFast = stopsEarly
+    this.#failFast = stopsEarly(test, options)
       ? new FailFast(test, cluster, () => ({ ...logs.verdicts(), ...this.#certainVerdicts }))
       : undefined;
     const recovery = recoveryOf(test, cluster);

@@ -38,7 +38,7 @@ export class RareSteps {
   readonly #ofKinds = new Map<string, number>();
   /** The rarity of the step that has caused the un-synced writes of each node. */
   readonly #ofWrites = new Map<NodeId, number>();
-  readonly #members = new Map<NodeId, NodeStep['members']>();
+  readonly #members = new Map<NodeId, string | undefined>();
 
   constructor(nodes: readonly NodeId[]) {
     this.#nodes = nodes;
@@ -80,12 +80,11 @@ export class RareSteps {
 
   #changesOf(step: NodeStep, sentKind: string | undefined): readonly string[] {
     const { node, cause, members, isPrimary, hasTruncated, hasUnsyncedWrites } = step;
-    const before = this.#members.get(node);
-    this.#members.set(node, members);
+    const [before, now] = [this.#members.get(node), members?.join()];
+    this.#members.set(node, now);
     const labels: string[] = [];
     if (cause === 'start') return labels;
-    if (before !== undefined && before !== members && before.join() !== members?.join())
-      labels.push(`members ${isPrimary}`);
+    if (before !== undefined && before !== now) labels.push(`members ${isPrimary}`);
     if (hasTruncated) labels.push('truncate');
     if (hasUnsyncedWrites && sentKind !== undefined) labels.push(`unsynced ${sentKind}`);
     return labels;

@@ -5,6 +5,7 @@ import { causeOfRun } from '../../actions/explain.ts';
 import { standstillOf } from '../../actions/standstill.ts';
 import type { Json } from '../../core/json.ts';
 import { shellWord } from '../../core/wording.ts';
+import { type Subject, toldSubject } from '../../explain/activity/kept.ts';
 import { withDebugStep } from '../../explain/cause/debug-step.ts';
 import { type Cause, causeFields } from '../../explain/cause/steps.ts';
 import { isOfShrunkRun } from '../../explain/cause/stored-cause.ts';
@@ -106,7 +107,8 @@ export const inspect: Command = {
     const plan = isShrunk ? `${planLine({ plan: { target, workload, env, seed } })}: the shrunk run` : planLine(run);
     const nodeStep = nodeStepOf(story, cause, { path: run.path, checker: values.text('checker') });
     const about = { run: run.path, plan, nodeStep, pictureWidth: pictureWidth(session) };
-    printPage({ story, cause, ...about }, session);
+    const next = isShrunk ? withReplayOf(toldSubject(run, told.checker), story.next) : story.next;
+    printPage({ story: { ...story, next }, cause, ...about }, session);
     session.printJson({
       run: run.path,
       ...story,
@@ -117,6 +119,13 @@ export const inspect: Command = {
     return EXIT.valid;
   },
 };
+
+function withReplayOf({ shrunk }: Subject, next: readonly NextStep[]): readonly NextStep[] {
+  const replay = shrunk
+    ? { what: 'Replay the shrunk run', command: `npx harness replay ${shellPath(shrunk.file)}` }
+    : { what: 'Replay the original run' };
+  return next.map((step) => (step.kind === 'replay' ? { ...step, ...replay } : step));
+}
 
 function printPage(shown: Page, session: Session): void {
   const { isVerbose } = session;

@@ -4,7 +4,7 @@
  */
 import { groupedBy } from '../../core/lists.ts';
 import { NS_PER_S } from '../../core/time.ts';
-import { joinNames } from '../../core/wording.ts';
+import { joinNames, printable } from '../../core/wording.ts';
 import { instant } from '../telling.ts';
 import type { Telling } from './operations.ts';
 import type { TracedMessage } from './trace.ts';
@@ -18,6 +18,7 @@ interface Stuck {
 }
 
 const MIN_REPETITIONS = 3;
+const MAX_NAMES = 4;
 
 /** Undefined unless a replica is behind or a majority stands still, and if nothing is known of their messages. */
 export function stuckIn({ traced, turns }: Telling): Stuck | undefined {
@@ -36,17 +37,19 @@ export function stuckIn({ traced, turns }: Telling): Stuck | undefined {
       name && nodes.includes(from) && nodes.includes(to) ? name : [],
     );
     const repeated = [...groupedBy(names, String)].flatMap(([name, all]) => (all.length < MIN_REPETITIONS ? [] : name));
-    return repeated.length === 0 ? '' : joinNames(repeated.sort());
+    return repeated.length === 0 ? '' : joinNames(repeated.sort().slice(0, MAX_NAMES).map(printable));
   };
   const sent = repeatedIn(late.flatMap((turn) => turn.sent));
   if (behind === undefined) {
     if (stuck.length > 1 && !late.some((turn) => turn.sent.some(({ to }) => nodes.includes(to))))
       return {
-        clause: `${joinNames(stuck)} send nothing to each other, and no write succeeds`,
+        clause: `${joinNames(stuck)} send nothing to each other in the end, and no write succeeds`,
         lastProgress: undefined,
       };
-    const clause = `${joinNames(stuck)} ${stuck.length === 1 ? 'keeps' : 'keep'} sending ${sent}, and no write succeeds`;
-    return sent ? { clause, lastProgress: undefined } : undefined;
+    const senders = stuck.filter((node) => repeatedIn(late.flatMap((turn) => (turn.host === node ? turn.sent : []))));
+    if (senders.length === 0) return undefined;
+    const clause = `${joinNames(senders)} ${senders.length === 1 ? 'keeps' : 'keep'} sending ${sent}, and no write succeeds`;
+    return { clause, lastProgress: undefined };
   }
   const received = repeatedIn(late.flatMap((turn) => turn.received ?? []));
   const lastProgress = own.findLast(({ before, after }) => (after?.logLength ?? 0) > (before?.logLength ?? 0));
