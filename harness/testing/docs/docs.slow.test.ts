@@ -50,7 +50,7 @@ testGeneratedParts([
 // These pages repeat the failing run of README.md, which the merge check compares.
 testGeneratedParts(
   [
-    ['docs/reading-a-failure.md', ['read -> null', '7*', 'n2 answers null']],
+    ['docs/reading-a-failure.md', ['read -> null', '7*', 'n1 answers null']],
     ['docs/runs.md', ['After         2 operations', 'Not tried']],
   ],
   ONLY_IN_FULL_RUN,
