@@ -200,7 +200,13 @@ test('a promise is tried if one run has checked it', async () => {
   const notReachedWith = (held: string[]) =>
     totalsOf(
       campaign,
-      records.map((one, i) => ({ ...one, entry: 0, notReached: i ? [clause] : [], held: i ? [] : held })),
+      records.map((one, i) => ({
+        ...one,
+        entry: 0,
+        notReached: i ? [clause] : [],
+        untriedPromises: { majorityServes: clause },
+        held: i ? [] : held,
+      })),
     ).notReached;
   expect([notReachedWith([]), notReachedWith(['promise majorityServes'])]).toEqual([[clause], []]);
 });
