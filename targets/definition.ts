@@ -86,6 +86,8 @@ export interface AnyDefinition extends Deployment, Api {
   readonly scenarios?: { readonly [name: string]: readonly string[] } | undefined;
   /** What the cluster promises and survives. `consensus` promises all of it, as Raft and Paxos do. */
   readonly promises?: 'consensus' | Promises | undefined;
+  /** The seconds that the system may need for a failover or a restart: the default of `--recovery`, in place of 30. */
+  readonly recovery?: number | undefined;
   /** True for the settings, sizes and workloads for which the promise `majorityServes` is not made. */
   waivesMajority?(settings: Settings, plan: RefusedPlan): boolean;
 
@@ -372,6 +374,11 @@ export interface Deployment {
    * port, except those on which another one with a port depends.
    */
   readonly contacts?: readonly NodeId[] | undefined;
+  /**
+   * True if clients and `setup` contact only a node whose `status` says that it leads. For them, `address` and `first`
+   * are those of that node.
+   */
+  readonly followsLeader?: boolean | undefined;
   /** How a node runs as local processes, for `--env local` and in the simulation. */
   readonly local?: LocalStart | undefined;
   /** How a node runs in containers, for `--env docker`. */

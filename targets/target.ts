@@ -294,6 +294,10 @@ export interface Target {
   waivesMajority?(settings: Settings, plan: RefusedPlan): boolean;
   /** The nodes that clients contact. The default is all of them. */
   readonly contacts?: readonly NodeId[] | undefined;
+  /** @internal Clients use only the contacts that say that they lead. */
+  readonly followsLeader?: true;
+  /** @internal The default of `--recovery`. */
+  readonly recoverySeconds?: number;
   /** Undefined if the nodes are all alike, and named n1, n2 and so on. */
   readonly services?: readonly NamedService[] | undefined;
   /** @internal Whether it has stand-ins for outside hosts. */
@@ -592,6 +596,8 @@ export interface ServiceContext extends Addresses {
 
 /** What a service needs to send a question to its nodes. */
 export interface Inquiry extends Addresses {
+  /** @internal The node that takes the place of the first one, for a target with `followsLeader`. */
+  readonly leader?: NodeId;
   /** How long to wait for each answer. */
   readonly timeoutMs: number;
 }

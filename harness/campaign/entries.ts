@@ -8,7 +8,7 @@ import { FAILED_SYNC } from '../../nemesis/disk.ts';
 import { parseNemeses } from '../../nemesis/index.ts';
 import { isService, type Target } from '../../targets/target.ts';
 import { UserError } from '../core/errors.ts';
-import { checkOption, type RunValues, rowsIn, valuesOf } from '../core/options.ts';
+import { CAMPAIGN_ROWS, checkOption, valuesOf } from '../core/options.ts';
 import { randomOf } from '../core/random.ts';
 import {
   environmentNamed,
@@ -25,7 +25,7 @@ import type { Environment } from '../environments/environment.ts';
 import { protocolOf } from '../environments/maelstrom/protocol.ts';
 import { listedNodes, readOptions, refuseForeignOptions } from '../environments/options.ts';
 import { DEFAULTS, defaultEnvironment, defaultsFor } from '../plan/plan.ts';
-import { bugIn, fabricOf, missingFaults, refuseUnknownNodes } from '../plan/plan-of.ts';
+import { bugIn, fabricOf, levelOf, missingFaults, refuseUnknownNodes, refuseUnusedUpgrade } from '../plan/plan-of.ts';
 import { survives } from '../plan/survived-faults.ts';
 import {
   AMOUNTS,
@@ -115,9 +115,11 @@ function entryOf({ target, environment, request }: EntryParts, inField: <T>(fiel
     const text = request[flag];
     return text === undefined ? defaults[field] : inField(flag, () => parseAmount(text, flag));
   });
-  const values = valuesOf<Partial<RunValues>>(rowsIn('campaigns'), (row) => {
-    const value = request.values?.[row.field] ?? row.fallback;
-    inField(row.flag, () => checkOption(row, value));
+  const { fabric, ...values } = valuesOf<NonNullable<Entry['values']>>(CAMPAIGN_ROWS, (row) => {
+    // An entry without a value gets that of old plans, so it has to store a default that differs from it.
+    const isNewDefault = !row.isFirst && row.fallback !== row.inOldPlans;
+    const value = request.values?.[row.field] ?? (isNewDefault ? row.fallback : undefined);
+    if (value !== undefined) inField(row.flag, () => checkOption(row, value));
     return value;
   });
   const sizes =
@@ -141,13 +143,14 @@ function entryOf({ target, environment, request }: EntryParts, inField: <T>(fiel
   inField('nemesis', () => {
     for (const name of target.services ? [] : nemeses) refuseUnknownNodes(name, maxNodes, protocolOf(target));
   });
+  inField('upgrade-to', () => refuseUnusedUpgrade(values.upgradeTo, nemeses, target));
   return {
     target: lookupName(target),
     env: environment.name,
-    fabric: inField('fabric', () => fabricOf(environment, request.fabric)).fabric ?? null,
+    fabric: inField('fabric', () => fabricOf(environment, fabric)).fabric ?? null,
     ...(request.options && Object.keys(request.options).length > 0 && { options: request.options }),
     ...(Object.keys(values).length > 0 && { values }),
-    workloads: inField('workload', () => workloadsOf(target, request.workload)),
+    workloads: inField('workload', () => workloadsOf(target, request.workload, values.level)),
     settings: inField('settings', () => chosenSettings(target, request.settings)),
     nemeses,
     bugs: inField('bug', () => bugsOf(target, request.bug)),
@@ -166,10 +169,14 @@ function fixedFields(request: EntryRequest): readonly string[] {
 
 const isAll = (names: readonly string[] | undefined): boolean => names === undefined || names.join() === 'all';
 
-function workloadsOf(target: Target, names: readonly string[] | undefined): readonly string[] {
+function workloadsOf(target: Target, names: readonly string[] | undefined, level?: string): readonly string[] {
   // Refuses a target that has no requests yet.
   workloadOf(target);
-  return names?.map((name) => workloadOf(target, name).name) ?? workloadNames(target);
+  const all = (names ?? workloadNames(target)).map((name) => workloadOf(target, name));
+  const withLevels = level === undefined || names !== undefined ? [] : all.filter(({ hasLevels }) => hasLevels);
+  const chosen = withLevels.length > 0 ? withLevels : all;
+  for (const workload of chosen) levelOf(workload, level);
+  return chosen.map(({ name }) => name);
 }
 
 /** Checks each value. Whether the values work together is checked when a plan is drawn. */

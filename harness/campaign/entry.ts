@@ -13,7 +13,7 @@ import type { Random } from '../core/random.ts';
 import { workloadNames } from '../definitions/names.ts';
 import type { Environment } from '../environments/environment.ts';
 import type { EnvironmentOptions } from '../environments/options.ts';
-import { DEFAULTS } from '../plan/plan.ts';
+import { DEFAULTS, type PlanOptions } from '../plan/plan.ts';
 
 /** Increase it if the same seed and number give another plan than in the last release. */
 export const DRAWS_VERSION = 5;
@@ -34,7 +34,7 @@ export interface Entry extends Amounts {
   /** The options of its environment, if it has any. */
   readonly options?: EnvironmentOptions;
   /** The options that are the same in all runs. One that came after the campaign began has its value of old plans. */
-  readonly values?: Partial<RunValues>;
+  readonly values?: Partial<RunValues> & Pick<PlanOptions, 'readBack' | 'level' | 'limits'>;
   readonly workloads: readonly string[];
   /** Values to draw from; null uses the variants of the target. */
   readonly settings: { readonly [name: string]: readonly (string | number)[] } | null;

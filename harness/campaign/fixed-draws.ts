@@ -127,7 +127,7 @@ function requestOf(target: Target, fixed: FixedOptions): EntryRequest {
     env: [env],
     options: optionsIn(fixed),
     ...(fixed.nemesis === DEFAULTS.nemesis && { nemesis: [DEFAULTS.nemesis] }),
-    ...(fabric !== undefined && { fabric }),
+    ...(fabric !== undefined && { values: { fabric } }),
     ...(workload !== undefined && { workload: [workload] }),
     ...(settings && { settings: Object.fromEntries(Object.entries(settings).map(([name, value]) => [name, [value]])) }),
     ...(nodes !== undefined && { nodes: String(nodes) }),

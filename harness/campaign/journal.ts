@@ -263,7 +263,7 @@ const entry = object({
   env: text,
   fabric: orNull(text),
   options: optional(valuesOf(anyOf(text, listOf(text), (value) => value === true))),
-  values: optional(valuesOf(anyOf(text, number, (value) => typeof value === 'boolean'))),
+  values: optional(valuesOf(anyOf(text, number, valuesOf(number), (value) => typeof value === 'boolean'))),
   workloads: nonEmptyList(text),
   settings: orNull(valuesOf(nonEmptyList(anyOf(text, number)))),
   nemeses: listOf(text),

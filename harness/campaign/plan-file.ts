@@ -2,11 +2,12 @@
 
 import { z } from 'zod';
 import { UserError } from '../core/errors.ts';
-import { type Fields, rowsIn, valuesOf } from '../core/options.ts';
+import { CAMPAIGN_ROWS, type Fields, valuesOf } from '../core/options.ts';
 import { strictFields } from '../core/strict-fields.ts';
 import { dataFile } from '../definitions/data-file.ts';
 import type { FieldPath } from '../definitions/problems.ts';
 import { ENVIRONMENT_OPTIONS, type EnvironmentOptions, readOptions } from '../environments/options.ts';
+import { parseLimits } from '../runner/limits.ts';
 import { AMOUNTS } from './entry.ts';
 
 const whole = (low: number, what: string) => z.int(`expected ${what}`).min(low, `expected ${what}`);
@@ -27,13 +28,18 @@ const values = z
   .union([value, z.array(value).min(1)], { error: 'expected a value of the setting, or a list of them' })
   .transform((given) => (Array.isArray(given) ? given : [given]));
 const text = z.string('expected text').min(1, 'expected text that is not empty');
+const LIMIT = /^\w+=\d+(?:\.\d+)?$/;
+const LIMITS = 'expected limits such as { longestGapMs: 500 }';
 const OPTION_KINDS = {
   text,
   file: text,
   list: words,
   nodes: words,
   repeated: words,
-  limits: z.never(),
+  limits: z.union(
+    [z.record(z.string(), z.number()), words.pipe(z.array(z.string().regex(LIMIT, LIMITS))).transform(parseLimits)],
+    LIMITS,
+  ),
   amount,
   switch: z.boolean('expected true or false'),
   number: z.number('expected a number'),
@@ -51,13 +57,9 @@ const entryFields = strictFields({
     .optional()
     .describe('A value, or a list of values, for each setting of the target'),
   env: words.optional().describe('Environments to run in; default: sim'),
-  fabric: z
-    .string('expected the name of a fabric')
-    .optional()
-    .describe('The network between real processes, as in --fabric'),
   nemesis: words.optional().describe('Nemeses to choose from'),
   bug: words.optional().describe('Bugs to plant, one in each run; random chooses any bug of the target'),
-  ...fieldsOf(rowsIn('campaigns')),
+  ...fieldsOf(CAMPAIGN_ROWS),
   ...fieldsOf(AMOUNTS.map((row) => ({ ...row, kind: 'amount' }))),
   share: positive('a number above 0')
     .optional()
@@ -69,7 +71,7 @@ const entryFields = strictFields({
 const entry = entryFields.transform((fields): EntryRequest => {
   const byFlag = new Map(Object.entries(fields));
   const options = readOptions(({ flag }) => byFlag.get(flag));
-  const values = valuesOf(rowsIn('campaigns'), ({ flag }) => byFlag.get(flag));
+  const values = valuesOf(CAMPAIGN_ROWS, ({ flag }) => byFlag.get(flag));
   return {
     ...fields,
     ...(Object.keys(options).length > 0 && { options }),

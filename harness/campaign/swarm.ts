@@ -11,11 +11,11 @@ import { KILL } from '../../nemesis/kill.ts';
 import { needsZones } from '../../nemesis/victims.ts';
 import type { Target, Variant } from '../../targets/target.ts';
 import { UserError } from '../core/errors.ts';
-import { missingInOldPlan, rowsIn } from '../core/options.ts';
+import { CAMPAIGN_ROWS, missingInOldPlan } from '../core/options.ts';
 import type { Random } from '../core/random.ts';
 import { targetNamed, workloadOf } from '../definitions/names.ts';
-import { DEFAULTS, type PlanOptions, type TestPlan } from '../plan/plan.ts';
-import { planOf } from '../plan/plan-of.ts';
+import { DEFAULTS, defaultsFor, type PlanOptions, type TestPlan } from '../plan/plan.ts';
+import { planOf, usesUpgradeTo } from '../plan/plan-of.ts';
 import { allowsReaders } from '../workloads/workload.ts';
 import { costOf, type Size } from './cost.ts';
 import { drawNemeses, type FaultDraw, faultsOf, mayDraw, meansOf } from './drawn-faults.ts';
@@ -105,15 +105,14 @@ function attemptPlan(entry: Entry, target: Target, way: Way, random: Random): Te
   const nemesis = drawNemeses({ entry, target, variant, way, nodes, hasZones, intervals, timeLimitSeconds }, random);
   const canAffordVisits = !way.isSmall || timedDecisions(nemesis, timeLimitSeconds) <= MAX_VISITED_DECISIONS;
   const drawn: PlanOptions = {
-    ...DEFAULTS,
+    ...defaultsFor(target),
     target,
     env: entry.env,
     fabric: entry.fabric ?? undefined,
     ...entry.options,
     ...(way.readerShares &&
       allowsReaders(workloadOf(target, workload)) && { readerShare: random.fork('readers').pick(way.readerShares) }),
-    ...missingInOldPlan({}, rowsIn('campaigns')),
-    ...entry.values,
+    ...missingInOldPlan({}, CAMPAIGN_ROWS),
     workload,
     settings: chosenSettings,
     bug,
@@ -129,8 +128,10 @@ function attemptPlan(entry: Entry, target: Target, way: Way, random: Random): Te
     opTimeoutSeconds: drawAmount(entry.opTimeoutSeconds, random),
     failoverSeconds: canAffordVisits ? random.fork('failover').pick(way.failoverSeconds) : 0,
     readBack: way.readBack === undefined ? undefined : random.fork('read-back').chance(way.readBack),
-    limits: variant.limits,
     ...(entry.draws === undefined && AS_IN_EARLY_RELEASES),
+    ...entry.values,
+    limits: { ...variant.limits, ...entry.values?.limits },
+    ...(entry.values?.upgradeTo !== undefined && !usesUpgradeTo(nemesis, target) && { upgradeTo: undefined }),
     failFast: true,
     seed: random.int(2 ** 31),
   };

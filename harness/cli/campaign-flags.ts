@@ -8,7 +8,7 @@ import { AMOUNTS, type Amounts, type Entry, isRealTime } from '../campaign/entry
 import { refuseSharedSetup } from '../campaign/existing.ts';
 import type { CampaignRequest, EntryRequest } from '../campaign/plan-file.ts';
 import { UserError } from '../core/errors.ts';
-import { rowsIn } from '../core/options.ts';
+import { CAMPAIGN_ROWS, type Field } from '../core/options.ts';
 import { loadTargetFile } from '../definitions/loaded.ts';
 import { isBuiltIn, targetNamed, targets } from '../definitions/names.ts';
 import { isTargetFile } from '../definitions/target-files.ts';
@@ -38,6 +38,9 @@ const DRAWN: { readonly [field in keyof Amounts]: string } = {
   opsPerKey: '3..400',
   opTimeoutSeconds: '0.1..5',
 };
+
+/** The ways draw these unless the user sets them. */
+const VARIED: readonly Field[] = ['failoverSeconds', 'readBack'];
 
 /**
  * Together these flags describe one entry of a campaign. They cannot be combined with a campaign file, which lists its
@@ -69,7 +72,18 @@ const ENTRY_FLAGS = {
       ({ field, flag, describe }) =>
         [flag, of(WHAT, `${describe}: a number, a list (3,5) or a range (3..7)`, { fallback: DRAWN[field] })] as const,
     ),
-    ...rowsIn('campaigns').map((row) => [row.flag, { ...flagOfRow(row), group: WHAT, isConfigurable: false }] as const),
+    ...CAMPAIGN_ROWS.map(
+      (row) =>
+        [
+          row.flag,
+          {
+            ...flagOfRow(row),
+            ...(VARIED.includes(row.field) && { fallback: 'drawn' }),
+            group: 'The same in all runs, without a campaign file:',
+            isConfigurable: false,
+          },
+        ] as const,
+    ),
   ]),
   'real-runs': of(WHAT, 'Runs of each target outside the simulation (any --env but sim)', {
     fallback: 'as many as fit into --minutes, or 3',
@@ -159,7 +173,7 @@ async function fromFlags(values: Values, cwd: string): Promise<Source> {
     ...list('target'),
     ...list('workload'),
     options: environmentOptionsFrom(values),
-    values: runOptionsFrom(values, rowsIn('campaigns')),
+    values: runOptionsFrom(values, CAMPAIGN_ROWS),
     ...list('env'),
     ...list('nemesis'),
     ...list('bug'),
@@ -203,7 +217,9 @@ async function fromFile(file: string, values: Values, cwd: string): Promise<Sour
       const value = entry.options?.[name];
       return kind === 'file' && typeof value === 'string' ? pathFrom(folder, value, cwd) : value;
     });
-    const made = entriesOf(withPlantedBugs({ ...loaded, options }, values), locationOf(i));
+    const made = entriesOf(withPlantedBugs({ ...loaded, options }, values), locationOf(i)).map((one) =>
+      withProgramFrom(folder, one),
+    );
     entries.push(...(hasMinutes ? withAllMinutes(made, entry) : made));
   }
   return { request, entries };
@@ -225,6 +241,13 @@ async function withTargetFiles(entry: EntryRequest, folder: string, cwd: string)
     }
   }
   return { ...entry, target };
+}
+
+/** In other environments, `upgrade-to` is an image, or a path on another machine. */
+function withProgramFrom(folder: string, entry: Entry): Entry {
+  const { env, values } = entry;
+  if (env !== 'local' || !values?.upgradeTo?.includes('/')) return entry;
+  return { ...entry, values: { ...values, upgradeTo: resolve(folder, values.upgradeTo) } };
 }
 
 function withPlantedBugs(entry: EntryRequest, values: Values): EntryRequest {

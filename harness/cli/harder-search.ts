@@ -3,11 +3,12 @@
 import { entriesOf } from '../campaign/entries.ts';
 import { variantsOf } from '../campaign/entry.ts';
 import { UserError } from '../core/errors.ts';
-import { changedRows, flagText, rowsIn } from '../core/options.ts';
+import { CAMPAIGN_ROWS, changedRows, flagText } from '../core/options.ts';
 import { shellWord } from '../core/wording.ts';
 import { changedSettings } from '../definitions/settings.ts';
 import { optionFlags, optionsIn } from '../environments/options.ts';
 import { DEFAULTS, defaultsFor, type TestPlan } from '../plan/plan.ts';
+import { defaultsOf } from '../plan/replay-line.ts';
 import { targetIn, targetNameIn } from '../plan/test.ts';
 import type { TestResult } from '../runner/result.ts';
 
@@ -25,10 +26,10 @@ export function harderSearch({ valid, interrupted, plan, replay }: TestResult): 
 }
 
 function campaignFlags(plan: TestPlan): readonly string[] | undefined {
-  const { workload, env, nodes, upgradeTo, level, limits } = plan;
+  const { workload, env, nodes, upgradeTo, limits } = plan;
   const [name, target] = [targetNameIn(plan), targetIn(plan)];
-  // A campaign has no flags for these, and reads a comma as the end of a name.
-  if ([upgradeTo, level, limits, plan.protocol && plan.latencyMs].some(Boolean) || name.includes(',')) return undefined;
+  // These fit only the faults and the load of this run. A campaign reads a comma as the end of a name.
+  if ([upgradeTo, limits, plan.protocol && plan.latencyMs].some(Boolean) || name.includes(',')) return undefined;
   const settings = changedSettings(target, plan.settings);
   // A system may be right only with the size that the user chose, such as a single server.
   const isSized = nodes !== defaultsFor(target, optionsIn(plan)).nodes;
@@ -48,13 +49,15 @@ function campaignFlags(plan: TestPlan): readonly string[] | undefined {
     if (error instanceof UserError) return undefined;
     throw error;
   }
+  // The campaign finds more if it chooses these itself.
+  const { fabric, stepLimit, latencyMs, failoverSeconds, readBack, ...kept } = plan;
   return [
     `--target ${shellWord(name)}`,
     `--workload ${shellWord(workload)}`,
     ...settings.map(([key, value]) => `--setting ${shellWord(`${key}=${value}`)}`),
     ...(env === DEFAULTS.env ? [] : [`--env ${env}`]),
     ...optionFlags(plan),
-    ...changedRows(rowsIn('campaigns'), plan).map((row) => flagText(row, plan[row.field])),
+    ...changedRows(CAMPAIGN_ROWS, kept, defaultsOf(plan)).map((row) => flagText(row, plan[row.field])),
     ...(isSized ? [`--nodes ${nodes}`] : []),
   ];
 }

@@ -80,12 +80,11 @@ export interface Range {
 }
 
 /**
- * Where an option appears, beside `harness test`, the configuration file, the library, plans and replay lines.
- * `campaigns`: a flag and a field of campaign files, with one value for all runs; campaign/entry.ts has those that vary.
+ * Where an option appears, beside `harness test`, the configuration file, the library, campaigns, plans and replay lines.
  * `form`: the form of `harness serve`. `hunts`: planted bugs and claims in target files. `summary`: the sentences
  * about a run in results, explanations and reports name it, unless it has its default.
  */
-type Place = 'campaigns' | 'form' | 'hunts' | 'summary';
+type Place = 'form' | 'hunts' | 'summary';
 
 export interface Option<Value = string | number | boolean> {
   readonly flag: string;
@@ -104,6 +103,8 @@ export interface Option<Value = string | number | boolean> {
   readonly label?: string;
   /** It fixes the load or the length of a run, or depends on them. With it, `harness test` makes no short runs. */
   readonly fixesLoad?: true;
+  /** A campaign chooses it for each run. Each other option is a flag and a field of campaigns, with one value for all runs. */
+  readonly isDrawn?: true;
   /** Default: all places. */
   readonly only?: readonly Place[];
 }
@@ -123,6 +124,7 @@ export const RUN_OPTIONS = {
     fallback: 'raft',
     group: 'What to test',
     describe: 'System to test: a built-in target, or your own target file; with --help also its settings',
+    isDrawn: true,
     only: [],
   },
   workload: {
@@ -131,6 +133,7 @@ export const RUN_OPTIONS = {
     fallbackText: "the target's first workload",
     group: 'What to test',
     describe: 'Operations that the clients run',
+    isDrawn: true,
     only: [],
   },
   env: {
@@ -140,6 +143,7 @@ export const RUN_OPTIONS = {
     group: 'What to test',
     describe:
       'Where the cluster runs: sim is the simulation, local starts real processes, and is the default for a target that cannot be simulated',
+    isDrawn: true,
     only: [],
   },
   fabric: {
@@ -157,6 +161,7 @@ export const RUN_OPTIONS = {
     group: 'What to test',
     describe:
       'Faults to inject: none, all, or a list such as partition,kill. Add a shape as in partition:majorities-ring, or an interval in seconds as in kill@0.5',
+    isDrawn: true,
     only: [],
   },
   upgradeTo: {
@@ -174,6 +179,7 @@ export const RUN_OPTIONS = {
     group: 'Faults',
     describe: 'Average seconds between two steps of a nemesis, such as a partition and its healing',
     label: 'Seconds between nemesis decisions',
+    isDrawn: true,
     only: ['form', 'hunts'],
   },
   bug: {
@@ -181,6 +187,7 @@ export const RUN_OPTIONS = {
     kind: 'repeated',
     group: 'Faults',
     describe: 'Plant this bug in the target; harness list bugs shows all',
+    isDrawn: true,
     only: [],
   },
   // Its range is that of the target.
@@ -191,6 +198,7 @@ export const RUN_OPTIONS = {
     group: 'What to test',
     describe: 'Number of nodes in the cluster',
     label: 'Nodes',
+    isDrawn: true,
     only: ['form', 'hunts'],
   },
   zones: {
@@ -199,6 +207,7 @@ export const RUN_OPTIONS = {
     group: 'Zones',
     describe:
       'Spread nodes and clients over zones, such as data centers: a number of zones, or the nodes in each, as 3-2-2 or eu:3,us:2,asia:2',
+    isDrawn: true,
     only: ['hunts'],
   },
   rttMs: {
@@ -206,6 +215,7 @@ export const RUN_OPTIONS = {
     kind: 'text',
     group: 'Zones',
     describe: 'Milliseconds of a round trip between zones: 80, or eu-us:80,eu-asia:160,us-asia:120',
+    isDrawn: true,
     only: ['hunts'],
   },
   concurrency: {
@@ -216,6 +226,7 @@ export const RUN_OPTIONS = {
     describe: 'Number of clients, such as 10, or 2n for two per node',
     label: 'Clients, such as 10 or 2n',
     fixesLoad: true,
+    isDrawn: true,
     only: ['form', 'hunts'],
   },
   readerShare: {
@@ -225,7 +236,7 @@ export const RUN_OPTIONS = {
     group: 'Load',
     describe: 'Share of the clients that only read and stay with their node, such as 0.25',
     fixesLoad: true,
-    only: ['campaigns', 'hunts', 'summary'],
+    only: ['hunts', 'summary'],
   },
   rate: {
     flag: 'rate',
@@ -236,6 +247,7 @@ export const RUN_OPTIONS = {
     describe: 'Operations per second of all clients together, not counting the extra reads around faults',
     label: 'Operations per second',
     fixesLoad: true,
+    isDrawn: true,
     only: ['form', 'hunts'],
   },
   timeLimitSeconds: {
@@ -247,6 +259,7 @@ export const RUN_OPTIONS = {
     describe: 'Seconds of load; faults continue until its last operation ends',
     label: 'Time limit in seconds',
     fixesLoad: true,
+    isDrawn: true,
     only: ['form', 'hunts'],
   },
   stepLimit: {
@@ -266,6 +279,7 @@ export const RUN_OPTIONS = {
     describe:
       'Replace random load with up to this many episodes; each runs the database statements of two or three requests in another order',
     fixesLoad: true,
+    isDrawn: true,
     only: [],
   },
   keyCount: {
@@ -277,6 +291,7 @@ export const RUN_OPTIONS = {
     describe: 'Number of keys in use at the same time',
     label: 'Keys',
     fixesLoad: true,
+    isDrawn: true,
     only: ['form', 'hunts'],
   },
   opsPerKey: {
@@ -288,6 +303,7 @@ export const RUN_OPTIONS = {
     describe: 'Operations on a key before a new key replaces it',
     label: 'Operations per key',
     fixesLoad: true,
+    isDrawn: true,
     only: ['form', 'hunts'],
   },
   opTimeoutSeconds: {
@@ -298,6 +314,7 @@ export const RUN_OPTIONS = {
     group: 'Time',
     describe: 'Seconds that a client waits for a response',
     label: 'Timeout of an operation in seconds',
+    isDrawn: true,
     only: ['form', 'hunts'],
   },
   failoverSeconds: {
@@ -325,7 +342,8 @@ export const RUN_OPTIONS = {
     range: QUANTITY,
     fallback: 30,
     group: 'Time',
-    describe: 'Seconds that the cluster has to recover after the last fault is healed',
+    describe:
+      'Seconds that the cluster has to recover after the last fault is healed; a target can state its own default',
     label: 'Recovery in seconds',
     only: ['form'],
   },
@@ -348,6 +366,7 @@ export const RUN_OPTIONS = {
     describe:
       'Stop the run, or the series of --test-count, at the first violation; lost data, recovery and --at-most are still judged only at the end of a run',
     label: 'Stop at the first violation',
+    isDrawn: true,
     only: ['form'],
   },
   latencyMs: {
@@ -383,6 +402,7 @@ export const RUN_OPTIONS = {
     group: 'Repetition',
     describe: 'Seed of all random choices; in the simulation the same seed repeats the run',
     label: 'Seed',
+    isDrawn: true,
     only: ['form'],
   },
 } as const satisfies { readonly [field in keyof RunValues]-?: RowOf<field> } & Record<Converted, Option>;
@@ -447,6 +467,8 @@ export const ROWS: readonly Row[] = (Object.keys(RUN_OPTIONS) as Field[]).map((f
 }));
 
 export const rowsIn = (place: Place): readonly Row[] => ROWS.filter(({ only }) => only?.includes(place) ?? true);
+
+export const CAMPAIGN_ROWS: readonly Row[] = ROWS.filter(({ isDrawn }) => !isDrawn);
 
 /** Options or a plan, also one from a file that nobody has checked. */
 export type Fields = { readonly [field in Field]?: unknown };

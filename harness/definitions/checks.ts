@@ -20,6 +20,7 @@ import {
 import { bodyTexts } from '../workloads/api/shapes.ts';
 import { apiProblems } from './api-checks.ts';
 import { nameOfEntry } from './chosen-workloads.ts';
+import { leaderProblems } from './follows-leader.ts';
 import { NEEDED_OPERATIONS } from './http-client.ts';
 import { outsideProblems } from './outside-checks.ts';
 import type { FieldPath, Problem } from './problems.ts';
@@ -56,6 +57,7 @@ function* problems(definition: AnyDefinition): Generator<Problem> {
     yield* wrapperProblems(definition, wrapper);
     yield* requestProblems(definition, ['wrapper'], wrapper, WRAPPER_NAMES);
   }
+  yield* leaderProblems(definition);
   yield* outsideProblems(definition);
   yield* apiProblems(definition);
   for (const [request, fields] of Object.entries(requests ?? {})) {
@@ -108,6 +110,7 @@ const SERVICE_FIELDS = [
   'ready',
   'setup',
   'status',
+  'followsLeader',
   'operations',
   'wrapper',
   'requests',

@@ -13,7 +13,7 @@ import type {
 } from '../../targets/definition.ts';
 import type { Binary } from '../../targets/target.ts';
 import { excerptOf } from '../core/errors.ts';
-import { rowsIn, valuesOf } from '../core/options.ts';
+import { RUN_OPTIONS, rowsIn, valuesOf } from '../core/options.ts';
 import { strictFields } from '../core/strict-fields.ts';
 import { apiFields } from './api-schema.ts';
 import { outsideField } from './outside-schema.ts';
@@ -464,6 +464,9 @@ const traitor = strictFields({
   turn: code<TraitorDefinition['turn']>(),
 });
 
+const RECOVERY = RUN_OPTIONS.recoverySeconds.range;
+const SECONDS = `expected a number of seconds from ${RECOVERY.low} to ${RECOVERY.high}`;
+
 export const definitionSchema = strictFields({
   name,
   summary: nonEmptyText.optional(),
@@ -485,6 +488,7 @@ export const definitionSchema = strictFields({
     .array(nonEmptyText, 'expected a list such as [api] or [n2, n3]')
     .min(1, 'expected at least one node')
     .optional(),
+  followsLeader: flag.optional(),
   local: local.optional(),
   docker: docker.optional(),
   environment: environment.optional(),
@@ -540,6 +544,7 @@ export const definitionSchema = strictFields({
       'expected consensus, or promises such as { majorityServes: true, survivesRestart: false }',
     )
     .optional(),
+  recovery: z.number(SECONDS).min(RECOVERY.low, SECONDS).max(RECOVERY.high, SECONDS).optional(),
   isolation: z
     .union([level, byName(level, LEVEL)], { error: `${LEVEL}, or one for each value of the setting isolation` })
     .optional(),

@@ -20,6 +20,7 @@ import {
 } from '../placeholders/named-services.ts';
 import { NodePlaceholders, placeholdersIn } from '../placeholders/placeholders.ts';
 import { databaseDeployment, postgresCheck, setUpPostgres } from './databases.ts';
+import { withSetupAtLeader } from './follows-leader.ts';
 import type { FieldPath } from './problems.ts';
 import { sqlFilesAt } from './schema-files.ts';
 import { readyCheckOf, type ServiceOptions, serviceOf } from './service.ts';
@@ -119,7 +120,10 @@ interface Part {
 }
 
 /** All nodes of a real system. */
-export function systemOf(definition: AnyDefinition, options: ServiceOptions): Service {
+export const systemOf = (definition: AnyDefinition, options: ServiceOptions): Service =>
+  withSetupAtLeader(definition, joinedParts(definition, options));
+
+function joinedParts(definition: AnyDefinition, options: ServiceOptions): Service {
   const whole = serviceOf(definition, options);
   const all = servicesOf(definition);
   if (all === undefined) return whole;

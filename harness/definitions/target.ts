@@ -70,6 +70,8 @@ export function targetOf(definition: AnyDefinition, origin?: Origin): Target {
     kind: definition.start === undefined ? 'service' : 'program',
     workloads,
     contacts: contactsIn(definition),
+    ...(definition.followsLeader && { followsLeader: true }),
+    ...(definition.recovery !== undefined && { recoverySeconds: definition.recovery }),
     ...(services && { services }),
     ...(definition.outside && { hasStandIns: true }),
     ...(definition.wrapper && { hasWrapper: true }),

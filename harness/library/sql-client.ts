@@ -52,8 +52,8 @@ export interface SqlFields {
   /** Whether each node begins a transaction. It rejects with the error of one that does not. */
   readonly ready: (cluster: ClusterContext) => Promise<boolean>;
   /**
-   * Creates the tables `objects`, `elements` and `accounts` on the first node, and waits until each node has them. It
-   * refuses tables that exist.
+   * Creates the tables `objects`, `elements` and `accounts` on the first node, or with `followsLeader` on the leader, and
+   * waits until each node has them. It refuses tables that exist.
    */
   readonly setup: (cluster: ClusterContext) => Promise<void>;
   /**

@@ -85,6 +85,7 @@ export function planOf(options: PlanOptions): TestPlan {
     ...protocolOf(target),
     ...(target.services && { services: target.services }),
     ...(target.defaultNodes !== undefined && { defaultNodes: target.defaultNodes }),
+    ...(target.recoverySeconds !== undefined && { defaultRecoverySeconds: target.recoverySeconds }),
     workload: workload.name,
     settings,
     ...fabricOf(environment, options.fabric),
@@ -189,18 +190,21 @@ function checkedNemeses({ target, environment, options }: Parts): string {
   const { upgradeTo } = options;
   const listed = possibleForAll(options.nemesis, target, environment);
   const nemeses = parseNemeses(listed, nemesesOf(target));
-  if (
-    upgradeTo !== undefined &&
-    options.reproduction === undefined &&
-    !nemeses.some(({ needsUpgradeTo }) => needsUpgradeTo)
-  ) {
-    throw new UserError(
-      `--upgrade-to ${upgradeTo} has no effect: add --nemesis upgrade, and a target whose other version is not in its file`,
-    );
-  }
+  if (options.reproduction === undefined) refuseUnusedUpgrade(upgradeTo, [listed], target);
   for (const nemesis of nemeses) refuseNemesis(nemesis, { target, environment, options });
   // Without spaces, because the list is one word of the replay line.
   return entriesOf(listed, nemesesOf(target)).join(',');
+}
+
+/** Whether one of these nemeses installs the version that `--upgrade-to` names. */
+export const usesUpgradeTo = (nemesis: string, target: Target): boolean =>
+  parseNemeses(nemesis, nemesesOf(target)).some(({ needsUpgradeTo }) => needsUpgradeTo);
+
+export function refuseUnusedUpgrade(upgradeTo: string | undefined, nemeses: readonly string[], target: Target): void {
+  if (upgradeTo === undefined || nemeses.some((nemesis) => usesUpgradeTo(nemesis, target))) return;
+  throw new UserError(
+    `--upgrade-to ${upgradeTo} has no effect: add --nemesis upgrade, and a target whose other version is not in its file`,
+  );
 }
 
 function refuseNemesis(nemesis: Nemesis, { target, environment, options }: Parts): void {
@@ -270,7 +274,7 @@ function refuseWithServices(name: string, services: readonly NamedService[], opt
   if (nodes !== (reproduction?.nodes ?? all).length) refuse(`--nodes ${nodes}`, 'set replicas in the target file');
 }
 
-function levelOf({ name, hasLevels }: AnyWorkload, level: string | undefined): Pick<TestPlan, 'level'> {
+export function levelOf({ name, hasLevels }: AnyWorkload, level: string | undefined): Pick<TestPlan, 'level'> {
   if (level === undefined) return {};
   const known = lookUp('isolation level', Object.fromEntries(levelNames.map((one) => [one, one])), level);
   if (hasLevels) return { level: known };

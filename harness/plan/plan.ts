@@ -42,6 +42,8 @@ export interface TestPlan extends RunValues, EnvironmentOptions, Protocol {
   readonly bug: string | null;
   /** Set if the target has a default of its own for `nodes`, so that the line that repeats the run names them. */
   readonly defaultNodes?: number;
+  /** Set if the target states its time for recovery, so that the line that repeats the run names `--recovery`. */
+  readonly defaultRecoverySeconds?: number;
   /** The named services of the target, with their nodes. Left out: the nodes are n1, n2 and so on. */
   readonly services?: readonly NamedService[];
   /** Number of client threads. */
@@ -96,10 +98,12 @@ export const defaultsFor = (
     maximumNodes,
     defaultNodes = maximumNodes,
     services,
-  }: Pick<Target, 'minimumNodes' | 'maximumNodes' | 'defaultNodes' | 'services'>,
+    recoverySeconds = DEFAULTS.recoverySeconds,
+  }: Pick<Target, 'recoverySeconds' | 'minimumNodes' | 'maximumNodes' | 'defaultNodes' | 'services'>,
   options: GivenOptions & { readonly zones?: string | undefined } = {},
 ) => ({
   ...DEFAULTS,
+  recoverySeconds,
   nodes: services
     ? maximumNodes
     : (listedNodes(options) ??

@@ -54,7 +54,16 @@ export function replayLine(plan: TestPlan): string {
 }
 
 /** What `planOf` makes of the options that have no constant default, if they are left out. */
-const defaultsOf = ({ nodes, env, targetFile, inProgram, episodes, concurrency }: TestPlan): Fields => ({
+export const defaultsOf = ({
+  nodes,
+  env,
+  targetFile,
+  inProgram,
+  episodes,
+  concurrency,
+  ...plan
+}: TestPlan): Fields => ({
+  ...(plan.defaultRecoverySeconds !== undefined && { recoverySeconds: undefined }),
   concurrency: episodes === undefined ? threadsOf(DEFAULTS.concurrency, nodes) : concurrency,
   bug: null,
   fabric: ANY_FABRIC,

@@ -15,7 +15,7 @@ import { HistoryBuilder } from '../../histories/history.ts';
 import type { Invocation, Op, Process } from '../../histories/op.ts';
 import { beliefIn } from '../../targets/client.ts';
 import type { NodeId, Timer } from '../../targets/runtime.ts';
-import { type AnyClient, ClientDefect, DidNotHappen, isDefect } from '../../targets/target.ts';
+import { ClientDefect, DidNotHappen, isDefect } from '../../targets/target.ts';
 import { ClientMistake, excerptOf, UNEXPLAINED } from '../core/errors.ts';
 import { inexactNumberIn, type Json, objectOf } from '../core/json.ts';
 import type { Random } from '../core/random.ts';
@@ -23,6 +23,7 @@ import type { RunClock } from '../environments/environment.ts';
 import type { Generator, GeneratorContext, Thread } from '../generators/generator.ts';
 import { Workers } from '../generators/workers.ts';
 import type { Failover } from './failover.ts';
+import type { ProcessClient } from './leader-clients.ts';
 import type { Recovery } from './recovery.ts';
 
 interface InterpreterOptions {
@@ -46,7 +47,7 @@ interface InterpreterOptions {
   readonly answerFields?: { readonly [f: string]: readonly string[] } | undefined;
   /** Takes the place of `failover` in a reproduction with a recording. */
   readonly recorded?: RecordedClients | undefined;
-  openClient(process: number): AnyClient;
+  openClient(process: number): ProcessClient;
 }
 
 export interface RecordedClients {
@@ -87,7 +88,7 @@ export class Interpreter {
   readonly #options: InterpreterOptions;
   readonly #workers: Workers;
   /** The open clients, by process. */
-  readonly #clients = new Map<number, AnyClient>();
+  readonly #clients = new Map<number, ProcessClient>();
   readonly #closing = new Set<Promise<void>>();
   readonly #completions: Completion[] = [];
   /** Whether any operation has been `ok` so far. */
@@ -363,13 +364,14 @@ export class Interpreter {
       this.#openOperations--;
       if (type === 'ok') this.#options.failover?.answered(process, invokedAtNs, this.#workers.time);
       else this.#options.failover?.unanswered(process, this.#workers.time);
-      const isReplaced = (type !== 'ok' && this.#isReplacedInRecovery(call)) || type === 'info';
+      const isReplaced = (type !== 'ok' && this.#needsNewClient(call)) || type === 'info';
       if (isReplaced || closes !== undefined) this.#closeClient(process);
       this.#release(call, type, isReplaced, outcome.type === 'ok' ? outcome.value : undefined);
     }
   }
 
-  #isReplacedInRecovery({ process, invocation, invokedAtNs }: Call): boolean {
+  #needsNewClient({ process, invocation, invokedAtNs }: Call): boolean {
+    if (this.#clients.get(process)?.hasLeft) return true;
     const elapsedNs = this.#workers.time - invokedAtNs;
     return !this.#mayLeave && this.#options.recovery?.replacesClient(process, invocation, elapsedNs) === true;
   }

@@ -30,6 +30,7 @@ import { withPossibleTrials } from './impossible.ts';
 import { Interpreter, Recorder } from './interpreter.ts';
 import { lastStatuses } from './last-statuses.ts';
 import type { LeaderChanges } from './leader-changes.ts';
+import { LeaderClients } from './leader-clients.ts';
 import { MemoryWatch } from './memory-watch.ts';
 import { NemesisLoop } from './nemesis-loop.ts';
 import type { NodeLogs } from './node-logs.ts';
@@ -147,6 +148,7 @@ export class LiveRun {
     const companion = this.#openCompanion();
     this.#companion = companion;
     const failover = script === undefined && !hasEpisodes(plan) ? failoverOf(test) : undefined;
+    const clients = { test, cluster, atLeader: leaderClientsOf(test, cluster), companion, progress };
     this.#interpreter = new Interpreter({
       clock,
       recorder: this.#recorder,
@@ -160,7 +162,7 @@ export class LiveRun {
       readsOf: test.workload.readsOf,
       awaited: test.workload.awaited,
       answerFields: test.workload.answerFields,
-      openClient: (process) => openClient({ test, cluster, companion, progress }, process, recovery.open(process)),
+      openClient: (process) => openClient(clients, process, recovery.open(process)),
     });
     const watchErrors = cluster.watchErrors?.bind(cluster) ?? target.watchErrors;
     this.#stopWatchingErrors = watchErrors?.((error) => this.#recordClientError(error)) ?? (() => undefined);
@@ -520,6 +522,12 @@ function readBackOf({ plan, workload }: Test, cluster: Cluster): ReadBack | unde
 }
 
 const isPrimary = (cluster: Cluster, node: NodeId): boolean => cluster.status(node)?.primary === true;
+
+function leaderClientsOf(test: Test, cluster: Cluster): LeaderClients | undefined {
+  if (!test.target.followsLeader) return undefined;
+  const contacts = contactsOf(test);
+  return new LeaderClients(cluster.clock, () => contacts.filter((node) => isPrimary(cluster, node)));
+}
 
 function failoverOf(test: Test): Failover | undefined {
   const { concurrency, failoverSeconds, opTimeoutSeconds } = test.plan;

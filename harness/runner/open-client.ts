@@ -12,10 +12,13 @@ import { longestRttMs, nearestFirst, zoneOf, zonesOf } from '../environments/zon
 import type { Test } from '../plan/test.ts';
 import type { Companion, RecipeHost } from '../workloads/workload.ts';
 import { contactOf, homeOf } from './contacts.ts';
+import type { LeaderClients, ProcessClient } from './leader-clients.ts';
 
 interface ClientContext {
   readonly test: Test;
   readonly cluster: Cluster;
+  /** Set if the target has `followsLeader`. */
+  readonly atLeader?: LeaderClients | undefined;
   readonly companion?: Companion | undefined;
   readonly progress?: { noteServer(process: number, node: NodeId): void } | undefined;
 }
@@ -30,8 +33,18 @@ interface ClientChoice {
  * Opens a client whose endpoint is named after its process, such as `c0`. Closing it removes the endpoint from the
  * cluster, so nemeses no longer pause it.
  */
-export function openClient(
-  { test, cluster, companion, progress }: ClientContext,
+export function openClient(context: ClientContext, process: number, choice: ClientChoice): ProcessClient {
+  if (context.atLeader === undefined) return openAtNode(context, process, choice);
+  const { timeoutSeconds, movedTo } = choice;
+  return context.atLeader.open({
+    contact: movedTo ?? contactOf(context.test, process),
+    timeoutSeconds,
+    openAt: (leader) => openAtNode(context, process, { timeoutSeconds, movedTo: leader }),
+  });
+}
+
+function openAtNode(
+  { test, cluster, atLeader, companion, progress }: ClientContext,
   process: number,
   { timeoutSeconds, movedTo }: ClientChoice,
 ): AnyClient {
@@ -64,7 +77,8 @@ export function openClient(
       try {
         return await (companion?.invoke(client, invocation) ?? invokeIsolated(cluster.isolation, client, invocation));
       } finally {
-        if (progress && client.answeredBy) progress.noteServer(process, client.answeredBy);
+        const server = client.answeredBy ?? (atLeader && opening.node);
+        if (server) progress?.noteServer(process, server);
         await host?.resumed?.();
       }
     },

@@ -11,10 +11,12 @@ import type { NamedOption, SettingOption, StartOptions, TargetOption } from './a
 
 /** `targetFile`: the file of a user's target, which is offered in addition to the built-in ones. */
 export function startOptions(targetFile?: string): StartOptions {
-  const fields = rowsIn('form').map(({ flag, kind, label, describe, fallback = '' }) => ({
+  // An empty field leaves the default to the chosen target.
+  const hasOwnRecovery = targetFile !== undefined && targetNamed(targetFile).recoverySeconds !== undefined;
+  const fields = rowsIn('form').map(({ flag, field, kind, label, describe, fallback = '' }) => ({
     name: flag,
     summary: label ?? describe,
-    fallback: valueText(fallback),
+    fallback: field === 'recoverySeconds' && hasOwnRecovery ? '' : valueText(fallback),
     isSwitch: kind === 'switch',
     ...(kind === 'on-off' && { values: ['on', 'off'] }),
   }));

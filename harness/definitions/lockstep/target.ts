@@ -82,6 +82,7 @@ const FIELDS: readonly (keyof AnyDefinition)[] = [
   'contacts',
   'scenarios',
   'promises',
+  'recovery',
   'isolation',
   'bugs',
   'claims',

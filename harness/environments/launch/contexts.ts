@@ -8,7 +8,7 @@ import { withSecretValues } from '../../core/secret-variables.ts';
 import { contactsIn, nodesNamed, serviceNamed, urlAt } from '../../placeholders/named-services.ts';
 import { type PortFields, portNamed } from '../../placeholders/placeholders.ts';
 
-type Ports = PortFields & Pick<AnyDefinition, 'name'>;
+type Ports = PortFields & Pick<AnyDefinition, 'name' | 'followsLeader'>;
 
 export function clusterContext(definition: Ports, inquiry: Inquiry, settings: Settings): ClusterContext {
   const { services } = definition;
@@ -29,7 +29,7 @@ export function clusterContext(definition: Ports, inquiry: Inquiry, settings: Se
     addressOf,
     urlOf: (name, port) => urlAt(serviceNamed(definition, name)?.[1], addressOf(name, port)),
     nodesOf: (name) => replicasOf(name).filter((node) => inquiry.nodes.includes(node)),
-    first: addressOf(first),
+    first: addressOf(inquiry.leader ?? first),
   };
 }
 
@@ -46,7 +46,7 @@ export function nodeContext(cluster: ClusterContext, node: NodeId): NodeContext 
 
 /**
  * The session that `open` receives. Clients of a program use `session.runtime`, clients of a real system use
- * `session.address`. The getters of the other kind throw.
+ * `session.address`. The getters of the other kind throw, and `{ ...session }` leaves them out.
  */
 export function sessionOf(definition: Ports, opening: Omit<Opening, 'model'>): Session {
   const { runtime, endpoints } = opening;
@@ -54,8 +54,9 @@ export function sessionOf(definition: Ports, opening: Omit<Opening, 'model'>): S
   if (endpoints === undefined) throw new Error(`nobody said how clients of ${definition.name} reach it`);
   const { node, settings, timeoutMs, zones } = opening;
   const { clock, timers, random } = endpoints;
-  const cluster = clusterContext(definition, { ...endpoints, timeoutMs }, settings);
-  return {
+  const inquiry = { ...endpoints, timeoutMs, ...(definition.followsLeader && { leader: node }) };
+  const cluster = clusterContext(definition, inquiry, settings);
+  const session: Session = {
     ...cluster,
     node,
     get address() {
@@ -69,7 +70,10 @@ export function sessionOf(definition: Ports, opening: Omit<Opening, 'model'>): S
       throw new TypeError(`${definition.name} is a real system: its clients use session.address, not session.runtime`);
     },
   };
+  return Object.defineProperties(session, { runtime: NOT_SPREAD });
 }
+
+const NOT_SPREAD = { enumerable: false };
 
 function programSession(
   { name }: Ports,
@@ -80,7 +84,7 @@ function programSession(
     throw new TypeError(`${name} is a protocol, whose nodes have no addresses: its clients use session.runtime`);
   };
   const { clock, timers, random, peers: nodes } = runtime;
-  return {
+  const session: Session = {
     bug,
     node,
     nodes,
@@ -103,6 +107,7 @@ function programSession(
       return refuse();
     },
   };
+  return Object.defineProperties(session, { address: NOT_SPREAD, first: NOT_SPREAD });
 }
 
 const WITHOUT_STATUS: RunningNode = { status: () => ({ role: 'node', primary: false }) };
