@@ -3,7 +3,7 @@
  * repaired version. A name chooses a bug, or all bugs of a folder. It stores each row in field/results.json, and writes
  * the tables of examples/field/README.md, which also has the options.
  */
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { availableParallelism, loadavg } from 'node:os';
 import { basename, delimiter, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -13,7 +13,7 @@ import { type Bug, readBugs, type Side, sidesOf } from './field/bugs.ts';
 import { explain, flagsOf, type Place, type Search, search } from './field/campaign.ts';
 import { CACHE, install } from './field/install.ts';
 import { harnessVersion, type Measured, type Result, readResults, saveResult } from './field/results.ts';
-import { notesOf, tableOf, withTables } from './field/table.ts';
+import { failoversOf, notesOf, tableOf, withTables } from './field/table.ts';
 
 const BAD_ARGUMENTS = 254;
 
@@ -25,6 +25,9 @@ const { values, positionals } = parseArgs({
     seed: { type: 'string', default: '1' },
     cache: { type: 'string', default: CACHE },
     results: { type: 'string' },
+    suite: { type: 'string' },
+    checkout: { type: 'string' },
+    'only-repaired': { type: 'boolean', default: false },
     missing: { type: 'boolean', default: false },
     'skip-explanation': { type: 'boolean', default: false },
     'skip-repaired': { type: 'boolean', default: false },
@@ -38,8 +41,11 @@ const cache = resolve(values.cache);
 const root = fileURLToPath(new URL('../..', import.meta.url));
 const resultsFile = values.results ?? join(root, 'bench/field/results.json');
 const page = join(root, 'examples/field/README.md');
-const bugs = readBugs(join(root, 'examples/field'));
-const version = await harnessVersion(root);
+const bugs = readBugs(resolve(values.suite ?? join(root, 'examples/field')));
+const checkout = resolve(values.checkout ?? root);
+const harness = join(checkout, 'bin/harness.js');
+const stores = join(cache, values.checkout === undefined ? 'stores' : `stores-${basename(checkout)}`);
+const version = await harnessVersion(checkout);
 const namesOf = ({ name, folder }: Bug): string[] => [name, basename(folder)];
 
 const unknown = positionals.find((name) => !bugs.flatMap(namesOf).includes(name));
@@ -47,16 +53,24 @@ if (unknown !== undefined) refuse(`Unknown bug ${unknown}. Available: ${bugs.map
 if (!(minutes > 0)) refuse(`--minutes must be a number above 0, not ${values.minutes}.`);
 if (!(repairedMinutes > 0)) refuse(`--repaired-minutes must be a number above 0, not ${values['repaired-minutes']}.`);
 if (!Number.isInteger(seed) || seed < 0) refuse(`--seed must be a whole number, not ${values.seed}.`);
+if (!existsSync(harness)) refuse(`--checkout must be a built checkout, but there is no ${harness}.`);
+if (((values.checkout ?? values.suite) !== undefined || values['only-repaired']) && values.results === undefined) {
+  refuse(
+    '--checkout, --suite and --only-repaired need --results FILE, because their figures do not belong on the page.',
+  );
+}
 
 mkdirSync(cache, { recursive: true });
 const chosen = bugs.filter((bug) => positionals.length === 0 || namesOf(bug).some((n) => positionals.includes(n)));
 for (const bug of values.table ? [] : chosen) {
-  await (values.install ? printCommands(bug) : measure(bug));
+  if (values.install) await printCommands(bug);
+  else await (values['only-repaired'] ? measureRepaired(bug) : measure(bug));
 }
 if (!values.install) {
   writePage();
   const results = readResults(resultsFile);
-  console.log([tableOf(chosen, results), ...chosen.flatMap((bug) => notesOf(bug, results[bug.name]))].join('\n'));
+  const notes = chosen.flatMap((bug) => [...notesOf(bug, results[bug.name]), ...failoversOf(bug, results[bug.name])]);
+  console.log([tableOf(chosen, results), ...notes].join('\n'));
 }
 
 /** Saves the row after each side, so that `--missing` can go on there. */
@@ -80,6 +94,14 @@ async function measure(bug: Bug): Promise<void> {
   const repaired = await search(flagsOf(bug, 'repaired'), place, { bug, seed, minutes: 2 * minutes, enough });
   const { notInstalled: _, ...installed } = result;
   save(bug, { ...installed, repaired: withConditions(repaired) });
+}
+
+/** A whole campaign, so that two builds get the same time. */
+async function measureRepaired(bug: Bug): Promise<void> {
+  const place = await placeOf(bug, 'repaired');
+  if (typeof place === 'string') return save(bug, { notInstalled: place });
+  const repaired = withConditions(await search(flagsOf(bug, 'repaired'), place, { bug, seed, minutes }));
+  save(bug, { ...readResults(resultsFile)[bug.name], repaired });
 }
 
 async function measureAffected(bug: Bug): Promise<Result> {
@@ -106,14 +128,15 @@ function withConditions(found: Search): Measured {
 }
 
 async function printCommands(bug: Bug): Promise<void> {
-  const harness = shellWord(join(root, 'bin/harness.js'));
   for (const side of sidesOf(bug)) {
     const place = await placeOf(bug, side);
     if (typeof place === 'string') return console.log(`# ${bug.name}: ${place}`);
     const { project, programs } = place;
     const path = programs.length === 0 ? '' : `PATH=${shellWord(programs.join(delimiter))}${delimiter}$PATH `;
     const flags = flagsOf(bug, side).map(shellWord).join(' ');
-    console.log(`# ${bug.name}, ${side}\ncd ${shellWord(project)} && ${path}node ${harness} campaign ${flags}`);
+    console.log(
+      `# ${bug.name}, ${side}\ncd ${shellWord(project)} && ${path}node ${shellWord(harness)} campaign ${flags}`,
+    );
   }
 }
 
@@ -121,7 +144,7 @@ async function printCommands(bug: Bug): Promise<void> {
 async function placeOf(bug: Bug, side: Side): Promise<Place | string> {
   console.error(`${bug.name}: installing the ${side} version`);
   try {
-    return { ...(await install(bug, side, cache)), store: join(cache, 'stores', bug.name, `${side}-${seed}`) };
+    return { ...(await install(bug, side, cache)), harness, store: join(stores, bug.name, `${side}-${seed}`) };
   } catch (error) {
     return error instanceof Error ? error.message : String(error);
   }

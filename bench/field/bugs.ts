@@ -76,6 +76,8 @@ const packageFile = z.object({
     env: z.enum(['sim', 'local']),
     nodes: z.int().positive().exactOptional(),
     table: z.enum(TABLES).default('backends'),
+    /** A regular expression for the line that a node logs when it begins to lead. */
+    leaderLog: z.string().min(1).exactOptional(),
     /** Packages that do not work without their install scripts. */
     installScripts: z.array(z.string()).default([]),
     bugs: z.array(bug).min(1),

@@ -11,6 +11,7 @@ import type { Finding } from '../../harness/campaign/findings.ts';
 import type { Cause, RunRecord } from '../../harness/campaign/record.ts';
 import { type Bug, releaseOf, type Side } from './bugs.ts';
 import type { Installed } from './install.ts';
+import { keepLogs, loggedFailovers, logsOf } from './leader-logs.ts';
 
 export interface Search {
   /** Until the end of the run with the published finding, or else of the last run. */
@@ -18,6 +19,10 @@ export interface Search {
   readonly runs: number;
   /** The runs that had a verdict. */
   readonly judged: number;
+  /** Those that the trials of these runs have checked. */
+  readonly failovers?: number;
+  /** Those in the system's own logs, for each cluster that was started, with or without trials. */
+  readonly loggedFailovers?: readonly number[];
   /** The first one of the published kind, or else the first one. */
   readonly finding?: Seen;
   /** A finding of another kind that came before it. */
@@ -42,7 +47,7 @@ export interface Place extends Installed {
   readonly harness?: string;
 }
 
-type Kinds = Pick<Bug, 'findings' | 'quote' | 'accepted'>;
+type Kinds = Pick<Bug, 'findings' | 'quote' | 'accepted' | 'leaderLog'>;
 
 interface SearchOptions {
   readonly bug: Kinds;
@@ -68,16 +73,23 @@ export function flagsOf(bug: Bug, side: Side): string[] {
   ];
 }
 
-export async function search(
+export async function search(flags: string[], place: Place, options: SearchOptions): Promise<Search> {
+  for (const folder of [place.store, logsOf(place.store)]) rmSync(folder, { recursive: true, force: true });
+  const found = await watchCampaign(flags, place, options);
+  const { leaderLog } = options.bug;
+  return leaderLog === undefined ? found : { ...found, loggedFailovers: loggedFailovers(place.store, leaderLog) };
+}
+
+async function watchCampaign(
   flags: string[],
   place: Place,
   { bug, seed, minutes, enough }: SearchOptions,
 ): Promise<Search> {
-  rmSync(place.store, { recursive: true, force: true });
   const limits = ['--seed', String(seed), '--minutes', String(minutes), '--name', NAME, '--most-kept', '0'];
   const campaign = harness(['campaign', ...flags, ...limits], place, minutes * 60_000 + GRACE_MS);
   const ended = campaign.then(() => true);
   while (!(await Promise.race([ended, sleep(POLL_MS, false)]))) {
+    if (bug.leaderLog !== undefined) keepLogs(place.store);
     const { finding, seconds, runs, judged } = searchOf(recordsIn(place), bug);
     const isEnough = enough !== undefined && judged > 0 && seconds >= enough.seconds && runs >= enough.runs;
     if (!finding?.published && !isEnough) continue;
@@ -110,7 +122,7 @@ function seen(cause: Cause, bug: Kinds): Seen {
   return { checker, shape, ...(race && { race }), published: isPublished(bug, cause), headline: headlineOf(cause) };
 }
 
-type Run = Pick<RunRecord, 'outcome' | 'cause' | 'atMs'> & {
+type Run = Pick<RunRecord, 'outcome' | 'cause' | 'atMs' | 'trials'> & {
   readonly circumstances?: { readonly others?: readonly Cause[] };
 };
 
@@ -130,10 +142,12 @@ export function searchOf(records: readonly Run[], bug: Kinds): Search {
   const accepted = new Map(failures.filter((one) => isAccepted(bug, one)).map((one) => [one.race, headlineOf(one)]));
   const judged = counted.filter(({ outcome }) => outcome === 'valid' || outcome === 'invalid').length;
   const last = counted.at(-1);
+  const trials = counted.flatMap((run) => run.trials ?? []);
   return {
     seconds: (last?.atMs ?? 0) / 1_000,
     runs: counted.length,
     judged,
+    ...(trials.length > 0 && { failovers: trials.reduce((sum, { failovers }) => sum + failovers, 0) }),
     ...(finding && { finding: seen(finding, bug) }),
     ...(earliest && earliest !== finding && { earlier: seen(earliest, bug) }),
     ...(accepted.size > 0 && { accepted: [...accepted.values()] }),

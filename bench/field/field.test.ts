@@ -1,9 +1,11 @@
-import { existsSync, readFileSync } from 'node:fs';
+import { appendFileSync, existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, test } from 'vitest';
+import { withStore } from '../../harness/testing/runner.ts';
 import { bugsIn, labelOf, readBugs, SIDES } from './bugs.ts';
 import { flagsOf, searchOf } from './campaign.ts';
+import { keepLogs, loggedFailovers } from './leader-logs.ts';
 import { type Results, readResults } from './results.ts';
 import { notesOf, tableOf, withTables } from './table.ts';
 
@@ -117,6 +119,23 @@ test('the table counts only the published kind, and shows every row', () => {
     '- g, repaired: It is lost-element.',
     '- h, affected: It is other.',
   ]);
+});
+
+test('failovers are counted in the log of a deleted run, without the first leader and its return', () =>
+  withStore(async (folder) => {
+    const [store, run] = [join(folder, 'store'), join(folder, 'store/test/run')];
+    keepLogs(store);
+    mkdirSync(run, { recursive: true });
+    appendFileSync(join(run, 'merged.log'), '1.0 n1 leads\n2.0 n2 follows\n3.0 n1 leads\n');
+    keepLogs(store);
+    appendFileSync(join(run, 'merged.log'), '9.0 n2 leads\n10.0 n1 leads\n');
+    rmSync(run, { recursive: true });
+    expect(loggedFailovers(store, 'leads')).toEqual([2]);
+  }));
+
+test('the checked failovers of all runs are added', () => {
+  const run = { outcome: 'valid', cause: null, atMs: 1, trials: { names: [], begun: 3, failovers: 2 } } as const;
+  expect(searchOf([run, run], { findings: ['set'] }).failovers).toBe(4);
 });
 
 describe('the races of one run', () => {

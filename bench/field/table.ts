@@ -52,7 +52,15 @@ const isFound = (result: Result | undefined): boolean =>
 function rowOf(bug: Bug, result: Result | undefined): string[] {
   const start = [bug.name, ...SIDES.map((side) => labelOf(bug, side)), bug.fromPromise ? 'yes' : 'no'];
   const { affected, repaired, explained = 'no' } = result ?? {};
-  if (affected === undefined) return [...start, result === undefined ? 'not run' : 'not installed', '', '', '', ''];
+  if (affected === undefined)
+    return [
+      ...start,
+      result?.notInstalled ? 'not installed' : 'not run',
+      '',
+      '',
+      '',
+      repaired ? alarmIn(repaired) : '',
+    ];
   const alarm = bug.repaired === undefined ? '' : alarmIn(repaired);
   const seconds = affected.seconds?.toFixed(1) ?? '';
   if (affected.finding === undefined) return [...start, noFindingIn(affected), seconds, '', '', alarm];
@@ -82,6 +90,15 @@ function totalsOf(bugs: readonly Bug[], results: Results): string {
   const judged = bugs.flatMap(({ name }) => results[name]?.repaired ?? []).filter((one) => one.finding || !one.problem);
   const alarms = judged.filter(({ finding }) => finding).length;
   return `The campaign finds ${foundOf(bugs)}${more}. It fails ${alarms} of ${judged.length} repaired versions.`;
+}
+
+export function failoversOf(bug: Bug, result: Result | undefined): string[] {
+  return SIDES.flatMap((side) => {
+    const { failovers, loggedFailovers, seconds = 0 } = result?.[side] ?? {};
+    if ((failovers ?? loggedFailovers) === undefined) return [];
+    const logged = loggedFailovers ? `; in the logs of each cluster: ${loggedFailovers.join(', ')}` : '';
+    return [`- ${bug.name}, ${side}: ${failovers ?? 0} checked failovers in ${seconds.toFixed(0)} s${logged}`];
+  });
 }
 
 /** Unexpected findings, and the reasons for campaigns without a verdict. */
