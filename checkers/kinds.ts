@@ -80,6 +80,7 @@ const OF_CHECKERS = {
   standstill: 'A majority of nodes that run and reach each other must accept writes, whatever the others do.',
   'replica-left-behind':
     'A node must catch up after its fault. Otherwise the next fault of another node stops the cluster.',
+  'node-not-ready': 'A node must be ready again after its fault, even if the other nodes serve without it.',
   'node-failed': 'No fault may make the code of a node fail. This is a bug, even if clients noticed nothing.',
   'start-collision': 'Replicas must be able to start at the same time, as they do in a deployment or after an outage.',
 } as const;

@@ -11,6 +11,8 @@ export interface NodeState {
   readonly role?: string;
   readonly primary?: boolean;
   readonly term?: number;
+  /** The shards that it leads, if it reports them. */
+  readonly shards?: readonly (string | number)[];
   /** Missing while the clock is correct. */
   readonly clock?: ClockError;
 }
@@ -51,6 +53,7 @@ export function sameState(a: NodeState, b: NodeState): boolean {
     a.role === b.role &&
     a.primary === b.primary &&
     a.term === b.term &&
+    (a.shards === b.shards || String(a.shards) === String(b.shards)) &&
     a.clock?.offsetMs === b.clock?.offsetMs &&
     a.clock?.ppm === b.clock?.ppm &&
     a.clock?.strobeMs === b.clock?.strobeMs

@@ -46,6 +46,8 @@ export interface ClusterView {
   readonly effects?: ReadonlySet<LinkEffect>;
   /** The kinds of event that nodes have shown since the first fault waited for one, unless a fault waits for them now. */
   readonly events?: readonly EventKind[];
+  /** @internal See `Target.replicas`. */
+  readonly replicas?: readonly NodeId[] | undefined;
   /** @internal Set for the decisions of scenarios. */
   readonly progress?: Progress | undefined;
   /** @internal Set for their steps. */
@@ -74,6 +76,8 @@ export interface Scenario {
   readonly waits?: readonly Wait[];
   /** @internal For a decision that is no fault, such as a wait: the events to record in its place. */
   notesOf?(op: FaultOp): readonly FaultOp[] | undefined;
+  /** @internal The node at whose next write this decision should be carried out, if it soon makes one. */
+  writerOf?(op: FaultOp): NodeId | undefined;
   /** @internal For trials: the same nemesis without those that have such a step. Undefined if none is left. */
   without?(isImpossible: (step: Nemesis) => boolean): Nemesis | undefined;
 }
@@ -202,6 +206,8 @@ export interface NemesisFamily<C extends FaultKind = FaultKind> {
 interface PossibleTrial {
   readonly name: string;
   readonly fewestNodes: number;
+  /** The same in the draws of 0.4.0. Infinity if they lack this trial. */
+  readonly fewestNodesInOldDraws: number;
   /** Without the probe. */
   readonly faults: readonly Nemesis[];
 }

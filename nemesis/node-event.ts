@@ -31,6 +31,8 @@ export interface EventFilter {
   readonly isShared?: boolean;
   /** @internal Whether a power failure follows. A real node then runs on for a moment, in which no sync ends. */
   readonly cutsPower?: boolean;
+  /** @internal Without `kind` and `word`, it selects all kinds, and not only new ones. */
+  readonly isOfAnyKind?: boolean;
 }
 
 /** An event of one node. */
@@ -47,7 +49,7 @@ export const MAX_KINDS = 200;
 /** Whether the filter selects this kind, whatever the action and the node are. */
 export const matchesKind = (filter: EventFilter, kind: string, isFirst: boolean): boolean =>
   (filter.kind ?? filter.word) === undefined
-    ? isFirst
+    ? isFirst || filter.isOfAnyKind === true
     : isKind(filter.kind ?? kind, kind) && selectsKind(filter.word, kind);
 
 /** Faults that wait for a new kind would pile up, and then hit every new kind. Only the latest one stays. */

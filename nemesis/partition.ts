@@ -25,7 +25,7 @@ import {
   partitionShapes,
   zoneShapes,
 } from './partition-shapes.ts';
-import { withExampleNodes, withNodesForRoles } from './roles.ts';
+import { withExampleNodes, withNodesForRoles, withRoles } from './roles.ts';
 import type { BuiltInFamily } from './traits.ts';
 import { minorityOf } from './victims.ts';
 
@@ -94,7 +94,7 @@ export const partition: BuiltInFamily<'network'> = {
   hitsOnlyMessages: true,
   mayStopReads: true,
   classics({ services, handlesMessages }) {
-    // Such nodes do not say who leads, and named services have no leader.
+    // Such nodes do not say who leads, and the leader of named services gets trials.
     if (handlesMessages) return [{ name: 'partitions', nemesis: 'partition', length: 'brief' }];
     return services ? [] : [{ name: 'leader isolated', nemesis: `partition:${UNTIL_REPLACED}`, length: 'failover' }];
   },
@@ -110,9 +110,16 @@ export const partition: BuiltInFamily<'network'> = {
     if (Object.hasOwn(SHAPES, shape)) {
       return partitionNemesis({ name, first: (_name, view, random) => start(name, shape, view, random), withClients });
     }
-    if (parseNamedShape(services ? shape : withExampleNodes(shape), services) === undefined) return undefined;
+    const literal = parseNamedShape(shape, services);
+    const example = () =>
+      services ? parseNamedShape(shape, withRoles(services)) : parseNamedShape(withExampleNodes(shape));
+    if ((literal ?? example()) === undefined) return undefined;
     const first: Start = (nemesis, view, random) => {
-      const grudgeOf = parseNamedShape(services ? shape : withNodesForRoles(shape, view, random), services);
+      const grudgeOf =
+        literal ??
+        (services
+          ? parseNamedShape(shape, withRoles(services, { view, random }))
+          : parseNamedShape(withNodesForRoles(shape, view, random)));
       return { nemesis, shape: 'named', grudge: grudgeOf?.(view.nodes) ?? {} };
     };
     return partitionNemesis({ name, first, withClients });

@@ -2,7 +2,9 @@
  * Names nodes by their role, as in `kill:follower`. A role is resolved when its fault begins. Within one round of a scenario,
  * later steps can name the nodes that earlier ones have hit.
  */
+
 import type { Random } from '../harness/core/random.ts';
+import type { NamedService } from '../targets/named-service.ts';
 import type { NodeId } from '../targets/runtime.ts';
 import type { Progress } from './waits.ts';
 
@@ -19,6 +21,8 @@ export interface RoundMemory {
   readonly turn: number;
   readonly hit: readonly NodeId[];
   readonly formerLeader?: NodeId | undefined;
+  /** The nodes that led when `formerLeader` was hit, and that time. */
+  readonly led?: { readonly nodes: readonly NodeId[]; readonly atMs: number } | undefined;
   readonly victim?: NodeId | undefined;
   /** Those that the operator has asked for last. */
   readonly wantedMembers?: readonly NodeId[] | undefined;
@@ -29,6 +33,7 @@ interface View {
   readonly nodes: readonly NodeId[];
   readonly primaries: readonly NodeId[];
   readonly members?: readonly NodeId[];
+  readonly replicas?: readonly NodeId[] | undefined;
   readonly progress?: Progress | undefined;
   readonly roles?: Roles;
 }
@@ -36,9 +41,13 @@ interface View {
 export const isRole = (word: string): word is Role => ROLES.some((role) => role === word);
 export const rolesIn = (name: string): readonly string[] => name.match(ROLE) ?? [];
 
+/** A coordinator may have a leader of its own, which has no role. */
+export const leadersIn = ({ primaries, replicas }: View): readonly NodeId[] =>
+  primaries.filter((node) => replicas?.includes(node) ?? true);
+
 /** If no node says that it leads, each node is the `leader` in its turn. */
 export function rolesOf(view: View, { turn, hit, formerLeader, victim }: RoundMemory): Roles {
-  const { nodes, members = nodes, primaries, progress } = view;
+  const [{ nodes, replicas = nodes, members = replicas, progress }, primaries] = [view, leadersIn(view)];
   const inTurn = (all: readonly NodeId[]): readonly NodeId[] =>
     [...all.slice(turn % all.length), ...all.slice(0, turn % all.length)].sort(
       (a, b) => Number(hit.includes(a)) - Number(hit.includes(b)),
@@ -66,6 +75,18 @@ export function withNodesForRoles(shape: string, view: View, random: Random): st
   if (rolesIn(shape).length === 0) return shape;
   const roles = rolesAt(view, random);
   return shape.replace(ROLE, (word) => (isRole(word) ? roles[word].join('+') : word));
+}
+
+/** Adds a service for each role. A real service of that name comes first. Without a view, the nodes are examples. */
+export function withRoles(
+  services: readonly NamedService[],
+  at?: { readonly view: View; readonly random: Random },
+): readonly NamedService[] {
+  const roles = at && rolesAt(at.view, at.random);
+  return [
+    ...services,
+    ...ROLES.map((name): NamedService => ({ name, role: 'server', nodes: roles?.[name] ?? [name] })),
+  ];
 }
 
 /** A shape of the same form, for checks of its syntax. */

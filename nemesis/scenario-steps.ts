@@ -6,6 +6,9 @@ import { type NemesisFamilies, parseNemeses } from './index.ts';
 import type { Nemesis } from './nemesis.ts';
 import { parseWait, type Wait, waitMsOf } from './waits.ts';
 
+/** Follows a fault of a trial. */
+export const AT_WRITE = ' at a write';
+
 const MAX_STEPS = 50;
 /** Requests, and the faults that begin with one decision and last until the next. */
 const FAMILIES = ['partition', 'pause', 'kill', 'clock', 'packet', 'disk', 'operator'];
@@ -31,6 +34,7 @@ interface AnyMove {
 export interface FaultMove extends AnyMove {
   readonly phase: 'start' | 'stop' | 'request';
   readonly nemesis: Nemesis;
+  readonly isAtWrite?: boolean;
 }
 
 export interface WaitMove extends AnyMove {
@@ -41,7 +45,11 @@ export interface WaitMove extends AnyMove {
 export type Move = FaultMove | WaitMove;
 
 /** Faults that no step heals end together after the last step: after its wait, or else after an interval of the run. */
-export function movesOf(steps: readonly string[], families: NemesisFamilies): readonly Move[] {
+export function movesOf(
+  steps: readonly string[],
+  families: NemesisFamilies,
+  { isTrial = false } = {},
+): readonly Move[] {
   if (steps.length > MAX_STEPS) throw new StepError(MAX_STEPS, `a scenario has at most ${MAX_STEPS} steps: divide it`);
   const moves: Move[] = [];
   let active: readonly FaultMove[] = [];
@@ -57,10 +65,11 @@ export function movesOf(steps: readonly string[], families: NemesisFamilies): re
       else if (word === 'wait') {
         if (last === undefined) throw new UserError('begin with a fault: --nemesis-interval sets the time before it');
         last.waitMs = (last.waitMs ?? 0) + waitMsOf(rest);
-      } else if (word !== undefined) moves.push({ phase: 'wait', wait: parseWait(rest), step, waitMs: 0 });
+      } else if (word !== undefined) moves.push({ phase: 'wait', wait: parseWait(rest, isTrial), step, waitMs: 0 });
       else {
-        const nemesis = faultOf(text.trim(), families, active);
-        const move: FaultMove = { nemesis, phase: nemesis.isRequest ? 'request' : 'start', step, waitMs: 0 };
+        const isAtWrite = isTrial && text.endsWith(AT_WRITE);
+        const nemesis = faultOf(isAtWrite ? text.replace(AT_WRITE, '') : text.trim(), families, active);
+        const move: FaultMove = { nemesis, phase: nemesis.isRequest ? 'request' : 'start', step, waitMs: 0, isAtWrite };
         moves.push(move);
         if (move.phase === 'start') active = [...active, move];
       }

@@ -7,20 +7,27 @@
 import type { Random } from '../harness/core/random.ts';
 import { count, duration } from '../harness/core/wording.ts';
 import { LOAD_OVER } from '../histories/faults.ts';
-import { trialEvent, waitEvent } from '../histories/trials.ts';
+import { type Check, SERVICE, trialEvent, waitEvent } from '../histories/trials.ts';
 import type { NodeId } from '../targets/runtime.ts';
 import { familyOf, fieldsOf, isStop, nodesOf, textOf } from './decision.ts';
+import { classOf, RESTART, withRestart } from './fault-class.ts';
 import { type NemesisFamilies, nodesNamedBy } from './index.ts';
 import type { ClusterView, FaultOp, FaultOutcome, Nemesis, NemesisFamily, RoundCounter, Scenario } from './nemesis.ts';
 import { isChangeOfMembers } from './operator.ts';
 import { outageOf } from './outage.ts';
-import { type RoundMemory, rolesIn, rolesOf } from './roles.ts';
+import { leadersIn, type RoundMemory, rolesIn, rolesOf } from './roles.ts';
 import { type FaultMove, type Move, movesOf, type WaitMove } from './scenario-steps.ts';
+import { NEW_LEADER, type Progress } from './waits.ts';
 
 /** A wait is a series of decisions, so that other nemeses go on meanwhile. */
 const POLL_MS = 20;
-/** A system without failover would spend all its time in waits. So after a stall, those of trials during faults are shorter. */
+/** A system without failover would spend all its time in waits. So trials wait in vain only once for each kind of outage. */
 const IMPATIENT_SHARE = 1 / 6;
+/** No wait of a trial is shorter than this multiple of the longest failover so far. */
+const FAILOVER_MARGIN = 1.25;
+
+/** A system may fail over only if its leader falls silent, or only if its connections close. */
+type Outage = 'silence' | 'stop';
 
 export interface Round {
   readonly moves: readonly Move[];
@@ -41,6 +48,10 @@ interface State {
   readonly faultMs: number;
   readonly waitingSinceMs?: number | undefined;
   readonly hasStalled?: boolean;
+  readonly waitedInVain?: { readonly [outage in Outage]?: true };
+  /** For a cluster that reports no leaders: the longest wait for the first write after a fault. */
+  readonly failoverMs?: number;
+  readonly isOver?: true;
 }
 
 /** Only `f` and `value` are recorded, or else the notes. */
@@ -98,21 +109,30 @@ export function scenarioNemesis(
       waits: rounds.flatMap(({ moves }) => moves.flatMap((move) => (move.phase === 'wait' ? move.wait : []))),
       stepOf,
       notesOf: (op) => (op as Played).notes,
+      writerOf(op) {
+        const { move, state } = op as Played;
+        return move?.phase === 'start' && move.isAtWrite ? state.memory.victim : undefined;
+      },
       countRounds: () => roundCounter(roundOf),
     },
     next(view, previous, random): Played | undefined {
       let { state } = (previous ?? {}) as Partial<Played>;
-      if (state !== undefined && state.round === mostRounds) return undefined;
+      if (state?.isOver) return undefined;
       if (state === undefined || state.at === roundOf(state).moves.length) {
         state = nextRound(state, view, rounds);
-        if (state.round === mostRounds) return noting(state, [LOAD_OVER], undefined);
+        if (state.round === mostRounds) return endLoad(state);
         const { trial } = roundOf(state);
         if (trial !== undefined) return noting(state, [trialEvent(trial)], 0);
       }
       const { moves, trial } = roundOf(state);
       const move = moves[state.at] ?? notAStep(previous);
-      if (move.phase === 'wait') return playWait(move, state, view, trial !== undefined);
-      return playFault(move, state, { view, random, scenario: name });
+      if (move.phase !== 'wait')
+        return playFault(move, state, { view, random, scenario: name, isTrial: trial !== undefined });
+      const { progress } = view;
+      if (progress === undefined) throw new Error('a wait needs the progress of the run');
+      const waiting = { ...state, waitingSinceMs: state.waitingSinceMs ?? progress.nowMs };
+      if (move.wait.check !== undefined) return playCheck(move.wait.check, waiting, progress);
+      return playWait(move, waiting, { ...view, progress }, trial !== undefined);
     },
     followUpMs: (op) => (op as Played).nextMs,
     invoke: (faults, op) => stepOf(op).invoke(faults, op),
@@ -139,9 +159,19 @@ const secondsOf = ({ moves }: Round): number => moves.reduce((sum, { waitMs = 0 
 function nextRound(before: State | undefined, view: ClusterView, rounds: readonly Round[]): State {
   const [round, trials] = [(before?.round ?? -1) + 1, rounds.length];
   const memory = { turn: (round % trials) + Math.floor(round / trials), hit: rounds[round % trials]?.hit ?? [] };
-  const [formerLeader] = rolesOf(view, memory).leader;
-  return { last: {}, faultMs: 0, ...before, round, at: 0, memory: { ...memory, formerLeader } };
+  return { last: {}, faultMs: 0, ...before, round, at: 0, memory: withLeader(memory, view) };
 }
+
+const withLeader = (memory: RoundMemory, view: ClusterView): RoundMemory => ({
+  ...memory,
+  formerLeader: rolesOf(view, memory).leader[0],
+  led: ledIn(view),
+});
+
+const ledIn = (view: ClusterView): RoundMemory['led'] => ({ nodes: view.primaries, atMs: view.progress?.nowMs ?? 0 });
+
+const endLoad = (state: State, ...notes: readonly FaultOp[]): Played =>
+  noting({ ...state, isOver: true }, [...notes, LOAD_OVER], undefined);
 
 const noting = (state: State, notes: readonly FaultOp[], nextMs: number | undefined): Played => ({
   f: 'note',
@@ -151,12 +181,17 @@ const noting = (state: State, notes: readonly FaultOp[], nextMs: number | undefi
   nextMs,
 });
 
-function playFault(
-  move: FaultMove,
-  state: State,
-  { view, random, scenario }: { readonly view: ClusterView; readonly random: Random; readonly scenario: string },
-): Played {
-  const [{ nemesis, phase }, { last, memory }] = [move, state];
+interface Stage {
+  readonly view: ClusterView;
+  readonly random: Random;
+  readonly scenario: string;
+  readonly isTrial: boolean;
+}
+
+function playFault(move: FaultMove, state: State, { view, random, scenario, isTrial }: Stage): Played {
+  const [{ nemesis, phase }, { last }] = [move, state];
+  // The cluster may have elected its first leader since the round began.
+  const memory = isTrial && state.memory.hit.length === 0 ? withLeader(state.memory, view) : state.memory;
   const [own, roles] = [last[nemesis.name], rolesOf(view, memory)];
   // A stop repeats the fields of its start. The nemesis itself might change its fault first.
   const decided = (phase === 'stop' ? own : nemesis.next({ ...view, roles }, own, random)) ?? notAStep(own);
@@ -170,6 +205,7 @@ function playFault(
     turn: memory.turn,
     hit: [...memory.hit, ...out],
     formerLeader: leader ?? memory.formerLeader,
+    led: leader === undefined ? memory.led : ledIn(view),
     victim: victim ?? memory.victim,
     wantedMembers: isChangeOfMembers(op) ? nodesOf(op) : memory.wantedMembers,
   };
@@ -182,25 +218,52 @@ function playFault(
   };
 }
 
-function playWait(move: WaitMove, state: State, view: ClusterView, isTrial: boolean): Played {
-  const { progress, nodes, primaries, members } = view;
-  if (progress === undefined) throw new Error('a wait needs the progress of the run');
-  const [{ wait }, { waitingSinceMs = progress.nowMs, faultMs, memory }] = [move, state];
+type Waiting = State & { readonly waitingSinceMs: number };
+type Watched = ClusterView & { readonly progress: Progress };
+
+/** A failed check ends the load, so that no later fault is blamed for the damage, or repairs it. */
+function playCheck(check: Check, state: Waiting, progress: Progress): Played {
+  const result = progress.check(check);
+  if (result === undefined) return noting(state, [], POLL_MS);
+  const event = waitEvent({
+    for: check,
+    isMet: result === 'passed',
+    ms: Math.round(progress.nowMs - state.waitingSinceMs),
+  });
+  if (result === 'failed') return endLoad(state, event);
+  return noting({ ...state, at: state.at + 1, waitingSinceMs: undefined }, result === 'passed' ? [event] : [], 0);
+}
+
+function playWait(move: WaitMove, state: Waiting, view: Watched, isTrial: boolean): Played {
+  const [{ wait }, { progress, members }, { waitingSinceMs, faultMs, memory }] = [move, view, state];
   const active = Object.values(state.last).filter(({ f }) => f.startsWith('start-'));
-  const out = active.flatMap((op) => outageOf(op, nodes).out);
+  const cut = active.flatMap((op) => outageOf(op, view.nodes).out);
+  // If a pair is split, neither side is a majority.
+  const out =
+    isTrial && view.nodes.every((node) => cut.includes(node)) ? cut.filter((node) => node === memory.victim) : cut;
   const writtenMs = progress.writesSince(waitingSinceMs, out);
   const writes = writtenMs.length;
-  const leaders = primaries.filter((node) => !out.includes(node));
-  const { formerLeader, wantedMembers } = memory;
-  const isMet = wait.isMet({ progress, writes, leaders, members, formerLeader, wantedMembers, faultMs });
+  const leaders = leadersIn(view).filter((node) => !out.includes(node));
+  const { formerLeader, wantedMembers, led } = memory;
+  const successors = leaders.filter(
+    (node) => node !== formerLeader && (!led?.nodes.includes(node) || progress.hasTakenOver(node, led.atMs)),
+  );
+  const isMet = wait.isMet({ progress, writes, leaders, members, successors, wantedMembers, faultMs });
   const ms = Math.round(progress.nowMs - waitingSinceMs);
-  const isPatient = !isTrial || active.length === 0 || (progress.majorityServes ?? !state.hasStalled);
-  const { limitMs = progress.limitMs * (isPatient ? 1 : IMPATIENT_SHARE) } = wait;
+  const outage = isTrial && active.length > 0 ? outageIn(active) : undefined;
+  const isPatient = !(outage && state.waitedInVain?.[outage]) || (progress.majorityServes === true && writes === 0);
+  const shownMs = isTrial ? Math.min(progress.limitMs, Math.max(progress.failoverMs, state.failoverMs ?? 0)) : 0;
+  const limitMs = Math.max(
+    wait.limitMs ?? progress.limitMs * (isPatient ? 1 : IMPATIENT_SHARE),
+    shownMs * FAILOVER_MARGIN,
+  );
   // A silence that began during the wait gets the whole time for recovery, or else it could not be judged.
   const isExtended = isPatient && wait.limitMs === undefined && progress.majorityServes !== false;
   const servedMs = isExtended ? (writtenMs.at(-1) ?? waitingSinceMs) - waitingSinceMs : 0;
   const endMs = limitMs + (servedMs < limitMs ? servedMs : 0);
-  if (!isMet && ms < endMs) return noting({ ...state, waitingSinceMs }, [], POLL_MS);
+  if (!isMet && ms < endMs) return noting(state, [], POLL_MS);
+  const event = waitEvent({ for: wait.text, isMet, ms });
+  if (isTrial && !isMet && wait.text === SERVICE && progress.hasOnlyTrials) return endLoad(state, event);
   // A trial sets a limit of its own where a correct system may stall.
   const hasFailed = !isMet && !(isTrial && wait.limitMs !== undefined);
   const next = {
@@ -208,13 +271,18 @@ function playWait(move: WaitMove, state: State, view: ClusterView, isTrial: bool
     at: state.at + 1,
     waitingSinceMs: undefined,
     ...(hasFailed && writes === 0 && { hasStalled: true }),
+    ...(hasFailed && outage && { waitedInVain: { ...state.waitedInVain, [outage]: true } }),
+    ...(isMet && wait.text === NEW_LEADER && !progress.hasLeaders && { failoverMs: Math.max(ms, shownMs) }),
   };
   return {
-    ...noting(next, [waitEvent({ for: wait.text, isMet, ms })], move.waitMs),
+    ...noting(next, [event], move.waitMs),
     move,
     ...(hasFailed && { unmet: `wait for ${wait.text}: not within ${duration(limitMs)}` }),
   };
 }
+
+const outageIn = (faults: readonly FaultOp[]): Outage =>
+  withRestart(faults.map(classOf)).includes(RESTART) ? 'stop' : 'silence';
 
 function notAStep(op: FaultOp | undefined): never {
   throw new Error(`a scenario cannot go on from the decision ${JSON.stringify(op)}`);

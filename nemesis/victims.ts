@@ -51,11 +51,12 @@ export const needsLeader = (nemesis: string): boolean => /[:+]primaries/.test(ne
 /** Parses a name, or nodes, roles or services joined by `+`. Returns undefined for anything else. */
 export function parseNodeSpec(text: string, services?: readonly NamedService[]): NodeSpec | undefined {
   if (Object.hasOwn(nodeSpecs, text)) return text as keyof typeof nodeSpecs;
-  if (services !== undefined) {
-    const groups = text.split('+').map((name) => replicasNamed(name, services));
-    return groups.every((group) => group !== undefined) ? { groups } : undefined;
-  }
   const words = text.split('+');
+  if (services !== undefined) {
+    const groups = words.map((name) => replicasNamed(name, services));
+    if (groups.every((group) => group !== undefined)) return { groups };
+    return words.every((word, at) => groups[at]?.includes(word) ?? isRole(word)) ? words : undefined;
+  }
   return words.every((word) => /^n\d+$/.test(word) || isRole(word)) ? words : undefined;
 }
 
@@ -93,7 +94,8 @@ export function drawVictims(
     return victims;
   }
   if (typeof spec !== 'string') {
-    const named = view.services ? spec : withNodesForRoles(spec.join('+'), view, random).split('+');
+    const isLiteral = spec.every((word) => view.nodes.includes(word));
+    const named = isLiteral ? spec : withNodesForRoles(spec.join('+'), view, random).split('+');
     return candidates.filter((node) => named.includes(node));
   }
   const size = view.nodes.length;

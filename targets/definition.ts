@@ -379,6 +379,11 @@ export interface Deployment {
    * are those of that node.
    */
   readonly followsLeader?: boolean | undefined;
+  /**
+   * Whether nodes write outside of their own directories. If not, a campaign runs clusters side by side. Default: true if
+   * a node works in another folder, or is told of one.
+   */
+  readonly sharesFiles?: boolean | undefined;
   /** How a node runs as local processes, for `--env local` and in the simulation. */
   readonly local?: LocalStart | undefined;
   /** How a node runs in containers, for `--env docker`. */
@@ -580,6 +585,8 @@ export interface StatusCheck {
   readonly primary: string;
   /** Where the term is in the answer, in the same form as `role`. */
   readonly term?: string | undefined;
+  /** Where the answer lists the shards that the node leads, in the same form. A text has them between commas. */
+  readonly shards?: string | undefined;
   /** The name of the port. The default is the first port. */
   readonly port?: string | undefined;
 }

@@ -27,6 +27,8 @@ export interface NodeStatus {
   readonly term?: number;
   /** @internal The digits of a term beyond 2^53, which `term` can only round. */
   readonly exactTerm?: string;
+  /** The shards that it leads, if a node can lead several. Each one that moves to another node is a failover. */
+  readonly shards?: readonly (string | number)[];
   /** The number of entries in its log, with those in a snapshot. `inspect` shows it if the cluster made no progress. */
   readonly logLength?: number;
   /** The version of the server, for the summary of runs in containers and on existing clusters. */
@@ -286,7 +288,9 @@ export interface Target {
   readonly workloads: readonly (string | AnyWorkload)[];
   /** The target's own faults, by the names that `--nemesis` accepts. They replace built-in nemeses of the same name. */
   readonly nemeses: { readonly [name: string]: NemesisFamily };
-  /** @internal The nemesis `trials`. Named services have none, because they have no leader. */
+  /** @internal For named services: the nodes that roles such as `leader` refer to. */
+  readonly replicas?: readonly NodeId[];
+  /** @internal The nemesis `trials`. */
   trials?(): TrialsFamily;
   /** @internal */
   readonly promises?: Promises;

@@ -17,13 +17,14 @@ import {
   choices,
   DRAWS_WITHOUT_ADVERSARY,
   DRAWS_WITHOUT_CLASSICS,
+  drawsFeatures,
   type Entry,
   isFixed,
   isRealTime,
   range,
 } from './entry.ts';
 import { drawPlan } from './swarm.ts';
-import { TRIALS_WAY, type Way } from './ways.ts';
+import { LONG_TRIALS_WAY, TRIALS_WAY, type Way } from './ways.ts';
 
 /** The decisions of a nemesis are 0.5 to 1.5 times `seconds / decisions` apart. */
 interface Size {
@@ -86,13 +87,15 @@ export function classicsOf(entry: Entry, target: Target): readonly ClassicWay[] 
 export const repeatedClassics = (entry: Entry, target: Target): readonly Way[] =>
   classicsOf(entry, target).flatMap((way) => (way.inMix === undefined ? [] : { ...way, name: way.inMix }));
 
-const FIRST_TRIALS: Way = {
-  ...TRIALS_WAY,
+export const trialsWayOf = (entry: Entry): Way => (drawsFeatures(entry) ? LONG_TRIALS_WAY : TRIALS_WAY);
+
+const firstTrials = (entry: Entry): Way => ({
+  ...trialsWayOf(entry),
   name: `${PREFIX}trials`,
   trials: 'in order',
   extremes: 0,
-  amounts: { ...TRIALS_WAY.amounts, nodes: choices(3) },
-};
+  amounts: { ...trialsWayOf(entry).amounts, nodes: choices(3), clients: choices(10) },
+});
 
 /** A fault at an event cannot be a trial, because its event may come during a later one. */
 const AT_WRITES = {
@@ -107,6 +110,20 @@ const AT_WRITES = {
 /** Its faults begin at the same instant, which the steps of a trial cannot. */
 const COMPOUND = { name: 'paused and isolated', nemesis: 'compound', seconds: choices(40), decisions: 80, rate: 100 };
 
+/** Its bugs need the right milliseconds, so the mix has many runs with nothing else. Few keys make each stale value show. */
+export function compoundWays(entry: Entry, target: Target): readonly Way[] {
+  const classic = wayOf(entry, COMPOUND, COMPOUND);
+  const amounts = {
+    ...classic.amounts,
+    clients: choices(8),
+    rate: choices(60),
+    keyCount: choices(2),
+    opsPerKey: choices(200),
+  };
+  const way = { ...classic, name: 'overlapping', share: 120, amounts };
+  return drawsFeatures(entry) && isDrawable(entry, way, target) ? [way] : [];
+}
+
 /** A user who sets the length of runs or the interval of faults gets faults by the clock. */
 export const playsTrials = (entry: Entry, target: Target): boolean =>
   isRealTime(entry) &&
@@ -114,7 +131,7 @@ export const playsTrials = (entry: Entry, target: Target): boolean =>
   !speaksMaelstrom(target) &&
   isTrials(TRIALS, target.nemeses) &&
   !['timeLimitSeconds', 'nemesisIntervalSeconds'].some((field) => isFixed(entry, field)) &&
-  isDrawable(entry, FIRST_TRIALS, target);
+  isDrawable(entry, firstTrials(entry), target);
 
 function possibleWays(entry: Entry, target: Target): readonly ClassicWay[] {
   const sizes = isRealTime(entry) ? IN_REAL_TIME : isService(target) ? OF_SIMULATED_SERVICES : OF_PROGRAMS;
@@ -124,7 +141,7 @@ function possibleWays(entry: Entry, target: Target): readonly ClassicWay[] {
   const ways = [
     { ...wayOf(entry, OF_EPISODES, { name: 'episodes' }), episodes: EPISODES_BY_DEFAULT },
     ...(hasTrials
-      ? [FIRST_TRIALS, wayOf(entry, AT_WRITES, AT_WRITES), wayOf(entry, COMPOUND, COMPOUND)]
+      ? [firstTrials(entry), wayOf(entry, AT_WRITES, AT_WRITES), wayOf(entry, COMPOUND, COMPOUND)]
       : [wayOf(entry, sizes.calm, { name: 'no fault' })]),
     ...Object.entries(sizes).flatMap(([length, size]) =>
       offered.filter((classic) => classic.length === length).map((classic) => wayOf(entry, size, classic)),

@@ -162,16 +162,21 @@ function drawnTrials({ entry, target, variant, way, nodes }: FaultDraw, random: 
   const { offers } = environmentOf(target, entry.env, entry.options);
   // Plain `trials` names no fault, so the promise decides, as in a single test.
   const isPlain = isFixed(entry, 'nemeses') && entry.nemeses.includes(TRIALS);
-  // Up to 0.4.0, the built-in protocols promised no majority, so their journals have no probes.
-  const hasNoProbe = !drawsFeatures(entry) && target.file === undefined && !isService(target);
+  const isOld = !drawsFeatures(entry);
+  // Without the promise, a probe can only warn. Up to 0.4.0, all had probes but the built-in protocols.
+  const hasNoProbe = isOld ? target.file === undefined && !isService(target) : !target.promises?.majorityServes;
   const words = trialsWithin(
     hasNoProbe ? { ...target, promises: { majorityServes: false } } : target,
-    { nodes, offers },
+    { nodes, offers, isOld },
     (name) => (isPlain ? survives(variant, name) : mayDraw(entry, variant, name)),
   );
-  if (words.length === 0) throw new UserError('no trial is allowed');
-  return trialsWith(way.trials === 'shuffled' ? random.shuffle(words) : words);
+  if (words.length === 0 || (isOld && target.services)) throw new UserError('no trial is allowed');
+  const rounds = isOld ? [] : [`rounds=${ROUNDS_OF_TRIALS}`];
+  return trialsWith([...(way.trials === 'shuffled' ? random.shuffle(words) : words), ...rounds]);
 }
+
+/** A fast cluster needs about a minute for them. Then the next one gets other settings. */
+const ROUNDS_OF_TRIALS = 24;
 
 function sureFaults(
   { entry, variant, way, intervals, timeLimitSeconds }: FaultDraw,

@@ -26,6 +26,7 @@ import { drawsVictims, isRealTime } from './entry.ts';
 import type { Journal } from './journal.ts';
 import { RealLane, type RealTask } from './real-lane.ts';
 import { crashRecord, type RunRecord, recordOf } from './record.ts';
+import { leastPlayedFirst } from './trial-order.ts';
 
 interface DriveOptions {
   readonly journal: Journal;
@@ -43,6 +44,8 @@ interface DriveOptions {
   /** A clock in milliseconds, with any origin. */
   now(): number;
   onRecord?(record: RunRecord): void;
+  /** Called several times a second, with the age of the campaign. */
+  onTime?(atMs: number): void;
   /** Called for each run in real time that stays in the store. */
   onStored?(run: string): Promise<void>;
   /**
@@ -53,7 +56,8 @@ interface DriveOptions {
 
 const MS_PER_MINUTE = 60_000;
 const TIME_POLL_MS = 200;
-const TRIALS_SECONDS = { fewest: 5, spare: 5 };
+/** The load that is worth a new cluster, and the time for its healing and verdict. */
+const TRIALS_SECONDS = { fewest: 15, spare: 8 };
 
 export function driveCampaign(options: DriveOptions): Promise<void> {
   return new CampaignDriver(options).run();
@@ -79,7 +83,7 @@ class CampaignDriver {
   readonly #watched: Watched;
   /** They end the runs in progress when the minutes are over. */
   readonly #timeOver = { real: new AbortController(), simulated: new AbortController() };
-  /** The numbers of the runs with episodes that are in progress. */
+  /** The numbers of the runs with episodes or real trials that are in progress. */
   readonly #exploring = { real: new Set<number>(), simulated: new Set<number>() };
   #hasCollided = false;
 
@@ -103,7 +107,10 @@ class CampaignDriver {
   }
 
   async run(): Promise<void> {
-    const timer = setInterval(() => this.#endIfTimeIsOver(), TIME_POLL_MS);
+    const timer = setInterval(() => {
+      this.#options.onTime?.(this.#atMs);
+      this.#endIfTimeIsOver();
+    }, TIME_POLL_MS);
     await this.#runLanes().finally(() => clearInterval(timer));
   }
 
@@ -152,7 +159,8 @@ class CampaignDriver {
   }
 
   #begun(task: CampaignTask): CampaignTask {
-    if (task.plan.episodes !== undefined) this.#exploring[task.runNumber.lane].add(task.runNumber.number);
+    if ((task.plan.episodes ?? task.endsTrialsAt) !== undefined)
+      this.#exploring[task.runNumber.lane].add(task.runNumber.number);
     return task;
   }
 
@@ -161,8 +169,7 @@ class CampaignDriver {
     return this.#realLane.run(this.#realTasks(), {
       // The first run begins in any case.
       mayBegin: (task, isAlone) =>
-        !this.#refused.has(task.plan.env) &&
-        ((isAlone && !this.#hasRunIn('real')) || this.#endOf(this.#fitted(task, untilMs)) <= untilMs),
+        !this.#refused.has(task.plan.env) && ((isAlone && !this.#hasRunIn('real')) || this.#endOf(task) <= untilMs),
       fitted: (task) => this.#begun(this.#fitted(task, untilMs)),
       onFinished: async (finished) => {
         this.#finish(finished);
@@ -194,22 +201,29 @@ class CampaignDriver {
   /** When a run would end that begins now. The latest run of its entry tells how long the start and the recovery take. */
   #endOf({ plan, drawn }: CampaignTask): number {
     const latest = this.#options.journal.records.findLast(({ entry }) => entry === drawn.entry);
+    if (drawn.way?.trials !== undefined)
+      return this.#atMs + this.#realLane.startMsOf(plan) + 1_000 * (TRIALS_SECONDS.fewest + TRIALS_SECONDS.spare);
     const extraMs =
       latest === undefined ? 0 : latest.wallMs - 1_000 * (latest.changed ?? this.#task(latest).plan).timeLimitSeconds;
-    return this.#atMs + 1_000 * plan.timeLimitSeconds + Math.max(0, extraMs);
+    return this.#atMs + 1_000 * plan.timeLimitSeconds + Math.max(this.#realLane.startMsOf(plan), extraMs);
   }
 
   /** Trials can end at any time, so they take what is left of it. */
   #fitted(task: CampaignTask, untilMs: number): CampaignTask {
-    const excess = Math.ceil((this.#endOf(task) - untilMs) / 1_000) + TRIALS_SECONDS.spare;
-    if (task.drawn.way?.trials === undefined || excess <= 0) return task;
-    const timeLimitSeconds = Math.max(TRIALS_SECONDS.fewest, task.plan.timeLimitSeconds - excess);
-    return { ...task, plan: { ...task.plan, timeLimitSeconds } };
+    if (task.drawn.way?.trials === undefined) return task;
+    const earlier = this.#options.journal.records.filter(({ entry }) => entry === task.drawn.entry);
+    const nemesis = leastPlayedFirst(task.plan.nemesis, earlier);
+    const endsTrialsAt = Date.now() + untilMs - this.#atMs - 1_000 * TRIALS_SECONDS.spare;
+    return {
+      ...task,
+      ...(nemesis !== task.plan.nemesis && { plan: { ...task.plan, nemesis } }),
+      ...(Number.isFinite(endsTrialsAt) && { endsTrialsAt }),
+    };
   }
 
   /**
    * Without any run a lane would have no verdict, so its first one may take longer. So may episodes, because they report
-   * their races only at their end.
+   * their races only at their end, and trials, which end their load in time.
    */
   #endIfTimeIsOver(): void {
     if (this.#atMs < this.#limitMs) return;

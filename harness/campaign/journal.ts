@@ -350,6 +350,8 @@ const isRecordShape = object({
   episodeWarnings: optional(listOf(text)),
   changedMeanings: optional(listOf(text)),
   trials: optional(object({ names: listOf(text), begun: whole, failovers: whole })),
+  plannedTrials: optional(texts),
+  leaderChanges: optional(whole),
   warnings: optional(isTextByName),
   untriedPromises: optional(isTextByName),
   changed: optional(object({ nemesis: text, timeLimitSeconds: number })),

@@ -7,7 +7,7 @@ import { type Random, randomOf } from '../core/random.ts';
 import { speaksMaelstrom } from '../environments/maelstrom/protocol.ts';
 import type { TestPlan } from '../plan/plan.ts';
 import { showsSteps } from '../plan/survived-faults.ts';
-import { playsTrials, repeatedClassics } from './classics.ts';
+import { compoundWays, playsTrials, repeatedClassics, trialsWayOf } from './classics.ts';
 import { costOf } from './cost.ts';
 import { meansOf } from './drawn-faults.ts';
 import { DRAWS_WITHOUT_ADVERSARY, type Entry, isFixed, isRealTime, variantsOf } from './entry.ts';
@@ -19,7 +19,6 @@ import {
   REAL_WAYS,
   SERVICE_WAYS,
   SIMULATED_WAYS,
-  TRIALS_WAY,
   type Way,
 } from './ways.ts';
 
@@ -70,7 +69,8 @@ function wayAt(position: number, weights: Weights): Way {
 }
 
 function waysOf(entry: Entry, target: Target): readonly Way[] {
-  if (isRealTime(entry)) return playsTrials(entry, target) ? [TRIALS_WAY, ...REAL_WAYS] : REAL_WAYS;
+  if (isRealTime(entry))
+    return playsTrials(entry, target) ? [trialsWayOf(entry), ...compoundWays(entry, target), ...REAL_WAYS] : REAL_WAYS;
   if ((entry.draws?.version ?? 0) > DRAWS_WITHOUT_ADVERSARY && mayHaveAdversary(entry, target)) return PROTOCOL_WAYS;
   const ways = target.services === undefined ? SIMULATED_WAYS : SERVICE_WAYS;
   return mayKeepOwnFiles(target) && !isFixed(entry, 'nemeses') ? [...ways, ...DURABILITY_WAYS] : ways;

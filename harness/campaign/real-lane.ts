@@ -6,7 +6,8 @@
 import { StartFailure } from '../core/errors.ts';
 import { runKeepingEpisodes } from '../explain/episode-traffic.ts';
 import type { TestPlan } from '../plan/plan.ts';
-import { failsAs, failuresOf } from '../runner/failure.ts';
+import { resolve } from '../plan/test.ts';
+import { failsAs, failuresByTime, failuresOf } from '../runner/failure.ts';
 import { ImpossibleNemeses } from '../runner/impossible.ts';
 import { withAnyVictim } from '../runner/missed-leader.ts';
 import { type Runner, runnerApart } from '../runner/namespaced-run.ts';
@@ -17,7 +18,7 @@ import { trialsAndWarningsIn } from '../runner/trial-counts.ts';
 import type { Finished, Task } from '../search/engine.ts';
 import { discard, isCutShort, keepOrDrop } from '../search/kept-runs.ts';
 import { trialAlone } from '../search/real-runs.ts';
-import { itemsIn, outcomeWith, unjudgedOutcome } from '../search/run-pool.ts';
+import { itemsIn, outcomeWith, type RunOutcome, unjudgedOutcome } from '../search/run-pool.ts';
 import { type Seat, SideBySide } from '../search/side-by-side.ts';
 import { type Campaign, type DrawnRun, drawRun } from './campaign.ts';
 import { drawsVictims, type Entry } from './entry.ts';
@@ -27,11 +28,15 @@ import { outcomeOf as kindOf, type RunRecord } from './record.ts';
 const RUNS_PER_JOB = 8;
 /** Near the end of the time, this many runs in a row are passed over in search of one that is short enough. */
 const MOST_PASSED_OVER = 8;
+const SHORTEST_REPETITION_MS = 5_000;
+const MAX_TIMER_MS = 2 ** 31 - 1;
 
-export interface RealTask extends Task, Pick<Entry, 'draws'> {
+export interface RealTask extends Task, Pick<Entry, 'draws'>, Pick<RunOptions, 'endsTrialsAt'> {
   readonly drawn: Pick<DrawnRun, 'entry' | 'way'>;
   /** The nemeses that are left out if the machine does not support them. */
   readonly nemeses: Entry['nemeses'];
+  /** Ends this run without a verdict. */
+  readonly signal?: AbortSignal | undefined;
   /** Set when the run has ended. */
   readonly stored?: StoredRun;
 }
@@ -95,6 +100,11 @@ export class RealLane {
     this.#failed.signal.throwIfAborted();
   }
 
+  /** How long the latest cluster of this target took to start, or 0. */
+  startMsOf({ target }: TestPlan): number {
+    return this.#runs.startMs.get(target) ?? 0;
+  }
+
   async #runnerOf({ plan, drawn: { entry } }: RealTask): Promise<Runner | undefined> {
     if (this.#options.jobs > 1 && !this.#runners.has(entry)) {
       // The run itself reports a fabric that does not work.
@@ -108,7 +118,7 @@ export class RealLane {
     { seat, crowd, runner }: { readonly seat: Seat; readonly crowd: SideBySide; readonly runner: Runner | undefined },
   ): Promise<Finished<T> | undefined> {
     const whole = await this.#runOnce(task, runner);
-    if (whole === undefined || !mayBeDisturbed(whole, seat)) {
+    if (whole === undefined || !mayBeDisturbed(whole, seat, this.#options.target)) {
       const kept = whole && (await this.#withTrialAlone(whole, runner));
       seat.leave();
       return kept;
@@ -118,7 +128,10 @@ export class RealLane {
     const own = await alone;
     // Its failed trial is shorter than the whole run, so it comes first.
     const trial = await this.#withTrialAlone(whole, runner);
-    const again = trial !== whole || this.#signal.aborted ? undefined : await this.#runOnce(task, runner);
+    const again =
+      trial !== whole || this.#signal.aborted || !this.#hasTimeFor(task)
+        ? undefined
+        : await this.#runOnce(task, runner);
     own.leave();
     return trial !== whole ? trial : this.#better(whole, again, seat);
   }
@@ -131,8 +144,9 @@ export class RealLane {
     const plan = { ...task.plan, nemesis: trialAlone(task.plan, failedIn) };
     const failures = failuresOf(outcome.problems);
     const key = JSON.stringify([task.drawn.entry, failedIn, failures.map(({ shape }) => shape)]);
-    if (this.#confirmed.has(key)) return whole;
-    const alone = await this.#runOnce({ ...task, plan }, runner);
+    if (this.#confirmed.has(key) || !this.#hasTimeFor(task)) return whole;
+    const leftMs = Math.min(MAX_TIMER_MS, Math.ceil((task.endsTrialsAt ?? Infinity) - Date.now()));
+    const alone = await this.#runOnce({ ...task, plan, signal: AbortSignal.timeout(leftMs) }, runner);
     const again = alone?.outcome;
     const isSame =
       alone !== undefined && again !== undefined && failures.every((failure) => failsAs(again.problems, failure));
@@ -149,6 +163,10 @@ export class RealLane {
     return { task: alone.task, outcome: { ...again, ...both }, cpuMs: 0 };
   }
 
+  #hasTimeFor({ plan, endsTrialsAt = Infinity }: RealTask): boolean {
+    return Date.now() + this.startMsOf(plan) + SHORTEST_REPETITION_MS < endsTrialsAt;
+  }
+
   /** Undefined if the run was aborted. */
   async #runOnce<T extends RealTask>(task: T, runner: Runner | undefined): Promise<Finished<T> | undefined> {
     try {
@@ -162,6 +180,7 @@ export class RealLane {
   /** The run that was alone counts. A violation that only the other one has shown is neither believed nor dropped. */
   #better<T extends RealTask>(first: Finished<T>, alone: Finished<T> | undefined, { overload }: Seat) {
     const { outcome } = first;
+    if (alone === undefined && outcome?.valid === 'unknown' && !this.#signal.aborted) return first;
     const isUnconfirmed = outcome?.valid === false && alone?.outcome?.valid !== false;
     discard({ run: (isUnconfirmed ? alone : first)?.task.stored?.run ?? null }, this.#options);
     if (!isUnconfirmed) return alone;
@@ -175,10 +194,26 @@ export class RealLane {
   }
 }
 
-function mayBeDisturbed(finished: Finished<RealTask>, { hadCompany, overload }: Seat): boolean {
+function mayBeDisturbed(
+  finished: Finished<RealTask>,
+  { hadCompany, overload }: Seat,
+  target: RunOptions['target'],
+): boolean {
   if (finished.outcome === undefined) return hadCompany && finished.error instanceof StartFailure;
-  return overload !== undefined && ['invalid', 'unknown'].includes(kindOf(finished.outcome));
+  return (
+    overload !== undefined &&
+    ['invalid', 'unknown'].includes(kindOf(finished.outcome)) &&
+    !isTimeless(finished.outcome, finished.task.plan, target)
+  );
 }
+
+/** No delay excuses what these find. */
+const TIMELESS: readonly string[] = ['linearizable', 'isolation', 'terms', 'term-leaders'];
+
+/** A busy machine only pauses nodes. So in a run that may do that itself, a wrong answer needs no second run. */
+const isTimeless = ({ problems }: RunOutcome, plan: TestPlan, target: RunOptions['target']): boolean =>
+  TIMELESS.includes(failuresByTime(problems)[0]?.checker ?? '') &&
+  resolve(plan, target).nemeses.some(({ needs, trigger }) => needs.includes('pause') && trigger === undefined);
 
 interface RealRunOptions extends Pick<RunOptions, 'target'> {
   readonly watchedLogs?: readonly string[] | undefined;
@@ -187,6 +222,8 @@ interface RealRunOptions extends Pick<RunOptions, 'target'> {
   /** Called when a nemesis turns out to be unsupported. It is left out of all further runs of the target. */
   readonly onImpossible?: ((env: string, because: string) => void) | undefined;
 }
+
+type Wishes = Pick<RealTask, 'nemeses' | 'draws' | 'endsTrialsAt' | 'signal'>;
 
 interface StoredRun {
   /** Undefined if the run was interrupted before it had a verdict. */
@@ -201,6 +238,8 @@ interface StoredRun {
  * ones are left out of the plan.
  */
 export class RealRuns {
+  /** By target: how long its latest cluster took to start. */
+  readonly startMs = new Map<string, number>();
   readonly #options: RealRunOptions;
   /** Unsupported nemeses, by environment and target. */
   readonly #impossible = new Map<string, Set<string>>();
@@ -209,13 +248,13 @@ export class RealRuns {
     this.#options = options;
   }
 
-  async run(drawn: TestPlan, entry: Pick<Entry, 'nemeses' | 'draws'>, runner: Runner = runTest): Promise<StoredRun> {
+  async run(drawn: TestPlan, entry: Wishes, runner: Runner = runTest): Promise<StoredRun> {
     const impossible = this.#impossibleFor(drawn);
     for (;;) {
       const without = nemesesIn(drawn).filter((name) => impossible.has(name));
       try {
         return {
-          ...(await this.#runAndStoreFailure(withoutNemeses(drawn, without), runner, drawsVictims(entry))),
+          ...(await this.#runAndStoreFailure(withoutNemeses(drawn, without), runner, entry)),
           without,
         };
       } catch (error) {
@@ -235,12 +274,17 @@ export class RealRuns {
     return known;
   }
 
-  async #runAndStoreFailure(plan: TestPlan, runner: Runner, isDrawn: boolean): Promise<Omit<StoredRun, 'without'>> {
+  async #runAndStoreFailure(plan: TestPlan, runner: Runner, wishes: Wishes): Promise<Omit<StoredRun, 'without'>> {
     const { store, target, watchedLogs } = this.#options;
     // Node.js warns of a signal with more than ten listeners.
-    const signal = AbortSignal.any([this.#options.signal]);
-    const judged = await runKeepingEpisodes(plan, { store, signal, target, watchedLogs, warn: warnByNode }, runner);
-    const result = keepOrDrop(isDrawn ? withAnyVictim(judged) : judged, { store });
+    const signal = AbortSignal.any([this.#options.signal, ...(wishes.signal ? [wishes.signal] : [])]);
+    const [{ endsTrialsAt }, beganMs] = [wishes, performance.now()];
+    const onProgress: RunOptions['onProgress'] = ({ operations }) => {
+      if (operations === 0) this.startMs.set(plan.target, performance.now() - beganMs);
+    };
+    const options = { store, signal, target, watchedLogs, endsTrialsAt, onProgress, warn: warnByNode };
+    const judged = await runKeepingEpisodes(plan, options, runner);
+    const result = keepOrDrop(drawsVictims(wishes) ? withAnyVictim(judged) : judged, { store });
     return { result: isCutShort(result) ? undefined : result, run: result.run };
   }
 }

@@ -6,6 +6,7 @@
 
 import type { Item } from '../../checkers/checker.ts';
 import { familyOf } from '../../nemesis/decision.ts';
+import { wordsOfTrials } from '../../nemesis/trials.ts';
 import { targetNamed } from '../definitions/names.ts';
 import { storedCircumstances } from '../explain/stored-failure.ts';
 import type { TestPlan } from '../plan/plan.ts';
@@ -59,6 +60,10 @@ export interface RunRecord extends RunNumber {
   readonly changedMeanings?: readonly string[];
   /** What the nemesis `trials` has done. */
   readonly trials?: TrialCounts;
+  /** The trials that it would have played with enough time. */
+  readonly plannedTrials?: readonly string[];
+  /** How often another node became the leader. Left out if no node reported that it leads. */
+  readonly leaderChanges?: number;
   /** What the nodes did that would break a promise which the target has not made: sentences, by their kind. */
   readonly warnings?: { readonly [kind: string]: string };
   /** What its episodes have tried, in lines of text. */
@@ -155,6 +160,7 @@ export function recordOf(
     ...checklistFields(itemsIn(outcome)),
     ...(outcome.changedMeanings && { changedMeanings: outcome.changedMeanings }),
     ...trialsAndWarningsIn([outcome]),
+    ...(drawn.way?.trials && { plannedTrials: wordsOfTrials(plan.nemesis).names }),
     ...(outcome.notReached && { notReached: outcome.notReached }),
     ...(outcome.untriedPromises && { untriedPromises: outcome.untriedPromises }),
     ...(outcome.episodes && { episodes: outcome.episodes }),

@@ -21,6 +21,7 @@ import type { FailedReplay } from './failed-replays.ts';
 import { type FeatureRuns, hardlyRun } from './features.ts';
 import { needText } from './left-out.ts';
 import type { Cause, Outcome, RunRecord } from './record.ts';
+import { missedByTrials } from './trial-order.ts';
 
 export interface Totals {
   readonly runs: number;
@@ -56,6 +57,8 @@ export interface Totals {
   readonly changedMeanings?: readonly string[];
   /** What the nemesis `trials` has done. */
   readonly trials?: TrialCounts;
+  /** How often another node became the leader. Left out if no node reported that it leads. */
+  readonly leaderChanges?: number;
   /** What the nodes did that would break a promise which the target has not made: sentences, by their kind. */
   readonly warnings?: { readonly [kind: string]: string };
   /** Those of `notTried` that make the verdict unknown. */
@@ -144,7 +147,7 @@ export function totalsOf(campaign: Campaign, all: readonly RunRecord[], missing:
     idleEnvironments: idleEnvironmentsOf(campaign, environments),
     notTried: untriedFamilies(campaign, records, toothless),
     hardlyRun: hardlyRunIn(campaign, records),
-    notReached: notReachedIn(records),
+    notReached: [...notReachedIn(records), ...missedByTrials(campaign, records)],
     ...changedMeaningsIn(records),
     ...trialsAndWarningsIn(records),
     toothless,

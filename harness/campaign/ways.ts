@@ -348,3 +348,10 @@ export const TRIALS_WAY: Way = {
   zones: 0,
   readBack: 1,
 };
+
+/** After 0.4.0, a slow cluster has the time for several failovers, and some runs have many writes open at each fault. */
+export const LONG_TRIALS_WAY: Way = {
+  ...TRIALS_WAY,
+  share: 450,
+  amounts: { ...TRIALS_WAY.amounts, clients: choices(10, 10, 40), timeLimitSeconds: choices(180) },
+};

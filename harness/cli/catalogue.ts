@@ -40,6 +40,7 @@ export const RUN_CHECKERS: readonly CatalogueItem[] = Object.entries({
   logs: 'No node logged a forbidden line or a defect.',
   assertions: 'No assertion that a node reported was false.',
   terms: 'With the promise risingTerms: no node went back to an earlier term.',
+  readiness: 'With trials on real nodes: each node is ready again at the end of each trial.',
   'term-leaders': 'With the promise oneLeaderPerTerm: no two nodes reported that they lead in one term.',
   majority: 'With the promise majorityServes: each connected majority accepted writes, also with a former victim.',
   limits: 'The figures of the run are within those of --at-most.',

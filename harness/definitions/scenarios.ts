@@ -10,8 +10,9 @@ import { scenarioFamily } from '../../nemesis/scenario.ts';
 import { StepError } from '../../nemesis/scenario-steps.ts';
 import { trialsFamily } from '../../nemesis/trials.ts';
 import type { AnyDefinition } from '../../targets/definition.ts';
+import type { Target } from '../../targets/target.ts';
 import { excerptOf } from '../core/errors.ts';
-import { servicesOf } from '../placeholders/named-services.ts';
+import { serviceEntries, servicesOf } from '../placeholders/named-services.ts';
 import { nemesesOf } from './nemesis.ts';
 import type { Problem } from './problems.ts';
 import { MAX_NODES } from './services.ts';
@@ -24,13 +25,26 @@ export function scenariosOf(definition: AnyDefinition, own: NemesisFamilies): Ne
   );
 }
 
-/** They are parsed on demand, because each command makes all built-in targets. */
-export function trialsOf(definition: AnyDefinition, own: NemesisFamilies): () => TrialsFamily {
+/**
+ * They are parsed on demand, because each command makes all built-in targets. A backend with named requests is no cluster,
+ * unless one of its services says who leads.
+ */
+export function trialsOf(definition: AnyDefinition, own: NemesisFamilies): Pick<Target, 'trials' | 'replicas'> {
+  const services = servicesOf(definition)?.filter(({ role }) => role !== 'once');
+  const names = serviceEntries(definition).flatMap(([name, fields]) => (!fields.use && fields.status ? name : []));
+  const reporting = services?.filter(({ name }) => names.includes(name)) ?? [];
+  if (services && definition.requests && reporting.length === 0) return {};
+  const candidates = reporting.length > 0 ? reporting : (services ?? []);
+  const contacted = candidates.filter(({ role }) => role === 'server');
+  const main = contacted.length > 0 ? contacted : candidates;
+  const replicas = main.flatMap(({ nodes }) => nodes);
+  const others = services?.filter((one) => !main.includes(one)).map(({ name }) => name);
   let family: TrialsFamily | undefined;
-  return () => {
-    family ??= trialsFamily(faultsOf(definition, own));
+  const trials = (): TrialsFamily => {
+    family ??= trialsFamily(faultsOf(definition, own), others && { replicas: replicas.length, others });
     return family;
   };
+  return { trials, ...(services && { replicas }) };
 }
 
 /** Its shapes name hosts, and no services. */

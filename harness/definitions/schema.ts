@@ -133,12 +133,14 @@ const leader = strictFields({
   role: nonEmptyText,
   primary: nonEmptyText,
   term: nonEmptyText.optional(),
+  shards: nonEmptyText.optional(),
   port: text.optional(),
   headers: checkHeaders,
 })
   .refine(({ http, tcp }) => (http === undefined) !== (tcp === undefined), {
     error: 'expected either http (a path that returns the role) or tcp (a text that the node answers with its role)',
   })
+  .refine(({ http, shards = 'body' }) => http === undefined || IN_BODY.test(shards), { path: ['shards'], error: BODY })
   .refine(({ http, role }) => http === undefined || IN_BODY.test(role), { path: ['role'], error: BODY })
   .refine(({ http, term = 'body' }) => http === undefined || IN_BODY.test(term), { path: ['term'], error: BODY })
   .refine(({ tcp, role }) => tcp === undefined || isPattern(role), { path: ['role'], error: PATTERN })
@@ -489,6 +491,7 @@ export const definitionSchema = strictFields({
     .min(1, 'expected at least one node')
     .optional(),
   followsLeader: flag.optional(),
+  sharesFiles: flag.optional(),
   local: local.optional(),
   docker: docker.optional(),
   environment: environment.optional(),

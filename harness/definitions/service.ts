@@ -465,9 +465,11 @@ const statusBy =
     // `Number` would turn null, false and an empty text into the term 0.
     const isNumeric = typeof found === 'string' ? found.trim() !== '' : ['number', 'bigint'].includes(typeof found);
     const term = isNumeric ? Number(found) : Number.NaN;
+    const shards = check.shards === undefined ? undefined : valueIn(check.shards);
     return {
       role: String(role),
       primary: String(role) === check.primary,
+      ...(shards !== undefined && { shards: String(shards ?? '').match(/[^\s,]+/g) ?? [] }),
       ...(Number.isFinite(term) ? termFields(/^\d+$/.test(String(found)) ? BigInt(String(found)) : term) : {}),
     };
   };

@@ -78,7 +78,8 @@ export function targetOf(definition: AnyDefinition, origin?: Origin): Target {
     ...sizesOf(size === undefined ? definition.nodes : [size, size]),
     ...(origin && areNodesApart(definition) && { areNodesApart: true, ...(isSingle && { defaultNodes: 1 }) }),
     ...(origin && release === undefined && { isOfAnyRelease: true }),
-    ...(origin && (release === '0.2.0' || parts.some(mayShareFiles)) && { mayShareFiles: true }),
+    ...(origin &&
+      (definition.sharesFiles ?? (release === '0.2.0' || parts.some(mayShareFiles))) && { mayShareFiles: true }),
     bugs: (definition.bugs ?? []).map((bug) => ({
       ...bug,
       expect: bug.expect ?? 'a violation',
@@ -99,7 +100,7 @@ export function targetOf(definition: AnyDefinition, origin?: Origin): Target {
       ...outsideNemeses(definition),
       ...scenariosOf(definition, own),
     },
-    ...(services === undefined && { trials: trialsOf(definition, own) }),
+    ...trialsOf(definition, own),
     promises: promisesOf(definition, origin === undefined),
     ...(definition.waivesMajority && { waivesMajority: definition.waivesMajority }),
     refuse(chosen, plan) {
@@ -169,7 +170,8 @@ function areNodesApart(definition: AnyDefinition): boolean {
   return ![local, docker, environment, files, setup, open].some(connects);
 }
 
-/** Scripts are only read. */
+/** Scripts are only read, and so are the folders in which a runtime looks for code. */
+const SEARCH_PATH = /^(?:-cp|-classpath|--class-path|CLASSPATH|PYTHONPATH|NODE_PATH|LD_LIBRARY_PATH|PATH)$/;
 const SCRIPT = /\S+\.(?:[cm]?[jt]s|py|rb|sh|jar)\b/g;
 const FIXED_PATH = /\{\{\s*folder\s*\}\}|(?<![\w}./-])\/(?:tmp|var|run|dev\/shm|home|root|mnt|srv|data)\b/;
 
@@ -177,8 +179,13 @@ const FIXED_PATH = /\{\{\s*folder\s*\}\}|(?<![\w}./-])\/(?:tmp|var|run|dev\/shm|
 function mayShareFiles(part: AnyDefinition): boolean {
   const { local, environment = {}, files = {}, settings = {} } = part;
   if (local === undefined) return false;
-  const parameters = localCommands(part).flatMap((command) => wordsOf(command).slice(1));
-  const texts = [...parameters, ...Object.values({ ...environment, ...files }), JSON.stringify(settings)];
+  const parameters = localCommands(part).flatMap((command) =>
+    wordsOf(command).filter((_, at, all) => at > 0 && !SEARCH_PATH.test(all[at - 1] ?? '')),
+  );
+  const values = Object.entries({ ...environment, ...files }).flatMap(([name, text]) =>
+    SEARCH_PATH.test(name) ? [] : text,
+  );
+  const texts = [...parameters, ...values, JSON.stringify(settings)];
   const isAtHome = /^\{\{\s*directory\s*\}\}/.test(local.workingDirectory ?? '{{directory}}');
   return !isAtHome || texts.some((text) => FIXED_PATH.test(String(text).replaceAll(SCRIPT, '')));
 }

@@ -217,6 +217,8 @@ export interface Cluster {
   watchCalls?(listener: (call: OutsideCall) => void): void;
   /** @internal Whether all nodes of a service answer as they did after their start. Present with `gate`. */
   isReady?(): Promise<boolean>;
+  /** @internal Asks each member of a real service whose processes run. */
+  readiness?(): Promise<readonly Readiness[]>;
   /**
    * @internal Kills all nodes at once, deletes their data, and starts them as in a new run. Present with `gate`. Throws
    * StartFailure.
@@ -402,3 +404,14 @@ export interface ClusterObserver {
 
 /** `cut`: a partition. `loss`: random loss on a faulty link. `nobody`: the receiver is down or unknown. */
 export type DropReason = 'cut' | 'loss' | 'nobody';
+
+/** @internal Whether one node is ready, by itself. */
+export interface Readiness {
+  readonly node: NodeId;
+  /** Why it fails the target's `ready`, and why its first port takes no connection. Undefined for what it passes. */
+  readonly complaints: { readonly ready: string | undefined; readonly port: string | undefined };
+  /** The time that the target gives it to start, if it states one. */
+  readonly withinSeconds: number | undefined;
+  /** The error that it has printed since its last start. */
+  readonly error: string | undefined;
+}

@@ -57,6 +57,7 @@ export function explanationOf(found: Found, states: readonly StateChange[] = [])
 const NODE_MARKS: { readonly [kind: string]: string } = {
   standstill: 'accepts no write',
   'replica-left-behind': 'does not count again',
+  'node-not-ready': 'is not ready',
   'term-never-falls': 'reports a lower term',
   'election-safety': 'leads in the same term',
 };

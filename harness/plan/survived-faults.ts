@@ -80,13 +80,14 @@ export function withPromisedMeans(nemesis: string, target: Target, plan: Promise
 /** The words for a shape of `trials` whose faults are all allowed and possible. Empty if no trial is. */
 export function trialsWithin(
   target: Target,
-  { nodes, offers }: Room,
+  { nodes, offers, isOld = false }: Room & { readonly isOld?: boolean },
   isAllowed: (name: string) => boolean,
 ): readonly string[] {
   const names = (target.trials?.().trials ?? [])
     .filter(
-      ({ fewestNodes, faults }) =>
-        fewestNodes <= nodes && faults.every(({ needs }) => needs.every((kind) => offers.has(kind))),
+      ({ fewestNodes, fewestNodesInOldDraws, faults }) =>
+        (isOld ? fewestNodesInOldDraws : fewestNodes) <= nodes &&
+        faults.every(({ needs }) => needs.every((kind) => offers.has(kind))),
     )
     .filter(({ name, faults }) => isAllowed(trialsWith([name])) || faults.every((fault) => isAllowed(fault.name)))
     .map(({ name }) => name);
@@ -117,7 +118,7 @@ export function withPromisedTrials(nemesis: string, target: Target, plan: Promis
     const words = promised(target, plan, (variant) => trialsWithin(target, plan, (name) => survives(variant, name)));
     if (words.length === 0)
       throw new UserError(
-        `no trial fits ${target.name} here, because trials need nodes that are alike, and faults that they survive: name other nemeses`,
+        `no trial fits ${target.name} here, because trials need a cluster, and faults that it survives: name other nemeses`,
       );
     const isAll =
       words.join() ===

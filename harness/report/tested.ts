@@ -88,8 +88,7 @@ function loadRows(tested: Tested, mark: (text: string) => string): readonly Row[
   const did = Object.entries(tested.trials ? byFamily(faults) : faults).map(([name, one]) =>
     faultText(name, one, mark),
   );
-  const leaders =
-    leaderChanges === undefined ? [] : [`${number(leaderChanges)} leader change${leaderChanges === 1 ? '' : 's'}`];
+  const leaders = leaderChanges === undefined ? [] : [leaderChangesText(leaderChanges)];
   const rows: readonly Row[] = [
     ...trialRows(tested.trials),
     ['Faults', did.length === 0 ? 'none' : [...did, ...leaders].join('; ')],
@@ -97,6 +96,9 @@ function loadRows(tested: Tested, mark: (text: string) => string): readonly Row[
   ];
   return rows.filter(([, text]) => text !== '');
 }
+
+export const leaderChangesText = (changes: number): string =>
+  `${number(changes)} leader change${changes === 1 ? '' : 's'}`;
 
 export const episodeRows = (lines: readonly string[] = []): readonly Row[] =>
   lines.map((line, at) => [at === 0 ? 'Episodes' : '', line]);

@@ -1,4 +1,5 @@
 /** What an invalid run shows around its violation. A campaign compares this with the conditions of accepted bugs. */
+
 import { comparedIn, failedIn } from '../../histories/episodes.ts';
 import { type Fault, faultsIn } from '../../histories/faults.ts';
 import { isFinding } from '../../histories/finding.ts';
@@ -7,11 +8,12 @@ import { classOf } from '../../nemesis/fault-class.ts';
 import type { Failure } from '../plan/reproduction/reproduction.ts';
 import { failuresByTime, findingOf, provenAtNs } from './failure.ts';
 import type { Verdicts } from './result.ts';
+import { blamedTrial, faultsOfTrial } from './trials/blame.ts';
 
 export interface Circumstances {
   /** The classes of the faults before the violation. */
   readonly before: readonly string[];
-  /** Those between the first and the last operation that prove it. Without such operations, the same as `before`. */
+  /** Those of the blamed trial, or else those between the operations that prove it, or else the same as `before`. */
   readonly near: readonly string[];
   /** The races of requests after which it showed. */
   readonly races: readonly string[];
@@ -31,11 +33,12 @@ export function circumstancesOf(checkers: Verdicts, history: readonly Op[]): Cir
   const endNs = provenAtNs(finding);
   const faults = faultsIn(history).filter(({ decidedNs }) => decidedNs <= endNs);
   const since = (ns: number): readonly string[] => classesOf(faults.filter(({ toNs }) => toNs >= ns));
+  const trial = blamedTrial(history, checkers);
   const [undecided] = Object.entries(checkers).find(([, one]) => one.valid === 'unknown' && !one.nothingToJudge) ?? [];
   const { decides, doubt = undecided && `the checker ${undecided} could not decide` } = comparedIn(history) ?? {};
   return {
     before: since(0),
-    near: since(times.length > 0 ? Math.min(...times) : 0),
+    near: trial ? classesOf(faultsOfTrial(trial, faults)) : since(times.length > 0 ? Math.min(...times) : 0),
     races: racesOf(failedIn(history) ?? [], history),
     hints: [],
     others,

@@ -73,7 +73,6 @@ export async function deploy<T>(
     plan.reproduction &&
     new Script(plan.reproduction, { nameOf, kindOf: messageKindOf(program), nemeses: nemesesOf(target) });
   const coverage = new Coverage();
-  const leaders = new LeaderChanges();
   const durations = new DurationRecorder((node, text) => writer.warnOf(node, text));
   const reached = (situation: string) => coverage.reached(situation);
   const logs = new NodeLogs({
@@ -85,6 +84,7 @@ export async function deploy<T>(
   });
   let cluster: Cluster | undefined;
   const nowNs = (): number => cluster?.clock.now() ?? 0;
+  const leaders = new LeaderChanges({ nodes: nodeNames(plan), replicas: target.replicas, nowNs });
   const findings = new PromiseFindings(promisesIn(test), plan.reproduction?.failure.checker, nowNs);
   const isPolled = program.kind === 'service' && program.status !== undefined;
   const terms =

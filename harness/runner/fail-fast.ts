@@ -77,6 +77,11 @@ export class FailFast {
     }
   }
 
+  /** Makes all checks due, however little the history has grown. */
+  judgeSoon(): void {
+    for (const check of this.#checks) check.judgedLength = 0;
+  }
+
   /** The run has recorded a violation, which needs no check. */
   noteViolation(): void {
     this.#isViolated = true;

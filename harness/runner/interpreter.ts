@@ -67,6 +67,7 @@ interface Call {
   readonly invokedAtNs: number;
   /** The thread that waits for the answer. Undefined for visitors, and after the thread has left. */
   thread: number | undefined;
+  answer?: Json;
 }
 
 /** Without an outcome, the thread of the call leaves it. */
@@ -97,6 +98,7 @@ export class Interpreter {
   /** Reads what a visitor has written last. The next visitors prefer it. */
   #readsOfVisit: Invocation[] = [];
   #isSuspended = false;
+  #isExhausted = false;
   #heldUntilNs = 0;
   #mayLeave = false;
   #openOperations = 0;
@@ -206,6 +208,20 @@ export class Interpreter {
     }
   }
 
+  /** A new client sends this read to a node, beside the load. Resolves with the answer if it succeeds. */
+  async read(node: NodeId, invocation: Invocation): Promise<Json | undefined> {
+    const { clock, failover } = this.#options;
+    if (failover === undefined) throw new Error('this run has no visitors');
+    const call: Call = { process: failover.visitor(node), invocation, invokedAtNs: clock.now(), thread: undefined };
+    await this.#send(call);
+    return call.answer;
+  }
+
+  /** Whether the running generator has ended, and only operations in progress keep `run` from resolving. */
+  get isEnding(): boolean {
+    return this.#isExhausted;
+  }
+
   /** False after `stop`. */
   get hasLoad(): boolean {
     return this.#generator !== undefined;
@@ -313,6 +329,7 @@ export class Interpreter {
       this.#takeCompletions();
       if (!this.#mayLeave && this.#openOperations >= MAX_OPEN_AT_HOME) return;
       const next = this.#isSuspended ? null : (this.#generator?.op(this.#workers) ?? null);
+      this.#isExhausted = next === null;
       if (next === null) {
         if (this.#openOperations > 0) return;
         const settle = this.#finished;
@@ -444,6 +461,7 @@ export class Interpreter {
     this.#openOperations++;
     this.#options.recorder.record({ process, type: 'invoke', f, value, closes });
     return this.#perform(process, invocation).then((outcome) => {
+      if (outcome.type === 'ok') call.answer = outcome.value;
       this.#completions.push({ call, outcome });
       this.#step();
       return outcome.type;

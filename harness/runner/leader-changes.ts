@@ -1,34 +1,155 @@
 /**
- * Counts how often another node became the leader, from the statuses that nodes report. Services are polled, so a
- * leader that lasts less than the interval is missed.
+ * Finds the failovers of a run in the statuses that nodes report. Waits, trials and summaries all ask here. Services are
+ * polled, so a leader that lasts less than the interval is missed.
+ *
+ * A node that names its shards takes over each one that another node had. Without these names, the nodes that lead at the
+ * first fault are the *holders*, and a failover is a node that takes the place of one of them.
  */
+import { FaultTimeline, faultEventOf, LOAD_OVER } from '../../histories/faults.ts';
+import type { Op } from '../../histories/op.ts';
+import { SERVICE, waitOf } from '../../histories/trials.ts';
+import { outageOf } from '../../nemesis/outage.ts';
 import type { NodeId } from '../../targets/runtime.ts';
 import type { NodeStatus } from '../../targets/target.ts';
 
+export interface Takeover {
+  readonly timeNs: number;
+  /** Undefined if the statuses show only that the former leader has lost its place. */
+  readonly node: NodeId | undefined;
+}
+
+interface Report {
+  readonly role: string;
+  readonly primary: boolean;
+  readonly term: number | undefined;
+  readonly shards: readonly string[] | undefined;
+  readonly timeNs: number;
+}
+
+interface Watched {
+  readonly nodes: readonly NodeId[];
+  /** See `Target.replicas`. */
+  readonly replicas?: readonly NodeId[] | undefined;
+  nowNs(): number;
+}
+
 export class LeaderChanges {
-  readonly #last = new Map<NodeId, Pick<NodeStatus, 'primary' | 'term'>>();
-  #leader: NodeId | undefined;
-  #isCounting = false;
-  #count = 0;
+  /** From the first fault on. The elections of a new cluster show nothing about faults. */
+  readonly takeovers: Takeover[] = [];
+  /** The longest time from the fault of a leader to its failover. */
+  longestNs = 0;
+  readonly #watched: Watched;
+  readonly #timeline = new FaultTimeline();
+  readonly #last = new Map<NodeId, Report>();
+  readonly #shards = new Map<string, NodeId>();
+  /** The oldest first. */
+  #holders: readonly NodeId[] = [];
+  /** Successors that were seen before the holder whose place they have taken has stepped down. */
+  #early = 0;
+  #hasLeaders = false;
+  #isServed = false;
+
+  constructor(watched: Watched) {
+    this.#watched = watched;
+  }
 
   /** Undefined if no node has ever reported that it leads. */
   get count(): number | undefined {
-    return this.#leader === undefined ? undefined : this.#count;
+    return this.#hasLeaders ? this.takeovers.length : undefined;
   }
 
-  /** Call this at the first fault. The elections of a new cluster show nothing about faults. */
-  startCounting(): void {
-    this.#isCounting = true;
+  /** Call this for each event of the history. */
+  record(op: Op): void {
+    if (op.process !== 'nemesis') return;
+    const [wait, isFault] = [waitOf(op), faultEventOf(op)?.decision !== undefined];
+    if (this.#isServed && (isFault || op.f === LOAD_OVER.f)) this.#settle();
+    if (isFault) this.#isServed = false;
+    if (wait?.for === SERVICE) this.#isServed = wait.isMet && this.#timeline.active.length === 0;
+    this.#timeline.record(op);
   }
 
   see(node: NodeId, status: NodeStatus): void {
-    const { primary, term } = status;
-    const last = this.#last.get(node);
-    if (last?.primary === primary && last.term === term) return;
-    this.#last.set(node, term === undefined ? { primary } : { primary, term });
-    if (!primary) return;
+    const [{ role, primary, term }, last] = [status, this.#last.get(node)];
+    const shards = Array.isArray(status.shards) ? status.shards.map(String) : undefined;
+    const isSame = last?.primary === primary && last.term === term && last.role === role;
+    if ((isSame && last.shards?.join() === shards?.join()) || this.#watched.replicas?.includes(node) === false) return;
+    this.#last.set(node, { role, primary, term, shards, timeNs: this.#watched.nowNs() });
+    this.#hasLeaders ||= primary;
+    if (shards !== undefined) this.#seeShards(node, shards, last?.shards ?? []);
+    else if (this.#timeline.faults.length === 0)
+      this.#holders = this.#leading.length > 0 ? this.#leading : this.#holders;
+    else if (!primary) this.#seeFollower(node);
+    else if (this.#holders.includes(node)) this.#seeHolder(node, last);
     // A server that leads from its start, such as each of several independent ones, has replaced nobody.
-    if (this.#isCounting && last !== undefined && this.#leader !== undefined && this.#leader !== node) this.#count++;
-    this.#leader = node;
+    else if (last === undefined || this.#holders.length === 0) this.#holders = [...this.#holders, node];
+    else if (!last.primary || last.term !== term) this.#seeSuccessor(node);
+  }
+
+  get #leading(): readonly NodeId[] {
+    return [...this.#last].flatMap(([node, { primary, shards }]) => (primary && !shards ? node : []));
+  }
+
+  #seeShards(node: NodeId, shards: readonly string[], before: readonly string[]): void {
+    for (const shard of shards.filter((one) => !before.includes(one))) {
+      const former = this.#shards.get(shard) ?? node;
+      this.#shards.set(shard, node);
+      if (former !== node && this.#timeline.faults.length > 0) this.#add(node, former);
+    }
+  }
+
+  #seeFollower(node: NodeId): void {
+    if (this.#early === 0 || !this.#holders.includes(node)) return;
+    this.#early--;
+    this.#holders = this.#holders.filter((one) => one !== node);
+  }
+
+  /** A leader whose term or role changes while another one is out has taken over its shards, too. */
+  #seeHolder(node: NodeId, last: Report | undefined): void {
+    if (!last?.primary || this.#holders.length === 1 || this.#outSinceNs(node) !== undefined) return;
+    const former = this.#holders.find((one) => this.#outSinceNs(one) !== undefined);
+    if (former !== undefined) this.#add(node, former);
+  }
+
+  #seeSuccessor(node: NodeId): void {
+    const holders = this.#holders;
+    const former =
+      holders.length === 1
+        ? holders[0]
+        : (holders.find((one) => this.#outSinceNs(one) !== undefined) ??
+          holders.find((one) => !this.#last.get(one)?.primary));
+    if (former === undefined) this.#early++;
+    this.#holders = [...holders, node];
+    this.#add(node, former);
+  }
+
+  /** The healed cluster serves, so the shards of a holder that has become a follower are with another node. */
+  #settle(): void {
+    const leading = this.#leading;
+    // A deposed leader that never stepped down has its place again, without an election.
+    const returned = leading.filter((node) => !this.#holders.includes(node));
+    for (const former of leading.length === 0 ? [] : this.#holders.filter((node) => !leading.includes(node))) {
+      const successor = returned.splice(0, 1);
+      this.#holders = [...this.#holders.filter((node) => node !== former), ...successor];
+      if (successor.length > 0) continue;
+      const timeNs = this.#last.get(former)?.timeNs ?? 0;
+      this.takeovers.push({ timeNs, node: undefined });
+      const sinceNs = this.#outSinceNs(former, this.#timeline.faults.toReversed()) ?? timeNs;
+      this.longestNs = Math.max(this.longestNs, timeNs - sinceNs);
+    }
+    this.#early = 0;
+  }
+
+  #add(node: NodeId, former: NodeId | undefined): void {
+    const timeNs = this.#watched.nowNs();
+    this.takeovers.push({ timeNs, node });
+    this.#holders = this.#holders.filter((one) => one !== former);
+    this.longestNs = Math.max(this.longestNs, timeNs - (this.#timeline.active.at(-1)?.decidedNs ?? timeNs));
+  }
+
+  #outSinceNs(node: NodeId, faults = this.#timeline.active): number | undefined {
+    const { nodes } = this.#watched;
+    return faults.find(({ event: { f, decision = null } }) =>
+      outageOf({ f, value: decision }, nodes).out.includes(node),
+    )?.decidedNs;
   }
 }

@@ -4,7 +4,7 @@
  */
 
 import { eventOf } from '../../checkers/exceptions.ts';
-import { faultEventOf, LOAD_OVER, restartEvent } from '../../histories/faults.ts';
+import { LOAD_OVER, restartEvent } from '../../histories/faults.ts';
 import type { Op } from '../../histories/op.ts';
 import type { Inspector } from '../../targets/api-definition.ts';
 import type { NodeId } from '../../targets/runtime.ts';
@@ -48,12 +48,15 @@ import { Recovery } from './recovery.ts';
 import type { LiveOptions, RunOptions, RunProgress } from './run-options.ts';
 import type { RunWriter } from './run-writer.ts';
 import type { Script } from './script.ts';
+import { hasOnlyTrials, TrialChecks } from './trials/checks.ts';
+import { NOT_READY } from './trials/readiness.ts';
 import { withVisits } from './visits.ts';
 
 /** How often the history and the logs are flushed, and progress is reported. */
 const TICK_NS = secondsToNs(1);
 /** A client that does not return within this many operation timeouts is given up. */
 const CLIENT_TIMEOUT_FACTOR = 2;
+const SHORTEST_LOAD_NS = secondsToNs(5);
 const MAX_CLIENT_ERRORS = 100;
 
 export class LiveRun {
@@ -66,6 +69,7 @@ export class LiveRun {
   readonly #nemeses: NemesisLoop;
   readonly #recovery: Recovery;
   readonly #readBack: ReadBack | undefined;
+  readonly #checks: TrialChecks | undefined;
   readonly #companion: Companion | undefined;
   #inspector: Inspector | undefined;
   /** Set if the run follows a reproduction. Otherwise generators and nemeses draw operations and faults. */
@@ -120,7 +124,12 @@ export class LiveRun {
     this.#recovery = recovery;
     this.#readBack = readBackOf(test, cluster);
     const latenessMs = (): number => nsToMs(this.#latenessNs);
-    this.#watch = new PromiseWatch(test, deployment, { recovery, readBack: this.#readBack, latenessMs });
+    this.#watch = new PromiseWatch(test, deployment, {
+      recovery,
+      readBack: this.#readBack,
+      latenessMs,
+      checks: () => this.#checks,
+    });
     const { progress, hasScenario } = this.#watch;
     const shown = new HiddenEvents(cluster.nodes);
     const sink = (op: Op): void => {
@@ -131,7 +140,8 @@ export class LiveRun {
       }
       coverage.record(op);
       script?.turns.record(op);
-      if (faultEventOf(op)?.decision !== undefined) leaders.startCounting();
+      leaders.record(op);
+      this.#checks?.record(op);
       recovery.record(op);
       this.#readBack?.record(op);
       this.#watch.record(op);
@@ -166,8 +176,11 @@ export class LiveRun {
     });
     const watchErrors = cluster.watchErrors?.bind(cluster) ?? target.watchErrors;
     this.#stopWatchingErrors = watchErrors?.((error) => this.#recordClientError(error)) ?? (() => undefined);
+    this.#checks = hasOnlyTrials(test) && failover ? this.#trialChecks() : undefined;
     this.#nemeses = new NemesisLoop({
       cluster,
+      replicas: target.replicas,
+      isRealTime: plan.env !== DEFAULTS.env,
       zones: zonesOf(plan, cluster.nodes),
       // Also in a reproduction, because visits delay the end of a fault. Its operations contain the visits.
       faults: plan.failoverSeconds
@@ -182,13 +195,23 @@ export class LiveRun {
       random: random.fork('nemesis'),
       startNs: clock.now(),
       schedule: script?.faultSchedule,
-      endLoad: () => {
-        this.#recorder.record({ process: 'nemesis', type: 'info', ...LOAD_OVER });
-        this.#endLoad();
-      },
+      endLoad: () => this.#endLoadEarly(),
       hasDrawnProbe: this.#watch.hasDrawnProbe,
       holdLoad: (untilNs) => this.#interpreter.holdUntil(untilNs),
       visit: test.workload.independent && ((node, access) => this.#interpreter.visit(node, access)),
+    });
+  }
+
+  #trialChecks(): TrialChecks {
+    return new TrialChecks({
+      test: this.#test,
+      cluster: this.#cluster,
+      history: this.history,
+      interpreter: this.#interpreter,
+      isLoadOver: () => this.#interpreter.isEnding || this.#nemeses.isStopped,
+      latenessMs: () => nsToMs(this.#latenessNs),
+      onMissing: () => this.#failFast?.judgeSoon(),
+      fail: (error) => this.#fail(error),
     });
   }
 
@@ -213,7 +236,7 @@ export class LiveRun {
 
   /** After a standstill in the drawn probe, the recovery still has to show whether the whole cluster stands still. */
   get #certainVerdicts() {
-    const { verdicts } = this.#findings;
+    const verdicts = { ...this.#findings.verdicts, ...this.#checks?.readiness.verdicts };
     const { [PROMISE_CHECKERS.majorityServes]: _, ...others } = verdicts;
     return this.#watch.hasDrawnProbe && this.#phase !== 'running' ? others : verdicts;
   }
@@ -231,8 +254,9 @@ export class LiveRun {
     return { situations: this.#coverage.situations(), faults: this.#coverage.faults };
   }
 
-  get leaderChanges() {
-    return this.#leaders.count;
+  /** Undefined if no node has reported that it leads. */
+  get takeovers() {
+    return this.#leaders.count === undefined ? undefined : this.#leaders.takeovers;
   }
 
   get mismatches() {
@@ -285,7 +309,8 @@ export class LiveRun {
         majorityServes: obstacleToMajority(this.#test),
       });
       const { verdicts, warnings, untried } = this.#findings;
-      const [logs, loggedErrors] = [{ ...this.#logs.verdicts(), ...verdicts }, this.#logs.errors()];
+      const { verdicts: ofReadiness, warning } = this.#checks?.readiness ?? {};
+      const [logs, loggedErrors] = [{ ...this.#logs.verdicts(), ...verdicts, ...ofReadiness }, this.#logs.errors()];
       const notReached = [...(report.notReached ?? []), ...this.#watch.unprobed];
       return this.#parts.trusted({
         ...report,
@@ -295,11 +320,11 @@ export class LiveRun {
           ofAll: this.#watch.states.standstill({}),
           ofSome: this.#watch.states.standstill({ servesSome: true }),
         },
-        warnings: { ...report.warnings, ...warnings },
+        warnings: { ...report.warnings, ...warnings, ...(warning && { [NOT_READY]: warning }) },
         lostMachines,
         logs,
         loggedErrors,
-        isLeaderless: this.leaderChanges === undefined,
+        isLeaderless: this.takeovers === undefined,
       });
     } finally {
       await this.#logs.hideSecrets(this.#cluster.nodes).finally(() => this.#logs.discard());
@@ -390,6 +415,7 @@ export class LiveRun {
       nemeses: this.#nemeses,
       recovery: this.#recovery,
       readBack: this.#readBack,
+      checks: this.#checks,
       companion: this.#companion,
       load: {
         ...this.#test.plan,
@@ -437,6 +463,20 @@ export class LiveRun {
     if (this.#script?.reproduction.recording !== undefined) return runRecording(context, this.#script);
     if (this.#script !== undefined) return runScript(context, this.#script);
     return runGeneratedPhases(context);
+  }
+
+  #endLoadEarly(): void {
+    this.#recorder.record({ process: 'nemesis', type: 'info', ...LOAD_OVER });
+    this.#endLoad();
+  }
+
+  /** Trials can end at any time. The start of a cluster takes so long that their plan cannot say when. */
+  #endTrialsIfDue(): void {
+    const { endsTrialsAt = Infinity } = this.#options;
+    if (this.#checks === undefined || this.#nemeses.isStopped || Date.now() < endsTrialsAt) return;
+    if (this.#cluster.clock.now() - (this.history[0]?.time ?? Infinity) < SHORTEST_LOAD_NS) return;
+    this.#endLoadEarly();
+    this.#nemeses.stop();
   }
 
   #endLoad(): void {
@@ -491,6 +531,7 @@ export class LiveRun {
     this.#isOutOfMemory ||= this.#memory.isShort();
     if (this.#cannotGoOn || this.#hasFailed()) this.#interrupt();
     this.#stopIfSuspected();
+    this.#endTrialsIfDue();
     if (this.#failFast?.isDue(this.history)) this.#onJudgementDue();
     const { clock } = this.#cluster;
     const nextNs = clock.now() + TICK_NS;

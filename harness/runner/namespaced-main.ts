@@ -21,7 +21,9 @@ if (currentNamespaces() === undefined) {
   process.on('message', () => interruption.abort()).on('disconnect', () => process.exit(137));
 }
 await waitForPermission();
-const { plan, store, replay, watchedLogs, wants } = JSON.parse(process.argv[2] ?? '') as NamespacedRequest;
+const { plan, store, replay, watchedLogs, endsTrialsAt, wants } = JSON.parse(
+  process.argv[2] ?? '',
+) as NamespacedRequest;
 try {
   const result = await runTest(plan, {
     store,
@@ -30,6 +32,7 @@ try {
     onProgress: (progress) => void send({ progress }),
     warn: (warning) => void send({ warning }),
     watchedLogs,
+    endsTrialsAt,
     ...(wants.history && { onHistory: (history) => void send({ history }) }),
     ...(wants.traffic && { onTraffic: (traffic) => void send({ traffic }) }),
   });

@@ -28,6 +28,7 @@ export interface NamespacedRequest {
   /** Both can be large, so they are sent only on request. */
   readonly wants: { readonly history: boolean; readonly traffic: boolean };
   readonly watchedLogs: readonly string[] | undefined;
+  readonly endsTrialsAt: number | undefined;
 }
 
 /**
@@ -112,6 +113,7 @@ async function runInProcess(
     store: options.store,
     replay: options.replay,
     watchedLogs: options.watchedLogs,
+    endsTrialsAt: options.endsTrialsAt,
     wants,
   };
   let outcome: NamespacedMessage | undefined;

@@ -34,6 +34,8 @@ interface NemesisLoopOptions extends RandomScheduleOptions {
   /** The same without visits, which take time. Default: the faults of the cluster. */
   readonly plainFaults?: Partial<Faults>;
   readonly recorder: Recorder;
+  readonly replicas?: ClusterView['replicas'];
+  readonly isRealTime?: boolean;
   readonly zones?: readonly Zone[] | undefined;
   /** Default: a schedule that is drawn from `random`. */
   readonly schedule?: FaultSchedule | undefined;
@@ -197,13 +199,21 @@ export class NemesisLoop {
   }
 
   async #inject(fault: ScheduledFault): Promise<void> {
-    const { cluster, zones, schedule, progress } = this.#options;
+    const { cluster, zones, schedule, progress, replicas, isRealTime } = this.#options;
     const { nemesis, decide, missed } = fault;
-    const op = decide({ ...cluster.view(), ...(zones && { zones }), ...(progress && { progress }) });
+    const op = decide({
+      ...cluster.view(),
+      ...(zones && { zones }),
+      ...(progress && { progress }),
+      ...(replicas && { replicas }),
+    });
     if (op === undefined || this.#recordsNotes(nemesis, op)) return;
     if (this.#unhealed === undefined && isProbeStep(op.value)) await this.#healBefore(nemesis);
     this.#unhealed?.set(nemesis.name, nemesis);
     if (this.#injectsAtEvent(nemesis, op, { missed })) return;
+    // The reproduction of a simulated run could not repeat this instant.
+    const writer = isRealTime ? nemesis.scenario?.writerOf?.(op) : undefined;
+    if (writer !== undefined) await this.#triggered.nextWrite(writer);
     this.#recordDecision(nemesis, op);
     const outcome = await nemesis.invoke(this.#faultsFor(nemesis, op), op);
     this.#recordOutcome(nemesis, op, outcome);

@@ -15,6 +15,7 @@ import { withReaders } from './readers.ts';
 import type { Recovery } from './recovery.ts';
 import type { RunProgress } from './run-options.ts';
 import type { Script } from './script.ts';
+import type { TrialChecks } from './trials/checks.ts';
 
 /** What the phases of a run need. */
 export interface RunContext {
@@ -26,6 +27,7 @@ export interface RunContext {
   readonly nemeses: NemesisLoop;
   readonly recovery: Recovery;
   readonly readBack: ReadBack | undefined;
+  readonly checks?: TrialChecks | undefined;
   readonly companion: Companion | undefined;
   readonly load: LoadOptions;
   /** The user interrupted the run, or an error outside of the phases ends it. */
@@ -80,7 +82,9 @@ export async function healAndRecover(context: RunContext, outcomes: PromiseSettl
   for (const outcome of outcomes) if (outcome.status === 'rejected') throw outcome.reason;
   if (context.isInterrupted() || context.hasFailed()) return;
   context.enter('recovering');
+  const { checks, isInterrupted, hasFailed } = context;
   await recover(context);
+  if (checks !== undefined) await checks.checkLast(() => isInterrupted() || hasFailed());
 }
 
 /** Runs the end of the workload, and reads the keys that the last faults may have damaged. */
@@ -88,7 +92,11 @@ async function recover(context: RunContext): Promise<void> {
   const { plan, workload, clock, interpreter, recorder, recovery } = context;
   const readBack = workload.readsAllAtEnd ? undefined : context.readBack;
   recovery.begin(clock.now());
-  const ofWorkload = workload.finalGenerator({ ...context.load, history: recorder.history });
+  const ofWorkload = workload.finalGenerator({
+    ...context.load,
+    history: recorder.history,
+    hasWaitedInVain: context.checks?.hasWaitedInVain,
+  });
   const final = readBack === undefined ? ofWorkload : phases(ofWorkload, readBack.finalReads());
   const limitNs = secondsToNs(plan.recoverySeconds + (workload.quietSeconds ?? 0));
   await interpreter.run(timeLimit(limitNs, final), { atHome: true });

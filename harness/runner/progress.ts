@@ -2,13 +2,16 @@
 
 import { recoveryTimeoutSeconds } from '../../checkers/liveness.ts';
 import type { Op } from '../../histories/op.ts';
-import type { Progress } from '../../nemesis/waits.ts';
+import type { Check } from '../../histories/trials.ts';
+import type { CheckResult, Progress } from '../../nemesis/waits.ts';
 import type { NodeId } from '../../targets/runtime.ts';
 import { nsToMs } from '../core/time.ts';
 import type { Cluster } from '../environments/environment.ts';
 import type { Test } from '../plan/test.ts';
 import { promisesIn } from '../plan/test.ts';
 import { contactsOf } from './contacts.ts';
+import type { LeaderChanges } from './leader-changes.ts';
+import type { TrialChecks } from './trials/checks.ts';
 
 const VISIT_EVERY_MS = 300;
 /** A node that does not answer gets so many visitors within the limit of a wait. */
@@ -31,7 +34,9 @@ interface Sources {
   /** Without waits, only the latest answer is kept. */
   readonly hasWaits: boolean;
   isReadBack(): boolean;
-  hasLeaders(): boolean;
+  readonly leaders: LeaderChanges;
+  /** Undefined unless trials are the only nemesis. */
+  checks(): TrialChecks | undefined;
   /** A write has succeeded. `server` is set if the client tells which node has answered. */
   onWritten(process: number, server: NodeId | undefined, invokedMs: number): void;
   /** When each awaited text was last logged. */
@@ -67,7 +72,24 @@ export class ClusterProgress implements Progress {
   }
 
   get hasLeaders(): boolean {
-    return this.#sources.hasLeaders();
+    return this.#sources.leaders.count !== undefined;
+  }
+
+  get failoverMs(): number {
+    return nsToMs(this.#sources.leaders.longestNs);
+  }
+
+  hasTakenOver(node: NodeId, sinceMs: number): boolean {
+    return this.#sources.leaders.takeovers.some((one) => one.node === node && nsToMs(one.timeNs) >= sinceMs);
+  }
+
+  get hasOnlyTrials(): boolean {
+    return this.#sources.checks() !== undefined;
+  }
+
+  check(name: Check): CheckResult | undefined {
+    const checks = this.#sources.checks();
+    return checks === undefined ? 'skipped' : checks.check(name);
   }
 
   /** Call this for each event. If a workload does not name its reads, every operation counts as a write. */

@@ -33,6 +33,8 @@ export interface RunOptions {
   readonly onTraffic?: DeployRequest['onTraffic'];
   /** @internal Texts for which a line of a log counts as a situation, because an acceptance names them. */
   readonly watchedLogs?: readonly string[] | undefined;
+  /** @internal A value of `Date.now()` at which the load of a run with trials ends. */
+  readonly endsTrialsAt?: number | undefined;
   /** Limits which checkers judge the run, and how much they may cost. */
   readonly judging?: CheckingOptions;
   onProgress?(progress: RunProgress): void;

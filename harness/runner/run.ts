@@ -113,7 +113,7 @@ async function runAndJudge(
       writer,
     );
     if ('start' in recorded) return resultOfStart(recorded.start, { plan, options, writer, startedAt });
-    const { history, report, elapsedMs, mismatches, coverage, leaderChanges, steps, isOutOfMemory } = recorded;
+    const { history, report, elapsedMs, mismatches, coverage, takeovers, steps, isOutOfMemory } = recorded;
     options.onHistory?.(hiddenHistory(history, nodeNames(plan)));
     // An interrupted run is judged too, so the judge does not get its signal.
     const signal = options.abandon ?? new AbortController().signal;
@@ -148,7 +148,7 @@ async function runAndJudge(
       checklist: checklistOf(judged),
       ops: judged.ops,
       nemesis: judged.nemesis,
-      tested: testedBy(test, shown.history, judged.checkers, { ...shown.report, leaderChanges, warnings }),
+      tested: testedBy(test, shown.history, judged.checkers, { ...shown.report, takeovers, warnings }),
       counts: report.counts,
       ...(report.durations && { durations: report.durations }),
       ...(isStalled(judged) && shown.report.nodes && { nodes: shown.report.nodes }),
@@ -263,14 +263,14 @@ async function recordRun(test: Test, options: LiveOptions, writer: RunWriter) {
   if ('start' in run) return run;
   const report = await run.complete();
   options.onProgress?.({ ...run.progress, phase: 'checking' });
-  const { history, elapsedMs, mismatches, coverage, leaderChanges, isOutOfMemory, isStoppedByChecker } = run;
+  const { history, elapsedMs, mismatches, coverage, takeovers, isOutOfMemory, isStoppedByChecker } = run;
   return {
     history,
     report,
     elapsedMs,
     mismatches,
     coverage,
-    leaderChanges,
+    takeovers,
     isOutOfMemory,
     isStoppedByChecker,
     steps: steps.finished,

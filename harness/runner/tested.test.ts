@@ -11,7 +11,6 @@ import { summary } from '../report/summary.ts';
 import { durationRows, testedRows, weakTestWarning } from '../report/tested.ts';
 import { canvas } from '../testing/report.ts';
 import { planWith, withStore } from '../testing/runner.ts';
-import { LeaderChanges } from './leader-changes.ts';
 import { RunWriter } from './run-writer.ts';
 import { addTested, testedBy } from './tested.ts';
 
@@ -179,22 +178,6 @@ test('leader changes are those of the stored states, also in a run that is not s
     expect(result.tested?.leaderChanges).toBe(changes);
     expect((await runAndReport(plan, { store: null })).tested).toEqual(result.tested);
   }));
-
-test.each([
-  ['independent servers that restart', 'n1:1 n2:1 | n1:1 n2:1', 0],
-  ['a former leader that resumes', 'n1:1 n2:- | n2:2 n1:1 n2:2 n1:-', 1],
-  ['a leader that is elected again', 'n1:1 n2:- | n1:- n1:2', 0],
-  ['a leader that was not seen to step down', 'n1:1 n2:- | n2:2 n1:3', 2],
-  ['elections before the first fault', 'n1:1 n2:- n2:2 |', 0],
-  ['no leader', 'n1:- | n2:-', undefined],
-])('leader changes of %s', (_name, statuses, expected) => {
-  const leaders = new LeaderChanges();
-  for (const [node = '', term] of statuses.split(' ').map((text) => text.split(':'))) {
-    if (node === '|') leaders.startCounting();
-    else leaders.see(node, { role: 'any', primary: term !== '-', term: Number(term) || 0 });
-  }
-  expect(leaders.count).toBe(expected);
-});
 
 test('the versions that nodes report are stored once, and shown in the report', () =>
   withStore(async (store) => {

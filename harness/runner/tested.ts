@@ -19,6 +19,7 @@ import { merged } from '../core/lists.ts';
 import { nemesesOf } from '../definitions/names.ts';
 import { nodeNames, type TestPlan } from '../plan/plan.ts';
 import type { Test } from '../plan/test.ts';
+import type { Takeover } from './leader-changes.ts';
 import { callCounts, standInAdvice, unansweredCalls } from './outside-calls.ts';
 import { type TrialCounts, trialCounts, trialsAndWarningsIn } from './trial-counts.ts';
 
@@ -83,7 +84,7 @@ export interface Served {
 /** What only the running cluster knows. */
 interface Observed {
   readonly warnings?: NonNullable<Tested['warnings']>;
-  readonly leaderChanges?: number | undefined;
+  readonly takeovers?: readonly Takeover[] | undefined;
   readonly notReached?: readonly string[] | undefined;
   readonly untriedPromises?: readonly { readonly promise: string; readonly because: string }[] | undefined;
   readonly unknownHosts?: readonly string[] | undefined;
@@ -91,7 +92,8 @@ interface Observed {
 }
 
 export function testedBy(test: Test, history: readonly Op[], verdicts: Verdicts, observed: Observed): Tested {
-  const { leaderChanges, notReached = [], unknownHosts = [] } = observed;
+  const { takeovers, notReached = [], unknownHosts = [] } = observed;
+  const leaderChanges = takeovers?.length;
   const untried = (observed.untriedPromises ?? []).map(
     ({ promise, because }) => [promise, `the promise ${promise}, because ${because}`] as const,
   );
@@ -100,9 +102,12 @@ export function testedBy(test: Test, history: readonly Op[], verdicts: Verdicts,
   const isBlind =
     leaderChanges === undefined &&
     Object.keys(faults).some(
-      (name) => aimsAtLeader(name) || (!test.target.services && rolesIn(name).includes('leader')),
+      (name) =>
+        aimsAtLeader(name) ||
+        (!test.target.services?.some((one) => one.name === 'leader') && rolesIn(name).includes('leader')),
     );
-  const trials = trialCounts(history, verdicts, leaderChanges !== undefined);
+  const { trials, warnings: ofTrials } = trialCounts(history, verdicts, takeovers);
+  const warnings = { ...observed.warnings, ...ofTrials };
   const isAlone = test.plan.defaultNodes === 1 && test.plan.nodes === 1;
   const changed = [
     ...(isAlone ? ['nodes' as const] : []),
@@ -131,7 +136,7 @@ export function testedBy(test: Test, history: readonly Op[], verdicts: Verdicts,
     ...(episodes && {
       episodes: failedIn(history) && !episodes.serial?.decides ? { ...episodes, hasBrokenRule: true } : episodes,
     }),
-    ...trialsAndWarningsIn([observed]),
+    ...trialsAndWarningsIn([{ warnings }]),
     ...(trials && { trials }),
     ...warningOf(served, trials),
     ...gentleFaultsOf(test.plan),
@@ -251,12 +256,10 @@ export const hasEffect = ({ effects, powerFailures }: InjectedFaults): boolean =
 /** What two runs tested together. */
 export function addTested(a: Tested, b: Tested): Tested {
   const served = a.served && b.served ? addServed(a.served, b.served) : (a.served ?? b.served);
-  const hasLeaders = (a.leaderChanges ?? b.leaderChanges) !== undefined;
   const isMissedBy = ({ notTried: names }: Tested, name: string): boolean =>
     names.includes(name) || names.includes(familyOf(name));
   return {
     faults: merged([a.faults, b.faults], addFaults),
-    ...(hasLeaders && { leaderChanges: (a.leaderChanges ?? 0) + (b.leaderChanges ?? 0) }),
     ...(served && { served }),
     notTried: [...new Set([...a.notTried, ...b.notTried])].filter((name) => isMissedBy(a, name) && isMissedBy(b, name)),
     notReached: [...new Set([...a.notReached, ...b.notReached])],

@@ -6,8 +6,11 @@
 import { type CueTrigger, lagMsOf } from '../../nemesis/cue.ts';
 import { type NodeEvent, offered } from '../../nemesis/faults.ts';
 import type { FaultOp } from '../../nemesis/nemesis.ts';
+import type { NodeId } from '../../targets/runtime.ts';
 import { msToNs } from '../core/time.ts';
 import type { Cluster } from '../environments/environment.ts';
+
+const WRITE_WITHIN_MS = 1_000;
 
 export interface TriggeredFault {
   readonly op: FaultOp;
@@ -38,6 +41,18 @@ export class TriggeredFaults {
     const events = offered(this.#cluster.faults.event);
     const event = fault.event ?? this.#wait<NodeEvent>((happened) => events.waitFor(filter, happened));
     this.track(this.#carryOut(fault, event));
+  }
+
+  /** Resolves when a real node has written to a file, and is held there. It gives up soon, for a node may never write. */
+  nextWrite(node: NodeId): Promise<void> {
+    const { clock, faults } = this.#cluster;
+    return new Promise((resolve) => {
+      const cancel = faults.event?.waitFor({ node, actions: ['write'], isOfAnyKind: true, skip: 0, halts: true }, () =>
+        resolve(),
+      );
+      if (cancel === undefined) resolve();
+      else clock.at(clock.now() + msToNs(WRITE_WITHIN_MS), () => cancel() && resolve());
+    });
   }
 
   /** `finished` also waits for this fault, and throws its error. */

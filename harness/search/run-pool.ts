@@ -56,6 +56,8 @@ export interface RunOutcome {
   readonly changedMeanings?: readonly string[];
   /** What the nemesis `trials` has done. */
   readonly trials?: TrialCounts;
+  /** How often another node became the leader. Left out if no node reported that it leads. */
+  readonly leaderChanges?: number;
   /** What the nodes did that would break a promise which the target has not made: sentences, by their kind. */
   readonly warnings?: { readonly [kind: string]: string };
   /** What its episodes have tried, in lines of text. */
@@ -209,11 +211,13 @@ export function outcomeOf(result: TestResult): RunOutcome {
   const levels = heldLevels(checkers.consistency);
   const measures = measuresOf({ ...result, availability: checkers.availability });
   const { notReached = [], untriedPromises } = result.tested ?? {};
+  // A search does not ask simulated nodes for their status, unless a wait or a promise needs it.
+  const { leaderChanges: _, ...ofSimulation } = result.tested ?? {};
   const summary = {
     ...(notReached.length > 0 && { notReached }),
     ...(untriedPromises && { untriedPromises }),
     ...changedMeaningsIn([result.tested ?? {}]),
-    ...trialsAndWarningsIn([result.tested ?? {}]),
+    ...trialsAndWarningsIn([result.plan.env === 'sim' ? ofSimulation : (result.tested ?? {})]),
     operations,
     ops,
     measures,

@@ -2,6 +2,7 @@
  * The end of the workloads of transactions. Each client reads all keys, again and again while an answer is incomplete,
  * because its replica may be late. Then it writes a new key and reads it: a database that only reads has not recovered.
  */
+
 import { stepsOf, TransactionWrites } from '../../checkers/contents/transaction-writes.ts';
 import type { Invocation, Op } from '../../histories/op.ts';
 import type { Key, TransactionOps } from '../../histories/vocabularies.ts';
@@ -11,13 +12,12 @@ import { sequence } from '../generators/composition.ts';
 import type { Generator, Thread } from '../generators/generator.ts';
 import { clients, eachThread } from '../generators/threads.ts';
 import { finalValue, follow, hasWorked, REREAD_DELAY_MS, RETRY_DELAY_MS, retryIf } from './ending.ts';
+import { READ_TOGETHER } from './readings.ts';
 import type { FinalOptions } from './workload.ts';
 
 type Txn = Invocation<TransactionOps>;
 type Step = Txn['value'][number];
 
-/** Keys that are read together. */
-const READ_TOGETHER = 10;
 const WRITING = 'txn that writes';
 
 export const kindOfTransaction = (txn: Invocation): string =>

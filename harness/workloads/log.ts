@@ -2,6 +2,7 @@
  * The log workload: clients append values to the partitions of a log and poll them, each from the offset after its last
  * poll. At the end, every client appends one more value, and then reads all partitions from the beginning to the end.
  */
+
 import { logOffsets } from '../../checkers/contents/log.ts';
 import type { Invocation, Op } from '../../histories/op.ts';
 import type { LogOps, LogRecord } from '../../histories/vocabularies.ts';
@@ -10,6 +11,7 @@ import { phases } from '../generators/composition.ts';
 import type { Generator } from '../generators/generator.ts';
 import { clients, eachThread } from '../generators/threads.ts';
 import { drain, finalValue, follow, retryUntilOk } from './ending.ts';
+import { readingsOfLog } from './readings.ts';
 import { seconds, type Workload, wholeNumber } from './workload.ts';
 
 export interface LogOptions {
@@ -34,13 +36,14 @@ export function log(options: LogOptions = {}): Workload<LogOps> {
     summary: 'Clients append to a partitioned log and poll it: records keep their offsets, and no poll skips one.',
     answerFields: { poll: ['records'] },
     independent: { reads: ['poll'] },
+    readings: readingsOfLog,
     generator: () => producersAndConsumers(count),
     quietSeconds: quietSeconds * count,
-    finalGenerator: ({ history = [] }) =>
+    finalGenerator: ({ history = [], hasWaitedInVain }) =>
       clients(
         phases(
           eachThread(retryUntilOk(finalAppends(count))),
-          ...partitions.map((key) => readToTheEnd(key, quietSeconds, history)),
+          ...partitions.map((key) => readToTheEnd(key, quietSeconds, hasWaitedInVain ? [] : history)),
         ),
       ),
     checkers: () => [logOffsets({ duplicates })],

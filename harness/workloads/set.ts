@@ -2,6 +2,7 @@
  * The set workload: clients add elements and sometimes read the whole set. At the end, every client adds one more
  * element, and then reads the set until nothing is missing, or the time for recovery is over.
  */
+
 import type { Checker } from '../../checkers/checker.ts';
 import { setElements } from '../../checkers/contents/set.ts';
 import { linearizable as linearizableAs } from '../../checkers/linearizable/index.ts';
@@ -15,6 +16,7 @@ import type { Generator } from '../generators/generator.ts';
 import { clients, eachThread } from '../generators/threads.ts';
 import { sleep } from '../generators/timing.ts';
 import { finalValue, follow, REREAD_DELAY_MS, RETRY_DELAY_MS, retryUntilOk } from './ending.ts';
+import { readingsOfSet } from './readings.ts';
 import { seconds, share, type Workload } from './workload.ts';
 
 export interface SetOptions {
@@ -39,6 +41,7 @@ export function set(options: SetOptions = {}): Workload<GrowOnlySetOps> {
     ...(linearizable ? { model: gSet.name } : {}),
     answerFields: { read: ['elements'] },
     independent: { reads: ['read'] },
+    readings: readingsOfSet,
     generator: () =>
       unfold<number, Invocation<GrowOnlySetOps>>(1, {
         next(element, { random }) {
@@ -47,11 +50,11 @@ export function set(options: SetOptions = {}): Workload<GrowOnlySetOps> {
         },
       }),
     quietSeconds,
-    finalGenerator: ({ history = [] }) =>
+    finalGenerator: ({ history = [], hasWaitedInVain }) =>
       clients(
         phases(
           eachThread(retryUntilOk(finalAdds)),
-          sequence(sleep(secondsToNs(quietSeconds)), eachThread(readUntilComplete(history))),
+          sequence(sleep(secondsToNs(quietSeconds)), eachThread(readUntilComplete(hasWaitedInVain ? [] : history))),
         ),
       ),
     checkers({ bounds }): readonly Checker<GrowOnlySetOps>[] {

@@ -2,6 +2,7 @@
  * Workloads of transactions, whose isolation level is judged (`--level`). Clients of a target support the operation
  * `txn`: a list of micro-operations that take effect together.
  */
+
 import { durability } from '../../checkers/contents/durability.ts';
 import { isolation } from '../../checkers/isolation/index.ts';
 import { implies, type LevelName } from '../../checkers/isolation/levels.ts';
@@ -18,6 +19,7 @@ import type { Random } from '../core/random.ts';
 import { unfold } from '../generators/basic.ts';
 import type { Generator } from '../generators/generator.ts';
 import { kindOfTransaction, lastTransactions } from './last-transactions.ts';
+import { readingsOfTransactions } from './readings.ts';
 import { type JudgingOptions, type Workload, type WorkloadOptions, wholeNumber } from './workload.ts';
 
 /** Lists are read as a whole, so long ones would be slow. */
@@ -132,6 +134,7 @@ function transactions<V extends Vocabulary>({
     }),
     readsOf: ({ value }) =>
       (value as TransactionOps['txn']['input']).map(([, key]) => ({ f: 'txn', value: [['r', key, null]] })),
+    readings: readingsOfTransactions,
     generator: (options) => onRotatingKeys(options, txn),
     kindOf: kindOfTransaction,
     readsAllAtEnd: true,

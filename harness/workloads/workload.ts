@@ -2,6 +2,7 @@
  * The contract of workloads. A workload consists of a generator for the load, a generator for the end of the run, and
  * the checkers that judge the history. This module also checks the options that users pass to workloads.
  */
+
 import type { AnyChecker, Checker } from '../../checkers/checker.ts';
 import type { LevelName } from '../../checkers/isolation/levels.ts';
 import type { LinearizableOptions } from '../../checkers/linearizable/index.ts';
@@ -16,6 +17,7 @@ import type { Json } from '../core/json.ts';
 import type { LaterField, RunValues } from '../core/options.ts';
 import type { Generator } from '../generators/generator.ts';
 import type { Forms, Inputs } from './forms.ts';
+import type { Readings } from './readings.ts';
 
 /** The options of the plan that a workload gets. */
 export interface WorkloadOptions {
@@ -43,6 +45,8 @@ export interface LoadOptions extends WorkloadOptions, Partial<Pick<RunValues, La
 export interface FinalOptions extends LoadOptions {
   /** The history so far. It grows while the generator runs. */
   readonly history?: readonly Op[];
+  /** @internal A trial has already given missing data the whole time for recovery. */
+  readonly hasWaitedInVain?: boolean | undefined;
 }
 
 /** What checkers know about the run in addition to its history. */
@@ -157,6 +161,8 @@ export interface AnyWorkload {
    * has an unknown outcome, and makes the run unknown.
    */
   readonly answerFields?: { readonly [f: string]: readonly string[] };
+  /** @internal What each trial reads back. Default: the keys of `readsOf`. The history grows. */
+  readings?(history: readonly Op[]): Readings;
   /** Set if `finalGenerator` reads every key itself. Otherwise the runner adds the reads of `readsOf` after it. */
   readonly readsAllAtEnd?: true;
   /** @internal Its checkers look only at the last value of each key. */

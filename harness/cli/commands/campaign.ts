@@ -254,6 +254,7 @@ async function runCampaign(journal: Journal, { jobs, isFresh, ...finishOptions }
         for (const { sighting, group } of night.newsIn(record)) progress.found(sighting, group);
         progress.update(record);
       },
+      onTime: (atMs) => progress.show(atMs),
       onStored: (run) => addReport(run, (text) => session.warn(text)),
       onRefusal(env, because) {
         // Several targets can report the same reason.

@@ -17,7 +17,7 @@ export interface Child {
   /** `exit code 1`, `signal SIGKILL`, or the reason why it could not be started. */
   readonly ended: Promise<string>;
   /** The last lines of its output, for error messages. */
-  readonly tail: Pick<OutputTail, 'text'>;
+  readonly tail: Pick<OutputTail, 'text' | 'error'>;
   send(message: object): void;
 }
 

@@ -12,7 +12,7 @@ import type { ClusterView } from '../../../nemesis/nemesis.ts';
 import { viewOfNodes } from '../../../nemesis/services.ts';
 import type { NodeId, Runtime } from '../../../targets/runtime.ts';
 import { type Endpoints, membersIn, type NodeStatus } from '../../../targets/target.ts';
-import type { ClientHostParts, Cluster, ClusterReport, DeployRequest, RunClock } from '../environment.ts';
+import type { ClientHostParts, Cluster, ClusterReport, DeployRequest, Readiness, RunClock } from '../environment.ts';
 import { setLogsAside } from '../launch/earlier-logs.ts';
 import { ClientEndpoint } from './client-endpoint.ts';
 import { DiskEvents } from './disk-events.ts';
@@ -24,7 +24,7 @@ import { ProcessClock } from './node/clock.ts';
 import { NodeCounters } from './node/messages.ts';
 import { addCounts, PROGRAM_PORT, ProgramMachine } from './programs.ts';
 import type { RealClock } from './run-clock.ts';
-import { servesRequests } from './services.ts';
+import { ServiceMachine, servesRequests } from './services.ts';
 import { addressesOf, type DeploymentBase, type NodeSoftware } from './site.ts';
 
 export const UNCHECKED_INVARIANTS = 'invariants of nodes and monitors (only the simulation checks them)';
@@ -78,7 +78,7 @@ export class RealCluster implements Cluster {
       ...(disks.ok ? {} : { disk: disks.reason, event: disks.reason }),
     };
     const outside = deployment.outsidePorts?.standIns;
-    const hasEvents = disks.ok && request.program.kind === 'service' && request.neededFaults?.has('event');
+    const hasEvents = disks.ok && request.program.kind === 'service';
     const event = hasEvents ? new DiskEvents([...machines.values()]) : undefined;
     this.#events = event;
     const faults = realFaults({ machines, clients: this.#clients, fabric, bypasses, event }, this.unavailableFaults);
@@ -161,6 +161,11 @@ export class RealCluster implements Cluster {
 
   isReady(): Promise<boolean> {
     return servesRequests(this.#parts.deployment);
+  }
+
+  async readiness(): Promise<readonly Readiness[]> {
+    const services = [...this.#parts.machines.values()].filter((one) => one instanceof ServiceMachine);
+    return (await Promise.all(services.map((one) => one.readiness()))).filter((one) => one !== undefined);
   }
 
   async startAfresh(): Promise<void> {
@@ -280,6 +285,7 @@ function stateOf({ isUp, isPaused, hasFinished, status, clock }: Machine): NodeS
     ...(status === undefined ? {} : { role: status.role, primary: status.primary }),
     ...(hasFinished && { role: FINISHED }),
     ...(status?.term === undefined ? {} : { term: status.term }),
+    ...(Array.isArray(status?.shards) && { shards: status.shards }),
     ...(error === undefined ? {} : { clock: error }),
   };
 }

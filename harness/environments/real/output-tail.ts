@@ -10,16 +10,24 @@ const STACK_LINE =
 /** How Go, Rust, C, C++, Java, Python and Node.js say why they end. */
 const REASON =
   /^(?:panic|fatal error): |^SIG[A-Z]+: |^thread '.*' .*panicked at |Assertion .* failed|^terminate called |^Exception in thread |^(?:Uncaught )?[\w.]*(?:Error|Exception)(?: \[\w+\])?(?::|$)|\b(?:FATAL|PANIC)\b/;
+const FATAL = /^thread '.*' .*panicked at |^Exception in thread "|\b(?:FATAL|PANIC)\b/;
 
 export class OutputTail {
   readonly #lines: string[] = [];
   #reason: { readonly line: string; otherLines: number } | undefined;
+  #firstFatal: string | undefined;
 
   add(line: string): void {
     this.#lines.push(line);
     if (this.#lines.length > TAIL_LINES) this.#lines.shift();
     if (REASON.test(line)) this.#reason = { line, otherLines: 0 };
     else if (this.#reason !== undefined && !STACK_LINE.test(line)) this.#reason.otherLines++;
+    if (this.#reason?.otherLines === 0 && FATAL.test(line)) this.#firstFatal ??= line;
+  }
+
+  /** For a process that lives on. Its other threads may go on complaining after the one that has ended. */
+  get error(): string | undefined {
+    return this.#firstFatal ?? this.#reason?.line ?? this.#lastWords();
   }
 
   /** The last lines. The one with the reason also comes first, because summaries show only the first line. */

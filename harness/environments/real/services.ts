@@ -20,7 +20,8 @@ import {
   type ServiceProcess,
 } from '../../../targets/target.ts';
 import { StartFailure, UserError } from '../../core/errors.ts';
-import type { DeployRequest } from '../environment.ts';
+import { connectionProblem } from '../../definitions/questions.ts';
+import type { DeployRequest, Readiness } from '../environment.ts';
 import { findBinary, loopbackComplaint, problemWith } from '../executables.ts';
 import { processesAt } from '../launch/founding.ts';
 import { directCalls, INQUIRY_TIMEOUT_MS, type StartControl, Supervisor } from '../launch/supervisor.ts';
@@ -85,11 +86,7 @@ export function serviceSoftware(service: Service): NodeSoftware {
         isFounder: founders.includes(id),
         installation: installation(service, founders),
         joining: (members) => installation(service.joining ?? service, members),
-        async isReady() {
-          const named = service.services?.find(({ nodes }) => nodes.includes(id));
-          const alone = { ...inquiry, nodes: [id] };
-          return named === undefined ? service.ready(alone) : (await named.complaint(alone)) === undefined;
-        },
+        ...readinessOf(id, service, inquiry),
       });
     },
     async eraseAll(machines, keepLogs) {
@@ -125,6 +122,26 @@ export function serviceSoftware(service: Service): NodeSoftware {
         loopback: (node, port) => complaintAboutLoopback(node, byId.get(node)?.pids[0], inquiry.listen(node, port)),
         syncDisk: (node) => byId.get(node)?.syncDisk(),
       });
+    },
+  };
+}
+
+function readinessOf(node: NodeId, service: Service, inquiry: Inquiry): Pick<ServiceOptions, 'isReady' | 'ask'> {
+  const named = service.services?.find(({ nodes }) => nodes.includes(node));
+  const [alone, { ports, startsWithinSeconds }] = [{ ...inquiry, nodes: [node] }, named ?? service];
+  const complaint = async (): Promise<string | undefined> => {
+    if (named !== undefined) return named.complaint(alone);
+    return (await service.ready(alone)) ? undefined : ((await service.complaint?.(alone)) ?? `${node} fails its check`);
+  };
+  return {
+    isReady: async () => (named === undefined ? service.ready(alone) : (await complaint()) === undefined),
+    async ask() {
+      const endpoint = ports[0] === undefined ? undefined : inquiry.route(RUNNER, node, ports[0]);
+      const [ready, port] = await Promise.all([
+        complaint(),
+        endpoint && connectionProblem(endpoint, inquiry.timeoutMs),
+      ]);
+      return { complaints: { ready, port: port && `${node} ${port}` }, withinSeconds: startsWithinSeconds };
     },
   };
 }
@@ -184,6 +201,7 @@ interface ServiceOptions extends MachineOptions {
   joining(members: readonly NodeId[]): Installation;
   /** Whether the node is ready, by itself. */
   isReady(): Promise<boolean>;
+  ask(): Promise<Pick<Readiness, 'complaints' | 'withinSeconds'>>;
   /** Prepares the node, which is down, for other processes. */
   renew(data: 'kept' | 'deleted'): Promise<void>;
   /** Starts a process. Its files are written before its first start. */
@@ -435,6 +453,14 @@ export class ServiceMachine extends Machine {
       incarnation.status = status;
     };
     return this.isUp ? { isPaused: () => this.isPaused, setStatus } : undefined;
+  }
+
+  /** Undefined unless it is a member and runs. */
+  async readiness(): Promise<Readiness | undefined> {
+    if (!this.isUp || this.#membership !== 'inside') return undefined;
+    const answers = await this.#options.ask();
+    const [error] = this.#incarnation.children.flatMap(({ tail }) => tail.error ?? []);
+    return { node: this.id, ...answers, error };
   }
 
   get isClosed(): boolean {

@@ -347,6 +347,7 @@ function stateOf(host: NodeHost, clock: ClockError | undefined): NodeState {
     ...(status === undefined ? {} : { role: status.role, primary: status.primary }),
     ...(!up && host.hasFinished && { role: FINISHED }),
     ...(status?.term === undefined ? {} : { term: Number(status.term) }),
+    ...(Array.isArray(status?.shards) && { shards: [...status.shards] }),
     ...(clock === undefined ? {} : { clock }),
   };
 }

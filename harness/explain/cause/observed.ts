@@ -3,16 +3,20 @@
  * and which node answered. Such a run cannot be repeated, so nothing proves that the failure needs each step.
  * Messages between nodes are known only under Maelstrom's protocol.
  */
+
 import type { MessageLog } from '../../../histories/codecs/messages.ts';
 import type { Op } from '../../../histories/op.ts';
 import type { LogLine } from '../../../histories/runs/merged-log.ts';
 import { hasFinished, nodesIn, type StateChange } from '../../../histories/states.ts';
+import { haveReadBack, trialAt, trialsIn } from '../../../histories/trials.ts';
 import { traitsOf } from '../../../nemesis/index.ts';
 import { outageOf } from '../../../nemesis/outage.ts';
 import { nsToMs } from '../../core/time.ts';
 import { count } from '../../core/wording.ts';
 import { lossOf } from '../../runner/lost-write.ts';
 import { type Reign, Reigns, roleText } from '../../runner/reigns.ts';
+import { faultsOfTrial } from '../../runner/trials/blame.ts';
+import { NOT_READY } from '../../runner/trials/readiness.ts';
 import { type Attempt, attemptsOf } from '../attempts.ts';
 import { endText, type ToldFault, toldFaults } from '../faults.ts';
 import { logSteps } from '../log-lines.ts';
@@ -77,9 +81,15 @@ export function observedCause(recorded: Recorded): Cause | undefined {
   const evidence = { witness: [last, ...shown.map(({ attempt }) => attempt)] as const, attempts, faults, key };
   const followed = messages === undefined ? undefined : follow({ ...evidence, messages });
   const operations = [culprit, ...(followed?.operations.map(told) ?? shown)];
-  const span = { fromNs: Math.min(...operations.map(({ attempt }) => attempt.fromNs)), toNs: endOf(last) };
+  const trials = trialsIn(history);
+  const trial = haveReadBack(trials) ? trialAt(trials, endOf(last)) : undefined;
+  const firstNs = Math.min(...operations.map(({ attempt }) => attempt.fromNs));
+  // The earlier trials have passed their checks.
+  const span = { fromNs: Math.max(firstNs, trial?.faultNs ?? 0), toNs: endOf(last) };
   const { steps: ofMessages = [], lossesNs = [] } = followed ?? {};
-  const effective = faults.filter((fault) => mayMatter(fault, { messages, ofMessages, operations }));
+  const effective = (trial ? faultsOfTrial(trial, faults) : faults).filter((fault) =>
+    mayMatter(fault, { messages, ofMessages, operations }),
+  );
   // Messages show what became of a write. Without them, the faults at its time are the best clue.
   const missed = wrong && !messages ? shown.find(({ attempt }) => attempt.toNs < wrong.fromNs)?.attempt : undefined;
   const ofCluster = clusterSteps({ span, seen, faults: effective, reigns, states, lossesNs, missed });
@@ -118,7 +128,13 @@ function causeInLogs(run: Run): Cause | undefined {
   if (timeNs === undefined) return undefined;
   const named = nodes.filter((node) => node === culprit?.process);
   // The latest fault is only the probe. The story begins with those from which the node has not recovered.
-  const timesNs = story.kind === 'replica-left-behind' ? lastOutageOf(named, run, timeNs) : [];
+  const trial = trialAt(trialsIn(history), timeNs);
+  const timesNs =
+    story.kind === 'replica-left-behind'
+      ? lastOutageOf(named, run, timeNs)
+      : (trial ? faultsOfTrial(trial, run.faults) : []).flatMap(({ decidedNs }) =>
+          decidedNs <= timeNs ? decidedNs : [],
+        );
   const [span, seen] = [
     { fromNs: timesNs[0] ?? timeNs, toNs: timeNs },
     { operations: [], reigns: [], timesNs },
@@ -126,7 +142,16 @@ function causeInLogs(run: Run): Cause | undefined {
   const quoted = quotes(run, span, named);
   if (quoted.length === 0 && timesNs.length === 0) return undefined;
   const violation = { timeNs, node: named[0], text: story.headline, isViolation: true } as const;
-  return causeOf(run, [...clusterSteps({ ...run, span, seen, lossesNs: [] }), ...quoted, violation], seen, timeNs);
+  const stuck = run.states.findLast(
+    ({ node, time }) => story.kind === NOT_READY && node === named[0] && time <= timeNs,
+  );
+  const states = run.states.map((state) => (state === stuck ? { ...state, role: 'not ready' } : state));
+  return causeOf(
+    { ...run, states },
+    [...clusterSteps({ ...run, span, seen, lossesNs: [] }), ...quoted, violation],
+    seen,
+    timeNs,
+  );
 }
 
 /** When the faults were decided that last took one of these nodes out together. */

@@ -64,7 +64,11 @@ export class CampaignProgress {
 
   update(record: RunRecord): void {
     this.#count(record);
-    const { atMs } = record;
+    this.show(record.atMs);
+  }
+
+  /** A run of real nodes takes minutes, so call this between records, too. */
+  show(atMs: number): void {
     if (this.#multi !== undefined) this.#draw(atMs);
     else if (!this.#options.isQuiet && atMs >= this.#lineDueMs) {
       this.#lineDueMs = atMs + LINE_EVERY_MS;

@@ -118,6 +118,7 @@ const summarySchema = object({
     idleEnvironments: z.array(text),
     notTried: added(text),
     notReached: added(text),
+    leaderChanges: number.optional(),
     trials: object({ names: z.array(text), begun: number, failovers: number }).optional(),
     warnings: z.record(text, text).optional(),
     changedMeanings: z.array(text).optional(),

@@ -16,7 +16,7 @@ import { hasCause } from '../../explain/cause-search.ts';
 import { shrunkCauseLines } from '../cause.ts';
 import { fitted } from '../episode-fit.ts';
 import { type Canvas, labelled, labelledCommand, labelledPath, paragraph, table } from '../layout.ts';
-import { episodeRows, trialRows } from '../tested.ts';
+import { episodeRows, leaderChangesText, trialRows } from '../tested.ts';
 import { bugCommands, bugCounts, bugFacts, bugRemarks, bugTitle, present, type Row, shortCommit } from './bug-text.ts';
 import { partlyJudgedTexts, partName, type UnjudgedPart, unjudgedParts, untriedParts } from './parts.ts';
 
@@ -61,7 +61,10 @@ export function testedRows({ totals, campaign }: CampaignReport, { hasDetails = 
     ['Runs', runsText(totals)],
     ...episodeRows(hasDetails ? totals.episodes : []),
     ...waysRows(totals, hasDetails),
-    ['Faults', `${number(totals.faults)} injected, ${count(totals.operations, 'operations')} by clients`],
+    [
+      'Faults',
+      `${number(totals.faults)} injected, ${count(totals.operations, 'operations')} by clients${totals.leaderChanges === undefined ? '' : `; ${leaderChangesText(totals.leaderChanges)}`}`,
+    ],
     ['Time', hasDetails && timeText(totals)],
     ['Bugs', entries.some(({ bugs }) => bugs.length > 0) && plantedText(totals)],
     ['Coverage', totals.coverage.all > 0 && coverageText(totals)],

@@ -14,7 +14,7 @@ import { probeFormerVictims } from './final-probe.ts';
 import { MajorityService, obstacleToMajority } from './majority.ts';
 import { PROMISE_CHECKERS } from './verdict.ts';
 
-type RunParts = Pick<RunContext, 'recovery' | 'readBack' | 'latenessMs'>;
+type RunParts = Pick<RunContext, 'recovery' | 'readBack' | 'latenessMs'> & { checks(): RunContext['checks'] };
 
 export class PromiseWatch {
   readonly progress: ClusterProgress | undefined;
@@ -80,7 +80,7 @@ export class PromiseWatch {
     };
   }
 
-  #progressOf({ recovery, readBack }: RunParts, hasWaits: boolean): ClusterProgress {
+  #progressOf({ recovery, readBack, checks }: RunParts, hasWaits: boolean): ClusterProgress {
     const [test, { cluster, loggedMs, terms, leaders }] = [this.#test, this.#deployment];
     return new ClusterProgress({
       hasWaits,
@@ -95,7 +95,8 @@ export class PromiseWatch {
           { isNamed: server !== undefined },
         ),
       isReadBack: () => !readBack?.due.length,
-      hasLeaders: () => leaders.count !== undefined,
+      leaders,
+      checks,
     });
   }
 }

@@ -1,0 +1,30 @@
+/** Sees to it that a campaign plays all trials, although a run may end after a few, and tells what it has missed. */
+import { trialsWith, wordsOfTrials } from '../../nemesis/trials.ts';
+import type { Campaign } from './campaign.ts';
+import type { RunRecord } from './record.ts';
+
+/** The same trials, those first that these runs have played least. A frequent bug then hides no other trial. */
+export function leastPlayedFirst(nemesis: string, earlier: readonly RunRecord[]): string {
+  const { names, options } = wordsOfTrials(nemesis);
+  const timesOf = (name: string): number => earlier.filter(({ trials }) => trials?.names.includes(name)).length;
+  const sorted = names.toSorted((a, b) => timesOf(a) - timesOf(b));
+  return sorted.join() === names.join() ? nemesis : trialsWith([...sorted, ...options]);
+}
+
+/** Clauses for "Not tried". */
+export function missedByTrials({ entries }: Campaign, records: readonly RunRecord[]): readonly string[] {
+  return entries.flatMap(({ target }, index) => {
+    const runs = records.filter(({ entry, lane }) => entry === index && lane === 'real');
+    const changes = runs.flatMap(({ leaderChanges }) => leaderChanges ?? []);
+    const played = new Set(runs.flatMap(({ trials }) => trials?.names ?? []));
+    const left = [...new Set(runs.flatMap(({ plannedTrials = [] }) => plannedTrials))].filter(
+      (name) => !played.has(name),
+    );
+    const of = entries.length === 1 ? '' : ` of ${target}`;
+    const hasNoFailover = changes.length > 0 && changes.every((count) => count === 0);
+    return [
+      ...(hasNoFailover ? [`a failover${of}, because no node took over (a slow one needs a higher --recovery)`] : []),
+      ...(left.length > 0 ? [`the ${left.length === 1 ? 'trial' : 'trials'} ${left.join(', ')}${of}`] : []),
+    ];
+  });
+}

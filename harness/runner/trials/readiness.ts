@@ -1,0 +1,98 @@
+/**
+ * Checks that each real node is ready again after a trial. The other nodes serve meanwhile, so clients would notice its
+ * loss only at the next fault.
+ *
+ * The `ready` of a target may describe the whole cluster, or only its first state. So a question counts only if each node
+ * alone has passed it before the first fault, and blames a node only if another one still passes it.
+ */
+import type { Verdict } from '../../../checkers/checker.ts';
+import { unknown } from '../../../checkers/unknown.ts';
+import { invalid, withMore } from '../../../checkers/violation.ts';
+import type { CheckResult } from '../../../nemesis/waits.ts';
+import { nsToMs, secondsToNs } from '../../core/time.ts';
+import { duration } from '../../core/wording.ts';
+import type { Cluster, Readiness } from '../../environments/environment.ts';
+import type { Verdicts } from '../result.ts';
+import type { Patience } from './patience.ts';
+
+export const [READINESS, NOT_READY] = ['readiness', 'node-not-ready'];
+
+const QUESTIONS = ['ready', 'port'] as const;
+type Question = (typeof QUESTIONS)[number];
+
+const ASK_EVERY_MS = 100;
+/** A busy node may miss a question of the first round. */
+const FIRST_ATTEMPTS = 3;
+const MAX_QUOTE_LENGTH = 300;
+
+export class NodeReadiness {
+  readonly #cluster: Pick<Cluster, 'readiness' | 'clock' | 'report'>;
+  #questions: readonly Question[] | undefined;
+  #verdict: Verdict | undefined;
+  /** Set if all nodes have failed a question. Then `liveness` decides. */
+  warning: string | undefined;
+
+  constructor(cluster: Pick<Cluster, 'readiness' | 'clock' | 'report'>) {
+    this.#cluster = cluster;
+  }
+
+  get verdicts(): Verdicts {
+    return this.#verdict === undefined ? {} : { [READINESS]: this.#verdict };
+  }
+
+  /** Call this once, before the first fault. */
+  async chooseQuestions({ sleep }: Patience): Promise<CheckResult> {
+    const passed = new Set<Question>();
+    for (let attempt = 0; attempt < FIRST_ATTEMPTS && passed.size < QUESTIONS.length; attempt++) {
+      if (attempt > 0) await sleep(ASK_EVERY_MS);
+      const all = (await this.#cluster.readiness?.()) ?? [];
+      if (all.length === 0) break;
+      for (const question of QUESTIONS) if (failing(all, question).length === 0) passed.add(question);
+    }
+    this.#questions = [...passed];
+    return 'skipped';
+  }
+
+  async check(healedNs: number, { limitNs, sleep, isOver, latenessMs }: Patience): Promise<CheckResult> {
+    const questions = this.#questions ?? [];
+    while (questions.length > 0 && (this.#verdict?.valid ?? true) === true) {
+      const askedNs = this.#cluster.clock.now();
+      const all = (await this.#cluster.readiness?.()) ?? [];
+      if (isOver()) break;
+      const unready = questions.flatMap((question) => failing(all, question));
+      if (unready.length === 0) {
+        this.#verdict = { valid: true };
+        return 'passed';
+      }
+      const allowedNs = Math.max(limitNs, ...unready.map(({ withinSeconds = 0 }) => secondsToNs(withinSeconds)));
+      if (askedNs - healedNs >= allowedNs) return this.#judge(all, nsToMs(allowedNs), latenessMs());
+      await sleep(ASK_EVERY_MS);
+    }
+    return 'skipped';
+  }
+
+  #judge(all: readonly Readiness[], allowedMs: number, latenessMs: number): CheckResult {
+    const failed = (this.#questions ?? []).filter((question) => failing(all, question).length > 0);
+    const telling = failed.find((question) => failing(all, question).length < all.length);
+    const [question = 'ready'] = telling === undefined ? failed : [telling];
+    const unready = failing(all, question);
+    const [{ node, complaints, error } = {}] = unready;
+    const quote = error === undefined ? '' : ` It has printed: ${error.slice(0, MAX_QUOTE_LENGTH)}`;
+    const text = `Node ${node} runs, but is not ready ${duration(allowedMs)} after the faults were healed (${complaints?.[question]}).${quote}`;
+    if (telling === undefined) {
+      this.warning = `No node is ready. ${text}`;
+      this.#questions = this.#questions?.filter((one) => !failed.includes(one));
+      if (this.#questions?.length === 0) this.#verdict = undefined;
+      return failed.includes('port') ? 'failed' : 'skipped';
+    }
+    const parts = { nodes: unready.map((one) => one.node), timeNs: this.#cluster.clock.now(), facts: { error } };
+    this.#verdict =
+      latenessMs > allowedMs / 4
+        ? unknown(`${text} That proves nothing, because this machine was too busy.`)
+        : withMore(invalid(NOT_READY, text, parts), this.#cluster.report().recoveryDoubts?.join(' ') ?? '');
+    return 'failed';
+  }
+}
+
+const failing = (all: readonly Readiness[], question: Question): readonly Readiness[] =>
+  all.filter(({ complaints }) => complaints[question] !== undefined);
