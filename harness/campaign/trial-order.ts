@@ -1,5 +1,7 @@
 /** Sees to it that a campaign plays all trials, although a run may end after a few, and tells what it has missed. */
+
 import { trialsWith, wordsOfTrials } from '../../nemesis/trials.ts';
+import { count } from '../core/wording.ts';
 import type { Campaign } from './campaign.ts';
 import type { RunRecord } from './record.ts';
 
@@ -10,6 +12,8 @@ export function leastPlayedFirst(nemesis: string, earlier: readonly RunRecord[])
   const sorted = names.toSorted((a, b) => timesOf(a) - timesOf(b));
   return sorted.join() === names.join() ? nemesis : trialsWith([...sorted, ...options]);
 }
+
+const NAMED = 2;
 
 /** Clauses for "Not tried". */
 export function missedByTrials({ entries }: Campaign, records: readonly RunRecord[]): readonly string[] {
@@ -24,7 +28,11 @@ export function missedByTrials({ entries }: Campaign, records: readonly RunRecor
     const hasNoFailover = changes.length > 0 && changes.every((count) => count === 0);
     return [
       ...(hasNoFailover ? [`a failover${of}, because no node took over (a slow one needs a higher --recovery)`] : []),
-      ...(left.length > 0 ? [`the ${left.length === 1 ? 'trial' : 'trials'} ${left.join(', ')}${of}`] : []),
+      ...(left.length > 0
+        ? [
+            `${count(left.length, 'trials')}${of} (${left.slice(0, NAMED).join(', ')}${left.length > NAMED ? ', ...' : ''})`,
+          ]
+        : []),
     ];
   });
 }

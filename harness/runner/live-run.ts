@@ -473,7 +473,7 @@ export class LiveRun {
   /** Trials can end at any time. The start of a cluster takes so long that their plan cannot say when. */
   #endTrialsIfDue(): void {
     const { endsTrialsAt = Infinity } = this.#options;
-    if (this.#checks === undefined || this.#nemeses.isStopped || Date.now() < endsTrialsAt) return;
+    if (this.#checks?.isMissing !== false || this.#nemeses.isStopped || Date.now() < endsTrialsAt) return;
     if (this.#cluster.clock.now() - (this.history[0]?.time ?? Infinity) < SHORTEST_LOAD_NS) return;
     this.#endLoadEarly();
     this.#nemeses.stop();

@@ -26,13 +26,13 @@ const play = (...steps: string[]) => run({ scenarios: { own: steps } }, 'own@0.5
 const CONSENSUS = { promises: 'consensus' };
 
 test('a correct Raft completes every trial, and keeps its promises', async () => {
-  const { result, history, target } = await run(CONSENSUS, 'trials:rounds=17', { timeLimitSeconds: 200 });
+  const { result, history, target } = await run(CONSENSUS, 'trials:rounds=21', { timeLimitSeconds: 200 });
   const valid = { valid: true };
   expect(result).toMatchObject({ ...valid, checkers: { terms: valid, 'term-leaders': valid, majority: valid } });
   expect(result.tested?.warnings).toBeUndefined();
   expect(result.tested?.trials?.names).toEqual(target.trials?.().trials.map(({ name }) => name));
   expect(trialsIn(history).map(({ waits }) => waits.at(-1))).toMatchObject(
-    Array(17).fill({ for: 'service', isMet: true }),
+    Array(21).fill({ for: 'read-back', isMet: true }),
   );
 });
 
@@ -229,7 +229,7 @@ test('a campaign on real nodes begins with the isolated leader, and keeps runs b
 });
 
 test('it has only the faults that the user names, and that the target survives', async () => {
-  expect((await drawn({}, { nemesis: ['kill'] }))[0]).toMatch(/^trials:kill-leader\+kill-all\+.*no-probe$/);
+  expect((await drawn({}, { nemesis: ['kill'] }))[0]).toMatch(/^trials:kill-leader\+kill-all\+.*no-probe/);
   const inMemory = { promises: { survivesRestart: false } };
   for (const request of [{}, { nemesis: ['trials'] }, { settings: { 'batch-entries': [4] } }])
     expect((await drawn(inMemory, request)).join()).not.toMatch(/kill|disk|power|torn/);

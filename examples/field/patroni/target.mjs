@@ -39,6 +39,7 @@ export default defineTarget({
   isolation: 'serializable',
   recovery: 60,
   sharesAddresses: true,
+  sharesFiles: false,
   services: {
     etcd: {
       port: 2379,

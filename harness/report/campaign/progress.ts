@@ -126,6 +126,7 @@ export class CampaignProgress {
   #runsText(atMs: number): string {
     const done = this.#done(atMs);
     const left = done > 0.01 && done < 1 ? `, ${duration((atMs * (1 - done)) / done)} left` : '';
+    if (this.#runs === 0) return `the first run goes on after ${duration(atMs)}${left}`;
     return `${count(this.#runs, 'runs')} in ${duration(atMs)}, ${duration(this.#virtualMs)} virtual${left}`;
   }
 

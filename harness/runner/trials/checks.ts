@@ -36,6 +36,8 @@ export class TrialChecks {
   readonly readiness: NodeReadiness;
   /** Whether something acknowledged was still missing after the whole time for recovery. */
   hasWaitedInVain = false;
+  /** Whether it waits for such data now. If the load ended, the final reads would begin that wait again. */
+  isMissing = false;
   readonly #run: Run;
   readonly #readings: Readings | undefined;
   #running: { result?: CheckResult } | undefined;
@@ -91,13 +93,15 @@ export class TrialChecks {
       ...patience,
       contacts: contactsOf(test),
       read: async (node, invocation) => (patience.isOver() ? undefined : interpreter.read(node, invocation)),
-      onMissing(pauseMs) {
+      onMissing: (pauseMs) => {
+        this.isMissing = true;
         // A replica may catch up only without load, as it can before the final reads.
         interpreter.holdUntil(patience.nowNs() + msToNs(2 * pauseMs));
         if (++pauses === PAUSES_BEFORE_JUDGEMENT) onMissing();
       },
     }).then((result) => {
       interpreter.holdUntil(patience.nowNs());
+      this.isMissing = false;
       this.hasWaitedInVain = result === 'missing';
       return result === 'missing' ? 'failed' : result;
     });
