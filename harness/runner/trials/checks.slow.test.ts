@@ -18,7 +18,7 @@ async function play(trials: string, flags: string, file = PLANTED_NODES) {
   sandbox.write('store.mjs', PLANTED_STORE);
   const nemesis = `trials:${trials}+no-probe+rounds=${trials.split('+').length}`;
   const { result } = await sandbox.json<TestResult>(
-    `test --target ${sandbox.write('target.yaml', file)} --nemesis ${nemesis} --rate 20 --recovery 6 --op-timeout 1 --seed 1 ${flags}`,
+    `test --target ${sandbox.write('target.yaml', file)} --nemesis ${nemesis} --rate 20 --recovery 6 --op-timeout 1 --seed 1 --no-shrink ${flags}`,
   );
   const lines = readFileSync(`${result.run}/history.jsonl`, 'utf8').trim().split('\n');
   return { result, history: lines.map((line): Op => JSON.parse(line)) };
@@ -44,7 +44,7 @@ test.for(MISTAKES.flatMap((row) => WORKLOADS.map((workload) => [workload, ...row
 );
 
 test.for(WORKLOADS)('a correct store passes the checks of the workload %s', inGate(/list-append/), async (workload) => {
-  const { result, history } = await play('kill-then-power+isolate-leader+isolate-leader', `--workload ${workload}`);
+  const { result, history } = await play('kill-then-power+isolate-leader+pause-leader', `--workload ${workload}`);
   expect(result).toMatchObject({ valid: true, tested: { leaderChanges: 0, trials: { begun: 3, failovers: 0 } } });
   const waits = trialsIn(history).flatMap((trial) => trial.waits);
   expect(waits.filter((wait) => wait.for === 'read-back' && wait.isMet)).toHaveLength(3);
