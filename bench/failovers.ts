@@ -1,13 +1,15 @@
 /**
- * `npm run bench failovers -- [--against FOLDER] [--target TARGET] [--minutes N]`: counts the failovers of a default campaign
- * with one real cluster at a time, and its share of time under load. It reads the files of each run, so that another built
+ * `npm run bench failovers -- [--against FOLDER] [--target TARGET] [--minutes N] [--jobs N]`: counts the failovers of a default campaign
+ * on real nodes, and its share of time under load. It reads the files of each run, so that another built
  * clone is measured in the same way.
  */
+
 import { closeSync, mkdtempSync, openSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { execa } from 'execa';
+import { stepsOf } from '../checkers/contents/transaction-writes.ts';
 import { underLoad } from '../checkers/nemesis.ts';
 import { nsToMs } from '../harness/core/time.ts';
 import type { Op } from '../histories/op.ts';
@@ -24,6 +26,7 @@ const { values } = parseArgs({
     against: { type: 'string' },
     target: { type: 'string', default: 'etcd' },
     minutes: { type: 'string', default: '3' },
+    jobs: { type: 'string', default: '1' },
     seed: { type: 'string', default: '1' },
   },
 });
@@ -36,9 +39,10 @@ async function measure(clone: string): Promise<string> {
   // A campaign removes its valid runs, but open files stay readable.
   const files = new Map<string, number>();
   const watch = setInterval(() => openNewFiles(store, files), 1_000);
-  const { target, minutes, seed } = values;
-  const flags = Object.entries({ target, minutes, seed, store, env: 'local', workload: 'register', jobs: '1' });
+  const { target, minutes, seed, jobs } = values;
+  const flags = Object.entries({ target, minutes, seed, store, env: 'local', jobs });
   const words = [join(clone, 'bin/harness.js'), 'campaign', ...flags.map(([name, value]) => `--${name}=${value}`)];
+  if (target === 'etcd') words.push('--workload=register');
   const { exitCode, durationMs } = await execa(process.execPath, words, { reject: false, stdio: ['ignore', 2, 2] });
   clearInterval(watch);
   const runs = [...files.keys()].filter((path) => path.endsWith(HISTORY));
@@ -51,7 +55,7 @@ async function measure(clone: string): Promise<string> {
   }
   rmSync(store, { recursive: true, force: true });
   const share = Math.round((100 * loadMs) / Math.max(durationMs, 60_000 * Number(minutes)));
-  return `${failovers} failovers in ${runs.length} runs, ${share} % of the time under load, exit code ${exitCode}`;
+  return `${failovers} failovers in ${runs.length} runs, ${share} % of the time under load, ${Math.round(durationMs / 1_000)} s, exit code ${exitCode}`;
 }
 
 function openNewFiles(store: string, files: Map<string, number>): void {
@@ -72,6 +76,10 @@ function linesOf<T>(file: number | undefined): readonly T[] {
   return lines.map((line): T => JSON.parse(line));
 }
 
+function isRead(op: Op): boolean {
+  return op.f === 'txn' ? stepsOf(op).every(([f]) => f === 'r') : ['read', 'poll'].includes(op.f);
+}
+
 /** Another node leads, and a write and a read succeed before the next one does. */
 function failoversIn(states: readonly State[], history: readonly Op[]): number {
   const elected = states.filter(
@@ -80,8 +88,7 @@ function failoversIn(states: readonly State[], history: readonly Op[]): number {
   const changes = elected.filter(({ node }, at) => at > 0 && elected[at - 1]?.node !== node);
   return changes.filter(({ time: fromNs }, at) => {
     const toNs = changes[at + 1]?.time ?? Number.POSITIVE_INFINITY;
-    return ['write', 'read'].every((f) =>
-      history.some((op) => op.f === f && op.type === 'ok' && op.time > fromNs && op.time < toNs),
-    );
+    const served = history.filter(({ type, time }) => type === 'ok' && time > fromNs && time < toNs);
+    return served.some(isRead) && !served.every(isRead);
   }).length;
 }

@@ -26,8 +26,8 @@ const IMPATIENT_SHARE = 1 / 6;
 /** No wait of a trial is shorter than this multiple of the longest failover so far. */
 const FAILOVER_MARGIN = 1.25;
 
-/** A system may fail over only if its leader falls silent, or only if its connections close. */
-type Outage = 'silence' | 'stop';
+/** A system may fail over only if its leader falls silent, or only if its connections close. Other faults need not cause one. */
+type Outage = 'silence' | 'stop' | 'other';
 
 export interface Round {
   readonly moves: readonly Move[];
@@ -250,7 +250,7 @@ function playWait(move: WaitMove, state: Waiting, view: Watched, isTrial: boolea
   );
   const isMet = wait.isMet({ progress, writes, leaders, members, successors, wantedMembers, faultMs });
   const ms = Math.round(progress.nowMs - waitingSinceMs);
-  const outage = isTrial && active.length > 0 ? outageIn(active) : undefined;
+  const outage = isTrial && active.length > 0 ? outageIn(active, memory) : undefined;
   const isPatient = !(outage && state.waitedInVain?.[outage]) || (progress.majorityServes === true && writes === 0);
   const shownMs = isTrial ? Math.min(progress.limitMs, Math.max(progress.failoverMs, state.failoverMs ?? 0)) : 0;
   const limitMs = Math.max(
@@ -271,7 +271,7 @@ function playWait(move: WaitMove, state: Waiting, view: Watched, isTrial: boolea
     at: state.at + 1,
     waitingSinceMs: undefined,
     ...(hasFailed && writes === 0 && { hasStalled: true }),
-    ...(hasFailed && outage && { waitedInVain: { ...state.waitedInVain, [outage]: true } }),
+    ...(hasFailed && outage && { waitedInVain: { ...state.waitedInVain, other: true as const, [outage]: true } }),
     ...(isMet && wait.text === NEW_LEADER && !progress.hasLeaders && { failoverMs: Math.max(ms, shownMs) }),
   };
   return {
@@ -281,8 +281,10 @@ function playWait(move: WaitMove, state: Waiting, view: Watched, isTrial: boolea
   };
 }
 
-const outageIn = (faults: readonly FaultOp[]): Outage =>
-  withRestart(faults.map(classOf)).includes(RESTART) ? 'stop' : 'silence';
+function outageIn(faults: readonly FaultOp[], { hit, formerLeader }: RoundMemory): Outage {
+  if (hit[0] !== formerLeader) return 'other';
+  return withRestart(faults.map(classOf)).includes(RESTART) ? 'stop' : 'silence';
+}
 
 function notAStep(op: FaultOp | undefined): never {
   throw new Error(`a scenario cannot go on from the decision ${JSON.stringify(op)}`);

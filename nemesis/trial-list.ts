@@ -1,5 +1,5 @@
 /** The steps of each trial. trials.ts adds the healing and the checks, and plays them. */
-import { READY } from '../histories/trials.ts';
+import { READ_BACK, READY, SERVICE } from '../histories/trials.ts';
 import { AT_WRITE } from './scenario-steps.ts';
 
 const FAILOVER = ['wait for new leader', 'wait for 10 writes'];
@@ -56,6 +56,8 @@ const OF_REPLICAS: Trials = {
       `kill:leader${AT_WRITE}`,
       'heal all',
       `wait for ${READY}`,
+      `wait for ${SERVICE}`,
+      `wait for ${READ_BACK}`,
       'wait for 30 writes',
       'wait 1',
       'disk:lose-unsynced+all',

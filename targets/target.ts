@@ -54,6 +54,8 @@ export interface Promises {
   readonly survivesPowerFailure?: boolean | undefined;
   /** A node whose sync fails tries again or stops, and loses nothing. With true, campaigns also draw `disk:fail-sync`. */
   readonly survivesFailedSync?: boolean | undefined;
+  /** Each node becomes ready again by itself. With false, trials do not wait for that. */
+  readonly nodesReturn?: boolean | undefined;
 }
 
 /** Returns the members of the cluster according to its latest leader, if the nodes report them. */

@@ -3,11 +3,9 @@
  * one that an overloaded machine may have made fail is repeated alone. The caller decides which runs may still begin.
  */
 
-import { StartFailure } from '../core/errors.ts';
 import { runKeepingEpisodes } from '../explain/episode-traffic.ts';
 import type { TestPlan } from '../plan/plan.ts';
-import { resolve } from '../plan/test.ts';
-import { failsAs, failuresByTime, failuresOf } from '../runner/failure.ts';
+import { failsAs, failuresOf } from '../runner/failure.ts';
 import { ImpossibleNemeses } from '../runner/impossible.ts';
 import { withAnyVictim } from '../runner/missed-leader.ts';
 import { type Runner, runnerApart } from '../runner/namespaced-run.ts';
@@ -18,11 +16,12 @@ import { trialsAndWarningsIn } from '../runner/trial-counts.ts';
 import type { Finished, Task } from '../search/engine.ts';
 import { discard, isCutShort, keepOrDrop } from '../search/kept-runs.ts';
 import { trialAlone } from '../search/real-runs.ts';
-import { itemsIn, outcomeWith, type RunOutcome, unjudgedOutcome } from '../search/run-pool.ts';
+import { itemsIn, outcomeWith, unjudgedOutcome } from '../search/run-pool.ts';
 import { type Seat, SideBySide } from '../search/side-by-side.ts';
 import { type Campaign, type DrawnRun, drawRun } from './campaign.ts';
+import { mayBeDisturbed } from './disturbed.ts';
 import { drawsVictims, type Entry } from './entry.ts';
-import { outcomeOf as kindOf, type RunRecord } from './record.ts';
+import type { RunRecord } from './record.ts';
 
 /** Most real runs wait most of the time. The load of the machine decides how many of these places are used. */
 const RUNS_PER_JOB = 8;
@@ -127,7 +126,7 @@ export class RealLane {
     seat.leave();
     const own = await alone;
     // Its failed trial is shorter than the whole run, so it comes first.
-    const trial = await this.#withTrialAlone(whole, runner);
+    const trial = await this.#withTrialAlone(whole, runner, { isNeeded: true });
     const again =
       trial !== whole || this.#signal.aborted || !this.#hasTimeFor(task)
         ? undefined
@@ -137,16 +136,25 @@ export class RealLane {
   }
 
   /** Repeats a failed trial in a new cluster. That run takes the place of the long one, if it has all its violations. */
-  async #withTrialAlone<T extends RealTask>(whole: Finished<T>, runner: Runner | undefined): Promise<Finished<T>> {
-    const { task, outcome } = whole;
+  async #withTrialAlone<T extends RealTask>(
+    whole: Finished<T>,
+    runner: Runner | undefined,
+    { isNeeded = false } = {},
+  ): Promise<Finished<T>> {
+    const { outcome } = whole;
+    const task = isNeeded ? this.#withTimeForOneTrial(whole.task) : whole.task;
     const { failedIn, begun = 0 } = outcome?.result?.tested?.trials ?? {};
-    if (outcome === undefined || failedIn === undefined || begun === 1 || this.#signal.aborted) return whole;
+    if (outcome === undefined || failedIn === undefined || (begun === 1 && !isNeeded) || this.#signal.aborted)
+      return whole;
     const plan = { ...task.plan, nemesis: trialAlone(task.plan, failedIn) };
     const failures = failuresOf(outcome.problems);
     const key = JSON.stringify([task.drawn.entry, failedIn, failures.map(({ shape }) => shape)]);
-    if (this.#confirmed.has(key) || !this.#hasTimeFor(task)) return whole;
+    if ((this.#confirmed.has(key) && !isNeeded) || !this.#hasTimeFor(task)) return whole;
     const leftMs = Math.min(MAX_TIMER_MS, Math.ceil((task.endsTrialsAt ?? Infinity) - Date.now()));
-    const alone = await this.#runOnce({ ...task, plan, signal: AbortSignal.timeout(leftMs) }, runner);
+    const alone = await this.#runOnce(
+      { ...task, plan, signal: isNeeded ? undefined : AbortSignal.timeout(leftMs) },
+      runner,
+    );
     const again = alone?.outcome;
     const isSame =
       alone !== undefined && again !== undefined && failures.every((failure) => failsAs(again.problems, failure));
@@ -161,6 +169,13 @@ export class RealLane {
       operations: outcome.operations + again.operations,
     };
     return { task: alone.task, outcome: { ...again, ...both }, cpuMs: 0 };
+  }
+
+  /** Without its repetition, the violation of a disturbed run would stay unknown. */
+  #withTimeForOneTrial<T extends RealTask>(task: T): T {
+    const { plan, endsTrialsAt } = task;
+    const neededMs = this.startMsOf(plan) + SHORTEST_REPETITION_MS + 1_500 * plan.recoverySeconds;
+    return { ...task, endsTrialsAt: endsTrialsAt && Math.max(endsTrialsAt, Date.now() + neededMs) };
   }
 
   #hasTimeFor({ plan, endsTrialsAt = Infinity }: RealTask): boolean {
@@ -193,27 +208,6 @@ export class RealLane {
     return { task: first.task, outcome: { ...outcome, valid, problems, checklist, ...result }, cpuMs: 0 };
   }
 }
-
-function mayBeDisturbed(
-  finished: Finished<RealTask>,
-  { hadCompany, overload }: Seat,
-  target: RunOptions['target'],
-): boolean {
-  if (finished.outcome === undefined) return hadCompany && finished.error instanceof StartFailure;
-  return (
-    overload !== undefined &&
-    ['invalid', 'unknown'].includes(kindOf(finished.outcome)) &&
-    !isTimeless(finished.outcome, finished.task.plan, target)
-  );
-}
-
-/** No delay excuses what these find. */
-const TIMELESS: readonly string[] = ['linearizable', 'isolation', 'terms', 'term-leaders'];
-
-/** A busy machine only pauses nodes. So in a run that may do that itself, a wrong answer needs no second run. */
-const isTimeless = ({ problems }: RunOutcome, plan: TestPlan, target: RunOptions['target']): boolean =>
-  TIMELESS.includes(failuresByTime(problems)[0]?.checker ?? '') &&
-  resolve(plan, target).nemeses.some(({ needs, trigger }) => needs.includes('pause') && trigger === undefined);
 
 interface RealRunOptions extends Pick<RunOptions, 'target'> {
   readonly watchedLogs?: readonly string[] | undefined;

@@ -408,6 +408,8 @@ export type DropReason = 'cut' | 'loss' | 'nobody';
 /** @internal Whether one node is ready, by itself. */
 export interface Readiness {
   readonly node: NodeId;
+  /** The name of its service, if the target has services. */
+  readonly service?: string | undefined;
   /** Why it fails the target's `ready`, and why its first port takes no connection. Undefined for what it passes. */
   readonly complaints: { readonly ready: string | undefined; readonly port: string | undefined };
   /** The time that the target gives it to start, if it states one. */

@@ -4,11 +4,11 @@ import { comparedIn, failedIn } from '../../histories/episodes.ts';
 import { type Fault, faultsIn } from '../../histories/faults.ts';
 import { isFinding } from '../../histories/finding.ts';
 import type { Op } from '../../histories/op.ts';
-import { classOf } from '../../nemesis/fault-class.ts';
+import { classOf, withRestart } from '../../nemesis/fault-class.ts';
 import type { Failure } from '../plan/reproduction/reproduction.ts';
 import { failuresByTime, findingOf, provenAtNs } from './failure.ts';
 import type { Verdicts } from './result.ts';
-import { blamedTrial, faultsOfTrial } from './trials/blame.ts';
+import { faultsOfTrial, suspectedTrials } from './trials/blame.ts';
 
 export interface Circumstances {
   /** The classes of the faults before the violation. */
@@ -33,12 +33,15 @@ export function circumstancesOf(checkers: Verdicts, history: readonly Op[]): Cir
   const endNs = provenAtNs(finding);
   const faults = faultsIn(history).filter(({ decidedNs }) => decidedNs <= endNs);
   const since = (ns: number): readonly string[] => classesOf(faults.filter(({ toNs }) => toNs >= ns));
-  const trial = blamedTrial(history, checkers);
+  const suspected = suspectedTrials(history, checkers).map((trial) => classesOf(faultsOfTrial(trial, faults)));
+  const shared = [...new Set(suspected.flat())].filter((one) =>
+    suspected.every((all) => withRestart(all).includes(one)),
+  );
   const [undecided] = Object.entries(checkers).find(([, one]) => one.valid === 'unknown' && !one.nothingToJudge) ?? [];
   const { decides, doubt = undecided && `the checker ${undecided} could not decide` } = comparedIn(history) ?? {};
   return {
     before: since(0),
-    near: trial ? classesOf(faultsOfTrial(trial, faults)) : since(times.length > 0 ? Math.min(...times) : 0),
+    near: suspected.length > 0 ? shared : since(times.length > 0 ? Math.min(...times) : 0),
     races: racesOf(failedIn(history) ?? [], history),
     hints: [],
     others,

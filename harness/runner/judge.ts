@@ -30,6 +30,7 @@ import type { Op } from '../../histories/op.ts';
 import { operationsOf } from '../../histories/operations.ts';
 import { withSharedValues } from '../../histories/values.ts';
 import { withSteps } from '../../nemesis/scenario.ts';
+import { TRIALS } from '../../nemesis/trials.ts';
 import type { Json } from '../core/json.ts';
 import { secondsToNs } from '../core/time.ts';
 import type { ClusterReport } from '../environments/environment.ts';
@@ -98,10 +99,13 @@ export async function judgeRun(
   const verdicts = wanted === undefined ? ofCheckers : withOptionalUnknowns(ofCheckers, wanted);
   const ops = Object.fromEntries(countsToJudge(history));
   const operations = history.filter(({ process, type }) => process !== 'nemesis' && type === 'invoke').length;
+  const isViolated = [...Object.values(ofCluster), ...verdicts.map(({ verdict }) => verdict)].some(
+    ({ valid }) => valid === false,
+  );
   const found = [
     ...ofHarness(breakdown?.verdicts ?? {}),
     ...withPromises(ofHarness(ofCluster), report).filter(
-      (one) => wanted !== undefined || !repeatsLiveness(one, verdicts),
+      (one) => !(isViolated && one.name === TRIALS) && (wanted !== undefined || !repeatsLiveness(one, verdicts)),
     ),
     ...withHints(verdicts, { test, history, report }),
     ...ofHarness(unansweredVerdicts(history)),

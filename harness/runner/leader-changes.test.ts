@@ -41,6 +41,7 @@ test.each([
   ['a successor that leads already, and raises its term', 'n1:1 n2:1 |n1 n2:2 . n1:- |', 1],
   ['a successor that leads already, and says nothing', 'n1:1 n2:1 |n1 . n1:- |', 1],
   ['a successor that names its shards', 'n1:a,b n2:c n3:d |n1 n2:a,c n3:b,d . n1:- |', 2],
+  ['a term of the whole cluster', 'n1:1 n2:- n3:1 |n1 n3:2 n2:2 . n1:- |', 1],
   ['a standby that forgets its promotion', 'n1:1 n2:- |n1 n2:1 . |n2 . n2:- |n1 n2:1', 2],
 ])('leader changes of %s', (_name, script, expected) => {
   expect(changesIn(script).count).toBe(expected);

@@ -46,6 +46,8 @@ export class LeaderChanges {
   #holders: readonly NodeId[] = [];
   /** Successors that were seen before the holder whose place they have taken has stepped down. */
   #early = 0;
+  /** Takeovers that only a new term or role has shown, by the former holder. Its return as a follower confirms one. */
+  readonly #unconfirmed = new Map<NodeId, Takeover>();
   #hasLeaders = false;
   #isServed = false;
 
@@ -63,7 +65,7 @@ export class LeaderChanges {
     if (op.process !== 'nemesis') return;
     const [wait, isFault] = [waitOf(op), faultEventOf(op)?.decision !== undefined];
     if (this.#isServed && (isFault || op.f === LOAD_OVER.f)) this.#settle();
-    if (isFault) this.#isServed = false;
+    if (isFault || wait?.isMet === false) this.#isServed = false;
     if (wait?.for === SERVICE) this.#isServed = wait.isMet && this.#timeline.active.length === 0;
     this.#timeline.record(op);
   }
@@ -98,6 +100,7 @@ export class LeaderChanges {
   }
 
   #seeFollower(node: NodeId): void {
+    this.#unconfirmed.delete(node);
     if (this.#early === 0 || !this.#holders.includes(node)) return;
     this.#early--;
     this.#holders = this.#holders.filter((one) => one !== node);
@@ -107,10 +110,21 @@ export class LeaderChanges {
   #seeHolder(node: NodeId, last: Report | undefined): void {
     if (!last?.primary || this.#holders.length === 1 || this.#outSinceNs(node) !== undefined) return;
     const former = this.#holders.find((one) => this.#outSinceNs(one) !== undefined);
-    if (former !== undefined) this.#add(node, former);
+    if (former !== undefined) this.#unconfirmed.set(former, this.#add(node, former));
+  }
+
+  /** The term was one of the whole cluster: it is a follower that has taken over. */
+  #withdrawUnconfirmed(): void {
+    for (const [former, takeover] of this.#unconfirmed) {
+      if (this.#outSinceNs(former) === undefined) continue;
+      this.takeovers.splice(this.takeovers.indexOf(takeover), 1);
+      this.#holders = [...this.#holders, former];
+    }
+    this.#unconfirmed.clear();
   }
 
   #seeSuccessor(node: NodeId): void {
+    if (!this.#unconfirmed.has(node)) this.#withdrawUnconfirmed();
     const holders = this.#holders;
     const former =
       holders.length === 1
@@ -136,14 +150,19 @@ export class LeaderChanges {
       const sinceNs = this.#outSinceNs(former, this.#timeline.faults.toReversed()) ?? timeNs;
       this.longestNs = Math.max(this.longestNs, timeNs - sinceNs);
     }
+    // One that leads on has got its shards back, or has kept others.
+    this.#holders = [...new Set([...this.#holders, ...leading.filter((node) => this.#unconfirmed.has(node))])];
+    this.#unconfirmed.clear();
     this.#early = 0;
   }
 
-  #add(node: NodeId, former: NodeId | undefined): void {
+  #add(node: NodeId, former: NodeId | undefined): Takeover {
     const timeNs = this.#watched.nowNs();
-    this.takeovers.push({ timeNs, node });
+    const takeover = { timeNs, node };
+    this.takeovers.push(takeover);
     this.#holders = this.#holders.filter((one) => one !== former);
     this.longestNs = Math.max(this.longestNs, timeNs - (this.#timeline.active.at(-1)?.decidedNs ?? timeNs));
+    return takeover;
   }
 
   #outSinceNs(node: NodeId, faults = this.#timeline.active): number | undefined {

@@ -309,8 +309,11 @@ export class LiveRun {
         majorityServes: obstacleToMajority(this.#test),
       });
       const { verdicts, warnings, untried } = this.#findings;
-      const { verdicts: ofReadiness, warning } = this.#checks?.readiness ?? {};
-      const [logs, loggedErrors] = [{ ...this.#logs.verdicts(), ...verdicts, ...ofReadiness }, this.#logs.errors()];
+      const warning = this.#checks?.readiness.warning;
+      const [logs, loggedErrors] = [
+        { ...this.#logs.verdicts(), ...verdicts, ...this.#checks?.verdicts },
+        this.#logs.errors(),
+      ];
       const notReached = [...(report.notReached ?? []), ...this.#watch.unprobed];
       return this.#parts.trusted({
         ...report,

@@ -106,8 +106,7 @@ export function testedBy(test: Test, history: readonly Op[], verdicts: Verdicts,
         aimsAtLeader(name) ||
         (!test.target.services?.some((one) => one.name === 'leader') && rolesIn(name).includes('leader')),
     );
-  const { trials, warnings: ofTrials } = trialCounts(history, verdicts, takeovers);
-  const warnings = { ...observed.warnings, ...ofTrials };
+  const trials = trialCounts(history, verdicts, takeovers);
   const isAlone = test.plan.defaultNodes === 1 && test.plan.nodes === 1;
   const changed = [
     ...(isAlone ? ['nodes' as const] : []),
@@ -136,7 +135,7 @@ export function testedBy(test: Test, history: readonly Op[], verdicts: Verdicts,
     ...(episodes && {
       episodes: failedIn(history) && !episodes.serial?.decides ? { ...episodes, hasBrokenRule: true } : episodes,
     }),
-    ...trialsAndWarningsIn([{ warnings }]),
+    ...trialsAndWarningsIn([observed]),
     ...(trials && { trials }),
     ...warningOf(served, trials),
     ...gentleFaultsOf(test.plan),

@@ -1,11 +1,10 @@
 /** Counts the trials of a run, and finds the one in which it failed. */
 
 import type { Op } from '../../histories/op.ts';
-import { failedCheckOf, trialAt, trialsIn } from '../../histories/trials.ts';
-import { duration } from '../core/wording.ts';
+import { trialAt, trialsIn } from '../../histories/trials.ts';
 import type { Takeover } from './leader-changes.ts';
 import type { Verdicts } from './result.ts';
-import { blamedTrial } from './trials/blame.ts';
+import { suspectedTrials } from './trials/blame.ts';
 
 /** What the nemesis `trials` has done. */
 export interface TrialCounts {
@@ -18,21 +17,17 @@ export interface TrialCounts {
   readonly failedIn?: string;
 }
 
-/** If a failed check has ended the load, but the run has no violation, there is a warning. */
-export function trialCounts(history: readonly Op[], verdicts: Verdicts, takeovers: readonly Takeover[] = []): Evidence {
+export function trialCounts(
+  history: readonly Op[],
+  verdicts: Verdicts,
+  takeovers: readonly Takeover[] = [],
+): TrialCounts | undefined {
   const trials = trialsIn(history);
-  const last = trials.at(-1);
-  if (last === undefined) return {};
-  const [failedIn, check] = [blamedTrial(history, verdicts)?.name, failedCheckOf(last)];
+  if (trials.length === 0) return undefined;
+  const failedIn = suspectedTrials(history, verdicts).at(-1)?.name;
   const failovers = new Set(takeovers.flatMap(({ timeNs }) => trialAt(trials, timeNs) ?? [])).size;
   const names = [...new Set(trials.map(({ name }) => name))];
-  const warning =
-    check &&
-    `The trials ended early, because ${last.name} waited ${duration(check.ms)} for ${check.for} in vain. If the system needs longer, raise --recovery.`;
-  return {
-    trials: { names, begun: trials.length, failovers, ...(failedIn && { failedIn }) },
-    ...(warning && failedIn === undefined && { warnings: { 'slow-recovery': warning } }),
-  };
+  return { names, begun: trials.length, failovers, ...(failedIn && { failedIn }) };
 }
 
 type Evidence = {

@@ -18,6 +18,8 @@ export interface Seat {
   hadCompany: boolean;
   /** Such as `timers were 400 ms late`, if that happened while it had company. */
   overload?: string;
+  /** The values of `performance.now()` at the end of each tick with an overload. */
+  overloadsMs?: readonly number[];
   leave(): void;
 }
 
@@ -70,7 +72,10 @@ export class SideBySide {
 
   #overloaded(how: string): void {
     if (this.#seats.size < 2) return;
-    for (const seat of this.#seats.keys()) seat.overload ??= how;
+    for (const seat of this.#seats.keys()) {
+      seat.overload ??= how;
+      seat.overloadsMs = [...(seat.overloadsMs ?? []), performance.now()];
+    }
     this.#limit = Math.min(this.#limit, Math.ceil(this.#seats.size / 2));
   }
 

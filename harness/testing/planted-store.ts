@@ -43,6 +43,7 @@ const server = createServer(async (request, response) => {
   if (!leads || !operation) return response.writeHead(307, { location: 'http://' + first + '/invoke' }).end();
   response.end(JSON.stringify(answer(operation)));
 });
+if (mistake === 'slow' && isRestart) await new Promise((resolve) => setTimeout(resolve, 8000));
 if (mistake === 'start' && isRestart && self === second) {
   console.error('Error: found a gap between logs');
   setInterval(() => console.log('still here'), 50);
@@ -60,7 +61,7 @@ const STATUS = 'status: { http: /status, role: body, primary: primary }';
 const COMMON = `
 name: planted
 sharesAddresses: true
-settings: { mistake: [none, restart, power, signal, takeover, start] }
+settings: { mistake: [none, restart, power, signal, takeover, start, slow] }
 workloads: [set, log, rw-register, list-append]
 wrapper: { request: POST /invoke }`;
 

@@ -101,7 +101,7 @@ export function readingsOfTransactions(history: readonly Op[]): Readings {
   const writes = new TransactionWrites();
   const catchUp = follow<TransactionOps>(history, (op) => writes.record(op));
   const hasAll = (value: Json): boolean =>
-    writes.readsOf({ f: 'txn', value }).every(([key, found]) => writes.misread(key, found) === undefined);
+    writes.readsOf({ f: 'txn', value }).every(([key, found]) => writes.misread(key, found)?.is !== 'lost');
   return () => {
     catchUp();
     const steps = writes.acknowledgedKeys.map((key) => ['r', key, null]);

@@ -141,7 +141,11 @@ function readinessOf(node: NodeId, service: Service, inquiry: Inquiry): Pick<Ser
         complaint(),
         endpoint && connectionProblem(endpoint, inquiry.timeoutMs),
       ]);
-      return { complaints: { ready, port: port && `${node} ${port}` }, withinSeconds: startsWithinSeconds };
+      return {
+        service: named?.name,
+        complaints: { ready, port: port && `${node} ${port}` },
+        withinSeconds: startsWithinSeconds,
+      };
     },
   };
 }
@@ -201,7 +205,7 @@ interface ServiceOptions extends MachineOptions {
   joining(members: readonly NodeId[]): Installation;
   /** Whether the node is ready, by itself. */
   isReady(): Promise<boolean>;
-  ask(): Promise<Pick<Readiness, 'complaints' | 'withinSeconds'>>;
+  ask(): Promise<Pick<Readiness, 'service' | 'complaints' | 'withinSeconds'>>;
   /** Prepares the node, which is down, for other processes. */
   renew(data: 'kept' | 'deleted'): Promise<void>;
   /** Starts a process. Its files are written before its first start. */

@@ -8,19 +8,22 @@ import { failuresByTime, findingOf, provenAtNs } from '../failure.ts';
 import type { Verdicts } from '../result.ts';
 
 /**
- * The trials before the first proof have passed their checks, and a failed check ends the load. If trials cannot read a
- * workload back, a loss that the final reads prove belongs to the first fault that the lost writes have met.
+ * The last of these is blamed. The trials before the first proof have passed their checks, and a failed check ends the load. If trials cannot read a
+ * workload back, the suspects of a loss are the faults that its first and its last write have met.
  */
-export function blamedTrial(history: readonly Op[], verdicts: Verdicts): RecordedTrial | undefined {
+export function suspectedTrials(history: readonly Op[], verdicts: Verdicts): readonly RecordedTrial[] {
   const [trials, [failure]] = [trialsIn(history), failuresByTime(verdicts)];
-  if (trials.length === 0 || failure === undefined) return undefined;
+  if (trials.length === 0 || failure === undefined) return [];
   const finding = findingOf(verdicts, failure);
   const provenNs = provenAtNs(finding);
   const isAtEnd = provenNs >= (history.find((op) => isHealing(op))?.time ?? Infinity);
-  const [lost] = isFinding(finding) && finding.affected?.how === 'lost' ? finding.affected.ids : [];
-  const sentNs = lost !== undefined && isAtEnd && !haveReadBack(trials) ? history[lost]?.time : undefined;
-  const met = faultsIn(history).find((fault) => sentNs !== undefined && !isProbe(fault) && fault.endingNs > sentNs);
-  return trialAt(trials, met?.decidedNs ?? provenNs);
+  const isUnplaced = isAtEnd && !haveReadBack(trials) && isFinding(finding) && finding.affected?.how === 'lost';
+  const lost = (isUnplaced && finding.affected?.ids) || [];
+  const faults = faultsIn(history).filter((fault) => !isProbe(fault));
+  const metNs = [...lost.slice(0, 1), ...lost.slice(-1)].flatMap(
+    (id) => faults.find(({ endingNs }) => endingNs > (history[id]?.time ?? Infinity))?.decidedNs ?? [],
+  );
+  return (metNs.length > 0 ? metNs : [provenNs]).flatMap((timeNs) => trialAt(trials, timeNs) ?? []);
 }
 
 const isProbe = ({ event }: Fault): boolean => event.nemesis === PROBE_FAULT;

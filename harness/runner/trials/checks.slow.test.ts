@@ -47,9 +47,24 @@ test.for(WORKLOADS)('a correct store passes the checks of the workload %s', inGa
   const { result, history } = await play('kill-then-power+isolate-leader+pause-leader', `--workload ${workload}`);
   expect(result).toMatchObject({ valid: true, tested: { leaderChanges: 0, trials: { begun: 3, failovers: 0 } } });
   const waits = trialsIn(history).flatMap((trial) => trial.waits);
-  expect(waits.filter((wait) => wait.for === 'read-back' && wait.isMet)).toHaveLength(3);
+  expect(waits.filter((wait) => wait.for === 'read-back' && wait.isMet)).toHaveLength(4);
   // It waits for a failover only once.
   expect(waits.filter((wait) => wait.for === 'new leader').map(({ ms }) => ms)).toEqual([6_000, 1_000]);
+});
+
+test.for([
+  ['kill-then-power', '--mistake restart'],
+  ['power-failure+stop-leader', '--mistake signal --read-back off'],
+] as const)('a loss at a restart in %s is no loss at a power failure', inGate(1), async ([trials, flags]) => {
+  const { result, history } = await play(trials, flags);
+  expect(result.tested?.trials?.failedIn).toBe(trials.split('+').at(-1));
+  expect(circumstancesOf(result.checkers, history).near).toEqual([RESTART]);
+  expect(result.checkers.trials).toBeUndefined();
+});
+
+test('a store that is too slow for a check is not valid, because the later trials are missing', async () => {
+  const { result } = await play('kill-all+isolate-leader', '--mistake slow');
+  expect(result).toMatchObject({ valid: 'unknown', checkers: { trials: { valid: 'unknown' } } });
 });
 
 test('roles mean the contacted service, and its coordinator has trials', async () => {
@@ -63,7 +78,7 @@ test('roles mean the contacted service, and its coordinator has trials', async (
 
 test('a real node that lives but never listens is quoted, and its trial is blamed', ONLY_IN_FULL_RUN, async () => {
   const file = `${PLANTED_NODES}\nready: { http: /status, within: 20 }`;
-  const { result } = await play('kill-all+kill-leader', '--mistake start --env local --fail-fast', file);
+  const { result } = await play('kill-all+kill-leader', '--mistake start --env local --fabric proxy --fail-fast', file);
   expect(result.checkers.readiness).toMatchObject({
     because: expect.stringContaining('Error: found a gap between logs'),
     finding: { kind: 'node-not-ready', nodes: ['n2'] },

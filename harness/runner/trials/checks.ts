@@ -1,15 +1,19 @@
 /** Carries out the checks at the end of each trial, while the nemesis waits for their results. */
+
+import { unknown } from '../../../checkers/unknown.ts';
 import { faultEventOf } from '../../../histories/faults.ts';
 import type { Op } from '../../../histories/op.ts';
-import { type Check, READY } from '../../../histories/trials.ts';
-import { isTrials } from '../../../nemesis/trials.ts';
+import { type Check, failedCheckOf, READY, trialsIn } from '../../../histories/trials.ts';
+import { isTrials, TRIALS } from '../../../nemesis/trials.ts';
 import type { CheckResult } from '../../../nemesis/waits.ts';
 import { msToNs, secondsToNs } from '../../core/time.ts';
+import { duration } from '../../core/wording.ts';
 import type { Cluster } from '../../environments/environment.ts';
 import type { Test } from '../../plan/test.ts';
 import { type Readings, readingsOfKeys } from '../../workloads/readings.ts';
 import { contactsOf } from '../contacts.ts';
 import type { Interpreter } from '../interpreter.ts';
+import type { Verdicts } from '../result.ts';
 import type { Patience } from './patience.ts';
 import { NodeReadiness } from './readiness.ts';
 import { reread } from './reread.ts';
@@ -53,6 +57,15 @@ export class TrialChecks {
     if (plan.readBack) this.#readings = readings?.(run.history) ?? (readsOf && readingsOfKeys(run.history, readsOf));
   }
 
+  /** A failed check has cost the later trials. judge.ts leaves that verdict out if the run has a violation. */
+  get verdicts(): Verdicts {
+    const last = trialsIn(this.#run.history).at(-1);
+    const check = last && failedCheckOf(last);
+    if (check === undefined) return this.readiness.verdicts;
+    const because = `The trials ended early, because ${last?.name} did not pass the check "${check.for}" within ${duration(check.ms)}. If the system needs longer, raise --recovery.`;
+    return { ...this.readiness.verdicts, [TRIALS]: unknown(because) };
+  }
+
   /** Call this for each event of the history. */
   record(op: Op): void {
     if (faultEventOf(op) !== undefined) this.#faultNs = op.time;
@@ -78,7 +91,8 @@ export class TrialChecks {
   }
 
   #ready(patience: Patience): Promise<CheckResult> | undefined {
-    if (this.#run.cluster.readiness === undefined) return undefined;
+    const { cluster, test } = this.#run;
+    if (cluster.readiness === undefined || test.target.promises?.nodesReturn === false) return undefined;
     if (this.#faultNs === undefined) return this.readiness.chooseQuestions(patience);
     if (this.#checkedNs === this.#faultNs) return undefined;
     this.#checkedNs = this.#faultNs;

@@ -16,7 +16,7 @@ async function check(before: string, failing: Failing, { withinSeconds = 0, late
   const readiness = new NodeReadiness({
     clock: Object({ now: () => nowNs }),
     report: () => Object(),
-    readiness: async () => ['n1', 'n2'].map(answerOf),
+    readiness: async () => [answerOf('n1'), answerOf('n2'), { ...answerOf('keeper'), service: 'keeper' }],
   });
   const patience = {
     limitNs: 10e9,

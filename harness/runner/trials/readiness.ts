@@ -3,7 +3,7 @@
  * loss only at the next fault.
  *
  * The `ready` of a target may describe the whole cluster, or only its first state. So a question counts only if each node
- * alone has passed it before the first fault, and blames a node only if another one still passes it.
+ * alone has passed it before the first fault, and blames a node only if another one of its service still passes it.
  */
 import type { Verdict } from '../../../checkers/checker.ts';
 import { unknown } from '../../../checkers/unknown.ts';
@@ -17,8 +17,10 @@ import type { Patience } from './patience.ts';
 
 export const [READINESS, NOT_READY] = ['readiness', 'node-not-ready'];
 
-const QUESTIONS = ['ready', 'port'] as const;
-type Question = (typeof QUESTIONS)[number];
+/** Each service has its own. */
+interface Question extends Pick<Readiness, 'service'> {
+  readonly about: keyof Readiness['complaints'];
+}
 
 const ASK_EVERY_MS = 100;
 /** A busy node may miss a question of the first round. */
@@ -27,7 +29,7 @@ const MAX_QUOTE_LENGTH = 300;
 
 export class NodeReadiness {
   readonly #cluster: Pick<Cluster, 'readiness' | 'clock' | 'report'>;
-  #questions: readonly Question[] | undefined;
+  #questions: readonly Question[] = [];
   #verdict: Verdict | undefined;
   /** Set if all nodes have failed a question. Then `liveness` decides. */
   warning: string | undefined;
@@ -42,19 +44,24 @@ export class NodeReadiness {
 
   /** Call this once, before the first fault. */
   async chooseQuestions({ sleep }: Patience): Promise<CheckResult> {
-    const passed = new Set<Question>();
-    for (let attempt = 0; attempt < FIRST_ATTEMPTS && passed.size < QUESTIONS.length; attempt++) {
-      if (attempt > 0) await sleep(ASK_EVERY_MS);
-      const all = (await this.#cluster.readiness?.()) ?? [];
-      if (all.length === 0) break;
-      for (const question of QUESTIONS) if (failing(all, question).length === 0) passed.add(question);
+    let all = (await this.#cluster.readiness?.()) ?? [];
+    const questions = [...new Set(all.map(({ service }) => service))].flatMap((service): Question[] => [
+      { service, about: 'ready' },
+      { service, about: 'port' },
+    ]);
+    let failed = questions;
+    for (let attempt = 1; ; attempt++) {
+      failed = failed.filter((question) => failing(all, question).length > 0);
+      if (failed.length === 0 || attempt === FIRST_ATTEMPTS) break;
+      await sleep(ASK_EVERY_MS);
+      all = (await this.#cluster.readiness?.()) ?? [];
     }
-    this.#questions = [...passed];
+    this.#questions = questions.filter((question) => !failed.includes(question));
     return 'skipped';
   }
 
   async check(healedNs: number, { limitNs, sleep, isOver, latenessMs }: Patience): Promise<CheckResult> {
-    const questions = this.#questions ?? [];
+    const questions = this.#questions;
     while (questions.length > 0 && (this.#verdict?.valid ?? true) === true) {
       const askedNs = this.#cluster.clock.now();
       const all = (await this.#cluster.readiness?.()) ?? [];
@@ -72,18 +79,18 @@ export class NodeReadiness {
   }
 
   #judge(all: readonly Readiness[], allowedMs: number, latenessMs: number): CheckResult {
-    const failed = (this.#questions ?? []).filter((question) => failing(all, question).length > 0);
-    const telling = failed.find((question) => failing(all, question).length < all.length);
-    const [question = 'ready'] = telling === undefined ? failed : [telling];
+    const failed = this.#questions.filter((question) => failing(all, question).length > 0);
+    const telling = failed.find((question) => failing(all, question).length < asked(all, question).length);
+    const [question = { about: 'ready' }] = telling === undefined ? failed : [telling];
     const unready = failing(all, question);
     const [{ node, complaints, error } = {}] = unready;
     const quote = error === undefined ? '' : ` It has printed: ${error.slice(0, MAX_QUOTE_LENGTH)}`;
-    const text = `Node ${node} runs, but is not ready ${duration(allowedMs)} after the faults were healed (${complaints?.[question]}).${quote}`;
+    const text = `Node ${node} runs, but is not ready ${duration(allowedMs)} after the faults were healed (${complaints?.[question.about]}).${quote}`;
     if (telling === undefined) {
-      this.warning = `No node is ready. ${text}`;
-      this.#questions = this.#questions?.filter((one) => !failed.includes(one));
-      if (this.#questions?.length === 0) this.#verdict = undefined;
-      return failed.includes('port') ? 'failed' : 'skipped';
+      this.warning = `No node${question.service ? ` of ${question.service}` : ''} is ready. ${text}`;
+      this.#questions = this.#questions.filter((one) => !failed.includes(one));
+      if (this.#questions.length === 0) this.#verdict = undefined;
+      return failed.some(({ about }) => about === 'port') ? 'failed' : 'skipped';
     }
     const parts = { nodes: unready.map((one) => one.node), timeNs: this.#cluster.clock.now(), facts: { error } };
     this.#verdict =
@@ -94,5 +101,8 @@ export class NodeReadiness {
   }
 }
 
+const asked = (all: readonly Readiness[], { service }: Question): readonly Readiness[] =>
+  all.filter((one) => one.service === service);
+
 const failing = (all: readonly Readiness[], question: Question): readonly Readiness[] =>
-  all.filter(({ complaints }) => complaints[question] !== undefined);
+  asked(all, question).filter(({ complaints }) => complaints[question.about] !== undefined);
