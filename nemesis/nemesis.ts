@@ -4,6 +4,7 @@
  * random stream to data. `invoke` draws no random numbers and keeps no state, so a recorded decision repeats the same
  * fault.
  */
+
 import type { Random } from '../harness/core/random.ts';
 import type { NamedService } from '../targets/named-service.ts';
 import type { NodeId, Zone } from '../targets/runtime.ts';
@@ -18,6 +19,7 @@ import type {
   NodeEvent,
 } from './faults.ts';
 import type { Roles } from './roles.ts';
+import type { Manner } from './scenario-steps.ts';
 import type { Steps } from './steps.ts';
 import type { Progress, Wait } from './waits.ts';
 
@@ -76,8 +78,8 @@ export interface Scenario {
   readonly waits?: readonly Wait[];
   /** @internal For a decision that is no fault, such as a wait: the events to record in its place. */
   notesOf?(op: FaultOp): readonly FaultOp[] | undefined;
-  /** @internal The node at whose next write this decision should be carried out, if it soon makes one. */
-  writerOf?(op: FaultOp): NodeId | undefined;
+  /** @internal The node that this decision hits, if its step has this manner. */
+  victimOf?(op: FaultOp, manner: Manner): NodeId | undefined;
   /** @internal For trials: the same nemesis without those that have such a step. Undefined if none is left. */
   without?(isImpossible: (step: Nemesis) => boolean): Nemesis | undefined;
 }

@@ -6,8 +6,9 @@ import { type NemesisFamilies, parseNemeses } from './index.ts';
 import type { Nemesis } from './nemesis.ts';
 import { parseWait, type Wait, waitMsOf } from './waits.ts';
 
-/** Follows a fault of a trial. */
-export const AT_WRITE = ' at a write';
+/** One may follow a fault of a trial: it waits for a write of its victim to a file, or many clients then write to that node. */
+export const [AT_WRITE, WITH_BURST] = [' at a write', ' with a burst'] as const;
+export type Manner = typeof AT_WRITE | typeof WITH_BURST;
 
 const MAX_STEPS = 50;
 /** Requests, and the faults that begin with one decision and last until the next. */
@@ -34,7 +35,7 @@ interface AnyMove {
 export interface FaultMove extends AnyMove {
   readonly phase: 'start' | 'stop' | 'request';
   readonly nemesis: Nemesis;
-  readonly isAtWrite?: boolean;
+  readonly manner?: Manner | undefined;
 }
 
 export interface WaitMove extends AnyMove {
@@ -67,9 +68,9 @@ export function movesOf(
         last.waitMs = (last.waitMs ?? 0) + waitMsOf(rest);
       } else if (word !== undefined) moves.push({ phase: 'wait', wait: parseWait(rest, isTrial), step, waitMs: 0 });
       else {
-        const isAtWrite = isTrial && text.endsWith(AT_WRITE);
-        const nemesis = faultOf(isAtWrite ? text.replace(AT_WRITE, '') : text.trim(), families, active);
-        const move: FaultMove = { nemesis, phase: nemesis.isRequest ? 'request' : 'start', step, waitMs: 0, isAtWrite };
+        const manner = [AT_WRITE, WITH_BURST].find((suffix) => isTrial && text.endsWith(suffix));
+        const nemesis = faultOf(text.replace(manner ?? '', '').trim(), families, active);
+        const move: FaultMove = { nemesis, phase: nemesis.isRequest ? 'request' : 'start', step, waitMs: 0, manner };
         moves.push(move);
         if (move.phase === 'start') active = [...active, move];
       }

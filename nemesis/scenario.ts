@@ -109,9 +109,9 @@ export function scenarioNemesis(
       waits: rounds.flatMap(({ moves }) => moves.flatMap((move) => (move.phase === 'wait' ? move.wait : []))),
       stepOf,
       notesOf: (op) => (op as Played).notes,
-      writerOf(op) {
+      victimOf(op, manner) {
         const { move, state } = op as Played;
-        return move?.phase === 'start' && move.isAtWrite ? state.memory.victim : undefined;
+        return move?.phase === 'start' && move.manner === manner ? state.memory.victim : undefined;
       },
       countRounds: () => roundCounter(roundOf),
     },

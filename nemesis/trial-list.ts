@@ -1,6 +1,6 @@
 /** The steps of each trial. trials.ts adds the healing and the checks, and plays them. */
 import { READ_BACK, READY, SERVICE } from '../histories/trials.ts';
-import { AT_WRITE } from './scenario-steps.ts';
+import { AT_WRITE, WITH_BURST } from './scenario-steps.ts';
 
 const FAILOVER = ['wait for new leader', 'wait for 10 writes'];
 
@@ -9,6 +9,8 @@ export interface Trial {
   readonly steps: readonly string[];
   /** It takes one node out, which has to count again afterwards. */
   readonly hasVictim?: true;
+  /** The same, but the probe comes before the checks, whose writes could repair the victim. */
+  readonly probesAtOnce?: true;
   /** Default: 3, so that a majority remains. */
   readonly fewestNodes?: number;
   /** Set where the draws of 0.4.0 differ, which its journals need. */
@@ -77,17 +79,16 @@ const OF_REPLICAS: Trials = {
     ...NOT_IN_OLD_DRAWS,
   },
   'snapshot-in-partition': {
-    summary: 'the successor of an isolated leader takes a snapshot',
-    steps: ['partition:leader', ...FAILOVER, 'operator:snapshot+leader', 'wait 0.2'],
-    hasVictim: true,
+    summary: 'an isolated leader gets many writes, and its successor takes a snapshot',
+    steps: [`partition:leader${WITH_BURST}`, ...FAILOVER, 'operator:snapshot+leader', 'wait 0.2'],
+    probesAtOnce: true,
     ...NOT_IN_OLD_DRAWS,
   },
   'transfer-in-partition': {
     summary: 'the leader is deposed while it hands over to an isolated follower, and is then asked to lead again',
     steps: [
       'partition:follower',
-      'wait for 10 writes within 2',
-      ...Array.from({ length: 3 }, () => ['operator:transfer+victim', 'wait 0.6']).flat(),
+      ...Array.from({ length: 6 }, () => ['operator:transfer+victim', 'wait 0.5']).flat(),
       'operator:transfer+victim',
       'partition:former-leader',
       'heal partition:follower',

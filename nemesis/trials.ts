@@ -134,7 +134,7 @@ function effectCounter(): RoundCounter {
 
 /** The first waits leave writes that the fault can lose, and let the status show the leader and its term. */
 function roundOf(name: string, trial: Trial | undefined, families: NemesisFamilies, probes: boolean): TrialRound {
-  const { steps = [], hasVictim, fewestNodes = 3 } = trial ?? {};
+  const { steps = [], hasVictim, probesAtOnce, fewestNodes = 3 } = trial ?? {};
   const parse = (texts: readonly string[]) => movesOf(texts, families, { isTrial: true });
   const [ready, readBack] = [`wait for ${READY}`, `wait for ${READ_BACK}`];
   const leavesFaults = parse([...steps, ready]).at(-1)?.phase === 'stop';
@@ -142,6 +142,7 @@ function roundOf(name: string, trial: Trial | undefined, families: NemesisFamili
     ...[ready, 'wait for 5 writes', 'wait 0.3'],
     ...steps,
     ...(leavesFaults ? ['heal all'] : []),
+    ...(probes && probesAtOnce ? PROBE : []),
     ...[ready, `wait for ${SERVICE}`, readBack],
     ...(probes && hasVictim ? [...PROBE, readBack] : []),
   ];

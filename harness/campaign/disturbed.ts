@@ -8,7 +8,7 @@ import { type Seat, TICK_MS } from '../search/side-by-side.ts';
 import { outcomeOf } from './record.ts';
 
 /** No delay excuses what these checkers find. */
-const TIMELESS: readonly string[] = ['linearizable', 'isolation', 'terms', 'term-leaders'];
+const TIMELESS: readonly string[] = ['linearizable', 'isolation', 'terms', 'term-leaders', 'nodes'];
 /** The others give the cluster its time for recovery, of which an overload may take this share. */
 const HARMLESS_SHARE = 1 / 6;
 

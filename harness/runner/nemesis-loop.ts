@@ -11,6 +11,7 @@ import { type Faults, type NodeEvent, offered } from '../../nemesis/faults.ts';
 import type { ClusterView, FaultOp, FaultOutcome, Nemesis, NodeTask, RoundCounter } from '../../nemesis/nemesis.ts';
 import { isProbeStep } from '../../nemesis/probe.ts';
 import { withSteps } from '../../nemesis/scenario.ts';
+import { AT_WRITE, WITH_BURST } from '../../nemesis/scenario-steps.ts';
 import {
   type FaultSchedule,
   RandomFaultSchedule,
@@ -26,6 +27,9 @@ import type { Cluster } from '../environments/environment.ts';
 import type { Interpreter, Recorder } from './interpreter.ts';
 import type { ClusterProgress } from './progress.ts';
 import { TriggeredFaults } from './triggered-faults.ts';
+
+/** More writes than a successor commits during a trial, so that the log of the deposed leader is the longer one. */
+const BURST = { writes: 200, atOnce: 10 };
 
 interface NemesisLoopOptions extends RandomScheduleOptions {
   readonly cluster: Cluster;
@@ -212,13 +216,23 @@ export class NemesisLoop {
     this.#unhealed?.set(nemesis.name, nemesis);
     if (this.#injectsAtEvent(nemesis, op, { missed })) return;
     // The reproduction of a simulated run could not repeat this instant.
-    const writer = isRealTime ? nemesis.scenario?.writerOf?.(op) : undefined;
+    const writer = isRealTime ? nemesis.scenario?.victimOf?.(op, AT_WRITE) : undefined;
     if (writer !== undefined) await this.#triggered.nextWrite(writer);
     this.#recordDecision(nemesis, op);
     const outcome = await nemesis.invoke(this.#faultsFor(nemesis, op), op);
     this.#recordOutcome(nemesis, op, outcome);
+    const flooded = nemesis.scenario?.victimOf?.(op, WITH_BURST);
+    if (flooded !== undefined) this.#burst(flooded, BURST.writes);
     // A given schedule has the reactions among its faults.
     if (schedule === undefined) this.#reactorOf(nemesis)?.(op);
+  }
+
+  /** In parts, so that the first writes arrive before the node notices its fault. */
+  #burst(node: NodeId, writes: number): void {
+    const { cluster, visit } = this.#options;
+    if (writes <= 0 || this.#stopped || visit === undefined) return;
+    for (let sent = 0; sent < BURST.atOnce; sent++) void visit(node, 'write');
+    cluster.clock.at(cluster.clock.now() + msToNs(1), () => this.#burst(node, writes - BURST.atOnce));
   }
 
   /** Returns false if the decision is a fault. */
