@@ -9,7 +9,9 @@ import { decodeHistory } from '../../histories/codecs/index.ts';
 import type { Operation } from '../../histories/op.ts';
 import { operationsOf } from '../../histories/operations.ts';
 import { type HardModel, type HardShape, hardHistory, NothingToCorrupt } from '../histories/index.ts';
-import { encodeForPeer } from '../peers/history-file.ts';
+import { ownHistory } from '../own-models/history.ts';
+import { OBJECTS } from '../own-models/objects.ts';
+import { encodeForPeer, encodeOwn } from '../peers/history-file.ts';
 import { type Answer, checkerFor } from './ours.ts';
 import type { Outcome, Task } from './task.ts';
 
@@ -22,15 +24,19 @@ for (const task of tasks) console.log(JSON.stringify(await measure(task)));
 async function measure(task: Task): Promise<Outcome> {
   const histories = load(task);
   const [{ operations, seed }] = histories;
-  if (task.peerFile !== undefined) writeFileSync(task.peerFile, encodeForPeer(task.model, operations));
+  const own = task.source.kind === 'own' && OBJECTS[task.source.object];
+  if (task.peerFile !== undefined)
+    writeFileSync(task.peerFile, own ? encodeOwn(own.fs, operations) : encodeForPeer(task.model, operations));
   const loadedBytes = process.memoryUsage.rss();
   const check = checkerFor(task);
   const { warmUpMs, runs, minMs, maxMs } = task.repetition;
   const times: number[] = [];
   let answer: Answer;
   let firstMs = Number.NaN;
+  let cpuBefore = process.cpuUsage();
   for (let total = 0, warmedMs = 0, i = 0; ; i++) {
     const history = histories[i % histories.length] ?? histories[0];
+    if (times.length === 0) cpuBefore = process.cpuUsage();
     const startedAt = performance.now();
     answer = await check(history.operations);
     const elapsedMs = performance.now() - startedAt;
@@ -42,7 +48,13 @@ async function measure(task: Task): Promise<Outcome> {
     total += elapsedMs;
     if (total >= maxMs || (times.length >= runs && total >= minMs)) break;
   }
+  const { user, system } = process.cpuUsage(cpuBefore);
+  const peakBytes = process.resourceUsage().maxRSS * 1024;
+  const endedAt = performance.now();
+  const explained = own && answer.valid === false && (await checkerFor(task, true)(operations));
   return {
+    ...(explained && { explainedMs: performance.now() - endedAt }),
+    cpuMs: (user + system) / 1_000 / times.length,
     name: task.name,
     operations: operations.length,
     ...answer,
@@ -51,7 +63,7 @@ async function measure(task: Task): Promise<Outcome> {
     runs: times.length,
     emptyBytes,
     loadedBytes,
-    peakBytes: process.resourceUsage().maxRSS * 1024,
+    peakBytes,
     ...(seed === undefined ? {} : { seed }),
   };
 }
@@ -64,6 +76,7 @@ interface Loaded {
 
 /** Returns the histories of a task, which are checked in turn. */
 function load({ source }: Task): readonly [Loaded, ...Loaded[]] {
+  if (source.kind === 'own') return [{ operations: ownHistory(source) }];
   if (source.kind === 'file')
     return [{ operations: operationsOf(decodeHistory(readFileSync(source.path, 'utf8'), source.path).history) }];
   const { model, shape, copies = 1 } = source;

@@ -2,6 +2,7 @@
 import { checkLinearizable } from '../../checkers/linearizable/index.ts';
 import { type AnyModel, modelFor } from '../../checkers/models/index.ts';
 import type { Operation } from '../../histories/op.ts';
+import { ownModel } from '../own-models/objects.ts';
 import type { Task } from './task.ts';
 import { kvMap } from './whole-map.ts';
 
@@ -12,16 +13,20 @@ export interface Answer {
   readonly configurations: number;
 }
 
-type CheckerOptions = Pick<Task, 'model' | 'algorithm' | 'timeLimitMs' | 'memoryLimitBytes'>;
+type CheckerOptions = Pick<Task, 'source' | 'model' | 'algorithm' | 'timeLimitMs' | 'memoryLimitBytes'>;
 
 /**
- * Returns the function to measure. It starts from paired operations, so reading a file is not included. It does not
- * explain invalid verdicts, because the peer does not do so either.
+ * Returns the function to measure. It starts from paired operations, so reading a file is not included. By default it
+ * does not explain invalid verdicts, because the peer does not do so either.
  */
-export function checkerFor({ model: name, algorithm, timeLimitMs, memoryLimitBytes }: CheckerOptions) {
-  const options = { algorithm, timeLimitMs, memoryLimitBytes, explain: false };
+export function checkerFor(
+  { source, model: name, algorithm, timeLimitMs, memoryLimitBytes }: CheckerOptions,
+  explain = false,
+) {
+  const options = { algorithm, timeLimitMs, memoryLimitBytes, explain };
   // The type has no vocabulary, as in `modelFor`, because the model is chosen by name at run time.
-  const model = name === kvMap.name ? (kvMap as unknown as AnyModel) : modelFor(name);
+  const own = source.kind === 'own' ? ownModel(source.object) : name === kvMap.name && kvMap;
+  const model = own ? (own as unknown as AnyModel) : modelFor(name);
   return async (operations: readonly Operation[]): Promise<Answer> => {
     const result = await checkLinearizable(operations, model, options);
     const because = result.valid === true ? '' : result.because;

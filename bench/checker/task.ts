@@ -2,6 +2,7 @@
  * The tasks and results of the measuring process. They are plain data, because they are sent between processes as JSON.
  */
 import type { HardModel, HardShape } from '../histories/index.ts';
+import type { OwnHistory } from '../own-models/history.ts';
 
 export type Source =
   | {
@@ -14,6 +15,8 @@ export type Source =
        */
       readonly copies?: number;
     }
+  /** With the model of its object, which has no hints. */
+  | ({ readonly kind: 'own' } & OwnHistory)
   /** A file in any format that the harness reads. */
   | { readonly kind: 'file'; readonly path: string };
 
@@ -50,6 +53,10 @@ export interface Outcome {
   readonly algorithm: string;
   readonly configurations: number;
   readonly medianMs: number;
+  /** Mean processor time, with the threads of the compiler and the garbage collector. */
+  readonly cpuMs: number;
+  /** For an illegal history of an own model: the time of one more check that also explains the violation. */
+  readonly explainedMs?: number;
   /** Time of the first run, without warm-up. */
   readonly firstMs: number;
   readonly runs: number;

@@ -9,6 +9,7 @@ import { Buffer } from 'node:buffer';
 import { UserError } from '../../harness/core/errors.ts';
 import type { Operation } from '../../histories/op.ts';
 import type { KvOps, QueueOps, RegisterOps, StackOps } from '../../histories/vocabularies.ts';
+import type { OwnOps } from '../own-models/objects.ts';
 
 const MAGIC = 0x54534948;
 const HEADER_WORDS = 3;
@@ -63,6 +64,16 @@ export function encodeForPeer(model: string, operations: readonly Operation[]): 
     default:
       throw new UserError(`the peer does not support model ${model}; supported: ${Object.keys(peerModels).join(', ')}`);
   }
+}
+
+/** For the models of bench/own-models, whose first function is the read. */
+export function encodeOwn(fs: readonly string[], operations: readonly Operation[]): Uint8Array {
+  return encode(operations as readonly Operation<OwnOps>[], [], (operation) => {
+    const { key, a, b } = operation.input;
+    const f = fs.indexOf(operation.f);
+    if (operation.outcome === 'ok') return [key, f, a, b, operation.output];
+    return f === 0 ? undefined : [key, f, a, b, 0];
+  });
 }
 
 function encodeRegister(operations: readonly Operation<RegisterOps>[]): Uint8Array {

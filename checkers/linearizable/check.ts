@@ -10,26 +10,27 @@ import type { Finding } from '../../histories/finding.ts';
 import type { Op, Operation, Vocabulary } from '../../histories/op.ts';
 import { operationsOf } from '../../histories/operations.ts';
 import type { SetOps } from '../../histories/vocabularies.ts';
-import { isBuiltIn } from '../models/index.ts';
+import { hasHints, isBuiltIn } from '../models/index.ts';
 import type { Model } from '../models/model.ts';
 import { set } from '../models/sets.ts';
 import { algorithmsOf } from './algorithms/index.ts';
 import { setTurns } from './algorithms/set-turns.ts';
 import { ALL_RULES, type Core, type CoreSearch, type HashSeeds, type SearchName } from './core.ts';
 import type { Explanation, Part, Witness } from './explanation.ts';
+import { ModelGuard } from './guards/index.ts';
 import { HistoryParts } from './history-parts.ts';
 import { violationOf } from './kinds/index.ts';
 import { type Interrupter, Limits } from './limits.ts';
+import { modelError } from './model-error.ts';
 import { earliestViolation } from './other-keys.ts';
 import { PartChecker, type PartCheckerOptions } from './part.ts';
 import { partKeys } from './part-keys.ts';
 import { type ProvedElements, proveElements } from './set-elements.ts';
-import { modelError } from './states.ts';
 import { survey, UNSURVEYED } from './survey.ts';
 
 export interface CheckOptions {
   readonly core: Core;
-  /** Default: `auto`, which tries the polynomial algorithms of the model and then the just-in-time search. */
+  /** Default: `auto`, which tries the polynomial algorithms of the model and then searches. */
   readonly algorithm?: string | undefined;
   readonly signal?: AbortSignal | undefined;
   readonly timeLimitMs?: number | undefined;
@@ -76,7 +77,7 @@ export interface WorkerPool {
 }
 
 export interface CheckReport {
-  /** What decided the history: `jit`, `wgl`, or the name of an algorithm. Several names are joined by `+`. */
+  /** What decided the history: `jit`, `wgl`, `lazy`, or the name of an algorithm. Several names are joined by `+`. */
   readonly algorithm: string;
   readonly operations: number;
   readonly parts: number;
@@ -127,7 +128,28 @@ export const DEFAULT_SEEDS: HashSeeds = [
   { seed: 2, fingerprintBits: 64 },
 ];
 
-export const SEARCHES: readonly SearchName[] = ['jit', 'wgl'];
+export const SEARCHES: readonly SearchName[] = ['jit', 'wgl', 'lazy'];
+
+/** The hints of the built-in models are made for `jit`. For other models, no search is always the best. */
+function searchesOf<V extends Vocabulary, S>(model: Model<V, S>, algorithm: string): readonly SearchName[] {
+  if (algorithm !== 'auto') return SEARCHES.filter((name) => name === algorithm);
+  if (isBuiltIn(model)) return ['jit'];
+  return hasHints(model) ? ['jit', 'lazy', 'wgl'] : ['lazy', 'wgl', 'jit'];
+}
+
+const USEFUL_HINTS = [
+  ['partition', 'objects that are independent'],
+  ['readonly', 'operations that never change the state'],
+  ['overwrites', 'operations that replace the whole state'],
+  ['reach', 'operations that can no longer become legal'],
+] as const;
+
+/** A further sentence for a search that has reached a limit. */
+function hintAdvice<V extends Vocabulary, S>(model: Model<V, S>): string {
+  const missing = USEFUL_HINTS.filter(([hint]) => model[hint] === undefined).map(([hint, use]) => `${hint} for ${use}`);
+  if (isBuiltIn(model) || missing.length === 0) return '';
+  return `. Hints in model ${model.name} can shorten the search: ${missing.join(', ')}`;
+}
 
 export function checkOperations<V extends Vocabulary, S>(
   operations: readonly Operation<V>[],
@@ -197,13 +219,15 @@ async function checkWith<V extends Vocabulary, S>(
 
   const builder = builderOf(proved?.count ?? parts.length);
   if (proved !== undefined) builder.addProved(proved);
-  const search = SEARCHES.find((name) => name === algorithm) ?? (algorithm === 'auto' ? 'jit' : undefined);
+  const searches = searchesOf(model, algorithm);
+  const [search] = searches;
   const checkerOptions: PartCheckerOptions<V, S> = {
     model,
     core,
     algorithms:
       algorithm === 'auto' ? algorithmsOf(model) : algorithmsOf(model).filter(({ name }) => algorithm === name),
-    search,
+    searches,
+    guard: isBuiltIn(model) ? undefined : new ModelGuard(model, operations),
     rules: options.rules ?? ALL_RULES,
     seeds: options.seeds ?? DEFAULT_SEEDS,
     limits,
@@ -243,6 +267,7 @@ async function checkWith<V extends Vocabulary, S>(
         const open = { parts: openParts(nextRound, later, i + 1), count: builder.openParts - 1, total: parts.length };
         return builder.illegal(answer.by, await earliestViolation({ part: checker.part, why }, open, checkerOptions));
       }
+      if ('isMistake' in answer && answer.isMistake) return builder.unknown(answer.reason);
       if (answer.answer === 'out-of-budget') nextRound.push(checker);
       else if (answer.answer === 'gave-up') builder.addUndecided(checker, answer.reason);
       else builder.addLegal(checker.part, answer.by, answer.ids);
@@ -253,7 +278,7 @@ async function checkWith<V extends Vocabulary, S>(
     if (undecided.length === 0) break;
   }
   for (const checker of undecided) builder.addUndecided(checker, `not decided after ${maxRounds} rounds`);
-  return builder.build();
+  return builder.build(signal?.aborted ? undefined : () => hintAdvice(model));
 }
 
 /** A generator, because the operations of a part may be made only when it is asked for. */
@@ -393,12 +418,12 @@ class ResultBuilder {
     return { valid: 'unknown', because: sentence(because), progress: this.#undecided, ...this.#report() };
   }
 
-  build(): LinearizabilityResult {
+  build(advice = (): string => ''): LinearizabilityResult {
     const [first] = this.#undecided;
     if (first === undefined) return this.#valid();
     const placed = first.placed === undefined ? '' : ` with ${first.placed} of ${first.operations} operations placed`;
     const rest = this.#parts > 1 ? `; ${this.#undecided.length} of ${this.#parts} keys are undecided` : '';
-    return this.unknown(`${first.reason}${placed}${rest}`);
+    return this.unknown(`${first.reason}${placed}${rest}${first.placed === undefined ? '' : advice()}`);
   }
 
   #valid(): LinearizabilityResult {

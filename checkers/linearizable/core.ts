@@ -48,6 +48,7 @@ interface CoreExports {
   statesAt(): number;
   statesLength(): number;
   configurations(): number;
+  workDone(): number;
 }
 
 /** An instance with more memory than this is not reused, because the memory of WebAssembly never shrinks. */
@@ -98,8 +99,8 @@ export interface CoreHistory {
   readonly ties?: Int32Array | undefined;
 }
 
-export type SearchName = 'wgl' | 'jit';
-const SEARCHES: { readonly [name in SearchName]: number } = { wgl: 0, jit: 1 };
+export type SearchName = 'wgl' | 'jit' | 'lazy';
+const SEARCHES: { readonly [name in SearchName]: number } = { wgl: 0, jit: 1, lazy: 2 };
 
 /** The rules of the just-in-time search, as bits. core/jit.ts describes them. */
 export const RULES = {
@@ -147,20 +148,30 @@ export interface Furthest {
  */
 export type Transition = (state: number, operationClass: number) => number;
 
+/** In the unit of core/transitions.ts. */
+const WORK_PER_CONFIGURATION = 6;
+
 /** One instance of the core. It searches one part after the other. */
 export class CoreSearch {
   /**
    * Arrays for the check that uses this instance. They are released when a part is decided, and before the next check.
    */
   readonly arrays = new ArrayBlock();
+  readonly #module: WasmModule;
   readonly #core: CoreExports;
   #history: CoreHistory | undefined;
   #transition: Transition = () => -1;
   #memoryBytes = 0;
 
   constructor(module: WasmModule) {
+    this.#module = module;
     const transition: Transition = (state, operationClass) => this.#transition(state, operationClass);
     this.#core = new WebAssembly.Instance(module, { host: { transition } }).exports as CoreExports;
+  }
+
+  /** A new instance, for a search that takes turns with this one. */
+  another(): CoreSearch {
+    return new CoreSearch(this.#module);
   }
 
   /** The size after the last call, because asking for the current size is slow. */
@@ -210,9 +221,19 @@ export class CoreSearch {
     return this.#core.configurations();
   }
 
+  /** An estimate of the time since `prepare`, which is the same on every machine. */
+  get work(): number {
+    return this.#core.workDone() + WORK_PER_CONFIGURATION * this.configurations;
+  }
+
   /** The operations placed so far, in order. This is a linearization if the status is `ok`. */
   placed(): Int32Array {
     return this.#order(this.#core.trailAt(), this.#core.trailLength());
+  }
+
+  /** The number of the latest event that has blocked the search. */
+  get furthestEntry(): number {
+    return this.#core.furthestEntry();
   }
 
   /** Undefined if every operation could be placed so far. */

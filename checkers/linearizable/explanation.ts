@@ -72,10 +72,13 @@ export async function explainSearch<V extends Vocabulary, S>(
   const shownOperations = core.operations.map((i) => at(operations, i));
   const headline = describeBlocked(blocked, key, model, clockOf(shownOperations));
   const reached = describeStates(states, progress.prefix.length, rejected.length - 1, space);
+  const refusal = space.describeRefusal(progress.state, blocked);
+  const where = states.length > 1 ? ` at ${space.describe(progress.state)}` : '';
+  const details = refusal === undefined ? [reached] : [`The model refuses it${where}: ${refusal}.`, reached];
   return {
     headline,
-    details: [reached],
-    because: `${headline} ${reached}`,
+    details,
+    because: [headline, ...details].join(' '),
     witness: {
       ...(key === undefined || key === '' ? {} : { key }),
       blocked: blocked.id,
@@ -167,7 +170,8 @@ function rejectedOperations<V extends Vocabulary, S>(
     if (placed.has(i) || operation.call > blocked.return) continue;
     const next = space.step(progress.state, space.classOf(operation));
     let why = `changes the state to ${next < 0 ? '' : space.describe(next)}, where operation ${blocked.id} is illegal too`;
-    if (next < 0) why = `is illegal while the state is ${here}`;
+    const refusal = space.describeRefusal(progress.state, operation);
+    if (next < 0) why = `is illegal while the state is ${here}${refusal === undefined ? '' : `: ${refusal}`}`;
     else if (next === progress.state) why = `changes nothing while the state is ${here}`;
     rejected.push({ operation: witnessOperationOf(operation, model), why });
   }

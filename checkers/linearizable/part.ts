@@ -5,7 +5,7 @@
  */
 import type { Operation, Vocabulary } from '../../histories/op.ts';
 import type { Model } from '../models/model.ts';
-import { intAt } from '../out-of-range.ts';
+import { intAt, outOfRange } from '../out-of-range.ts';
 import { type Algorithm, type Decision, undecided } from './algorithms/algorithm.ts';
 import {
   type CoreProgress,
@@ -17,95 +17,44 @@ import {
   type Transition,
 } from './core.ts';
 import { type Explanation, explainRefutation, explainSearch, type Part } from './explanation.ts';
+import type { ModelGuard } from './guards/index.ts';
+import { withTwinsApart } from './guards/twins.ts';
 import { Limits, ModelCallTimeout } from './limits.ts';
-import { replay } from './replay.ts';
+import { ModelError, ModelMistake, modelError, StatesExhausted } from './model-error.ts';
+import { IllegalStep, ReplayError, replay } from './replay.ts';
 import { CheckerScratch } from './scratch.ts';
-import { ModelError, StateSpace, StatesExhausted } from './states.ts';
+import { StateSpace } from './states.ts';
 import { inRecordedOrder, respectsTies } from './timeline.ts';
+import { type SearchOptions, searchInTurns } from './turns.ts';
 import { type Variant, variantsOf } from './variants.ts';
 
 type SearchAnswer =
-  /** The ids of the operations in a legal order. */
-  | { readonly answer: 'legal'; readonly ids: readonly number[] }
+  /** The positions in the part of the operations in a legal order. */
+  | { readonly answer: 'legal'; readonly by: SearchName; readonly order: Int32Array }
   /** Here and below, an operation is its position in the variant, and a state is its number. */
-  | { readonly answer: 'illegal'; readonly progress: CoreProgress }
+  | { readonly answer: 'illegal'; readonly by: SearchName; readonly progress: CoreProgress }
   /** The budget is used up. The search can be repeated with a larger one. */
   | { readonly answer: 'out-of-budget'; readonly furthest: Furthest | undefined }
   | { readonly answer: 'gave-up'; readonly reason: string; readonly furthest: Furthest | undefined };
 
-interface SearchOptions {
-  readonly search: SearchName;
-  readonly rules: number;
-  readonly initial: number;
-  readonly transition: Transition;
-  readonly limits: Limits;
-  readonly memoryLimitBytes: number;
-  /** The number of configurations to visit before the search answers `out-of-budget`. */
-  readonly budget: number;
-  readonly seeds: HashSeeds;
-  readonly onConfigurations: (explored: number) => void;
-}
-
-/**
- * One step of `wgl` looks at one entry of the history. One step of `jit` visits a configuration with all its
- * candidates.
- */
-const STEPS_PER_SLICE: { readonly [name in SearchName]: number } = { wgl: 200_000, jit: 20_000 };
-
-interface SearchInput<V extends Vocabulary, S> {
-  readonly part: Part<V>;
-  readonly variant: Variant;
-  readonly model: Model<V, S>;
-  readonly core: CoreSearch;
-  readonly scratch: CheckerScratch;
-}
-
-async function searchVariant<V extends Vocabulary, S>(
-  { part, variant, model, core, scratch }: SearchInput<V, S>,
-  options: SearchOptions,
-): Promise<SearchAnswer> {
-  if (!core.prepare(options.search, variant.history, options.transition, options.memoryLimitBytes))
-    return outOfMemory(options, undefined);
-  core.start(options.initial, options.rules & ~variant.rulesOff, options.seeds);
-  const end = await runToEnd(core, options);
-  options.onConfigurations(core.configurations);
+async function searchVariant(core: CoreSearch, variant: Variant, options: SearchOptions): Promise<SearchAnswer> {
+  const rules = options.rules & ~variant.rulesOff;
+  const { end, by } = await searchInTurns(core, variant.history, { ...options, rules });
+  if (by === undefined) return outOfMemory(options, undefined);
   if (end === 'ok') {
-    const order = core.placed();
+    const order = by.core.placed();
     for (let i = 0; i < order.length; i++) order[i] = intAt(variant.positions, intAt(order, i));
-    return { answer: 'legal', ids: options.limits.callModel(() => replay(part.operations, order, model, scratch)) };
+    return { answer: 'legal', by: by.search, order };
   }
   if (end === 'refuted') {
-    const progress = core.progress();
+    const progress = by.core.progress();
     if (progress === undefined) throw new Error('the search refuted a history although no return blocked it');
-    return { answer: 'illegal', progress };
+    return { answer: 'illegal', by: by.search, progress };
   }
-  const furthest = core.furthest();
+  const furthest = by.core.furthest();
   if (end === 'out-of-budget') return { answer: 'out-of-budget', furthest };
   if (end === 'out-of-memory') return outOfMemory(options, furthest);
   return { answer: 'gave-up', reason: end.reason, furthest };
-}
-
-type End = 'ok' | 'refuted' | 'out-of-budget' | 'out-of-memory' | { readonly reason: string };
-
-async function runToEnd(core: CoreSearch, options: SearchOptions): Promise<End> {
-  const steps = Math.min(STEPS_PER_SLICE[options.search], options.budget);
-  for (;;) {
-    const status = options.limits.callModel(() => runSlice(core, steps));
-    if (status !== 'continue') return status;
-    const reason = options.limits.stopReason();
-    if (reason !== undefined) return { reason };
-    if (core.configurations >= options.budget) return 'out-of-budget';
-    if (options.limits.isPauseDue) await options.limits.pause();
-  }
-}
-
-function runSlice(core: CoreSearch, steps: number): 'ok' | 'refuted' | 'continue' | 'out-of-memory' {
-  try {
-    return core.run(steps);
-  } catch (error) {
-    if (error instanceof StatesExhausted) return 'out-of-memory';
-    throw error;
-  }
 }
 
 function outOfMemory(options: SearchOptions, furthest: Furthest | undefined): SearchAnswer {
@@ -117,8 +66,10 @@ export interface PartCheckerOptions<V extends Vocabulary, S> {
   readonly model: Model<V, S>;
   readonly core: CoreSearch;
   readonly algorithms: readonly Algorithm<V>[];
-  /** Undefined if the caller requested a polynomial algorithm. */
-  readonly search: SearchName | undefined;
+  /** The searches that take turns. Empty if the caller requested a polynomial algorithm. */
+  readonly searches: readonly SearchName[];
+  /** For a model that is not built in. */
+  readonly guard?: ModelGuard<V, S> | undefined;
   readonly rules: number;
   readonly seeds: HashSeeds;
   readonly limits: Limits;
@@ -140,7 +91,7 @@ type PartAnswer =
   | { readonly answer: 'legal'; readonly by: string; readonly ids: readonly number[] }
   | { readonly answer: 'illegal'; readonly by: string; readonly refutation: Refutation }
   | { readonly answer: 'out-of-budget' }
-  | { readonly answer: 'gave-up'; readonly reason: string };
+  | { readonly answer: 'gave-up'; readonly reason: string; readonly isMistake?: boolean };
 
 /** Up to this number of operations, an algorithm that can only prove "legal" runs first, because it needs no tables. */
 const SHORT_PART = 2_000;
@@ -155,6 +106,10 @@ const MAX_EASY_CONCURRENCY = 64;
 const HARD_EXPLANATION_BUDGET = 2_000;
 const HARD_EXPLANATION_STEPS = 15_000;
 const MAX_EXPLAINED_OPERATIONS = 20_000;
+/** A round that begins again repeats the steps of a user's model, so its first budget is enough for an easy part. */
+const LEAST_BUDGET_PER_OPERATION = 30;
+/** The search with twins apart gets this budget more than the refutation needed. */
+const TWINS_BUDGET = 20_000;
 
 export class PartChecker<V extends Vocabulary, S> {
   readonly part: Part<V>;
@@ -167,6 +122,8 @@ export class PartChecker<V extends Vocabulary, S> {
   #undecidedReason: string | undefined;
   #space: StateSpace<V, S> | undefined;
   #variants: readonly Variant[] = [];
+  #lastBudget = 0;
+  #configurations = 0;
 
   constructor(part: Part<V>, options: PartCheckerOptions<V, S>) {
     this.part = part;
@@ -191,8 +148,11 @@ export class PartChecker<V extends Vocabulary, S> {
 
   /** Searches each undecided variant with a budget of configurations. The last part of a check has no budget. */
   async search(budget: number, isLastPart = false): Promise<PartAnswer> {
+    const least = this.#options.searches.length > 1 ? LEAST_BUDGET_PER_OPERATION * this.part.operations.length : 0;
+    if (budget <= least && this.#lastBudget === least) return { answer: 'out-of-budget' };
+    this.#lastBudget = Math.max(budget, least);
     try {
-      return await this.#searchVariants(budget, isLastPart);
+      return await this.#searchVariants(this.#lastBudget, isLastPart);
     } catch (error) {
       return this.#gaveUp(error);
     }
@@ -200,7 +160,8 @@ export class PartChecker<V extends Vocabulary, S> {
 
   /** If the model throws an error or does not return, the part is undecided. */
   #gaveUp(error: unknown): PartAnswer {
-    if (error instanceof ModelError) return { answer: 'gave-up', reason: error.message };
+    if (error instanceof ModelError)
+      return { answer: 'gave-up', reason: error.message, isMistake: error instanceof ModelMistake };
     if (error instanceof ModelCallTimeout) return { answer: 'gave-up', reason: this.#timeoutMessage() };
     if (error instanceof StatesExhausted) return { answer: 'gave-up', reason: 'the memory limit was reached' };
     throw error;
@@ -245,24 +206,25 @@ export class PartChecker<V extends Vocabulary, S> {
 
   /** The answer if no search may follow. */
   get #answerWithoutSearch(): PartAnswer | undefined {
-    const { model, search } = this.#options;
-    if (search !== undefined) return undefined;
+    const { model, searches } = this.#options;
+    if (searches.length > 0) return undefined;
     const reason = this.#undecidedReason ?? `the requested algorithm does not support model ${model.name}`;
     return { answer: 'gave-up', reason };
   }
 
   async #searchVariants(budget: number, isLastPart: boolean): Promise<PartAnswer> {
-    const { model, core, search: by = 'jit' } = this.#options;
+    const { core, searches } = this.#options;
     const space = this.#stateSpace();
     let reason = '';
     const undecidedVariants: Variant[] = [];
-    const options = this.#searchOptions(by, isLastPart && this.#variants.length === 1 ? Infinity : budget, space);
+    const options = this.#searchOptions(searches, isLastPart && this.#variants.length === 1 ? Infinity : budget, space);
     for (const variant of this.#variants) {
-      const answer = await searchVariant({ part: this.part, variant, model, core, scratch: this.#scratch }, options);
-      if (answer.answer === 'legal') return { answer: 'legal', by, ids: answer.ids };
+      const answer = await searchVariant(core, variant, options);
+      if (answer.answer === 'legal') return { answer: 'legal', by: answer.by, ids: this.#replay(answer.order, space) };
       if (answer.answer === 'illegal') {
-        if (variant.isExact) return { answer: 'illegal', by, refutation: { variant, progress: answer.progress } };
-        continue;
+        if (!variant.isExact) continue;
+        await this.#confirm(variant, answer, space);
+        return { answer: 'illegal', by: answer.by, refutation: { variant, progress: answer.progress } };
       }
       this.#noteFurthest(variant, answer.furthest);
       if (answer.answer === 'out-of-budget') undecidedVariants.push(variant);
@@ -272,12 +234,56 @@ export class PartChecker<V extends Vocabulary, S> {
     return undecidedVariants.length > 0 ? { answer: 'out-of-budget' } : { answer: 'gave-up', reason };
   }
 
+  /** With a user's model, a step that was legal only in the search is no defect of the search. */
+  #replay(order: Int32Array, space: StateSpace<V, S>): readonly number[] {
+    const { model, guard, limits } = this.#options;
+    return limits.callModel(() => {
+      try {
+        return replay(this.part.operations, order, model, this.#scratch);
+      } catch (error) {
+        if (guard === undefined) throw error;
+        if (!(error instanceof ReplayError)) throw modelError('step', model, undefined, error);
+        if (!(error instanceof IllegalStep)) throw error;
+        space.assertUnchanged();
+        throw guard.unrepeatable;
+      }
+    });
+  }
+
+  /** No replay proves a refutation, which rests on the stored states and their keys. Throws ModelMistake. */
+  async #confirm(
+    { positions }: Variant,
+    { by, progress }: Extract<SearchAnswer, { answer: 'illegal' }>,
+    space: StateSpace<V, S>,
+  ): Promise<void> {
+    const { model, guard, limits } = this.#options;
+    if (guard === undefined) return;
+    limits.callModel(() => space.assertUnchanged());
+    if (space.twins !== undefined) {
+      const options = { ...this.#options, model: withTwinsApart(model), guard: undefined };
+      if (await new PartChecker(this.part, options).#findsOrder(this.#configurations + TWINS_BUDGET))
+        throw guard.joins(space.twins.key, 'there is a legal order if they are kept apart');
+    }
+    const { operations } = this.part;
+    const at = (i: number): Operation<V> => operations[intAt(positions, i)] ?? outOfRange();
+    // A legal operation can block, too: if it waits for a tied one, or if a hint shows that it leads nowhere.
+    const looksAhead = by === 'jit' && (model.produces ?? model.reach) !== undefined;
+    const blocked = looksAhead || this.#scratch.ties ? undefined : at(progress.blocked);
+    limits.callModel(() => guard.assertStuck(operations[0], progress.prefix.map(at), blocked));
+  }
+
+  async #findsOrder(budget: number): Promise<boolean> {
+    const options = this.#searchOptions(['lazy'], budget, this.#stateSpace());
+    const exact = this.#variants.at(-1) ?? outOfRange();
+    return (await searchVariant(this.#options.core, exact, options)).answer === 'legal';
+  }
+
   #stateSpace(): StateSpace<V, S> {
     if (this.#space === undefined) {
-      const { model, memoryLimitBytes } = this.#options;
+      const { model, memoryLimitBytes, guard } = this.#options;
       const { operations } = this.part;
       return this.#options.limits.callModel(() => {
-        this.#space = new StateSpace(model, memoryLimitBytes, operations);
+        this.#space = new StateSpace(model, memoryLimitBytes, operations, guard);
         this.#variants = variantsOf(operations, this.#space, this.#scratch);
         return this.#space;
       });
@@ -291,11 +297,15 @@ export class PartChecker<V extends Vocabulary, S> {
     return `model ${this.#options.model.name} did not return${where} within the time limit`;
   }
 
-  #searchOptions(search: SearchName, budget: number, space: StateSpace<V, S>): SearchOptions {
-    const { rules, limits, memoryLimitBytes, seeds, onConfigurations } = this.#options;
+  #searchOptions(searches: readonly SearchName[], budget: number, space: StateSpace<V, S>): SearchOptions {
+    const { rules, limits, memoryLimitBytes, seeds } = this.#options;
+    const onConfigurations = (explored: number): void => {
+      this.#configurations += explored;
+      this.#options.onConfigurations(explored);
+    };
     const { initial } = space;
     const transition: Transition = (state, operationClass) => space.transition(state, operationClass);
-    return { search, rules, initial, transition, limits, memoryLimitBytes, budget, seeds, onConfigurations };
+    return { searches, rules, initial, transition, limits, memoryLimitBytes, budget, seeds, onConfigurations };
   }
 
   #noteFurthest({ positions }: Variant, furthest: Furthest | undefined): void {
@@ -306,7 +316,7 @@ export class PartChecker<V extends Vocabulary, S> {
   }
 
   /** Explains why the part is illegal: a sentence, and the few operations that prove it. */
-  async explain({ refutation }: { readonly refutation: Refutation }, fully = true): Promise<Explanation> {
+  async explain({ by, refutation }: Extract<PartAnswer, { answer: 'illegal' }>, fully = true): Promise<Explanation> {
     const { model } = this.#options;
     if (!fully) return this.#explainBriefly(refutation);
     const isHardPart =
@@ -319,7 +329,8 @@ export class PartChecker<V extends Vocabulary, S> {
       return explainRefutation(this.part, refutation, model, searched);
     }
     const { variant } = refutation;
-    const progress = (await this.#searchWithoutLookahead(variant, limits)) ?? refutation.progress;
+    const again = by === 'jit' ? await this.#searchWithoutLookahead(variant, limits) : undefined;
+    const progress = again ?? refutation.progress;
     const operations = Array.from(variant.positions, (i) => this.part.operations[i]).filter((one) => one !== undefined);
     return explainSearch({ key: this.part.key, operations }, progress, model, this.#stateSpace(), limits);
   }
@@ -337,11 +348,9 @@ export class PartChecker<V extends Vocabulary, S> {
    * that makes a later read stale, but a reader wants to see the stale read.
    */
   async #searchWithoutLookahead(variant: Variant, limits: Limits): Promise<CoreProgress | undefined> {
-    const { model, core } = this.#options;
-    const options = this.#searchOptions('jit', explanationBudget(limits), this.#stateSpace());
+    const options = this.#searchOptions(['jit'], explanationBudget(limits), this.#stateSpace());
     const rules = this.#options.rules & ~(RULES.liveness | RULES.reach);
-    const input = { part: this.part, variant, model, core, scratch: this.#scratch };
-    const answer = await searchVariant(input, { ...options, rules, limits });
+    const answer = await searchVariant(this.#options.core, variant, { ...options, rules, limits });
     return answer.answer === 'illegal' ? answer.progress : undefined;
   }
 
@@ -354,7 +363,7 @@ export class PartChecker<V extends Vocabulary, S> {
     const last = Math.max(...positions.map((i) => operations[i]?.return ?? Infinity).filter(Number.isFinite));
     const before = operations.filter(({ call }) => call <= last);
     if (before.length > MAX_EXPLAINED_OPERATIONS) return undefined;
-    const options = { ...this.#options, algorithms: [], search: 'jit', limits } as const;
+    const options = { ...this.#options, algorithms: [], searches: ['jit'], limits } as const;
     const smaller = new PartChecker({ key, operations: before }, options);
     const answer = await smaller.search(explanationBudget(limits));
     return answer.answer === 'illegal' ? smaller.explain(answer) : undefined;

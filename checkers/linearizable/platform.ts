@@ -3,7 +3,7 @@
  * calls of a model that do not return. Browsers load the core with `checkers/browser.ts` and cannot interrupt calls.
  */
 import { existsSync, readFileSync } from 'node:fs';
-import { createContext, Script } from 'node:vm';
+import { type Context, createContext, Script } from 'node:vm';
 import { REBUILD, UserError } from '../../harness/core/errors.ts';
 import { type Core, loadCoreNow } from './core.ts';
 import { type Interrupter, ModelCallTimeout } from './limits.ts';
@@ -23,7 +23,8 @@ async function read(): Promise<Core> {
   throw new UserError(`the compiled checker core.wasm is missing: ${REBUILD}`);
 }
 
-const SCRIPT = 'call()';
+/** Made once, because a context takes a millisecond. */
+let caller: { readonly script: Script; readonly context: Context } | undefined;
 /** Maximum delay of a timer in Node.js. */
 const MAX_TIMER_MS = 2 ** 31 - 1;
 
@@ -33,16 +34,18 @@ const MAX_TIMER_MS = 2 ** 31 - 1;
  */
 export const callWithTimeout: Interrupter = <T>(call: () => T, ms: number): T => {
   const results: T[] = [];
-  const context = createContext({
-    call: () => {
-      results.push(call());
-    },
-  });
+  caller ??= { script: new Script('call()'), context: createContext({}) };
+  const { script, context } = caller;
+  context.call = () => {
+    results.push(call());
+  };
   try {
-    new Script(SCRIPT).runInContext(context, { timeout: Math.min(ms, MAX_TIMER_MS) });
+    script.runInContext(context, { timeout: Math.min(ms, MAX_TIMER_MS) });
   } catch (error) {
     if (isTimeout(error)) throw new ModelCallTimeout(`did not return within ${ms} ms`);
     throw error;
+  } finally {
+    context.call = undefined;
   }
   return results[0] as T;
 };

@@ -22,6 +22,9 @@ export class ReplayError extends Error {
   override readonly name = 'ReplayError';
 }
 
+/** The order respects real time, but the model refuses one of its operations. */
+export class IllegalStep extends ReplayError {}
+
 /** `order` contains positions of operations. Returns their ids in the same order. Throws ReplayError. */
 export function replay<V extends Vocabulary, S>(
   operations: readonly Operation<V>[],
@@ -46,7 +49,7 @@ export function replay<V extends Vocabulary, S>(
     if (operation.return < latestCall) throw new ReplayError(`operation ${operation.id} was placed after its return`);
     latestCall = Math.max(latestCall, operation.call);
     if (!isLegal(operation))
-      throw new ReplayError(`operation ${operation.id} (${operation.f}) is illegal where it was placed`);
+      throw new IllegalStep(`operation ${operation.id} (${operation.f}) is illegal where it was placed`);
     ids[at] = operation.id;
   }
   // No operation occurs twice, so all of them are in the order.

@@ -5,24 +5,17 @@
  */
 import { stringifyJson } from '../../harness/core/json.ts';
 import type { Operation, Vocabulary } from '../../histories/op.ts';
-import { isBuiltIn } from '../models/index.ts';
+import { hasHints, isBuiltIn } from '../models/index.ts';
 import type { Model } from '../models/model.ts';
+import type { ModelGuard } from './guards/index.ts';
+import { isAlike, isInstance } from './guards/twins.ts';
+import { guarded, ModelError, modelError, StatesExhausted } from './model-error.ts';
 
 export const ILLEGAL = -1;
 
-/** The model threw an error, or one of its hints is wrong. The message names the operation. */
-export class ModelError extends Error {
-  override readonly name = 'ModelError';
-}
-
-/** The model has more distinct states than the memory limit allows. */
-export class StatesExhausted extends Error {
-  override readonly name = 'StatesExhausted';
-}
-
 /** Estimated size of a state, without its key. */
-const BYTES_PER_STATE = 200;
-/** Marks a state that a hint names by its key, but that no step has produced yet. */
+const BYTES_PER_STATE = 400;
+/** Marks a state that a hint names by its key, but that no step has produced yet, and a set of several states. */
 const UNSEEN = Symbol('unseen');
 
 /** What the model's hints say about a class of operations; see model.ts. */
@@ -36,38 +29,55 @@ export interface Hints {
 
 type CheckedHints = Pick<Hints, 'readonly' | 'overwrites'>;
 
+const NO_HINTS: Hints = {
+  readonly: false,
+  overwrites: false,
+  requires: undefined,
+  produces: undefined,
+  avoids: undefined,
+};
+
 const NOT_OVERWRITING = 'the state after it depends on the state before it';
 const MAX_STATES_VERIFIED = 6;
 
 export class StateSpace<V extends Vocabulary, S> {
   readonly initial: number;
-  /** True for built-in models. The fuzzer tests their hints, so a check need not verify them. */
+  /** True if a check has no hints to verify. The fuzzer tests those of built-in models. */
   readonly isTrusted: boolean;
   /** The operation of the latest call to the model, for error messages. */
   lastOperation: Operation<V> | undefined;
+  /** Set if the guard has met two states with one key and other contents; see guards/twins.ts. */
+  twins: { readonly key: string } | undefined;
   readonly #model: Model<V, S>;
+  readonly #guard: ModelGuard<V, S> | undefined;
+  readonly #operations: readonly Operation<V>[];
+  readonly #isHinted: boolean;
   readonly #bytesLimit: number;
   readonly #reach: ((state: S, operation: Operation<V>) => boolean) | undefined;
   #bytes = 0;
   readonly #states: (S | typeof UNSEEN)[] = [];
   readonly #stateOfKey = new Map<string, number>();
-  readonly #sets: (readonly number[])[] = [];
+  readonly #keys: string[] = [];
+  /** The sets of several states. The set of one state has the number of that state. */
+  readonly #sets = new Map<number, readonly number[]>();
   readonly #setOfKey = new Map<string, number>();
   readonly #classOfKey = new Map<string | number, number>();
   readonly #classes: Operation<V>[] = [];
   readonly #steps = new Map<number, Map<number, number>>();
   readonly #overwrites = new Map<number, number>();
   readonly #checkedHints: CheckedHints[] = [];
-  readonly #singletons: number[] = [];
   #producedState: (operationClass: number) => number = () => ILLEGAL;
   #producers: Map<number, number[]> | undefined;
 
-  /** `operations` are those of the part that is checked. Only the hint `reach` of the model uses them. */
-  constructor(model: Model<V, S>, bytesLimit: number, operations: readonly Operation<V>[]) {
+  /** `operations` are those of the part that is checked. */
+  constructor(model: Model<V, S>, bytesLimit: number, operations: readonly Operation<V>[], guard?: ModelGuard<V, S>) {
+    this.#guard = guard;
+    this.#operations = operations;
     this.#model = model;
     this.#bytesLimit = bytesLimit;
-    this.isTrusted = isBuiltIn(model);
-    this.initial = guarded('init', model, undefined, () => this.#internSet([this.#intern(model.init(operations[0]))]));
+    this.#isHinted = hasHints(model);
+    this.isTrusted = !this.#isHinted || isBuiltIn(model);
+    this.initial = guarded('init', model, undefined, () => this.#intern(model.init(operations[0])));
     this.#reach = guarded('reach', model, undefined, () => model.reach?.(operations));
   }
 
@@ -76,7 +86,7 @@ export class StateSpace<V extends Vocabulary, S> {
   }
 
   get setCount(): number {
-    return this.#sets.length;
+    return this.#states.length;
   }
 
   get hasReach(): boolean {
@@ -118,6 +128,7 @@ export class StateSpace<V extends Vocabulary, S> {
 
   /** Returns the hints of a class, with states as numbers. */
   hintsOf(operationClass: number): Hints {
+    if (!this.#isHinted) return NO_HINTS;
     const model = this.#model;
     const operation = this.representative(operationClass);
     this.lastOperation = operation;
@@ -128,9 +139,9 @@ export class StateSpace<V extends Vocabulary, S> {
       return {
         readonly: model.readonly?.(operation) ?? false,
         overwrites: model.overwrites?.(operation) ?? false,
-        requires: requires === undefined ? undefined : this.#setNamed(requires),
-        produces: produces === undefined ? undefined : this.#setNamed(produces),
-        avoids: avoids === undefined ? undefined : this.#setNamed(avoids),
+        requires: requires === undefined ? undefined : this.#internKey(requires),
+        produces: produces === undefined ? undefined : this.#internKey(produces),
+        avoids: avoids === undefined ? undefined : this.#internKey(avoids),
       };
     });
   }
@@ -148,10 +159,10 @@ export class StateSpace<V extends Vocabulary, S> {
    */
   verify(operationClass: number, { readonly, overwrites, requires, produces, avoids }: Hints): void {
     const operation = this.representative(operationClass);
-    const states = Math.min(this.#sets.length, MAX_STATES_VERIFIED);
+    const states = Math.min(this.setCount, MAX_STATES_VERIFIED);
     for (let state = 0; state < states; state++) {
       // A hint describes one state. From a set of several states, an operation may rule out some of them.
-      if (!this.#isSeen(state) || this.#membersOf(state).length > 1) continue;
+      if (this.#states[state] === UNSEEN) continue;
       const next = this.transition(state, operationClass);
       const fail = (hint: keyof Hints, problem: string): never => this.#throwWrongHint(operation, hint, problem);
       if (overwrites && next === ILLEGAL) fail('overwrites', 'it is illegal in some state');
@@ -170,37 +181,46 @@ export class StateSpace<V extends Vocabulary, S> {
     if (operationClass >= this.#classes.length) return this.#canBecomeLegal(set, operationClass - this.#classes.length);
     const operation = this.representative(operationClass);
     this.lastOperation = operation;
-    const members = this.#membersOf(set);
-    const hints = this.#checkedHintsOf(operationClass);
-    const found = this.#step(members, operation, hints);
+    const hints = this.#isHinted ? this.#checkedHintsOf(operationClass) : NO_HINTS;
+    const found = this.#step(set, operation, hints);
     if (hints.overwrites && found !== this.#overwriteResult(operationClass, found)) {
       this.#throwWrongHint(operation, 'overwrites', NOT_OVERWRITING);
     }
     return found;
   }
 
-  #step(members: readonly number[], operation: Operation<V>, hints: CheckedHints): number {
+  #step(set: number, operation: Operation<V>, hints: CheckedHints): number {
     try {
-      const [only = -1] = members;
-      const next = this.#next(only, operation, hints);
       // Normally one state leads to one state, and no set has to be built.
-      if (members.length === 1 && next.length <= 1) return next[0] === undefined ? ILLEGAL : this.#singleton(next[0]);
-      const all = new Set(next);
-      for (const member of members.slice(1)) for (const one of this.#next(member, operation, hints)) all.add(one);
-      if (hints.overwrites && all.size > 1) this.#throwWrongHint(operation, 'overwrites', NOT_OVERWRITING);
-      return all.size === 0 ? ILLEGAL : this.#internSet([...all]);
+      if (this.#sets.size === 0 || !this.#sets.has(set)) return this.#next(set, operation, hints);
+      const sets = this.#membersOf(set).map((member) => this.#next(member, operation, hints));
+      const all = this.#internSet(sets.flatMap((one) => (one === ILLEGAL ? [] : this.#membersOf(one))));
+      if (hints.overwrites && this.#sets.has(all)) this.#throwWrongHint(operation, 'overwrites', NOT_OVERWRITING);
+      return all;
     } catch (error) {
       throw modelError('step', this.#model, operation, error);
     }
   }
 
-  #next(member: number, operation: Operation<V>, { readonly, overwrites }: CheckedHints): readonly number[] {
-    const states = this.#model.step(this.#stateOf(member), operation);
+  #next(member: number, operation: Operation<V>, { readonly, overwrites }: CheckedHints): number {
+    const state = this.#stateOf(member);
+    const states =
+      this.#guard?.step(state, this.#keys[member] as string, operation) ?? this.#model.step(state, operation);
     if (overwrites && states.length !== 1) this.#throwWrongHint(operation, 'overwrites', 'it is not always legal');
-    const next = states.map((state) => this.#intern(state));
-    if (readonly && next.some((one) => one !== member))
-      this.#throwWrongHint(operation, 'readonly', 'it changes the state');
+    if (states.length === 0) return ILLEGAL;
+    if (states.length === 1 && Object.is(states[0], state)) return member;
+    const next = states.length === 1 ? this.#intern(states[0] as S) : this.#internSet(states.map(this.#intern, this));
+    if (readonly && next !== member) this.#throwWrongHint(operation, 'readonly', 'it changes the state');
     return next;
+  }
+
+  /** Throws ModelMistake if a step has changed one of the stored states. */
+  assertUnchanged(): void {
+    guarded('key', this.#model, undefined, () => {
+      this.#states.forEach((state, id) => {
+        if (typeof state === 'object') this.#guard?.assertUnchanged(state, this.#keys[id] as string);
+      });
+    });
   }
 
   /** Returns the state that an overwriting class led to at its first step. */
@@ -243,13 +263,8 @@ export class StateSpace<V extends Vocabulary, S> {
   }
 
   #membersOf(set: number): readonly number[] {
-    const members = this.#sets[set];
-    if (members === undefined) throw new RangeError(`no state ${set}`);
-    return members;
-  }
-
-  #isSeen(set: number): boolean {
-    return this.#membersOf(set).every((member) => this.#states[member] !== UNSEEN);
+    if (set < 0 || set >= this.setCount) throw new RangeError(`no state ${set}`);
+    return this.#sets.get(set) ?? [set];
   }
 
   /**
@@ -269,12 +284,10 @@ export class StateSpace<V extends Vocabulary, S> {
     if (this.#states[member] !== UNSEEN) return true;
     if (trying.has(member)) return false;
     trying.add(member);
-    const set = this.#internSet([member]);
-    return (this.#producersOf(set) ?? []).some((operationClass) => {
+    return (this.#producersOf(member) ?? []).some((operationClass) => {
       const required = this.#model.requires?.(this.representative(operationClass));
-      const from = required === undefined ? this.initial : this.#setNamed(required);
-      const [only = 0] = this.#membersOf(from);
-      if (!this.#resolve(only, trying)) return false;
+      const from = required === undefined ? this.initial : this.#internKey(required);
+      if (!this.#resolve(from, trying)) return false;
       this.transition(from, operationClass);
       return this.#states[member] !== UNSEEN;
     });
@@ -292,11 +305,6 @@ export class StateSpace<V extends Vocabulary, S> {
       }
     }
     return this.#producers.get(set);
-  }
-
-  /** Returns the set that contains only the state with this key. No step may have produced this state yet. */
-  #setNamed(key: string): number {
-    return this.#internSet([this.#internKey(key)]);
   }
 
   /**
@@ -326,10 +334,25 @@ export class StateSpace<V extends Vocabulary, S> {
   }
 
   describe(set: number): string {
-    const members = this.#sets[set] ?? [];
+    const members = this.#membersOf(set);
     const texts = members.slice(0, 4).map((member) => this.#describeState(this.#stateOf(member)));
     if (members.length > texts.length) texts.push('...');
     return texts.join(' or ');
+  }
+
+  /** The model's reason why the operation is illegal in these states. An error in it must not hide the verdict. */
+  describeRefusal(set: number, operation: Operation<V>): string | undefined {
+    if (this.#model.describeRefusal === undefined || this.step(set, this.classOf(operation)) !== ILLEGAL)
+      return undefined;
+    try {
+      const reasons = this.#membersOf(set).map((one) => this.#model.describeRefusal?.(this.#stateOf(one), operation));
+      return reasons
+        .find((reason) => reason?.trim())
+        ?.trim()
+        .replace(/\.$/, '');
+    } catch {
+      return undefined;
+    }
   }
 
   #describeState(state: S): string {
@@ -341,77 +364,45 @@ export class StateSpace<V extends Vocabulary, S> {
   }
 
   #intern(state: S): number {
-    const id = this.#internKey(this.#model.key(state));
-    if (this.#states[id] === UNSEEN) this.#states[id] = state;
+    const key = this.#model.key(state);
+    const id = this.#internKey(key);
+    const known = this.#states[id] as S | typeof UNSEEN;
+    if (known === UNSEEN) this.#states[id] = state;
+    else if (this.#guard !== undefined && known !== state) this.#compare(this.#guard, known, state, key);
     return id;
   }
 
+  #compare(guard: ModelGuard<V, S>, known: S, state: S, key: string): void {
+    if (this.twins === undefined && !isAlike(known, state)) this.twins = { key };
+    if ((this.twins === undefined && !isInstance(state)) || !guard.twins.isDue()) return;
+    const at = this.#operations.indexOf(this.lastOperation as Operation<V>);
+    guard.assertEquivalent([known, state], key, this.#operations, at);
+  }
+
+  /** No step may have produced the state with this key yet. */
   #internKey(key: string): number {
-    let id = this.#stateOfKey.get(key);
-    if (id === undefined) {
-      this.#bytes += BYTES_PER_STATE + 2 * key.length;
-      if (this.#bytes > this.#bytesLimit) throw new StatesExhausted(`${this.#states.length} states`);
-      id = this.#states.length;
-      this.#stateOfKey.set(key, id);
-      this.#states.push(UNSEEN);
-    }
-    return id;
+    return this.#stateOfKey.get(key) ?? this.#add(key, this.#stateOfKey);
   }
 
-  #singleton(member: number): number {
-    let id = this.#singletons[member];
-    if (id === undefined) {
-      id = this.#addSet([member]);
-      this.#singletons[member] = id;
-    }
-    return id;
+  #add(key: string, numbers: Map<string, number>): number {
+    // Without types, a key may be a number.
+    this.#bytes += BYTES_PER_STATE + (typeof key === 'string' ? 2 * key.length : 0);
+    if (this.#bytes > this.#bytesLimit) throw new StatesExhausted(`${this.#states.length} states`);
+    numbers.set(key, this.#states.length);
+    if (this.#guard !== undefined) this.#keys.push(key);
+    return this.#states.push(UNSEEN) - 1;
   }
 
-  #addSet(members: readonly number[]): number {
-    this.#bytes += BYTES_PER_STATE + 10 * members.length;
-    if (this.#bytes > this.#bytesLimit) throw new StatesExhausted(`${this.#sets.length} states`);
-    return this.#sets.push(members) - 1;
-  }
-
-  #internSet(members: number[]): number {
-    const [only] = members;
-    if (members.length === 1 && only !== undefined) return this.#singleton(only);
-    const key = members.sort((a, b) => a - b).join();
-    let id = this.#setOfKey.get(key);
-    if (id === undefined) {
-      id = this.#addSet(members);
-      this.#setOfKey.set(key, id);
-    }
+  #internSet(states: readonly number[]): number {
+    const members = [...new Set(states)].sort((a, b) => a - b);
+    if (members.length <= 1) return members[0] ?? ILLEGAL;
+    const key = members.join();
+    const id = this.#setOfKey.get(key) ?? this.#add(key, this.#setOfKey);
+    this.#sets.set(id, members);
     return id;
   }
 }
 
 export function outputOf<V extends Vocabulary>(operation: Operation<V>): V[keyof V & string]['output'] | undefined {
   return operation.outcome === 'ok' ? operation.output : undefined;
-}
-
-/** Calls a function of the model. Turns its errors into a ModelError that names the operation. */
-function guarded<V extends Vocabulary, S, T>(
-  method: string,
-  model: Model<V, S>,
-  operation: Operation<V> | undefined,
-  call: () => T,
-): T {
-  try {
-    return call();
-  } catch (error) {
-    throw modelError(method, model, operation, error);
-  }
-}
-
-export function modelError<V extends Vocabulary, S>(
-  method: string,
-  model: Model<V, S>,
-  operation: Operation<V> | undefined,
-  error: unknown,
-): Error {
-  if (error instanceof StatesExhausted || error instanceof ModelError) return error;
-  const where = operation ? ` on operation ${operation.id} (${operation.f})` : '';
-  const what = error instanceof Error ? error.message : String(error);
-  return new ModelError(`model ${model.name} threw in ${method}${where}: ${what}`, { cause: error });
 }

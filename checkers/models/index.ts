@@ -97,6 +97,8 @@ export function assertModel(model: unknown): void {
     );
   if (!('step' in model))
     throw new UserError("expected a model such as models['cas-register'], got an object without step");
+  if (!('fs' in model))
+    throw new UserError("the model has no fs: list the functions that it knows, as in fs: ['read', 'write']");
 }
 
 /** Returns the model with another initial state: `startingAt(models.counter, 5)`. */
@@ -107,9 +109,16 @@ export function startingAt<V extends Vocabulary, S>(model: Model<V, S>, value: J
   return withInitialState(model, initial, { name: `${model.name}:${stringifyJson(value)}`, value });
 }
 
+/** Whether the model has one of the hints that the just-in-time search lives on. */
+export const hasHints = <V extends Vocabulary, S>(model: Model<V, S>): boolean =>
+  (model.readonly ?? model.overwrites ?? model.requires ?? model.produces ?? model.avoids ?? model.reach) !== undefined;
+
 /** Whether this is a built-in model, with any initial state, and not a user's model with the same name. */
-export function isBuiltIn<V extends Vocabulary, S>(model: Pick<Model<V, S>, 'name' | 'begins'>): boolean {
+export function isBuiltIn<V extends Vocabulary, S>(
+  model: Pick<Model<V, S>, 'name' | 'begins'> & Partial<Pick<Model<V, S>, 'step' | 'key'>>,
+): boolean {
   const known: Readonly<Record<string, unknown>> = models;
   const plain = model.begins?.as ?? model;
-  return known[plain.name] === plain;
+  // A user's copy of a model with an initial state has its `begins`, too.
+  return known[plain.name] === plain && model.step === plain.step && model.key === plain.key;
 }

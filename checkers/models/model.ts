@@ -23,10 +23,11 @@ export interface Model<V extends Vocabulary, S> {
   /**
    * The states after the operation. The list is empty if the operation with this output is illegal in this state, and
    * has several states if the object is nondeterministic. An operation of unknown outcome has no output. If it has no
-   * effect in this state, the model may call it illegal, because the checker can omit it.
+   * effect in this state, the model may call it illegal, because the checker can omit it. It must change neither
+   * the state nor the operation: the search keeps states, and returns to them.
    */
   step(state: S, operation: Operation<V>): readonly S[];
-  /** Equal keys mean equal states, for all states that come from one call of `init`. */
+  /** States with equal keys allow the same sequences of operations. That holds for all states that come from one call of `init`. */
   key(state: S): string;
   /**
    * The part of the history that the operation belongs to. Parts are judged separately (Herlihy and Wing 1990,
@@ -80,6 +81,8 @@ export interface Model<V extends Vocabulary, S> {
   describe(operation: Operation<V>): string;
   /** The text of a state for people. */
   describeState?(state: S): string;
+  /** Why `step` refuses the operation in this state: `the queue is full`. Only explanations call it. */
+  describeRefusal?(state: S, operation: Operation<V>): string | undefined;
 }
 
 /** A mutable object of the model's kind. It begins like `init`, and must agree with `step`. */

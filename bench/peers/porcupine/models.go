@@ -20,6 +20,13 @@ var models = map[string]func(*history) porcupine.Model{
 	"stack":    func(*history) porcupine.Model { return stack },
 
 	"transactions": transactions,
+
+	"own-register":  ownRegister,
+	"own-revisions": ownRevisions,
+	"own-queue":     ownQueue,
+	"own-lease":     ownLease,
+	"own-accounts":  ownAccounts,
+	"own-stock":     ownStock,
 }
 
 // The state of a register is the index of its value, where 0 is the initial value. Go does not allocate memory for small ints.

@@ -1,12 +1,13 @@
 /**
  * The search of the linearizability checker, written in AssemblyScript and compiled to WebAssembly. The host calls
  * `prepare`, writes the events and classes into memory, and calls `start`. It then calls `run` until the result is not
- * CONTINUE. `jit.ts` and `wgl.ts` are the two searches; they share all other modules.
+ * CONTINUE. `jit.ts`, `lazy.ts` and `wgl.ts` are the searches; they share the other modules.
  */
 import { classTableAt, resetClasses } from './classes';
 import { classesAt, eventsAt, operationOf, resetEntries } from './entries';
 import { resetHash, seedHash } from './hash';
 import { jitNodes, resetJit, runJit, startJit } from './jit';
+import { lazyNodes, resetLazy, runLazy, startLazy } from './lazy';
 import { resetLiveness } from './liveness';
 import { resetMemo } from './memo';
 import { resetArena } from './memory';
@@ -24,7 +25,7 @@ import {
 import { OUT_OF_MEMORY } from './status';
 import { resetTies, startTies, tiesAt } from './ties';
 import { resetTrail, trailAt, trailLength } from './trail';
-import { resetTransitions } from './transitions';
+import { resetTransitions, workDone } from './transitions';
 import { resetVisited, visitedCount } from './visited';
 import { resetWgl, runWgl, startWgl } from './wgl';
 
@@ -42,10 +43,12 @@ export {
   tiesAt,
   trailAt,
   trailLength,
+  workDone,
 };
 
 const WGL: i32 = 0;
 const JIT: i32 = 1;
+const LAZY: i32 = 2;
 
 let ready: bool = false;
 let search: i32 = WGL;
@@ -72,13 +75,15 @@ export function prepare(
     resetClasses(classCount) &&
     resetTrail(operationCount) &&
     resetProgress(operationCount) &&
-    resetTransitions(classCount) &&
+    resetTransitions(classCount, search != JIT) &&
     (search == JIT
       ? resetOptional(operationCount, classCount) &&
         resetLiveness(namedStates) &&
         resetMemo() &&
         resetJit(operationCount, classCount)
-      : resetWgl(operationCount) && resetVisited(true));
+      : search == LAZY
+        ? resetLazy(operationCount, classCount)
+        : resetWgl(operationCount) && resetVisited(true));
   return ready;
 }
 
@@ -99,6 +104,8 @@ export function start(
   startTies();
   if (search == JIT) {
     startJit(initialState, rules);
+  } else if (search == LAZY) {
+    startLazy(initialState);
   } else {
     resetVisited(false);
     startWgl(initialState);
@@ -107,10 +114,10 @@ export function start(
 
 export function run(steps: i32): i32 {
   if (!ready) return OUT_OF_MEMORY;
-  return search == JIT ? runJit(steps) : runWgl(steps);
+  return search == JIT ? runJit(steps) : search == LAZY ? runLazy(steps) : runWgl(steps);
 }
 
 /** Returns the number of configurations visited. */
 export function configurations(): f64 {
-  return search == JIT ? jitNodes() : visitedCount();
+  return search == JIT ? jitNodes() : search == LAZY ? lazyNodes() : visitedCount();
 }

@@ -7,9 +7,11 @@
  * one is never accepted.
  */
 import { burdensAt, burdenWords, gatherBurdens } from './burdens';
-import { allocate, get, set } from './memory';
+import { allocate, get, } from './memory';
 import { groups, largestGroup, usedOf } from './optional';
 import { ANTICHAIN_IGNORES_BURDENS, ANTICHAIN_IGNORES_USES, BROKEN, MEMO_IGNORES_ABSORPTION } from './rules';
+import { doubled, findSlot } from './slots';
+import { addWork } from './transitions';
 
 const FIRST_SLOTS: usize = 1 << 10;
 /** Size of a slot in bytes: two fingerprints, the last overwriting operation, and the first record. */
@@ -73,6 +75,7 @@ export function isRefuted(keyA: u64, keyB: u64, lastOverwrite: i32, blocked: i32
   gatherBurdens(blocked);
   for (let record = load<i32>(slot, 20); record != 0; record = load<i32>(recordAt(record))) {
     const at = recordAt(record);
+    addWork(2);
     const recordOverwrite = load<i32>(at, 4);
     if ((recordOverwrite >= lastOverwrite || ignoresAbsorption) && isAtLeastAsGood(at)) return true;
   }
@@ -104,7 +107,7 @@ export function noteRefuted(keyA: u64, keyB: u64, lastOverwrite: i32, blocked: i
   return addRecord(slot, lastOverwrite);
 }
 
-// @ts-ignore: decorator
+// @ts-expect-error: decorator
 @inline
 function comparesNothing(): bool {
   return words == 0 && comparedGroups == 0;
@@ -176,13 +179,13 @@ function addRecord(slot: usize, lastOverwrite: i32): bool {
   return true;
 }
 
-// @ts-ignore: decorator
+// @ts-expect-error: decorator
 @inline
 function countAt(record: usize, group: i32): usize {
   return record + 8 + (<usize>words << 2) + (<usize>group << 1);
 }
 
-// @ts-ignore: decorator
+// @ts-expect-error: decorator
 @inline
 function recordAt(record: i32): usize {
   return records + <usize>record * recordBytes;
@@ -200,32 +203,13 @@ function growRecords(): bool {
 }
 
 function grow(): bool {
-  if (slots >= 1 << 27) return false;
-  const old = table;
-  const end = table + slots * SLOT;
-  const larger = allocate(slots * SLOT * 2);
+  const larger = doubled(table, slots, SLOT);
   if (larger == 0) return false;
   table = larger;
   slots <<= 1;
-  memory.fill(table, 0, slots * SLOT);
-  for (let from = old; from < end; from += SLOT) {
-    const key = load<u64>(from);
-    if (key == 0) continue;
-    const to = slotOf(key, load<u64>(from, 8));
-    memory.copy(to, from, SLOT);
-  }
   return true;
 }
 
-/** Returns the slot with these keys, or the free slot for them. */
 function slotOf(keyA: u64, keyB: u64): usize {
-  const mask = slots - 1;
-  let at = <usize>keyA & mask;
-  for (;;) {
-    const slot = table + at * SLOT;
-    const found = load<u64>(slot);
-    if (found == 0 || (found == keyA && load<u64>(slot, 8) == keyB)) return slot;
-    at = (at + 1) & mask;
-  }
-  return 0;
+  return findSlot(table, slots, SLOT, keyA, keyB);
 }

@@ -17,13 +17,18 @@ export const EXHAUSTED: i32 = -3;
 const DENSE_BYTES: u64 = 128 << 10;
 const FIRST_ROWS: i32 = 16;
 const FIRST_SLOTS: usize = 1 << 12;
+/** A table that may forget is emptied at this size. A search seldom returns to old states, and a large table is slow. */
+const FORGETFUL_SLOTS: usize = 1 << 17;
+/** The work of a step of the model, and of one that also makes a state and its key. A look into the table is 1. */
+const STEP_WORK: i32 = 6;
+const CHANGE_WORK: i32 = 60;
 
 /**
  * Implemented by the host. Returns the next state, or ILLEGAL. If `operationClass` is `classCount` or more, the
  * question is whether class `operationClass - classCount` can still become legal after this state. The answer is then
  * ILLEGAL or any state.
  */
-// @ts-ignore: decorator
+// @ts-expect-error: decorator
 @external('host', 'transition')
 declare function askHost(state: i32, operationClass: i32): i32;
 
@@ -41,7 +46,23 @@ let values: usize = 0;
 let slots: usize = 0;
 let count: usize = 0;
 
-export function resetTransitions(classCount: i32): bool {
+let mayForget: bool = false;
+let work: i64 = 0;
+
+/** An estimate of the time that the search has taken, which is the same on every machine. */
+export function workDone(): f64 {
+  return <f64>work;
+}
+
+// @ts-expect-error: decorator
+@inline
+export function addWork(amount: i32): void {
+  work += amount;
+}
+
+export function resetTransitions(classCount: i32, isForgetful: bool): bool {
+  mayForget = isForgetful;
+  work = 0;
   classes = 2 * classCount;
   rows = 0;
   dense = 0;
@@ -56,9 +77,10 @@ export function resetTransitions(classCount: i32): bool {
 }
 
 /** Returns the next state, ILLEGAL, or EXHAUSTED if out of memory. */
-// @ts-ignore: decorator
+// @ts-expect-error: decorator
 @inline
 export function transition(state: i32, operationClass: i32): i32 {
+  addWork(1);
   const kind = kindOf(operationClass);
   if (kind == GENERAL) return lookUp(state, operationClass);
   if (kind == PRODUCES) return producedBy(operationClass);
@@ -73,7 +95,7 @@ export function canBecomeLegal(state: i32, operationClass: i32): bool {
   return lookUp(state, operationClass + (classes >> 1)) >= 0;
 }
 
-// @ts-ignore: decorator
+// @ts-expect-error: decorator
 @inline
 function lookUp(state: i32, operationClass: i32): i32 {
   if (dense != 0 && state < rows) {
@@ -107,12 +129,13 @@ function transitionSlow(state: i32, operationClass: i32): i32 {
 
 function askAndNote(state: i32, operationClass: i32): i32 {
   const next = askHost(state, operationClass);
+  addWork(next < 0 || next == state ? STEP_WORK : CHANGE_WORK);
   if (next < 0) store<u8>(illegalFlags + <usize>operationClass, 1);
   return next;
 }
 
 /** Whether the class may be illegal in some state, as far as the search knows. */
-// @ts-ignore: decorator
+// @ts-expect-error: decorator
 @inline
 export function mayBeIllegal(operationClass: i32): bool {
   const kind = kindOf(operationClass);
@@ -120,7 +143,7 @@ export function mayBeIllegal(operationClass: i32): bool {
 }
 
 /** Adds 1, because 0 marks a free slot. */
-// @ts-ignore: decorator
+// @ts-expect-error: decorator
 @inline
 function keyOf(state: i32, operationClass: i32): u64 {
   return (((<u64>(<u32>state)) << 32) | <u64>(<u32>operationClass)) + 1;
@@ -171,6 +194,11 @@ function startHashed(slotCount: usize): bool {
 }
 
 function growHashed(): bool {
+  if (mayForget && slots >= FORGETFUL_SLOTS) {
+    memory.fill(keys, 0, slots << 3);
+    count = 0;
+    return true;
+  }
   const oldKeys = keys;
   const oldValues = values;
   const oldSlots = slots;

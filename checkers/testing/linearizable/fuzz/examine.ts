@@ -19,9 +19,10 @@ import {
 } from '../../../linearizable/core.ts';
 import type { Witness } from '../../../linearizable/explanation.ts';
 import { Limits } from '../../../linearizable/limits.ts';
+import { StatesExhausted } from '../../../linearizable/model-error.ts';
 import { PartChecker, type PartCheckerOptions } from '../../../linearizable/part.ts';
 import { replay } from '../../../linearizable/replay.ts';
-import { StateSpace, StatesExhausted } from '../../../linearizable/states.ts';
+import { StateSpace } from '../../../linearizable/states.ts';
 import { tiesOf, timelineOf } from '../../../linearizable/timeline.ts';
 import type { AnyModel } from '../../../models/index.ts';
 import type { Model } from '../../../models/model.ts';
@@ -124,7 +125,7 @@ function checkerFor(
     model,
     core,
     algorithms: [],
-    search: undefined,
+    searches: [],
     rules: ALL_RULES,
     seeds: DEFAULT_SEEDS,
     limits: new Limits({}),
@@ -143,7 +144,7 @@ function searchStrategy(search: SearchName, rules: number, seeds: HashSeeds, bud
     withRules: (others) => searchStrategy(search, others, seeds, budgets),
     answer: (operations, model, core) =>
       guarded(async () => {
-        const checker = checkerFor(operations, model, core, { search, rules, seeds });
+        const checker = checkerFor(operations, model, core, { searches: [search], rules, seeds });
         for (const budget of budgets) {
           const answer = await checker.search(budget);
           if (answer.answer === 'gave-up') {
@@ -164,7 +165,7 @@ function algorithmStrategy(algorithm: Algorithm<Vocabulary>): Strategy {
     isBounded: true,
     answer: (operations, model, core) =>
       guarded(async () => {
-        const checker = checkerFor(operations, model, core, { algorithms: [algorithm], search: undefined });
+        const checker = checkerFor(operations, model, core, { algorithms: [algorithm] });
         const answer = checker.decideByAlgorithm();
         if (answer === undefined || answer.answer === 'out-of-budget') throw new Error('an algorithm answers at once');
         return { verdict: answer.answer === 'gave-up' ? 'undecided' : answer.answer };
@@ -235,6 +236,7 @@ function drawStrategies(random: Random, isSmall: boolean, model: AnyModel, core:
   ];
   if (isSmall && random.chance(SHARE_OF_WGL)) strategies.push(searchStrategy('wgl', 0, seedsOf(random), budgets));
   if (random.chance(SHARE_OF_CHECKER)) strategies.push(checkerStrategy(core, isSmall));
+  strategies.push(searchStrategy('lazy', 0, seedsOf(random), budgets));
   return strategies;
 }
 

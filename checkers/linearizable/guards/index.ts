@@ -1,0 +1,143 @@
+/**
+ * Notices the mistakes in a user's `step` and `key` that would give a wrong verdict, and throws ModelMistake. One guard
+ * serves all parts of a check. Cheap tests run at every step, and costly ones at steps that a counter chooses.
+ */
+import type { Operation, Vocabulary } from '../../../histories/op.ts';
+import { hasHints } from '../../models/index.ts';
+import type { Model } from '../../models/model.ts';
+import { guarded, ModelMistake, named } from '../model-error.ts';
+import { isBareState, isFlag, isFlagAndState, kindOf, probe, type Subject } from './results.ts';
+import { tellApart } from './twins.ts';
+
+/** All of the first steps and twins are tested, and later ever fewer. */
+const FIRST_STEPS = 64;
+const FIRST_TWINS = 4;
+const NEARBY_OPERATIONS = 24;
+const MAX_KEY_SHOWN = 60;
+
+/** Chooses the `first` calls, and then about as many each time that their number has tripled. */
+class Sampler {
+  readonly #first: number;
+  #calls = 0;
+  #next = 0;
+
+  constructor(first: number) {
+    this.#first = first;
+  }
+
+  isDue(): boolean {
+    if (this.#calls++ < this.#next) return false;
+    this.#next = this.#calls + Math.floor(this.#calls / this.#first);
+    return true;
+  }
+}
+
+export class ModelGuard<V extends Vocabulary, S> implements Subject<V, S> {
+  readonly model: Model<V, S>;
+  readonly history: readonly Operation<V>[];
+  readonly twins = new Sampler(FIRST_TWINS);
+  readonly #steps = new Sampler(FIRST_STEPS);
+  /** The functions that have been legal. The first legal step of a rare one is tested, too. */
+  readonly #tested: string[] = [];
+  #hasBooleanStates = false;
+  #hasMixedStates = false;
+
+  constructor(model: Model<V, S>, history: readonly Operation<V>[]) {
+    this.model = model;
+    this.history = history;
+  }
+
+  /** A step from a stored state, which had this key. */
+  step(state: S, key: string, operation: Operation<V>): readonly S[] {
+    const next = this.listAfter(state, operation);
+    const isFirst = next.length > 0 && !this.#tested.includes(operation.f);
+    if (isFirst) this.#tested.push(operation.f);
+    else if (!this.#steps.isDue()) return next;
+    this.assertUnchanged(state, key, operation);
+    if ((this.listAfter(state, operation).length === 0) !== (next.length === 0))
+      throw this.#mistake(
+        `step gave two answers for ${named(operation)} in one state; it must change neither its arguments nor anything outside`,
+      );
+    return next;
+  }
+
+  /** A step whose result is a list of states. */
+  listAfter(state: S, operation: Operation<V>): readonly S[] {
+    const result = this.model.step(state, operation);
+    if (!Array.isArray(result)) throw this.#wrongResult(kindOf(result), operation);
+    if (result.length === 0 && result !== state) return result;
+    if (result.length === 2 && !this.#hasBooleanStates && result.some(isFlag)) {
+      if (isFlagAndState(this, operation, result))
+        throw this.#wrongResult(isFlag(result[0]) ? '[ok, state]' : '[state, ok]', operation);
+      this.#hasBooleanStates = true;
+    }
+    if (Array.isArray(state) && !Array.isArray(result[0]) && !this.#hasMixedStates) {
+      if (isBareState(this.model, operation, { state, result }))
+        throw this.#wrongResult('a state without a list around it', operation);
+      this.#hasMixedStates = true;
+    }
+    return result;
+  }
+
+  assertUnchanged(state: S, key: string, by?: Operation<V>): void {
+    const now = this.model.key(state);
+    // A key that is new at each call joins no states, and shows no change.
+    if (now === key || now !== this.model.key(state)) return;
+    const when = by === undefined ? '' : ` at ${named(by)}`;
+    throw this.#mistake(
+      `step changed a state in place${when}, from ${shown(key)} to ${shown(now)}; return a changed copy, also of nested parts`,
+    );
+  }
+
+  /** Compares two states with one key, on the operations of their part around this position. */
+  assertEquivalent(twins: readonly [S, S], key: string, operations: readonly Operation<V>[], at: number): void {
+    const nearby = operations.slice(Math.max(0, at - NEARBY_OPERATIONS), at + NEARBY_OPERATIONS);
+    const telling = tellApart(this.model, twins, nearby);
+    if (telling === undefined) return;
+    for (const twin of twins) this.assertUnchanged(twin, key);
+    throw this.joins(key, `${named(telling)} tells them apart`);
+  }
+
+  /** Repeats the order at which a search got stuck, on a new object and without stored steps. */
+  assertStuck(first: Operation<V> | undefined, order: readonly Operation<V>[], blocked?: Operation<V>): void {
+    const { model } = this;
+    guarded('step', model, undefined, () => {
+      let states: readonly S[] = [model.init(first)];
+      for (const operation of order) {
+        states = states.flatMap((state) => this.listAfter(state, operation));
+        if (states.length > 1) states = [...new Map(states.map((state) => [model.key(state), state])).values()];
+      }
+      if (states.length === 0 || (blocked && states.some((state) => probe(model, state, blocked)?.length)))
+        throw this.unrepeatable;
+    });
+  }
+
+  joins(key: unknown, proof: string): ModelMistake {
+    return this.#mistake(
+      `key joins different states, as in ${shown(key)}, and ${proof}; a key must contain all that step reads of a state`,
+    );
+  }
+
+  get unrepeatable(): ModelMistake {
+    return this.#mistake(
+      'the same steps gave other answers when they were repeated; step must change nothing, key must contain the whole state, ' +
+        'and operationClass all that step reads of an operation (by default f, input, outcome and output as JSON)' +
+        (hasHints(this.model) ? '; or a hint is wrong' : ''),
+    );
+  }
+
+  #wrongResult(what: string, operation: Operation<V>): ModelMistake {
+    return this.#mistake(
+      `step returned ${what} for ${named(operation)}; return [nextState] if the operation is legal, and [] if it is not`,
+    );
+  }
+
+  #mistake(text: string): ModelMistake {
+    return new ModelMistake(this.model, text);
+  }
+}
+
+function shown(key: unknown): string {
+  const text = String(key);
+  return `'${text.length > MAX_KEY_SHOWN ? `${text.slice(0, MAX_KEY_SHOWN)}...` : text}'`;
+}

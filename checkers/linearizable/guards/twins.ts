@@ -1,0 +1,81 @@
+/**
+ * Twins are states with one key and other contents. They are no mistake by themselves: a key may leave out a cache, or
+ * the order of a set. It is wrong only if the same operations are legal after one twin, and illegal after the other.
+ */
+import type { Operation, Vocabulary } from '../../../histories/op.ts';
+import type { Model } from '../../models/model.ts';
+import { probe } from './results.ts';
+
+/** Ends the comparison of long chains and of cycles. */
+const MAX_DEPTH = 8;
+
+/** Whether the visible contents are equal. False if there is nothing to see, as in a function. */
+export function isAlike(one: unknown, other: unknown, depth = MAX_DEPTH): boolean {
+  if (one === other) return true;
+  if (typeof one !== 'object' || typeof other !== 'object' || one === null || other === null || depth === 0)
+    return Object.is(one, other);
+  if (Array.isArray(one)) {
+    if (!Array.isArray(other) || one.length !== other.length) return false;
+    for (let i = 0; i < one.length; i++) if (!isAlike(one[i], other[i], depth - 1)) return false;
+    return true;
+  }
+  if (Object.getPrototypeOf(one) !== Object.getPrototypeOf(other)) return false;
+  if (one instanceof Map || one instanceof Set) return isAlike([...one], [...(other as Iterable<unknown>)], depth);
+  const names = Object.keys(one);
+  if (names.length !== Object.keys(other).length || (names.length === 0 && isInstance(one))) return false;
+  for (const name of names) if (!isAlike(Reflect.get(one, name), Reflect.get(other, name), depth - 1)) return false;
+  return true;
+}
+
+/** An instance of a class may have private fields. */
+export const isInstance = (state: unknown): boolean =>
+  typeof state === 'object' && state !== null && !Array.isArray(state) && state.constructor !== Object;
+
+const MAX_CHANGES = 4;
+
+/** A completed operation that is legal for only one of the twins, at once or after the same few changes. */
+export function tellApart<V extends Vocabulary, S>(
+  model: Model<V, S>,
+  twins: readonly S[],
+  operations: readonly Operation<V>[],
+  changesLeft = MAX_CHANGES,
+): Operation<V> | undefined {
+  let change: { readonly by: Operation<V>; readonly to: readonly S[] } | undefined;
+  for (const operation of operations) {
+    if (operation.outcome !== 'ok') continue;
+    const [one, other] = twins.map((state) => probe(model, state, operation));
+    if (one === undefined || other === undefined) continue;
+    if ((one.length === 0) !== (other.length === 0)) return operation;
+    if (change !== undefined || one.length !== 1 || other.length !== 1 || one[0] === twins[0]) continue;
+    if (isInstance(one[0]) || !isAlike(one, other)) change = { by: operation, to: [...one, ...other] };
+  }
+  if (change === undefined || changesLeft === 0) return undefined;
+  const { by, to } = change;
+  return tellApart(model, to, operations.toSpliced(operations.indexOf(by), 1), changesLeft - 1);
+}
+
+const MAX_COMPARED = 16;
+
+/** The model without hints, and with a key that does not join twins. */
+export function withTwinsApart<V extends Vocabulary, S>(model: Model<V, S>): Model<V, S> {
+  const recent = new Map<string, { readonly state: S; readonly key: string }[]>();
+  let count = 0;
+  return {
+    name: model.name,
+    summary: model.summary,
+    fs: model.fs,
+    init: (of) => model.init(of),
+    step: (state, operation) => model.step(state, operation),
+    ...(model.operationClass && { operationClass: model.operationClass.bind(model) }),
+    describe: ({ f }) => f,
+    key(state) {
+      const shared = model.key(state);
+      const twins = recent.get(shared) ?? [];
+      const known = twins.find((twin) => isAlike(twin.state, state));
+      if (known !== undefined) return known.key;
+      const key = String(count++);
+      recent.set(shared, [{ state, key }, ...twins.slice(0, MAX_COMPARED - 1)]);
+      return key;
+    },
+  };
+}
