@@ -9,7 +9,8 @@ import type { Operation, Vocabulary } from '../../histories/op.ts';
 import type { Model } from '../models/model.ts';
 import type { CoreProgress } from './core.ts';
 import type { Limits } from './limits.ts';
-import { outputOf, type StateSpace } from './states.ts';
+import { outputOf } from './operation-classes.ts';
+import type { StateSpace } from './states.ts';
 import { witnessOf } from './witness.ts';
 
 /** An operation as a report shows it. Operations of unknown outcome have no return. */

@@ -3,13 +3,13 @@
  * nondeterministic, a state of the search is the set of all model states that the operations so far can lead to. Only
  * this module calls the model during a search, and it turns errors of the model into a ModelError.
  */
-import { stringifyJson } from '../../harness/core/json.ts';
 import type { Operation, Vocabulary } from '../../histories/op.ts';
 import { hasHints, isBuiltIn } from '../models/index.ts';
 import type { Model } from '../models/model.ts';
 import type { ModelGuard } from './guards/index.ts';
 import { isAlike, isInstance } from './guards/twins.ts';
 import { guarded, ModelError, modelError, StatesExhausted } from './model-error.ts';
+import { hashOfOperation, haveOneClass, textOfClass } from './operation-classes.ts';
 
 export const ILLEGAL = -1;
 
@@ -104,14 +104,20 @@ export class StateSpace<V extends Vocabulary, S> {
   classOf(operation: Operation<V>): number {
     this.lastOperation = operation;
     const model = this.#model;
-    let key: string | number;
     try {
-      key =
-        model.operationClass?.(operation) ??
-        stringifyJson([operation.f, operation.outcome, operation.input, outputOf(operation)]);
+      if (model.operationClass)
+        return this.#classNamed(model.operationClass(operation) ?? textOfClass(operation), operation);
+      const id = this.#classNamed(hashOfOperation(operation), operation);
+      const first = this.representative(id);
+      return first === operation || haveOneClass(first, operation)
+        ? id
+        : this.#classNamed(textOfClass(operation), operation);
     } catch (error) {
       throw modelError('operationClass', model, operation, error);
     }
+  }
+
+  #classNamed(key: string | number, operation: Operation<V>): number {
     let id = this.#classOfKey.get(key);
     if (id === undefined) {
       id = this.#classes.length;
@@ -373,7 +379,10 @@ export class StateSpace<V extends Vocabulary, S> {
   }
 
   #compare(guard: ModelGuard<V, S>, known: S, state: S, key: string): void {
-    if (this.twins === undefined && !isAlike(known, state)) this.twins = { key };
+    if (this.twins === undefined && !isAlike(known, state)) {
+      this.twins = { key };
+      guard.assertKeyHasContents(state, key);
+    }
     if ((this.twins === undefined && !isInstance(state)) || !guard.twins.isDue()) return;
     const at = this.#operations.indexOf(this.lastOperation as Operation<V>);
     guard.assertEquivalent([known, state], key, this.#operations, at);
@@ -401,8 +410,4 @@ export class StateSpace<V extends Vocabulary, S> {
     this.#sets.set(id, members);
     return id;
   }
-}
-
-export function outputOf<V extends Vocabulary>(operation: Operation<V>): V[keyof V & string]['output'] | undefined {
-  return operation.outcome === 'ok' ? operation.output : undefined;
 }

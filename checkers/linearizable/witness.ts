@@ -335,10 +335,20 @@ export class Frontier {
     const { events } = this.#history;
     const nothing: ReadonlySet<number> = new Set();
     const pending = this.#pendingBefore(this.#allOptional.length - 1);
+    let returns = 0;
+    for (let i = this.#allOptional.length - 1; i < event; i++) returns += intAt(events, i) & 1;
     for (let i = this.#allOptional.length - 1; i < event; i++) {
+      if (intAt(events, i) & 1) this.#foresee(this.#allOptional[i] as Antichain, returns--);
       this.#allOptional.push(this.#advance(this.#allOptional[i] as Antichain, pending, intAt(events, i), nothing));
     }
     return this.#allOptional[event] as Antichain;
+  }
+
+  /** Gives up early. A configuration without pending operations stays, and takes a step at each later return. */
+  #foresee(frontier: Antichain, returns: number): void {
+    const left = (this.#limits.explanationSteps ?? MAX_STEPS) - this.#steps;
+    if (frontier.size * returns <= left) return;
+    if (frontier.all().filter(({ optional }) => !optional).length * returns > left) throw new LimitReached();
   }
 
   #pendingBefore(event: number): Set<number> {

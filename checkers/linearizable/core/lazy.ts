@@ -8,16 +8,16 @@
  * - A configuration is skipped if it was reached with a subset of its operations of unknown outcome; see spent.ts.
  * - Of the pending operations of one class, only the one that returns first is tried.
  *
- * The first passes use only recent operations of unknown outcome. Only a pass that left out none refutes a history.
+ * allowance.ts limits the operations of unknown outcome at first.
  */
+import { allowMore, firstRecent, isComplete, isStuck, maySpend, paidAfterSpending, startAllowance } from './allowance';
 import { isReadonly } from './classes';
 import { classOf, lift, linkEntries, matchOf, next, operationOf, RETURN, unlift } from './entries';
 import { fingerprintA, fingerprintB, wordA, wordB } from './hash';
 import { allocate, get, set } from './memory';
-import { furthestEntry, noteBacktrack, noteBlocked } from './progress';
+import { noteBacktrack, noteBlocked } from './progress';
 import {
   callOfOpen,
-  firstRecent,
   forgetReached,
   isAvailable,
   noteReached,
@@ -27,7 +27,6 @@ import {
   spend,
   startSpent,
   wasReached,
-  widen,
 } from './spent';
 import { CONTINUE, OK, OUT_OF_MEMORY, REFUTED } from './status';
 import { hasTies, mustWait } from './ties';
@@ -55,6 +54,8 @@ class Frame {
   latestEager: i32;
   /** The state before the last operation if its outcome is unknown, and otherwise ILLEGAL. */
   without: i32;
+  /** See allowance.ts. */
+  paidAt: i32;
   isNoted: i32;
 }
 
@@ -79,6 +80,7 @@ export function startLazy(initialState: i32): void {
   linkEntries(false);
   startTrail();
   startSpent(classCount);
+  startAllowance();
   memory.fill(changers, 0, <usize>classCount << 2);
   memory.fill(frames, 0, offsetof<Frame>());
   frameAt(0).state = initialState;
@@ -99,13 +101,13 @@ export function runLazy(steps: i32): i32 {
     if (steps-- <= 0) return CONTINUE;
     const frame = frameAt(trailLength());
     if (advance(frame) || isExhausted) continue;
-    if (trailLength() > 0) {
-      backtrack(frame);
-    } else {
-      if (!widen(furthestEntry())) return REFUTED;
+    const isAtRoot = trailLength() == 0;
+    if (isAtRoot && isComplete()) return REFUTED;
+    if (isAtRoot || (frame.phase == UNKNOWN && isStuck(frame.blocked))) {
+      allowMore(isAtRoot);
       forgetReached();
       frame.phase = ENTER;
-    }
+    } else backtrack(frame);
   }
   return OUT_OF_MEMORY;
 }
@@ -120,7 +122,8 @@ function advance(frame: Frame): bool {
     let blocked = next(0);
     while (matchOf(blocked) != RETURN) blocked = next(blocked);
     noteBlocked(blocked, trailAt(), trailLength(), frame.state);
-    if (wasReached(fingerprintA(hashA, frame.state, 0), fingerprintB(hashB, frame.state, 0), blocked)) return false;
+    const first = firstRecent(blocked);
+    if (wasReached(fingerprintA(hashA, frame.state, 0), fingerprintB(hashB, frame.state, 0), first)) return false;
     frame.blocked = blocked;
     frame.phase = COMPLETED;
     frame.cursor = 0;
@@ -129,7 +132,7 @@ function advance(frame: Frame): bool {
   if (frame.phase == COMPLETED) {
     if (placeCompleted(frame)) return true;
     frame.phase = UNKNOWN;
-    frame.cursor = openBefore(frame.blocked);
+    frame.cursor = maySpend(frame.paidAt, frame.blocked) ? openBefore(frame.blocked) : 0;
   }
   return placeUnknown(frame);
 }
@@ -199,7 +202,9 @@ function placeUnknown(frame: Frame): bool {
     if (after < 0 || after == frame.state) continue;
     note(frame);
     if (!spend(open)) isExhausted = true;
-    place(frame, call, after, call).without = frame.state;
+    const child = place(frame, call, after, call);
+    child.without = frame.state;
+    child.paidAt = paidAfterSpending(frame.paidAt, frame.blocked);
     return true;
   }
   return false;
@@ -238,6 +243,7 @@ function place(frame: Frame, call: i32, after: i32, firstCall: i32): Frame {
   child.phase = ENTER;
   child.horizon = after == frame.state ? frame.horizon : max(frame.horizon, firstCall);
   child.latestEager = frame.latestEager;
+  child.paidAt = frame.paidAt;
   child.without = ILLEGAL;
   return child;
 }
@@ -267,13 +273,13 @@ function toggleHash(call: i32): void {
   hashB ^= wordB(operationOf(call));
 }
 
-// @ts-expect-error: decorator
+// @ts-ignore: decorator
 @inline
 function classAt(call: i32): i32 {
   return classOf(operationOf(call));
 }
 
-// @ts-expect-error: decorator
+// @ts-ignore: decorator
 @inline
 function frameAt(depth: i32): Frame {
   return changetype<Frame>(frames + <usize>depth * offsetof<Frame>());

@@ -7,7 +7,7 @@
  * one is never accepted.
  */
 import { burdensAt, burdenWords, gatherBurdens } from './burdens';
-import { allocate, get, } from './memory';
+import { allocate, get, set } from './memory';
 import { groups, largestGroup, usedOf } from './optional';
 import { ANTICHAIN_IGNORES_BURDENS, ANTICHAIN_IGNORES_USES, BROKEN, MEMO_IGNORES_ABSORPTION } from './rules';
 import { doubled, findSlot } from './slots';
@@ -107,7 +107,7 @@ export function noteRefuted(keyA: u64, keyB: u64, lastOverwrite: i32, blocked: i
   return addRecord(slot, lastOverwrite);
 }
 
-// @ts-expect-error: decorator
+// @ts-ignore: decorator
 @inline
 function comparesNothing(): bool {
   return words == 0 && comparedGroups == 0;
@@ -179,13 +179,13 @@ function addRecord(slot: usize, lastOverwrite: i32): bool {
   return true;
 }
 
-// @ts-expect-error: decorator
+// @ts-ignore: decorator
 @inline
 function countAt(record: usize, group: i32): usize {
   return record + 8 + (<usize>words << 2) + (<usize>group << 1);
 }
 
-// @ts-expect-error: decorator
+// @ts-ignore: decorator
 @inline
 function recordAt(record: i32): usize {
   return records + <usize>record * recordBytes;

@@ -2,7 +2,7 @@
 import { allocate } from './memory';
 
 /** Returns the slot with these keys, or the free slot for them. */
-// @ts-expect-error: decorator
+// @ts-ignore: decorator
 @inline
 export function findSlot(table: usize, slots: usize, size: usize, keyA: u64, keyB: u64): usize {
   const mask = slots - 1;
@@ -17,7 +17,7 @@ export function findSlot(table: usize, slots: usize, size: usize, keyA: u64, key
 }
 
 /** Returns a copy with twice as many slots, or 0 if out of memory. */
-// @ts-expect-error: decorator
+// @ts-ignore: decorator
 @inline
 export function doubled(table: usize, slots: usize, size: usize): usize {
   if (slots >= 1 << 27) return 0;

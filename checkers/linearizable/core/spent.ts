@@ -19,10 +19,6 @@ class Cell {
 const SLOT: usize = 20;
 const FIRST_SLOTS: usize = 1 << 9;
 const BLOCK_BYTES: usize = 1 << 14;
-/** In the first pass an operation is recent for this many mean durations, and while it is one of the last few. */
-const FIRST_DURATIONS: i32 = 4;
-const ALWAYS_RECENT: i32 = 3;
-const WIDENING: i32 = 8;
 
 /** For each entry, the number of open calls before it. */
 let counts: usize = 0;
@@ -32,8 +28,6 @@ let earlier: usize = 0;
 let cells: usize = 0;
 let lastOfClass: usize = 0;
 let spent: usize = 0;
-/** The number of entries for which an operation is recent. */
-let span: i32 = 0;
 
 let table: usize = 0;
 let slots: usize = 0;
@@ -59,10 +53,8 @@ export function resetSpent(operationCount: i32, classCount: i32): bool {
 export function startSpent(classCount: i32): void {
   memory.fill(lastOfClass, 0xff, (<usize>classCount) << 2);
   let open = 0;
-  let durations: i64 = 0;
   for (let entry = 1; entry <= entryCount(); entry++) {
     set(counts, entry, open);
-    if (matchOf(entry) > 0) durations += matchOf(entry) - entry;
     if (matchOf(entry) != OPEN) continue;
     const operationClass = classOf(operationOf(entry));
     set(calls, open, entry);
@@ -70,24 +62,12 @@ export function startSpent(classCount: i32): void {
     set(earlier, open, get(lastOfClass, operationClass));
     set(lastOfClass, operationClass, open++);
   }
-  span = FIRST_DURATIONS * max(1, <i32>(durations / max(1, (entryCount() - open) >> 1)));
   spent = 0;
   forgetReached();
 }
 
-/** Lets operations stay recent for longer. Returns false if all were recent up to this entry. */
-export function widen(furthest: i32): bool {
-  if (firstRecent(furthest) == 0) return false;
-  span = span > furthest / (2 * WIDENING) ? max(furthest, 2 * span) : span * WIDENING;
-  return true;
-}
-
 export function openBefore(entry: i32): i32 {
   return get(counts, entry);
-}
-
-export function firstRecent(blocked: i32): i32 {
-  return blocked <= span ? 0 : max(0, min(openBefore(blocked - span), openBefore(blocked) - ALWAYS_RECENT));
 }
 
 export function callOfOpen(open: i32): i32 {
@@ -121,8 +101,8 @@ export function forgetReached(): void {
   filled = 0;
 }
 
-export function wasReached(keyA: u64, keyB: u64, blocked: i32): bool {
-  const first = firstRecent(blocked);
+/** `first` is the first recent operation. */
+export function wasReached(keyA: u64, keyB: u64, first: i32): bool {
   for (let at = load<usize>(slotOf(keyA, keyB), 16); at != 0; at = changetype<Cell>(at).rest) {
     if (isSpent(changetype<Cell>(at).value, first)) return true;
   }
@@ -136,7 +116,7 @@ function isSpent(list: usize, first: i32): bool {
     const open = <i32>changetype<Cell>(at).value;
     const own = <usize>get(cells, open);
     if (own == at) return true;
-    // A pass that leaves out operations refutes nothing, so it need not look at those that were spent even earlier.
+    // A search that leaves out operations refutes nothing, so it need not look at those that were spent even earlier.
     if (open < first) return true;
     if (own == 0) return false;
   }

@@ -28,7 +28,7 @@ const CHANGE_WORK: i32 = 60;
  * question is whether class `operationClass - classCount` can still become legal after this state. The answer is then
  * ILLEGAL or any state.
  */
-// @ts-expect-error: decorator
+// @ts-ignore: decorator
 @external('host', 'transition')
 declare function askHost(state: i32, operationClass: i32): i32;
 
@@ -54,7 +54,7 @@ export function workDone(): f64 {
   return <f64>work;
 }
 
-// @ts-expect-error: decorator
+// @ts-ignore: decorator
 @inline
 export function addWork(amount: i32): void {
   work += amount;
@@ -77,7 +77,7 @@ export function resetTransitions(classCount: i32, isForgetful: bool): bool {
 }
 
 /** Returns the next state, ILLEGAL, or EXHAUSTED if out of memory. */
-// @ts-expect-error: decorator
+// @ts-ignore: decorator
 @inline
 export function transition(state: i32, operationClass: i32): i32 {
   addWork(1);
@@ -95,7 +95,7 @@ export function canBecomeLegal(state: i32, operationClass: i32): bool {
   return lookUp(state, operationClass + (classes >> 1)) >= 0;
 }
 
-// @ts-expect-error: decorator
+// @ts-ignore: decorator
 @inline
 function lookUp(state: i32, operationClass: i32): i32 {
   if (dense != 0 && state < rows) {
@@ -135,7 +135,7 @@ function askAndNote(state: i32, operationClass: i32): i32 {
 }
 
 /** Whether the class may be illegal in some state, as far as the search knows. */
-// @ts-expect-error: decorator
+// @ts-ignore: decorator
 @inline
 export function mayBeIllegal(operationClass: i32): bool {
   const kind = kindOf(operationClass);
@@ -143,7 +143,7 @@ export function mayBeIllegal(operationClass: i32): bool {
 }
 
 /** Adds 1, because 0 marks a free slot. */
-// @ts-expect-error: decorator
+// @ts-ignore: decorator
 @inline
 function keyOf(state: i32, operationClass: i32): u64 {
   return (((<u64>(<u32>state)) << 32) | <u64>(<u32>operationClass)) + 1;

@@ -89,6 +89,11 @@ export class ModelGuard<V extends Vocabulary, S> implements Subject<V, S> {
     );
   }
 
+  /** For a twin. `String` of an object is the same for all states. */
+  assertKeyHasContents(state: S, key: string): void {
+    if (key === Object.prototype.toString.call(state)) throw this.joins(key, 'it shows nothing of them');
+  }
+
   /** Compares two states with one key, on the operations of their part around this position. */
   assertEquivalent(twins: readonly [S, S], key: string, operations: readonly Operation<V>[], at: number): void {
     const nearby = operations.slice(Math.max(0, at - NEARBY_OPERATIONS), at + NEARBY_OPERATIONS);

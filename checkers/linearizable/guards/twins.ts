@@ -6,6 +6,8 @@ import type { Operation, Vocabulary } from '../../../histories/op.ts';
 import type { Model } from '../../models/model.ts';
 import { probe } from './results.ts';
 
+type Fields = { readonly [name: string]: unknown };
+
 /** Ends the comparison of long chains and of cycles. */
 const MAX_DEPTH = 8;
 
@@ -19,12 +21,19 @@ export function isAlike(one: unknown, other: unknown, depth = MAX_DEPTH): boolea
     for (let i = 0; i < one.length; i++) if (!isAlike(one[i], other[i], depth - 1)) return false;
     return true;
   }
-  if (Object.getPrototypeOf(one) !== Object.getPrototypeOf(other)) return false;
-  if (one instanceof Map || one instanceof Set) return isAlike([...one], [...(other as Iterable<unknown>)], depth);
-  const names = Object.keys(one);
-  if (names.length !== Object.keys(other).length || (names.length === 0 && isInstance(one))) return false;
-  for (const name of names) if (!isAlike(Reflect.get(one, name), Reflect.get(other, name), depth - 1)) return false;
-  return true;
+  if (one.constructor !== other.constructor) return false;
+  const isPlain = one.constructor === Object;
+  if (!isPlain && (one instanceof Map || one instanceof Set))
+    return isAlike([...one], [...(other as Iterable<unknown>)], depth);
+  let fields = 0;
+  for (const name in one) {
+    const field = (one as Fields)[name];
+    if (!isAlike(field, (other as Fields)[name], depth - 1) || (field === undefined && !(name in other))) return false;
+    fields++;
+  }
+  if (fields === 0 && !isPlain) return false;
+  for (const _ in other) fields--;
+  return fields === 0;
 }
 
 /** An instance of a class may have private fields. */

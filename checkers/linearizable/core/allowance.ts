@@ -1,0 +1,79 @@
+/**
+ * Limits how the lazy search uses operations of unknown outcome. At each dead end it would try all their combinations,
+ * although most take effect soon or never. So it gets only a few recent ones. Where it is stuck, it goes back a little
+ * and gets more, and in the end all. Distances are numbers of entries.
+ */
+import { entryCount, matchOf } from './entries';
+import { furthestEntry } from './progress';
+import { openBefore } from './spent';
+
+/** At level 0: for how many mean durations an operation is recent, and how many can be spent in one. */
+const FIRST_DURATIONS: i64 = 3;
+const FIRST_SPENT: i32 = 1;
+/** So few operations need no limit. */
+const ALWAYS_ALLOWED: i32 = 2;
+/** From this level on, a search that begins again at the root has no limit. */
+const LAST_LEVEL_AT_ROOT: i32 = 3;
+const UNLIMITED: i32 = 30;
+
+let duration: i32 = 1;
+let level: i32 = 0;
+let stuckAt: i32 = 0;
+/** Whether a choice was left out: since the level rose, and since the search began at the root. */
+let isCutAtLevel: bool = false;
+let isCut: bool = false;
+
+export function startAllowance(): void {
+  let sum: i64 = 0;
+  let completed = 0;
+  for (let entry = 1; entry <= entryCount(); entry++) {
+    if (matchOf(entry) <= 0) continue;
+    sum += matchOf(entry) - entry;
+    completed++;
+  }
+  duration = max(1, <i32>(sum / max(1, completed)));
+  level = stuckAt = 0;
+  isCut = isCutAtLevel = false;
+}
+
+/** Only a search that has left out nothing refutes a history. */
+export function isComplete(): bool {
+  return !isCut;
+}
+
+/** The number of the first operation that may be spent before this return. */
+export function firstRecent(blocked: i32): i32 {
+  if (blocked > stuckAt + duration) level = 0;
+  if (blocked <= span()) return 0;
+  const first = max(0, min(openBefore(blocked - span()), openBefore(blocked) - ALWAYS_ALLOWED));
+  if (first > 0) isCut = isCutAtLevel = true;
+  return first;
+}
+
+/** Each operation that is spent is paid off in one mean duration. Returns the entry at which all are paid off. */
+export function paidAfterSpending(paidAt: i32, blocked: i32): i32 {
+  return max(paidAt, blocked) + duration;
+}
+
+export function maySpend(paidAt: i32, blocked: i32): bool {
+  if (level == UNLIMITED || openBefore(blocked) <= ALWAYS_ALLOWED) return true;
+  if (paidAt - blocked < (FIRST_SPENT + level) * duration) return true;
+  isCut = isCutAtLevel = true;
+  return false;
+}
+
+/** Whether a search that has gone back to this return should try again from there. */
+export function isStuck(blocked: i32): bool {
+  return isCutAtLevel && blocked < furthestEntry() - span();
+}
+
+export function allowMore(isAtRoot: bool): void {
+  level = isAtRoot && level >= LAST_LEVEL_AT_ROOT ? UNLIMITED : min(level + 1, UNLIMITED);
+  stuckAt = furthestEntry();
+  isCutAtLevel = false;
+  if (isAtRoot) isCut = false;
+}
+
+function span(): i32 {
+  return <i32>min((FIRST_DURATIONS * duration) << level, <i64>entryCount());
+}
