@@ -257,7 +257,7 @@ async function checkWith<V extends Vocabulary, S>(
       const checker = undecided[i] ?? new PartChecker(parts.at(i) as Part<V>, checkerOptions);
       const reason = limits.stopReason();
       const mark = core.arrays.mark();
-      const stopped = reason === undefined ? undefined : ({ answer: 'gave-up', reason } as const);
+      const stopped = reason === undefined ? undefined : ({ answer: 'gave-up', reason, isMistake: false } as const);
       const isLast = nextRound.length === 0 && i === length - 1;
       const answer = stopped ?? checker.decideByAlgorithm() ?? (await checker.search(budget, isLast));
       if (answer.answer === 'illegal') {
@@ -267,7 +267,7 @@ async function checkWith<V extends Vocabulary, S>(
         const open = { parts: openParts(nextRound, later, i + 1), count: builder.openParts - 1, total: parts.length };
         return builder.illegal(answer.by, await earliestViolation({ part: checker.part, why }, open, checkerOptions));
       }
-      if ('isMistake' in answer && answer.isMistake) return builder.unknown(answer.reason);
+      if (answer.answer === 'gave-up' && answer.isMistake) return builder.unknown(answer.reason);
       if (answer.answer === 'out-of-budget') nextRound.push(checker);
       else if (answer.answer === 'gave-up') builder.addUndecided(checker, answer.reason);
       else builder.addLegal(checker.part, answer.by, answer.ids);
