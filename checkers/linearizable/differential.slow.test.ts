@@ -5,13 +5,15 @@
  */
 import { describe, expect, test } from 'vitest';
 import { randomOf } from '../../harness/core/random.ts';
-import { inGate, SEED } from '../../harness/testing/rows.ts';
+import { fewer, inGate, SEED } from '../../harness/testing/rows.ts';
 import type { Operation, Vocabulary } from '../../histories/op.ts';
 import type { Model } from '../models/model.ts';
 import { casRegister } from '../models/registers.ts';
+import { modelOfTable, randomTable, randomWalk, type TableOps } from '../testing/linearizable/automata.ts';
 import { allDrawnModels, drawRegister } from '../testing/linearizable/draws.ts';
 import { isRefused } from '../testing/linearizable/fuzz/examine.ts';
 import { bruteForce, type Draw, randomOperations } from '../testing/linearizable/oracle.ts';
+import { operationsFrom } from '../testing/operations.ts';
 import { ALL_RULES, RULES } from './core.ts';
 import { checkLinearizable } from './index.ts';
 import { Limits } from './limits.ts';
@@ -97,6 +99,44 @@ describe('agrees with brute force', () => {
   test.each(allDrawnModels)('on $model.name', inGate(7), ({ model, draw }) =>
     agreesWithBruteForce(model, draw, CASES[model.name] ?? CASES_OTHERWISE),
   );
+});
+
+describe('the lazy search, on models that are random tables', () => {
+  // Only the longer histories have so many unknown outcomes that the search leaves out some at first.
+  test.each([
+    { reference: 'brute force', length: 8, cases: fewer(100_000, 1_500) },
+    { reference: 'jit', length: 30, cases: fewer(20_000, 400) },
+  ])('agrees with $reference', async ({ reference, length, cases }) => {
+    const random = randomOf(SEED).fork(reference);
+    let valid = 0;
+    for (let i = 0; i < cases; i++) {
+      const table = randomTable(random);
+      const [model, operations] = [modelOfTable(table), randomWalk(table, length, random)];
+      const by = async (algorithm: string) =>
+        (await checkLinearizable(operations, model, { algorithm, explain: false })).valid;
+      const expected = reference === 'jit' ? await by(reference) : bruteForce(operations, model);
+      expect(await by('lazy'), JSON.stringify({ table, operations })).toBe(expected);
+      if (expected === true) valid++;
+    }
+    expect(Math.min(valid, cases - valid)).toBeGreaterThan(cases / 5);
+  });
+
+  test('postpones two operations that look like reads until a third has come', async () => {
+    const model = modelOfTable([
+      [[0], [2], [], []],
+      [[0], [1], [3], []],
+      [[1], [], [], []],
+      [[], [], [], [3]],
+    ]);
+    const operations = operationsFrom<TableOps>([
+      ['apply', 0, null, 0, 12],
+      ['apply', 1, null, 1, 10],
+      ['apply', 2, null, 2, 11],
+      ['apply', 3, null, 20, 21],
+    ]);
+    const result = await checkLinearizable(operations, model, { algorithm: 'lazy' });
+    expect(result).toMatchObject({ valid: true, linearizations: [{ order: [2, 0, 1, 3] }] });
+  });
 });
 
 test.each([

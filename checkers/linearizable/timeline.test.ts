@@ -59,7 +59,7 @@ const cases: readonly (readonly [name: string, valid: boolean, rows: readonly Ro
 describe.each(cases)('%s', (_name, valid, rows) => {
   const history = historyOf(rows);
 
-  test.each(['auto', 'jit', 'wgl'])('by %s', async (algorithm) => {
+  test.each(['auto', 'jit', 'wgl', 'lazy'])('by %s', async (algorithm) => {
     const result = await checkLinearizable(operationsOf(history), casRegister, { algorithm });
     expect(result).toMatchObject(valid ? { valid } : { valid, witness: { minimal: true } });
   });

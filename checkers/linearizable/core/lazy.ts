@@ -50,8 +50,8 @@ class Frame {
   cursor: i32;
   /** An operation that returns before this entry cannot be placed after the changes that led here. */
   horizon: i32;
-  /** The latest return of the operations that were placed at once. */
-  latestEager: i32;
+  /** The latest return of the operations that were placed without a change. */
+  latestQuiet: i32;
   /** The state before the last operation if its outcome is unknown, and otherwise ILLEGAL. */
   without: i32;
   /** See allowance.ts. */
@@ -144,7 +144,7 @@ function placeEagerly(frame: Frame): bool {
     if (step(frame.state, operationClass) != frame.state) continue;
     frame.phase = AFTER_EAGER;
     frame.cursor = operationClass;
-    place(frame, call, frame.state, 0).latestEager = max(frame.latestEager, matchOf(call));
+    place(frame, call, frame.state, 0);
     return true;
   }
   return false;
@@ -242,7 +242,7 @@ function place(frame: Frame, call: i32, after: i32, firstCall: i32): Frame {
   child.state = after;
   child.phase = ENTER;
   child.horizon = after == frame.state ? frame.horizon : max(frame.horizon, firstCall);
-  child.latestEager = frame.latestEager;
+  child.latestQuiet = after == frame.state ? max(frame.latestQuiet, matchOf(call)) : frame.latestQuiet;
   child.paidAt = frame.paidAt;
   child.without = ILLEGAL;
   return child;
@@ -258,9 +258,12 @@ function backtrack(frame: Frame): void {
   } else refund();
 }
 
-/** Finds out whether an operation that was placed at once would have changed the state of this frame. */
+/**
+ * Finds out whether an operation that was placed without a change would have changed the state of this frame. That
+ * includes the chosen ones: another path may place them at once, and then skip this configuration as reached.
+ */
 function watch(frame: Frame): void {
-  for (let depth = trailLength(); frameAt(depth).latestEager > frame.horizon; depth--) {
+  for (let depth = trailLength(); frameAt(depth).latestQuiet > frame.horizon; depth--) {
     const call = get(trailAt(), depth - 1) >> 2;
     if (matchOf(call) <= frame.horizon) continue;
     const operationClass = classAt(call);

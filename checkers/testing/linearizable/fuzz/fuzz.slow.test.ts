@@ -24,7 +24,7 @@ test('finds no wrong verdict', async () => {
   }
   for (const { name } of Object.values(algorithms).flat())
     expect(counts.byStrategy[name] ?? 0, name).toBeGreaterThan(20);
-  expect(Object.keys(counts.byStrategy)).toEqual(expect.arrayContaining(['auto', 'jit', 'wgl']));
+  expect(Object.keys(counts.byStrategy)).toEqual(expect.arrayContaining(['auto', 'jit', 'wgl', 'lazy']));
 });
 
 test('a case depends only on seed and index', () => {
