@@ -14,6 +14,9 @@ const FIRST_SPENT: i32 = 1;
 const ALWAYS_ALLOWED: i32 = 2;
 /** From this level on, a search that begins again at the root has no limit. */
 const LAST_LEVEL_AT_ROOT: i32 = 3;
+/** With so few operations, each higher level would cost nearly as much as the whole search that a refutation needs. */
+const FEW: i32 = 24;
+const LAST_LEVEL_OF_FEW: i32 = 2;
 const UNLIMITED: i32 = 30;
 
 let duration: i32 = 1;
@@ -67,11 +70,14 @@ export function isStuck(blocked: i32): bool {
   return isCutAtLevel && blocked < furthestEntry() - span();
 }
 
-export function allowMore(isAtRoot: bool): void {
-  level = isAtRoot && level >= LAST_LEVEL_AT_ROOT ? UNLIMITED : min(level + 1, UNLIMITED);
+/** Returns whether the search must begin again at the root. */
+export function allowMore(isAtRoot: bool): bool {
   stuckAt = furthestEntry();
+  const isLast = openBefore(stuckAt) <= FEW ? level >= LAST_LEVEL_OF_FEW : isAtRoot && level >= LAST_LEVEL_AT_ROOT;
+  level = isLast ? UNLIMITED : min(level + 1, UNLIMITED);
   isCutAtLevel = false;
-  if (isAtRoot) isCut = false;
+  if (isAtRoot || isLast) isCut = false;
+  return !isCut;
 }
 
 function span(): i32 {

@@ -104,9 +104,9 @@ export function runLazy(steps: i32): i32 {
     const isAtRoot = trailLength() == 0;
     if (isAtRoot && isComplete()) return REFUTED;
     if (isAtRoot || (frame.phase == UNKNOWN && isStuck(frame.blocked))) {
-      allowMore(isAtRoot);
+      if (allowMore(isAtRoot)) while (trailLength() > 0) backtrack(frameAt(trailLength()));
       forgetReached();
-      frame.phase = ENTER;
+      frameAt(trailLength()).phase = ENTER;
     } else backtrack(frame);
   }
   return OUT_OF_MEMORY;
