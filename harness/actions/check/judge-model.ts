@@ -75,10 +75,11 @@ export const blockedOf = ({ witness }: Pick<JudgedHistory, 'witness'>): number =
 /** An empty set, list or counter is no unset register, but nothing else shows which object it is. */
 function readsOnlyEmpty(history: readonly Op[]): boolean {
   const events = history.filter(({ process }) => process !== 'nemesis');
+  if (events.some(({ f }) => f !== 'read')) return false;
   const answers = new Set(
     events.flatMap(({ type, value }) => (type === 'ok' ? canonical(objectOf(value).value ?? null) : [])),
   );
-  return events.every(({ f }) => f === 'read') && answers.size === 1 && (answers.has('[]') || answers.has('0'));
+  return answers.size === 1 && (answers.has('[]') || answers.has('0'));
 }
 
 const ONLY_EMPTY =
