@@ -47,8 +47,8 @@ export function isComplete(): bool {
 /** The number of the first operation that may be spent before this return. */
 export function firstRecent(blocked: i32): i32 {
   if (blocked > stuckAt + duration) level = 0;
-  if (blocked <= span()) return 0;
-  const first = max(0, min(openBefore(blocked - span()), openBefore(blocked) - ALWAYS_ALLOWED));
+  if (blocked <= span(level)) return 0;
+  const first = max(0, min(openBefore(blocked - span(level)), openBefore(blocked) - ALWAYS_ALLOWED));
   if (first > 0) isCut = isCutAtLevel = true;
   return first;
 }
@@ -60,14 +60,17 @@ export function paidAfterSpending(paidAt: i32, blocked: i32): i32 {
 
 export function maySpend(paidAt: i32, blocked: i32): bool {
   if (level == UNLIMITED || openBefore(blocked) <= ALWAYS_ALLOWED) return true;
-  if (paidAt - blocked < (FIRST_SPENT + level) * duration) return true;
+  if (paidAt - blocked < (FIRST_SPENT + (level + 1) / 2) * duration) return true;
   isCut = isCutAtLevel = true;
   return false;
 }
 
-/** Whether a search that has gone back to this return should try again from there. */
+/**
+ * Whether a search that has gone back to this return should try again from there. The distance grows faster than the
+ * allowance, because it costs less, and the cause is often an earlier choice.
+ */
 export function isStuck(blocked: i32): bool {
-  return isCutAtLevel && blocked < furthestEntry() - span();
+  return isCutAtLevel && blocked < furthestEntry() - span(level + level / 2);
 }
 
 /** Returns whether the search must begin again at the root. */
@@ -80,6 +83,6 @@ export function allowMore(isAtRoot: bool): bool {
   return !isCut;
 }
 
-function span(): i32 {
-  return <i32>min((FIRST_DURATIONS * duration) << level, <i64>entryCount());
+function span(doublings: i32): i32 {
+  return <i32>min((FIRST_DURATIONS * duration) << min(doublings, UNLIMITED), <i64>entryCount());
 }
