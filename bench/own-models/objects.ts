@@ -98,10 +98,41 @@ const stock: OwnObject<number> = {
   next: (count, f, { a }) => (f === 'add' ? count + a : f === 'take' && count >= a ? count - a : count),
 };
 
+const CACHED = 3;
+
+/** Keeps the keys that were used last, so a hit of `get` changes the state. `put` answers the key that it evicts. */
+const cache: OwnObject<number[]> = {
+  fs: ['has', 'get', 'put'],
+  initial: [],
+  draw: (random) => ({ key: random.between(1, 6) }),
+  answer(keys, f, { key }) {
+    if (f !== 'put') return Number(keys.includes(key));
+    return keys.includes(key) ? 0 : (keys[CACHED - 1] ?? 0);
+  },
+  next(keys, f, { key }) {
+    if (f === 'has' || (f === 'get' && !keys.includes(key))) return keys;
+    return [key, ...keys.filter((other) => other !== key)].slice(0, CACHED);
+  },
+};
+
+/** Four names, each with the number of its file or 0. `create` is exclusive, and `rename` replaces the file at name b. */
+const files: OwnObject<number[]> = {
+  fs: ['stat', 'create', 'rename', 'unlink'],
+  initial: [0, 0, 0, 0],
+  draw: (random, _names, serial) => ({ key: random.int(4), a: serial, b: random.int(4) }),
+  answer: (names, f, { key }) =>
+    f === 'stat' ? (names[key] ?? NONE) : Number((names[key] === 0) === (f === 'create')),
+  next(names, f, { key, a, b }) {
+    const file = names[key] ?? NONE;
+    if (f === 'stat' || (file === 0) !== (f === 'create')) return names;
+    return f === 'rename' ? names.with(key, 0).with(b, file) : names.with(key, f === 'create' ? a : 0);
+  },
+};
+
 /** The search was tuned on these. */
 export const TUNED = { register, revisions, queue, lease, accounts, stock };
 /** These were written after the tuning. */
-export const HELD_OUT = {};
+export const HELD_OUT = { cache, files };
 
 export type ObjectName = keyof typeof TUNED | keyof typeof HELD_OUT;
 export const OBJECTS: { readonly [name in ObjectName]: OwnObject } = { ...TUNED, ...HELD_OUT };

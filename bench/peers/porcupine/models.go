@@ -27,6 +27,8 @@ var models = map[string]func(*history) porcupine.Model{
 	"own-lease":     ownLease,
 	"own-accounts":  ownAccounts,
 	"own-stock":     ownStock,
+	"own-cache":     ownCache,
+	"own-files":     ownFiles,
 }
 
 // The state of a register is the index of its value, where 0 is the initial value. Go does not allocate memory for small ints.

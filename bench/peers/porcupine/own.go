@@ -134,3 +134,44 @@ func ownStock(h *history) porcupine.Model {
 	model.Partition = kvByKey(h).Partition
 	return model
 }
+
+var ownCache = own([3]int32{},
+	func(keys [3]int32) uint64 { return hashWords(keys[:]...) },
+	func(keys [3]int32, o *operation) (int32, [3]int32) {
+		at := 0
+		for at < 2 && keys[at] != o.key {
+			at++
+		}
+		var hit, evicted int32 = 1, 0
+		if keys[at] != o.key {
+			hit, evicted = 0, keys[at]
+		}
+		if o.f == 0 || (o.f == 1 && hit == 0) {
+			return hit, keys
+		}
+		copy(keys[1:at+1], keys[:at])
+		keys[0] = o.key
+		if o.f == 1 {
+			return hit, keys
+		}
+		return evicted, keys
+	})
+
+var ownFiles = own([4]int32{},
+	func(names [4]int32) uint64 { return hashWords(names[:]...) },
+	func(names [4]int32, o *operation) (int32, [4]int32) {
+		file := names[o.key]
+		if o.f == 0 {
+			return file, names
+		}
+		if (file == 0) != (o.f == 1) {
+			return 0, names
+		}
+		names[o.key] = 0
+		if o.f == 1 {
+			names[o.key] = o.a
+		} else if o.f == 2 {
+			names[o.b] = file
+		}
+		return 1, names
+	})
