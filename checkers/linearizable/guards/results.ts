@@ -35,9 +35,11 @@ export function isFlagAndState<V extends Vocabulary, S>(
 ): boolean {
   const initial = model.init(operation);
   const states = [...new Set([initial, ...(pair.every(isFlag) ? [true, false] : pair.filter((one) => !isFlag(one)))])];
-  const results = history
-    .flatMap((one) => states.map((state) => probe(model, state, one) ?? []))
-    .filter(({ length }) => length > 0);
+  const all = history.flatMap((one) => states.map((state) => probe(model, state, one)));
+  const results = all.flatMap((result) => (result?.length ? [result] : []));
+  // A model of a flag that refuses with an empty list has no use for a false `ok`.
+  if (isFlag(initial) && all.some((result) => result?.length === 0) && results.some(([first]) => first === false))
+    return false;
   if (results.every((result) => result.length === 2 && result.some(isFlag)))
     return !results.every(([first, second]) => first === pair[0] && second === !first);
   // Only some branches of `step` return a pair. That is right if anything shows that a boolean can be a state.
