@@ -151,6 +151,7 @@ const tickets: Model<Tickets, number> = {
   step: (next, one) => (one.outcome !== 'ok' || one.output === next ? [next + 1] : []),
   key: String,
   describe: (one) => `ticket ${one.outcome === 'ok' ? one.output : '?'}`,
+  describeRefusal: (next) => `the next ticket is ${next}`,
 };
 const draws = [0, 1, 1].flatMap((value, process): Op<Tickets>[] => [
   { index: 2 * process, time: 2 * process, process, type: 'invoke', f: 'draw', value: null },
@@ -185,7 +186,7 @@ describe.skipIf(!hasChromium)('the page', () => {
     [
       "a user's model",
       async () => sandbox.write('page.html', (await visualize(draws, tickets)).html),
-      /INVALID.*ticket 1\s+client\s+2\s.*no model for these/s,
+      /^(?=.*The model refuses it: the next ticket is 2\.).*INVALID.*ticket 1\s+client\s+2\s.*no model for these/s,
     ],
   ])('of %s shows the wrong operation', async (_name, write, expected) => {
     await write();
