@@ -71,15 +71,16 @@ export async function explainSearch<V extends Vocabulary, S>(
   const states = [progress.state, ...progress.states.filter((state) => state !== progress.state)];
   const core = await witnessOf(operations, progress.blocked, space, limits);
   const shownOperations = core.operations.map((i) => at(operations, i));
-  const headline = describeBlocked(blocked, key, model, clockOf(shownOperations));
   const reached = describeStates(states, progress.prefix.length, rejected.length - 1, space);
   const refusal = space.describeRefusal(progress.state, blocked);
   const where = states.length > 1 ? ` at ${space.describe(progress.state)}` : '';
-  const details = refusal === undefined ? [reached] : [`The model refuses it${where}: ${refusal}.`, reached];
+  // In the headline, because the summary of a run shows no details.
+  const reason = refusal === undefined ? '' : ` The model refuses it${where}: ${refusal}.`;
+  const headline = describeBlocked(blocked, key, model, clockOf(shownOperations)) + reason;
   return {
     headline,
-    details,
-    because: [headline, ...details].join(' '),
+    details: [reached],
+    because: `${headline} ${reached}`,
     witness: {
       ...(key === undefined || key === '' ? {} : { key }),
       blocked: blocked.id,

@@ -53,5 +53,5 @@ test.each([
   [() => JSON.parse('{'), []],
 ])('an explanation has the reason of the model, if it gives one: %#', async (describeRefusal, reasons) => {
   const result = await checkLinearizable(trap.slice(-1), { ...model, describeRefusal });
-  expect(result.valid === false && result.finding.details.slice(0, -1)).toEqual(reasons);
+  expect(result.valid === false && result.finding.headline.split('. ').slice(1)).toEqual(reasons);
 });
