@@ -19,8 +19,8 @@ import type {
   NodeEvent,
 } from './faults.ts';
 import type { Roles } from './roles.ts';
-import type { Manner } from './scenario-steps.ts';
 import type { Steps } from './steps.ts';
+import type { Manner } from './trial-list.ts';
 import type { Progress, Wait } from './waits.ts';
 
 export type { FaultOp, FaultOutcome } from './faults.ts';

@@ -58,3 +58,6 @@ function pauseNemesis(name: string, spec: NodeSpec | typeof CLIENTS | undefined)
     },
   };
 }
+
+/** A fault at an event needs pauses whatever its shape is. */
+export const pausesNodes = ({ needs, trigger }: Nemesis): boolean => needs.includes('pause') && trigger === undefined;

@@ -1,14 +1,12 @@
 /** Parses the steps of a scenario into the moves of one round. scenario.ts plays them. */
+
 import { excerptOf, UserError } from '../harness/core/errors.ts';
 import { didYouMean } from '../harness/core/input.ts';
 import { familyOf } from './decision.ts';
 import { type NemesisFamilies, parseNemeses } from './index.ts';
 import type { Nemesis } from './nemesis.ts';
+import { AT_WRITE, type Manner, WITH_BURST } from './trial-list.ts';
 import { parseWait, type Wait, waitMsOf } from './waits.ts';
-
-/** One may follow a fault of a trial: it waits for a write of its victim to a file, or many clients then write to that node. */
-export const [AT_WRITE, WITH_BURST] = [' at a write', ' with a burst'] as const;
-export type Manner = typeof AT_WRITE | typeof WITH_BURST;
 
 const MAX_STEPS = 50;
 /** Requests, and the faults that begin with one decision and last until the next. */

@@ -1,6 +1,9 @@
 /** The steps of each trial. trials.ts adds the healing and the checks, and plays them. */
 import { READ_BACK, READY, SERVICE } from '../histories/trials.ts';
-import { AT_WRITE, WITH_BURST } from './scenario-steps.ts';
+
+/** One may follow a fault of a trial: it waits for a write of its victim to a file, or many clients then write to that node. */
+export const [AT_WRITE, WITH_BURST] = [' at a write', ' with a burst'] as const;
+export type Manner = typeof AT_WRITE | typeof WITH_BURST;
 
 const FAILOVER = ['wait for new leader', 'wait for 10 writes'];
 

@@ -442,6 +442,8 @@ export interface Service extends NodeStart {
   ready(inquiry: Inquiry): Promise<boolean>;
   /** Returns the reason why the cluster is not ready, for the error message after the deadline. Never rejects. */
   complaint?(inquiry: Inquiry): Promise<string | undefined>;
+  /** @internal Why a port takes no connection. Undefined if it does. */
+  connectionProblem?(endpoint: Endpoint, timeoutMs: number): Promise<string | undefined>;
   /** The deadline for `ready`, in seconds. The default is that of the environment. */
   readonly startsWithinSeconds?: number;
   /**

@@ -1,4 +1,5 @@
 /** Decides whether an overloaded machine may be to blame for a run that has failed beside others. */
+import { pausesNodes } from '../../nemesis/pause.ts';
 import type { Target } from '../../targets/target.ts';
 import { StartFailure } from '../core/errors.ts';
 import { resolve } from '../plan/test.ts';
@@ -18,7 +19,7 @@ export function mayBeDisturbed(finished: Finished<Task>, seat: Seat, target: Tar
   if (finished.outcome === undefined) return hadCompany && finished.error instanceof StartFailure;
   if (overload === undefined || !['invalid', 'unknown'].includes(outcomeOf(finished.outcome))) return false;
   const [first] = failuresByTime(finished.outcome.problems);
-  const mayPause = resolve(plan, target).nemeses.some(({ needs, trigger }) => needs.includes('pause') && !trigger);
+  const mayPause = resolve(plan, target).nemeses.some(pausesNodes);
   if (first === undefined || !mayPause || overloadsMs === undefined) return true;
   const recoveryMs = 1_000 * plan.recoverySeconds;
   const lastTicks = overloadsMs.filter((atMs) => atMs > performance.now() - 1.5 * recoveryMs).length;

@@ -90,6 +90,7 @@ export function serviceOf(definition: AnyDefinition, options: ServiceOptions): S
         new WrapperClient({ route, nodes }, node, { ...rest, definition, wrapper, workload: options.workload }),
     }),
     ...readiness(definition, options),
+    connectionProblem,
     ...(setup && { setup: (inquiry) => setUp(definition, options, inquiry) }),
     ...(status !== undefined && { status: statusOf(definition, options, status) }),
   };

@@ -11,7 +11,6 @@ import { type Faults, type NodeEvent, offered } from '../../nemesis/faults.ts';
 import type { ClusterView, FaultOp, FaultOutcome, Nemesis, NodeTask, RoundCounter } from '../../nemesis/nemesis.ts';
 import { isProbeStep } from '../../nemesis/probe.ts';
 import { withSteps } from '../../nemesis/scenario.ts';
-import { AT_WRITE, WITH_BURST } from '../../nemesis/scenario-steps.ts';
 import {
   type FaultSchedule,
   RandomFaultSchedule,
@@ -19,6 +18,7 @@ import {
   type ScheduledFault,
 } from '../../nemesis/schedule.ts';
 import { endLoadAfter, type LoadContext } from '../../nemesis/step-limit.ts';
+import { AT_WRITE, WITH_BURST } from '../../nemesis/trial-list.ts';
 import type { NodeId, Zone } from '../../targets/runtime.ts';
 import type { Json } from '../core/json.ts';
 import type { Random } from '../core/random.ts';

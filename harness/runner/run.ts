@@ -34,6 +34,7 @@ import { DeploymentSteps, type LiveOptions, type RunOptions } from './run-option
 import { RunWriter } from './run-writer.ts';
 import { collisionIn } from './start-collision.ts';
 import { testedBy } from './tested.ts';
+import { suspectedTrials } from './trials/blame.ts';
 import { checkedBy, checklistOf, ofHarness, withDoubt } from './verdict/checklist.ts';
 
 export const warnByNode = (text: string): void => process.emitWarning(text);
@@ -148,7 +149,12 @@ async function runAndJudge(
       checklist: checklistOf(judged),
       ops: judged.ops,
       nemesis: judged.nemesis,
-      tested: testedBy(test, shown.history, judged.checkers, { ...shown.report, takeovers, warnings }),
+      tested: testedBy(test, shown.history, judged.checkers, {
+        ...shown.report,
+        takeovers,
+        warnings,
+        failedIn: suspectedTrials(shown.history, judged.checkers).at(-1)?.name,
+      }),
       counts: report.counts,
       ...(report.durations && { durations: report.durations }),
       ...(isStalled(judged) && shown.report.nodes && { nodes: shown.report.nodes }),

@@ -84,6 +84,7 @@ export interface Served {
 /** What only the running cluster knows. */
 interface Observed {
   readonly warnings?: NonNullable<Tested['warnings']>;
+  readonly failedIn?: string | undefined;
   readonly takeovers?: readonly Takeover[] | undefined;
   readonly notReached?: readonly string[] | undefined;
   readonly untriedPromises?: readonly { readonly promise: string; readonly because: string }[] | undefined;
@@ -106,7 +107,7 @@ export function testedBy(test: Test, history: readonly Op[], verdicts: Verdicts,
         aimsAtLeader(name) ||
         (!test.target.services?.some((one) => one.name === 'leader') && rolesIn(name).includes('leader')),
     );
-  const trials = trialCounts(history, verdicts, takeovers);
+  const trials = trialCounts(history, observed.failedIn, takeovers);
   const isAlone = test.plan.defaultNodes === 1 && test.plan.nodes === 1;
   const changed = [
     ...(isAlone ? ['nodes' as const] : []),

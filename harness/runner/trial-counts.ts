@@ -1,10 +1,8 @@
-/** Counts the trials of a run, and finds the one in which it failed. */
+/** Counts the trials of a run and their failovers. */
 
 import type { Op } from '../../histories/op.ts';
 import { trialAt, trialsIn } from '../../histories/trials.ts';
 import type { Takeover } from './leader-changes.ts';
-import type { Verdicts } from './result.ts';
-import { suspectedTrials } from './trials/blame.ts';
 
 /** What the nemesis `trials` has done. */
 export interface TrialCounts {
@@ -19,12 +17,11 @@ export interface TrialCounts {
 
 export function trialCounts(
   history: readonly Op[],
-  verdicts: Verdicts,
+  failedIn: string | undefined,
   takeovers: readonly Takeover[] = [],
 ): TrialCounts | undefined {
   const trials = trialsIn(history);
   if (trials.length === 0) return undefined;
-  const failedIn = suspectedTrials(history, verdicts).at(-1)?.name;
   const failovers = new Set(takeovers.flatMap(({ timeNs }) => trialAt(trials, timeNs) ?? [])).size;
   const names = [...new Set(trials.map(({ name }) => name))];
   return { names, begun: trials.length, failovers, ...(failedIn && { failedIn }) };

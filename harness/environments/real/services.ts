@@ -20,7 +20,6 @@ import {
   type ServiceProcess,
 } from '../../../targets/target.ts';
 import { StartFailure, UserError } from '../../core/errors.ts';
-import { connectionProblem } from '../../definitions/questions.ts';
 import type { DeployRequest, Readiness } from '../environment.ts';
 import { findBinary, loopbackComplaint, problemWith } from '../executables.ts';
 import { processesAt } from '../launch/founding.ts';
@@ -139,7 +138,7 @@ function readinessOf(node: NodeId, service: Service, inquiry: Inquiry): Pick<Ser
       const endpoint = ports[0] === undefined ? undefined : inquiry.route(RUNNER, node, ports[0]);
       const [ready, port] = await Promise.all([
         complaint(),
-        endpoint && connectionProblem(endpoint, inquiry.timeoutMs),
+        endpoint && service.connectionProblem?.(endpoint, inquiry.timeoutMs),
       ]);
       return {
         service: named?.name,
