@@ -5,9 +5,10 @@
  * A replica may be late. So a read counts only if it comes long after the healing, and no later read of its key is right.
  */
 
-import { secondsToNs } from '../../harness/core/time.ts';
+import { msToNs, secondsToNs } from '../../harness/core/time.ts';
 import { count } from '../../harness/core/wording.ts';
 import type { Op } from '../../histories/op.ts';
+import { READ_BACK, waitOf } from '../../histories/trials.ts';
 import type { Key, TransactionOps } from '../../histories/vocabularies.ts';
 import type { Checker, Verdict } from '../checker.ts';
 import { valueText } from '../models/texts.ts';
@@ -53,8 +54,9 @@ export const durability = ({ recoverySeconds, findsInvented }: DurabilityOptions
     }
     const evidence = { keys: writes.acknowledgedKeys.length };
     const waitNs = secondsToNs(recoverySeconds) * WAITED_SHARE;
+    const waitingSinceNs = failedReadBackNs(history) ?? healed?.time ?? 0;
     const isLate = ({ call, writes: [first] }: WrongRead): boolean =>
-      call.time - Math.max(healed?.time ?? 0, first.end.time) >= waitNs;
+      call.time - Math.max(waitingSinceNs, first.end.time) >= waitNs;
     const latest = [...wrong.values()].flatMap((reads) => reads.at(-1) ?? []);
     const unread = writes.acknowledgedKeys.filter((key) => !wrong.has(key));
     const verdict =
@@ -65,6 +67,13 @@ export const durability = ({ recoverySeconds, findsInvented }: DurabilityOptions
     return { ...verdict, evidence };
   },
 });
+
+/** When a trial began to wait in vain for its data. Its faults were healed then, and no other trial has followed. */
+function failedReadBackNs(history: History): number | undefined {
+  const last = history.findLast((op) => waitOf(op)?.for === READ_BACK);
+  const wait = last && waitOf(last);
+  return last && wait?.isMet === false ? last.time - msToNs(wait.ms) : undefined;
+}
 
 /** `reads` has the last read of each key, and `earlier` all that no right one has followed. */
 function provenBy(reads: readonly WrongRead[], earlier: readonly WrongRead[], history: History): Verdict | undefined {

@@ -110,17 +110,18 @@ const AT_WRITES = {
 /** Its faults begin at the same instant, which the steps of a trial cannot. */
 const COMPOUND = { name: 'paused and isolated', nemesis: 'compound', seconds: choices(40), decisions: 80, rate: 100 };
 
-/** Its bugs need the right milliseconds, so the mix has many runs with nothing else. Few keys make each stale value show. */
-export function compoundWays(entry: Entry, target: Target): readonly Way[] {
+/** A small run with so many faults would get no visitors, and only these read from a leader in the moment of its return. */
+function compoundWay(entry: Entry): Way {
   const classic = wayOf(entry, COMPOUND, COMPOUND);
-  const amounts = {
-    ...classic.amounts,
-    clients: choices(8),
-    rate: choices(60),
-    keyCount: choices(2),
-    opsPerKey: choices(200),
-  };
-  const way = { ...classic, name: 'overlapping', share: 120, amounts };
+  if (!drawsFeatures(entry)) return classic;
+  const { isSmall: _, amounts, ...way } = classic;
+  const fewKeys = { clients: choices(8), rate: choices(60), keyCount: choices(2), opsPerKey: choices(200) };
+  return { ...way, amounts: { ...amounts, ...fewKeys } };
+}
+
+/** Its bugs need the right milliseconds, so the mix has many runs with nothing else. */
+export function compoundWays(entry: Entry, target: Target): readonly Way[] {
+  const way = { ...compoundWay(entry), name: 'overlapping', share: 200 };
   return drawsFeatures(entry) && isDrawable(entry, way, target) ? [way] : [];
 }
 
@@ -141,7 +142,7 @@ function possibleWays(entry: Entry, target: Target): readonly ClassicWay[] {
   const ways = [
     { ...wayOf(entry, OF_EPISODES, { name: 'episodes' }), episodes: EPISODES_BY_DEFAULT },
     ...(hasTrials
-      ? [firstTrials(entry), wayOf(entry, AT_WRITES, AT_WRITES), wayOf(entry, COMPOUND, COMPOUND)]
+      ? [firstTrials(entry), wayOf(entry, AT_WRITES, AT_WRITES), compoundWay(entry)]
       : [wayOf(entry, sizes.calm, { name: 'no fault' })]),
     ...Object.entries(sizes).flatMap(([length, size]) =>
       offered.filter((classic) => classic.length === length).map((classic) => wayOf(entry, size, classic)),

@@ -23,11 +23,12 @@ const WRITING = 'txn that writes';
 export const kindOfTransaction = (txn: Invocation): string =>
   stepsOf(txn).some(([f]) => f !== 'r') ? WRITING : 'txn that only reads';
 
-export function lastTransactions({ history = [] }: FinalOptions): Generator<Txn> {
+export function lastTransactions({ history = [], hasWaitedInVain }: FinalOptions): Generator<Txn> {
   const writes = new TransactionWrites();
   const catchUp = follow<TransactionOps>(history, (op) => writes.record(op));
   catchUp();
   const wrongKeysIn = (answer: Txn): readonly Key[] => {
+    if (hasWaitedInVain) return [];
     catchUp();
     return writes.readsOf(answer).flatMap(([key, found]) => (writes.misread(key, found) === undefined ? [] : [key]));
   };
