@@ -134,7 +134,7 @@ const ofRegister: Guess = (part) => {
   const changes = ({ f }: Operation): boolean => !['read', 'get', 'cas'].includes(f);
   const seenBy = (operation: Operation): Json | undefined => {
     if (operation.f === 'read' || operation.f === 'get') return outputOf(operation).value;
-    return operation.f === 'cas' && applied(operation) ? outputOf(operation).from : undefined;
+    return operation.f === 'cas' && applied(operation) ? outputOf(operation).from : outputOf(operation).found;
   };
   const tried = part.filter(({ outcome, f }) => outcome === 'info' && (f === 'write' || f === 'put' || f === 'cas'));
   const isTried = (value: Json | undefined, by: number): boolean =>
@@ -144,8 +144,9 @@ const ofRegister: Guess = (part) => {
     (operation) => changes(operation) || (operation.f === 'cas' && applied(operation)),
   );
   const values = observing.filter((operation) => !isTried(seenBy(operation), operation.return)).map(seenBy);
-  // A refused cas from null shows only that some value was there.
-  if (observing.some((one) => !applied(one) && outputOf(one).from === null)) values.push('some value');
+  // A refused cas from null, and `existed`, show only that some value was there.
+  if (observing.some((one) => (!applied(one) && outputOf(one).from === null) || outputOf(one).existed))
+    values.push('some value');
   return distinct(values).filter((value) => value !== null && value !== '');
 };
 

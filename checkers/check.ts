@@ -83,13 +83,14 @@ function withStepsShared<V extends Vocabulary>(operations: readonly Operation<V>
 
 function hasCollection(fields: Json): boolean {
   if (typeof fields !== 'object' || fields === null) return false;
-  const { value, element, id, from, to, decided } = fields as { readonly [field: string]: Json | undefined };
+  const { value, element, id, from, to, found, decided } = fields as { readonly [field: string]: Json | undefined };
   return (
     isCollection(value) ||
     isCollection(element) ||
     isCollection(id) ||
     isCollection(from) ||
     isCollection(to) ||
+    isCollection(found) ||
     isCollection(decided)
   );
 }

@@ -76,9 +76,12 @@ const permits = { ...owner, permits: shape.positive };
 const pair = { key: shape.text, from: shape.text, to: shape.text };
 const sameShape = (both: shape.Shape): shape.ShapePair => ({ input: both, output: both });
 
+const previous = { found: shape.optional(shape.orNull(shape.datum)), existed: shape.optional(shape.boolean) };
+const written = { key, value: shape.orNull(shape.datum) };
+
 const register: shape.ShapesOf<Pick<RegisterOps, 'read' | 'write'>> = {
   read: { input: keyObject, output: shape.object({ key, value: shape.orNull(shape.datum) }) },
-  write: sameShape(shape.object({ key, value: shape.orNull(shape.datum) })),
+  write: { input: shape.object(written), output: shape.object({ ...written, ...previous }) },
 };
 
 const casRegister: shape.ShapesOf<RegisterOps> = {
@@ -90,6 +93,7 @@ const casRegister: shape.ShapesOf<RegisterOps> = {
       from: shape.orNull(shape.datum),
       to: shape.orNull(shape.datum),
       applied: shape.boolean,
+      ...previous,
     }),
   },
 };

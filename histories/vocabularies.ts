@@ -18,13 +18,32 @@ export type RegisterValue = number | string | null;
 export const isRegisterValue = (value: unknown): value is RegisterValue =>
   value === null || ['number', 'bigint', 'string'].includes(typeof value);
 
+/** What a write or a cas may say about the register just before it. An answer that is left out is not checked. */
+export type Previous = {
+  /** The value that the operation found; null if there was none. */
+  found?: RegisterValue;
+  /** Whether it found a value. */
+  existed?: boolean;
+};
+
+/** Whether the output of a write or a cas has one of these answers. */
+export const hasPrevious = (output: unknown): boolean =>
+  (output as Previous | null)?.found !== undefined || (output as Previous | null)?.existed !== undefined;
+
+/** The same for any event. */
+export const tellsPrevious = ({ f, value }: { readonly f: string; readonly value: unknown }): boolean =>
+  (f === 'write' || f === 'cas') && hasPrevious(value);
+
 /** Compare-and-set registers. A cas that found another value completes with `ok` and `applied: false`. */
 export type RegisterOps = {
   read: { input: { key?: RegisterKey }; output: { key?: RegisterKey; value: RegisterValue } };
-  write: { input: { key?: RegisterKey; value: RegisterValue }; output: { key?: RegisterKey; value: RegisterValue } };
+  write: {
+    input: { key?: RegisterKey; value: RegisterValue };
+    output: { key?: RegisterKey; value: RegisterValue } & Previous;
+  };
   cas: {
     input: { key?: RegisterKey; from: RegisterValue; to: RegisterValue };
-    output: { key?: RegisterKey; from: RegisterValue; to: RegisterValue; applied: boolean };
+    output: { key?: RegisterKey; from: RegisterValue; to: RegisterValue; applied: boolean } & Previous;
   };
 };
 

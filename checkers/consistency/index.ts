@@ -10,7 +10,7 @@ import type { RegisterOps } from '../../histories/vocabularies.ts';
 import type { Checker } from '../checker.ts';
 import { checkLinearizable, type LinearizableOptions } from '../linearizable/index.ts';
 import { Limits } from '../linearizable/limits.ts';
-import { casRegister } from '../models/registers.ts';
+import { casRegister, previousOf } from '../models/registers.ts';
 import { nothingToJudge, unknown } from '../unknown.ts';
 import type { Answer } from './findings.ts';
 import { judge } from './judge.ts';
@@ -37,10 +37,20 @@ export function consistency(options: ConsistencyOptions = {}): Checker<RegisterO
       if (typeof operations === 'string') return unknown(`The history cannot be paired: ${operations}.`);
       const other = operations.find(({ f }) => !casRegister.fs.includes(f));
       if (other) return unknown(`Operation ${other.id} (${other.f}) is not an operation of registers.`);
+      const answering = operations.find(previousOf);
       // A history of writes alone has every level, so a valid verdict would mean nothing.
-      if (!operations.some(({ f, outcome }) => f !== 'write' && outcome === 'ok'))
+      if (!answering && !operations.some(({ f, outcome }) => f !== 'write' && outcome === 'ok'))
         return nothingToJudge('No read completed: there is nothing to judge.');
-      return verdictOf(await answersOf(operations, options, signal), operations.length, atLeast);
+      const verdict = verdictOf(await answersOf(operations, options, signal), operations.length, atLeast);
+      if (verdict.valid !== true || !answering) return verdict;
+      const { valid } = await checkLinearizable(operations, casRegister, {
+        timeLimitMs: DEFAULT_TIME_LIMIT_MS,
+        ...options,
+        signal,
+      });
+      return valid === true
+        ? verdict
+        : unknown(`Operation ${answering.id} says what it found, and only linearizability judges that answer.`);
     },
   };
 }

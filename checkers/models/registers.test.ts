@@ -39,6 +39,13 @@ const rulesOfCasRegister: readonly [number | null, Line<RegisterOps>, readonly (
   [null, ['cas', { from: null, to: 2 }, { from: null, to: 2, applied: true }, 0, 1], [2]],
   [1, ['cas', { from: 1, to: 2 }, undefined, 0], [2]],
   [3, ['cas', { from: 1, to: 2 }, undefined, 0], []],
+  [3, ['cas', { from: 1, to: 2 }, { from: 1, to: 2, applied: false, found: 3 }, 0, 1], [3]],
+  [3, ['cas', { from: 1, to: 2 }, { from: 1, to: 2, applied: false, found: null }, 0, 1], []],
+  [1, ['cas', { from: 1, to: 2 }, { from: 1, to: 2, applied: true, existed: false }, 0, 1], []],
+  [0, ['write', { value: null }, { value: null, existed: true }, 0, 1], [null]],
+  [null, ['write', { value: null }, { value: null, existed: true }, 0, 1], []],
+  [null, ['write', { value: 2 }, { value: 2, found: 0 }, 0, 1], []],
+  [0, ['write', { value: 2 }, { value: 2, found: 0 }, 0, 1], [2]],
 ];
 
 test.each(rulesOfCasRegister)('%j under %j becomes %j', (before, line, after) => {

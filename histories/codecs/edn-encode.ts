@@ -7,13 +7,13 @@
  */
 import { isObject, type Json, type JsonObject, stringifyJson } from '../../harness/core/json.ts';
 import type { Op, Vocabulary } from '../op.ts';
-import { isEdnText } from '../vocabularies.ts';
+import { isEdnText, tellsPrevious } from '../vocabularies.ts';
 import { isKv, kvDialect } from './dialects/registers.ts';
 
 /** Writes a history in Jepsen's EDN format. */
 export function encodeEdn<V extends Vocabulary>(history: readonly Op<V>[]): string {
   // A cas with a key can belong to a register or to a map.
-  const isPlain = history.some(({ process, f }) => process !== 'nemesis' && !JEPSEN_FUNCTIONS.has(f));
+  const isPlain = history.some((op) => op.process !== 'nemesis' && (!JEPSEN_FUNCTIONS.has(op.f) || tellsPrevious(op)));
   const isMap = !isPlain && isKv(history);
   return history.map((op) => `${encodeEvent(op as unknown as Op, { isMap, isPlain })}\n`).join('');
 }

@@ -178,6 +178,12 @@ function formatOfStart(start: string, file: string): HistoryFormat | undefined {
   return format === 'intervals' || format === 'polysi' ? undefined : format;
 }
 
+/** The fields of a plan and of a stored witness. A history may begin with a version, too. */
+const OF_RUNS = [
+  ['target', 'timeLimitSeconds'],
+  ['checker', 'witness'],
+];
+
 /** Throws a helpful error for other files of a run that users confuse with the history. */
 function refuseOtherFiles(text: string, file: string): void {
   const start = text.slice(0, 10_000);
@@ -186,7 +192,10 @@ function refuseOtherFiles(text: string, file: string): void {
       `${file}: this file has results, not a history; use history.edn or history.jsonl in the same folder`,
     );
   }
-  if (/^\s*\{\s*"version"\s*:/.test(start)) {
+  if (
+    /^\s*\{\s*"version"\s*:/.test(start) &&
+    OF_RUNS.some((names) => names.every((name) => start.includes(`"${name}":`)))
+  ) {
     throw /"reproduction"\s*:/.test(text)
       ? new UserError(`${file}: this is a reproduction, not a history; run it with: harness replay ${shellWord(file)}`)
       : new UserError(

@@ -2,6 +2,7 @@
  * The algorithms for each model, by its name, in the order in which they are tried. Other models are decided by the
  * search only.
  */
+
 import type { Operation, Vocabulary } from '../../../histories/op.ts';
 import { isBuiltIn } from '../../models/index.ts';
 import { kv } from '../../models/kv.ts';
@@ -15,6 +16,7 @@ import { firstFit } from './first-fit.ts';
 import { priorityQueueGaps } from './priority-queue.ts';
 import { fifoQueueFrontiers } from './queue-frontiers.ts';
 import { fifoQueuePatterns, unorderedQueueGaps } from './queues.ts';
+import { withAnswers } from './register-answers.ts';
 import { registerSources } from './register-sources.ts';
 import { registerZones } from './register-zones.ts';
 import { setTurns } from './set-turns.ts';
@@ -24,9 +26,11 @@ import { stackSummaries } from './stack-summaries.ts';
 import { bankTotals, listAppendDependencies, registersOfAnyValue, unsetRegisters } from './transactions.ts';
 import { uniqueIdsDistinct } from './unique-ids.ts';
 
+const ofRegisters = [registerZones, registerSources].map(withAnswers);
+
 export const algorithms = {
-  register: [firstFit(register, { backtracks: 0.04 }), registerZones, registerSources],
-  'cas-register': [firstFit(casRegister, { backtracks: 0.04 }), registerZones, registerSources],
+  register: [firstFit(register, { backtracks: 0.04 }), ...ofRegisters],
+  'cas-register': [firstFit(casRegister, { backtracks: 0.04 }), ...ofRegisters],
   kv: [firstFit(kv, { backtracks: 0.1, mostOperations: 5_000 })],
   set: [setTurns],
   'g-set': [gSetInclusion],

@@ -17,7 +17,7 @@ import { allOrders, longestOrder } from '../tried-orders.ts';
 import { queue, set } from './containers.ts';
 import { lock, reentrantTokens, tokens } from './locks.ts';
 import { counter, decision, register, uniqueIds } from './registers.ts';
-import { type Classified, type Classifier, fieldsOf, inputOf, isSame } from './suspect.ts';
+import { type Classified, type Classifier, fieldsOf, inputOf, isSame, outputOf } from './suspect.ts';
 
 const OF_MODELS: { readonly [model: string]: Classifier } = {
   register: register(null),
@@ -105,7 +105,9 @@ export function violationOf<V extends Vocabulary, S>(
 
 function kindOf(found: (Classified & { readonly culprit: Operation }) | undefined): Kind {
   if (found === undefined) return GENERAL_KIND;
-  return found.kind === 'unwritten-value' && found.culprit.f === 'cas' ? 'wrong-success' : found.kind;
+  return found.kind === 'unwritten-value' && found.culprit.f === 'cas' && outputOf(found.culprit).applied
+    ? 'wrong-success'
+    : found.kind;
 }
 
 const definedOf = (facts: Finding['facts']): Finding['facts'] =>

@@ -1,8 +1,11 @@
 /** Names the violations of objects that hold one value: registers, counters, decisions, and generators of ids. */
+
 import type { Json } from '../../../harness/core/json.ts';
 import type { Operation } from '../../../histories/op.ts';
 import { precedes } from '../../../histories/operations.ts';
+import { type RegisterOps, tellsPrevious } from '../../../histories/vocabularies.ts';
 import { exactSum } from '../../models/counter.ts';
+import { valueSeenBy } from '../../models/registers.ts';
 import { valueText } from '../../models/texts.ts';
 import {
   type Classified,
@@ -24,6 +27,7 @@ const wasRefused = (one: Operation): boolean => one.f === 'cas' && one.outcome =
 
 /** The value that the register held according to this operation. */
 function seenBy(one: Operation): Json | undefined {
+  if (tellsPrevious({ f: one.f, value: outputOf(one) })) return valueSeenBy(one as Operation<RegisterOps>);
   if (hasApplied(one)) return inputOf(one).from;
   return one.f === 'read' || one.f === 'get' ? outputOf(one).value : undefined;
 }
@@ -49,9 +53,8 @@ export const register =
     const { culprit, all } = suspect;
     // After an append, no single write is the source of a value.
     if (all.some(({ f }) => f === 'append')) return undefined;
-    if (wasRefused(culprit)) return wrongRefusal(suspect, initial);
     const value = seenBy(culprit);
-    if (value === undefined) return undefined;
+    if (value === undefined) return wasRefused(culprit) ? wrongRefusal(suspect, initial) : undefined;
     const saw = sawText(culprit, value);
     const sources = earlierThan(suspect).filter((one) => isSame(writtenBy(one), value));
     const sighting = { ...suspect, value, saw, sources, isInitial: value === initial };
@@ -65,7 +68,8 @@ export const register =
   };
 
 function sawText(culprit: Operation, value: Json): string {
-  if (culprit.f === 'cas') return `replaced ${valueText(value)}${onKey(culprit, 'in key')}`;
+  if (culprit.f === 'cas' || culprit.f === 'write')
+    return `${hasApplied(culprit) ? 'replaced' : 'found'} ${valueText(value)}${onKey(culprit, 'in key')}`;
   // A node of Maelstrom says with an error that a key does not exist.
   const { error } = outputOf(culprit);
   if (value === null && typeof error === 'number')
@@ -122,8 +126,9 @@ function overwritten(sighting: Sighting): Classified | undefined {
   const isLater = (one: Operation): boolean => isAfterSources(one) || (first !== undefined && precedes(first, one));
   const newer = lastOf(sighting, (one) => isWrite(one) && precedes(one, culprit) && isLater(one));
   if (newer === undefined) return undefined;
-  const [kind, title] =
-    culprit.f === 'cas' ? (['lost-update', 'Lost update'] as const) : (['stale-read', 'Stale read'] as const);
+  const [kind, title] = hasApplied(culprit)
+    ? (['lost-update', 'Lost update'] as const)
+    : (['stale-read', 'Stale read'] as const);
   const newest = newestAfter(newer, sighting);
   const headline = `${title}: client ${culprit.process} ${saw}, but ${newestText(newest ?? newer, culprit)}.`;
   const roles = {
@@ -151,7 +156,7 @@ function seenReplaced(sighting: Sighting): Classified | undefined {
   // Otherwise the other client saw an older value, and its answer is the wrong one.
   const write = writes.findLast((one) => !sources.some((source) => precedes(one, source)));
   if (write === undefined) return undefined;
-  const isCas = culprit.f === 'cas';
+  const isCas = hasApplied(culprit);
   const newest = newestAfter(reader, sighting);
   return {
     kind: isCas ? 'lost-update' : 'non-monotonic-read',

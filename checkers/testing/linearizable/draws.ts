@@ -68,6 +68,7 @@ export const allDrawnModels: readonly DrawnModel[] = [
   drawn(register, registers.drawReadWrite),
   drawn(registerWithExists, registers.drawExistence),
   drawn(casRegister, registers.drawRegister),
+  drawn(casRegister, registers.drawAnswers),
   drawn(multiRegister, transactions.drawMultiRegister),
   drawn(rwRegister, transactions.drawRwRegister),
   drawn(listAppend, transactions.drawListAppend),

@@ -1,5 +1,5 @@
 /**
- * Checks the answers in a file that no built-in model has: a delete that found a value, the count after an increment, and
+ * Checks the answers of a table that are kept apart: a delete that found a value, the count after an increment, and
  * a size. The model first judges the history without them, because it is faster and explains more. Then a second search
  * checks all answers.
  */
@@ -25,14 +25,13 @@ export function withoutCounts(file: FileToJudge): FileToJudge {
 }
 
 export async function withOtherAnswers(judged: JudgedHistory, file: FileToJudge): Promise<JudgedHistory> {
-  const found = file.facts?.foundValues ?? new Set<number>();
-  if (judged.valid !== true || (found.size === 0 && file.counted === undefined)) return judged;
-  const { begins, ...plain } = modelFor(judged.model);
+  if (judged.valid !== true || (!file.facts?.foundValues?.size && file.counted === undefined)) return judged;
+  const builtIn = modelFor(judged.model);
+  const { begins, ...plain } = builtIn;
   const { name } = begins?.as ?? plain;
-  const operations = operationsOf(file.counted ?? file.history);
-  const base = found.size === 0 ? plain : withFinds(plain, found);
+  const operations = answeredOperations(file);
   const model =
-    file.counted === undefined ? base : name === 'counter' ? withCounts(base) : withSize(base, name, operations);
+    file.counted === undefined ? builtIn : name === 'counter' ? withCounts(plain) : withSize(plain, name, operations);
   const result = await checkLinearizable(operations, model, file.judging);
   const checked = {
     ...judged,
@@ -49,13 +48,14 @@ export async function withOtherAnswers(judged: JudgedHistory, file: FileToJudge)
   return { ...checked, valid: false, because, finding: { ...finding, facts }, witness: witness as unknown as Json };
 }
 
-const withFinds = (plain: AnyModel, found: ReadonlySet<number>): AnyModel => ({
-  ...plain,
-  step: (state, one) => (state === null && found.has(one.id) ? [] : plain.step(state, one)),
-  overwrites: (one) => one.f === 'write' && !found.has(one.id),
-  operationClass: (one) => (found.has(one.id) ? 'delete' : (plain.operationClass?.(one) ?? one.id)),
-  describe: (one) => (found.has(one.id) ? 'the delete that found a value' : plain.describe(one)),
-});
+/** The operations of a file, in which a delete says if it found a value. */
+export function answeredOperations({ counted, history, facts }: FileToJudge): readonly Operation[] {
+  return operationsOf(counted ?? history).map((one) =>
+    one.outcome === 'ok' && facts?.foundValues?.has(one.id)
+      ? { ...one, output: { ...objectOf(one.output), existed: true } }
+      : one,
+  );
+}
 
 const countOf = (one: Operation): Json | undefined => (one.outcome === 'ok' ? objectOf(one.output).value : undefined);
 

@@ -3,6 +3,7 @@
  * by the functions in the history.
  */
 
+import { previousText } from '../../../checkers/models/registers.ts';
 import { valueText } from '../../../checkers/models/texts.ts';
 import { objectOf } from '../../core/json.ts';
 import type { Attempt } from '../attempts.ts';
@@ -37,8 +38,12 @@ function described(
 const ifThere = (value: Attempt['input'][string]): string => (value === undefined ? '' : valueText(value));
 
 const register = described(['read', 'write', 'cas'], ({ f, input, output }) => {
-  if (f !== 'cas') return f === 'write' ? [valueText(input.value), ''] : ['', valueText(output.value)];
-  return [`${valueText(input.from)} to ${valueText(input.to)}`, output.applied === false ? 'refused' : 'applied'];
+  const previous = previousText(output);
+  if (f !== 'cas') return f === 'write' ? [valueText(input.value), previous] : ['', valueText(output.value)];
+  return [
+    `${valueText(input.from)} to ${valueText(input.to)}`,
+    `${output.applied === false ? 'refused' : 'applied'}${previous && `, ${previous}`}`,
+  ];
 });
 
 const counter = described(['increment', 'add', 'read'], ({ input, output }) => [

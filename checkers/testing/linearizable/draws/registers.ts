@@ -34,6 +34,21 @@ export const drawRegister: Draw<RegisterOps> = {
   },
 };
 
+const FOUND = [null, 0, 1, 2].map((found) => ({ found }));
+const EXISTED = [true, false].map((existed) => ({ existed }));
+const BOTH = FOUND.flatMap((found) => EXISTED.map((existed) => ({ ...found, ...existed })));
+
+/** With deletes, and with changes that say what they found. */
+export const drawAnswers: Draw<RegisterOps> = {
+  input: (random) => (random.chance(0.2) ? { f: 'write', input: { value: null } } : drawRegister.input(random)),
+  outputs(f, input, random) {
+    const answers = f === 'read' ? [{}] : random.pick<readonly object[]>([[{}], FOUND, EXISTED, BOTH]);
+    return drawRegister
+      .outputs(f, input, random)
+      .flatMap((one) => answers.map((more) => ({ ...(one as object), ...more })));
+  },
+};
+
 const texts = ['', 'a', 'b', 'aa', 'ab', 'ba', 'bb', 'aab', 'bab'];
 
 export const drawKv: Draw<KvOps> = {

@@ -95,6 +95,26 @@ export function casRegisterScript(random: Random, values: Values): Script<Regist
   };
 }
 
+/** Writes, deletes and cas that say what they found. A wrong answer may also contradict itself. */
+function answeringScript(random: Random, values: Values): Script<RegisterOps, RegisterValue> {
+  const plain = casRegisterScript(random, values);
+  const deletes = random.pick([0, 0.25]);
+  return {
+    invocation: () => (random.chance(deletes) ? { f: 'write', input: { value: null } } : plain.invocation()),
+    outputs(f, input, state) {
+      const outputs = plain.outputs(f, input, state);
+      if (f === 'read') return outputs;
+      const some = (found: RegisterValue, existed: boolean) =>
+        random.pick([{}, { found }, { existed }, { found, existed }]);
+      const answers = [
+        some(state, state !== null),
+        some(random.pick([null, values.knownElement()]), random.chance(0.5)),
+      ];
+      return answers.flatMap((answer) => outputs.map((output) => ({ ...(output as object), ...answer })));
+    },
+  };
+}
+
 function readOutputs(random: Random, values: Values, state: RegisterValue): readonly unknown[] {
   const lie = random.chance(0.1) ? null : values.knownElement();
   return [{ value: state }, { value: lie }];
@@ -122,6 +142,7 @@ export function kvScript(random: Random, values: Values): Script<KvOps, string> 
 const registers = [
   subject(register, registerScript),
   subject(casRegister, casRegisterScript),
+  { ...subject(casRegister, answeringScript), name: 'answering-register' },
   subject(kv, kvScript, { isKeyed: false }),
 ];
 
