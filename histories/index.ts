@@ -14,6 +14,8 @@ export {
   historyFormats,
 } from './codecs/index.ts';
 export { decodeJsonl, encodeJsonl, encodeOp } from './codecs/jsonl.ts';
+export type { MappedOperation, Mapping, PairedRecords } from './codecs/mapping/mapping.ts';
+export type { RowKind } from './codecs/row-kinds.ts';
 export type { Columns } from './codecs/tables/columns.ts';
 export { assertWellFormed, HistoryBuilder } from './history.ts';
 export { assertFits } from './misfit.ts';

@@ -3,7 +3,9 @@
  * It takes only command lines that have one obvious meaning. The whole program (main.ts) takes all others, and explains
  * the mistakes in them.
  */
+
 import { sizeOfPlainFile } from './check-bundle.ts';
+import { moduleFilesOf } from './check-flags.ts';
 import type { Input } from './command.ts';
 import { check } from './commands/check.ts';
 import { findConfig, Values } from './config.ts';
@@ -16,7 +18,8 @@ export async function checkFiles(words: readonly string[], io: Io): Promise<numb
   if (
     input === undefined ||
     input.positionals.some((path) => sizeOfPlainFile(path) === undefined) ||
-    input.values.has('junit') ||
+    ['junit', 'join', 'skeleton'].some((flag) => input.values.has(flag)) ||
+    moduleFilesOf(input.values) !== undefined ||
     findConfig(io.cwd) !== undefined
   )
     return undefined;

@@ -115,7 +115,7 @@ export function choicesOf(values: Values, warn: (text: string) => void): Choices
   const known: Record<string, CheckerName> = Object.fromEntries(checkerNames.map((name) => [name, name]));
   const checkers = [...new Set(values.commaList('checker'))].map((name) => lookUp('checker', known, name));
   return {
-    ...modelOf(model),
+    ...modelOf(moduleFilesOf(values)?.model === undefined ? model : undefined),
     nil: nil === undefined ? undefined : lookUp<NilReading>('reading of nil', NIL_READINGS, nil),
     assumed: Object.fromEntries(values.commaList('assume').map(assumptionOf)),
     ...(levels.length === 0 ? {} : { levels }),
@@ -130,7 +130,19 @@ function assumptionOf(text: string): readonly [name: string, meaning: string] {
   throw new UserError(`--assume: expected NAME=MEANING, such as order=times, got ${excerptOf(text)}`);
 }
 
-function modelOf(name: string | undefined): Pick<Choices, 'model'> & Partial<Choices> {
+export interface ModuleFiles {
+  readonly model: string | undefined;
+  readonly mapping: string | undefined;
+}
+
+/** Undefined if no flag names a module. The name of a built-in model has no dot or slash before its colon. */
+export function moduleFilesOf(values: Values): ModuleFiles | undefined {
+  const [name, mapping] = [values.text('model') ?? values.text('m'), values.text('mapping')];
+  const model = /^(?:[a-z]:)?[^:]*[./\\]/i.test(name ?? '') ? name : undefined;
+  return (model ?? mapping) === undefined ? undefined : { model, mapping };
+}
+
+export function modelOf(name: string | undefined): Pick<Choices, 'model'> & Partial<Choices> {
   if (name === undefined) return { model: undefined };
   if (Object.hasOwn(ELLE_MODELS, name)) return { model: undefined, ...ELLE_MODELS[name] };
   const [, state] = /^rw-register:(.+)$/s.exec(name) ?? [];

@@ -8,7 +8,6 @@ import { basename, join } from 'node:path';
 import {
   type Columns,
   type DecodedHistory,
-  type DecodeOptions,
   type HistoryFormat,
   historyFormats,
   type OpenedRun,
@@ -23,7 +22,7 @@ import { hasEtcdClients, openEtcdReport } from './etcd-report.ts';
 import { Progress } from './progress.ts';
 
 export type HistorySource =
-  | ({ readonly kind: 'file'; readonly name: string } & DecodedHistory)
+  | ({ readonly kind: 'file'; readonly name: string } & Omit<DecodedHistory, 'format'>)
   | { readonly kind: 'run'; readonly run: OpenedRun };
 
 interface SourceOptions {
@@ -51,8 +50,7 @@ export async function openSource(
     );
   }
   const report = reference === '-' || flag !== undefined ? undefined : await openEtcdReport(reference);
-  if (report !== undefined)
-    return { kind: 'file', name: reference, format: 'jsonl', model: undefined, isNilSeen: true, ...report };
+  if (report !== undefined) return { kind: 'file', name: reference, model: undefined, isNilSeen: true, ...report };
   const path = reference === '-' ? undefined : await fileOf(reference);
   if (reference !== '-' && path === undefined) {
     if (!isRun(reference, store)) {
@@ -65,7 +63,9 @@ export async function openSource(
   return {
     kind: 'file',
     name,
-    ...(await readWithProgress(path, { ...options, ...(model === undefined ? {} : { model }) }, session)),
+    ...(await readWithProgress(path, session, (pieces) =>
+      readHistory(pieces, name, { ...options, ...(model && { model }) }),
+    )),
   };
 }
 
@@ -114,11 +114,11 @@ async function jepsenHistoryIn(directory: string): Promise<string | undefined> {
 }
 
 /** Reads a file, or standard input if `path` is undefined. Shows a bar if the size is known. */
-async function readWithProgress(
+export async function readWithProgress<Read>(
   path: string | undefined,
-  options: DecodeOptions,
   session: Session,
-): Promise<DecodedHistory> {
+  read: (pieces: AsyncIterable<Uint8Array>) => Promise<Read>,
+): Promise<Read> {
   const { io } = session;
   const total = path === undefined ? 0 : (statOf(path)?.size ?? 0);
   const progress = new Progress(session);
@@ -136,7 +136,7 @@ async function readWithProgress(
       yield piece;
     }
   }
-  return await readHistory(pieces(), path ?? 'stdin', options).finally(() => progress.end());
+  return await read(pieces()).finally(() => progress.end());
 }
 
 const SHORT_BYTES = 1e6;

@@ -7,11 +7,19 @@ import type { LinearizableOptions } from '../../checkers/linearizable/index.ts';
 import { checkerNames } from '../../checkers/table.ts';
 import { assertFits, historyFormats } from '../../histories/index.ts';
 import { judgeFile } from '../actions/check/judge-history.ts';
-import type { Choices, FileToJudge, Judgement } from '../actions/check/judgement.ts';
+import type { Choices, FileToJudge, Judgement, RunFacts } from '../actions/check/judgement.ts';
 import { UserError } from '../core/errors.ts';
 import { number } from '../core/wording.ts';
 import { judgeHistory } from '../runner/judge.ts';
-import { CHECKER_FLAGS, choicesOf, columnsOf, ELLE_FLAGS, formatOf, NIL_READINGS } from './check-flags.ts';
+import {
+  CHECKER_FLAGS,
+  choicesOf,
+  columnsOf,
+  ELLE_FLAGS,
+  formatOf,
+  moduleFilesOf,
+  NIL_READINGS,
+} from './check-flags.ts';
 import type { Flags, Session } from './command.ts';
 import type { Values } from './config.ts';
 import { type HistorySource, openSource } from './history-source.ts';
@@ -24,7 +32,7 @@ export const HISTORY_FLAGS = {
   model: {
     group: 'Judging:',
     describe:
-      'Model to check against, with an optional start state (cas-register:0); default: the model that fits the operations',
+      'Model to check against, with an optional start state (cas-register:0), or a module with your own (./model.mjs); default: the model that fits the operations',
     isConfigurable: false,
     values: () => modelNames(),
   },
@@ -60,6 +68,17 @@ export const HISTORY_FLAGS = {
       'Which column of a table or log has which role, such as op=verb,start=sent,end=done; if it has no header, list all roles, such as op,key,value,start,end',
     isConfigurable: false,
   },
+  mapping: {
+    group: 'Judging:',
+    describe: 'Module that says what each record of the file means (./mapping.mjs), so that nothing is guessed',
+    isConfigurable: false,
+  },
+  join: {
+    group: 'Judging:',
+    describe: 'Read all files as one history, such as one file for each client; their times need one clock',
+    isSwitch: true,
+    isConfigurable: false,
+  },
   level: {
     group: 'Judging:',
     describe: 'Isolation level that transactions must have; also --consistency-models, as in elle-cli',
@@ -78,19 +97,32 @@ export interface JudgeOptions extends Pick<FileToJudge, 'needsNoNotes'> {
 }
 
 interface HistoryJudge {
-  open(reference: string): Promise<HistorySource>;
+  /** Several references are the files of one history. */
+  open(references: readonly string[]): Promise<HistorySource>;
   judge(source: HistorySource): Promise<Judgement>;
 }
 
 /** Refuses wrong flags before any file is read. */
-export function historyJudge(values: Values, session: Session, options: JudgeOptions): HistoryJudge {
+export async function historyJudge(values: Values, session: Session, options: JudgeOptions): Promise<HistoryJudge> {
   const { needsNoNotes = false, formatFlag = 'format' } = options;
-  const choices = { ...choicesOf(values, session.warn), needsNoNotes };
+  const [given, files] = [choicesOf(values, session.warn), moduleFilesOf(values)];
+  const guessing = [formatFlag, 'f', 'columns', 'nil'].find((flag) => values.has(flag));
+  if (files?.mapping !== undefined && guessing !== undefined)
+    throw new UserError(`the mapping says how the file is read: remove --${guessing}`);
+  if (values.isOn('join') && formatOf(values, formatFlag) !== undefined)
+    throw new UserError(`--join reads tables, JSON and EDN by their content: remove --${formatFlag}`);
+  const loaded = files && (await (await import('./own-modules.ts')).withModules(given, files, session.io.cwd));
+  const mapping = loaded?.mapping;
+  const choices = { ...(loaded?.choices ?? given), needsNoNotes, isMapped: mapping !== undefined };
   const model = choices.model?.split(':', 1)[0] ?? choices.checkers?.find((name) => name === 'set' || name === 'bank');
   const judging = judgingOf(values);
   const reading = { store: storeOf(values), format: formatOf(values, formatFlag), columns: columnsOf(values), model };
   return {
-    open: (reference) => openSource({ reference, ...reading }, session),
+    async open(references) {
+      const [reference = '', second] = references;
+      if ((mapping ?? second) === undefined) return openSource({ reference, ...reading }, session);
+      return (await import('./record-files.ts')).openRecords(references, { ...reading, mapping }, session);
+    },
     judge(source) {
       const progress = new Progress(session);
       const bounds = { ...judging, ...checkProgress(source, progress) };
@@ -115,14 +147,15 @@ function checkProgress(source: HistorySource, progress: Progress): Pick<Lineariz
 
 async function judgeSource(
   source: HistorySource,
-  choices: Choices & Pick<FileToJudge, 'needsNoNotes'>,
+  choices: Choices & Pick<FileToJudge, 'needsNoNotes'> & { readonly isMapped: boolean },
   bounds: LinearizableOptions,
   session: Session,
 ): Promise<Judgement> {
   const judging = { ...bounds, signal: session.io.interrupted };
   if (source.kind === 'file') {
     for (const warning of source.warnings) session.warn(warning);
-    const beside = await factsBeside(source.name);
+    // A mapping states how objects begin, so no other start is tried.
+    const beside: RunFacts = choices.isMapped ? { beginsEmpty: true } : await factsBeside(source.name);
     const notes = [...(source.facts?.notes ?? []), ...(beside.notes ?? [])];
     return judgeFile({
       ...source,
@@ -138,6 +171,7 @@ async function judgeSource(
   if (Object.keys(choices.assumed ?? {}).length > 0)
     throw new UserError('--assume applies only to history files: a stored run has one meaning');
   const isAsFile =
+    choices.ownModel !== undefined ||
     levels !== undefined ||
     (first !== undefined && typeof first !== 'object') ||
     checkers !== undefined ||

@@ -9,9 +9,10 @@ import { UserError } from '../core/errors.ts';
 import { shellWord } from '../core/wording.ts';
 import type { JudgedFile } from '../explain/file-story.ts';
 import { suiteOfFile, unjudgedSuite } from '../report/formats/junit.ts';
+import { moduleFilesOf } from './check-flags.ts';
 import type { Checked } from './check-many.ts';
 import { CiOutputs } from './ci-outputs.ts';
-import type { Flags, Session } from './command.ts';
+import type { Flags, Input, Session } from './command.ts';
 import type { Values } from './config.ts';
 import { type HistorySource, namesRun } from './history-source.ts';
 import { HISTORY_FLAGS, historyJudge } from './judged-source.ts';
@@ -27,7 +28,9 @@ export const FILE_FLAGS: Flags = Object.fromEntries(
     {
       ...flag,
       group: 'History files (all flags of harness check apply):',
-      ...(!['model', 'checker', 'level', 'assume', 'columns', 'format'].includes(name) && { isHidden: true }),
+      ...(!['model', 'checker', 'level', 'assume', 'columns', 'format', 'mapping', 'join'].includes(name) && {
+        isHidden: true,
+      }),
     },
   ]),
 );
@@ -38,20 +41,35 @@ interface ShownOptions {
   readonly flagOfRuns?: string;
 }
 
+/** The one run or file that a command shows, or the files of `--join`. */
+export function referencesOf({ positionals, values }: Input): readonly [string, ...string[]] {
+  const [first = 'latest', ...others] = positionals;
+  if (others.length === 0 || values.isOn('join')) return [first, ...others];
+  throw new UserError(
+    `unexpected argument ${others[0]}: name one run or file, or add --join if the files are one history`,
+  );
+}
+
 /** Undefined for a stored run, which has its verdicts, unless a flag asks to judge its history in another way. */
 export async function judgeIfFile(
-  reference: string,
+  references: readonly [string, ...string[]],
   values: Values,
   session: Session,
   { formatFlag = 'format', flagOfRuns }: ShownOptions = {},
 ): Promise<JudgedFile | undefined> {
   const isAsStored = givenFlags(values, formatFlag).every((flag) => flag === flagOfRuns);
-  if (isAsStored && (await namesRun(reference, storeOf(values)))) return undefined;
-  const { open, judge } = historyJudge(values, session, { formatFlag });
-  const source = await open(reference);
+  if (isAsStored && (await namesRun(references[0], storeOf(values)))) return undefined;
+  const { open, judge } = await historyJudge(values, session, { formatFlag });
+  const source = await open(references);
   const out = values.text('out');
-  if (out !== undefined) assertOtherFile(resolve(session.io.cwd, out), pathOf(source), '--out');
-  return fileOf({ reference, source, judgement: await judge(source) }, values, formatFlag);
+  const inputs = [
+    pathOf(source),
+    ...(references.length > 1 ? references : []),
+    ...Object.values(moduleFilesOf(values) ?? {}),
+  ];
+  for (const input of inputs)
+    if (out !== undefined && input !== undefined) assertOtherFile(resolve(session.io.cwd, out), input, '--out');
+  return fileOf({ references, source, judgement: await judge(source) }, values, formatFlag);
 }
 
 export function refuseFlagsForCampaign(reference: string, values: Values): void {
@@ -65,27 +83,31 @@ const givenFlags = (values: Values, formatFlag: string): readonly string[] =>
 const pathOf = (source: HistorySource): string => (source.kind === 'file' ? source.name : source.run.historyPath);
 
 interface Judged {
-  readonly reference: string;
+  readonly references: readonly string[];
   readonly source: HistorySource;
   readonly judgement: Judgement;
 }
 
-function fileOf({ reference, source, judgement }: Judged, values: Values, formatFlag: string): JudgedFile {
+function fileOf({ references, source, judgement }: Judged, values: Values, formatFlag: string): JudgedFile {
   const reading = judgement.reading ?? (source.kind === 'file' ? source : source.run.history());
   const file = { ...judgedFileOf(judgement, reading), warnings: source.kind === 'file' ? source.warnings : [] };
   // No other command can read standard input again.
-  if (reference === '-') return file;
+  if (references.includes('-')) return file;
   const line = (command: string): string => {
     const flags = givenFlags(values, formatFlag).flatMap((flag) => {
       if (FILE_FLAGS[flag]?.isSwitch) return values.isOn(flag) ? [`--${flag}`] : [];
       const name = flag === 'format' && command === 'export' ? INPUT_FORMAT : flag;
-      const value =
-        flag === 'model' || flag === 'm' ? values.text(flag) : values.commaList(flag === 'format' ? formatFlag : flag);
+      const value = ['model', 'm', 'mapping'].includes(flag)
+        ? values.text(flag)
+        : values.commaList(flag === 'format' ? formatFlag : flag);
       return [`--${name}`, shellWord(String(value))];
     });
-    return ['npx harness', command, shellWord(source.kind === 'file' ? reference : source.run.path), ...flags].join(
-      ' ',
-    );
+    return [
+      'npx harness',
+      command,
+      ...(source.kind === 'file' ? references : [source.run.path]).map(shellWord),
+      ...flags,
+    ].join(' ');
   };
   const next = [
     { what: 'Open the timeline in a browser', command: line('report') },

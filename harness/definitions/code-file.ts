@@ -32,7 +32,7 @@ export async function codeFile({ file, path, text, harness }: CodeOptions): Prom
   const loaded = await code
     .call('top level', () => exportedBy(path, harness))
     .catch((error: unknown) => {
-      throw new UserError(`${locationOf(error, file, path)}: ${reasonOf(error)}`);
+      throw new UserError(problemIn(error, file, path));
     });
   return { file, ...loaded, code, lineOf: (path) => lineIn(text, path) };
 }
@@ -58,6 +58,10 @@ async function exportedBy(path: string, harness: object): Promise<Pick<CodeFile,
   const isModule = Object.hasOwn(exported, '__esModule') || Symbol.toStringTag in exported;
   return { value: isModule || Object.keys(exported).length === 0 ? undefined : { ...exported }, exported };
 }
+
+/** Where and why the code of a file threw. */
+export const problemIn = (error: unknown, file: string, path: string): string =>
+  `${locationOf(error, file, path)}: ${reasonOf(error)}`;
 
 /** `my.ts:3`: the line that threw or could not be parsed. Only the file if the line is unknown. */
 function locationOf(error: unknown, file: string, path: string): string {

@@ -1,10 +1,9 @@
 /** The page of `harness report` for a history and a model in a program. It writes no file. */
 import { check, type LibraryOptions, type LinearizabilityResult } from '../../checkers/index.ts';
-import { isBuiltIn } from '../../checkers/models/index.ts';
+import { type AnyModel, isBuiltIn } from '../../checkers/models/index.ts';
 import type { Model } from '../../checkers/models/model.ts';
 import { withOutcomes } from '../../checkers/observed.ts';
 import type { Op, Vocabulary } from '../../histories/op.ts';
-import { operationsOf } from '../../histories/operations.ts';
 import { UserError } from '../core/errors.ts';
 
 /** The options of `visualize`: those of `check`, and a title. */
@@ -38,11 +37,9 @@ export async function visualize<V extends Vocabulary, S>(
   };
   const file = judgedFileOf(
     { source: title, model: model.name, valid, algorithm, operations, elapsedMs, ...reason },
-    { history: events },
+    { history: events, ownModel: isBuiltIn(model) ? undefined : (model as unknown as AnyModel) },
   );
-  // The page has the code of the built-in models only.
-  const own = !isBuiltIn(model) && { model: undefined, texts: textsOf(history, model) };
-  return { ...result, html: fileHtml({ ...file, ...own }) };
+  return { ...result, html: fileHtml(file) };
 }
 
 function assertDrawable(history: readonly Op[]): void {
@@ -53,16 +50,4 @@ function assertDrawable(history: readonly Op[]): void {
     throw new UserError(
       `visualize: event ${at} needs an index, and a time in nanoseconds from 0 that is not before the last one`,
     );
-}
-
-function textsOf<V extends Vocabulary, S>(history: readonly Op<V>[], model: Model<V, S>): Record<number, string> {
-  const texts: Record<number, string> = {};
-  for (const operation of operationsOf(history)) {
-    try {
-      texts[operation.id] = String(model.describe(operation));
-    } catch {
-      // The page then shows the input and the output as JSON.
-    }
-  }
-  return texts;
 }

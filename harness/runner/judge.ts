@@ -14,7 +14,11 @@ import {
 } from '../../checkers/checker.ts';
 import { exceptions } from '../../checkers/exceptions.ts';
 import type { LevelName } from '../../checkers/isolation/levels.ts';
-import { checkHistory, type LinearizableOptions } from '../../checkers/linearizable/index.ts';
+import {
+  checkHistory,
+  type LinearizabilityResult,
+  type LinearizableOptions,
+} from '../../checkers/linearizable/index.ts';
 import { liveness } from '../../checkers/liveness.ts';
 import { modelFor } from '../../checkers/models/index.ts';
 import { asStopped, healedAt, isRecoveryOver, loadOverNs, nemesisBites, underLoad } from '../../checkers/nemesis.ts';
@@ -341,7 +345,10 @@ export async function judgeHistory(history: readonly Op[], options: JudgeOptions
 /** For a history that is known to fit the model, and whose equal values are shared. It also passes one that observed nothing. */
 export async function judgeFittingHistory(history: readonly Op[], options: JudgeOptions): Promise<JudgedHistory> {
   const { model, ...bounds } = options;
-  const result = await checkHistory(history, modelFor(model), bounds);
+  return judgedBy(model, await checkHistory(history, modelFor(model), bounds));
+}
+
+export function judgedBy(model: string, result: LinearizabilityResult): JudgedHistory {
   const { valid, algorithm, operations, elapsedMs } = result;
   if (valid === true) return { valid, model, algorithm, operations, elapsedMs };
   const { because } = result;

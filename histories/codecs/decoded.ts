@@ -2,12 +2,14 @@
  * The result type of all decoders, and their common error format `file:line: expected ..., got ...`. Decoders take
  * text, not paths. The file name is only used in messages.
  */
+
 import { UserError } from '../../harness/core/errors.ts';
 import { countWhile } from '../../harness/core/lists.ts';
 import { WellFormedness } from '../history.ts';
 import type { LevelName } from '../isolation-levels.ts';
 import type { Op } from '../op.ts';
 import type { Assumptions, Doubt } from './doubts.ts';
+import type { RowKind, UnreadField } from './row-kinds.ts';
 
 /** A history that was read from a file, with the line of each event. */
 export interface Decoded {
@@ -43,6 +45,12 @@ export interface Facts {
   readonly lacksSessions?: true;
   /** Each operation is one row of the file. */
   readonly hasRows?: true;
+  /** How the rows of a table were read. */
+  readonly rowKinds?: readonly RowKind[];
+  /** The fields that a mapping may have forgotten. With one of them, no verdict is definite. */
+  readonly unreadFields?: readonly UnreadField[];
+  /** The files that were joined. Lines are counted through all of them. */
+  readonly files?: readonly { readonly name: string; readonly linesBefore: number }[];
   /** A read of nil found no value. */
   readonly isNilSeen?: true;
   /** The value at which all registers begin. */
@@ -55,8 +63,26 @@ export interface Facts {
   readonly notes?: readonly string[];
 }
 
+export class MalformedLine extends UserError {
+  readonly #line: number;
+  readonly #problem: string;
+
+  constructor(file: string, line: number, problem: string) {
+    super(`${file}:${line}: ${problem}`);
+    this.#line = line;
+    this.#problem = problem;
+  }
+
+  /** The same error for a line of joined files. Any other error stays as it is. */
+  static moved(error: unknown, placeOf: (line: number) => readonly [file: string, line: number]): unknown {
+    return error instanceof Error && #line in error && error.#line > 0
+      ? malformed(...placeOf(error.#line), error.#problem)
+      : error;
+  }
+}
+
 export function malformed(file: string, line: number, problem: string): UserError {
-  return new UserError(`${file}:${line}: ${problem}`);
+  return new MalformedLine(file, line, problem);
 }
 
 const BLOCK_EVENTS = 8_192;

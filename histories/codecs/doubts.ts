@@ -29,9 +29,14 @@ export interface Doubt<Meaning extends string = string> {
   readonly ignoredField?: string;
   /** For a part that is unread: a sentence about a meaning that another flag gives to it. */
   readonly advice?: string;
+  /** The part is a value or a result. Ignoring it can hide a violation, so no message offers that. */
+  readonly isNeeded?: boolean;
   /** How the file shows that the first meaning is right, as a sentence. The others then change no verdict. */
   readonly evidence?: string | undefined;
 }
+
+export const MAPPING_ADVICE =
+  'say what the file means with --mapping (harness check FILE --skeleton prints one to fill in)';
 
 /** The chosen meanings, by the names of their doubts. */
 export type Assumptions = { readonly [name: string]: string | undefined };

@@ -182,7 +182,7 @@ function defaultFunction(process: Edn, value: Edn): string | undefined {
   return value === null || (Array.isArray(value) && value.every(Array.isArray)) ? 'txn' : undefined;
 }
 
-function parseMap(form: Form, file: string): Map<unknown, Edn> {
+export function parseMap(form: Form, file: string): Map<unknown, Edn> {
   let parsed: Edn;
   try {
     parsed = parseByLibrary(form.text);

@@ -7,13 +7,13 @@ import { shellWord } from '../../harness/core/wording.ts';
 import type { Op } from '../op.ts';
 import { suggestModel } from '../shapes.ts';
 import { type Decoded, malformed } from './decoded.ts';
+import { MAPPING_ADVICE } from './doubts.ts';
 import { endOfValue, parseEdn } from './edn.ts';
 import { jepsenLogDecoder, looksLikeJepsenLog } from './jepsen-log.ts';
 import { isOwnFormat, jsonlDecoder } from './jsonl.ts';
 import { HeldText, LineEnds, type PieceDecoder } from './pieces.ts';
 import { decodePolySi, looksLikePolySi } from './polysi.ts';
 import { ednDecoder, jsonEventsDecoder, porcupineKvDecoder } from './records.ts';
-import { columnsAdvice } from './tables/advice.ts';
 import type { Columns } from './tables/columns.ts';
 import { CsvDecoder, looksLikeTable } from './tables/csv.ts';
 import { decodeIntervals, looksLikeIntervals } from './tables/intervals.ts';
@@ -157,7 +157,7 @@ export class HistoryDecoder {
     throw malformed(
       this.#file,
       text.slice(0, first).split('\n').length,
-      `expected ${expected}, got ${got}; ${columnsAdvice(text.slice(first, first + START_LENGTH))}`,
+      `expected ${expected}, got ${got}; name its columns with --columns, or ${MAPPING_ADVICE}`,
     );
   }
 
@@ -178,10 +178,10 @@ function formatOfStart(start: string, file: string): HistoryFormat | undefined {
   return format === 'intervals' || format === 'polysi' ? undefined : format;
 }
 
-/** The fields of a plan and of a stored witness. A history may begin with a version, too. */
+/** The fields of a plan and of a stored explanation. A history may begin with a version, too. */
 const OF_RUNS = [
   ['target', 'timeLimitSeconds'],
-  ['checker', 'witness'],
+  ['checker', 'symptom'],
 ];
 
 /** Throws a helpful error for other files of a run that users confuse with the history. */

@@ -11,6 +11,18 @@ export interface PieceDecoder {
   end(): Decoded;
 }
 
+/** Gets the text of one file in pieces. */
+export interface TextSink {
+  push(piece: string): void;
+  end(): void;
+}
+
+/** Makes one history of files that arrive one after the other. */
+export interface FilesDecoder {
+  open(file: string): TextSink;
+  end(): Decoded;
+}
+
 export function decodeText(decoder: PieceDecoder, text: string): Decoded {
   decoder.push(new LineEnds().convert(text, true));
   return decoder.end();

@@ -17,7 +17,7 @@ import { EventImporter } from './importer.ts';
 import { isOwnFormat, OpReader, parseEvent, SAMPLE_SIZE } from './jsonl.ts';
 import { incompleteLine, Lines, type PieceDecoder } from './pieces.ts';
 import { type Columns, positionsOf } from './tables/columns.ts';
-import { areRows, isJepsen, ObjectRows } from './tables/objects.ts';
+import { areRows, isJepsen, ObjectRows, type Source } from './tables/objects.ts';
 
 const EVENT = 'an event like {"process": 0, "type": "invoke", "f": "read", "value": null}';
 
@@ -107,6 +107,8 @@ export function jsonEventsDecoder(
 }
 
 interface Reader {
+  /** It reads the events of Jepsen or of this harness. */
+  readonly hasEvents?: true;
   add(form: JsonForm): void;
   end(): Decoded;
 }
@@ -176,24 +178,28 @@ class JsonEvents {
       this.#doubtInitialState(head);
       this.#first = rest;
     }
-    const reader = this.#readerOf(this.#first.map(({ object }) => object));
+    const source = { file: this.#file, model: this.#model, columns: this.#columns };
+    const reader = readerOf(
+      this.#first.map(({ object }) => object),
+      this.#first[0]?.line ?? 1,
+      source,
+    );
     for (const form of this.#first.splice(0)) reader.add(form);
     this.#reader = reader;
     return reader;
   }
+}
 
-  #readerOf(sample: readonly JsonObject[]): Reader {
-    const [file, model, columns] = [this.#file, this.#model, this.#columns];
-    const { line = 1 } = this.#first[0] ?? {};
-    if (sample.length > 0 && (columns !== undefined || areRows(sample) || !isJepsen(sample)))
-      return new ObjectRows(sample, line, { file, model, columns });
-    if (isOwnFormat(sample)) {
-      const ops = new OpReader(file);
-      return { add: ({ object, line }) => ops.add(object, line), end: () => ops.end() };
-    }
-    const importer = new EventImporter(file, model);
-    return { add: (form) => addEvent(importer, form, file), end: () => importer.end() };
+/** `line` is that of the first object of the sample. */
+export function readerOf(sample: readonly JsonObject[], line: number, { file, model, columns }: Source): Reader {
+  if (sample.length > 0 && (columns !== undefined || areRows(sample) || !isJepsen(sample)))
+    return new ObjectRows(sample, line, { file, model, columns });
+  if (isOwnFormat(sample)) {
+    const ops = new OpReader(file);
+    return { hasEvents: true, add: ({ object, line }) => ops.add(object, line), end: () => ops.end() };
   }
+  const importer = new EventImporter(file, model);
+  return { hasEvents: true, add: (form) => addEvent(importer, form, file), end: () => importer.end() };
 }
 
 const withDoubts = (read: Decoded, doubts: readonly Doubt[]): Decoded => ({

@@ -48,7 +48,7 @@ export function parseTime(value: unknown): Instant | undefined {
   return parseTime(text.length > 15 && /^[-+]?\d+$/.test(text) ? BigInt(text) : Number(text.replace(',', '.')));
 }
 
-const hasZone = (date: string): boolean => /:\d\d(?:[.,]\d+)? ?[-+ZUG]/i.test(date);
+export const hasZone = (date: string): boolean => /:\d\d(?:[.,]\d+)? ?[-+ZUG]/i.test(date);
 
 /** The text of a time that is a date. An `#inst` of EDN is parsed already, and is in UTC unless it names a zone. */
 export function dateText(time: unknown): string | undefined {

@@ -11,7 +11,7 @@ import { UserError } from '../../harness/core/errors.ts';
 import type { Decoded } from '../codecs/decoded.ts';
 import { type DecodedHistory, type DecodeOptions, HistoryDecoder } from '../codecs/index.ts';
 import { jsonlDecoder } from '../codecs/jsonl.ts';
-import { LineEnds } from '../codecs/pieces.ts';
+import { LineEnds, type TextSink } from '../codecs/pieces.ts';
 import { PIECE_BYTES } from './input-file.ts';
 import { codeOf } from './json-file.ts';
 import { FileTextDecoder, utf16Of } from './text-decoder.ts';
@@ -23,8 +23,15 @@ export const MAX_HISTORY_BYTES = 4 * 2 ** 30;
 
 /** `name` is used in messages. */
 export async function readHistory(pieces: Pieces, name: string, options: DecodeOptions = {}): Promise<DecodedHistory> {
-  const text = new FileTextDecoder();
   const decoder = new HistoryDecoder(name, options);
+  const warnings = await pushText(pieces, name, decoder);
+  const decoded = decoder.end();
+  return { ...decoded, warnings: [...warnings, ...decoded.warnings] };
+}
+
+/** Gives all text to the decoder, and does not end it. Returns warnings about the encoding. */
+export async function pushText(pieces: Pieces, name: string, decoder: TextSink): Promise<readonly string[]> {
+  const text = new FileTextDecoder();
   let size = 0;
   let start: Buffer | undefined;
   for await (const piece of withWholeStart(unpacked(pieces, name))) {
@@ -37,9 +44,7 @@ export async function readHistory(pieces: Pieces, name: string, options: DecodeO
       decoder.push(text.decode(piece.subarray(at, at + TEXT_BYTES)));
   }
   decoder.push(text.decode());
-  const decoded = decoder.end();
-  const { warning } = text;
-  return warning === undefined ? decoded : { ...decoded, warnings: [`${name}: ${warning}`, ...decoded.warnings] };
+  return text.warning === undefined ? [] : [`${name}: ${text.warning}`];
 }
 
 /** Reads the history.jsonl of a run. Throws the errors of the file system. */

@@ -18,6 +18,7 @@ import { UserError } from '../../core/errors.ts';
 import { withTimeLimit } from '../../core/time-limit.ts';
 import { notValid } from '../../runner/result.ts';
 import type { FileToJudge, Judgement } from './judgement.ts';
+import { placeText } from './legend.ts';
 
 const entryOf = (name: CheckerName): CheckerEntry => checkers[name];
 
@@ -52,8 +53,9 @@ export function defaultCheckers(file: FileToJudge): readonly CheckerName[] {
   });
 }
 
-export function refuse({ name, lineOf }: FileToJudge, misfit: Misfit | undefined): void {
+export function refuse({ name, lineOf, facts }: FileToJudge, misfit: Misfit | undefined): void {
   if (misfit === undefined) return;
+  if (facts?.files && lineOf) throw new UserError(`${placeText(facts.files, lineOf(misfit.index))}: ${misfit.problem}`);
   const where = lineOf === undefined ? `${name}: op ${misfit.index}` : `${name}:${lineOf(misfit.index)}`;
   throw new UserError(`${where}: ${misfit.problem}`);
 }

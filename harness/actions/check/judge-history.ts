@@ -14,29 +14,38 @@ import { changedArgument, misfitOf, nearestMisfit } from '../../../histories/mis
 import { unknownReadError } from '../../../histories/nil-reads.ts';
 import { withSharedValues } from '../../../histories/values.ts';
 import { UserError } from '../../core/errors.ts';
-import { count, duration } from '../../core/wording.ts';
-import { type Canvas, labelled, labelledPath, paragraph, verdictWord } from '../../report/layout.ts';
+import { count, duration, number, printable } from '../../core/wording.ts';
+import { type Canvas, labelled, labelledPath, paragraph, table, verdictWord } from '../../report/layout.ts';
 import { problems, reasonLines } from '../../report/witness.ts';
 import { withExtent, withExtents } from '../../runner/extent.ts';
 import { checkersOfOptions, defaultCheckers, fittingCheckers, judgeByCheckers, refuse } from './judge-checkers.ts';
 import { judgeLevels } from './judge-levels.ts';
 import { judgeByModel } from './judge-model.ts';
+import { judgeByOwnModel } from './judge-own-model.ts';
 import { judgeReadings } from './judge-readings.ts';
 import { hasTransactions, levelsText } from './judge-transactions.ts';
 import type { FileToJudge, Judgement } from './judgement.ts';
-import { coarseTimesOf, inTermsOfFile, legendOf } from './legend.ts';
+import { coarseTimesOf, inTermsOfFile, legendOf, linesOfFiles, placeText } from './legend.ts';
 import { withoutCounts } from './other-answers.ts';
 
-export const judgeFile = (file: FileToJudge): Promise<Judgement> => judgeReadings(file, judgeReading);
+export async function judgeFile(file: FileToJudge): Promise<Judgement> {
+  const judged = await judgeReadings(file, judgeReading);
+  const { rowKinds, files } = judged.reading?.facts ?? {};
+  return withNotes({ ...judged, ...(rowKinds && { rowKinds }), ...(files && { files }) }, linesOfFiles(file, judged));
+}
 
 async function judgeReading(file: FileToJudge): Promise<Judgement> {
-  refuse(file, changedArgument(file.history));
-  const plain = withoutCounts(file);
-  const judged = await (file.checkers === undefined ? judgeByDefault(plain) : judgeAsChosen(plain, file.checkers));
+  const judged = await (file.ownModel ? judgeByOwnModel(file, file.ownModel) : judgeByBuiltIn(file));
   const checkers = judged.checkers && withExtents(judged.checkers, file.history);
   const extended = { ...withExtent(judged, file.history), ...(checkers && { checkers }) };
   const notes = [...ignoredReads(file), ...legendOf(file, judged), ...coarseTimesOf(file, judged)];
   return withNotes(inTermsOfFile(file, { ...extended, reading: file }), [...notes, ...(file.facts?.notes ?? [])]);
+}
+
+function judgeByBuiltIn(file: FileToJudge): Promise<Judgement> {
+  refuse(file, changedArgument(file.history));
+  const plain = withoutCounts(file);
+  return file.checkers === undefined ? judgeByDefault(plain) : judgeAsChosen(plain, file.checkers);
 }
 
 function ignoredReads({ history }: FileToJudge): readonly string[] {
@@ -252,11 +261,28 @@ export function checkReport(judgement: Judgement, canvas: Canvas): string {
       labelled('Checked', checked, canvas),
       ...(judgement.outcomes ? [labelled('Outcomes', outcomesText(judgement.outcomes), canvas)] : []),
     ].join('\n'),
+    rowKindsText(judgement, canvas),
   ];
   return blocks.filter((block) => block !== '').join('\n\n');
 }
 
-export function meaning({ valid, checkers, isolation, dependsOn, model }: Judgement): string {
+const MOST_KINDS = 30;
+
+function rowKindsText({ rowKinds = [], files }: Judgement, canvas: Canvas): string {
+  if (rowKinds.length === 0) return '';
+  const rows = rowKinds
+    .slice(0, MOST_KINDS)
+    .map(({ count, line, example, meaning, unused }) => [
+      number(count),
+      printable(placeText(files, line)),
+      printable(`${example}  =>  ${meaning}${unused.length === 0 ? '' : `  (unused: ${unused.join(', ')})`}`),
+    ]);
+  const more = rowKinds.length > MOST_KINDS ? `\n--json has all ${number(rowKinds.length)} kinds.` : '';
+  return `How the file was read\n${table(['rows', 'first', 'example  =>  meaning'], rows, { align: ['right'], indent: 2 }, canvas)}${more}`;
+}
+
+export function meaning({ valid, checkers, isolation, dependsOn, unreadFields, model }: Judgement): string {
+  if (unreadFields !== undefined) return 'the mapping leaves out a part of the file';
   if (dependsOn !== undefined) return 'the file can be read in more than one way';
   if (checkers !== undefined) {
     const all = Object.values(checkers);

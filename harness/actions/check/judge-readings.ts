@@ -8,12 +8,13 @@ import { type Levels, levelNames } from '../../../checkers/isolation/levels.ts';
 import { withOutcomes } from '../../../checkers/observed.ts';
 import { nothingToJudge } from '../../../checkers/unknown.ts';
 import { accountDoubts } from '../../../histories/bank-reads.ts';
-import type { Assumptions, Doubt } from '../../../histories/codecs/doubts.ts';
+import { type Assumptions, type Doubt, MAPPING_ADVICE } from '../../../histories/codecs/doubts.ts';
 import { withNilDoubt } from '../../../histories/nil-reads.ts';
 import { excerptOf, UserError } from '../../core/errors.ts';
 import { printable, shellWord } from '../../core/wording.ts';
 import { blockedOf } from './judge-model.ts';
 import type { FileToJudge, Judgement } from './judgement.ts';
+import { placeText } from './legend.ts';
 
 type Judge = (file: FileToJudge) => Promise<Judgement>;
 
@@ -33,7 +34,7 @@ interface Reading {
 export async function judgeReadings(file: FileToJudge, judge: Judge): Promise<Judgement> {
   const given = { ...file.assumed, ...(file.nil && { nil: file.nil }) };
   const chosen = readingOf(file, given);
-  const agreed = await judgeAll(file, chosen, judge);
+  const agreed = unreadByMapping(chosen) ?? (await judgeAll(file, chosen, judge));
   const counted = countedIn(chosen, agreed);
   const judged = counted.valid === agreed.valid ? counted : withoutPasses(counted);
   const ignored = (chosen.doubts ?? []).flatMap(({ name, ignoredField }) =>
@@ -43,6 +44,29 @@ export async function judgeReadings(file: FileToJudge, judge: Judge): Promise<Ju
   const fields = printable(`other fields mean nothing, as in Jepsen: ${excerptOf(ignored.join(', '))}`);
   return { ...judged, assumed: judged.assumed === undefined ? fields : `${judged.assumed}; ${fields}` };
 }
+
+/** No search is begun, because neither of its verdicts would hold. */
+function unreadByMapping(file: FileToJudge): Judgement | undefined {
+  const { unreadFields = [], files } = file.facts ?? {};
+  if (unreadFields.length === 0) return undefined;
+  const shown = unreadFields.slice(0, MOST_FIELDS).map(({ name, line }) => `${name} (${placeText(files, line)})`);
+  const more = unreadFields.length > MOST_FIELDS ? ', ...' : '';
+  return {
+    source: file.name,
+    valid: 'unknown',
+    model: null,
+    algorithm: 'none',
+    operations: 0,
+    elapsedMs: 0,
+    because: printable(
+      `These fields vary where the mapping does not read them: ${shown.join(', ')}${more}. Let read use each key, value, answer and status. List a field in the export ignore only if it is none of these.`,
+    ),
+    unreadFields: unreadFields.map(({ name }) => name),
+    reading: file,
+  };
+}
+
+const MOST_FIELDS = 10;
 
 /** Nothing was observed, so no level and no checker has passed either. All fields stay. */
 function withoutPasses(judged: Judgement): Judgement {
@@ -56,8 +80,13 @@ function withoutPasses(judged: Judgement): Judgement {
   };
 }
 
-const countedIn = ({ history, facts }: NonNullable<Judgement['reading']>, judged: Judgement) =>
-  withOutcomes(judged, history, Boolean(facts?.foundValues?.size));
+/** Only a built-in model shows which answers observe something. */
+const countedIn = ({ history, facts, ownModel }: NonNullable<Judgement['reading']>, judged: Judgement) =>
+  withOutcomes(
+    judged,
+    history,
+    ownModel ? history.some(({ type }) => type === 'ok') : Boolean(facts?.foundValues?.size),
+  );
 
 async function judgeAll(file: FileToJudge, chosen: FileToJudge, judge: Judge): Promise<Judgement> {
   const read = async (assumed: Assumptions, isShown: IsShown = () => true): Promise<Reading> => {
@@ -206,13 +235,16 @@ function withUnread(judged: Judgement, doubts: readonly Doubt[]): Judgement {
   const more = doubts.length > shown.length ? `, and on ${doubts.length - shown.length} more` : '';
   const [only] = doubts;
   const all = shellWord(doubts.map((doubt) => `${doubt.name}=${defaultOf(doubt)}`).join(','));
+  const without =
+    only !== undefined && doubts.length === 1
+      ? sentence(judged, only, defaultOf(only))
+      : `Without them, the history is ${wordOf(judged)} (--assume ${all}).`;
   const sentences = [
     `The verdict may depend on ${shown.map(({ subject }) => subject).join(', and on ')}${more}.`,
     ...new Set(shown.flatMap(({ advice }) => advice ?? [])),
-    only !== undefined && doubts.length === 1
-      ? sentence(judged, only, defaultOf(only))
-      : `Without them, the history is ${wordOf(judged)} (--assume ${all}).`,
+    ...(doubts.some(({ isNeeded }) => isNeeded) ? [] : [without]),
     ...shown.flatMap((doubt) => otherFlags(doubt, [defaultOf(doubt)])),
+    ...(judged.reading?.facts?.hasRows && !judged.reading.facts.unreadFields ? [`You can ${MAPPING_ADVICE}.`] : []),
   ];
   return undecided(judged, sentences.join(' '), doubts);
 }

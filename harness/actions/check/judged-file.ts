@@ -1,4 +1,7 @@
 /** Turns the judgement of a history into what `inspect`, `report`, `export` and JUnit show. It decides nothing. */
+import type { AnyModel } from '../../../checkers/models/index.ts';
+import type { Op } from '../../../histories/op.ts';
+import { operationsOf } from '../../../histories/operations.ts';
 import type { Json } from '../../core/json.ts';
 import { count, printable } from '../../core/wording.ts';
 import type { JudgedFile } from '../../explain/file-story.ts';
@@ -11,7 +14,7 @@ import { isNumber, ONLY_AN_ORDER } from './legend.ts';
 
 export function judgedFileOf(
   judgement: Judgement,
-  { history, lineOf, facts = {} }: NonNullable<Judgement['reading']>,
+  { history, lineOf, facts = {}, ownModel }: NonNullable<Judgement['reading']>,
 ): JudgedFile {
   const { source, valid, model, operations, isolation, assumed, notes = [], promises = {} } = judgement;
   const rows = [
@@ -42,9 +45,11 @@ export function judgedFileOf(
       ...Object.entries(promises).map(([name, promise]) => `Checker ${name}: ${promise}`),
     ],
     warnings: [],
-    isAmbiguous: judgement.dependsOn !== undefined,
+    isAmbiguous: (judgement.dependsOn ?? judgement.unreadFields) !== undefined,
     hasOtherAnswers,
-    model: isModelEnough ? (model ?? undefined) : undefined,
+    // The page has the code of the built-in models only.
+    model: isModelEnough && !ownModel ? (model ?? undefined) : undefined,
+    texts: ownModel && textsOf(history, ownModel),
     elapsedMs: judgement.elapsedMs,
     next: [],
   };
@@ -65,4 +70,16 @@ function verdictsOf({
   const only = isolation === undefined ? (model === null ? undefined : 'linearizable') : 'isolation';
   const checker = (all.length === 0 && only) || 'history';
   return [{ checker, valid, because, finding, witness, evidence: {} }, ...all];
+}
+
+function textsOf(history: readonly Op[], model: AnyModel): Record<number, string> {
+  const texts: Record<number, string> = {};
+  for (const operation of operationsOf(history)) {
+    try {
+      texts[operation.id] = String(model.describe(operation));
+    } catch {
+      // The page then shows the input and the output as JSON.
+    }
+  }
+  return texts;
 }

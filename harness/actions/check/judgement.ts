@@ -1,11 +1,14 @@
 /** What `harness check` is asked about a file, and what it answers. This file contains only types. */
+
 import type { Validity } from '../../../checkers/checker.ts';
 import type { LevelName } from '../../../checkers/isolation/levels.ts';
 import type { LinearizableOptions } from '../../../checkers/linearizable/index.ts';
+import type { AnyModel } from '../../../checkers/models/index.ts';
 import type { Outcomes } from '../../../checkers/observed.ts';
 import type { CheckerName, CheckerOptions } from '../../../checkers/table.ts';
 import type { Decoded, Facts } from '../../../histories/codecs/decoded.ts';
 import type { Assumptions } from '../../../histories/codecs/doubts.ts';
+import type { RowKind } from '../../../histories/codecs/row-kinds.ts';
 import type { Finding } from '../../../histories/finding.ts';
 import type { NilReading } from '../../../histories/nil-reads.ts';
 import type { Json } from '../../core/json.ts';
@@ -16,6 +19,8 @@ import type { IsolationJudgement } from './judge-transactions.ts';
 export interface Choices {
   /** With the start state, if there is one: `cas-register:0`. */
   readonly model: string | undefined;
+  /** The user's model, in place of `model`. */
+  readonly ownModel?: AnyModel | undefined;
   readonly nil: NilReading | undefined;
   /** The meanings of `--assume`. */
   readonly assumed?: Assumptions;
@@ -69,8 +74,14 @@ export interface Judgement {
   readonly legalAs?: string;
   /** Assumptions that the verdict depends on, one sentence each. */
   readonly notes?: readonly string[];
+  /** How the rows of a table or a mapped file were read. */
+  readonly rowKinds?: readonly RowKind[];
+  /** If the verdict is unknown because of them: the fields that vary, and that the mapping neither reads nor ignores. */
+  readonly unreadFields?: readonly string[];
+  /** The files of `--join`. */
+  readonly files?: Facts['files'];
   /** The events that were judged, because a file may have several readings. It is not printed as JSON. */
-  readonly reading?: Pick<Decoded, 'history' | 'lineOf' | 'facts'> | undefined;
+  readonly reading?: Pick<FileToJudge, 'history' | 'lineOf' | 'facts' | 'ownModel'> | undefined;
   /** The violation was found from another start state than that of `model`. It is not printed as JSON. */
   readonly hasOtherStart?: true;
   /** Only for transactions. */

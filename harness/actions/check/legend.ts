@@ -1,5 +1,7 @@
 /** Says how the clients, transactions and times of an explanation are found in a file that names them in another way. */
+
 import type { Facts } from '../../../histories/codecs/decoded.ts';
+import { placeIn } from '../../../histories/codecs/mapping/joined-lines.ts';
 import type { Finding, FindingOperation } from '../../../histories/finding.ts';
 import type { Op } from '../../../histories/op.ts';
 import { printable } from '../../core/wording.ts';
@@ -26,6 +28,20 @@ export function legendOf({ facts = {}, lineOf }: FileToJudge, { valid, finding }
     ...(entries.length === 0 ? [] : [`In the file, ${entries.join(', ')}.`]),
     ...(facts.lacksTimes || facts.lacksRealTime ? [ONLY_AN_ORDER] : []),
   ];
+}
+
+/** `line 5`, or `b.csv:2` if files were joined. */
+export const placeText = (files: Facts['files'], line: number): string =>
+  files ? placeIn(files, line).join(':') : `line ${line}`;
+
+/** For joined files: where the lines of a violation are, or else where each file begins. */
+export function linesOfFiles({ facts: { files } = {} }: FileToJudge, { valid, finding }: Judgement): readonly string[] {
+  if (files === undefined || valid === true) return [];
+  const shown =
+    finding?.operations.flatMap(({ lines = [] }) => lines.slice(0, 1)) ??
+    files.map(({ linesBefore }) => linesBefore + 1);
+  const places = [...new Set(shown)].slice(0, MOST_ENTRIES).map((line) => `line ${line} is ${placeText(files, line)}`);
+  return [printable(`Lines are counted through all files: ${places.join(', ')}.`)];
 }
 
 export const isNumber = (name: string): boolean => /^(?:0|[1-9]\d{0,14})$/.test(name);

@@ -2,6 +2,7 @@ import { checkReport } from '../../actions/check/judge-history.ts';
 import type { Judgement } from '../../actions/check/judgement.ts';
 import { UserError } from '../../core/errors.ts';
 import type { JsonObject } from '../../core/json.ts';
+import { columnsOf } from '../check-flags.ts';
 import { type Checked, checkMany } from '../check-many.ts';
 import type { Command } from '../command.ts';
 import { CONFIG_FLAGS, exitCodeOf, OUTPUT_FLAGS, STORE_FLAG } from '../command.ts';
@@ -13,7 +14,7 @@ export const check: Command = {
   summary: 'Check a stored run again, or a history file such as Jepsen EDN',
   positional: {
     name: 'history',
-    describe: 'Run directory, "latest", history file, or - for standard input; several get a line each',
+    describe: 'Run directory, "latest", history file, or - for standard input; several get a line each, unless --join',
     isList: true,
     ifMissing: 'harness check needs a history: name a run directory, "latest", a file, or - for standard input',
   },
@@ -27,9 +28,15 @@ export const check: Command = {
       // A configuration names the file of `harness test`, which a check must not replace.
       isConfigurable: false,
     },
+    skeleton: {
+      group: 'Output:',
+      describe: 'Print the skeleton of a module for --mapping, with examples from the file, and check nothing',
+      isSwitch: true,
+      isConfigurable: false,
+    },
     ...OUTPUT_FLAGS,
   },
-  commonFlags: ['model', 'checker', 'format', 'columns', 'level', 'assume', 'json'],
+  commonFlags: ['model', 'checker', 'mapping', 'columns', 'level', 'assume', 'json'],
   examples: [
     ['latest', 'Check the newest run again'],
     ['bank.edn --level snapshot-isolation', 'Check transactions that promise snapshot isolation'],
@@ -40,16 +47,24 @@ export const check: Command = {
     ['- --json < history.edn', 'Read standard input and print JSON'],
   ],
   async run({ positional = '', positionals, values }, session) {
-    const { open, judge } = historyJudge(values, session, { needsNoNotes: positionals.length > 1 && !session.isJson });
+    if (values.isOn('skeleton')) {
+      const skeleton = await (await import('../record-files.ts')).skeletonOf(positionals, columnsOf(values), session);
+      session.print(skeleton);
+      session.printJson({ skeleton });
+      return EXIT.valid;
+    }
+    const isMany = positionals.length > 1 && !values.isOn('join');
+    const { open, judge } = await historyJudge(values, session, { needsNoNotes: isMany && !session.isJson });
     const junit = values.has('junit')
       ? await (await import('../shown-history.ts')).junitOfCheck(positionals, values, session)
       : undefined;
     const checkOne = async (reference: string) => {
-      const source = await open(reference);
+      const references = isMany ? [reference] : positionals;
+      const source = await open(references);
       const judgement = await judge(source);
-      return { judgement, ...checkedOf(judgement), suite: junit?.suiteOf({ reference, source, judgement }) };
+      return { judgement, ...checkedOf(judgement), suite: junit?.suiteOf({ references, source, judgement }) };
     };
-    if (positionals.length > 1) {
+    if (isMany) {
       const { exitCode, outcomes } = await checkMany(positionals, checkOne, session);
       return (await junit?.write(outcomes, exitCode)) ?? exitCode;
     }

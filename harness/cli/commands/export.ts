@@ -11,7 +11,7 @@ import type { Values } from '../config.ts';
 import { EXIT } from '../io.ts';
 import { HISTORY_FLAGS } from '../judged-source.ts';
 import { assertWritable, storeOf, writeOutput } from '../output-file.ts';
-import { FILE_FLAGS, INPUT_FORMAT, judgeIfFile } from '../shown-history.ts';
+import { FILE_FLAGS, INPUT_FORMAT, judgeIfFile, referencesOf } from '../shown-history.ts';
 
 const { format: inputFormat = HISTORY_FLAGS.format, ...fileFlags } = FILE_FLAGS;
 
@@ -20,6 +20,7 @@ export const exportRun: Command = {
   summary: 'Export a run or history file as Jepsen EDN, JUnit XML, Markdown for a bug report, or a plot (SVG, PNG)',
   positional: {
     name: 'run',
+    isList: true,
     describe: 'Run directory, its path in the store, or "latest" (the default); or a history that harness check reads',
   },
   flags: {
@@ -61,7 +62,9 @@ export const exportRun: Command = {
     ['latest --plot witness --out failure.svg', 'Draw the violation'],
     ['latest --node n2 --out n2.events', 'Write what a node in lockstep has read, for its own debugger'],
   ],
-  async run({ positional = 'latest', values }, session) {
+  async run(input, session) {
+    const references = referencesOf(input);
+    const [[positional], { values }] = [references, input];
     const out = values.text('out');
     const format = formatOf(values, out);
     const plot = plotOf(values, format);
@@ -71,7 +74,7 @@ export const exportRun: Command = {
       throw new UserError('--json needs a file for the export: name one with --out');
     if (out !== undefined) assertWritable(resolve(session.io.cwd, out), '--out');
     const shown =
-      (await judgeIfFile(positional, values, session, { formatFlag: INPUT_FORMAT })) ??
+      (await judgeIfFile(references, values, session, { formatFlag: INPUT_FORMAT })) ??
       openRun(positional, storeOf(values));
     const written = await formats[format].write(shown, plot, values.text('node'));
     if (out === undefined) {

@@ -23,9 +23,8 @@ import { EXIT } from '../io.ts';
 import { storeOf } from '../output-file.ts';
 import { printCampaign } from '../print-result.ts';
 import { columnsOf } from '../session.ts';
-import { FILE_FLAGS, judgeIfFile, refuseFlagsForCampaign } from '../shown-history.ts';
+import { FILE_FLAGS, judgeIfFile, referencesOf, refuseFlagsForCampaign } from '../shown-history.ts';
 
-const LATEST = 'latest';
 /** Columns. In a wider diagram it is hard to follow the line of a process. */
 const MAX_DIAGRAM_WIDTH = 160;
 
@@ -35,6 +34,7 @@ export const inspect: Command = {
     'Explain what went wrong in a run or history file: the violation, a diagram, the faults around it, and the next steps',
   positional: {
     name: 'run',
+    isList: true,
     describe:
       'Run directory, its path in the store, or "latest" (the default); a campaign; or a history that harness check reads',
   },
@@ -67,7 +67,9 @@ export const inspect: Command = {
     ['history.edn', 'Explain a history that was recorded elsewhere'],
     ['latest --json', 'Print the explanation as JSON'],
   ],
-  async run({ positional = LATEST, values }, session) {
+  async run(input, session) {
+    const references = referencesOf(input);
+    const [[positional], { values }] = [references, input];
     if (asksForNode(values)) return inspectNode(positional, values, session);
     const campaign = findCampaign(positional, storeOf(values));
     if (campaign !== undefined) {
@@ -78,7 +80,7 @@ export const inspect: Command = {
       session.printJson(json);
       return EXIT.valid;
     }
-    const file = await judgeIfFile(positional, values, session, { flagOfRuns: 'checker' });
+    const file = await judgeIfFile(references, values, session, { flagOfRuns: 'checker' });
     if (file !== undefined) {
       const story = storyOfFile(file);
       printPage(

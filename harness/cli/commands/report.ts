@@ -12,13 +12,14 @@ import { labelledPath, paragraph, verdictWord } from '../../report/layout.ts';
 import type { Command } from '../command.ts';
 import { CONFIG_FLAGS, OUTPUT_FLAGS, STORE_FLAG } from '../command.ts';
 import { assertWritable, storeOf, temporaryOutput, writeOutput } from '../output-file.ts';
-import { FILE_FLAGS, judgeIfFile, refuseFlagsForCampaign } from '../shown-history.ts';
+import { FILE_FLAGS, judgeIfFile, referencesOf, refuseFlagsForCampaign } from '../shown-history.ts';
 
 export const report: Command = {
   name: 'report',
   summary: 'Write the report of a run, campaign or history file: one HTML file that opens without a server',
   positional: {
     name: 'run',
+    isList: true,
     describe:
       'Run directory, its path in the store, or "latest" (the default); a campaign; or a history that harness check reads',
   },
@@ -39,7 +40,9 @@ export const report: Command = {
     ['latest --out failure.html', 'Write a copy to send to a colleague'],
     ['history.edn --out history.html', 'Draw the timeline of a history that was recorded elsewhere'],
   ],
-  async run({ positional = 'latest', values }, session) {
+  async run(input, session) {
+    const references = referencesOf(input);
+    const [[positional], { values }] = [references, input];
     const out = values.text('out');
     if (out !== undefined) assertWritable(resolve(session.io.cwd, out), '--out');
     const directory = findCampaign(positional, storeOf(values));
@@ -54,7 +57,7 @@ export const report: Command = {
       session.printJson({ directory, report: page });
       return 0;
     }
-    const file = await judgeIfFile(positional, values, session);
+    const file = await judgeIfFile(references, values, session);
     if (file !== undefined) {
       const page = out === undefined ? temporaryOutput(reportFile, '--out') : resolve(session.io.cwd, out);
       const story = storyOfFile(file);

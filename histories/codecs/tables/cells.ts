@@ -8,11 +8,10 @@ import { exactNumber } from '../../../harness/core/input.ts';
 import { type Json, stringifyJson } from '../../../harness/core/json.ts';
 import { shellWord } from '../../../harness/core/wording.ts';
 import { malformed } from '../decoded.ts';
-import { type Guesses, unreadField } from '../doubts.ts';
+import { type Guesses, MAPPING_ADVICE, unreadField } from '../doubts.ts';
 import { parseEvent } from '../jsonl.ts';
 import { jointKey, type PossibleKey } from '../possible-keys.ts';
 import { SharedIds } from '../shared-ids.ts';
-import { columnsFlag } from './advice.ts';
 import { isHarmlessColumn, kindOfColumn, type Role } from './columns.ts';
 import { type Cell, Column, NO_VALUE, type Table } from './table.ts';
 import { isInterruption, isServerError, type Outcome, outcomeNamed, outcomeOfCode, truthOf } from './words.ts';
@@ -31,7 +30,10 @@ export class Cells {
   readonly of: { [R in Role]?: Column | undefined };
   /** The columns that are fields in the value of a lock or a transfer, by the names of those fields. */
   readonly fields: ReadonlyMap<string, Column>;
-  #flag: string | undefined;
+  /** The columns that were joined to the key. */
+  readonly keyParts: (Column | undefined)[] = [];
+  /** For each column, the last row whose cell was not used. */
+  readonly skipped = new Map<Column, number>();
   readonly #unread = new Set<Column>();
   readonly #writtenWords = new Set<string>();
   readonly #statuses = new Map<Cell, Outcome>();
@@ -74,6 +76,7 @@ export class Cells {
 
   #addKey(column: Column): void {
     const { key } = this.of;
+    this.keyParts.push(key, column);
     this.of.key = key === undefined ? column : new Column(key.name);
     for (let row = 0; key !== undefined && row < this.table.length; row++)
       this.of.key.set(row, jointKey([column.at(row), key.at(row)]));
@@ -102,7 +105,6 @@ export class Cells {
     if (row === undefined || (/^(?:id|)$/i.test(name) && this.#isUnique(column))) return;
     const isVersion = /^version$/i.test(name) && this.of.version === undefined;
     const mayBeClient = name !== '' && !isVersion && this.of.client === undefined;
-    this.#flag ??= columnsFlag(this.table, this.of, {});
     const meaning = this.guesses.choose({
       ...(name !== '' &&
         !isVersion && {
@@ -111,7 +113,7 @@ export class Cells {
       ...(mayBeClient && {
         advice: `If ${JSON.stringify(name)} is the client, use --columns ${shellWord(`client=${name}`)}.`,
       }),
-      ...(this.#flag !== '' && { advice: `If these are the roles of the columns, use ${this.#flag}.` }),
+      ...(/^output\./i.test(name) && { isNeeded: true }),
       ...unreadField<'key' | 'condition'>(
         name || `column ${this.table.columns.indexOf(column) + 1}`,
         this.table.lineOf(row),
@@ -133,31 +135,38 @@ export class Cells {
 
   /** Reports a cell that has no meaning for its operation. */
   unread(column: Column | undefined, row: number, advice?: string): void {
+    this.skip(column, row);
     if (column === undefined || this.#unread.has(column)) return;
     this.#unread.add(column);
-    this.guesses.choose({ ...unreadField(column.name, this.table.lineOf(row)), ...(advice && { advice }) });
+    this.guesses.choose({
+      ...unreadField(column.name, this.table.lineOf(row)),
+      isNeeded: column !== this.of.key,
+      ...(advice && { advice }),
+    });
   }
 
   /** The same, unless the cell is empty or zero. */
   unused(column: Column | undefined, row: number, advice?: string): void {
     if (column !== undefined && !isZero(column.at(row))) this.unread(column, row, advice);
+    else this.skip(column, row);
   }
 
-  expected(what: string, got: Cell, row: number): UserError {
+  /** Notes a cell that is not used, and raises no doubt. */
+  skip(column: Column | undefined, row: number): void {
+    if (column?.at(row) !== undefined) this.skipped.set(column, row);
+  }
+
+  expected(what: string, got: Cell, row: number, advice?: string): UserError {
     return malformed(
       this.table.file,
       this.table.lineOf(row),
-      `expected ${what}, got ${got === undefined ? 'nothing' : excerptOf(got)}`,
+      `expected ${what}, got ${got === undefined ? 'nothing' : excerptOf(got)}${advice ? `; ${advice}` : ''}`,
     );
   }
 
   /** For a value that no column has. */
   missing(role: Role, what: string, row: number): UserError {
-    return this.expected(
-      `${what} (name its column with ${columnsFlag(this.table, this.of, { [role]: undefined })})`,
-      undefined,
-      row,
-    );
+    return this.expected(what, undefined, row, `name its column with --columns ${role}=NAME, or ${MAPPING_ADVICE}`);
   }
 
   /** Undefined if the row has none. */

@@ -1,41 +1,22 @@
 /**
  * Reads a table from text with commas, semicolons, tabs, bars or blanks between its cells. Finds the header below title
- * rows, and skips empty rows, comments and repeated headers. Papa Parse splits the rows, and is loaded only here.
+ * rows, and skips empty rows, comments and repeated headers.
  */
-import { createRequire } from 'node:module';
+
 import { excerptOf } from '../../../harness/core/errors.ts';
 import { type Decoded, malformed } from '../decoded.ts';
-import { HeldText, type PieceDecoder } from '../pieces.ts';
+import type { PieceDecoder } from '../pieces.ts';
 import { parseTime } from '../times.ts';
 import { type Columns, hasTimes, isHarmlessColumn, isHeader, positionsOf } from './columns.ts';
+import { BLANKS, CsvSplitter, DELIMITERS, type Layout, rowsIn, withoutPadding } from './csv-splitter.ts';
 import { eventColumn } from './events.ts';
 import { historyOf } from './history.ts';
 import type { LastCell } from './last-row.ts';
 import { cellOf, Table } from './table.ts';
 
-interface Parser {
-  /** With `isPart`, the last row is left out, and `cursor` is where it begins. */
-  parse(
-    text: string,
-    offset: 0,
-    isPart: boolean,
-  ): { data: string[][]; errors: { row: number }[]; meta: { cursor: number } };
-}
-
-function parserFor(delimiter: string): Parser {
-  const papa = createRequire(import.meta.url)('papaparse') as { Parser: new (options: object) => Parser };
-  // The fast mode splits each row twice, and is slower.
-  return new papa.Parser({ delimiter, newline: '\n', fastMode: false });
-}
-
-const BLANKS = ' ';
-const DELIMITERS = ['\t', ';', ',', '|'];
 const MAX_TITLE_ROWS = 100;
 
-interface Header {
-  /** 0 if the file has none. */
-  readonly line: number;
-  readonly delimiter: string;
+interface Header extends Layout {
   /** How many columns have a role. */
   readonly known: number;
   readonly isComplete: boolean;
@@ -84,12 +65,7 @@ export class CsvDecoder implements PieceDecoder {
   readonly #model: string | undefined;
   readonly #columns: Columns | undefined;
   readonly #header: Header;
-  readonly #parser: Parser;
-  readonly #held: HeldText;
-  /** A long row is parsed again only when twice as much of it has arrived. */
-  #enough = 0;
-  #line = 1;
-  readonly #titles: string[] = [];
+  readonly #splitter: CsvSplitter;
   readonly #sample: readonly string[];
   #rows: Rows | undefined;
 
@@ -99,65 +75,32 @@ export class CsvDecoder implements PieceDecoder {
     this.#columns = columns;
     this.#header = findHeader(start, columns);
     this.#sample = start.split('\n', 2 * MAX_TITLE_ROWS).slice(this.#header.line);
-    this.#parser = parserFor(this.#header.delimiter);
-    this.#held = new HeldText((limit) =>
-      malformed(file, this.#line, `expected a row of at most ${limit}, got more: is a quote not closed?`),
-    );
+    this.#splitter = new CsvSplitter(file, this.#header, (cells, line) => {
+      const isFirst = this.#rows === undefined;
+      this.#rows ??= this.#begin(isHeader(columns) ? columns : cells, line);
+      if (!isFirst || isHeader(columns)) this.#rows.add(cells, line);
+    });
   }
 
   push(piece: string): void {
-    this.#held.add(piece);
-    if (this.#held.length >= this.#enough) this.#parse(true);
+    this.#splitter.push(piece);
   }
 
   end(): Decoded {
-    // A quote closes its cell.
-    const isClosed = /(?:^|["\n])$/.test(this.#held.pieces.at(-1)?.slice(-1) ?? '');
-    this.#parse(false);
+    const isClosed = this.#splitter.end();
     const table = this.#rows?.table;
     if (table === undefined || table.length === 0)
       throw malformed(this.#file, this.#header.line || 1, 'expected a row for each operation, got none');
     return historyOf(table, undefined, isClosed ? undefined : this.#rows?.lastCell);
   }
 
-  #parse(isPart: boolean): void {
-    let text = this.#held.take();
-    // Titles are not parsed, because a quote in them need not be closed.
-    for (let to = text.indexOf('\n'); this.#line < this.#header.line && to !== -1; to = text.indexOf('\n')) {
-      this.#titles.push(text.slice(0, to));
-      text = text.slice(to + 1);
-      this.#line++;
-    }
-    const { data, errors, meta } = this.#parser.parse(text, 0, isPart);
-    const hasQuotes = text.includes('"');
-    for (const [at, given] of data.entries()) {
-      if (errors[0]?.row === at)
-        throw malformed(
-          this.#file,
-          this.#line,
-          'expected a quote at the end of a cell that begins with one; write a quote inside it as ""',
-        );
-      const cells = this.#header.delimiter === BLANKS ? given.filter((cell) => cell !== '') : given;
-      const isFirst = this.#rows === undefined;
-      this.#rows ??= this.#begin(isHeader(this.#columns) ? this.#columns : cells);
-      if (!isFirst || isHeader(this.#columns)) this.#rows.add(cells, this.#line);
-      this.#line++;
-      if (hasQuotes) for (const cell of cells) if (cell.includes('\n')) this.#line += cell.split('\n').length - 1;
-    }
-    if (isPart) this.#held.add(text.slice(meta.cursor));
-    this.#enough = 2 * this.#held.length;
-  }
-
-  #begin(header: readonly string[]): Rows {
-    const [file, line, columns] = [this.#file, this.#line, this.#columns];
+  #begin(header: readonly string[], line: number): Rows {
+    const [file, columns] = [this.#file, this.#columns];
     const names = header.map((name) => name.trim());
-    const { data } = this.#parser.parse(this.#sample.join('\n'), 0, false);
-    const sample = data.map((cells) =>
-      cells.filter((cell) => cell !== '' || this.#header.delimiter !== BLANKS).map(cellOf),
-    );
+    const sample = rowsIn(this.#sample.join('\n'), this.#header.delimiter).map((cells) => cells.map(cellOf));
     const event = eventColumn(names, sample, columns);
     const { start = 0 } = positionsOf(names, columns);
-    const above = this.#titles.findIndex((title) => {
+    const above = this.#splitter.titles.findIndex((title) => {
       const cells = title.replaceAll('"', '').split(this.#header.delimiter);
       return cells.length >= names.length && parseTime(cells[start]) !== undefined;
     });
@@ -168,7 +111,7 @@ export class CsvDecoder implements PieceDecoder {
 }
 
 /** Puts the rows below a header into its table. */
-class Rows {
+export class Rows {
   readonly table: Table;
   readonly #header: readonly string[];
   /** The positions of the columns that matter. */
@@ -202,7 +145,7 @@ class Rows {
 
   add(given: readonly string[], line: number): void {
     const { table } = this;
-    const cells = this.#isPadded ? given.map((cell) => cell.trim().replace(/^"(.*)"$/s, '$1')) : given;
+    const cells = this.#isPadded ? given.map(withoutPadding) : given;
     this.#last = this.#isNoRow(cells) ? undefined : cells;
     if (this.#last === undefined) return;
     const lastText = cells[cells.length - 1] ?? '';

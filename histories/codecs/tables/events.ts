@@ -5,10 +5,9 @@
 import { excerptOf } from '../../../harness/core/errors.ts';
 import { canonical } from '../../values.ts';
 import { malformed } from '../decoded.ts';
-import { type Guesses, unreadField } from '../doubts.ts';
+import { type Guesses, MAPPING_ADVICE, unreadField } from '../doubts.ts';
 import { Extent, isClock, otherClock } from '../event-order.ts';
 import { type Instant, parseTime } from '../times.ts';
-import { columnsFlag } from './advice.ts';
 import { isEmpty, isZero } from './cells.ts';
 import { type Columns, hasTimes, isAnswerRole, isHeader, isNameOf, positionsOf } from './columns.ts';
 import { type Cell, Column, type Roles, Table } from './table.ts';
@@ -57,11 +56,11 @@ export class EventLog {
   /** The columns without a role. One with the same value in all events tells no operation from another. */
   readonly #others: readonly Column[];
 
-  constructor(log: Table, event: Column, guesses: Guesses, id?: Column) {
+  constructor(log: Table, event: Column, guesses: Guesses) {
     this.#log = log;
     this.#guesses = guesses;
     this.#event = event;
-    const of: Roles = { ...log.end(), ...(id && { id }) };
+    const of = log.end();
     const isFault = (row: number): boolean =>
       [of.client, event].some((one) => /^:?nemesis$/i.test(String(one?.at(row))));
     const rows = Array.from({ length: log.length }, (_, row) => row).filter((row) => !isFault(row));
@@ -73,7 +72,7 @@ export class EventLog {
     // An id may also number the events.
     const ids = new Set(of.id && rows.filter(this.#isCall).map((row) => of.id?.at(row)));
     const isPairing = rows.some((row) => !this.#isCall(row) && !isEmpty(of.id?.at(row)) && ids.has(of.id?.at(row)));
-    this.#of = isPairing || id ? of : { ...of, id: undefined };
+    this.#of = isPairing ? of : { ...of, id: undefined };
     this.#rows = rows;
     const known = Object.values(this.#of);
     this.#others = log.columns.filter(
@@ -168,13 +167,6 @@ export class EventLog {
     return isSorted || isRising ? { pairs, times } : { pairs };
   }
 
-  #flagWithId(): string {
-    const [id, second] = this.#others.filter((one) => isComplete(this.#pairsBy(one)));
-    if (id === undefined || second !== undefined || this.#log.named.id) return '--columns id=NAME';
-    const table = new EventLog(this.#log, this.#event, this.#guesses.copy(), id).operations();
-    return columnsFlag(table, table.end(), { id });
-  }
-
   /** Gives a call and its answer the same name. Each client may count its own ids. */
   #namer(id: Column | undefined): (row: number) => string {
     const { client, op } = this.#of;
@@ -190,7 +182,7 @@ export class EventLog {
     if (wrong !== undefined) {
       const problem =
         wrong === stray ? 'an open call with the operation and key of this answer' : 'an answer before this call';
-      const advice = `if a column pairs calls and answers, name it with ${this.#flagWithId()}`;
+      const advice = `if a column pairs calls and answers, name it with --columns id=NAME, or ${MAPPING_ADVICE}`;
       throw malformed(log.file, log.lineOf(wrong), `expected ${problem}, got none; ${advice}`);
     }
     if (again !== undefined) {

@@ -4,20 +4,20 @@
  */
 import { excerptOf } from '../../../harness/core/errors.ts';
 import { isObject } from '../../../harness/core/json.ts';
-import type { Op } from '../../op.ts';
-import { type Decoded, type Facts, HistoryReader } from '../decoded.ts';
-import { readWithGuesses, unreadField } from '../doubts.ts';
+import { type Decoded, type Facts, malformed } from '../decoded.ts';
+import { MAPPING_ADVICE, readWithGuesses, unreadField } from '../doubts.ts';
 import { withoutColon } from '../edn.ts';
 import { withEmptyAnswers } from '../empty-answers.ts';
 import { withPossibleKeys } from '../possible-keys.ts';
-import { requireColumns } from './advice.ts';
 import { Cells, isEmpty, isZero, type Operation, type Translation } from './cells.ts';
 import { EventLog } from './events.ts';
 import { asJepsenEvents, isKeyOfRead } from './jepsen-rows.ts';
 import { endingChooser, type LastCell } from './last-row.ts';
 import { Operations } from './operations.ts';
-import type { Cell, Table } from './table.ts';
-import { Timeline } from './timeline.ts';
+import { ReadRows } from './read-rows.ts';
+import { eventsOf } from './row-events.ts';
+import type { Cell, Roles, Table } from './table.ts';
+import { spansOf, Timeline } from './timeline.ts';
 import { Versions } from './versions.ts';
 import { JEPSEN_WORDS, type Kind, kindOf, likelyKindOf, VERBS, type Verb, type VerbOf } from './words.ts';
 
@@ -40,20 +40,31 @@ export function historyOf(given: Table, kind?: Kind, last?: LastCell): Decoded {
 
 function read(cells: Cells, named: Kind | undefined): Decoded {
   const names = operationNames(cells);
-  const timeline = new Timeline(cells);
+  const timeline = new Timeline(spansOf(cells), cells.guesses);
   const kind = named ?? objectOf(cells, names);
   const decoded =
     kind === undefined
       ? asJepsenEvents(cells, timeline)
       : translated(cells, timeline, translationOf(cells, timeline, kind, names));
-  const facts: Facts = {
-    ...decoded.facts,
-    hasRows: true,
-    ...(cells.table.paired?.lacksTimes && { lacksTimes: true }),
-    ...(timeline.names.size > 0 && { processNames: timeline.names }),
-    ...(cells.of.client === undefined && { lacksSessions: true }),
-  };
-  return { ...decoded, facts };
+  return { ...decoded, facts: { ...decoded.facts, ...timeline.facts } };
+}
+
+/** Throws if a column that every table needs, or one that the user named, is missing. A log shows its operations only in `paired`. */
+function requireColumns(table: Table, paired = table): Roles {
+  const [of, { file, line, named, columns }] = [table.end(), table];
+  const got = `got ${excerptOf(columns.map(({ name }) => name).join(', '))}`;
+  for (const [role, name] of Object.entries(named))
+    if (!(role in of)) throw malformed(file, line, `expected the column ${excerptOf(name)} of --columns, ${got}`);
+  const times = of.event ? [] : of.duration ? ['start'] : ['start', 'end'];
+  const missing = ['op', ...times].filter((role) => !(role in of));
+  if (missing.length === 0 || (of.event && paired === table)) return of;
+  const flag = `--columns ${missing.map((role) => `${role}=NAME`)}`;
+  const ofLog = of.event || of.start || of.end ? '' : ', or with event=NAME if answers have their own lines';
+  throw malformed(
+    file,
+    line,
+    `expected a column for ${missing.join(', ')}, ${got}; name it with ${flag}${ofLog}, or ${MAPPING_ADVICE}`,
+  );
 }
 
 /** Each cell in the column of operations, with its name and its first row. */
@@ -71,7 +82,7 @@ function operationNames(cells: Cells): Names {
     const isNumbered = typeof cell === 'number' && (key !== undefined || to !== undefined);
     const name = isNumbered ? ['get', 'put', third][cell] : typeof cell === 'string' ? cell.trim() : undefined;
     if (name === undefined || name === '')
-      throw cells.expected('the name of an operation, such as get, put or cas', cell, row);
+      throw cells.expected('the name of an operation, such as get, put or cas', cell, row, MAPPING_ADVICE);
     names.set(cell, { name, row });
   }
   return names;
@@ -104,7 +115,7 @@ function translationOf(cells: Cells, timeline: Timeline, kind: Kind, names: Name
   const verbs = new Map<Cell, Verb>();
   for (const [cell, { name, row }] of names) {
     const verb = VERBS[kind](name);
-    if (verb === undefined) throw cells.expected(`an operation of a ${kind}`, cell, row);
+    if (verb === undefined) throw cells.expected(`an operation of a ${kind}`, cell, row, MAPPING_ADVICE);
     verbs.set(cell, verb);
   }
   const { op, version, applied } = cells.of;
@@ -154,45 +165,20 @@ function conditionOf(cells: Cells, verbOf: VerbOf): ((row: number) => boolean) |
 }
 
 function translated(cells: Cells, timeline: Timeline, translation: Translation): Decoded {
-  const { file, lineOf, answerLineOf } = cells.table;
-  const reader = new HistoryReader(file);
-  // Hardly any event is on the line after the last one, which is the only case that the reader stores cheaply.
-  let lines = new Int32Array(2 * cells.table.length);
-  const append = (op: Op, row: number): void => {
-    if (op.index === lines.length) lines = Int32Array.from({ length: 2 * op.index }, (_, at) => lines[at] ?? 0);
-    lines[op.index] = op.type === 'invoke' ? lineOf(row) : answerLineOf(row);
-    reader.append(cells.table.paired?.lacksTimes ? { ...op, time: op.index } : op, op.index + 1);
+  const rows = new ReadRows(cells);
+  const operationOf = (row: number, isOpen: boolean): Operation => {
+    const operation = translation.operation(row, isOpen);
+    rows.add(row, operation.hasFound ? { ...operation, output: { existed: true } } : operation);
+    return operation;
   };
-  const foundValues = new Set<number>();
-  timeline.play<Operation>({
-    operations(row, isOpen) {
-      const operation = translation.operation(row, isOpen);
-      return operation.also === undefined ? [operation] : [operation, operation.also];
-    },
-    call({ f, input, hasFound }, row, process, time) {
-      if (hasFound) foundValues.add(reader.length);
-      append({ index: reader.length, time, process, type: 'invoke', f, value: input }, row);
-    },
-    complete({ f, type, output: value }, row, process, time) {
-      const [index, error] = [reader.length, type === 'ok' ? undefined : cells.reason(row)];
-      append(
-        error === undefined
-          ? { index, time, process, type, f, value }
-          : ({ index, time, process, type, f, value, error } as Op),
-        row,
-      );
-      return type !== 'info';
-    },
-  });
+  const decoded = eventsOf(timeline, operationOf, (row) => cells.reason(row));
   const { isNilSeen, notes, hasCounts } = translation;
   const facts: Facts = {
     ...(isNilSeen && { isNilSeen }),
     ...(notes && { notes }),
     ...(hasCounts && { hasCounts }),
-    foundValues,
+    ...decoded.facts,
+    rowKinds: rows.kinds,
   };
-  return { history: reader.end(), warnings: [], lineOf: lineIn(lines), facts };
+  return { ...decoded, facts };
 }
-
-/** Outside of `translated`, so that the function does not keep the table in memory. */
-const lineIn = (lines: Int32Array) => (index: number) => lines[index] ?? 1;

@@ -2,14 +2,16 @@
  * Reads the rows of objects that have no words in `words.ts` as Jepsen's events. An event has only one value, so this
  * module reports each cell that does not get into it. The dialects report the values that they do not read.
  */
+
 import { UserError } from '../../../harness/core/errors.ts';
 import { canonical } from '../../values.ts';
 import type { Decoded } from '../decoded.ts';
 import { recognise } from '../dialects/index.ts';
 import { withoutResults } from '../dialects/processes.ts';
-import { type Edn, type RawEvent, toEdn } from '../edn.ts';
+import { type Edn, type RawEvent, toEdn, toJson } from '../edn.ts';
 import { importInOrder } from '../importer.ts';
 import { type Cells, isEmpty } from './cells.ts';
+import { ReadRows } from './read-rows.ts';
 import type { Column } from './table.ts';
 import type { Timeline } from './timeline.ts';
 import { isObservation, outcomeNamed, truthOf } from './words.ts';
@@ -39,20 +41,33 @@ export function asJepsenEvents(cells: Cells, timeline: Timeline): Decoded {
     });
   };
   const isBlank = blanksIn(cells);
+  const rows = new ReadRows(cells);
+  const count = (f: string, row: number, { type, value }: Fields): void =>
+    rows.add(row, {
+      f,
+      type: type === 'invoke' ? 'info' : type,
+      input: toJson(argumentOf(cells, f, row)),
+      output: toJson(value),
+    });
   timeline.play<string>({
     operations: (row) => [String(op?.at(row)).trim().toLowerCase().replace(/^:/, '')],
-    call: (f, row, process, time) =>
-      add(f, row, { process, time }, { type: 'invoke', value: argumentOf(cells, f, row) }),
+    call(f, row, process, time) {
+      const fields: Fields = { type: 'invoke', value: argumentOf(cells, f, row) };
+      add(f, row, { process, time }, fields);
+      if (timeline.isOpen(row)) count(f, row, fields);
+    },
     complete(f, row, process, time) {
       const stated = completionOf(cells, f, row);
       const isInDoubt = stated.type === 'ok' && isBlank(f, row) && cells.isBlankUnknown(row);
       const fields: Fields = isInDoubt ? { type: 'info', value: argumentOf(cells, f, row) } : stated;
       add(f, row, { process, time }, fields);
+      count(f, row, fields);
       return fields.type !== 'info';
     },
   });
   try {
-    return importInOrder(events, { file, model, guesses: cells.guesses, recogniser: recognise });
+    const decoded = importInOrder(events, { file, model, guesses: cells.guesses, recogniser: recognise });
+    return { ...decoded, facts: { ...decoded.facts, rowKinds: rows.kinds } };
   } catch (error) {
     // The importer names the field as EDN does.
     throw error instanceof UserError

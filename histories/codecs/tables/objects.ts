@@ -148,7 +148,7 @@ export function areRows(sample: readonly JsonObject[]): boolean {
   return hasTimes(positions) || isPorcupine || sample.some(isSpans);
 }
 
-interface Source {
+export interface Source {
   readonly file: string;
   readonly model: string | undefined;
   readonly columns: Columns | undefined;

@@ -2,10 +2,11 @@
  * Puts the starts and ends of the rows of a table into the order of time, and gives each operation a process. The
  * order of the rows means nothing. Intervals are closed: operations that share an instant overlap.
  */
-import { malformed } from '../decoded.ts';
+import { type Facts, malformed } from '../decoded.ts';
+import type { Guesses } from '../doubts.ts';
 import { Clock, type Instant, unitOfField } from '../times.ts';
 import type { Cells } from './cells.ts';
-import type { Cell, Column } from './table.ts';
+import type { Cell, Column, Table } from './table.ts';
 
 /** What Go programs write as the end of an operation that did not return. */
 const NEVER = 2n ** 63n - 1n;
@@ -32,67 +33,97 @@ interface Running<Call> {
   readonly client: Client | undefined;
 }
 
+/** When each row began and ended, and whose it is. */
+interface Spans {
+  readonly rows: Pick<Table, 'file' | 'length' | 'lineOf' | 'answerLineOf'> & {
+    readonly paired: { readonly lacksTimes: boolean } | undefined;
+  };
+  readonly starts: readonly Instant[];
+  readonly ends: readonly (Instant | undefined)[];
+  /** It has got all these times. */
+  readonly clock: Clock;
+  readonly clients: Column | undefined;
+}
+
+export function spansOf(cells: Cells): Spans {
+  const clock = new Clock();
+  const { table, of } = cells;
+  const [start, end] = [of.start as Column, (of.end ?? of.duration) as Column];
+  const isDate = table.dateLine !== undefined;
+  const [startUnit, endUnit] = [isDate ? 1 : unitOfField(start.name), isDate && of.end ? 1 : unitOfField(end.name)];
+  if (of.end === undefined && (startUnit === undefined || endUnit === undefined))
+    throw malformed(
+      table.file,
+      table.lineOf(0),
+      `expected units in the names ${start.name} and ${end.name}, as in start_ms and duration_us, or a column for the end`,
+    );
+  const isMixed = startUnit !== undefined && endUnit !== undefined && (startUnit !== endUnit || of.end === undefined);
+  clock.unitNs = isMixed ? 1 : (startUnit ?? endUnit);
+  const slack = isMixed ? slackOf(cells, startUnit, endUnit) : 0n;
+  const starts = new Array<Instant>(table.length);
+  const ends = new Array<Instant | undefined>(table.length);
+  for (let row = 0; row < table.length; row++) {
+    let [from, to] = [start.at(row) as Instant | undefined, end.at(row) as Instant | undefined];
+    if (from === undefined) throw cells.expected(`a time as ${start.name}`, from, row);
+    const isUnset = of.end === undefined ? to === -1 : !isDate && (to === -1 ? from >= 0 : to === 0 && from > 0);
+    if (isUnset || (to !== undefined && (to === LONGEST_SAFE || (to > LONGEST_SAFE && to >= NEVER)))) to = undefined;
+    if (isMixed) {
+      from = inNanoseconds(from, startUnit);
+      if (to !== undefined) to = inNanoseconds(to, endUnit) + (of.end === undefined ? from : 0n) + slack;
+    }
+    if (to === undefined) {
+      const outcome = cells.outcome(row) ?? 'info';
+      if (outcome === 'fail' || outcome === 'error') to = from;
+      else if (outcome !== 'info')
+        throw cells.expected(`a time as ${end.name}, because the operation has an answer`, end.at(row), row);
+    }
+    if (to !== undefined && to < from)
+      throw malformed(table.file, table.lineOf(row), `${end.name} is before ${start.name}: all times need one clock`);
+    starts[row] = from;
+    ends[row] = to;
+    clock.add(from);
+    if (to !== undefined) clock.add(to);
+  }
+  return { rows: table, starts, ends, clock, clients: of.client };
+}
+
 export class Timeline {
   /** The clients of the processes that have another number. */
   readonly names = new Map<number, string>();
-  readonly #cells: Cells;
-  readonly #starts: Instant[];
-  readonly #ends: (Instant | undefined)[];
-  readonly #clock = new Clock();
+  readonly rows: Spans['rows'];
+  readonly #spans: Spans;
+  readonly #guesses: Guesses;
   readonly #clients = new Map<Cell, Client>();
   #freeProcess = 0;
   #ties: 'rows' | 'overlap' | undefined;
 
-  constructor(cells: Cells) {
-    this.#cells = cells;
-    const { table, of } = cells;
-    const [start, end] = [of.start as Column, (of.end ?? of.duration) as Column];
-    const isDate = table.dateLine !== undefined;
-    const [startUnit, endUnit] = [isDate ? 1 : unitOfField(start.name), isDate && of.end ? 1 : unitOfField(end.name)];
-    if (of.end === undefined && (startUnit === undefined || endUnit === undefined))
-      throw malformed(
-        table.file,
-        table.lineOf(0),
-        `expected units in the names ${start.name} and ${end.name}, as in start_ms and duration_us, or a column for the end`,
-      );
-    const isMixed = startUnit !== undefined && endUnit !== undefined && (startUnit !== endUnit || of.end === undefined);
-    this.#clock.unitNs = isMixed ? 1 : (startUnit ?? endUnit);
-    const slack = isMixed ? slackOf(cells, startUnit, endUnit) : 0n;
-    this.#starts = new Array(table.length);
-    this.#ends = new Array(table.length);
-    for (let row = 0; row < table.length; row++) {
-      let [from, to] = [start.at(row) as Instant | undefined, end.at(row) as Instant | undefined];
-      if (from === undefined) throw cells.expected(`a time as ${start.name}`, from, row);
-      const isUnset = of.end === undefined ? to === -1 : !isDate && (to === -1 ? from >= 0 : to === 0 && from > 0);
-      if (isUnset || (to !== undefined && (to === LONGEST_SAFE || (to > LONGEST_SAFE && to >= NEVER)))) to = undefined;
-      if (isMixed) {
-        from = inNanoseconds(from, startUnit);
-        if (to !== undefined) to = inNanoseconds(to, endUnit) + (of.end === undefined ? from : 0n) + slack;
-      }
-      if (to === undefined) {
-        const outcome = cells.outcome(row) ?? 'info';
-        if (outcome === 'fail' || outcome === 'error') to = from;
-        else if (outcome !== 'info')
-          throw cells.expected(`a time as ${end.name}, because the operation has an answer`, end.at(row), row);
-      }
-      if (to !== undefined && to < from)
-        throw malformed(table.file, table.lineOf(row), `${end.name} is before ${start.name}: all times need one clock`);
-      this.#starts[row] = from;
-      this.#ends[row] = to;
-      this.#clock.add(from);
-      if (to !== undefined) this.#clock.add(to);
-      const client = of.client?.at(row) ?? row;
+  constructor(spans: Spans, guesses: Guesses) {
+    this.rows = spans.rows;
+    this.#spans = spans;
+    this.#guesses = guesses;
+    for (let row = 0; row < spans.rows.length; row++) {
+      const client = spans.clients?.at(row) ?? row;
       if (isProcess(client) && client >= this.#freeProcess) this.#freeProcess = client + 1;
     }
-    this.#clock.doubtUnits(cells.guesses);
+    spans.clock.doubtUnits(guesses);
   }
 
-  readonly isOpen = (row: number): boolean => this.#ends[row] === undefined;
+  /** Complete after `play`. */
+  get facts(): Facts {
+    return {
+      hasRows: true,
+      ...(this.rows.paired?.lacksTimes && { lacksTimes: true }),
+      ...(this.names.size > 0 && { processNames: this.names }),
+      ...(this.#spans.clients === undefined && { lacksSessions: true }),
+    };
+  }
+
+  readonly isOpen = (row: number): boolean => this.#spans.ends[row] === undefined;
 
   play<Call>(listener: Listener<Call>): void {
-    const [starts, ends] = [this.#starts, this.#ends as Instant[]];
+    const [starts, ends] = [this.#spans.starts, this.#spans.ends as Instant[]];
     const byStart = sortedBy(starts);
-    const byEnd = sortedBy(this.#ends);
+    const byEnd = sortedBy(this.#spans.ends);
     const running = new Map<number, Running<Call>>();
     const timeOf = this.#converter();
     const complete = (row: number): void => {
@@ -119,7 +150,7 @@ export class Timeline {
       if (isTied && !isOneInstant && this.#areTiesOrdered(client.row as number, row)) complete(client.row as number);
       const operations = listener.operations(row, this.isOpen(row));
       const processes = operations.map((operation, at) => {
-        const process = this.#cells.of.client === undefined && at === 0 ? row : this.#take(client, row);
+        const process = this.#spans.clients === undefined && at === 0 ? row : this.#take(client, row);
         listener.call(operation, row, process, timeOf(start));
         return process;
       });
@@ -130,11 +161,11 @@ export class Timeline {
 
   /** With a coarse clock, a client begins in the instant in which its last operation ended. Checkers keep their order. */
   #areTiesOrdered(last: number, row: number): boolean {
-    const { paired, answerLineOf, lineOf } = this.#cells.table;
+    const { paired, answerLineOf, lineOf } = this.rows;
     if (paired !== undefined && answerLineOf(last) < lineOf(row)) return true;
-    this.#ties ??= this.#cells.guesses.choose({
+    this.#ties ??= this.#guesses.choose({
       name: 'ties',
-      subject: `operations of one client that share an instant, as on line ${this.#cells.table.lineOf(row)}`,
+      subject: `operations of one client that share an instant, as on line ${this.rows.lineOf(row)}`,
       meanings: { rows: 'they ran one after the other, in the order of their rows', overlap: 'they may overlap' },
       isStrictestFirst: true,
     });
@@ -143,7 +174,7 @@ export class Timeline {
 
   /** Times that differ stay different, also if the difference is below a nanosecond. */
   #converter(): (instant: Instant) => number {
-    const convert = this.#clock.converter();
+    const convert = this.#spans.clock.converter();
     let last: Instant = Number.NEGATIVE_INFINITY;
     let time = -1;
     return (instant) => {
@@ -154,7 +185,7 @@ export class Timeline {
   }
 
   #clientOf(row: number): Client | undefined {
-    const name = this.#cells.of.client?.at(row) ?? undefined;
+    const name = this.#spans.clients?.at(row) ?? undefined;
     if (name === undefined) return undefined;
     let client = this.#clients.get(name);
     if (client === undefined) {

@@ -1,0 +1,38 @@
+/** Checks a history against the user's model. Its operations can mean anything, so nothing is inferred from them. */
+import { checkLinearizable } from '../../../checkers/linearizable/index.ts';
+import type { AnyModel } from '../../../checkers/models/index.ts';
+import { excerptOf, UserError } from '../../core/errors.ts';
+import { printable } from '../../core/wording.ts';
+import { judgedBy } from '../../runner/judge.ts';
+import { checkersOfOptions, refuse } from './judge-checkers.ts';
+import type { FileToJudge, Judgement } from './judgement.ts';
+import { answeredOperations } from './other-answers.ts';
+
+export async function judgeByOwnModel(file: FileToJudge, model: AnyModel): Promise<Judgement> {
+  if (
+    file.levels !== undefined ||
+    [...(file.checkers ?? []), ...checkersOfOptions(file)].some((name) => name !== 'linearizable')
+  )
+    throw new UserError(
+      'your own model is checked only for linearizability: remove --level, --checker and the options of checkers',
+    );
+  if (file.facts?.lacksRealTime)
+    throw new UserError(`${file.name}: linearizability needs the invocations, and this file has only completions`);
+  const operations = answeredOperations(file);
+  const other = operations.find(({ f }) => !model.fs.includes(f));
+  refuse(
+    file,
+    other && {
+      index: other.id,
+      problem: `expected an operation of model ${model.name} (${model.fs.join(', ')}), got ${other.f}`,
+    },
+  );
+  const judged = judgedBy(model.name, await checkLinearizable(operations, model, file.judging));
+  // A reader turns Jepsen's `3` into `{ value: 3 }`, which the author of the model may not expect.
+  const examples = model.fs.flatMap((f) => {
+    const one = operations.find((operation) => operation.f === f && operation.outcome === 'ok');
+    return one?.outcome === 'ok' ? `${f} with input ${excerptOf(one.input)} and output ${excerptOf(one.output)}` : [];
+  });
+  const notes = examples.length === 0 ? [] : [printable(`The model got operations such as ${examples.join('; ')}.`)];
+  return { source: file.name, ...judged, notes };
+}

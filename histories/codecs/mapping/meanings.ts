@@ -1,0 +1,87 @@
+/** Checks what `read` of a mapping returns, and divides its fields into the input and the output that the model expects. */
+import { excerptOf } from '../../../harness/core/errors.ts';
+import type { Json } from '../../../harness/core/json.ts';
+import type { ShapePair } from '../../shape.ts';
+import { shapesOfModel } from '../../shapes.ts';
+import { RepeatedValues } from '../repeated-values.ts';
+import type { Meaning } from '../row-kinds.ts';
+import type { MappedOperation } from './mapping.ts';
+
+/** The mapping has returned something that cannot be used. The reader adds the file and the line. */
+export class WrongResult extends Error {}
+
+/** A copy without the proxies that watch the record. Copying reads all fields of an object that is passed on whole. */
+export function plain(value: unknown, name: string): Json {
+  if (typeof value === 'string' || Number.isFinite(value) || typeof value === 'boolean' || value === null)
+    return value as Json;
+  if (typeof value === 'bigint') return Number.isSafeInteger(Number(value)) ? Number(value) : value;
+  if (Array.isArray(value)) return Array.from(value, (element) => plain(element, name));
+  if (Object.prototype.toString.call(value) !== '[object Object]')
+    throw new WrongResult(`the mapping returned ${String(value)} in ${name}, which is no JSON value`);
+  const fields = Object.entries(value as object).filter(([, inner]) => inner !== undefined);
+  return Object.fromEntries(fields.map(([field, inner]) => [field, plain(inner, name)]));
+}
+
+const isOfEveryOperation = (name: string): boolean =>
+  name === 'op' || name === 'outcome' || name === 'client' || name === 'start' || name === 'end';
+
+export class Meanings {
+  readonly #model: string | undefined;
+  readonly #shapes: ReadonlyMap<string, ShapePair>;
+  readonly #values = new RepeatedValues();
+
+  /** `model` is the name of a built-in one. Any other gets all fields both as its input and as its output. */
+  constructor(model: string | undefined) {
+    this.#model = model;
+    this.#shapes = new Map(Object.entries((model && shapesOfModel(model)) || {}));
+  }
+
+  of(mapped: MappedOperation): Meaning {
+    if (mapped instanceof Promise) {
+      mapped.catch(() => undefined);
+      throw new WrongResult('read returned a promise: remove its async');
+    }
+    const { op: f, outcome } = mapped;
+    if (typeof f !== 'string' || f === '')
+      throw new WrongResult(
+        `expected read to return an object with the name of an operation as op, got ${excerptOf(mapped)}`,
+      );
+    if (outcome !== 'ok' && outcome !== 'fail' && outcome !== 'unknown')
+      throw new WrongResult(`expected read to return the outcome "ok", "fail" or "unknown", got ${excerptOf(outcome)}`);
+    const type = outcome === 'unknown' ? 'info' : outcome;
+    if (mapped.input !== undefined || mapped.output !== undefined) return asWhole(mapped, type);
+    const shapes = this.#shapes.get(f);
+    if (shapes === undefined && this.#model !== undefined)
+      throw new WrongResult(
+        `expected read to return an op of model ${this.#model} (${[...this.#shapes.keys()].join(', ')}), got ${excerptOf(f)}`,
+      );
+    if (shapes !== undefined && shapes.input.fields === undefined)
+      throw new WrongResult(`expected read to return the steps of the ${f} as input and output`);
+    const asked: Record<string, Json> = {};
+    const all: Record<string, Json> = {};
+    for (const name in mapped) {
+      const given = mapped[name];
+      if (given === undefined || isOfEveryOperation(name)) continue;
+      const isAnswer = shapes?.input.fields?.[name] === undefined && shapes?.output.fields?.[name] !== undefined;
+      if (isAnswer && type !== 'ok') continue;
+      const value = plain(given, name);
+      all[name] = value;
+      if (!isAnswer) asked[name] = value;
+    }
+    const shape = type === 'ok' ? shapes?.output : shapes?.input;
+    if (shape?.(all) === false)
+      throw new WrongResult(
+        `read returned a ${f} that does not fit model ${this.#model}: ${shape.complaintAbout?.(all)}`,
+      );
+    const input = this.#values.share(asked);
+    return { f, type, input, output: type === 'ok' ? this.#values.share(all, input) : input };
+  }
+}
+
+function asWhole(mapped: MappedOperation, type: Meaning['type']): Meaning {
+  for (const name in mapped)
+    if (!isOfEveryOperation(name) && name !== 'input' && name !== 'output' && mapped[name] !== undefined)
+      throw new WrongResult(`read returned ${name} beside input or output: move it into one of them`);
+  const input = plain(mapped.input ?? null, 'input');
+  return { f: mapped.op, type, input, output: type === 'ok' ? plain(mapped.output ?? null, 'output') : input };
+}

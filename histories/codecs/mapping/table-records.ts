@@ -1,0 +1,79 @@
+/** Makes a record of each row of a table. Its delimiter and its header are found by counting cells, and not by their names. */
+import { excerptOf } from '../../../harness/core/errors.ts';
+import type { JsonObject } from '../../../harness/core/json.ts';
+import { malformed } from '../decoded.ts';
+import type { TextSink } from '../pieces.ts';
+import { BLANKS, CsvSplitter, DELIMITERS, type Layout, rowsIn, withoutPadding } from '../tables/csv-splitter.ts';
+
+export interface RecordOptions {
+  readonly file: string;
+  /** The names of the columns, if the file has no header. */
+  readonly header?: readonly string[] | undefined;
+  onRecord(record: JsonObject, line: number): void;
+  /** Gets a message for each part of the file that is no record. */
+  warn(text: string): void;
+}
+
+const SAMPLE_LINES = 200;
+/** An empty row, or a line of dashes. */
+const isBlank = (cell: string): boolean => /^[\s:=+-]*$/.test(cell);
+
+/** The delimiter splits most lines into the most cells. A title fills at most half as many. */
+function layoutOf(start: string, hasHeader: boolean): Layout {
+  const lines = start.split('\n', SAMPLE_LINES).map((line) => (line.startsWith('# ') ? '' : line));
+  const splitBy = (delimiter: string) => {
+    const widths = lines.map((line) => rowsIn(line, delimiter)[0]?.filter((cell) => !isBlank(cell)).length ?? 0);
+    const sorted = widths.filter((width) => width > 0).sort((a, b) => b - a);
+    return { delimiter, widths, usual: sorted[sorted.length >> 2] ?? 0 };
+  };
+  const best = DELIMITERS.map(splitBy).reduce((one, other) => (other.usual > one.usual ? other : one));
+  const { delimiter, widths, usual } = best.usual > 2 ? best : splitBy(BLANKS);
+  return { delimiter, line: hasHeader ? widths.findIndex((width) => 2 * width > usual) + 1 : 0 };
+}
+
+export function tableRecords(start: string, { file, header, onRecord, warn }: RecordOptions): TextSink {
+  const layout = layoutOf(start, header === undefined);
+  let names = header;
+  let given: readonly string[] = [];
+  let isPadded = false;
+  let empty = emptyRecord(names ?? []);
+  const begin = (cells: readonly string[], line: number): void => {
+    given = cells.map(withoutPadding);
+    isPadded = cells.some((cell, at) => cell !== given[at]);
+    names = given.map((name, at) => name || `column${at + 1}`);
+    empty = emptyRecord(names);
+    const twice = names.find((name, at, all) => all.indexOf(name) < at);
+    if (twice !== undefined)
+      throw malformed(
+        file,
+        line,
+        `expected a header with a name for each column, got ${excerptOf(twice)} twice; if the file has no header, export header from a mapping`,
+      );
+    for (const [at, title] of splitter.titles.entries())
+      if (/[\p{L}\d]/u.test(title)) warn(`${file}:${at + 1}: ignored ${excerptOf(title)} above the header`);
+  };
+  const splitter: CsvSplitter = new CsvSplitter(file, layout, (row, line) => {
+    if (row.every(isBlank) || row[0]?.startsWith('# ') || (row[0] === '#' && layout.delimiter === BLANKS)) return;
+    if (names === undefined) return begin(row, line);
+    const cells = isPadded ? row.map(withoutPadding) : row;
+    // The header of another file that was appended.
+    if (cells[0] === given[0] && cells.every((cell, at) => cell === given[at])) return;
+    // Blanks cannot mark an empty cell. With other delimiters, a short row may have been cut.
+    if (
+      cells.length < names.length
+        ? layout.delimiter !== BLANKS
+        : cells.length > names.length && cells.slice(names.length).join('').trim() !== ''
+    )
+      throw malformed(
+        file,
+        line,
+        `expected ${names.length} cells, one for each column, got ${cells.length}: ${excerptOf(cells.join(' | '))}`,
+      );
+    const record = { ...empty };
+    for (let at = 0; at < names.length; at++) record[names[at] as string] = cells[at] ?? '';
+    onRecord(record, line);
+  });
+  return splitter;
+}
+
+const emptyRecord = (names: readonly string[]) => Object.fromEntries(names.map((name) => [name, '']));

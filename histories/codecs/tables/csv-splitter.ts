@@ -1,0 +1,101 @@
+/** Splits pieces of text into rows of cells, and counts their lines. Papa Parse does the splitting, and is loaded only here. */
+import { createRequire } from 'node:module';
+import { malformed } from '../decoded.ts';
+import { HeldText } from '../pieces.ts';
+
+interface Parser {
+  /** With `isPart`, the last row is left out, and `cursor` is where it begins. */
+  parse(
+    text: string,
+    offset: 0,
+    isPart: boolean,
+  ): { data: string[][]; errors: { row: number }[]; meta: { cursor: number } };
+}
+
+function parserFor(delimiter: string): Parser {
+  const papa = createRequire(import.meta.url)('papaparse') as { Parser: new (options: object) => Parser };
+  // The fast mode splits each row twice, and is slower.
+  return new papa.Parser({ delimiter, newline: '\n', fastMode: false });
+}
+
+export const BLANKS = ' ';
+export const DELIMITERS = ['\t', ';', ',', '|'];
+
+const withoutGaps = (cells: string[], delimiter: string): string[] =>
+  delimiter === BLANKS ? cells.filter((cell) => cell !== '') : cells;
+
+/** For a sample, whose errors do not matter. */
+export const rowsIn = (text: string, delimiter: string): readonly string[][] =>
+  parserFor(delimiter)
+    .parse(text, 0, false)
+    .data.map((cells) => withoutGaps(cells, delimiter));
+
+export const withoutPadding = (cell: string): string => cell.trim().replace(/^"(.*)"$/s, '$1');
+
+export interface Layout {
+  /** The line of the header, or 0 if the file has none. */
+  readonly line: number;
+  readonly delimiter: string;
+}
+
+type OnRow = (cells: readonly string[], line: number) => void;
+
+export class CsvSplitter {
+  /** The lines above the header. */
+  readonly titles: string[] = [];
+  readonly #file: string;
+  readonly #layout: Layout;
+  readonly #onRow: OnRow;
+  readonly #parser: Parser;
+  readonly #held: HeldText;
+  /** A long row is parsed again only when twice as much of it has arrived. */
+  #enough = 0;
+  #line = 1;
+
+  constructor(file: string, layout: Layout, onRow: OnRow) {
+    this.#file = file;
+    this.#layout = layout;
+    this.#onRow = onRow;
+    this.#parser = parserFor(layout.delimiter);
+    this.#held = new HeldText((limit) =>
+      malformed(file, this.#line, `expected a row of at most ${limit}, got more: is a quote not closed?`),
+    );
+  }
+
+  push(piece: string): void {
+    this.#held.add(piece);
+    if (this.#held.length >= this.#enough) this.#parse(true);
+  }
+
+  /** Returns whether a line break or a quote closes the last cell. */
+  end(): boolean {
+    const isClosed = /(?:^|["\n])$/.test(this.#held.pieces.at(-1)?.slice(-1) ?? '');
+    this.#parse(false);
+    return isClosed;
+  }
+
+  #parse(isPart: boolean): void {
+    let text = this.#held.take();
+    // Titles are not parsed, because a quote in them need not be closed.
+    for (let to = text.indexOf('\n'); this.#line < this.#layout.line && to !== -1; to = text.indexOf('\n')) {
+      this.titles.push(text.slice(0, to));
+      text = text.slice(to + 1);
+      this.#line++;
+    }
+    const { data, errors, meta } = this.#parser.parse(text, 0, isPart);
+    const hasQuotes = text.includes('"');
+    for (const [at, given] of data.entries()) {
+      if (errors[0]?.row === at)
+        throw malformed(
+          this.#file,
+          this.#line,
+          'expected a quote at the end of a cell that begins with one; write a quote inside it as ""',
+        );
+      const cells = withoutGaps(given, this.#layout.delimiter);
+      this.#onRow(cells, this.#line++);
+      if (hasQuotes) for (const cell of cells) if (cell.includes('\n')) this.#line += cell.split('\n').length - 1;
+    }
+    if (isPart) this.#held.add(text.slice(meta.cursor));
+    this.#enough = 2 * this.#held.length;
+  }
+}
