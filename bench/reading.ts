@@ -6,6 +6,7 @@
  *
  * `-- --operations N` and `--rounds N` change the size. `--other FOLDER` also measures another built checkout, and
  * `--keep FOLDER` leaves the files there. `--report` compares `harness report` with `harness check` of the same files.
+ * `--mapped` compares home-made records in JSON and CSV, read with a mapping, with the same history in our own format.
  */
 import { spawnSync } from 'node:child_process';
 import { appendFileSync, mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs';
@@ -22,6 +23,7 @@ const { values } = parseArgs({
     other: { type: 'string' },
     keep: { type: 'string' },
     report: { type: 'boolean' },
+    mapped: { type: 'boolean' },
   },
 });
 const [CLIENTS, KEYS] = [10, 5_000];
@@ -30,6 +32,16 @@ const MAX_MEGABYTES = 500;
 /** Of both time and memory. */
 const MAX_CSV_RATIO = 1.5;
 const MAX_REPORT_RATIO = 2;
+const MAX_MAPPED_RATIO = 2;
+const MAPPINGS = {
+  records: `export function read({ client, input, output, call: start, return: end }) {
+    const row = { client, key: input.key, start, end, outcome: 'ok' };
+    if (input.op === 0) return { ...row, op: 'write', value: input.value };
+    if (input.op === 1) return { ...row, op: 'read', value: output.value };
+  }`,
+  csv: `export const read = ({ client, op, key, value, start, end, status }) =>
+    ({ client, op, key, value: value === '' ? null : value, start, end, outcome: status });`,
+};
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 const EPOCH_MS = Date.UTC(2026, 2, 1);
 
@@ -44,10 +56,12 @@ const files = {
   edn: join(folder, 'history.edn'),
   csv: join(folder, 'history.csv'),
   dates: join(folder, 'dates.csv'),
+  records: join(folder, 'records.jsonl'),
 };
 try {
   writeHistories(Number(values.operations));
   if (values.report) compareReports();
+  else if (values.mapped) compareMappings();
   else compareReaders();
 } finally {
   if (values.keep === undefined) rmSync(folder, { recursive: true, force: true });
@@ -70,6 +84,24 @@ function compareReports(): void {
     };
     const size = `page ${(statSync(page).size / 1e6).toFixed(1)} MB`;
     console.log([format.padEnd(5), compared('seconds', 's'), compared('megabytes', 'MB'), size].join('  '));
+  }
+}
+
+function compareMappings(): void {
+  const cases = (['jsonl', 'records', 'csv'] as const).map((format) => {
+    const mapping = join(folder, `${format}.mjs`);
+    if (format !== 'jsonl') writeFileSync(mapping, MAPPINGS[format]);
+    return { format, command: format === 'jsonl' ? ['check'] : ['check', '--mapping', mapping], used: [] as Usage[] };
+  });
+  for (let round = 0; round < Number(values.rounds); round++)
+    for (const { format, command, used } of cases) used.push(measureCheck(ROOT, files[format], command));
+  console.log(`${Number(values.operations).toLocaleString('en')} operations; goal: ${MAX_MAPPED_RATIO} times jsonl`);
+  for (const { format, used } of cases) {
+    const { seconds, megabytes } = usageOf(used);
+    const ratio = seconds / usageOf(cases[0]?.used ?? []).seconds;
+    console.log(
+      `${format.padEnd(7)}  ${seconds.toFixed(2)} s  ${megabytes.toFixed(0)} MB  ${ratio.toFixed(2)} times: ${verdict(ratio <= MAX_MAPPED_RATIO)}`,
+    );
   }
 }
 
@@ -118,7 +150,7 @@ function writeHistories(operations: number): void {
     { readonly key: number; readonly start: number; readonly written: number | undefined }
   >();
   const header = 'client,op,key,value,start,end,status\n';
-  let [jsonl, edn, csv, dates] = ['', '', header, header];
+  let [jsonl, edn, csv, dates, records] = ['', '', header, header, ''];
   let [calls, index, time] = [0, 0, 0];
   for (const file of Object.values(files)) writeFileSync(file, '');
   while (index < 2 * operations) {
@@ -138,6 +170,11 @@ function writeHistories(operations: number): void {
     const value = call === undefined ? written : (registers.get(key) ?? null);
     if (call !== undefined) {
       csv += `${process},${f},${key},${value ?? ''},${call.start},${time},ok\n`;
+      const sides =
+        written === undefined
+          ? { input: { op: 1, key }, output: { value } }
+          : { input: { op: 0, key, value }, output: {} };
+      records += `${JSON.stringify({ client: process, ...sides, call: call.start, return: time })}\n`;
       dates += `${process},${f},${key},${value ?? ''},${dateOf(call.start)},${dateOf(time)},ok\n`;
     }
     jsonl += `${JSON.stringify({ index, time, process, type, f, value: { key, value } })}\n`;
@@ -147,7 +184,8 @@ function writeHistories(operations: number): void {
     appendFileSync(files.edn, edn);
     appendFileSync(files.csv, csv);
     appendFileSync(files.dates, dates);
-    [jsonl, edn, csv, dates] = ['', '', '', ''];
+    appendFileSync(files.records, records);
+    [jsonl, edn, csv, dates, records] = ['', '', '', '', ''];
   }
 }
 

@@ -30,8 +30,13 @@ export async function withOtherAnswers(judged: JudgedHistory, file: FileToJudge)
   const { begins, ...plain } = builtIn;
   const { name } = begins?.as ?? plain;
   const operations = answeredOperations(file);
+  const ofMap = name === 'kv' ? withExisted(plain) : undefined;
   const model =
-    file.counted === undefined ? builtIn : name === 'counter' ? withCounts(plain) : withSize(plain, name, operations);
+    file.counted === undefined
+      ? (ofMap ?? builtIn)
+      : name === 'counter'
+        ? withCounts(plain)
+        : withSize(ofMap ?? plain, name, operations);
   const result = await checkLinearizable(operations, model, file.judging);
   const checked = {
     ...judged,
@@ -56,6 +61,17 @@ export function answeredOperations({ counted, history, facts }: FileToJudge): re
       : one,
   );
 }
+
+const hasExisted = (one: Operation): boolean => one.outcome === 'ok' && objectOf(one.output).existed === true;
+
+/** In a map of strings, a missing key has the empty text. */
+const withExisted = ({ avoids: _, requires: _requires, replayer: _replayer, ...map }: AnyModel): AnyModel => ({
+  ...map,
+  step: (state, one) => (state === '' && hasExisted(one) ? [] : map.step(state, one)),
+  overwrites: (one) => !hasExisted(one) && map.overwrites?.(one) === true,
+  operationClass: (one) => `${hasExisted(one)} ${map.operationClass?.(one) ?? one.id}`,
+  describe: (one) => map.describe(one) + (hasExisted(one) ? ', which found a value' : ''),
+});
 
 const countOf = (one: Operation): Json | undefined => (one.outcome === 'ok' ? objectOf(one.output).value : undefined);
 

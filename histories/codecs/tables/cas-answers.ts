@@ -2,8 +2,10 @@
  * Decides what the results of the cas rows of a table are: a flag, the value that the cas found, or no answer at all. One
  * row cannot show that, because a result of 1 may be either, and an empty one may be how the file says "applied".
  */
+
 import { unreadField } from '../doubts.ts';
 import { type Cells, isEmpty } from './cells.ts';
+import type { Fillers } from './fillers.ts';
 import type { Cell } from './table.ts';
 import { outcomeNamed, truthOf, type VerbOf } from './words.ts';
 
@@ -19,12 +21,14 @@ interface Confirmations {
 
 export class CasAnswers {
   readonly #cells: Cells;
+  readonly #fillers: Fillers;
   readonly #verbOf: VerbOf;
   readonly #areFoundValues: boolean;
   #known: Confirmations | undefined;
   #isOkApplied: boolean | undefined;
 
-  constructor(cells: Cells, verbOf: VerbOf) {
+  constructor(cells: Cells, verbOf: VerbOf, fillers: Fillers) {
+    this.#fillers = fillers;
     this.#cells = cells;
     this.#verbOf = verbOf;
     this.#areFoundValues = answersFoundValues(cells, verbOf);
@@ -44,15 +48,25 @@ export class CasAnswers {
     return this.#isOkApplied;
   }
 
+  /** Whether the result of a refused cas is a 0 or a nil that is not needed to say that it was refused. */
+  hasSpareZero(row: number): boolean {
+    const { result, applied } = this.#cells.of;
+    const cell = result?.at(row);
+    if (cell === undefined || (cell !== 0 && !isEmpty(cell))) return false;
+    const isRefused = (this.#cells.outcome(row) ?? 'ok') !== 'ok' || !isEmpty(applied?.at(row));
+    return isRefused && (namesPrevious(this.#cells) || !this.#confirmations().inResultOfCas);
+  }
+
   /** Whether the row lacks the answer with which others confirm their success. Redis answers nil if a condition fails. */
   isUnconfirmed(row: number): boolean {
     const cell = this.#cells.of.result?.at(row);
     if (!isEmpty(cell)) return false;
     const { inStatus, inResult, inResultOfCas } = this.#confirmations();
+    const mayAnswer = this.#fillers.mayAnswer(this.#cells.of.result, row);
     if (this.#cells.outcome(row) === undefined)
-      return (inStatus || inResult) && !this.#cells.guesses.peek('blank', 'ok');
+      return (mayAnswer || inStatus || inResult) && !this.#cells.guesses.peek('blank', 'ok');
     // The status may only say that the request was answered.
-    return cell === undefined ? inResultOfCas : inResult;
+    return cell === undefined ? inResultOfCas : mayAnswer;
   }
 
   #confirmations(): Confirmations {

@@ -126,8 +126,14 @@ function translationOf(cells: Cells, timeline: Timeline, kind: Kind, names: Name
     return new Versions(cells, verbOf, timeline.isOpen);
   cells.unread(version, 0);
   const isCas = kind === 'register' ? conditionOf(cells, verbOf) : undefined;
-  if (isCas === undefined) return new Operations(cells, kind, verbOf, new Set(verbs.values()));
-  return new Operations(cells, kind, (row) => (isCas(row) ? 'cas' : verbOf(row)), new Set([...verbs.values(), 'cas']));
+  if (isCas === undefined) return new Operations(cells, kind, verbOf, new Set(verbs.values()), timeline.isOpen);
+  return new Operations(
+    cells,
+    kind,
+    (row) => (isCas(row) ? 'cas' : verbOf(row)),
+    new Set([...verbs.values(), 'cas']),
+    timeline.isOpen,
+  );
 }
 
 /** Tells the writes and deletes whose expected value is a condition. Undefined if none is. */

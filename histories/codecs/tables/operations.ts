@@ -2,17 +2,20 @@
  * Translates the rows of registers, maps of strings, counters, queues, stacks and sets. A result may be a value, an
  * answer such as `false`, a status, or a field that Go filled with zero. Where the file does not show which, that is a doubt.
  */
+
 import { excerptOf } from '../../../harness/core/errors.ts';
 import { isObject, type Json, objectOf } from '../../../harness/core/json.ts';
 import { nilDoubt } from '../../nil-reads.ts';
 import { whole } from '../../shape.ts';
 import { canonical } from '../../values.ts';
+import { unreadField } from '../doubts.ts';
 import { isWordForEmpty } from '../empty-answers.ts';
 import { RepeatedValues } from '../repeated-values.ts';
 import { CasAnswers } from './cas-answers.ts';
 import { type Cells, isEmpty, isZero, type Operation, type Translation } from './cells.ts';
 import { answersPrevious, countIn, incrementsOf } from './changes.ts';
 import { positionsOf } from './columns.ts';
+import { Fillers } from './fillers.ts';
 import { type Cell, type Column, cellOf } from './table.ts';
 import { answerNamed, type Kind, type Outcome, outcomeNamed, truthOf, type Verb, type VerbOf } from './words.ts';
 
@@ -31,6 +34,7 @@ export class Operations implements Translation {
   readonly #swaps: readonly Verb[];
   readonly #increments: ReturnType<typeof incrementsOf> | undefined;
   readonly #cells: Cells;
+  readonly #fillers: Fillers;
   readonly #kind: Kind;
   readonly #verbOf: VerbOf;
   readonly #values = new RepeatedValues();
@@ -46,12 +50,13 @@ export class Operations implements Translation {
   readonly #isFlagOfCas: boolean;
   readonly #casAnswers: CasAnswers | undefined;
   readonly #hasDeletes: boolean;
-  /** Go leaves `Exists` false in all deletes, unless they report it. */
+  /** Some delete says that it found a value, so a `false` of another is certainly an answer. */
   readonly #isFoundOfDelete: boolean;
   readonly #confirms = new Map<Verb, boolean | undefined>();
   readonly #written = new Map<Cell, boolean>();
 
-  constructor(cells: Cells, kind: Kind, verbOf: VerbOf, verbs: ReadonlySet<Verb>) {
+  constructor(cells: Cells, kind: Kind, verbOf: VerbOf, verbs: ReadonlySet<Verb>, isOpen: (row: number) => boolean) {
+    this.#fillers = new Fillers(cells, verbOf, isOpen);
     this.#cells = cells;
     this.#kind = kind;
     this.#verbOf = verbOf;
@@ -77,7 +82,7 @@ export class Operations implements Translation {
     this.#increments = kind === 'counter' ? incrementsOf(cells, (row) => verbOf(row) !== 'read') : undefined;
     this.#constantResult = this.#findConstantResult();
     this.#isFlagOfCas = verbs.has('cas') && this.#findFlagOfCas();
-    this.#casAnswers = verbs.has('cas') ? new CasAnswers(cells, verbOf) : undefined;
+    this.#casAnswers = verbs.has('cas') ? new CasAnswers(cells, verbOf, this.#fillers) : undefined;
   }
 
   #isRead(row: number): boolean {
@@ -148,13 +153,16 @@ export class Operations implements Translation {
     if (verb !== 'cas' && said !== undefined && said !== 'ok' && said !== 'absent')
       return { f, input, type: this.#cells.failure(said, row, verb === 'read' || verb === 'contains'), output: input };
     if (isRead) return this.#observation(f, input, said, row);
-    if (verb === 'cas') return this.#cas(input, said, row);
+    if (verb === 'cas') return this.#withPrevious(this.#cas(input, said, row), row);
     if (verb === 'add' || verb === 'remove' || verb === 'contains') return this.#ofSet(verb, input, said, row);
     const answered = said === 'absent' ? undefined : this.#withCountOrPrevious(verb, input, row);
     if (answered !== undefined) return answered;
     const isFound = verb === 'delete' ? this.#flag(this.#cells.of.found, row) : undefined;
     const told = said === 'absent' ? said : this.#outcomeOfChange(input, row);
-    const outcome = told === 'ok' && isFound === false && this.#isFoundOfDelete ? 'absent' : told;
+    const outcome =
+      told === 'ok' && isFound === false && (this.#isFoundOfDelete || this.#fillers.answers(this.#cells.of.found, row))
+        ? 'absent'
+        : told;
     if (outcome === 'ok' && this.#isUnconfirmed(verb, said, row)) return { f, input, type: 'info', output: input };
     if (outcome === 'ok' && verb === 'delete' && this.#hasFound(isFound, row))
       return { f, input, type: 'ok', output: input, hasFound: true };
@@ -213,13 +221,12 @@ export class Operations implements Translation {
   /** Whether a delete says that there was a value, and not only that it is done. */
   #hasFound(isFound: boolean | undefined, row: number): boolean {
     const cells = this.#cells;
-    const column = isFound ? cells.of.found : cells.of.result;
+    const { found, result, applied } = cells.of;
+    const column = isFound ? found : truthOf(result?.at(row)) ? result : applied;
     if (truthOf(column?.at(row)) !== true) return false;
-    if (this.#isMap) {
-      // A map of strings cannot tell a missing key from an empty text.
-      cells.unread(column, row);
+    if (column === applied && !this.#fillers.mayAnswer(applied, row) && !cells.guesses.peek('deleted', 'found'))
       return false;
-    }
+    if (this.#isMap && cells.guesses.peek(unreadField(column?.name ?? '', 0).name, 'ignored')) return false;
     const meaning = cells.guesses.choose({
       name: 'deleted',
       subject: `the answer ${excerptOf(column?.at(row))} to the delete on line ${cells.table.lineOf(row)}`,
@@ -412,9 +419,12 @@ export class Operations implements Translation {
     const { result, applied } = cells.of;
     if (this.#flag(applied, row) === false) return 'error';
     const cell = result?.at(row);
-    if (isEmpty(cell) || cell === this.#constantResult || (isObject(input) && cells.datum(cell) === input.value))
-      return 'ok';
-    const truth = typeof cell === 'number' && this.#verbOf(row) !== 'delete' ? undefined : truthOf(cell);
+    const isDelete = this.#verbOf(row) === 'delete';
+    if (isEmpty(cell) || cell === this.#constantResult || (isObject(input) && cells.datum(cell) === input.value)) {
+      if (!isDelete) cells.skip(result, row);
+      return isDelete && cell === 0 && this.#fillers.answers(result, row) ? 'absent' : 'ok';
+    }
+    const truth = typeof cell === 'number' && !isDelete ? undefined : truthOf(cell);
     const outcome = truth === undefined ? outcomeNamed(cell) : truth ? 'ok' : 'error';
     if (outcome === undefined) cells.unread(result, row);
     // A bounded queue answers false if it is full.
@@ -481,6 +491,24 @@ export class Operations implements Translation {
     });
     if (meaning === 'unknown') return { f: 'cas', input, type: 'info', output: input };
     return this.#withAnswer(input, meaning === 'applied');
+  }
+
+  /** Adds what a cas says about the value that it found, beside whether it was applied. */
+  #withPrevious(cas: Operation, row: number): Operation {
+    if (cas.f !== 'cas' || cas.type !== 'ok') return cas;
+    const { result, found } = this.#cells.of;
+    const output = objectOf(cas.output);
+    const existed = truthOf(found?.at(row));
+    const hasExisted = existed !== undefined && this.#fillers.answers(found, row);
+    const hasValue =
+      !output.applied && existed !== false && this.#casAnswers?.hasSpareZero(row) && this.#fillers.answers(result, row);
+    if (!hasExisted && !hasValue) return cas;
+    const value = this.#datum(hasValue ? result?.at(row) : null, row);
+    if (!this.#isMap)
+      return { ...cas, output: { ...output, ...(hasExisted && { existed }), ...(hasValue && { found: value }) } };
+    // A map of strings has no such answers.
+    if (existed && !hasValue) return { ...cas, hasFound: true };
+    return { ...cas, also: { f: 'get', input: this.#keyOnly(row), type: 'ok', output: this.#entry(row, value) } };
   }
 
   #withFoundValue(input: Json, row: number): Operation {
