@@ -36,8 +36,8 @@ const MAX_MAPPED_RATIO = 2;
 const MAPPINGS = {
   records: `export function read({ client, input, output, call: start, return: end }) {
     const row = { client, key: input.key, start, end, outcome: 'ok' };
-    if (input.op === 0) return { ...row, op: 'write', value: input.value };
-    if (input.op === 1) return { ...row, op: 'read', value: output.value };
+    if (input.op === 0) return { op: 'write', value: input.value, ...row };
+    if (input.op === 1) return { op: 'read', value: output.value, ...row };
   }`,
   csv: `export const read = ({ client, op, key, value, start, end, status }) =>
     ({ client, op, key, value: value === '' ? null : value, start, end, outcome: status });`,

@@ -115,7 +115,7 @@ test.each<[typed: string, ...parts: (string | RegExp)[]]>([
   // Missing and surplus arguments.
   ['check', 'harness check needs a history: name a run directory, "latest", a file, or - for standard input'],
   ['replay', 'harness replay needs a run: name a run directory, "latest", or a reproduction file'],
-  ['report one two', 'harness report: unexpected argument two; run harness report --help for its usage'],
+  ['report one two', 'unexpected argument two: name one run or file, or add --join'],
   ['shrink one two', 'harness shrink: unexpected argument two'],
   ['test raft', 'harness test: unexpected argument raft'],
   ['list bugs raft kv', 'harness list: unexpected argument kv'],

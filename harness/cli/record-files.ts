@@ -4,7 +4,7 @@ import { JoinedHistory } from '../../histories/codecs/mapping/joined-history.ts'
 import { joinedName } from '../../histories/codecs/mapping/joined-lines.ts';
 import { type LoadedMapping, MappedHistory } from '../../histories/codecs/mapping/mapped-history.ts';
 import { Skeleton } from '../../histories/codecs/mapping/skeleton.ts';
-import type { TextSink } from '../../histories/codecs/pieces.ts';
+import type { FilesDecoder, TextSink } from '../../histories/codecs/pieces.ts';
 import { type Columns, isHeader } from '../../histories/codecs/tables/columns.ts';
 import { pushText } from '../../histories/runs/history-file.ts';
 import { UserError } from '../core/errors.ts';
@@ -22,7 +22,7 @@ export async function openRecords(
   { mapping, columns, model }: Reading,
   session: Session,
 ): Promise<HistorySource> {
-  const decoder = mapping
+  const decoder: FilesDecoder = mapping
     ? new MappedHistory(mapping)
     : new JoinedHistory({ ...(columns && { columns }), ...(model && { model }) });
   await readAll(paths, (name) => decoder.open(name), session);
@@ -31,7 +31,7 @@ export async function openRecords(
     kind: 'file',
     name: joinedName(paths.map(nameOf)),
     ...decoded,
-    model: undefined,
+    model: decoded.model,
     isNilSeen: decoded.facts?.isNilSeen === true,
   };
 }

@@ -157,7 +157,7 @@ export class HistoryDecoder {
     throw malformed(
       this.#file,
       text.slice(0, first).split('\n').length,
-      `expected ${expected}, got ${got}; name its columns with --columns, or ${MAPPING_ADVICE}`,
+      `expected ${expected}, got ${got}; name its columns, as in --columns op=NAME,start=NAME,end=NAME, list them if it has no header, as in --columns op,key,value,start,end, or ${MAPPING_ADVICE}`,
     );
   }
 

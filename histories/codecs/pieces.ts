@@ -20,7 +20,8 @@ export interface TextSink {
 /** Makes one history of files that arrive one after the other. */
 export interface FilesDecoder {
   open(file: string): TextSink;
-  end(): Decoded;
+  /** `model` is one that is known to fit all events. */
+  end(): Decoded & { readonly model?: string | undefined };
 }
 
 export function decodeText(decoder: PieceDecoder, text: string): Decoded {

@@ -353,7 +353,7 @@ export const bad: { readonly [file: string]: string } = {
   'gap-in-index.jsonl': ':2: expected index 1, got 2: indices must be consecutive',
   'index-not-whole.jsonl': ':1: expected index to be a whole number from 0, got 0.5',
   'json-array.json':
-    ':1: expected a column for op, start, end, got "index, time"; name it with --columns op=NAME,start=NAME,end=NAME, or with event=NAME if answers have their own lines',
+    ':1: expected a column for op, start, end, got "index, time"; name it with --columns op=NAME,start=NAME,end=NAME, or with event=NAME if answers have their own lines, or say what the file means with --mapping (harness check FILE --skeleton prints one to fill in)',
   'key-not-a-string.txt': ':1: invoke put: expected a string as :key, got 1',
   'micro-op-unknown.edn': ':1: invoke txn: expected [:r key value] or [:w key value], got ["increment","x",1]',
   'lock-with-a-word.edn': ':1: invoke acquire: expected nil, a number of permits, or a map with :client, got "now"',
@@ -369,7 +369,7 @@ export const bad: { readonly [file: string]: string } = {
   'process-missing.edn': ':1: expected a process, as on line 2, got nothing',
   'process-unknown.jsonl': ':1: expected process to be a whole number from 0, or "nemesis", got "n1"',
   'prose.txt':
-    ':2: expected a history in one of the formats jsonl, edn, jepsen-log, jepsen-json, intervals, porcupine-kv, polysi, csv, got "This is no history."; if it has a row for each operation, name its columns, as in --columns op=NAME,value=NAME,start=NAME,end=NAME',
+    ':2: expected a history in one of the formats jsonl, edn, jepsen-log, jepsen-json, intervals, porcupine-kv, polysi, csv, got "This is no history."; name its columns, as in --columns op=NAME,start=NAME,end=NAME, list them if it has no header, as in --columns op,key,value,start,end, or say what the file means with --mapping (harness check FILE --skeleton prints one to fill in)',
   'row-changed-twice.edn':
     ':2: invoke txn: expected one change of each row, because reads show no order of two, got ["w",1,3]',
   'string-not-closed.edn': ':2: expected a closing quote for the string that starts here, got the end of the file',
@@ -389,7 +389,8 @@ export const bad: { readonly [file: string]: string } = {
   'value-missing.jsonl': ':1: expected value to be a JSON value, got nothing',
   'value-not-closed.log': ':1: expected a value in EDN, got "[1 2"',
   'damaged-last-line.jsonl': ':2: expected one event as a JSON object, got "{\\"index\\":1,\\"time\\":"',
-  'peek.log': ':2: expected an operation of a queue, got "peek"',
+  'peek.log':
+    ':2: expected an operation of a queue, got "peek"; say what the file means with --mapping (harness check FILE --skeleton prints one to fill in)',
   'results.edn': ': this file has results, not a history; use history.edn or history.jsonl in the same folder',
   'vector-not-closed.edn':
     ':1: expected "]" to close the "[" of this line, got the end of the file: the file is incomplete',

@@ -124,12 +124,24 @@ const ofFile = (name: string, words: readonly string[], verdictIn: (out: string,
     async run(project) {
       await test(project);
       copyFileSync(join(project.storedRuns()[0] ?? '', 'history.jsonl'), project.path('recorded.jsonl'));
+      for (const [file, text] of Object.entries(MODULES)) writeFileSync(project.path(file), text);
       const { out, verdict } = await (words[0]?.startsWith('--')
         ? project.node([...words, 'recorded.jsonl'])
         : project.harness([...words, 'recorded.jsonl']));
       return { out, verdict: out === '' ? verdict : String(verdictIn(out, project)) };
     },
   });
+
+const MODULES = {
+  'mapping.mjs': `export const ignore = ['index', 'node', 'closes'];
+    export const pair = ({ process }) => (process === 'nemesis' ? null : process);
+    export const read = ({ call, answer }) => ({
+      op: call.f, client: call.process, start: call.time, end: answer?.time, ...call.value, ...answer?.value,
+      outcome: { ok: 'ok', fail: 'fail' }[answer?.type] ?? 'unknown',
+    });`,
+  'model.ts': `import { models } from 'consistency-harness/checkers';
+    export default { ...models['cas-register'], name: 'own' as string };`,
+};
 
 const firstWord = (text: string) => /\b(?:VALID|INVALID|UNKNOWN)\b/.exec(text)?.[0].toLowerCase();
 const inJunit = (xml: string) => (xml.includes('<failure') ? 'invalid' : xml.includes('<error') ? 'unknown' : 'valid');
@@ -229,6 +241,8 @@ export const WAYS: readonly Way[] = [
   ofFile('check --junit', ['check', '--junit', 'a.xml'], (_, project) =>
     inJunit(readFileSync(project.path('a.xml'), 'utf8')),
   ),
+  ofFile('check --mapping', ['check', '--mapping', 'mapping.mjs'], firstWord),
+  ofFile('check with an own model', ['check', '--model', './model.ts'], firstWord),
   ofFile('inspect of a file', ['inspect'], firstWord),
   ofFile('report of a file', ['report', '--out', 'a.html'], firstWord),
   ofFile('Markdown of a file', ['export', '--format', 'github'], firstWord),

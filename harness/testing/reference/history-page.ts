@@ -122,8 +122,13 @@ const AMBIGUOUS: readonly Row[] = [
     '`none`: such a write has no condition; `condition`',
   ],
   [
+    'fillers',
+    'a 0, false or nil in the answer of a cas or a delete, unless the plain writes and all rows of that operation have the same',
+    '`unused`: it only fills the field; `answers`: it says what the operation found',
+  ],
+  [
     'silent-cas',
-    'a cas without an answer, in a file of Porcupine or beside operations that say `ok`',
+    'a cas without an answer, in a file of Porcupine or beside operations that say `ok`, or with a nil that the plain writes lack',
     '`refused`, `applied`; beside such operations also `unknown`',
   ],
   [

@@ -35,6 +35,11 @@ const CHECK: Fields = {
   operations: 'The number of operations',
   outcomes: 'For a file: how many operations succeeded (`ok`), failed (`fail`) and stayed unknown (`info`)',
   legalAs: 'If only the start state leaves the verdict unknown: the model with which the history is legal',
+  rowKinds:
+    'For a table or a mapped file: each kind of row, with its `count`, the `line` of an `example`, its `meaning` and its `unused` fields',
+  unreadFields: 'The fields that vary, and that the mapping neither reads nor ignores',
+  files:
+    'With `--join`: the `name` of each file, and the `linesBefore` it, because lines are counted through all files',
   elapsedMs: 'The duration of the check',
   because: 'Why the history is not valid',
   finding: 'The violation, as a [Finding](#finding)',

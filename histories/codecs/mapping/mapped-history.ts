@@ -5,7 +5,7 @@
 import { excerptOf, UserError } from '../../../harness/core/errors.ts';
 import type { JsonObject } from '../../../harness/core/json.ts';
 import { canonical } from '../../values.ts';
-import { type Decoded, malformed } from '../decoded.ts';
+import { malformed } from '../decoded.ts';
 import { readWithGuesses } from '../doubts.ts';
 import type { FilesDecoder, TextSink } from '../pieces.ts';
 import { cellsText, Kinds, type Meaning, meaningText, type RowKind } from '../row-kinds.ts';
@@ -198,7 +198,7 @@ export class MappedHistory implements FilesDecoder {
       throw new WrongResult(`expected times of one form, got ${this.#formOfTimes} first and ${form} here`);
   }
 
-  end(): Decoded {
+  end(): ReturnType<FilesDecoder['end']> {
     const { kind, input, output, client, line, answerLine } = this.#columns;
     const [file, kinds, lacksTimes] = [this.#lines.name, this.#kinds.all, this.#formOfTimes === NO_TIME];
     if (this.#starts.length === 0) throw new UserError(`${file}: expected at least one operation, got none`);
@@ -220,7 +220,7 @@ export class MappedHistory implements FilesDecoder {
       answerLineOf,
       paired: this.#loaded.mapping.pair && { lacksTimes },
     };
-    return readWithGuesses((guesses): Decoded => {
+    return readWithGuesses((guesses): ReturnType<FilesDecoder['end']> => {
       const clients = this.#hasClients ? client : undefined;
       const timeline = new Timeline(
         { rows, starts: this.#starts, ends: this.#ends, clock: this.#clock, clients },
@@ -232,6 +232,7 @@ export class MappedHistory implements FilesDecoder {
       });
       return {
         ...events,
+        model: this.#meanings.fitting,
         warnings: this.#warnings,
         facts: { ...facts, ...timeline.facts, ...this.#lines.facts, isNilSeen: true, rowKinds, unreadFields: unread },
       };

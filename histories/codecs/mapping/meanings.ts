@@ -3,7 +3,6 @@ import { excerptOf } from '../../../harness/core/errors.ts';
 import type { Json } from '../../../harness/core/json.ts';
 import type { ShapePair } from '../../shape.ts';
 import { shapesOfModel } from '../../shapes.ts';
-import { RepeatedValues } from '../repeated-values.ts';
 import type { Meaning } from '../row-kinds.ts';
 import type { MappedOperation } from './mapping.ts';
 
@@ -25,15 +24,25 @@ export function plain(value: unknown, name: string): Json {
 const isOfEveryOperation = (name: string): boolean =>
   name === 'op' || name === 'outcome' || name === 'client' || name === 'start' || name === 'end';
 
+const answersOf = ({ input, output }: ShapePair): readonly string[] =>
+  Object.keys(output.fields ?? {}).filter((name) => input.fields?.[name] === undefined);
+
 export class Meanings {
   readonly #model: string | undefined;
-  readonly #shapes: ReadonlyMap<string, ShapePair>;
-  readonly #values = new RepeatedValues();
+  readonly #shapes: ReadonlyMap<string, ShapePair & { readonly answers: readonly string[] }>;
+  /** The built-in model, as long as all operations are known to fit it. */
+  fitting: string | undefined;
 
   /** `model` is the name of a built-in one. Any other gets all fields both as its input and as its output. */
   constructor(model: string | undefined) {
     this.#model = model;
-    this.#shapes = new Map(Object.entries((model && shapesOfModel(model)) || {}));
+    this.fitting = model;
+    this.#shapes = new Map(
+      Object.entries((model && shapesOfModel(model)) || {}).map(([f, pair]) => [
+        f,
+        { answers: answersOf(pair), ...pair },
+      ]),
+    );
   }
 
   of(mapped: MappedOperation): Meaning {
@@ -49,7 +58,10 @@ export class Meanings {
     if (outcome !== 'ok' && outcome !== 'fail' && outcome !== 'unknown')
       throw new WrongResult(`expected read to return the outcome "ok", "fail" or "unknown", got ${excerptOf(outcome)}`);
     const type = outcome === 'unknown' ? 'info' : outcome;
-    if (mapped.input !== undefined || mapped.output !== undefined) return asWhole(mapped, type);
+    if (mapped.input !== undefined || mapped.output !== undefined) {
+      this.fitting = undefined;
+      return asWhole(mapped, type);
+    }
     const shapes = this.#shapes.get(f);
     if (shapes === undefined && this.#model !== undefined)
       throw new WrongResult(
@@ -59,22 +71,23 @@ export class Meanings {
       throw new WrongResult(`expected read to return the steps of the ${f} as input and output`);
     const asked: Record<string, Json> = {};
     const all: Record<string, Json> = {};
+    let hasAnswers = false;
     for (const name in mapped) {
       const given = mapped[name];
       if (given === undefined || isOfEveryOperation(name)) continue;
-      const isAnswer = shapes?.input.fields?.[name] === undefined && shapes?.output.fields?.[name] !== undefined;
+      const isAnswer = shapes?.answers.includes(name);
       if (isAnswer && type !== 'ok') continue;
       const value = plain(given, name);
       all[name] = value;
-      if (!isAnswer) asked[name] = value;
+      if (isAnswer) hasAnswers = true;
+      else asked[name] = value;
     }
     const shape = type === 'ok' ? shapes?.output : shapes?.input;
     if (shape?.(all) === false)
       throw new WrongResult(
         `read returned a ${f} that does not fit model ${this.#model}: ${shape.complaintAbout?.(all)}`,
       );
-    const input = this.#values.share(asked);
-    return { f, type, input, output: type === 'ok' ? this.#values.share(all, input) : input };
+    return { f, type, input: asked, output: hasAnswers ? all : asked };
   }
 }
 

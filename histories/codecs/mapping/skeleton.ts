@@ -58,8 +58,8 @@ const BODY = `export const ignore = []; // Fields that vary and mean nothing, su
 export function read(record) {
   // The outcome is 'ok', 'fail' (it certainly did not happen) or 'unknown' (a timeout).
   const row = { client: record.CLIENT, key: record.KEY, start: record.START, end: record.END, outcome: 'ok' };
-  if (record.OP === 'GET') return { ...row, op: 'read', value: record.RESULT }; // null if there was none
-  if (record.OP === 'PUT') return { ...row, op: 'write', value: record.VALUE };
-  if (record.OP === 'DELETE') return { ...row, op: 'write', value: null, existed: record.EXISTED };
-  if (record.OP === 'CAS') return { ...row, op: 'cas', from: record.OLD, to: record.NEW, applied: record.APPLIED };
+  if (record.OP === 'GET') return { op: 'read', value: record.RESULT, ...row }; // null if there was none
+  if (record.OP === 'PUT') return { op: 'write', value: record.VALUE, ...row };
+  if (record.OP === 'DELETE') return { op: 'write', value: null, existed: record.EXISTED, ...row };
+  if (record.OP === 'CAS') return { op: 'cas', from: record.OLD, to: record.NEW, applied: record.APPLIED, ...row };
 }`;

@@ -24,6 +24,7 @@ export class CasAnswers {
   readonly #fillers: Fillers;
   readonly #verbOf: VerbOf;
   readonly #areFoundValues: boolean;
+  readonly #isInDoubt: boolean;
   #known: Confirmations | undefined;
   #isOkApplied: boolean | undefined;
 
@@ -32,6 +33,7 @@ export class CasAnswers {
     this.#cells = cells;
     this.#verbOf = verbOf;
     this.#areFoundValues = answersFoundValues(cells, verbOf);
+    this.#isInDoubt = cells.guesses.doubts.some(({ name }) => name === DOUBT);
   }
 
   /** Whether the result of this row, which has no other flag, is the value that it found, as with `compareAndExchange`. */
@@ -62,11 +64,12 @@ export class CasAnswers {
     const cell = this.#cells.of.result?.at(row);
     if (!isEmpty(cell)) return false;
     const { inStatus, inResult, inResultOfCas } = this.#confirmations();
-    const mayAnswer = this.#fillers.mayAnswer(this.#cells.of.result, row);
+    // With a doubt about found values, the nil is judged as an answer in that reading.
+    const mayAnswer = !this.#isInDoubt && this.#fillers.mayAnswer(this.#cells.of.result, row);
     if (this.#cells.outcome(row) === undefined)
       return (mayAnswer || inStatus || inResult) && !this.#cells.guesses.peek('blank', 'ok');
     // The status may only say that the request was answered.
-    return cell === undefined ? inResultOfCas : mayAnswer;
+    return cell === undefined ? inResultOfCas : mayAnswer || inResult;
   }
 
   #confirmations(): Confirmations {

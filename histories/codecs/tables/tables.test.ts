@@ -130,8 +130,11 @@ test('reads the spans of OpenTelemetry whose attributes are named', () => {
 
 test.each([
   ['a,b,c\n1,2,3\n', /^f:1: expected a history .* --columns op=NAME/],
-  ['{"what": "put", "von": 1, "bis": 2}', /^f:1: .* --columns op=what,start=NAME/],
-  ['op,key,value,von,end\nput,x,1,1,2\n', /^f:1: expected a column for start, .* --columns start=NAME$/],
+  ['{"what": "put", "von": 1, "bis": 2}', /^f:1: .* --columns op=NAME,start=NAME/],
+  [
+    'op,key,value,von,end\nput,x,1,1,2\n',
+    /^f:1: expected a column for start, .* --columns start=NAME, or .*--skeleton/,
+  ],
   ['op,value,start,end\n', /^f:1: expected a row for each operation/],
   ['op,value,start,end\nread,5,6\n', /^f:2: expected 4 cells/],
   ['op,value,start,end\nput,1,0,1,0,2\n', /^f:2: expected 4 cells/],

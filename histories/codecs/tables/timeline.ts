@@ -124,12 +124,12 @@ export class Timeline {
     const [starts, ends] = [this.#spans.starts, this.#spans.ends as Instant[]];
     const byStart = sortedBy(starts);
     const byEnd = sortedBy(this.#spans.ends);
-    const running = new Map<number, Running<Call>>();
+    const running = new Array<Running<Call> | undefined>(starts.length);
     const timeOf = this.#converter();
     const complete = (row: number): void => {
-      const found = running.get(row);
+      const found = running[row];
       if (found === undefined) return;
-      running.delete(row);
+      running[row] = undefined;
       const { operations, processes, client } = found;
       for (let at = 0; at < operations.length; at++) {
         const process = processes[at] as number;
@@ -154,7 +154,7 @@ export class Timeline {
         listener.call(operation, row, process, timeOf(start));
         return process;
       });
-      if (!this.isOpen(row)) running.set(row, { operations, processes, client });
+      if (!this.isOpen(row)) running[row] = { operations, processes, client };
     }
     while (next < byEnd.length) complete(byEnd[next++] as number);
   }

@@ -14,6 +14,25 @@ const WARNING_IS_A_RACE = [
 
 export const CORRECTED: readonly Correction[] = [
   {
+    because: 'The release dropped what a delete or a cas had found, and that answer shows a violation.',
+    differences: ['exit 0 -> 2'],
+    rows: [
+      'new history: two-deletes-succeed.jsonl',
+      'new history: delete-finds-nothing.csv',
+      'new history: cas-finds-zero.csv',
+    ],
+  },
+  {
+    because: 'Two deletes found one value, and the release ignored the flag that says so.',
+    differences: ['exit 0 -> 1'],
+    rows: ['new history: two-deletes-succeed.jsonl --assume deleted=found'],
+  },
+  {
+    because: 'The release took a cas that answered nil for applied.',
+    differences: ['exit 1 -> 2', 'lost finding', 'lost witness'],
+    rows: ['new history: cas-answers-nil.csv'],
+  },
+  {
     because: 'The backend has a race, and the release gave only a warning.',
     differences: WARNING_IS_A_RACE,
     rows: [
