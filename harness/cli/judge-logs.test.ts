@@ -123,7 +123,7 @@ test.each<[string, Form, string?]>([
     'start=invoke_tick,end=return_tick,value=data',
   ],
 ])('%s', async (_, form, flag) => {
-  if (flag !== undefined) expect(() => judge(logOf(form, 2))).toThrow(`--columns ${flag.replace(/,result=.*/, '')}`);
+  if (flag !== undefined) expect(() => judge(logOf(form, 2))).toThrow(/--columns \w+=NAME.*--skeleton/);
   const options =
     flag === undefined ? {} : { columns: Object.fromEntries(flag.split(',').map((part) => part.split('='))) };
   for (const read of [1, 2]) {

@@ -1,6 +1,6 @@
 /** `--mapping`, `--join`, `--skeleton` and `--model FILE`, as a user types them. */
 import { readFileSync, writeFileSync } from 'node:fs';
-import { gzipSync } from 'node:zlib';
+import { gzipSync, inflateRawSync } from 'node:zlib';
 import { expect, test } from 'vitest';
 import type { Judgement } from '../actions/check/judgement.ts';
 import { expectRefusal, Sandbox } from '../testing/cli.ts';
@@ -232,7 +232,11 @@ test('checks, explains and draws with a model from a file', async () => {
   );
   expect((await run([events], undefined, 'inspect', '--model', model)).out).toMatch(/^INVALID.*ticket 3/s);
   expect((await run(draws(3), AS_IS, 'report', '--model', model, '--out', 'a.html')).out).toMatch(/^INVALID/);
-  expect(readFileSync(sandbox.path('a.html'), 'utf8')).toContain('ticket 3');
+  const [, packed = ''] = /id="harness-report">([^<]+)/.exec(readFileSync(sandbox.path('a.html'), 'utf8')) ?? [];
+  expect(JSON.parse(String(inflateRawSync(Buffer.from(packed, 'base64')))).file.texts).toEqual({
+    0: 'ticket 1',
+    2: 'ticket 3',
+  });
   expectRefusal(
     await run([STORE], OF_STORE, 'check', '--model', model),
     'h0:1: expected an operation of model tickets.ts',

@@ -43,7 +43,8 @@ async function judgeReading(file: FileToJudge): Promise<Judgement> {
 }
 
 function judgeByBuiltIn(file: FileToJudge): Promise<Judgement> {
-  refuse(file, changedArgument(file.history));
+  // A mapping that is known to fit gives each argument only once.
+  if (!(file.facts?.unreadFields && file.fitting)) refuse(file, changedArgument(file.history));
   const plain = withoutCounts(file);
   return file.checkers === undefined ? judgeByDefault(plain) : judgeAsChosen(plain, file.checkers);
 }

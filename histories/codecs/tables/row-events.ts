@@ -1,6 +1,6 @@
-/** Turns the operations of rows into events, in the order of their timeline. */
+/** Turns the operations of rows into events, in the order of their timeline, which makes them well-formed. */
 import type { Op } from '../../op.ts';
-import { type Decoded, HistoryReader } from '../decoded.ts';
+import type { Decoded } from '../decoded.ts';
 import type { Operation, Translation } from './cells.ts';
 import type { Timeline } from './timeline.ts';
 
@@ -10,14 +10,14 @@ export function eventsOf(
   operationOf: Translation['operation'],
   reasonOf?: (row: number) => string | undefined,
 ): Decoded {
-  const { file, lineOf, answerLineOf } = timeline.rows;
-  const reader = new HistoryReader(file);
-  // Hardly any event is on the line after the last one, which is the only case that the reader stores cheaply.
+  const { lineOf, answerLineOf } = timeline.rows;
+  const history = new Array<Op>(2 * timeline.rows.length);
+  let length = 0;
   let lines = new Int32Array(2 * timeline.rows.length);
   const append = (op: Op, row: number): void => {
     if (op.index === lines.length) lines = Int32Array.from({ length: 2 * op.index }, (_, at) => lines[at] ?? 0);
     lines[op.index] = op.type === 'invoke' ? lineOf(row) : answerLineOf(row);
-    reader.append(timeline.rows.paired?.lacksTimes ? { ...op, time: op.index } : op, op.index + 1);
+    history[length++] = timeline.rows.paired?.lacksTimes ? { ...op, time: op.index } : op;
   };
   const foundValues = new Set<number>();
   timeline.play<Operation>({
@@ -26,11 +26,11 @@ export function eventsOf(
       return operation.also === undefined ? [operation] : [operation, operation.also];
     },
     call({ f, input, hasFound }, row, process, time) {
-      if (hasFound) foundValues.add(reader.length);
-      append({ index: reader.length, time, process, type: 'invoke', f, value: input }, row);
+      if (hasFound) foundValues.add(length);
+      append({ index: length, time, process, type: 'invoke', f, value: input }, row);
     },
     complete({ f, type, output: value }, row, process, time) {
-      const [index, error] = [reader.length, type === 'ok' ? undefined : reasonOf?.(row)];
+      const [index, error] = [length, type === 'ok' ? undefined : reasonOf?.(row)];
       append(
         error === undefined
           ? { index, time, process, type, f, value }
@@ -40,7 +40,8 @@ export function eventsOf(
       return type !== 'info';
     },
   });
-  return { history: reader.end(), warnings: [], lineOf: lineIn(lines), facts: { foundValues } };
+  history.length = length;
+  return { history, warnings: [], lineOf: lineIn(lines), facts: { foundValues } };
 }
 
 /** Outside of `eventsOf`, so that the function does not keep the table in memory. */
