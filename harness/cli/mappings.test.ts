@@ -206,6 +206,10 @@ test('names the line of the joined file that is damaged', async () => {
   expectRefusal(await run(texts, undefined, 'check'), /^[^+]*h1:2: end is before start/);
 });
 
+test('names a line above JSON that is no record', async () => {
+  expectRefusal(await run([`// export\n${STORE}`], OF_STORE, 'check'), 'h0:1: expected a record as a JSON object');
+});
+
 test('a refusal offers a skeleton, which loads and knows no record yet', async () => {
   expectRefusal(await run([TABLE], undefined, 'check'), '--skeleton');
   const { out } = await run([TABLE], undefined, 'check', '--skeleton');

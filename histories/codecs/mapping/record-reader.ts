@@ -61,6 +61,9 @@ export class RecordReader implements TextSink {
           file,
           onMap: (form) => onRecord(toJson(parseMap(form, file)) as JsonObject, form.line),
         });
+      // JSON below another line is no table, and the refusal names that line.
+      if (/^\{".*\}$/m.test(start.split('\n', 3).join('\n')))
+        return eachLine(file, (form) => onRecord(objectIn(form, file), form.line));
     }
     this.isTable = true;
     return tableRecords(start, options);
