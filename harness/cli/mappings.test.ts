@@ -242,7 +242,7 @@ test('checks, explains and draws with a model from a file', async () => {
     2: 'ticket 3',
   });
   expectRefusal(
-    await run([STORE], OF_STORE, 'check', '--model', model),
+    await run([lines(inTurn(write))], AS_IS, 'check', '--model', model),
     'h0:1: expected an operation of model tickets.ts',
   );
 });
