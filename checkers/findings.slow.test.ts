@@ -47,6 +47,7 @@ function sentBy(one: Call): unknown {
 /** The values that an answer shows to exist. */
 function seenBy(one: Call): readonly unknown[] {
   const { value, elements, records, decided, found, removed, added, applied } = one.output;
+  if (/^(write|cas)$/.test(one.f) && (found !== undefined || one.output.existed === false)) return [found ?? null];
   if (one.f === 'cas') return applied ? [one.input.from] : [];
   if (Array.isArray(found)) return found.map((version) => version.value).filter((seen) => seen !== null);
   if (found || removed || added === false) return [one.input.element];
