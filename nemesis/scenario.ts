@@ -252,10 +252,10 @@ function playWait(move: WaitMove, state: Waiting, view: Watched, isTrial: boolea
   const ms = Math.round(progress.nowMs - waitingSinceMs);
   const outage = isTrial && active.length > 0 ? outageIn(active, memory) : undefined;
   const isPatient = !(outage && state.waitedInVain?.[outage]) || (progress.majorityServes === true && writes === 0);
-  const shownMs = isTrial ? Math.min(progress.limitMs, Math.max(progress.failoverMs, state.failoverMs ?? 0)) : 0;
+  const shownMs = isTrial ? Math.max(progress.failoverMs, state.failoverMs ?? 0) : 0;
   const limitMs = Math.max(
     wait.limitMs ?? progress.limitMs * (isPatient ? 1 : IMPATIENT_SHARE),
-    shownMs * FAILOVER_MARGIN,
+    Math.min(progress.limitMs, shownMs * FAILOVER_MARGIN),
   );
   // A silence that began during the wait gets the whole time for recovery, or else it could not be judged.
   const isExtended = isPatient && wait.limitMs === undefined && progress.majorityServes !== false;

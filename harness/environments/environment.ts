@@ -407,7 +407,8 @@ export type DropReason = 'cut' | 'loss' | 'nobody';
 
 /** @internal Whether one node is ready, by itself. */
 export interface Readiness {
-  readonly node: NodeId;
+  /** Left out for the answer about all nodes together. */
+  readonly node?: NodeId;
   /** The name of its service, if the target has services. */
   readonly service?: string | undefined;
   /** Why it fails the target's `ready`, and why its first port takes no connection. Undefined for what it passes. */
@@ -415,5 +416,5 @@ export interface Readiness {
   /** The time that the target gives it to start, if it states one. */
   readonly withinSeconds: number | undefined;
   /** The error that it has printed since its last start. */
-  readonly error: string | undefined;
+  readonly error?: string | undefined;
 }

@@ -5,10 +5,12 @@
  * A node that names its shards takes over each one that another node had. Without these names, the nodes that lead at the
  * first fault are the *holders*, and a failover is a node that takes the place of one of them.
  */
+
 import { FaultTimeline, faultEventOf, LOAD_OVER } from '../../histories/faults.ts';
 import type { Op } from '../../histories/op.ts';
 import { SERVICE, waitOf } from '../../histories/trials.ts';
 import { outageOf } from '../../nemesis/outage.ts';
+import { NEW_LEADER } from '../../nemesis/waits.ts';
 import type { NodeId } from '../../targets/runtime.ts';
 import type { NodeStatus } from '../../targets/target.ts';
 
@@ -50,6 +52,7 @@ export class LeaderChanges {
   readonly #unconfirmed = new Map<NodeId, Takeover>();
   #hasLeaders = false;
   #isServed = false;
+  #hasWaitedInVain = false;
 
   constructor(watched: Watched) {
     this.#watched = watched;
@@ -60,6 +63,12 @@ export class LeaderChanges {
     return this.#hasLeaders ? this.takeovers.length : undefined;
   }
 
+  /** For "Not tried". */
+  get blindSpots(): readonly string[] {
+    if (this.#holders.length < 2 || !this.#hasWaitedInVain) return [];
+    return ['counting takeovers by nodes that lead already, because the status names no shards'];
+  }
+
   /** Call this for each event of the history. */
   record(op: Op): void {
     if (op.process !== 'nemesis') return;
@@ -67,6 +76,7 @@ export class LeaderChanges {
     if (this.#isServed && (isFault || op.f === LOAD_OVER.f)) this.#settle();
     if (isFault || wait?.isMet === false) this.#isServed = false;
     if (wait?.for === SERVICE) this.#isServed = wait.isMet && this.#timeline.active.length === 0;
+    this.#hasWaitedInVain ||= wait?.for === NEW_LEADER && !wait.isMet;
     this.#timeline.record(op);
   }
 

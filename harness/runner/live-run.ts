@@ -314,7 +314,7 @@ export class LiveRun {
         { ...this.#logs.verdicts(), ...verdicts, ...this.#checks?.verdicts },
         this.#logs.errors(),
       ];
-      const notReached = [...(report.notReached ?? []), ...this.#watch.unprobed];
+      const notReached = [...(report.notReached ?? []), ...this.#watch.unprobed, ...this.#leaders.blindSpots];
       return this.#parts.trusted({
         ...report,
         notReached,

@@ -24,7 +24,7 @@ import { ProcessClock } from './node/clock.ts';
 import { NodeCounters } from './node/messages.ts';
 import { addCounts, PROGRAM_PORT, ProgramMachine } from './programs.ts';
 import type { RealClock } from './run-clock.ts';
-import { ServiceMachine, servesRequests } from './services.ts';
+import { readinessOfAll, ServiceMachine, servesRequests } from './services.ts';
 import { addressesOf, type DeploymentBase, type NodeSoftware } from './site.ts';
 
 export const UNCHECKED_INVARIANTS = 'invariants of nodes and monitors (only the simulation checks them)';
@@ -165,7 +165,7 @@ export class RealCluster implements Cluster {
 
   async readiness(): Promise<readonly Readiness[]> {
     const services = [...this.#parts.machines.values()].filter((one) => one instanceof ServiceMachine);
-    return (await Promise.all(services.map((one) => one.readiness()))).filter((one) => one !== undefined);
+    return readinessOfAll(services, this.#parts.deployment);
   }
 
   async startAfresh(): Promise<void> {

@@ -149,6 +149,24 @@ function readinessOf(node: NodeId, service: Service, inquiry: Inquiry): Pick<Ser
   };
 }
 
+/** Of each member that runs, and of them together. */
+export async function readinessOfAll(
+  machines: readonly ServiceMachine[],
+  deployment: DeploymentBase,
+): Promise<readonly Readiness[]> {
+  const [{ program }, members] = [deployment.request, machines.filter(({ isRunningMember }) => isRunningMember)];
+  if (program.kind !== 'service' || members.length === 0) return [];
+  const [isReady, ...ofNodes] = await Promise.all([
+    program.ready({ ...inquiryOf(deployment), nodes: members.map(({ id }) => id) }),
+    ...members.map((one) => one.readiness()),
+  ]);
+  const complaints = { ready: isReady ? undefined : 'the check of the target fails', port: undefined };
+  return [...ofNodes, { service: WHOLE_CLUSTER, complaints, withinSeconds: program.startsWithinSeconds }];
+}
+
+/** No service can have this name. */
+const WHOLE_CLUSTER = 'the cluster';
+
 /** Behind proxies, nodes are meant to listen on a loopback address. */
 function complaintAboutLoopback(node: NodeId, pid: number | undefined, { host, port }: Endpoint): string | undefined {
   if (pid === undefined || host.startsWith('127.')) return undefined;
@@ -458,9 +476,11 @@ export class ServiceMachine extends Machine {
     return this.isUp ? { isPaused: () => this.isPaused, setStatus } : undefined;
   }
 
-  /** Undefined unless it is a member and runs. */
-  async readiness(): Promise<Readiness | undefined> {
-    if (!this.isUp || this.#membership !== 'inside') return undefined;
+  get isRunningMember(): boolean {
+    return this.isUp && this.#membership === 'inside';
+  }
+
+  async readiness(): Promise<Readiness> {
     const answers = await this.#options.ask();
     const [error] = this.#incarnation.children.flatMap(({ tail }) => tail.error ?? []);
     return { node: this.id, ...answers, error };

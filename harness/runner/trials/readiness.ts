@@ -85,14 +85,19 @@ export class NodeReadiness {
     const unready = failing(all, question);
     const [{ node, complaints, error } = {}] = unready;
     const quote = error === undefined ? '' : ` It has printed: ${error.slice(0, MAX_QUOTE_LENGTH)}`;
-    const text = `Node ${node} runs, but is not ready ${duration(allowedMs)} after the faults were healed (${complaints?.[question.about]}).${quote}`;
+    const text = `${node === undefined ? 'The cluster' : `Node ${node}`} runs, but is not ready ${duration(allowedMs)} after the faults were healed (${complaints?.[question.about]}).${quote}`;
     if (telling === undefined) {
-      this.warning = `No node${question.service ? ` of ${question.service}` : ''} is ready. ${text}`;
+      this.warning =
+        node === undefined ? text : `No node${question.service ? ` of ${question.service}` : ''} is ready. ${text}`;
       this.#questions = this.#questions.filter((one) => !failed.includes(one));
       if (this.#questions.length === 0) this.#verdict = undefined;
       return failed.some(({ about }) => about === 'port') ? 'failed' : 'skipped';
     }
-    const parts = { nodes: unready.map((one) => one.node), timeNs: this.#cluster.clock.now(), facts: { error } };
+    const parts = {
+      nodes: unready.flatMap((one) => one.node ?? []),
+      timeNs: this.#cluster.clock.now(),
+      facts: { error },
+    };
     this.#verdict =
       latenessMs > allowedMs / 4
         ? unknown(`${text} That proves nothing, because this machine was too busy.`)
