@@ -238,6 +238,8 @@ export class PartChecker<V extends Vocabulary, S> {
   #replay(order: Int32Array, space: StateSpace<V, S>): readonly number[] {
     const { model, guard, limits } = this.#options;
     return limits.callModel(() => {
+      // `init` may give the same object to the search, the replay and the next part.
+      if (guard !== undefined) space.assertUnchanged(space.initial + 1);
       try {
         return replay(this.part.operations, order, model, this.#scratch);
       } catch (error) {
@@ -260,8 +262,9 @@ export class PartChecker<V extends Vocabulary, S> {
     if (guard === undefined) return;
     limits.callModel(() => space.assertUnchanged());
     if (space.twins !== undefined) {
-      const options = { ...this.#options, model: withTwinsApart(model), guard: undefined };
-      if (await new PartChecker(this.part, options).#findsOrder(this.#configurations + TWINS_BUDGET))
+      const budget = this.#configurations + TWINS_BUDGET;
+      const options = { ...this.#options, model: withTwinsApart(model, budget), guard: undefined };
+      if (await new PartChecker(this.part, options).#findsOrder(budget))
         throw guard.joins(space.twins.key, 'there is a legal order if they are kept apart');
     }
     const { operations } = this.part;
@@ -269,6 +272,7 @@ export class PartChecker<V extends Vocabulary, S> {
     // A legal operation can block, too: if it waits for a tied one, or if a hint shows that it leads nowhere.
     const looksAhead = by === 'jit' && (model.produces ?? model.reach) !== undefined;
     const blocked = looksAhead || this.#scratch.ties ? undefined : at(progress.blocked);
+    limits.callModel(() => guard.assertSameAnswers(operations, at(progress.blocked)));
     limits.callModel(() => guard.assertStuck(operations[0], progress.prefix.map(at), blocked));
   }
 

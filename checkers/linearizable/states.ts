@@ -220,10 +220,10 @@ export class StateSpace<V extends Vocabulary, S> {
     return next;
   }
 
-  /** Throws ModelMistake if a step has changed one of the stored states. */
-  assertUnchanged(): void {
+  /** Throws ModelMistake if a step has changed one of the first `count` stored states. */
+  assertUnchanged(count = this.setCount): void {
     guarded('key', this.#model, undefined, () => {
-      this.#states.forEach((state, id) => {
+      this.#states.slice(0, count).forEach((state, id) => {
         if (typeof state === 'object') this.#guard?.assertUnchanged(state, this.#keys[id] as string);
       });
     });

@@ -39,6 +39,11 @@ test('another search decides where the first one is lost', async () => {
   expect(result.configurations).toBeLessThan(100_000);
 });
 
+test('each search gets the whole memory if its share was not enough', async () => {
+  const result = await checkLinearizable(trap, model, { memoryLimitBytes: 2 ** 20 });
+  expect(result).toMatchObject({ valid: true, algorithm: 'wgl' });
+});
+
 test('a search that reaches a limit names the hints that the model lacks', async () => {
   const options = { algorithm: 'lazy', memoryLimitBytes: 2 ** 19 };
   const result = await checkLinearizable(trap, { ...model, readonly: () => false }, options);

@@ -55,8 +55,10 @@ export async function searchInTurns(core: CoreSearch, history: CoreHistory, opti
   }
   options.onConfigurations(turns.configurations);
   // Each search had only a share of the memory.
-  if (finish.end === 'out-of-memory' && searches.length > 1 && !turns.areStatesExhausted)
-    return searchInTurns(core, history, { ...options, searches: searches.slice(0, 1) });
+  if (searches.length > 1 && !turns.areStatesExhausted)
+    for (const search of searches)
+      if (finish.end === 'out-of-memory')
+        finish = await searchInTurns(core, history, { ...options, searches: [search] });
   return finish;
 }
 

@@ -5,7 +5,7 @@ import { randomOf } from '../../../harness/core/random.ts';
 import type { Operation } from '../../../histories/op.ts';
 import { type AnyModel, modelFor } from '../../models/index.ts';
 import { bruteForce, randomOperations } from '../../testing/linearizable/oracle.ts';
-import { historyFrom } from '../../testing/operations.ts';
+import { historyFrom, operationsFrom } from '../../testing/operations.ts';
 import { SEARCHES } from '../check.ts';
 import { checkLinearizable, linearizable } from '../index.ts';
 import { workerPoolOf } from '../worker-pool.ts';
@@ -34,6 +34,9 @@ const box: Parts<{ value: number }> = {
 };
 const list: Parts<number[]> = { init: () => [0], put: (all, value) => [[...all, value]], get: (all) => all.at(-1) };
 const flag: Parts<boolean> = { init: () => false, put: (_, value) => [value === 1], get: Number };
+
+const plain: Parts<Json> = { init: () => 0, put: (_, value) => [value], get: (value) => value };
+const NONE: number[] = [];
 
 class Hidden {
   readonly #value: number;
@@ -139,6 +142,14 @@ test.each([
   ['a coin', modelOf({ ...flag, put: () => [true, false] })],
   ['a flag whose write may be lost', modelOf({ ...flag, put: (state, value) => [value === 1, state] })],
   ['a holder or false', modelOf<number | false>({ init: () => false, put: (_, value) => [false, value], get: Number })],
+  [
+    'a flag that may stay unset',
+    modelOf({ ...plain, init: () => null, put: (state, value) => [value === 1, state], get: Number }),
+  ],
+  [
+    'one constant for all empty lists',
+    modelOf({ ...list, init: () => NONE, result: (ok, all) => (ok ? [all] : NONE) }),
+  ],
   ['arrays', modelOf(list)],
   [
     'arrays that begin with a boolean',
@@ -156,6 +167,80 @@ test.each([
   const verdicts = await Promise.all(histories.map(async (one) => (await checkLinearizable(one, model)).valid));
   expect(verdicts).toEqual(histories.map((one) => bruteForce(one, model)));
   expect(new Set(verdicts).size).toBe(2);
+});
+
+test('false is a state of a model that is seen to refuse with an empty list', async () => {
+  const model = modelOf({ ...plain, put: (_, value) => [false, value] });
+  const histories = historiesOf(model).filter((all) => all.some(({ f, outcome }) => f === 'get' && outcome === 'ok'));
+  const verdicts = await Promise.all(histories.map(async (one) => (await checkLinearizable(one, model)).valid));
+  expect(verdicts).toEqual(histories.map((one) => bruteForce(one, model)));
+  expect(new Set(verdicts).size).toBe(2);
+});
+
+type Call = readonly [f: string, input: Json, output?: Json];
+const inSequence = (calls: readonly Call[]) =>
+  operationsFrom(calls.map(([f, input, output = null], at) => [f, input, output, 2 * at, 2 * at + 1]));
+const unknownFor = (mistake: string) => ({ valid: 'unknown', because: expect.stringContaining(mistake) });
+
+test.each([
+  ['refusals', modelOf({ ...plain, init: () => null, result: (ok, state) => (ok ? [state] : [false, null]) })],
+  ['gets', modelOf({ ...plain, init: () => null, result: (ok, state) => [ok, state] })],
+])('null does not hide a pair only for %s', async (_name, model) => {
+  const operations = inSequence([
+    ['get', null],
+    ['put', 1],
+    ['get', null, 3],
+  ]);
+  expect(await checkLinearizable(operations, model)).toMatchObject(unknownFor(PAIR));
+});
+
+test('a change that the key does not show refutes no legal history', async () => {
+  const model = modelOf({
+    init: () => new Map([[0, 0]]),
+    put: (map, value) => [map.set(0, value)],
+    get: (map) => map.get(0),
+  });
+  expect(await linearizable(model).check(reading(1), new AbortController().signal)).toMatchObject(
+    unknownFor('two answers'),
+  );
+  const right = modelOf(box);
+  for (const operations of historiesOf(right))
+    expect((await checkLinearizable(operations, model)).valid).not.toBe(!bruteForce(operations, right));
+});
+
+test.each([300, 301])('a change after %i steps does not reach the next part through init', async (length) => {
+  const shared = { value: 0 };
+  const model = modelOf({
+    ...box,
+    init: () => shared,
+    put: (state, value) => [Object.assign(state, value > 0 && { value })],
+  });
+  const operations = inSequence([...Array.from({ length }, (_, i): Call => ['put', -i]), ['put', 7], ['get', null, 7]]);
+  expect(await checkLinearizable(operations, { ...model, partition: ({ f }) => f })).toMatchObject(
+    unknownFor(IN_PLACE),
+  );
+});
+
+test('operations whose fields have another order are not one class', async () => {
+  const step = (state: unknown, { f, input }: Operation) =>
+    f === 'put' || JSON.stringify(input) === state ? [JSON.stringify(input)] : [];
+  const operations = inSequence([
+    ['put', { a: 1, b: 1 }],
+    ['put', { b: 1, a: 1 }],
+    ['get', { a: 1, b: 1 }],
+  ]);
+  expect((await checkLinearizable(operations, { ...modelOf(plain), step })).valid).toBe(false);
+});
+
+test('the twins of a nondeterministic model do not multiply without end', async () => {
+  let puts = 0;
+  const put = (all: number[], value: number) => {
+    if (++puts > 20_000) throw new Error('too many steps');
+    return [all, [...all, value]];
+  };
+  const model = modelOf({ ...list, put, key: (all) => String(all.at(-1)) });
+  const operations = inSequence([...Array.from({ length: 40 }, (_, i): Call => ['put', i % 5]), ['get', null, 9]]);
+  expect((await checkLinearizable(operations, model)).valid).toBe(false);
 });
 
 test.each(['cas-register', 'cas-register:0'])('no thread searches %s in place of a changed copy of it', (name) => {

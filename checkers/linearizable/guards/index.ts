@@ -6,7 +6,7 @@ import type { Operation, Vocabulary } from '../../../histories/op.ts';
 import { hasHints } from '../../models/index.ts';
 import type { Model } from '../../models/model.ts';
 import { guarded, ModelMistake, named } from '../model-error.ts';
-import { isBareState, isFlag, isFlagAndState, kindOf, probe, type Subject } from './results.ts';
+import { isBareState, isFlag, isFlagAndState, kindOf, probe, returnsItsArgument, type Subject } from './results.ts';
 import { tellApart } from './twins.ts';
 
 /** All of the first steps and twins are tested, and later ever fewer. */
@@ -39,7 +39,8 @@ export class ModelGuard<V extends Vocabulary, S> implements Subject<V, S> {
   readonly #steps = new Sampler(FIRST_STEPS);
   /** The functions that have been legal. The first legal step of a rare one is tested, too. */
   readonly #tested: string[] = [];
-  #hasBooleanStates = false;
+  /** The forms of the lists of two whose boolean is a state. */
+  readonly #pairsOfStates = new Set<string>();
   #hasMixedStates = false;
 
   constructor(model: Model<V, S>, history: readonly Operation<V>[]) {
@@ -54,10 +55,7 @@ export class ModelGuard<V extends Vocabulary, S> implements Subject<V, S> {
     if (isFirst) this.#tested.push(operation.f);
     else if (!this.#steps.isDue()) return next;
     this.assertUnchanged(state, key, operation);
-    if ((this.listAfter(state, operation).length === 0) !== (next.length === 0))
-      throw this.#mistake(
-        `step gave two answers for ${named(operation)} in one state; it must change neither its arguments nor anything outside`,
-      );
+    if ((this.listAfter(state, operation).length === 0) !== (next.length === 0)) throw this.#twoAnswers(operation);
     return next;
   }
 
@@ -65,18 +63,40 @@ export class ModelGuard<V extends Vocabulary, S> implements Subject<V, S> {
   listAfter(state: S, operation: Operation<V>): readonly S[] {
     const result = this.model.step(state, operation);
     if (!Array.isArray(result)) throw this.#wrongResult(kindOf(result), operation);
-    if (result.length === 0 && result !== state) return result;
-    if (result.length === 2 && !this.#hasBooleanStates && result.some(isFlag)) {
-      if (isFlagAndState(this, operation, result))
-        throw this.#wrongResult(isFlag(result[0]) ? '[ok, state]' : '[state, ok]', operation);
-      this.#hasBooleanStates = true;
-    }
+    // One constant may be both the empty state and the empty list.
+    if (result.length === 0 && (result !== state || !returnsItsArgument(this.model, [], operation))) return result;
+    if (result.length === 2 && result.some(isFlag)) this.#assertTwoStates(state, operation, result);
     if (Array.isArray(state) && !Array.isArray(result[0]) && !this.#hasMixedStates) {
       if (isBareState(this.model, operation, { state, result }))
         throw this.#wrongResult('a state without a list around it', operation);
       this.#hasMixedStates = true;
     }
     return result;
+  }
+
+  #assertTwoStates(state: S, operation: Operation<V>, pair: readonly S[]): void {
+    const known = this.#pairsOfStates;
+    if (isFlag(state) && known.size > 0) return;
+    const form = pair.map(kindOf).join();
+    if (!known.has(form) && isFlagAndState(this, operation, pair))
+      throw this.#wrongResult(isFlag(pair[0]) ? '[ok, state]' : '[state, ok]', operation);
+    known.add(form);
+  }
+
+  /** Finds a change that the key does not show, as in JSON of a Map: one state gets the operations in two orders. */
+  assertSameAnswers(operations: readonly Operation<V>[], blocked: Operation<V>): void {
+    const { model } = this;
+    const state = guarded('init', model, undefined, () => model.init(operations[0]));
+    if (typeof state !== 'object') return;
+    const isRefused = (operation: Operation<V>): boolean => probe(model, state, operation)?.length === 0;
+    const wasBlocked = isRefused(blocked);
+    const before = operations.map((operation) => {
+      const answer = isRefused(operation);
+      if (isRefused(blocked) !== wasBlocked) throw this.#twoAnswers(blocked);
+      return answer;
+    });
+    const changed = operations.findLast((operation, at) => isRefused(operation) !== before[at]);
+    if (changed !== undefined) throw this.#twoAnswers(changed);
   }
 
   assertUnchanged(state: S, key: string, by?: Operation<V>): void {
@@ -128,6 +148,12 @@ export class ModelGuard<V extends Vocabulary, S> implements Subject<V, S> {
       'the same steps gave other answers when they were repeated; step must change nothing, key must contain the whole state, ' +
         'and operationClass all that step reads of an operation (by default f, input, outcome and output as JSON)' +
         (hasHints(this.model) ? '; or a hint is wrong' : ''),
+    );
+  }
+
+  #twoAnswers(operation: Operation<V>): ModelMistake {
+    return this.#mistake(
+      `step gave two answers for ${named(operation)} in one state; it must change neither its arguments nor anything outside`,
     );
   }
 

@@ -37,14 +37,20 @@ export function isFlagAndState<V extends Vocabulary, S>(
   const states = [...new Set([initial, ...(pair.every(isFlag) ? [true, false] : pair.filter((one) => !isFlag(one)))])];
   const all = history.flatMap((one) => states.map((state) => probe(model, state, one)));
   const results = all.flatMap((result) => (result?.length ? [result] : []));
-  // A model of a flag that refuses with an empty list has no use for a false `ok`.
-  if (isFlag(initial) && all.some((result) => result?.length === 0) && results.some(([first]) => first === false))
-    return false;
-  if (results.every((result) => result.length === 2 && result.some(isFlag)))
+  const flag = pair.find(isFlag);
+  const refuses =
+    all.some((result) => result?.length === 0) || history.some((one) => probe(model, flag, one)?.length === 0);
+  const hasPairWith = (value: unknown): boolean =>
+    [pair, ...results].some((result) => result.length === 2 && result.includes(value));
+  // A model that refuses with an empty list has no use for a false `ok`.
+  if (refuses && (isFlag(initial) ? results.some(([first]) => first === false) : !hasPairWith(true))) return false;
+  if ((!refuses || isFlag(initial)) && results.every((result) => result.length === 2 && result.some(isFlag)))
     return !results.every(([first, second]) => first === pair[0] && second === !first);
   // Only some branches of `step` return a pair. That is right if anything shows that a boolean can be a state.
-  if (isFlag(initial) || pair.every((one) => isFlag(one) || one === null || one === undefined)) return false;
-  const flag = pair.find(isFlag);
+  if (isFlag(initial) || pair.every(isFlag)) return false;
+  // Null may be a flag that is not set, unless `[false, null]` is all that the model says to a wrong answer.
+  if (pair.some(isNothing) && (refuses || flag || operation.outcome !== 'ok' || isNothing(operation.output)))
+    return false;
   if (contains(operation.input, flag) || results.some((result) => result.length === 1 && result[0] === flag))
     return false;
   const observesFlag = (one: Operation<V>): boolean =>
@@ -52,9 +58,17 @@ export function isFlagAndState<V extends Vocabulary, S>(
   return !history.some((one) => probe(model, initial, one)?.length === 0 && observesFlag(one));
 }
 
+const isNothing = (value: unknown): boolean => value === null || value === undefined;
+
 const contains = (value: unknown, wanted: unknown): boolean =>
   value === wanted ||
   (typeof value === 'object' && value !== null && Object.values(value).some((part) => contains(part, wanted)));
+
+export const returnsItsArgument = <V extends Vocabulary, S>(
+  model: Model<V, S>,
+  state: unknown,
+  operation: Operation<V>,
+): boolean => probe(model, state, operation) === state;
 
 /** For states that are arrays: whether the result is the next state itself. It then has the elements of the last one. */
 export function isBareState<V extends Vocabulary, S>(

@@ -4,6 +4,7 @@
  */
 import type { Operation, Vocabulary } from '../../../histories/op.ts';
 import type { Model } from '../../models/model.ts';
+import { StatesExhausted } from '../model-error.ts';
 import { probe } from './results.ts';
 
 type Fields = { readonly [name: string]: unknown };
@@ -11,7 +12,7 @@ type Fields = { readonly [name: string]: unknown };
 /** Ends the comparison of long chains and of cycles. */
 const MAX_DEPTH = 8;
 
-/** Whether the visible contents are equal. False if there is nothing to see, as in a function. */
+/** Whether the visible contents are equal, also in their order. False if there is nothing to see, as in a function. */
 export function isAlike(one: unknown, other: unknown, depth = MAX_DEPTH): boolean {
   if (one === other) return true;
   if (typeof one !== 'object' || typeof other !== 'object' || one === null || other === null || depth === 0)
@@ -25,15 +26,11 @@ export function isAlike(one: unknown, other: unknown, depth = MAX_DEPTH): boolea
   const isPlain = one.constructor === Object;
   if (!isPlain && (one instanceof Map || one instanceof Set))
     return isAlike([...one], [...(other as Iterable<unknown>)], depth);
-  let fields = 0;
-  for (const name in one) {
-    const field = (one as Fields)[name];
-    if (!isAlike(field, (other as Fields)[name], depth - 1) || (field === undefined && !(name in other))) return false;
-    fields++;
-  }
-  if (fields === 0 && !isPlain) return false;
-  for (const _ in other) fields--;
-  return fields === 0;
+  const names = Object.keys(other);
+  let at = 0;
+  for (const name in one)
+    if (name !== names[at++] || !isAlike((one as Fields)[name], (other as Fields)[name], depth - 1)) return false;
+  return at === names.length && (isPlain || at > 0);
 }
 
 /** An instance of a class may have private fields. */
@@ -64,17 +61,26 @@ export function tellApart<V extends Vocabulary, S>(
 }
 
 const MAX_COMPARED = 16;
+/** A budget of configurations is not enough: the sets of states of a nondeterministic model may double at each step. */
+const STEPS_PER_CONFIGURATION = 20;
+const MAX_BRANCHES = 2_000;
 
-/** The model without hints, and with a key that does not join twins. */
-export function withTwinsApart<V extends Vocabulary, S>(model: Model<V, S>): Model<V, S> {
+/** The model without hints, and with a key that does not join twins, for a search of `budget` configurations. */
+export function withTwinsApart<V extends Vocabulary, S>(model: Model<V, S>, budget: number): Model<V, S> {
   const recent = new Map<string, { readonly state: S; readonly key: string }[]>();
-  let count = 0;
+  let [count, steps, branches] = [0, 0, 0];
   return {
     name: model.name,
     summary: model.summary,
     fs: model.fs,
     init: (of) => model.init(of),
-    step: (state, operation) => model.step(state, operation),
+    step(state, operation) {
+      const next = model.step(state, operation);
+      if (next.length > 1) branches += next.length - 1;
+      if (branches > MAX_BRANCHES || (branches > 0 && ++steps > STEPS_PER_CONFIGURATION * budget))
+        throw new StatesExhausted(`${count} states`);
+      return next;
+    },
     ...(model.operationClass && { operationClass: model.operationClass.bind(model) }),
     describe: ({ f }) => f,
     key(state) {
