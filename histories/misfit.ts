@@ -7,7 +7,7 @@ import { isObject, type Json, objectOf } from '../harness/core/json.ts';
 import type { Op, Operation } from './op.ts';
 import { serviceShapes } from './service-shapes.ts';
 import type { Shape, ShapePair } from './shape.ts';
-import { shapes, shapesOfModel } from './shapes.ts';
+import { previous, shapes, shapesOfModel } from './shapes.ts';
 import { canonical, isOpaque, OPAQUE } from './values.ts';
 
 export interface Misfit {
@@ -53,7 +53,10 @@ function problemFinder({ input: call, output: answer }: ShapePair): (operation: 
     };
   }
   const asked = Object.entries(fields).filter(([name]) => name !== 'key');
-  const answered = Object.entries(answer.fields ?? {}).filter(([name]) => !Object.hasOwn(fields, name));
+  // With another type, `found` and `existed` are fields of the program.
+  const answered = Object.entries(answer.fields ?? {}).filter(
+    ([name, fits]) => !Object.hasOwn(fields, name) && fits !== previous[name],
+  );
   return (one) => {
     const { key } = objectOf(one.input);
     const problem = isOpaque(key) ? `the key has ${OPAQUE}` : wrongField(one.input, asked, 'input');

@@ -76,7 +76,10 @@ const permits = { ...owner, permits: shape.positive };
 const pair = { key: shape.text, from: shape.text, to: shape.text };
 const sameShape = (both: shape.Shape): shape.ShapePair => ({ input: both, output: both });
 
-const previous = { found: shape.optional(shape.orNull(shape.datum)), existed: shape.optional(shape.boolean) };
+export const previous: { readonly [name: string]: shape.Shape } = {
+  found: (found) => typeof found !== 'boolean',
+  existed: shape.optional(shape.boolean),
+};
 const written = { key, value: shape.orNull(shape.datum) };
 
 const register: shape.ShapesOf<Pick<RegisterOps, 'read' | 'write'>> = {

@@ -26,13 +26,17 @@ export type Previous = {
   existed?: boolean;
 };
 
-/** Whether the output of a write or a cas has one of these answers. */
-export const hasPrevious = (output: unknown): boolean =>
-  (output as Previous | null)?.found !== undefined || (output as Previous | null)?.existed !== undefined;
+/** These answers of a write or a cas, if it has one. A program's own `found: true` or `existed: 1` is none. */
+export function previousIn(output: unknown): Previous | undefined {
+  const { found, existed } = (output ?? {}) as Previous;
+  const hasFound = found !== undefined && typeof found !== 'boolean';
+  if (typeof existed === 'boolean') return hasFound ? { found, existed } : { existed };
+  return hasFound ? { found } : undefined;
+}
 
-/** The same for any event. */
+/** Whether an event has such an answer. */
 export const tellsPrevious = ({ f, value }: { readonly f: string; readonly value: unknown }): boolean =>
-  (f === 'write' || f === 'cas') && hasPrevious(value);
+  (f === 'write' || f === 'cas') && previousIn(value) !== undefined;
 
 /** Compare-and-set registers. A cas that found another value completes with `ok` and `applied: false`. */
 export type RegisterOps = {

@@ -6,8 +6,8 @@
 import type { Operation } from '../../histories/op.ts';
 import {
   type ExistenceOps,
-  hasPrevious,
   type Previous,
+  previousIn,
   type RegisterOps,
   type RegisterValue,
 } from '../../histories/vocabularies.ts';
@@ -96,9 +96,7 @@ function step(state: RegisterValue, operation: Operation<RegisterOps>): readonly
 
 /** Undefined unless the operation is a write or a cas that says what it found. */
 export function previousOf(operation: Operation<RegisterOps>): Previous | undefined {
-  return operation.f !== 'read' && operation.outcome === 'ok' && hasPrevious(operation.output)
-    ? operation.output
-    : undefined;
+  return operation.f !== 'read' && operation.outcome === 'ok' ? previousIn(operation.output) : undefined;
 }
 
 const agreesWith = ({ found, existed }: Previous, state: RegisterValue): boolean =>

@@ -5,6 +5,7 @@
 
 import { previousText } from '../../../checkers/models/registers.ts';
 import { valueText } from '../../../checkers/models/texts.ts';
+import { previousIn } from '../../../histories/vocabularies.ts';
 import { objectOf } from '../../core/json.ts';
 import type { Attempt } from '../attempts.ts';
 import { textOf } from '../stored-verdicts.ts';
@@ -38,7 +39,7 @@ function described(
 const ifThere = (value: Attempt['input'][string]): string => (value === undefined ? '' : valueText(value));
 
 const register = described(['read', 'write', 'cas'], ({ f, input, output }) => {
-  const previous = previousText(output);
+  const previous = previousText(previousIn(output) ?? {});
   if (f !== 'cas') return f === 'write' ? [valueText(input.value), previous] : ['', valueText(output.value)];
   return [
     `${valueText(input.from)} to ${valueText(input.to)}`,
