@@ -2,6 +2,8 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { gzipSync, inflateRawSync } from 'node:zlib';
 import { expect, test } from 'vitest';
+import { check, modelFor } from '../../checkers/index.ts';
+import type { Op } from '../../histories/op.ts';
 import type { Judgement } from '../actions/check/judgement.ts';
 import { expectRefusal, Sandbox } from '../testing/cli.ts';
 
@@ -34,6 +36,8 @@ const [STORE, OF_STORE] = [example('store.jsonl'), example('store-mapping.mjs')]
 const TABLE = 'was,wert,von,bis\nS,ä,1,2\nS,"b, c",3,4\nL,ä,5,6\n';
 const OF_TABLE =
   "export const read = (r) => ({ op: { S: 'write', L: 'read' }[r.was], value: r.wert, start: r.von, end: r.bis, outcome: 'ok' });";
+const padded = (table: string, blank: string): string =>
+  table.replaceAll(/(?:"[^"]*")+|[^,\n]+/g, `${blank}$&${blank}`);
 const RECORDS = [
   ['S', 'ä'],
   ['S', 'b, c'],
@@ -47,6 +51,17 @@ test.each<[string, Text, number, string?]>([
   ['gzip without the last line break', gzipSync(TABLE.trim()), 4],
   ['semicolons below a title', `Export;;;\n\n${TABLE.replaceAll(',', ';')}`, 6],
   ['no header', TABLE.replace(/.*\n/, ''), 3, "export const header = ['was', 'wert', 'von', 'bis'];"],
+  ['blanks around all cells', padded(TABLE, ' ').slice(0, -1), 4],
+  ['tabs around all cells', padded(TABLE, '\t'), 4],
+  ['blanks around some values', TABLE.replace('L,ä', ' L ,\u00a0ä '), 4],
+  ['blanks in quotes, which count', padded(TABLE.replace('b, c', 'ä '), ' '), 4],
+  ['blanks and a cell of many pieces', padded(TABLE.replace('b, c', ' "" , \n'.repeat(30_000)), ' '), 30_004],
+  [
+    'blanks, and a header that is also stated',
+    padded(TABLE, ' '),
+    4,
+    "export const header = ['was', 'wert', 'von', 'bis'];",
+  ],
   ['JSON Lines', lines(RECORDS).trim(), 3],
   ['more than one piece', lines(RECORDS.map((one) => ({ ...one, pad: 'x'.repeat(60_000) }))), 3],
   ['an array', JSON.stringify(RECORDS, null, 1), 14],
@@ -118,6 +133,7 @@ const FORGETFUL = OF_STORE.replace('existed: out.hit ?? false,', '');
 
 test.each([
   ['node', STORE, OF_STORE.replace("'node'", '')],
+  ['thrown', STORE.replace('"call":7', '"thrown":{},"call":7'), OF_STORE],
   ['out.hit', STORE.replace('true', 'false'), FORGETFUL],
   ['out.hit', STORE.replace('"hit":true', ''), FORGETFUL],
 ])('is unknown if %s varies and is not read', async (name, text, mapping) => {
@@ -150,6 +166,7 @@ test.each<[object, string, string | RegExp]>([
   [{ op: 'x' }, AS_IS, 'h1:2: expected read to return an op of model cas-register'],
   [{ op: 'read' }, AS_IS, 'the field value is missing'],
   [{ ...write, exists: true }, AS_IS, '"exists" does not belong'],
+  [{ ...refused, found: true }, AS_IS, 'return true or false as existed'],
   [{ ...write, outcome: 'info' }, AS_IS, 'the outcome "ok", "fail" or "unknown"'],
   [{ ...write, end: 0 }, AS_IS, 'end is before start'],
   [{ ...write, end: '2026-01-01T00:00:00Z' }, AS_IS, 'times of one form'],
@@ -204,6 +221,32 @@ test.each<[string, (rows: readonly Row[]) => string, string?]>([
 test('names the line of the joined file that is damaged', async () => {
   const texts = ['1,2', '4,3'].map((times) => `op,value,start,end\nput,1,${times}\n`);
   expectRefusal(await run(texts, undefined, 'check'), /^[^+]*h1:2: end is before start/);
+});
+
+test('does not take the only row of a joined file for its header', async () => {
+  expectRefusal(await run([TABLE.replace(/L.*\n/, ''), 'L,ä,5,6\n'], OF_TABLE, 'check'), 'h1:1: expected a header');
+});
+
+test('does not take an answer in the next file for a call that timed out', async () => {
+  const mapping = `export const pair = (r) => r.id;
+    export const read = ({ call, answer }) => ({
+      op: call.op, value: (answer ?? call).value, start: call.t, end: answer?.t, outcome: answer ? 'ok' : 'unknown' });`;
+  const log = [write, read(1), read(null)].flatMap((one, id) => [
+    { id, side: 'call', op: one.op, t: 2 * id },
+    { id, side: 'return', ...one, t: 2 * id + 1 },
+  ]);
+  const [first, second] = [lines(log.slice(0, 5)), lines(log.slice(5))];
+  expect((await judge([first], mapping)).valid).toBe(true);
+  expect(await judge([first, second], mapping)).toMatchObject({ valid: 'unknown', unreadFields: ['call.side'] });
+});
+
+test.each([
+  [{ found: true }, true],
+  [{ existed: 1 }, true],
+  [{ found: true, existed: true }, false],
+])('the library tells the answers of a register from the fields of a program in %j', async (more, valid) => {
+  const events = eventsOf([[0, 'write', 1, 1]], (value) => ({ value, ...more }));
+  expect((await check(events as Op[], modelFor('cas-register'))).valid).toBe(valid);
 });
 
 test('names a line above JSON that is no record', async () => {

@@ -108,23 +108,23 @@ export class FieldUse {
     }
   }
 
-  #add(parent: Field, record: JsonObject, rows: Rows, line: number, call?: Json): void {
+  /** Returns whether the record has a field. An empty one is a value, because JSON writes an Error as `{}`. */
+  #add(parent: Field, record: JsonObject, rows: Rows, line: number, call?: Json): boolean {
+    let isFilled = false;
     for (const name in record) {
+      isFilled = true;
       const cell = record[name];
       const field = parent.at(name);
       const asked = hasFields(call) ? call[name] : undefined;
-      if (hasFields(cell)) {
-        this.#add(field, cell, rows, line, asked);
-        continue;
-      }
       field.uses[rows.id] ??= { rows, count: 0, first: undefined, line, otherLine: undefined, isEcho: true };
       const use = field.uses[rows.id] as Use;
       use.count++;
-      if (field.readIn === this.#now.row) continue;
+      if ((hasFields(cell) && this.#add(field, cell, rows, line, asked)) || field.readIn === this.#now.row) continue;
       use.isEcho &&= isSame(cell, asked);
       if (use.first === undefined) Object.assign(use, { first: cell, line });
       else if (use.otherLine === undefined && !isSame(cell, use.first)) use.otherLine = line;
     }
+    return isFilled;
   }
 
   /** `unused` has the names of the fields that were not read, by the id of their kind of row. */
@@ -134,7 +134,7 @@ export class FieldUse {
   } {
     const ofPair = new Set(this.#ofPair.all.map(({ path }) => path.join('.')));
     const [unused, unread] = [[] as string[][], [] as UnreadField[]];
-    for (const { path, uses } of this.#ofRead.all) {
+    for (const { path, uses, readIn } of this.#ofRead.all) {
       const [name, inRecord] = [path.join('.'), path.slice(Number(this.#isPaired)).join('.')];
       const left = uses.filter((use): use is Use => use !== undefined && !use.isEcho);
       // What `pair` reads is an id only as far as the answer repeats it.
@@ -144,8 +144,10 @@ export class FieldUse {
         if (first !== '' || otherLine !== undefined) unused[rows.id]?.push(name);
       }
       if (ignore.some((one) => [name, inRecord].some((whole) => `${whole}.`.startsWith(`${one}.`)))) continue;
+      // An answer whose call is missing arrives as a call that timed out. Only such fields tell the two apart.
+      const isOfAllCalls = this.#isPaired && path[0] === 'call' && readIn === -1;
       const varying = left
-        .filter(({ rows }) => rows.isAnswered)
+        .filter(({ rows }) => rows.isAnswered || isOfAllCalls)
         .find(
           ({ otherLine, first, count, rows }, _, [other]) =>
             otherLine !== undefined || !isSame(first, other?.first) || (first !== null && count < rows.count),

@@ -16,7 +16,7 @@ import { Clock, dateText, hasZone, type Instant, parseTime } from '../times.ts';
 import { cellsOf, FieldUse, type Rows } from './field-use.ts';
 import { JoinedLines } from './joined-lines.ts';
 import type { MappedOperation, Mapping } from './mapping.ts';
-import { Meanings, plain, WrongResult } from './meanings.ts';
+import { Meanings, operationIn, plain, WrongResult } from './meanings.ts';
 import { RecordReader } from './record-reader.ts';
 
 export interface LoadedMapping {
@@ -106,11 +106,7 @@ export class MappedHistory implements FilesDecoder {
 
   #read(record: JsonObject, line: number, answerLine: number | undefined): void {
     try {
-      const mapped = this.#loaded.mapping.read(this.#use.watched(record));
-      if (mapped === undefined)
-        throw new WrongResult(
-          'the mapping does not know this record: let read return its operation, or null to skip it',
-        );
+      const mapped = operationIn(this.#loaded.mapping.read(this.#use.watched(record)));
       const meaning = mapped === null ? SKIPPED : this.#meanings.of(mapped);
       const kind = this.#count(meaning, record, line);
       if (mapped === null) return;

@@ -3,6 +3,7 @@ import { excerptOf } from '../../../harness/core/errors.ts';
 import type { Json } from '../../../harness/core/json.ts';
 import type { ShapePair } from '../../shape.ts';
 import { shapesOfModel } from '../../shapes.ts';
+import { RepeatedValues } from '../repeated-values.ts';
 import type { Meaning } from '../row-kinds.ts';
 import type { MappedOperation } from './mapping.ts';
 
@@ -21,6 +22,16 @@ export function plain(value: unknown, name: string): Json {
   return Object.fromEntries(fields.map(([field, inner]) => [field, plain(inner, name)]));
 }
 
+/** Node.js 20 gives each `{ ...row, op }` a shape of its own, which makes every access slow. Copies share their shapes. */
+export function operationIn(result: MappedOperation | null | undefined): MappedOperation | null {
+  if (result === null) return null;
+  if (result === undefined)
+    throw new WrongResult('the mapping does not know this record: let read return its operation, or null to skip it');
+  if (!(result instanceof Promise)) return typeof result === 'object' ? Object.assign({}, result) : result;
+  result.catch(() => undefined);
+  throw new WrongResult('read returned a promise: remove its async');
+}
+
 const isOfEveryOperation = (name: string): boolean =>
   name === 'op' || name === 'outcome' || name === 'client' || name === 'start' || name === 'end';
 
@@ -30,6 +41,7 @@ const answersOf = ({ input, output }: ShapePair): readonly string[] =>
 export class Meanings {
   readonly #model: string | undefined;
   readonly #shapes: ReadonlyMap<string, ShapePair & { readonly answers: readonly string[] }>;
+  readonly #values = new RepeatedValues();
   /** The built-in model, as long as all operations are known to fit it. */
   fitting: string | undefined;
 
@@ -46,10 +58,6 @@ export class Meanings {
   }
 
   of(mapped: MappedOperation): Meaning {
-    if (mapped instanceof Promise) {
-      mapped.catch(() => undefined);
-      throw new WrongResult('read returned a promise: remove its async');
-    }
     const { op: f, outcome } = mapped;
     if (typeof f !== 'string' || f === '')
       throw new WrongResult(
@@ -82,12 +90,15 @@ export class Meanings {
       if (isAnswer) hasAnswers = true;
       else asked[name] = value;
     }
+    if (typeof all.found === 'boolean' && shapes?.answers.includes('existed'))
+      throw new WrongResult(`found is the value before the ${f}: return true or false as existed`);
     const shape = type === 'ok' ? shapes?.output : shapes?.input;
     if (shape?.(all) === false)
       throw new WrongResult(
         `read returned a ${f} that does not fit model ${this.#model}: ${shape.complaintAbout?.(all)}`,
       );
-    return { f, type, input: asked, output: hasAnswers ? all : asked };
+    const input = this.#values.share(asked);
+    return { f, type, input, output: hasAnswers ? this.#values.share(all) : input };
   }
 }
 

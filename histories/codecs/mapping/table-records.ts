@@ -3,7 +3,8 @@ import { excerptOf } from '../../../harness/core/errors.ts';
 import type { JsonObject } from '../../../harness/core/json.ts';
 import { malformed } from '../decoded.ts';
 import type { TextSink } from '../pieces.ts';
-import { BLANKS, CsvSplitter, DELIMITERS, type Layout, rowsIn, withoutPadding } from '../tables/csv-splitter.ts';
+import { BLANKS, CsvSplitter, DELIMITERS, type Layout, rowsIn } from '../tables/csv-splitter.ts';
+import { parseTime } from '../times.ts';
 
 export interface RecordOptions {
   readonly file: string;
@@ -20,7 +21,15 @@ const isBlank = (cell: string): boolean => /^[\s:=+-]*$/.test(cell);
 
 /** The delimiter splits most lines into the most cells. A title fills at most half as many. */
 function layoutOf(start: string, hasHeader: boolean): Layout {
-  const lines = start.split('\n', SAMPLE_LINES).map((line) => (line.startsWith('# ') ? '' : line));
+  // A tab beside another delimiter only aligns the cells.
+  const lines = start.split('\n', SAMPLE_LINES).map((line) =>
+    line.startsWith('# ')
+      ? ''
+      : line
+          .split(/([,;|])/)
+          .map((part) => part.trim())
+          .join(''),
+  );
   const splitBy = (delimiter: string) => {
     const widths = lines.map((line) => rowsIn(line, delimiter)[0]?.filter((cell) => !isBlank(cell)).length ?? 0);
     const sorted = widths.filter((width) => width > 0).sort((a, b) => b - a);
@@ -28,18 +37,17 @@ function layoutOf(start: string, hasHeader: boolean): Layout {
   };
   const best = DELIMITERS.map(splitBy).reduce((one, other) => (other.usual > one.usual ? other : one));
   const { delimiter, widths, usual } = best.usual > 2 ? best : splitBy(BLANKS);
-  return { delimiter, line: hasHeader ? widths.findIndex((width) => 2 * width > usual) + 1 : 0 };
+  return { delimiter, trimsCells: true, line: hasHeader ? widths.findIndex((width) => 2 * width > usual) + 1 : 0 };
 }
 
 export function tableRecords(start: string, { file, header, onRecord, warn }: RecordOptions): TextSink {
   const layout = layoutOf(start, header === undefined);
   let names = header;
-  let given: readonly string[] = [];
-  let isPadded = false;
+  let given = header ?? [];
+  let hasRows = false;
   let empty = emptyRecord(names ?? []);
   const begin = (cells: readonly string[], line: number): void => {
-    given = cells.map(withoutPadding);
-    isPadded = cells.some((cell, at) => cell !== given[at]);
+    given = cells;
     names = given.map((name, at) => name || `column${at + 1}`);
     empty = emptyRecord(names);
     const twice = names.find((name, at, all) => all.indexOf(name) < at);
@@ -52,10 +60,14 @@ export function tableRecords(start: string, { file, header, onRecord, warn }: Re
     for (const [at, title] of splitter.titles.entries())
       if (/[\p{L}\d]/u.test(title)) warn(`${file}:${at + 1}: ignored ${excerptOf(title)} above the header`);
   };
-  const splitter: CsvSplitter = new CsvSplitter(file, layout, (row, line) => {
-    if (row.every(isBlank) || row[0]?.startsWith('# ') || (row[0] === '#' && layout.delimiter === BLANKS)) return;
-    if (names === undefined) return begin(row, line);
-    const cells = isPadded ? row.map(withoutPadding) : row;
+  const splitter: CsvSplitter = new CsvSplitter(file, layout, (cells, line) => {
+    if (
+      cells.every(isBlank) ||
+      cells[0]?.startsWith('# ') ||
+      (cells[0] === '#' && (layout.delimiter === BLANKS || cells.length === 1))
+    )
+      return;
+    if (names === undefined) return begin(cells, line);
     // The header of another file that was appended.
     if (cells[0] === given[0] && cells.every((cell, at) => cell === given[at])) return;
     // Blanks cannot mark an empty cell. With other delimiters, a short row may have been cut.
@@ -71,9 +83,18 @@ export function tableRecords(start: string, { file, header, onRecord, warn }: Re
       );
     const record = { ...empty };
     for (let at = 0; at < names.length; at++) record[names[at] as string] = cells[at] ?? '';
+    hasRows = true;
     onRecord(record, line);
   });
-  return splitter;
+  return {
+    push: (piece) => splitter.push(piece),
+    end() {
+      splitter.end();
+      // Beside other files, a single row without a header would vanish.
+      if (!hasRows && header === undefined && given.some((name) => parseTime(name) !== undefined))
+        throw malformed(file, layout.line, `expected a header above the only row, got ${excerptOf(given.join(' | '))}`);
+    },
+  };
 }
 
 const emptyRecord = (names: readonly string[]) => Object.fromEntries(names.map((name) => [name, '']));

@@ -30,12 +30,22 @@ export const rowsIn = (text: string, delimiter: string): readonly string[][] =>
     .parse(text, 0, false)
     .data.map((cells) => withoutGaps(cells, delimiter));
 
-export const withoutPadding = (cell: string): string => cell.trim().replace(/^"(.*)"$/s, '$1');
+/** Removes the blanks around the cells of whole lines. Papa Parse sees a quote only at the very start of a cell. */
+function trimCells(lines: string, delimiter: string): string {
+  const [blank, inCell] = [`[^\\S\\n${delimiter}]`, `[^\\n${delimiter}]`];
+  if (!new RegExp(blank).test(lines)) return lines;
+  return lines.replace(new RegExp(`${blank}*(?:"[^"]*(?:"|$))+${inCell}*|${inCell}+`, 'g'), (cell, at: number) =>
+    // A quote that is still open goes on in the next piece.
+    at + cell.length === lines.length && cell.endsWith('\n') ? cell.trimStart() : cell.trim(),
+  );
+}
 
 export interface Layout {
   /** The line of the header, or 0 if the file has none. */
   readonly line: number;
   readonly delimiter: string;
+  /** Blanks around a cell belong to it only inside quotes. */
+  readonly trimsCells?: true;
 }
 
 type OnRow = (cells: readonly string[], line: number) => void;
@@ -81,6 +91,10 @@ export class CsvSplitter {
       this.titles.push(text.slice(0, to));
       text = text.slice(to + 1);
       this.#line++;
+    }
+    if (this.#layout.trimsCells) {
+      const whole = isPart ? text.lastIndexOf('\n') + 1 : text.length;
+      text = trimCells(text.slice(0, whole), this.#layout.delimiter) + text.slice(whole);
     }
     const { data, errors, meta } = this.#parser.parse(text, 0, isPart);
     const hasQuotes = text.includes('"');

@@ -8,7 +8,7 @@ import { type Decoded, malformed } from '../decoded.ts';
 import type { PieceDecoder } from '../pieces.ts';
 import { parseTime } from '../times.ts';
 import { type Columns, hasTimes, isHarmlessColumn, isHeader, positionsOf } from './columns.ts';
-import { BLANKS, CsvSplitter, DELIMITERS, type Layout, rowsIn, withoutPadding } from './csv-splitter.ts';
+import { BLANKS, CsvSplitter, DELIMITERS, type Layout, rowsIn } from './csv-splitter.ts';
 import { eventColumn } from './events.ts';
 import { historyOf } from './history.ts';
 import type { LastCell } from './last-row.ts';
@@ -145,7 +145,7 @@ export class Rows {
 
   add(given: readonly string[], line: number): void {
     const { table } = this;
-    const cells = this.#isPadded ? given.map(withoutPadding) : given;
+    const cells = this.#isPadded ? given.map((cell) => cell.trim().replace(/^"(.*)"$/s, '$1')) : given;
     this.#last = this.#isNoRow(cells) ? undefined : cells;
     if (this.#last === undefined) return;
     const lastText = cells[cells.length - 1] ?? '';
