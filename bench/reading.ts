@@ -7,7 +7,7 @@
  * `-- --operations N` and `--rounds N` change the size. `--other FOLDER` also measures another built checkout, and
  * `--keep FOLDER` leaves the files there. `--report` compares `harness report` with `harness check` of the same files.
  * `--mapped` compares home-made records in JSON and CSV, read with a mapping, with the same history in our own format.
- * With `--spread-first`, the mapping returns `{ ...row, op }`, to each of which V8 gives a new shape.
+ * The mapping of the row `spread` returns `{ ...row, op }`, to each of which V8 gives a new shape.
  */
 import { spawnSync } from 'node:child_process';
 import { appendFileSync, mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs';
@@ -24,7 +24,6 @@ const { values } = parseArgs({
     other: { type: 'string' },
     keep: { type: 'string' },
     report: { type: 'boolean' },
-    'spread-first': { type: 'boolean' },
     mapped: { type: 'boolean' },
   },
 });
@@ -59,6 +58,7 @@ const files = {
   csv: join(folder, 'history.csv'),
   dates: join(folder, 'dates.csv'),
   records: join(folder, 'records.jsonl'),
+  spread: join(folder, 'records.jsonl'),
 };
 try {
   writeHistories(Number(values.operations));
@@ -90,10 +90,10 @@ function compareReports(): void {
 }
 
 function compareMappings(): void {
-  const cases = (['jsonl', 'records', 'csv'] as const).map((format) => {
+  const cases = (['jsonl', 'records', 'spread', 'csv'] as const).map((format) => {
     const mapping = join(folder, `${format}.mjs`);
-    const text = format === 'jsonl' ? '' : MAPPINGS[format];
-    writeFileSync(mapping, values['spread-first'] ? text.replaceAll(/\{ (op.*), \.\.\.row/g, '{ ...row, $1') : text);
+    const text = format === 'jsonl' ? '' : MAPPINGS[format === 'spread' ? 'records' : format];
+    writeFileSync(mapping, format === 'spread' ? text.replaceAll(/\{ (op.*), \.\.\.row/g, '{ ...row, $1') : text);
     return { format, command: format === 'jsonl' ? ['check'] : ['check', '--mapping', mapping], used: [] as Usage[] };
   });
   for (let round = 0; round < Number(values.rounds); round++)

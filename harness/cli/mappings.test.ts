@@ -249,6 +249,21 @@ test.each([
   expect((await check(events as Op[], modelFor('cas-register'))).valid).toBe(valid);
 });
 
+test('joins the empty list of an idle client, and a single record with an empty list', async () => {
+  const texts = [{ ops: inTurn({ ...write, key: null }) }, { ops: [] }, { ops: null }, ...inTurn(read([]))];
+  expect(
+    await judge(
+      texts.map((one) => lines([one])),
+      AS_IS,
+    ),
+  ).toMatchObject({ valid: false, operations: 2 });
+});
+
+test('refuses keys of two types, which would hide a stale read', async () => {
+  const text = lines(inTurn({ ...write, key: 1 }, { ...read(null), key: '1' }));
+  expectRefusal(await run([text], AS_IS, 'check'), 'h0:2: only some keys are texts');
+});
+
 test('names a line above JSON that is no record', async () => {
   expectRefusal(await run([`// export\n${STORE}`], OF_STORE, 'check'), 'h0:1: expected a record as a JSON object');
 });

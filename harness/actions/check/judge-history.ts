@@ -30,8 +30,7 @@ import { withoutCounts } from './other-answers.ts';
 
 export async function judgeFile(file: FileToJudge): Promise<Judgement> {
   const judged = await judgeReadings(file, judgeReading);
-  const { rowKinds, files } = judged.reading?.facts ?? {};
-  return withNotes({ ...judged, ...(rowKinds && { rowKinds }), ...(files && { files }) }, linesOfFiles(file, judged));
+  return withNotes(judged, linesOfFiles(file, judged));
 }
 
 async function judgeReading(file: FileToJudge): Promise<Judgement> {

@@ -1,6 +1,7 @@
 /** Checks a history against the user's model. Its operations can mean anything, so nothing is inferred from them. */
 import { checkLinearizable } from '../../../checkers/linearizable/index.ts';
 import type { AnyModel } from '../../../checkers/models/index.ts';
+import { MAPPING_ADVICE } from '../../../histories/codecs/doubts.ts';
 import { excerptOf, UserError } from '../../core/errors.ts';
 import { printable } from '../../core/wording.ts';
 import { judgedBy } from '../../runner/judge.ts';
@@ -34,5 +35,7 @@ export async function judgeByOwnModel(file: FileToJudge, model: AnyModel): Promi
     return one?.outcome === 'ok' ? `${f} with input ${excerptOf(one.input)} and output ${excerptOf(one.output)}` : [];
   });
   const notes = examples.length === 0 ? [] : [printable(`The model got operations such as ${examples.join('; ')}.`)];
+  if (file.facts?.hasRows && !file.facts.unreadFields)
+    notes.push(`The rows were rewritten for a built-in model. If yours expects other fields, ${MAPPING_ADVICE}.`);
   return { source: file.name, ...judged, notes };
 }

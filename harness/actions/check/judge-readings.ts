@@ -35,7 +35,8 @@ export async function judgeReadings(file: FileToJudge, judge: Judge): Promise<Ju
   const given = { ...file.assumed, ...(file.nil && { nil: file.nil }) };
   const chosen = readingOf(file, given);
   const agreed = unreadByMapping(chosen) ?? (await judgeAll(file, chosen, judge));
-  const counted = countedIn(chosen, agreed);
+  const { rowKinds, files } = chosen.facts ?? {};
+  const counted = countedIn(chosen, { ...agreed, ...(rowKinds && { rowKinds }), ...(files && { files }) });
   const judged = counted.valid === agreed.valid ? counted : withoutPasses(counted);
   const ignored = (chosen.doubts ?? []).flatMap(({ name, ignoredField }) =>
     name in given ? [] : (ignoredField ?? []),

@@ -27,6 +27,7 @@ export class JoinedHistory implements FilesDecoder {
   readonly #options: DecodeOptions;
   readonly #lines = new JoinedLines();
   readonly #records: Located[] = [];
+  readonly #lists = new Set<string>();
   readonly #warnings: string[] = [];
   /** What the first file has, in words. */
   #form: string | undefined;
@@ -43,6 +44,7 @@ export class JoinedHistory implements FilesDecoder {
     const reader: RecordReader = new RecordReader({
       file,
       header: isHeader(columns) ? columns : undefined,
+      lists: this.#lists,
       warn: (text) => this.#warnings.push(text),
       onRecord: (object, line) => {
         if (this.#records.push({ object, line: this.#lines.count(line) }) > before + 1) return;

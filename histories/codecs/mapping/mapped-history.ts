@@ -38,6 +38,7 @@ export class MappedHistory implements FilesDecoder {
   readonly #use: FieldUse;
   readonly #kinds = new Kinds<Kind>();
   readonly #lines = new JoinedLines();
+  readonly #lists = new Set<string>();
   readonly #warnings: string[] = [];
   readonly #clock = new Clock();
   readonly #starts: Instant[] = [];
@@ -83,6 +84,7 @@ export class MappedHistory implements FilesDecoder {
       file,
       header: mapping.header,
       onRecord,
+      lists: this.#lists,
       warn: (text) => this.#warnings.push(text),
     });
     return {

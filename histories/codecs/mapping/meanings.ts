@@ -42,6 +42,7 @@ export class Meanings {
   readonly #model: string | undefined;
   readonly #shapes: ReadonlyMap<string, ShapePair & { readonly answers: readonly string[] }>;
   readonly #values = new RepeatedValues();
+  #hasTextKeys: boolean | undefined;
   /** The built-in model, as long as all operations are known to fit it. */
   fitting: string | undefined;
 
@@ -83,6 +84,10 @@ export class Meanings {
     for (const name in mapped) {
       const given = mapped[name];
       if (given === undefined || isOfEveryOperation(name)) continue;
+      if (name === 'key' && shapes !== undefined) {
+        if (given === null) continue;
+        this.#requireKeyType(given);
+      }
       const isAnswer = shapes?.answers.includes(name);
       if (isAnswer && type !== 'ok') continue;
       const value = plain(given, name);
@@ -99,6 +104,14 @@ export class Meanings {
       );
     const input = this.#values.share(asked);
     return { f, type, input, output: hasAnswers ? this.#values.share(all) : input };
+  }
+
+  /** The 1 of a JSON file and the "1" of a table would be two objects, which hides a stale read. */
+  #requireKeyType(key: unknown): void {
+    const isText = typeof key === 'string';
+    this.#hasTextKeys ??= isText;
+    if (isText !== this.#hasTextKeys)
+      throw new WrongResult('only some keys are texts: let read return each as a text, as in key: String(record.key)');
   }
 }
 

@@ -114,10 +114,15 @@ function objectsOrWrapper(options: RecordOptions): TextSink {
 }
 
 function unwrap(form: Form, options: RecordOptions): void {
-  const { file, onRecord, warn } = options;
+  const { file, onRecord, warn, lists = new Set() } = options;
   const wrapper = objectIn(form, file);
-  const others = Object.entries(wrapper).filter(([, list]) => !Array.isArray(list) || !isObject(list[0]));
-  if (others.length === Object.keys(wrapper).length) {
+  const fields = Object.entries(wrapper);
+  for (const [name, list] of fields) if (Array.isArray(list) && isObject(list[0])) lists.add(name);
+  // The file of an idle client has an empty list, which Go writes as null.
+  const hasRecords = (list: Json | undefined) =>
+    list === null || (Array.isArray(list) && (list.length === 0 || isObject(list[0])));
+  const others = fields.filter(([name, list]) => !lists.has(name) || !hasRecords(list));
+  if (others.length === fields.length) {
     onRecord(wrapper, form.line);
     return;
   }

@@ -10,6 +10,8 @@ export interface RecordOptions {
   readonly file: string;
   /** The names of the columns, if the file has no header. */
   readonly header?: readonly string[] | undefined;
+  /** The fields in which earlier files of the history had their records. The reader adds those of this file. */
+  readonly lists?: Set<string>;
   onRecord(record: JsonObject, line: number): void;
   /** Gets a message for each part of the file that is no record. */
   warn(text: string): void;
@@ -79,7 +81,7 @@ export function tableRecords(start: string, { file, header, onRecord, warn }: Re
       throw malformed(
         file,
         line,
-        `expected ${names.length} cells, one for each column, got ${cells.length}: ${excerptOf(cells.join(' | '))}`,
+        `expected ${names.length} cells, one for each column, got ${cells.length}: ${excerptOf(cells.join(' | '))}; a mapping gets whole lines with export const header = ['line']`,
       );
     const record = { ...empty };
     for (let at = 0; at < names.length; at++) record[names[at] as string] = cells[at] ?? '';

@@ -16,15 +16,16 @@ export const CORRECTED: readonly Correction[] = [
   {
     because: 'The release dropped what a delete or a cas had found, and that answer shows a violation.',
     differences: ['exit 0 -> 2'],
-    rows: [
-      'new history: two-deletes-succeed.jsonl',
-      'new history: delete-finds-nothing.csv',
-      'new history: cas-finds-zero.csv',
-    ],
+    rows: ['new history: delete-finds-nothing.csv'],
+  },
+  {
+    because: 'The release dropped such an answer, and its note was about the one reading that it judged.',
+    differences: ['exit 0 -> 2', 'lost notes'],
+    rows: ['new history: two-deletes-succeed.jsonl', 'new history: cas-finds-zero.csv'],
   },
   {
     because: 'Two deletes found one value, and the release ignored the flag that says so.',
-    differences: ['exit 0 -> 1'],
+    differences: ['exit 0 -> 1', 'lost notes'],
     rows: ['new history: two-deletes-succeed.jsonl --assume deleted=found'],
   },
   {
