@@ -111,7 +111,7 @@ test('shows how each kind of row was read, with and without a mapping', async ()
   expect(rowKinds?.[2]).toMatchObject({
     count: 2,
     line: 3,
-    meaning: 'write value=null key="a" -> existed=true',
+    meaning: 'write key="a" value=null -> existed=true',
     unused: ['node'],
   });
   const guessed = await judge(
@@ -228,7 +228,7 @@ test('does not take the only row of a joined file for its header', async () => {
 });
 
 test('does not take an answer in the next file for a call that timed out', async () => {
-  const mapping = `export const pair = (r) => r.id;
+  const mapping = `export const pair = (r) => (r.side === 'note' ? null : r.id);
     export const read = ({ call, answer }) => ({
       op: call.op, value: (answer ?? call).value, start: call.t, end: answer?.t, outcome: answer ? 'ok' : 'unknown' });`;
   const log = [write, read(1), read(null)].flatMap((one, id) => [

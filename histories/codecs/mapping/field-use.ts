@@ -133,11 +133,13 @@ export class FieldUse {
     readonly unread: readonly UnreadField[];
   } {
     const ofPair = new Set(this.#ofPair.all.map(({ path }) => path.join('.')));
+    // What `pair` reads is an id only as far as the answer repeats it.
+    for (const { path, uses } of this.#ofRead.inner.get('answer')?.all ?? [])
+      if (uses.some((use) => use?.isEcho === false)) ofPair.delete(path.slice(1).join('.'));
     const [unused, unread] = [[] as string[][], [] as UnreadField[]];
     for (const { path, uses, readIn } of this.#ofRead.all) {
       const [name, inRecord] = [path.join('.'), path.slice(Number(this.#isPaired)).join('.')];
       const left = uses.filter((use): use is Use => use !== undefined && !use.isEcho);
-      // What `pair` reads is an id only as far as the answer repeats it.
       if (path[0] === 'call' && ofPair.has(inRecord)) continue;
       for (const { rows, first, otherLine } of left) {
         unused[rows.id] ??= [];
