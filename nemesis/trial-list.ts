@@ -14,6 +14,8 @@ export interface Trial {
   readonly hasVictim?: true;
   /** The same, but the probe comes before the checks, whose writes could repair the victim. */
   readonly probesAtOnce?: true;
+  /** It aims at a race within the nodes, so it is played several times more after all others. */
+  readonly needsLuck?: true;
   /** Default: 3, so that a majority remains. */
   readonly fewestNodes?: number;
   /** Set where the draws of 0.4.0 differ, which its journals need. */
@@ -70,6 +72,25 @@ const OF_REPLICAS: Trials = {
     fewestNodes: 1,
     ...NOT_IN_OLD_DRAWS,
   },
+  'late-requests': {
+    summary: 'a follower pauses with requests under way, and repeats them to a leader that is deposed meanwhile',
+    steps: [
+      'pause:leader',
+      'wait 0.1',
+      'pause:follower',
+      'heal pause:leader',
+      'wait 0.02',
+      'pause:former-leader',
+      'partition:former-leader',
+      'wait 0.6',
+      'heal pause:follower',
+      ...FAILOVER,
+      'heal pause',
+      'wait 0.02',
+    ],
+    needsLuck: true,
+    ...NOT_IN_OLD_DRAWS,
+  },
   'lagging-successor': {
     summary: 'a follower misses writes, and returns when the leader is isolated',
     steps: [
@@ -85,6 +106,7 @@ const OF_REPLICAS: Trials = {
     summary: 'an isolated leader gets many writes, and its successor takes a snapshot',
     steps: [`partition:leader${WITH_BURST}`, ...FAILOVER, 'operator:snapshot+leader', 'wait 0.2'],
     probesAtOnce: true,
+    needsLuck: true,
     ...NOT_IN_OLD_DRAWS,
   },
   'transfer-in-partition': {
@@ -101,6 +123,7 @@ const OF_REPLICAS: Trials = {
       'operator:transfer+former-leader',
       'wait 1',
     ],
+    needsLuck: true,
     ...NOT_IN_OLD_DRAWS,
   },
   'lagging-follower': {

@@ -16,6 +16,7 @@ import { type Trial, trialsFor } from './trial-list.ts';
 
 export const TRIALS = 'trials';
 export const NO_PROBE = 'no-probe';
+const REPEATS = 3;
 
 /** A target may have its own nemesis of this name. */
 export const isTrials = (name: string, own: NemesisFamilies): boolean =>
@@ -85,9 +86,11 @@ export function trialsFamily(families: NemesisFamilies, services?: Services): Tr
       if (!Number.isInteger(most ?? 1)) throw new UserError(`nemesis "${name}": rounds must be a whole number`);
       const named = wordsOfTrials(name).names;
       const probes = !shape.words.includes(NO_PROBE) && families.pause !== undefined && services === undefined;
+      const chosen = named.length > 0 ? named : names;
+      const again = Array.from({ length: REPEATS }, () => chosen.filter((one) => all.get(one)?.needsLuck));
       return trialsNemesis(
         name,
-        (named.length > 0 ? named : names).map((one) => roundOf(one, all.get(one), families, probes)),
+        [...chosen, ...again.flat()].map((one) => roundOf(one, all.get(one), families, probes)),
         most,
       );
     },

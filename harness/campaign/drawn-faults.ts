@@ -175,8 +175,8 @@ function drawnTrials({ entry, target, variant, way, nodes }: FaultDraw, random: 
   return trialsWith([...(way.trials === 'shuffled' ? random.shuffle(words) : words), ...rounds]);
 }
 
-/** A fast cluster needs about a minute for them. Then the next one gets other settings. */
-const ROUNDS_OF_TRIALS = 24;
+/** A fast cluster needs about two minutes for them. Then the next one gets other settings. */
+const ROUNDS_OF_TRIALS = 32;
 
 function sureFaults(
   { entry, variant, way, intervals, timeLimitSeconds }: FaultDraw,
