@@ -169,7 +169,7 @@ export class CoreSearch {
     this.#core = new WebAssembly.Instance(module, { host: { transition } }).exports as CoreExports;
   }
 
-  /** A new instance, for a search that takes turns with this one. */
+  /** @internal A new instance, for a search that takes turns with this one. */
   another(): CoreSearch {
     return new CoreSearch(this.#module);
   }
@@ -221,7 +221,7 @@ export class CoreSearch {
     return this.#core.configurations();
   }
 
-  /** An estimate of the time since `prepare`, which is the same on every machine. */
+  /** @internal An estimate of the time since `prepare`, which is the same on every machine. */
   get work(): number {
     return this.#core.workDone() + WORK_PER_CONFIGURATION * this.configurations;
   }
@@ -231,7 +231,7 @@ export class CoreSearch {
     return this.#order(this.#core.trailAt(), this.#core.trailLength());
   }
 
-  /** The number of the latest event that has blocked the search. */
+  /** @internal The number of the latest event that has blocked the search. */
   get furthestEntry(): number {
     return this.#core.furthestEntry();
   }
