@@ -22,6 +22,8 @@ export function mayBeDisturbed(finished: Finished<Task>, seat: Seat, target: Tar
   const mayPause = resolve(plan, target).nemeses.some(pausesNodes);
   if (first === undefined || !mayPause || overloadsMs === undefined) return true;
   const recoveryMs = 1_000 * plan.recoverySeconds;
-  const lastTicks = overloadsMs.filter((atMs) => atMs > performance.now() - 1.5 * recoveryMs).length;
-  return !TIMELESS.includes(first.checker) && lastTicks * TICK_MS > HARMLESS_SHARE * recoveryMs;
+  const ticksAfter = (fromMs: number): number =>
+    overloadsMs.filter((atMs) => atMs >= fromMs && atMs < fromMs + recoveryMs).length;
+  const mostTicks = Math.max(...overloadsMs.map(ticksAfter));
+  return !TIMELESS.includes(first.checker) && mostTicks * TICK_MS > HARMLESS_SHARE * recoveryMs;
 }

@@ -28,7 +28,7 @@ export function missedByTrials({ entries }: Campaign, records: readonly RunRecor
     const hasNoFailover = changes.length > 0 && changes.every((count) => count === 0);
     return [
       ...(hasNoFailover ? [`a failover${of}, because no node took over (a slow one needs a higher --recovery)`] : []),
-      ...(left.length > 0 && runs.some(({ outcome }) => outcome !== 'invalid')
+      ...(left.length > 0
         ? [
             `${count(left.length, 'trials')}${of} (${left.slice(0, NAMED).join(', ')}${left.length > NAMED ? ', ...' : ''})`,
           ]

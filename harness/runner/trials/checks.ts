@@ -48,6 +48,7 @@ export class TrialChecks {
   /** When a fault last began or ended, and that time at the last check of readiness. */
   #faultNs: number | undefined;
   #checkedNs: number | undefined;
+  #lastResult: CheckResult | undefined;
 
   constructor(run: Run) {
     const { plan, workload } = run.test;
@@ -61,9 +62,11 @@ export class TrialChecks {
   get verdicts(): Verdicts {
     const last = trialsIn(this.#run.history).at(-1);
     const check = last && failedCheckOf(last);
-    if (check === undefined) return this.readiness.verdicts;
+    const { verdicts, warning } = this.readiness;
+    if (check === undefined)
+      return this.#lastResult === 'failed' && warning ? { ...verdicts, [TRIALS]: unknown(warning) } : verdicts;
     const because = `The trials ended early, because ${last?.name} did not pass the check "${check.for}" within ${duration(check.ms)}. If the system needs longer, raise --recovery.`;
-    return { ...this.readiness.verdicts, [TRIALS]: unknown(because) };
+    return { ...verdicts, [TRIALS]: unknown(because) };
   }
 
   /** Call this for each event of the history. */
@@ -87,7 +90,7 @@ export class TrialChecks {
 
   /** For the trial that the end of the load has cut short. The final reads of the workload do the rest. */
   async checkLast(isInterrupted: () => boolean): Promise<void> {
-    await this.readiness.check(this.#faultNs ?? 0, this.#patience(isInterrupted));
+    this.#lastResult = await this.readiness.check(this.#faultNs ?? 0, this.#patience(isInterrupted));
   }
 
   #ready(patience: Patience): Promise<CheckResult> | undefined {

@@ -42,6 +42,7 @@ test.each<[string, string, Failing, object, unknown[]]>([
   ['a ready that only the leader passes', 'n2:ready', () => 'n1:ready', {}, ['passed', true, false]],
   ['a ready of the first state', '', () => 'n1:ready n2:ready', {}, ['skipped', undefined, true]],
   ['a ready of the whole cluster', '', () => 'n1:ready n2:ready n2:port', {}, ['failed', false, false]],
+  ['a coordinator with one node', '', () => 'keeper:ready', {}, ['failed', undefined, true]],
   ['a cluster that is gone', '', () => 'n1:ready n2:ready n1:port n2:port', {}, ['failed', undefined, true]],
 ])('%s', async (_name, before, failing, options, expected) => {
   expect(await check(before, failing, options)).toEqual(expected);

@@ -91,7 +91,9 @@ export class NodeReadiness {
         node === undefined ? text : `No node${question.service ? ` of ${question.service}` : ''} is ready. ${text}`;
       this.#questions = this.#questions.filter((one) => !failed.includes(one));
       if (this.#questions.length === 0) this.#verdict = undefined;
-      return failed.some(({ about }) => about === 'port') ? 'failed' : 'skipped';
+      // The `ready` of a named service is about its own nodes, and not about the first state of the cluster.
+      const isOfService = node !== undefined && question.service !== undefined;
+      return isOfService || failed.some(({ about }) => about === 'port') ? 'failed' : 'skipped';
     }
     const parts = {
       nodes: unready.flatMap((one) => one.node ?? []),
