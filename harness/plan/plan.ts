@@ -99,7 +99,9 @@ export const defaultsFor = (
     defaultNodes = maximumNodes,
     services,
     recoverySeconds = DEFAULTS.recoverySeconds,
-  }: Pick<Target, 'recoverySeconds' | 'minimumNodes' | 'maximumNodes' | 'defaultNodes' | 'services'>,
+  }: Pick<Target, 'minimumNodes' | 'maximumNodes' | 'defaultNodes' | 'services'> & {
+    readonly recoverySeconds?: number;
+  },
   options: GivenOptions & { readonly zones?: string | undefined } = {},
 ) => ({
   ...DEFAULTS,
