@@ -355,6 +355,8 @@ export interface Target {
   readonly prefersProcesses?: boolean;
   /** If they do not: a clause that names a node and its command, such as `n1 runs postgres, which is no Node.js program`. */
   readonly simulationObstacle?: string | undefined;
+  /** @internal In the simulation, some of its nodes run unchanged Linux programs. It has no say in the default environment. */
+  readonly runsBinaries?: boolean;
   /** Only for targets of users: what no run of their local commands can try, in short clauses. */
   blindSpots?(settings: Settings): readonly string[];
   /** Only for targets of users: hashes of the files that the local commands name. */

@@ -113,6 +113,8 @@ export interface DeployRequest extends GivenOptions {
   readonly measured?: ((node: NodeId, name: string, ms: number) => void) | undefined;
   /** Stops the run in the code of a node. Only the simulation does so. */
   readonly breakpoint?: Breakpoint | undefined;
+  /** @internal Only nodes that run unchanged programs in the simulation get them. Until the first one, the run is the same. */
+  readonly signals?: readonly TimedSignal[] | undefined;
   /** Allows a simulated service to use the threads of ended processes, and is called when it does. */
   readonly onThreadReuse?: (() => void) | undefined;
   /** Ends the wait for real services that are not ready yet, with a StartFailure. */
@@ -132,6 +134,21 @@ export interface ConsoleLog {
   stderr?(node: NodeId, line: string): void;
   sent?(message: { readonly src: NodeId; readonly dest: NodeId; readonly body: string }): void;
   received?(message: { readonly src: NodeId; readonly dest: NodeId; readonly body: string }): void;
+}
+
+/** @internal A signal, such as SIGQUIT, for the programs of a node. */
+export interface TimedSignal {
+  readonly atNs: number;
+  readonly node: NodeId;
+  readonly name: NodeJS.Signals;
+}
+
+/** @internal The system calls of all unchanged programs of a simulated run, with their results and written bytes. */
+export interface CallTrace {
+  readonly count: number;
+  readonly hash: string;
+  /** A clause such as `at 1.203 s, write of thread 12 on n1 had other data or another result`. Undefined if there is none. */
+  firstDifference(replay: CallTrace): string | undefined;
 }
 
 /** Where a run stops under the inspector of Node.js: at the next event of the node, or of any node, from this time on. */
@@ -245,6 +262,8 @@ export interface Cluster {
   readonly stormNs?: number | undefined;
   /** Faults since the last call that did not have their effect, each described in one sentence. */
   takeIneffectiveFaults?(): readonly string[];
+  /** @internal Present if unchanged programs have run in the simulation. */
+  readonly calls?: CallTrace | undefined;
   status(node: NodeId): NodeStatus | undefined;
   /**
    * Lets time pass until the promise settles. Rejects if the simulation has no more events and the promise is still
