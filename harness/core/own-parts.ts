@@ -11,6 +11,8 @@ export interface PartFailure {
   readonly why: string;
   /** How long ago the part last worked for certain, if its failure was not seen at once. */
   readonly agoMs?: number;
+  /** The part lacks what the system needs. If the system has `passed` the gap, the run goes on, and can be valid. */
+  readonly gap?: 'passed' | 'stuck' | undefined;
 }
 
 export type OnPartFailure = (failure: PartFailure) => void;

@@ -22,6 +22,8 @@ export type MadeWith = {
   readonly servers?: Versions;
   /** For each program of a user's target, a hash of its file and of all that it imports. */
   readonly code?: Versions;
+  /** What unchanged programs saw of the machine in the simulation: the processor, and hashes of programs and libraries. */
+  readonly machine?: Versions;
 };
 
 export const harnessVersions = (): MadeWith => ({
@@ -42,6 +44,7 @@ export function changesSince(stored: unknown, now: MadeWith): readonly string[] 
     ...differingNames(stored.code, now.code).map((file) => `the code of ${file} or of its imports has changed`),
     ...namesOnlyIn(stored.code, now.code).map((file) => `${file} is no longer used`),
     ...namesOnlyIn(now.code, stored.code).map((file) => `${file} is new`),
+    ...differingNames(stored.machine, now.machine).map((name) => `${name} is another one now`),
     ...differingNames(before, after).map((name) => `${name} was ${before[name]} and is ${after[name]} now`),
   ];
 }
@@ -62,8 +65,8 @@ const namesOnlyIn = (one: Versions = {}, other: Versions = {}): readonly string[
 /** Allows other fields, which later versions may add. */
 export function isMadeWith(value: unknown): value is MadeWith {
   if (!isObject(value)) return false;
-  const { simulation = 0, servers = {}, code = {} } = value;
-  if (typeof simulation !== 'number' || !isObject(servers) || !isObject(code)) return false;
-  const texts = [value.package, value.node, ...Object.values(servers), ...Object.values(code)];
+  const { simulation = 0, servers = {}, code = {}, machine = {} } = value;
+  if (typeof simulation !== 'number' || !isObject(servers) || !isObject(code) || !isObject(machine)) return false;
+  const texts = [value.package, value.node, ...[servers, code, machine].flatMap(Object.values)];
   return texts.every((text) => typeof text === 'string');
 }

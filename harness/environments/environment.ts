@@ -101,6 +101,8 @@ export interface DeployRequest extends GivenOptions {
   readonly step?: RunStep | undefined;
   /** Receives the version of each program that the service requires, or the id of each of its images. */
   readonly onServer?: ((name: string, version: string) => void) | undefined;
+  /** @internal Receives the entries of `MadeWith.machine`. */
+  readonly onMachine?: ((name: string, fingerprint: string) => void) | undefined;
   /** Receives the status of a running node, at least whenever it has changed. */
   readonly onStatus?: ((node: NodeId, status: NodeStatus) => void) | undefined;
   /** @internal Called for each start of a node that no nemesis has asked for. */
@@ -308,6 +310,8 @@ export interface ClusterReport {
   readonly undecided?: readonly string[];
   /** @internal The first part of the harness that failed. Nothing from that time on is judged. The runner adds this. */
   readonly failedPart?: (PartFailure & { readonly timeNs: number }) | undefined;
+  /** @internal The report that counts if the run fails after a gap of the simulation. The runner adds this. */
+  readonly beforeGap?: ClusterReport | undefined;
   /** When the simulation cut off a storm of messages or timers. The later history is not judged. */
   readonly stormNs?: number | undefined;
   /**

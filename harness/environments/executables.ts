@@ -4,7 +4,8 @@
  */
 import { accessSync, constants, existsSync, readdirSync, realpathSync, statSync } from 'node:fs';
 import path from 'node:path';
-import type { Binary } from '../../targets/target.ts';
+import type { Binary, Service } from '../../targets/target.ts';
+import { UserError } from '../core/errors.ts';
 
 /** An absolute path stands for itself. */
 export function candidatePaths(program: string, searchPath: string): readonly string[] {
@@ -76,6 +77,19 @@ export async function findBinary(binary: Binary, searchPath = searchPathOf(binar
     timeout: VERSION_TIMEOUT_MS,
   });
   return checkVersion(binary, executable, all, shortMessage);
+}
+
+/** Throws if an executable of the service is missing or too old, before anything is started. */
+export async function requireBinaries(
+  service: Service,
+  onFound?: (name: string, version: string) => void,
+): Promise<void> {
+  for (const binary of service.binaries) {
+    const found = await findBinary(binary);
+    const problem = problemWith(binary, found);
+    if (problem !== undefined) throw new UserError(problem);
+    if (found.status === 'found') onFound?.(binary.name, found.version);
+  }
 }
 
 /** `output` is what the executable has printed for the `versionArguments` of the binary. */

@@ -384,7 +384,7 @@ function refuseProgram(target: Target, { name, runsOnlyServices }: Environment):
 }
 
 function refuseServiceInSimulation(target: Target, { name, runsServices = false }: Environment): void {
-  if (!isService(target) || runsServices || target.isNodeService) return;
+  if (!isService(target) || runsServices || target.isNodeService || target.runsBinaries) return;
   const suitable = Object.values<Environment>(speaksMaelstrom(target) ? target.environments : environments).filter(
     (other) => other.runsServices === true,
   );

@@ -3,6 +3,7 @@ import type { Faults } from '../../nemesis/faults.ts';
 import type { NodeId } from '../../targets/runtime.ts';
 import type { NodeStatus } from '../../targets/target.ts';
 import { DurationRecorder } from '../core/durations.ts';
+import { StartFailure } from '../core/errors.ts';
 import { randomOf } from '../core/random.ts';
 import { hideSecrets } from '../core/secrets.ts';
 import { msToNs, nsToMs } from '../core/time.ts';
@@ -133,6 +134,7 @@ export async function deploy<T>(
     logFolder: logs.folder,
     step: steps.step,
     onServer: (name, version) => writer.addServer(name, version),
+    onMachine: writer.madeWith && ((name, fingerprint) => writer.addServer(name, fingerprint, 'machine')),
     log(node, line) {
       writer.log(node, line);
       logs.read(node, line, nowNs());
@@ -177,7 +179,8 @@ export async function deploy<T>(
     await cluster?.stop();
     await logs.hideSecrets(nodeNames(plan));
     logs.discard();
-    throw parts.failed === undefined || options.abandon?.aborted ? error : new PartFailedAtStart(parts.failed);
+    const failed = parts.failed ?? (error instanceof StartFailure ? parts.gapBefore(error) : undefined);
+    throw failed === undefined || options.abandon?.aborted ? error : new PartFailedAtStart(failed);
   }
 }
 

@@ -1,6 +1,7 @@
 /**
  * What the failure of one of the harness's own parts means for a run: it ends, and nothing from that time on convicts the
- * system. This file keeps the earlier findings of the cluster, and `judge.ts` the earlier history.
+ * system. This file keeps the earlier findings of the cluster, and `judge.ts` the earlier history. After a gap that the
+ * system has passed, the same holds only if the run fails.
  */
 import type { Verdict } from '../../checkers/checker.ts';
 import { at } from '../../checkers/violation.ts';
@@ -18,6 +19,9 @@ export const OWN_PARTS = 'own-parts';
 export class PartWatch {
   readonly #verdictsBefore: (timeNs: number) => Verdicts;
   #first: FailedPart | undefined;
+  /** The time is that of the first gap. */
+  #gap: FailedPart | undefined;
+  #lastGap = '';
 
   /** `verdictsBefore` gives those on logs and promises. */
   constructor(verdictsBefore: (timeNs: number) => Verdicts) {
@@ -28,24 +32,41 @@ export class PartWatch {
     return this.#first;
   }
 
-  note({ part, why, agoMs = 0 }: PartFailure, nowNs: number): void {
+  /** The gaps that may have caused this failure, or that of the run. */
+  gapBefore(start?: StartFailure): FailedPart | undefined {
+    if (this.#gap === undefined) return undefined;
+    const why = [...new Set([this.#gap.why, this.#lastGap])].join('; later ');
+    return { ...this.#gap, why: start ? `${why}; then ${start.message}` : why };
+  }
+
+  note({ agoMs = 0, ...failure }: PartFailure, nowNs: number): void {
     const timeNs = Math.max(0, nowNs - msToNs(agoMs));
-    if (timeNs < (this.#first?.timeNs ?? Infinity)) this.#first = { part, why, timeNs };
+    if (failure.gap === 'passed') {
+      this.#gap ??= { ...failure, timeNs };
+      this.#lastGap = failure.why;
+    } else if (timeNs < (this.#first?.timeNs ?? Infinity)) this.#first = { ...failure, timeNs };
   }
 
   /** Leaves out what the failure may have caused. */
-  trusted(report: ClusterReport): ClusterReport {
-    const failedPart = this.#first;
-    if (failedPart === undefined) return report;
+  trusted(whole: ClusterReport): ClusterReport {
+    const [report, gap] = [this.#first ? this.#before(this.#first, whole) : whole, this.gapBefore()];
+    return gap && gap.timeNs < (this.#first?.timeNs ?? Infinity)
+      ? { ...report, beforeGap: this.#before(gap, whole) }
+      : report;
+  }
+
+  #before(failedPart: FailedPart, report: ClusterReport): ClusterReport {
     const isEarlier = ({ timeNs }: { readonly timeNs: number }): boolean => timeNs < failedPart.timeNs;
     const [crashes, violations] = [report.crashes.filter(isEarlier), report.violations.filter(isEarlier)];
     return { ...report, failedPart, logs: this.#verdictsBefore(failedPart.timeNs), crashes, violations, warnings: {} };
   }
 }
 
-export function verdictOnPart({ part, why, timeNs }: FailedPart): Verdict & { readonly because: string } {
+export function verdictOnPart({ part, why, timeNs, gap }: FailedPart): Verdict & { readonly because: string } {
   const when = timeNs === 0 ? 'during the start' : `at ${at(timeNs)}`;
-  const because = `A part of the harness failed ${when}, ${part}: ${why.split('\n', 1)}. What followed says nothing about the system: run it again, or with another --env.`;
+  const because = gap
+    ? `The simulation fell short ${when}: ${why.split('\n', 1)}. That can be the cause of what went wrong afterwards: run it with --env local.`
+    : `A part of the harness failed ${when}, ${part}: ${why.split('\n', 1)}. What followed says nothing about the system: run it again, or with another --env.`;
   return { valid: 'unknown', because, evidence: { part, timeNs, reasons: [why] } };
 }
 

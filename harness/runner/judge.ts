@@ -79,6 +79,18 @@ export async function judgeRun(
   signal: AbortSignal,
   options: CheckingOptions = {},
 ): Promise<JudgedRun> {
+  const judged = await judgeTrusted(test, history, report, signal, options);
+  const isInDoubt = report?.beforeGap !== undefined && judged.valid !== true;
+  return isInDoubt ? judgeTrusted(test, history, report.beforeGap, signal, options) : judged;
+}
+
+async function judgeTrusted(
+  test: Test,
+  history: readonly Op[],
+  report: ClusterReport | undefined,
+  signal: AbortSignal,
+  options: CheckingOptions,
+): Promise<JudgedRun> {
   const { only, thenAll, ...bounds } = options;
   const { plan, nemeses } = test;
   const breakdown = report && firstBreakdown(test, report);

@@ -94,10 +94,10 @@ export class RunWriter {
   }
 
   /** Stores the version of a tested server with the plan, so that a killed run has it, too. */
-  addServer(name: string, version: string): void {
+  addServer(name: string, version: string, field: 'servers' | 'machine' = 'servers'): void {
     const { madeWith } = this;
     if (madeWith === undefined) return;
-    this.#plan = { ...this.#plan, madeWith: { ...madeWith, servers: { ...madeWith.servers, [name]: version } } };
+    this.#plan = { ...this.#plan, madeWith: { ...madeWith, [field]: { ...madeWith[field], [name]: version } } };
     this.#tryTo(() => this.#directory?.writeJson('plan.json', this.#plan as unknown as Json));
   }
 

@@ -19,9 +19,9 @@ import {
   type Service,
   type ServiceProcess,
 } from '../../../targets/target.ts';
-import { StartFailure, UserError } from '../../core/errors.ts';
+import { StartFailure } from '../../core/errors.ts';
 import type { DeployRequest, Readiness } from '../environment.ts';
-import { findBinary, loopbackComplaint, problemWith } from '../executables.ts';
+import { loopbackComplaint } from '../executables.ts';
 import { processesAt } from '../launch/founding.ts';
 import { directCalls, INQUIRY_TIMEOUT_MS, type StartControl, Supervisor } from '../launch/supervisor.ts';
 import { fabricAdvice, thisPlatform } from '../platform.ts';
@@ -33,19 +33,6 @@ import { addressesOf, type DeploymentBase, type NodeSoftware } from './site.ts';
 
 const READY_POLL_MS = 20;
 const STATUS_POLL_MS = 100;
-
-/** Throws if an executable of the service is missing or too old, before anything is started. */
-export async function requireBinaries(
-  service: Service,
-  onFound?: (name: string, version: string) => void,
-): Promise<void> {
-  for (const binary of service.binaries) {
-    const found = await findBinary(binary);
-    const problem = problemWith(binary, found);
-    if (problem !== undefined) throw new UserError(problem);
-    if (found.status === 'found') onFound?.(binary.name, found.version);
-  }
-}
 
 export function serviceSoftware(service: Service): NodeSoftware {
   const supervisor = new Supervisor(service);

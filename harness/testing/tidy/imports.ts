@@ -164,8 +164,8 @@ const OUTSIDE_MODULES = new Set(
 /** The files that may use these modules, with the reason. Discuss every new line in review. */
 const ALLOWED_FILES: readonly RegExp[] = [
   // Environments run nodes as processes. Protocols in the simulation must not depend on the machine; the threads of
-  // simulated processes replace these modules, and database servers take turns.
-  /^harness\/environments\/(?!sim\/(?!process\/|server\/))/,
+  // simulated processes replace these modules, and other programs take turns.
+  /^harness\/environments\/(?!sim\/(?!process\/|server\/|binaries\/))/,
   // Clients of services. The client of etcd uses the global fetch, and imports of types are always allowed.
   /^targets\/(?:postgres|redis|zookeeper)\/connection\.ts$/,
   // The HTTP client of services.

@@ -85,6 +85,9 @@ export class ProcessConnections {
       case 'keepAlive':
         connection?.setKeepAlive(effect[2]);
         return;
+      case 'userTimeout':
+        connection?.setUserTimeout(effect[2]);
+        return;
       case 'pause':
         this.#unread.set(socket, this.#unread.get(socket) ?? []);
         return;

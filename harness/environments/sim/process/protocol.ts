@@ -129,6 +129,7 @@ export type WorkKind = 'quick' | 'slow';
 export type ConnectionEffect =
   | readonly ['connect', socket: number, to: SocketAddress, origin: Origin, client: string]
   | readonly ['keepAlive', socket: number, times: KeepAlive | undefined]
+  | readonly ['userTimeout', socket: number, ms: number]
   | readonly ['send', socket: number, bytes: Uint8Array]
   /** Asks for the event `drained` when the send buffer has space again. */
   | readonly ['drain', socket: number]

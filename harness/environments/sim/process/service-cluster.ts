@@ -1,5 +1,5 @@
 /**
- * A simulated cluster whose nodes run a service: ordinary Node.js programs. It adds the operating systems of the hosts,
+ * A simulated cluster whose nodes run a service: Node.js programs, or any others. It adds the operating systems of the hosts,
  * the thread of the clients, and the requests of the harness to the nodes.
  */
 
@@ -15,12 +15,13 @@ import { type AnyClient, ClientDefect, type ClientError, type ServiceStart } fro
 import { StartFailure } from '../../../core/errors.ts';
 import { NS_PER_MS } from '../../../core/time.ts';
 import { printable } from '../../../core/wording.ts';
-import type { ClientOpening, ClusterReport, DeployRequest } from '../../environment.ts';
-import { loopbackComplaint } from '../../executables.ts';
+import type { CallTrace, ClientOpening, ClusterReport, DeployRequest } from '../../environment.ts';
+import { loopbackComplaint, requireBinaries } from '../../executables.ts';
 import { Gate } from '../../gate/gate.ts';
 import { setLogsAside } from '../../launch/earlier-logs.ts';
 import { type StartControl, Supervisor } from '../../launch/supervisor.ts';
 import { StandIns } from '../../outside/stand-ins.ts';
+import type { RunBinaries } from '../binaries/run-binaries.ts';
 import { OBSERVER, SimCluster } from '../cluster.ts';
 import type { Host, Incarnation } from '../host.ts';
 import { RunServers } from '../server/run-servers.ts';
@@ -57,6 +58,7 @@ interface ClusterParts {
   readonly supervisor: Supervisor;
   readonly migrated: Migrated | undefined;
   readonly gate: Gate | undefined;
+  readonly binaries: RunBinaries | undefined;
 }
 
 /** A cluster makes the migrations and notes the files that they use, or goes on after them, or does neither. */
@@ -64,6 +66,15 @@ interface Beginning {
   readonly realFiles?: RealFiles;
   readonly migrated?: Migrated | undefined;
   readonly addons?: RefusedAddons;
+  readonly binaries?: RunBinaries | undefined;
+}
+
+async function binariesFor(request: DeployRequest): Promise<RunBinaries | undefined> {
+  const { program } = request;
+  if (program.kind !== 'service' || program.binaryUserOn === undefined) return undefined;
+  await requireBinaries(program, request.onServer);
+  const { RunBinaries } = await import('../binaries/run-binaries.ts');
+  return new RunBinaries(program, DIRECTORY, request);
 }
 
 const errorOfStart = (error: unknown): unknown =>
@@ -80,6 +91,8 @@ export class ServiceCluster extends SimCluster {
   /** Its connections end with the thread of the clients. */
   readonly inspector: Inspector = { ask: (question) => this.#clientThread.ask(question), close: () => undefined };
   unavailableFaults: { readonly version?: string; readonly twins?: string; readonly file?: string };
+  readonly calls: CallTrace | undefined;
+  readonly #binaries: RunBinaries | undefined;
   readonly #request: DeployRequest;
   readonly #systems: HostSystems;
   readonly #service: SimulatedService;
@@ -96,11 +109,15 @@ export class ServiceCluster extends SimCluster {
 
   /** Resolves when the service is ready for clients. */
   static async deploy(request: DeployRequest): Promise<ServiceCluster> {
-    const migrated = await migratedFor(request, (own, services, realFiles) =>
-      ServiceCluster.#create(own, { realFiles }).#migrate(services),
-    );
+    const binaries = await binariesFor(request);
+    // Migrations are kept only while their files are the same, and those of unchanged programs are not watched.
+    const migrated = binaries
+      ? undefined
+      : await migratedFor(request, (own, services, realFiles) =>
+          ServiceCluster.#create(own, { realFiles }).#migrate(services),
+        );
     const addons = new RefusedAddons();
-    const cluster = ServiceCluster.#create(request, { migrated, addons });
+    const cluster = ServiceCluster.#create(request, { migrated, addons, binaries });
     try {
       // The clocks must not be behind the times in the data.
       if (migrated !== undefined) await cluster.#runUntil(migrated.endNs);
@@ -115,7 +132,7 @@ export class ServiceCluster extends SimCluster {
     }
   }
 
-  static #create(request: DeployRequest, { migrated, realFiles, addons }: Beginning): ServiceCluster {
+  static #create(request: DeployRequest, { migrated, realFiles, addons, binaries }: Beginning): ServiceCluster {
     const { program, nodes } = request;
     if (program.kind !== 'service') throw new Error('the target is a protocol, which SimCluster runs');
     const undecided = [...(migrated?.undecided ?? [])];
@@ -133,6 +150,8 @@ export class ServiceCluster extends SimCluster {
       nodes,
       threads,
       servers,
+      binaries,
+      mayBeDaemon: (node) => supervisor.mayBeDaemon(node),
       addresses: systems.addresses,
       hostOf: (incarnation) => systems.of(incarnation),
       record: request.observer?.serviceRecord?.bind(request.observer),
@@ -160,16 +179,20 @@ export class ServiceCluster extends SimCluster {
     };
     return new ServiceCluster(
       { ...request, log },
-      { systems, service, undecided, unknownHosts, threads, servers, supervisor, migrated, gate },
+      { systems, service, undecided, unknownHosts, threads, servers, supervisor, migrated, gate, binaries },
     );
   }
 
   private constructor(
     request: DeployRequest,
-    { systems, service, undecided, unknownHosts, threads, servers, supervisor, migrated, gate }: ClusterParts,
+    { systems, service, undecided, unknownHosts, threads, servers, supervisor, migrated, gate, binaries }: ClusterParts,
   ) {
     super(request, (incarnation) => service.start(incarnation), { supervisor });
     this.gate = gate;
+    this.#binaries = binaries;
+    this.calls = binaries?.calls;
+    for (const { atNs, node, name } of request.signals ?? [])
+      this.clock.at(atNs, () => this.#commandsOn(node)?.signal(name));
     this.#supervisor = supervisor;
     this.#servers = servers;
     this.#migrated = migrated;
@@ -202,6 +225,11 @@ export class ServiceCluster extends SimCluster {
       invokeNemesis: (name, op) => clients.invokeNemesis(name, op),
       healNemesis: (name, failed) => clients.healNemesis(name, failed),
     };
+  }
+
+  #commandsOn(node: NodeId) {
+    const running = this.hosts.get(node)?.incarnation?.node;
+    return running !== undefined && isServiceNode(running) ? running.commands() : undefined;
   }
 
   #openStandIns(): StandIns | undefined {
@@ -325,12 +353,15 @@ export class ServiceCluster extends SimCluster {
 
   override report(): ClusterReport {
     const report = super.report();
+    const gaps = [...(this.#binaries?.gaps ?? [])].map((what) => `${what} is not simulated`);
+    const notReached = [...(this.#serverDisks ? [this.#serverDisks.notReached] : []), ...gaps];
     return {
       ...report,
       counts: { ...report.counts, ...this.#supervisor.counts },
       undecided: [...this.#undecided],
       ...(this.#unknownHosts.size > 0 && { unknownHosts: [...this.#unknownHosts] }),
-      ...(this.#serverDisks && { answers: this.#servers.answers(), notReached: [this.#serverDisks.notReached] }),
+      ...(this.#serverDisks && { answers: this.#servers.answers() }),
+      ...(notReached.length > 0 && { notReached }),
     };
   }
 
@@ -347,7 +378,7 @@ export class ServiceCluster extends SimCluster {
     const { program, logFolder, nodes, abandon } = this.#request;
     if (program.kind !== 'service' || logFolder === undefined || abandon?.aborted === true) return;
     this.#servers.copyLogs(program.logs ?? [], logFolder);
-    for (const node of nodes) {
+    for (const node of program.logs === undefined ? [] : nodes) {
       const image = this.#migrated?.files.get(node) ?? this.#systems.filesOf(node)?.image() ?? [];
       for (const path of program.logs ?? []) {
         for (const [file, content] of filesBelow(image, `${DIRECTORY}/${path}`)) {
@@ -390,7 +421,7 @@ export class ServiceCluster extends SimCluster {
       },
       isStopped: () => this.#isStopped,
       start: (node) => hosts.get(node)?.start(),
-      crash: () => super.report().crashes[earlierCrashes],
+      crash: () => super.report().crashes[earlierCrashes] ?? this.#binaries?.stuck,
       loopback(node, port) {
         const addresses = (systems.tcpOf(node)?.listeners.on(port) ?? []).map(({ address }) => address);
         return addresses.every(isLoopback) ? addresses[0] && loopbackComplaint(node, addresses[0], port) : undefined;
@@ -401,7 +432,7 @@ export class ServiceCluster extends SimCluster {
 }
 
 /** The operating systems of all hosts. They outlive the processes. */
-class HostSystems {
+export class HostSystems {
   readonly addresses = new HostAddresses();
   readonly #systems = new Map<NodeId, Omit<ProcessHost, 'incarnation'>>();
   readonly hasPageCaches: boolean;

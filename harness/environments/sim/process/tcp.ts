@@ -133,6 +133,8 @@ export interface TcpConnection extends Ends {
   onDrained(callback: () => void): void;
   /** Lets the connection fail if it is idle and the peer does not answer. Undefined turns that off. */
   setKeepAlive(times: KeepAlive | undefined): void;
+  /** TCP_USER_TIMEOUT: the connection fails if data or a probe has no answer for this long. 0 turns that off. */
+  setUserTimeout(ms: number): void;
   /** Sends no more data. The other direction stays open. */
   finish(): void;
   /** The process no longer uses the connection. Data that it has sent is still delivered. */
@@ -290,6 +292,9 @@ class Connection implements TcpConnection {
   #onDrained: (() => void) | undefined;
   #retransmission: { cancel(): void } | undefined;
   #retries = 0;
+  #userTimeoutNs = Number.POSITIVE_INFINITY;
+  /** Since when the oldest segment in flight waits. */
+  #waitsSinceNs = 0;
 
   /** The sequence number of the next segment, and segments that arrived before it. */
   #expected = 0;
@@ -339,6 +344,10 @@ class Connection implements TcpConnection {
     if (times !== undefined && !this.#isOver) this.#probeAfter(secondsToNs(times.idleSeconds), times);
   }
 
+  setUserTimeout(ms: number): void {
+    this.#userTimeoutNs = msToNs(ms) || Number.POSITIVE_INFINITY;
+  }
+
   #probeAfter(delayNs: number, times: KeepAlive): void {
     const { scheduler } = this.#options;
     this.#keepAlive = scheduleAt(scheduler, scheduler.now + delayNs, () => this.#probe(times));
@@ -350,13 +359,19 @@ class Connection implements TcpConnection {
     const leftNs = this.#lastReceivedNs + idleNs - this.#options.scheduler.now;
     if (this.#inFlight.length > 0) this.#probeAfter(idleNs, times);
     else if (leftNs > 0) this.#probeAfter(leftNs, times);
-    else if (this.#unansweredProbes++ < times.probes) {
+    else if (this.#mayProbe(times, idleNs - leftNs)) {
+      this.#unansweredProbes++;
       this.#transmit({ type: 'KEEP-ALIVE', sequence: this.#nextSequence, payload: EMPTY });
       this.#probeAfter(secondsToNs(times.intervalSeconds), times);
     } else {
       this.#transmit({ type: 'RST', sequence: this.#nextSequence, payload: EMPTY });
       this.#fail('ETIMEDOUT');
     }
+  }
+
+  #mayProbe({ probes }: KeepAlive, silentNs: number): boolean {
+    if (!Number.isFinite(this.#userTimeoutNs)) return this.#unansweredProbes < probes;
+    return this.#unansweredProbes === 0 || silentNs < this.#userTimeoutNs;
   }
 
   #answerProbe(): void {
@@ -533,12 +548,15 @@ class Connection implements TcpConnection {
     const firstMs = this.#isConnected ? MIN_TIMEOUT_MS : CONNECT_TIMEOUT_MS;
     const timeoutMs = Math.min(firstMs * 2 ** this.#retries, MAX_TIMEOUT_MS);
     const { scheduler } = this.#options;
-    this.#retransmission = scheduleAt(scheduler, scheduler.now + msToNs(timeoutMs), () => this.#retransmit());
+    if (this.#retries === 0) this.#waitsSinceNs = scheduler.now;
+    const dueNs = Math.min(scheduler.now + msToNs(timeoutMs), this.#waitsSinceNs + this.#userTimeoutNs);
+    this.#retransmission = scheduleAt(scheduler, dueNs, () => this.#retransmit());
   }
 
   #retransmit(): void {
     this.#retries++;
-    if (this.#retries > MAX_RETRIES[this.#isConnected ? 'connected' : 'connecting']) {
+    const isOverdue = this.#options.scheduler.now >= this.#waitsSinceNs + this.#userTimeoutNs;
+    if (isOverdue || this.#retries > MAX_RETRIES[this.#isConnected ? 'connected' : 'connecting']) {
       this.#fail('ETIMEDOUT');
       return;
     }

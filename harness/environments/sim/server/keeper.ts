@@ -118,7 +118,7 @@ export class Keeper {
     this.directory = join(folder, 'node');
     this.#child = spawn(keeper, [folder, library], { stdio: ['pipe', 'ignore', 'inherit'], detached: true, env: {} });
     this.#child.on('error', () => undefined).unref();
-    if (!awaitFolder(this.directory, this.#child.pid)) {
+    if (!awaitPath(this.directory, this.#child.pid)) {
       throw new StartFailure(`${keeper} did not start in ${folder}: choose --env local or --env docker`);
     }
     this.#commands = openFifo(join(folder, 'commands'), 'w');
@@ -229,10 +229,10 @@ function hasRoom(folder: string): boolean {
   }
 }
 
-/** Returns false if the keeper has ended without making it. Node.js reaps it only later, so it stays in /proc. */
-function awaitFolder(folder: string, processId: number | undefined): boolean {
+/** Returns false if the process has ended without making it. Node.js reaps it only later, so it stays in /proc. */
+export function awaitPath(path: string, processId: number | undefined): boolean {
   const never = new Int32Array(new SharedArrayBuffer(4));
-  while (!existsSync(folder)) {
+  while (!existsSync(path)) {
     if (processId === undefined || /\) Z /.test(readFileSync(`/proc/${processId}/stat`, 'latin1'))) return false;
     Atomics.wait(never, 0, 0, 0.5);
   }
@@ -240,7 +240,7 @@ function awaitFolder(folder: string, processId: number | undefined): boolean {
 }
 
 /** Opening one end would wait for ever if the keeper had just ended. */
-function openFifo(path: string, mode: 'r' | 'w'): number {
+export function openFifo(path: string, mode: 'r' | 'w'): number {
   const both = openSync(path, 'r+');
   try {
     return openSync(path, mode);

@@ -1,19 +1,20 @@
-/** Compiles the keeper and the library from their sources in native/, once for each version and platform. */
+/** Compiles the native code of the simulation from its sources, once for each version and platform. */
 import { spawnSync } from 'node:child_process';
 import { chmodSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { StartFailure } from '../../../core/errors.ts';
 import { findCompiler } from '../../launch/server-command.ts';
-import { type CacheEntry, cached } from './cache.ts';
+import { cached } from './cache.ts';
 
 /** The build does not copy the sources to dist. */
-const SOURCES = fileURLToPath(
-  new URL(
-    import.meta.url.endsWith('.ts') ? 'native' : '../../../../../harness/environments/sim/server/native',
-    import.meta.url,
-  ),
-);
+export const sourcesOf = (folder: 'server' | 'binaries'): string =>
+  fileURLToPath(
+    new URL(
+      `${import.meta.url.endsWith('.ts') ? '..' : '../../../../../harness/environments/sim'}/${folder}/native`,
+      import.meta.url,
+    ),
+  );
 
 /** With _FORTIFY_SOURCE, headers define some of the functions that the library replaces. */
 const FLAGS = ['-std=gnu11', '-O1', '-U_FORTIFY_SOURCE'];
@@ -26,10 +27,17 @@ const COMPILE_TIMEOUT_MS = 120_000;
 
 export type NativePrograms = { readonly [name in keyof typeof OUTPUTS]: string };
 
-function entry(): CacheEntry {
-  const sources = readdirSync(SOURCES).toSorted();
-  const texts = sources.map((name) => readFileSync(join(SOURCES, name)));
-  return { name: 'turns', inputs: [process.arch, systemName(), JSON.stringify(OUTPUTS), ...texts] };
+/** Throws StartFailure. */
+export const nativePrograms = (): NativePrograms =>
+  compiled({ name: 'turns', purpose: 'databases', sources: sourcesOf('server'), outputs: OUTPUTS });
+
+interface Build<Output extends string> {
+  /** Of its folder in the cache. */
+  readonly name: string;
+  readonly purpose: string;
+  readonly sources: string;
+  /** The arguments of the compiler for each. */
+  readonly outputs: { readonly [name in Output]: readonly string[] };
 }
 
 /** Containers with different C libraries may share a home. */
@@ -41,18 +49,23 @@ function systemName(): string {
   }
 }
 
-/** Throws StartFailure. */
-export function nativePrograms(): NativePrograms {
-  const folder = cached(entry(), (unfinished) => {
+/** Returns the path of each output. Throws StartFailure. */
+export function compiled<Output extends string>(build: Build<Output>): { readonly [name in Output]: string } {
+  const { sources, outputs, purpose } = build;
+  const texts = readdirSync(sources)
+    .toSorted()
+    .map((name) => readFileSync(join(sources, name)));
+  const inputs = [process.arch, systemName(), JSON.stringify(outputs), ...texts];
+  const folder = cached({ name: build.name, inputs }, (unfinished) => {
     const compiler = findCompiler() ?? 'cc';
-    for (const [name, parameters] of Object.entries(OUTPUTS)) {
+    for (const [name, parameters] of Object.entries<readonly string[]>(outputs)) {
       const output = join(unfinished, name);
-      const options = { cwd: SOURCES, encoding: 'utf8', timeout: COMPILE_TIMEOUT_MS } as const;
+      const options = { cwd: sources, encoding: 'utf8', timeout: COMPILE_TIMEOUT_MS } as const;
       const { status, stderr, error } = spawnSync(compiler, ['-o', output, ...parameters], options);
       if (status !== 0) {
         const lines = (error?.message ?? stderr).trim().split('\n');
         throw new StartFailure(
-          `${compiler} cannot compile the ${name} for databases in the simulation (${lines.find((line) => /error/.test(line)) ?? lines[0]}): ` +
+          `${compiler} cannot compile the ${name} for ${purpose} in the simulation (${lines.find((line) => /error/.test(line)) ?? lines[0]}): ` +
             'install the headers of the C library (apt-get install libc6-dev), or choose --env local or --env docker',
         );
       }
@@ -60,5 +73,5 @@ export function nativePrograms(): NativePrograms {
       chmodSync(output, 0o755);
     }
   });
-  return { keeper: join(folder, 'keeper'), library: join(folder, 'library') };
+  return Object.fromEntries(Object.keys(outputs).map((name) => [name, join(folder, name)])) as Record<Output, string>;
 }

@@ -1,0 +1,216 @@
+/**
+ * The unchanged programs of one node, from their start to their end. They run in turns: the native layer gets the time
+ * and all that has happened, and runs until every thread waits. What they did takes effect when that time has passed.
+ */
+import type { Timer } from '../../../../targets/runtime.ts';
+import type { Random } from '../../../core/random.ts';
+import { NS_PER_MS, NS_PER_US } from '../../../core/time.ts';
+import type { FileChange } from '../process/protocol.ts';
+import type { ProcessHost } from '../process/simulated-process.ts';
+import { callName } from './call-names.ts';
+import { SystemCalls } from './calls/table.ts';
+import { Channel, LayerStuck } from './channel.ts';
+import { FileLocks } from './file-locks.ts';
+import { FileTree } from './file-tree.ts';
+import { type MachineOptions, mountMachineFiles } from './machine-files.ts';
+import { Objects } from './objects.ts';
+import { type Command, Processes } from './processes.ts';
+import type { Note } from './protocol.ts';
+import { Internet } from './sockets/internet.ts';
+import type { RunWatch, System } from './system.ts';
+import type { RecordedCalls } from './trace.ts';
+
+/** From an event to its turn. Events that come close together, as after a pause, share one. */
+const WAKE_NS = [5 * NS_PER_US, 50 * NS_PER_US] as const;
+/** An idle node wakes this late for a timeout. Go's monitor sleeps for 20 µs again and again, and each would be a turn. */
+const SLACK_NS = [500 * NS_PER_US, 1000 * NS_PER_US] as const;
+/** The numbers from `firstId` on that are kept for commands. */
+const MAX_COMMANDS = 1000;
+
+export interface NodeOptions extends MachineOptions, Pick<System, 'network' | 'paths'> {
+  /** The compiled native layer. */
+  readonly layer: string;
+  readonly firstId: number;
+  readonly random: Random;
+  readonly calls: RecordedCalls;
+  readonly watch: RunWatch;
+  /** The node has stopped, because the simulation cannot go on with it. */
+  stuck(why: string): void;
+}
+
+export class BinaryNode {
+  readonly system: System;
+  readonly #options: NodeOptions;
+  readonly #host: ProcessHost;
+  readonly #internet: Internet;
+  readonly #calls: SystemCalls;
+  #effects: (() => void)[] = [];
+  /** `busy`: a turn is about to begin, or its time has not passed. */
+  #state: 'idle' | 'busy' | 'ended' = 'idle';
+  #ending: Promise<void> | undefined;
+  #alarm: Timer | undefined;
+  /** The last time that the layer has told. */
+  #layerNs = 0;
+  #commands = 0;
+
+  /** Throws LayerStuck. */
+  constructor(options: NodeOptions) {
+    this.#options = options;
+    this.#host = options.network.hostOf('');
+    this.system = this.#systemWith(new Channel(options.layer, (note) => this.#take(note)));
+    this.#internet = new Internet(this.system);
+    this.#calls = new SystemCalls(this.system, this.#internet);
+    mountMachineFiles(this.system, options);
+    const { random, firstId } = options;
+    this.system.channel.send('boot', [random.int(2 ** 48), firstId + MAX_COMMANDS], this.#calls.pathArguments);
+  }
+
+  /** Returns the number of its first process. */
+  start(command: Command): number {
+    const { processes, tree } = this.system;
+    let id: number;
+    do id = this.#options.firstId + (this.#commands++ % MAX_COMMANDS);
+    while (processes.all.has(id));
+    processes.spawn(id, command, tree.root);
+    this.#wake();
+    return id;
+  }
+
+  /** Resolves when no real process is left. */
+  end(): Promise<void> {
+    this.#state = 'ended';
+    this.#internet.closeAll();
+    this.#ending ??= this.system.channel.end();
+    return this.#ending;
+  }
+
+  #systemWith(channel: Channel): System {
+    const { network, paths, random, watch } = this.#options;
+    const { incarnation, files } = this.#host;
+    const { id, clock } = incarnation.host;
+    const nowNs = (): number => Math.max(this.#layerNs, clock.monotonic());
+    const wallMs = (): number => clock.wallUs() / 1000 + (nowNs() - clock.monotonic()) / NS_PER_MS;
+    const later = (effect: () => void): void => void this.#effects.push(effect);
+    const record = (change: FileChange): void => {
+      const timeMs = wallMs();
+      later(() => {
+        files.apply(change, timeMs);
+        incarnation.host.usedFile('write', files.nameOf(change));
+      });
+    };
+    const processes = new Processes(channel);
+    return {
+      ...watch,
+      channel,
+      objects: new Objects(channel),
+      tree: new FileTree(files.sparseImage(), { channel, record, wallMs, gap: watch.gap }),
+      locks: new FileLocks((processId) => processes.wake(processId)),
+      processes,
+      paths,
+      host: this.#host,
+      network,
+      name: id,
+      address: network.addressOf(id),
+      random: random.fork('bytes'),
+      missed: new Set(),
+      nowNs,
+      wallMs,
+      later,
+      wake: () => this.#wake(),
+      at: (monotonicNs, fire) =>
+        this.#at(monotonicNs, () => {
+          if (this.#isOver) return;
+          fire();
+          this.#wake();
+        }),
+    };
+  }
+
+  get #isOver(): boolean {
+    return this.#state === 'ended' || this.#host.incarnation.retired;
+  }
+
+  #at(monotonicNs: number, fire: () => void): Timer {
+    const { runtime, host } = this.#host.incarnation;
+    return runtime.timers.after((monotonicNs - host.clock.monotonic()) / NS_PER_MS, fire);
+  }
+
+  #wake(): void {
+    if (this.#state !== 'idle') return;
+    this.#state = 'busy';
+    this.#alarm?.cancel();
+    this.#host.incarnation.handleAfter(this.#options.random.between(WAKE_NS[0], WAKE_NS[1]), () => this.#turn());
+  }
+
+  #turn(): void {
+    if (this.#isOver) return;
+    const { incarnation } = this.#host;
+    const { clock, disk } = incarnation.host;
+    const startNs = clock.monotonic();
+    this.system.channel.send('turn', [startNs, clock.wallUs(), Number(disk.isFull)]);
+    try {
+      const last = this.system.channel.until('waits');
+      this.#take(last);
+      incarnation.handleAfter(this.#layerNs - startNs, () => this.#finishTurn(last.values[1]));
+    } catch (error) {
+      if (!(error instanceof LayerStuck)) throw error;
+      this.#options.stuck(error.message);
+      this.#applyEffects();
+      void this.end();
+    }
+  }
+
+  #finishTurn(nextNs: number): void {
+    this.#applyEffects();
+    if (this.#isOver) return;
+    this.#state = 'idle';
+    if (this.system.channel.hasUnsent || (nextNs >= 0 && nextNs <= this.#layerNs)) this.#wake();
+    else if (nextNs >= 0)
+      this.#alarm = this.#at(nextNs + this.#options.random.between(SLACK_NS[0], SLACK_NS[1]), () => this.#wake());
+  }
+
+  /** After a crash at one effect, the rest of the turn never happened. */
+  #applyEffects(): void {
+    const effects = this.#effects;
+    this.#effects = [];
+    for (const effect of effects) if (!this.#isOver) effect();
+  }
+
+  #take(note: Note): void {
+    const { kind, values, bytes } = note;
+    const { objects, name, processes } = this.system;
+    switch (kind) {
+      case 'call':
+        this.#layerNs = values[3];
+        this.#calls.answer(note);
+        return;
+      case 'waits':
+      case 'trace':
+        this.#layerNs = values[0];
+        this.#options.calls.add(name, this.#host.incarnation.host.context.scheduler.now, bytes);
+        return;
+      case 'sent':
+        objects.at(values[0]).sent(bytes);
+        return;
+      case 'wrote':
+        this.#layerNs = values[2];
+        objects.at(values[0]).wrote(values[1], bytes);
+        return;
+      case 'consumed':
+      case 'sync':
+      case 'closed':
+        objects.at(values[0])[kind](values[1]);
+        return;
+      case 'released':
+        objects.release(values[0], values[1]);
+        return;
+      case 'gap':
+        this.system.gap(`${callName(values[1])} ${textOf(note)}`);
+        return;
+      default:
+        throw new LayerStuck(textOf(note), processes.all.get(values[2])?.program?.name);
+    }
+  }
+}
+
+const textOf = ({ bytes, values }: Note): string => String(bytes).replace('%', String(values[0]));

@@ -1,0 +1,343 @@
+/*
+ * The state of one simulated node, and what the files of the layer offer each other. ../README.md explains the design.
+ * The layer has no C library, because that would use the thread pointer of the program.
+ */
+#pragma once
+#include "protocol.h"
+#include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <sched.h>
+#include <signal.h>
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <sys/epoll.h>
+#include <sys/mman.h>
+#include <sys/socket.h>
+#include <sys/syscall.h>
+#include <sys/time.h>
+#include <sys/uio.h>
+#include <time.h>
+#include <ucontext.h>
+
+#pragma GCC visibility push(hidden)
+
+/* The layer is linked here. All addresses below belong to the program. */
+#define LAYER_BASE 0x600000000000L
+#define NEVER INT64_MAX
+#define NS_PER_S 1000000000L
+#define PAGE 4096L
+#define MIN(a, b) ((a) < (b) ? (a) : (b))
+#define MAX(a, b) ((a) > (b) ? (a) : (b))
+#define ROUND_UP(size, unit) (((size) + (unit)-1) & -(unit))
+#define SIGNAL_BIT(signal) (1UL << ((signal)-1))
+#define EACH_THREAD(thread)                                                                                            \
+  for (struct thread *thread = node->threads; thread < node->threads + node->thread_count; thread++)                   \
+    if (thread->id)
+
+enum { MAX_THREADS = 4096, MAX_PROCESSES = 1024, MAX_OBJECTS = 16384, MAX_FDS = 65536, MAX_SIGNALS = 256 };
+/* All files of a node are ranges of one file in memory. */
+enum { SLOT_BITS = 40, MAX_SLOTS = 1 << 22 };
+/* FPU_SIZE is the same on all processors, so that a signal handler finds its stack at the same address. */
+enum { BUFFER_SIZE = 1 << 20, CHUNK_SIZE = 1 << 18, FPU_SIZE = 2816 };
+/* Results of a call beside those of Linux. A call that BLOCKS is made again when its thread is woken. */
+enum { BLOCKS = -5000, JUMPED = -5001, FORWARD = -5002 };
+
+/* What Linux calls an open file description. */
+struct object {
+  enum object_type type;
+  int references, flags, state;
+  int ready;               /* Events of poll that the simulation has set. */
+  long generation;         /* Tells it from earlier objects in its place. */
+  long changes;            /* For edge-triggered epoll. */
+  long timeouts_ns[2];     /* Of reads and of writes. 0 is none. */
+  uint64_t value;          /* A count, a set of signals, the number of interests, or the room for sending. */
+  long fd, slot, offset;   /* A file of the machine has slot 0. */
+  long start, end, untold; /* The unread bytes of a stream, and those read since the last NOTE_CONSUMED. */
+  struct object *peer;
+  uint64_t waiters[MAX_THREADS / 64];
+};
+
+struct descriptor {
+  struct object *object;
+  bool closes_at_exec;
+};
+
+struct action {
+  long handler, flags, restorer;
+  uint64_t mask;
+};
+
+struct pending_signal {
+  int number, thread, code, sender;
+  long value;
+};
+
+/* An address space is a real process. After vfork, it has two users. */
+struct space {
+  int users, baton;
+};
+
+struct process {
+  int id, creator, fd_end, fd_limit, pending_count, vfork_parent;
+  long signal_count, spent_ns;
+  struct space *space;
+  struct descriptor *fds;
+  struct action actions[NSIG];
+  struct pending_signal pending[MAX_SIGNALS];
+};
+
+/* What a thread remembers between the tries of one call. */
+struct call {
+  bool is_open, is_retry, is_restartable, waits_for_wall;
+  bool is_quiet; /* It takes no time and is not traced, because it may differ between machines. */
+  enum { NOT_HELD, HELD, RELEASED } hold; /* No signal interrupts a sync or a vfork. */
+  long hold_result, progress, futex;
+  uint32_t futex_bits;
+};
+
+struct thread {
+  int id;
+  bool is_runnable, has_saved_mask;
+  long deadline_ns;
+  struct process *process;
+  struct call call;
+  long fs, spent_ns;
+  int *clear_at_exit;
+  void **robust_list;
+  uint64_t mask, saved_mask;
+  stack_t signal_stack;
+  gregset_t registers;
+  char fpu[FPU_SIZE];
+};
+
+struct trace_entry {
+  uint16_t call, thread;
+  uint32_t hash;
+};
+
+/* All real processes of the node share this memory, and only one of them runs at a time. */
+struct node {
+  long now_ns, wall_offset_ns, turn_start_ns, budget, steps, quiet_calls, generations;
+  uint64_t schedule_seed, entropy_seed, hash;
+  int next_id, thread_count, trace_count;
+  bool is_disk_full, must_settle;
+  long in_start, in_end, out_end;
+  struct thread *running;
+  uint8_t text_arguments[CALL_COUNT];
+  struct trace_entry trace[1024];
+  char in[1 << 16], out[1 << 16], chunk[CHUNK_SIZE], payload[CHUNK_SIZE];
+  struct space spaces[MAX_PROCESSES];
+  struct process processes[MAX_PROCESSES];
+  struct thread threads[MAX_THREADS];
+  struct object objects[MAX_OBJECTS];
+  long sizes[MAX_SLOTS];
+  struct descriptor fds[MAX_PROCESSES][MAX_FDS];
+  char buffers[MAX_OBJECTS][BUFFER_SIZE];
+};
+
+static struct node *const node = (struct node *)0x610000000000L;
+#define self (node->running)
+
+static inline long real_call(long number, const long arguments[6]) {
+  register long r10 __asm__("r10") = arguments[3], r8 __asm__("r8") = arguments[4], r9 __asm__("r9") = arguments[5];
+  __asm__ volatile("syscall"
+                   : "+a"(number)
+                   : "D"(arguments[0]), "S"(arguments[1]), "d"(arguments[2]), "r"(r10), "r"(r8), "r"(r9)
+                   : "rcx", "r11", "memory");
+  return number;
+}
+#define SIX(a, b, c, d, e, f, ...) ((long[6]){(long)(a), (long)(b), (long)(c), (long)(d), (long)(e), (long)(f)})
+#define VALUES(...) SIX(__VA_ARGS__, 0, 0, 0, 0, 0, 0)
+/* A call of the real Linux. */
+#define REAL(name, ...) real_call(SYS_##name, VALUES(__VA_ARGS__))
+
+static inline long index_of(const struct object *object) { return object ? object - node->objects : -1; }
+static inline char *buffer_of(const struct object *object) { return node->buffers[object - node->objects]; }
+
+/* bytes.c */
+void *memcpy(void *to, const void *from, size_t size);
+void *memset(void *to, int byte, size_t size);
+bool try_copy(void *to, const void *from, long size);
+bool recover_copy(greg_t *registers);
+long copy_text(char *to, const char *from, long room);
+uint64_t draw(uint64_t *seed);
+void hash_word(uint64_t word);
+void hash_bytes(const char *bytes, long size);
+long sys_getrandom(char *to, long size);
+
+/* channel.c */
+void tell(enum note kind, const long values[6], const void *bytes, long size);
+void receive(void *to, long size);
+long gap(const char *what, long number, int error);
+_Noreturn void give_up(const char *why, long number);
+long ask(long call, const long arguments[6]);
+
+/* commands.c */
+long obey(void);
+
+/* spaces.c */
+bool fork_space(void);
+struct space *new_space(void);
+void enter_space(struct space *space);
+void switch_to(struct thread *thread);
+_Noreturn void await_baton_and_resume(void);
+
+/* scheduler.c */
+void on_trap(int signal, siginfo_t *info, ucontext_t *context);
+_Noreturn void resume_scheduler(void);
+void begin_turn(long monotonic_ns, long wall_us, bool is_disk_full);
+void spend(long ns, long budget);
+long block_for(long ns, long result);
+void release_hold(int thread, long result);
+long sys_sched_yield(void);
+
+/* table.c */
+long make_call(long number, const long arguments[6]);
+
+/* descriptors.c */
+struct object *object_at(int fd);
+long install(struct object *object, int lowest, bool closes_at_exec);
+void release(struct object *object);
+long sys_close(int fd);
+long sys_close_range(unsigned first, unsigned last, int flags);
+long sys_dup(int fd);
+long sys_dup2(int fd, int to);
+long sys_dup3(int fd, int to, int flags);
+long sys_fcntl(int fd, int command, int argument);
+long sys_ioctl(int fd, unsigned request, int *argument);
+
+/* files.c */
+long read_file(struct object *file, long size, long position);
+long write_file(struct object *file, long size, long position);
+void store(long slot, long position, const char *bytes, long size);
+void resize(long slot, long size);
+long sync_file(struct object *file);
+long sys_fsync(int fd);
+long sys_lseek(int fd, long offset, int whence);
+
+/* streams.c */
+void feed(struct object *stream, const char *bytes, long size);
+void consume(struct object *stream, long size);
+long room_in(const struct object *stream);
+long wait_for(struct object *object, bool writes, int flags);
+long read_stream(struct object *stream, long size, int flags);
+long write_stream(struct object *stream, long size, int flags);
+long read_counter(struct object *counter, long size);
+long write_counter(struct object *counter, long size);
+
+/* transfers.c */
+long sys_read(int fd, void *bytes, long size);
+long sys_write(int fd, void *bytes, long size);
+long sys_pread64(int fd, void *bytes, long size, long position);
+long sys_pwrite64(int fd, void *bytes, long size, long position);
+long sys_readv(int fd, struct iovec *parts, int count);
+long sys_writev(int fd, struct iovec *parts, int count);
+long sys_preadv(int fd, struct iovec *parts, int count, long position);
+long sys_pwritev(int fd, struct iovec *parts, int count, long position);
+long sys_preadv2(int fd, struct iovec *parts, int count, long position, long high, int flags);
+long sys_pwritev2(int fd, struct iovec *parts, int count, long position, long high, int flags);
+long sys_recvfrom(int fd, void *bytes, long size, int flags, void *name, socklen_t *name_size);
+long sys_sendto(int fd, void *bytes, long size, int flags, void *name, socklen_t name_size);
+long sys_recvmsg(int fd, struct msghdr *message, int flags);
+long sys_sendmsg(int fd, struct msghdr *message, int flags);
+long sys_splice(int from, long *from_position, int to, long *to_position, size_t size, int flags);
+long sys_sendfile(int to, int from, long *position, size_t size);
+long sys_copy_file_range(int from, long *from_position, int to, long *to_position, size_t size, int flags);
+
+/* polling.c */
+void watch(struct object *object);
+void changed(struct object *object);
+long sys_poll(struct pollfd *all, unsigned count, int ms);
+long sys_ppoll(struct pollfd *all, unsigned count, struct timespec *time, uint64_t *mask);
+long sys_select(int count, uint64_t *reads, uint64_t *writes, uint64_t *errors, struct timeval *time);
+long sys_pselect6(int count, uint64_t *reads, uint64_t *writes, uint64_t *errors, struct timespec *time,
+                  uint64_t **mask);
+long sys_epoll_ctl(int fd, int operation, int watched_fd, struct epoll_event *event);
+long sys_epoll_wait(int fd, struct epoll_event *events, int most, int ms);
+long sys_epoll_pwait(int fd, struct epoll_event *events, int most, int ms, uint64_t *mask);
+long sys_epoll_pwait2(int fd, struct epoll_event *events, int most, struct timespec *time, uint64_t *mask);
+
+/* mapped-files.c */
+struct mapping {
+  long start, end, offset;
+  int protection;
+  bool is_shared;
+  struct object *file;
+};
+struct mapping *mapping_at(long address);
+void add_mapping(struct mapping mapping);
+void remove_mappings(long start, long end);
+void protect_mappings(long start, long end, int protection);
+void hold_mappings(void);
+bool note_dirty_page(long address);
+void tell_dirty_pages(void);
+
+/* memory.c */
+long map(long address, long size, int protection, int flags, struct object *file, long offset);
+void clear_memory(void);
+long sys_mmap(long address, long size, int protection, int flags, int fd, long offset);
+long sys_munmap(long address, long size);
+long sys_mprotect(long address, long size, int protection);
+long sys_mremap(long address, long size, long new_size, int flags, long wanted);
+long sys_madvise(long address, long size, int advice);
+long sys_mincore(long address, long size, char *pages);
+long sys_msync(long address, long size, int flags);
+long sys_brk(long end);
+
+/* threads.c */
+struct thread *thread_with(int id);
+struct process *process_with(int id);
+void spawn(int id);
+void reset_process(void);
+long end_process(int status);
+long sys_clone(long flags, long stack, int *parent_id, int *child_id, long fs);
+long sys_clone3(const long *arguments);
+long sys_fork(void);
+long sys_vfork(void);
+long sys_exit(int code);
+long sys_exit_group(int code);
+long sys_getpid(void);
+long sys_gettid(void);
+long sys_set_tid_address(int *address);
+long sys_set_robust_list(void **list);
+long sys_rseq(int *area);
+long sys_arch_prctl(int operation, long address);
+
+/* futexes.c */
+long sys_futex(int *address, int operation, int value, struct timespec *time, int *other, int third);
+
+/* signals.c */
+void wake_process(const struct process *process);
+void send_signal(struct process *process, struct pending_signal signal);
+uint64_t pending_signals(void);
+int next_signal(void);
+void deliver_signal(int number);
+void deliver_fault(const siginfo_t *info);
+void mask_during_call(const uint64_t *mask);
+long read_signals(struct object *object, long size);
+long sys_rt_sigaction(int number, const struct action *action, struct action *old);
+long sys_rt_sigprocmask(int how, const uint64_t *set, uint64_t *old);
+long sys_rt_sigpending(uint64_t *set);
+long sys_rt_sigtimedwait(const uint64_t *set, siginfo_t *info, const struct timespec *time);
+long sys_rt_sigsuspend(const uint64_t *mask);
+long sys_rt_sigreturn(void);
+long sys_sigaltstack(const stack_t *stack, stack_t *old);
+long sys_signalfd4(int fd, const uint64_t *set, long size, int flags);
+long sys_pause(void);
+long sys_tkill(int thread, int number);
+long sys_tgkill(int process, int thread, int number);
+
+/* clocks.c */
+bool is_bad_time(const struct timespec *time);
+long ns_of(const struct timespec *time);
+struct timespec timespec_of(long ns);
+long ns_until(const struct timespec *time, int clock);
+bool answer_rdtsc(const siginfo_t *info);
+void map_vdso(void);
+long sys_clock_gettime(int clock, struct timespec *to);
+long sys_gettimeofday(struct timeval *to, long *zone);
+long sys_time(long *to);
+long sys_nanosleep(const struct timespec *time, struct timespec *left);
+long sys_clock_nanosleep(int clock, int flags, const struct timespec *time, struct timespec *left);

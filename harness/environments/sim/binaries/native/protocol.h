@@ -1,0 +1,68 @@
+/* The messages between the native layer and the simulation. ../protocol.ts has the same lists, with the fields. */
+#pragma once
+
+enum command {
+  DO_TURN,
+  DO_ANSWER,
+  DO_ANSWER_LAST,
+  DO_BLOCK,
+  DO_JUMP,
+  DO_BOOT,
+  DO_SPAWN,
+  DO_SIGNAL,
+  DO_WAKE,
+  DO_SYNCED,
+  DO_PEEK,
+  DO_PEEK_TEXTS,
+  DO_POKE,
+  DO_LIST_DESCRIPTORS,
+  DO_LIST_THREADS,
+  DO_CREATE,
+  DO_INSTALL,
+  DO_DROP,
+  DO_JOIN,
+  DO_STATE,
+  DO_TIMEOUTS,
+  DO_FEED,
+  DO_CREDIT,
+  DO_STORE,
+  DO_FETCH,
+  DO_RESIZE,
+  DO_RESET,
+  DO_MAP,
+  DO_UNMAP,
+  DO_FLAGS,
+  DO_LIMIT_DESCRIPTORS,
+};
+
+enum note {
+  NOTE_WAITS,
+  NOTE_CALL,
+  NOTE_REPLY,
+  NOTE_SENT,
+  NOTE_CONSUMED,
+  NOTE_WROTE,
+  NOTE_SYNC,
+  NOTE_CLOSED,
+  NOTE_RELEASED,
+  NOTE_TRACE,
+  NOTE_GAP,
+  NOTE_STUCK,
+};
+
+enum object_type { FILE_OBJECT, STREAM, COUNTER, SIGNALS, EPOLL };
+
+/* The state of an object. Without the first two, its reads and writes go to the simulation. */
+enum { READS_HERE = 1, WRITES_HERE = 2, IS_ON_DISK = 4, IS_SOCKET = 8, IS_SEMAPHORE = 16 };
+
+/* Calls that only the layer makes. */
+enum { CALL_START = 500, CALL_FORKED, CALL_EXITED, CALL_SETTLE, CALL_YIELD, CALL_COUNT };
+
+/* The simulation opens the other ends of both pipes through /proc. */
+enum { COMMANDS_FD = 200, COMMANDS_END_FD, NOTES_END_FD, NOTES_FD, STORE_FD };
+
+/* `size` bytes follow it. */
+struct message {
+  int kind, size;
+  long values[6];
+};

@@ -1,0 +1,203 @@
+/*
+ * Takes each trap of the program, and returns into the thread that the seed chooses. A thread is a set of saved
+ * registers: Linux sees one thread in each process, so the load of the machine changes nothing.
+ */
+#include "layer.h"
+#include <linux/audit.h>
+
+/* Calls take time, and computation takes none. Sleeps up to NAP_NS stay within a turn. */
+enum { CALL_NS = 1000, YIELD_NS = 5000, NAP_NS = 10000, TURN_NS = 500000 };
+/* A thread runs until it blocks, or until it has used a budget that is drawn below MAX_BUDGET. */
+enum { CALL_COST = 4, MAX_BUDGET = 512 };
+/* A loop of quiet calls, such as a wait for a file, must let other threads run, too. */
+enum { MAX_QUIET_CALLS = 20000 };
+/* The simulation gives the wall clock in microseconds. Its rounding must not make the clock go back. */
+enum { ROUNDING_NS = 2000 };
+/* Where Linux notes the size of the saved FPU registers. */
+enum { FPU_SIZE_AT = 468 };
+
+static void *resume_point[5];
+static volatile bool is_in_layer;
+
+void spend(long ns, long budget) {
+  node->now_ns += ns;
+  node->budget -= budget;
+  node->steps++;
+  self->spent_ns += ns;
+  self->process->spent_ns += ns;
+}
+
+/* Blocks for this time from the first try of the call, or for ever if it is negative. Then the call has the result. */
+long block_for(long ns, long result) {
+  if (!self->call.is_retry) self->deadline_ns = ns < 0 ? NEVER : node->now_ns + ns;
+  return node->now_ns >= self->deadline_ns ? result : BLOCKS;
+}
+
+void release_hold(int id, long result) {
+  struct thread *thread = thread_with(id);
+  if (!thread || thread->call.hold != HELD) return;
+  thread->call.hold = RELEASED;
+  thread->call.hold_result = result;
+  thread->is_runnable = true;
+}
+
+long sys_sched_yield(void) {
+  spend(YIELD_NS, MAX_BUDGET);
+  return 0;
+}
+
+void begin_turn(long monotonic_ns, long wall_us, bool is_disk_full) {
+  node->turn_start_ns = node->now_ns = MAX(node->now_ns, monotonic_ns);
+  node->is_disk_full = is_disk_full;
+  long jump_ns = wall_us * 1000 - monotonic_ns - node->wall_offset_ns;
+  if (jump_ns > -ROUNDING_NS && jump_ns < ROUNDING_NS) return;
+  node->wall_offset_ns += jump_ns;
+  EACH_THREAD (thread) {
+    if (thread->call.waits_for_wall) thread->deadline_ns -= jump_ns;
+  }
+}
+
+static void tell_trace(enum note kind, long next_ns) {
+  tell(kind, VALUES(node->now_ns, next_ns == NEVER ? -1 : next_ns), node->trace,
+       node->trace_count * sizeof *node->trace);
+  node->trace_count = 0;
+}
+
+/* Ends turns until some thread can run. */
+static struct thread *choose(void) {
+  for (;;) {
+    static struct thread *runnable[MAX_THREADS];
+    long count = 0, next_ns = NEVER;
+    EACH_THREAD (thread) {
+      long due_ns = thread->is_runnable ? node->now_ns : thread->deadline_ns;
+      if (due_ns <= node->now_ns) runnable[count++] = thread;
+      next_ns = MIN(next_ns, due_ns);
+    }
+    bool has_time = node->now_ns - node->turn_start_ns < TURN_NS;
+    if (has_time && count) {
+      node->budget = draw(&node->schedule_seed) % MAX_BUDGET;
+      return runnable[draw(&node->schedule_seed) % count];
+    }
+    if (has_time && next_ns - node->now_ns <= NAP_NS) node->now_ns = next_ns;
+    else {
+      tell_dirty_pages();
+      tell_trace(NOTE_WAITS, next_ns);
+      obey();
+    }
+  }
+}
+
+static void record_call(long number, long result) {
+  node->steps++;
+  if (self->call.is_quiet && ++node->quiet_calls < MAX_QUIET_CALLS) return;
+  node->quiet_calls = 0;
+  if (self->call.is_quiet) spend(MAX_QUIET_CALLS * (long)CALL_NS, MAX_BUDGET);
+  else spend(CALL_NS, CALL_COST);
+  hash_word(number << 32 | self->id);
+  hash_word(result);
+  hash_word(node->now_ns);
+  node->trace[node->trace_count++] = (struct trace_entry){number, self->id, node->hash >> 32};
+  if (node->trace_count == sizeof node->trace / sizeof *node->trace) tell_trace(NOTE_TRACE, NEVER);
+}
+
+static void finish_call(long number, long result) {
+  record_call(number, result);
+  /* The other end of a closed stream must know of it before the next call. */
+  while (node->must_settle) {
+    node->must_settle = false;
+    ask(CALL_SETTLE, VALUES(0));
+  }
+  if (result != JUMPED) self->registers[REG_RAX] = result;
+  if (self->has_saved_mask && result != -EINTR) {
+    self->mask = self->saved_mask;
+    self->has_saved_mask = false;
+  }
+  self->call = (struct call){0};
+  self->is_runnable = true;
+  self->deadline_ns = NEVER;
+}
+
+static long interrupted_by(int signal) {
+  if (self->call.progress) return self->call.progress;
+  if (!self->call.is_restartable || !(self->process->actions[signal].flags & SA_RESTART)) return -EINTR;
+  self->registers[REG_RIP] -= 2; /* Back to the instruction `syscall`. */
+  return JUMPED;
+}
+
+static void try_call(void) {
+  const greg_t *r = self->registers;
+  long number = r[REG_RAX];
+  long result = make_call(number, VALUES(r[REG_RDI], r[REG_RSI], r[REG_RDX], r[REG_R10], r[REG_R8], r[REG_R9]));
+  int signal = result == BLOCKS && self->call.hold != HELD ? next_signal() : 0;
+  if (signal) result = interrupted_by(signal);
+  if (result != BLOCKS) finish_call(number, result);
+  else {
+    self->call.is_retry = true;
+    self->is_runnable = false;
+  }
+}
+
+void resume_scheduler(void) { __builtin_longjmp(resume_point, 1); }
+
+/* Returns when `self` can go on with its own code. */
+__attribute__((noinline)) static void schedule(void) {
+  __builtin_setjmp(resume_point);
+  for (;; switch_to(choose())) {
+    if (self->id && pending_signals() & SIGNAL_BIT(SIGKILL)) end_process(SIGKILL);
+    if (self->id && self->call.is_open) try_call();
+    if (self->call.is_open) continue;
+    for (int signal; self->id && (signal = next_signal());) deliver_signal(signal);
+    if (self->id && node->budget >= 0) return;
+  }
+}
+
+static void check_progress(void) {
+  static long steps = -1;
+  if (steps == node->steps && !is_in_layer) give_up("has computed or spun for seconds without a system call", 0);
+  steps = node->steps;
+}
+
+/* The mistake may be the program's or the layer's, so it counts as a gap. */
+static void fail_at_bad_address(const siginfo_t *info) {
+  if (!self->call.is_open) give_up("has no usable stack for a signal handler", 0);
+  finish_call(self->registers[REG_RAX], gap("with the bad address %", (long)info->si_addr, EFAULT));
+  resume_scheduler();
+}
+
+static void save_registers(const ucontext_t *context, long fpu_size) {
+  if (fpu_size > FPU_SIZE) give_up("needs % bytes for the registers of this processor", fpu_size);
+  memcpy(self->registers, context->uc_mcontext.gregs, REG_CSGSFS * sizeof(greg_t));
+  memcpy(self->fpu, context->uc_mcontext.fpregs, fpu_size);
+}
+
+static void restore_registers(ucontext_t *context, long fpu_size) {
+  enum { SET_FS = 0x1002, LEGACY_END = 464, HEADER_AT = 512 };
+  static long fs;
+  char *fpu = (char *)context->uc_mcontext.fpregs;
+  memcpy(context->uc_mcontext.gregs, self->registers, REG_CSGSFS * sizeof(greg_t));
+  /* The bytes between both parts, and the last four, are marks of Linux. */
+  memcpy(fpu, self->fpu, LEGACY_END);
+  memcpy(fpu + HEADER_AT, self->fpu + HEADER_AT, MAX(0, fpu_size - HEADER_AT - 4));
+  if (fs != self->fs) REAL(arch_prctl, SET_FS, self->fs);
+  fs = self->fs;
+}
+
+void on_trap(int signal, siginfo_t *info, ucontext_t *context) {
+  if (signal == SIGVTALRM) return check_progress();
+  if (signal == SIGSEGV && note_dirty_page((long)info->si_addr)) return;
+  if (is_in_layer && recover_copy(context->uc_mcontext.gregs)) return;
+  if (is_in_layer) fail_at_bad_address(info);
+  is_in_layer = true;
+  long fpu_size = *(int *)((char *)context->uc_mcontext.fpregs + FPU_SIZE_AT);
+  /* At the first trap, no program runs yet. */
+  if (!self->call.is_open && self->id) {
+    save_registers(context, fpu_size);
+    if (info->si_code <= 0) give_up("got signal % from outside of the simulation", signal);
+    if (signal == SIGSYS && info->si_arch != AUDIT_ARCH_X86_64) give_up("makes system calls of 32 bits", 0);
+    if (signal == SIGSYS) self->call.is_open = true;
+    else if (!answer_rdtsc(info)) deliver_fault(info);
+  }
+  schedule();
+  restore_registers(context, fpu_size);
+  is_in_layer = false;
+}

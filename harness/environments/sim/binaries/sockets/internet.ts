@@ -1,0 +1,113 @@
+/**
+ * The addresses and ports of a node, and the way from its sockets to TCP and UDP of its host. As for simulated Node.js
+ * processes, a host has an address of IPv4, and of IPv6 only ::1.
+ */
+import { type Binding, Bindings, isLoopback, isWildcard, LOOPBACK, type Route } from '../../process/bindings.ts';
+import { ProcessConnections } from '../../process/process-connections.ts';
+import { ProcessDatagrams } from '../../process/process-datagrams.ts';
+import type { ProcessEvent, SocketAddress } from '../../process/protocol.ts';
+import { fail, pack } from '../linux.ts';
+import type { System } from '../system.ts';
+import { AF, SOCK, type Socket } from './socket.ts';
+
+const IPV6 = { '::': '0'.repeat(32), '::1': '1'.padStart(32, '0'), mapped: 'ffff'.padStart(24, '0') } as const;
+
+export const bytesOfAddress = (address: string): Buffer => Buffer.from(address.split('.').map(Number));
+
+export function encodeAddress(family: number, { address, port }: SocketAddress = { address: '::', port: 0 }): Buffer {
+  const head = pack('211', family, port >> 8, port & 255);
+  if (family === AF.INET) return Buffer.concat([head, bytesOfAddress(address)], 16);
+  const hex =
+    address === '::' || address === '::1' ? IPV6[address] : IPV6.mapped + bytesOfAddress(address).toString('hex');
+  return Buffer.concat([head, pack('4'), Buffer.from(hex, 'hex')], 28);
+}
+
+/** An address of IPv6 that no host has comes back as its digits. */
+function decodeAddress({ kind }: Socket, bytes: Buffer): SocketAddress {
+  const family = bytes.readUInt16LE() || kind.family;
+  if (bytes.length < (family === AF.INET6 ? 24 : 16)) fail('EINVAL');
+  if (family !== kind.family && !(family === AF.INET && kind.type === SOCK.DGRAM)) fail('EAFNOSUPPORT');
+  const port = bytes.readUInt16BE(2);
+  if (family === AF.INET) return { address: bytes.subarray(4, 8).join('.'), port };
+  const hex = bytes.toString('hex', 8, 24);
+  if (hex.startsWith(IPV6.mapped)) return { address: bytes.subarray(20, 24).join('.'), port };
+  return { address: Object.entries(IPV6).find(([, known]) => known === hex)?.[0] ?? hex, port };
+}
+
+export interface Port extends Binding {
+  free(): void;
+}
+
+export interface Way {
+  readonly from: string;
+  readonly to: SocketAddress;
+  /** As the network of the simulation takes them. */
+  readonly host: SocketAddress;
+  readonly route: Route | undefined;
+}
+
+export class Internet {
+  readonly connections: ProcessConnections;
+  readonly datagrams: ProcessDatagrams;
+  readonly receivers = new Map<number, (event: ProcessEvent) => void>();
+  readonly #system: System;
+  /** The host learns of a port only at the end of the turn, so the node keeps these itself. */
+  readonly #ports = { bound: new Bindings(), listening: new Bindings(), udp: new Bindings() };
+  #lastId = 0;
+
+  constructor(system: System) {
+    this.#system = system;
+    this.connections = new ProcessConnections(system.network, (event) => this.#deliver(event));
+    this.datagrams = new ProcessDatagrams(system.network, (incarnation, event) =>
+      incarnation.handle(() => this.#deliver(event)),
+    );
+  }
+
+  /** Returns the number by which the host knows the socket. */
+  register(receiver: (event: ProcessEvent) => void, id = ++this.#lastId): number {
+    this.receivers.set(id, receiver);
+    return id;
+  }
+
+  /** Without an address, the socket gets a free port. */
+  bind(socket: Socket, given: Buffer = encodeAddress(socket.kind.family)): Port {
+    const { address, port } = decodeAddress(socket, given);
+    if (!isWildcard(address) && !isLoopback(address) && address !== this.#system.address) fail('EADDRNOTAVAIL');
+    const { reusesAddress, reusesPort, isIpv6Only } = socket.settings;
+    const ports = this.#ports[socket.kind.type === SOCK.STREAM ? 'bound' : 'udp'];
+    const binding = { address, port, isShared: Boolean(reusesAddress || reusesPort), isIpv6Only: isIpv6Only !== 0 };
+    while (port === 0 && (binding.port === 0 || ports.on(binding.port).length > 0))
+      binding.port = this.#system.host.tcp.freePort();
+    if (ports === this.#ports.bound) this.listen(socket, binding).free();
+    return { ...binding, free: ports.add(binding) ?? fail('EADDRINUSE') };
+  }
+
+  listen({ settings }: Socket, bound: Binding): Port {
+    const binding = { ...bound, isShared: settings.reusesPort !== 0 };
+    return { ...binding, free: this.#ports.listening.add(binding) ?? fail('EADDRINUSE') };
+  }
+
+  wayTo(socket: Socket, given: Buffer, bound: Binding | undefined): Way {
+    const { address: named, port } = decodeAddress(socket, given);
+    const address = { '::': '::1', '0.0.0.0': LOOPBACK }[named] ?? named;
+    if (!isLoopback(address) && !address.includes('.')) fail('ENETUNREACH');
+    const own = this.#system.address;
+    const usual = address === '::1' ? address : isLoopback(address) ? LOOPBACK : own;
+    const from = bound === undefined || isWildcard(bound.address) ? usual : bound.address;
+    if (isLoopback(from) && !isLoopback(address) && address !== own) fail('EINVAL');
+    const route = isLoopback(from) || isLoopback(address) ? { from, to: address } : undefined;
+    return { from, to: { address, port }, host: { address: route ? own : address, port }, route };
+  }
+
+  closeAll(): void {
+    this.connections.closeAll();
+    this.datagrams.closeAll();
+  }
+
+  #deliver(event: ProcessEvent): void {
+    const receiver = this.receivers.get(Number(event[event[0] === 'accepted' ? 2 : 1]));
+    if (receiver === undefined && event[0] === 'accepted') this.connections.apply(['close', event[1], true]);
+    receiver?.(event);
+    this.#system.wake();
+  }
+}

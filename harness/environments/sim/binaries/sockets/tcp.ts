@@ -1,0 +1,175 @@
+/** A TCP socket of a program. The connection itself, with its window and its retransmissions, belongs to the host. */
+import type { ConnectionEffect, ProcessEvent, SocketAddress } from '../../process/protocol.ts';
+import type { Answer, Call } from '../call.ts';
+import { type ErrorCode, errorOf, fail, unsupported } from '../linux.ts';
+import type { System } from '../system.ts';
+import { encodeAddress, type Internet, type Port } from './internet.ts';
+import { AF, type SocketKind, StreamSocket } from './socket.ts';
+
+/** With more unread bytes in the native layer, further ones stay in the host and close its window. */
+const MAX_UNREAD = 131_072;
+/** The layer gets new credit for so many bytes, once the host has room for them. */
+const CREDIT_STEP = 32_768;
+const MAX_BACKLOG = 4096;
+
+export class TcpSocket extends StreamSocket {
+  readonly #internet: Internet;
+  /** 0 while the host does not know it. */
+  #id = 0;
+  #bound: Port | undefined;
+  #listening: Port | undefined;
+  #local: SocketAddress | undefined;
+  /** `connect` has not yet told the program how it ended. */
+  #isPending = false;
+  #unread = 0;
+  #uncredited = 0;
+
+  constructor(system: System, kind: SocketKind, internet: Internet) {
+    super(system, kind);
+    this.#internet = internet;
+  }
+
+  ownName(): Buffer {
+    return encodeAddress(this.kind.family, this.#local ?? this.#bound);
+  }
+
+  bind(address: Buffer): 0 {
+    if (this.#bound !== undefined || this.phase !== 'new') fail('EINVAL');
+    this.#bound = this.#internet.bind(this, address);
+    return 0;
+  }
+
+  override listen(backlog: number): 0 {
+    if (this.phase !== 'new') return this.phase === 'listening' ? 0 : fail('EINVAL');
+    this.#bound ??= this.#internet.bind(this);
+    const port = this.#internet.listen(this, this.#bound);
+    this.#listening = port;
+    const id = this.#begin('listening');
+    this.system.later(() =>
+      this.#internet.connections.listen(['listen', id, port, Math.min(backlog >>> 0, MAX_BACKLOG)]),
+    );
+    return 0;
+  }
+
+  connect(address: Buffer, call: Call): Answer {
+    if (address.readUInt16LE() === AF.UNSPEC) unsupported('to end a connection');
+    const wait = (code: ErrorCode): Answer =>
+      call.wait({ timeoutNs: this.settings.writeTimeoutNs, result: errorOf(code) });
+    if (this.phase === 'connecting') return wait(call.isRetry ? 'EINPROGRESS' : 'EALREADY');
+    if (this.phase !== 'new') return this.#isPending ? this.#outcome() : fail('EISCONN');
+    const { from, to, host, route } = this.#internet.wayTo(this, address, this.#bound);
+    const port = this.#bound?.port ?? this.system.host.tcp.freePort();
+    this.#local = { address: from, port };
+    this.remoteName = encodeAddress(this.kind.family, to);
+    this.#isPending = true;
+    this.#tell(['connect', this.#begin('connecting'), host, { route, port }, '']);
+    this.applySettings();
+    return wait('EINPROGRESS');
+  }
+
+  override shutDown(reads: boolean, writes: boolean): 0 {
+    if (this.phase === 'new' || this.phase === 'closed') fail('ENOTCONN');
+    if (this.phase === 'connected') {
+      if (writes) this.#tell(['finish', this.#id]);
+      return super.shutDown(reads, writes);
+    }
+    if (this.phase === 'listening' && !reads) return 0;
+    if (this.phase === 'connecting') this.#break('ECONNRESET');
+    else this.phase = 'new';
+    this.#leaveHost(false);
+    this.update();
+    return 0;
+  }
+
+  override applySettings(): void {
+    super.applySettings();
+    const { keepsAlive, userTimeoutMs, ...times } = this.settings;
+    if (this.#id === 0) return;
+    this.#tell(['keepAlive', this.#id, keepsAlive ? times : undefined]);
+    this.#tell(['userTimeout', this.#id, userTimeoutMs]);
+  }
+
+  override sent(bytes: Buffer): void {
+    this.#tell(['send', this.#id, bytes]);
+    this.#uncredited += bytes.length;
+    if (this.#uncredited >= CREDIT_STEP) this.#tell(['drain', this.#id]);
+  }
+
+  override consumed(size: number): void {
+    const wasPaused = this.#unread > MAX_UNREAD;
+    this.#unread -= size;
+    if (wasPaused && this.#unread <= MAX_UNREAD) this.#tell(['resume', this.#id]);
+  }
+
+  override released(unreadSize: number): void {
+    this.#bound?.free();
+    this.#leaveHost(unreadSize > 0 || this.settings.linger === 0);
+  }
+
+  #begin(phase: 'listening' | 'connecting'): number {
+    this.#id = this.#internet.register((event) => this.#receive(event));
+    Object.assign(this, { phase, hasEnded: false, isShut: false });
+    this.update();
+    return this.#id;
+  }
+
+  /** After a failure, the socket can connect again. */
+  #outcome(): 0 {
+    this.#isPending = false;
+    if (this.phase === 'connected') return 0;
+    this.#leaveHost(false);
+    Object.assign(this, { phase: 'new', hasEnded: false, isShut: false });
+    return fail(this.takeError() ?? 'ECONNABORTED');
+  }
+
+  #leaveHost(isReset: boolean): void {
+    for (const waiting of this.arrivals.splice(0)) {
+      waiting.settings.linger = 0;
+      waiting.drop();
+    }
+    this.#listening?.free();
+    this.#internet.receivers.delete(this.#id);
+    this.#tell(['close', this.#id, isReset]);
+    this.#id = 0;
+  }
+
+  #break(error: ErrorCode): void {
+    this.error = this.hasEnded && error === 'ECONNRESET' ? 'EPIPE' : error;
+    Object.assign(this, { phase: 'closed', hasEnded: true, isShut: true });
+  }
+
+  #receive(event: ProcessEvent): void {
+    switch (event[0]) {
+      case 'data':
+        this.channel.send('feed', [this.index], event[2]);
+        this.#unread += event[2].length;
+        if (this.#unread > MAX_UNREAD) this.#internet.connections.apply(['pause', this.#id]);
+        return;
+      case 'drained':
+        this.channel.send('credit', [this.index, this.#uncredited]);
+        this.#uncredited = 0;
+        return;
+      case 'accepted': {
+        const socket = new TcpSocket(this.system, this.kind, this.#internet);
+        socket.#id = this.#internet.register((later) => socket.#receive(later), event[1]);
+        socket.#local = event[3].local;
+        socket.remoteName = encodeAddress(this.kind.family, event[3].remote);
+        this.arrive(socket);
+        return;
+      }
+      case 'connected':
+        this.phase = 'connected';
+        break;
+      case 'ended':
+        this.hasEnded = true;
+        break;
+      case 'failed':
+        this.#break(event[2] as ErrorCode);
+    }
+    this.update();
+  }
+
+  #tell(effect: ConnectionEffect): void {
+    this.system.later(() => this.#internet.connections.apply(effect));
+  }
+}

@@ -1,0 +1,47 @@
+/** What the handlers of system calls can use: the parts of their node, its clocks, and its simulated host. */
+import type { Timer } from '../../../../targets/runtime.ts';
+import type { Random } from '../../../core/random.ts';
+import type { ProcessEnvironment, ProcessHost } from '../process/simulated-process.ts';
+import type { Channel } from './channel.ts';
+import type { FileLocks } from './file-locks.ts';
+import type { FileTree } from './file-tree.ts';
+import type { HostPaths } from './host-paths.ts';
+import type { Inode } from './inode.ts';
+import type { Objects } from './objects.ts';
+import type { Processes } from './processes.ts';
+
+/** What a node tells its run. */
+export interface RunWatch {
+  /** A program has used what is not simulated, such as `io_uring_setup`. */
+  gap(what: string): void;
+  /** A program has opened a file outside of the folders of its node. */
+  openedOutside(path: string, writes: boolean): void;
+  loaded(file: Inode): void;
+}
+
+export interface System extends RunWatch {
+  readonly channel: Channel;
+  readonly objects: Objects;
+  readonly tree: FileTree;
+  readonly locks: FileLocks;
+  readonly processes: Processes;
+  readonly paths: HostPaths;
+  readonly host: ProcessHost;
+  readonly network: Pick<ProcessEnvironment, 'hostOf' | 'hostNamed' | 'addressOf'>;
+  readonly name: string;
+  readonly address: string;
+  readonly random: Random;
+  /** The files of /proc, /sys and /dev that programs have looked for in vain. */
+  readonly missed: Set<string>;
+  /** The clocks as the programs see them. During a turn they are ahead of those of the host. */
+  nowNs(): number;
+  wallMs(): number;
+  /** Does something to the host when the time of this turn has passed, unless the node crashes before. */
+  later(effect: () => void): void;
+  /** Asks for a turn, after an event outside of one. */
+  wake(): void;
+  at(monotonicNs: number, fire: () => void): Timer;
+}
+
+export const randomBytes = ({ random }: System, size: number): Uint8Array =>
+  new Uint8Array(size).map(() => random.int(256));
