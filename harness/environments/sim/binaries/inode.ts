@@ -41,6 +41,7 @@ export class Inode {
   slot = 0;
   stored: SparseBuffer | undefined;
   text: string | undefined;
+  onWrite: ((text: string) => void) | undefined;
   opens = 0;
   /** What a link such as /dev/fd/3 leads to. */
   object: OpenObject | undefined;

@@ -144,7 +144,11 @@ function folderOf(system: System, process: Process, thread: number): Inode {
   const ids = `\t${user}`.repeat(4);
   return listed((call) => ({
     cmdline: () => Buffer.from(`${process.words.join('\0')}\0`, 'latin1').toString(),
-    comm: () => Object.assign(textFile(`${name}\n`), { mode: S.REG | 0o644 }),
+    comm: () =>
+      Object.assign(textFile(`${name}\n`), {
+        mode: S.REG | 0o644,
+        onWrite: (text: string) => names.set(thread, text.slice(0, 15)),
+      }),
     cwd: () => symbolicLink(process.directory.path),
     exe: () => symbolicLink(program?.path ?? ''),
     ...(id === call.processId && { fd: () => listed((later) => descriptorsOf(system, later)) }),

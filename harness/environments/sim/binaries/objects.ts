@@ -97,6 +97,15 @@ export class Objects {
     return object instanceof kind ? object : fail(otherwise);
   }
 
+  /** The number of descriptors and mappings of these objects. */
+  referencesTo(isMeant: (object: OpenObject) => boolean): number {
+    return this.#all.reduce((sum, object) => {
+      if (object === undefined || !isMeant(object)) return sum;
+      this.channel.send('count', [object.index]);
+      return sum + this.channel.until('reply').values[0];
+    }, 0);
+  }
+
   release(index: number, unreadSize: number): void {
     this.at(index).released(unreadSize);
     this.#all[index] = undefined;

@@ -59,6 +59,7 @@ export class OpenFile extends OpenObject {
   }
 
   override wrote(position: number, bytes: Buffer): void {
+    this.inode.onWrite?.(String(bytes));
     this.#system.tree.wrote(this.inode, position, bytes);
   }
 

@@ -35,6 +35,8 @@ export interface Commands {
   reset: [];
   map: [address: number, size: number, protection: number, flags: number, object: number, offset: number];
   unmap: [address: number];
+  /** The reply is the number of its references. */
+  count: [object: number];
   flags: [object: number, flags: number];
   limitDescriptors: [count: number];
 }
@@ -69,6 +71,7 @@ export const COMMANDS: readonly (keyof Commands)[] = [
   'reset',
   'map',
   'unmap',
+  'count',
   'flags',
   'limitDescriptors',
 ];

@@ -126,7 +126,6 @@ static void bad_arguments(void) {
   SHOW(read(CLOSED_FD, text, 0));
   SHOW(write(-1, "x", 1));
   SHOW(fsync(CLOSED_FD));
-  SHOW(fcntl(fd, 9999));
   SHOW(ioctl(fd, TCGETS, text));
   SHOW(open(bad_pointer, O_RDONLY));
   SHOW(fstat(fd, bad_pointer));

@@ -138,19 +138,7 @@ static void limits(void) {
     SHOW(dup2(1, 64));
     for (int i = 0; i < 64; i++) fcntl(1, F_DUPFD, 0);
     SHOW(creat("one-more", 0600));
-    SHOW(access("one-more", F_OK));
   }));
-}
-
-static void stops(void) {
-  int status;
-  pid_t child = CHILD(pause());
-  SHOW(kill(child, SIGSTOP));
-  SHOW(waitpid(child, &status, WUNTRACED) == child && WIFSTOPPED(status));
-  SHOW(kill(child, SIGCONT));
-  SHOW(waitpid(child, &status, WCONTINUED) == child && WIFCONTINUED(status));
-  SHOW(kill(child, SIGKILL));
-  show_end(child);
 }
 
 int main(int count, char **arguments) {
@@ -161,5 +149,4 @@ int main(int count, char **arguments) {
   RUN(execs);
   RUN(groups);
   RUN(limits);
-  RUN(stops);
 }

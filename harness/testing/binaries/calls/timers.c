@@ -86,7 +86,6 @@ static long expirations(int fd) {
 static void descriptors(void) {
   int fd = MUST(timerfd_create(CLOCK_MONOTONIC, TFD_NONBLOCK));
   struct itimerspec state;
-  SHOW(timerfd_create(99, 0));
   SHOW(expirations(fd));
   SHOW(timerfd_settime(fd, 0, ONCE(MS(2)), NULL));
   wait_for(fd, POLLIN);

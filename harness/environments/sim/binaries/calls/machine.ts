@@ -20,7 +20,9 @@ export const PR = {
   SET_NAME: 15,
   GET_NAME: 16,
   CAPBSET_READ: 23,
+  GET_SECUREBITS: 27,
   SET_CHILD_SUBREAPER: 36,
+  CAP_AMBIENT: 47,
   SET_VMA: 0x5356_4d41,
 } as const;
 /** Options of `prctl` that are stored, with the option that reads each. */
@@ -111,6 +113,9 @@ function controlProcess({ processes }: System, call: Call): number {
   }
   if (option === PR.GET_NAME) return call.write(1, padded(names.get(call.threadId) ?? names.get(id) ?? '', 16));
   if (option === PR.CAPBSET_READ) return call.int(1) > 40 ? fail('EINVAL') : 1;
+  // The user has no capabilities, and can raise none.
+  if (option === PR.CAP_AMBIENT && call.int(1) === 2) fail('EPERM');
+  if (option === PR.CAP_AMBIENT || option === PR.GET_SECUREBITS) return 0;
   // Names of mappings are an option of the build of Linux.
   if (option === PR.SET_VMA) fail('EINVAL');
   if (option === PR.SET_NAME) names.set(call.threadId, textIn(call.read(1, 15)));

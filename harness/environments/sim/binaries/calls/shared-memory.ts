@@ -58,10 +58,11 @@ export function sharedMemoryCalls(system: System): CallTable {
       const segment = segmentOf(call.int(0));
       const { key, inode, creator } = segment;
       if (call.int(1) === IPC.STATUS) {
+        const users = objects.referencesTo((one) => one instanceof OpenFile && one.inode === inode);
         const permissions = pack('444444888', key, ...Array<number>(4).fill(MACHINE.user), inode.mode & 0o777);
         return call.write(
           2,
-          Buffer.concat([permissions, pack('888844888', inode.size, 0, 0, 0, creator, creator, inode.opens)]),
+          Buffer.concat([permissions, pack('888844888', inode.size, 0, 0, 0, creator, creator, users)]),
         );
       }
       if (call.int(1) !== IPC.REMOVE) unsupported(`with the command ${call.int(1)}`);

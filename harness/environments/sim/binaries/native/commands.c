@@ -61,6 +61,7 @@ static long change_object(const struct message *command) {
   case DO_INSTALL: return install_at(object, values[1], (int *)values[2]);
   case DO_CREATE: create(object, values, command->size ? node->payload : NULL); break;
   case DO_FLAGS: object->flags = values[1]; break;
+  case DO_COUNT: tell(NOTE_REPLY, VALUES(object->references), NULL, 0); break;
   case DO_DROP: release(object); break;
   case DO_FEED: feed(object, node->payload, command->size); break;
   case DO_FETCH: reply(node->chunk, read_file(object, values[2], values[1])); break;
@@ -96,7 +97,7 @@ static long carry_out(const struct message *command) {
   case DO_SPAWN: spawn(values[0]); break;
   case DO_SIGNAL:
     send_signal(process_with(values[0]),
-                (struct pending_signal){values[1], values[2], values[3], values[4], values[5]});
+                (struct pending_signal){values[1], values[2], values[3], values[4], values[5], 0});
     break;
   case DO_WAKE: wake_process(process_with(values[0])); break;
   case DO_SYNCED: release_hold(values[0], values[1]); break;

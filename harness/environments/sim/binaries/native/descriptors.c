@@ -28,6 +28,8 @@ void release(struct object *object) {
     object->peer->state &= ~WRITES_HERE;
     node->must_settle = true;
   }
+  object->offset = NEVER;
+  take_rights(object, NULL, 0);
   object->generation = 0;
   tell(NOTE_RELEASED, VALUES(index_of(object), object->end - object->start), NULL, 0);
 }

@@ -1,6 +1,5 @@
 /* The waits behind mutexes, conditions and semaphores. The seed chooses which waiter is woken. */
 #include "layer.h"
-#include <linux/futex.h>
 
 enum { SPACE_SHIFT = 48 };
 
@@ -57,5 +56,20 @@ long sys_futex(int *address, int operation, int value, struct timespec *time, in
     return woken + move_waiters(key, key_of(other, operation), (long)time, any);
   }
   default: return gap("with the operation %", command, ENOSYS);
+  }
+}
+
+/* Marks the robust mutexes of a thread that ends, so that their next owner learns of it. */
+void abandon_mutexes(const struct thread *thread) {
+  struct robust_list_head head;
+  if (!thread->robust_list || !try_copy(&head, thread->robust_list, sizeof head)) return;
+  char *entry = (char *)head.list.next;
+  for (int left = ROBUST_LIST_LIMIT, value; left > 0 && entry != (char *)thread->robust_list; left--) {
+    int *address = (int *)(entry + head.futex_offset);
+    if (!try_copy(&value, address, sizeof value) || !try_copy(&entry, entry, sizeof entry)) return;
+    if ((value & FUTEX_TID_MASK) != thread->id) continue;
+    value = (value & FUTEX_WAITERS) | FUTEX_OWNER_DIED;
+    try_copy(address, &value, sizeof value);
+    sys_futex(address, FUTEX_WAKE, 1, NULL, NULL, 0);
   }
 }

@@ -6,6 +6,7 @@
 #include "protocol.h"
 #include <errno.h>
 #include <fcntl.h>
+#include <linux/futex.h>
 #include <poll.h>
 #include <sched.h>
 #include <signal.h>
@@ -36,7 +37,8 @@
   for (struct thread *thread = node->threads; thread < node->threads + node->thread_count; thread++)                   \
     if (thread->id)
 
-enum { MAX_THREADS = 4096, MAX_PROCESSES = 1024, MAX_OBJECTS = 16384, MAX_FDS = 65536, MAX_SIGNALS = 256 };
+enum { MAX_THREADS = 4096, MAX_PROCESSES = 1024, MAX_OBJECTS = 16384, MAX_FDS = 65536 };
+enum { MAX_SIGNALS = 256, MAX_RIGHTS = 1024 };
 /* All files of a node are ranges of one file in memory. */
 enum { SLOT_BITS = 40, MAX_SLOTS = 1 << 22 };
 /* FPU_SIZE is the same on all processors, so that a signal handler finds its stack at the same address. */
@@ -72,6 +74,7 @@ struct action {
 struct pending_signal {
   int number, thread, code, sender;
   long value;
+  int overruns;
 };
 
 /* An address space is a real process. After vfork, it has two users. */
@@ -80,7 +83,7 @@ struct space {
 };
 
 struct process {
-  int id, creator, fd_end, fd_limit, pending_count, vfork_parent;
+  int id, creator, fd_end, fd_limit, pending_count, vfork_parent, last_overruns;
   long signal_count, spent_ns;
   struct space *space;
   struct descriptor *fds;
@@ -105,11 +108,17 @@ struct thread {
   struct call call;
   long fs, spent_ns;
   int *clear_at_exit;
-  void **robust_list;
+  struct robust_list_head *robust_list;
   uint64_t mask, saved_mask;
   stack_t signal_stack;
   gregset_t registers;
   char fpu[FPU_SIZE];
+};
+
+/* `start` and `end` count the bytes of the receiver. */
+struct right {
+  struct object *receiver, *object;
+  long start, end;
 };
 
 struct trace_entry {
@@ -121,13 +130,14 @@ struct trace_entry {
 struct node {
   long now_ns, wall_offset_ns, turn_start_ns, budget, steps, quiet_calls, generations;
   uint64_t schedule_seed, entropy_seed, hash;
-  int next_id, thread_count, trace_count;
+  int next_id, thread_count, trace_count, right_count;
   bool is_disk_full, must_settle;
   long in_start, in_end, out_end;
   struct thread *running;
   uint8_t text_arguments[CALL_COUNT];
   struct trace_entry trace[1024];
   char in[1 << 16], out[1 << 16], chunk[CHUNK_SIZE], payload[CHUNK_SIZE];
+  struct right rights[MAX_RIGHTS];
   struct space spaces[MAX_PROCESSES];
   struct process processes[MAX_PROCESSES];
   struct thread threads[MAX_THREADS];
@@ -227,6 +237,12 @@ long write_stream(struct object *stream, long size, int flags);
 long read_counter(struct object *counter, long size);
 long write_counter(struct object *counter, long size);
 
+/* rights.c */
+long check_rights(const struct object *stream, const struct msghdr *message);
+void send_rights(struct object *receiver, const struct cmsghdr *control, long size);
+long size_before_rights(const struct object *stream, long size);
+void take_rights(struct object *stream, struct msghdr *message, int flags);
+
 /* transfers.c */
 long sys_read(int fd, void *bytes, long size);
 long sys_write(int fd, void *bytes, long size);
@@ -271,7 +287,7 @@ void add_mapping(struct mapping mapping);
 void remove_mappings(long start, long end);
 void protect_mappings(long start, long end, int protection);
 void hold_mappings(void);
-bool note_dirty_page(long address);
+bool note_dirty_page(siginfo_t *fault);
 void tell_dirty_pages(void);
 
 /* memory.c */
@@ -301,11 +317,12 @@ long sys_exit_group(int code);
 long sys_getpid(void);
 long sys_gettid(void);
 long sys_set_tid_address(int *address);
-long sys_set_robust_list(void **list);
+long sys_set_robust_list(struct robust_list_head *list);
 long sys_rseq(int *area);
 long sys_arch_prctl(int operation, long address);
 
 /* futexes.c */
+void abandon_mutexes(const struct thread *thread);
 long sys_futex(int *address, int operation, int value, struct timespec *time, int *other, int third);
 
 /* signals.c */
@@ -326,6 +343,7 @@ long sys_rt_sigreturn(void);
 long sys_sigaltstack(const stack_t *stack, stack_t *old);
 long sys_signalfd4(int fd, const uint64_t *set, long size, int flags);
 long sys_pause(void);
+long sys_timer_getoverrun(void);
 long sys_tkill(int thread, int number);
 long sys_tgkill(int process, int thread, int number);
 

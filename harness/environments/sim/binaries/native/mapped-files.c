@@ -78,11 +78,16 @@ void tell_dirty_pages(void) {
   dirty_count = 0;
 }
 
-/* Returns false if the fault has another cause. */
-bool note_dirty_page(long address) {
-  const struct mapping *mapping = mapping_at(address);
-  long page = address & -PAGE;
+/* Returns false if the fault has another cause. A write behind the end of the file becomes a SIGBUS. */
+bool note_dirty_page(siginfo_t *fault) {
+  long page = (long)fault->si_addr & -PAGE;
+  const struct mapping *mapping = mapping_at(page);
   if (!mapping || !is_watched(mapping) || (dirty_count && dirty[dirty_count - 1] == page)) return false;
+  if (mapping->offset + page - mapping->start >= node->sizes[mapping->file->slot]) {
+    fault->si_signo = SIGBUS;
+    fault->si_code = BUS_ADRERR;
+    return false;
+  }
   if (dirty_count == MAX_DIRTY) tell_dirty_pages();
   dirty[dirty_count++] = page;
   REAL(mprotect, page, PAGE, mapping->protection);

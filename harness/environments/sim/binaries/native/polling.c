@@ -158,6 +158,7 @@ long sys_epoll_ctl(int fd, int operation, int watched_fd, struct epoll_event *ev
   if (epoll->value == BUFFER_SIZE / sizeof *one) return gap("with more than % descriptors", epoll->value, ENOSPC);
   if (operation == EPOLL_CTL_DEL) *one = all[--epoll->value];
   else *one = (struct interest){object, object->generation, 0, watched_fd, {event->events | ALWAYS, event->data}};
+  if (!epoll->value) epoll->offset = 0;
   epoll->value += !is_known;
   changed(epoll);
   return 0;

@@ -31,6 +31,7 @@ enum command {
   DO_RESET,
   DO_MAP,
   DO_UNMAP,
+  DO_COUNT,
   DO_FLAGS,
   DO_LIMIT_DESCRIPTORS,
 };

@@ -184,7 +184,7 @@ static void restore_registers(ucontext_t *context, long fpu_size) {
 
 void on_trap(int signal, siginfo_t *info, ucontext_t *context) {
   if (signal == SIGVTALRM) return check_progress();
-  if (signal == SIGSEGV && note_dirty_page((long)info->si_addr)) return;
+  if (signal == SIGSEGV && note_dirty_page(info)) return;
   if (is_in_layer && recover_copy(context->uc_mcontext.gregs)) return;
   if (is_in_layer) fail_at_bad_address(info);
   is_in_layer = true;

@@ -30,7 +30,10 @@ void send_signal(struct process *process, struct pending_signal signal) {
   for (int i = 0; i < process->pending_count; i++) {
     struct pending_signal other = process->pending[i];
     bool merges = signal.number < FIRST_QUEUED || (signal.code == SI_TIMER && other.sender == signal.sender);
-    is_pending |= merges && other.number == signal.number && other.thread == signal.thread;
+    if (merges && other.number == signal.number && other.thread == signal.thread) {
+      is_pending = true;
+      other.overruns++;
+    }
     if (!other.thread || thread_with(other.thread)) process->pending[kept++] = other;
   }
   if (kept == MAX_SIGNALS) give_up("has more than % pending signals", MAX_SIGNALS);
@@ -62,7 +65,8 @@ static siginfo_t take(int number) {
   info.si_signo = number;
   info.si_code = found->code;
   info.si_pid = found->sender;
-  info.si_uid = found->code == SI_TIMER ? 0 : USER;
+  info.si_uid = found->code == SI_TIMER ? found->overruns : USER; /* The same field as si_overrun. */
+  if (found->code == SI_TIMER) process->last_overruns = found->overruns;
   info.si_value.sival_ptr = (void *)found->value;
   process->pending_count--;
   memcpy(found, found + 1, (process->pending + process->pending_count - found) * sizeof *found);
@@ -222,6 +226,7 @@ long sys_rt_sigsuspend(const uint64_t *mask) {
 }
 
 long sys_pause(void) { return BLOCKS; }
+long sys_timer_getoverrun(void) { return self->process->last_overruns; }
 
 long sys_sigaltstack(const stack_t *stack, stack_t *old) {
   stack_t before = self->signal_stack;
@@ -243,7 +248,7 @@ long sys_tkill(int thread, int number) {
   const struct thread *receiver = thread_with(thread);
   if (number < 0 || number >= NSIG) return -EINVAL;
   if (!receiver) return -ESRCH;
-  send_signal(receiver->process, (struct pending_signal){number, thread, SI_TKILL, self->process->id, 0});
+  send_signal(receiver->process, (struct pending_signal){number, thread, SI_TKILL, self->process->id, 0, 0});
   return 0;
 }
 

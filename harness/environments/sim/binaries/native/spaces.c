@@ -1,6 +1,5 @@
 /* The real processes of a node. Each is one address space, and sleeps until another one hands it the baton. */
 #include "layer.h"
-#include <linux/futex.h>
 #include <sys/prctl.h>
 
 /* Seconds of processor time between two looks at whether the program still makes calls. */

@@ -28,6 +28,7 @@ long room_in(const struct object *stream) {
 void consume(struct object *stream, long size) {
   if (stream->peer && !room_in(stream->peer)) changed(stream->peer);
   stream->start += size;
+  stream->offset += size;
   stream->untold += size;
   if (stream->peer || stream->untold < TELL_AFTER) return;
   tell(NOTE_CONSUMED, VALUES(index_of(stream), stream->untold), NULL, 0);

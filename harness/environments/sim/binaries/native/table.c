@@ -96,6 +96,7 @@ static const any_function CALLS[CALL_COUNT] = {
     CALL(sigaltstack),
     CALL(signalfd4),
     CALL(pause),
+    CALL(timer_getoverrun),
     CALL(tkill),
     CALL(tgkill),
     /* clocks.c */

@@ -1,6 +1,5 @@
 /* Creates and ends threads and processes. The simulation knows their parents and groups, and loads their programs. */
 #include "layer.h"
-#include <linux/futex.h>
 
 #define CLEARS_HANDLERS (1L << 32)
 enum {
@@ -117,9 +116,7 @@ long sys_fork(void) { return sys_clone(SIGCHLD, 0, NULL, NULL, 0); }
 long sys_vfork(void) { return sys_clone(CLONE_VM | CLONE_VFORK | SIGCHLD, 0, NULL, NULL, 0); }
 
 static void end_thread(struct thread *thread) {
-  void *first;
-  if (thread->robust_list && try_copy(&first, thread->robust_list, sizeof first) && first != thread->robust_list)
-    gap("while a thread held a robust mutex", 0, 0);
+  abandon_mutexes(thread);
   thread->id = 0;
 }
 
@@ -186,7 +183,7 @@ long sys_set_tid_address(int *address) {
   return self->id;
 }
 
-long sys_set_robust_list(void **list) {
+long sys_set_robust_list(struct robust_list_head *list) {
   self->robust_list = list;
   return 0;
 }

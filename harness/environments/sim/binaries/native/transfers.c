@@ -10,6 +10,7 @@ struct transfer {
   int flags;
   void *name;
   long name_size; /* For a read, its address. */
+  struct msghdr *message;
   bool is_truncated;
 };
 #define TRANSFER(...) (&(struct transfer){.fd = fd, .parts = __VA_ARGS__})
@@ -75,10 +76,8 @@ static long write_chunk(const struct transfer *transfer, struct object *object, 
 
 static long progress_or(long result) { return result != BLOCKS && self->call.progress ? self->call.progress : result; }
 
-static long read_all(struct transfer *transfer) {
-  struct object *object = object_at(transfer->fd);
-  long total = size_of(transfer, object), *done = &self->call.progress;
-  if (total < 0) return total;
+static long read_bytes(struct transfer *transfer, struct object *object, long total) {
+  long *done = &self->call.progress;
   for (;;) {
     bool is_stream = object->type == STREAM && reads_here(object), peeks = transfer->flags & MSG_PEEK;
     /* The error of a connection stays for the next call. */
@@ -98,6 +97,17 @@ static long read_all(struct transfer *transfer) {
   }
 }
 
+static long read_all(struct transfer *transfer) {
+  struct object *object = object_at(transfer->fd);
+  long size = size_of(transfer, object);
+  if (size >= 0)
+    size = read_bytes(transfer, object, self->call.progress + size_before_rights(object, size - self->call.progress));
+  if (size < 0) return size;
+  if (transfer->message) transfer->message->msg_flags = transfer->is_truncated ? MSG_TRUNC : 0;
+  take_rights(object, transfer->message, transfer->flags);
+  return size;
+}
+
 static long synced_if_asked(struct object *object) {
   long error = self->call.hold != NOT_HELD || (object->slot && object->flags & O_DSYNC) ? sync_file(object) : 0;
   return error ? error : self->call.progress;
@@ -114,6 +124,7 @@ static long write_all(const struct transfer *transfer) {
     size = copy_parts(transfer, size, true) ? write_chunk(transfer, object, size) : -EFAULT;
     if (size == BLOCKS || (size <= 0 && !*done)) return size;
     if (size <= 0) break;
+    if (transfer->message && !*done) send_rights(object->peer, transfer->message->msg_control, size);
     *done += size;
   } while (*done < total);
   return synced_if_asked(object);
@@ -141,7 +152,14 @@ long sys_preadv2(int fd, struct iovec *parts, int count, long position, long hig
 
 long sys_pwritev2(int fd, struct iovec *parts, int count, long position, long high, int flags) {
   (void)high;
-  return flags ? gap("with the flags %", flags, EOPNOTSUPP) : write_all(TRANSFER(parts, count, position));
+  struct object *object = object_at(fd);
+  if (flags & ~(RWF_DSYNC | RWF_SYNC | RWF_APPEND)) return gap("with the flags %", flags, EOPNOTSUPP);
+  if (!object) return -EBADF;
+  int before = object->flags;
+  object->flags |= (flags & RWF_APPEND ? O_APPEND : 0) | (flags & ~RWF_APPEND ? O_DSYNC : 0);
+  long size = write_all(TRANSFER(parts, count, position));
+  object->flags = before;
+  return size;
 }
 
 static bool is_no_socket(int fd) { return object_at(fd) && !(object_at(fd)->state & IS_SOCKET); }
@@ -156,20 +174,17 @@ long sys_sendto(int fd, void *bytes, long size, int flags, void *name, socklen_t
 
 long sys_recvmsg(int fd, struct msghdr *message, int flags) {
   if (is_no_socket(fd)) return -ENOTSOCK;
-  struct transfer *transfer =
-      TRANSFER(message->msg_iov, message->msg_iovlen, AT_OFFSET, flags, message->msg_name, (long)&message->msg_namelen);
-  long size = read_all(transfer);
-  if (size < 0) return size;
-  message->msg_controllen = 0;
-  message->msg_flags = transfer->is_truncated ? MSG_TRUNC : 0;
-  return size;
+  return read_all(TRANSFER(message->msg_iov, message->msg_iovlen, AT_OFFSET, flags, message->msg_name,
+                           (long)&message->msg_namelen, message));
 }
 
 long sys_sendmsg(int fd, struct msghdr *message, int flags) {
   if (is_no_socket(fd)) return -ENOTSOCK;
-  if (message->msg_controllen) return gap("with control messages, such as descriptors", 0, EINVAL);
-  return write_all(
-      TRANSFER(message->msg_iov, message->msg_iovlen, AT_OFFSET, flags, message->msg_name, message->msg_namelen));
+  bool has_rights = message->msg_controllen && object_at(fd) && !self->call.progress;
+  long error = has_rights ? check_rights(object_at(fd), message) : 0;
+  if (error) return error;
+  return write_all(TRANSFER(message->msg_iov, message->msg_iovlen, AT_OFFSET, flags, message->msg_name,
+                            message->msg_namelen, has_rights ? message : NULL));
 }
 
 /* Takes from the source only what the receiver has accepted. */

@@ -1,4 +1,4 @@
-/** Unix sockets between the processes of one node. They cannot pass descriptors. */
+/** Unix sockets between the processes of one node. native/rights.c passes descriptors through them. */
 import type { Answer, Call } from '../call.ts';
 import { Inode } from '../inode.ts';
 import { AT, fail, pack, padded, S, textIn, unsupported } from '../linux.ts';

@@ -1,0 +1,67 @@
+/* What only the simulation can show, chosen by the first argument: its gaps, its schedules and its disk. */
+#define _GNU_SOURCE
+#include <fcntl.h>
+#include <immintrin.h>
+#include <pthread.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/random.h>
+#include <sys/syscall.h>
+#include <time.h>
+#include <unistd.h>
+#include <x86intrin.h>
+
+static volatile int is_set;
+
+static void *set_later(void *unused) {
+  usleep(1000);
+  is_set = 1;
+  return unused;
+}
+
+static void *chatter(void *letter) {
+  for (int i = 0; i < 300; i++) dprintf(1, "%s", (char *)letter);
+  return NULL;
+}
+
+/* All that differs between two runs on Linux. */
+static void print_chance(void) {
+  pthread_t other;
+  struct timespec now;
+  long number = 0;
+  pthread_create(&other, NULL, chatter, "a");
+  chatter("b");
+  pthread_join(other, NULL);
+  clock_gettime(CLOCK_REALTIME, &now);
+  if (getrandom(&number, sizeof number, 0) < 0) abort();
+  printf("\n%ld %ld %llu %d %p %p\n", number, now.tv_nsec, __rdtsc(), getpid(), (void *)&now, malloc(1 << 20));
+}
+
+static void write_mapped(const char *name, int syncs) {
+  int fd = open(name, O_CREAT | O_RDWR, 0600);
+  if (write(fd, "old\n", 4) != 4 || fsync(fd)) abort();
+  char *bytes = mmap(NULL, 4, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
+  memcpy(bytes, "new", 3);
+  if (syncs) msync(bytes, 4, MS_SYNC);
+}
+
+int main(int count, char **words) {
+  const char *what = count > 1 ? words[1] : "";
+  pthread_t other;
+  unsigned long long number = 0;
+  if (!strcmp(what, "chance")) print_chance();
+  if (!strcmp(what, "io_uring") && syscall(SYS_io_uring_setup, 1, NULL) < 0) abort();
+  if (!strcmp(what, "stop")) raise(SIGSTOP);
+  if (!strcmp(what, "rdrand") && _rdrand64_step(&number)) printf("%016llx\n", number);
+  if (!strcmp(what, "mapped")) {
+    write_mapped("synced", 1);
+    write_mapped("unsynced", 0);
+  }
+  if (!strncmp(what, "spin", 4)) pthread_create(&other, NULL, set_later, NULL);
+  while (!strcmp(what, "spin") && !is_set) continue;
+  while (!strcmp(what, "spin-on-clock") && !is_set) time(NULL);
+  while (!strcmp(what, "spin-on-file") && !is_set) access("/missing", F_OK);
+}
