@@ -4,7 +4,7 @@ import type { NodeId, Runtime, Timer } from '../../../targets/runtime.ts';
 import type { NodeStatus, RunOptions } from '../../../targets/target.ts';
 import { excerptOf } from '../../core/errors.ts';
 import { type JsonObject, objectOf, stringifyJson } from '../../core/json.ts';
-import { OutputTail } from '../real/output-tail.ts';
+import { OutputTail } from '../launch/output-tail.ts';
 import type { HostedNode } from '../sim/host.ts';
 import { termFields } from '../term-fields.ts';
 import { type Answer, type Effect, effectsIn } from './effects.ts';

@@ -10,7 +10,7 @@ import { didYouMean, parseJson } from '../../core/input.ts';
 import { stringifyJson } from '../../core/json.ts';
 import { printable } from '../../core/wording.ts';
 import type { Body } from '../../workloads/maelstrom/index.ts';
-import { OutputTail } from '../real/output-tail.ts';
+import { OutputTail } from '../launch/output-tail.ts';
 import type { HostedNode, Incarnation } from '../sim/host.ts';
 import type { Stop } from '../sim/stop-in-code.ts';
 import { type Envelope, LineReader, lineOf, MAX_LINE_LENGTH, parseLine, textOf } from './lines.ts';

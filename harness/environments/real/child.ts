@@ -7,8 +7,8 @@ import { createInterface } from 'node:readline';
 import type { Readable } from 'node:stream';
 import { execa } from 'execa';
 import { isInstalled } from '../executables.ts';
+import { OutputTail } from '../launch/output-tail.ts';
 import type { FabricName } from './fabric.ts';
-import { OutputTail } from './output-tail.ts';
 
 export interface Child {
   readonly isAlive: boolean;

@@ -3,8 +3,8 @@
  * local code would take it for that of a local process.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { OutputTail } from '../launch/output-tail.ts';
 import type { Child, StartedChild } from '../real/child.ts';
-import { OutputTail } from '../real/output-tail.ts';
 import { type ProcessControl, parseTcpTable } from '../real/reach.ts';
 import { type Channel, ScriptFailed, unlessLost } from './channel.ts';
 

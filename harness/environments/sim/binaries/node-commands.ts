@@ -1,7 +1,7 @@
 /** Runs the commands of a target on a node with unchanged programs: their variables, their output, and their end. */
 import type { ServiceProcess } from '../../../../targets/target.ts';
 import { userOf } from '../../launch/as-user.ts';
-import { OutputTail } from '../../real/output-tail.ts';
+import { OutputTail } from '../../launch/output-tail.ts';
 import type { BinaryNode } from './binary-node.ts';
 import { PROGRAMS, RANDOM_DEVICE } from './host-paths.ts';
 import { SIGNALS } from './linux.ts';

@@ -1,5 +1,5 @@
 /** Keeps the end of the output of a process, to tell why it has ended. */
-import { errorIn, reasonIn } from '../launch/failure-reason.ts';
+import { errorIn, reasonIn } from './failure-reason.ts';
 
 const TAIL_LINES = 20;
 /** A process may say a few more things after its error, such as that it shuts down. */
