@@ -8,7 +8,8 @@ packages_of() {
   local servers='etcd-server redis-server postgresql zookeeper nats-server'
   local databases='postgresql redis-server gcc libc6-dev'
   case $1 in
-    readme | package | soak) echo "$faults" ;;
+    readme | soak) echo "$faults" ;;
+    package) echo "$faults gcc libc6-dev clang-format clang-tidy" ;;
     versions) echo "$faults $databases $(size nats-server '')" ;;
     suites) echo "$faults $servers $databases openssh-server openssl sudo" && toolchains ;;
     processes) echo "$faults $servers" ;;
@@ -52,6 +53,7 @@ part_readme() { lane=$(size '' quick) step 'the commands of the README, as a new
 
 part_package() {
   lane=lint step 'lint and types' npm run check
+  lane=lint step 'format and lint of the native layer' scripts/check-native.sh
   lane=package step 'package in empty projects' npm run try-package -- ${all:+--real-time --git}
 }
 

@@ -109,7 +109,7 @@ export async function deploy<T>(
     const isNew = program.kind !== 'service' || polled.get(node) !== status;
     polled.set(node, status);
     if (cluster !== undefined && isNew && !seesSteps) terms?.see(node, status, cluster.clock.now());
-    if (status.version) writer.addReportedVersion(target.name, hideSecrets(String(status.version)));
+    if (isNew && status.version) writer.addReportedVersion(target.name, hideSecrets(String(status.version)));
   };
   const deployment = environment.deploy({
     program,

@@ -21,9 +21,12 @@ import type { RunWatch, System } from './system.ts';
 import type { RecordedCalls } from './trace.ts';
 
 /** From an event to its turn. Events that come close together, as after a pause, share one. */
-const WAKE_NS = [5 * NS_PER_US, 50 * NS_PER_US] as const;
-/** An idle node wakes this late for a timeout. Go's monitor sleeps for 20 µs again and again, and each would be a turn. */
-const SLACK_NS = [500 * NS_PER_US, 1000 * NS_PER_US] as const;
+const WAKE_NS = [10 * NS_PER_US, 500 * NS_PER_US] as const;
+/**
+ * An idle node wakes this late for a timeout, as a Linux with 250 ticks a second may. Go's monitor sleeps for 20 µs
+ * again and again, and each of these sleeps would cost a turn.
+ */
+const SLACK_NS = [500 * NS_PER_US, 4 * NS_PER_MS] as const;
 /** The numbers from `firstId` on that are kept for commands. */
 const MAX_COMMANDS = 1000;
 
@@ -146,6 +149,7 @@ export class BinaryNode {
     if (this.#isOver) return;
     const { incarnation } = this.#host;
     const { clock, disk } = incarnation.host;
+    this.#state = 'busy';
     const startNs = clock.monotonic();
     this.system.channel.send('turn', [startNs, clock.wallUs(), Number(disk.isFull)]);
     try {
@@ -164,9 +168,10 @@ export class BinaryNode {
     this.#applyEffects();
     if (this.#isOver) return;
     this.#state = 'idle';
-    if (this.system.channel.hasUnsent || (nextNs >= 0 && nextNs <= this.#layerNs)) this.#wake();
+    if (nextNs >= 0 && nextNs <= this.#layerNs) this.#turn();
+    else if (this.system.channel.hasUnsent) this.#wake();
     else if (nextNs >= 0)
-      this.#alarm = this.#at(nextNs + this.#options.random.between(SLACK_NS[0], SLACK_NS[1]), () => this.#wake());
+      this.#alarm = this.#at(nextNs + this.#options.random.between(SLACK_NS[0], SLACK_NS[1]), () => this.#turn());
   }
 
   /** After a crash at one effect, the rest of the turn never happened. */

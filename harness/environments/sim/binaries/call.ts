@@ -66,6 +66,11 @@ export class Call {
     return readLong(this.#bytes, AT.offset);
   }
 
+  /** Whether the descriptor in the first argument is blocking. */
+  get mayWait(): boolean {
+    return !(readLong(this.#bytes, AT.flags) & O.NONBLOCK);
+  }
+
   /** The index of the object for each descriptor of the process. */
   descriptors(): readonly number[] {
     this.#channel.send('listDescriptors', []);
@@ -103,7 +108,7 @@ export class Call {
 
   /** Waits for a change of the object in the first argument, unless it is non-blocking. A timeout of 0 is none. */
   wait({ flags = 0, timeoutNs = 0, result = errorOf('EAGAIN') } = {}): Answer {
-    if (readLong(this.#bytes, AT.flags) & O.NONBLOCK || flags & MSG.DONTWAIT) return result;
+    if (!this.mayWait || flags & MSG.DONTWAIT) return result;
     return { waitsFor: this.objectAt(0), timeoutNs: timeoutNs || -1, result };
   }
 

@@ -40,8 +40,9 @@ export function mountMachineFiles(system: System, options: MachineOptions): void
   for (const name of ['null', 'zero', 'full', 'random', 'urandom', 'tty'])
     put(`/dev/${name}`, new Inode(S.CHR | 0o666));
   for (const [fd, name] of ['stdin', 'stdout', 'stderr'].entries()) put(`/dev/${name}`, symbolicLink(`fd/${fd}`));
+  put('/etc/localtime', symbolicLink('/usr/share/zoneinfo/Etc/UTC'));
   put('/dev/fd', symbolicLink('/proc/self/fd'));
-  for (const path of ['/etc/localtime', '/etc/gai.conf', '/etc/ld.so.preload', '/.dockerenv']) put(path, undefined);
+  for (const path of ['/etc/gai.conf', '/etc/ld.so.preload', '/.dockerenv']) put(path, undefined);
   for (const [path, text] of Object.entries(fixedTexts(system, options))) put(path, textFile(text));
   folderAt('/proc').generated = listed((call) => changingFiles(system, call)).generated;
   folderAt('/proc/sys/kernel/random').generated = listed(() => ({ uuid: () => uuid(system) })).generated;

@@ -112,7 +112,7 @@ struct thread {
   uint64_t mask, saved_mask;
   stack_t signal_stack;
   gregset_t registers;
-  char fpu[FPU_SIZE];
+  _Alignas(64) char fpu[FPU_SIZE];
 };
 
 /* `start` and `end` count the bytes of the receiver. */

@@ -13,8 +13,8 @@ enum { CALL_COST = 4, MAX_BUDGET = 512 };
 enum { MAX_QUIET_CALLS = 20000 };
 /* The simulation gives the wall clock in microseconds. Its rounding must not make the clock go back. */
 enum { ROUNDING_NS = 2000 };
-/* Where Linux notes the size of the saved FPU registers. */
-enum { FPU_SIZE_AT = 468 };
+/* Where Linux notes the size and the kinds of the saved FPU registers. */
+enum { FPU_SIZE_AT = 468, FPU_FEATURES_AT = 472 };
 
 static void *resume_point[5];
 static volatile bool is_in_layer;
@@ -164,22 +164,34 @@ static void fail_at_bad_address(const siginfo_t *info) {
   resume_scheduler();
 }
 
-static void save_registers(const ucontext_t *context, long fpu_size) {
+static void save_registers(const ucontext_t *context) {
+  long fpu_size = *(int *)((char *)context->uc_mcontext.fpregs + FPU_SIZE_AT);
   if (fpu_size > FPU_SIZE) give_up("needs % bytes for the registers of this processor", fpu_size);
   memcpy(self->registers, context->uc_mcontext.gregs, REG_CSGSFS * sizeof(greg_t));
   memcpy(self->fpu, context->uc_mcontext.fpregs, fpu_size);
 }
 
-static void restore_registers(ucontext_t *context, long fpu_size) {
-  enum { SET_FS = 0x1002, LEGACY_END = 464, HEADER_AT = 512 };
+/* Does in a few instructions what rt_sigreturn does in a call. No signal is blocked during a trap. */
+_Noreturn void enter_program(const greg_t *registers, const void *fpu, uint32_t features);
+__asm__(".text\n"
+        ".globl enter_program\n"
+        "enter_program: mov %edx, %eax; xor %edx, %edx; xrstor64 (%rsi)\n"
+        "  mov %ss, %eax; push %rax; push 120(%rdi); push 136(%rdi); mov %cs, %eax; push %rax; push 128(%rdi)\n"
+        "  .set next, 0\n"
+        "  .irp register, r8, r9, r10, r11, r12, r13, r14, r15, rsi, rsi, rbp, rbx, rdx, rax, rcx\n"
+        "    mov next(%rdi), %\\register\n"
+        "    .set next, next + 8\n"
+        "  .endr\n"
+        "  mov 64(%rdi), %rdi\n"
+        "  iretq");
+
+static _Noreturn void restore_registers(const ucontext_t *context) {
+  enum { SET_FS = 0x1002 };
   static long fs;
-  char *fpu = (char *)context->uc_mcontext.fpregs;
-  memcpy(context->uc_mcontext.gregs, self->registers, REG_CSGSFS * sizeof(greg_t));
-  /* The bytes between both parts, and the last four, are marks of Linux. */
-  memcpy(fpu, self->fpu, LEGACY_END);
-  memcpy(fpu + HEADER_AT, self->fpu + HEADER_AT, MAX(0, fpu_size - HEADER_AT - 4));
   if (fs != self->fs) REAL(arch_prctl, SET_FS, self->fs);
   fs = self->fs;
+  is_in_layer = false;
+  enter_program(self->registers, self->fpu, *(uint32_t *)((char *)context->uc_mcontext.fpregs + FPU_FEATURES_AT));
 }
 
 void on_trap(int signal, siginfo_t *info, ucontext_t *context) {
@@ -188,16 +200,14 @@ void on_trap(int signal, siginfo_t *info, ucontext_t *context) {
   if (is_in_layer && recover_copy(context->uc_mcontext.gregs)) return;
   if (is_in_layer) fail_at_bad_address(info);
   is_in_layer = true;
-  long fpu_size = *(int *)((char *)context->uc_mcontext.fpregs + FPU_SIZE_AT);
   /* At the first trap, no program runs yet. */
-  if (!self->call.is_open && self->id) {
-    save_registers(context, fpu_size);
+  if (self->id && !self->call.is_open) {
+    save_registers(context);
     if (info->si_code <= 0) give_up("got signal % from outside of the simulation", signal);
     if (signal == SIGSYS && info->si_arch != AUDIT_ARCH_X86_64) give_up("makes system calls of 32 bits", 0);
     if (signal == SIGSYS) self->call.is_open = true;
     else if (!answer_rdtsc(info)) deliver_fault(info);
   }
   schedule();
-  restore_registers(context, fpu_size);
-  is_in_layer = false;
+  restore_registers(context);
 }

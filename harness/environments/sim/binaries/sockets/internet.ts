@@ -52,7 +52,11 @@ export class Internet {
   readonly receivers = new Map<number, (event: ProcessEvent) => void>();
   readonly #system: System;
   /** The host learns of a port only at the end of the turn, so the node keeps these itself. */
-  readonly #ports = { bound: new Bindings(), listening: new Bindings(), udp: new Bindings() };
+  readonly #ports = {
+    bound: new Bindings(),
+    listening: new Bindings<Binding & { readonly socket: Socket }>(),
+    udp: new Bindings(),
+  };
   #lastId = 0;
 
   constructor(system: System) {
@@ -82,9 +86,14 @@ export class Internet {
     return { ...binding, free: ports.add(binding) ?? fail('EADDRINUSE') };
   }
 
-  listen({ settings }: Socket, bound: Binding): Port {
-    const binding = { ...bound, isShared: settings.reusesPort !== 0 };
+  listen(socket: Socket, bound: Binding): Port {
+    const binding = { ...bound, socket, isShared: socket.settings.reusesPort !== 0 };
     return { ...binding, free: this.#ports.listening.add(binding) ?? fail('EADDRINUSE') };
+  }
+
+  listenerAt(port: number, route: Route | undefined): Socket | undefined {
+    const all = this.#ports.listening.receivers(port, route);
+    return all.length === 0 ? undefined : this.#system.random.pick(all).socket;
   }
 
   wayTo(socket: Socket, given: Buffer, bound: Binding | undefined): Way {

@@ -1,5 +1,8 @@
-/** A TCP socket of a program. The connection itself, with its window and its retransmissions, belongs to the host. */
-import type { ConnectionEffect, ProcessEvent, SocketAddress } from '../../process/protocol.ts';
+/**
+ * A TCP socket of a program. The connection itself, with its window and its retransmissions, belongs to the
+ * host. Two sockets of one node are joined directly, without a delay.
+ */
+import type { ConnectionEffect, ProcessEvent, SocketAddress, SocketEnds } from '../../process/protocol.ts';
 import type { Answer, Call } from '../call.ts';
 import { type ErrorCode, errorOf, fail, unsupported } from '../linux.ts';
 import type { System } from '../system.ts';
@@ -18,6 +21,8 @@ export class TcpSocket extends StreamSocket {
   #id = 0;
   #bound: Port | undefined;
   #listening: Port | undefined;
+  /** The other end, if it is on this node. */
+  #peer: TcpSocket | 'closed' | undefined;
   #local: SocketAddress | undefined;
   /** `connect` has not yet told the program how it ended. */
   #isPending = false;
@@ -62,6 +67,11 @@ export class TcpSocket extends StreamSocket {
     this.#local = { address: from, port };
     this.remoteName = encodeAddress(this.kind.family, to);
     this.#isPending = true;
+    const listener = host.address === this.system.address ? this.#internet.listenerAt(to.port, route) : undefined;
+    if (listener instanceof TcpSocket) {
+      this.#join(listener.#accepted({ local: to, remote: this.#local }));
+      return call.mayWait ? this.#outcome() : fail('EINPROGRESS');
+    }
     this.#tell(['connect', this.#begin('connecting'), host, { route, port }, '']);
     this.applySettings();
     return wait('EINPROGRESS');
@@ -71,6 +81,7 @@ export class TcpSocket extends StreamSocket {
     if (this.phase === 'new' || this.phase === 'closed') fail('ENOTCONN');
     if (this.phase === 'connected') {
       if (writes) this.#tell(['finish', this.#id]);
+      if (writes && this.#peer instanceof TcpSocket) this.#peer.#receive(['ended', 0]);
       return super.shutDown(reads, writes);
     }
     if (this.phase === 'listening' && !reads) return 0;
@@ -90,6 +101,7 @@ export class TcpSocket extends StreamSocket {
   }
 
   override sent(bytes: Buffer): void {
+    if (this.#peer === 'closed') this.#receive(['failed', 0, 'ECONNRESET']);
     this.#tell(['send', this.#id, bytes]);
     this.#uncredited += bytes.length;
     if (this.#uncredited >= CREDIT_STEP) this.#tell(['drain', this.#id]);
@@ -113,6 +125,22 @@ export class TcpSocket extends StreamSocket {
     return this.#id;
   }
 
+  #accepted({ local, remote }: SocketEnds, id?: number): TcpSocket {
+    const socket = new TcpSocket(this.system, this.kind, this.#internet);
+    if (id !== undefined) socket.#id = this.#internet.register((event) => socket.#receive(event), id);
+    socket.#local = local;
+    socket.remoteName = encodeAddress(this.kind.family, remote);
+    this.arrive(socket);
+    return socket;
+  }
+
+  #join(peer: TcpSocket): void {
+    [this.#peer, peer.#peer] = [peer, this];
+    this.channel.send('join', [this.index, peer.index]);
+    this.phase = 'connected';
+    this.update();
+  }
+
   /** After a failure, the socket can connect again. */
   #outcome(): 0 {
     this.#isPending = false;
@@ -127,6 +155,12 @@ export class TcpSocket extends StreamSocket {
       waiting.settings.linger = 0;
       waiting.drop();
     }
+    const peer = this.#peer;
+    if (peer instanceof TcpSocket) {
+      peer.#peer = 'closed';
+      peer.#receive(isReset ? ['failed', 0, 'ECONNRESET'] : ['ended', 0]);
+    }
+    this.#peer = undefined;
     this.#listening?.free();
     this.#internet.receivers.delete(this.#id);
     this.#tell(['close', this.#id, isReset]);
@@ -149,14 +183,9 @@ export class TcpSocket extends StreamSocket {
         this.channel.send('credit', [this.index, this.#uncredited]);
         this.#uncredited = 0;
         return;
-      case 'accepted': {
-        const socket = new TcpSocket(this.system, this.kind, this.#internet);
-        socket.#id = this.#internet.register((later) => socket.#receive(later), event[1]);
-        socket.#local = event[3].local;
-        socket.remoteName = encodeAddress(this.kind.family, event[3].remote);
-        this.arrive(socket);
+      case 'accepted':
+        this.#accepted(event[3], event[1]);
         return;
-      }
       case 'connected':
         this.phase = 'connected';
         break;
@@ -170,6 +199,6 @@ export class TcpSocket extends StreamSocket {
   }
 
   #tell(effect: ConnectionEffect): void {
-    this.system.later(() => this.#internet.connections.apply(effect));
+    if (this.#id !== 0) this.system.later(() => this.#internet.connections.apply(effect));
   }
 }
