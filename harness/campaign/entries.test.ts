@@ -53,7 +53,6 @@ test.each([
   ['entries:\n  - target: raft\n    workload: lock', /^campaign\.yaml:3: target raft cannot run the workload lock/],
   ['entries:\n  - target: raft\n    bug: votes-twic', /^campaign\.yaml:3: unknown bug of target raft votes-twic/],
   ['entries:\n  - target: raft\n    env: simm', /^campaign\.yaml:3: unknown environment simm/],
-  ['entries:\n  - target: etcd\n    env: sim', /^campaign\.yaml:2: .*the nodes of etcd do not run Node.js programs/],
   ['entries:\n  - target: locks\n    settings: { ttl: 5 }', /^campaign\.yaml:3: target locks has no setting ttl/],
   [
     'entries:\n  - target: locks\n    settings: { renewal: [on, of] }',

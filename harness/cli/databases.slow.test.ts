@@ -139,7 +139,6 @@ describe.skipIf(missing)(missing ?? 'with PostgreSQL and Redis', () => {
     [{ n1: 'postgres -D data -c work_mem=much' }, /postgres ended with exit code 1 \(its log ends .*"work_mem"/],
     [{ n2: 'redis-server --wrong' }, /redis-server ended with exit code 1 \(its log ends .*Bad directive/],
     [{ prepare: 'initdb -D data --wrong' }, /initdb failed with exit code 1: .*unrecognized option/],
-    [{ n2: 'redis-server --replicaof n1 1' }, /which connects to other servers \(--replicaof\): choose --env local/],
     [{ n2: './missing/redis-server' }, /which is not installed .*: choose --env local or --env docker/],
     [{ n2: './redis-server' }, /redis-server is a script: name the program that it starts/],
   ])('%j is refused with the reason', inGate(1), async (commands, reason) => {

@@ -1,9 +1,9 @@
 /** Decides which parts of a real system the simulation runs as unchanged programs, and why it cannot run the others. */
 import type { AnyDefinition } from '../../targets/definition.ts';
 import { nodeStepsOf } from '../environments/launch/node-steps.ts';
-import { binariesObstacle, serverOf } from '../environments/launch/server-command.ts';
+import { binariesObstacle, hasReplication, serverOf } from '../environments/launch/server-command.ts';
 import { serviceNamed } from '../placeholders/named-services.ts';
-import { isAboutOthers, placeholdersIn, wordsOf } from '../placeholders/placeholders.ts';
+import { wordsOf } from '../placeholders/placeholders.ts';
 import { localCommands, simulationObstacle, writtenLaunch } from './service.ts';
 
 interface BinaryParts {
@@ -21,7 +21,7 @@ export function binaryParts(parts: readonly AnyDefinition[], folder: string | un
     commandsIn(part).some(
       (words) => folder === undefined || 'isBinary' in nodeStepsOf(writtenLaunch(part, words, folder)),
     ) ||
-    (isOwnServer(part) && part.services === undefined && namesOthers(part));
+    (isOwnServer(part) && replicates(part));
   const needed = parts.filter(isNeeded);
   const chosen = parts.filter((part) => needed.includes(part) || (needed.length > 0 && isOwnServer(part)));
   const obstacles = parts.map((part) =>
@@ -40,9 +40,4 @@ const isOwnServer = (part: AnyDefinition): boolean =>
   serviceNamed(part, part.name)?.[1].use === undefined &&
   commandsIn(part).every(([program = '']) => serverOf(program) !== undefined);
 
-function namesOthers({ local, files = {}, lists, sharesAddresses }: AnyDefinition): boolean {
-  const texts = [JSON.stringify(local), ...Object.values(files).map(String)];
-  return (
-    lists !== undefined || sharesAddresses === true || texts.flatMap((text) => placeholdersIn(text)).some(isAboutOthers)
-  );
-}
+const replicates = ({ files = {} }: AnyDefinition): boolean => Object.values(files).map(String).some(hasReplication);

@@ -164,7 +164,7 @@ export class DiskWithFaults {
   }
 
   /** The full disk has refused a call. */
-  protected countRefusal(): void {
+  countRefusal(): void {
     this.#full.hits++;
   }
 }

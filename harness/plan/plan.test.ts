@@ -8,6 +8,7 @@ import { UserError } from '../core/errors.ts';
 import { ROWS } from '../core/options.ts';
 import { targetNamed, targets, workloadNames } from '../definitions/names.ts';
 import { settingsOf } from '../definitions/settings.ts';
+import { binariesObstacle } from '../environments/launch/server-command.ts';
 import { DEFAULTS, defaultEnvironment, type PlanOptions, type TestPlan } from './plan.ts';
 import { bugOf, planOf } from './plan-of.ts';
 import { replayLine } from './replay-line.ts';
@@ -146,10 +147,13 @@ describe('a plan', () => {
     expect(() => local('raft', 'crash:write')).toThrow('waits for events of a protocol');
   });
 
-  test('refuses a service in the simulation', () => {
-    expect(() => planWith({ target: 'etcd' })).toThrow(
-      'the nodes of etcd do not run Node.js programs, so environment sim cannot run them: choose --env local',
-    );
+  test('refuses a real server in the simulation if the machine has no C compiler', () => {
+    const plan = () => planWith({ target: 'etcd', env: 'sim' });
+    if (binariesObstacle() === undefined) expect(plan().env).toBe('sim');
+    else
+      expect(plan).toThrow(
+        /^environment sim cannot run etcd, because programs other than Node.js need .*: choose --env local/,
+      );
     expect(planWith({ target: 'etcd', env: 'local' }).env).toBe('local');
   });
 

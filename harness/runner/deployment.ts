@@ -179,7 +179,7 @@ export async function deploy<T>(
     await cluster?.stop();
     await logs.hideSecrets(nodeNames(plan));
     logs.discard();
-    const failed = parts.failed ?? (error instanceof StartFailure ? parts.gapBefore(error) : undefined);
+    const failed = error instanceof StartFailure ? parts.causeOf(error) : parts.failed;
     throw failed === undefined || options.abandon?.aborted ? error : new PartFailedAtStart(failed);
   }
 }

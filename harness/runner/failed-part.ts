@@ -32,11 +32,16 @@ export class PartWatch {
     return this.#first;
   }
 
-  /** The gaps that may have caused this failure, or that of the run. */
-  gapBefore(start?: StartFailure): FailedPart | undefined {
+  /** The failure or the gap that may have caused an error, which ends the run. */
+  causeOf(error: unknown): FailedPart | undefined {
+    this.#first ??= this.#gapBefore(error instanceof Error ? error : undefined);
+    return this.#first;
+  }
+
+  #gapBefore(error?: Error): FailedPart | undefined {
     if (this.#gap === undefined) return undefined;
     const why = [...new Set([this.#gap.why, this.#lastGap])].join('; later ');
-    return { ...this.#gap, why: start ? `${why}; then ${start.message}` : why };
+    return { ...this.#gap, why: error ? `${why}; then ${error.message}` : why };
   }
 
   note({ agoMs = 0, ...failure }: PartFailure, nowNs: number): void {
@@ -49,7 +54,7 @@ export class PartWatch {
 
   /** Leaves out what the failure may have caused. */
   trusted(whole: ClusterReport): ClusterReport {
-    const [report, gap] = [this.#first ? this.#before(this.#first, whole) : whole, this.gapBefore()];
+    const [report, gap] = [this.#first ? this.#before(this.#first, whole) : whole, this.#gapBefore()];
     return gap && gap.timeNs < (this.#first?.timeNs ?? Infinity)
       ? { ...report, beforeGap: this.#before(gap, whole) }
       : report;

@@ -297,7 +297,7 @@ export class LiveRun {
     try {
       const report = await this.#runAndStop().catch((error: unknown) => {
         // For example, a fault cannot start a node whose disk is gone.
-        if (this.#parts.failed === undefined) throw error;
+        if (this.#parts.causeOf(error) === undefined) throw error;
         return this.#cluster.report();
       });
       await this.#logs.readFiles(this.#cluster.nodes);

@@ -25,7 +25,10 @@ test.each([
 });
 
 test.each(['--replicaof', '--sentinel', '--cluster-enabled'])('redis-server %s needs real processes', (option) => {
-  expect(stepsOf(`redis-server ${option} yes`)).toEqual({ obstacle: `which connects to other servers (${option})` });
+  expect(stepsOf(`redis-server ${option} yes`)).toEqual({
+    obstacle: `which connects to other servers (${option})`,
+    isBinary: true,
+  });
 });
 
 test.each([

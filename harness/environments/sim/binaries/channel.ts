@@ -42,8 +42,13 @@ export class Channel {
     const descriptors = `/proc/${this.#child.pid}/fd`;
     if (!awaitPath(`${descriptors}/${FD.notes}`, this.#child.pid))
       throw new LayerStuck(`cannot start, because ${layer} does not run on this machine`);
-    this.#commands = openFifo(`${descriptors}/${FD.commands}`, 'w');
-    this.#notes = openFifo(`${descriptors}/${FD.notes}`, 'r');
+    try {
+      this.#commands = openFifo(`${descriptors}/${FD.commands}`, 'w');
+      this.#notes = openFifo(`${descriptors}/${FD.notes}`, 'r');
+    } catch (error) {
+      this.#child.stdin?.destroy();
+      throw error;
+    }
   }
 
   /** The layer gets the command with the next `until`. */

@@ -10,6 +10,7 @@ import { candidatePaths, isExecutable } from '../../executables.ts';
 export const PROJECT = '/host/_/_/_/_/project';
 /** The only folder on the PATH of a node. It has a link for each program on the PATH of the harness. */
 export const PROGRAMS = '/host/bin';
+export const TEMPORARY = '/tmp/of-node';
 export const RANDOM_DEVICE = '/host/random-device.so';
 
 export class HostPaths {

@@ -3,6 +3,7 @@ import { lstatSync, readdirSync, readlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import type { SparseBuffer } from '../sparse-buffer.ts';
 import type { Call } from './call.ts';
+import { PROJECT } from './host-paths.ts';
 import { S } from './linux.ts';
 import type { OpenObject } from './objects.ts';
 
@@ -14,6 +15,7 @@ export interface Generated {
 
 /** The start of every run. */
 const USUAL_TIME_MS = Date.UTC(2025, 0);
+const UMASK = 0o022;
 
 export class Inode {
   mode: number;
@@ -57,7 +59,11 @@ export class Inode {
   }
 
   get path(): string {
-    return this.parent === undefined ? `/${this.name}` : join(this.parent.path, this.name);
+    return this.parent === undefined ? `/${this.name}` : this.parent.pathOf(this.name);
+  }
+
+  pathOf(entry: string): string {
+    return `${this.parent === undefined ? '' : this.path}/${entry}`;
   }
 
   /** Whether it is the same on every machine. */
@@ -68,6 +74,9 @@ export class Inode {
   /** Without a call, it finds no generated entry. */
   find(name: string, call?: Call): Inode | undefined {
     if (this.entries.has(name)) return this.entries.get(name);
+    // A run with real processes leaves these in the project.
+    if (name === '__pycache__' && this.path.startsWith(PROJECT) && !this.path.includes('/site-packages'))
+      return undefined;
     if (this.realPath !== undefined) return this.put(name, realInode(join(this.realPath, name)));
     const made = call && this.generated?.find(name, call);
     return made && Object.assign(made, { parent: this, name, isVolatile: true });
@@ -106,10 +115,12 @@ function realNames(path: string | undefined): readonly string[] {
 export function realInode(path: string): Inode | undefined {
   try {
     const status = lstatSync(path, { throwIfNoEntry: false });
-    if (status?.isDirectory()) return new Inode(status.mode, { realPath: path });
+    if (status?.isDirectory()) return new Inode(status.mode & ~UMASK, { realPath: path });
     if (status?.isSymbolicLink()) return symbolicLink(readlinkSync(path));
     if (!status?.isFile() || path.startsWith('/run/')) return undefined;
-    return new Inode(status.mode, { realPath: path, size: status.size, modifiedMs: status.mtimeMs });
+    // Times differ with each checkout. Python compares them with those in its compiled files.
+    const modifiedMs = path.endsWith('.py') ? status.mtimeMs : USUAL_TIME_MS;
+    return new Inode(status.mode & ~UMASK, { realPath: path, size: status.size, modifiedMs });
   } catch {
     // The user may not enter the directory.
     return undefined;

@@ -33,6 +33,7 @@ export function placeOf(system: System, call: Call, { at, path = call.path(), fl
     const inode = entryOf(parent, name, call);
     const isLast = names.length === 0;
     call.isQuiet = !(inode ?? parent).isOwn;
+    if (isLast || inode === undefined) system.used([parent.pathOf(name), ...names].join('/'), 'look');
     if (inode === undefined && parent.isVolatile) noteMiss(system, [parent.path, name, ...names].join('/'));
     if (inode?.type === S.LNK && (!isLast || needsDirectory || !(flags & AT.NOFOLLOW))) {
       if (++links > MAX_LINKS) fail('ELOOP');

@@ -2,7 +2,7 @@
 import { basename, dirname } from 'node:path';
 import { NS_PER_S } from '../../../core/time.ts';
 import type { Call } from './call.ts';
-import { PROGRAMS, PROJECT, RANDOM_DEVICE } from './host-paths.ts';
+import { PROGRAMS, PROJECT, RANDOM_DEVICE, TEMPORARY } from './host-paths.ts';
 import { directory, Inode, realInode, symbolicLink, textFile } from './inode.ts';
 import { MACHINE, PAGE, S, STACK } from './linux.ts';
 import { OpenFile } from './open-file.ts';
@@ -23,6 +23,9 @@ export const RESIDENT_KB = 65_536;
 
 const { user, processors, memory, release } = MACHINE;
 const CORES = Array.from({ length: processors }, (_, core) => core);
+/** Those of x86-64-v3, for which start scripts look. */
+const FEATURES =
+  'fpu tsc cmov mmx sse sse2 pni ssse3 cx16 sse4_1 sse4_2 popcnt aes pclmulqdq avx avx2 bmi1 bmi2 fma lm';
 const MOUNTS = '/dev/root / ext4 rw 0 0\n';
 const READ_ONLY = { mode: S.DIR | 0o555, isVolatile: true };
 
@@ -50,6 +53,10 @@ export function mountMachineFiles(system: System, options: MachineOptions): void
     folderAt(shown).realPath = real;
     [shown, real] = [dirname(shown), dirname(real)];
   }
+  // The other ways to the project must not lead to a second copy of its files.
+  for (const path of paths.project ? [paths.project, `${dirname(PROJECT)}/${basename(paths.project)}`] : [])
+    if (path !== PROJECT && !path.startsWith('/data/')) put(path, symbolicLink(PROJECT));
+  folderAt(TEMPORARY);
   const programNamed = (name: string): Inode | undefined => {
     const path = paths.programNamed(name);
     return path === undefined ? undefined : symbolicLink(path);
@@ -87,7 +94,7 @@ function fixedTexts(system: System, { userName, hosts }: MachineOptions): { read
     '/proc/cpuinfo': lines(
       CORES,
       (core) =>
-        `processor\t: ${core}\nmodel name\t: simulated\ncpu MHz\t\t: 1000.000\nphysical id\t: 0\ncore id\t\t: ${core}\ncpu cores\t: ${processors}\n`,
+        `processor\t: ${core}\nmodel name\t: simulated\ncpu MHz\t\t: 1000.000\nphysical id\t: 0\ncore id\t\t: ${core}\ncpu cores\t: ${processors}\nflags\t\t: ${FEATURES}\n`,
     ),
     '/proc/diskstats': '',
     '/proc/filesystems': '\text4\n',

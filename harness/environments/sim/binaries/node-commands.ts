@@ -3,13 +3,14 @@ import type { ServiceProcess } from '../../../../targets/target.ts';
 import { userOf } from '../../launch/as-user.ts';
 import { OutputTail } from '../../launch/output-tail.ts';
 import type { BinaryNode } from './binary-node.ts';
-import { PROGRAMS, RANDOM_DEVICE } from './host-paths.ts';
+import { PROGRAMS, RANDOM_DEVICE, TEMPORARY } from './host-paths.ts';
 import { SIGNALS } from './linux.ts';
 import type { Command, Process } from './processes.ts';
 
 /** The variables of the target win. */
 const USUAL_VARIABLES = {
   PATH: PROGRAMS,
+  TMPDIR: TEMPORARY,
   // These two keep libraries from the random numbers of the processor, which cannot be trapped.
   LD_PRELOAD: RANDOM_DEVICE,
   OPENSSL_ia32cap: '~0x4000000000000000:~0x40000',

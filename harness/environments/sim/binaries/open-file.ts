@@ -1,4 +1,5 @@
 /** An open file, directory or device. The native layer reads and writes regular files itself. */
+import { NoSpace } from '../../../../targets/runtime.ts';
 import type { Answer, Call } from './call.ts';
 import type { Inode } from './inode.ts';
 import { errorOf, fail, O, S } from './linux.ts';
@@ -67,7 +68,10 @@ export class OpenFile extends OpenObject {
     const { host, later, wake } = this.#system;
     const { number, type } = this.inode;
     const finish = (error?: Error): void => {
-      this.channel.send('synced', [thread, type === S.CHR ? errorOf('EINVAL') : error ? errorOf('EIO') : 0]);
+      this.channel.send('synced', [
+        thread,
+        type === S.CHR ? errorOf('EINVAL') : error ? errorOf(error instanceof NoSpace ? 'ENOSPC' : 'EIO') : 0,
+      ]);
       wake();
     };
     later(() => (number === undefined ? finish() : host.incarnation.sync(host.files.file(number), finish)));

@@ -5,9 +5,10 @@ import type { DeployRequest } from '../../environment.ts';
 import { BinaryNode, type NodeOptions } from './binary-node.ts';
 import { compiledLayer } from './compiled-layer.ts';
 import { fileHash, processorName } from './fingerprints.ts';
-import { HostPaths, RANDOM_DEVICE } from './host-paths.ts';
+import { HostPaths, PROJECT, RANDOM_DEVICE, TEMPORARY } from './host-paths.ts';
 import type { Inode } from './inode.ts';
 import { NodeCommands } from './node-commands.ts';
+import { type FileUse, SharedFiles } from './shared-files.ts';
 import { RecordedCalls } from './trace.ts';
 
 const MAX_GAPS = 10;
@@ -26,10 +27,7 @@ export class RunBinaries {
   readonly #compiled = compiledLayer();
   readonly #request: Request;
   readonly #directory: string;
-  /** The folders that each real node has for itself, too. */
-  readonly #ownFolders: readonly string[];
-  /** The first node that has written each file outside of them. */
-  readonly #writers = new Map<string, NodeId>();
+  readonly #files: SharedFiles;
   readonly #loaded = new Set<string>();
   #starts = 0;
 
@@ -38,7 +36,7 @@ export class RunBinaries {
     this.paths = new HostPaths(service.folder);
     this.#request = request;
     this.#directory = directory;
-    this.#ownFolders = [`${directory}/`, '/dev/', ...(service.sharesTemporaryFolder ? [] : ['/tmp/'])];
+    this.#files = new SharedFiles([directory, '/proc', ...(service.sharesTemporaryFolder ? [] : [TEMPORARY])]);
     request.onMachine?.('the processor', processorName());
   }
 
@@ -51,11 +49,8 @@ export class RunBinaries {
       this.gaps.add(what);
       this.#request.onPartFailure?.({ part, why: `${id} used ${what}, which is not simulated`, gap: 'passed' });
     };
-    const openedOutside = (path: string, writes: boolean): void => {
-      if (this.#ownFolders.some((folder) => path.startsWith(folder))) return;
-      const writer = this.#writers.get(path) ?? id;
-      if (writer !== id) gap(`a file that nodes share (${path})`);
-      else if (writes) this.#writers.set(path, id);
+    const used = (path: string, use: FileUse): void => {
+      if (this.#files.note(id, path, use)) gap(`a file that nodes share (${path})`);
     };
     const node = new BinaryNode({
       ...start,
@@ -63,7 +58,7 @@ export class RunBinaries {
       paths: this.paths,
       calls: this.calls,
       firstId: IDS.first + (this.#starts++ % IDS.starts) * IDS.perStart,
-      watch: { gap, openedOutside, loaded: (file) => this.#noteLoaded(file) },
+      watch: { gap, used, loaded: (file) => this.#noteLoaded(file) },
       stuck: (why) => {
         this.stuck ??= { node: id, error: why };
         this.#request.onPartFailure?.({ part, why: `on ${id}, ${why}`, gap: 'stuck' });
@@ -72,9 +67,9 @@ export class RunBinaries {
     return new NodeCommands(node, this.#directory);
   }
 
-  #noteLoaded({ realPath, name, path }: Inode): void {
-    if (realPath === undefined || path === RANDOM_DEVICE || this.#loaded.has(name)) return;
-    this.#loaded.add(name);
-    this.#request.onMachine?.(name, fileHash(realPath));
+  #noteLoaded({ realPath, path }: Inode): void {
+    if (realPath === undefined || path === RANDOM_DEVICE || this.#loaded.has(path)) return;
+    this.#loaded.add(path);
+    this.#request.onMachine?.(path.replace(`${PROJECT}/`, ''), fileHash(realPath));
   }
 }

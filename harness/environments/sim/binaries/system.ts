@@ -7,15 +7,16 @@ import type { FileLocks } from './file-locks.ts';
 import type { FileTree } from './file-tree.ts';
 import type { HostPaths } from './host-paths.ts';
 import type { Inode } from './inode.ts';
+import { fail } from './linux.ts';
 import type { Objects } from './objects.ts';
 import type { Processes } from './processes.ts';
+import type { FileUse } from './shared-files.ts';
 
 /** What a node tells its run. */
 export interface RunWatch {
   /** A program has used what is not simulated, such as `io_uring_setup`. */
   gap(what: string): void;
-  /** A program has opened a file outside of the folders of its node. */
-  openedOutside(path: string, writes: boolean): void;
+  used(path: string, use: FileUse): void;
   loaded(file: Inode): void;
 }
 
@@ -45,3 +46,11 @@ export interface System extends RunWatch {
 
 export const randomBytes = ({ random }: System, size: number): Uint8Array =>
   new Uint8Array(size).map(() => random.int(256));
+
+/** Fails a call that needs room while the disk is full. */
+export function takeRoom({ host }: System): 0 {
+  const { disk } = host.incarnation.host;
+  if (!disk.isFull) return 0;
+  disk.countRefusal();
+  return fail('ENOSPC');
+}

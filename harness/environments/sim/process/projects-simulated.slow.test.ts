@@ -67,10 +67,10 @@ test.each(failing)('%s is named', async (_name, project, message) => {
   await expect(run(writeProject(folder, project), { env: 'sim', store: folder })).rejects.toThrow(message);
 });
 
-test('names the node whose command is no Node.js program', async () => {
-  const local = { command: 'node {{folder}}/serve.cjs', nodes: { n1: 'mysqld --datadir data' } };
+test('names the node whose command cannot be simulated', async () => {
+  const local = { command: 'node {{folder}}/serve.cjs', nodes: { n1: 'pm2 start app.js' } };
   await expect(run(writeProject(folder, { local, files: {} }), { env: 'sim', store: folder })).rejects.toThrow(
-    'environment sim cannot run project, because n1 runs "mysqld --datadir data", which is no Node.js program: choose --env local',
+    'environment sim cannot run project, because n1 runs "pm2 start app.js", which starts child processes: choose --env local',
   );
 });
 

@@ -153,7 +153,26 @@ static void dead_owner(void) {
   SHOW_ERROR(pthread_mutex_trylock(robust));
 }
 
+static void *read_one(void *fd) {
+  char byte;
+  return (void *)read(*(int *)fd, &byte, 1);
+}
+
+// A read that waits keeps its pipe, although its number is closed. If it had not begun, it fails.
+static void closed_during_read(void) {
+  int ends[2];
+  pthread_t reader;
+  void *result;
+  MUST(pipe(ends));
+  pthread_create(&reader, NULL, read_one, ends);
+  let_others_block();
+  close(ends[0]);
+  close(ends[1]);
+  SHOW(pthread_join(reader, &result) == 0 && (long)result <= 0);
+}
+
 int main(void) {
+  RUN(closed_during_read);
   RUN(conditions);
   RUN(timed_waits);
   RUN(futexes);

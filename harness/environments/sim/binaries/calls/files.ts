@@ -5,7 +5,7 @@ import type { Inode } from '../inode.ts';
 import { fail, O, PAGE, pack, padded, readLong, roundUp, S, unsupported } from '../linux.ts';
 import { inodeOf } from '../lookup.ts';
 import { mayRead, mayWrite, OpenFile } from '../open-file.ts';
-import type { System } from '../system.ts';
+import { type System, takeRoom } from '../system.ts';
 import { checkOpening } from './names.ts';
 
 const FALLOCATE = { KEEP_SIZE: 1, PUNCH_HOLE: 2, ZERO_RANGE: 16 } as const;
@@ -43,6 +43,7 @@ export function fileCalls(system: System): CallTable {
       return file.position;
     },
     flock: (call) => lockFile(system, call),
+    refused: () => takeRoom(system),
     sync: syncAll,
     syncfs: syncAll,
     // These only make later calls faster. sync_file_range(2) promises no durability.
@@ -52,7 +53,8 @@ export function fileCalls(system: System): CallTable {
   };
 }
 
-function allocate({ objects, tree, host, channel }: System, call: Call): 0 {
+function allocate(system: System, call: Call): 0 {
+  const { objects, tree, channel } = system;
   const { inode, flags } = objects.of(call, OpenFile, 'ESPIPE');
   const [mode, start, end] = [call.int(1), call.long(2), call.long(2) + call.long(3)];
   const zeroes = mode & (FALLOCATE.PUNCH_HOLE | FALLOCATE.ZERO_RANGE);
@@ -61,8 +63,7 @@ function allocate({ objects, tree, host, channel }: System, call: Call): 0 {
   if (!mayWrite(flags)) fail('EBADF');
   if (mode & ~(zeroes | FALLOCATE.KEEP_SIZE) || inode.type !== S.REG)
     unsupported(`with the mode ${mode}`, 'EOPNOTSUPP');
-  if (end > inode.size && inode.isOwn && !(mode & FALLOCATE.PUNCH_HOLE) && host.incarnation.host.disk.isFull)
-    fail('ENOSPC');
+  if (end > inode.size && inode.isOwn && !(mode & FALLOCATE.PUNCH_HOLE)) takeRoom(system);
   for (let at = start; zeroes && at < Math.min(end, inode.size); at += ZEROS.length) {
     const bytes = ZEROS.subarray(0, Math.min(end, inode.size) - at);
     channel.send('store', [inode.slot, at], bytes);
@@ -114,7 +115,7 @@ function lockFile(system: System, call: Call): Answer {
     start: 0,
     end: Infinity,
   };
-  system.openedOutside(owner.inode.path, true);
+  if (wanted.isExclusive) system.used(owner.inode.path, 'change');
   system.locks.unlock(wanted);
   return kind === FLOCK.UNLOCK ? 0 : take(system, call, wanted, kind === call.int(1));
 }

@@ -3,9 +3,10 @@ import { accessSync, constants } from 'node:fs';
 import { type Answer, type Call, type CallTable, withPaths } from '../call.ts';
 import { Inode, symbolicLink } from '../inode.ts';
 import { AT, fail, O, padded, S, unsupported } from '../linux.ts';
-import { checkWritable, freePlaceOf, inodeOf, type Lookup, type Place, placeOf } from '../lookup.ts';
+import { checkWritable, freePlaceOf, inodeOf, type Lookup, placeOf } from '../lookup.ts';
 import { mayRead, mayWrite, OpenFile } from '../open-file.ts';
-import type { System } from '../system.ts';
+import type { FileUse } from '../shared-files.ts';
+import { type System, takeRoom } from '../system.ts';
 
 const RENAME_NOREPLACE = 1;
 
@@ -14,7 +15,10 @@ export function nameCalls(system: System): CallTable {
   const make = (call: Call, lookup: Lookup, inode: Inode): 0 => {
     const { parent, name, needsDirectory } = freePlaceOf(system, call, lookup);
     if (needsDirectory && inode.type !== S.DIR) fail('ENOENT');
+    if (!parent.isVolatile) takeRoom(system);
+    // All nodes may make the same folder above their own ones.
     if (inode.type === S.DIR) inode.mode &= ~processes.of(call).umask;
+    else system.used(parent.pathOf(name), 'change');
     tree.create(parent, name, inode);
     return 0;
   };
@@ -63,12 +67,16 @@ interface Opening {
 }
 
 function open(system: System, call: Call, { at, flags, mode }: Opening): Answer {
-  // Many file systems lack it, so its callers have another way.
-  if (flags & O.TMPFILE) fail('EOPNOTSUPP');
+  if (flags & O.TMPFILE) {
+    if (inodeOf(system, call, { at }).type !== S.DIR) fail('ENOTDIR');
+    return new OpenFile(system, new Inode(S.REG | (mode & 0o777), { links: 0, isVolatile: true }), flags).handOver(
+      flags,
+    );
+  }
   const isExclusive = flags & O.CREAT && flags & O.EXCL;
   const place = placeOf(system, call, { at, flags: isExclusive || flags & O.NOFOLLOW ? AT.NOFOLLOW : 0 });
   const { parent, name, inode } = place;
-  noteSharing(system, place, flags);
+  if ((inode?.type ?? S.REG) === S.REG) system.used(parent.pathOf(name), useOf(flags));
   if (inode === undefined) {
     if (!(flags & O.CREAT)) fail('ENOENT');
     if (place.needsDirectory) fail('EISDIR');
@@ -85,10 +93,9 @@ function open(system: System, call: Call, { at, flags, mode }: Opening): Answer 
   return new OpenFile(system, inode, flags).handOver(flags);
 }
 
-/** Real nodes share such a file, and simulated ones do not. For a log to which all append, that changes nothing. */
-function noteSharing(system: System, { parent, name, inode }: Place, flags: number): void {
-  if (inode?.type === S.DIR || (inode ?? parent).isVolatile || (flags & O.APPEND && !mayRead(flags))) return;
-  system.openedOutside(`${parent.path}/${name}`, mayWrite(flags) || (flags & O.CREAT) !== 0);
+function useOf(flags: number): FileUse {
+  if (flags & O.APPEND && !mayRead(flags)) return 'append';
+  return mayWrite(flags) || flags & O.CREAT ? 'change' : 'read';
 }
 
 export function checkOpening({ type, mode, name, realPath }: Inode, flags: number): void {
@@ -113,9 +120,11 @@ interface TwoPaths {
 function link(system: System, call: Call, { from, to, flags }: TwoPaths): 0 {
   const inode = inodeOf(system, call, { at: from, flags: flags & AT.FOLLOW ? flags : flags | AT.NOFOLLOW });
   const { parent, name } = freePlaceOf(system, call, { at: to, path: call.path(1) });
+  if (inode.parent === undefined && inode.type === S.REG) unsupported('for a file that never had a name');
   if (inode.isVolatile !== parent.isVolatile) fail('EXDEV');
   if (inode.type === S.DIR) fail('EPERM');
   if (inode.links === 0) fail('ENOENT');
+  system.used(parent.pathOf(name), 'change');
   system.tree.link(parent, name, inode);
   return 0;
 }
@@ -137,6 +146,7 @@ function rename(system: System, call: Call, { from, to, flags }: TwoPaths): 0 {
   if (target.inode !== undefined && isWithin(source.parent, target.inode)) fail('ENOTEMPTY');
   if (target.inode !== undefined) checkRemoval(target.inode, inode.type === S.DIR, call);
   for (const { parent } of [source, target]) checkWritable(parent);
+  system.used(target.parent.pathOf(target.name), 'change');
   system.tree.rename(inode, [source.parent, source.name], [target.parent, target.name]);
   return 0;
 }
@@ -147,6 +157,7 @@ function remove(system: System, call: Call, { at, flags = 0 }: Lookup): 0 {
   if (flags !== 0 && name === '.') fail('EINVAL');
   checkRemoval(inode ?? fail('ENOENT'), flags !== 0, call);
   checkWritable(parent);
+  system.used(parent.pathOf(name), 'change');
   system.tree.unlink(parent, name);
   return 0;
 }

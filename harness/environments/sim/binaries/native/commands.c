@@ -49,7 +49,7 @@ static long install_at(struct object *object, bool closes_at_exec, int *address)
 }
 
 static long block_on(long object, long timeout_ns, long result) {
-  if (object >= 0) watch(node->objects + object);
+  if (object >= 0) hold_during_call(node->objects + object);
   self->call.is_restartable = timeout_ns < 0;
   return block_for(timeout_ns, result);
 }

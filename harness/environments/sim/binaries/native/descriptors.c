@@ -5,13 +5,14 @@
 enum { RANGE_CLOSES_AT_EXEC = 4, CHANGEABLE_FLAGS = O_NONBLOCK | O_APPEND | O_DIRECT | O_NOATIME };
 
 struct object *object_at(int fd) {
+  if (self->call.object && fd == (int)self->registers[REG_RDI]) return self->call.object;
   return fd >= 0 && fd < self->process->fd_end ? self->process->fds[fd].object : NULL;
 }
 
 long install(struct object *object, int lowest, bool closes_at_exec) {
   struct process *process = self->process;
   int fd = lowest;
-  while (object_at(fd)) fd++;
+  while (fd < process->fd_end && process->fds[fd].object) fd++;
   if (fd >= MAX_FDS) return gap("with more than % descriptors", MAX_FDS, EMFILE);
   if (fd >= process->fd_limit) return -EMFILE;
   process->fds[fd] = (struct descriptor){object, closes_at_exec};
@@ -32,6 +33,18 @@ void release(struct object *object) {
   take_rights(object, NULL, 0);
   object->generation = 0;
   tell(NOTE_RELEASED, VALUES(index_of(object), object->end - object->start), NULL, 0);
+}
+
+void hold_during_call(struct object *object) {
+  watch(object);
+  if (self->call.object || object != object_at(self->registers[REG_RDI])) return;
+  self->call.object = object;
+  object->references++;
+}
+
+void drop_held_object(struct thread *thread) {
+  if (thread->call.object) release(thread->call.object);
+  thread->call.object = NULL;
 }
 
 long sys_close(int fd) {

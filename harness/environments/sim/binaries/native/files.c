@@ -29,7 +29,8 @@ long write_file(struct object *file, long size, long position) {
   if (file->flags & O_APPEND) start = node->sizes[file->slot];
   if (!size) return 0;
   if (start > SLOT_SIZE - size) return gap("behind byte % of a file", SLOT_SIZE, EFBIG);
-  if (node->is_disk_full && file->state & IS_ON_DISK && start + size > node->sizes[file->slot]) return -ENOSPC;
+  if (node->is_disk_full && file->state & IS_ON_DISK && start + size > node->sizes[file->slot])
+    return ask(CALL_REFUSED, VALUES(0));
   store(file->slot, start, node->chunk, size);
   tell(NOTE_WROTE, VALUES(index_of(file), start, node->now_ns), node->chunk, size);
   if (position < 0) file->offset = start + size;

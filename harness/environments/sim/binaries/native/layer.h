@@ -98,6 +98,7 @@ struct call {
   enum { NOT_HELD, HELD, RELEASED } hold; /* No signal interrupts a sync or a vfork. */
   long hold_result, progress, futex;
   uint32_t futex_bits;
+  struct object *object; /* That of its first argument, which another thread may close meanwhile. */
 };
 
 struct thread {
@@ -210,6 +211,8 @@ long make_call(long number, const long arguments[6]);
 struct object *object_at(int fd);
 long install(struct object *object, int lowest, bool closes_at_exec);
 void release(struct object *object);
+void hold_during_call(struct object *object);
+void drop_held_object(struct thread *thread);
 long sys_close(int fd);
 long sys_close_range(unsigned first, unsigned last, int flags);
 long sys_dup(int fd);

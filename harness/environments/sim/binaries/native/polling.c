@@ -169,6 +169,7 @@ long sys_epoll_pwait2(int fd, struct epoll_event *events, int most, struct times
   if (!epoll) return -EBADF;
   if (epoll->type != EPOLL || most <= 0 || is_bad_time(time)) return -EINVAL;
   mask_during_call(mask);
+  hold_during_call(epoll);
   long found = collect(epoll, events, most);
   return found ? found : block_for(ns_of(time), 0);
 }

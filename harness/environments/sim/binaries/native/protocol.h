@@ -57,7 +57,7 @@ enum object_type { FILE_OBJECT, STREAM, COUNTER, SIGNALS, EPOLL };
 enum { READS_HERE = 1, WRITES_HERE = 2, IS_ON_DISK = 4, IS_SOCKET = 8, IS_SEMAPHORE = 16 };
 
 /* Calls that only the layer makes. */
-enum { CALL_START = 500, CALL_FORKED, CALL_EXITED, CALL_SETTLE, CALL_YIELD, CALL_COUNT };
+enum { CALL_START = 500, CALL_FORKED, CALL_EXITED, CALL_SETTLE, CALL_YIELD, CALL_REFUSED, CALL_COUNT };
 
 /* The simulation opens the other ends of both pipes through /proc. */
 enum { COMMANDS_FD = 200, COMMANDS_END_FD, NOTES_END_FD, NOTES_FD, STORE_FD };

@@ -14,7 +14,7 @@ enum { MAX_QUIET_CALLS = 20000 };
 /* The simulation gives the wall clock in microseconds. Its rounding must not make the clock go back. */
 enum { ROUNDING_NS = 2000 };
 /* Where Linux notes the size and the kinds of the saved FPU registers. */
-enum { FPU_SIZE_AT = 468, FPU_FEATURES_AT = 472 };
+enum { FPU_SIZE_AT = 480, FPU_FEATURES_AT = 472 };
 
 static void *resume_point[5];
 static volatile bool is_in_layer;
@@ -102,6 +102,7 @@ static void record_call(long number, long result) {
 
 static void finish_call(long number, long result) {
   record_call(number, result);
+  drop_held_object(self);
   /* The other end of a closed stream must know of it before the next call. */
   while (node->must_settle) {
     node->must_settle = false;

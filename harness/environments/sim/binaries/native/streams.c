@@ -38,7 +38,7 @@ void consume(struct object *stream, long size) {
 long wait_for(struct object *object, bool writes, int flags) {
   if (object->flags & O_NONBLOCK || flags & MSG_DONTWAIT) return -EAGAIN;
   long timeout_ns = object->timeouts_ns[writes];
-  watch(object);
+  hold_during_call(object);
   self->call.is_restartable = !timeout_ns;
   return block_for(timeout_ns ? timeout_ns : -1, -EAGAIN);
 }

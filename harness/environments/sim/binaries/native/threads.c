@@ -117,6 +117,7 @@ long sys_vfork(void) { return sys_clone(CLONE_VM | CLONE_VFORK | SIGCHLD, 0, NUL
 
 static void end_thread(struct thread *thread) {
   abandon_mutexes(thread);
+  drop_held_object(thread);
   thread->id = 0;
 }
 

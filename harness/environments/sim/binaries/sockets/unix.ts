@@ -45,6 +45,7 @@ export class UnixNames {
     const { parent, name, inode } = placeOf(this.#system, call, { path, flags: AT.NOFOLLOW });
     if (inode !== undefined) fail('EADDRINUSE');
     checkWritable(parent);
+    this.#system.used(parent.pathOf(name), 'change');
     return this.#system.tree.create(parent, name, new Inode(S.SOCK | (0o777 & ~this.#system.processes.of(call).umask)));
   }
 }
