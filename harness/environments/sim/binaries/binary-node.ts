@@ -27,6 +27,8 @@ const WAKE_NS = [10 * NS_PER_US, 500 * NS_PER_US] as const;
  * again and again, and each of these sleeps would cost a turn.
  */
 const SLACK_NS = [500 * NS_PER_US, 4 * NS_PER_MS] as const;
+/** No run lasts a month. Some servers wait until 2038, which virtual time cannot express. */
+const LONGEST_WAIT_MS = 30 * 86_400_000;
 /** The numbers from `firstId` on that are kept for commands. */
 const MAX_COMMANDS = 1000;
 
@@ -135,7 +137,8 @@ export class BinaryNode {
 
   #at(monotonicNs: number, fire: () => void): Timer {
     const { runtime, host } = this.#host.incarnation;
-    return runtime.timers.after((monotonicNs - host.clock.monotonic()) / NS_PER_MS, fire);
+    const ms = (monotonicNs - host.clock.monotonic()) / NS_PER_MS;
+    return ms > LONGEST_WAIT_MS ? { cancel: () => undefined } : runtime.timers.after(ms, fire);
   }
 
   #wake(): void {
@@ -212,8 +215,11 @@ export class BinaryNode {
       case 'gap':
         this.system.gap(`${callName(values[1])} ${textOf(note)}`);
         return;
-      default:
-        throw new LayerStuck(textOf(note), processes.all.get(values[2])?.program?.name);
+      default: {
+        const { program, names } = processes.all.get(values[2]) ?? {};
+        const thread = values[3] === values[2] ? '' : `the thread ${names?.get(values[3]) ?? values[3]} of `;
+        throw new LayerStuck(textOf(note), program && thread + program.name);
+      }
     }
   }
 }

@@ -79,6 +79,10 @@ describe.skipIf(binariesObstacle())('a node with unchanged programs', () => {
     expect((await runAlone([sh(script)])).gaps).toEqual(gaps);
   });
 
+  it('can wait for a time that no run reaches', async () => {
+    expect((await runAlone([['sleep', '5000d']])).ends).toEqual(['no end']);
+  });
+
   it('keeps links and permissions at a restart', async () => {
     const make = sh('echo 1 >a; chmod 640 a; ln a hard; ln -s a soft');
     const { lines } = await runAlone([make, sh('echo 2 >>hard; cat soft; stat -c "%a %h" a')]);

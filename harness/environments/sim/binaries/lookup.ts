@@ -85,8 +85,13 @@ function entryOf(parent: Inode, name: string, call: Call): Inode | undefined {
 }
 
 /** A real Linux lacks these, too, depending on its configuration and hardware, or because a process has ended. */
-const OPTIONAL =
-  /^\/(?:sys|dev|proc\/(?:sys|cgroups|pressure|net\/(?:if_inet6|ipv6_route)|\d+\/(?:cgroup|coredump_filter|attr|ns|fd|task)))(?:\/|$)/;
+const OPTIONAL = new RegExp(
+  `^/(?:${[
+    'sys|dev',
+    'proc/(?:sys|cgroups|pressure|config.gz|device-tree|version_signature|vz|xen|net/if_inet6|net/ipv6_route)',
+    'proc/\\d+/(?:cgroup|cpuset|coredump_filter|attr|io|ns|numa_maps|fd|task/\\d+$)',
+  ].join('|')})(?:/|$)`,
+);
 
 function noteMiss({ missed, gap, processes }: System, path: string): void {
   if (!/^\/(?:proc|sys|dev(?!\/shm))\//.test(path)) return;

@@ -97,7 +97,7 @@ export const NOTES = [
   'released',
   /** trace.ts reads the bytes. */
   'trace',
-  /** The number for the % in the text, the call and the process. The same for `stuck`, after which the layer ends. */
+  /** The number for the % in the text, the call, the process and the thread. The same for `stuck`, after which the layer ends. */
   'gap',
   'stuck',
 ] as const;

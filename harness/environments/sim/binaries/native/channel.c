@@ -47,7 +47,7 @@ void receive(void *to, long size) {
 static void tell_text(enum note kind, const char *text, long number) {
   long size = 0;
   while (text[size]) size++;
-  tell(kind, VALUES(number, self->registers[REG_RAX], self->process ? self->process->id : 0), text, size);
+  tell(kind, VALUES(number, self->registers[REG_RAX], self->process ? self->process->id : 0, self->id), text, size);
 }
 
 /* Reports a form of the present call that the layer lacks, and fails it. A % in `what` stands for the number. */

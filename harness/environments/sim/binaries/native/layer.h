@@ -42,7 +42,7 @@ enum { MAX_SIGNALS = 256, MAX_RIGHTS = 1024 };
 /* All files of a node are ranges of one file in memory. */
 enum { SLOT_BITS = 40, MAX_SLOTS = 1 << 22 };
 /* FPU_SIZE is the same on all processors, so that a signal handler finds its stack at the same address. */
-enum { BUFFER_SIZE = 1 << 20, CHUNK_SIZE = 1 << 18, FPU_SIZE = 2816 };
+enum { BUFFER_SIZE = 1 << 20, CHUNK_SIZE = 1 << 18, FPU_SIZE = 3072 };
 /* Results of a call beside those of Linux. A call that BLOCKS is made again when its thread is woken. */
 enum { BLOCKS = -5000, JUMPED = -5001, FORWARD = -5002 };
 

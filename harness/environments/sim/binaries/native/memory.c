@@ -37,7 +37,8 @@ static long map_anywhere(long hint, long size, int protection, int flags, long f
 long map(long address, long size, int protection, int flags, struct object *file, long offset) {
   bool is_fixed = flags & (MAP_FIXED | MAP_FIXED_NOREPLACE);
   if (is_outside(0, size) || flags & MAP_HUGETLB) return -ENOMEM;
-  if (is_fixed && is_outside(address, size)) return gap("at the address %", address, ENOMEM);
+  if (is_fixed && is_outside(address, size))
+    return flags & MAP_FIXED ? gap("at the address %", address, ENOMEM) : -EEXIST;
   if (flags & MAP_32BIT) return gap("with MAP_32BIT", 0, ENOMEM);
   if (file && offset + size > 1L << SLOT_BITS) return gap("for % bytes of a file", offset + size, ENOMEM);
   long fd = file ? file->fd : -1, position = file ? (file->slot << SLOT_BITS) + offset : offset;

@@ -16,6 +16,7 @@ const SIOC = {
   MTU: 0x8921,
   HWADDR: 0x8927,
   INDEX: 0x8933,
+  ETHTOOL: 0x8946,
 } as const;
 const RTM = { DONE: 3, GETLINK: 18, GETADDR: 22, GETROUTE: 26 } as const;
 const [NAME_SIZE, REQUEST_SIZE, PREFIX_LENGTH, IS_MULTIPART, IS_DUMP, IS_PERMANENT] = [16, 40, 8, 2, 0x100, 0x80];
@@ -57,6 +58,8 @@ export function describeInterface(system: System, call: Call): 0 {
     if (list !== 0) call.writeAt(list, bytes);
     return call.write(2, pack('4', bytes.length));
   }
+  // Not every driver has it.
+  if (request === SIOC.ETHTOOL) fail('EOPNOTSUPP');
   if (!Object.values<number>(SIOC).includes(request)) unsupported(`with the request 0x${request.toString(16)}`);
   const given = call.read(2, NAME_SIZE + 4);
   const found =

@@ -6,7 +6,7 @@ import { type Binding, Bindings, isLoopback, isWildcard, LOOPBACK, type Route } 
 import { ProcessConnections } from '../../process/process-connections.ts';
 import { ProcessDatagrams } from '../../process/process-datagrams.ts';
 import type { ProcessEvent, SocketAddress } from '../../process/protocol.ts';
-import { fail, pack } from '../linux.ts';
+import { fail, pack, unsupported } from '../linux.ts';
 import type { System } from '../system.ts';
 import { AF, SOCK, type Socket } from './socket.ts';
 
@@ -76,7 +76,8 @@ export class Internet {
   /** Without an address, the socket gets a free port. */
   bind(socket: Socket, given: Buffer = encodeAddress(socket.kind.family)): Port {
     const { address, port } = decodeAddress(socket, given);
-    if (!isWildcard(address) && !isLoopback(address) && address !== this.#system.address) fail('EADDRNOTAVAIL');
+    if (!isWildcard(address) && !isLoopback(address) && address !== this.#system.address)
+      return socket.hints.get('IP_FREEBIND') ? unsupported('with IP_FREEBIND') : fail('EADDRNOTAVAIL');
     const { reusesAddress, reusesPort, isIpv6Only } = socket.settings;
     const ports = this.#ports[socket.kind.type === SOCK.STREAM ? 'bound' : 'udp'];
     const binding = { address, port, isShared: Boolean(reusesAddress || reusesPort), isIpv6Only: isIpv6Only !== 0 };

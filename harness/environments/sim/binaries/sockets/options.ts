@@ -67,6 +67,7 @@ const OPTIONS: { readonly [level: number]: { readonly [name: number]: Option } }
     1: hint('IP_TOS'),
     2: hint('IP_TTL', 64),
     10: hint('IP_MTU_DISCOVER', 1),
+    15: hint('IP_FREEBIND'),
     24: hint('IP_BIND_ADDRESS_NO_PORT'),
     49: hint('IP_MULTICAST_ALL', 1),
   },
@@ -78,6 +79,8 @@ const OPTIONS: { readonly [level: number]: { readonly [name: number]: Option } }
     5: setting('intervalSeconds', atLeast(1)),
     6: setting('probes', atLeast(1)),
     9: hint('TCP_DEFER_ACCEPT'),
+    // TCP_INFO tells its size, and has only the state here.
+    11: { get: (socket) => pack('8', socket.tcpState) },
     12: hint('TCP_QUICKACK', 1),
     18: setting('userTimeoutMs', atLeast(0)),
     23: hint('TCP_FASTOPEN'),

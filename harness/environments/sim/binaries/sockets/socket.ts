@@ -90,6 +90,14 @@ export abstract class Socket extends OpenObject {
     return 0;
   }
 
+  /** As Linux numbers it. */
+  get tcpState(): number {
+    const [ESTABLISHED, FIN_WAIT2, CLOSE, CLOSE_WAIT] = [1, 5, 7, 8];
+    if (this.phase !== 'connected') return { connecting: 2, listening: 10, new: CLOSE, closed: CLOSE }[this.phase];
+    if (this.isShut) return this.hasEnded ? CLOSE : FIN_WAIT2;
+    return this.hasEnded ? CLOSE_WAIT : ESTABLISHED;
+  }
+
   takeError(): ErrorCode | undefined {
     const { error } = this;
     this.error = undefined;

@@ -23,6 +23,8 @@ export function hideMachine(hostName: string, address: string): void {
   const priorities = new Map<number, number>();
   replace(os, {
     hostname: () => hostName,
+    // Drivers send these to their servers.
+    ...(process.platform === 'linux' && { release: () => '6.1.0', version: () => '#1' }),
     cpus: () => [{ model: 'simulated', speed: 2000, times: { user: 0, nice: 0, sys: 0, idle: 0, irq: 0 } }],
     availableParallelism: () => 1,
     loadavg: () => [0, 0, 0],
