@@ -16,7 +16,7 @@ import type { Answer } from './findings.ts';
 import { judge } from './judge.ts';
 import { type Answers, type LevelName, levels, verdictOf } from './levels.ts';
 
-export { type LevelName, levelNames, levels } from './levels.ts';
+export { type LevelName, levelNames } from './levels.ts';
 
 /** The options of `consistency`. */
 export interface ConsistencyOptions extends LinearizableOptions {

@@ -101,12 +101,6 @@ export const importEvents = (events: readonly RawEvent[], file: string, model?: 
     withEmptyAnswers(importInOrder(events, { file, model, guesses, recogniser: recognise }), guesses),
   );
 
-/** For a reader that knows the dialects of its events. */
-export const importHistory = (events: readonly RawEvent[], file: string, dialects: readonly Dialect[]): Decoded =>
-  readWithGuesses((guesses) =>
-    importInOrder(events, { file, guesses, recogniser: (sorted) => ({ events: sorted, dialects, facts: {} }) }),
-  );
-
 interface ImportOptions {
   readonly file: string;
   readonly model?: string | undefined;

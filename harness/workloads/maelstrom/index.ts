@@ -9,7 +9,7 @@ import { linKv } from './lin-kv.ts';
 import { broadcast, gSet } from './sets.ts';
 import { txnListAppend, txnRwRegister } from './transactions.ts';
 
-export type { Body, Request } from './requests.ts';
+export type { Body } from './requests.ts';
 export { maelstromSettings } from './settings.ts';
 export type { MaelstromWorkload } from './workload.ts';
 
