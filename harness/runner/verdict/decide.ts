@@ -1,6 +1,6 @@
 /**
  * The one function that turns checklists into a verdict: for a run, its short runs, a series, a campaign, merged shards
- * and `search()`. No name and no sentence changes its result. docs/verdicts.md has the same rules as a table.
+ * and `search()`. No name and no sentence changes its result. docs/reference/verdict-rules.md has the same table.
  */
 import type { Item, Validity } from '../../../checkers/checker.ts';
 import { type Demands, type Drawn, isComplete, type Part, partsOf } from './parts.ts';

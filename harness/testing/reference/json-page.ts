@@ -74,7 +74,7 @@ const CAMPAIGN: Fields = {
   campaign: 'What was asked for, and the `commit` that was tested',
   valid: VALID,
   totals:
-    'The sums of the drawn runs; `cpuMs` is the processor time of the simulated ones, on Linux with their servers; `parts` has [what some or all runs have not judged](../verdicts.md#the-parts-of-a-night); `failedReplays` lists the invalid runs among the replays of earlier failures',
+    'The sums of the drawn runs; `cpuMs` is the processor time of the simulated ones, on Linux with their servers; `parts` has [what some or all runs have not judged](verdict-rules.md#the-parts-of-a-night); `failedReplays` lists the invalid runs among the replays of earlier failures',
   ...BUGS,
   notReplayed: 'A sentence for each known bug that the campaign has left out',
   findings: 'The drawn runs that are not valid, in one group for each bug or doubt',
