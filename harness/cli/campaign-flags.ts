@@ -64,7 +64,8 @@ const ENTRY_FLAGS = {
   }),
   ...environmentFlags({ group: WHAT, isConfigurable: false }),
   nemesis: of(WHAT, 'Nemeses to choose from, such as partition,kill:primaries', {
-    fallback: 'all, and in the simulation crash, slow and late; on an existing cluster none',
+    fallback:
+      'all; in the simulation also crash, slow and late, and for a protocol mostly adversary; on real clusters also trials, compound and crash; on an existing cluster none',
   }),
   bug: of(WHAT, 'Bugs to plant, one in each run; random chooses any bug of the target', { fallback: 'none' }),
   ...Object.fromEntries([
