@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import type { TestPlan } from '../plan/plan.ts';
-import { campaignSummary } from '../report/campaign/summary.ts';
+import { type CampaignReport, campaignSummary, testedRows } from '../report/campaign/summary.ts';
 import { styleOf } from '../report/layout.ts';
 import type { RunOutcome, RunPool } from '../search/run-pool.ts';
 import { fewer } from '../testing/rows.ts';
@@ -279,6 +279,17 @@ test.each(['packet', 'partition'])('a campaign misses %s on one node only if the
       name,
     );
   expect([{ nodes: '1' }, { nodes: '3' }, { nodes: '1', nemesis: [name] }].map(misses)).toEqual([false, true, true]);
+});
+
+test.each([
+  ['stormy', 'with many faults at once'],
+  ['reconnecting', 'with crashes of databases'],
+])('the summary describes the way %s, and the totals keep its name', async (way, text) => {
+  const drawn = campaign({});
+  const records = (await whole()).records.map((record) => ({ ...record, way }));
+  const totals = totalsOf(drawn, records);
+  expect(Object.keys(totals.ways)).toEqual([way]);
+  expect(new Map(testedRows({ campaign: drawn, totals } as CampaignReport)).get('Mix')).toContain(text);
 });
 
 test('the summary warns of runs without a fault, and says nothing about faults if there was no run', async () => {

@@ -53,7 +53,7 @@ export const RUN_CHECKERS: readonly CatalogueItem[] = Object.entries({
   'final-values': 'In the end all nodes agree, and no acknowledged write is missing.',
   'ok-fraction': 'The share of successes is at least that of --availability.',
   simulation: 'Unknown: a program did something that cannot be simulated, or a part of the simulation failed.',
-  'own-parts': 'Unknown: a disk, a proxy, the gate or a stand-in of the harness failed.',
+  'own-parts': 'Unknown: a disk, a proxy or a stand-in of the harness failed.',
   machines: 'Unknown: a machine was lost during the run.',
   memory: 'Unknown: memory ran out before the end of the run.',
   worker: 'Unknown: the worker that made the run has died.',

@@ -18,6 +18,8 @@ const STORING = `--target ${join(import.meta.dirname, '../testing/environments/s
 const MISTAKE = new RangeError('a mistake of ours');
 afterEach(() => void vi.restoreAllMocks());
 
+const GATE = 'the proxy that orders statements';
+
 /** The method throws once, after this event of the history. */
 function breakAt<Name extends string>(
   event: number,
@@ -71,8 +73,8 @@ test('a proxy that fails is named', ONLY_IN_FULL_RUN, async () => {
 });
 
 test.skipIf(reasonWithout('postgres')).each([
-  ['the gate', 'sim', 'api-without-rules', () => breakAt(6, PostgresCutter.prototype, 'fromServer')],
-  ['the gate', 'local --fabric proxy', 'api-without-rules', () => breakAt(6, PostgresCutter.prototype, 'fromClient')],
+  [GATE, 'sim', 'api-without-rules', () => breakAt(6, PostgresCutter.prototype, 'fromServer')],
+  [GATE, 'local --fabric proxy', 'api-without-rules', () => breakAt(6, PostgresCutter.prototype, 'fromClient')],
   [
     'the stand-in for pay.test',
     'sim --time-limit 2',

@@ -53,7 +53,7 @@ export class Gate {
   #listener: GateListener | undefined;
 
   constructor(onFailure?: OnPartFailure) {
-    this.part = new OwnPart('the gate', onFailure);
+    this.part = new OwnPart('the proxy that orders statements', onFailure);
   }
 
   /** Without a listener, all passes. What the last one has held passes now. */

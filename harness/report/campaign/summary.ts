@@ -217,6 +217,15 @@ const WAY_TEXTS = new Map([
   ['sparse', 'with light load'],
   ['adversarial', 'with aimed faults'],
   ['long adversarial', 'long with aimed faults'],
+  ['pausing', 'with pauses'],
+  ['killing', 'with kills'],
+  ['partitioning', 'with partitions'],
+  ['crashing', 'with crashes at writes or answers'],
+  ['power-failing', 'with power failures'],
+  ['reconnecting', 'with crashes of databases'],
+  ['interrupting', 'with crashes of workers'],
+  ['combined', 'with combined faults'],
+  ['overlapping', 'with a paused and isolated node'],
 ]);
 
 function wayText(way: string): string {
