@@ -35,6 +35,13 @@ export function wordsOfTrials(text: string): {
   return { names: words.filter((word) => !isOption(word)), options: words.filter(isOption) };
 }
 
+/** The rounds of one pass through these trials. */
+export function withRepeats(names: readonly string[]): readonly string[] {
+  const all = trialsFor([]);
+  const again = names.filter((name) => all.get(name)?.needsLuck);
+  return [...names, ...Array.from({ length: REPEATS }, () => again).flat()];
+}
+
 /** What trials need to know of a system with named services. */
 interface Services {
   readonly replicas: number;
@@ -87,10 +94,9 @@ export function trialsFamily(families: NemesisFamilies, services?: Services): Tr
       const named = wordsOfTrials(name).names;
       const probes = !shape.words.includes(NO_PROBE) && families.pause !== undefined && services === undefined;
       const chosen = named.length > 0 ? named : names;
-      const again = Array.from({ length: REPEATS }, () => chosen.filter((one) => all.get(one)?.needsLuck));
       return trialsNemesis(
         name,
-        [...chosen, ...again.flat()].map((one) => roundOf(one, all.get(one), families, probes)),
+        withRepeats(chosen).map((one) => roundOf(one, all.get(one), families, probes)),
         most,
       );
     },

@@ -8,13 +8,14 @@ import type { Settings } from '../../targets/settings.ts';
 import { groupedBy } from '../core/lists.ts';
 import { randomOf } from '../core/random.ts';
 import { changedSettings } from '../definitions/settings.ts';
+import { isRealCluster } from '../plan/plan.ts';
 import { targetIn } from '../plan/test.ts';
 import { commonFaults } from './bugs/condition.ts';
 import { faultsAmong, symptomKey } from './bugs/identity.ts';
 import type { KnownBug } from './bugs/known-bugs.ts';
 import { drawnSightings, isRace, type Sighting } from './bugs/sighting.ts';
 import type { RunNumber } from './campaign.ts';
-import { type Entry, isRealTime, testsCorrectSystem } from './entry.ts';
+import { type Entry, testsCorrectSystem } from './entry.ts';
 import type { Journal } from './journal.ts';
 import type { Need } from './left-out.ts';
 import type { RunRecord } from './record.ts';
@@ -78,7 +79,7 @@ export class SearchAround {
     const sightings = drawnSightings(this.#journal.campaign, records).filter((one) => !isRace(one));
     const frequent = [...groupedBy(sightings, ({ symptom }) => symptomKey(symptom)).values()].filter(
       ({ length }) =>
-        length >= Math.max(FREQUENT[isRealTime(entry) ? 'real' : 'simulated'], FREQUENT.share * records.length),
+        length >= Math.max(FREQUENT[isRealCluster(entry) ? 'real' : 'simulated'], FREQUENT.share * records.length),
     );
     const ofAccepted = this.#accepted
       .filter(({ target, plan }) => target === entry.target && plan?.env === entry.env)

@@ -6,13 +6,12 @@
 import { withTimeLimit } from '../core/time-limit.ts';
 import { duration } from '../core/wording.ts';
 import { targetNamed } from '../definitions/names.ts';
-import { hasEpisodes } from '../plan/plan.ts';
+import { hasEpisodes, isRealCluster } from '../plan/plan.ts';
 import { canShowRepair, passesForRepair } from '../search/hit-rate.ts';
 import type { KnownBug } from './bugs/known-bugs.ts';
 import { REPLAY_RULES } from './bugs/replay-verdict.ts';
 import { isSimulated } from './bugs/sighting.ts';
 import type { Campaign } from './campaign.ts';
-import { isRealTime } from './entry.ts';
 
 export interface Allowance {
   /** What is left of the minutes. Undefined if the campaign has only a number of runs. */
@@ -37,7 +36,9 @@ export class Deadline {
 
   constructor({ searchMs, extraMs }: Allowance, { entries, minutes }: Campaign, replayed: readonly KnownBug[]) {
     const wantedMs = replayed.reduce((sum, bug) => sum + replayMsOf(bug), 0);
-    const hasSlowRuns = entries.some((entry) => isRealTime(entry) || targetNamed(entry.target).services !== undefined);
+    const hasSlowRuns = entries.some(
+      (entry) => isRealCluster(entry) || targetNamed(entry.target).services !== undefined,
+    );
     this.#searchMs = searchMs ?? Infinity;
     this.#replaysMs = searchMs === undefined ? Infinity : Math.min(wantedMs, (extraMs ?? Infinity) / 2);
     const usualMs =
@@ -92,8 +93,10 @@ export class Deadline {
 function replayMsOf({ plan, hitRate = plan?.reproduction?.hitRate }: KnownBug): number {
   if (plan === undefined) return RUN_MS;
   if (hasEpisodes(plan)) return 3 * MINUTE;
-  if (isSimulated(plan)) return MINUTE + (hitRate && canShowRepair(hitRate) ? RUN_MS * passesForRepair(hitRate) : 0);
-  return REPLAY_RULES.folder.realRuns.timed * (1_000 * (plan.timeLimitSeconds + plan.recoverySeconds) + MINUTE / 2);
+  const passes = isSimulated(plan) && hitRate && canShowRepair(hitRate) ? passesForRepair(hitRate) : 0;
+  if (!isRealCluster(plan)) return MINUTE + RUN_MS * passes;
+  const runMs = 1_000 * (plan.timeLimitSeconds + plan.recoverySeconds) + MINUTE / 2;
+  return REPLAY_RULES.folder.realRuns.timed * runMs + 1_000 * plan.timeLimitSeconds * passes;
 }
 
 /** A timer of Node.js holds 24 days at most. */

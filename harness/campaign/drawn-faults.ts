@@ -9,11 +9,12 @@ import { familyOf } from '../../nemesis/decision.ts';
 import { FAILED_SYNC } from '../../nemesis/disk.ts';
 import { aimsAtLeader, nemeses as builtIn, type NemesisFamilies, shapesOf, traitsOf } from '../../nemesis/index.ts';
 import { OPERATOR } from '../../nemesis/operator.ts';
-import { TRIALS, trialsWith } from '../../nemesis/trials.ts';
+import { TRIALS, trialsWith, withRepeats, wordsOfTrials } from '../../nemesis/trials.ts';
 import { isService, type Target, type Variant } from '../../targets/target.ts';
 import { UserError } from '../core/errors.ts';
 import type { Random } from '../core/random.ts';
 import { environmentOf, nemesesOf } from '../definitions/names.ts';
+import { isRealCluster } from '../plan/plan.ts';
 import { adversaryWith, meansWithin, survives, trialsWithin } from '../plan/survived-faults.ts';
 import {
   type Amount,
@@ -23,7 +24,6 @@ import {
   drawsFeatures,
   type Entry,
   isFixed,
-  isRealTime,
 } from './entry.ts';
 import type { Way } from './ways.ts';
 
@@ -171,8 +171,12 @@ function drawnTrials({ entry, target, variant, way, nodes }: FaultDraw, random: 
     (name) => (isPlain ? survives(variant, name) : mayDraw(entry, variant, name)),
   );
   if (words.length === 0 || (isOld && target.services)) throw new UserError('no trial is allowed');
-  const rounds = isOld ? [] : [`rounds=${ROUNDS_OF_TRIALS}`];
-  return trialsWith([...(way.trials === 'shuffled' ? random.shuffle(words) : words), ...rounds]);
+  const ordered = way.trials === 'shuffled' ? random.shuffle(words) : words;
+  if (way.someTrials === undefined) return trialsWith([...ordered, ...(isOld ? [] : [`rounds=${ROUNDS_OF_TRIALS}`])]);
+  const [{ names, options }, { from, count }] = [wordsOfTrials(trialsWith(ordered)), way.someTrials];
+  const chosen = names.slice(from, from + count);
+  if (chosen.length === 0) throw new UserError('no trial is left');
+  return trialsWith([...chosen, ...options, `rounds=${withRepeats(chosen).length}`]);
 }
 
 /** A fast cluster needs about two minutes for them. Then the next one gets other settings. */
@@ -213,7 +217,7 @@ function withInterval(
 ): string {
   if (isAdversary(name, target.nemeses) && !isFixed(entry, 'nemesisIntervalSeconds')) return name;
   const seconds = drawAmount(intervals, random);
-  const isCostly = isService(target) && !isRealTime(entry) && traitsOf(name).isCostly;
+  const isCostly = isService(target) && !isRealCluster(entry) && traitsOf(name).isCostly;
   if (!way.isSmall || !isCostly || isFixed(entry, 'nemesisIntervalSeconds')) return `${name}@${seconds}`;
   return `${name}@${Math.max(seconds, timeLimitSeconds / RESTARTING_DECISIONS)}`;
 }

@@ -4,6 +4,7 @@
  */
 
 import { ProgramMistake, StartFailure, UserError } from '../core/errors.ts';
+import { isRealCluster } from '../plan/plan.ts';
 import { START } from '../runner/result.ts';
 import { type Finished, runMany } from '../search/engine.ts';
 import { discard } from '../search/kept-runs.ts';
@@ -289,7 +290,7 @@ class CampaignDriver {
     const { error } = finished;
     if (!(error instanceof UserError)) this.#record(crashRecord(done, error));
     // One cluster that does not start must not end a night of runs.
-    else if (error instanceof StartFailure && runNumber.lane === 'real' && this.#hasRunOf(drawn.entry)) {
+    else if (error instanceof StartFailure && isRealCluster(plan) && this.#hasRunOf(drawn.entry)) {
       this.#record(recordOf(done, unjudgedOutcome(START, error.message)));
     } else if (error instanceof ProgramMistake && this.#hasRunOf(drawn.entry)) {
       this.#record(recordOf(done, unjudgedOutcome('lockstep', error.message)));

@@ -24,7 +24,7 @@ import { namedValue } from '../definitions/settings.ts';
 import type { Environment } from '../environments/environment.ts';
 import { protocolOf } from '../environments/maelstrom/protocol.ts';
 import { listedNodes, readOptions, refuseForeignOptions } from '../environments/options.ts';
-import { DEFAULTS, defaultEnvironment, defaultsFor } from '../plan/plan.ts';
+import { clusterKindOf, DEFAULTS, defaultEnvironment, defaultsFor, isRealCluster } from '../plan/plan.ts';
 import { bugIn, fabricOf, levelOf, missingFaults, refuseUnknownNodes, refuseUnusedUpgrade } from '../plan/plan-of.ts';
 import { survives } from '../plan/survived-faults.ts';
 import {
@@ -110,7 +110,8 @@ function requestIn({ target, environment, request }: EntryParts): EntryRequest {
 }
 
 function entryOf({ target, environment, request }: EntryParts, inField: <T>(field: string, make: () => T) => T): Entry {
-  const defaults = environment.name === DEFAULTS.env ? SWARM : REAL_SWARM;
+  const kind = clusterKindOf(target, environment.name);
+  const defaults = isRealCluster(kind) ? REAL_SWARM : SWARM;
   const amounts = amountsOf(({ field, flag }) => {
     const text = request[flag];
     return text === undefined ? defaults[field] : inField(flag, () => parseAmount(text, flag));
@@ -146,7 +147,7 @@ function entryOf({ target, environment, request }: EntryParts, inField: <T>(fiel
   inField('upgrade-to', () => refuseUnusedUpgrade(values.upgradeTo, nemeses, target));
   return {
     target: lookupName(target),
-    env: environment.name,
+    ...kind,
     fabric: inField('fabric', () => fabricOf(environment, fabric)).fabric ?? null,
     ...(request.options && Object.keys(request.options).length > 0 && { options: request.options }),
     ...(Object.keys(values).length > 0 && { values }),

@@ -272,6 +272,7 @@ const entry = object({
   share: above0,
   runs: positive,
   usesAllMinutes: optional((value) => value === true),
+  runsBinaries: optional((value) => value === true),
   draws: optional(object({ version: positive, fixed: listOf(text) })),
 } satisfies Fields<Entry>);
 

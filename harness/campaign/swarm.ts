@@ -14,7 +14,7 @@ import { UserError } from '../core/errors.ts';
 import { CAMPAIGN_ROWS, missingInOldPlan } from '../core/options.ts';
 import type { Random } from '../core/random.ts';
 import { targetNamed, workloadOf } from '../definitions/names.ts';
-import { DEFAULTS, defaultsFor, type PlanOptions, type TestPlan } from '../plan/plan.ts';
+import { clusterKindOf, DEFAULTS, defaultsFor, isRealCluster, type PlanOptions, type TestPlan } from '../plan/plan.ts';
 import { planOf, usesUpgradeTo } from '../plan/plan-of.ts';
 import { allowsReaders } from '../workloads/workload.ts';
 import { costOf, type Size } from './cost.ts';
@@ -94,7 +94,8 @@ function attemptPlan(entry: Entry, target: Target, way: Way, random: Random): Te
   const drawnRate = drawAmount(load.rate, random);
   const times = way.isSmall ? entry.timeLimitSeconds : shortenForRate(drawnRate, entry.timeLimitSeconds);
   const seconds = drawAmount(times, random);
-  const size = { env: entry.env, nodes, concurrency: 1, rate: drawnRate, timeLimitSeconds: seconds };
+  const kind = clusterKindOf(target, entry.env);
+  const size = { nodes, concurrency: 1, rate: drawnRate, timeLimitSeconds: seconds, ...kind };
   const endsBySteps = way.adversarySteps !== undefined && !isFixed(entry, 'timeLimitSeconds');
   const { rate, timeLimitSeconds } = endsBySteps ? size : affordable(size, entry, way);
   const intervals = isFixed(entry, 'nemesisIntervalSeconds')
@@ -184,9 +185,9 @@ function affordable(size: Size, entry: Entry, { maxCost }: Way): Size {
   return lowered(lowered(size, 'timeLimitSeconds'), 'rate');
 }
 
-function drawZones({ env }: Entry, nodes: number, random: Random): Pick<PlanOptions, 'zones' | 'rttMs'> {
+function drawZones(entry: Entry, nodes: number, random: Random): Pick<PlanOptions, 'zones' | 'rttMs'> {
   const zones = String(random.between(ZONES.low, Math.min(ZONES.high, nodes)));
-  return env === DEFAULTS.env ? { zones, rttMs: random.pick(ZONES.rttMs) } : { zones };
+  return isRealCluster(entry) ? { zones } : { zones, rttMs: random.pick(ZONES.rttMs) };
 }
 
 /**

@@ -2,6 +2,7 @@
 
 import { trialsWith, wordsOfTrials } from '../../nemesis/trials.ts';
 import { count } from '../core/wording.ts';
+import { isRealCluster } from '../plan/plan.ts';
 import type { Campaign } from './campaign.ts';
 import type { RunRecord } from './record.ts';
 
@@ -17,14 +18,15 @@ const NAMED = 2;
 
 /** Clauses for "Not tried". */
 export function missedByTrials({ entries }: Campaign, records: readonly RunRecord[]): readonly string[] {
-  return entries.flatMap(({ target }, index) => {
-    const runs = records.filter(({ entry, lane }) => entry === index && lane === 'real');
+  return entries.flatMap((own, index) => {
+    if (!isRealCluster(own)) return [];
+    const runs = records.filter(({ entry }) => entry === index);
     const changes = runs.flatMap(({ leaderChanges }) => leaderChanges ?? []);
     const played = new Set(runs.flatMap(({ trials }) => trials?.names ?? []));
     const left = [...new Set(runs.flatMap(({ plannedTrials = [] }) => plannedTrials))].filter(
       (name) => !played.has(name),
     );
-    const of = entries.length === 1 ? '' : ` of ${target}`;
+    const of = entries.length === 1 ? '' : ` of ${own.target}`;
     const hasNoFailover = changes.length > 0 && changes.every((count) => count === 0);
     return [
       ...(hasNoFailover ? [`a failover${of}, because no node took over (a slow one needs a higher --recovery)`] : []),

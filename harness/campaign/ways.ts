@@ -44,6 +44,8 @@ export interface Way {
   readonly adversarySteps?: number;
   /** Its runs play all trials that are allowed. A frequent bug ends each run, so later ones have another order. */
   readonly trials?: 'in order' | 'shuffled';
+  /** Each run plays only this part of the list. */
+  readonly someTrials?: { readonly from: number; readonly count: number };
   /** Its runs have this many episodes, with kills if those are allowed, and no random load. */
   readonly episodes?: number;
   /** Its runs are meant to be cheap. */
@@ -354,4 +356,14 @@ export const LONG_TRIALS_WAY: Way = {
   ...TRIALS_WAY,
   share: 450,
   amounts: { ...TRIALS_WAY.amounts, clients: choices(10, 10, 40), timeLimitSeconds: choices(180) },
+};
+
+/**
+ * In virtual time, the trials are divided among short runs. A new cluster costs about as much as one trial, each replay costs
+ * the whole run, and a run that the end of the campaign cuts short could not be repeated from its seed.
+ */
+export const SHORT_TRIALS_WAY: Way = {
+  ...LONG_TRIALS_WAY,
+  someTrials: { from: 0, count: 4 },
+  amounts: { ...LONG_TRIALS_WAY.amounts, timeLimitSeconds: choices(60) },
 };

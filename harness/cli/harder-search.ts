@@ -7,22 +7,22 @@ import { CAMPAIGN_ROWS, changedRows, flagText } from '../core/options.ts';
 import { shellWord } from '../core/wording.ts';
 import { changedSettings } from '../definitions/settings.ts';
 import { optionFlags, optionsIn } from '../environments/options.ts';
-import { DEFAULTS, defaultsFor, type TestPlan } from '../plan/plan.ts';
+import { defaultsFor, isRealCluster, type TestPlan } from '../plan/plan.ts';
 import { defaultsOf } from '../plan/replay-line.ts';
 import { targetIn, targetNameIn } from '../plan/test.ts';
 import type { TestResult } from '../runner/result.ts';
 
-/** A run in real time takes about half a minute. */
+/** A run of a real cluster takes about half a minute. */
 const MINUTES = { simulated: 1, real: 10 };
 const SEEDS = { simulated: 100, real: 10 };
 
 /** A campaign, or a series if no campaign can test the same system. The summary has another hint for planted bugs. */
 export function harderSearch({ valid, interrupted, plan, replay }: TestResult): string | undefined {
   if (valid !== true || interrupted || plan.bug !== null) return undefined;
-  const lane = plan.env === DEFAULTS.env ? 'simulated' : 'real';
+  const kind = isRealCluster(plan) ? 'real' : 'simulated';
   const flags = campaignFlags(plan);
-  if (flags === undefined) return replay.replace(plan.protocol ? / --seed \d+/ : /$/, `$& --test-count ${SEEDS[lane]}`);
-  return `npx harness campaign ${flags.join(' ')} --minutes ${MINUTES[lane]}`;
+  if (flags === undefined) return replay.replace(plan.protocol ? / --seed \d+/ : /$/, `$& --test-count ${SEEDS[kind]}`);
+  return `npx harness campaign ${flags.join(' ')} --minutes ${MINUTES[kind]}`;
 }
 
 function campaignFlags(plan: TestPlan): readonly string[] | undefined {
@@ -55,7 +55,7 @@ function campaignFlags(plan: TestPlan): readonly string[] | undefined {
     `--target ${shellWord(name)}`,
     `--workload ${shellWord(workload)}`,
     ...settings.map(([key, value]) => `--setting ${shellWord(`${key}=${value}`)}`),
-    ...(env === DEFAULTS.env ? [] : [`--env ${env}`]),
+    ...(isRealCluster(plan) ? [`--env ${env}`] : []),
     ...optionFlags(plan),
     ...changedRows(CAMPAIGN_ROWS, kept, defaultsOf(plan)).map((row) => flagText(row, plan[row.field])),
     ...(isSized ? [`--nodes ${nodes}`] : []),

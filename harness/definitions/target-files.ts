@@ -22,6 +22,7 @@ export function isTargetFile(name: string): boolean {
 interface StoredTarget extends Protocol {
   /** Only plans of services have it. */
   readonly faultsVersion?: unknown;
+  readonly runsBinaries?: boolean;
   readonly name: string;
   readonly workload: string;
   readonly settings: Settings;
@@ -47,6 +48,7 @@ export function targetOfStoredRun(stored: StoredTarget): Target {
     summary: 'a user-defined target',
     kind: env === 'sim' && faultsVersion === undefined ? 'program' : 'service',
     ...(env === 'sim' && faultsVersion !== undefined && { isNodeService: true }),
+    ...(stored.runsBinaries && { runsBinaries: true }),
     workloads: [workload],
     nemeses: namingServices({}, services),
     ...(services && { services, contacts: services.flatMap(({ role, nodes }) => (role === 'server' ? nodes : [])) }),

@@ -7,14 +7,14 @@ import { parseNemeses } from '../../nemesis/index.ts';
 import type { AnyDefinition } from '../../targets/definition.ts';
 import { addReport } from '../actions/test.ts';
 import { wantedNemeses, withWantedNames } from '../campaign/checklists.ts';
-import { type Entry, isRealTime } from '../campaign/entry.ts';
+import type { Entry } from '../campaign/entry.ts';
 import { FixedDraws } from '../campaign/fixed-draws.ts';
 import type { MixedPlan } from '../campaign/mix.ts';
 import { RealLane, type RealLaneOptions, type RealTask } from '../campaign/real-lane.ts';
 import { type Outcome, outcomeOf } from '../campaign/record.ts';
 import { UserError } from '../core/errors.ts';
 import { nemesesOf } from '../definitions/names.ts';
-import { DEFAULTS } from '../plan/plan.ts';
+import { DEFAULTS, isRealCluster } from '../plan/plan.ts';
 import { partText } from '../report/campaign/parts.ts';
 import type { TestResult } from '../runner/result.ts';
 import { warnByNode } from '../runner/run.ts';
@@ -176,7 +176,7 @@ class SearchedRuns {
       nemeses: named ?? wantedNemeses(entry),
       needsEffects: named === undefined ? 'nowhere' : 'in each workload',
       needsCompleteRun: 'with faults',
-      isRealTime: isRealTime(entry),
+      isRealCluster: isRealCluster(entry),
     };
   }
 

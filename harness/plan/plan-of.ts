@@ -30,12 +30,15 @@ import { linksBetweenZones, zonesOf, zonesText } from '../environments/zones.ts'
 import { API_WORKLOAD } from '../workloads/api/index.ts';
 import { type AnyWorkload, allowsReaders } from '../workloads/workload.ts';
 import {
+  type ClusterKind,
+  clusterKindOf,
   DEFAULTS,
   defaultFailover,
   EPISODE_CLIENTS,
   EPISODES_BY_DEFAULT,
   FAULTS_VERSION,
   hasEpisodes,
+  isRealCluster,
   nodeNames,
   type PlanOptions,
   readsBackByDefault,
@@ -63,6 +66,7 @@ export function planOf(options: PlanOptions): TestPlan {
   });
   if (objection !== undefined) throw new UserError(objection);
   const environment = checkedEnvironment(target, options);
+  const kind = clusterKindOf(target, environment.name);
   const run = {
     env: environment.name,
     offers: environment.offers,
@@ -73,15 +77,16 @@ export function planOf(options: PlanOptions): TestPlan {
   const withTrials = { ...options, nemesis: withPromisedTrials(options.nemesis, target, run) };
   const nemesis = withPromisedMeans(checkedNemeses({ target, environment, options: withTrials }), target, run);
   const isOwn = target.file !== undefined || !isBuiltIn(target.name);
-  // The probe needs new clients at the nodes that are left, which only independent operations allow. Simulated runs
+  // The probe needs new clients at the nodes that are left, which only independent operations allow. Other runs
   // draw their own, which is enough for the built-in protocols.
-  const canProbe = workload.independent !== undefined && run.env !== DEFAULTS.env && (isOwn || isService(target));
+  const canProbe = workload.independent !== undefined && isRealCluster(kind) && (isOwn || isService(target));
   const { finalProbe = canProbe && asksForFinalProbe(nemesis, target, run) } = options;
   return {
     version: RUN_VERSION,
     target: target.name,
     ...(target.file === undefined ? isOwn && { inProgram: true as const } : { targetFile: target.file }),
     ...unchangedIn(options),
+    ...kind,
     ...protocolOf(target),
     ...(target.services && { services: target.services }),
     ...(target.defaultNodes !== undefined && { defaultNodes: target.defaultNodes }),
@@ -108,8 +113,8 @@ export function planOf(options: PlanOptions): TestPlan {
     ...levelOf(workload, options.level),
     ...episodesOf(workload, { target, environment, options }),
     ...readerShareOf(workload, options.readerShare),
-    ...failoverOf(environment, options.failoverSeconds),
-    ...((options.readBack ?? readsBackByDefault(isOwn, environment.name)) && { readBack: true }),
+    ...failoverOf(kind, options.failoverSeconds),
+    ...((options.readBack ?? readsBackByDefault(isOwn, kind)) && { readBack: true }),
     ...(finalProbe && { finalProbe }),
     ...zones,
   };
@@ -427,9 +432,9 @@ function stepLimitOf(
   );
 }
 
-/** Returns the plan's field `failoverSeconds`, which is left out if it is the 0 of the simulation. */
-function failoverOf({ name }: Environment, seconds = defaultFailover(name)): { failoverSeconds?: number } {
-  return seconds === 0 && name === DEFAULTS.env ? {} : { failoverSeconds: seconds };
+/** Returns the plan's field `failoverSeconds`, which is left out if it is 0 by default. */
+function failoverOf(kind: ClusterKind, seconds = defaultFailover(kind)): { failoverSeconds?: number } {
+  return seconds === 0 && !isRealCluster(kind) ? {} : { failoverSeconds: seconds };
 }
 
 /** Returns the plan's field `image`. Throws UserError if the target does not run in containers of its own. */

@@ -29,6 +29,8 @@ export interface TestPlan extends RunValues, EnvironmentOptions, Protocol {
    * The target is an object of a program that uses the harness as a library, so only that program can repeat the run.
    */
   readonly inProgram?: true;
+  /** @internal Unchanged programs run in the simulation. */
+  readonly runsBinaries?: true;
   /** The name of the workload. */
   readonly workload: string;
   /** The value of each setting of the target. */
@@ -72,7 +74,7 @@ interface ShortOptions {
   readonly limits?: Limits | undefined;
   /** The isolation level that transactions must have. Default: the one that the target declares. */
   readonly level?: string | undefined;
-  /** Default: true, except for built-in targets in the simulation. */
+  /** Default: true, except for built-in protocols in the simulation. */
   readonly readBack?: boolean | undefined;
   /** A name, the path of a file that has been loaded, or the target itself. */
   readonly target: string | Target;
@@ -113,14 +115,33 @@ export const defaultsFor = (
       Math.max(minimumNodes, Math.min(DEFAULTS.nodes, defaultNodes))),
 });
 
+/** What a plan, or an entry of a campaign, says about its cluster. */
+export interface ClusterKind {
+  readonly env: string;
+  readonly runsBinaries?: true;
+}
+
+export const clusterKindOf = ({ runsBinaries }: Target, env: string): ClusterKind => ({
+  env,
+  ...(runsBinaries && env === DEFAULTS.env && { runsBinaries }),
+});
+
 /**
- * In the simulation, clients stay with their nodes by default, so that the runs of earlier seeds stay as they are.
+ * Whether the nodes are real programs, in real or in virtual time. In both, a failover takes them seconds and a run is
+ * costly, so this decides about plans and the rules of verdicts. Only `env` tells whether a run repeats from its seed.
+ */
+export const isRealCluster = ({ env, runsBinaries }: ClusterKind): boolean =>
+  env !== DEFAULTS.env || runsBinaries === true;
+
+/**
+ * Unless the cluster is real, clients stay with their nodes by default, so that the runs of earlier seeds stay as they are.
  * Campaigns draw both.
  */
-export const defaultFailover = (env: string): number => (env === DEFAULTS.env ? 0 : 0.5);
+export const defaultFailover = (kind: ClusterKind): number => (isRealCluster(kind) ? 0.5 : 0);
 
 /** The claims and planted bugs of built-in targets name seeds of the simulation, whose runs have to stay as they are. */
-export const readsBackByDefault = (isOwnTarget: boolean, env: string): boolean => isOwnTarget || env !== DEFAULTS.env;
+export const readsBackByDefault = (isOwnTarget: boolean, kind: ClusterKind): boolean =>
+  isOwnTarget || isRealCluster(kind);
 
 /** Returns the plan with the fabric that was chosen for it. */
 export function withFabric(plan: TestPlan, fabric: string | undefined): TestPlan {

@@ -54,21 +54,15 @@ export function replayLine(plan: TestPlan): string {
 }
 
 /** What `planOf` makes of the options that have no constant default, if they are left out. */
-export const defaultsOf = ({
-  nodes,
-  env,
-  targetFile,
-  inProgram,
-  episodes,
-  concurrency,
-  ...plan
-}: TestPlan): Fields => ({
+export const defaultsOf = ({ nodes, targetFile, inProgram, episodes, concurrency, ...plan }: TestPlan): Fields => ({
+  // The simulation runs unchanged programs only on request.
+  ...(plan.runsBinaries && { env: undefined }),
   ...(plan.defaultRecoverySeconds !== undefined && { recoverySeconds: undefined }),
   concurrency: episodes === undefined ? threadsOf(DEFAULTS.concurrency, nodes) : concurrency,
   bug: null,
   fabric: ANY_FABRIC,
-  failoverSeconds: defaultFailover(env),
-  readBack: readsBackByDefault(inProgram === true || targetFile !== undefined, env),
+  failoverSeconds: defaultFailover(plan),
+  readBack: readsBackByDefault(inProgram === true || targetFile !== undefined, plan),
 });
 
 /** The options with which `run()` repeats a run. Needed if the target is an object that no command line can name. */

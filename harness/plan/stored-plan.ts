@@ -78,6 +78,7 @@ export function standInOf(plan: JsonObject, file: string): Target | undefined {
     env: text('env'),
     file: ownFile,
     faultsVersion: plan.faultsVersion,
+    runsBinaries: plan.runsBinaries === true,
     services: servicesIn(plan.services, file),
     promise: promiseIn(plan.promise, file),
     ...protocolIn(plan, file),

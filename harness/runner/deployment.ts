@@ -96,7 +96,7 @@ export async function deploy<T>(
   const [logTexts, loggedMs] = [waits.flatMap(({ logText }) => logText ?? []), new Map<string, number>()];
   const promisesTerms = target.promises?.risingTerms || target.promises?.oneLeaderPerTerm;
   const seesSteps = promisesTerms && plan.env === DEFAULTS.env && program.kind === 'program';
-  const needsStatus = waits.length > 0 || promisesTerms;
+  const needsStatus = waits.length > 0 || promisesTerms || plan.runsBinaries;
   const polled = new Map<NodeId, NodeStatus>();
   let onRestart: ((restart: Restart) => void) | undefined;
   const watchRestarts: Deployment['watchRestarts'] = (listener) => {

@@ -14,7 +14,7 @@ import { randomOf } from '../core/random.ts';
 import { nsToMs, secondsToNs } from '../core/time.ts';
 import type { Cluster, ClusterReport } from '../environments/environment.ts';
 import { zonesOf } from '../environments/zones.ts';
-import { DEFAULTS, hasEpisodes } from '../plan/plan.ts';
+import { hasEpisodes, isRealCluster } from '../plan/plan.ts';
 import type { Mismatch } from '../plan/reproduction/reproduction.ts';
 import type { Test } from '../plan/test.ts';
 import type { Companion } from '../workloads/workload.ts';
@@ -180,7 +180,7 @@ export class LiveRun {
     this.#nemeses = new NemesisLoop({
       cluster,
       replicas: target.replicas,
-      isRealTime: plan.env !== DEFAULTS.env,
+      isRealCluster: isRealCluster(plan),
       zones: zonesOf(plan, cluster.nodes),
       // Also in a reproduction, because visits delay the end of a fault. Its operations contain the visits.
       faults: plan.failoverSeconds
@@ -561,7 +561,7 @@ function readBackOf({ plan, workload }: Test, cluster: Cluster): ReadBack | unde
   const { readsOf } = workload;
   if (!plan.readBack || readsOf === undefined || plan.reproduction !== undefined) return undefined;
   const primaries = () => cluster.nodes.filter((node) => isPrimary(cluster, node));
-  const skipsDueKeys = plan.env !== DEFAULTS.env && workload.independent !== undefined;
+  const skipsDueKeys = isRealCluster(plan) && workload.independent !== undefined;
   return new ReadBack({ keyCount: plan.keyCount, readsOf, primaries, skipsDueKeys });
 }
 

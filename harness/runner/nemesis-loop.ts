@@ -39,7 +39,7 @@ interface NemesisLoopOptions extends RandomScheduleOptions {
   readonly plainFaults?: Partial<Faults>;
   readonly recorder: Recorder;
   readonly replicas?: ClusterView['replicas'];
-  readonly isRealTime?: boolean;
+  readonly isRealCluster?: boolean;
   readonly zones?: readonly Zone[] | undefined;
   /** Default: a schedule that is drawn from `random`. */
   readonly schedule?: FaultSchedule | undefined;
@@ -203,7 +203,7 @@ export class NemesisLoop {
   }
 
   async #inject(fault: ScheduledFault): Promise<void> {
-    const { cluster, zones, schedule, progress, replicas, isRealTime } = this.#options;
+    const { cluster, zones, schedule, progress, replicas, isRealCluster } = this.#options;
     const { nemesis, decide, missed } = fault;
     const op = decide({
       ...cluster.view(),
@@ -215,8 +215,8 @@ export class NemesisLoop {
     if (this.#unhealed === undefined && isProbeStep(op.value)) await this.#healBefore(nemesis);
     this.#unhealed?.set(nemesis.name, nemesis);
     if (this.#injectsAtEvent(nemesis, op, { missed })) return;
-    // The reproduction of a simulated run could not repeat this instant.
-    const writer = isRealTime ? nemesis.scenario?.victimOf?.(op, AT_WRITE) : undefined;
+    // The reproduction of a protocol or a Node.js service could not repeat this instant.
+    const writer = isRealCluster ? nemesis.scenario?.victimOf?.(op, AT_WRITE) : undefined;
     if (writer !== undefined) await this.#triggered.nextWrite(writer);
     this.#recordDecision(nemesis, op);
     const outcome = await nemesis.invoke(this.#faultsFor(nemesis, op), op);

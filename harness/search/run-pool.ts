@@ -12,7 +12,7 @@ import type { Op } from '../../histories/op.ts';
 import { totalProcessorMs } from '../environments/sim/process/thread-time.ts';
 import { serialWarnings } from '../episodes/serial/verdict.ts';
 import { episodeLines } from '../episodes/verdict.ts';
-import type { TestPlan } from '../plan/plan.ts';
+import { isRealCluster, type TestPlan } from '../plan/plan.ts';
 import { type Circumstances, circumstancesOf } from '../runner/circumstances.ts';
 import type { Situations } from '../runner/coverage.ts';
 import { measuresOf } from '../runner/limits.ts';
@@ -217,7 +217,7 @@ export function outcomeOf(result: TestResult): RunOutcome {
     ...(notReached.length > 0 && { notReached }),
     ...(untriedPromises && { untriedPromises }),
     ...changedMeaningsIn([result.tested ?? {}]),
-    ...trialsAndWarningsIn([result.plan.env === 'sim' ? ofSimulation : (result.tested ?? {})]),
+    ...trialsAndWarningsIn([isRealCluster(result.plan) ? (result.tested ?? {}) : ofSimulation]),
     operations,
     ops,
     measures,

@@ -7,7 +7,7 @@ import { runAndReport } from '../../actions/test.ts';
 import { StartFailure, UserError } from '../../core/errors.ts';
 import type { Json } from '../../core/json.ts';
 import { causeFields } from '../../explain/cause/steps.ts';
-import { DEFAULTS, type TestPlan, withFabric } from '../../plan/plan.ts';
+import { isRealCluster, type TestPlan, withFabric } from '../../plan/plan.ts';
 import { targetIn } from '../../plan/test.ts';
 import type { TestResult } from '../../runner/result.ts';
 import type { RunOptions } from '../../runner/run-options.ts';
@@ -158,8 +158,7 @@ async function withEpisodes(first: TestResult, run: OneRun, session: Session): P
 /** Returns the first invalid run, or else the first run. The store keeps that run as its latest one. */
 async function withShortRuns(first: TestResult, run: OneRun, session: Session): Promise<TestResult> {
   const { short, store } = run;
-  if (short === undefined || first.valid === false || first.interrupted || first.plan.env !== DEFAULTS.env)
-    return first;
+  if (short === undefined || first.valid === false || first.interrupted || isRealCluster(first.plan)) return first;
   const { makeShortRuns } = await import('../../actions/short-runs.ts');
   const signal = session.io.interrupted;
   const progress = new Progress(session);

@@ -8,7 +8,7 @@ import type { NodeId } from '../../../targets/runtime.ts';
 import { randomOf } from '../../core/random.ts';
 import { msToNs, nsToMs } from '../../core/time.ts';
 import type { Cluster } from '../../environments/environment.ts';
-import { DEFAULTS } from '../../plan/plan.ts';
+import { isRealCluster } from '../../plan/plan.ts';
 import { asksForFinalProbe } from '../../plan/survived-faults.ts';
 import type { Test } from '../../plan/test.ts';
 import { clientsFindLeader, contactOf } from '../contacts.ts';
@@ -27,8 +27,7 @@ const PATIENCE = 1 / 8;
 
 /** Whether the seed of this run gives it the probe. Limits are about the plain run. */
 export function drawsProbe({ plan, target, workload, nemeses, environment: { offers } }: Test): boolean {
-  if (plan.env !== DEFAULTS.env || plan.finalProbe || plan.limits || Object.hasOwn(target.nemeses, 'pause'))
-    return false;
+  if (isRealCluster(plan) || plan.finalProbe || plan.limits || Object.hasOwn(target.nemeses, 'pause')) return false;
   // The variants of the built-in protocols list faults to aim a search. All of them survive a pause.
   const promising = clientsFindLeader({ target }) ? { ...target, variants: [] } : target;
   const share =
