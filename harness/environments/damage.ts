@@ -1,5 +1,6 @@
 /** Draws how a file is damaged: as a bad disk would do it, without telling anybody. Changes nothing itself. */
 import type { FileDamage } from '../../nemesis/faults.ts';
+import { matchesPattern } from '../../nemesis/file-pattern.ts';
 import type { Random } from '../core/random.ts';
 
 export interface Damage {
@@ -8,6 +9,41 @@ export interface Damage {
   readonly position: number;
   /** The new bytes. Undefined if the file ends at `position` now. */
   readonly bytes: Uint8Array | undefined;
+}
+
+/** `path` is relative to the directory of its node. */
+export interface WrittenFile {
+  readonly path: string;
+  readonly size: number;
+  readonly modifiedMs: number;
+}
+
+export interface FileChoice {
+  /** Paths of files and folders that stay as they are, such as the configuration. */
+  readonly except: readonly string[];
+  readonly pattern: string | undefined;
+}
+
+/** Without a pattern, the damaged file is one of so many that were written last. The others are often never read again. */
+const RECENT_FILES = 5;
+/** Larger files are not damaged, because they are read into memory. */
+const MAX_SIZE = 2 ** 28;
+
+/** The files of a service that may be damaged, in the order in which to try them. */
+export function drawFiles<File extends WrittenFile>(
+  all: readonly File[],
+  { except, pattern }: FileChoice,
+  random: Random,
+): readonly File[] {
+  const possible = all
+    .filter(({ size }) => size > 0 && size <= MAX_SIZE)
+    .filter(({ path }) => !except.some((kept) => path === kept || path.startsWith(`${kept}/`)))
+    .sort((a, b) => (a.path < b.path ? -1 : 1));
+  return random.shuffle(
+    pattern === undefined
+      ? possible.sort((a, b) => b.modifiedMs - a.modifiedMs).slice(0, RECENT_FILES)
+      : possible.filter(({ path }) => matchesPattern(pattern, path)),
+  );
 }
 
 const SECTOR = 512;

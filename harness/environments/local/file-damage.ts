@@ -1,18 +1,9 @@
-/**
- * Damages a file that a node has written. The node must be down. Without a pattern it prefers files that were written
- * last, because the others are often never read again.
- */
+/** Damages a file that a real node has written. The node must be down. */
 import { open, readdir, stat } from 'node:fs/promises';
-import { join, relative, sep } from 'node:path';
+import { join, relative } from 'node:path';
 import type { FileDamage } from '../../../nemesis/faults.ts';
-import { matchesPattern } from '../../../nemesis/file-pattern.ts';
 import type { Random } from '../../core/random.ts';
-import { drawDamage } from '../damage.ts';
-
-/** The damaged file is one of this many, those that were written last. */
-const RECENT_FILES = 5;
-/** Larger files are not damaged, because they are read into memory. */
-const MAX_SIZE = 2 ** 28;
+import { drawDamage, drawFiles, type WrittenFile } from '../damage.ts';
 
 interface Files {
   readonly directory: string;
@@ -24,35 +15,23 @@ interface Files {
 /** Resolves with a description of the change, or undefined if no file can be damaged in this way. */
 export async function damageFile(files: Files, damage: FileDamage, random: Random): Promise<string | undefined> {
   const { directory, pattern } = files;
-  const all = await filesByTime(files);
-  const candidates =
-    pattern === undefined
-      ? all.slice(0, RECENT_FILES)
-      : all.filter((path) => matchesPattern(pattern, relative(directory, path))).sort();
-  for (const path of random.shuffle(candidates)) {
-    const what = await changeFile(path, damage, random);
-    if (what !== undefined) return `${relative(directory, path)}: ${what}`;
+  const except = files.except.map((path) => relative(directory, path));
+  for (const { path } of drawFiles(await filesIn(directory), { except, pattern }, random)) {
+    const what = await changeFile(join(directory, path), damage, random);
+    if (what !== undefined) return `${path}: ${what}`;
   }
   return undefined;
 }
 
-/** The files that are neither empty nor too large, the last changed one first. */
-async function filesByTime({ directory, except }: Files): Promise<readonly string[]> {
+async function filesIn(directory: string): Promise<readonly WrittenFile[]> {
   const entries = await readdir(directory, { recursive: true, withFileTypes: true });
-  const paths = entries
-    .filter((entry) => entry.isFile())
-    .map((entry) => join(entry.parentPath, entry.name))
-    .filter((path) => !except.some((kept) => path === kept || path.startsWith(`${kept}${sep}`)));
-  const files = await Promise.all(
+  const paths = entries.filter((entry) => entry.isFile()).map((entry) => join(entry.parentPath, entry.name));
+  return Promise.all(
     paths.map(async (path) => {
       const { size, mtimeMs } = await stat(path);
-      return { path, size, modifiedMs: mtimeMs };
+      return { path: relative(directory, path), size, modifiedMs: mtimeMs };
     }),
   );
-  return files
-    .filter(({ size }) => size > 0 && size <= MAX_SIZE)
-    .sort((a, b) => b.modifiedMs - a.modifiedMs || (a.path < b.path ? -1 : 1))
-    .map(({ path }) => path);
 }
 
 async function changeFile(path: string, damage: FileDamage, random: Random): Promise<string | undefined> {

@@ -24,7 +24,8 @@ import { ProcessClock } from './node/clock.ts';
 import { NodeCounters } from './node/messages.ts';
 import { addCounts, PROGRAM_PORT, ProgramMachine } from './programs.ts';
 import type { RealClock } from './run-clock.ts';
-import { readinessOfAll, ServiceMachine, servesRequests } from './services.ts';
+import { ServiceMachine } from './service-machine.ts';
+import { readinessOfAll, servesRequests } from './services.ts';
 import { addressesOf, type DeploymentBase, type NodeSoftware } from './site.ts';
 
 export const UNCHECKED_INVARIANTS = 'invariants of nodes and monitors (only the simulation checks them)';

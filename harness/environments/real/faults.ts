@@ -12,7 +12,7 @@ import { clockFaults, findMachine, type Machine } from './machine.ts';
 import type { NodeProcesses } from './processes.ts';
 import { ProgramMachine } from './programs.ts';
 import { findHolders, type TcpSocket } from './reach.ts';
-import { ServiceMachine } from './services.ts';
+import { ServiceMachine } from './service-machine.ts';
 
 interface FaultTargets {
   readonly machines: ReadonlyMap<NodeId, Machine>;

@@ -10,6 +10,7 @@ import type { ClockFaults, FileDamage, LostWrites, PowerFailure } from '../../..
 import type { NodeId } from '../../../targets/runtime.ts';
 import type { NodeStatus } from '../../../targets/target.ts';
 import type { RunClock } from '../environment.ts';
+import { type AwaitedNode, settleAfterDamage } from '../launch/readiness.ts';
 import type { Child } from './child.ts';
 import type { ClockControl, ClockMethod } from './clock-control.ts';
 import type { WatchedDisk } from './disk-events.ts';
@@ -61,12 +62,6 @@ export interface MachineOptions {
   /** Runs a command next to the processes of the node. Resolves with its output. */
   run(command: readonly string[]): Promise<string>;
 }
-
-/** How long a node with damaged files may need until it is ready. */
-const READY_TIMEOUT_MS = 10_000;
-const READY_POLL_MS = 100;
-/** It counts as ready when it has been so for this time. */
-const STABLE_MS = 2_000;
 
 export abstract class Machine {
   readonly id: NodeId;
@@ -184,16 +179,16 @@ export abstract class Machine {
 
   /** Waits until the node is ready, if its files were damaged. Resolves with true if it has ended by itself. */
   async endsAfterDamage(): Promise<boolean> {
-    const deadline = performance.now() + READY_TIMEOUT_MS;
-    let readySince: number | undefined;
-    while (this.#isDamaged && !this.#hasEnded && performance.now() < deadline) {
-      // A server may accept connections before it reads its files.
-      if (!(await this.isReady())) readySince = undefined;
-      else readySince ??= performance.now();
-      if (readySince !== undefined && performance.now() - readySince > STABLE_MS) break;
-      await sleep(READY_POLL_MS, undefined, { ref: false });
-    }
+    if (this.#isDamaged) await settleAfterDamage(this.awaited, () => this.#hasEnded);
     return this.#hasEnded;
+  }
+
+  protected get awaited(): AwaitedNode {
+    return {
+      nowMs: () => performance.now(),
+      sleep: (ms) => sleep(ms, undefined, { ref: false }),
+      isReady: () => this.isReady(),
+    };
   }
 
   /** Kills the node at the end of the run. */
