@@ -317,6 +317,8 @@ export interface FaultOutcome {
 export interface SimulatedAccess {
   invokeNemesis(name: string, op: FaultOp): Promise<FaultOutcome>;
   healNemesis(name: string, nodes: readonly NodeId[]): Promise<FaultOutcome>;
+  /** @internal Its `afterHealing`. Present if nodes can leave and join. */
+  finishNemesis?(name: string, isInterrupted: () => boolean): Promise<FaultOutcome>;
 }
 
 /**

@@ -189,7 +189,9 @@ function operator(name: string, tasks: readonly TaskName[], operate: Operate, sp
       return outcome;
     },
     afterHealing({ access }, isInterrupted) {
-      const changes = changesMembers && access.simulated === undefined ? memberChangesOf(access, operate) : undefined;
+      if (!changesMembers) return undefined;
+      if (access.simulated !== undefined) return access.simulated.finishNemesis?.(name, isInterrupted);
+      const changes = memberChangesOf(access, operate);
       return changes?.finish(isInterrupted).then((failure) => {
         const outcome = requestsOf(access, name).outcome();
         if (failure === undefined || isInterrupted()) return outcome;

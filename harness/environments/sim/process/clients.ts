@@ -18,8 +18,8 @@ import {
 import { ClientMistake, StartFailure } from '../../../core/errors.ts';
 import type { Json } from '../../../core/json.ts';
 import { knownSecrets } from '../../../core/secrets.ts';
-import type { ClientOpening, ProgramOrigin } from '../../environment.ts';
-import type { CallResult, ClientCall } from './protocol.ts';
+import type { ClientOpening, ProgramOrigin, Readiness } from '../../environment.ts';
+import type { CallResult, ClientCall, NodeAnswer, NodeRequest } from './protocol.ts';
 import type { HostAddresses } from './service.ts';
 import { type ProcessHost, SimulatedProcess } from './simulated-process.ts';
 import type { RunThreads } from './thread-pool.ts';
@@ -32,6 +32,8 @@ interface ClientsOptions {
   /** The host of the thread itself, which no fault affects. */
   readonly host: ProcessHost;
   undecided(reason: string): void;
+  /** Left out if nemeses can neither run commands nor change the members. */
+  readonly answer?: ((request: NodeRequest) => Promise<NodeAnswer>) | undefined;
 }
 
 interface PendingCall {
@@ -51,7 +53,7 @@ export class SimulatedClients {
   /** Why the thread has ended. */
   #failure: Error | undefined;
 
-  constructor({ origin, nodes, threads, addresses, host: main, undecided }: ClientsOptions) {
+  constructor({ origin, nodes, threads, addresses, host: main, undecided, answer }: ClientsOptions) {
     this.#main = main;
     const { host, runtime } = main.incarnation;
     this.#process = new SimulatedProcess(
@@ -67,7 +69,7 @@ export class SimulatedClients {
         seed: runtime.random.int(2 ** 31),
         files: main.files.image(),
         directory: '/data',
-        target: { origin, nodes },
+        target: { origin, nodes, takesNodeRequests: answer !== undefined },
       },
       {
         threads,
@@ -75,6 +77,9 @@ export class SimulatedClients {
         hostNamed: (name) => addresses.find(name),
         addressOf: (name) => addresses.of(name),
         result: (request, result) => this.#finish(request, result),
+        nodeRequest: (number, request) =>
+          // The call fails only if the thread has ended, which `exited` reports.
+          void answer?.(request).then((given) => this.#call({ do: 'answer', number, answer: given }).catch(() => undefined)),
         clientError: (error) => {
           for (const listener of this.#listeners) listener(error);
         },
@@ -119,6 +124,19 @@ export class SimulatedClients {
     return typeof answer === 'string' ? answer : undefined;
   }
 
+  async isReadyAlone(node: NodeId): Promise<boolean> {
+    return (await this.#call({ do: 'readyAlone', node })) === true;
+  }
+
+  async readiness(nodes: readonly NodeId[]): Promise<readonly Readiness[]> {
+    return (await this.#call({ do: 'readiness', nodes })) as unknown as readonly Readiness[];
+  }
+
+  /** Sends the operator's request that makes the node leave its cluster. */
+  async remove(node: NodeId): Promise<void> {
+    await this.#call({ do: 'remove', node });
+  }
+
   async setUp(service?: string): Promise<void> {
     await this.#call({ do: 'setup', service });
   }
@@ -141,6 +159,10 @@ export class SimulatedClients {
 
   async healNemesis(name: string, nodes: readonly NodeId[]): Promise<FaultOutcome> {
     return (await this.#call({ do: 'healNemesis', name, nodes })) as unknown as FaultOutcome;
+  }
+
+  async finishNemesis(name: string): Promise<FaultOutcome> {
+    return (await this.#call({ do: 'finishNemesis', name })) as unknown as FaultOutcome;
   }
 
   watchErrors(listener: (error: ClientError) => void): () => void {

@@ -103,6 +103,8 @@ export type ProcessEffect =
   /** Text that the process printed. `isOutput`: on standard output. */
   | readonly ['print', text: string, isOutput?: boolean]
   | readonly ['result', request: number, result: CallResult]
+  /** The call `answer` follows. */
+  | readonly ['nodeRequest', number: number, request: NodeRequest]
   /** An error in a client that belongs to none of its operations. */
   | readonly [
       'clientError',
@@ -237,6 +239,7 @@ export interface PackageModules {
 }
 
 export interface TargetReference {
+  readonly takesNodeRequests: boolean;
   readonly origin: ProgramOrigin;
   readonly nodes: readonly string[];
 }
@@ -296,9 +299,20 @@ export type ClientCall =
       readonly service?: string | undefined;
       readonly waiting?: readonly string[] | undefined;
     }
-  | { readonly do: 'status'; readonly node: string }
+  | { readonly do: 'status' | 'readyAlone' | 'remove'; readonly node: string }
+  | { readonly do: 'readiness'; readonly nodes: readonly string[] }
+  | { readonly do: 'answer'; readonly number: number; readonly answer: NodeAnswer }
+  | { readonly do: 'finishNemesis'; readonly name: string }
   | { readonly do: 'invokeNemesis'; readonly name: string; readonly f: string; readonly value: Json }
   | { readonly do: 'healNemesis'; readonly name: string; readonly nodes: readonly string[] };
+
+/** What a nemesis of the target wants the simulation to do with a node. */
+export type NodeRequest =
+  | { readonly do: 'run'; readonly node: string; readonly command: readonly string[] }
+  | { readonly do: 'leave'; readonly node: string }
+  | { readonly do: 'join'; readonly node: string; readonly members: readonly string[] };
+
+export type NodeAnswer = { readonly leaving: readonly string[] } & ({ readonly value: Json } | { readonly error: string });
 
 export type CallResult =
   | { readonly value: Json | undefined }

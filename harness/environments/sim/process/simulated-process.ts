@@ -17,6 +17,7 @@ import type {
   BlockingRequest,
   CallResult,
   HostState,
+  NodeRequest,
   ProcessEffect,
   ProcessEvent,
   StartOptions,
@@ -59,6 +60,7 @@ export interface ProcessEnvironment {
   /** See `HostState`. Undefined if no clock of a client was changed. */
   clientLeadsNs?(): { readonly [client: string]: number } | undefined;
   result?(request: number, result: CallResult): void;
+  nodeRequest?(number: number, request: NodeRequest): void;
   clientError?(error: Extract<ProcessEffect, readonly ['clientError', unknown]>[1]): void;
   /** The run says nothing about the real system from now on, for this reason. */
   undecided(reason: string): void;
@@ -305,6 +307,9 @@ export class SimulatedProcess implements FileObserver {
         return;
       case 'result':
         this.#environment.result?.(effect[1], effect[2]);
+        return;
+      case 'nodeRequest':
+        this.#environment.nodeRequest?.(effect[1], effect[2]);
         return;
       case 'clientError':
         this.#environment.clientError?.(effect[1]);
