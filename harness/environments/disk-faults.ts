@@ -17,9 +17,15 @@ export interface SyncedFile {
   wasDropped?(): boolean;
 }
 
-/** What happens to un-synced writes in a crash. `kill`: a random prefix survives, unless the host has a page cache. */
-export type CrashKind = PowerFailure | 'kill';
+/**
+ * What happens to un-synced writes in a crash. `kill`: a random prefix survives, unless the host has a page cache.
+ * `tear-sectors` is `tear` on a disk that overwrites each sector completely or not at all.
+ */
+export type CrashKind = PowerFailure | 'kill' | 'tear-sectors';
 export type CrashLoss = LostWrites;
+
+export const crashKindOn = (disk: { readonly wholeSectors: boolean }, kind: CrashKind): CrashKind =>
+  kind === 'tear' && disk.wholeSectors ? 'tear-sectors' : kind;
 
 /** `level` is 0 while the fault is off. */
 class Fault {

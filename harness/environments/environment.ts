@@ -92,6 +92,8 @@ export interface DeployRequest extends GivenOptions {
   readonly onTraffic?: ((traffic: Traffic) => void) | undefined;
   /** For plans without `faultsVersion`: a simulated service loses un-synced writes of any age whenever it ends. */
   readonly killLosesWrites?: boolean | undefined;
+  /** @internal As in the plan. */
+  readonly wholeSectors?: boolean | undefined;
   /** Receives each line of a node's log, without the newline. */
   log(node: NodeId, line: string): void;
   readonly observer?: ClusterObserver | undefined;

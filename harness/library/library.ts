@@ -38,7 +38,9 @@ import { carriedBy, carrying } from './carried-target.ts';
  * simulated by default gets `local`, where the command asks for `--env`.
  */
 export interface TestOptions
-  extends Partial<Omit<PlanOptions, 'target' | 'bug' | 'reproduction' | 'faultsVersion' | 'finalProbe'>> {
+  extends Partial<
+    Omit<PlanOptions, 'target' | 'bug' | 'reproduction' | 'faultsVersion' | 'finalProbe' | 'wholeSectors'>
+  > {
   /** The maximum number of runs; each uses the next seed. The first run that is not valid ends the test. Default: 1. */
   readonly seeds?: number;
   /** The first seed. Default: 1, so that a test does the same each time. */

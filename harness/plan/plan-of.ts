@@ -102,6 +102,7 @@ export function planOf(options: PlanOptions): TestPlan {
     ...checkedOptions(environment, options),
     nemesis,
     ...(isService(target) && faultsVersion === FAULTS_VERSION && { faultsVersion }),
+    ...((options.wholeSectors ?? target.runsBinaries) && { wholeSectors: true }),
     // With one client more than contacts, two requests can meet on one replica.
     concurrency: hasEpisodes(options)
       ? Math.max(EPISODE_CLIENTS, (target.contacts?.length ?? 0) + 1)
@@ -140,6 +141,7 @@ function unchangedIn(options: PlanOptions): RunValues & Pick<TestPlan, 'reproduc
     rttMs,
     faultsVersion,
     finalProbe,
+    wholeSectors,
     ...rest
   } = withoutOptions(options);
   const defaults = valuesOf(ROWS, ({ field, fallback }) => (options[field] === undefined ? fallback : undefined));

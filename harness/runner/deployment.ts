@@ -126,6 +126,7 @@ export async function deploy<T>(
     onPartFailure: (failure) => parts.note(failure, nowNs()),
     onTraffic: options.onTraffic,
     killLosesWrites: plan.faultsVersion === undefined,
+    wholeSectors: plan.wholeSectors,
     beforeStart(cluster) {
       writer.useClock(cluster.clock);
       supportedFaults(cluster, test);

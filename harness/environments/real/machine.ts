@@ -9,6 +9,7 @@ import type { ClockError } from '../../../histories/states.ts';
 import type { ClockFaults, FileDamage, LostWrites, PowerFailure } from '../../../nemesis/faults.ts';
 import type { NodeId } from '../../../targets/runtime.ts';
 import type { NodeStatus } from '../../../targets/target.ts';
+import type { CrashKind } from '../disk-faults.ts';
 import type { RunClock } from '../environment.ts';
 import { type AwaitedNode, settleAfterDamage } from '../launch/readiness.ts';
 import type { Child } from './child.ts';
@@ -27,7 +28,7 @@ export interface MachineDisk extends WatchedDisk {
   /** Makes all syncs fail until `crash`, also those that have begun. */
   powerOff(): Promise<void>;
   /** Takes away un-synced writes. No process may run. */
-  crash(kind: PowerFailure): Promise<LostWrites>;
+  crash(kind: CrashKind): Promise<LostWrites>;
   loseFsync(probability: number): Promise<number>;
   slowSync(delayMs: number): Promise<number>;
   hang(isHung: boolean): Promise<number>;

@@ -11,7 +11,7 @@ import type { Random } from '../../core/random.ts';
 import { msToNs, NS_PER_US } from '../../core/time.ts';
 import type { LostChange } from '../causality.ts';
 import { drawDamage } from '../damage.ts';
-import { type CrashKind, type CrashLoss, DiskWithFaults, type SyncedFile } from '../disk-faults.ts';
+import { type CrashKind, type CrashLoss, crashKindOn, DiskWithFaults, type SyncedFile } from '../disk-faults.ts';
 import { GrowingBuffer } from './growing-buffer.ts';
 
 const SYNC_MIN_NS = 100 * NS_PER_US;
@@ -24,6 +24,8 @@ export class HostDisk extends DiskWithFaults {
   #scales: readonly { readonly layer: string; readonly meanNs: number; slowed: number }[] = [];
   /** The file system of a service. Programs use `file` instead. */
   fileSystem: Pick<DiskFile, 'crash'> | undefined;
+  /** Only for the files of a service. */
+  wholeSectors = false;
 
   /** `fixedSyncNs`: duration of every sync; random if left out. */
   constructor(random: Random, nowMs: () => number, fixedSyncNs?: number) {
@@ -113,7 +115,11 @@ export class HostDisk extends DiskWithFaults {
     let [writes, bytes] = [0, 0];
     if (kind === 'kill' && this.hasPageCache) return { writes, bytes };
     for (const file of [...(this.fileSystem ? [this.fileSystem] : []), ...this.#files.values()]) {
-      const loss = file.crash(this.isFull && kind !== 'lose-names' ? 'lose' : kind, this.random, lost);
+      const loss = file.crash(
+        this.isFull && kind !== 'lose-names' ? 'lose' : crashKindOn(this, kind),
+        this.random,
+        lost,
+      );
       writes += loss.writes;
       bytes += loss.bytes;
     }

@@ -5,8 +5,9 @@
  */
 import { spawn } from 'node:child_process';
 import { closeSync, openSync, read, writevSync } from 'node:fs';
-import type { LostWrites, PowerFailure } from '../../../../nemesis/faults.ts';
+import type { LostWrites } from '../../../../nemesis/faults.ts';
 import { randomOf } from '../../../core/random.ts';
+import type { CrashKind } from '../../disk-faults.ts';
 import { DEVICE, MOUNT, UNMOUNT } from '../../real/mounts.ts';
 import { FaultyDisk } from './faulty-disk.ts';
 import { MAX_REQUEST, serve } from './fuse.ts';
@@ -74,7 +75,7 @@ async function execute(command: DiskCommand): Promise<number | LostWrites> {
 }
 
 /** Mounts the disk again, because the kernel remembers the lost files. */
-async function crash(kind: PowerFailure) {
+async function crash(kind: CrashKind) {
   connection = undefined;
   await run([...UNMOUNT, directory]);
   const loss = disk.crash(kind);

@@ -6,9 +6,10 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { accessSync, constants, existsSync, mkdirSync } from 'node:fs';
 import { setImmediate } from 'node:timers/promises';
-import type { LostWrites, PowerFailure } from '../../../../nemesis/faults.ts';
+import type { LostWrites } from '../../../../nemesis/faults.ts';
 import type { NodeId } from '../../../../targets/runtime.ts';
 import type { PartFailure } from '../../../core/own-parts.ts';
+import type { CrashKind } from '../../disk-faults.ts';
 import type { DeployRequest } from '../../environment.ts';
 import { fuseObstacle, thisPlatform, userNamespaceFailure } from '../../platform.ts';
 import { compiledFile } from '../../real/closure.ts';
@@ -26,7 +27,7 @@ export type DiskCommand =
   | { readonly do: 'watch'; readonly waits: readonly DiskWait[] }
   | { readonly do: 'hang'; readonly isHung: boolean }
   | { readonly do: 'yield'; readonly begins: boolean }
-  | { readonly do: 'crash'; readonly kind: PowerFailure }
+  | { readonly do: 'crash'; readonly kind: CrashKind }
   | { readonly do: 'slow-sync'; readonly delayMs: number }
   | { readonly do: 'fail-sync' | 'lose-fsync'; readonly probability: number }
   | { readonly do: 'fill'; readonly isFull: boolean };
@@ -163,7 +164,7 @@ export class NodeDisk implements MachineDisk {
     await this.#send({ do: 'power-off' });
   }
 
-  async crash(kind: PowerFailure): Promise<LostWrites> {
+  async crash(kind: CrashKind): Promise<LostWrites> {
     const lost = await this.#send({ do: 'crash', kind });
     return typeof lost === 'number' ? { writes: 0, bytes: 0 } : lost;
   }

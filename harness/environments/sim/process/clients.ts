@@ -79,7 +79,9 @@ export class SimulatedClients {
         result: (request, result) => this.#finish(request, result),
         nodeRequest: (number, request) =>
           // The call fails only if the thread has ended, which `exited` reports.
-          void answer?.(request).then((given) => this.#call({ do: 'answer', number, answer: given }).catch(() => undefined)),
+          void answer?.(request).then((given) =>
+            this.#call({ do: 'answer', number, answer: given }).catch(() => undefined),
+          ),
         clientError: (error) => {
           for (const listener of this.#listeners) listener(error);
         },

@@ -100,8 +100,8 @@ export class FileData {
 
   #keepPrefix(kind: CrashKind, random: Random): CrashLoss {
     const count = this.#unsynced.length;
-    const keepsSome = kind === 'kill' || kind === 'tear';
-    if (keepsSome) this.#keep(random.int(kind === 'tear' ? count : count + 1));
+    const keepsSome = kind === 'kill' || kind === 'tear' || kind === 'tear-sectors';
+    if (keepsSome) this.#keep(random.int(kind === 'kill' ? count + 1 : count));
     const lost = this.#unsynced;
     const kept = keepsSome ? this.#tear(kind, lost[0], random) : 0;
     return { writes: lost.length, bytes: lost.reduce((sum, change) => sum + sizeOf(change), -kept) };
@@ -111,7 +111,10 @@ export class FileData {
   #tear(kind: CrashKind, change: DataChange | undefined, random: Random): number {
     if (change === undefined || !isWrite(change)) return 0;
     const size = change.bytes.length;
-    const kept = kind === 'kill' ? random.int(size) : size > 1 ? random.between(1, size - 1) : 0;
+    const drawn = kind === 'kill' ? random.int(size) : size > 1 ? random.between(1, size - 1) : 0;
+    const end = change.position + drawn;
+    // An append can still end at any byte, because the length of a file is stored apart from its sectors.
+    const kept = kind === 'tear-sectors' && end < this.#durable.length ? Math.max(0, drawn - (end % SECTOR)) : drawn;
     if (kept > 0) applyTo(this.#durable, { position: change.position, bytes: change.bytes.subarray(0, kept) });
     return kept;
   }

@@ -68,6 +68,18 @@ describe('after a crash', () => {
     expect(outcomes('tear', host)).toEqual(['{"a":"a"}', '{"a":"ab"}']);
   });
 
+  test('a disk with whole sectors tears an overwrite only between them, and an append anywhere', () => {
+    const reserved = () =>
+      hostWith(...create(10, 'a', '.'.repeat(1024)), { sync: 10 }, ['write', 10, 510, bytes('abcd')]);
+    const written = (kind: CrashKind) =>
+      outcomes(kind, reserved).map((files) => JSON.parse(files).a.replaceAll('.', ''));
+    expect([written('tear'), written('tear-sectors')]).toEqual([
+      ['a', 'ab', 'abc'],
+      ['', 'ab'],
+    ]);
+    expect(outcomes('tear-sectors', () => hostWith(...create(10, 'a', 'abc')))).toEqual(['{"a":"a"}', '{"a":"ab"}']);
+  });
+
   test('a file has its old or its new name, and may be empty if only its directory was synced', () => {
     const rename: FileChange = ['rename', [DATA, 'b'], [DATA, 'a']];
     const synced = [...create(10, 'a', 'old'), { sync: 10 }, ...create(11, 'b', 'n'), { sync: 11 }, rename] as const;

@@ -225,7 +225,7 @@ export class HostFiles {
   #survivingChanges(kind: CrashKind, random: Random): DirectoryChange[] {
     const journal = this.#journal;
     if (kind === 'lose-names') return syncedChanges(journal);
-    if (kind === 'tear') return journal;
+    if (kind === 'tear' || kind === 'tear-sectors') return journal;
     const committed = this.#countWhile(({ number }) => number <= this.#committed);
     return journal.slice(0, committed + (kind === 'lose' ? 0 : random.int(journal.length - committed + 1)));
   }

@@ -312,7 +312,10 @@ export type NodeRequest =
   | { readonly do: 'leave'; readonly node: string }
   | { readonly do: 'join'; readonly node: string; readonly members: readonly string[] };
 
-export type NodeAnswer = { readonly leaving: readonly string[] } & ({ readonly value: Json } | { readonly error: string });
+export type NodeAnswer = { readonly leaving: readonly string[] } & (
+  | { readonly value: Json }
+  | { readonly error: string }
+);
 
 export type CallResult =
   | { readonly value: Json | undefined }
