@@ -2,7 +2,6 @@
 import type { NodeId } from '../../../targets/runtime.ts';
 import type { Inquiry, Service } from '../../../targets/target.ts';
 import type { Readiness } from '../environment.ts';
-import { RUNNER } from '../real/fabric.ts';
 
 /** No service can have this name. */
 const WHOLE_CLUSTER = 'the cluster';
@@ -34,7 +33,7 @@ async function readinessOfNode(service: Service, inquiry: Inquiry, node: NodeId)
     if (named !== undefined) return named.complaint(alone);
     return (await service.ready(alone)) ? undefined : ((await service.complaint?.(alone)) ?? `${node} fails its check`);
   };
-  const endpoint = ports[0] === undefined ? undefined : inquiry.route(RUNNER, node, ports[0]);
+  const endpoint = ports[0] === undefined ? undefined : inquiry.route('client', node, ports[0]);
   const [ready, port] = await Promise.all([
     complaint(),
     endpoint && service.connectionProblem?.(endpoint, inquiry.timeoutMs),

@@ -12,6 +12,7 @@ import type { Endpoint, Inquiry, NodeStart, Service } from '../../../targets/tar
 import { StartFailure } from '../../core/errors.ts';
 import type { DeployRequest, Readiness } from '../environment.ts';
 import { loopbackComplaint } from '../executables.ts';
+import { COMMAND_TIMEOUT_MS, NO_END, outputAfter } from '../launch/command-output.ts';
 import { isReadyAlone, readinessOf } from '../launch/readiness.ts';
 import { directCalls, INQUIRY_TIMEOUT_MS, Supervisor } from '../launch/supervisor.ts';
 import { fabricAdvice, thisPlatform } from '../platform.ts';
@@ -171,8 +172,6 @@ export function copyLogs({ program, nodes, logFolder, log }: DeployRequest, dire
   }
 }
 
-const COMMAND_TIMEOUT_MS = 30_000;
-
 /**
  * Runs a command next to the processes of a node, such as a tool that moves a leader. Resolves with its output, and
  * rejects with its last lines if it fails. The command is killed together with the node.
@@ -182,10 +181,9 @@ export async function commandOutput(start: (childSetup: ChildSetup) => Child): P
   const child = start({ environment: {}, onLine: (text) => lines.push(text) });
   let timer: NodeJS.Timeout | undefined;
   const late = new Promise<string>((resolve) => {
-    timer = setTimeout(() => resolve(`no end within ${COMMAND_TIMEOUT_MS / 1000} s`), COMMAND_TIMEOUT_MS);
+    timer = setTimeout(() => resolve(NO_END), COMMAND_TIMEOUT_MS);
   });
   const how = await Promise.race([child.ended, late]);
   clearTimeout(timer);
-  if (how === 'exit code 0') return lines.join('\n');
-  throw new Error(`${how}${lines.length === 0 ? '' : `: ${lines.slice(-3).join('; ')}`}`);
+  return outputAfter(how, lines);
 }

@@ -8,7 +8,6 @@ import type { ClusterView } from '../../../nemesis/nemesis.ts';
 import type { NodeId, Runtime } from '../../../targets/runtime.ts';
 import { membersIn, type NodeStatus, type Program, type Service } from '../../../targets/target.ts';
 import type { Breakpoint, ClientHostParts, Cluster, ClusterReport, DeployRequest, RunClock } from '../environment.ts';
-import type { Supervisor } from '../launch/supervisor.ts';
 import { CausalRecorder } from './causal-recorder.ts';
 import type { HostClock } from './clock.ts';
 import {
@@ -24,7 +23,7 @@ import { Invariants } from './invariants.ts';
 import { messageKindOf } from './message-kind.ts';
 import { MessageTiming } from './message-timing.ts';
 import { type NetworkHooks, SimNetwork } from './network.ts';
-import { type Crash, NodeHost, StateReporter } from './node.ts';
+import { type Crash, NodeHost, type StartRules, StateReporter } from './node.ts';
 import { NodeEvents } from './node-events.ts';
 import { portsOf } from './process/tcp.ts';
 import { Counts, Driver, Scheduler, scheduleAt } from './scheduler.ts';
@@ -40,7 +39,7 @@ const HIDDEN_INDEX = 1_000_000;
 /** Parts that a cluster with other times, or with named services, brings itself. */
 interface Replacements extends Pick<NetworkHooks, 'latencyOf'> {
   readonly scheduler?: Scheduler | undefined;
-  readonly supervisor?: Supervisor;
+  readonly supervisor?: StartRules;
 }
 
 export class SimCluster implements Cluster {
@@ -295,7 +294,8 @@ function simulatedFaults({ nodes, clients }: FaultTargets, network: SimNetwork):
       full: async (id, isFull) => node(id).disk.setFull(isFull),
     },
     file: {
-      corrupt: async (id, damage, seed, files) => node(id).corrupt(damage, seed, files),
+      corrupt: async (id, damage, seed, files) =>
+        node(id).corrupt(seed, (random) => node(id).disk.corrupt(damage, random, files)),
       ended: async () => [...nodes.values()].filter((host) => host.hasEndedAfterDamage).map(({ id }) => id),
     },
   };

@@ -6,10 +6,10 @@
 
 import type { Restart } from '../../../histories/faults.ts';
 import { type ClockError, FINISHED, type NodeState, sameState } from '../../../histories/states.ts';
-import type { FileDamage, PowerFailure } from '../../../nemesis/faults.ts';
+import type { PowerFailure } from '../../../nemesis/faults.ts';
 import type { NodeId } from '../../../targets/runtime.ts';
 import { UserError } from '../../core/errors.ts';
-import { randomOf } from '../../core/random.ts';
+import { type Random, randomOf } from '../../core/random.ts';
 import { msToNs, nsToMs } from '../../core/time.ts';
 import type { LostChange } from '../causality.ts';
 import type { CrashKind, CrashLoss } from '../disk-faults.ts';
@@ -27,6 +27,8 @@ export interface Crash {
   readonly error: string;
 }
 
+export type StartRules = Pick<Supervisor, 'mayStart' | 'hasFinished' | 'ended'>;
+
 interface NodeHostOptions {
   start(incarnation: Incarnation): HostedNode;
   readonly peers: readonly NodeId[];
@@ -37,7 +39,7 @@ interface NodeHostOptions {
   readonly states: StateReporter | undefined;
   readonly crashes: Crash[];
   /** Only for services. */
-  readonly supervisor?: Supervisor | undefined;
+  readonly supervisor?: StartRules | undefined;
   /** Only for services. Their code runs in other threads and processes, so it is the harness that throws in an event. */
   readonly onPartFailure?: DeployRequest['onPartFailure'];
 }
@@ -68,6 +70,10 @@ export class NodeHost extends Host {
 
   get up(): boolean {
     return this.incarnation !== undefined;
+  }
+
+  get isDamaged(): boolean {
+    return this.#damages > 0;
   }
 
   get hasFinished(): boolean {
@@ -134,9 +140,9 @@ export class NodeHost extends Host {
   }
 
   /** Kills the process and damages a file. Returns what changed, or undefined if the node was down or has no such file. */
-  corrupt(damage: FileDamage, seed: number, files?: string): string | undefined {
+  corrupt(seed: number, damage: (random: Random) => string | undefined): string | undefined {
     if (this.kill('kill') === undefined) return undefined;
-    const what = this.disk.corrupt(damage, randomOf(seed).fork(this.id), files);
+    const what = damage(randomOf(seed).fork(this.id));
     if (what !== undefined) this.#damages++;
     if (what !== undefined) this.#options.invariants?.damaged(this.id);
     return what;

@@ -5,7 +5,7 @@ import { randomOf } from '../../core/random.ts';
 import { RunBinaries } from '../../environments/sim/binaries/run-binaries.ts';
 import { SimCluster } from '../../environments/sim/cluster.ts';
 import type { Incarnation } from '../../environments/sim/host.ts';
-import { HostSystems } from '../../environments/sim/process/service-cluster.ts';
+import { HostSystems } from '../../environments/sim/process/host-systems.ts';
 
 const LIMIT_NS = 120e9;
 

@@ -6,6 +6,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { build } from '../built.ts';
 import { ONLY_IN_FULL_RUN } from '../rows.ts';
 import { reasonWithout } from '../sim/server/servers.ts';
+import { reasonWithoutPython } from '../unchanged/machine.ts';
 import { SYSTEMS } from './systems.ts';
 import { WAYS } from './ways.ts';
 
@@ -23,14 +24,14 @@ export function testCells(gateCells: readonly Cell[]): void {
     if (!process.env.HARNESS_UNDER_TEST) await build();
   });
   afterAll(() => rmSync(parent, { recursive: true, force: true }));
-  const noPostgres = reasonWithout('postgres');
+  const [noPostgres, noPython] = [reasonWithout('postgres'), reasonWithoutPython()];
   for (const [systemName, wayName] of new Map(
     [...gateCells, ...ALL_CELLS].map((cell) => [String(cell), cell]),
   ).values()) {
     const [system, way] = [SYSTEMS.find(({ name }) => name === systemName), WAYS.find(({ name }) => name === wayName)];
     if (system === undefined || way === undefined) throw new Error(`the table has no cell ${systemName}, ${wayName}`);
     const expected = system.isUnknown ? 'unknown' : system.fails === undefined ? 'valid' : 'invalid';
-    const obstacle = system.postgres && noPostgres;
+    const obstacle = (system.postgres && noPostgres) || (way.name.includes('unchanged program') && noPython);
     const isInGate = gateCells.some((cell) => cell[0] === systemName && cell[1] === wayName);
     test.skipIf(obstacle)(
       `${system.name} is ${expected}: ${obstacle || way.name}`,

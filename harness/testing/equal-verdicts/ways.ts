@@ -102,6 +102,11 @@ const way = (name: string, { setting = {}, run = test, fits }: Parts): Way => ({
 });
 
 const isServer = ({ data }: System): boolean => data.local !== undefined;
+const keepsRegisters = ({ data }: System): boolean => String(Object(data.local).command).endsWith('registers.mjs');
+/** It has the same flaws as registers.mjs. */
+const IN_PYTHON = {
+  fields: { local: { command: ['python3', '-IS', join(import.meta.dirname, '../unchanged/registers.py')] } },
+};
 const hasPostgres = ({ postgres }: System): boolean => postgres !== undefined;
 
 /** Also makes sure that a faulty system fails for its own reason. */
@@ -211,6 +216,21 @@ export const WAYS: readonly Way[] = [
     run: library(
       "search('./target.ts', { ...options, env: 'local', runs: 2, jobs: 2, nemesis: 'none', rate: 100, concurrency: '4', opTimeoutSeconds: 5, keyCount: 5, opsPerKey: 200 })",
     ),
+  }),
+  way('unchanged program in the simulation', {
+    fits: keepsRegisters,
+    setting: IN_PYTHON,
+    run: (project) => testWithReason(project, '--env', 'sim'),
+  }),
+  way('campaign of an unchanged program in the simulation', {
+    fits: keepsRegisters,
+    setting: IN_PYTHON,
+    run: (project) => campaign(project, '--env', 'sim'),
+  }),
+  way('check of an unchanged program without the target file', {
+    fits: keepsRegisters,
+    setting: IN_PYTHON,
+    run: checkElsewhere((project) => test(project, '--env', 'sim'), removeTarget),
   }),
   way('episodes', {
     fits: (system) => hasPostgres(system) && system.data.requests !== undefined,

@@ -10,6 +10,7 @@ testCells([
   ['checker-that-never-decides', 'campaign with faults and two entries'],
   ['leader-whose-term-lags', 'YAML'],
   ['node-that-dies', 'check'],
+  ['node-that-dies', 'unchanged program in the simulation'],
   ['set-that-keeps-refused-adds', '.mjs'],
   ['set-with-outage', '--fail-fast'],
   ['set-with-outage', 'campaign'],

@@ -103,5 +103,10 @@ function accepts(target: Target, env: string, nemesis: string): boolean {
     throw error;
   }
   const { needs = [] } = resolveNemesis(nemesis, nemesesOf(target)) ?? {};
-  return !(env === 'sim' && isService(target) && needs.some((kind) => kind in NEVER_FOR_SERVICES));
+  return !(
+    env === 'sim' &&
+    isService(target) &&
+    !target.runsBinaries &&
+    needs.some((kind) => kind in NEVER_FOR_SERVICES)
+  );
 }

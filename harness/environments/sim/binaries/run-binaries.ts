@@ -44,11 +44,7 @@ export class RunBinaries {
   boot(start: Pick<NodeOptions, 'network' | 'random' | 'hosts' | 'userName'>): NodeCommands {
     const { id } = start.network.hostOf('').incarnation.host;
     const part = `the simulation of ${id}`;
-    const gap = (what: string): void => {
-      if (this.gaps.has(what) || this.gaps.size === MAX_GAPS) return;
-      this.gaps.add(what);
-      this.#request.onPartFailure?.({ part, why: `${id} used ${what}, which is not simulated`, gap: 'passed' });
-    };
+    const gap = (what: string): void => this.gap(id, what);
     const used = (path: string, use: FileUse): void => {
       if (this.#files.note(id, path, use)) gap(`a file that nodes share (${path})`);
     };
@@ -65,6 +61,14 @@ export class RunBinaries {
       },
     });
     return new NodeCommands(node, this.#directory);
+  }
+
+  /** The run goes on, but a later failure is unknown. */
+  gap(node: NodeId, what: string): void {
+    if (this.gaps.has(what) || this.gaps.size === MAX_GAPS) return;
+    this.gaps.add(what);
+    const why = `${node} used ${what}, which is not simulated`;
+    this.#request.onPartFailure?.({ part: `the simulation of ${node}`, why, gap: 'passed' });
   }
 
   #noteLoaded({ realPath, path }: Inode): void {

@@ -1,15 +1,22 @@
 /** Reads the image of the files of a host. */
-import type { FileImage } from './protocol.ts';
+import type { FileEntry, FileImage } from './protocol.ts';
 
 /** The file at this path, or all files in the directory at this path. */
 export function filesBelow(image: FileImage, path: string): readonly (readonly [path: string, content: Uint8Array])[] {
+  return entriesBelow(image, path).map(([file, { content }]) => [file, content]);
+}
+
+export function entriesBelow<Content>(
+  image: readonly FileEntry<Content>[],
+  path: string,
+): readonly (readonly [path: string, file: FileEntry<Content> & { readonly type: 'file' }])[] {
   const inodes = new Map(image.map((entry) => [entry.inode, entry]));
   let found = image[0];
   for (const name of path.split('/').filter((part) => part !== '')) {
     const next = found?.type === 'directory' ? found.entries.find(([entry]) => entry === name) : undefined;
     found = next && inodes.get(next[1]);
   }
-  if (found?.type === 'file') return [[path, found.content]];
+  if (found?.type === 'file') return [[path, found]];
   if (found?.type !== 'directory') return [];
-  return found.entries.flatMap(([name]) => filesBelow(image, `${path}/${name}`));
+  return found.entries.flatMap(([name]) => entriesBelow(image, `${path}/${name}`));
 }

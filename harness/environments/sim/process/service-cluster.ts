@@ -15,7 +15,7 @@ import { type AnyClient, ClientDefect, type ClientError, type ServiceStart } fro
 import { StartFailure } from '../../../core/errors.ts';
 import { NS_PER_MS } from '../../../core/time.ts';
 import { printable } from '../../../core/wording.ts';
-import type { CallTrace, ClientOpening, ClusterReport, DeployRequest } from '../../environment.ts';
+import type { CallTrace, ClientOpening, ClusterReport, DeployRequest, Readiness } from '../../environment.ts';
 import { loopbackComplaint, requireBinaries } from '../../executables.ts';
 import { Gate } from '../../gate/gate.ts';
 import { setLogsAside } from '../../launch/earlier-logs.ts';
@@ -23,26 +23,24 @@ import { type StartControl, Supervisor } from '../../launch/supervisor.ts';
 import { StandIns } from '../../outside/stand-ins.ts';
 import type { RunBinaries } from '../binaries/run-binaries.ts';
 import { OBSERVER, SimCluster } from '../cluster.ts';
-import type { Host, Incarnation } from '../host.ts';
 import { RunServers } from '../server/run-servers.ts';
 import { ServerDisks } from '../server/server-disks.ts';
 import { isLoopback } from './bindings.ts';
 import { SimulatedClients } from './clients.ts';
 import { filesBelow } from './file-image.ts';
-import { HostFiles } from './file-system.ts';
+import { HostSystems } from './host-systems.ts';
 import { HttpSession } from './http-session.ts';
 import { type Migrated, migratedFor } from './migrations.ts';
-import { NetworkCard } from './network-card.ts';
 import { serveStandIns } from './outside-hosts.ts';
 import type { RealFiles } from './real-files.ts';
 import { RefusedAddons } from './refused-addons.ts';
-import { DIRECTORY, HostAddresses, isServiceNode, SimulatedService } from './service.ts';
-import type { ProcessHost } from './simulated-process.ts';
-import { TcpStack } from './tcp.ts';
+import { commandsOn, DIRECTORY, isServiceNode, SimulatedService } from './service.ts';
+import { NodeRecords, ServiceNodes } from './service-nodes.ts';
 import { RunThreads } from './thread-pool.ts';
-import { isDatagram, UdpStack } from './udp.ts';
 
 const POLL_MS = { ready: 20, status: 500 };
+/** As with real processes, because trials aim at a leader soon after its election. */
+const POLL_MS_OF_BINARIES = { ...POLL_MS, status: 100 };
 const SHUTDOWN_LIMIT_MS = 30_000;
 
 /** A service can make a new name for each request. */
@@ -59,6 +57,8 @@ interface ClusterParts {
   readonly migrated: Migrated | undefined;
   readonly gate: Gate | undefined;
   readonly binaries: RunBinaries | undefined;
+  /** Present with `binaries`. */
+  readonly records: NodeRecords | undefined;
 }
 
 /** A cluster makes the migrations and notes the files that they use, or goes on after them, or does neither. */
@@ -80,9 +80,9 @@ async function binariesFor(request: DeployRequest): Promise<RunBinaries | undefi
 const errorOfStart = (error: unknown): unknown =>
   error instanceof ClientDefect ? new StartFailure(`the clients did not start: ${error.message}`) : error;
 
-/** The faults that the simulation offers only to protocols, each with the reason. */
+/** The faults that the simulation offers only to protocols and unchanged programs, each with the reason. */
 export const NEVER_FOR_SERVICES = {
-  file: 'the simulation does not damage the files of a real system; choose --env local',
+  file: 'the simulation does not damage the files of a Node.js service or its databases; choose --env local',
 };
 
 export class ServiceCluster extends SimCluster {
@@ -92,6 +92,8 @@ export class ServiceCluster extends SimCluster {
   readonly inspector: Inspector = { ask: (question) => this.#clientThread.ask(question), close: () => undefined };
   unavailableFaults: { readonly version?: string; readonly twins?: string; readonly file?: string };
   readonly calls: CallTrace | undefined;
+  readiness?: () => Promise<readonly Readiness[]>;
+  readonly #records: NodeRecords | undefined;
   readonly #binaries: RunBinaries | undefined;
   readonly #request: DeployRequest;
   readonly #systems: HostSystems;
@@ -145,7 +147,9 @@ export class ServiceCluster extends SimCluster {
     const gate = request.needsGate ? new Gate(request.onPartFailure) : undefined;
     const nodeAt = (address: string) => nodes.find((node) => address.endsWith(systems.addresses.of(node)));
     const servers = new RunServers({ saved: migrated?.servers, onServer: request.onServer, gate, nodeAt });
+    const founders = binaries && (program.founders?.(nodes) ?? nodes);
     const service = new SimulatedService({
+      founders,
       service: program,
       nodes,
       threads,
@@ -170,29 +174,39 @@ export class ServiceCluster extends SimCluster {
       program,
       program.services?.filter(({ name }) => migrated?.services.includes(name)),
     );
+    const records = founders && new NodeRecords(supervisor, nodes, founders);
     const log = (node: NodeId, line: string): void => {
       request.log(node, line);
       const addon = addons?.neededIn(line);
       if (addon !== undefined) undecided.push(`${node} needed ${addon}, which cannot be simulated`);
       // Each line begins with its time.
-      supervisor.read(node, line.slice(line.indexOf(' ') + 1));
+      const text = line.slice(line.indexOf(' ') + 1);
+      supervisor.read(node, text);
+      records?.read(node, text);
     };
     return new ServiceCluster(
       { ...request, log },
-      { systems, service, undecided, unknownHosts, threads, servers, supervisor, migrated, gate, binaries },
+      { systems, service, undecided, unknownHosts, threads, servers, supervisor, migrated, gate, binaries, records },
     );
   }
 
-  private constructor(
-    request: DeployRequest,
-    { systems, service, undecided, unknownHosts, threads, servers, supervisor, migrated, gate, binaries }: ClusterParts,
-  ) {
-    super(request, (incarnation) => service.start(incarnation), { supervisor });
+  private constructor(request: DeployRequest, { systems, service, binaries, records, ...parts }: ClusterParts) {
+    super(
+      request,
+      (incarnation) => {
+        records?.started(incarnation.host.id);
+        return service.start(incarnation);
+      },
+      { supervisor: records ?? parts.supervisor },
+    );
+    const { undecided, unknownHosts, threads, servers, supervisor, migrated, gate } = parts;
+    for (const { disk } of this.hosts.values()) disk.wholeSectors = request.wholeSectors === true;
+    this.#records = records;
     this.gate = gate;
     this.#binaries = binaries;
     this.calls = binaries?.calls;
     for (const { atNs, node, name } of request.signals ?? [])
-      this.clock.at(atNs, () => this.#commandsOn(node)?.signal(name));
+      this.clock.at(atNs, () => commandsOn(this.hosts.get(node))?.signal(name));
     this.#supervisor = supervisor;
     this.#servers = servers;
     this.#migrated = migrated;
@@ -212,6 +226,10 @@ export class ServiceCluster extends SimCluster {
     this.#unknownHosts = unknownHosts;
     this.#standIns = this.#openStandIns();
     systems.addresses.add(OBSERVER);
+    const { clock, hosts } = this;
+    const logs = program.kind === 'service' ? program.logs : undefined;
+    const own = { clock, hosts, logs, systems, service, clients: () => this.#clientThread };
+    const serviceNodes = binaries && records && new ServiceNodes({ ...own, binaries, records });
     this.#clientThread = new SimulatedClients({
       origin,
       nodes,
@@ -219,17 +237,22 @@ export class ServiceCluster extends SimCluster {
       addresses: systems.addresses,
       host: systems.of(this.addObserver(OBSERVER)),
       undecided: (reason) => undecided.push(reason),
+      answer: serviceNodes && ((asked) => serviceNodes.answer(asked)),
     });
     const clients = this.#clientThread;
     this.simulatedAccess = {
       invokeNemesis: (name, op) => clients.invokeNemesis(name, op),
       healNemesis: (name, failed) => clients.healNemesis(name, failed),
     };
+    if (serviceNodes !== undefined) this.#offer(serviceNodes);
   }
 
-  #commandsOn(node: NodeId) {
-    const running = this.hosts.get(node)?.incarnation?.node;
-    return running !== undefined && isServiceNode(running) ? running.commands() : undefined;
+  #offer(nodes: ServiceNodes): void {
+    const { file: _, ...unavailable } = this.unavailableFaults;
+    this.unavailableFaults = unavailable;
+    this.faults = { ...this.faults, file: nodes };
+    this.readiness = () => nodes.readiness();
+    this.simulatedAccess.finishNemesis = (name, isInterrupted) => nodes.finishNemesis(name, isInterrupted);
   }
 
   #openStandIns(): StandIns | undefined {
@@ -312,7 +335,7 @@ export class ServiceCluster extends SimCluster {
     setLogsAside(this.#request, ++this.#freshStarts);
     for (const host of this.hosts.values()) this.#systems.deleteFiles(host);
     this.#servers.deleteData();
-    this.#service.forgetStarts();
+    for (const node of this.nodes) this.#service.forget(node);
     this.#standIns?.forgetKeys();
     await this.#supervisor.start(this.#startControl(super.report().crashes.length)).catch((error: unknown) => {
       throw errorOfStart(error);
@@ -324,7 +347,9 @@ export class ServiceCluster extends SimCluster {
   }
 
   async #install(node: NodeId, version: 'given' | 'other'): Promise<boolean> {
-    if (!this.#service.install(node, version)) return false;
+    const installation = this.#service.installationOf(node);
+    if (installation.version === version || this.#records?.of(node).member.hasJoined === false) return false;
+    installation.version = version;
     const host = this.hosts.get(node);
     host?.kill('kill');
     host?.start();
@@ -333,11 +358,15 @@ export class ServiceCluster extends SimCluster {
 
   /** A database server has one real directory, which can be neither damaged nor copied. */
   #spareServers(): void {
-    const { twins: _twins, disk, ...others } = this.faults;
+    const { twins: _twins, file: _file, disk, ...others } = this.faults;
     if (this.#servers.nodes.length === 0 || disk === undefined) return;
     this.#serverDisks = new ServerDisks(this.#servers.nodes, disk);
     this.faults = { ...others, disk: this.#serverDisks };
-    this.unavailableFaults = { ...this.unavailableFaults, twins: 'a database server cannot run twice on its data' };
+    this.unavailableFaults = {
+      ...this.unavailableFaults,
+      ...NEVER_FOR_SERVICES,
+      twins: 'a database server cannot run twice on its data',
+    };
   }
 
   takeIneffectiveFaults(): readonly string[] {
@@ -348,7 +377,14 @@ export class ServiceCluster extends SimCluster {
     const { program } = this.#request;
     const services = program.kind === 'service' ? program.services : undefined;
     const realDisks = this.#serverDisks?.nodes;
-    return { ...super.view(), ...viewOfNodes(this.nodes, services), ...(realDisks && { realDisks }) };
+    const view = super.view();
+    const members = this.#records?.lastMembers(view.members);
+    return {
+      ...view,
+      ...(members && { members }),
+      ...viewOfNodes(this.nodes, services),
+      ...(realDisks && { realDisks }),
+    };
   }
 
   override report(): ClusterReport {
@@ -393,6 +429,7 @@ export class ServiceCluster extends SimCluster {
   #startControl(earlierCrashes = 0): StartControl {
     const { clock, hosts } = this;
     const [clients, systems] = [this.#clientThread, this.#systems];
+    const pollMs = this.#binaries === undefined ? POLL_MS : POLL_MS_OF_BINARIES;
     let lastComplaint: string | undefined;
     return {
       nodes: this.nodes,
@@ -406,7 +443,7 @@ export class ServiceCluster extends SimCluster {
       setUp: (named) => clients.setUp(named?.name),
       status: (node) => clients.status(node).catch(() => undefined),
       nowMs: () => clock.now() / NS_PER_MS,
-      pause: (before) => new Promise((resolve) => clock.at(clock.now() + POLL_MS[before] * NS_PER_MS, resolve)),
+      pause: (before) => new Promise((resolve) => clock.at(clock.now() + pollMs[before] * NS_PER_MS, resolve)),
       running(node) {
         const host = hosts.get(node);
         const running = host?.incarnation?.node;
@@ -428,60 +465,5 @@ export class ServiceCluster extends SimCluster {
       },
       syncDisk: (node) => systems.hasPageCaches && systems.filesOf(node)?.syncAll(),
     };
-  }
-}
-
-/** The operating systems of all hosts. They outlive the processes. */
-export class HostSystems {
-  readonly addresses = new HostAddresses();
-  readonly #systems = new Map<NodeId, Omit<ProcessHost, 'incarnation'>>();
-  readonly hasPageCaches: boolean;
-
-  constructor(nodes: readonly NodeId[], hasPageCaches: boolean) {
-    this.hasPageCaches = hasPageCaches;
-    for (const node of nodes) this.addresses.add(node);
-  }
-
-  /** Undefined if the host has never run a process. */
-  filesOf(host: NodeId): HostFiles | undefined {
-    return this.#systems.get(host)?.files;
-  }
-
-  tcpOf(host: NodeId): TcpStack | undefined {
-    return this.#systems.get(host)?.tcp;
-  }
-
-  deleteFiles(host: Host): void {
-    const system = this.#systems.get(host.id);
-    if (system !== undefined) this.#systems.set(host.id, { ...system, files: this.#emptyFiles(host) });
-  }
-
-  #emptyFiles({ context, disk }: Host): HostFiles {
-    const files = new HostFiles(DIRECTORY, this.hasPageCaches ? () => context.scheduler.now / NS_PER_MS : undefined);
-    disk.fileSystem = files;
-    return files;
-  }
-
-  of(incarnation: Incarnation): ProcessHost {
-    const { host } = incarnation;
-    let system = this.#systems.get(host.id);
-    if (system === undefined) {
-      const { random, scheduler } = host.context;
-      const card = new NetworkCard({
-        host: host.id,
-        scheduler,
-        send: (to, bytes, delayNs) => host.send(to, bytes, delayNs),
-        receive: (from, bytes) => (isDatagram(bytes) ? udp : tcp).receive(from, bytes),
-      });
-      const send = (to: NodeId, bytes: Uint8Array): void => card.send(to, bytes);
-      const tcp = new TcpStack({ random: random.fork(`tcp/${host.id}`), scheduler, send });
-      const udp = new UdpStack(send);
-      const files = this.#emptyFiles(host);
-      host.networkCard = card;
-      host.disk.hasPageCache = this.hasPageCaches;
-      system = { tcp, udp, files };
-      this.#systems.set(host.id, system);
-    }
-    return { incarnation, ...system };
   }
 }

@@ -1,0 +1,50 @@
+/** Unchanged programs get the plans of real clusters in the simulation, too. Nothing runs here. */
+import { test as anyTest, expect } from 'vitest';
+import { wordsOfTrials } from '../../nemesis/trials.ts';
+import { binariesObstacle } from '../environments/launch/server-command.ts';
+import { DEFAULTS, type TestPlan } from '../plan/plan.ts';
+import { planOf } from '../plan/plan-of.ts';
+import { replayLine } from '../plan/replay-line.ts';
+import { planIn } from '../plan/stored-plan.ts';
+import { drawRun } from './campaign.ts';
+import { entriesOf } from './entries.ts';
+
+const test = anyTest.skipIf(binariesObstacle());
+
+const planOfEtcd = (env: string, options: object = {}): TestPlan =>
+  planOf({ ...DEFAULTS, target: 'etcd', env, nemesis: 'kill', seed: 1, ...options });
+
+function runsIn(env: string) {
+  const entries = entriesOf({ target: ['etcd'], env: [env], runs: 60 }, () => '');
+  const lane = env === 'sim' ? 'simulated' : 'real';
+  return Array.from({ length: 60 }, (_, number) => drawRun({ seed: 1, entries }, { lane, number }));
+}
+
+test('a test has the defaults of real processes', () => {
+  const { fabric: _, ...real } = planOfEtcd('local');
+  expect(planOfEtcd('sim')).toEqual({ ...real, env: 'sim', runsBinaries: true });
+});
+
+test.each([
+  [{}, ''],
+  [{ failoverSeconds: 0 }, ' --failover 0'],
+])('with %j, the replay line names the simulation, and the stored plan is the same', (options, flags) => {
+  const plan = planOfEtcd('sim', options);
+  expect(replayLine(plan)).toBe(`npx harness test --seed 1 --target etcd --env sim --nemesis kill${flags}`);
+  expect(planIn(JSON.parse(JSON.stringify(plan)), 'plan.json')).toEqual(plan);
+});
+
+test('a stored plan without wholeSectors tears writes as before', () => {
+  const { wholeSectors, ...old } = planOfEtcd('local');
+  expect([wholeSectors, planIn(JSON.parse(JSON.stringify(old)), 'plan.json')]).toEqual([true, old]);
+});
+
+test('a campaign has the same ways, and its short classics have the trials of the long one', () => {
+  const [simulated, real] = ['sim', 'local'].map(runsIn).map((runs) => ({
+    ways: new Set(runs.map(({ way }) => way?.name.replace(/ \d+$/, ''))),
+    trials: runs.filter(({ way }) => way?.trials === 'in order').map(({ plan }) => wordsOfTrials(plan.nemesis).names),
+  }));
+  expect(simulated?.ways).toEqual(real?.ways);
+  expect(simulated?.trials[0]).toHaveLength(4);
+  expect([simulated?.trials.flat()]).toEqual(real?.trials);
+});

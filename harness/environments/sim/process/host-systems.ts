@@ -1,0 +1,65 @@
+/** The operating systems of all hosts. They outlive the processes. */
+
+import type { NodeId } from '../../../../targets/runtime.ts';
+import { NS_PER_MS } from '../../../core/time.ts';
+import type { Host, Incarnation } from '../host.ts';
+import { HostFiles } from './file-system.ts';
+import { NetworkCard } from './network-card.ts';
+import { DIRECTORY, HostAddresses } from './service.ts';
+import type { ProcessHost } from './simulated-process.ts';
+import { TcpStack } from './tcp.ts';
+import { isDatagram, UdpStack } from './udp.ts';
+
+export class HostSystems {
+  readonly addresses = new HostAddresses();
+  readonly #systems = new Map<NodeId, Omit<ProcessHost, 'incarnation'>>();
+  readonly hasPageCaches: boolean;
+
+  constructor(nodes: readonly NodeId[], hasPageCaches: boolean) {
+    this.hasPageCaches = hasPageCaches;
+    for (const node of nodes) this.addresses.add(node);
+  }
+
+  /** Undefined if the host has never run a process. */
+  filesOf(host: NodeId): HostFiles | undefined {
+    return this.#systems.get(host)?.files;
+  }
+
+  tcpOf(host: NodeId): TcpStack | undefined {
+    return this.#systems.get(host)?.tcp;
+  }
+
+  deleteFiles(host: Host): void {
+    const system = this.#systems.get(host.id);
+    if (system !== undefined) this.#systems.set(host.id, { ...system, files: this.#emptyFiles(host) });
+  }
+
+  #emptyFiles({ context, disk }: Host): HostFiles {
+    const files = new HostFiles(DIRECTORY, this.hasPageCaches ? () => context.scheduler.now / NS_PER_MS : undefined);
+    disk.fileSystem = files;
+    return files;
+  }
+
+  of(incarnation: Incarnation): ProcessHost {
+    const { host } = incarnation;
+    let system = this.#systems.get(host.id);
+    if (system === undefined) {
+      const { random, scheduler } = host.context;
+      const card = new NetworkCard({
+        host: host.id,
+        scheduler,
+        send: (to, bytes, delayNs) => host.send(to, bytes, delayNs),
+        receive: (from, bytes) => (isDatagram(bytes) ? udp : tcp).receive(from, bytes),
+      });
+      const send = (to: NodeId, bytes: Uint8Array): void => card.send(to, bytes);
+      const tcp = new TcpStack({ random: random.fork(`tcp/${host.id}`), scheduler, send });
+      const udp = new UdpStack(send);
+      const files = this.#emptyFiles(host);
+      host.networkCard = card;
+      host.disk.hasPageCache = this.hasPageCaches;
+      system = { tcp, udp, files };
+      this.#systems.set(host.id, system);
+    }
+    return { incarnation, ...system };
+  }
+}
