@@ -91,6 +91,28 @@ const OF_REPLICAS: Trials = {
     needsLuck: true,
     ...NOT_IN_OLD_DRAWS,
   },
+  'late-follower': {
+    summary: 'a deposed leader returns to the late messages of a follower, while its successor is isolated',
+    steps: [
+      'pause:leader',
+      'wait 0.02',
+      'pause:follower',
+      'heal pause:leader',
+      'wait 0.05',
+      'partition:former-leader',
+      'pause:former-leader',
+      'wait 0.6',
+      'heal pause:follower',
+      ...FAILOVER,
+      'partition:leader',
+      'heal pause',
+      'wait 0.02',
+      'heal partition:former-leader',
+      'wait 1',
+    ],
+    needsLuck: true,
+    ...NOT_IN_OLD_DRAWS,
+  },
   'lagging-successor': {
     summary: 'a follower misses writes, and returns when the leader is isolated',
     steps: [

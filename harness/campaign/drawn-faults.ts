@@ -180,7 +180,7 @@ function drawnTrials({ entry, target, variant, way, nodes }: FaultDraw, random: 
 }
 
 /** A fast cluster needs about two minutes for them. Then the next one gets other settings. */
-const ROUNDS_OF_TRIALS = 32;
+const ROUNDS_OF_TRIALS = 36;
 
 function sureFaults(
   { entry, variant, way, intervals, timeLimitSeconds }: FaultDraw,
