@@ -5,6 +5,7 @@
 
 import { type OpenedRun, openRun } from '../../histories/index.ts';
 import type { Target } from '../../targets/target.ts';
+import { shrinkToFile } from '../campaign/bugs/seeded-file.ts';
 import { UserError, warnIfRefused } from '../core/errors.ts';
 import { targetOfPlan } from '../definitions/loaded.ts';
 import { keepActivity } from '../explain/activity/keeping.ts';
@@ -20,7 +21,7 @@ import {
   storedReproduction,
 } from '../explain/cause-search.ts';
 import { storedPlace } from '../explain/stored-failure.ts';
-import { DEFAULTS, hasEpisodes } from '../plan/plan.ts';
+import { DEFAULTS, hasEpisodes, isRealCluster, isSeeded } from '../plan/plan.ts';
 import type { Failure } from '../plan/reproduction/reproduction.ts';
 import { planOfRun } from '../plan/stored-plan.ts';
 import { loadTargetOfRun } from '../plan/target-file.ts';
@@ -69,16 +70,23 @@ export class CauseFinder {
    * Undefined if the run is not stored, if another run failed in the same way, or if nothing was found. `own` is the
    * target, if the caller has it.
    */
-  async find({ run: path, plan, checkers }: TestResult, own?: Target): Promise<Cause | undefined> {
+  async find(
+    { run: path, plan, checkers, reproduction: replayed }: TestResult,
+    own?: Target,
+  ): Promise<Cause | undefined> {
     const failure = (plan.reproduction && failureLike(checkers, plan.reproduction.failure)) ?? failureOf(checkers);
     if (path === null || failure === undefined || !hasCause(failure.checker)) return undefined;
-    const isReal = plan.env !== DEFAULTS.env;
+    const isReal = isRealCluster(plan);
     if (!isReal && !this.#isOn) return undefined;
     const isKnown = this.#searched.some((known) => isSameFailure(known, failure));
     if (isKnown || this.#context.signal?.aborted === true) return undefined;
     this.#searched.push(failure);
     try {
       const [run, { checker }] = [openRun(path), failure];
+      if (isSeeded(plan) && this.#isOn && replayed === undefined) {
+        const target = own ?? (await targetOfPlan(plan));
+        await shrinkToFile({ run, plan, target, checker, failure, timeLimitMs: this.#timeLimitMs }, this.#context);
+      }
       if (isReal && !(this.#isOn && hasEpisodes(plan)))
         return causeOfStory(failure, run) ?? recordedCause(run, checker);
       // A reproduction is small already, and so is a schedule near it.
@@ -108,7 +116,8 @@ export async function causeOfRun(
   const cause = warnIfRefused(() => storedCause(run, place), context.warn);
   if (cause !== undefined && (place > 0 || cause.checker === checker)) return cause;
   if (!hasCause(checker)) return undefined;
-  if (run.plan.env !== DEFAULTS.env) return warnIfRefused(() => recordedCause(run, checker), context.warn);
+  if (run.plan.env !== DEFAULTS.env || run.plan.runsBinaries)
+    return warnIfRefused(() => recordedCause(run, checker), context.warn);
   if (!isOn || run.plan.inProgram === true) return undefined;
   try {
     const { own, remark } = await loadTargetOfRun(run, cwd);

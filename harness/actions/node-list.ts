@@ -28,6 +28,7 @@ import { addReport } from './test.ts';
 export interface NodeRequest extends ListRequest, SearchContext {
   readonly checker?: string | undefined;
   readonly isOriginal?: boolean;
+  readonly isVerbose?: boolean;
   readonly cwd: string;
 }
 
@@ -41,7 +42,9 @@ export async function nodeListOfRun(opened: OpenedRun, request: NodeRequest): Pr
   const [first, original] = [toldSubject(run, told.checker), { run, checker: told.checker }];
   const subjects = [...(first.shrunk && !request.isOriginal ? [first] : []), original];
   const notes: string[] = [];
-  for (const subject of run.plan.env === DEFAULTS.env ? subjects : []) {
+  // A replay of unchanged programs takes seconds, and adds mostly binary data.
+  const replays = run.plan.env === DEFAULTS.env && (!run.plan.runsBinaries || request.isVerbose);
+  for (const subject of replays ? subjects : []) {
     const activity = await replayedActivity(subject, told, request, notes).catch((error: unknown) => {
       if (!(error instanceof UserError)) throw error;
       notes.push(`The ${subject === original ? 'original' : 'shrunk'} run cannot be repeated: ${error.message}.`);

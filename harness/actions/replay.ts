@@ -8,12 +8,14 @@ import { reproductionPath, writeResults } from '../../histories/runs/opened-run.
 import type { Target } from '../../targets/target.ts';
 import { type Replaying, replayFailure, type Sought } from '../campaign/bugs/replay-failure.ts';
 import { judgeReplay, REPLAY_RULES } from '../campaign/bugs/replay-verdict.ts';
+import { fileOf, storeSeededFile } from '../campaign/bugs/seeded-file.ts';
 import { warnIfRefused } from '../core/errors.ts';
 import type { Json } from '../core/json.ts';
 import { runKeepingEpisodes } from '../explain/episode-traffic.ts';
 import type { TestPlan } from '../plan/plan.ts';
-import { DEFAULTS } from '../plan/plan.ts';
+import { DEFAULTS, isSeeded } from '../plan/plan.ts';
 import { storeReproduction } from '../plan/target-file.ts';
+import { unrepeated } from '../runner/calls.ts';
 import { failsAs, failureLike, failureOf, placeOfFailure } from '../runner/failure.ts';
 import type { Nearby, TestResult } from '../runner/result.ts';
 import { warnByNode } from '../runner/run.ts';
@@ -35,7 +37,7 @@ interface ReplayOptions extends RunOptions, Pick<Replaying, 'runs'> {
   onRun?(result: TestResult): void;
 }
 
-/** For a reproduction, or the plan of a failure of real processes. */
+/** For a reproduction, or the plan of a failure of real processes or unchanged programs. */
 export async function replayAndStore(sought: Sought, options: ReplayOptions): Promise<TestResult> {
   const { target, signal, isExact, runs, onSearch } = options;
   let kept: TestResult | undefined;
@@ -58,10 +60,12 @@ export async function replayAndStore(sought: Sought, options: ReplayOptions): Pr
   );
   const { counts, nearby, found } = replay;
   if (kept === undefined || counts === undefined) throw new Error('a replay has made no run');
-  if (nearby && found) return concludeWithFound(found.plan, { ...kept, nearby }, options);
+  if (nearby && found) return concludeWithFound({ ...found, hitRate: sought.hitRate }, { ...kept, nearby }, options);
   const { state, because } = judgeReplay(replay);
   const doubt = state === 'still fails' ? undefined : because;
-  if (sought.plan.reproduction === undefined) {
+  if (isSeeded(sought.plan))
+    kept = { ...kept, reproduction: { failed: failsAs(kept.checkers, sought.failure), misfits: [] } };
+  else if (sought.plan.reproduction === undefined) {
     const repeats = { failure: sought.failure, runs: counts.runs, failed: counts.failed, passed: counts.passed };
     return conclude({ ...kept, repeats }, doubt, options);
   }
@@ -75,7 +79,7 @@ const weightOf = ({ valid, interrupted }: TestResult): number =>
 
 /** Stores the failing run that the search has found, with its reproduction, in place of the exact run. */
 async function concludeWithFound(
-  plan: TestPlan,
+  { plan, result: first, hitRate }: Pick<Sought, 'plan' | 'hitRate'> & { readonly result: TestResult },
   exact: TestResult & { readonly nearby: Nearby },
   options: ReplayOptions,
 ): Promise<TestResult> {
@@ -84,6 +88,7 @@ async function concludeWithFound(
   let history: readonly Op[] = [];
   const near = await storedRun(plan, {
     ...options,
+    firstCalls: first.calls,
     onHistory(recorded) {
       history = recorded;
     },
@@ -91,11 +96,18 @@ async function concludeWithFound(
   const { run, checkers, reproduction } = near;
   const failure = failureLike(checkers, nearby.failure) ?? failureOf(checkers);
   discard(failure === undefined ? near : exact, options);
+  if (failure === undefined && first.calls !== undefined) {
+    discard(exact, options);
+    return { ...first, calls: unrepeated(first.calls, near), reproduction: { failed: true, misfits: [] }, nearby };
+  }
   if (failure === undefined)
     return conclude(exact, 'A run near it has failed, but not again when it was stored.', options);
   const file = run === null ? undefined : reproductionPath(run, placeOfFailure(checkers, failure));
-  const next = toReproductionPlan({ plan, target }, history, failure);
-  if (file !== undefined) warnIfRefused(() => storeReproduction(file, { plan: next, target }), warn);
+  const write = (path: string): void =>
+    isSeeded(plan)
+      ? storeSeededFile(path, fileOf({ ...near, history }, failure, hitRate), options)
+      : storeReproduction(path, { plan: toReproductionPlan({ plan, target }, history, failure), target });
+  if (file !== undefined) warnIfRefused(() => write(file), warn);
   const same = { failed: failsAs(checkers, nearby.failure), misfits: reproduction?.misfits ?? [] };
   return conclude({ ...near, reproduction: same, nearby: { ...nearby, file } }, undefined, options);
 }

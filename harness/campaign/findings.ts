@@ -71,6 +71,8 @@ export async function storeBug(tracked: TrackedBug, options: FindingsOptions): P
   const near = (path: string): string =>
     relative(options.cwd, path).startsWith('..') ? path : relative(options.cwd, path);
   const path = regression ?? file;
+  // One run that has not repeated is enough to doubt the others.
+  const calls = group?.members.find((one) => one.calls?.isExact === false)?.calls ?? shown?.calls;
   const cause = shown?.run ? causeOfStory(failure, { path: shown.run }) : undefined;
   return {
     name,
@@ -99,7 +101,8 @@ export async function storeBug(tracked: TrackedBug, options: FindingsOptions): P
           : shown
             ? replayOf(shown)
             : null,
-    shrunk: shown?.shrunk?.text ?? null,
+    shrunk: (shown?.shrunk ?? shown?.seeded)?.text ?? null,
+    ...(calls && { calls }),
     classic: classicOf(shown?.record?.way),
     ...(cause && { cause: causeFields(cause) }),
     bisect: regression && bisectLine(tracked, near(regression)),
@@ -137,17 +140,17 @@ function reproductionOf({ group }: TrackedBug): Sighting | undefined {
 
 function planOf(bug: TrackedBug): TestPlan | undefined {
   const sighting = reproductionOf(bug);
-  return sighting?.shrunk?.plan ?? sighting?.plan ?? bug.known?.plan;
+  return (sighting?.shrunk ?? sighting?.seeded)?.plan ?? sighting?.plan ?? bug.known?.plan;
 }
 
 function writtenFile(bug: TrackedBug, { folderFor, ownFolder, mostKept, warn }: FindingsOptions): string | null {
   const sighting = reproductionOf(bug);
   if (sighting === undefined || (sighting.run === null && mostKept === 0) || folderFor === undefined) return null;
-  const { plan, answers } = sighting.shrunk ?? { plan: sighting.plan };
+  const { plan, answers } = sighting.shrunk ?? { plan: (sighting.seeded ?? sighting).plan };
   let written: string | null = null;
   warnIfRefused(() => {
     const file = join(folderFor(bug), `${bug.name}.json`);
-    const failure = plan.reproduction?.failure ?? sighting.failure;
+    const failure = plan.reproduction?.failure ?? (sighting.seeded ?? sighting).failure;
     // A resumed campaign has more runs, which the proposed condition must cover.
     if (!existsSync(file) || (dirname(file) === ownFolder && file !== bug.known?.file))
       writeBugFile(file, { ...bug, failure, plan, answers });
@@ -222,6 +225,7 @@ export function rowOf(bug: TrackedBug, store: string): BugRow {
     firstNight,
     nightBefore,
     hitRate: bug.hitRate,
+    calls: bug.calls,
     plan: plan === undefined ? null : stringifyJson(plan),
     isRepaired: state === 'repaired' || (state === 'not seen' && isRepaired),
     nightsUnseen: group === undefined ? nightsUnseen + Number(bug.tries > 0 || plan === undefined) : 0,

@@ -25,6 +25,7 @@ import { excerptOf, UserError } from '../core/errors.ts';
 import type { Json } from '../core/json.ts';
 import { isMadeWith } from '../core/versions.ts';
 import { isTargetFile } from '../definitions/target-files.ts';
+import { areCalls } from '../runner/calls.ts';
 import { CAMPAIGN_VERSION, type Campaign, type RunNumber } from './campaign.ts';
 import { assertDrawable } from './entries.ts';
 import { amountsOf, DRAWS_VERSION, type Entry } from './entry.ts';
@@ -341,6 +342,7 @@ const isRecordShape = object({
   cause: orNull(cause),
   otherCode: optional(text),
   circumstances: optional(circumstances),
+  calls: optional(areCalls),
   reached: listOf(from0),
   alsoReached: optional(texts),
   features: optional(texts),

@@ -12,6 +12,7 @@ import { storedCircumstances } from '../explain/stored-failure.ts';
 import type { TestPlan } from '../plan/plan.ts';
 import type { ErrorSite } from '../plan/reproduction/reproduction.ts';
 import { targetIn, targetNameIn } from '../plan/test.ts';
+import type { Calls } from '../runner/calls.ts';
 import type { Circumstances } from '../runner/circumstances.ts';
 import { failuresByTime } from '../runner/failure.ts';
 import { type TrialCounts, trialsAndWarningsIn } from '../runner/trial-counts.ts';
@@ -76,6 +77,8 @@ export interface RunRecord extends RunNumber {
   readonly otherCode?: string;
   /** Of an invalid run. Left out in campaigns of 0.3.0 and earlier. */
   readonly circumstances?: Circumstances;
+  /** @internal Of an invalid run of unchanged programs. */
+  readonly calls?: Calls;
   /** The situations that were reached, as indexes into the target's list. */
   readonly reached: readonly number[];
   /** Those that the target does not declare: all of an invalid run, and of other runs those that an acceptance names. */
@@ -167,6 +170,7 @@ export function recordOf(
     ...(outcome.episodeWarnings && { episodeWarnings: outcome.episodeWarnings }),
     cause: causeOf(outcome),
     ...(circumstances && { circumstances }),
+    ...(outcome.calls && { calls: outcome.calls }),
     reached: reached.map(({ index }) => index),
     ...(alsoReached.length > 0 && { alsoReached }),
     under: reached.flatMap(({ index, families }) => families.map((family) => `${index}/${family}`)),

@@ -14,6 +14,7 @@ import { causeLines } from '../report/cause.ts';
 import type { JUnitSuite } from '../report/formats/junit.ts';
 import { planText } from '../report/summary.ts';
 import { warningsOf } from '../report/tested.ts';
+import type { Calls } from '../runner/calls.ts';
 import type { TestResult } from '../runner/result.ts';
 import type { Tested } from '../runner/tested.ts';
 import type { Flags, Session } from './command.ts';
@@ -170,6 +171,7 @@ export type SeriesFailure = {
   readonly seed: number;
   readonly outcome: 'invalid' | 'unknown' | 'crashed' | 'notStarted';
   readonly checker: string | null;
+  readonly calls?: Calls;
   readonly because: string;
   readonly run: string | null;
   readonly replay: string;

@@ -31,7 +31,13 @@ export const asksForNode = (values: Values): boolean => Object.keys(NODE_FLAGS).
 
 export async function inspectNode(reference: string, values: Values, session: Session): Promise<number> {
   const isVerbose = values.isOn('verbose');
-  const request = { ...requestIn(values), ...searchContextOf(session), cwd: session.io.cwd, isPinned: () => isVerbose };
+  const request = {
+    ...requestIn(values),
+    ...searchContextOf(session),
+    cwd: session.io.cwd,
+    isVerbose,
+    isPinned: () => isVerbose,
+  };
   if (findCampaign(reference, storeOf(values)) !== undefined)
     throw new UserError(
       `${reference} is a campaign: remove --node, or name the run or the file of one of its findings`,

@@ -1,9 +1,12 @@
 /** Prints a result on one screen, or all of it with --verbose. */
 
+import { hasReproduction, reproductionPath } from '../../histories/runs/opened-run.ts';
 import { standstillOf } from '../actions/standstill.ts';
+import { isSeeded } from '../plan/plan.ts';
 import { campaignParts } from '../report/campaign/screen.ts';
 import { type CampaignReport, campaignSummary } from '../report/campaign/summary.ts';
 import { causeText } from '../report/cause.ts';
+import { labelledPath } from '../report/layout.ts';
 import { openingText, type RunScreen, runParts } from '../report/run-screen.ts';
 import { fit, type Parts } from '../report/screen.ts';
 import { detailsText, endingText, verdictText } from '../report/summary.ts';
@@ -32,15 +35,22 @@ export async function printRun(result: TestResult, output: RunOutput, session: S
   session.print(session.isVerbose ? `${verdictText(result, session)}\n` : openingText(result, session));
   const cause = await output.explain();
   const standstill = await standstillIn(result, session);
-  const options = { ...output, cause, standstill, hasReport: isReported(result) };
+  const remarks = [...(output.remarks ?? []), ...seededFileLines(result, session)];
+  const options = { ...output, remarks, cause, standstill, hasReport: isReported(result) };
   if (session.isVerbose) {
     if (cause !== undefined) session.print(`${causeText(cause, session)}\n`);
     if (standstill !== undefined) session.print(`${standstillText(standstill, session)}\n`);
-    session.print([detailsText(result, session, options), ...(output.remarks ?? [])].join('\n\n'));
+    session.print([detailsText(result, session, options), ...remarks].join('\n\n'));
     session.print(endingText(result, session));
   } else if (!session.isJson) printScreen(runParts(result, options, session), session);
   return { cause, standstill };
 }
+
+/** The steps of such a run are those of the original, so nothing else shows that it was shrunk. */
+const seededFileLines = ({ plan, run, nearby }: TestResult, session: Session): readonly string[] =>
+  isSeeded(plan) && run !== null && nearby === undefined && hasReproduction({ path: run })
+    ? [labelledPath('Shrunk', reproductionPath(run, 0), session)]
+    : [];
 
 /** It gets a whole screen, however many lines of progress came before. */
 export const printCampaign = (report: CampaignReport, session: Session): void =>

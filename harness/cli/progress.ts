@@ -76,7 +76,7 @@ export function runProgress(progress: Progress): (at: RunProgress) => void {
     if (spent !== undefined && phase === 'running') {
       return progress.update(`trying orders of statements, ${operations.toLocaleString('en-US')} requests`, spent, 1);
     }
-    const text = `${phase} ${nowSeconds.toFixed(0)} s, ${operations.toLocaleString('en-US')} operations`;
+    const text = `${at.isReplay ? 'replaying the failure,' : phase} ${nowSeconds.toFixed(0)} s, ${operations.toLocaleString('en-US')} operations`;
     progress.update(text, nowSeconds, totalSeconds);
   };
 }

@@ -11,6 +11,7 @@ import { shellPath } from '../explain/story.ts';
 import type { TestPlan } from '../plan/plan.ts';
 import { causeText } from '../report/cause.ts';
 import { type Canvas, labelled, labelledCommand, labelledPath, paragraph, verdictWord } from '../report/layout.ts';
+import { exactLines } from '../report/reproduction.ts';
 import { listPart, type Parts, RANK, textPart } from '../report/screen.ts';
 import { planText, reminder } from '../report/summary.ts';
 import { standstillText } from '../report/terminal/activity.ts';
@@ -23,6 +24,7 @@ import {
   warningPart,
   warningsOf,
 } from '../report/tested.ts';
+import type { Calls } from '../runner/calls.ts';
 import { notValid, type TestResult } from '../runner/result.ts';
 import { addTested } from '../runner/tested.ts';
 import { checklistOf, crashed, undecided } from '../runner/verdict/checklist.ts';
@@ -177,7 +179,15 @@ async function judged(
     const [checker, verdict] = notValid(result?.checkers ?? problems)[0] ?? [null, undefined];
     const outcome: SeriesFailure['outcome'] = result?.valid === false ? 'invalid' : 'unknown';
     const run = result?.run ?? null;
-    const failure = { seed: plan.seed, outcome, checker, because: verdict?.because ?? '', run, replay };
+    const failure = {
+      seed: plan.seed,
+      outcome,
+      checker,
+      because: verdict?.because ?? '',
+      run,
+      replay,
+      ...(result?.calls && { calls: result.calls }),
+    };
     return { items: checklistOf(result ?? { checkers: problems }), ...(result && { result }), failure };
   } catch (error) {
     const outcome = unjudgedOutcome(error);
@@ -198,8 +208,12 @@ function unjudgedOutcome(error: unknown): SeriesFailure['outcome'] {
   return 'crashed';
 }
 
-function runAndStore({ plan, replay, signal, warn }: OneRun, store: string | null): Promise<TestResult> {
-  return guardedRun({ plan, store, replay }, () => runAndReport(plan, { store, replay, signal, warn }));
+function runAndStore(
+  { plan, replay, signal, warn }: OneRun,
+  store: string | null,
+  firstCalls?: Calls,
+): Promise<TestResult> {
+  return guardedRun({ plan, store, replay }, () => runAndReport(plan, { store, replay, signal, warn, firstCalls }));
 }
 
 /**
@@ -224,9 +238,9 @@ class FailureStore {
     const store = this.#store;
     if (store === null || this.#stored === MAX_STORED) return result;
     try {
-      return await keepByRepeating(result, { ...task, store }, () => {
+      return await keepByRepeating(result, { ...task, store }, ({ firstCalls }) => {
         this.#stored++;
-        return runAndStore(task, store);
+        return runAndStore(task, store, firstCalls);
       });
     } catch (error) {
       if (!(error instanceof UserError)) throw error;
@@ -237,7 +251,10 @@ class FailureStore {
   }
 }
 
-export function failureLines({ seed, outcome, checker, because, run, replay }: SeriesFailure, canvas: Canvas): string {
+export function failureLines(
+  { seed, outcome, checker, because, run, replay, calls }: SeriesFailure,
+  canvas: Canvas,
+): string {
   const { style, width } = canvas;
   const word =
     outcome === 'crashed' || outcome === 'notStarted'
@@ -249,6 +266,7 @@ export function failureLines({ seed, outcome, checker, because, run, replay }: S
     // The message can contain a stack trace, which must not be wrapped.
     ...(checker === null ? [because] : []),
     ...(run === null ? [] : [labelledPath('  Stored', run, canvas)]),
+    ...(outcome === 'invalid' ? exactLines({ calls }, canvas, '  Exact') : []),
     labelledCommand('  Replay', replay, canvas),
     '',
   ].join('\n');

@@ -7,10 +7,11 @@
 import { join } from 'node:path';
 import { failedIn } from '../../histories/episodes.ts';
 import type { OpenedRun } from '../../histories/index.ts';
+import { readConnections } from '../../histories/runs/connections.ts';
 import { readMergedLog } from '../../histories/runs/merged-log.ts';
 import { hasReproduction, removeCause, reproductionFile, reproductionOf } from '../../histories/runs/opened-run.ts';
 import type { Target } from '../../targets/target.ts';
-import { UserError, warnIfRefused } from '../core/errors.ts';
+import { UserError, unlessRefused, warnIfRefused } from '../core/errors.ts';
 import { objectOf } from '../core/json.ts';
 import { withGrace, withTimeLimit } from '../core/time-limit.ts';
 import { count, duration, shellWord } from '../core/wording.ts';
@@ -144,7 +145,7 @@ export async function searchCause(search: CauseSearch, context: SearchContext): 
 }
 
 /** Campaigns and `harness shrink` make files that later have to show a repair. */
-const isForRepair = ({ shrinks = 'if-needed' }: CauseSearch): boolean => shrinks !== 'if-needed';
+export const isForRepair = ({ shrinks = 'if-needed' }: CauseSearch): boolean => shrinks !== 'if-needed';
 
 /** No time limit ends this replay, because it takes about as long as the run took. */
 async function replayStored(search: CauseSearch, { signal }: SearchContext): Promise<FirstReplay | undefined> {
@@ -366,14 +367,15 @@ async function failingReproduction(
  */
 export const hasCause = (checker: string | undefined): boolean => checker !== 'limits' && checker !== START;
 
-/** Real processes cannot repeat a run exactly. Their faults, roles and answers were recorded. */
+/** Real clusters cannot repeat a run without one of its events. Their faults, roles and answers were recorded. */
 export const recordedCause = (run: OpenedRun, checker: string | undefined): Cause | undefined =>
   observedCause({
     story: storyOf(run, { checker }),
     history: run.history().history,
     states: run.states() ?? [],
-    messages: run.messages(),
-    lines: run.plan.env === 'sim' ? [] : readMergedLog(run.path).lines,
+    messages: run.plan.runsBinaries ? undefined : run.messages(),
+    connections: unlessRefused(() => readConnections(run.path)),
+    lines: run.plan.env === 'sim' && !run.plan.runsBinaries ? [] : readMergedLog(run.path).lines,
   });
 
 /**

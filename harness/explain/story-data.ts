@@ -10,6 +10,8 @@ import type { Standstill } from './activity/activity.ts';
 export type { DependencyStep, TriedOrder };
 
 export interface Story {
+  /** @internal For a failure of unchanged programs in the simulation: whether it replays exactly, as a sentence. */
+  readonly exact?: string;
   /** `none`: the run ended before it was judged. */
   readonly verdict: Validity | 'none';
   /** One sentence: `Stale read: client 0 read 220 from key 1, but 224 had been written 18 ms earlier.` */

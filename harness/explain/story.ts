@@ -15,10 +15,12 @@ import { didYouMean } from '../core/input.ts';
 import { type JsonObject, objectOf } from '../core/json.ts';
 import { otherOptions } from '../core/options.ts';
 import { NS_PER_MS, NS_PER_S, nsToMs } from '../core/time.ts';
-import { count, duration, joinNames, number, shellWord } from '../core/wording.ts';
+import { count, duration, joinNames, number, printable, shellWord } from '../core/wording.ts';
+import { callsIn, exactText } from '../runner/calls.ts';
 import { isStalled } from '../runner/last-statuses.ts';
 import { START } from '../runner/result.ts';
 import { isStandstill } from './activity/loop.ts';
+import { focusOf, type Told } from './activity/outline.ts';
 import { storedStandstill } from './activity/stored.ts';
 import { nodeThatAnswered } from './answers.ts';
 import { attemptsOf } from './attempts.ts';
@@ -62,6 +64,9 @@ export function storyOf(run: OpenedRun, { checker }: StoryOptions = {}): Story {
     checker: chosen?.checker,
     behind: chosen?.finding?.behind,
   };
+  const calls = verdict === false ? callsIn(results) : undefined;
+  const debugStep = (): NextStep =>
+    run.plan.runsBinaries ? signalStep(run, told, records) : debuggerStep(run, focusNs, culprit);
   return {
     verdict,
     headline: explanation.headline,
@@ -81,8 +86,9 @@ export function storyOf(run: OpenedRun, { checker }: StoryOptions = {}): Story {
         : clusterEventsIn(window, toldFaults(records.history, nodesIn(records.states)), records.states ?? [], focusNs),
     ...(stall && { stall }),
     ...(isStandstill(told) && { standstill: storedStandstill(run, told, records) }),
+    ...(calls && { exact: printable(`Exact: ${exactText(calls)}.`) }),
     window,
-    next: nextSteps(run, verdict, { others, focusNs, culprit }),
+    next: nextSteps(run, verdict, { others, debugStep }),
     missing: records.missing,
   };
 }
@@ -136,11 +142,7 @@ function recoveryWindow({ history }: RunRecords): Window | undefined {
 function nextSteps(
   run: OpenedRun,
   verdict: Story['verdict'],
-  {
-    others,
-    focusNs,
-    culprit,
-  }: { others: readonly StoredVerdict[]; focusNs: number; culprit: WitnessOperation | undefined },
+  { others, debugStep }: { others: readonly StoredVerdict[]; debugStep(): NextStep },
 ): readonly NextStep[] {
   const path = shellPath(run.path);
   const replay = textOf(objectOf(run.results).replay);
@@ -159,7 +161,7 @@ function nextSteps(
     ...(canShrink
       ? [{ kind: 'shrink' as const, what: 'Shrink it to a minimal failing run', command: `npx harness shrink ${path}` }]
       : []),
-    ...(isBad && run.plan.env === 'sim' ? [debuggerStep(run, focusNs, culprit)] : []),
+    ...(isBad && run.plan.env === 'sim' ? [debugStep()] : []),
     page,
     ...(verdict === 'none' || verdict === 'unknown'
       ? [{ what: 'Judge the recorded history', command: `npx harness check ${path}` }]
@@ -190,6 +192,25 @@ function debuggerStep(run: OpenedRun, focusNs: number, culprit: WitnessOperation
     what: `Export the events of ${known ?? `a NODE (${inLockstep.join(', ')})`}, for its own debugger`,
     command: `npx harness export ${path} --node ${known ?? 'NODE'} --out ${known ?? 'NODE'}.events`,
   };
+}
+
+function signalStep(run: OpenedRun, told: Told, { history }: RunRecords): NextStep {
+  const { node, atNs } = signalPlaceOf(run, told, history.at(-1)?.time ?? 0);
+  return {
+    kind: 'debug',
+    what: `Print the stacks of ${node ?? 'all nodes'} just before the violation (Go and Java)`,
+    command: `npx harness replay ${shellPath(run.path)} --signal QUIT --node ${shellWord(node ?? 'all')} --at ${atNs / NS_PER_S}`,
+  };
+}
+
+/** A program needs some time to print its stacks. */
+const BEFORE_END_NS = 20 * NS_PER_MS;
+
+/** A whole millisecond just before the violation, and its node if the run shows it. */
+export function signalPlaceOf(run: OpenedRun, told: Told, endNs: number) {
+  const culprit = told.witness.find(({ isCulprit }) => isCulprit);
+  const beforeNs = Math.min(focusOf(told, endNs) ?? endNs, endNs - BEFORE_END_NS) - NS_PER_MS;
+  return { node: culprit && nodeOf(culprit, run), atNs: Math.max(0, Math.floor(beforeNs / NS_PER_MS) * NS_PER_MS) };
 }
 
 function nodeOf({ node, process, fromNs, toNs, kind }: WitnessOperation, run: OpenedRun): string | undefined {

@@ -23,8 +23,9 @@ import { DEFAULTS, defaultEnvironment, defaultsFor, type PlanOptions, type TestP
 import { episodesByDefault, planOf } from '../plan/plan-of.ts';
 import { replayLine } from '../plan/replay-line.ts';
 import { styleOf } from '../report/layout.ts';
-import { reproductionLines } from '../report/reproduction.ts';
+import { replayLines } from '../report/reproduction.ts';
 import { page } from '../report/terminal/page.ts';
+import { exactText } from '../runner/calls.ts';
 import { notValid, type TestResult } from '../runner/result.ts';
 import { warnByNode } from '../runner/run.ts';
 import type { RunOptions } from '../runner/run-options.ts';
@@ -120,7 +121,7 @@ export function resultOf(plan: TestPlan, { result, valid, problems }: RunOutcome
 }
 
 export const storedIfNotValid = (result: TestResult, options: RunOptions): Promise<TestResult> =>
-  keepByRepeating(result, options, () => runAndReport(result.plan, options));
+  keepByRepeating(result, options, (compared) => runAndReport(result.plan, { ...options, ...compared }));
 
 export function refuseUnlessCounts(counts: { readonly [name: string]: number | undefined }): void {
   for (const [name, value] of Object.entries(counts)) {
@@ -274,6 +275,7 @@ function errorMessage(result: TestResult, cause: Cause | undefined, warnings: re
   const { run: path, replay } = result;
   if (path === null) {
     const reasons = notValid(result.checkers).map(([checker, { because }]) => `\n${checker}: ${because}`);
+    if (result.valid === false && result.calls) reasons.push(`\nExact: ${exactText(result.calls)}`);
     return `seed ${result.seed} is ${result.valid === false ? 'invalid' : 'unknown'}; replay: ${replay}${reasons.join('')}`;
   }
   const opened = openRun(path);
@@ -282,7 +284,7 @@ function errorMessage(result: TestResult, cause: Cause | undefined, warnings: re
     { story, cause, run: path, plan: planLine(opened), pictureWidth: WIDTH },
     { style: styleOf(false), width: WIDTH },
   );
-  const replayed = reproductionLines(result, { style: styleOf(false), width: WIDTH });
+  const replayed = replayLines(result, { style: styleOf(false), width: WIDTH });
   return [
     text,
     ...(replayed === undefined ? [] : [replayed]),

@@ -4,7 +4,9 @@ import { fileURLToPath } from 'node:url';
 import { openReproduction } from '../../histories/runs/opened-run.ts';
 import type { AnyDefinition } from '../../targets/definition.ts';
 import { replayAndStore } from '../actions/replay.ts';
+import { findingIn } from '../campaign/bugs/bug-file.ts';
 import { UserError } from '../core/errors.ts';
+import { isSeeded } from '../plan/plan.ts';
 import { planIn, replayLineOf } from '../plan/stored-plan.ts';
 import { loadTargetOfPlan } from '../plan/target-file.ts';
 import { targetIn } from '../plan/test.ts';
@@ -51,13 +53,24 @@ export async function replay(reproduction: string | URL, options: ReplayOptions 
   const read = planIn(stored, file, own);
   const resolved = own ?? targetIn(read);
   const plan = carrying(read, resolved);
-  if (plan.reproduction === undefined)
+  const { failure, hitRate, calls } = isSeeded(plan)
+    ? findingIn(stored, plan, file)
+    : { failure: plan.reproduction?.failure };
+  if (failure === undefined)
     throw new UserError(`${file} has a plan and no reproduction: run it with npx harness replay`);
   const { assertApplicable } = await import('../search/applicable.ts');
-  await assertApplicable({ plan, target: resolved }, file);
+  if (plan.reproduction !== undefined) await assertApplicable({ plan, target: resolved }, file);
   const again = plan.inProgram === true ? `replay(${JSON.stringify(file)}, { target })` : replayLineOf(file);
   return replayAndStore(
-    { plan, failure: plan.reproduction.failure },
-    { target: resolved, store, replay: again, isExact: exact, keepsValid: false, ...(signal && { signal }) },
+    { plan, failure, hitRate },
+    {
+      target: resolved,
+      store,
+      replay: again,
+      isExact: exact,
+      keepsValid: false,
+      storedCalls: calls,
+      ...(signal && { signal }),
+    },
   );
 }

@@ -198,3 +198,7 @@ export const EPISODE_CLIENTS = 3;
 
 /** A plan that follows a reproduction. */
 export type ReproductionPlan = TestPlan & { readonly reproduction: Reproduction };
+
+/** Whether only its seed repeats the run. Unchanged programs would not follow a script of the same operations and faults. */
+export const isSeeded = (plan: TestPlan): boolean =>
+  plan.runsBinaries === true && plan.reproduction === undefined && !hasEpisodes(plan);

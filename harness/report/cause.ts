@@ -10,6 +10,8 @@ import { proofText, stepTime, untoldText } from './step-text.ts';
 
 const RECORDED =
   'These steps are from the recorded run. It cannot be repeated exactly, so it is not known whether each step is needed.';
+const SEEDED =
+  'These steps are from the recorded run. Any change makes it another run, so it is not known whether each step is needed.';
 
 const OF_EPISODE = 'These are the requests of the episode in this run.';
 
@@ -36,7 +38,11 @@ function causeHead(shown: Cause, { style, width }: Canvas): string {
     paragraph(isOfShrunkRun(shown) ? `In the shrunk run: ${cause}` : cause, width, 2),
     ...(rule === undefined ? [] : [paragraph(`Rule of the planted bug: ${rule}`, width, 2)]),
     '',
-    paragraph(isRecorded ? (interleaving ? OF_EPISODE : RECORDED) : proofText(shown), width, 2),
+    paragraph(
+      isRecorded ? (interleaving ? OF_EPISODE : shown.isSeeded ? SEEDED : RECORDED) : proofText(shown),
+      width,
+      2,
+    ),
   ].join('\n');
 }
 

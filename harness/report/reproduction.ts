@@ -1,13 +1,16 @@
 /** Formats reports about reproductions: how small shrinking made one, and whether it still fails in the same way. */
 
+import type { ShrunkFile } from '../campaign/bugs/seeded-file.ts';
 import { count, joinNames, number, printable } from '../core/wording.ts';
 import { episodeLines } from '../episodes/verdict.ts';
 import type { Cause } from '../explain/cause/steps.ts';
 import type { StoredShrunk } from '../explain/cause-search.ts';
 import { neededSettings, settingTexts } from '../plan/drawn-settings.ts';
-import type { TestPlan } from '../plan/plan.ts';
+import { isSeeded, type TestPlan } from '../plan/plan.ts';
 import type { Size } from '../plan/reproduction/reproduction.ts';
+import { exactText } from '../runner/calls.ts';
 import { type Nearby, notValid, type Repeats, type TestResult } from '../runner/result.ts';
+import { canShowRepair, NEVER_HIT, passesForRepair } from '../search/hit-rate.ts';
 import type { ShrunkRealRun } from '../search/real-runs.ts';
 import type { Shrunk } from '../search/shrink.ts';
 import { stepParts } from './cause.ts';
@@ -21,19 +24,32 @@ export function sizeText({ operations, faults, messages, nodes, clients, seconds
   return `a reproduction of ${parts.join(', ')}: ${count(nodes, 'nodes')}, ${count(clients, 'clients')}, ${number(seconds)} s`;
 }
 
-/** Whether a replay has shown its failure again, and how much it has tried. Undefined for other runs. */
+/** Whether a failure is exact, and what a replay has shown. Undefined if neither applies. */
 export function reproductionLines(result: TestResult, canvas: Canvas): string | undefined {
+  const exact = result.valid === false ? exactLines(result, canvas) : [];
+  return [replayLines(result, canvas) ?? [], exact].flat().join('\n') || undefined;
+}
+
+export function exactLines({ calls }: Pick<ShrunkFile, 'calls'>, canvas: Canvas, label = 'Exact'): readonly string[] {
+  if (calls === undefined) return [];
+  const text = printable(exactText(calls));
+  return [labelled(label, calls.isExact ? text : canvas.style.yellow(text), canvas)];
+}
+
+/** Whether a replay has shown its failure again, and how much it has tried. Undefined for other runs. */
+export function replayLines(result: TestResult, canvas: Canvas): string | undefined {
   const { nearby, repeats, plan } = result;
   if (repeats !== undefined) return repeatLines(repeats, canvas);
   const failure = nearby?.failure ?? plan.reproduction?.failure;
-  if (failure === undefined) return undefined;
-  const kind = failure.checker.endsWith(`:${failure.shape}`) ? '' : `: ${failure.shape}`;
-  const answer = `${answerOf(result)} (${failure.checker}${kind})`;
+  if ((failure ?? result.reproduction) === undefined) return undefined;
+  const kind = failure?.checker.endsWith(`:${failure.shape}`) ? '' : `: ${failure?.shape}`;
+  const answer = `${answerOf(result)}${failure ? ` (${failure.checker}${kind})` : ''}`;
   const { green, yellow } = canvas.style;
   const coloured = result.valid === false ? answer : result.valid === true ? green(answer) : yellow(answer);
   const lines = [labelled('Reproduced', coloured, canvas)];
-  if (nearby !== undefined) lines.push(...nearbyLines(nearby, canvas));
-  else if (result.valid !== false) lines.push(labelled('Tried', 'only the exact schedule', canvas));
+  if (nearby !== undefined) lines.push(...nearbyLines(nearby, plan, canvas));
+  else if (result.valid !== false)
+    lines.push(labelled('Tried', `only ${isSeeded(plan) ? 'its seed' : 'the exact schedule'}`, canvas));
   return lines.join('\n');
 }
 
@@ -44,13 +60,19 @@ function answerOf({ valid, reproduction, nearby }: TestResult): string {
   return nearby === undefined ? 'yes, it fails in the same way' : 'yes, with other timing it fails in the same way';
 }
 
-function nearbyLines({ schedules, seeds, episodes, foundBy, file, other }: Nearby, canvas: Canvas): readonly string[] {
-  const tried = [
-    'the exact schedule',
-    ...(episodes === undefined ? [] : episodeLines(episodes, { hasAdvice: false })),
-    ...(schedules === 0 && episodes !== undefined ? [] : [`${count(schedules, 'schedules')} near it`]),
-    ...(seeds === 0 ? [] : [`${count(seeds, 'seeds')} of the original test`]),
-  ].join(episodes === undefined ? ', ' : '; ');
+function nearbyLines(
+  { schedules, seeds, episodes, foundBy, file, other }: Nearby,
+  plan: TestPlan,
+  canvas: Canvas,
+): readonly string[] {
+  const tried = isSeeded(plan)
+    ? `its seed, and ${count(seeds, 'other seeds')}`
+    : [
+        'the exact schedule',
+        ...(episodes === undefined ? [] : episodeLines(episodes, { hasAdvice: false })),
+        ...(schedules === 0 && episodes !== undefined ? [] : [`${count(schedules, 'schedules')} near it`]),
+        ...(seeds === 0 ? [] : [`${count(seeds, 'seeds')} of the original test`]),
+      ].join(episodes === undefined ? ', ' : '; ');
   return [
     labelled('Tried', foundBy === undefined ? tried : `${tried}; the last one failed, and is shown here`, canvas),
     ...(file === undefined ? [] : [labelledPath('Written', file, canvas)]),
@@ -99,6 +121,37 @@ export function realShrinkReport(
     ...(run === null ? [] : [labelledPath('Stored', run, canvas)]),
     labelledCommand('Replay', replay, canvas),
   ].join('\n');
+}
+
+/** The same for unchanged programs in the simulation. */
+export function seededShrinkReport(
+  original: TestPlan,
+  shrunk: ShrunkFile & { readonly replay: string },
+  canvas: Canvas,
+): string {
+  const { plan, before, after, failure, hitRate = NEVER_HIT, replay } = shrunk;
+  const size = ({ operations, faults, seconds }: Size, { nemesis, seed }: TestPlan): string =>
+    `${count(operations, 'operations')} and ${count(faults, 'faults')} in ${seconds.toFixed(1)} s, nemesis ${nemesis}, seed ${seed}`;
+  const repair = canShowRepair(hitRate)
+    ? `so ${number(passesForRepair(hitRate))} must pass to show a repair`
+    : 'which is too few to show a repair later: raise --effort';
+  return [
+    labelled('Before', size(before, original), canvas),
+    labelled('After', size(after, plan), canvas),
+    runsLine(shrunk, canvas),
+    labelled('Fails as', printable(`${failure.checker}: ${failure.because.split('\n', 1)}`), canvas),
+    ...exactLines(shrunk, canvas),
+    labelled('Other seeds', `${number(hitRate.hits)} of ${number(hitRate.runs)} fail, ${repair}`, canvas),
+    labelledCommand('Replay', replay, canvas),
+  ].join('\n');
+}
+
+function runsLine(
+  { runs, cutShort, interrupted }: Pick<Shrunk, 'runs' | 'cutShort'> & { readonly interrupted?: boolean },
+  canvas: Canvas,
+): string {
+  const ending = interrupted ? 'interrupted' : '--effort was used up';
+  return labelled('Runs', `${number(runs)}${cutShort ? `; ${ending} before everything was tried` : ''}`, canvas);
 }
 
 /** `file`: the path of the shrunk reproduction. */
@@ -155,15 +208,14 @@ export function shrinkParts(
 const KEPT = 'it still fails, and this search found no smaller one';
 
 function searchLines(shrunk: Shrunk & Partial<StoredShrunk>, canvas: Canvas): readonly string[] {
-  const { plan, runs, cutShort, interrupted, passesWithoutBug } = shrunk;
-  const ending = interrupted ? 'interrupted' : '--effort was used up';
+  const { plan, passesWithoutBug } = shrunk;
   const drawn = Object.values(plan.reproduction.timing).includes('drawn');
   const needs = settingTexts(neededSettings(plan));
   return [
     ...(needs.length === 0 ? [] : [labelled('Needs', printable(joinNames(needs)), canvas)]),
     labelled('Times', drawn ? 'random, from the seed' : 'constant: every message takes the same time', canvas),
     ...(passesWithoutBug === undefined ? [] : [labelled('Without bug', withoutBug(passesWithoutBug), canvas)]),
-    labelled('Runs', `${number(runs)}${cutShort ? `; ${ending} before everything was tried` : ''}`, canvas),
+    runsLine(shrunk, canvas),
   ];
 }
 

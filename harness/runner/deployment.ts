@@ -138,6 +138,7 @@ export async function deploy<T>(
     onMachine: writer.madeWith && ((name, fingerprint) => writer.addServer(name, fingerprint, 'machine')),
     log(node, line) {
       writer.log(node, line);
+      options.onLog?.(node, line);
       logs.read(node, line, nowNs());
       for (const text of logTexts) if (line.includes(text)) loggedMs.set(text, nsToMs(nowNs()));
     },
@@ -147,6 +148,7 @@ export async function deploy<T>(
     onRestart: (restart) => onRestart?.(restart),
     observer: options.observer ?? writer.createObserver(nameOf, { withBodies: speaksMaelstrom(target) }),
     breakpoint: options.breakpoint,
+    signals: options.signals,
     inTurn: options.inTurn,
     onThreadReuse: options.onThreadReuse,
     signal: options.signal,

@@ -250,6 +250,10 @@ export class LiveRun {
     return this.#recorder.history;
   }
 
+  get calls() {
+    return this.#cluster.calls;
+  }
+
   get coverage() {
     return { situations: this.#coverage.situations(), faults: this.#coverage.faults };
   }

@@ -8,6 +8,7 @@ import type { MadeWith } from '../core/versions.ts';
 import type { Net } from '../environments/maelstrom/net.ts';
 import type { TestPlan } from '../plan/plan.ts';
 import type { Failure, Mismatch } from '../plan/reproduction/reproduction.ts';
+import type { Calls } from './calls.ts';
 import type { Situations } from './coverage.ts';
 import type { DeploymentStep } from './run-options.ts';
 import type { Tested } from './tested.ts';
@@ -97,6 +98,8 @@ export interface TestResult {
   readonly repeats?: Repeats;
   /** For each node with a database server in the simulation, a hash of all that it has answered. */
   readonly answers?: { readonly [node: string]: string };
+  /** @internal The system calls of unchanged programs in the simulation, and whether a failure replays exactly. */
+  readonly calls?: Calls;
   /**
    * The checkers that need the real values of secrets, which the stored history does not have. `harness check` keeps
    * their verdicts.

@@ -2,7 +2,8 @@
 import type { LinearizableOptions } from '../../checkers/index.ts';
 import type { Op } from '../../histories/op.ts';
 import type { Target } from '../../targets/target.ts';
-import type { Breakpoint, ClusterObserver, DeployRequest, RunStep } from '../environments/environment.ts';
+import type { Breakpoint, CallTrace, ClusterObserver, DeployRequest, RunStep } from '../environments/environment.ts';
+import type { Calls } from './calls.ts';
 
 export interface RunOptions {
   /** The folder of recorded runs; null stores nothing. */
@@ -35,6 +36,14 @@ export interface RunOptions {
   readonly watchedLogs?: readonly string[] | undefined;
   /** @internal A value of `Date.now()` at which the load of a run with trials ends. */
   readonly endsTrialsAt?: number | undefined;
+  /** @internal Those of a failure that this run repeats with the same programs. Other calls show that it is not exact. */
+  readonly firstCalls?: Calls | undefined;
+  /** @internal The same from a file. The programs may have been built again since. */
+  readonly storedCalls?: Calls | undefined;
+  /** @internal */
+  readonly signals?: DeployRequest['signals'];
+  /** @internal Receives each line of a log. Secrets are not hidden. */
+  readonly onLog?: DeployRequest['log'];
   /** Limits which checkers judge the run, and how much they may cost. */
   readonly judging?: CheckingOptions;
   onProgress?(progress: RunProgress): void;
@@ -45,6 +54,8 @@ export interface RunOptions {
 }
 
 export interface LiveOptions extends RunOptions, Pick<DeployRequest, 'onThreadReuse' | 'inTurn'> {
+  /** @internal Called when the cluster has stopped. */
+  onCalls?(calls: CallTrace): void;
   /** Ignores `failFast` of the plan. */
   readonly runsToEnd?: boolean;
   /** The same plan has failed in lockstep processes that were used before. */
@@ -60,6 +71,8 @@ export interface RunProgress {
   readonly operations: number;
   /** In a run with episodes: the share of them that it has made, from 0 to 1. The times then say nothing. */
   readonly spent?: number;
+  /** @internal The run has failed, and is replayed to compare its calls. */
+  readonly isReplay?: true;
 }
 
 /** A part of the deployment that may take long, such as pulling an image. */

@@ -14,6 +14,7 @@ import {
   Writer,
 } from '../../histories/codecs/messages.ts';
 import type { Op } from '../../histories/op.ts';
+import { writeConnections } from '../../histories/runs/connections.ts';
 import { mergedLines } from '../../histories/runs/merged-log.ts';
 import { writeNodeEvents } from '../../histories/runs/node-events.ts';
 import { placesOf } from '../../histories/runs/places.ts';
@@ -29,8 +30,10 @@ import { tokens } from '../core/tokens.ts';
 import type { MadeWith } from '../core/versions.ts';
 import { promiseOf } from '../definitions/promise.ts';
 import type { ClusterObserver, DropReason, RunClock } from '../environments/environment.ts';
-import { DEFAULTS, nodeNames, type TestPlan } from '../plan/plan.ts';
+import { longestRttMs } from '../environments/zones.ts';
+import { DEFAULTS, isRealCluster, nodeNames, type TestPlan } from '../plan/plan.ts';
 import type { Test } from '../plan/test.ts';
+import { ConnectionRecorder } from './connection-recorder.ts';
 import { HiddenEvents } from './hidden-run.ts';
 import type { TestResult } from './result.ts';
 
@@ -208,13 +211,15 @@ export class RunWriter {
     this.#tryToRecord(() => {
       this.#states = directory.states();
     });
+    const { runsBinaries, latencyMs = 0 } = this.#plan;
     this.#trace = new RunTrace(
       (change) => {
-        if (this.#isReal) this.#changes.push(change);
+        if (isRealCluster(this.#plan)) this.#changes.push(change);
         if (!this.#closed) this.#tryToRecord(() => this.#states?.write(encodeState(change)));
       },
       nameOf,
       withBodies ? new BodyRecorder() : undefined,
+      runsBinaries && new ConnectionRecorder(latencyMs + (longestRttMs(this.#plan) ?? 0)),
     );
     return this.#trace;
   }
@@ -248,6 +253,8 @@ export class RunWriter {
     if (this.#hasFailed || hasSecrets()) this.#tryTo(() => directory.writeHistory(history));
     const messages = this.#trace?.messages();
     if (messages !== undefined) this.#tryTo(() => directory.writeMessages(messages));
+    const connections = this.#trace?.connections?.log();
+    if (connections !== undefined) this.#tryTo(() => writeConnections(directory.path, connections));
   }
 
   close(): void {
@@ -299,30 +306,40 @@ type MessageNameOf = (bytes: Uint8Array) => string | undefined;
  * run ends.
  */
 class RunTrace implements ClusterObserver {
+  readonly connections: ConnectionRecorder | undefined;
   readonly #write: (change: StateChange) => void;
   readonly #nameOf: MessageNameOf;
   readonly #messages = new MessageRecorder();
   readonly #bodies: BodyRecorder | undefined;
   #hasMessages = false;
 
-  constructor(write: (change: StateChange) => void, nameOf: MessageNameOf, bodies: BodyRecorder | undefined) {
+  constructor(
+    write: (change: StateChange) => void,
+    nameOf: MessageNameOf,
+    bodies: BodyRecorder | undefined,
+    connections: ConnectionRecorder | undefined,
+  ) {
+    this.connections = connections;
     this.#bodies = bodies;
     this.#write = write;
     this.#nameOf = nameOf;
   }
 
-  sent(timeNs: number, _message: number, from: NodeId, to: NodeId, bytes: Uint8Array): void {
+  sent(timeNs: number, message: number, from: NodeId, to: NodeId, bytes: Uint8Array): void {
     this.#hasMessages = true;
     this.#messages.sent(timeNs, from, to, { name: this.#nameOf(bytes) ?? '', bytes });
     this.#bodies?.add(bytes);
+    this.connections?.sent(timeNs, message, from, to, bytes);
   }
 
   delivered(timeNs: number, message: number): void {
     this.#messages.recordFate(timeNs, message, 'delivered');
+    this.connections?.delivered(timeNs, message);
   }
 
   dropped(timeNs: number, message: number, why: DropReason): void {
     this.#messages.recordFate(timeNs, message, why);
+    this.connections?.dropped(message);
   }
 
   state(time: number, node: NodeId, state: NodeState): void {

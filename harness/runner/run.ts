@@ -13,10 +13,11 @@ import { targetOfPlan } from '../definitions/loaded.ts';
 import type { LockstepRun } from '../environments/lockstep/run.ts';
 import { netOf } from '../environments/maelstrom/net.ts';
 import { madeWith } from '../plan/made-with.ts';
-import { DEFAULTS, nodeNames, type TestPlan } from '../plan/plan.ts';
+import { DEFAULTS, isRealCluster, nodeNames, type TestPlan } from '../plan/plan.ts';
 import { replayLine } from '../plan/replay-line.ts';
 import { resolve, type Test } from '../plan/test.ts';
 import { type Deployment, deploy } from './deployment.ts';
+import { runAndCompare } from './exact-run.ts';
 import { PartFailedAtStart } from './failed-part.ts';
 import { failsAs } from './failure.ts';
 import { hiddenHistory, judgeAndHide } from './hidden-run.ts';
@@ -75,7 +76,9 @@ export async function tryRun(
  * thread that the cleaning misses. So only new threads decide that a run has failed, and only their runs are stored.
  */
 async function runConfirmed(plan: TestPlan, options: RunOptions): Promise<TestResult> {
-  const { store, observer, breakpoint, isTrial = false } = options;
+  const { store, observer, breakpoint, isTrial = false, warn = warnByNode } = options;
+  // These always get new threads, because a second run must not take back their violation.
+  if (plan.runsBinaries) return runAndCompare((live) => runInThisProcess(plan, live), options, warn);
   const mayReuse = isTrial || (store === null && observer === undefined && breakpoint === undefined);
   if (!mayReuse) return runInThisProcess(plan, options);
   let hasReused = false;
@@ -145,7 +148,7 @@ async function runAndJudge(
       seed: plan.seed,
       run: writer.path,
       replay: options.replay ?? replayLine(plan),
-      checkers: plan.env === DEFAULTS.env ? judged.checkers : withLostWrite(judged.checkers, records),
+      checkers: isRealCluster(plan) ? withLostWrite(judged.checkers, records) : judged.checkers,
       checklist: checklistOf(judged),
       ops: judged.ops,
       nemesis: judged.nemesis,
@@ -172,6 +175,7 @@ async function runAndJudge(
         },
       }),
       ...(report.answers && { answers: report.answers }),
+      ...(recorded.calls && { calls: recorded.calls }),
       ...(judgedWithSecrets.length > 0 && { judgedWithSecrets }),
       ...(writer.madeWith && { madeWith: writer.madeWith }),
       plan,
@@ -269,8 +273,10 @@ async function recordRun(test: Test, options: LiveOptions, writer: RunWriter) {
   if ('start' in run) return run;
   const report = await run.complete();
   options.onProgress?.({ ...run.progress, phase: 'checking' });
-  const { history, elapsedMs, mismatches, coverage, takeovers, isOutOfMemory, isStoppedByChecker } = run;
+  const { history, elapsedMs, mismatches, coverage, takeovers, isOutOfMemory, isStoppedByChecker, calls } = run;
+  if (calls !== undefined) options.onCalls?.(calls);
   return {
+    calls: calls && { count: calls.count, hash: calls.hash },
     history,
     report,
     elapsedMs,

@@ -6,6 +6,7 @@ import { count } from '../core/wording.ts';
 import type { TestPlan } from '../plan/plan.ts';
 import type { Failure, HitRate } from '../plan/reproduction/reproduction.ts';
 import { failsAs } from '../runner/failure.ts';
+import { withAnyVictim } from '../runner/missed-leader.ts';
 import type { Trying } from '../runner/run-options.ts';
 import { isOtherCrash } from './same-bug.ts';
 import { checkingOnly, costOf, tryCandidate } from './search.ts';
@@ -20,10 +21,12 @@ export interface Measuring extends Trying {
   readonly anyOf?: number;
   /** A user waits for the explanation, so a source gets only `BRIEF_BUDGET` for each hit. */
   readonly isBrief?: boolean;
+  /** The runs that are made whatever they cost. */
+  readonly fewestRuns?: number;
 }
 
 /** With fewer hits, a repair would need dozens of times as many runs as the measurement had. */
-const HITS = { fewest: 3, enough: 6 };
+export const HITS = { fewest: 3, enough: 6 };
 const BRIEF_BUDGET = 15_000;
 const RUNS = { fewest: 12, most: 600 };
 /** The chance to miss a bug that is still there, although an edit has made it twice as rare. */
@@ -37,21 +40,21 @@ export async function measureHitRate(
   failure: Failure,
   options: Measuring,
 ): Promise<HitRate> {
-  const { anyOf, isBrief } = options;
+  const { anyOf, isBrief, fewestRuns = RUNS.fewest } = options;
   const limit =
     anyOf === undefined ? { hits: isBrief ? HITS.fewest : HITS.enough, runs: RUNS.most } : { hits: 1, runs: anyOf };
   let best = NEVER_HIT;
   for (const { of, planAt } of sources) {
     let [hits, passes, runs, events] = [0, 0, 0, 0];
-    const hasTime = () =>
-      isBrief ? events < (hits + 1) * BRIEF_BUDGET : events < options.budget || runs < RUNS.fewest;
+    const hasTime = () => (isBrief ? events < (hits + 1) * BRIEF_BUDGET : events < options.budget || runs < fewestRuns);
     while (hits < limit.hits && runs < limit.runs && hasTime()) {
       const { result, cost } = await judged(planAt(runs), failure, options);
       if (result === undefined) break;
       runs++;
       events += cost;
       if (failsAs(result.checkers, failure) && !isOtherCrash(result, failure)) hits++;
-      if (result.valid === true) passes++;
+      // Each run that may later count as a pass must count here, or the rate would be too high.
+      if ((result.plan.runsBinaries ? withAnyVictim(result) : result).valid === true) passes++;
     }
     if (hits > best.hits || best.runs === 0) best = { of, hits, runs: hits + passes };
     if (anyOf !== undefined || canShowRepair(best)) break;

@@ -6,6 +6,7 @@
 import { removeRun } from '../../histories/store.ts';
 import { warnIfRefused } from '../core/errors.ts';
 import { DEFAULTS } from '../plan/plan.ts';
+import { type Calls, unrepeated } from '../runner/calls.ts';
 import type { TestResult } from '../runner/result.ts';
 import { warnByNode } from '../runner/run.ts';
 import type { RunOptions } from '../runner/run-options.ts';
@@ -33,17 +34,18 @@ export function keepOrDrop(result: TestResult, keeping: Keeping): TestResult {
 export async function keepByRepeating(
   first: TestResult,
   options: Store & Pick<RunOptions, 'signal'>,
-  repeat: () => Promise<TestResult>,
+  repeat: (compared: { readonly firstCalls: Calls | undefined }) => Promise<TestResult>,
 ): Promise<TestResult> {
   // A run that was not judged may have ended its worker, and would end this process too.
   const isJudged = first.tested !== undefined || first.valid === false;
   const isRepeatable = first.plan.env === DEFAULTS.env && isJudged && !options.signal?.aborted;
   if (first.valid === true || !isRepeatable) return first;
-  const stored = await repeat();
+  const firstCalls = first.valid === false ? first.calls : undefined;
+  const stored = await repeat({ firstCalls });
   // An interruption, or a target that is not deterministic, must not take back a verdict.
   if (stored.valid === false || (stored.valid === first.valid && !stored.interrupted)) return stored;
   discard(stored, options);
-  return first;
+  return firstCalls ? { ...first, calls: unrepeated(firstCalls, stored) } : first;
 }
 
 /** A run that cannot be removed costs space, and never the verdict. */

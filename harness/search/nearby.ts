@@ -11,7 +11,7 @@ import type { Target } from '../../targets/target.ts';
 import { isService } from '../../targets/target.ts';
 import { randomOf } from '../core/random.ts';
 import { nsToMs } from '../core/time.ts';
-import { DEFAULTS, nodeNames, type ReproductionPlan, type TestPlan } from '../plan/plan.ts';
+import { DEFAULTS, isSeeded, nodeNames, type ReproductionPlan, type TestPlan } from '../plan/plan.ts';
 import { replayLine } from '../plan/replay-line.ts';
 import {
   type Failure,
@@ -23,6 +23,7 @@ import {
 } from '../plan/reproduction/reproduction.ts';
 import type { Targeted } from '../plan/test.ts';
 import { failsAs, needsFinalReads } from '../runner/failure.ts';
+import { withAnyVictim } from '../runner/missed-leader.ts';
 import { type Nearby, notValid, type TestResult } from '../runner/result.ts';
 import { tryRun } from '../runner/run.ts';
 import type { Trying } from '../runner/run-options.ts';
@@ -42,6 +43,8 @@ export interface NearbyOptions extends Trying {
   onInvalid?(result: TestResult): void;
   /** The search goes on until it has enough runs for this rate. Without it, the usual limits count as enough. */
   readonly hitRate?: HitRate | undefined;
+  /** For unchanged programs: whether a run passes if its faults found no leader, and hit random nodes. */
+  readonly allowsAnyVictim?: boolean;
   /** Whether an invalid run ends the search. Default: any other schedule does, and another seed with the same failure. */
   isSought?(result: TestResult): boolean;
 }
@@ -165,6 +168,7 @@ export async function searchOtherSeeds(plan: TestPlan, failure: Failure, options
     nearby: search.nearby,
     weakness: search.weakness,
     ...(found && { found }),
+    ...(search.passing && { passing: search.passing }),
     ...(doubt !== undefined && { doubt }),
   };
 }
@@ -350,7 +354,8 @@ class NearbySearch {
         !isOtherCrash(result, this.#failure);
       const spent = Math.min(runs / (runs + passesLeft()), Math.max(runs / limit.runs, events / limit.events));
       onProgress?.({ runs: this.#runs.schedule + this.#runs.seed, spent: (spent + Number(part === 'seed')) / 2 });
-      if (part === 'schedule' && result.valid === true && misfitsOf(result).length === 0) this.passing ??= plan;
+      const mayStandIn = part === 'schedule' || isSeeded(plan);
+      if (mayStandIn && result.valid === true && misfitsOf(result).length === 0) this.passing ??= plan;
       this.#hasOnlyInvalidRuns = result.valid === false && this.#hasOnlyInvalidRuns !== false;
       if (result.valid === false) onInvalid?.(result);
       if (this.#fails(result, part)) {
@@ -373,6 +378,11 @@ class NearbySearch {
 
   /** Only new threads of a service decide that a run has failed. */
   async #run(plan: TestPlan): Promise<TestResult | undefined> {
+    // Unchanged programs always get new threads, and their calls are compared with those of a whole run.
+    if (plan.runsBinaries) {
+      const whole = await tryRun(plan, this.#options);
+      return whole && this.#options.allowsAnyVictim ? withAnyVictim(whole) : whole;
+    }
     const judging = checkingOnly(this.#failure);
     const result = await tryRun(plan, this.#options, { isTrial: true, judging });
     const needsNewThreads = result?.valid === false && reusesProcesses(this.#options.target);

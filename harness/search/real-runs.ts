@@ -94,13 +94,13 @@ export async function shrinkRealRun(
 }
 
 /** The entries of the list as they were typed, with their intervals. `all` is replaced by what it stands for. */
-function nemesisNames(plan: TestPlan, target: Target): readonly string[] {
+export function nemesisNames(plan: TestPlan, target: Target): readonly string[] {
   if (plan.nemesis === 'all') return resolve(plan, target).nemeses.map(({ name }) => name);
   return plan.nemesis === 'none' ? [] : plan.nemesis.split(',');
 }
 
 /** A plan is refused if it names another version that no nemesis installs. */
-function withoutUnusedUpgrade(plan: TestPlan, target: Target): TestPlan {
+export function withoutUnusedUpgrade(plan: TestPlan, target: Target): TestPlan {
   const { upgradeTo: _, ...without } = plan;
   return resolve(plan, target).nemeses.some(({ needsUpgradeTo }) => needsUpgradeTo) ? plan : without;
 }

@@ -13,6 +13,7 @@ import { totalProcessorMs } from '../environments/sim/process/thread-time.ts';
 import { serialWarnings } from '../episodes/serial/verdict.ts';
 import { episodeLines } from '../episodes/verdict.ts';
 import { isRealCluster, type TestPlan } from '../plan/plan.ts';
+import type { Calls } from '../runner/calls.ts';
 import { type Circumstances, circumstancesOf } from '../runner/circumstances.ts';
 import type { Situations } from '../runner/coverage.ts';
 import { measuresOf } from '../runner/limits.ts';
@@ -66,6 +67,8 @@ export interface RunOutcome {
   readonly episodeWarnings?: readonly string[];
   /** Set if a pool has made the run, and it is invalid. */
   readonly circumstances?: Circumstances;
+  /** @internal Of an invalid run. */
+  readonly calls?: Calls;
   /** The whole result, if `keepsResult` asked for it and the worker survived the run. */
   readonly result?: TestResult;
 }
@@ -233,6 +236,7 @@ export function outcomeOf(result: TestResult): RunOutcome {
     problems,
     checklist: checklistOf(result),
     ...(levels && { levels }),
+    ...(valid === false && result.calls && { calls: result.calls }),
     ...(episodes && { episodes: episodeLines(episodes) }),
     ...(episodes?.serial && { episodeWarnings: serialWarnings(episodes.serial) }),
     ...summary,

@@ -16,6 +16,7 @@ import { withGrace } from '../core/time-limit.ts';
 import type { ReproductionPlan, TestPlan } from '../plan/plan.ts';
 import { planOf } from '../plan/plan-of.ts';
 import type { Failure, Reproduction } from '../plan/reproduction/reproduction.ts';
+import type { Calls } from '../runner/calls.ts';
 import { needsFinalReads } from '../runner/failure.ts';
 import type { TestResult } from '../runner/result.ts';
 import { tryRun } from '../runner/run.ts';
@@ -40,7 +41,7 @@ const PATIENCE = { usual: 1_000_000, lockstep: 30_000 } as const;
 const LOCKSTEP_EVENT_COST = 3;
 
 /** What a Node.js service costs, in events of a program: it loads its modules for each run, and its events take longer. */
-const SERVICE_COST = { run: 10_000, event: 10, module: 500, modulesOfRun: 600 } as const;
+const SERVICE_COST = { run: 10_000, event: 10, call: 5, module: 500, modulesOfRun: 600 } as const;
 
 export class Search {
   /** The smallest reproduction so far. */
@@ -310,9 +311,12 @@ export async function repeated(
 type Repeated = Pick<TestResult, 'valid' | 'checkers' | 'counts' | 'virtualMs' | 'reproduction' | 'answers'>;
 
 /** What a run has cost, in events of a program. */
-export function costOf(target: Target, { counts: { events = 0 } }: Pick<TestResult, 'counts'>): number {
+export function costOf(
+  target: Target,
+  { counts: { events = 0 }, calls }: Pick<TestResult, 'counts'> & { readonly calls?: Calls },
+): number {
   return isService(target)
-    ? SERVICE_COST.run + SERVICE_COST.event * events
+    ? SERVICE_COST.run + SERVICE_COST.event * events + SERVICE_COST.call * (calls?.count ?? 0)
     : events * ('lockstep' in target ? LOCKSTEP_EVENT_COST : 1);
 }
 

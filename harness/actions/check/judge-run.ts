@@ -15,6 +15,7 @@ import { promiseIn } from '../../definitions/promise.ts';
 import { foundIn } from '../../explain/old-verdicts.ts';
 import { readRecords } from '../../explain/stored-run.ts';
 import { listOf, storedVerdicts } from '../../explain/stored-verdicts.ts';
+import { isRealCluster } from '../../plan/plan.ts';
 import { planOfRun, standInOf } from '../../plan/stored-plan.ts';
 import { loadTargetOfPlan } from '../../plan/target-file.ts';
 import { resolve, type Test } from '../../plan/test.ts';
@@ -42,7 +43,7 @@ export async function rejudgeRun(run: OpenedRun, options: LinearizableOptions, c
   const stored = verdictsIn(run.results, history);
   const part = beforeLostNode(test.plan, stored.nodes, history);
   const judged = await judgeRun(test, part, undefined, context.signal, options);
-  const mayHaveLoss = run.plan.env !== 'sim' && judged.valid === false;
+  const mayHaveLoss = isRealCluster(test.plan) && judged.valid === false;
   const named = mayHaveLoss
     ? withLostWrite(judged.checkers, { history, states: readRecords(run).states ?? [] })
     : judged.checkers;

@@ -2,6 +2,7 @@
 
 import type { Item } from '../../../checkers/checker.ts';
 import type { CauseFields } from '../../explain/cause/steps.ts';
+import type { Calls } from '../../runner/calls.ts';
 import { undecided } from '../../runner/verdict/checklist.ts';
 import type { Condition } from './condition.ts';
 import type { Identity } from './identity.ts';
@@ -57,6 +58,8 @@ export interface Bug {
   readonly run: string | null;
   readonly replay: string | null;
   readonly shrunk: string | null;
+  /** For unchanged programs in the simulation: the calls of that run, and whether it replays exactly. */
+  readonly calls?: Calls;
   /** The classic fault that this run had, such as `kill all`. */
   readonly classic?: string | undefined;
   readonly cause?: CauseFields;

@@ -1,6 +1,6 @@
 /** Stores, shrinks and explains one sighting, and finds out which classes of faults it needs. */
 
-import { openRun } from '../../../histories/index.ts';
+import { type OpenedRun, openRun } from '../../../histories/index.ts';
 import { UserError } from '../../core/errors.ts';
 import { count } from '../../core/wording.ts';
 import { stackOf } from '../../environments/stack.ts';
@@ -8,15 +8,17 @@ import { keepActivity } from '../../explain/activity/keeping.ts';
 import { budgetOf, hasCause, searchCause, storedReproduction } from '../../explain/cause-search.ts';
 import { runKeepingEpisodes } from '../../explain/episode-traffic.ts';
 import { neededSettings } from '../../plan/drawn-settings.ts';
-import type { ReproductionPlan, TestPlan } from '../../plan/plan.ts';
+import { isSeeded, type ReproductionPlan } from '../../plan/plan.ts';
 import type { Size } from '../../plan/reproduction/reproduction.ts';
 import { targetIn } from '../../plan/test.ts';
+import { callsIn, unrepeated } from '../../runner/calls.ts';
 import type { Trying } from '../../runner/run-options.ts';
 import { discard } from '../../search/kept-runs.ts';
 import { withHitRate } from '../../search/measured.ts';
 import { hitRateNear } from '../../search/nearby.ts';
 import { hasFewFaults, type Identity, needsIn } from './identity.ts';
 import { neededFaults } from './needed-faults.ts';
+import { seededFileOf, shrinkToFile } from './seeded-file.ts';
 import { isRace, isSimulated, type Sighting } from './sighting.ts';
 
 export interface Storing {
@@ -44,15 +46,17 @@ export async function examine(sighting: Sighting, options: ExamineOptions, ofSha
   const { effort, timeLimitMs, signal, warn } = options;
   sighting.isExamined = true;
   try {
-    if (isSimulated(plan)) sighting.run ??= await storedRun(plan, options);
+    if (isSimulated(plan) && sighting.run === null) Object.assign(sighting, await storedRun(sighting, options));
     if (sighting.run === null) return;
     const [run, target] = [openRun(sighting.run), targetIn(plan)];
     const measuring = { target, signal, budget: budgetOf({ effort }), runCost: RUN_COST };
-    if (!hasCause(failure.checker)) {
+    // A seed that still fails stays in its file.
+    if (!hasCause(failure.checker) || (isSeeded(plan) && proves)) {
       if (isSimulated(plan) && plan.bug === null && !proves?.hitRate?.runs)
         sighting.hitRate = await hitRateNear(plan, failure, measuring);
       return;
     }
+    if (isSeeded(plan)) return await examineSeeded(sighting, run, options, ofShard);
     const known = proves && plan.reproduction && { ...plan, reproduction: { ...plan.reproduction, failure } };
     const stored = ofShard === undefined ? undefined : storedReproduction(run, target.file && target);
     const kept = stored?.reproduction.failure.checker === failure.checker && !isRace(sighting) ? stored : undefined;
@@ -89,17 +93,40 @@ export async function examine(sighting: Sighting, options: ExamineOptions, ofSha
   }
 }
 
-/** A full disk, an interruption or a target that is not deterministic costs the stored run, and never the verdict. */
-export async function storedRun(plan: TestPlan, { store, signal, warn, watchedLogs }: Storing): Promise<string | null> {
+async function examineSeeded(
+  sighting: Sighting,
+  run: OpenedRun,
+  options: ExamineOptions,
+  ofShard?: string,
+): Promise<void> {
+  const [{ plan, failure }, { effort, timeLimitMs }] = [sighting, options];
+  const search = { run, plan, target: targetIn(plan), failure, checker: failure.checker, effort, timeLimitMs };
+  // The end of the time may have cut the stored run short. The file then gets the drawn plan and its calls.
+  if (options.signal.aborted && ofShard === undefined) return;
+  sighting.calls = callsIn(run.results) ?? sighting.calls;
+  const kept = ofShard === undefined ? undefined : seededFileOf(run, search, options);
+  const made = kept ? undefined : await shrinkToFile({ ...search, shrinks: 'always' }, options);
+  sighting.seeded = made ? { ...made, text: shrunkText(made) } : kept && { ...kept, text: ofShard ?? null };
+}
+
+/**
+ * A full disk, an interruption or a target that is not deterministic costs the stored run, and never the verdict. For unchanged
+ * programs, this is also the replay whose calls are compared.
+ */
+export async function storedRun(
+  { plan, calls }: Pick<Sighting, 'plan' | 'calls'>,
+  { store, signal, warn, watchedLogs }: Storing,
+): Promise<Pick<Sighting, 'run' | 'calls'>> {
   try {
-    const result = await runKeepingEpisodes(plan, { store, signal, warn, watchedLogs });
-    if (result.valid === false) return result.run;
+    const result = await runKeepingEpisodes(plan, { store, signal, warn, watchedLogs, firstCalls: calls });
+    if (result.valid === false) return { run: result.run, calls: result.interrupted ? calls : result.calls };
     discard(result, { store, warn });
+    return { run: null, calls: calls && unrepeated(calls, result) };
   } catch (error) {
     if (!(error instanceof UserError)) throw error;
     warn(`${error.message}; the failure is reported but not stored`);
+    return { run: null, calls };
   }
-  return null;
 }
 
 async function identify({ symptom, proves }: Sighting, plan: ReproductionPlan, trying: Trying): Promise<Identity> {

@@ -6,11 +6,12 @@
 import type { Op } from '../../../histories/op.ts';
 import { mayContain } from '../../episodes/serial/race-list.ts';
 import { isComplete } from '../../episodes/verdict.ts';
-import type { TestPlan } from '../../plan/plan.ts';
+import { isSeeded, type TestPlan } from '../../plan/plan.ts';
 import type { Failure, HitRate } from '../../plan/reproduction/reproduction.ts';
 import { failuresOf } from '../../runner/failure.ts';
 import { withAnyVictim } from '../../runner/missed-leader.ts';
 import { notValid, type TestResult } from '../../runner/result.ts';
+import { NEVER_HIT } from '../../search/hit-rate.ts';
 import { isCutShort } from '../../search/kept-runs.ts';
 import {
   type ExactRun,
@@ -21,6 +22,8 @@ import {
   searchNearby,
   searchOtherSeeds,
 } from '../../search/nearby.ts';
+import { outcomeOf } from '../../search/run-pool.ts';
+import { doubtIn } from '../record.ts';
 import { isSameSymptom, type Symptom, symptomOf } from './identity.ts';
 import type { ReplayEvidence, ReplayRules } from './replay-verdict.ts';
 import { isSimulated } from './sighting.ts';
@@ -48,7 +51,10 @@ export interface Replaying extends Pick<NearbyOptions, 'target' | 'signal' | 'on
 
 export type Replay = ReplayEvidence & Partial<Pick<Searched, 'nearby' | 'found'>>;
 
+export const SAME_RULE = 'A run near it still breaks the same rule.';
 const WITHOUT_EXACT = 'Replay it without --exact, which also tries other schedules.';
+const ONE_SEED =
+  'Each build of a program makes another run of the same seed, so this does not show a repair: replay it without --exact.';
 
 export async function replayFailure(sought: Sought, options: Replaying): Promise<Replay> {
   const { plan } = sought;
@@ -74,6 +80,7 @@ export async function replayFailure(sought: Sought, options: Replaying): Promise
   if (last === undefined || counts.runs === 0) return { counts, doubt: INTERRUPTED };
   if (failure !== undefined || counts.hiding > 0) return { counts, failure };
   if (isTimed) return { counts, passesNeeded: rules.passesNeeded(wanted), undecided: undecidedIn(last.result) };
+  if (isExact && isSeeded(plan)) return { counts, ...passOf(last.result, sought), weakness: ONE_SEED };
   if (isExact) return { counts, ...passOf(last.result, sought), doubt: exactDoubt(last.result, WITHOUT_EXACT) };
   return { counts, ...(await searchNear(sought, last, options)) };
 }
@@ -97,6 +104,7 @@ async function runOnce(plan: TestPlan, { run, rules, onInvalid }: Replaying): Pr
 async function searchNear(sought: Sought, exact: ExactRun, options: Replaying): Promise<Replay> {
   const { plan } = sought;
   const { rules } = options;
+  if (isSeeded(plan)) return searchSeeds(sought, exact, options);
   const search: NearbyOptions = {
     ...options,
     hitRate: sought.wasRepaired ? undefined : (plan.reproduction?.hitRate ?? sought.hitRate),
@@ -123,6 +131,23 @@ async function searchNear(sought: Sought, exact: ExactRun, options: Replaying): 
     doubt: exactDoubt(result),
     ...passOf(result, sought),
   };
+}
+
+/** After a rebuild, the recorded seed is no better than any other. So the first one with the symptom ends the search. */
+async function searchSeeds(sought: Sought, exact: ExactRun, options: Replaying): Promise<Replay> {
+  const { plan, hitRate = NEVER_HIT, wasRepaired } = sought;
+  const { passing, ...searched } = await searchOtherSeeds(plan, sought.failure, {
+    ...options,
+    allowsAnyVictim: options.rules.allowsAnyVictim,
+    hitRate: wasRepaired ? undefined : hitRate,
+    isSought: (result) => withSymptomOf(result, sought) !== undefined,
+  });
+  // The conditions of the known bugs decide to which of them that run belongs.
+  if (searched.found) return { ...searched, weakness: SAME_RULE, ...passOf(exact.result, sought) };
+  // In so short a run, the faults of the recorded seed may now have no effect. Another seed stands in for it then.
+  const isIdle = exact.result.valid === 'unknown' && doubtIn(outcomeOf(exact.result)) === undefined;
+  const { result } = (isIdle && passing && !searched.doubt && (await runOnce(passing, options))) || exact;
+  return { ...searched, ...passOf(result, sought) };
 }
 
 function passOf(result: TestResult, sought: Sought): Pick<ReplayEvidence, 'hasPassed' | 'undecided'> {

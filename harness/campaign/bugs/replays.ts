@@ -11,6 +11,7 @@ import { runKeepingEpisodes } from '../../explain/episode-traffic.ts';
 import { storedCircumstances, storedViolations } from '../../explain/stored-failure.ts';
 import { planOfRun } from '../../plan/stored-plan.ts';
 import { targetIn, targetNameIn } from '../../plan/test.ts';
+import { callsIn } from '../../runner/calls.ts';
 import { failuresByTime, failuresOf } from '../../runner/failure.ts';
 import type { TestResult } from '../../runner/result.ts';
 import { tryRun } from '../../runner/run.ts';
@@ -20,7 +21,7 @@ import type { FailedReplay } from '../failed-replays.ts';
 import { type Storing, storedRun } from './examine.ts';
 import { hasItsPlace, isSameSymptom, symptomKey, symptomOf } from './identity.ts';
 import type { KnownBug } from './known-bugs.ts';
-import { provingFailure, type Replay, type Replaying, replayFailure } from './replay-failure.ts';
+import { provingFailure, type Replay, type Replaying, replayFailure, SAME_RULE } from './replay-failure.ts';
 import { REPLAY_RULES, type ReplayEvidence, type ReplayRules } from './replay-verdict.ts';
 import { factsOf, isSimulated, type Sighting } from './sighting.ts';
 
@@ -36,7 +37,6 @@ export interface ReplayOptions extends Storing, Pick<Replaying, 'isExact'> {
   readonly until?: AbortSignal;
 }
 
-const SAME_RULE = 'A run near it still breaks the same rule.';
 const OUT_OF_TIME = 'The time for replays was over before it had tried enough: raise --extra-minutes.';
 
 export async function replayBug(
@@ -52,12 +52,14 @@ export async function replayBug(
     if (plan === undefined) throw new UserError('its run is no longer stored');
     const target = targetIn(plan);
     const run: Replaying['run'] = async (one, onHistory) => {
-      if (isSimulated(one)) return tryRun(one, { target, signal }, { onHistory, watchedLogs });
+      // A run of unchanged programs takes seconds, and its file has the calls to compare with.
+      if (isSimulated(one) && !one.runsBinaries) return tryRun(one, { target, signal }, { onHistory, watchedLogs });
       const result = await runKeepingEpisodes(one, {
         store,
         signal,
         warn,
         watchedLogs,
+        storedCalls: bug.calls,
         ...(one.reproduction && { onHistory }),
       });
       if (result.valid !== false) discard(result, options);
@@ -84,8 +86,8 @@ export async function replayBug(
   for (const result of invalid) {
     const isFirst = invalid.find((other) => keyOf(other) === keyOf(result)) === result;
     if (signal.aborted && !isFirst && result.run === null) continue;
-    const run = result.run ?? (await storedRun(result.plan, options));
-    sightings.push(sightingOf({ ...result, run }, bug));
+    const stored = result.run === null ? await storedRun(result, options) : {};
+    sightings.push(sightingOf({ ...result, ...stored }, bug));
   }
   const failure = replay.failure ?? sightings.find(({ proves }) => proves)?.failure;
   const { runs: made = 0, passed = 0, failed = 0, schedules = 0, seeds = 0 } = { ...replay.counts, ...replay.nearby };
@@ -97,7 +99,7 @@ export async function replayBug(
   return { evidence: { ...replay, failure, ...(isUnclear && { weakness: SAME_RULE }) }, sightings, tries };
 }
 
-type InvalidRun = Pick<TestResult, 'plan' | 'checkers' | 'run' | 'situations'>;
+type InvalidRun = Pick<TestResult, 'plan' | 'checkers' | 'run' | 'situations'> & Pick<Sighting, 'calls'>;
 
 /** Of the many schedules that fail alike, one is stored, and of the seeds of the original test so many. */
 const MOST_SEEDS = 10;
@@ -130,6 +132,7 @@ function sightingOf(result: InvalidRun, bug: KnownBug | undefined): Sighting {
     failure,
     symptom: { ...symptomOf(failure), ...kind },
     later,
+    calls: result.calls ?? callsIn(stored),
     replayOf: bug,
     proves: own && bug,
     ...facts,

@@ -3,8 +3,9 @@
 import { withRestart } from '../../../nemesis/fault-class.ts';
 import type { Versions } from '../../core/versions.ts';
 import { originalSettings } from '../../plan/drawn-settings.ts';
-import { DEFAULTS, type ReproductionPlan, type TestPlan } from '../../plan/plan.ts';
+import { DEFAULTS, isRealCluster, type ReproductionPlan, type TestPlan } from '../../plan/plan.ts';
 import type { Failure, HitRate } from '../../plan/reproduction/reproduction.ts';
+import type { Calls } from '../../runner/calls.ts';
 import { type Circumstances, racesOf } from '../../runner/circumstances.ts';
 import type { Campaign } from '../campaign.ts';
 import { planOfRecord } from '../real-lane.ts';
@@ -12,6 +13,7 @@ import { type RunRecord, situationsOf } from '../record.ts';
 import type { Facts } from './condition.ts';
 import { classesIn, type Identity, type Symptom, symptomOf } from './identity.ts';
 import type { KnownBug } from './known-bugs.ts';
+import type { StoredFinding } from './stored-finding.ts';
 
 export interface Sighting extends Facts {
   readonly plan: TestPlan;
@@ -33,6 +35,15 @@ export interface Sighting extends Facts {
   shrunk?: ShrunkSighting | undefined;
   /** Of a simulated run that could not be shrunk. */
   hitRate?: HitRate;
+  /** Of unchanged programs in the simulation. */
+  calls?: Calls | undefined;
+  /** Such a run has this in place of `shrunk`. */
+  seeded?: (SeededFile & Pick<ShrunkSighting, 'text'>) | undefined;
+}
+
+/** The reproduction of a failure that only its seed repeats. */
+export interface SeededFile extends StoredFinding {
+  readonly plan: TestPlan;
 }
 
 export interface ShrunkSighting {
@@ -46,11 +57,20 @@ export interface ShrunkSighting {
 export function drawnSightings(campaign: Campaign, records: readonly RunRecord[]): readonly Sighting[] {
   const invalid = records.filter(({ outcome }) => outcome === 'invalid').sort((a, b) => a.number - b.number);
   return invalid.map((record) => {
-    const { cause, circumstances, run } = record;
+    const { cause, circumstances, run, calls } = record;
     const failure = cause ?? { checker: 'journal', shape: 'violation', because: 'The journal does not say why.' };
     const plan = planOfRecord(campaign, record);
     const facts = factsOf(plan, situationsOf(record), circumstances);
-    return { plan, failure, symptom: symptomOf(failure), later: circumstances?.others ?? [], record, run, ...facts };
+    return {
+      plan,
+      failure,
+      symptom: symptomOf(failure),
+      later: circumstances?.others ?? [],
+      record,
+      run,
+      calls,
+      ...facts,
+    };
   });
 }
 
@@ -59,7 +79,7 @@ export function factsOf(plan: TestPlan, situations: readonly string[], circumsta
   const [{ reproduction }, { before = [], near = [], races = [] } = {}] = [plan, circumstances];
   return {
     settings: originalSettings(plan),
-    faults: withRestart(reproduction ? classesIn(reproduction) : isSimulated(plan) ? before : near),
+    faults: withRestart(reproduction ? classesIn(reproduction) : isRealCluster(plan) ? near : before),
     requests: reproduction ? racesOf(reproduction.episodes ?? [], reproduction.operations) : races,
     situations,
   };
@@ -76,7 +96,7 @@ export function withIndependent(sighting: Sighting): readonly Sighting[] {
 
 /** Another violation of the same run. A folder has files for each race, but only one other reproduction. */
 export function besides(sighting: Sighting, failure: Failure): Sighting {
-  const { proves: _, shrunk: __, ...same } = sighting;
+  const { proves: _, shrunk: __, seeded: ___, ...same } = sighting;
   const sharesRun = !isSimulated(same.plan) || (isRace(sighting) && failure.race !== undefined);
   return {
     ...same,

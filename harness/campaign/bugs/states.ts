@@ -65,8 +65,14 @@ function failing(group: Group, evidence: Evidence): Omit<TrackedBug, 'name'> {
     known && state === 'still failing'
       ? known
       : { firstNight: evidence.tonight, nightBefore: evidence.nightBefore(target) };
-  const [identity, { shrunk, situations, hitRate, proves }] = [identityOf(group), proofOf(group) ?? shownOf(group)];
-  const runs = [...members, ...(shrunk ? [factsOf(shrunk.plan, situations)] : [])];
+  const [identity, { shrunk, seeded, calls, situations, hitRate, proves }] = [
+    identityOf(group),
+    proofOf(group) ?? shownOf(group),
+  ];
+  const ofFile = seeded
+    ? { ...factsOf(seeded.plan, situations), faults: seeded.identity.needs ?? [] }
+    : shrunk && factsOf(shrunk.plan, situations);
+  const runs = [...members, ...(ofFile ? [ofFile] : [])];
   const stated = [known, ...beside].flatMap((bug) => bug?.when ?? []);
   const needsRate = isSimulated(plan) && shrunk === undefined && !hasEpisodes(plan);
   return {
@@ -85,7 +91,8 @@ function failing(group: Group, evidence: Evidence): Omit<TrackedBug, 'name'> {
       marksOf(conditionOf(bug)).every(({ situation }) => runs.every((run) => run.situations.includes(situation))),
     )?.name,
     isSuccessor: group.lapse !== undefined,
-    hitRate: hitRate ?? (proves ? proves.hitRate : needsRate ? NEVER_HIT : undefined),
+    calls: seeded?.calls ?? calls,
+    hitRate: seeded?.hitRate ?? hitRate ?? (proves ? proves.hitRate : needsRate ? NEVER_HIT : undefined),
     notes: acceptanceNotes(group, evidence.records),
     tries: (known && evidence.replays.get(known)?.tries) ?? 0,
     group,

@@ -13,6 +13,7 @@ import {
 } from '../../../histories/shape.ts';
 import { isObject } from '../../core/json.ts';
 import type { Failure, HitRate } from '../../plan/reproduction/reproduction.ts';
+import { areCalls, type Calls } from '../../runner/calls.ts';
 import { CAUSE_FIELDS } from '../journal.ts';
 import { isCommit } from '../tested-code.ts';
 import type { Bug } from './bug.ts';
@@ -27,6 +28,8 @@ export interface StoredFinding extends Pick<Bug, 'name' | 'identity' | 'firstNig
   readonly isSuccessor?: boolean | undefined;
   /** For a simulated run that has no reproduction. */
   readonly hitRate?: HitRate | undefined;
+  /** Those of the run of its plan, if that has unchanged programs. */
+  readonly calls?: Calls | undefined;
 }
 
 const isTime: Shape = (value) => typeof value === 'number' && !Number.isNaN(new Date(value).getTime());
@@ -51,6 +54,7 @@ const isFinding = object({
   beside: optional(text),
   isSuccessor: optional(boolean),
   hitRate: optional(object({ of: (value) => value === 'seed', hits: whole, runs: whole })),
+  calls: optional(areCalls),
 });
 
 export const findingFields = ({
@@ -63,6 +67,7 @@ export const findingFields = ({
   beside,
   isSuccessor,
   hitRate,
+  calls,
 }: StoredFinding): StoredFinding => ({
   name,
   identity,
@@ -73,6 +78,7 @@ export const findingFields = ({
   ...(beside !== undefined && { beside }),
   ...(isSuccessor && { isSuccessor }),
   ...(hitRate !== undefined && { hitRate }),
+  ...(calls !== undefined && { calls }),
 });
 
 export const hasFinding: Shape = (value) => isFinding(Object(findingFields(Object(value))));

@@ -59,7 +59,9 @@ function nextOf(group: Group): Sighting | undefined {
   return group.members.filter((one) => isOpen(one) && !one.proves).sort(byPreference)[0];
 }
 
-function isSturdy({ shrunk, hitRate = shrunk?.plan.reproduction.hitRate }: Sighting): boolean {
+function isSturdy({ shrunk, seeded, hitRate = shrunk?.plan.reproduction.hitRate }: Sighting): boolean {
+  // Its rate is that of other seeds, which another run would take minutes to measure again.
+  if (seeded !== undefined) return true;
   return hitRate === undefined ? shrunk !== undefined : canShowRepair(hitRate);
 }
 
@@ -68,8 +70,9 @@ const sizeOf = ({ shrunk, record }: Sighting): number => (shrunk ? eventCount(sh
 const PREFERRED: readonly ((one: Sighting) => unknown)[] = [
   ({ run }) => run,
   ({ record }) => record,
-  ({ shrunk }) => shrunk,
+  ({ shrunk, seeded }) => shrunk ?? seeded,
   isSturdy,
+  ({ calls }) => calls?.isExact !== undefined,
   ({ requests }) => requests.length,
   ({ isExamined, record }) => isExamined || record?.faults === 0,
 ];

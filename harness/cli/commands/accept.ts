@@ -8,6 +8,7 @@ import { isOneLine } from '../../campaign/bugs/read-condition.ts';
 import { UserError } from '../../core/errors.ts';
 import { stringifyJson } from '../../core/json.ts';
 import { joinNames, printable } from '../../core/wording.ts';
+import { isSeeded, type TestPlan } from '../../plan/plan.ts';
 import { coversText, present } from '../../report/campaign/bug-text.ts';
 import { labelled, labelledPath, paragraph } from '../../report/layout.ts';
 import { CONFIG_FLAGS, type Command, OUTPUT_FLAGS } from '../command.ts';
@@ -58,7 +59,7 @@ export const accept: Command = {
     const { bug, earlier } = acceptanceOf(read, bugs, { reason: accepted, ...marks });
     const { name, when } = bug;
     const file = earlier?.file ?? freeFile(folder, name);
-    if (earlier && stringifyJson(earlier.plan.reproduction ?? null) !== stringifyJson(bug.plan.reproduction ?? null)) {
+    if (earlier && runOf(earlier.plan) !== runOf(bug.plan)) {
       // Among the regressions it would compete with the new file for the same failures.
       const copy = join(folder, `.${name}-${earlier.plan.seed}.json`);
       writeBugFile(copy, { ...earlier, accepted: null });
@@ -86,6 +87,8 @@ export const accept: Command = {
     return 0;
   },
 };
+
+const runOf = (plan: TestPlan): string => stringifyJson(plan.reproduction ?? (isSeeded(plan) ? plan.seed : null));
 
 function markOf(values: Values, flag: string): readonly string[] {
   const text = values.text(flag);

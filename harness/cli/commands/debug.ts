@@ -42,6 +42,11 @@ export const debug: Command = {
     if (plan.env !== DEFAULTS.env) {
       throw new UserError(`${positional} ran as real processes: only the simulation can repeat a run up to an instant`);
     }
+    if (plan.runsBinaries) {
+      throw new UserError(
+        `${positional} runs unchanged programs, which the debugger of Node.js cannot stop: print their stacks with harness replay RUN --signal QUIT`,
+      );
+    }
     const breakpoint = breakpointIn(values, plan);
     let hasStopped = false;
     const onStop = (stop: StopMessage): void => {

@@ -11,13 +11,14 @@ import { replayAndStore } from '../../actions/replay.ts';
 import { runAndReport } from '../../actions/test.ts';
 import { findingIn, hasRegressions, isFolder } from '../../campaign/bugs/bug-file.ts';
 import { REPLAY_RULES } from '../../campaign/bugs/replay-verdict.ts';
+import type { StoredFinding } from '../../campaign/bugs/stored-finding.ts';
 import { UserError, unlessRefused } from '../../core/errors.ts';
 import type { Json } from '../../core/json.ts';
 import { number } from '../../core/wording.ts';
 import { causeFields } from '../../explain/cause/steps.ts';
 import { differenceIfReadable } from '../../explain/difference.ts';
 import { storedFailure } from '../../explain/stored-failure.ts';
-import { DEFAULTS, hasEpisodes, type TestPlan, withFabric } from '../../plan/plan.ts';
+import { DEFAULTS, hasEpisodes, isSeeded, type TestPlan, withFabric } from '../../plan/plan.ts';
 import { changedAnswers } from '../../plan/reproduction/changed-answers.ts';
 import type { Failure } from '../../plan/reproduction/reproduction.ts';
 import { changesBetween, planIn, planOfRun, replayLineOf } from '../../plan/stored-plan.ts';
@@ -26,6 +27,7 @@ import type { Targeted } from '../../plan/test.ts';
 import { targetIn } from '../../plan/test.ts';
 import { differenceText } from '../../report/difference.ts';
 import { type Canvas, labelled, labelledPath, verdictWord } from '../../report/layout.ts';
+import { areSameCalls, type Calls, callsIn } from '../../runner/calls.ts';
 import type { TestResult } from '../../runner/result.ts';
 import type { RunProgress } from '../../runner/run-options.ts';
 import { CI_FLAGS, CiOutputs } from '../ci-outputs.ts';
@@ -49,6 +51,16 @@ import { Progress, runProgress } from '../progress.ts';
 
 const MAX_RUNS = 10_000;
 const SEARCHING = 'the exact schedule did not reproduce it; searching near it (--exact skips this)';
+
+const OF_SIGNAL = { group: 'Signal to unchanged programs in the simulation:', isConfigurable: false } as const;
+const SIGNAL_FLAGS = {
+  signal: {
+    ...OF_SIGNAL,
+    describe: 'Send this signal, and show what the node prints; with QUIT, Go and Java print their stacks',
+  },
+  node: { ...OF_SIGNAL, describe: 'The node that gets it, or "all"; default: the node of the violation, or else all' },
+  at: { ...OF_SIGNAL, describe: 'The second of the run at which it is sent; default: just before the violation' },
+} as const;
 
 export const replay: Command = {
   name: 'replay',
@@ -78,6 +90,7 @@ export const replay: Command = {
       isSwitch: true,
       isConfigurable: false,
     },
+    ...SIGNAL_FLAGS,
     ...CAUSE_FLAGS,
     ...CONFIG_FLAGS,
     ...STORE_FLAG,
@@ -91,6 +104,8 @@ export const replay: Command = {
   ],
   async run(input, session) {
     const { positionals, values } = input;
+    if (Object.keys(SIGNAL_FLAGS).some((flag) => values.has(flag)))
+      return (await import('../replay-signal.ts')).replaySignal(input, session);
     const [first = ''] = positionals;
     const isMany = positionals.length > 1 || (isFolder(first) && !isRun(first, values) && hasRegressions(first));
     if (values.isOn('bisect')) return (await import('../replay-bisect.ts')).bisect(input, session, runsOf(values));
@@ -112,7 +127,8 @@ async function replayOfFile(file: string, stored: JsonObject, session: Session):
   if (choice !== undefined) session.warn(choice);
   const isReal = plan.env !== DEFAULTS.env && plan.reproduction === undefined;
   const realFailure = isReal ? findingIn(stored, plan, file).failure : undefined;
-  return { plan, target, stored, realFailure, again: replayLineOf(lastingPath(file)) };
+  const seeded = isSeeded(plan) ? findingIn(stored, plan, file) : undefined;
+  return { plan, target, stored, realFailure, seeded, calls: seeded?.calls, again: replayLineOf(lastingPath(file)) };
 }
 
 async function replayRun(original: OpenedRun, values: Values, session: Session): Promise<number> {
@@ -130,9 +146,12 @@ async function replayRun(original: OpenedRun, values: Values, session: Session):
   const hasOldFaults = own !== undefined && isService(own) && plan.faultsVersion === undefined;
   const needsFile = plan.reproduction !== undefined || hasOldFaults;
   const again = needsFile ? replayLineOf(original.path) : replayLineWithConfig(plan, values);
-  const realFailure = plan.env === DEFAULTS.env || hasEpisodes(plan) ? undefined : storedFailure(original.results);
+  const failure = storedFailure(original.results);
+  const realFailure = plan.env === DEFAULTS.env || hasEpisodes(plan) ? undefined : failure;
+  const seeded = failure && isSeeded(plan) ? { failure } : undefined;
+  const calls = wasCutShort(original.results) ? undefined : callsIn(original.results);
   return replayPlan(
-    { plan, target, stored: original.plan, again, realFailure, original: { ...original, recorded } },
+    { plan, target, stored: original.plan, again, realFailure, seeded, calls, original: { ...original, recorded } },
     values,
     session,
   );
@@ -145,6 +164,9 @@ interface Replay extends Targeted {
   readonly again: string;
   /** Set if real processes have failed. */
   readonly realFailure?: Failure | undefined;
+  /** Set if unchanged programs have failed in the simulation. */
+  readonly seeded?: Pick<StoredFinding, 'failure' | 'hitRate'> | undefined;
+  readonly calls?: Calls | undefined;
   /** The stored run, and the text of its history. */
   readonly original?: OpenedRun & { readonly recorded: string };
 }
@@ -154,21 +176,26 @@ async function replayPlan(replay: Replay, values: Values, session: Session): Pro
   const outputs = await CiOutputs.prepare(values, session);
   let compared: ComparedRun | undefined;
   let answered: readonly string[] = [];
+  let sameCalls: boolean | undefined;
   const result = await runAgain(replay, values, session, (repeated) => {
+    if (replay.calls && repeated.calls && !repeated.interrupted) sameCalls = areSameCalls(replay.calls, repeated.calls);
     answered = changedAnswers(original === undefined ? stored : original.results, repeated);
     const changes = [...changesBetween(stored, repeated), ...answered];
     compared = original && compareWith(original, repeated, changes, session);
   });
-  const isNew = result.nearby?.foundBy !== undefined || replay.realFailure !== undefined;
+  const isNew = result.nearby?.foundBy !== undefined || (replay.realFailure ?? replay.seeded) !== undefined;
   const explain = async () => (isNew ? causeFinderOf(values, session).find(result, replay.target) : undefined);
   const changed = [...changesBetween(stored, result), ...answered];
   const changes = changed.map((text, at) => labelled(at === 0 ? 'Changed' : '', text, session));
-  const remarks = [[...(compared ? [compared.text] : []), ...changes].join('\n'), compared?.difference ?? ''].filter(
-    Boolean,
-  );
+  const ofCalls = sameCalls === undefined ? [] : [callsLine(sameCalls, session)];
+  const remarks = [
+    [...(compared ? [compared.text] : []), ...ofCalls, ...changes].join('\n'),
+    compared?.difference ?? '',
+  ].filter(Boolean);
   const { cause, standstill } = await printRun(result, { remarks, explain }, session);
   session.printJson({
     ...compared?.fields,
+    ...(sameCalls !== undefined && { sameCalls }),
     ...result,
     ...(cause && causeFields(cause)),
     ...(standstill && { standstill }),
@@ -178,9 +205,18 @@ async function replayPlan(replay: Replay, values: Values, session: Session): Pro
   return outputs.exitCode(exitCodeOf(result.valid));
 }
 
+const callsLine = (areSame: boolean, canvas: Canvas): string =>
+  labelled(
+    'Calls',
+    areSame
+      ? canvas.style.green('their hash is the stored one')
+      : canvas.style.yellow('their hash differs from the stored one, so the seed has made another run'),
+    canvas,
+  );
+
 /** `onRepeated` gets the run of the unchanged plan. The result is another run if a search near it has found one. */
 async function runAgain(
-  { plan, target, again, realFailure }: Replay,
+  { plan, target, again, realFailure, seeded, calls }: Replay,
   values: Values,
   session: Session,
   onRepeated: (result: TestResult) => void,
@@ -195,6 +231,7 @@ async function runAgain(
   const options = {
     store: writableStoreOf(values),
     replay,
+    storedCalls: calls,
     signal: session.io.interrupted,
     warn: (text: string) => session.warn(text),
     onProgress: (at: RunProgress) => runProgress(progress)(at),
@@ -207,7 +244,8 @@ async function runAgain(
     progress = new Progress(session);
   };
   return guardedRun({ plan, ...options }, async () => {
-    if (reproduction !== undefined) {
+    const sought = reproduction ?? seeded;
+    if (sought !== undefined) {
       let isSilent = session.io.bar === undefined && !session.isJson;
       const onSearch = ({ runs: tried, spent }: { runs: number; spent: number }): void => {
         // Without a terminal there is no progress bar, and no prompt that needs the last row.
@@ -219,8 +257,8 @@ async function runAgain(
           1,
         );
       };
-      const { failure } = reproduction;
-      return replayAndStore({ plan, failure }, { ...options, target, isExact, onSearch, onRun: onRepeated });
+      const { failure, hitRate } = sought;
+      return replayAndStore({ plan, failure, hitRate }, { ...options, target, isExact, onSearch, onRun: onRepeated });
     }
     const repeats = { ...options, target, isExact, runs: runs ?? (isExact ? 1 : undefined), onRun: onResult };
     const result = await (realFailure === undefined

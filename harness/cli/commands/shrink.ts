@@ -9,21 +9,22 @@ import { type OpenedRun, openRun } from '../../../histories/index.ts';
 import { reproductionPath } from '../../../histories/runs/opened-run.ts';
 import { explainRun } from '../../actions/explain.ts';
 import { addReport } from '../../actions/test.ts';
+import { shrinkToFile } from '../../campaign/bugs/seeded-file.ts';
 import { UserError } from '../../core/errors.ts';
 import { unknownName } from '../../core/input.ts';
 import type { Json } from '../../core/json.ts';
 import { objectOf } from '../../core/json.ts';
 import { causeFields } from '../../explain/cause/steps.ts';
-import { EFFORT_TIME, shrinkCommand } from '../../explain/cause-search.ts';
+import { type CauseSearch, EFFORT_TIME, shrinkCommand } from '../../explain/cause-search.ts';
 import { storedFailure, storedPlace } from '../../explain/stored-failure.ts';
 import { toldVerdicts } from '../../explain/stored-verdicts.ts';
-import { DEFAULTS, type TestPlan, withFabric } from '../../plan/plan.ts';
+import { DEFAULTS, isSeeded, type TestPlan, withFabric } from '../../plan/plan.ts';
 import { planOfRun, replayLineOf } from '../../plan/stored-plan.ts';
 import { loadTargetOfRun } from '../../plan/target-file.ts';
 import { targetIn } from '../../plan/test.ts';
 import { causeText } from '../../report/cause.ts';
 import { paragraph } from '../../report/layout.ts';
-import { realShrinkReport, shrinkParts, shrinkReport } from '../../report/reproduction.ts';
+import { realShrinkReport, seededShrinkReport, shrinkParts, shrinkReport } from '../../report/reproduction.ts';
 import { leftOut } from '../../report/screen.ts';
 import { START } from '../../runner/result.ts';
 import { runTest } from '../../runner/run.ts';
@@ -94,6 +95,7 @@ export const shrink: Command = {
       throw new UserError('--runs is for real processes under random load: use --effort');
     if (remark !== undefined) session.warn(remark);
     const failed = { run, plan, target: targetIn(plan), checker: values.text('checker') };
+    if (isSeeded(plan)) return shrinkUnchangedPrograms({ ...failed, effort, shrinks: 'always' }, session);
     const longer = `Search longer: ${shrinkCommand(failed)} --effort ${Math.min(4 * effort, MAX_EFFORT)}`;
     const goOn = effort < MAX_EFFORT ? longer : 'Try another seed.';
     const { shrunk, cause, doubt } = await explainRun(
@@ -112,6 +114,27 @@ export const shrink: Command = {
     return EXIT.valid;
   },
 };
+
+async function shrinkUnchangedPrograms(search: CauseSearch, session: Session): Promise<number> {
+  const shrunk = await shrinkToFile(search, searchContextOf(session));
+  if (shrunk === undefined) return reportNoFailure(session, search.run.path);
+  const { plan, before, after, runs, cutShort, interrupted, calls, hitRate, file } = shrunk;
+  const replay = replayLineOf(file);
+  session.print(seededShrinkReport(search.plan, { ...shrunk, replay }, session));
+  session.printJson({
+    plan,
+    before,
+    after,
+    runs,
+    cutShort,
+    interrupted,
+    calls,
+    hitRate,
+    file,
+    replay,
+  } as unknown as Json);
+  return EXIT.valid;
+}
 
 async function shrinkRealProcesses(
   { run, plan, remark }: { readonly run: OpenedRun; readonly plan: TestPlan; readonly remark: string | undefined },

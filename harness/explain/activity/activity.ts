@@ -46,6 +46,7 @@ export interface Entry {
     | 'result'
     | 'answer'
     | 'log'
+    | 'tcp'
     | 'status'
     | 'states'
     | 'breaks'

@@ -17,7 +17,7 @@ interface FailedRun extends Targeted {
 /** Returns whether it has written a file. A backend takes seconds to start, so only `inspect --node` replays it. */
 export async function keepActivity(failed: FailedRun, { signal, warn }: SearchContext): Promise<boolean> {
   const { run, plan, target } = failed;
-  if (plan.env !== 'sim' || signal?.aborted === true || isBackend(failed)) return false;
+  if (plan.env !== 'sim' || signal?.aborted === true || plan.runsBinaries || isBackend(failed)) return false;
   try {
     const checker = failed.checker ?? storyOf(run).checker;
     const subject = toldSubject(run, checker);

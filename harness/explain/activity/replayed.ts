@@ -71,7 +71,7 @@ export const replayOriginal = (run: OpenedRun, told: Told, replay: Replay): Prom
   });
 
 /** Releases describe the same fault with other fields. */
-const keyOf = ({ process, type, f, value }: Op): string =>
+export const keyOf = ({ process, type, f, value }: Op): string =>
   stringifyJson([process, type, f, process === 'nemesis' ? null : value]);
 
 /** For the plan of a reproduction or of a bug's file. Throws a UserError if it does not fail. */

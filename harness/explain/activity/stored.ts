@@ -1,12 +1,14 @@
 /** Reads the activity and the standstill of a run from its folder. It runs no code of the target. */
 import { checksumOf, type MessageLog } from '../../../histories/codecs/messages.ts';
 import type { OpenedRun } from '../../../histories/index.ts';
+import { readConnections } from '../../../histories/runs/connections.ts';
 import { readMergedLog } from '../../../histories/runs/merged-log.ts';
 import { nodesWithEvents, readNodeEvents } from '../../../histories/runs/node-events.ts';
 import { nodesIn } from '../../../histories/states.ts';
 import { unlessRefused, warnIfRefused } from '../../core/errors.ts';
 import { objectOf } from '../../core/json.ts';
 import { countWhile, groupedBy } from '../../core/lists.ts';
+import { connectionActivity } from '../connections.ts';
 import type { RunRecords } from '../stored-run.ts';
 import { instant } from '../telling.ts';
 import { type Activity, inOrder, type Standstill } from './activity.ts';
@@ -17,10 +19,31 @@ import { answerSteps, outlineOf, type Told } from './outline.ts';
 import { trafficIn, withRecords } from './recorded.ts';
 
 /** All but the messages and the logs, which the page has in other forms. */
-export function storedOutline(told: Told, { history, states }: RunRecords, messages: MessageLog | undefined): Activity {
+export function storedOutline(
+  run: OpenedRun,
+  told: Told,
+  { history, states }: RunRecords,
+  messages: MessageLog | undefined,
+): Activity {
   const outline = outlineOf(told, history, states);
+  if (run.plan.runsBinaries)
+    return withConnections(run, { ...outline, steps: inOrder(answerSteps(history, told), outline.steps) });
   const steps = messages ? outline.steps : inOrder(answerSteps(history, told), outline.steps);
   return { ...outline, steps, notes: storeNotes(messages) };
+}
+
+/** The lists of unchanged programs have these in place of the segments of TCP. */
+function withConnections({ path }: OpenedRun, outline: Activity): Activity {
+  const notes = [
+    'Not listed: the data on the connections, timers, writes and syncs. With --verbose, a replay lists the data.',
+  ];
+  const log = warnIfRefused(
+    () => readConnections(path),
+    (text) => notes.push(`${text}.`),
+  );
+  if (log === undefined) notes.push('The connections of this run are not known.');
+  if (log?.omitted) notes.push(`Connections before ${instant(log.events[0]?.timeNs ?? 0)} were not stored.`);
+  return { ...outline, notes, steps: inOrder(outline.steps, connectionActivity(log?.events ?? [], outline.nodes)) };
 }
 
 function storeNotes(messages: MessageLog | undefined): readonly string[] {
@@ -37,14 +60,14 @@ function storeNotes(messages: MessageLog | undefined): readonly string[] {
 export function storedActivity(run: OpenedRun, told: Told, records: RunRecords, node?: string): Activity {
   const notes = [...records.missing];
   const attempt = <T>(read: () => T) => warnIfRefused(read, (text) => notes.push(text));
-  const messages = attempt(() => run.messages());
+  const messages = run.plan.runsBinaries ? undefined : attempt(() => run.messages());
   const { lines: all = [], gaps = [] } = attempt(() => readMergedLog(run.path)) ?? {};
   const lines = all
     .filter((line) => line.node === (node ?? line.node))
     .map((line) => ({ ...line, text: plainText(line.text) }));
   if (lines.some(({ isUntimed }) => isUntimed))
     notes.push('Lines of the log without a time have that of the line before.');
-  const outline = storedOutline(told, records, messages);
+  const outline = storedOutline(run, told, records, messages);
   const whole = {
     ...outline,
     nodes: nodesIn([...outline.nodes.map((name) => ({ node: name })), ...all]),

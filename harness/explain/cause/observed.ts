@@ -6,6 +6,7 @@
 
 import type { MessageLog } from '../../../histories/codecs/messages.ts';
 import type { Op } from '../../../histories/op.ts';
+import type { ConnectionLog } from '../../../histories/runs/connections.ts';
 import type { LogLine } from '../../../histories/runs/merged-log.ts';
 import { hasFinished, nodesIn, type StateChange } from '../../../histories/states.ts';
 import { haveReadBack, trialAt, trialsIn } from '../../../histories/trials.ts';
@@ -18,6 +19,7 @@ import { type Reign, Reigns, roleText } from '../../runner/reigns.ts';
 import { faultsOfTrial } from '../../runner/trials/blame.ts';
 import { NOT_READY } from '../../runner/trials/readiness.ts';
 import { type Attempt, attemptsOf } from '../attempts.ts';
+import { connectionSteps } from '../connections.ts';
 import { endText, type ToldFault, toldFaults } from '../faults.ts';
 import { logSteps } from '../log-lines.ts';
 import type { Story } from '../story-data.ts';
@@ -36,6 +38,8 @@ interface Recorded {
   readonly history: readonly Op[];
   readonly states: readonly StateChange[];
   readonly messages?: MessageLog | undefined;
+  /** Of unchanged programs in the simulation. */
+  readonly connections?: ConnectionLog | undefined;
   readonly lines?: readonly LogLine[] | undefined;
 }
 
@@ -45,6 +49,7 @@ interface ObservedStep {
   readonly node?: string | undefined;
   readonly text: string;
   readonly isViolation?: true | undefined;
+  readonly isBackground?: true;
   readonly arrows?: readonly Omit<PictureMessage, 'step'>[];
 }
 
@@ -98,7 +103,7 @@ export function observedCause(recorded: Recorded): Cause | undefined {
     ...quotes(
       run,
       span,
-      witness.flatMap(({ node }) => node ?? []),
+      [...witness, last].flatMap(({ node }) => node ?? []),
     ),
   ];
   const times = [
@@ -163,15 +168,20 @@ function lastOutageOf(victims: readonly string[], { faults, nodes }: Run, before
   return own.filter(({ toNs }) => own.every(({ decidedNs }) => decidedNs <= toNs)).map(({ decidedNs }) => decidedNs);
 }
 
-/** From the last fault before the span. Nodes whose messages are known mostly log these, which the steps tell better. */
+/** From the last fault before the span. Nodes whose messages are known mostly log these, which the steps tell better. The last node is the suspect. */
 function quotes(
-  { lines = [], messages, history, faults }: Run,
+  { lines = [], messages, connections, history, faults, nodes: all }: Run,
   span: Surroundings['span'],
   nodes: readonly string[],
 ): readonly ObservedStep[] {
   if (messages !== undefined) return [];
   const fromNs = faults.findLast(({ decidedNs }) => decidedNs <= span.fromNs)?.decidedNs ?? history[0]?.time ?? 0;
-  return logSteps(lines, { fromNs, toNs: span.toNs, calmUntilNs: faults[0]?.decidedNs ?? fromNs, nodes });
+  const steps = [
+    ...logSteps(lines, { fromNs, toNs: span.toNs, calmUntilNs: faults[0]?.decidedNs ?? fromNs, nodes }),
+    ...connectionSteps(connections?.events ?? [], { fromNs, toNs: span.toNs, nodes: all, suspect: nodes.at(-1) }),
+  ];
+  // Together they would push the faults off the screen.
+  return connections ? steps.map((step) => ({ ...step, isBackground: true })) : steps;
 }
 
 function causeOf(run: Run, chosen: readonly ObservedStep[], seen: Observation, endNs: number): Cause {
@@ -182,12 +192,14 @@ function causeOf(run: Run, chosen: readonly ObservedStep[], seen: Observation, e
     kind: seen.kind ?? story.kind,
     symptom: seen.symptom ?? story.headline,
     isRecorded: true,
-    steps: steps.map(({ timeNs, untilNs = timeNs, node, text, isViolation }) => ({
+    ...(run.connections && { isSeeded: true }),
+    steps: steps.map(({ timeNs, untilNs = timeNs, node, text, isViolation, isBackground }) => ({
       timeMs: nsToMs(timeNs),
       ...(untilNs > timeNs && { untilMs: nsToMs(untilNs) }),
       node,
       text,
       isViolation,
+      ...(isBackground && { isBackground }),
     })),
     picture: {
       nodes,

@@ -49,6 +49,8 @@ export interface Cause {
   readonly interleaving?: Interleaving | undefined;
   /** The steps were recorded from real processes, so nothing proves that the failure needs each one. */
   readonly isRecorded?: true;
+  /** @internal The recorded run had unchanged programs in the simulation. */
+  readonly isSeeded?: true;
   /** The steps are from one replay, so nothing proves that the failure needs each one. */
   readonly isReplayed?: true;
   /** The replay was one of a smaller run, whose times and values may differ from those of the whole run. */

@@ -37,7 +37,7 @@ export function CausePage({ report, cause, onWholeRun }: CausePageProps) {
   const { scheme } = usePage();
   const { standstill } = report.story;
   const { kind, title, symptom } = headingsOf(cause);
-  const debug = report.story.next.find(({ command }) => command.startsWith('npx harness debug '));
+  const debug = report.story.next.find(({ kind }) => kind === 'debug');
   // Statements show a race better than the requests that sent them, so they come first.
   const hasStatements = interleaving?.actions.some(({ statement }) => statement !== undefined) === true;
   const violation = <Violation report={report} cause={cause} />;
@@ -61,6 +61,7 @@ export function CausePage({ report, cause, onWholeRun }: CausePageProps) {
           {details.join(' ')}{' '}
           {cause.rule !== undefined && <span class="muted">Rule of the planted bug: {cause.rule}</span>}
         </p>
+        {report.story.exact !== undefined && <p class="muted">{report.story.exact}</p>}
         {others.map(({ checker, because }) => (
           <p key={checker} class="muted">
             Also found, as {checker}: {because}
@@ -123,8 +124,8 @@ function Violation({ report, cause: { picture, smallest } }: Pick<CausePageProps
   );
 }
 
-function sizeText({ smallest, isReplayed, isRecorded }: ReportedCause): string {
-  if (smallest === undefined) return 'Real processes: one recorded run';
+function sizeText({ smallest, isReplayed, isRecorded, isSeeded }: ReportedCause): string {
+  if (smallest === undefined) return `${isSeeded ? 'Unchanged programs' : 'Real processes'}: one recorded run`;
   const { size, whole } = smallest;
   const part = (some: number, all: number, noun: string): string => `${number(some)} of ${count(all, noun)}`;
   const faults = size.faults === undefined ? '' : `, ${part(size.faults, whole.faults, 'faults')}`;

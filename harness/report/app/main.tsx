@@ -110,6 +110,7 @@ function Header({ onCause }: WholeRunProps) {
         )}
         <SchemeButton scheme={scheme} />
       </div>
+      {run.report.story.exact !== undefined && <p class="prose">{run.report.story.exact}</p>}
       {run.report.warning !== undefined && <p class="prose">{run.report.warning}</p>}
       <p class="muted">{summary}</p>
       <p class="muted">{run.report.run}</p>

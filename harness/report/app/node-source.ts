@@ -34,7 +34,8 @@ export class NodeSource {
   constructor(report: Report, reported: ReportedActivity, messages: MessageLog | undefined) {
     this.reported = reported;
     this.#report = report;
-    this.#messages = messages;
+    // The outline of unchanged programs has their connections.
+    this.#messages = report.plan.runsBinaries ? undefined : messages;
   }
 
   listAt(place: NodePlace): PlacedList {
@@ -66,7 +67,8 @@ export class NodeSource {
   }
 
   #original(node: string, atNs: number | undefined): Activity {
-    const [{ original, outline }, { log, messages: head }] = [this.reported, this.#report];
+    const [{ original, outline }, { log, plan }] = [this.reported, this.#report];
+    const head = plan.runsBinaries ? undefined : this.#report.messages;
     if (original !== undefined && (atNs === undefined || has(original, atNs))) return original;
     const known = this.#recorded.get(node);
     if (known !== undefined) return known;
@@ -81,7 +83,7 @@ export class NodeSource {
       steps: outline.steps.map(coarse),
       fromNs: Math.max(fromNs, outline.fromNs),
       toNs: Math.min(toNs, outline.toNs),
-      notes: [...outline.notes, ...log.notes, ...(this.#report.plan.env === 'sim' ? [REPLAY_NOTE] : [])],
+      notes: [...outline.notes, ...log.notes, ...(plan.env === 'sim' && !plan.runsBinaries ? [REPLAY_NOTE] : [])],
     };
     const made = withRecords(part, { messages: this.#messages, lines: log.lines.map(coarse) }, node);
     this.#recorded.set(node, made);

@@ -4,6 +4,7 @@ import { dirname } from 'node:path';
 import { type Bug, isFailing, type Night, STATES } from '../../campaign/bugs/bug.ts';
 import { count, joinNames, number, shellWord } from '../../core/wording.ts';
 import { settingTexts } from '../../plan/drawn-settings.ts';
+import { exactText } from '../../runner/calls.ts';
 
 /** `still failing, accepted`, `not seen in 3 tries` */
 export function bugStateText(bug: Bug): string {
@@ -40,11 +41,12 @@ export const coversText = (condition: string): string =>
   `${condition}. Another mistake with the same rule and conditions would be covered, too.`;
 
 /** What qualifies the state of a bug. Even its shortest form has these. */
-export const bugRemarks = ({ accepted, covers, later = [], notes }: Bug): readonly Row[] =>
+export const bugRemarks = ({ accepted, covers, later = [], notes, calls }: Bug): readonly Row[] =>
   present([
     ['Accepted', accepted],
     ['Covers', covers && coversText(covers)],
     ...later.map(({ rule, times }) => ['Later', `${count(times, 'runs')} then broke ${rule}`] as const),
+    ['Exact', calls && exactText(calls)],
     ...notes.map((note) => ['Note', note] as const),
   ]);
 
@@ -79,7 +81,7 @@ export function bugCommands(bug: Bug, wanted: readonly (typeof COMMANDS)[number]
   const { replay, bisect, regression, accepted, covers, file, env } = bug;
   const mayAccept = isFailing(bug) && accepted === null && regression !== null;
   const folder = file && dirname(file) !== 'regressions' ? ` --regressions ${shellWord(dirname(file))}` : '';
-  const mark = env === 'sim' ? "--reached 'SITUATION'" : "--log 'TEXT'";
+  const mark = env === 'sim' && bug.calls === undefined ? "--reached 'SITUATION'" : "--log 'TEXT'";
   const rows = {
     replay: ['Replay', replay],
     later: ['See later', bug.later?.[0]?.replay],

@@ -158,6 +158,7 @@ const summarySchema = object({
       covers: text.optional(),
       later: z.array(object({ rule: text, times: number, replay: text })).optional(),
       notes: z.array(text),
+      calls: object({ count: number, difference: text.optional() }).optional(),
       times: number,
       tries: number,
       firstNight: night,

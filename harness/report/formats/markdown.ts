@@ -53,6 +53,7 @@ export function markdownOf({ story, cause, plan, replay, madeWith, reproduction,
     ),
     ...missing.concat(warning ?? []).map((text) => `⚠️ ${escaped(text)}`),
     ...(replay === undefined ? [] : ['**Run it again:**', fenced(replay)]),
+    escaped(story.exact ?? ''),
     cause?.isRecorded && story.verdict === false ? RECORDED : '',
     reproduction === undefined ? '' : reproductionMarkdown(reproduction),
   ]

@@ -23,10 +23,10 @@ interface Gathered extends RunRecords {
 export function packActivity(run: OpenedRun, { story, messages, ...records }: Gathered): Uint8Array {
   const { checker, verdict } = story;
   const told = toldSubject(run, checker);
-  const outline = storedOutline(story, records, messages);
+  const outline = storedOutline(run, story, records, messages);
   const shrunk = told.shrunk && keptPart(told, 'activity');
   const original =
-    keptPart({ run, checker }, 'activity') ??
+    (run.plan.runsBinaries ? undefined : keptPart({ run, checker }, 'activity')) ??
     (verdict === false && messages?.bodies && !shrunk ? storedActivity(run, story, records) : undefined);
   for (let most = MOST_STEPS; ; most = Math.floor(most / 2)) {
     const reported: ReportedActivity = {

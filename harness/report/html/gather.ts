@@ -8,9 +8,10 @@ import { encodeMessages, type MessageLog } from '../../../histories/codecs/messa
 import { decisionsIn, isHealing, outcomesIn } from '../../../histories/faults.ts';
 import { type OpenedRun, RUN_VERSION } from '../../../histories/index.ts';
 import type { Op } from '../../../histories/op.ts';
+import { readConnections } from '../../../histories/runs/connections.ts';
 import { type LogLine, readMergedLog } from '../../../histories/runs/merged-log.ts';
 import { type NodeState, nodesIn, type StateChange, sameState, sinceFirstStart } from '../../../histories/states.ts';
-import { UserError } from '../../core/errors.ts';
+import { UserError, unlessRefused } from '../../core/errors.ts';
 import { objectOf } from '../../core/json.ts';
 import { groupedBy } from '../../core/lists.ts';
 import { otherOptions } from '../../core/options.ts';
@@ -125,8 +126,11 @@ function reportedCause({ run, story, stored, history, changes, messages, lines }
     return { ...stored, smallest: { size: { operations: stored.size.operations, faults: stored.faults }, whole } };
   }
   // The cause of a simulated run is searched with more runs, which show more.
-  if (run.plan.env === 'sim') return undefined;
-  const observed = observedCause({ story, history, states: changes, messages, lines });
+  if (run.plan.env === 'sim' && !run.plan.runsBinaries) return undefined;
+  const traffic = run.plan.runsBinaries
+    ? { connections: unlessRefused(() => readConnections(run.path)) }
+    : { messages };
+  const observed = observedCause({ story, history, states: changes, lines, ...traffic });
   return observed && { ...observed, smallest: undefined };
 }
 

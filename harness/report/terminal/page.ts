@@ -45,6 +45,7 @@ export function page(
     ...stallSections(story, canvas),
     section('Around the violation', aroundLines(story, canvas), canvas),
     cause === undefined ? '' : causeText(cause, canvas, { isVerbose }),
+    exactSection(story, canvas),
     missingSection(story, canvas),
     section(
       'Next steps',
@@ -83,6 +84,7 @@ export function pageParts(
     ),
     block(RANK.detail, section('Around the violation', aroundLines(story, canvas), canvas)),
     ...(cause === undefined ? [] : ['', ...causeParts(cause, canvas)]),
+    block(RANK.warning, exactSection(story, canvas)),
     block(RANK.warning, missingSection(story, canvas)),
     listPart(
       RANK.story,
@@ -116,6 +118,8 @@ const withoutShrinking = (next: readonly NextStep[], cause: Cause | undefined): 
 
 const nextLines = (next: readonly NextStep[], { style, width }: Canvas): readonly string[] =>
   next.map(({ what, command }) => `${paragraph(`${what}:`, width, 2)}\n${style.cyan(commandLine(command, width, 4))}`);
+
+const exactSection = ({ exact }: Story, { width }: Canvas): string => (exact ? paragraph(exact, width) : '');
 
 const missingSection = ({ missing }: Story, canvas: Canvas): string =>
   section(

@@ -55,10 +55,16 @@ const CHECK: Fields = {
   results: 'For several histories: the fields above for each, or `source` and `error`, with its `exitCode`',
 };
 
+const CALLS =
+  'For unchanged programs in the simulation: the `count` and `hash` of their system calls, and for a failure `isExact` and the first `difference` of its replay';
+
 const REPLAY: Fields = {
   original: 'The folder of the run that was repeated',
   identical: 'True if both histories are the same',
   firstDifferentLine: 'The first line in which the histories differ',
+  sameCalls: 'For unchanged programs in the simulation: true if the hash of their calls is the stored one',
+  signal:
+    'With `--signal`, the only field: its `name`, `atSeconds`, `isSameRun`, and the `nodes` with the `lines` that each has printed',
   changed: 'What has changed since the original run, such as code or versions',
   ...CAUSE,
 };
@@ -66,7 +72,7 @@ const REPLAY: Fields = {
 const BUGS: Fields = {
   passed: 'True if nothing is unknown, and nothing but accepted bugs has failed',
   validWithoutAccepted: 'The verdict that gives the exit code',
-  bugs: 'Each bug with its `name`, `state`, `identity`, `accepted`, `when`, `later`, `firstNight`, `nightBefore`, `regression`, `run` and `otherRuns`',
+  bugs: 'Each bug with its `name`, `state`, `identity`, `accepted`, `when`, `later`, `firstNight`, `nightBefore`, `regression`, `run`, `calls` and `otherRuns`',
   unreadable: 'A sentence for each file among the regressions that cannot be read',
 };
 
@@ -87,7 +93,7 @@ const CAMPAIGN: Fields = {
 /** By the name of the output in surface.txt. */
 const OUTPUTS: { readonly [output: string]: Fields } = {
   error: { error: 'The message of any command that ends with 254 or 255' },
-  test: { ...CAUSE, standstill: STANDSTILL },
+  test: { ...CAUSE, calls: CALLS, standstill: STANDSTILL },
   'test --test-count': {
     valid: VALID,
     seed: 'The first seed',
@@ -120,6 +126,8 @@ const OUTPUTS: { readonly [output: string]: Fields } = {
     kept: 'True if the reproduction that the run had already was kept',
     passesWithoutBug: 'Whether the smallest run passes without the planted bug',
     answers: 'The hashes of what the databases have answered',
+    calls: CALLS,
+    hitRate: 'For these programs: the `hits` among so many `runs` with other seeds',
     file: 'The file of the reproduction',
     run: 'For real processes: the folder of the smallest run',
     replay: 'The command that repeats it',
@@ -130,6 +138,7 @@ const OUTPUTS: { readonly [output: string]: Fields } = {
     run: RUN,
     source: SOURCE,
     verdict: `${VALID}; \`'none'\` if the run was not judged`,
+    exact: 'For unchanged programs in the simulation: whether the failure replays exactly, as a sentence',
     headline: 'The violation in one sentence',
     sentences: 'What clients saw, and why a correct system cannot behave like that',
     checker: 'The checker whose verdict is explained',

@@ -1,0 +1,108 @@
+/**
+ * Makes the reproduction of a stored run of unchanged programs. It has the form of the file of a bug: a plan with its seed,
+ * and a finding with the hash of the calls, and with the share of other seeds that fail.
+ */
+import type { OpenedRun } from '../../../histories/index.ts';
+import { reproductionOf, reproductionPath } from '../../../histories/runs/opened-run.ts';
+import { warnIfRefused } from '../../core/errors.ts';
+import { withTimeLimit } from '../../core/time-limit.ts';
+import { budgetOf, type CauseSearch, isForRepair, type SearchContext } from '../../explain/cause-search.ts';
+import { storedFailure, storedViolations } from '../../explain/stored-failure.ts';
+import { untriedSettings } from '../../plan/drawn-settings.ts';
+import { type Failure, type HitRate, type Size, sizeOf } from '../../plan/reproduction/reproduction.ts';
+import { planIn } from '../../plan/stored-plan.ts';
+import { storeReproduction } from '../../plan/target-file.ts';
+import type { Targeted } from '../../plan/test.ts';
+import { callsIn } from '../../runner/calls.ts';
+import { circumstancesOf } from '../../runner/circumstances.ts';
+import { failureLike } from '../../runner/failure.ts';
+import { HITS } from '../../search/hit-rate.ts';
+import { hitRateNear } from '../../search/nearby.ts';
+import { type SeededRun, shrinkSeeded } from '../../search/seeded.ts';
+import { toReproductionPlan } from '../../search/shrink.ts';
+import { findingIn } from './bug-file.ts';
+import { symptomOf } from './identity.ts';
+import { factsOf, type SeededFile } from './sighting.ts';
+import { findingFields } from './stored-finding.ts';
+
+export interface ShrunkFile extends SeededFile {
+  readonly file: string;
+  readonly before: Size;
+  readonly after: Size;
+  readonly runs: number;
+  readonly cutShort: boolean;
+  readonly interrupted: boolean;
+}
+
+/** The rest of the effort and of the time is for other seeds. */
+const SHRINKING_SHARE = 0.5;
+
+/** Undefined if the run does not fail any more. `failure` of the search is set only if the present code has made the run. */
+export async function shrinkToFile(search: CauseSearch, context: SearchContext): Promise<ShrunkFile | undefined> {
+  const { run, plan, target, timeLimitMs, failure = storedFailure(run.results, search.checker) } = search;
+  if (failure === undefined) return undefined;
+  const within = (share: number) =>
+    timeLimitMs === undefined ? context.signal : withTimeLimit(share * timeLimitMs, context.signal);
+  const [shrinking, measuring, budget] = [within(SHRINKING_SHARE), within(1), budgetOf(search)];
+  const [calls, earlier] = [callsIn(run.results), seededFileOf(run, search, context)];
+  const original = {
+    plan,
+    history: run.history().history,
+    checkers: storedViolations(run.results),
+    ...(calls && { calls }),
+  };
+  const sizeOfRun = (one: SeededRun): Size =>
+    sizeOf(toReproductionPlan({ plan: one.plan, target }, one.history, failure).reproduction);
+  const progress = context.showProgress?.();
+  try {
+    const shrunk = await shrinkSeeded(original, {
+      target,
+      failure,
+      signal: shrinking,
+      budget: SHRINKING_SHARE * budget,
+      isFresh: search.failure !== undefined,
+      earlier: earlier?.plan,
+      onRun: (best, { runs, spent }) =>
+        progress?.update({ pass: 'time and faults', runs, spent: SHRINKING_SHARE * spent, size: sizeOfRun(best) }),
+    });
+    if (shrunk === undefined) return undefined;
+    const { smallest, runs, cost, cutShort } = shrunk;
+    // A user who waits for a test gets only the runs that the effort allows, and none if these are too few to count.
+    const isEnough = (budget - cost) * runs >= HITS.fewest * cost;
+    const limits = { budget: isEnough ? budget - cost : 0, runCost: 0, ...(!isForRepair(search) && { fewestRuns: 0 }) };
+    const hitRate = await hitRateNear(smallest.plan, failure, { target, signal: measuring, ...limits });
+    const interrupted = context.signal?.aborted === true;
+    if (interrupted && earlier !== undefined) return undefined;
+    const [file, content] = [reproductionPath(run.path, 0), fileOf(smallest, failure, hitRate)];
+    storeSeededFile(file, content, search);
+    return { ...content, file, before: sizeOfRun(original), after: sizeOfRun(smallest), runs, cutShort, interrupted };
+  } finally {
+    progress?.end();
+  }
+}
+
+export function fileOf(run: SeededRun, sought: Failure, hitRate: HitRate | undefined): SeededFile {
+  const { plan, checkers, history, calls } = run;
+  const failure = failureLike(checkers, sought) ?? sought;
+  const { faults: needs } = factsOf(plan, [], circumstancesOf(checkers, history));
+  const identity = { ...symptomOf(failure), needs, settings: untriedSettings(plan), isShrunk: false };
+  return { plan, name: 'reproduction', identity, failure, firstNight: null, nightBefore: null, hitRate, calls };
+}
+
+export function storeSeededFile(file: string, content: SeededFile, { target }: Pick<Targeted, 'target'>): void {
+  const plan = { finding: findingFields(content), ...content.plan };
+  storeReproduction(file, { plan, target });
+}
+
+/** The reproduction in the folder of a run. */
+export function seededFileOf(
+  run: OpenedRun,
+  { target }: Pick<Targeted, 'target'>,
+  { warn }: Pick<SearchContext, 'warn'>,
+): SeededFile | undefined {
+  return warnIfRefused(() => {
+    const [stored, file] = [reproductionOf(run), reproductionPath(run.path, 0)];
+    const plan = stored && planIn(stored, file, target);
+    return stored && plan && { ...findingIn(stored, plan, file), plan };
+  }, warn);
+}

@@ -1,0 +1,157 @@
+/** What becomes of a failure of an unchanged program in the simulation: its replay, file, steps, signals and repair. */
+import { execFileSync } from 'node:child_process';
+import { copyFileSync, readdirSync, readFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { beforeEach, describe, expect, test } from 'vitest';
+import { openRun } from '../../histories/index.ts';
+import type { Bug } from '../campaign/bugs/bug.ts';
+import type { ShrunkFile } from '../campaign/bugs/seeded-file.ts';
+import { binariesObstacle } from '../environments/launch/server-command.ts';
+import type { CauseFields } from '../explain/cause/steps.ts';
+import type { Story } from '../explain/story.ts';
+import { expectValid, run } from '../library/library.ts';
+import { replay } from '../library/replay.ts';
+import { gatherReport } from '../report/html/gather.ts';
+import { expectRefusal, Sandbox, type StoredResult } from '../testing/cli.ts';
+import { reasonToSkip } from '../testing/optional.ts';
+import { ONLY_IN_FULL_RUN } from '../testing/rows.ts';
+
+const sandbox = new Sandbox();
+const sourceOf = (name: string): string => fileURLToPath(new URL(`../testing/relay/${name}`, import.meta.url));
+const build = (...flags: string[]) => execFileSync('cc', [...flags, '-o', sandbox.path('relay'), sourceOf('relay.c')]);
+const canRun = reasonToSkip('servers', binariesObstacle()) === undefined;
+
+const PLAN = '--target target.yaml --env sim --nodes 2 --seed 1 --rate 30 --key-count 1 --time-limit 8';
+const FAULTS = '--nemesis partition,clock --nemesis-interval 0.5';
+
+async function failed(flags = FAULTS): Promise<StoredResult> {
+  const { code, result } = await sandbox.json(`test ${PLAN} ${flags}`);
+  expect(code).toBe(1);
+  return result;
+}
+
+const shrunk = async (flags?: string): Promise<ShrunkFile> =>
+  (await sandbox.json<ShrunkFile>(`shrink ${(await failed(flags)).run}`)).result;
+
+async function night(): Promise<{ code: number; bugs: readonly Bug[] }> {
+  const { code, out } = await sandbox.run(
+    `campaign ${PLAN} ${FAULTS} --runs 3 --jobs 1 --json --store ${sandbox.path('store')}`,
+  );
+  return { code, bugs: JSON.parse(out).bugs };
+}
+
+describe.skipIf(!canRun)('a failure of an unchanged program', () => {
+  beforeEach(() => {
+    copyFileSync(sourceOf('target.yaml'), sandbox.path('target.yaml'));
+    build();
+  });
+
+  test('is exact, and is told with its logs and connections', async () => {
+    const { run: path, calls } = await failed(`${FAULTS} --fail-fast`);
+    expect(calls).toEqual({ count: expect.any(Number), hash: expect.any(String), isExact: true });
+    expect((await sandbox.json(`replay ${path}`)).result).toMatchObject({ identical: true, sameCalls: true, calls });
+    const { result: story } = await sandbox.json<Story & CauseFields>(`inspect ${path}`);
+    const { report } = gatherReport(openRun(path));
+    expect(report.story.exact).toMatch(/^Exact: yes/);
+    const list = (await sandbox.json<object>(`inspect ${path} --node n2`)).result;
+    for (const told of [story.steps, report.cause?.steps, list])
+      expect(JSON.stringify(told)).toMatch(/is held up.*the first node is silent/);
+    expectRefusal(await sandbox.run(`debug ${path}`), '--signal QUIT');
+
+    const offered = story.next.find(({ kind }) => kind === 'debug')?.command ?? '';
+    const runs = readdirSync(dirname(path));
+    const { code, out } = await sandbox.run(`replay ${path} ${offered.slice(offered.indexOf('--signal'))}`);
+    expect({ code, runs: readdirSync(dirname(path)) }).toEqual({ code: 0, runs });
+    expect(out).toMatch(/n2 +printed.*stack of main/s);
+    for (const [flags, reason] of [
+      ['--signal KILL', 'can handle'],
+      ['--signal STACKS', 'can handle'],
+      ['--signal QUIT --node n7', 'this run has n1, n2'],
+      ['--signal QUIT --at 999', 'the end of the run'],
+      ['--signal QUIT --exact', 'remove --exact'],
+      ['--at 1', 'add --signal'],
+    ] as const)
+      expectRefusal(await sandbox.run(`replay ${path} ${flags}`), reason);
+  });
+
+  test.each([
+    ['pause', 'paused', 0],
+    ['kill', 'down', 2],
+  ])('has a signal during a %s', async (nemesis, state, code) => {
+    const { result } = await sandbox.json(`test ${PLAN} --nemesis ${nemesis}:all --nemesis-interval 1`);
+    const states =
+      openRun(result.run)
+        .states()
+        ?.filter(({ node, time }) => node === 'n1' && time > 0) ?? [];
+    const at = states.findIndex(({ up, paused }) => paused || !up);
+    const [from = 0, to = 0] = states.slice(at).map(({ time }) => time / 1e9);
+    const node = code === 0 ? { takenAtSeconds: to, lines: expect.arrayContaining(['stack of main']) } : { lines: [] };
+    expect(await sandbox.json(`replay ${result.run} --signal quit --node n1 --at ${(from + to) / 2}`)).toMatchObject({
+      code,
+      result: { signal: { isSameRun: true, nodes: [{ state, ...node }] } },
+    });
+  });
+
+  test('has a smaller file, which only many seeds can call repaired', async () => {
+    const { file, before, after, plan, calls } = await shrunk();
+    expect(after.seconds).toBeLessThan(before.seconds / 2);
+    expect({ plan, calls }).toMatchObject({ plan: { failFast: true }, calls: { isExact: true } });
+    expect((await sandbox.json(`replay ${file}`)).result).toMatchObject({ valid: false, sameCalls: true, calls });
+    build('-DSLOWER');
+    expect((await sandbox.json(`replay ${file}`)).result).toMatchObject({ valid: false, sameCalls: false });
+    build('-DREPAIRED');
+    expect((await sandbox.run(`replay ${file} --exact`)).code).toBe(2);
+    expect((await sandbox.run(`replay ${dirname(file)} --exact`)).code).toBe(2);
+    const { nearby } = await expectValid(replay(file, { store: sandbox.path('store') }));
+    expect(nearby?.seeds).toBeGreaterThanOrEqual(14);
+  });
+
+  test('loses load although only the recovery shows it', ONLY_IN_FULL_RUN, async () => {
+    build('-DSTUCK');
+    const { file, plan } = await shrunk(`${FAULTS} --recovery 5 --op-timeout 1`);
+    expect(plan.timeLimitSeconds).toBeLessThanOrEqual(4);
+    const { result } = await sandbox.json(`replay ${file}`);
+    expect(result).toMatchObject({ checkers: { liveness: { valid: false } }, sameCalls: true });
+    expect((await sandbox.run('replay latest --signal QUIT')).out).toMatch(/n2 +printed.*stack of main/s);
+  });
+
+  test('has the same history in ten replays of the file of a trial', ONLY_IN_FULL_RUN, async () => {
+    const { file, plan, calls } = await shrunk('--nemesis trials');
+    expect(plan.nemesis).toMatch(/^trials:/);
+    const histories = new Set<string>();
+    for (let round = 0; round < 10; round++) {
+      const { result } = await sandbox.json(`replay ${file}`);
+      expect(result).toMatchObject({ valid: false, calls });
+      histories.add(readFileSync(join(result.run, 'history.jsonl'), 'utf8'));
+    }
+    expect(histories.size).toBe(1);
+  });
+
+  test('goes through nights: new, accepted, built again, repaired', ONLY_IN_FULL_RUN, async () => {
+    const first = await night();
+    expect(first).toMatchObject({ code: 1, bugs: [{ state: 'new', calls: { isExact: true } }] });
+    expect((await sandbox.run(`accept ${first.bugs[0]?.regression} --reason known`)).code).toBe(0);
+    const accepted = { bugs: [{ state: 'still failing', accepted: 'known' }] };
+    expect(await night()).toMatchObject(accepted);
+    build('-DSLOWER');
+    expect(await night()).toMatchObject(accepted);
+    build('-DREPAIRED');
+    expect(await night()).toMatchObject({ code: 0, bugs: [{ state: 'repaired' }] });
+  });
+
+  test.skipIf(!canRun || !readFileSync('/proc/cpuinfo', 'utf8').includes('rdrand'))(
+    'stays one if it is not exact',
+    async () => {
+      build('-DRDRAND');
+      const calls = { isExact: false, difference: expect.stringMatching(/^at .* n\d/) };
+      const first = await failed(`${FAULTS} --fail-fast`);
+      expect(first.calls).toMatchObject(calls);
+      expect((await sandbox.run(`replay ${first.run}`)).out).toMatch(/^Exact +no: at /m);
+      const options = { env: 'sim', nodes: 2, seed: 1, nemesis: 'partition@0.5', failFast: true, jobs: 1 } as const;
+      const result = await run(sandbox.path('target.yaml'), { ...options, store: sandbox.path('store') });
+      expect(result).toMatchObject({ valid: false, calls });
+      await expect(expectValid(result, { shrink: false })).rejects.toThrow('Exact: no: at ');
+    },
+  );
+});

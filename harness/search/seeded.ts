@@ -1,0 +1,201 @@
+/**
+ * Shrinks a failure of unchanged programs. Any other event gives them another run from there on, so no script repeats such a
+ * run, and no single operation can be left out. The result is a plan with its seed: first with an earlier end, which keeps all
+ * before it, and then a short one with the last faults and a new seed. Such a plan also tests a later build.
+ */
+import { faultsIn, isHealing } from '../../histories/faults.ts';
+import type { Op } from '../../histories/op.ts';
+import { withSteps } from '../../nemesis/scenario.ts';
+import { StartFailure, unlessRefused } from '../core/errors.ts';
+import type { JsonObject } from '../core/json.ts';
+import { randomOf } from '../core/random.ts';
+import { nsToSeconds } from '../core/time.ts';
+import type { TestPlan } from '../plan/plan.ts';
+import type { Failure } from '../plan/reproduction/reproduction.ts';
+import { planIn } from '../plan/stored-plan.ts';
+import { resolve } from '../plan/test.ts';
+import { type Calls, unrepeated } from '../runner/calls.ts';
+import { failsAs, findingOf, provenAtNs } from '../runner/failure.ts';
+import type { TestResult } from '../runner/result.ts';
+import { tryRun } from '../runner/run.ts';
+import type { RunOptions, Trying } from '../runner/run-options.ts';
+import { suspectedTrials } from '../runner/trials/blame.ts';
+import { nemesisNames, trialAlone, withoutUnusedUpgrade } from './real-runs.ts';
+import { isOtherCrash } from './same-bug.ts';
+import { costOf } from './search.ts';
+
+export interface SeededRun extends Pick<TestResult, 'plan' | 'checkers'> {
+  readonly calls?: Calls;
+  readonly history: readonly Op[];
+}
+
+interface SeededOptions extends Trying {
+  readonly failure: Failure;
+  /** In events of the simulation. The first cut and the last replay are made in any case. */
+  readonly budget: number;
+  /** Whether the present code has made the original run. */
+  readonly isFresh: boolean;
+  /** The result of an earlier search, from which this one goes on. */
+  readonly earlier?: TestPlan | undefined;
+  onRun?(best: SeededRun, progress: { readonly runs: number; readonly spent: number }): void;
+}
+
+export interface ShrunkSeeded {
+  readonly smallest: SeededRun;
+  readonly runs: number;
+  readonly cost: number;
+  /** The budget or the signal has ended the search. */
+  readonly cutShort: boolean;
+}
+
+/** A cut that leaves more of the load is not worth two more runs. */
+const WORTHWHILE_SHARE = 0.8;
+const SEEDS_OF_SHORT_PLAN = 12;
+
+/** Undefined if no run of the present code has failed. */
+export async function shrinkSeeded(original: SeededRun, options: SeededOptions): Promise<ShrunkSeeded | undefined> {
+  const { earlier, isFresh } = options;
+  const search = new SeededSearch(original, options);
+  // If a seed does not repeat its run, a smaller plan would only fail less often.
+  if (original.calls?.isExact === false) return search.result;
+  if (earlier === undefined || !(await search.fails(earlier))) await search.cutEnd();
+  if (search.best === original && !isFresh && !(await search.fails(original.plan))) return undefined;
+  while (await search.findsShortPlan());
+  if (search.best === original) return search.result;
+  await search.verify();
+  const isWorse = search.best.calls?.isExact === false && isFresh && original.calls?.isExact === true;
+  return { ...search.result, ...(isWorse && { smallest: original }) };
+}
+
+class SeededSearch {
+  best: SeededRun;
+  readonly #options: SeededOptions;
+  #runs = 0;
+  #cost = 0;
+  #isCutShort = false;
+
+  constructor(original: SeededRun, options: SeededOptions) {
+    this.best = original;
+    this.#options = options;
+  }
+
+  get result(): ShrunkSeeded {
+    return { smallest: this.best, runs: this.#runs, cost: this.#cost, cutShort: this.#isCutShort };
+  }
+
+  /**
+   * `failFast` ends the run at its violation, and the time limit leaves other seeds room for theirs. A violation that only the
+   * final reads show has no such instant, so the load is halved as long as it stays.
+   */
+  async cutEnd(): Promise<void> {
+    const [{ plan }, { violation, load }] = [this.best, this.#times];
+    const cut = (seconds: number) =>
+      this.fails({ ...plan, failFast: true, timeLimitSeconds: Math.min(plan.timeLimitSeconds, Math.ceil(seconds)) });
+    if (violation < load) {
+      if (!plan.failFast && violation + 1 <= WORTHWHILE_SHARE * load) await cut(2 * Math.max(violation, 1));
+      return;
+    }
+    let seconds = Math.min(load, plan.timeLimitSeconds) / 2;
+    while (seconds >= 1 && (await cut(seconds)) && this.#mayGoOn()) seconds /= 2;
+  }
+
+  /** Tries the nemeses of the last faults alone, in half of the time. The same seed comes first. */
+  async findsShortPlan(): Promise<boolean> {
+    const [{ plan }, { load, violation, lastFault }] = [this.best, this.#times];
+    const nemesis = this.#lastNemeses();
+    const needed = Math.min(violation, load) - lastFault + 1;
+    const timeLimitSeconds = Math.min(plan.timeLimitSeconds, Math.ceil(Math.max(load / 2, needed)));
+    const isShorter =
+      this.#faults.length > 1 && timeLimitSeconds <= WORTHWHILE_SHARE * Math.min(load, plan.timeLimitSeconds);
+    if (!isShorter && nemesis === plan.nemesis) return false;
+    const random = randomOf(plan.seed).fork('short plans');
+    for (let tried = 0; tried < SEEDS_OF_SHORT_PLAN && this.#mayGoOn(); tried++) {
+      const seed = tried === 0 && nemesis !== plan.nemesis ? plan.seed : random.int(2 ** 31);
+      if (await this.fails({ ...plan, nemesis, ...(isShorter && { timeLimitSeconds }), seed, failFast: true }, load))
+        return true;
+    }
+    return false;
+  }
+
+  /** Makes the run the best one if it has the failure, and at most about `mostSeconds` of load. */
+  async fails(wanted: TestPlan, mostSeconds = Infinity): Promise<boolean> {
+    const { target, failure } = this.#options;
+    // Its file must give the same plan, and some fields follow from the nemeses.
+    const stored = withoutUnusedUpgrade(wanted, target) as unknown as JsonObject;
+    const plan = unlessRefused(() => planIn(stored, 'a shorter plan', target));
+    const run = plan && (await this.#run(plan));
+    if (run === undefined || !failsAs(run.checkers, failure) || isOtherCrash(run, failure)) return false;
+    if (loadSecondsOf(run.history) > mostSeconds + 1) return false;
+    this.best = run;
+    return true;
+  }
+
+  async verify(): Promise<void> {
+    const { plan, calls } = this.best;
+    const again = calls && (await this.#run(plan, { firstCalls: calls }));
+    if (calls === undefined || again === undefined) return;
+    this.best = failsAs(again.checkers, this.#options.failure)
+      ? again
+      : { ...this.best, calls: unrepeated(calls, again) };
+  }
+
+  async #run(plan: TestPlan, options: Pick<RunOptions, 'firstCalls'> = {}) {
+    const { target, budget, onRun } = this.#options;
+    onRun?.(this.best, { runs: this.#runs++, spent: Math.min(1, this.#cost / budget) });
+    let history: readonly Op[] = [];
+    const onHistory = (recorded: readonly Op[]): void => {
+      history = recorded;
+    };
+    // A cluster may not start with a new seed, which must not cost the reproduction.
+    const result = await tryRun(plan, this.#options, { ...options, onHistory }).catch((error: unknown) =>
+      error instanceof StartFailure && plan.seed !== this.best.plan.seed ? undefined : Promise.reject(error),
+    );
+    if (result !== undefined) this.#cost += costOf(target, result);
+    return result && { ...result, history };
+  }
+
+  #mayGoOn(): boolean {
+    this.#isCutShort = this.#cost >= this.#options.budget || this.#options.signal?.aborted === true;
+    return !this.#isCutShort;
+  }
+
+  get #violationNs(): number {
+    return provenAtNs(findingOf(this.best.checkers, this.#options.failure));
+  }
+
+  /** Those of the load before the violation. */
+  get #faults() {
+    const { history } = this.best;
+    const endNs = Math.min(this.#violationNs, loadEndNs(history));
+    return faultsIn(history).filter(({ decidedNs }) => decidedNs < endNs);
+  }
+
+  /** In seconds since the load began, as the time limit counts them. */
+  get #times() {
+    const { history } = this.best;
+    const startNs = history[0]?.time ?? 0;
+    return {
+      load: loadSecondsOf(history),
+      violation: nsToSeconds(this.#violationNs - startNs),
+      lastFault: nsToSeconds((this.#faults.at(-1)?.decidedNs ?? startNs) - startNs),
+    };
+  }
+
+  /** The value of `--nemesis` with the failed trial, or with the last fault and those that it has met. */
+  #lastNemeses(): string {
+    const [{ plan, history, checkers }, { target }, faults] = [this.best, this.#options, this.#faults];
+    const [trial, last] = [suspectedTrials(history, checkers).at(-1), faults.at(-1)];
+    if (last === undefined) return 'none';
+    if (trial !== undefined) return trialAlone(plan, trial.name);
+    const names = faults.filter(({ toNs }) => toNs >= last.decidedNs).map(({ event }) => event.nemesis);
+    const entries = nemesisNames(plan, target).filter((nemesis) =>
+      withSteps(resolve({ ...plan, nemesis }, target).nemeses).some(({ name }) => names.includes(name)),
+    );
+    return entries.join(',') || plan.nemesis;
+  }
+}
+
+const loadEndNs = (history: readonly Op[]): number =>
+  (history.find((op) => isHealing(op)) ?? history.at(-1))?.time ?? 0;
+
+const loadSecondsOf = (history: readonly Op[]): number => nsToSeconds(loadEndNs(history) - (history[0]?.time ?? 0));
