@@ -142,7 +142,7 @@ export const RUN_OPTIONS = {
     fallback: 'sim',
     group: 'What to test',
     describe:
-      'Where the cluster runs: sim is the simulation, local starts real processes, and is the default for a target that cannot be simulated',
+      'Where the cluster runs: sim is the simulation, local starts real processes, and is the default for programs other than Node.js',
     isDrawn: true,
     only: [],
   },

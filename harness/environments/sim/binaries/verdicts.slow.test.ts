@@ -1,0 +1,69 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, test } from 'vitest';
+import { compileInto } from '../../../testing/binaries/alone.ts';
+import { Sandbox } from '../../../testing/cli.ts';
+import { reasonToSkip } from '../../../testing/optional.ts';
+import { inGate } from '../../../testing/rows.ts';
+import { canExecute } from '../../executables.ts';
+import { binariesObstacle } from '../../launch/server-command.ts';
+
+const sandbox = new Sandbox();
+const TESTING = join(import.meta.dirname, '../../../testing');
+const without = (program: string) =>
+  reasonToSkip('servers', binariesObstacle() ?? (canExecute(program) ? undefined : `${program} is not on the PATH`));
+
+describe.skipIf(without('python3'))('a gap of the simulation', () => {
+  test.each([
+    ['$LIMITS io_uring; $SERVE', true, /io_uring_setup is not simulated/],
+    ['$LIMITS io_uring; FLAW=forgets $SERVE', 'unknown', /during the start: n1 used io_uring_setup.*--env local/],
+    ['$SERVE & sleep 1; exec $LIMITS io_uring', 'unknown', /at 1\.\d+ s: n1 used io_uring_setup.*--env local/],
+    ['(sleep 1.5; $LIMITS io_uring) & FLAW=forgets $SERVE', false, /linearizable/],
+    ['exec $LIMITS io_uring', 'unknown', /io_uring_setup.*then node n1 crashed during its start/],
+    ['$SERVE & sleep 1; $LIMITS stop', 'unknown', /limits was to be stopped/],
+    ['$SERVE & sleep 1; exit 3', false, /exit code 3/],
+  ])('"%s" gives the verdict %s', inGate(4), async (script, valid, text) => {
+    const LIMITS = compileInto(join(sandbox.write('keep', ''), '..'), join(TESTING, 'binaries/limits.c'), '-mrdrnd');
+    sandbox.write('registers.py', readFileSync(join(TESTING, 'unchanged/registers.py'), 'utf8'));
+    const target = {
+      name: 'gaps',
+      nodes: 1,
+      ports: 8080,
+      local: { command: ['sh', '-c', script] },
+      environment: { LIMITS, SERVE: 'python3 -IS {{folder}}/registers.py', HOST: '{{host}}', PORT: '{{port}}' },
+      operations: {
+        read: { request: 'GET /{{key}}', absent: 404, value: 'body.value' },
+        write: { request: 'PUT /{{key}}', body: { value: '{{value}}' } },
+      },
+    };
+    sandbox.write('target.json', JSON.stringify(target));
+    const { result } = await sandbox.json('test --target target.json --env sim --time-limit 2 --seed 1 --no-shrink');
+    expect([result.valid, JSON.stringify([result.checkers, result.tested])]).toEqual([
+      valid,
+      expect.stringMatching(text),
+    ]);
+  });
+});
+
+describe.skipIf(without('etcd'))('real etcd in the simulation', () => {
+  const run = async (flags: string) =>
+    (
+      await sandbox.json(
+        `test --target etcd --env sim --nodes 3 --seed 1 --rate 40 --time-limit 6 --nemesis-interval 2 --no-shrink ${flags}`,
+      )
+    ).result;
+
+  test('survives power failures, twice with the same calls', async () => {
+    const [first, again] = [await run('--nemesis disk:lose-unsynced'), await run('--nemesis disk:lose-unsynced')];
+    expect([first.valid, again.calls?.hash]).toEqual([true, first.calls?.hash ?? 'missing']);
+    expect(JSON.stringify(first.tested)).not.toContain('not simulated');
+    expect(Object.keys(first.madeWith?.machine ?? {})).toEqual(
+      expect.arrayContaining(['the processor', expect.stringMatching(/\/etcd$/)]),
+    );
+  });
+
+  test('shows the stale reads of its weak setting', async () => {
+    const { checkers } = await run('--nemesis partition --reads serializable --key-count 1 --failover 1 --fail-fast');
+    expect(checkers.linearizable?.valid).toBe(false);
+  });
+});
