@@ -52,6 +52,34 @@ test('members count that came and went between two events of the history', () =>
   expect(quorums.areMajority(['n1', 'n2'])).toBe(false);
 });
 
+test.each<[string[], Partial<NodeStep>, boolean]>([
+  [['n4', 'n5'], { members: nodes }, false],
+  [['n4', 'n5'], { members: [...OLD, 'n4'] }, true],
+  [['n2', 'n3'], { members: nodes }, true],
+  [['n2', 'n3'], { from: 'nemesis', cause: 'changeMembers' }, false],
+  [['n2', 'n3'], { from: 'nemesis', cause: 'snapshot' }, true],
+  [['n2', 'n3'], { from: 'c1', cause: 'write' }, true],
+])('after a request for %j, three writes and the step %j, n1, n2 and n4 are enough: %s', (wanted, step, areEnough) => {
+  let members: readonly string[] = OLD;
+  let stepped = (_step: NodeStep) => {};
+  const watch: Steps['watch'] = (listener) => {
+    stepped = listener;
+    return () => {};
+  };
+  const quorums = quorumsOf((node) => ({ primary: node === 'n1', members }), { watch, nowMs: () => 50 });
+  const areEnoughAfter = (...writesMs: number[]): boolean => {
+    for (const ms of writesMs)
+      quorums.record({ index: ms, time: ms * 1e6, process: 0, type: 'ok', f: 'write', value: null }, ms - 5);
+    return quorums.areMajority(['n1', 'n2', 'n4']);
+  };
+  const value = { nemesis: 'operator', decision: { task: 'exchange', nodes: wanted } };
+  quorums.record({ index: 1, time: 0, process: 'nemesis', type: 'info', f: 'operator', value });
+  expect(areEnoughAfter(10, 20, 30)).toBe(true);
+  members = step.members ?? OLD;
+  stepped({ isPrimary: true, members, ...step } as NodeStep);
+  expect([areEnoughAfter(), areEnoughAfter(60, 70, 80)]).toEqual([areEnough, true]);
+});
+
 test.each<[string[], { [node: string]: Partial<NodeStatus> }, unknown]>([
   [['n1', 'n2'], {}, undefined],
   [['n1', 'n4', 'n5'], {}, UNFINISHED_CHANGE],

@@ -13,9 +13,12 @@ import type { NodeId } from '../../../targets/runtime.ts';
 import { membersIn } from '../../../targets/target.ts';
 import { nsToMs } from '../../core/time.ts';
 import type { Cluster } from '../../environments/environment.ts';
+import { NEMESIS } from '../open-client.ts';
 
 /** One after the other, they commit the joint members, commit the new ones, and tell the followers so. */
 const WRITES_TO_SETTLE = 3;
+/** Any other kind of message from an operator may ask for members. */
+const OTHER_REQUESTS: readonly string[] = ['snapshot', 'transfer'];
 
 const keyOf = (members: readonly NodeId[]): string => members.toSorted().join();
 const isSameList = (members: readonly NodeId[], other: readonly NodeId[] | undefined): boolean =>
@@ -25,6 +28,8 @@ export class Quorums {
   readonly #cluster: Pick<Cluster, 'nodes' | 'status'>;
   /** What leaders have reported and operators have asked for, since the members were last settled. */
   readonly #possible = new Map<string, readonly NodeId[]>();
+  /** All that operators have asked for. A request may arrive after any number of writes, and more than once. */
+  readonly #requested = new Map<string, readonly NodeId[]>();
   #unwatchedSteps: Pick<Steps, 'watch' | 'nowMs'> | undefined;
   #reported: readonly NodeId[] | undefined;
   #settling: { readonly sinceMs: number; readonly writes: number } | undefined;
@@ -47,7 +52,11 @@ export class Quorums {
     const nowMs = nsToMs(op.time);
     this.#look(nowMs);
     const request = { f: op.f, value: faultEventOf(op)?.decision ?? null };
-    if (isChangeOfMembers(request)) this.#unsettle(nodesOf(request), nowMs);
+    if (isChangeOfMembers(request)) {
+      const wanted = nodesOf(request);
+      this.#requested.set(keyOf(wanted), wanted);
+      this.#unsettle(wanted, nowMs);
+    }
     if (this.#settling === undefined || this.#reported === undefined || (writtenMs ?? -1) < this.#settling.sinceMs)
       return;
     this.#settling = { sinceMs: nowMs, writes: this.#settling.writes + 1 };
@@ -63,6 +72,7 @@ export class Quorums {
     if (members === undefined || isSameList(members, this.#reported)) return;
     if (this.#reported !== undefined && keyOf(members) !== keyOf(this.#reported)) {
       this.#unsettle(this.#reported, nowMs);
+      this.#recallRequests(members, nowMs);
       this.changedMs = nowMs;
     }
     this.#reported = [...members];
@@ -74,12 +84,25 @@ export class Quorums {
     this.#watchSteps();
   }
 
+  /**
+   * Counts each earlier request again whose joint members would be reported as `union`. From n1, n2 and n3, a change to
+   * n4 and n5 looks like one to all five, and a change to n1 and n2 looks like none.
+   */
+  #recallRequests(union: readonly NodeId[], nowMs: number): void {
+    const added = union.filter((node) => !this.members.includes(node));
+    for (const wanted of this.#requested.values()) {
+      const isPart = wanted.length < union.length && wanted.every((node) => union.includes(node));
+      if (isPart && added.every((node) => wanted.includes(node))) this.#unsettle(wanted, nowMs);
+    }
+  }
+
   /** Late requests can change the members and change them back between two events of the history, which leaves them joint. */
   #watchSteps(): void {
     const steps = this.#unwatchedSteps;
     this.#unwatchedSteps = undefined;
-    steps?.watch(({ isPrimary, members }) => {
+    steps?.watch(({ isPrimary, members, from, cause }) => {
       if (isPrimary && members !== undefined && !isSameList(members, this.#reported)) this.#look(steps.nowMs());
+      if (from === NEMESIS && !OTHER_REQUESTS.includes(cause)) this.#recallRequests(this.members, steps.nowMs());
     });
   }
 
