@@ -5,6 +5,7 @@
  * - `cost`: the processor time of an operation of etcd, beside that with real processes.
  * - `repeats`: ten runs of one seed under faults, two at a time, from other folders and with other cores.
  * - `verdicts`: safe and weak settings, beside the verdicts of real processes. Those need root.
+ * - `stale-read [affected|repaired] [SEED...]`: default campaigns of five minutes on the two versions of etcd.
  * - `backends`: PostgreSQL and Redis of a backend as unchanged programs, beside the preloaded library.
  */
 import { createHash } from 'node:crypto';
@@ -16,7 +17,8 @@ import { execa } from 'execa';
 import { parse } from 'yaml';
 import { serverPath } from '../harness/environments/launch/server-command.ts';
 import type { TestResult } from '../harness/runner/result.ts';
-import { readBugs } from './field/bugs.ts';
+import { labelOf, readBugs, SIDES } from './field/bugs.ts';
+import { flagsOf, search } from './field/campaign.ts';
 import { CACHE, type Installed, install } from './field/install.ts';
 
 interface System {
@@ -48,6 +50,7 @@ const [ROUNDS, MS_PER_TICK] = [3, 10];
 
 const folder = mkdtempSync(join(tmpdir(), 'harness-bench-'));
 const [part, ...named] = process.argv.slice(2);
+const rowNamed = (name?: string) => readBugs(join(ROOT, 'examples/field')).find((one) => one.name === name);
 
 async function test(
   flags: string,
@@ -152,11 +155,25 @@ async function compareVerdicts(target: string, place: Installed, { safe, weak }:
 async function forSystems(measure: typeof compareVerdicts): Promise<void> {
   for (const [name, system] of Object.entries(SYSTEMS)) {
     if (named.length > 0 && !named.includes(name)) continue;
-    const bug = readBugs(join(ROOT, 'examples/field')).find((one) => one.name === system.row);
+    const bug = rowNamed(system.row);
     const place = bug
       ? await install(bug, 'affected', CACHE)
       : { project: mkdtempSync(join(folder, name)), programs: [] };
     console.log(`${name}: ${await measure(`--target ${bug?.target ?? name}`, place, system).catch(String)}`);
+  }
+}
+
+async function searchStaleRead(): Promise<void> {
+  const bug = rowNamed('etcd-stale-read');
+  if (bug === undefined) throw new Error('the field suite has no row etcd-stale-read');
+  const [sides, seeds] = [SIDES.filter((side) => named.includes(side)), named.map(Number).filter(Number.isInteger)];
+  for (const side of sides.length > 0 ? sides : SIDES) {
+    for (const seed of seeds.length > 0 ? seeds : [1, 2, 3]) {
+      const store = join(CACHE, 'stores', 'simulated-etcd', `${side}-${seed}`);
+      const place = { ...(await install(bug, side, CACHE)), harness: join(ROOT, 'bin/harness.js'), store };
+      const found = await search(flagsOf({ ...bug, env: 'sim' }, side), place, { bug, seed, minutes: 5 });
+      console.log(`${labelOf(bug, side)}, seed ${seed}: ${JSON.stringify(found)}`);
+    }
   }
 }
 
@@ -166,13 +183,14 @@ try {
     await compareCosts({ simulated: '--target etcd --nodes 3 --env sim', real: '--target etcd --nodes 3 --env local' });
   else if (part === 'repeats') await forSystems(countRepeats);
   else if (part === 'verdicts') await forSystems(compareVerdicts);
+  else if (part === 'stale-read') await searchStaleRead();
   else if (part === 'backends')
     await compareCosts({
       preloaded: backendWith('preloaded.json', (line) => line.split(' ')),
       unchanged: backendWith('unchanged.json', (line) => ['sh', '-c', `exec ${line}`]),
     });
   else {
-    console.error('Name a part: cost, repeats, verdicts or backends.');
+    console.error('Name a part: cost, repeats, verdicts, stale-read or backends.');
     process.exitCode = 254;
   }
 } finally {
