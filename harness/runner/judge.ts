@@ -55,7 +55,8 @@ import { unansweredVerdicts } from './outside-calls.ts';
 import { PROMISE_CHECKERS } from './promises/verdict.ts';
 import { type NemesisCounts, type OpCounts, START, type Verdicts } from './result.ts';
 import type { CheckingOptions } from './run-options.ts';
-import { checkedBy, type NamedVerdict, ofHarness } from './verdict/checklist.ts';
+import { checkedBy, checklistOf, type NamedVerdict, ofHarness } from './verdict/checklist.ts';
+import { firstWith } from './verdict/decide.ts';
 
 /** What `judgeRun` returns: the verdicts, and the counts of operations and faults. */
 export interface JudgedRun {
@@ -80,8 +81,10 @@ export async function judgeRun(
   options: CheckingOptions = {},
 ): Promise<JudgedRun> {
   const judged = await judgeTrusted(test, history, report, signal, options);
-  const isInDoubt = report?.beforeGap !== undefined && judged.valid !== true;
-  return isInDoubt ? judgeTrusted(test, history, report.beforeGap, signal, options) : judged;
+  if (report?.beforeGap === undefined) return judged;
+  // A run in which a part only had nothing to judge has not failed. Most campaigns have such runs.
+  const hasFailed = judged.valid === false || firstWith('doubt', { role: 'drawn', items: checklistOf(judged) });
+  return hasFailed ? judgeTrusted(test, history, report.beforeGap, signal, options) : judged;
 }
 
 async function judgeTrusted(
