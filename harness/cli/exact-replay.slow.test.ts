@@ -107,6 +107,29 @@ describe.skipIf(!canRun)('a failure of an unchanged program', () => {
     expect(nearby?.seeds).toBeGreaterThanOrEqual(14);
   });
 
+  test('is not repaired while other seeds fail after a gap', ONLY_IN_FULL_RUN, async () => {
+    const { file } = await shrunk();
+    build('-DGAP');
+    // With so few operations, some seeds miss the bug.
+    const stored = { ...JSON.parse(readFileSync(file, 'utf8')), rate: 3 };
+    const replayOf = async (seed: number, flags = '') =>
+      (await sandbox.json(`replay ${sandbox.write('rare.json', JSON.stringify({ ...stored, seed }))} ${flags}`.trim()))
+        .result;
+    let seed = 1;
+    while (seed < 30 && (await replayOf(seed, '--exact')).checkers.replay === undefined) seed++;
+    expect(await replayOf(seed)).toMatchObject({
+      valid: 'unknown',
+      checkers: { replay: { because: expect.stringMatching(/may still have the failure.*io_uring_setup/) } },
+    });
+  });
+
+  test('is not suspected after a gap if a fault only had no effect', async () => {
+    build('-DGAP');
+    const { result } = await sandbox.json(`test ${PLAN} --nemesis disk:full --nemesis-interval 1`);
+    expect(JSON.stringify(result.tested)).toContain('io_uring_setup');
+    expect([result.checkers.nemesis?.valid, result.checkers.simulation]).toEqual(['unknown', undefined]);
+  });
+
   test('loses load although only the recovery shows it', ONLY_IN_FULL_RUN, async () => {
     build('-DSTUCK');
     const { file, plan } = await shrunk(`${FAULTS} --recovery 5 --op-timeout 1`);

@@ -163,7 +163,7 @@ function lacksOccasion(result: TestResult, { checker }: Failure): boolean {
 export async function searchOtherSeeds(plan: TestPlan, failure: Failure, options: NearbyOptions): Promise<Searched> {
   const search = new NearbySearch(failure, options);
   const found = await search.amongSeeds({ ...plan, seed: nextSeed(plan.seed, 1) });
-  const doubt = found === undefined ? interruption(options) : undefined;
+  const doubt = found === undefined ? (search.gapDoubt ?? interruption(options)) : undefined;
   return {
     nearby: search.nearby,
     weakness: search.weakness,
@@ -283,6 +283,8 @@ class NearbySearch {
   passing: TestPlan | undefined;
   /** After all orders, the other parts get only their fewest runs. They find races in memory, and with timers or workers. */
   orders: AllOrders | undefined;
+  /** After a gap, just the runs with the failure are unknown. So no number of passes makes up for one of them. */
+  gapDoubt: string | undefined;
   readonly #failure: Failure;
   readonly #options: NearbyOptions;
   readonly #runs = { schedule: 0, seed: 0 };
@@ -357,6 +359,9 @@ class NearbySearch {
       const mayStandIn = part === 'schedule' || isSeeded(plan);
       if (mayStandIn && result.valid === true && misfitsOf(result).length === 0) this.passing ??= plan;
       this.#hasOnlyInvalidRuns = result.valid === false && this.#hasOnlyInvalidRuns !== false;
+      const { simulation } = result.checkers;
+      if (isSeeded(plan) && simulation?.valid === 'unknown')
+        this.gapDoubt ??= `Seed ${plan.seed} may still have the failure. ${simulation.because}`;
       if (result.valid === false) onInvalid?.(result);
       if (this.#fails(result, part)) {
         if (await this.#failsWithoutBug(plan, part)) continue;

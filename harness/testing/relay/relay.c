@@ -1,11 +1,13 @@
 // Registers on the first node, to which the others pass each request. Its mistake: if the first node does not answer a
-// read in time, they say that the key has no value. The tests build it with -DREPAIRED, -DSLOWER, -DSTUCK or -DRDRAND.
+// read in time, they say that the key has no value. The tests build it with -DREPAIRED, -DSLOWER, -DSTUCK, -DGAP
+// or -DRDRAND.
 #include <arpa/inet.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 enum { SIZE = 2048, KEYS = 4096, PATIENCE_MS = 100, NONE = -1 };
@@ -80,6 +82,9 @@ int main(int count, char **words) {
   struct sockaddr_in own = address_of(words[1]), first = address_of(words[2]);
   signal(SIGQUIT, quit);
   signal(SIGPIPE, SIG_IGN);
+#ifdef GAP
+  syscall(SYS_io_uring_setup, 0, NULL);
+#endif
 #ifdef RDRAND
   unsigned long id;
   __asm__ volatile("rdrand %0" : "=r"(id));
