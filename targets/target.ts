@@ -357,6 +357,8 @@ export interface Target {
   readonly simulationObstacle?: string | undefined;
   /** @internal In the simulation, some of its nodes run unchanged Linux programs. It has no say in the default environment. */
   readonly runsBinaries?: boolean;
+  /** @internal It has such programs, whether or not this machine can simulate them. */
+  readonly hasBinaries?: true;
   /** Only for targets of users: what no run of their local commands can try, in short clauses. */
   blindSpots?(settings: Settings): readonly string[];
   /** Only for targets of users: hashes of the files that the local commands name. */

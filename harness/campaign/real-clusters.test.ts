@@ -1,6 +1,8 @@
 /** Unchanged programs get the plans of real clusters in the simulation, too. Nothing runs here. */
-import { test as anyTest, expect } from 'vitest';
+import { test as anyTest, expect, vi } from 'vitest';
 import { wordsOfTrials } from '../../nemesis/trials.ts';
+import { etcd } from '../../targets/etcd/index.ts';
+import { targetOf } from '../definitions/target.ts';
 import { binariesObstacle } from '../environments/launch/server-command.ts';
 import { DEFAULTS, type TestPlan } from '../plan/plan.ts';
 import { planOf } from '../plan/plan-of.ts';
@@ -37,6 +39,12 @@ test.each([
 test('a stored plan without wholeSectors tears writes as before', () => {
   const { wholeSectors, ...old } = planOfEtcd('local');
   expect([wholeSectors, planIn(JSON.parse(JSON.stringify(old)), 'plan.json')]).toEqual([true, old]);
+});
+
+test('real processes get the same disk on a machine without a C compiler', () => {
+  vi.stubEnv('PATH', '/nowhere');
+  const target = targetOf(etcd);
+  expect([target.runsBinaries, planOfEtcd('local', { target }).wholeSectors]).toEqual([undefined, true]);
 });
 
 test('a campaign has the same ways, and its short classics have the trials of the long one', () => {

@@ -102,7 +102,7 @@ export function planOf(options: PlanOptions): TestPlan {
     ...checkedOptions(environment, options),
     nemesis,
     ...(isService(target) && faultsVersion === FAULTS_VERSION && { faultsVersion }),
-    ...((options.wholeSectors ?? target.runsBinaries) && { wholeSectors: true }),
+    ...((options.wholeSectors ?? target.hasBinaries) && { wholeSectors: true }),
     // With one client more than contacts, two requests can meet on one replica.
     concurrency: hasEpisodes(options)
       ? Math.max(EPISODE_CLIENTS, (target.contacts?.length ?? 0) + 1)
