@@ -13,7 +13,7 @@ import { outageOf } from '../../../nemesis/outage.ts';
 import type { Promises } from '../../../targets/target.ts';
 import { excerptOf } from '../../core/errors.ts';
 import type { ClusterReport } from '../../environments/environment.ts';
-import { DEFAULTS, nodeNames } from '../../plan/plan.ts';
+import { isRealCluster, nodeNames } from '../../plan/plan.ts';
 import type { Test } from '../../plan/test.ts';
 import type { Verdicts } from '../result.ts';
 import type { NamedVerdict } from '../verdict/checklist.ts';
@@ -162,7 +162,7 @@ export function withHintAtPromises(
   { name, verdict }: Pick<NamedVerdict, 'name' | 'verdict'>,
   history: readonly Op[],
 ): Verdict {
-  if (plan.env === DEFAULTS.env || target.file === undefined || target.services !== undefined) return verdict;
+  if (!isRealCluster(plan) || target.file === undefined || target.services !== undefined) return verdict;
   if (verdict.valid !== false || !isFinding(verdict.finding)) return verdict;
   const [nodes, times] = [nodeNames(plan), verdict.finding.operations.map(({ fromNs }) => fromNs)];
   const classes = faultsIn(history)
