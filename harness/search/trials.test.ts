@@ -26,13 +26,13 @@ const play = (...steps: string[]) => run({ scenarios: { own: steps } }, 'own@0.5
 const CONSENSUS = { promises: 'consensus' };
 
 test('a correct Raft completes every trial, and keeps its promises', async () => {
-  const { result, history, target } = await run(CONSENSUS, 'trials:rounds=22', { timeLimitSeconds: 200 });
+  const { result, history, target } = await run(CONSENSUS, 'trials:rounds=23', { timeLimitSeconds: 200 });
   const valid = { valid: true };
   expect(result).toMatchObject({ ...valid, checkers: { terms: valid, 'term-leaders': valid, majority: valid } });
   expect(result.tested?.warnings).toBeUndefined();
   expect(result.tested?.trials?.names).toEqual(target.trials?.().trials.map(({ name }) => name));
   expect(trialsIn(history).map(({ waits }) => waits.at(-1))).toMatchObject(
-    Array(22).fill({ for: 'read-back', isMet: true }),
+    Array(23).fill({ for: 'read-back', isMet: true }),
   );
 });
 
