@@ -180,7 +180,7 @@ describe('the ways', () => {
   });
 
   test('restart a simulated service only a few times in a small run', () => {
-    const service = { ...targetNamed('etcd'), isNodeService: true };
+    const service = { ...targetNamed('etcd'), isNodeService: true, runsBinaries: false };
     const runs = mixOf(runsWith(service, { env: ['sim'] }));
     const decisions = runs.flatMap(({ plan, way }) =>
       [...plan.nemesis.matchAll(/(?:kill|disk|crash)[^@,]*@([\d.]+)/g)].flatMap(([, seconds]) =>
