@@ -34,7 +34,7 @@ const SYSTEMS: { readonly [name: string]: System } = {
   etcd: { safe: POWER, weak: '--nemesis partition --reads serializable' },
   nats: { row: 'nats-power-failure', safe: `${POWER} --setting sync=always`, weak: `${POWER} --setting sync=2m` },
   zookeeper: {
-    safe: '--workload lock --key-count 1',
+    safe: POWER,
     weak: '--workload lock --key-count 1 --setting lock-turn=assumed',
   },
   redis: { safe: `${POWER} --setting appendfsync=always`, weak: `${POWER} --setting appendfsync=everysec` },

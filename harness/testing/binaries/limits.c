@@ -27,6 +27,18 @@ static void *chatter(void *letter) {
   return NULL;
 }
 
+/* As Go's sweepers do: one looks at the clock while the other spins for it. */
+static void *take_turns(void *unused) {
+  for (int i = 0; i < 300; i++) {
+    while (is_set) continue;
+    is_set = 1;
+    for (int look = 0; look < 100; look++) time(NULL);
+    is_set = 0;
+    dprintf(1, ".");
+  }
+  return unused;
+}
+
 /* All that differs between two runs on Linux. */
 static void print_chance(void) {
   pthread_t other;
@@ -60,6 +72,7 @@ int main(int count, char **words) {
     write_mapped("synced", 1);
     write_mapped("unsynced", 0);
   }
+  if (!strcmp(what, "take-turns") && !pthread_create(&other, NULL, take_turns, NULL)) take_turns(NULL);
   if (!strncmp(what, "spin", 4)) pthread_create(&other, NULL, set_later, NULL);
   while (!strcmp(what, "spin") && !is_set) continue;
   while (!strcmp(what, "spin-on-clock") && !is_set) time(NULL);

@@ -65,6 +65,7 @@ describe.skipIf(binariesObstacle())('a node with unchanged programs', () => {
     ['io_uring', 'signal SIGABRT', ['io_uring_setup']],
     ['stop', 'on n1, limits was to be stopped by signal 19, which is not simulated', []],
     ['spin', 'on n1, limits has computed or spun for seconds without a system call', []],
+    ['take-turns', 'exit code 0', []],
     ['spin-on-clock', 'exit code 0', []],
     ['spin-on-file', 'exit code 0', []],
   ])('%s ends with %s', async (what, end, gaps) => {

@@ -82,7 +82,7 @@ bool answer_rdtsc(const siginfo_t *info) {
   if (!try_copy(code, (void *)registers[REG_RIP], sizeof code) || code[0] != 0x0f) return false;
   bool is_rdtscp = code[1] == 0x01 && code[2] == 0xf9;
   if (!is_rdtscp && code[1] != 0x31) return false;
-  spend(20L * LOOK_NS, 1);
+  spend(20L * LOOK_NS, 20);
   registers[REG_RAX] = (uint32_t)node->now_ns;
   registers[REG_RDX] = node->now_ns >> 32;
   registers[REG_RIP] += is_rdtscp ? 3 : 2;

@@ -93,7 +93,7 @@ struct process {
 
 /* What a thread remembers between the tries of one call. */
 struct call {
-  bool is_open, is_retry, is_restartable, waits_for_wall;
+  bool is_open, is_retry, is_transfer, is_restartable, waits_for_wall;
   bool is_quiet; /* It takes no time and is not traced, because it may differ between machines. */
   enum { NOT_HELD, HELD, RELEASED } hold; /* No signal interrupts a sync or a vfork. */
   long hold_result, progress, futex;

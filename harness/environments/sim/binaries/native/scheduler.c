@@ -7,8 +7,11 @@
 
 /* Calls take time, and computation takes none. Sleeps up to NAP_NS stay within a turn. */
 enum { CALL_NS = 1000, YIELD_NS = 5000, NAP_NS = 10000, TURN_NS = 500000 };
-/* A thread runs until it blocks, or until it has used a budget that is drawn below MAX_BUDGET. */
-enum { CALL_COST = 4, MAX_BUDGET = 512 };
+/*
+ * A thread runs until it blocks or yields, or until its first read or write after a drawn share of calls. Elsewhere it
+ * may hold what others spin for: Go's sweeper reads the clock. The reserve ends loops that neither read nor write.
+ */
+enum { CALL_COST = 4, MAX_SHARE = 256, RESERVE = 40000, MAX_BUDGET = MAX_SHARE + RESERVE };
 /* A loop of quiet calls, such as a wait for a file, must let other threads run, too. */
 enum { MAX_QUIET_CALLS = 20000 };
 /* The simulation gives the wall clock in microseconds. Its rounding must not make the clock go back. */
@@ -75,7 +78,7 @@ static struct thread *choose(void) {
     }
     bool has_time = node->now_ns - node->turn_start_ns < TURN_NS;
     if (has_time && count) {
-      node->budget = draw(&node->schedule_seed) % MAX_BUDGET;
+      node->budget = RESERVE + draw(&node->schedule_seed) % MAX_SHARE;
       return runnable[draw(&node->schedule_seed) % count];
     }
     if (has_time && next_ns - node->now_ns <= NAP_NS) node->now_ns = next_ns;
@@ -93,6 +96,7 @@ static void record_call(long number, long result) {
   node->quiet_calls = 0;
   if (self->call.is_quiet) spend(MAX_QUIET_CALLS * (long)CALL_NS, MAX_BUDGET);
   else spend(CALL_NS, CALL_COST);
+  if (self->call.is_transfer && node->budget < RESERVE) node->budget = -1;
   hash_word(number << 32 | self->id);
   hash_word(result);
   hash_word(node->now_ns);

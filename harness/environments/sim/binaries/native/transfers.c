@@ -19,6 +19,7 @@ struct transfer {
 /* Returns the size, or why the transfer is impossible. */
 static long size_of(const struct transfer *transfer, const struct object *object) {
   long size = 0;
+  self->call.is_transfer = true;
   if (!object) return -EBADF;
   if (transfer->position >= 0 && object->type != FILE_OBJECT) return -ESPIPE;
   if (transfer->count < 0 || transfer->count > MAX_PARTS) return -EINVAL;
