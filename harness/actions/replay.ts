@@ -60,7 +60,7 @@ export async function replayAndStore(sought: Sought, options: ReplayOptions): Pr
   );
   const { counts, nearby, found } = replay;
   if (kept === undefined || counts === undefined) throw new Error('a replay has made no run');
-  if (nearby && found) return concludeWithFound({ ...found, hitRate: sought.hitRate }, { ...kept, nearby }, options);
+  if (nearby && found) return concludeWithFound(found, { ...kept, nearby }, options);
   const { state, because } = judgeReplay(replay);
   const doubt = state === 'still fails' ? undefined : because;
   if (isSeeded(sought.plan))
@@ -79,7 +79,7 @@ const weightOf = ({ valid, interrupted }: TestResult): number =>
 
 /** Stores the failing run that the search has found, with its reproduction, in place of the exact run. */
 async function concludeWithFound(
-  { plan, result: first, hitRate }: Pick<Sought, 'plan' | 'hitRate'> & { readonly result: TestResult },
+  { plan, result: first }: Pick<Sought, 'plan'> & { readonly result: TestResult },
   exact: TestResult & { readonly nearby: Nearby },
   options: ReplayOptions,
 ): Promise<TestResult> {
@@ -103,6 +103,8 @@ async function concludeWithFound(
   if (failure === undefined)
     return conclude(exact, 'A run near it has failed, but not again when it was stored.', options);
   const file = run === null ? undefined : reproductionPath(run, placeOfFailure(checkers, failure));
+  // The rate in the old file is that of another build, in which the bug may have been much more frequent.
+  const hitRate = { of: 'seed', hits: 1, runs: nearby.seeds } as const;
   const write = (path: string): void =>
     isSeeded(plan)
       ? storeSeededFile(path, fileOf({ ...near, history }, failure, hitRate), options)

@@ -34,6 +34,16 @@ async function failed(flags = FAULTS): Promise<StoredResult> {
 const shrunk = async (flags?: string): Promise<ShrunkFile> =>
   (await sandbox.json<ShrunkFile>(`shrink ${(await failed(flags)).run}`)).result;
 
+/** With so few operations, some seeds miss the bug. */
+async function withPassingSeed(file: string): Promise<string> {
+  const stored = { ...JSON.parse(readFileSync(file, 'utf8')), rate: 3 };
+  for (let seed = 1; seed < 30; seed++) {
+    const rare = sandbox.write('rare.json', JSON.stringify({ ...stored, seed }));
+    if ((await sandbox.json(`replay ${rare} --exact`)).result.checkers.replay !== undefined) return rare;
+  }
+  throw new Error('no seed passes');
+}
+
 async function night(): Promise<{ code: number; bugs: readonly Bug[] }> {
   const { code, out } = await sandbox.run(
     `campaign ${PLAN} ${FAULTS} --runs 3 --jobs 1 --json --store ${sandbox.path('store')}`,
@@ -110,17 +120,16 @@ describe.skipIf(!canRun)('a failure of an unchanged program', () => {
   test('is not repaired while other seeds fail after a gap', ONLY_IN_FULL_RUN, async () => {
     const { file } = await shrunk();
     build('-DGAP');
-    // With so few operations, some seeds miss the bug.
-    const stored = { ...JSON.parse(readFileSync(file, 'utf8')), rate: 3 };
-    const replayOf = async (seed: number, flags = '') =>
-      (await sandbox.json(`replay ${sandbox.write('rare.json', JSON.stringify({ ...stored, seed }))} ${flags}`.trim()))
-        .result;
-    let seed = 1;
-    while (seed < 30 && (await replayOf(seed, '--exact')).checkers.replay === undefined) seed++;
-    expect(await replayOf(seed)).toMatchObject({
+    expect((await sandbox.json(`replay ${await withPassingSeed(file)}`)).result).toMatchObject({
       valid: 'unknown',
       checkers: { replay: { because: expect.stringMatching(/may still have the failure.*io_uring_setup/) } },
     });
+  });
+
+  test('does not pass its rate of hits on to the file of another seed', ONLY_IN_FULL_RUN, async () => {
+    const { nearby } = (await sandbox.json(`replay ${await withPassingSeed((await shrunk()).file)}`)).result;
+    const { finding } = JSON.parse(readFileSync(nearby?.file ?? '', 'utf8'));
+    expect(finding.hitRate).toEqual({ of: 'seed', hits: 1, runs: nearby?.seeds });
   });
 
   test('is not suspected after a gap if a fault only had no effect', async () => {
