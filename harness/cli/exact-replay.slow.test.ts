@@ -132,6 +132,13 @@ describe.skipIf(!canRun)('a failure of an unchanged program', () => {
     expect(finding.hitRate).toEqual({ of: 'seed', hits: 1, runs: nearby?.seeds });
   });
 
+  test('is quoted after a gap', async () => {
+    build('-DGAP');
+    const { result } = await sandbox.json(`test ${PLAN} ${FAULTS}`);
+    const quote = expect.stringMatching(/Stale read: client/);
+    expect(result.checkers.simulation).toMatchObject({ valid: 'unknown', because: quote, evidence: { afterwards: quote } });
+  });
+
   test('is not suspected after a gap if a fault only had no effect', async () => {
     build('-DGAP');
     const { result } = await sandbox.json(`test ${PLAN} --nemesis disk:full --nemesis-interval 1`);

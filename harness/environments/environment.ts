@@ -311,7 +311,9 @@ export interface ClusterReport {
    */
   readonly undecided?: readonly string[];
   /** @internal The first part of the harness that failed. Nothing from that time on is judged. The runner adds this. */
-  readonly failedPart?: (PartFailure & { readonly timeNs: number }) | undefined;
+  readonly failedPart?:
+    | (PartFailure & { readonly timeNs: number; readonly afterwards?: string | undefined })
+    | undefined;
   /** @internal The report that counts if the run fails after a gap of the simulation. The runner adds this. */
   readonly beforeGap?: ClusterReport | undefined;
   /** When the simulation cut off a storm of messages or timers. The later history is not judged. */

@@ -67,12 +67,23 @@ export class PartWatch {
   }
 }
 
-export function verdictOnPart({ part, why, timeNs, gap }: FailedPart): Verdict & { readonly because: string } {
+export function verdictOnPart({
+  part,
+  why,
+  timeNs,
+  gap,
+  afterwards,
+}: FailedPart): Verdict & { readonly because: string } {
   const when = timeNs === 0 ? 'during the start' : `at ${at(timeNs)}`;
+  const quote = afterwards === undefined ? '' : ` ("${afterwards}")`;
   const because = gap
-    ? `The simulation fell short ${when}: ${why.split('\n', 1)}. That can be the cause of what went wrong afterwards: run it with --env local.`
+    ? `The simulation fell short ${when}: ${why.split('\n', 1)}. That can be the cause of what went wrong afterwards${quote}: run it with --env local.`
     : `A part of the harness failed ${when}, ${part}: ${why.split('\n', 1)}. What followed says nothing about the system: run it again, or with another --env.`;
-  return { valid: 'unknown', because, evidence: { part, timeNs, reasons: [why] } };
+  return {
+    valid: 'unknown',
+    because,
+    evidence: { part, timeNs, reasons: [why], ...(afterwards !== undefined && { afterwards }) },
+  };
 }
 
 /** Replaces the error of a start during which a part has failed. */

@@ -47,7 +47,7 @@ import { beforeLostNode, clusterVerdicts, hasLostNode } from './cluster-verdicts
 import { contactOf, homeOf } from './contacts.ts';
 import { withExtents } from './extent.ts';
 import { OWN_PARTS, verdictOnPart } from './failed-part.ts';
-import { needsFinalReads } from './failure.ts';
+import { failuresByTime, findingOf, needsFinalReads, provenAtNs } from './failure.ts';
 import { withHints } from './hints.ts';
 import { judgeLimits } from './limits.ts';
 import { withMissedLeader } from './missed-leader.ts';
@@ -81,10 +81,15 @@ export async function judgeRun(
   options: CheckingOptions = {},
 ): Promise<JudgedRun> {
   const judged = await judgeTrusted(test, history, report, signal, options);
-  if (report?.beforeGap === undefined) return judged;
+  if (report?.beforeGap?.failedPart === undefined) return judged;
+  const gap = report.beforeGap.failedPart;
   // A run in which a part only had nothing to judge has not failed. Most campaigns have such runs.
-  const hasFailed = judged.valid === false || firstWith('doubt', { role: 'drawn', items: checklistOf(judged) });
-  return hasFailed ? judgeTrusted(test, history, report.beforeGap, signal, options) : judged;
+  const doubt = firstWith('doubt', { role: 'drawn', items: checklistOf(judged) });
+  if (judged.valid !== false && doubt === undefined) return judged;
+  const { checkers } = judged;
+  const later = failuresByTime(checkers).find((one) => provenAtNs(findingOf(checkers, one)) >= gap.timeNs);
+  const failedPart = { ...gap, afterwards: (later ?? doubt)?.because?.split('\n', 1)[0] };
+  return judgeTrusted(test, history, { ...report.beforeGap, failedPart }, signal, options);
 }
 
 async function judgeTrusted(
