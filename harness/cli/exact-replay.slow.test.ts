@@ -139,6 +139,16 @@ describe.skipIf(!canRun)('a failure of an unchanged program', () => {
     expect(result.checkers.simulation).toMatchObject({ valid: 'unknown', because: quote, evidence: { afterwards: quote } });
   });
 
+  test.each(['-DGAP', '-DFATAL_GAP'])('gets no other seeds after a gap of the build with %s', async (flag) => {
+    const file = join((await failed(`${FAULTS} --fail-fast`)).run, 'reproduction.json');
+    await sandbox.run(`shrink ${dirname(file)} --effort 0.01`);
+    build(flag);
+    const { code, result } = await sandbox.json(`replay ${file}`);
+    expect([code, result.nearby]).toEqual([2, undefined]);
+    expect((await sandbox.run(`replay ${file}`)).out).not.toContain('first violation');
+    expect(await sandbox.json(`replay ${file} ${file}`)).toMatchObject({ code: 2, result: { bugs: [{ tries: 1 }] } });
+  });
+
   test('is not suspected after a gap if a fault only had no effect', async () => {
     build('-DGAP');
     const { result } = await sandbox.json(`test ${PLAN} --nemesis disk:full --nemesis-interval 1`);

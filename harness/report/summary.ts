@@ -256,6 +256,7 @@ export function headline(result: TestResult, canvas: Canvas): string {
   const early = interrupted
     ? `, interrupted ${when}; only this part was judged`
     : plan.failFast &&
+        valid === false &&
         (plan.stepLimit ?? stepsIn(plan.nemesis)) === undefined &&
         virtualMs < limitMs &&
         plan.episodes === undefined

@@ -24,7 +24,7 @@ import {
 import type { Targeted } from '../plan/test.ts';
 import { failsAs, needsFinalReads } from '../runner/failure.ts';
 import { withAnyVictim } from '../runner/missed-leader.ts';
-import { type Nearby, notValid, type TestResult } from '../runner/result.ts';
+import { type Nearby, notValid, START, type TestResult } from '../runner/result.ts';
 import { tryRun } from '../runner/run.ts';
 import type { Trying } from '../runner/run-options.ts';
 import { type AllOrders, refusalDoubt, tryAllOrders } from './all-orders.ts';
@@ -105,9 +105,10 @@ export async function searchNearby(plan: ReproductionPlan, exact: ExactRun, opti
   const original = originalPlan(plan, target);
   const found =
     (await search.among('schedule', variationsOf({ plan, target }, pace, 'nearby'), plan.seed)) ??
-    (original && (await search.amongSeeds(original)));
+    (original && search.gapDoubt === undefined ? await search.amongSeeds(original) : undefined);
   if (found !== undefined) return { nearby: search.nearby, found };
   const doubt =
+    search.gapDoubt ??
     broken ??
     (search.passing === undefined ? misfitDoubt(exact.result) : undefined) ??
     interruption(options) ??
@@ -179,6 +180,12 @@ export function exactDoubt(result: TestResult, advice?: string): string | undefi
   const misfit = misfitDoubt(result);
   if (misfit === undefined) return bugDoubt(result.plan);
   return advice === undefined ? misfit : `${misfit} ${advice}`;
+}
+
+/** Why the simulation could not start or judge these unchanged programs. */
+export function gapIn({ plan, checkers }: TestResult): string | undefined {
+  const verdict = checkers.simulation ?? checkers[START];
+  return plan.runsBinaries && verdict?.valid === 'unknown' ? verdict.because : undefined;
 }
 
 export const INTERRUPTED = 'The replay was interrupted before it had tried enough.';
@@ -359,9 +366,6 @@ class NearbySearch {
       const mayStandIn = part === 'schedule' || isSeeded(plan);
       if (mayStandIn && result.valid === true && misfitsOf(result).length === 0) this.passing ??= plan;
       this.#hasOnlyInvalidRuns = result.valid === false && this.#hasOnlyInvalidRuns !== false;
-      const { simulation } = result.checkers;
-      if (isSeeded(plan) && simulation?.valid === 'unknown')
-        this.gapDoubt ??= `Seed ${plan.seed} may still have the failure. ${simulation.because}`;
       if (result.valid === false) onInvalid?.(result);
       if (this.#fails(result, part)) {
         if (await this.#failsWithoutBug(plan, part)) continue;
@@ -371,6 +375,11 @@ class NearbySearch {
       const [checker, verdict] = notValid(result.checkers)[0] ?? [];
       if (checker !== undefined && verdict?.valid === false)
         this.#other ??= { checker, because: verdict.because, replay: replayLine(plan) };
+      const gap = gapIn(result);
+      if (gap !== undefined) {
+        this.gapDoubt = `Seed ${plan.seed} may still have the failure. ${gap}`;
+        break;
+      }
     }
     return undefined;
   }

@@ -16,6 +16,7 @@ import { isCutShort } from '../../search/kept-runs.ts';
 import {
   type ExactRun,
   exactDoubt,
+  gapIn,
   INTERRUPTED,
   type NearbyOptions,
   type Searched,
@@ -79,6 +80,8 @@ export async function replayFailure(sought: Sought, options: Replaying): Promise
 
   if (last === undefined || counts.runs === 0) return { counts, doubt: INTERRUPTED };
   if (failure !== undefined || counts.hiding > 0) return { counts, failure };
+  const gap = gapIn(last.result);
+  if (gap !== undefined) return { counts, undecided: gap };
   if (isTimed) return { counts, passesNeeded: rules.passesNeeded(wanted), undecided: undecidedIn(last.result) };
   if (isExact && isSeeded(plan)) return { counts, ...passOf(last.result, sought), weakness: ONE_SEED };
   if (isExact) return { counts, ...passOf(last.result, sought), doubt: exactDoubt(last.result, WITHOUT_EXACT) };

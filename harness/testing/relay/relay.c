@@ -1,6 +1,6 @@
 // Registers on the first node, to which the others pass each request. Its mistake: if the first node does not answer a
-// read in time, they say that the key has no value. The tests build it with -DREPAIRED, -DSLOWER, -DSTUCK, -DGAP
-// or -DRDRAND.
+// read in time, they say that the key has no value. The tests build it with -DREPAIRED, -DSLOWER, -DSTUCK, -DGAP,
+// -DFATAL_GAP or -DRDRAND.
 #include <arpa/inet.h>
 #include <poll.h>
 #include <signal.h>
@@ -84,6 +84,9 @@ int main(int count, char **words) {
   signal(SIGPIPE, SIG_IGN);
 #ifdef GAP
   syscall(SYS_io_uring_setup, 0, NULL);
+#endif
+#ifdef FATAL_GAP
+  if (syscall(SYS_io_uring_setup, 0, NULL) < 0) return 1;
 #endif
 #ifdef RDRAND
   unsigned long id;
