@@ -69,7 +69,7 @@ const FAULTS = {
   ),
   'lose-names': powerFailure(
     'lose-names',
-    'and its unsynced file names',
+    'and its unsynced writes and file names',
     'power failures that also lose names of files unless their directory was synced; for real systems',
   ),
   'slow-sync': {

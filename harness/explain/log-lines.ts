@@ -12,6 +12,7 @@ import { withoutPasswords } from './cause/services/passwords.ts';
 import type { Window } from './faults.ts';
 
 const MAX_QUOTES = 4;
+const MAX_LAST_LINES = 2;
 const MAX_QUOTE_LENGTH = 240;
 /** Patterns see only so much of a line, which can have megabytes. */
 const MAX_READ_LENGTH = 2_000;
@@ -46,10 +47,15 @@ interface Near extends Window {
   readonly calmUntilNs: number;
   /** The nodes that the violation names. */
   readonly nodes: readonly string[];
+  /** When the node with the wrong answer last went down, if that was in the window. */
+  readonly outage?: { readonly node: string; readonly time: number } | undefined;
 }
 
-/** One step for each chosen kind, at its first line in the window. */
-export function logSteps(lines: readonly LogLine[], { fromNs, toNs, calmUntilNs, nodes }: Near): readonly LogLine[] {
+/** One step for each chosen kind, at its first line in the window, and the last lines after the outage. */
+export function logSteps(
+  lines: readonly LogLine[],
+  { fromNs, toNs, calmUntilNs, nodes, outage }: Near,
+): readonly LogLine[] {
   const known = lines.filter(({ timeNs, isUntimed, text }) => !isUntimed && timeNs <= toNs && !SAYS_NOTHING.test(text));
   const kinds = [...groupedBy(known, kindOfLine).values()].flatMap((all) => {
     const near = all.filter(({ timeNs }) => timeNs >= fromNs);
@@ -65,7 +71,14 @@ export function logSteps(lines: readonly LogLine[], { fromNs, toNs, calmUntilNs,
     return [{ first, count: near.length, writers, level, score }];
   });
   kinds.sort((a, b) => b.score - a.score || b.level - a.level || b.first.timeNs - a.first.timeNs);
-  return kinds.slice(0, MAX_QUOTES).map(({ first: { timeNs, node, text }, count, writers }) => {
+  const chosen = kinds.slice(0, MAX_QUOTES);
+  // A node prints the same kinds of line at each start, but their numbers say what it has recovered.
+  const last = known
+    .filter(({ node, timeNs }) => node === outage?.node && timeNs > outage.time)
+    .slice(-MAX_LAST_LINES)
+    .filter((line) => !chosen.some(({ first }) => first === line))
+    .map((first) => ({ first, count: 1, writers: [first.node] }));
+  return [...chosen, ...last].map(({ first: { timeNs, node, text }, count, writers }) => {
     const more =
       count === 1 ? '' : ` (${number(count)} such lines${writers.length > 1 ? `, on ${joinNames(writers)}` : ''})`;
     return { timeNs, node, text: `${node} logs "${shownLine(text, MAX_QUOTE_LENGTH)}"${more}.` };

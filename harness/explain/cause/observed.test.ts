@@ -280,3 +280,18 @@ test('the steps of a replica that is left behind begin with its last fault, and 
     '35000 Left behind.',
   ]);
 });
+
+test('tells what a power failure has lost, and what the answering node has printed since', () => {
+  const power = fault(2, 'start-disk', 'disk', { fault: 'lose-names', nodes: ['n1', 'n2'] });
+  const states = [...started, ...['n1', 'n2'].flatMap((node) => [silent(2.05, node, false), silent(3, node, true)])];
+  const lines = [0.1, 3.5, 5].flatMap((at) =>
+    ['n1', 'n2'].map((node) => ({ timeNs: at * S, node, text: 'recovered 0 records' })),
+  );
+  const cause = causeFrom(
+    [...write(1, 1.1, 'n1'), ...power, ...read(4, 4.1, 'n2')],
+    states.sort((a, b) => a.time - b.time),
+    lines,
+  );
+  expect(cause?.texts.join()).toContain('their unsynced writes and file names');
+  expect(cause?.steps.filter(({ text }) => text.includes('recovered'))).toMatchObject([{ node: 'n2', timeMs: 3500 }]);
+});

@@ -104,6 +104,7 @@ export function observedCause(recorded: Recorded): Cause | undefined {
       run,
       span,
       [...witness, last].flatMap(({ node }) => node ?? []),
+      wrong?.node,
     ),
   ];
   const times = [
@@ -170,14 +171,18 @@ function lastOutageOf(victims: readonly string[], { faults, nodes }: Run, before
 
 /** From the last fault before the span. Nodes whose messages are known mostly log these, which the steps tell better. The last node is the suspect. */
 function quotes(
-  { lines = [], messages, connections, history, faults, nodes: all }: Run,
+  { lines = [], messages, connections, history, faults, states, nodes: all }: Run,
   span: Surroundings['span'],
   nodes: readonly string[],
+  answeredBy?: string,
 ): readonly ObservedStep[] {
   if (messages !== undefined) return [];
   const fromNs = faults.findLast(({ decidedNs }) => decidedNs <= span.fromNs)?.decidedNs ?? history[0]?.time ?? 0;
+  const outage = states.findLast(
+    ({ node, up, time }) => node === answeredBy && !up && time >= fromNs && time < span.toNs,
+  );
   const steps = [
-    ...logSteps(lines, { fromNs, toNs: span.toNs, calmUntilNs: faults[0]?.decidedNs ?? fromNs, nodes }),
+    ...logSteps(lines, { fromNs, toNs: span.toNs, calmUntilNs: faults[0]?.decidedNs ?? fromNs, nodes, outage }),
     ...connectionSteps(connections?.events ?? [], { fromNs, toNs: span.toNs, nodes: all, suspect: nodes.at(-1) }),
   ];
   // Together they would push the faults off the screen.
