@@ -1,6 +1,6 @@
 /** What becomes of a failure of an unchanged program in the simulation: its replay, file, steps, signals and repair. */
 import { execFileSync } from 'node:child_process';
-import { copyFileSync, readdirSync, readFileSync } from 'node:fs';
+import { copyFileSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { beforeEach, describe, expect, test } from 'vitest';
@@ -147,6 +147,15 @@ describe.skipIf(!canRun)('a failure of an unchanged program', () => {
     expect([code, result.nearby]).toEqual([2, undefined]);
     expect((await sandbox.run(`replay ${file}`)).out).not.toContain('first violation');
     expect(await sandbox.json(`replay ${file} ${file}`)).toMatchObject({ code: 2, result: { bugs: [{ tries: 1 }] } });
+  });
+
+  test('does not grow by shrinking', async () => {
+    const { file, before } = await shrunk(`${FAULTS} --fail-fast`);
+    // Shrinking first tries the plan of the earlier file.
+    writeFileSync(file, JSON.stringify({ ...JSON.parse(readFileSync(file, 'utf8')), rate: 300 }));
+    const { after } = (await sandbox.json<ShrunkFile>(`shrink ${dirname(file)} --effort 0.01`)).result;
+    expect(after.operations).toBeLessThanOrEqual(before.operations);
+    expect(after.faults).toBeLessThanOrEqual(before.faults);
   });
 
   test('is not suspected after a gap if a fault only had no effect', async () => {

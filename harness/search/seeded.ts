@@ -11,7 +11,7 @@ import type { JsonObject } from '../core/json.ts';
 import { randomOf } from '../core/random.ts';
 import { nsToSeconds } from '../core/time.ts';
 import type { TestPlan } from '../plan/plan.ts';
-import type { Failure } from '../plan/reproduction/reproduction.ts';
+import { type Failure, type Size, sizeOf } from '../plan/reproduction/reproduction.ts';
 import { planIn } from '../plan/stored-plan.ts';
 import { resolve } from '../plan/test.ts';
 import { type Calls, unrepeated } from '../runner/calls.ts';
@@ -23,6 +23,7 @@ import { suspectedTrials } from '../runner/trials/blame.ts';
 import { nemesisNames, trialAlone, withoutUnusedUpgrade } from './real-runs.ts';
 import { isOtherCrash } from './same-bug.ts';
 import { costOf } from './search.ts';
+import { toReproductionPlan } from './shrink.ts';
 
 export interface SeededRun extends Pick<TestResult, 'plan' | 'checkers'> {
   readonly calls?: Calls;
@@ -117,7 +118,7 @@ class SeededSearch {
     return false;
   }
 
-  /** Makes the run the best one if it has the failure, and at most about `mostSeconds` of load. */
+  /** Makes the run the best one if it has the failure, no more operations or faults, and at most about `mostSeconds` of load. */
   async fails(wanted: TestPlan, mostSeconds = Infinity): Promise<boolean> {
     const { target, failure } = this.#options;
     // Its file must give the same plan, and some fields follow from the nemeses.
@@ -126,6 +127,9 @@ class SeededSearch {
     const run = plan && (await this.#run(plan));
     if (run === undefined || !failsAs(run.checkers, failure) || isOtherCrash(run, failure)) return false;
     if (loadSecondsOf(run.history) > mostSeconds + 1) return false;
+    const [size, most] = [sizeOfSeeded(run, this.#options), sizeOfSeeded(this.best, this.#options)];
+    // After a rebuild, the original plan makes another run, which may be larger.
+    if (wanted !== this.best.plan && (size.operations > most.operations || size.faults > most.faults)) return false;
     this.best = run;
     return true;
   }
@@ -194,6 +198,11 @@ class SeededSearch {
     return entries.join(',') || plan.nemesis;
   }
 }
+
+export const sizeOfSeeded = (
+  { plan, history }: SeededRun,
+  { target, failure }: Pick<SeededOptions, 'target' | 'failure'>,
+): Size => sizeOf(toReproductionPlan({ plan, target }, history, failure).reproduction);
 
 const loadEndNs = (history: readonly Op[]): number =>
   (history.find((op) => isHealing(op)) ?? history.at(-1))?.time ?? 0;

@@ -9,7 +9,7 @@ import { withTimeLimit } from '../../core/time-limit.ts';
 import { budgetOf, type CauseSearch, isForRepair, type SearchContext } from '../../explain/cause-search.ts';
 import { storedFailure, storedViolations } from '../../explain/stored-failure.ts';
 import { untriedSettings } from '../../plan/drawn-settings.ts';
-import { type Failure, type HitRate, type Size, sizeOf } from '../../plan/reproduction/reproduction.ts';
+import type { Failure, HitRate, Size } from '../../plan/reproduction/reproduction.ts';
 import { planIn } from '../../plan/stored-plan.ts';
 import { storeReproduction } from '../../plan/target-file.ts';
 import type { Targeted } from '../../plan/test.ts';
@@ -18,8 +18,7 @@ import { circumstancesOf } from '../../runner/circumstances.ts';
 import { failureLike } from '../../runner/failure.ts';
 import { HITS } from '../../search/hit-rate.ts';
 import { hitRateNear } from '../../search/nearby.ts';
-import { type SeededRun, shrinkSeeded } from '../../search/seeded.ts';
-import { toReproductionPlan } from '../../search/shrink.ts';
+import { type SeededRun, shrinkSeeded, sizeOfSeeded } from '../../search/seeded.ts';
 import { findingIn } from './bug-file.ts';
 import { symptomOf } from './identity.ts';
 import { factsOf, type SeededFile } from './sighting.ts';
@@ -51,8 +50,7 @@ export async function shrinkToFile(search: CauseSearch, context: SearchContext):
     checkers: storedViolations(run.results),
     ...(calls && { calls }),
   };
-  const sizeOfRun = (one: SeededRun): Size =>
-    sizeOf(toReproductionPlan({ plan: one.plan, target }, one.history, failure).reproduction);
+  const sizeOfRun = (one: SeededRun): Size => sizeOfSeeded(one, { target, failure });
   const progress = context.showProgress?.();
   try {
     const shrunk = await shrinkSeeded(original, {
