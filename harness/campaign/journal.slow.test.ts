@@ -269,6 +269,17 @@ test('a short campaign names the faults without an effect, and a long one is unk
   expect(totalsWith('1', Array(5).fill(paused).flat())).toMatchObject({ notTried: idle, toothless: idle });
 });
 
+test.each([
+  ['crash:power+write', ['kill']],
+  ['crash:power+kill', ['disk', 'kill']],
+])('a campaign with %s has not tried %j', async (name, notTried) => {
+  const records = (await whole()).records
+    .slice(0, 1)
+    .map((one) => ({ ...one, bit: ['crash'], held: [`nemesis ${name}`] }));
+  const entries = entriesOf({ target: ['raft'], nemesis: ['disk', 'kill'] }, () => '');
+  expect(totalsOf(campaign({ entries }), records).notTried).toEqual(notTried);
+});
+
 test.each(['packet', 'partition'])('a campaign misses %s on one node only if the user has named it', async (name) => {
   const { records } = await whole();
   const many = Array(5)

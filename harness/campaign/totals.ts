@@ -20,7 +20,7 @@ import { drawsFeatures, isRealTime } from './entry.ts';
 import type { FailedReplay } from './failed-replays.ts';
 import { type FeatureRuns, hardlyRun } from './features.ts';
 import { needText } from './left-out.ts';
-import type { Cause, Outcome, RunRecord } from './record.ts';
+import { type Cause, heldItem, type Outcome, type RunRecord } from './record.ts';
 import { missedByTrials } from './trial-order.ts';
 
 export interface Totals {
@@ -221,7 +221,7 @@ function idleEnvironmentsOf(campaign: Campaign, done: { readonly [env: string]: 
   return [...new Set(wanted)].filter((env) => (done[env] ?? 0) === 0);
 }
 
-/** `compound` pauses nodes, too. */
+/** `compound` pauses nodes, too, and `crash:power` is a fault of `disk`. */
 function untriedFamilies(
   { entries }: Campaign,
   records: readonly RunRecord[],
@@ -229,6 +229,18 @@ function untriedFamilies(
 ): readonly string[] {
   const effective = [...new Set(records.flatMap(({ bit }) => bit))];
   const tried = effective.flatMap((family) => [family, ...(traitsOf(family).tries?.([], false) ?? [])]);
+  for (const { kind, name } of [...new Set(records.flatMap(({ held = [] }) => held))].map(heldItem)) {
+    if (kind !== 'nemesis') continue;
+    const { sharpens = {} } = traitsOf(name);
+    const named = new Set(
+      name
+        .split(/[:+]/)
+        .flatMap((word) => sharpens[word] ?? [])
+        .map(familyOf),
+    );
+    // With several of them, the record does not say which one had the effect.
+    if (named.size === 1) tried.push(...named);
+  }
   const families = new Set(entries.flatMap(wantedNemeses).map(familyOf));
   return [...families].filter((family) => toothless.includes(family) || !tried.includes(family));
 }
