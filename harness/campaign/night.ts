@@ -132,7 +132,7 @@ export class NightOfCampaign {
       onReplay(bug);
 
       const until = within(this.deadline.replayMs(bug, bugs.slice(at + 1)), signal);
-      const replayed = await replayBug(bug, { ...this.#options, until });
+      const replayed = await replayBug(bug, { ...this.#options, until, known: this.#known.known });
       for (const one of replayed.sightings) {
         const all = distinctReplays([...this.#failedReplays, failedReplayOf(one, bug)]);
         if (one.run === null || all.some(({ run }) => run === one.run)) this.#sightings.push(one);

@@ -6,6 +6,9 @@ import { fileURLToPath } from 'node:url';
 import { beforeEach, describe, expect, test } from 'vitest';
 import { openRun } from '../../histories/index.ts';
 import type { Bug } from '../campaign/bugs/bug.ts';
+import { readBugFile } from '../campaign/bugs/bug-file.ts';
+import type { KnownBug } from '../campaign/bugs/known-bugs.ts';
+import { replayBug } from '../campaign/bugs/replays.ts';
 import type { ShrunkFile } from '../campaign/bugs/seeded-file.ts';
 import { binariesObstacle } from '../environments/launch/server-command.ts';
 import type { CauseFields } from '../explain/cause/steps.ts';
@@ -156,6 +159,19 @@ describe.skipIf(!canRun)('a failure of an unchanged program', () => {
     const { after } = (await sandbox.json<ShrunkFile>(`shrink ${dirname(file)} --effort 0.01`)).result;
     expect(after.operations).toBeLessThanOrEqual(before.operations);
     expect(after.faults).toBeLessThanOrEqual(before.faults);
+  });
+
+  test('is proven only by the same calls, and is sought beyond an accepted bug', async () => {
+    const { file } = await shrunk();
+    const bug = await readBugFile(file, sandbox.path('.'));
+    const options = { store: sandbox.path('store'), signal: new AbortController().signal, warn: expect.unreachable };
+    const proofs = async (known: readonly KnownBug[] = []) =>
+      (await replayBug(bug, { ...options, known })).sightings.map(({ proves }) => proves === bug);
+    expect(await proofs()).toEqual([true]);
+    build('-DSLOWER');
+    expect(await proofs()).toEqual([false]);
+    expect((await proofs([{ ...bug, accepted: 'known' }])).length).toBeGreaterThan(2);
+    expect((await sandbox.run(`replay ${file} --bisect`)).code).toBe(1);
   });
 
   test('is not suspected after a gap if a fault only had no effect', async () => {

@@ -39,7 +39,7 @@ export async function bisect(
     const watchedLogs = watchedBy([bug, ...others]).logs;
     const replayed = await replayBug(
       bug,
-      { ...options, tries, watchedLogs, isExact: values.isOn('exact') },
+      { ...options, tries, watchedLogs, known: others, isExact: values.isOn('exact') },
       REPLAY_RULES.bisect,
     );
     const { state, because } = judgeReplay(replayed.evidence);

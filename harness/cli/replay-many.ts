@@ -93,7 +93,7 @@ async function replayAll(
   try {
     for (const bug of known) {
       progress.update(`replaying ${printable(bug.name)}`, replays.size, known.length);
-      if (!options.signal.aborted) replays.set(bug, await replayBug(bug, options));
+      if (!options.signal.aborted) replays.set(bug, await replayBug(bug, { ...options, known }));
     }
   } finally {
     progress.end();

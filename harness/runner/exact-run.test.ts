@@ -32,6 +32,7 @@ test.each<[string, Partial<RunOptions>, readonly [TestResult, ...(TestResult | E
   ['two of three runs that agree', { firstCalls: callsOf('b') }, [A, A], no('different data')],
   ['the calls of its file', { storedCalls: callsOf('a') }, [A], { isExact: true }],
   ['a new build', { storedCalls: callsOf('b') }, [A, A], { isExact: true }],
+  ['a new build that is exact', { storedCalls: { ...callsOf('b'), isExact: false } }, [A, A], { isExact: true }],
   ['a file that was not exact', { storedCalls: { ...callsOf('a'), isExact: false } }, [A], no('earlier replay')],
 ])('%s keeps its verdict, and takes only the runs that it needs', async (_, options, runs, expected) => {
   let count = 0;

@@ -39,10 +39,12 @@ async function compared(
   { firstCalls, storedCalls }: RunOptions,
   replay: () => Promise<Comparison>,
 ): Promise<Calls> {
+  // With other calls, the programs may have been built again, so the file says nothing about them.
+  const stored = storedCalls && areSameCalls(storedCalls, calls) ? storedCalls : undefined;
   // Two runs that agree by chance do not take back a difference.
-  const known = [firstCalls, storedCalls].find((one) => one?.isExact === false);
+  const known = [firstCalls, stored].find((one) => one?.isExact === false);
   if (known !== undefined) return notExact(calls, known.difference ?? 'an earlier replay differed');
-  const earlier = firstCalls ?? storedCalls;
+  const earlier = firstCalls ?? stored;
   if (earlier !== undefined && areSameCalls(earlier, calls)) return { ...calls, isExact: true };
   // A hash does not say where two runs part.
   const comparison = await replay();

@@ -359,6 +359,7 @@ class NearbySearch {
       this.#hasSameRule ||=
         isMeasured &&
         part === 'seed' &&
+        !isSeeded(plan) &&
         failsAs(result.checkers, this.#failure) &&
         !isOtherCrash(result, this.#failure);
       const spent = Math.min(runs / (runs + passesLeft()), Math.max(runs / limit.runs, events / limit.events));

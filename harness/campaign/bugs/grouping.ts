@@ -7,6 +7,7 @@
  * 4. The other runs are one new finding for each system, rule and place.
  */
 import { joinNames } from '../../core/wording.ts';
+import { isSeeded } from '../../plan/plan.ts';
 import { targetNameIn } from '../../plan/test.ts';
 import { type Condition, conditionOf, hasRule, lacksOf, mayBeSameRequests, placeOf, ruleOf } from './condition.ts';
 import {
@@ -82,7 +83,8 @@ function ownerOf(sighting: Sighting, alike: readonly Candidate[]): Candidate | u
   );
   // A team can have several files with one rule. Each of them makes the night red, so this only chooses a name.
   const open = [...fitting, ...alike].filter(({ isAccepted }) => !isAccepted);
-  return accepted ?? proven ?? open.find(({ proof }) => proof) ?? open[0];
+  const replayed = open.find(({ bug }) => isSeeded(sighting.plan) && bug === sighting.replayOf);
+  return accepted ?? proven ?? replayed ?? open.find(({ proof }) => proof) ?? open[0];
 }
 
 /** The identity of a race names its requests already. */
@@ -161,7 +163,9 @@ class Candidate {
       replay !== undefined &&
       judgeReplay(replay.evidence).state === 'repaired' &&
       !replay.sightings.some((one) => hasRuleAndPlace(condition, one.symptom) && lacksFor(bug, one).length === 0);
-    if (identity.race !== undefined || !(when === undefined ? canRepeat : isRepaired)) return undefined;
+    // No run proves a bug of unchanged programs after a rebuild.
+    const needsProof = when === undefined && !(plan && isSeeded(plan));
+    if (identity.race !== undefined || !(needsProof ? canRepeat : isRepaired)) return undefined;
     return 'Its file is accepted, but the run in that file no longer shows it, so this may be another bug. If it is the same, accept the new file.';
   }
 }

@@ -8,6 +8,7 @@ import { mayContain } from '../../episodes/serial/race-list.ts';
 import { isComplete } from '../../episodes/verdict.ts';
 import { isSeeded, type TestPlan } from '../../plan/plan.ts';
 import type { Failure, HitRate } from '../../plan/reproduction/reproduction.ts';
+import { areSameCalls, type Calls } from '../../runner/calls.ts';
 import { failuresOf } from '../../runner/failure.ts';
 import { withAnyVictim } from '../../runner/missed-leader.ts';
 import { notValid, type TestResult } from '../../runner/result.ts';
@@ -36,6 +37,8 @@ export interface Sought {
   readonly identity?: Symptom;
   /** For a plan without a reproduction. */
   readonly hitRate?: HitRate | undefined;
+  /** Those of the recorded run of unchanged programs. */
+  readonly calls?: Calls | undefined;
   /** An earlier night has made all the runs that show a repair. */
   readonly wasRepaired?: boolean | undefined;
 }
@@ -44,6 +47,8 @@ export interface Replaying extends Pick<NearbyOptions, 'target' | 'signal' | 'on
   readonly rules: ReplayRules;
   /** Tries no other schedules and seeds. */
   readonly isExact?: boolean;
+  /** For unchanged programs: so many seeds with the symptom end the search. Default: 1. */
+  readonly mostHits?: number;
   /** For real processes. */
   readonly runs?: number | undefined;
   /** Makes a run with all checkers. Undefined after an abort. */
@@ -59,7 +64,7 @@ const ONE_SEED =
 
 export async function replayFailure(sought: Sought, options: Replaying): Promise<Replay> {
   const { plan } = sought;
-  const { rules, isExact = false, signal } = options;
+  const { rules, isExact = false, mostHits = 1, signal } = options;
   const isTimed = dependsOnTiming(plan, options);
   const wanted = isSimulated(plan) ? 1 : (options.runs ?? rules.realRuns[isTimed ? 'timed' : 'ordered']);
   // In an exact replay no search follows, which would rule the race out.
@@ -79,6 +84,9 @@ export async function replayFailure(sought: Sought, options: Replaying): Promise
   } while (counts.runs < wanted && !signal?.aborted && (failure === undefined || rules.countsFailures));
 
   if (last === undefined || counts.runs === 0) return { counts, doubt: INTERRUPTED };
+  // After a rebuild, the recorded seed may have hit another bug, as any other seed may.
+  if (failure !== undefined && isSeeded(plan) && rules.symptom === 'own' && !provingFailure(last.result, sought))
+    return { counts, ...(mostHits > 1 && !isExact && (await searchSeeds(sought, last, options))) };
   if (failure !== undefined || counts.hiding > 0) return { counts, failure };
   const gap = gapIn(last.result);
   if (gap !== undefined) return { counts, undecided: gap };
@@ -136,17 +144,19 @@ async function searchNear(sought: Sought, exact: ExactRun, options: Replaying): 
   };
 }
 
-/** After a rebuild, the recorded seed is no better than any other. So the first one with the symptom ends the search. */
+/** After a rebuild, the recorded seed is no better than any other. So each one with the symptom counts. */
 async function searchSeeds(sought: Sought, exact: ExactRun, options: Replaying): Promise<Replay> {
   const { plan, hitRate = NEVER_HIT, wasRepaired } = sought;
+  const { mostHits = 1 } = options;
+  const hits = new Set<number>();
   const { passing, ...searched } = await searchOtherSeeds(plan, sought.failure, {
     ...options,
     allowsAnyVictim: options.rules.allowsAnyVictim,
     hitRate: wasRepaired ? undefined : hitRate,
-    isSought: (result) => withSymptomOf(result, sought) !== undefined,
+    isSought: (result) => withSymptomOf(result, sought) !== undefined && hits.add(result.seed).size >= mostHits,
   });
-  // The conditions of the known bugs decide to which of them that run belongs.
-  if (searched.found) return { ...searched, weakness: SAME_RULE, ...passOf(exact.result, sought) };
+  // The conditions of the known bugs decide to which of them these runs belong.
+  if (hits.size > 0) return { ...searched, weakness: SAME_RULE, ...passOf(exact.result, sought) };
   // In so short a run, the faults of the recorded seed may now have no effect. Another seed stands in for it then.
   const isIdle = exact.result.valid === 'unknown' && doubtIn(outcomeOf(exact.result)) === undefined;
   const { result } = (isIdle && passing && !searched.doubt && (await runOnce(passing, options))) || exact;
@@ -169,7 +179,7 @@ function hasOnlyOtherRaces({ valid, checkers }: TestResult, { identity }: Sought
   return failuresOf(checkers).every(({ race }) => race !== undefined && !mayContain(race, sought));
 }
 
-type Run = Pick<TestResult, 'plan' | 'checkers'>;
+type Run = Pick<TestResult, 'plan' | 'checkers'> & Pick<Sought, 'calls'>;
 
 const soughtIn = (run: Run, sought: Sought, { symptom }: ReplayRules): Failure | undefined =>
   symptom === 'any' ? failuresOf(run.checkers)[0] : withSymptomOf(run, sought);
@@ -179,12 +189,13 @@ function withSymptomOf({ checkers }: Run, { identity, failure }: Omit<Sought, 'p
   return (identity && like(identity)) ?? like(symptomOf(failure));
 }
 
-/** The failure by which a run proves that the bug is still there. A whole test with another seed may have hit another bug. */
+/** The failure by which a run proves that the bug is still there. A whole test with another seed or other calls may have hit another bug. */
 export function provingFailure(
   run: Run,
   bug: Omit<Sought, 'plan'> & { readonly plan: TestPlan | undefined },
 ): Failure | undefined {
-  const { plan } = run;
+  const { plan, calls } = run;
+  if (isSeeded(plan) && !(calls && bug.calls && areSameCalls(calls, bug.calls))) return undefined;
   const hasItsEvents =
     plan.reproduction !== undefined || (isSimulated(plan) && !bug.plan?.reproduction && plan.seed === bug.plan?.seed);
   return hasItsEvents ? withSymptomOf(run, bug) : undefined;

@@ -33,6 +33,8 @@ export interface Replayed {
 
 export interface ReplayOptions extends Storing, Pick<Replaying, 'isExact'> {
   readonly tries?: Replaying['runs'];
+  /** The bugs to which a failing run may belong. */
+  readonly known?: readonly KnownBug[];
   /** Aborts with `signal`, and when the time for this replay is over. */
   readonly until?: AbortSignal;
 }
@@ -71,7 +73,7 @@ export async function replayBug(
     };
     replay = await replayFailure(
       { ...bug, plan, wasRepaired: bug.latest?.isRepaired },
-      { rules, target, signal, isExact, runs, run, onInvalid },
+      { rules, target, signal, isExact, runs, run, onInvalid, mostHits: mostHitsOf(bug, options) },
     );
   } catch (error) {
     if (!(error instanceof UserError)) throw error;
@@ -104,6 +106,12 @@ type InvalidRun = Pick<TestResult, 'plan' | 'checkers' | 'run' | 'situations'> &
 /** Of the many schedules that fail alike, one is stored, and of the seeds of the original test so many. */
 const MOST_SEEDS = 10;
 
+/** The first seed with the symptom of an open bug may belong to an accepted one. */
+function mostHitsOf({ accepted, target, identity }: KnownBug, { known = [] }: ReplayOptions): number {
+  const alike = known.filter((other) => other.target === target && isSameSymptom(other.identity, identity));
+  return accepted === null && alike.some((other) => other.accepted !== null) ? MOST_SEEDS : 1;
+}
+
 const keyOf = ({ plan: { reproduction }, checkers }: InvalidRun): string =>
   `${reproduction === undefined} ${failuresOf(checkers).map(symptomOf).map(symptomKey)}`;
 
@@ -112,7 +120,8 @@ function sightingOf(result: InvalidRun, bug: KnownBug | undefined): Sighting {
   // The search near a reproduction asks one checker, and the stored run has the verdicts of all.
   const stored = run === null ? undefined : unlessRefused(() => openRun(run).results);
   const checkers = { ...result.checkers, ...storedViolations(stored) };
-  const own = bug && provingFailure({ plan, checkers }, bug);
+  const calls = result.calls ?? callsIn(stored);
+  const own = bug && provingFailure({ plan, checkers, calls }, bug);
   const failure = own ?? failuresByTime(checkers)[0];
   if (failure === undefined) throw new UserError(`${run}: the results of this failed replay have no violation`);
   const later = failuresByTime(checkers).filter(
@@ -132,7 +141,7 @@ function sightingOf(result: InvalidRun, bug: KnownBug | undefined): Sighting {
     failure,
     symptom: { ...symptomOf(failure), ...kind },
     later,
-    calls: result.calls ?? callsIn(stored),
+    calls,
     replayOf: bug,
     proves: own && bug,
     ...facts,
