@@ -13,6 +13,7 @@ import type { ShrunkFile } from '../campaign/bugs/seeded-file.ts';
 import { binariesObstacle } from '../environments/launch/server-command.ts';
 import type { CauseFields } from '../explain/cause/steps.ts';
 import type { Story } from '../explain/story.ts';
+import { instant } from '../explain/telling.ts';
 import { expectValid, run } from '../library/library.ts';
 import { replay } from '../library/replay.ts';
 import { gatherReport } from '../report/html/gather.ts';
@@ -104,6 +105,9 @@ describe.skipIf(!canRun)('a failure of an unchanged program', () => {
       code,
       result: { signal: { isSameRun: true, nodes: [{ state, ...node }] } },
     });
+    if (state !== 'down') return;
+    const { out } = await sandbox.run(`replay ${result.run} --signal quit --node n1 --at ${(from + to) / 2}`);
+    expect(out.replaceAll(/\s+/g, ' ')).toContain(`up until ${instant(from * 1e9)} and from ${instant(to * 1e9)} on`);
   });
 
   test('has a smaller file, which only many seeds can call repaired', async () => {
@@ -115,7 +119,11 @@ describe.skipIf(!canRun)('a failure of an unchanged program', () => {
     expect((await sandbox.json(`replay ${file}`)).result).toMatchObject({ valid: false, sameCalls: false });
     build('-DREPAIRED');
     expect((await sandbox.run(`replay ${file} --exact`)).code).toBe(2);
-    expect((await sandbox.run(`replay ${dirname(file)} --exact`)).code).toBe(2);
+    const ofFolder = await sandbox.run(`replay ${dirname(file)} --exact`);
+    expect(ofFolder).toMatchObject({
+      code: 2,
+      out: expect.stringMatching(/the history differs\n.*events are the same/s),
+    });
     const { nearby } = await expectValid(replay(file, { store: sandbox.path('store') }));
     expect(nearby?.seeds).toBeGreaterThanOrEqual(14);
   });
@@ -139,12 +147,15 @@ describe.skipIf(!canRun)('a failure of an unchanged program', () => {
     build('-DGAP');
     const { result } = await sandbox.json(`test ${PLAN} ${FAULTS}`);
     const quote = expect.stringMatching(/Stale read: client/);
-    expect(result.checkers.simulation).toMatchObject({ valid: 'unknown', because: quote, evidence: { afterwards: quote } });
+    expect(result.checkers.simulation).toMatchObject({
+      valid: 'unknown',
+      because: quote,
+      evidence: { afterwards: quote },
+    });
   });
 
   test.each(['-DGAP', '-DFATAL_GAP'])('gets no other seeds after a gap of the build with %s', async (flag) => {
-    const file = join((await failed(`${FAULTS} --fail-fast`)).run, 'reproduction.json');
-    await sandbox.run(`shrink ${dirname(file)} --effort 0.01`);
+    const { file } = await shrunk(`${FAULTS} --fail-fast`);
     build(flag);
     const { code, result } = await sandbox.json(`replay ${file}`);
     expect([code, result.nearby]).toEqual([2, undefined]);
@@ -156,12 +167,12 @@ describe.skipIf(!canRun)('a failure of an unchanged program', () => {
     const { file, before } = await shrunk(`${FAULTS} --fail-fast`);
     // Shrinking first tries the plan of the earlier file.
     writeFileSync(file, JSON.stringify({ ...JSON.parse(readFileSync(file, 'utf8')), rate: 300 }));
-    const { after } = (await sandbox.json<ShrunkFile>(`shrink ${dirname(file)} --effort 0.01`)).result;
+    const { after } = (await sandbox.json<ShrunkFile>(`shrink ${dirname(file)}`)).result;
     expect(after.operations).toBeLessThanOrEqual(before.operations);
     expect(after.faults).toBeLessThanOrEqual(before.faults);
   });
 
-  test('is proven only by the same calls, and is sought beyond an accepted bug', async () => {
+  test('is proven only by the same calls, and is sought beyond an accepted bug', ONLY_IN_FULL_RUN, async () => {
     const { file } = await shrunk();
     const bug = await readBugFile(file, sandbox.path('.'));
     const options = { store: sandbox.path('store'), signal: new AbortController().signal, warn: expect.unreachable };
@@ -172,6 +183,12 @@ describe.skipIf(!canRun)('a failure of an unchanged program', () => {
     expect(await proofs()).toEqual([false]);
     expect((await proofs([{ ...bug, accepted: 'known' }])).length).toBeGreaterThan(2);
     expect((await sandbox.run(`replay ${file} --bisect`)).code).toBe(1);
+  });
+
+  test('is a lost write also in the runs of shrinking, which are not stored', async () => {
+    build('-DREPAIRED');
+    const { file } = await shrunk('--nemesis kill:all --nemesis-interval 1 --workload rw-register');
+    expect(readFileSync(file, 'utf8')).toMatch(/Lost write.*n1 and n2 were down/);
   });
 
   test('is not suspected after a gap if a fault only had no effect', async () => {

@@ -53,7 +53,7 @@ export async function replaySignal({ positionals, values }: Input, session: Sess
     const { node, state, takenNs, lines } = one;
     const file = lines.length === 0 ? null : join(run.path, `${name}-${node}-${atSeconds}.txt`);
     if (file !== null) writeFileAtomically(file, `${lines.join('\n')}\n`);
-    session.print(`\n${labelled(node, outcomeText(one), session)}`);
+    session.print(`\n${labelled(node, outcomeText(one, upText(run, node, place.atNs)), session)}`);
     const first = lines
       .slice(0, Math.floor(SHOWN_LINES / printed.length))
       .map((line) => cutTo(session.width - 4, line.replaceAll('\t', '  ')));
@@ -65,8 +65,17 @@ export async function replaySignal({ positionals, values }: Input, session: Sess
   return differsNs === undefined && printed.some(({ takenNs }) => takenNs !== undefined) ? EXIT.valid : EXIT.unknown;
 }
 
-function outcomeText({ state, takenNs, lines }: Printed): string {
-  if (state === 'down') return 'was down, and got no signal: choose another instant with --at';
+/** The nearest times at which a node that is down at `atNs` was up in the stored run. */
+function upText(run: OpenedRun, node: string, atNs: number): string {
+  const own = run.states()?.filter((state) => state.node === node) ?? [];
+  const end = own.findLast(({ up, time }, at) => !up && time <= atNs && own[at - 1]?.up);
+  const start = own.find(({ up, time }) => up && time >= atNs);
+  const times = [end ? `until ${instant(end.time)}` : [], start ? `from ${instant(start.time)} on` : []].flat();
+  return times.length === 0 ? 'the stored run does not say when it was up' : `it was up ${times.join(' and ')}`;
+}
+
+function outcomeText({ state, takenNs, lines }: Printed, whenUp: string): string {
+  if (state === 'down') return `was down, and got no signal; ${whenUp}: choose another instant with --at`;
   if (takenNs === undefined) return 'was paused, and did not resume: choose another instant with --at';
   const printed = `printed ${lines.length === 0 ? 'nothing' : count(lines.length, 'lines')}`;
   return state === 'paused' ? `was paused, took the signal at ${instant(takenNs)}, and ${printed}` : printed;

@@ -204,10 +204,10 @@ export class RunWriter {
     this.#store(node, text);
   }
 
-  /** Returns an observer that stores node states and messages; undefined without a store. Bodies must be lines of text. */
+  /** Returns an observer that stores node states and messages, if the run needs one. Bodies must be lines of text. */
   createObserver(nameOf: MessageNameOf, { withBodies = false } = {}): ClusterObserver | undefined {
     const directory = this.#directory;
-    if (directory === undefined) return undefined;
+    if (directory === undefined) return this.#plan.runsBinaries ? this.#observerOfStates() : undefined;
     this.#tryToRecord(() => {
       this.#states = directory.states();
     });
@@ -222,6 +222,16 @@ export class RunWriter {
       runsBinaries && new ConnectionRecorder(latencyMs + (longestRttMs(this.#plan) ?? 0)),
     );
     return this.#trace;
+  }
+
+  /** The states tell a lost write from a stale read, also in a run that is not stored. */
+  #observerOfStates(): ClusterObserver {
+    return {
+      sent() {},
+      delivered() {},
+      dropped() {},
+      state: (time, node, state) => this.#changes.push({ time, node, ...hideSecretsIn(state, OWN_ROLES) }),
+    };
   }
 
   /** Stores what each node in lockstep has read. */

@@ -289,7 +289,7 @@ function compareWith(
   const difference = repeated && differenceIfReadable(original, repeated);
   return {
     fields,
-    text: comparison({ ...fields, cutShort, isRealTime, changed }, canvas),
+    text: comparison({ ...fields, cutShort, isRealTime, changed, showsEvents: difference !== undefined }, canvas),
     difference: difference && differenceText(difference, canvas),
   };
 }
@@ -333,6 +333,8 @@ interface Comparison {
   readonly cutShort: 'that run' | 'this replay' | undefined;
   /** The versions and files that differ from those of the original. */
   readonly changed?: readonly string[];
+  /** The first different events follow. After a change they say more than a line of the history, which has no messages. */
+  readonly showsEvents?: boolean;
 }
 
 export function comparison(compared: Comparison, canvas: Canvas): string {
@@ -343,13 +345,16 @@ export function comparison(compared: Comparison, canvas: Canvas): string {
 }
 
 function textOf(
-  { identical, firstDifferentLine, cutShort, isRealTime, changed = [] }: Comparison,
+  { identical, firstDifferentLine, cutShort, isRealTime, changed = [], showsEvents }: Comparison,
   { style }: Canvas,
 ): string {
   const { green, yellow } = style;
   if (isRealTime) return 'the same plan; outside the simulation the timing, and so the history, differs between runs';
   if (identical) return green('the history is identical');
-  const differs = `the history differs from line ${number(firstDifferentLine ?? 1)} on`;
+  const differs =
+    showsEvents && changed.length > 0
+      ? 'the history differs'
+      : `the history differs from line ${number(firstDifferentLine ?? 1)} on`;
   if (cutShort !== undefined) return yellow(`${differs}: ${cutShort} was cut short`);
   return yellow(changed.length > 0 ? differs : `${differs}, although the recorded versions and hashes are the same`);
 }
