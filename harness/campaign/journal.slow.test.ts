@@ -326,6 +326,8 @@ test('the summary warns of runs without a fault, and says nothing about faults i
       { style: styleOf(false), width: 80 },
     );
   expect(summaryOf([])).toMatch(/^Not tried +nemesis pause; workload register,/m);
+  const crashes = valid.slice(0, 1).map((one) => ({ ...one, bit: ['crash'], held: ['nemesis crash:pause'] }));
+  expect(summaryOf(crashes)).not.toMatch(/nemesis\s+pause/);
   const withFaults = (faults: number) => valid.map((record) => ({ ...record, faults, bit: [] }));
   const warns = (records: typeof valid) => /^Warning +No run had a fault/m.test(summaryOf(records));
   expect([[], withFaults(0), withFaults(1)].map(warns)).toEqual([false, true, false]);

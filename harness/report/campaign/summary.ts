@@ -3,6 +3,7 @@
  * repeats it.
  */
 
+import { familyOf } from '../../../nemesis/decision.ts';
 import { type Bug, isFailing } from '../../campaign/bugs/bug.ts';
 import type { Campaign } from '../../campaign/campaign.ts';
 import { classicOf } from '../../campaign/classics.ts';
@@ -13,6 +14,7 @@ import { hasViolation, IN_REAL_TIME, type Totals } from '../../campaign/totals.t
 import { changedMeaningsNote } from '../../core/changed-meanings.ts';
 import { count, duration, number, printable, shellWord, speed } from '../../core/wording.ts';
 import { hasCause } from '../../explain/cause-search.ts';
+import type { Part } from '../../runner/verdict/parts.ts';
 import { shrunkCauseLines } from '../cause.ts';
 import { fitted } from '../episode-fit.ts';
 import { type Canvas, labelled, labelledCommand, labelledPath, paragraph, table } from '../layout.ts';
@@ -88,8 +90,12 @@ export function untestedIn(report: CampaignReport, list = listed): Untested {
   const { runs, toothless, notTried, notReached, changedMeanings, missing, coverage, failedReplays } = totals;
   const idleNemeses = notTried.filter((family) => !toothless.includes(family));
   const hasIdleNemeses = idleNemeses.length > 0;
+  const isAlone = report.campaign.entries.length === 1;
+  // With one entry, `notTried` decides on whole families: `crash:power` tries `disk`, although that was not drawn.
+  const isTried = ({ kind, name }: Part): boolean =>
+    isAlone && kind === 'nemesis' && name === familyOf(name) && !notTried.includes(name);
   const untried = untriedParts(report, idleNemeses).flatMap(([entry, parts]) =>
-    parts.map((part) => `${partName(part)}${report.campaign.entries.length === 1 ? '' : ` (${entry})`}`),
+    parts.filter((part) => !isTried(part)).map((part) => `${partName(part)}${isAlone ? '' : ` (${entry})`}`),
   );
   const why = runs === 0 ? '' : ' (not drawn, or without effect)';
   const unreached = coverage.situations
