@@ -82,6 +82,10 @@ export const canShowRepair = ({ hits }: HitRate): boolean => hits >= HITS.fewest
 /** After h hits in n runs, m further runs have none with a chance of about (n / (n + m)) ^ h. */
 export const passesForRepair = ({ hits, runs }: HitRate): number => Math.ceil(RARER * runs * (MISS ** (-1 / hits) - 1));
 
+/** A partial fix can make a bug rarer than its file says, which a later night has then measured. */
+export const rarerOf = (inFile: HitRate | undefined, later: HitRate | undefined): HitRate | undefined =>
+  inFile && later && later.hits * inFile.runs < inFile.hits * later.runs ? later : inFile;
+
 export function tooRareText({ hits, runs }: HitRate): string {
   const why =
     runs === 0

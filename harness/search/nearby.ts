@@ -298,6 +298,8 @@ class NearbySearch {
   /** The runs with a new seed that the rate of hits still asks for. */
   #passesLeft: number;
   #hasSameRule = false;
+  /** A seed of unchanged programs has failed as the rate of hits counts it. The search goes on, but shows no repair. */
+  #hasHit = false;
   #hasOnlyInvalidRuns: boolean | undefined;
   #foundBy: Part | undefined;
   #other: Nearby['other'];
@@ -311,7 +313,7 @@ class NearbySearch {
   get weakness(): string | undefined {
     const { hitRate } = this.#options;
     if (hitRate && !canShowRepair(hitRate)) return tooRareText(hitRate);
-    const isHidden = hitRate ? this.#passesLeft > 0 : this.#hasOnlyInvalidRuns;
+    const isHidden = hitRate ? this.#passesLeft > 0 || this.#hasHit : this.#hasOnlyInvalidRuns;
     return isHidden
       ? 'Too many runs near it have failed in another way or were unknown, which may hide it.'
       : undefined;
@@ -356,12 +358,13 @@ class NearbySearch {
       events += costOf(target, result);
       const runs = ++this.#runs[part];
       if (isMeasured && result.valid === true && plan.seed !== recordedSeed) this.#passesLeft--;
-      this.#hasSameRule ||=
+      const isHit =
         isMeasured &&
         part === 'seed' &&
-        !isSeeded(plan) &&
         failsAs(result.checkers, this.#failure) &&
         !isOtherCrash(result, this.#failure);
+      if (isSeeded(plan)) this.#hasHit ||= isHit;
+      else this.#hasSameRule ||= isHit;
       const spent = Math.min(runs / (runs + passesLeft()), Math.max(runs / limit.runs, events / limit.events));
       onProgress?.({ runs: this.#runs.schedule + this.#runs.seed, spent: (spent + Number(part === 'seed')) / 2 });
       const mayStandIn = part === 'schedule' || isSeeded(plan);

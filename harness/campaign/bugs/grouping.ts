@@ -83,7 +83,10 @@ function ownerOf(sighting: Sighting, alike: readonly Candidate[]): Candidate | u
   );
   // A team can have several files with one rule. Each of them makes the night red, so this only chooses a name.
   const open = [...fitting, ...alike].filter(({ isAccepted }) => !isAccepted);
-  const replayed = open.find(({ bug }) => isSeeded(sighting.plan) && bug === sighting.replayOf);
+  const likely = open.filter((one) => fitting.includes(one));
+  const replayed = (likely.length > 0 ? likely : open).find(
+    ({ bug }) => isSeeded(sighting.plan) && bug === sighting.replayOf,
+  );
   return accepted ?? proven ?? replayed ?? open.find(({ proof }) => proof) ?? open[0];
 }
 

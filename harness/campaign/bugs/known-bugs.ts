@@ -7,9 +7,10 @@ import { UserError, unlessRefused } from '../../core/errors.ts';
 import { stringifyJson } from '../../core/json.ts';
 import { targetNamed } from '../../definitions/names.ts';
 import { isTargetFile } from '../../definitions/target-files.ts';
-import type { TestPlan } from '../../plan/plan.ts';
+import { isSeeded, type TestPlan } from '../../plan/plan.ts';
 import { parseReproduction } from '../../plan/reproduction/read.ts';
 import { planIn } from '../../plan/stored-plan.ts';
+import { rarerOf } from '../../search/hit-rate.ts';
 import { openCauses } from '../cause-history.ts';
 import type { BugRow, StoredCampaign } from '../database.ts';
 import { type Entry, testsCorrectSystem } from '../entry.ts';
@@ -55,7 +56,15 @@ export function knownBugs(files: Regressions['bugs'], earlier: readonly StoredCa
     const { firstNight, nightBefore } = latest ?? bug;
     const untested = plan ? untestedPartOf(scope.entries, plan) : `the target ${bug.target}`;
     if (entry && plan && untested === undefined)
-      known.push({ ...bug, target: entry.target, plan, latest, firstNight, nightBefore });
+      known.push({
+        ...bug,
+        target: entry.target,
+        plan,
+        latest,
+        firstNight,
+        nightBefore,
+        ...(isSeeded(plan) && { hitRate: rarerOf(bug.hitRate, latest?.hitRate) }),
+      });
     else notReplayed.push(`${bug.file} is for ${untested}, which this campaign does not test`);
   }
   for (const row of rows.values()) {
