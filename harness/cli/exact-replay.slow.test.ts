@@ -19,7 +19,7 @@ import { replay } from '../library/replay.ts';
 import { gatherReport } from '../report/html/gather.ts';
 import { expectRefusal, Sandbox, type StoredResult } from '../testing/cli.ts';
 import { reasonToSkip } from '../testing/optional.ts';
-import { ONLY_IN_FULL_RUN } from '../testing/rows.ts';
+import { inGate, ONLY_IN_FULL_RUN } from '../testing/rows.ts';
 
 const sandbox = new Sandbox();
 const sourceOf = (name: string): string => fileURLToPath(new URL(`../testing/relay/${name}`, import.meta.url));
@@ -154,16 +154,20 @@ describe.skipIf(!canRun)('a failure of an unchanged program', () => {
     });
   });
 
-  test.each(['-DGAP', '-DFATAL_GAP'])('gets no other seeds after a gap of the build with %s', async (flag) => {
-    const { file } = await shrunk(`${FAULTS} --fail-fast`);
-    build(flag);
-    const { code, result } = await sandbox.json(`replay ${file}`);
-    expect([code, result.nearby]).toEqual([2, undefined]);
-    expect((await sandbox.run(`replay ${file}`)).out).not.toContain('first violation');
-    expect(await sandbox.json(`replay ${file} ${file}`)).toMatchObject({ code: 2, result: { bugs: [{ tries: 1 }] } });
-  });
+  test.each(['-DGAP', '-DFATAL_GAP'])(
+    'gets no other seeds after a gap of the build with %s',
+    inGate(1),
+    async (flag) => {
+      const { file } = await shrunk(`${FAULTS} --fail-fast`);
+      build(flag);
+      const { code, result } = await sandbox.json(`replay ${file}`);
+      expect([code, result.nearby]).toEqual([2, undefined]);
+      expect((await sandbox.run(`replay ${file}`)).out).not.toContain('first violation');
+      expect(await sandbox.json(`replay ${file} ${file}`)).toMatchObject({ code: 2, result: { bugs: [{ tries: 1 }] } });
+    },
+  );
 
-  test('does not grow by shrinking', async () => {
+  test('does not grow by shrinking', ONLY_IN_FULL_RUN, async () => {
     const { file, before } = await shrunk(`${FAULTS} --fail-fast`);
     // Shrinking first tries the plan of the earlier file.
     writeFileSync(file, JSON.stringify({ ...JSON.parse(readFileSync(file, 'utf8')), rate: 300 }));
@@ -185,7 +189,7 @@ describe.skipIf(!canRun)('a failure of an unchanged program', () => {
     expect((await sandbox.run(`replay ${file} --bisect`)).code).toBe(1);
   });
 
-  test('is a lost write also in the runs of shrinking, which are not stored', async () => {
+  test('is a lost write also in the runs of shrinking, which are not stored', ONLY_IN_FULL_RUN, async () => {
     build('-DREPAIRED');
     const { file } = await shrunk('--nemesis kill:all --nemesis-interval 1 --workload rw-register');
     expect(readFileSync(file, 'utf8')).toMatch(/Lost write.*n1 and n2 were down/);
