@@ -125,9 +125,9 @@ export interface ClusterKind {
   readonly runsBinaries?: true;
 }
 
-export const clusterKindOf = ({ runsBinaries }: Target, env: string): ClusterKind => ({
+export const clusterKindOf = (target: Target, env: string): ClusterKind => ({
   env,
-  ...(runsBinaries && env === DEFAULTS.env && { runsBinaries }),
+  ...(target.runsBinaries && env === DEFAULTS.env && { runsBinaries: true }),
 });
 
 /**

@@ -37,7 +37,7 @@ void release(struct object *object) {
 
 void hold_during_call(struct object *object) {
   watch(object);
-  if (self->call.object || object != object_at(self->registers[REG_RDI])) return;
+  if (!object || self->call.object || object != object_at(self->registers[REG_RDI])) return;
   self->call.object = object;
   object->references++;
 }
