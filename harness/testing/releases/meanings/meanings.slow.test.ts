@@ -56,6 +56,7 @@ describe.each(FILES)('$file', ({ file, flags, old, later, now, notes, missing })
     ['0.2.0', old],
     ['0.3.0', later],
     ['0.4.0', later],
+    ['0.5.0', later],
   ] as const) {
     if (notes !== undefined) {
       test(
@@ -84,7 +85,7 @@ test.each(['campaign --runs 2 --jobs 1 --nemesis pause', 'test', 'test --test-co
       { env },
     );
     for (const text of [out, readFileSync(env.GITHUB_STEP_SUMMARY, 'utf8')])
-      expect(text).toMatch(/started\s+five[^#]+writtenFor:\s+'0\.4\.0'/);
+      expect(text).toMatch(/started\s+five[^#]+writtenFor:\s+'0\.5\.0'/);
   },
 );
 
