@@ -60,6 +60,17 @@ static void write_mapped(const char *name, int syncs) {
   if (syncs) msync(bytes, 4, MS_SYNC);
 }
 
+/* Writes a letter into each page of a file, and syncs those in upper case. */
+static void sync_ranges(void) {
+  enum { PAGE = 4096 };
+  int fd = open("pages", O_CREAT | O_RDWR, 0600), through = open("pages", O_RDWR | O_DSYNC);
+  if (ftruncate(fd, 7 * PAGE) || fsync(fd)) abort();
+  char *bytes = mmap(NULL, 6 * PAGE, PROT_READ | PROT_WRITE, MAP_SHARED, fd, PAGE);
+  for (int page = 0; page < 6; page++) bytes[page * PAGE] = "aBCdEg"[page];
+  mprotect(bytes + 2 * PAGE, PAGE, PROT_READ);
+  if (msync(bytes + PAGE, PAGE + 1, MS_SYNC) || pwrite(through, "F", 1, 5 * PAGE + 9) != 1) abort();
+}
+
 int main(int count, char **words) {
   const char *what = count > 1 ? words[1] : "";
   pthread_t other;
@@ -72,6 +83,7 @@ int main(int count, char **words) {
     write_mapped("synced", 1);
     write_mapped("unsynced", 0);
   }
+  if (!strcmp(what, "ranges")) sync_ranges();
   if (!strcmp(what, "take-turns") && !pthread_create(&other, NULL, take_turns, NULL)) take_turns(NULL);
   if (!strncmp(what, "spin", 4)) pthread_create(&other, NULL, set_later, NULL);
   while (!strcmp(what, "spin") && !is_set) continue;

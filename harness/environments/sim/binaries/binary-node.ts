@@ -204,8 +204,10 @@ export class BinaryNode {
         this.#layerNs = values[2];
         objects.at(values[0]).wrote(values[1], bytes);
         return;
-      case 'consumed':
       case 'sync':
+        objects.at(values[0]).sync(values[1], { start: values[2], end: values[3] });
+        return;
+      case 'consumed':
       case 'closed':
         objects.at(values[0])[kind](values[1]);
         return;

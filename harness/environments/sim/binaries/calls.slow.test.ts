@@ -99,6 +99,18 @@ describe.skipIf(binariesObstacle())('a node with unchanged programs', () => {
     expect(lines).toEqual(['new new old new', 'new old old']);
   });
 
+  it('syncs only the pages of an msync, or of a write with O_DSYNC', async () => {
+    const read = sh('tr -cd a-zA-Z <pages; echo');
+    const { lines } = await runAlone([[limits, 'ranges'], read, 'power failure', read]);
+    expect(lines).toEqual(['aBCdEFg', 'BCEF']);
+  });
+
+  it('lists its memory without the layer', async () => {
+    const { lines } = await runAlone([['cat', '/proc/self/maps']]);
+    expect(lines).toContainEqual(expect.stringMatching(/ r-xp .*\/libc/));
+    expect(lines.at(-1)).toMatch(/ \[stack\]$/);
+  });
+
   it('changes only its own copy of the files of this machine', async () => {
     const real = mkdtempSync(join(folder, 'real-'));
     for (const name of ['changed', 'removed']) writeFileSync(join(real, name), 'real\n');

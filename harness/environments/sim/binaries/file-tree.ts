@@ -29,6 +29,7 @@ export class FileTree {
   #lastOtherNumber = FIRST_OTHER_NUMBER;
   #lastSlot = 0;
   readonly #freeSlots: number[] = [];
+  readonly #bySlot = new Map<number, Inode>();
 
   constructor(image: readonly FileEntry<SparseBuffer>[], around: Surroundings) {
     this.#around = around;
@@ -105,13 +106,19 @@ export class FileTree {
     for (const [position, bytes] of inode.stored?.dataIn(0, inode.size) ?? [])
       channel.send('store', [slot, position], bytes);
     Object.assign(inode, { slot, stored: undefined });
+    this.#bySlot.set(slot, inode);
     return slot;
+  }
+
+  inSlot(slot: number): Inode | undefined {
+    return this.#bySlot.get(slot);
   }
 
   freeIfUnused(inode: Inode): void {
     if (inode.slot === 0 || inode.opens > 0 || (inode.links > 0 && inode.text === undefined)) return;
     this.#around.channel.send('resize', [inode.slot, 0]);
     this.#freeSlots.push(inode.slot);
+    this.#bySlot.delete(inode.slot);
     inode.slot = 0;
   }
 

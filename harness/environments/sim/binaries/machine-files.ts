@@ -5,6 +5,7 @@ import type { Call } from './call.ts';
 import { PROGRAMS, PROJECT, RANDOM_DEVICE, TEMPORARY } from './host-paths.ts';
 import { directory, Inode, realInode, symbolicLink, textFile } from './inode.ts';
 import { MACHINE, PAGE, S, STACK } from './linux.ts';
+import { memoryMap } from './memory-map.ts';
 import { OpenFile } from './open-file.ts';
 import type { Process } from './processes.ts';
 import { LIMITS } from './protocol.ts';
@@ -47,7 +48,7 @@ export function mountMachineFiles(system: System, options: MachineOptions): void
   put('/dev/fd', symbolicLink('/proc/self/fd'));
   for (const path of ['/etc/gai.conf', '/etc/ld.so.preload', '/.dockerenv']) put(path, undefined);
   for (const [path, text] of Object.entries(fixedTexts(system, options))) put(path, textFile(text));
-  folderAt('/proc').generated = listed((call) => changingFiles(system, call)).generated;
+  folderAt('/proc').generated = listed((call) => changingFiles({ system, ...options }, call)).generated;
   folderAt('/proc/sys/kernel/random').generated = listed(() => ({ uuid: () => uuid(system) })).generated;
   for (let [shown, real] = [PROJECT, paths.project]; real !== undefined && shown !== '/'; ) {
     folderAt(shown).realPath = real;
@@ -131,8 +132,11 @@ function listed(entriesFor: (call: Call) => Entries): Inode {
   return directory({ ...READ_ONLY, generated: { find, list: (call) => Object.keys(entriesFor(call)) } });
 }
 
-function changingFiles(system: System, call: Call): Entries {
-  const folders = [...system.processes.all].map(([id, process]) => [id, () => folderOf(system, process, id)]);
+type Machine = MachineOptions & { readonly system: System };
+
+function changingFiles(machine: Machine, call: Call): Entries {
+  const { system } = machine;
+  const folders = [...system.processes.all].map(([id, process]) => [id, () => folderOf(machine, process, id)]);
   return {
     ...Object.fromEntries(folders),
     self: () => symbolicLink(String(call.processId)),
@@ -141,14 +145,14 @@ function changingFiles(system: System, call: Call): Entries {
   };
 }
 
-function folderOf(system: System, process: Process, thread: number): Inode {
+function folderOf(machine: Machine, process: Process, thread: number): Inode {
+  const { system, randomDevice } = machine;
   const { id, parent, group, session, names, program } = process;
   const [name, state, pages] = [
     names.get(thread) ?? names.get(id),
     process.status === undefined ? 'S' : 'Z',
     (RESIDENT_KB * 1024) / PAGE,
   ];
-  const stack = `${(STACK.end - STACK.size).toString(16)}-${STACK.end.toString(16)} rw-p 00000000 00:00 0 [stack]\n`;
   const ids = `\t${user}`.repeat(4);
   return listed((call) => ({
     cmdline: () => Buffer.from(`${process.words.join('\0')}\0`, 'latin1').toString(),
@@ -159,13 +163,15 @@ function folderOf(system: System, process: Process, thread: number): Inode {
       }),
     cwd: () => symbolicLink(process.directory.path),
     exe: () => symbolicLink(program?.path ?? ''),
-    ...(id === call.processId && { fd: () => listed((later) => descriptorsOf(system, later)) }),
+    ...(id === call.processId && {
+      fd: () => listed((later) => descriptorsOf(system, later)),
+      maps: () => memoryMap(system, randomDevice),
+      smaps: () => `${memoryMap(system, randomDevice)}Rss: ${RESIDENT_KB} kB\n`,
+    }),
     limits: () =>
       `Limit  Soft Limit  Hard Limit  Units\nMax open files  ${LIMITS.descriptors}  ${LIMITS.descriptors}  files\n`,
-    maps: () => stack,
     mountinfo: () => '1 0 0:1 / / rw - ext4 /dev/root rw\n',
     mounts: () => MOUNTS,
-    smaps: () => `${stack}Rss: ${RESIDENT_KB} kB\n`,
     stat: () =>
       `${thread} (${name}) ${state} ${parent?.id ?? 1} ${group} ${session} 0 -1${' 0'.repeat(9)} 20 0 ${call.threadsOf(id).length} 0 0 ` +
       `${pages * PAGE} ${pages} ${memory} 0 0 ${STACK.end - PAGE}${' 0'.repeat(24)}\n`,
@@ -175,7 +181,7 @@ function folderOf(system: System, process: Process, thread: number): Inode {
       `VmSize:\t${RESIDENT_KB} kB\nVmRSS:\t${RESIDENT_KB} kB\nThreads:\t${call.threadsOf(id).length}\n`,
     task: () =>
       listed((later) =>
-        Object.fromEntries(later.threadsOf(id).map((one) => [one, () => folderOf(system, process, one)])),
+        Object.fromEntries(later.threadsOf(id).map((one) => [one, () => folderOf(machine, process, one)])),
       ),
   }));
 }

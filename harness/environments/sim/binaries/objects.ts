@@ -1,4 +1,5 @@
 /** What descriptors refer to. Each object has a counterpart in the native layer, which counts its references. */
+import type { ByteRange } from '../process/file-data.ts';
 import type { Answer, Call } from './call.ts';
 import { type Channel, LayerStuck } from './channel.ts';
 import { type ErrorCode, fail, O, padded } from './linux.ts';
@@ -66,7 +67,7 @@ export class OpenObject {
   sent(_bytes: Buffer): void {}
   consumed(_size: number): void {}
   wrote(_position: number, _bytes: Buffer): void {}
-  sync(_thread: number): void {}
+  sync(_thread: number, _range: ByteRange): void {}
   closed(_processId: number): void {}
   released(_unreadSize: number): void {}
 }

@@ -1,5 +1,6 @@
 /** An open file, directory or device. The native layer reads and writes regular files itself. */
 import { NoSpace } from '../../../../targets/runtime.ts';
+import type { ByteRange } from '../process/file-data.ts';
 import type { Answer, Call } from './call.ts';
 import type { Inode } from './inode.ts';
 import { errorOf, fail, O, S } from './linux.ts';
@@ -64,7 +65,7 @@ export class OpenFile extends OpenObject {
     this.#system.tree.wrote(this.inode, position, bytes);
   }
 
-  override sync(thread: number): void {
+  override sync(thread: number, range: ByteRange): void {
     const { host, later, wake } = this.#system;
     const { number, type } = this.inode;
     const finish = (error?: Error): void => {
@@ -74,7 +75,7 @@ export class OpenFile extends OpenObject {
       ]);
       wake();
     };
-    later(() => (number === undefined ? finish() : host.incarnation.sync(host.files.file(number), finish)));
+    later(() => (number === undefined ? finish() : host.incarnation.sync(host.files.file(number, range), finish)));
   }
 
   override closed(processId: number): void {

@@ -89,7 +89,7 @@ export const NOTES = [
   'consumed',
   /** Position and time. */
   'wrote',
-  /** The thread. */
+  /** The thread, and the start and end of the range. */
   'sync',
   /** The process. */
   'closed',

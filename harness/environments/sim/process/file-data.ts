@@ -13,6 +13,13 @@ interface Write {
 
 export type DataChange = Write | { readonly length: number };
 
+export interface ByteRange {
+  readonly start: number;
+  readonly end: number;
+}
+
+type Numbered<T> = T & { readonly number: number };
+
 /** A disk writes this many bytes completely or not at all. */
 const SECTOR = 512;
 
@@ -20,7 +27,7 @@ export class FileData {
   /** Number of failed syncs that have dropped writes. */
   drops = 0;
   #durable = new SparseBuffer();
-  #unsynced: (DataChange & { readonly number: number })[] = [];
+  #unsynced: Numbered<DataChange>[] = [];
   /** Writes that no sync will store, and the content with them, as processes read it. */
   #dropped: { readonly writes: Write[]; readonly cache: SparseBuffer } | undefined;
 
@@ -51,9 +58,20 @@ export class FileData {
     return first === undefined || first.number > upTo;
   }
 
-  makeDurable(upTo: number): void {
+  /** Bytes outside of the range still wait. Truncations do not, because each sync commits the journal. */
+  makeDurable(upTo: number, { start, end }: ByteRange = { start: 0, end: Infinity }): void {
     const later = this.#unsynced.findIndex((change) => change.number > upTo);
-    this.#keep(later < 0 ? this.#unsynced.length : later);
+    let waiting: Numbered<Write>[] = [];
+    for (const change of this.#unsynced.splice(0, later < 0 ? Infinity : later)) {
+      if (isWrite(change)) {
+        for (const part of partOf(change, start, end)) applyTo(this.#durable, part);
+        waiting.push(...partOf(change, 0, start), ...partOf(change, end, Infinity));
+      } else {
+        applyTo(this.#durable, change);
+        waiting = waiting.flatMap((write) => partOf(write, 0, change.length));
+      }
+    }
+    if (waiting.length > 0) this.#unsynced = [...waiting, ...this.#unsynced];
   }
 
   /** Takes these writes for stored although they are not, as Linux does after a failed sync. Truncations still wait. */
@@ -178,6 +196,12 @@ function* sectorsOf(change: DataChange): Generator<readonly [sector: number, par
     yield [sector, { position, bytes: change.bytes.subarray(position - change.position, next - change.position) }];
     position = next;
   }
+}
+
+/** The bytes of a write that lie in a range, if there are any. */
+function partOf({ number, position, bytes }: Numbered<Write>, start: number, end: number): Numbered<Write>[] {
+  const [from, to] = [Math.max(start, position), Math.min(end, position + bytes.length)];
+  return from < to ? [{ number, position: from, bytes: bytes.subarray(from - position, to - position) }] : [];
 }
 
 const isWrite = (change: DataChange): change is Write => 'bytes' in change;

@@ -10,7 +10,7 @@ import type { Random } from '../../../core/random.ts';
 import type { LostChange } from '../../causality.ts';
 import type { CrashKind, CrashLoss, SyncedFile } from '../../disk-faults.ts';
 import type { SparseBuffer } from '../sparse-buffer.ts';
-import { type DataChange, FileData } from './file-data.ts';
+import { type ByteRange, type DataChange, FileData } from './file-data.ts';
 import type { FileChange, FileEntry, FileImage, FilePermissions, TimedFileChange } from './protocol.ts';
 
 /**
@@ -153,8 +153,8 @@ export class HostFiles {
     return this.#reachable('current').map((inode) => inode.entry((content) => content.clone()));
   }
 
-  /** Begins a sync of a file or a directory. */
-  file(number: number): SyncedFile {
+  /** Begins a sync of a directory, a file, or a range of a file. */
+  file(number: number, range?: ByteRange): SyncedFile {
     const inode = this.#find(number);
     const { data } = inode;
     const { drops } = data;
@@ -164,7 +164,7 @@ export class HostFiles {
       lastWrite: this.#lastChange,
       isDurable: (upTo) => data.isDurable(upTo),
       makeDurable: (upTo) => {
-        data.makeDurable(upTo);
+        data.makeDurable(upTo, range);
         inode.syncedUpTo = Math.max(inode.syncedUpTo, upTo);
         this.#committed = Math.max(this.#committed, upTo);
         this.#persist(this.#countWhile(isSynced));

@@ -140,6 +140,23 @@ static void system_v(void) {
   SHOW(attachments(id));
 }
 
+static void show_listed(const void *address) {
+  FILE *list = fopen("/proc/self/maps", "r");
+  char line[4096], access[5];
+  for (unsigned long start, end, offset; fgets(line, sizeof line, list);) {
+    if (sscanf(line, "%lx-%lx %4s %lx", &start, &end, access, &offset) != 4) _exit(1);
+    if (start <= (uintptr_t)address && (uintptr_t)address < end)
+      print("%s %lx %s", access, offset, strchr(line, '/') ? strrchr(line, '/') : "\n");
+  }
+  fclose(list);
+}
+
+static void listed(void) {
+  show_listed(fopen);
+  show_listed(mmap(NULL, 4096, PROT_NONE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0));
+  show_end(CHILD(show_listed(mmap(NULL, 4096, PROT_READ, MAP_SHARED, file_with("listed", "text"), 8192))));
+}
+
 int main(void) {
   RUN(shared_and_private);
   RUN(changing_size);
@@ -147,4 +164,5 @@ int main(void) {
   RUN(refusals);
   RUN(without_disk);
   RUN(system_v);
+  RUN(listed);
 }

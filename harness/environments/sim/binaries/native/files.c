@@ -33,6 +33,7 @@ long write_file(struct object *file, long size, long position) {
     return ask(CALL_REFUSED, VALUES(0));
   store(file->slot, start, node->chunk, size);
   tell(NOTE_WROTE, VALUES(index_of(file), start, node->now_ns), node->chunk, size);
+  self->call.written_end = start + size;
   if (position < 0) file->offset = start + size;
   return size;
 }
@@ -43,11 +44,11 @@ void resize(long slot, long size) {
   node->sizes[slot] = size;
 }
 
-/* Only this thread waits for the disk, so another one can answer a client too early. */
-long sync_file(struct object *file) {
+/* Syncs whole pages. Only this thread waits for the disk, so another one can answer a client too early. */
+long sync_file(struct object *file, long start, long end) {
   if (self->call.hold == NOT_HELD) {
     tell_dirty_pages();
-    tell(NOTE_SYNC, VALUES(index_of(file), self->id), NULL, 0);
+    tell(NOTE_SYNC, VALUES(index_of(file), self->id, start & -PAGE, ROUND_UP(end, PAGE)), NULL, 0);
     self->call.hold = HELD;
   }
   return self->call.hold == HELD ? BLOCKS : self->call.hold_result;
@@ -55,9 +56,9 @@ long sync_file(struct object *file) {
 
 long sys_fsync(int fd) {
   struct object *file = object_at(fd);
-  if (self->call.hold != NOT_HELD) return sync_file(file);
+  if (self->call.hold != NOT_HELD) return sync_file(file, 0, SLOT_SIZE);
   if (!file || file->flags & O_PATH) return -EBADF;
-  return file->type == FILE_OBJECT ? sync_file(file) : -EINVAL;
+  return file->type == FILE_OBJECT ? sync_file(file, 0, SLOT_SIZE) : -EINVAL;
 }
 
 long sys_lseek(int fd, long offset, int whence) {

@@ -96,7 +96,7 @@ struct call {
   bool is_open, is_retry, is_transfer, is_restartable, waits_for_wall;
   bool is_quiet; /* It takes no time and is not traced, because it may differ between machines. */
   enum { NOT_HELD, HELD, RELEASED } hold; /* No signal interrupts a sync or a vfork. */
-  long hold_result, progress, futex;
+  long hold_result, progress, futex, written_end;
   uint32_t futex_bits;
   struct object *object; /* That of its first argument, which another thread may close meanwhile. */
 };
@@ -226,7 +226,7 @@ long read_file(struct object *file, long size, long position);
 long write_file(struct object *file, long size, long position);
 void store(long slot, long position, const char *bytes, long size);
 void resize(long slot, long size);
-long sync_file(struct object *file);
+long sync_file(struct object *file, long start, long end);
 long sys_fsync(int fd);
 long sys_lseek(int fd, long offset, int whence);
 
@@ -286,6 +286,7 @@ struct mapping {
   struct object *file;
 };
 struct mapping *mapping_at(long address);
+const struct mapping *first_shared_mapping(long start, long end);
 void add_mapping(struct mapping mapping);
 void remove_mappings(long start, long end);
 void protect_mappings(long start, long end, int protection);

@@ -16,6 +16,14 @@ struct mapping *mapping_at(long address) {
   return NULL;
 }
 
+const struct mapping *first_shared_mapping(long start, long end) {
+  const struct mapping *first = NULL;
+  for (const struct mapping *one = mappings; one < mappings + mapping_count; one++)
+    if (one->is_shared && MAX(start, one->start) < MIN(end, one->end) && (!first || one->start < first->start))
+      first = one;
+  return first;
+}
+
 static bool is_watched(const struct mapping *mapping) {
   return mapping->is_shared && mapping->protection & PROT_WRITE && mapping->file->state & IS_ON_DISK;
 }

@@ -133,11 +133,17 @@ long sys_mincore(long address, long size, char *pages) {
   return error;
 }
 
+/* Each try of the call syncs the next mapping in the range. */
 long sys_msync(long address, long size, int flags) {
-  if (self->call.hold != NOT_HELD) return sync_file(NULL);
-  const struct mapping *mapping = mapping_at(address);
-  long error = REAL(msync, address, size, flags);
-  return !error && mapping && mapping->is_shared && flags & MS_SYNC ? sync_file(mapping->file) : error;
+  if (self->call.hold == HELD) return BLOCKS;
+  long error = self->call.hold == RELEASED ? self->call.hold_result : REAL(msync, address, size, flags);
+  long next = address + self->call.progress;
+  const struct mapping *mapping = first_shared_mapping(next, address + size);
+  if (error || !mapping || !(flags & MS_SYNC)) return error;
+  long end = MIN(address + size, mapping->end), shift = mapping->offset - mapping->start;
+  self->call.progress = end - address;
+  self->call.hold = NOT_HELD;
+  return sync_file(mapping->file, MAX(next, mapping->start) + shift, end + shift);
 }
 
 long sys_brk(long end) {

@@ -110,7 +110,8 @@ static long read_all(struct transfer *transfer) {
 }
 
 static long synced_if_asked(struct object *object) {
-  long error = self->call.hold != NOT_HELD || (object->slot && object->flags & O_DSYNC) ? sync_file(object) : 0;
+  if (self->call.hold == NOT_HELD && !(object->slot && object->flags & O_DSYNC)) return self->call.progress;
+  long error = sync_file(object, self->call.written_end - self->call.progress, self->call.written_end);
   return error ? error : self->call.progress;
 }
 

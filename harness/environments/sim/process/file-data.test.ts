@@ -1,0 +1,29 @@
+/** Checks syncs of ranges. file-system.test.ts has the kinds of crashes. */
+import fc from 'fast-check';
+import { expect, test } from 'vitest';
+import { randomOf } from '../../../core/random.ts';
+import { FileData } from './file-data.ts';
+
+const small = fc.integer({ min: 0, max: 12 });
+const change = fc.oneof(
+  fc.record({ position: small, bytes: fc.uint8Array({ min: 1, minLength: 1, maxLength: 6 }) }),
+  fc.record({ length: small }),
+);
+
+// A few overlapping writes and truncations have each order that matters, and no byte is 0, so a hole shows.
+test('a sync of a range keeps its bytes and no others, and changes nothing for a reader', () => {
+  fc.assert(
+    fc.property(fc.array(change), small, small, (changes, start, size) => {
+      const data = new FileData();
+      for (const [number, one] of changes.entries()) data.write(number, one);
+      const written = [...data.read().copy()];
+      data.makeDurable(changes.length, { start, end: start + size });
+      expect([...data.read().copy()]).toEqual(written);
+      data.crash('lose', randomOf(1));
+      const kept = data.read().copy();
+      expect(written.map((_, at) => kept[at] ?? 0)).toEqual(
+        written.map((byte, at) => (at >= start && at < start + size ? byte : 0)),
+      );
+    }),
+  );
+});
