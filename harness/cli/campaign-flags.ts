@@ -59,7 +59,7 @@ const ENTRY_FLAGS = {
     fallback: 'the variants of the target',
   }),
   env: of(WHAT, 'Environments to run in, such as sim,local', {
-    fallback: 'sim',
+    fallback: 'sim, or local for programs other than Node.js',
     values: () => Object.keys(environments),
   }),
   ...environmentFlags({ group: WHAT, isConfigurable: false }),

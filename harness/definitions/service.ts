@@ -235,7 +235,7 @@ export function localCommands({ name, local }: AnyDefinition): readonly CommandL
   return all.flatMap((some) => commandsOf(name, some).map(([, command]) => command));
 }
 
-/** Why the simulation cannot run the local commands. Undefined if they are all Node.js programs. */
+/** Why the simulation of Node.js cannot run the local commands. Undefined if they are all Node.js programs. */
 export function simulationObstacle(definition: AnyDefinition, folder: string): string | undefined {
   const { name, local } = definition;
   const isNamed = definition.services !== undefined;

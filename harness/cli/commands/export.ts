@@ -56,7 +56,7 @@ export const exportRun: Command = {
   commonFlags: ['format', 'plot', 'node', 'out', 'store'],
   examples: [
     ['latest --out history.edn', 'Write a history for tools that read Jepsen, such as Knossos and Elle'],
-    ['latest --out bug.md', 'Write a bug report, with versions, witness, steps and the replay command'],
+    ['latest --out bug.md', 'Write a bug report, with versions, evidence, steps and the replay command'],
     ['history.edn --out bug.md', 'Write a bug report for a history that was recorded elsewhere'],
     ['latest --format junit', 'Print JUnit XML for CI'],
     ['latest --plot witness --out failure.svg', 'Draw the violation'],

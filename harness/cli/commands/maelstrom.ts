@@ -219,7 +219,7 @@ function planFrom(values: Values, target: Target): TestPlan {
 const choiceText = ({ env }: TestPlan): string =>
   env === DEFAULTS.env
     ? 'The nodes run in the simulation (--env sim), because they are Node.js programs. For real processes add --env local.'
-    : 'The nodes run as real processes (--env local), because only Node.js programs can be simulated.';
+    : 'The nodes run as real processes (--env local), because they are not Node.js programs.';
 
 /** Prints on standard error, so that the result stays alone on standard output. */
 function consoleFrom(values: Values, { io }: Session): ConsoleLog | undefined {

@@ -199,7 +199,8 @@ class NamespaceFabric implements Fabric {
   /** Listens on a further address of the bridge. These count down from that of the runner. */
   async intercept(_to: NodeId, port: number, accept: Accept): Promise<Interception> {
     const index = RUNNER_INDEX - ++this.#interceptions;
-    if (index < this.#nodes.length) throw new UserError('the network has no address left for a gate: use fewer nodes');
+    if (index < this.#nodes.length)
+      throw new UserError('the network has no address left for the proxy of a database: use fewer nodes');
     const host = addressAt(index);
     await runCommand([...this.#within, 'ip', 'addr', 'add', `${host}/24`, 'dev', BRIDGE]);
     const server = createServer({ pauseOnConnect: true, allowHalfOpen: true }, (socket) => {

@@ -42,7 +42,9 @@ export function markdownOf({ story, cause, plan, replay, madeWith, reproduction,
     ...sentences.flatMap((text) => (text.includes('\n') ? blocksOf(text.split('\n')) : escaped(text))),
     cause === undefined ? '' : causeMarkdown(cause.cause === headline ? { ...cause, cause: '' } : cause),
     // A shrunk run has other clients, keys and times.
-    cause === undefined || cause.isRecorded || witness.length === 0 ? '' : '**The witness in the whole run:**',
+    cause === undefined || cause.isRecorded || witness.length === 0
+      ? ''
+      : '**The operations that prove it in the whole run:**',
     witnessMarkdown(witness),
     folded(
       'Faults and leader changes around the violation',

@@ -1,10 +1,11 @@
+import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { compileInto } from '../../../testing/binaries/alone.ts';
 import { Sandbox } from '../../../testing/cli.ts';
 import { reasonToSkip } from '../../../testing/optional.ts';
-import { inGate } from '../../../testing/rows.ts';
+import { inGate, ONLY_IN_FULL_RUN } from '../../../testing/rows.ts';
 import { canExecute } from '../../executables.ts';
 import { binariesObstacle } from '../../launch/server-command.ts';
 
@@ -60,6 +61,16 @@ describe.skipIf(without('etcd'))('real etcd in the simulation', () => {
     expect(Object.keys(first.madeWith?.machine ?? {})).toEqual(
       expect.arrayContaining(['the processor', expect.stringMatching(/\/etcd$/)]),
     );
+  });
+
+  test('shows the published stale read with the command of the README', ONLY_IN_FULL_RUN, async ({ skip }) => {
+    skip(!String(execFileSync('etcd', ['--version'])).includes(' 3.4.23'), 'the seed is that of etcd 3.4.23');
+    const readme = readFileSync(join(TESTING, '../../README.md'), 'utf8');
+    const { result } = await sandbox.json(`${/test --target etcd .*/.exec(readme)} --no-shrink`);
+    expect(result).toMatchObject({
+      checkers: { linearizable: { valid: false, because: expect.stringContaining('Stale read') } },
+      calls: { isExact: true },
+    });
   });
 
   test('shows the stale reads of its weak setting', async () => {
