@@ -41,7 +41,8 @@ export function modelError<V extends Vocabulary>(
   error: unknown,
 ): Error {
   if (error instanceof StatesExhausted || error instanceof ModelError) return error;
-  const where = operation ? ` on ${named(operation)}` : '';
+  const open = operation?.outcome === 'info' ? ', whose outcome is unknown, so it has no output' : '';
+  const where = operation ? ` on ${named(operation)}${open}` : '';
   const what = error instanceof Error ? error.message : String(error);
   return new ModelError(`model ${model.name} threw in ${method}${where}: ${what}`, { cause: error });
 }

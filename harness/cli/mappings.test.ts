@@ -275,6 +275,40 @@ test('a refusal offers a skeleton, which loads and knows no record yet', async (
   expectRefusal(await run([TABLE], out, 'check'), 'h0:2: the mapping does not know');
 });
 
+const tickets = (more = ''): string =>
+  sandbox.write(
+    'tickets.mjs',
+    `export default { fs: ['draw'], init: () => 0, key: String, step: (last, { output }) => (output.n === last + 1 ? [output.n] : []), ${more} };`,
+  );
+
+test('a table with the operations of an own model leads to a skeleton that has them', async () => {
+  const table = 'op,value,start,end\ndraw,1,1,2\n';
+  expectRefusal(await run([table], undefined, 'check', '--model', tickets()), '--skeleton');
+  const { out } = await run([table], undefined, 'check', '--model', tickets(), '--skeleton');
+  const filled = out
+    .replace('record.RESULT', '{ n: Number(record.value) }')
+    .replaceAll(/\.[A-Z]+/g, (name) => name.toLowerCase());
+  expect((await judge([table], filled, '--model', tickets())).valid).toBe(true);
+});
+
+test.each([
+  ['', false],
+  ['partition: (one) => one.key', false],
+  ['partition: ({ input }) => input.key', true],
+])('says if an own model with "%s" has judged all keys as one object', async (partition, isApart) => {
+  const text = lines(inTurn({ op: 'draw', key: 'a', n: 1 }, { op: 'draw', key: 'b', n: 1 }));
+  const { valid, notes } = await judge([text], AS_IS, '--model', tickets(partition));
+  expect([valid, String(notes).includes('as one object')]).toEqual([isApart, !isApart]);
+});
+
+test('says that the operation at which a model threw has no output', async () => {
+  const text = lines(inTurn({ op: 'draw', outcome: 'unknown' }, { op: 'draw', n: 2 }));
+  expect(await judge([text], AS_IS, '--model', tickets())).toMatchObject({
+    valid: 'unknown',
+    because: expect.stringContaining('it has no output'),
+  });
+});
+
 test('checks, explains and draws with a model from a file', async () => {
   const model = sandbox.write(
     'tickets.ts',

@@ -8,7 +8,9 @@ import type { FilesDecoder, TextSink } from '../../histories/codecs/pieces.ts';
 import { type Columns, isHeader } from '../../histories/codecs/tables/columns.ts';
 import { pushText } from '../../histories/runs/history-file.ts';
 import { UserError } from '../core/errors.ts';
+import { choicesOf, columnsOf, moduleFilesOf } from './check-flags.ts';
 import type { Session } from './command.ts';
+import type { Values } from './config.ts';
 import { type HistorySource, readWithProgress } from './history-source.ts';
 
 interface Reading {
@@ -36,15 +38,18 @@ export async function openRecords(
   };
 }
 
-export async function skeletonOf(
-  paths: readonly string[],
-  columns: Columns | undefined,
-  session: Session,
-): Promise<string> {
+export async function skeletonOf(paths: readonly string[], values: Values, session: Session): Promise<string> {
+  const [columns, model] = [columnsOf(values), moduleFilesOf(values)?.model];
+  // The file of --mapping may be the one that is being written.
+  const { choices } = await (await import('./own-modules.ts')).withModules(
+    choicesOf(values, session.warn),
+    { model, mapping: undefined },
+    session.io.cwd,
+  );
   const textWith = async (header: readonly string[] | undefined): Promise<string> => {
     const skeleton = new Skeleton(header);
     await readAll(paths, (name) => skeleton.open(name, session.warn), session);
-    return skeleton.text;
+    return skeleton.text(choices.ownModel?.fs);
   };
   return await textWith(isHeader(columns) ? columns : undefined).catch(async (error: unknown) => {
     if (!(error instanceof UserError) || paths.includes('-')) throw error;

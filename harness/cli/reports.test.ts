@@ -177,7 +177,7 @@ test('a run that is not valid ends with its verdict and the next command', () =>
 describe('a witness', () => {
   test('marks the impossible operation and wraps long texts in their column', () => {
     expect(`\n${operationLines(finding, canvas(80), 0).join('\n')}\n`).toBe(`
-These 3 operations are enough to show it:
+These 3 operations are enough to show it, whichever others took effect:
   from (s)  to (s)  client  operation
     1.0000  2.0000   12345  write 1 220
     2.0000  3.0000   12345  txn [[w x 1] [r y nil] [w z 3] [r x 1] [w a-key-with

@@ -60,9 +60,11 @@ export function operationLines(finding: Finding | undefined, canvas: Canvas, ind
   if (finding === undefined || operations.length === 0) return [];
   const { key, minimal } = finding.facts;
   const on = key === undefined ? '' : ` on key ${valueText(key)}`;
+  // The search makes the other operations optional, so they can still change the state between those of the table.
+  const beside = finding.kind === GENERAL_KIND ? ', whichever others took effect' : '';
   const title =
     minimal === true
-      ? `${operations.length === 1 ? `This operation${on} is` : `These ${operations.length} operations${on} are`} enough to show it:`
+      ? `${operations.length === 1 ? `This operation${on} is` : `These ${operations.length} operations${on} are`} enough to show it${beside}:`
       : `The ${finding.facts.anomaly === undefined ? 'operations' : 'transactions'}${on}:`;
   const others = operations.filter(({ role }) => role === 'evidence');
   // What the headline names stays in a long list.

@@ -59,7 +59,7 @@ describe('fixtures', () => {
     );
     const register = read('good', 'vector.edn');
     expect(() => decodeHistory(register, 'v.edn', { format: 'porcupine-kv' })).toThrow(
-      'v.edn:1: expected :f to be one of get, put, append, delete, cas, got write',
+      'v.edn:1: expected :f to be one of get, put, append, delete, cas, got write; say what the file means with --mapping (harness check FILE --skeleton prints one to fill in)',
     );
   });
 

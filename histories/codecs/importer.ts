@@ -12,7 +12,7 @@ import { type Completion, type Dialect, DialectMismatch, splitKey } from './dial
 import { isFailureInValue, reportOtherFields } from './dialects/dropped-values.ts';
 import { type Recogniser, recognise, recogniseBySample } from './dialects/index.ts';
 import { numberProcesses } from './dialects/processes.ts';
-import { type Guesses, readWithGuesses } from './doubts.ts';
+import { type Guesses, MAPPING_ADVICE, readWithGuesses } from './doubts.ts';
 import { type Edn, errorText, type RawEvent, toJson } from './edn.ts';
 import { withEmptyAnswers } from './empty-answers.ts';
 import { Extent, extentOf, type OtherClock, sortedByTime } from './event-order.ts';
@@ -189,7 +189,7 @@ class Translator {
     const dialect = this.#dialects.get(f);
     if (dialect === undefined) {
       const known = [...this.#dialects.keys()].join(', ');
-      throw malformed(this.#file, event.line, `expected :f to be one of ${known}, got ${f}`);
+      throw malformed(this.#file, event.line, `expected :f to be one of ${known}, got ${f}; ${MAPPING_ADVICE}`);
     }
     if (dialect.fields !== undefined) reportOtherFields(event, dialect.fields, this.#guesses);
     if (type === 'invoke') {

@@ -349,7 +349,7 @@ export const bad: { readonly [file: string]: string } = {
   'field-unknown.jsonl':
     ':1: unknown field "host"; expected only index, time, process, type, f, value, error, node, closes',
   'function-unknown.edn':
-    ':1: expected :f to be one of read, write, cas, get, put, append, delete, txn, enqueue, dequeue, push, pop, insert, poll, generate, acquire, release, echo, got frobnicate',
+    ':1: expected :f to be one of read, write, cas, get, put, append, delete, txn, enqueue, dequeue, push, pop, insert, poll, generate, acquire, release, echo, got frobnicate; say what the file means with --mapping (harness check FILE --skeleton prints one to fill in)',
   'gap-in-index.jsonl': ':2: expected index 1, got 2: indices must be consecutive',
   'index-not-whole.jsonl': ':1: expected index to be a whole number from 0, got 0.5',
   'json-array.json':

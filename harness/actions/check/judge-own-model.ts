@@ -2,6 +2,7 @@
 import { checkLinearizable } from '../../../checkers/linearizable/index.ts';
 import type { AnyModel } from '../../../checkers/models/index.ts';
 import { MAPPING_ADVICE } from '../../../histories/codecs/doubts.ts';
+import { canonical } from '../../../histories/values.ts';
 import { excerptOf, UserError } from '../../core/errors.ts';
 import { printable } from '../../core/wording.ts';
 import { judgedBy } from '../../runner/judge.ts';
@@ -28,7 +29,7 @@ export async function judgeByOwnModel(file: FileToJudge, model: AnyModel): Promi
       problem: `expected an operation of model ${model.name} (${model.fs.join(', ')}), got ${other.f}`,
     },
   );
-  const judged = judgedBy(model.name, await checkLinearizable(operations, model, file.judging));
+  const result = await checkLinearizable(operations, model, file.judging);
   // A reader turns Jepsen's `3` into `{ value: 3 }`, which the author of the model may not expect.
   const examples = model.fs.flatMap((f) => {
     const one = operations.find((operation) => operation.f === f && operation.outcome === 'ok');
@@ -37,5 +38,17 @@ export async function judgeByOwnModel(file: FileToJudge, model: AnyModel): Promi
   const notes = examples.length === 0 ? [] : [printable(`The model got operations such as ${examples.join('; ')}.`)];
   if (file.facts?.hasRows && !file.facts.unreadFields)
     notes.push(`The rows were rewritten for a built-in model. If yours expects other fields, ${MAPPING_ADVICE}.`);
-  return { source: file.name, ...judged, notes };
+  if (result.valid === false && joinsKeys(model, operations))
+    notes.unshift(
+      'All keys were judged as one object. If each key has a state of its own, give the model partition: ({ input }) => input.key.',
+    );
+  return { source: file.name, ...judgedBy(model.name, result), notes };
+}
+
+/** Built-in models keep keys apart by themselves, so the author may expect the same. */
+function joinsKeys(model: AnyModel, operations: ReturnType<typeof answeredOperations>): boolean {
+  const keys = new Set(
+    operations.flatMap(({ input }) => (Object(input).key === undefined ? [] : canonical(Object(input).key))),
+  );
+  return keys.size > 1 && operations.every((operation) => model.partition?.(operation) === undefined);
 }

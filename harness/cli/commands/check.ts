@@ -2,7 +2,6 @@ import { checkReport } from '../../actions/check/judge-history.ts';
 import type { Judgement } from '../../actions/check/judgement.ts';
 import { UserError } from '../../core/errors.ts';
 import type { JsonObject } from '../../core/json.ts';
-import { columnsOf } from '../check-flags.ts';
 import { type Checked, checkMany } from '../check-many.ts';
 import type { Command } from '../command.ts';
 import { CONFIG_FLAGS, exitCodeOf, OUTPUT_FLAGS, STORE_FLAG } from '../command.ts';
@@ -48,7 +47,7 @@ export const check: Command = {
   ],
   async run({ positional = '', positionals, values }, session) {
     if (values.isOn('skeleton')) {
-      const skeleton = await (await import('../record-files.ts')).skeletonOf(positionals, columnsOf(values), session);
+      const skeleton = await (await import('../record-files.ts')).skeletonOf(positionals, values, session);
       session.print(skeleton);
       session.printJson({ skeleton });
       return EXIT.valid;

@@ -35,7 +35,8 @@ export class Skeleton {
         this.#byValue.set(name, keep(this.#byValue.get(name) ?? new Map(), canonical(cell), FEW_VALUES));
   }
 
-  get text(): string {
+  /** `fs` are the operations of the user's model. Without them, it has those of a register. */
+  text(fs?: readonly string[]): string {
     const telling = [...this.#byValue.values()]
       .filter(({ size }) => size <= FEW_VALUES || this.#byValue.size === 1)
       .sort((a, b) => a.size - b.size);
@@ -49,17 +50,28 @@ export class Skeleton {
         ? `export const header = ${JSON.stringify(this.#header)};`
         : "// If a table has no header: export const header = ['NAME', 'NAME'];",
       '// If answers have their own records, read gets { call, answer } with: export const pair = (record) => record.ID;',
-      BODY,
+      BEGINNING,
+      ...(fs === undefined ? [REGISTER] : ownOperations(fs)),
+      '}',
     ].join('\n');
   }
 }
 
-const BODY = `export const ignore = []; // Fields that vary and mean nothing, such as the node.
+const BEGINNING = `export const ignore = []; // Fields that vary and mean nothing, such as the node.
 export function read(record) {
-  // The outcome is 'ok', 'fail' (it certainly did not happen) or 'unknown' (a timeout).
-  const row = { client: record.CLIENT, key: record.KEY, start: record.START, end: record.END, outcome: 'ok' };
+  // The outcome is 'ok', 'fail' (it certainly did not happen) or 'unknown' (a timeout).`;
+
+const REGISTER = `  const row = { client: record.CLIENT, key: record.KEY, start: record.START, end: record.END, outcome: 'ok' };
   if (record.OP === 'GET') return { op: 'read', value: record.RESULT, ...row }; // null if there was none
   if (record.OP === 'PUT') return { op: 'write', value: record.VALUE, ...row };
   if (record.OP === 'DELETE') return { op: 'write', value: null, existed: record.EXISTED, ...row };
-  if (record.OP === 'CAS') return { op: 'cas', from: record.OLD, to: record.NEW, applied: record.APPLIED, ...row };
-}`;
+  if (record.OP === 'CAS') return { op: 'cas', from: record.OLD, to: record.NEW, applied: record.APPLIED, ...row };`;
+
+const ownOperations = (fs: readonly string[]): readonly string[] => [
+  "  const row = { client: record.CLIENT, start: record.START, end: record.END, outcome: 'ok' };",
+  ...fs
+    .map((f) => JSON.stringify(f))
+    .map(
+      (f) => `  if (record.OP === ${f}) return { op: ${f}, input: record.ARGUMENT, output: record.RESULT, ...row };`,
+    ),
+];
