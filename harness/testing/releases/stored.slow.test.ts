@@ -79,7 +79,7 @@ describe.each(releasesWith('project'))('stored by %s', (release) => {
     });
 
     test('export, report and serve show it', inGate(4), async () => {
-      // Only runs in lockstep have events, and no release has made any.
+      // Only runs in lockstep have events, and they are exported for one node.
       for (const format of Object.keys(formats).filter((name) => name !== 'events')) {
         const { file } = await harness(`export ${run} --format ${format} --out ${sandbox.path(`out.${format}`)}`);
         expect(readFileSync(file).length, format).toBeGreaterThan(100);
