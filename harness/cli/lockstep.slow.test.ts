@@ -3,6 +3,7 @@ import { cpSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { execa, execaSync } from 'execa';
 import { expect, test, vi } from 'vitest';
+import { storedCause } from '../explain/cause/stored-cause.ts';
 import type { Story } from '../explain/story.ts';
 import { Sandbox } from '../testing/cli.ts';
 import { inGate, ONLY_IN_FULL_RUN } from '../testing/rows.ts';
@@ -49,6 +50,20 @@ test('inspect offers the events of the node that gave the wrong answer', async (
     nodes.add(node);
   }
   expect(nodes.size).toBe(2);
+});
+
+test.each([
+  ['64-bit-falls', 1, /n1 reports a lower term than before/],
+  ['64-bit', 2, /n\d leads in term \d+, as n\d did/],
+])('the steps of a broken promise about terms end with it: %s', inGate(1), async (flaw, nodes, text) => {
+  const line = targetWith(flaw, {}, { nodes: [nodes, nodes], promises: { risingTerms: true, oneLeaderPerTerm: true } });
+  const { run } = (await sandbox.json(`${line} --fail-fast`)).result;
+  await sandbox.run(`shrink ${run}`, { isExplained: true });
+  expect(await sandbox.run(`report ${run}`)).toMatchObject({ code: 0, err: '' });
+  expect(storedCause({ path: run })?.steps.at(-1)).toMatchObject({
+    isViolation: true,
+    text: expect.stringMatching(text),
+  });
 });
 
 test.each(['1', '0', 'panic'])('a node may stop after a failed sync, with %s', async (how) => {

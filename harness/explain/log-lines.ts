@@ -47,19 +47,21 @@ interface Near extends Window {
   readonly calmUntilNs: number;
   /** The nodes that the violation names. */
   readonly nodes: readonly string[];
+  /** The node with the wrong answer. */
+  readonly answeredBy?: string | undefined;
   /** When the node with the wrong answer last went down, if that was in the window. */
   readonly outage?: { readonly node: string; readonly time: number } | undefined;
 }
 
-/** One step for each chosen kind, at its first line in the window, and the last lines after the outage. */
+/** One step for each chosen kind, at its first line in the window, if possible of the node with the wrong answer, and the last lines after the outage. */
 export function logSteps(
   lines: readonly LogLine[],
-  { fromNs, toNs, calmUntilNs, nodes, outage }: Near,
+  { fromNs, toNs, calmUntilNs, nodes, answeredBy, outage }: Near,
 ): readonly LogLine[] {
   const known = lines.filter(({ timeNs, isUntimed, text }) => !isUntimed && timeNs <= toNs && !SAYS_NOTHING.test(text));
   const kinds = [...groupedBy(known, kindOfLine).values()].flatMap((all) => {
     const near = all.filter(({ timeNs }) => timeNs >= fromNs);
-    const [first] = near;
+    const first = near.find(({ node }) => node === answeredBy) ?? near[0];
     if (first === undefined) return [];
     const [level, isNew] = [levelOf(first), near.length === all.length];
     // An error that an earlier fault has caused may go on, such as a snapshot that a node cannot install.

@@ -104,9 +104,11 @@ export const inspect: Command = {
     );
     const story = { ...told, ...(standstill && { standstill }), next: withDebugStep(told.next, run, cause) };
     // The shrunk run has other nodes, clients and faults than the plan.
-    const { target, workload, env, seed } = run.plan;
+    const { target, workload, env, seed, bug } = run.plan;
     const isShrunk = cause !== undefined && isOfShrunkRun(cause) && !session.isVerbose;
-    const plan = isShrunk ? `${planLine({ plan: { target, workload, env, seed } })}: the shrunk run` : planLine(run);
+    const plan = isShrunk
+      ? `${planLine({ plan: { target, workload, env, seed, bug } })}: the shrunk run`
+      : planLine(run);
     const nodeStep = nodeStepOf(story, cause, { path: run.path, checker: values.text('checker') });
     const about = { run: run.path, plan, nodeStep, pictureWidth: pictureWidth(session) };
     const next = isShrunk ? withReplayOf(toldSubject(run, told.checker), story.next) : story.next;

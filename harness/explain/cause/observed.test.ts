@@ -238,6 +238,13 @@ test('quotes each kind of line once, if it is new', () => {
   ]);
 });
 
+test('quotes the line of the node with the wrong answer', () => {
+  const lines = [logs(2, 'n3', 'serving the local copy of 1'), logs(2.2, 'n1', 'serving the local copy of 2')];
+  expect(causeFrom([...partition, ...write(3, 3.1), ...read(4, 4.1, 'n1')], started, lines)?.texts).toContain(
+    'n1 logs "serving the local copy of 2" (2 such lines, on n1 and n3).',
+  );
+});
+
 test('a cluster that does not recover gets few quotes, with the error that goes on since an earlier fault', () => {
   const history = historyOf([...healed, ...fault(5, 'start-pause', 'pause', { nodes: ['n1'] })]);
   const errors = [2, 6].map((at) => logs(at, 'n3', '[ERROR] no snapshot'));

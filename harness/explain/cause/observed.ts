@@ -182,7 +182,14 @@ function quotes(
     ({ node, up, time }) => node === answeredBy && !up && time >= fromNs && time < span.toNs,
   );
   const steps = [
-    ...logSteps(lines, { fromNs, toNs: span.toNs, calmUntilNs: faults[0]?.decidedNs ?? fromNs, nodes, outage }),
+    ...logSteps(lines, {
+      fromNs,
+      toNs: span.toNs,
+      calmUntilNs: faults[0]?.decidedNs ?? fromNs,
+      nodes,
+      answeredBy,
+      outage,
+    }),
     ...connectionSteps(connections?.events ?? [], { fromNs, toNs: span.toNs, nodes: all, suspect: nodes.at(-1) }),
   ];
   // Together they would push the faults off the screen.

@@ -14,6 +14,7 @@ import { harnessVersions, type MadeWith } from '../../core/versions.ts';
 import type { ReproductionPlan } from '../../plan/plan.ts';
 import { faultEventCount, type Size, sizeOf } from '../../plan/reproduction/reproduction.ts';
 import { type NamedFailure, storedPlace } from '../stored-failure.ts';
+import { listOf } from '../stored-verdicts.ts';
 import type { Cause } from './steps.ts';
 
 export interface StoredCause extends Cause {
@@ -54,7 +55,10 @@ export function storedCause({ path }: Pick<OpenedRun, 'path'>, place = 0): Store
     throw new UserError(
       `${file}: expected version ${CAUSE_VERSION}, got ${version === undefined ? 'none' : excerptOf(version)}; harness shrink writes the file again`,
     );
-  const { interleaving } = objectOf(value);
+  const { interleaving, picture } = objectOf(value);
+  // A node reports its term as a number, and the reader takes one above 2^53 for a bigint.
+  for (const state of listOf(objectOf(picture).states).map(objectOf))
+    if (typeof state.term === 'bigint') Object.assign(state, { term: Number(state.term) });
   if (fits(value, SHAPE) && (interleaving === undefined || fits(interleaving, INTERLEAVING)))
     return value as unknown as StoredCause;
   throw new UserError(`${file}: expected the cause of a failure; the file was damaged or edited`);

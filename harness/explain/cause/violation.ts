@@ -100,11 +100,22 @@ function wrongEvent(finding: Finding | undefined, { events }: Trace): Pick<Viola
     const broken = event.violations?.find(({ invariant }) => invariant === finding?.facts.invariant);
     if (broken !== undefined) return { event, clause: broken.message };
   }
+  const clause = finding && wrongTerm(finding);
+  const report = events.findLast(({ host, timeNs }) => host === finding?.nodes.at(-1) && timeNs === finding.timeNs);
+  if (clause !== undefined && report !== undefined) return { event: report, clause };
   const error = finding?.facts.error;
   const crash = instant.find(({ trigger }) => trigger.kind === 'crash');
   const event = instant.find(({ id }) => id === crash?.previous);
   if (event === undefined || typeof error !== 'string') return { event: undefined, clause: undefined };
   return { event, clause: failureText(event.host, error) };
+}
+
+/** Undefined unless the last of its nodes has broken a promise about terms. */
+function wrongTerm({ kind, nodes: [first, second], facts: { term } }: Finding): string | undefined {
+  if (kind === 'term-never-falls') return `${first} reports a lower term than before`;
+  return kind === 'election-safety' && term !== undefined
+    ? `${second} leads in term ${term}, as ${first} did`
+    : undefined;
 }
 
 /** An error of the node begins with its class, and a complaint of the harness is a sentence. */
