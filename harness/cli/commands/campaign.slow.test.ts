@@ -220,6 +220,14 @@ test('merged shards give the same result as one campaign, with their failing run
     '--runs 9 --name night --most-kept 1 --effort 1';
   const stores = await runShards(3, options);
   const alone = (await sandbox.json<CampaignReport>(`campaign ${options} --store ${sandbox.path('alone')}`)).result;
+  const jsonIn = (file: string) => JSON.parse(readFileSync(file, 'utf8'));
+  const ofShards = stores.flatMap((store) =>
+    (
+      jsonIn(`${store}/campaigns/${readdirSync(`${store}/campaigns`)[0]}/summary.json`) as CampaignReport
+    ).findings.flatMap(({ replay, shrunk, regression }) =>
+      regression ? { replay, shrunk, reproduction: jsonIn(regression).reproduction } : [],
+    ),
+  );
   // Moves the stores, as a CI service does with artifacts.
   cpSync(sandbox.path('m1'), sandbox.path('artifacts', 'one'), { recursive: true });
   cpSync(sandbox.path('m2'), sandbox.path('artifacts', 'two'), { recursive: true });
@@ -231,15 +239,15 @@ test('merged shards give the same result as one campaign, with their failing run
   );
   expect(code).toBe(0);
   expect(result).toMatchObject({ valid: true, campaign: { name: 'night', seed: 3, shard: { index: 1, of: 1 } } });
-  expect(untimed(result.totals)).toEqual(untimed(alone.totals));
-  const [finding, original] = [firstOf(result.findings), firstOf(alone.findings)];
-  expect(finding.failing.best.number).toBe(original.failing.best.number);
-  expect(finding.replay).toBe(original.replay);
-  expect(finding.run.startsWith(merged)).toBe(true);
-  expect(finding.shrunk).toBe(original.shrunk);
-  const [ofMerge, ofWhole] = [finding, original].map(({ regression }) => JSON.parse(readFileSync(regression, 'utf8')));
-  ofWhole.finding.firstNight.atMs = expect.any(Number);
-  expect(ofMerge).toEqual(ofWhole);
+  // Each shard has shrunk a run of its own, so the merge can show a smaller one than the single campaign.
+  const counted = ({ totals }: CampaignReport) => [
+    untimed({ ...totals, failures: [] }),
+    totals.failures.map(({ checker, bug, times }) => [checker, bug, times]),
+  ];
+  expect(counted(result)).toEqual(counted(alone));
+  const { run, replay, shrunk, regression } = firstOf(result.findings);
+  expect(run.startsWith(merged)).toBe(true);
+  expect(ofShards).toContainEqual({ replay, shrunk, reproduction: jsonIn(regression).reproduction });
   const { out } = await sandbox.run(`inspect --store ${merged}`);
   expect(out).toMatch(/^INVALID/);
   expect(out).toMatch(/planted\sbug\sanswered-before-replication/);

@@ -174,7 +174,7 @@ describe('the simulation', () => {
       const { code, out } = await sandbox.run(command(`--verbose ${words} seq-kv`));
       expect(code).toBe(1);
       // The old value shows in a read or in a refused compare-and-set, depending on the seed.
-      expect(out).toMatch(/seq-kv gets (read|cas)/);
+      expect(out).toMatch(/sends (read|cas) to seq-kv/);
       const store = sandbox.path('store');
       expect((await sandbox.run(`shrink latest --store ${store}`)).out).toContain('reproduction.json');
       expect((await sandbox.run(`replay ${store}/latest/reproduction.json --exact`)).code).toBe(1);
