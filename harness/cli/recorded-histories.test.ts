@@ -371,6 +371,11 @@ describe('checks', () => {
 describe('refuses', () => {
   test.each([
     ['a result', '{:valid? true, :count 5}', /this file has results, not a history/],
+    [
+      'the file of a bug',
+      '{"accepted":null,"finding":{"firstNight":null},"target":"a","timeLimitSeconds":1}',
+      /run it with: harness replay/,
+    ],
     ['a result with more fields', '{:stats {:valid? true}\n :valid? false}', /this file has results, not a history/],
     [
       'operations of Porcupine with unknown fields',

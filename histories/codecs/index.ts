@@ -193,10 +193,10 @@ function refuseOtherFiles(text: string, file: string): void {
     );
   }
   if (
-    /^\s*\{\s*"version"\s*:/.test(start) &&
+    /^\s*\{\s*"(?:version|accepted|finding)"\s*:/.test(start) &&
     OF_RUNS.some((names) => names.every((name) => start.includes(`"${name}":`)))
   ) {
-    throw /"reproduction"\s*:/.test(text)
+    throw /"(?:reproduction|firstNight)"\s*:/.test(text)
       ? new UserError(`${file}: this is a reproduction, not a history; run it with: harness replay ${shellWord(file)}`)
       : new UserError(
           `${file}: this is the plan or the result of a run, not a history; use history.jsonl in the same folder`,

@@ -71,6 +71,10 @@ export const accept: Command = {
       : [];
     const rows = present([
       ['Covers', coversText(conditionText(when))],
+      [
+        'Narrow',
+        when.reached.length + when.log.length === 0 && 'If you know the cause, add --reached SITUATION or --log TEXT.',
+      ],
       ['Widened', dropped.length > 0 && `It no longer needs ${joinNames(dropped)}.`],
     ]);
     session.print(

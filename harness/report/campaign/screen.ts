@@ -6,7 +6,7 @@ import { groupedBy } from '../../core/lists.ts';
 import { count, printable } from '../../core/wording.ts';
 import { shellPath } from '../../explain/story.ts';
 import { type Canvas, labelled, labelledCommand, labelledPath, paragraph } from '../layout.ts';
-import { listPart, type Parts, RANK } from '../screen.ts';
+import { listPart, type Part, type Parts, RANK } from '../screen.ts';
 import { reminder } from '../summary.ts';
 import { episodeRows, rowLines, rowsPart, UNTESTED_LINES } from '../tested.ts';
 import { bugCommands, bugCounts, bugNeeds, bugRemarks, bugTitle, type Row } from './bug-text.ts';
@@ -70,46 +70,68 @@ export function campaignParts(report: CampaignReport, canvas: Canvas): Parts {
 }
 
 function verdictLine(report: CampaignReport, canvas: Canvas): string {
-  const { valid, totals, interrupted } = report;
+  const { valid, totals, interrupted, bugs } = report;
+  const unjudged = bugs.filter(({ isUnjudged }) => isUnjudged).length;
+  const why = unjudged > 0 ? `: ${count(unjudged, 'known bugs')} could not be judged` : '';
   const passed = valid === true ? `: no violation in ${count(totals.runs, 'runs')}` : '';
   const end = interrupted ? '; the campaign was interrupted' : '';
-  return labelled('Verdict', `${colouredWord(campaignWord(report), canvas.style)}${passed}${end}`, canvas);
+  return labelled('Verdict', `${colouredWord(campaignWord(report), canvas.style)}${passed || why}${end}`, canvas);
 }
 
 /** What each unaccepted bug is and how to replay it, and the remarks that qualify the state of any bug. */
 export function bugParts(bugs: readonly Bug[], canvas: Canvas): Parts {
-  const [open, others] = [true, false].map((isOpen) =>
-    bugs
-      .filter((bug) => isOpen === (isFailing(bug) && bug.accepted === null))
-      .flatMap((bug) => {
-        const facts = [...bugRemarks(bug), ...(isOpen ? bugNeeds(bug) : [])];
-        if (!isOpen && facts.length === 0) return [];
-        const commands = bugCommands(bug, isOpen ? ['replay', 'later', 'accept'] : ['later']);
-        return [
-          '',
-          paragraph(
-            `${canvas.style.bold(printable(bug.name))}${isOpen ? `: ${reminder(bug.cause?.cause ?? bug.headline)}` : ''}`,
-            canvas.width,
-          ),
-          ...facts.map(([label, text]) => labelled(`  ${label}`, printable(text), canvas)),
-          ...(isOpen && bug.regression !== null && bug.file === null
-            ? [labelledPath('  Commit', bug.regression, canvas)]
-            : []),
-          ...commands.map(([label, command]) => labelledCommand(`  ${label}`, command, canvas)),
-        ].join('\n');
-      }),
-  );
-  return [
-    listPart(RANK.story, 'causes of findings', open ?? [], canvas),
-    // An accepted bug may hide a rule that broke later.
+  const isOpen = (bug: Bug): boolean => isFailing(bug) && bug.accepted === null;
+  const causes = (commands: Commands): Part =>
     listPart(
-      bugs.some(({ later = [] }) => later.length > 0) ? RANK.story : RANK.tested,
+      RANK.story,
+      'causes of findings',
+      bugs.filter(isOpen).map((bug) => openBugText(bug, commands, canvas)),
+      canvas,
+    );
+  // The command of a replay can take a third of the screen, so it goes before any bug does.
+  const withCommands = [causes(['replay', 'later', 'accept']), causes(['accept'])].flatMap(({ forms }) =>
+    forms.slice(0, 1),
+  );
+  const others = bugs
+    .filter((bug) => !isOpen(bug) && bugRemarks(bug).length > 0)
+    .toSorted((a, b) => Number(b.isUnjudged === true) - Number(a.isUnjudged === true));
+  // An accepted bug may hide a rule that broke later, and a note says why a replay makes the night unknown.
+  const mattersMore = bugs.some(({ later = [], isUnjudged }) => later.length > 0 || isUnjudged);
+  return [
+    { rank: RANK.story, forms: [...withCommands, ...causes([]).forms] },
+    listPart(
+      mattersMore ? RANK.story : RANK.tested,
       'notes on known bugs',
-      others ?? [],
+      others.map((bug) => knownBugText(bug, canvas)),
       canvas,
     ),
   ];
 }
+
+type Commands = Parameters<typeof bugCommands>[1];
+
+const openBugText = (bug: Bug, commands: Commands, canvas: Canvas): string =>
+  [
+    '',
+    paragraph(`${canvas.style.bold(printable(bug.name))}: ${reminder(bug.cause?.cause ?? bug.headline)}`, canvas.width),
+    ...factLines([...bugRemarks(bug), ...bugNeeds(bug)], canvas),
+    ...(bug.regression !== null && bug.file === null ? [labelledPath('  Commit', bug.regression, canvas)] : []),
+    ...commandLines(bugCommands(bug, commands), canvas),
+  ].join('\n');
+
+const knownBugText = (bug: Bug, canvas: Canvas): string =>
+  [
+    '',
+    paragraph(canvas.style.bold(printable(bug.name)), canvas.width),
+    ...factLines(bugRemarks(bug), canvas),
+    ...commandLines(bugCommands(bug, ['later']), canvas),
+  ].join('\n');
+
+const factLines = (rows: readonly Row[], canvas: Canvas): readonly string[] =>
+  rows.map(([label, text]) => labelled(`  ${label}`, printable(text), canvas));
+
+const commandLines = (rows: readonly Row[], canvas: Canvas): readonly string[] =>
+  rows.map(([label, command]) => labelledCommand(`  ${label}`, command, canvas));
 
 export function bugLine(bug: Bug, { style }: Canvas): string {
   const word = isFailing(bug) ? (bug.accepted === null ? 'INVALID' : 'ACCEPTED') : bug.isUnjudged && 'UNKNOWN';

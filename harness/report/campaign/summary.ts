@@ -197,7 +197,9 @@ function runsText({ outcomes, environments, targets, idleEnvironments }: Totals)
   const where = Object.entries(environments).map(([env, n]) => `${number(n)} in ${env}`);
   const idleTexts = idleEnvironments.map((env) => `no runs in ${env}`);
   const what = Object.entries(targets).map(([target, { runs }]) => `${target} ${number(runs)}`);
-  const groups = [[...where, ...idleTexts], what].map((group) => group.join(', ')).filter((group) => group !== '');
+  const groups = [[...where, ...idleTexts], what.length === 1 ? Object.keys(targets) : what]
+    .map((group) => group.join(', '))
+    .filter((group) => group !== '');
   return [parts.join(', ') || 'none', ...groups].join('; ');
 }
 
