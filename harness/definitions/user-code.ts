@@ -148,6 +148,11 @@ class ExitRefused extends Error {
   override readonly name = 'ExitRefused';
 }
 
+/** For the process of a node, in which an uncaught error is a crash. Call it before the file is loaded. */
+export function leaveProcessUnguarded(): void {
+  Object.defineProperty(process, GUARDED, { configurable: true });
+}
+
 /**
  * Intercepts uncaught errors of users' code before any listener and before Node. Otherwise a test runner, or the crash
  * report of the harness, would treat them as its own errors.

@@ -22,7 +22,8 @@ const SYNCS = {
     disk.write(file, Buffer.from(JSON.stringify({ ...saved, values: Array(1000).fill(-1) })));
     disk.sync(file, () => { throw error; });
   })`,
-  'throws without an error': "(file, done) => { if (saved.writes > 40) throw new Error('unrelated'); done(); }",
+  'rejects once': "(file, done) => { if (saved.writes === 5) Promise.reject(new Error('unrelated')); done(); }",
+  'throws without an error': "(file, done) => { if (saved.writes > 5) throw new Error('unrelated'); done(); }",
 };
 
 test.each([
@@ -31,10 +32,11 @@ test.each([
   ['throws without an error', 'sim', ['nodes']],
   ['stops at an error', 'local', []],
   ['throws without an error', 'local', ['nodes']],
-] as const)('a protocol that %s, in %s, breaks %j', inGate(/in sim/), async (habit, env, violated) => {
+  ['rejects once', 'local', ['nodes']],
+] as const)('a protocol that %s, in %s, breaks %j', inGate(/in sim|throws/), async (habit, env, violated) => {
   const code = String(correct.code).replace('disk.sync', `(${SYNCS[habit]})`);
   const target = new Project(sandbox.path(), { ...correct, code }, { file: 'target.mjs' }).path('target.mjs');
-  const longer = env === 'sim' ? '--time-limit 20' : '--time-limit 4 --fabric proxy --recovery 10';
+  const longer = env === 'sim' ? '--time-limit 20' : '--time-limit 12 --fabric proxy --recovery 10 --fail-fast';
   const { result } = await sandbox.json(`test --target ${target} --env ${env} ${FAULTS} ${longer}`);
   const broken = ['nodes', 'linearizable'].find((name) => result.checkers[name]?.valid === false);
   expect(broken).toBe(violated[0]);
