@@ -131,4 +131,6 @@ export function errorsOutside<V extends Vocabulary>(history: readonly Op<V>[]): 
 
 const isKind = (kind: Json | undefined): kind is ErrorKind => kind === 'uncaught' || kind === 'close';
 
+export const isUnexplained = (op: Op): boolean => 'error' in op && op.error?.startsWith(UNEXPLAINED) === true;
+
 export const isCrash = (error: string | undefined): boolean => error?.startsWith(CRASH) === true;

@@ -4,13 +4,12 @@
  * There are three exceptions: every request was refused, which can be correct (another client holds the lock), the run
  * ended early, or the node of the client has ended because its files were damaged. A timeout is no refusal.
  */
-import { UNEXPLAINED } from '../harness/core/errors.ts';
 import { nsToSeconds, secondsToNs } from '../harness/core/time.ts';
 import { nemesisValue } from '../histories/faults.ts';
 import type { Op, Vocabulary } from '../histories/op.ts';
 import type { Checker, Verdict } from './checker.ts';
 import { functionOf, type KindOptions, withEveryKind } from './each-kind.ts';
-import { errorsOutside, isCrash, mostFrequentError } from './exceptions.ts';
+import { errorsOutside, isCrash, isUnexplained, mostFrequentError } from './exceptions.ts';
 import {
   type EndedNodes,
   endedAfterDamage,
@@ -178,8 +177,6 @@ function slowedDown(
   }
   return undefined;
 }
-
-const isUnexplained = (op: Op): boolean => 'error' in op && op.error?.startsWith(UNEXPLAINED) === true;
 
 /** A crashed client can look like a cluster that does not recover. */
 function hasBrokenClient<V extends Vocabulary>(history: readonly Op<V>[]): boolean {

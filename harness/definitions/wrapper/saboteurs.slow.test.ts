@@ -95,7 +95,7 @@ test.each(builtInRows.map(wrapped))('$name is valid through a wrapper', inGate(1
 
 describe.each(['writes', 'observes'] as const)('malformed answers to what %s', (role) => {
   const isRecipe = ({ workload }: Row) => builtInWorkload(workload)?.recipe !== undefined;
-  test.each(rows.filter((row) => row[role].length > 0))('leave $name unknown', inGate(2), async (row) => {
+  test.each(rows.filter((row) => row[role].length > 0))('leave $name unknown', inGate(/'exists'/), async (row) => {
     const garbles: Saboteur = (scene) => async (operation, send) => {
       const answer = await send(operation);
       return scene.isAfterFault() && (isRecipe(row) || scene[role](operation)) ? { result: answer } : answer;

@@ -3,6 +3,7 @@
  * recovery. It blames the system only if the faults left that majority alone, and each of its nodes was asked late enough.
  */
 
+import { isCrash, isUnexplained } from '../../../checkers/exceptions.ts';
 import { at, invalid, type Violation } from '../../../checkers/violation.ts';
 import { FaultTimeline, faultEventOf, isHealing } from '../../../histories/faults.ts';
 import type { Op } from '../../../histories/op.ts';
@@ -79,6 +80,8 @@ export class MajorityService {
   #fastestWriteMs: number | undefined;
   /** When the last write ended that its client may have given up. */
   #timedOutMs = -1;
+  /** When a client last crashed, or got an answer that it did not understand. That may have been a success. */
+  #unexplainedMs = -1;
   #faultMs = 0;
   /** Of all phases so far, because the last gap ends when the healing has begun. */
   #mostLatenessMs = 0;
@@ -118,6 +121,7 @@ export class MajorityService {
     const isUnknown = op.type === 'info' && op.process !== 'nemesis';
     if (answer?.isOk === false && (isUnknown || answer.endedMs - answer.invokedMs >= this.#options.timeoutMs() / 2))
       this.#timedOutMs = answer.endedMs;
+    if (isUnexplained(op) || (isUnknown && isCrash(op.error))) this.#unexplainedMs = nsToMs(op.time);
     this.quorums.record(op, write?.invokedMs);
     if (progress && this.#options.repeatsWaits && !this.#isProbing && (event !== undefined || isHealing(op, 'start')))
       this.#judgeWait(progress, progress.nowMs);
@@ -218,7 +222,7 @@ export class MajorityService {
     const unasked = asked.find((node) => failuresOf(node) === 0);
     const because =
       this.#disturbance(this.#options.latenessMs()) ??
-      this.#excuse(out, sinceMs, progress.limitMs) ??
+      this.#excuse(out, { sinceMs, untilMs }, progress.limitMs) ??
       (unasked &&
         `no request to ${unasked} began and failed in the second half of that time: raise --recovery, or add --failover 0.5`);
     if (because === undefined) findings.broken('majorityServes', violation);
@@ -247,7 +251,7 @@ export class MajorityService {
     const disturbance = this.#disturbance(this.#mostLatenessMs);
     const because =
       disturbance ??
-      this.#excuse(out, gap.sinceMs, limitMs) ??
+      this.#excuse(out, gap, limitMs) ??
       (unasked &&
         `no write to ${unasked} began and failed late enough: raise --rate or --concurrency, or lower --op-timeout`);
     if (because !== undefined && !isOver) return;
@@ -274,9 +278,11 @@ export class MajorityService {
   }
 
   /** Why a correct system may stand still, too. */
-  #excuse(out: readonly NodeId[], sinceMs: number, limitMs: number): string | undefined {
+  #excuse(out: readonly NodeId[], { sinceMs, untilMs }: Gap, limitMs: number): string | undefined {
     const [{ cluster, test, timeoutMs, disturbedMs }, changedMs] = [this.#options, this.#membersChangedMs];
     if (this.#hasDamage) return 'a disk was damaged';
+    if (this.#unexplainedMs > Math.max(sinceMs, untilMs - limitMs))
+      return 'answers were not understood (see exceptions)';
     const writeMs = Math.max(this.#fastestWriteMs ?? 0, longestRttMs(test.plan) ?? 0) * SLOWDOWN;
     if (this.#timedOutMs >= sinceMs && writeMs >= timeoutMs())
       return 'a write may need longer than its client waits: raise --op-timeout';
