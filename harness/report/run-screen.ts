@@ -72,7 +72,9 @@ export function runParts(result: TestResult, options: RunScreen, canvas: Canvas)
     standstill && { rank: RANK.untested, forms: standstillForms(standstill, canvas) },
     valid === true ? undefined : '',
     warningPart(warnings, canvas),
-    ...(valid === false ? failureParts(result, cause, canvas) : coverageParts(result, canvas)),
+    ...(valid === false
+      ? failureParts(result, cause, canvas)
+      : coverageParts(result, canvas).map((part) => (valid === true ? part : optional(part)))),
     textPart(RANK.warning, closingLine(checkers.exceptions, canvas), canvas),
     textPart(RANK.reason, reproductionLines(result, canvas), canvas),
     ...remarks.map((text) => textPart(RANK.untested, text, canvas)),
@@ -87,6 +89,12 @@ export function runParts(result: TestResult, options: RunScreen, canvas: Canvas)
     replayPart(result, cause, canvas),
     endingText(result, canvas, cause),
   ];
+}
+
+/** The reason of an unknown verdict matters more than what was tested. */
+function optional(part: Parts[number]): Parts[number] {
+  if (typeof part === 'string') return { rank: RANK.untested, forms: [part, ''] };
+  return part && { ...part, forms: [...part.forms, ''] };
 }
 
 /** The flags of a short run take the room of several steps. Its folder replays it, too. */
