@@ -88,7 +88,8 @@ test('COLUMNS and FORCE_COLOR have an effect, and NO_COLOR overrides FORCE_COLOR
   expect(stdout).toContain('\x1b[32mVALID');
   const { stdout: plain } = await harness('test --time-limit 1', { env: { ...env, NO_COLOR: '1' } });
   expect(plain).not.toContain('\x1b');
-  expect(Math.max(...plain.split('\n').map((line) => line.length))).toBeLessThanOrEqual(60);
+  // A path stays in one piece, and its length depends on the seed.
+  expect(plain.split('\n').filter((line) => line.length > 60 && line.trim().includes(' '))).toEqual([]);
 });
 
 describe.each([

@@ -1,5 +1,5 @@
 /** A regression is green only if its failure is repaired: reproductions of a service, and runs of real processes. */
-import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { pathToFileURL } from 'node:url';
 import { beforeEach, describe, expect, test } from 'vitest';
 import { type KnownCause, stateText } from '../campaign/cause-history.ts';
@@ -96,9 +96,11 @@ describe('the regression of examples/booking', () => {
     ONLY_IN_FULL_RUN,
     async () => {
       const night = async (flags: string) => {
-        const fixed = '--nemesis none --time-limit 0.5 --rate 300 --key-count 1 --most-kept 0';
+        const fixed = '--nemesis none --time-limit 0.5 --rate 300 --key-count 1 --effort 1';
         const typed = `campaign --target ./examples/booking/target.yaml ${fixed} --store ${sandbox.path('store')} ${flags}`;
         const { result } = await sandbox.json<{ causes: readonly KnownCause[] }>(typed);
+        for (const name of readdirSync(sandbox.path('store')))
+          if (!name.startsWith('campaigns.sqlite')) rmSync(sandbox.path('store', name), { recursive: true });
         return result.causes.map(stateText);
       };
       expect(await night('--runs 4 --seed 1')).toContain('new');
@@ -160,7 +162,7 @@ describe('a failure of real processes', () => {
     expect(again).toMatchObject({ code: 1, result: { repeats: { runs: 2, failed: 2 } } });
     sandbox.write('service.mjs', SERVICE.replace('&& !isBroken', ''));
     for (const name of [run, 'latest']) {
-      const { code, out } = await sandbox.run(`replay ${name} --runs 2`);
+      const { code, out } = await sandbox.run(`replay ${name} --runs 2 --verbose`);
       expect(code).toBe(2);
       expect(out.replaceAll(/\s+/g, ' ')).toMatch(/UNKNOWN .*Failed before linearizable: .* Fails now in 0 of 2 runs/);
     }

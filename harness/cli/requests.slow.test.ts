@@ -175,7 +175,7 @@ describe.runIf(hasServers).each(['sim', 'local'])('rules on PostgreSQL and Redis
         { budget: 1, onProgress: ({ pass }) => passes.push(pass) },
       );
       if (shrunk === undefined) throw new Error('the run fails again');
-      expect(passes).toEqual(['other requests']);
+      expect(passes.filter((pass) => pass !== 'settings')).toEqual(['other requests']);
       expect(shrunk.after.operations).toBeLessThan(shrunk.before.operations / 2);
       expect(shrunk.answers).toHaveProperty('db');
       expect(shrunk.answers).toEqual((await runTest(shrunk.plan, { store: sandbox.path('store') })).answers);

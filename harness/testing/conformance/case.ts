@@ -37,6 +37,12 @@ export async function pings(
   }
 }
 
+/** An attempt to connect that began during a cut fails after it, with its messages. This waits until n1 has given it up. */
+export async function reconnected({ commander, sleep }: TestCluster): Promise<void> {
+  await sleep(LOST_MS);
+  await until(() => commander.call('n1', { do: 'echo', text: 'awake' }));
+}
+
 /** Repeats a call until it is answered, because a real process needs some time to start. */
 export async function until(
   call: () => Promise<Answer | undefined>,

@@ -2,7 +2,7 @@
 import { expect } from 'vitest';
 import type { Link } from '../../../nemesis/faults.ts';
 import { Commander, faultsOf, NODES } from '../environments/environments.ts';
-import { type Case, LOST_MS, pings, until } from './case.ts';
+import { type Case, LOST_MS, pings, reconnected, until } from './case.ts';
 
 const both = (a: string, b: string, effect: Omit<Link, 'from' | 'to'>): Link[] => [
   { from: a, to: b, ...effect },
@@ -19,6 +19,7 @@ export const linkCases: readonly Case[] = [
       expect(await pings(exercised, 5)).toEqual([]);
       const { touched } = await network.setLinks('partition', []);
       expect(touched).toBeGreaterThanOrEqual(1);
+      await reconnected(exercised);
       expect(await pings(exercised, 5, 5)).toHaveLength(5);
     },
   },
