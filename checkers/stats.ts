@@ -64,6 +64,8 @@ export const statsWith = (options: StatsOptions): Checker => ({
 /** The checker `stats`, which makes a run unknown if too few operations succeeded. */
 export const stats: Checker = statsWith({ minOkRate: MIN_OK_RATE });
 
+export const countsUnderLoad = (history: readonly Op[]): Counts => totalOf(countsByF(underLoad(history)));
+
 /**
  * Counts operations before healing. Functions that were tried only afterwards, such as a final read, are counted there.
  */

@@ -200,3 +200,20 @@ test.each<Json>([{}, { tested: null }, { tested: { faults: { kill: 1 }, notTried
     expect(reportedTested({ plan: {}, results })).toEqual({ tested: [], warning: undefined });
   },
 );
+
+test('says what a run has served, also without a verdict of stats', () => {
+  const history = (['invoke', 'ok', 'invoke', 'fail'] as const).map((type, index) => ({
+    index,
+    time: index,
+    process: 0,
+    type,
+    f: 'read',
+    value: null,
+  }));
+  const verdicts = { availability: { valid: true, evidence: { loadMs: 5 } } } as const;
+  expect(testedBy(resolve(planWith({})), history, verdicts, {}).served).toMatchObject({
+    loadMs: 5,
+    invoked: 2,
+    succeeded: 1,
+  });
+});

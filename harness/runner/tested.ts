@@ -4,6 +4,7 @@
  */
 
 import type { Verdict } from '../../checkers/checker.ts';
+import { countsUnderLoad } from '../../checkers/stats.ts';
 import { failedIn, type TriedEpisodes, triedIn } from '../../histories/episodes.ts';
 import { beginsFault, fieldsIn, outcomesIn } from '../../histories/faults.ts';
 import type { Op } from '../../histories/op.ts';
@@ -99,7 +100,7 @@ export function testedBy(test: Test, history: readonly Op[], verdicts: Verdicts,
     ({ promise, because }) => [promise, `the promise ${promise}, because ${because}`] as const,
   );
   const faults = injectedFaults(history, test);
-  const [served, episodes] = [servedIn(verdicts), triedIn(history)];
+  const [served, episodes] = [servedIn(verdicts, history), triedIn(history)];
   const isBlind =
     leaderChanges === undefined &&
     Object.keys(faults).some(
@@ -226,10 +227,11 @@ function injectedFaults(history: readonly Op[], { nemeses, plan }: Test): Tested
   return Object.fromEntries(faults);
 }
 
-function servedIn({ availability, stats }: Verdicts): Served | undefined {
+function servedIn({ availability, stats }: Verdicts, history: readonly Op[]): Served | undefined {
   const { loadMs, outages = 0, outageMs = 0, longestGapMs = 0 } = numbersIn(availability?.evidence);
-  const { invoke, ok = 0 } = numbersIn(stats?.evidence?.all);
-  if (loadMs === undefined || invoke === undefined) return undefined;
+  if (loadMs === undefined) return undefined;
+  // A run that a violation has stopped leaves out an unknown verdict of `stats`.
+  const { invoke = 0, ok = 0 } = stats ? numbersIn(stats.evidence?.all) : countsUnderLoad(history);
   return { loadMs, outages, outageMs, longestGapMs, invoked: invoke, succeeded: ok };
 }
 
