@@ -49,6 +49,9 @@ const listed = 'exit 0 -> 1';
 test.each<[string, number, Answer, Answer, Choices]>([
   ['1 same', 0, [0, { a: [{ b: 1 }] }], [0, { a: [], c: 1 }], {}],
   ['lost a[].level', 1, [0, { a: [{}, { level: 1 }] }], [0, { a: [{}] }], {}],
+  ['1 same', 0, [1, { steps: [{ untilMs: 1 }] }], [1, { steps: [{}] }], { words: ['local'] }],
+  ['lost steps', 1, [1, { steps: [] }], INVALID, { words: ['local'] }],
+  ['lost steps[].untilMs', 1, [1, { steps: [{ untilMs: 1 }] }], [1, { steps: [{}] }], {}],
   ['exit 0 -> 1', 1, VALID, INVALID, {}],
   ['exit 0 -> 254', 1, VALID, [254], {}],
   ['no result today', 1, INVALID, [1], {}],

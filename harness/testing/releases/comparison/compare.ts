@@ -21,6 +21,9 @@ interface Comparison {
 
 type State = 'same' | 'corrected' | 'not run' | 'to do' | 'FAILED';
 
+/** In real time, the timing decides which warnings a run has, and which violation it shows. Simulated rows compare these fields. */
+const BY_TIMING = /^lost (?:tested\.|steps\[\]\.|checkers\.[^.]+\.(?:finding|witness)[.[])/;
+
 /** Returns the exit code. */
 export async function compareRows(rows: readonly Row[], comparison: Comparison): Promise<number> {
   const { corrected, only, print } = comparison;
@@ -55,10 +58,7 @@ async function compareRow(row: Row, comparison: Comparison): Promise<[State, ...
     if (isRefused) return ['not run', `both versions refuse it: ${now.error}`];
     if (now.code !== REFUSED) return ['FAILED', `no result today, exit ${now.code}: ${now.error}`];
   }
-  // In real time, the load of the machine decides which warnings and counts a result has.
-  const found = differencesOf(before, now).filter(
-    (one) => !(row.words.includes('local') && one.startsWith('lost tested.')),
-  );
+  const found = differencesOf(before, now).filter((one) => !(row.words.includes('local') && BY_TIMING.test(one)));
   const listed = comparison.corrected.flatMap(({ rows, differences }) => (rows.includes(row.name) ? differences : []));
   const wrong = [
     ...found.filter((one) => !listed.includes(one)),

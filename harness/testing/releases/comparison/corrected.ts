@@ -60,15 +60,26 @@ export const CORRECTED: readonly Correction[] = [
       'backend: a pending state',
       'backend: a declined payment',
       'backend: an audit of a conflict',
-      'backend: a session that counts its requests',
-      'backend: a rate limit in Redis',
       'backend: a count of attempts in the same row',
       'backend: an audit of retries',
-      'backend: a cache that counts its hits',
       'backend: a cache in a table',
       'backend: a cart that reads its answer',
       'backend: a cart in Redis',
     ],
+  },
+  {
+    because: 'The same, and their runs go on until the recovery.',
+    differences: WARNING_IS_A_RACE.filter((one) => one !== 'lost checkers.liveness'),
+    rows: [
+      'backend: a session that counts its requests',
+      'backend: a rate limit in Redis',
+      'backend: a cache that counts its hits',
+    ],
+  },
+  {
+    because: 'The release named a kill that had hit no node as the last fault.',
+    differences: ['lost checkers.liveness.finding.extent'],
+    rows: ['lockstep: panic, kill', 'lockstep: raise, kill'],
   },
   {
     because: 'The release called a promise valid that it had never checked.',
@@ -77,6 +88,11 @@ export const CORRECTED: readonly Correction[] = [
       'new system: protocol-without-its-promised-term, test',
       'new system: protocol-without-its-promised-term, campaign',
     ],
+  },
+  {
+    because: 'A replica never counts, and the release never left a bare majority that needs it.',
+    differences: ['exit 0 -> 1'],
+    rows: ['new system: protocol-whose-third-node-never-counts, test'],
   },
   {
     because: 'The release crashed at a checker that returns no verdict.',
@@ -135,7 +151,11 @@ export const CORRECTED: readonly Correction[] = [
   {
     because: 'The release left a group of requests untried. Now there is none to name.',
     differences: ['lost checkers.episodes.evidence.tried.namesLeft', 'lost tested.episodes.namesLeft'],
-    rows: ['new backend: a stock of two whose loser uses up an id', 'new backend: one founder in Redis'],
+    rows: [
+      'backend: the last item of a shared stock',
+      'new backend: a stock of two whose loser uses up an id',
+      'new backend: one founder in Redis',
+    ],
   },
   {
     because: 'The file is written for 0.3.0, which allowed this 503.',
