@@ -23,7 +23,7 @@ const BUGS: readonly (readonly [target: string, bug: string, checker: string, he
     'raft',
     'overwritten-entry-acknowledged',
     'linearizable',
-    /^(?:Client \d+ .+(?:but|which) nobody had written|Stale read: client \d+ read .+ (?:earlier|just before))/,
+    /^(?:Client \d+ .+(?:but|which) nobody had written|(?:Stale read: client \d+ read|Lost update: client \d+ replaced) .+ (?:earlier|just before))/,
     /-> refused|╞═+╡/,
   ],
   [
@@ -58,7 +58,7 @@ const BUGS: readonly (readonly [target: string, bug: string, checker: string, he
     'raft',
     'leader-not-counted',
     'liveness',
-    /^The cluster did not recover: none of \d+ operations by \d+ clients succeeded in the .+ s after the load ended\.$/,
+    /^The cluster did not recover: none of \d+ operations by \d+ clients succeeded in the .+ s after the load ended\. The leader n\d commits nothing\.$/,
     /^/,
   ],
   ['quorum', 'versions-by-wall-clock', 'linearizable', /^Stale read: client \d+ read \S+ from key \d+, but/, /╞═+╡/],

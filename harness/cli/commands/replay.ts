@@ -228,12 +228,17 @@ async function runAgain(
     throw new UserError('--runs is for a run of real processes that failed: leave it out');
   const replay = isExact && reproduction !== undefined ? `${again} --exact` : again;
   let progress = new Progress(session);
+  // Each repetition of a real run gives the same warnings, which would push its steps off the screen.
+  const warned = new Set<string>();
   const options = {
     store: writableStoreOf(values),
     replay,
     storedCalls: calls,
     signal: session.io.interrupted,
-    warn: (text: string) => session.warn(text),
+    warn(text: string): void {
+      if (!warned.has(text)) session.warn(text);
+      warned.add(text);
+    },
     onProgress: (at: RunProgress) => runProgress(progress)(at),
   };
   let done = 0;
