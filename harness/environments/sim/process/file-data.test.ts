@@ -27,3 +27,13 @@ test('a sync of a range keeps its bytes and no others, and changes nothing for a
     }),
   );
 });
+
+test('a failed sync of a range drops only its bytes', () => {
+  const [data, range] = [new FileData(), { start: 1, end: 2 }];
+  data.write(1, { position: 0, bytes: Uint8Array.of(1, 2, 3) });
+  data.drop(1, range);
+  expect([data.isDurable(1, range), data.isDurable(1)]).toEqual([true, false]);
+  data.makeDurable(1);
+  data.crash('lose', randomOf(1));
+  expect([...data.read().copy()]).toEqual([1, 0, 3]);
+});

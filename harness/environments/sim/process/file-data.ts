@@ -18,6 +18,8 @@ export interface ByteRange {
   readonly end: number;
 }
 
+const WHOLE: ByteRange = { start: 0, end: Infinity };
+
 type Numbered<T> = T & { readonly number: number };
 
 /** A disk writes this many bytes completely or not at all. */
@@ -53,36 +55,39 @@ export class FileData {
     this.#dropped = undefined;
   }
 
-  isDurable(upTo: number): boolean {
-    const [first] = this.#unsynced;
-    return first === undefined || first.number > upTo;
+  isDurable(upTo: number, range = WHOLE): boolean {
+    return !this.#unsynced.some(
+      (change) => change.number <= upTo && (!isWrite(change) || inside(change, range).length > 0),
+    );
   }
 
   /** Bytes outside of the range still wait. Truncations do not, because each sync commits the journal. */
-  makeDurable(upTo: number, { start, end }: ByteRange = { start: 0, end: Infinity }): void {
+  makeDurable(upTo: number, range = WHOLE): void {
     const later = this.#unsynced.findIndex((change) => change.number > upTo);
     let waiting: Numbered<Write>[] = [];
     for (const change of this.#unsynced.splice(0, later < 0 ? Infinity : later)) {
       if (isWrite(change)) {
-        for (const part of partOf(change, start, end)) applyTo(this.#durable, part);
-        waiting.push(...partOf(change, 0, start), ...partOf(change, end, Infinity));
+        for (const part of inside(change, range)) applyTo(this.#durable, part);
+        waiting.push(...outside(change, range));
       } else {
         applyTo(this.#durable, change);
-        waiting = waiting.flatMap((write) => partOf(write, 0, change.length));
+        waiting = waiting.flatMap((write) => inside(write, { start: 0, end: change.length }));
       }
     }
     if (waiting.length > 0) this.#unsynced = [...waiting, ...this.#unsynced];
   }
 
   /** Takes these writes for stored although they are not, as Linux does after a failed sync. Truncations still wait. */
-  drop(upTo: number): void {
-    const waiting = this.#unsynced.filter((change) => change.number > upTo || !isWrite(change));
-    if (waiting.length === this.#unsynced.length) return;
+  drop(upTo: number, range = WHOLE): void {
+    const isDue = (change: Numbered<DataChange>): change is Numbered<Write> => change.number <= upTo && isWrite(change);
+    const dropped = this.#unsynced.filter(isDue).flatMap((write) => inside(write, range));
+    if (dropped.length === 0) return;
     this.drops++;
     this.#dropped ??= { writes: [], cache: this.#withUnsynced() };
-    for (const change of this.#unsynced)
-      if (change.number <= upTo && isWrite(change)) this.#dropped.writes.push(change);
-    this.#unsynced = waiting;
+    for (const write of dropped) this.#dropped.writes.push(write);
+    this.#unsynced = this.#unsynced.flatMap<Numbered<DataChange>>((change) =>
+      isDue(change) ? outside(change, range) : change,
+    );
   }
 
   crash(kind: CrashKind, random: Random): CrashLoss {
@@ -199,10 +204,21 @@ function* sectorsOf(change: DataChange): Generator<readonly [sector: number, par
 }
 
 /** The bytes of a write that lie in a range, if there are any. */
-function partOf({ number, position, bytes }: Numbered<Write>, start: number, end: number): Numbered<Write>[] {
+function inside(write: Numbered<Write>, { start, end }: ByteRange): Numbered<Write>[] {
+  const { number, position, bytes } = write;
   const [from, to] = [Math.max(start, position), Math.min(end, position + bytes.length)];
-  return from < to ? [{ number, position: from, bytes: bytes.subarray(from - position, to - position) }] : [];
+  if (from >= to) return [];
+  return [
+    to - from === bytes.length
+      ? write
+      : { number, position: from, bytes: bytes.subarray(from - position, to - position) },
+  ];
 }
+
+const outside = (write: Numbered<Write>, { start, end }: ByteRange): Numbered<Write>[] => [
+  ...inside(write, { start: 0, end: start }),
+  ...inside(write, { start: end, end: Infinity }),
+];
 
 const isWrite = (change: DataChange): change is Write => 'bytes' in change;
 const sizeOf = (change: DataChange): number => (isWrite(change) ? change.bytes.length : 0);

@@ -162,14 +162,14 @@ export class HostFiles {
     return {
       name: inode.name,
       lastWrite: this.#lastChange,
-      isDurable: (upTo) => data.isDurable(upTo),
+      isDurable: (upTo) => data.isDurable(upTo, range),
       makeDurable: (upTo) => {
         data.makeDurable(upTo, range);
         inode.syncedUpTo = Math.max(inode.syncedUpTo, upTo);
         this.#committed = Math.max(this.#committed, upTo);
         this.#persist(this.#countWhile(isSynced));
       },
-      drop: (upTo) => data.drop(upTo),
+      drop: (upTo) => data.drop(upTo, range),
       wasDropped: () => data.drops > drops,
     };
   }
