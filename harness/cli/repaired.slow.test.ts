@@ -162,7 +162,7 @@ describe('a failure of real processes', () => {
     expect(again).toMatchObject({ code: 1, result: { repeats: { runs: 2, failed: 2 } } });
     sandbox.write('service.mjs', SERVICE.replace('&& !isBroken', ''));
     for (const name of [run, 'latest']) {
-      const { code, out } = await sandbox.run(`replay ${name} --runs 2 --verbose`);
+      const { code, out } = await sandbox.run(`replay ${name} --runs 2`);
       expect(code).toBe(2);
       expect(out.replaceAll(/\s+/g, ' ')).toMatch(/UNKNOWN .*Failed before linearizable: .* Fails now in 0 of 2 runs/);
     }

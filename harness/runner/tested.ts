@@ -227,11 +227,10 @@ function injectedFaults(history: readonly Op[], { nemeses, plan }: Test): Tested
   return Object.fromEntries(faults);
 }
 
-function servedIn({ availability, stats }: Verdicts, history: readonly Op[]): Served | undefined {
+function servedIn({ availability }: Verdicts, history: readonly Op[]): Served | undefined {
   const { loadMs, outages = 0, outageMs = 0, longestGapMs = 0 } = numbersIn(availability?.evidence);
   if (loadMs === undefined) return undefined;
-  // A run that a violation has stopped leaves out an unknown verdict of `stats`.
-  const { invoke = 0, ok = 0 } = stats ? numbersIn(stats.evidence?.all) : countsUnderLoad(history);
+  const { invoke, ok } = countsUnderLoad(history);
   return { loadMs, outages, outageMs, longestGapMs, invoked: invoke, succeeded: ok };
 }
 

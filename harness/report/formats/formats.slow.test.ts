@@ -165,7 +165,9 @@ describe('Markdown', () => {
   test('tells the cause and its steps directly under the failure', () => {
     const cause = { cause: 'n1 <answered>.', steps: [{ timeMs: 229.4, text: 'n1 becomes *leader*.' }] };
     const why = '**Why it happened:** n1 \\<answered\\>.\n\n1. n1 becomes \\*leader\\*. (0.229 s)\n\n';
-    expect(markdownOf({ story, cause, plan: 'p', replay: undefined })).toContain(`\n\n${why}**The witness`);
+    expect(markdownOf({ story, cause, plan: 'p', replay: undefined })).toContain(
+      `\n\n${why}**The operations that prove it`,
+    );
     const failure = { seed: 7, outcome: 'invalid', because: 'wrong', replay: 'again' };
     const failures = [failure, { ...failure, seed: 8, ...cause }];
     expect(seriesMarkdown({ plan: 'p', counts: { invalid: 2 }, failures })).toContain(

@@ -80,8 +80,8 @@ export class MajorityService {
   #fastestWriteMs: number | undefined;
   /** When the last write ended that its client may have given up. */
   #timedOutMs = -1;
-  /** When a client last crashed, or got an answer that it did not understand. That may have been a success. */
-  #unexplainedMs = -1;
+  /** When writes ended whose client crashed, or did not understand the answer. Each may have been a success. */
+  readonly #unreadWritesMs: number[] = [];
   #faultMs = 0;
   /** Of all phases so far, because the last gap ends when the healing has begun. */
   #mostLatenessMs = 0;
@@ -121,7 +121,9 @@ export class MajorityService {
     const isUnknown = op.type === 'info' && op.process !== 'nemesis';
     if (answer?.isOk === false && (isUnknown || answer.endedMs - answer.invokedMs >= this.#options.timeoutMs() / 2))
       this.#timedOutMs = answer.endedMs;
-    if (isUnexplained(op) || (isUnknown && isCrash(op.error))) this.#unexplainedMs = nsToMs(op.time);
+    const isUnread = isUnknown && (isUnexplained(op) || isCrash(op.error));
+    if (isUnread && !this.#options.test.workload.independent?.reads.includes(op.f))
+      this.#unreadWritesMs.push(nsToMs(op.time));
     this.quorums.record(op, write?.invokedMs);
     if (progress && this.#options.repeatsWaits && !this.#isProbing && (event !== undefined || isHealing(op, 'start')))
       this.#judgeWait(progress, progress.nowMs);
@@ -281,8 +283,10 @@ export class MajorityService {
   #excuse(out: readonly NodeId[], { sinceMs, untilMs }: Gap, limitMs: number): string | undefined {
     const [{ cluster, test, timeoutMs, disturbedMs }, changedMs] = [this.#options, this.#membersChangedMs];
     if (this.#hasDamage) return 'a disk was damaged';
-    if (this.#unexplainedMs > Math.max(sinceMs, untilMs - limitMs))
-      return 'answers were not understood (see exceptions)';
+    const unreadMs = this.#unreadWritesMs.filter((ms) => ms > sinceMs && ms <= untilMs);
+    const certain = longestGapIn([sinceMs, ...unreadMs, untilMs]);
+    if (unreadMs.length > 0 && certain.untilMs - certain.sinceMs < limitMs)
+      return 'clients crashed in writes, or did not understand their answers (see exceptions)';
     const writeMs = Math.max(this.#fastestWriteMs ?? 0, longestRttMs(test.plan) ?? 0) * SLOWDOWN;
     if (this.#timedOutMs >= sinceMs && writeMs >= timeoutMs())
       return 'a write may need longer than its client waits: raise --op-timeout';

@@ -237,7 +237,7 @@ const notebook = (answer: string, count: string, workload = "'rw-register'") => 
 });
 
 /** The registers of Attiya, Bar-Noy and Dolev, in memory. `answers` says whether a node answers this peer. */
-const majorities = (answers: string) => ({
+const majorities = (answers: string, client = MESSAGE_CLIENT) => ({
   seconds: 2,
   flags: ['--nemesis', 'adversary:pause', '--rate', '30', '--recovery', '4'],
   data: { nodes: [3, 3], contacts: ['n1', 'n2'], promises: { majorityServes: true } },
@@ -262,8 +262,14 @@ const majorities = (answers: string) => ({
       });
     });
   },
-  ${MESSAGE_CLIENT}`,
+  ${client}`,
 });
+
+/** It crashes at each answer or timeout of this kind of operation, except for the first write to a key. */
+const crashingClient = (f: string): string => `open(context) {
+    const client = ({ ${MESSAGE_CLIENT} }).open(context);
+    return { invoke: (operation) => client.invoke(operation).finally(() => operation.f === '${f}' && operation.value.value % 100 !== 1 && operation.no.field) };
+  },`;
 
 const withChecker = (name: string, result: string, count = 'writes') => ({
   hasOwnCheckers: true as const,
@@ -576,6 +582,19 @@ export const SYSTEMS: readonly System[] = [
   },
   { name: 'protocol-whose-majorities-serve', ...majorities('true') },
   { name: 'protocol-whose-third-node-never-counts', fails: 'majority', ...majorities("self !== 'n3'") },
+  { name: 'protocol-whose-client-crashes-in-writes', isUnknown: true, ...majorities('true', crashingClient('write')) },
+  {
+    name: 'protocol-that-stands-still-beside-crashed-reads',
+    fails: 'majority',
+    ...majorities("self !== 'n3'", crashingClient('read')),
+  },
+  {
+    name: 'real-protocol-that-throws-once',
+    fails: 'nodes',
+    ...notebook("(f === 'write' && writes === 3 && setTimeout(() => value.no.field, 1000), held)", 'writes'),
+    flags: ['--env', 'local', '--fabric', 'proxy', '--recovery', '5'],
+    seconds: 6,
+  },
   { name: 'lockstep-with-64-bit-terms', ...inLockstep('64-bit', { promises: { risingTerms: true } }) },
   {
     name: 'lockstep-whose-64-bit-term-falls',

@@ -79,7 +79,7 @@ export const CORRECTED: readonly Correction[] = [
   {
     because: 'The release named a kill that had hit no node as the last fault.',
     differences: ['lost checkers.liveness.finding.extent'],
-    rows: ['lockstep: panic, kill', 'lockstep: raise, kill'],
+    rows: ['lockstep: panic, kill', 'lockstep: raise, kill', 'new lockstep: panic, kill', 'new lockstep: raise, kill'],
   },
   {
     because: 'The release called a promise valid that it had never checked.',
@@ -93,6 +93,16 @@ export const CORRECTED: readonly Correction[] = [
     because: 'A replica never counts, and the release never left a bare majority that needs it.',
     differences: ['exit 0 -> 1'],
     rows: ['new system: protocol-whose-third-node-never-counts, test'],
+  },
+  {
+    because: 'The same, and the release saw only the crashes of the client.',
+    differences: ['exit 2 -> 1'],
+    rows: ['new system: protocol-that-stands-still-beside-crashed-reads, test'],
+  },
+  {
+    because: 'The release only logged the uncaught error of a real node. A node that has crashed has no status.',
+    differences: ['exit 0 -> 1', 'lost nodes.n1'],
+    rows: ['new system: real-protocol-that-throws-once, test'],
   },
   {
     because: 'The release crashed at a checker that returns no verdict.',
