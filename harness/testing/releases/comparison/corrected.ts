@@ -100,8 +100,8 @@ export const CORRECTED: readonly Correction[] = [
     rows: ['new system: protocol-that-stands-still-beside-crashed-reads, test'],
   },
   {
-    because: 'The release only logged the uncaught error of a real node. A node that has crashed has no status.',
-    differences: ['exit 0 -> 1', 'lost nodes.n1'],
+    because: 'The release only logged the uncaught error of a real node.',
+    differences: ['exit 0 -> 1'],
     rows: ['new system: real-protocol-that-throws-once, test'],
   },
   {
