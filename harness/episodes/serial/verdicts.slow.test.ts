@@ -200,6 +200,7 @@ describe.skipIf(obstacle)(obstacle ?? 'without rules', () => {
     }));
     for (const { name, words, ...rest } of [
       ...examples.slice(fewer(0, 5)),
+      { name: 'a pending state', words: suggestive, spelling: 'plain', method: 'GET' },
       ...fc.sample(fc.noBias(variants), fewer(25, 1)),
     ]) {
       const names = Object.fromEntries(old.map((word, at) => [word, words[at]]));

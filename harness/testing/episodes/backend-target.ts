@@ -54,7 +54,9 @@ export function backendTarget(name: string, one: Case, variant: Variant) {
       PORT: '{{port}}',
       HOST: '{{host}}',
     },
-    requests: Object.fromEntries(Object.keys(routes).map((route) => [route, requestOf(route)])),
+    requests: Object.fromEntries(
+      Object.keys(routes).map((route) => [variant.rename?.(route) ?? route, requestOf(route)]),
+    ),
     ...fields,
   };
 }

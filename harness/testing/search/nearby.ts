@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url';
 export const fixture = (name: string): string =>
   fileURLToPath(new URL(`../../search/fixtures/${name}`, import.meta.url));
 
-export const outdated = readdirSync(fixture('')).filter((name) => name !== 'booking.json');
+export const outdated = readdirSync(fixture('')).filter((name) => /^(?:locks|raft)-/.test(name));
 
 export const withoutBug = (name: string): string =>
   readFileSync(fixture(name), 'utf8').replace(/"bug": "[\w-]+"/, '"bug": null');
