@@ -36,10 +36,10 @@ describe.each(planted)('%s with %s', (target, name, bug) => {
     // The plan repeats the failure, and the failure disappears without the bug.
     const plan = huntPlan({ target, bug }, { seed: found.seed ?? -1 });
     expect((await runTest(plan, { store: null })).valid).toBe(false);
-    const { stats, ...others } = (await runTest({ ...plan, bug: null }, { store: null })).checkers;
+    const { stats, availability, ...others } = (await runTest({ ...plan, bug: null }, { store: null })).checkers;
     expect(Object.entries(others).filter(([, { valid }]) => valid !== true)).toEqual([]);
-    // It is unknown if the faults of this seed let no operation of one kind succeed.
-    expect(stats?.valid).not.toBe(false);
+    // These are unknown if the faults of this seed let no operation succeed, of one kind or at all.
+    expect([stats?.valid, availability?.valid]).not.toContain(false);
   });
 });
 
