@@ -9,6 +9,7 @@ import { nsToMs } from '../core/time.ts';
 import type { Cluster } from '../environments/environment.ts';
 import type { Test } from '../plan/test.ts';
 import { promisesIn } from '../plan/test.ts';
+import { countsAsWrite } from '../workloads/workload.ts';
 import { contactsOf } from './contacts.ts';
 import type { LeaderChanges } from './leader-changes.ts';
 import type { TrialChecks } from './trials/checks.ts';
@@ -92,11 +93,11 @@ export class ClusterProgress implements Progress {
     return checks === undefined ? 'skipped' : checks.check(name);
   }
 
-  /** Call this for each event. If a workload does not name its reads, every operation counts as a write. */
+  /** Call this for each event. */
   record({ process, type, time, f }: Op): void {
     if (process === 'nemesis') return;
     const [{ test }, endedMs] = [this.#sources, nsToMs(time)];
-    const isWrite = !test.workload.independent?.reads.includes(f);
+    const isWrite = countsAsWrite(test.workload, f);
     if (type === 'invoke') {
       this.#open.set(process, { invokedMs: endedMs, isWrite });
       return;

@@ -218,6 +218,9 @@ export interface RecipeWorkload<V extends Vocabulary, On extends string = 'key-v
 export const allowsReaders = ({ independent, readsOf }: AnyWorkload): boolean =>
   independent !== undefined && readsOf !== undefined;
 
+/** If a workload does not name its reads, every operation counts as a write. */
+export const countsAsWrite = ({ independent }: AnyWorkload, f: string): boolean => !independent?.reads.includes(f);
+
 /** `readsOf` for operations with a field `key`, which the function `f` reads. */
 export const readOfKey =
   (f: string) =>

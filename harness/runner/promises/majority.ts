@@ -23,6 +23,7 @@ import type { Cluster } from '../../environments/environment.ts';
 import { longestRttMs } from '../../environments/zones.ts';
 import { DEFAULTS } from '../../plan/plan.ts';
 import type { Test } from '../../plan/test.ts';
+import { countsAsWrite } from '../../workloads/workload.ts';
 import { clientsFindLeader, contactsOf } from '../contacts.ts';
 import type { ClusterProgress } from '../progress.ts';
 import { type RecentStates, withStandstill } from '../standstill.ts';
@@ -122,8 +123,7 @@ export class MajorityService {
     if (answer?.isOk === false && (isUnknown || answer.endedMs - answer.invokedMs >= this.#options.timeoutMs() / 2))
       this.#timedOutMs = answer.endedMs;
     const isUnread = isUnknown && (isUnexplained(op) || isCrash(op.error));
-    if (isUnread && !this.#options.test.workload.independent?.reads.includes(op.f))
-      this.#unreadWritesMs.push(nsToMs(op.time));
+    if (isUnread && countsAsWrite(this.#options.test.workload, op.f)) this.#unreadWritesMs.push(nsToMs(op.time));
     this.quorums.record(op, write?.invokedMs);
     if (progress && this.#options.repeatsWaits && !this.#isProbing && (event !== undefined || isHealing(op, 'start')))
       this.#judgeWait(progress, progress.nowMs);
