@@ -8,7 +8,7 @@ import { availableParallelism, loadavg } from 'node:os';
 import { basename, delimiter, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
-import { shellWord } from '../harness/core/wording.ts';
+import { count, shellWord } from '../harness/core/wording.ts';
 import { type Bug, readBugs, type Side, sidesOf } from './field/bugs.ts';
 import { explain, flagsOf, type Place, type Search, search } from './field/campaign.ts';
 import { CACHE, install } from './field/install.ts';
@@ -122,7 +122,7 @@ function withConditions(found: Search): Measured {
     day: new Date().toISOString().slice(0, 10),
     harness: version,
     options: `--seed ${seed} --minutes ${minutes}${shorter}`,
-    machine: `${availableParallelism()} cores`,
+    machine: count(availableParallelism(), 'cores'),
   };
   return { ...found, conditions, load: Math.round(loadavg()[0] ?? 0) };
 }
