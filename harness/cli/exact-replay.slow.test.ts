@@ -110,7 +110,7 @@ describe.skipIf(!canRun)('a failure of an unchanged program', () => {
     expect(out.replaceAll(/\s+/g, ' ')).toContain(`up until ${instant(from * 1e9)} and from ${instant(to * 1e9)} on`);
   });
 
-  test('has a smaller file, which only many seeds can call repaired', async () => {
+  test('has a smaller file, which only many seeds can call repaired', ONLY_IN_FULL_RUN, async () => {
     const { file, before, after, plan, calls } = await shrunk();
     expect(after.seconds).toBeLessThan(before.seconds / 2);
     expect({ plan, calls }).toMatchObject({ plan: { failFast: true }, calls: { isExact: true } });

@@ -207,7 +207,7 @@ test.for([
   ['java', "mvn -q dependency:copy-dependencies -DoutputDirectory=lib && javac -cp 'lib/*' -d lib *.java"],
 ])(
   'the example in %s is valid, and its bug is found',
-  { ...inGate(/in (python|go) /), timeout: 900_000 },
+  { ...inGate(/in go /), timeout: 900_000 },
   async ([language = '', build = ''], { skip }) => {
     const [tool] = build.split(' ');
     const isMissing = execaSync('sh', ['-c', `command -v ${tool}`], { reject: false }).failed;

@@ -11,7 +11,7 @@ import { entriesOf } from '../campaign/entries.ts';
 import { causeOf } from '../explain/cause/steps.ts';
 import { parseReproduction } from '../plan/reproduction/read.ts';
 import { failureOf } from '../runner/failure.ts';
-import { fewer, inGate, SEED } from '../testing/rows.ts';
+import { fewer, inGate, ONLY_IN_FULL_RUN, SEED } from '../testing/rows.ts';
 import { firstFailure, follow, notebook, tinyRun } from '../testing/search/event-faults.ts';
 import { fileOf } from '../testing/sim/process/services.ts';
 import { shrink, toReproductionPlan } from './shrink.ts';
@@ -132,22 +132,26 @@ test.each([
   }
 });
 
-test('a stale read after an old heartbeat shrinks to ordinary events, and is told in a few steps', async () => {
-  const options = { nemesis: 'adversary:partition+twice', bug: ['old-round-confirms-reads'], nodes: 3, rate: 5 };
-  // With this budget, some other failing runs keep twice as many steps, such as that of seed 5.
-  const found = await tinyRun('raft', { ...options, seed: 31 });
-  const failure = failureOf(found.result.checkers);
-  const shrunk = failure && (await shrink({ ...found, failure }, { budget: 300_000 }));
-  if (shrunk === undefined) throw new Error('no run failed, or its reproduction did not');
-  const { reproduction } = shrunk.plan;
-  expect([shrunk.plan.nemesis, shrunk.passesWithoutBug]).toEqual(['partition', true]);
-  expect(parseReproduction(JSON.parse(JSON.stringify(reproduction)), 'a test')).toEqual(reproduction);
-  const steps = (await causeOf(shrunk.plan))?.steps.map(({ text }) => text);
-  expect(steps?.length).toBeLessThanOrEqual(12);
-  expect(steps).toContainEqual(
-    expect.stringMatching(/gets (?:a second copy of )?the appendEntries.* that n\d sent in term \d/),
-  );
-});
+test(
+  'a stale read after an old heartbeat shrinks to ordinary events, and is told in a few steps',
+  ONLY_IN_FULL_RUN,
+  async () => {
+    const options = { nemesis: 'adversary:partition+twice', bug: ['old-round-confirms-reads'], nodes: 3, rate: 5 };
+    // With this budget, some other failing runs keep twice as many steps, such as that of seed 5.
+    const found = await tinyRun('raft', { ...options, seed: 31 });
+    const failure = failureOf(found.result.checkers);
+    const shrunk = failure && (await shrink({ ...found, failure }, { budget: 300_000 }));
+    if (shrunk === undefined) throw new Error('no run failed, or its reproduction did not');
+    const { reproduction } = shrunk.plan;
+    expect([shrunk.plan.nemesis, shrunk.passesWithoutBug]).toEqual(['partition', true]);
+    expect(parseReproduction(JSON.parse(JSON.stringify(reproduction)), 'a test')).toEqual(reproduction);
+    const steps = (await causeOf(shrunk.plan))?.steps.map(({ text }) => text);
+    expect(steps?.length).toBeLessThanOrEqual(12);
+    expect(steps).toContainEqual(
+      expect.stringMatching(/gets (?:a second copy of )?the appendEntries.* that n\d sent in term \d/),
+    );
+  },
+);
 
 test('no campaign has more clients than sessions, which would push each other out', () => {
   const entries = entriesOf({ target: ['raft', 'locks'] }, () => '');

@@ -1,7 +1,7 @@
 /** The short form of the table of saboteurs, for the gate: the ready workloads, and lists at three isolation levels. */
 import { expect, test } from 'vitest';
 import { targetNamed } from '../definitions/names.ts';
-import { inGate } from '../testing/rows.ts';
+import { fewer, inGate } from '../testing/rows.ts';
 import {
   builtInRows,
   readyRows,
@@ -22,7 +22,8 @@ test('the adversary hides no saboteur, and is none itself', async () => {
   const row = { name: 'raft', target, workload: 'rw-register', writes: ['write'], observes: ['read'] };
   const verdictWith = async (saboteur: Saboteur) => (await runCell(row, saboteur, 'adversary')).result.valid;
   expect(await verdictWith(() => (operation, send) => send(operation))).toBe(true);
-  for (const [name, saboteur] of Object.entries(saboteurs).filter(([name]) => /^answers|write$/.test(name)))
+  const chosen = Object.entries(saboteurs).filter(([name]) => /^answers|write$/.test(name));
+  for (const [name, saboteur] of chosen.slice(0, fewer(chosen.length, 1)))
     expect(await verdictWith(saboteur), name).not.toBe(true);
 });
 

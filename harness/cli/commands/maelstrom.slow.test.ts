@@ -242,7 +242,7 @@ describe('real processes', () => {
     expect(numbers).toEqual(numbers.map((_, i) => i + 1));
   });
 
-  test('a node that does not read cannot fill the memory', async () => {
+  test('a node that does not read cannot fill the memory', ONLY_IN_FULL_RUN, async () => {
     const { result } = await sandbox.json(command(`--env local ${LONG} deaf`));
     expect(result.checkers.nodes).toMatchObject({ because: expect.stringContaining('read standard input') });
   });

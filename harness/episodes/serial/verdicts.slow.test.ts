@@ -63,7 +63,7 @@ describe.skipIf(obstacle)(obstacle ?? 'without rules', () => {
 
   test.each(plain.filter(([, { needs }]) => !needs))(
     '%s',
-    inGate(/behind a harmless race|duplicate key|(?<!before )a 503/),
+    inGate(/behind a harmless race|(?<!before )a 503/),
     async (name, expected) => {
       const { code, kinds, races, why } = await run(name);
       expect([code, kinds], why).toEqual([Math.min(1, expected.races.length), expected.races]);
@@ -117,13 +117,17 @@ describe.skipIf(obstacle)(obstacle ?? 'without rules', () => {
     expect(result.checkers.serial?.valid).toBe(false);
   });
 
-  test('a rule that only the first requests can break is found after a fresh start, and replayed', async () => {
-    const { code, tried, folder = '' } = await run('two leaders against a rule', { episodes: 80 });
-    const recorded = readFileSync(join(folder, 'history.jsonl'), 'utf8').split('"f":"fresh-start"').length - 1;
-    expect([code, recorded]).toEqual([1, tried.freshStarts]);
-    await sandbox.json(`shrink ${folder}`);
-    expect((await sandbox.json(`replay ${join(folder, 'reproduction.json')} --exact`)).code).toBe(1);
-  });
+  test(
+    'a rule that only the first requests can break is found after a fresh start, and replayed',
+    ONLY_IN_FULL_RUN,
+    async () => {
+      const { code, tried, folder = '' } = await run('two leaders against a rule', { episodes: 80 });
+      const recorded = readFileSync(join(folder, 'history.jsonl'), 'utf8').split('"f":"fresh-start"').length - 1;
+      expect([code, recorded]).toEqual([1, tried.freshStarts]);
+      await sandbox.json(`shrink ${folder}`);
+      expect((await sandbox.json(`replay ${join(folder, 'reproduction.json')} --exact`)).code).toBe(1);
+    },
+  );
 
   test.each(['sim', LOCAL])(
     'in %s, a fresh start repeats the set-up, and rules forget the old requests',
@@ -201,7 +205,7 @@ describe.skipIf(obstacle)(obstacle ?? 'without rules', () => {
     for (const { name, words, ...rest } of [
       ...examples.slice(fewer(0, 5)),
       { name: 'a pending state', words: suggestive, spelling: 'plain', method: 'GET' },
-      ...fc.sample(fc.noBias(variants), fewer(25, 1)),
+      ...fc.sample(fc.noBias(variants), fewer(25, 0)),
     ]) {
       const names = Object.fromEntries(old.map((word, at) => [word, words[at]]));
       const { code, kinds, why } = await run(name, { names, ...rest });

@@ -1,6 +1,6 @@
 /** Compares the documents with the code: examples compile, and transcripts are current. */
 import { describe, expect, test } from 'vitest';
-import { ONLY_IN_FULL_RUN } from '../rows.ts';
+import { inGate, ONLY_IN_FULL_RUN } from '../rows.ts';
 import { reasonWithout } from '../sim/server/servers.ts';
 import { repository } from '../tidy/source.ts';
 import { compileExamples } from './compile.ts';
@@ -24,18 +24,18 @@ describe('examples in TypeScript', () => {
 
 const withoutPostgres = reasonWithout('postgres');
 describe.skipIf(withoutPostgres)(withoutPostgres ?? 'with PostgreSQL', () => {
-  testGeneratedParts([
-    ['docs/node-services.md', ['select id from payments', 'api.mjs:13']],
-    ['docs/races.md', ['race 1 of 2', 'accounts.balance', 'close and close']],
-  ]);
+  testGeneratedParts(
+    [
+      ['docs/node-services.md', ['select id from payments', 'api.mjs:13']],
+      ['docs/races.md', ['race 1 of 2', 'accounts.balance', 'close and close']],
+    ],
+    inGate(1),
+  );
 });
 
 testGeneratedParts([
   ['README.md', ['Stale read', 'Cause']],
-  ['docs/faults.md', ['Faults        partition', 'isolate-leader, kill-leader']],
-  ['docs/zones.md', ['Zone p50']],
   ['docs/test-a-service.md', ['request: GET /kv/{{key}}', 'Stale read']],
-  ['docs/write-a-client.md', ['open: (', 'VALID  all']],
   ['docs/write-a-wrapper.md', ['request: POST /invoke']],
   ['docs/test-a-sql-database.md', ['sqlClient(pg)']],
   ['docs/test-a-library.md', ['python3 -B node.py']],
@@ -47,11 +47,14 @@ testGeneratedParts([
   ['docs/transactions.md', ['Write skew (G2-item)', 'fit into no order']],
 ]);
 
-// These pages repeat the failing run of README.md, which the merge check compares.
+// These pages have the same kinds of output as those above, which the merge check compares.
 testGeneratedParts(
   [
     ['docs/reading-a-failure.md', ['read -> null', '7*', 'n1 answers null']],
     ['docs/runs.md', ['After         2 operations', 'Not tried']],
+    ['docs/faults.md', ['Faults        partition', 'isolate-leader, kill-leader']],
+    ['docs/zones.md', ['Zone p50']],
+    ['docs/write-a-client.md', ['open: (', 'VALID  all']],
   ],
   ONLY_IN_FULL_RUN,
 );

@@ -16,7 +16,7 @@ beforeAll(buildWithDeclarations);
 describe.each(releasesWith('project'))('written for %s', (release) => {
   beforeEach(() => copyProject(release, sandbox.path()));
 
-  test('a program compiles, and its assertions hold', inGate(/85fa564|b3cee7bd|9e83dc99/), async () => {
+  test('a program compiles, and its assertions hold', inGate(/85fa564|8b5718e9/), async () => {
     sandbox.write('package.json', '{"type":"module"}');
     mkdirSync(sandbox.path('node_modules'));
     for (const name of ['harness', 'consistency-harness']) symlinkSync(root, sandbox.path('node_modules', name));

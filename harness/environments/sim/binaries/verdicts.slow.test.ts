@@ -73,7 +73,7 @@ describe.skipIf(without('etcd'))('real etcd in the simulation', () => {
     });
   });
 
-  test('shows the stale reads of its weak setting', async () => {
+  test('shows the stale reads of its weak setting', ONLY_IN_FULL_RUN, async () => {
     const { checkers } = await run('--nemesis partition --reads serializable --key-count 1 --failover 1 --fail-fast');
     expect(checkers.linearizable?.valid).toBe(false);
   });
