@@ -60,10 +60,23 @@ part_package() {
 # More workers than cores, because suites with real processes mostly wait.
 with_spare_workers() { VITEST_MAX_WORKERS=$(($(nproc) + 2)) "$@"; }
 
+# Its table takes over an hour, so the full run divides it.
+VERDICTS_SUITE=harness/testing/equal-verdicts/whole.slow.test.ts
+in_shard() { HARNESS_TABLE_SHARD=$1 "${@:2}"; }
+
+suite_steps() {
+  local command=(requiring servers,ssh vitest "$PWD/$1") shard
+  if [[ $1 == "$VERDICTS_SUITE" ]]; then
+    for shard in {1..12}/12; do lane=$shard step "$1, shard $shard" in_shard "$shard" "${command[@]}"; done
+  else
+    lane=$1 step "$1" "${command[@]}"
+  fi
+}
+
 # suites NAME FILE...: the full run has a step for each file, so that it can stop after any of them.
 suites() {
   if is_full; then
-    for file in "${@:2}"; do lane=$file step "$file" requiring servers,ssh vitest "$PWD/$file"; done
+    for file in "${@:2}"; do suite_steps "$file"; done
   else
     step "$1" with_spare_workers requiring servers,ssh vitest --project 'slow*' "${@:2}"
   fi

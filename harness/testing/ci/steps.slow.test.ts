@@ -79,5 +79,5 @@ test.runIf(process.platform === 'linux')('the full run has each slow suite, and 
   const names = stdout.map((line) => line.replace(/^.*? s {2}.{8}/, ''));
   expect(new Set(names).size).toBe(names.length);
   const slow = repository().filter(({ path }) => path.endsWith('.slow.test.ts'));
-  expect(slow.map(({ path }) => path).filter((path) => !names.includes(path))).toEqual([]);
+  expect(slow.map(({ path }) => path).filter((path) => !names.some((name) => name.startsWith(path)))).toEqual([]);
 });

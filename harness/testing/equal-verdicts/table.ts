@@ -17,6 +17,9 @@ const ALL_CELLS: readonly Cell[] = SYSTEMS.flatMap((system) =>
   WAYS.filter(({ fits }) => fits?.(system) ?? true).map((way): Cell => [system.name, way.name]),
 );
 
+/** With `2/12`, every twelfth cell is tested, from the second one on. */
+const [SHARD = 1, SHARDS = 1] = process.env.HARNESS_TABLE_SHARD?.split('/').map(Number) ?? [];
+
 export function testCells(gateCells: readonly Cell[]): void {
   let parent = '';
   beforeAll(async () => {
@@ -25,9 +28,8 @@ export function testCells(gateCells: readonly Cell[]): void {
   });
   afterAll(() => rmSync(parent, { recursive: true, force: true }));
   const [noPostgres, noPython] = [reasonWithout('postgres'), reasonWithoutPython()];
-  for (const [systemName, wayName] of new Map(
-    [...gateCells, ...ALL_CELLS].map((cell) => [String(cell), cell]),
-  ).values()) {
+  const cells = [...new Map([...gateCells, ...ALL_CELLS].map((cell) => [String(cell), cell])).values()];
+  for (const [systemName, wayName] of cells.filter((_, at) => at % SHARDS === SHARD - 1)) {
     const [system, way] = [SYSTEMS.find(({ name }) => name === systemName), WAYS.find(({ name }) => name === wayName)];
     if (system === undefined || way === undefined) throw new Error(`the table has no cell ${systemName}, ${wayName}`);
     const expected = system.isUnknown ? 'unknown' : system.fails === undefined ? 'valid' : 'invalid';
