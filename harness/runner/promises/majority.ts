@@ -81,7 +81,7 @@ export class MajorityService {
   #fastestWriteMs: number | undefined;
   /** When the last write ended that its client may have given up. */
   #timedOutMs = -1;
-  /** When writes ended whose client crashed, or did not understand the answer. Each may have been a success. */
+  /** When writes ended whose client crashed, or did not understand the answer. None counts as a refusal. */
   readonly #unreadWritesMs: number[] = [];
   #faultMs = 0;
   /** Of all phases so far, because the last gap ends when the healing has begun. */
@@ -122,7 +122,7 @@ export class MajorityService {
     const isUnknown = op.type === 'info' && op.process !== 'nemesis';
     if (answer?.isOk === false && (isUnknown || answer.endedMs - answer.invokedMs >= this.#options.timeoutMs() / 2))
       this.#timedOutMs = answer.endedMs;
-    const isUnread = isUnknown && (isUnexplained(op) || isCrash(op.error));
+    const isUnread = isUnexplained(op) || (isUnknown && isCrash(op.error));
     if (isUnread && countsAsWrite(this.#options.test.workload, op.f)) this.#unreadWritesMs.push(nsToMs(op.time));
     this.quorums.record(op, write?.invokedMs);
     if (progress && this.#options.repeatsWaits && !this.#isProbing && (event !== undefined || isHealing(op, 'start')))
@@ -283,15 +283,15 @@ export class MajorityService {
   #excuse(out: readonly NodeId[], { sinceMs, untilMs }: Gap, limitMs: number): string | undefined {
     const [{ cluster, test, timeoutMs, disturbedMs }, changedMs] = [this.#options, this.#membersChangedMs];
     if (this.#hasDamage) return 'a disk was damaged';
-    const unreadMs = this.#unreadWritesMs.filter((ms) => ms > sinceMs && ms <= untilMs);
-    const certain = longestGapIn([sinceMs, ...unreadMs, untilMs]);
-    if (unreadMs.length > 0 && certain.untilMs - certain.sinceMs < limitMs)
+    // An election may still change the members, and the last faults may still hit their messages.
+    const earlyMs = sinceMs + limitMs / 4;
+    // An early unread write is none of the late failures that prove the standstill. It only shortens it.
+    const unreadMs = this.#unreadWritesMs.findLast((ms) => ms > sinceMs && ms <= untilMs);
+    if (unreadMs !== undefined && (unreadMs > earlyMs || untilMs - unreadMs < limitMs))
       return 'clients crashed in writes, or did not understand their answers (see exceptions)';
     const writeMs = Math.max(this.#fastestWriteMs ?? 0, longestRttMs(test.plan) ?? 0) * SLOWDOWN;
     if (this.#timedOutMs >= sinceMs && writeMs >= timeoutMs())
       return 'a write may need longer than its client waits: raise --op-timeout';
-    // An election may still change the members, and the last faults may still hit their messages.
-    const earlyMs = sinceMs + limitMs / 4;
     if (disturbedMs() > earlyMs) return 'the reproduction has lost or held a message meanwhile';
     if (this.#seesStates) return this.quorums.changedMs > earlyMs ? UNFINISHED_CHANGE : this.doubtWithout(out);
     const isChanging =

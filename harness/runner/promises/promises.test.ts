@@ -1,8 +1,9 @@
 /** The promises of a cluster in whole simulated runs of a Raft, whose status some tests replace. */
 import { expect, test } from 'vitest';
+import { DidNotHappen } from '../../../targets/client.ts';
 import { raft } from '../../../targets/raft/index.ts';
 import type { Runtime } from '../../../targets/runtime.ts';
-import type { RunOptions } from '../../../targets/target.ts';
+import type { Opening, RunOptions } from '../../../targets/target.ts';
 import { existing } from '../../environments/existing/index.ts';
 import { sim } from '../../environments/sim/index.ts';
 import type { PlanOptions } from '../../plan/plan.ts';
@@ -117,6 +118,7 @@ test.each([
 });
 
 const LONG_FAULTS = { timeLimitSeconds: 20, rate: 10, recoverySeconds: 2 };
+const WITHOUT_PROBE = { variants: [{ workloads: ['register'], settings: {}, faults: ['partition'] }] };
 const NEEDS_ALL = { ...LONG_FAULTS, bug: ['leader-not-counted'] };
 
 test.each(['partition:n3@6', 'kill:n3@6', 'pause:n3@6', 'partition:n3@6,pause:n3@0.5'])(
@@ -131,14 +133,34 @@ test.each(['partition:n3@6', 'kill:n3@6', 'pause:n3@6', 'partition:n3@6,pause:n3
 test.each([
   ['no promise', { promises: {} }, { ...NEEDS_ALL, nemesis: 'kill:n3@6' }],
   ['no majority', {}, { ...LONG_FAULTS, nemesis: 'kill:majority@6' }],
-  [
-    'short faults and no probe',
-    { variants: [{ workloads: ['register'], settings: {}, faults: ['partition'] }] },
-    { ...NEEDS_ALL, nemesis: 'partition:n3@0.5' },
-  ],
+  ['short faults and no probe', WITHOUT_PROBE, { ...NEEDS_ALL, nemesis: 'partition:n3@0.5' }],
   ['few writes', {}, { ...LONG_FAULTS, nemesis: 'kill:primaries@6', rate: 0.5, timeLimitSeconds: 60 }],
 ])('no standstill is blamed with %s', async (_name, fields, options) => {
   expect((await run(fields, options)).result.valid).toBe(true);
+});
+
+test.each([
+  ['a crash in the first failed write', false, 1, new TypeError('no such field')],
+  ['a crash in a later one', 'unknown', 12, new TypeError('no such field')],
+  ['a later write that was not sent', 'unknown', 12, new DidNotHappen('unexplained: not sent')],
+])('a standstill with %s has the verdict %s', async (_name, valid, odd, error) => {
+  let failed = 0;
+  const open = (opening: Opening) => {
+    const client = raft.open(opening);
+    const invoke: typeof client.invoke = (operation) =>
+      client.invoke(operation).catch((cause) => {
+        throw operation.f === 'write' && ++failed === odd ? error : cause;
+      });
+    return { invoke, close: () => client.close() };
+  };
+  const { result } = await run(
+    { open, ...WITHOUT_PROBE },
+    { ...NEEDS_ALL, recoverySeconds: 8, opTimeoutSeconds: 0.5, timeLimitSeconds: 45, nemesis: 'partition:n3@20' },
+  );
+  expect(result.checkers.majority).toMatchObject({
+    valid,
+    because: expect.stringMatching(valid ? /clients crashed in writes/ : /accepted no write/),
+  });
 });
 
 test('a standstill is unknown if the leader has no client', async () => {

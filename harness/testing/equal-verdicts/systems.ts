@@ -584,6 +584,16 @@ export const SYSTEMS: readonly System[] = [
   { name: 'protocol-whose-third-node-never-counts', fails: 'majority', ...majorities("self !== 'n3'") },
   { name: 'protocol-whose-client-crashes-in-writes', isUnknown: true, ...majorities('true', crashingClient('write')) },
   {
+    name: 'protocol-whose-client-crashes-in-a-wait',
+    isUnknown: true,
+    ...majorities(
+      'true',
+      `scenarios: { outage: ['pause:n3', 'wait for 50 writes', 'heal all'] }, ${crashingClient('write')}`,
+    ),
+    flags: ['--nemesis', 'outage', '--rate', '30', '--recovery', '4'],
+    seconds: 15,
+  },
+  {
     name: 'protocol-that-stands-still-beside-crashed-reads',
     fails: 'majority',
     ...majorities("self !== 'n3'", crashingClient('read')),

@@ -100,6 +100,11 @@ export const CORRECTED: readonly Correction[] = [
     rows: ['new system: protocol-that-stands-still-beside-crashed-reads, test'],
   },
   {
+    because: 'The cluster served, and the release took the crashes of the client for a standstill.',
+    differences: ['exit 1 -> 2', 'lost checkers.majority.finding'],
+    rows: ['new system: protocol-whose-client-crashes-in-a-wait, test'],
+  },
+  {
     because: 'The release only logged the uncaught error of a real node.',
     differences: ['exit 0 -> 1'],
     rows: ['new system: real-protocol-that-throws-once, test'],
