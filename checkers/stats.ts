@@ -37,7 +37,7 @@ export const statsWith = (options: StatsOptions): Checker => ({
     const { minOkRate, concurrency, kindOf = functionOf } = options;
     const loaded = underLoad(history);
     const byF = countsToJudge(history);
-    const evidence = { all: totalOf(countsByF(loaded)), byF: Object.fromEntries(byF) };
+    const evidence = { all: countsUnderLoad(history), byF: Object.fromEntries(byF) };
     const working = new Set([...countsByF(history)].filter(([, { ok }]) => ok > 0).map(([f]) => f));
     // A rare kind may have met only outages. It is enough then that its function has succeeded.
     const everSucceeded = new Set(history.filter(({ f }) => working.has(f)).map(kindOf));

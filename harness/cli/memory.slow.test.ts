@@ -36,17 +36,13 @@ test('check is unknown beyond it', ONLY_IN_FULL_RUN, async () => {
   expect(JSON.parse((await harness('check history.txt --json')).stdout)).toEqual({ valid: 'unknown', because });
 });
 
-test(
-  'the check of one small file, which begins in the main thread, is unknown beyond it, too',
-  ONLY_IN_FULL_RUN,
-  async () => {
-    writeFileSync(sandbox.path('history.gz'), gzipSync('0 :invoke :write 1\n0 :ok :write 1\n'.repeat(1_000_000)));
-    const stdout = `UNKNOWN  The check ran out of memory: check a shorter history, or ${ADVICE}`;
-    expect(await harness('check history.gz')).toMatchObject({ exitCode: 2, stdout, stderr: '' });
-    expect(await harness('check history.gz --junit out.xml')).toMatchObject({ exitCode: 2, stdout, stderr: '' });
-    expect(readFileSync(sandbox.path('out.xml'), 'utf8')).toContain('<error message="The check ran out of memory');
-  },
-);
+test('the check of one small file, which begins in the main thread, is unknown beyond it, too', async () => {
+  writeFileSync(sandbox.path('history.gz'), gzipSync('0 :invoke :write 1\n0 :ok :write 1\n'.repeat(1_000_000)));
+  const stdout = `UNKNOWN  The check ran out of memory: check a shorter history, or ${ADVICE}`;
+  expect(await harness('check history.gz')).toMatchObject({ exitCode: 2, stdout, stderr: '' });
+  expect(await harness('check history.gz --junit out.xml')).toMatchObject({ exitCode: 2, stdout, stderr: '' });
+  expect(readFileSync(sandbox.path('out.xml'), 'utf8')).toContain('<error message="The check ran out of memory');
+});
 
 test('check goes on with the next file', ONLY_IN_FULL_RUN, async () => {
   sandbox.write('long.txt', writes(700_000));

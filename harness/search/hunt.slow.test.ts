@@ -39,7 +39,8 @@ describe.each(planted)('%s with %s', (target, name, bug) => {
     const { stats, availability, ...others } = (await runTest({ ...plan, bug: null }, { store: null })).checkers;
     expect(Object.entries(others).filter(([, { valid }]) => valid !== true)).toEqual([]);
     // These are unknown if the faults of this seed let no operation succeed, of one kind or at all.
-    expect([stats?.valid, availability?.valid]).not.toContain(false);
+    expect(stats?.valid).not.toBe(false);
+    expect([true, stats?.valid]).toContain(availability?.valid ?? true);
   });
 });
 

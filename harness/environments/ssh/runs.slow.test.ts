@@ -72,7 +72,7 @@ describe.skipIf(reason !== undefined)(titled('runs over SSH', reason), { timeout
       expect((await lab.node(['test.mjs'])).stdout).toBe('false');
       const { all } = await lab.node([join(root, 'bin/harness.js'), 'replay', 'store/latest', '--verbose']);
       expect(all).toContain('--hosts a,b,c');
-      expect(all?.match(/n1 runs as root/g)?.length ?? 0).toBeLessThan(2);
+      expect(all?.match(/n1 runs as root/g)).toHaveLength(1);
       expect(results().operations, all).toBeGreaterThan(0);
     },
   );

@@ -33,7 +33,7 @@ describe.skipIf(reasonWithoutPython())('an unchanged program in the simulation',
   test.for([
     ['never-syncs', 'power-failure', 'linearizable', /read/],
     ['stays-away', 'kill-all', 'readiness', /^Node n2 runs, but is not ready.*found a gap between logs/],
-  ] as const)('that %s fails the trial %s', inGate(1), async ([flaw, trial, checker, text]) => {
+  ] as const)('that %s fails the trial %s', inGate(/stays-away/), async ([flaw, trial, checker, text]) => {
     const { result, problems } = await run(`--nodes 2 --flaw ${flaw} --nemesis trials:${trial}+rounds=1`);
     expect(problems[checker]).toMatchObject({ valid: false, because: expect.stringMatching(text) });
     expect(result.tested?.trials?.failedIn).toBe(trial);
