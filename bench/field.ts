@@ -88,7 +88,7 @@ async function measure(bug: Bug): Promise<void> {
   const place = await placeOf(bug, 'repaired');
   if (typeof place === 'string') return save(bug, { ...result, notInstalled: place });
   console.error(`${bug.name}: testing the repaired version`);
-  const { seconds = 0, runs = 0, finding } = affected;
+  const { seconds, runs, finding } = affected;
   // The same seed draws the same plans, so the number of runs includes the plan that showed the bug.
   const enough = { seconds: Math.min(2 * seconds, 60 * repairedMinutes), runs: finding?.published ? runs : 0 };
   const repaired = await search(flagsOf(bug, 'repaired'), place, { bug, seed, minutes: 2 * minutes, enough });

@@ -12,11 +12,10 @@ export interface Conditions {
   readonly machine: string;
 }
 
-/** Rows that were copied from a printed table have only the figures of that table. */
-export interface Measured extends Partial<Search> {
+export interface Measured extends Search {
   readonly conditions: Conditions;
   /** The load average of the machine in the last minute of the campaign. */
-  readonly load?: number;
+  readonly load: number;
 }
 
 export interface Result {

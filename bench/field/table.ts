@@ -40,8 +40,7 @@ const conditionsOf = ({ conditions: { day, harness, options, machine } }: Measur
   `${day}, ${harness}, \`${options}\`, on ${machine}`;
 
 function loadOf(campaigns: readonly Measured[]): string {
-  const loads = campaigns.flatMap(({ load }) => load ?? []);
-  if (loads.length === 0) return '';
+  const loads = campaigns.map(({ load }) => load);
   return `, at a load of ${[...new Set([Math.min(...loads), Math.max(...loads)])].join(' to ')}`;
 }
 
@@ -62,7 +61,7 @@ function rowOf(bug: Bug, result: Result | undefined): string[] {
       repaired ? alarmIn(repaired) : '',
     ];
   const alarm = bug.repaired === undefined ? '' : alarmIn(repaired);
-  const seconds = affected.seconds?.toFixed(1) ?? '';
+  const seconds = affected.seconds.toFixed(1);
   if (affected.finding === undefined) return [...start, noFindingIn(affected), seconds, '', '', alarm];
   const found = isFound(result) ? 'yes' : affected.finding.published ? 'in both' : 'another kind';
   return [...start, found, seconds, kindOf(affected.finding), explained, alarm];
@@ -71,7 +70,7 @@ function rowOf(bug: Bug, result: Result | undefined): string[] {
 function alarmIn(repaired: Measured | undefined): string {
   if (repaired === undefined) return 'not measured';
   const { finding, seconds, accepted } = repaired;
-  const time = seconds === undefined ? '' : `, ${seconds.toFixed(0)} s`;
+  const time = `, ${seconds.toFixed(0)} s`;
   const alarm = finding ? `YES, ${kindOf(finding)}` : noFindingIn(repaired, time);
   return accepted === undefined ? alarm : `${alarm}, ${accepted.length} accepted`;
 }

@@ -28,6 +28,8 @@ public class Server {
     // The repair is the CP Subsystem of 3.12. Reflection lets this file compile without it.
     boolean hasCp = Config.class.getResource("cp/CPSubsystemConfig.class") != null;
     if (hasCp) call(call(config, "getCPSubsystemConfig"), "setCPMemberCount", size);
+    // By default, a write whose answer was lost is committed again.
+    if (hasCp) call(call(config, "getCPSubsystemConfig"), "setFailOnIndeterminateOperationState", true);
     member = Hazelcast.newHazelcastInstance(config);
     Object owner = hasCp ? call(member, "getCPSubsystem") : member;
     referenceOf = key -> call(owner, "getAtomicReference", key);
