@@ -155,7 +155,7 @@ describe('the races of one run', () => {
     const tables = bugsOf(bug('a', row)).map((one) => {
       const searched = ([cause, ...others]: readonly (typeof crash)[]) => {
         const run = { outcome: 'invalid', cause: cause ?? null, circumstances: { others }, atMs: 1_000 } as const;
-        return { ...searchOf([run, run], one), conditions };
+        return { ...searchOf([run, run], one), conditions, load: 1 };
       };
       return tableOf([one], { a: { affected: searched(affected), repaired: searched(repaired) } });
     });

@@ -1,9 +1,9 @@
 /** The promises of a cluster in whole simulated runs of a Raft, whose status some tests replace. */
 import { expect, test } from 'vitest';
-import { DidNotHappen } from '../../../targets/client.ts';
+import { type AnyClient, DidNotHappen } from '../../../targets/client.ts';
 import { raft } from '../../../targets/raft/index.ts';
 import type { Runtime } from '../../../targets/runtime.ts';
-import type { Opening, RunOptions } from '../../../targets/target.ts';
+import type { RunOptions } from '../../../targets/target.ts';
 import { existing } from '../../environments/existing/index.ts';
 import { sim } from '../../environments/sim/index.ts';
 import type { PlanOptions } from '../../plan/plan.ts';
@@ -145,9 +145,9 @@ test.each([
   ['a later write that was not sent', 'unknown', 12, new DidNotHappen('unexplained: not sent')],
 ])('a standstill with %s has the verdict %s', async (_name, valid, odd, error) => {
   let failed = 0;
-  const open = (opening: Opening) => {
-    const client = raft.open(opening);
-    const invoke: typeof client.invoke = (operation) =>
+  const open = (session: never) => {
+    const client = raft.open?.(session) as AnyClient;
+    const invoke: AnyClient['invoke'] = (operation) =>
       client.invoke(operation).catch((cause) => {
         throw operation.f === 'write' && ++failed === odd ? error : cause;
       });
