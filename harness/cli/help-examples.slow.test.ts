@@ -66,7 +66,7 @@ const SETUPS: { readonly [example: string]: Setup } = {
   'shrink latest --checker linearizable': FAILING,
   'shrink latest --effort 50': FAILING,
   inspect: FAILING,
-  'inspect --node n2': FAILING,
+  'inspect --node n1': FAILING,
   'inspect latest --checker linearizable': FAILING,
   'inspect latest --json': FAILING,
   'debug latest --at 2.823': { runs: 'valid', flags: '--port PORT', waits: true, prints: /has stopped/ },

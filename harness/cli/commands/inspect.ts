@@ -63,7 +63,7 @@ export const inspect: Command = {
   examples: [
     ['', 'Explain the newest run'],
     ['latest --checker linearizable', 'Explain the verdict of one checker'],
-    ['--node n2', 'List what n2 saw and did before the violation'],
+    ['--node n1', 'List what n1 saw and did before the violation'],
     ['history.edn', 'Explain a history that was recorded elsewhere'],
     ['latest --json', 'Print the explanation as JSON'],
   ],
