@@ -27,7 +27,9 @@ export function standstillText(standstill: Standstill, canvas: Canvas, { isShort
   if (isShort) return shortText(standstill, canvas, SHORT_ROWS);
   return standstillSections(standstill)
     .filter(({ lines }) => lines.length > 0)
-    .map(({ heading, lines }) => [canvas.style.bold(heading), ...indented(lines, canvas)].join('\n'))
+    .map(({ heading, lines }) =>
+      [paragraph(canvas.style.bold(heading), canvas.width), ...indented(lines, canvas)].join('\n'),
+    )
     .join('\n\n');
 }
 
@@ -73,7 +75,7 @@ export function nodeListText(list: NodeList, canvas: Canvas, { isVerbose = false
     return `${time.padStart(timeWidth)} ${parts.join(`\n${indent}`)}`;
   });
   const sentences = listSentences(list).map((text) => paragraph(text, width));
-  return [style.bold(listTitle(list)), ...sentences, '', texts.join('\n')].join('\n').trimEnd();
+  return [paragraph(style.bold(listTitle(list)), width), ...sentences, '', texts.join('\n')].join('\n').trimEnd();
 }
 
 function paintOf({ entry, mark }: Line, { style }: Canvas): (text: string) => string {
