@@ -522,9 +522,14 @@ export const SYSTEMS: readonly System[] = [
   { name: 'tombstones-that-exist', fails: 'linearizable', ...keysWithTombstones('held !== undefined') },
   { name: 'reentrant-locks', ...reentrantLocks('holds.pop()') },
   { name: 'locks-freed-by-the-first-release', fails: 'linearizable', ...reentrantLocks('holds.length = 0') },
-  { name: 'holders-that-state-their-belief', ...leasesWithLostRenewals('lock.until - now - 0.1 * ttlMs'), seconds: 10 },
-  { name: 'holders-that-state-nothing-of-a-loss', ...leasesWithLostRenewals('undefined'), seconds: 10 },
-  { name: 'holders-that-count-lost-renewals', fails: 'belief', ...leasesWithLostRenewals('0.9 * ttlMs'), seconds: 10 },
+  // Another client must take the lock within the half second of a wrong belief, which is rare.
+  {
+    name: 'holders-that-state-their-belief',
+    ...leasesWithLostRenewals('lock.until - now - 0.1 * ttlMs'),
+    seconds: 180,
+  },
+  { name: 'holders-that-state-nothing-of-a-loss', ...leasesWithLostRenewals('undefined'), seconds: 180 },
+  { name: 'holders-that-count-lost-renewals', fails: 'belief', ...leasesWithLostRenewals('0.9 * ttlMs'), seconds: 180 },
   { name: 'serializable-lists', ...listsWithOldSnapshot('serializable') },
   { name: 'lists-that-promise-too-much', fails: 'isolation', ...listsWithOldSnapshot('strict-serializable') },
   { name: 'queue-that-may-repeat', ...queueThatRepeats(true) },
