@@ -251,21 +251,25 @@ describe.skipIf(!hasChromium)('report.html in Chromium', () => {
       ['lost write', '.row.affected', /acknowledged, then lost/],
       ['cycle of transactions', '.dependency', /T\d+ before T\d+, because T\d+ read key/],
       ['race of statements', '.statement', /select id/],
-    ] as const)('shows the finding (%s), and no text is covered or cut off', inGate(1), async (name, part, text) => {
-      const file = join(folder, `${name}.html`);
-      writeFileSync(file, reportHtml(openRun(await storeFailedRun(FAILED_RUNS[name], folder))));
-      await page.goto(pathToFileURL(file).href);
-      await page.waitForSelector('#page[data-ready]');
-      for (const size of SIZES) {
-        await page.setViewportSize(size);
-        await drawn();
-        expect.soft(await unreadableTexts(page), `${size.width} pixels`).toEqual([]);
-        expect(await page.locator(part).allTextContents()).toContainEqual(expect.stringMatching(text));
-        const box = await page.locator(part).first().boundingBox();
-        expect(box && box.y + box.height).toBeLessThan(size.height);
-      }
-      expect(complaints).toEqual([]);
-    });
+    ] as const)(
+      'shows the finding (%s), and no text is covered or cut off',
+      inGate(/broken invariant/),
+      async (name, part, text) => {
+        const file = join(folder, `${name}.html`);
+        writeFileSync(file, reportHtml(openRun(await storeFailedRun(FAILED_RUNS[name], folder))));
+        await page.goto(pathToFileURL(file).href);
+        await page.waitForSelector('#page[data-ready]');
+        for (const size of SIZES) {
+          await page.setViewportSize(size);
+          await drawn();
+          expect.soft(await unreadableTexts(page), `${size.width} pixels`).toEqual([]);
+          expect(await page.locator(part).allTextContents()).toContainEqual(expect.stringMatching(text));
+          const box = await page.locator(part).first().boundingBox();
+          expect(box && box.y + box.height).toBeLessThan(size.height);
+        }
+        expect(complaints).toEqual([]);
+      },
+    );
 
     test('would be refused with labels that touch, or that leave their picture', async () => {
       const labels =
