@@ -142,7 +142,7 @@ const MODULES = {
     export const pair = ({ process }) => (process === 'nemesis' ? null : process);
     export const read = ({ call, answer }) => ({
       op: call.f, client: call.process, start: call.time, end: answer?.time, ...call.value, ...answer?.value,
-      outcome: { ok: 'ok', fail: 'fail' }[answer?.type] ?? 'unknown',
+      key: String(call.value.key), outcome: { ok: 'ok', fail: 'fail' }[answer?.type] ?? 'unknown',
     });`,
   'model.ts': `import { models } from 'consistency-harness/checkers';
     export default { ...models['cas-register'], name: 'own' as string };`,

@@ -5,6 +5,7 @@ testCells([
   ['register', 'YAML'],
   ['wrapper', 'YAML'],
   ['protocol', 'adversary'],
+  ['protocol', 'check --mapping'],
   ['protocol-whose-count-falls', 'check'],
   ['protocol-that-forgets', 'report of a file'],
   ['checker-that-never-decides', 'campaign with faults and two entries'],
