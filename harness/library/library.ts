@@ -196,7 +196,7 @@ export interface ExpectOptions {
   readonly shrink?: boolean;
   /**
    * A time limit for that, after which the steps are from one more replay. Default: none, because a counted amount of work
-   * ends the search, after about 15 seconds.
+   * ends the search.
    */
   readonly shrinkSeconds?: number;
   /** Ends the shrinking early. */
