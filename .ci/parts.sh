@@ -86,7 +86,7 @@ DISK_SUITE=harness/environments/local/disk/disk.slow.test.ts
 browser_suites() { sources '*.slow.test.ts' | xargs grep -ls 'testing/browser\.ts\|'"'\.\./browser\.ts"; }
 
 part_suites() { suites 'slow suites' $(sources '*.slow.test.ts' | grep -vFx -e "$(browser_suites)" -e "$DISK_SUITE"); }
-part_browser() { suites 'suites in a browser' $(browser_suites); }
+part_browser() { lane=browser suites 'suites in a browser' $(browser_suites); }
 
 # 77 is the exit code of a step that this machine cannot run.
 disk_suite() { if has_fuse; then vitest "$DISK_SUITE"; else echo 'this machine has no FUSE' && return 77; fi; }

@@ -92,7 +92,7 @@ describe.skipIf(!canRun)('a failure of an unchanged program', () => {
   test.each([
     ['pause', 'paused', 0],
     ['kill', 'down', 2],
-  ])('has a signal during a %s', async (nemesis, state, code) => {
+  ])('has a signal during a %s', inGate(1), async (nemesis, state, code) => {
     const { result } = await sandbox.json(`test ${PLAN} --nemesis ${nemesis}:all --nemesis-interval 1`);
     const states =
       openRun(result.run)

@@ -14,7 +14,7 @@ import { targets } from '../definitions/names.ts';
 import type { TestPlan } from '../plan/plan.ts';
 import { replayLine } from '../plan/replay-line.ts';
 import { huntPlan } from '../search/hunt.ts';
-import { fewer } from '../testing/rows.ts';
+import { fewer, ONLY_IN_FULL_RUN } from '../testing/rows.ts';
 import { clientOf, planWith, repeatable, withStore } from '../testing/runner.ts';
 import { workloads } from '../workloads/index.ts';
 import { runTest } from './run.ts';
@@ -169,7 +169,7 @@ describe('ending early:', () => {
     expect(fast.checkers.invariants).toMatchObject({ valid: false });
   });
 
-  test('fail-fast ends a run soon after a violation that only the history shows', async () => {
+  test('fail-fast ends a run soon after a violation that only the history shows', ONLY_IN_FULL_RUN, async () => {
     const bug = targets.raft.bugs.find(({ name }) => name === 'answered-before-replication');
     if (bug === undefined) throw new Error('the target no longer has this bug');
     const plan = {

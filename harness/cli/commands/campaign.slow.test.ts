@@ -103,7 +103,7 @@ test('the shards of a campaign do the same runs as the whole campaign', async ()
 describe('killed', () => {
   beforeAll(build, 300_000);
 
-  test('with kill -9, it can be resumed with correct totals', async () => {
+  test('with kill -9, it can be resumed with correct totals', ONLY_IN_FULL_RUN, async () => {
     const bin = join(root, 'bin', 'harness.js');
     const store = sandbox.path('store');
     const directory = sandbox.path('store', 'campaigns', 'night');

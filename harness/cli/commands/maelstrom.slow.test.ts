@@ -87,7 +87,7 @@ describe.each(['sim', 'local'])('--env %s', (env) => {
 });
 
 describe('the simulation', () => {
-  test('the steps tell an answer of lin-kv that the node has not waited for', async () => {
+  test('the steps tell an answer of lin-kv that the node has not waited for', ONLY_IN_FULL_RUN, async () => {
     const node = NODE.replace('maelstrom-node', 'maelstrom-careless-log');
     const words = '-w kafka --node-count 2 --concurrency 2n --time-limit 1 --rate 200 --latency 3 --seed 2 --verbose';
     const { out } = await sandbox.run(command(words).replace(NODE, node), { isExplained: true });

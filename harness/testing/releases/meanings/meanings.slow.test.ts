@@ -59,7 +59,7 @@ describe.each(FILES)('$file', ({ file, flags, old, later, now, notes, missing })
     ['0.5.0', later],
   ] as const) {
     if (notes !== undefined) {
-      test(`has the verdict of ${release} with writtenFor, and no note`, inGate(/(chain|one-node)\./), async () => {
+      test(`has the verdict of ${release} with writtenFor, and no note`, inGate(/one-node\./), async () => {
         expect(await resultOf(writtenFor(file, release), flags)).toEqual([code, undefined]);
       });
     }
