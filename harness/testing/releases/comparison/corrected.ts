@@ -125,6 +125,11 @@ export const CORRECTED: readonly Correction[] = [
     rows: ['new system: checker-named-invariants, campaign'],
   },
   {
+    because: 'Two clients state that they hold one lock at the same time, and the release did not read `beliefMs`.',
+    differences: ['exit 0 -> 1'],
+    rows: ['new system: holders-that-count-lost-renewals, test'],
+  },
+  {
     because: 'The release took an old term in a polled status for true.',
     differences: ['exit 1 -> 0', 'lost checkers.term-leaders.because', 'lost checkers.term-leaders.finding'],
     rows: ['new system: leader-whose-term-lags, test'],
