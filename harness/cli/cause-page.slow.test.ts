@@ -68,7 +68,7 @@ describe.skipIf(!hasChromium)('the cause of a failure in report.html', () => {
     expect(await nodes.textContent()).not.toContain('outdated');
     await page.getByRole('button', { name: 'Close' }).click();
     await page.getByRole('button', { name: '▶ Play' }).click();
-    await expect.poll(() => current.textContent(), { timeout: 10_000 }).toMatch(/^2n1 is partitioned/);
+    await expect.poll(() => current.textContent()).toMatch(/^2n1 is partitioned/);
 
     const wrong = page.locator('.diagram text', { hasText: /^result$/ }).first();
     const box = await wrong.boundingBox();

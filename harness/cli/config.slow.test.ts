@@ -5,7 +5,7 @@ import { describe, expect, test } from 'vitest';
 import type { Judgement } from '../actions/check/judgement.ts';
 import { elusiveBug } from '../testing/cli/elusive.ts';
 import { expectRefusal, type Hunt, Sandbox } from '../testing/cli.ts';
-import { inGate, ONLY_IN_FULL_RUN } from '../testing/rows.ts';
+import { inGate } from '../testing/rows.ts';
 import { loadConfig } from './config.ts';
 
 const sandbox = new Sandbox();
@@ -66,7 +66,7 @@ test('a path in the file is relative to the file', async () => {
   expect(typed.result.run).toContain(sandbox.path('typed', 'raft-register'));
 });
 
-test('a command ignores flags of other commands in the file', ONLY_IN_FULL_RUN, async () => {
+test('a command ignores flags of other commands in the file', async () => {
   const { name, seed } = await elusiveBug();
   sandbox.write('harness.config.json', `{ "nodes": 3, "seed": ${seed}, "max-runs": 1 }`);
   // `harness bugs` ignores `seed` in the file. Otherwise it would find the bug in the first run.

@@ -129,7 +129,7 @@ describe.skipIf(!hasChromium)('the page of harness serve in Chromium', () => {
     await page.waitForSelector('.runs');
     const before = (await verdicts()).length;
     await store.run({ seed: 6, timeLimitSeconds: 1 });
-    await expect.poll(async () => (await verdicts()).length, { timeout: 10_000 }).toBe(before + 1);
+    await expect.poll(async () => (await verdicts()).length).toBe(before + 1);
   });
 
   test('only shows runs without the token, and asks for it once', async () => {

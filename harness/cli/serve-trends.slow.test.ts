@@ -82,7 +82,7 @@ describe.skipIf(!hasChromium)('trends in Chromium', () => {
     await open('/trends');
     await expect.poll(course).toBe('Course of night-4');
     addCampaign(store.path, storedNight(5));
-    await expect.poll(course, { timeout: 10_000 }).toBe('Course of night-5');
+    await expect.poll(course).toBe('Course of night-5');
   });
 
   test('explains a missing and a damaged history', async () => {

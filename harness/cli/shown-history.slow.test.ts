@@ -192,7 +192,7 @@ describe.skipIf(!hasChromium)('the page', () => {
     await write();
     const { page, complaints } = await openReport(browser, pathToFileURL(sandbox.path('page.html')).href, {});
     await page.getByRole('button', { name: 'Show on the timeline' }).first().click();
-    await expect.poll(() => page.innerText('#page'), { timeout: 30_000 }).toMatch(expected);
+    await expect.poll(() => page.innerText('#page')).toMatch(expected);
     expect(await page.innerText('#page')).not.toMatch(/replay|Messages|seed/);
     expect(complaints).toEqual([]);
     await page.close();

@@ -94,7 +94,7 @@ export interface StoredShrunk extends Shrunk {
   readonly kept: boolean;
 }
 
-/** The default limit of shrinking, in millions of simulated events. It takes about 15 seconds. */
+/** The default limit of shrinking, in millions of simulated events. */
 export const EFFORT = 3;
 /** For the help of the flags that set this limit. */
 export const EFFORT_TIME = 'one million takes about five seconds';

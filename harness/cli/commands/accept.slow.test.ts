@@ -7,7 +7,6 @@ import { readBugFile } from '../../campaign/bugs/bug-file.ts';
 import { targetIn } from '../../plan/test.ts';
 import { withHitRate } from '../../search/measured.ts';
 import { Sandbox } from '../../testing/cli.ts';
-import { ONLY_IN_FULL_RUN } from '../../testing/rows.ts';
 
 const sandbox = new Sandbox();
 
@@ -63,7 +62,7 @@ async function night(flags = '', { runs = 12, nemesis = 'none' } = {}) {
 const files = () => readdirSync(sandbox.path('regressions')).map((name) => `regressions/${name}`);
 const read = (file: string) => readFileSync(sandbox.path(file), 'utf8');
 
-test('an acceptance has the needed setting, says what a run lacks, and is widened', ONLY_IN_FULL_RUN, async () => {
+test('an acceptance has the needed setting, says what a run lacks, and is widened', async () => {
   plant(`return settings.cache === 'on' && 'lost'`);
   const first = await night();
   expect(first.bugs.map(({ when }) => when?.settings)).toEqual([{ cache: ['on'] }]);

@@ -7,7 +7,6 @@ import type { Finding } from '../../campaign/findings.ts';
 import type { Totals } from '../../campaign/totals.ts';
 import type { Trends } from '../../campaign/trends.ts';
 import { expectRefusal, Sandbox } from '../../testing/cli.ts';
-import { ONLY_IN_FULL_RUN } from '../../testing/rows.ts';
 
 const sandbox = new Sandbox();
 
@@ -96,7 +95,7 @@ test.each(['stale-read', 'lost-update'])(
   },
 );
 
-test('another kind of violation counts if only another seed finds it', ONLY_IN_FULL_RUN, async () => {
+test('another kind of violation counts if only another seed finds it', async () => {
   const { findings } = await failOnce('--most-kept 0');
   const seed = /--seed (\d+)/.exec(findings[0]?.replay ?? '')?.[1];
   failIf(`plan.seed === ${seed} + 1`, 'lost-update');

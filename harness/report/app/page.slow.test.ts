@@ -63,7 +63,7 @@ describe.skipIf(!hasChromium)('report.html in Chromium', () => {
     return [Number(min), Number(max)];
   };
   const until = async (page: Page, holds: (from: number, to: number) => boolean): Promise<[number, number]> => {
-    await expect.poll(async () => holds(...(await shown(page))), { timeout: 5_000 }).toBe(true);
+    await expect.poll(async () => holds(...(await shown(page)))).toBe(true);
     return shown(page);
   };
 
@@ -284,7 +284,7 @@ describe.skipIf(!hasChromium)('report.html in Chromium', () => {
       writeFileSync(file, reportHtml(openRun(await storeFailedRun(FAILED_RUNS['lost write'], folder))));
       await page.setViewportSize({ width: 1_100, height: 2_000 });
       await page.goto(`${pathToFileURL(file).href}#story`);
-      await expect.poll(() => page.evaluate<boolean>(HAS_LOST_COLOUR), { timeout: 30_000 }).toBe(true);
+      await expect.poll(() => page.evaluate<boolean>(HAS_LOST_COLOUR)).toBe(true);
       await drawn();
       expect(await unreadableTexts(page)).toEqual([]);
     });

@@ -71,7 +71,7 @@ test('a store that is too slow for a check is not valid, because the later trial
   expect(result).toMatchObject({ valid: 'unknown', checkers: { trials: { valid: 'unknown' } } });
 });
 
-test('roles mean the contacted service, and its coordinator has trials', ONLY_IN_FULL_RUN, async () => {
+test('roles mean the contacted service, and its coordinator has trials', async () => {
   const { result, history } = await play('kill-keeper+isolate-leader', '--mistake takeover', PLANTED_SERVICES);
   expect(result.tested).toMatchObject({ leaderChanges: 1, trials: { failovers: 1, failedIn: 'isolate-leader' } });
   expect(decisionsIn(history).flatMap(({ phase, decision }) => (phase === 'start' ? decision : []))).toMatchObject([

@@ -35,12 +35,16 @@ describe.skipIf(withoutPostgres)(withoutPostgres ?? 'with PostgreSQL', () => {
 
 testGeneratedParts([
   ['README.md', ['Stale read', 'Cause']],
+  ['docs/test-a-service.md', ['request: GET /kv/{{key}}', 'Stale read']],
   ['docs/write-a-wrapper.md', ['request: POST /invoke']],
   ['docs/test-a-sql-database.md', ['sqlClient(pg)']],
   ['docs/test-a-library.md', ['python3 -B node.py']],
+  ['docs/etcd.md', ['Lost change', 'from revision 57 -> [key-4=319@60']],
   ['docs/test-a-backend.md', ['idempotency-key']],
+  ['docs/test-a-protocol.md', ['decodeMessage: decode', 'Why it happened']],
   ['docs/check-a-history.md', ['anna,write', 'Stale read', '(line 6)']],
   ['docs/histories.md', ['"type":"invoke"']],
+  ['docs/transactions.md', ['Write skew (G2-item)', 'fit into no order']],
 ]);
 
 // These pages have the same kinds of output as those above, which the merge check compares.
@@ -49,10 +53,6 @@ testGeneratedParts(
     ['docs/reading-a-failure.md', ['read -> null', '7*', 'n1 answers null']],
     ['docs/runs.md', ['After         2 operations', 'Not tried']],
     ['docs/faults.md', ['Faults        partition', 'isolate-leader, kill-leader']],
-    ['docs/test-a-service.md', ['request: GET /kv/{{key}}', 'Stale read']],
-    ['docs/etcd.md', ['Lost change', 'from revision 57 -> [key-4=319@60']],
-    ['docs/test-a-protocol.md', ['decodeMessage: decode', 'Why it happened']],
-    ['docs/transactions.md', ['Write skew (G2-item)', 'fit into no order']],
     ['docs/zones.md', ['Zone p50']],
     ['docs/write-a-client.md', ['open: (', 'VALID  all']],
   ],

@@ -39,7 +39,7 @@ describe.skipIf(reasonWithoutPython())('an unchanged program in the simulation',
     expect(result.tested?.trials?.failedIn).toBe(trial);
   });
 
-  test('may end when it is removed, and joins again without its data', ONLY_IN_FULL_RUN, async () => {
+  test('may end when it is removed, and joins again without its data', async () => {
     const { problems, startsOf } = await run('--nemesis operator:remove+n3@1 --time-limit 3');
     expect([problems, startsOf('n3')]).toEqual([{}, ['founder without data', 'newcomer without data']]);
   });

@@ -59,9 +59,13 @@ describe.each(FILES)('$file', ({ file, flags, old, later, now, notes, missing })
     ['0.5.0', later],
   ] as const) {
     if (notes !== undefined) {
-      test(`has the verdict of ${release} with writtenFor, and no note`, inGate(/one-node\./), async () => {
-        expect(await resultOf(writtenFor(file, release), flags)).toEqual([code, undefined]);
-      });
+      test(
+        `has the verdict of ${release} with writtenFor, and no note`,
+        inGate(/one-node\.|chain\..*0\.2\.0/),
+        async () => {
+          expect(await resultOf(writtenFor(file, release), flags)).toEqual([code, undefined]);
+        },
+      );
     }
     const checkout = process.env[`HARNESS_${release.replaceAll('.', '_')}`];
     if (checkout !== undefined) {
