@@ -92,7 +92,7 @@ test.each([
   ['noisy', 'to its standard error'],
   ['hang', 'no answer within 10 s'],
   ['spin', '100,000 steps'],
-])('the mistake %s gets one sentence with the event', inGate(/mistake (?!spin|noisy|hang)/), async (flaw, text) => {
+])('the mistake %s gets one sentence with the event', inGate(/mistake (?!spin|noisy)/), async (flaw, text) => {
   const { code, err } = await sandbox.run(targetWith(flaw));
   expect(err).toMatch(/^[^\n]*at the event \{"event":[^\n]*\n$/);
   expect([code, err]).toEqual([254, expect.stringContaining(text)]);

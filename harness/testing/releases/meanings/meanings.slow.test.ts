@@ -61,7 +61,7 @@ describe.each(FILES)('$file', ({ file, flags, old, later, now, notes, missing })
     if (notes !== undefined) {
       test(
         `has the verdict of ${release} with writtenFor, and no note`,
-        inGate(/one-node\.|chain\..*0\.2\.0/),
+        inGate(/(chain|one-node)\..*0\.[23]\.0/),
         async () => {
           expect(await resultOf(writtenFor(file, release), flags)).toEqual([code, undefined]);
         },
