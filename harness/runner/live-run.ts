@@ -449,7 +449,10 @@ export class LiveRun {
   #phasesOf(context: RunContext): Promise<void> {
     const [phases, inspector] = [this.#plannedPhases(context), this.#inspector];
     if (inspector === undefined || context.plan.reproduction !== undefined) return phases;
-    return phases.then(() => probePages(context, inspector));
+    return phases.then(() => {
+      if (this.#hasFailed()) this.#companion?.stop();
+      return probePages(context, inspector);
+    });
   }
 
   #plannedPhases(context: RunContext): Promise<void> {
@@ -511,7 +514,8 @@ export class LiveRun {
     this.#onInterrupted();
     this.#interpreter.stop();
     this.#nemeses.stop();
-    this.#companion?.stop();
+    // After a violation it goes on, as in the reproduction, because its queries change the timing of open operations.
+    if (this.#isInterrupted) this.#companion?.stop();
   }
 
   /** Ends the load. Healing and the final reads follow, unless the violation is certain without them. */

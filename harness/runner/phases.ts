@@ -104,7 +104,14 @@ async function recover(context: RunContext): Promise<void> {
   const unread = readBack?.due.map(({ f, value }) => `${f} ${stringifyJson(value)}`) ?? [];
   if (unread.length > 0) recorder.record({ process: 'nemesis', type: 'info', ...unreadKeys(unread) });
   recordRecoveryOver(context);
-  if (context.companion !== undefined) await context.companion.finish();
+  if (context.companion !== undefined) await finishCompanion(context);
+}
+
+/** A run that ends early does not wait for the last checks. */
+export async function finishCompanion({ companion, interrupted }: RunContext): Promise<void> {
+  // If it has ended already, this stops the companion at the first await of `finish`, before any rule is judged.
+  void interrupted.then(() => companion?.stop());
+  await companion?.finish();
 }
 
 /**
@@ -186,7 +193,7 @@ export async function runScript(context: RunContext, script: Script, faults?: Pr
   if (healing !== undefined && !context.isInterrupted()) recordRecoveryOver(context);
   if (companion === undefined) return;
   await Promise.race([work, context.interrupted]);
-  await companion.finish();
+  await finishCompanion(context);
 }
 
 export function waitUntil({ clock }: RunContext, timeNs: number): Promise<void> {

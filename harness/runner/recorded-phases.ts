@@ -6,7 +6,7 @@
 import { isProbeStep } from '../../nemesis/probe.ts';
 import { HEALING } from '../plan/reproduction/recording.ts';
 import { nsOf, type RecordedEnd } from '../plan/reproduction/reproduction.ts';
-import { type RunContext, recordRecoveryOver, runScript, waitUntil } from './phases.ts';
+import { finishCompanion, type RunContext, recordRecoveryOver, runScript, waitUntil } from './phases.ts';
 import type { Script } from './script.ts';
 
 export async function runRecording(context: RunContext, script: Script): Promise<void> {
@@ -28,7 +28,7 @@ export async function runRecording(context: RunContext, script: Script): Promise
   if (script.healAtNs !== undefined && !context.isInterrupted()) recordRecoveryOver(context);
   if (companion === undefined) return;
   await Promise.race([load, context.interrupted]);
-  await companion.finish();
+  await finishCompanion(context);
 }
 
 async function injectFaults(context: RunContext, script: Script, isOver: () => boolean): Promise<void> {

@@ -24,6 +24,7 @@ import { scriptedPlan } from '../testing/reproduction.ts';
 import { fewer, inGate, ONLY_IN_FULL_RUN, SEED } from '../testing/rows.ts';
 import { planWith } from '../testing/runner.ts';
 import { follow } from '../testing/search/event-faults.ts';
+import { isRuleEvent } from '../workloads/api/rule-event.ts';
 import { assertApplicable } from './applicable.ts';
 import { shrink, toReproductionPlan } from './shrink.ts';
 
@@ -113,6 +114,16 @@ test('a reproduction repeats the slow messages that nodes send at their start', 
       plan: planWith({ ...SHORT, target: 'elections', workload: 'register', nemesis, seed }),
       target: targetNamed('elections'),
     });
+});
+
+test('a reproduction repeats an operation that ends after a broken rule has stopped the load', async () => {
+  const target = await load(CHARGES);
+  const entries = entriesOf({ env: ['sim'] }, () => '', target);
+  const { plan } = drawRun({ seed: 116720764, entries }, { lane: 'simulated', number: 9 }, target);
+  const { history } = await expectRepeated({ plan, target });
+  const brokenNs = history.find(isRuleEvent)?.time ?? Number.POSITIVE_INFINITY;
+  expect(plan.failFast).toBe(true);
+  expect(history.findLast(({ type }) => type === 'ok')?.time).toBeGreaterThan(brokenNs + 1e9);
 });
 
 test('a stored history tells which clients were closed', async () => {
