@@ -514,7 +514,7 @@ export class LiveRun {
     this.#onInterrupted();
     this.#interpreter.stop();
     this.#nemeses.stop();
-    // After a violation it goes on, as in the reproduction, because its queries change the timing of open operations.
+    // After a violation the companion goes on, as in the reproduction: its queries change the timing of open operations.
     if (this.#isInterrupted) this.#companion?.stop();
   }
 

@@ -109,7 +109,7 @@ async function recover(context: RunContext): Promise<void> {
 
 /** A run that ends early does not wait for the last checks. */
 export async function finishCompanion({ companion, interrupted }: RunContext): Promise<void> {
-  // If it has ended already, this stops the companion at the first await of `finish`, before any rule is judged.
+  // If the run has ended already, this stops the companion at the first await of `finish`, before any rule is judged.
   void interrupted.then(() => companion?.stop());
   await companion?.finish();
 }

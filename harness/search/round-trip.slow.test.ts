@@ -116,14 +116,24 @@ test('a reproduction repeats the slow messages that nodes send at their start', 
     });
 });
 
-test('a reproduction repeats an operation that ends after a broken rule has stopped the load', async () => {
+async function drawnCharges(number: number): Promise<Targeted> {
   const target = await load(CHARGES);
   const entries = entriesOf({ env: ['sim'] }, () => '', target);
-  const { plan } = drawRun({ seed: 116720764, entries }, { lane: 'simulated', number: 9 }, target);
+  return { plan: drawRun({ seed: 116720764, entries }, { lane: 'simulated', number }, target).plan, target };
+}
+
+test('a reproduction repeats an operation that ends after a broken rule has stopped the load', async () => {
+  const { plan, target } = await drawnCharges(9);
   const { history } = await expectRepeated({ plan, target });
   const brokenNs = history.find(isRuleEvent)?.time ?? Number.POSITIVE_INFINITY;
   expect(plan.failFast).toBe(true);
   expect(history.findLast(({ type }) => type === 'ok')?.time).toBeGreaterThan(brokenNs + 1e9);
+});
+
+test('a reproduction repeats the turns of a service while a timer of the harness is near', async () => {
+  const run = await drawnCharges(10);
+  expect(run.plan).toMatchObject({ seed: 1169997374, nemesis: 'kill@2.75,crash:send@2.75', rate: 45 });
+  await expectRepeated(run);
 });
 
 test('a stored history tells which clients were closed', async () => {

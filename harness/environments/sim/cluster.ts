@@ -26,7 +26,7 @@ import { type NetworkHooks, SimNetwork } from './network.ts';
 import { type Crash, NodeHost, type StartRules, StateReporter } from './node.ts';
 import { NodeEvents } from './node-events.ts';
 import { portsOf } from './process/tcp.ts';
-import { Counts, Driver, Scheduler, scheduleAt } from './scheduler.ts';
+import { Counts, Driver, Scheduler, scheduleForHarness } from './scheduler.ts';
 import { StepBudget } from './step-budget.ts';
 import { stopInCode } from './stop-in-code.ts';
 import { timingFaults } from './timing-faults.ts';
@@ -119,7 +119,7 @@ export class SimCluster implements Cluster {
     }
     this.clock = {
       now: () => scheduler.now,
-      at: (timeNs, fire) => scheduleAt(scheduler, timeNs, fire),
+      at: (timeNs, fire) => scheduleForHarness(scheduler, timeNs, fire),
       slackNs: scheduler.slackNs,
     };
     const { file, ...byTheClock } = simulatedFaults({ nodes: this.#hosts, clients: this.#clients }, network);

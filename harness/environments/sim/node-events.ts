@@ -8,7 +8,7 @@ import type { NodeId } from '../../../targets/runtime.ts';
 import { NS_PER_MS } from '../../core/time.ts';
 import { fileKind, type MessageKindOf } from './message-kind.ts';
 import { NodeSteps, type StepOptions } from './node-steps.ts';
-import { scheduleAt } from './scheduler.ts';
+import { scheduleForHarness } from './scheduler.ts';
 
 /** A reproduction begins to wait at most this long before the recorded time of an event. */
 const MAX_LEAD_NS = 50 * NS_PER_MS;
@@ -119,7 +119,7 @@ export class NodeEvents implements EventFaults {
       this.#waiters.delete(waiter);
       if (filter.halts) incarnation.halt();
       // As an event of its own, because the code of the node is running now.
-      scheduleAt(this.#options.scheduler, latest.timeNs, () => waiter.happened(event));
+      scheduleForHarness(this.#options.scheduler, latest.timeNs, () => waiter.happened(event));
       isTaken ||= !filter.isShared;
     }
   }

@@ -1,7 +1,7 @@
 /** Compares the heap with a simple model: a list sorted by (time, order of insertion). */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { Scheduler, SimEvent } from './scheduler.ts';
+import { Scheduler, SimEvent, scheduleAt, scheduleForHarness } from './scheduler.ts';
 
 class Numbered extends SimEvent {
   readonly number: number;
@@ -30,6 +30,22 @@ const action = fc.oneof(
 );
 
 describe('scheduler', () => {
+  it('is quiet until the first event that is neither cancelled nor a timer of the harness', () => {
+    const timer = fc.record({ aheadNs: fc.nat(50), kind: fc.constantFrom('system', 'harness', 'cancelled') });
+    fc.assert(
+      fc.property(fc.array(timer, { maxLength: 40, size: 'max' }), fc.nat(50), (timers, limitNs) => {
+        const scheduler = new Scheduler();
+        scheduler.now = 100;
+        for (const { aheadNs, kind } of timers) {
+          const set = (kind === 'harness' ? scheduleForHarness : scheduleAt)(scheduler, 100 + aheadNs, () => {});
+          if (kind === 'cancelled') set.cancel();
+        }
+        const counted = timers.filter(({ kind }) => kind === 'system').map(({ aheadNs }) => aheadNs);
+        expect(scheduler.quietNs(limitNs)).toBe(Math.min(limitNs, ...counted));
+      }),
+    );
+  });
+
   it('returns events in the order of (time, sequence) after cancels and moves', () => {
     fc.assert(
       fc.property(fc.array(action, { maxLength: 400 }), (actions) => {

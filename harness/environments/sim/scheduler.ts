@@ -50,6 +50,21 @@ export class Scheduler {
     return this.#size === 0 ? Number.POSITIVE_INFINITY : (this.#times[0] as number);
   }
 
+  /**
+   * The time until the next event of the tested system, or `limitNs` if that is less. Timers of the harness do not count,
+   * because they differ between a run and its reproduction.
+   */
+  quietNs(limitNs: number): number {
+    const search = (at: number, leastNs: number): number => {
+      if (at >= this.#size) return leastNs;
+      const [event, aheadNs] = [this.#events[at] as SimEvent, (this.#times[at] as number) - this.now];
+      if (aheadNs >= leastNs) return leastNs;
+      if (event.scheduled && !(event instanceof HarnessTimer)) return aheadNs;
+      return search(2 * at + 2, search(2 * at + 1, leastNs));
+    };
+    return search(0, limitNs);
+  }
+
   /** Adds an event. A time in the past is replaced by the current time. */
   push(timeNs: number, event: SimEvent): void {
     // This condition also rejects NaN, which would break the order of the heap.
@@ -199,7 +214,15 @@ export class Scheduler {
 
 /** Calls `callback` at this time. It may use promises: their continuations run at the same virtual time. */
 export function scheduleAt(scheduler: Scheduler, timeNs: number, callback: () => void): Timer {
-  const event = new CallbackEvent(callback);
+  return schedule(scheduler, timeNs, new CallbackEvent(callback));
+}
+
+/** The same for a timer that is no part of the tested system, such as that of a generator or a nemesis. */
+export function scheduleForHarness(scheduler: Scheduler, timeNs: number, callback: () => void): Timer {
+  return schedule(scheduler, timeNs, new HarnessTimer(callback));
+}
+
+function schedule(scheduler: Scheduler, timeNs: number, event: SimEvent): Timer {
   scheduler.push(Math.ceil(timeNs), event);
   return { cancel: () => scheduler.cancel(event) };
 }
@@ -217,6 +240,8 @@ class CallbackEvent extends SimEvent {
     return true;
   }
 }
+
+class HarnessTimer extends CallbackEvent {}
 
 const YIELD_EVENTS = 16_384;
 const resolved = Promise.resolve();

@@ -183,10 +183,10 @@ export class SimulatedProcess implements FileObserver {
     else this.#main.handleAfter(durationNs, () => this.#finishTurn(events, durationNs));
   }
 
-  /** The number of turns that end before anything else can happen in the cluster. */
+  /** The number of turns that end before the next event of the tested system. */
   #quietTurns(): number {
     const { scheduler } = this.#main.host.context;
-    return Math.max(1, Math.min(MAX_TURNS_AT_ONCE, Math.floor((scheduler.nextNs - scheduler.now) / MAX_TURN_NS)));
+    return Math.max(1, Math.floor(scheduler.quietNs(MAX_TURNS_AT_ONCE * MAX_TURN_NS) / MAX_TURN_NS));
   }
 
   /** Ends the process, because the simulation cannot go on with it. */
