@@ -198,7 +198,7 @@ class ScriptedFaultSchedule implements FaultSchedule {
     const { f, value, atMs } = fault;
     const missed = (): void =>
       void this.mismatches.push({
-        event: `${f} after ${atMs / 1000} s`,
+        event: faultLabel(fault, 'after'),
         why: 'the event that it waits for did not happen',
       });
     return { f, value, timeNs: nsOf(atMs), nemesis: this.#nemesisOf(fault), decide: () => ({ f, value }), missed };
@@ -212,14 +212,14 @@ class ScriptedFaultSchedule implements FaultSchedule {
     const name = nemesisNameOf(fault);
     const nemesis = name === undefined ? undefined : resolveNemesis(name, this.#families);
     const mismatch = (why: string) => {
-      this.mismatches.push({ event: `${fault.f} at ${fault.atMs / 1000} s`, why });
+      this.mismatches.push({ event: faultLabel(fault, 'at'), why });
       return { bites: 0, detail: { missed: why } };
     };
     if (nemesis === undefined) {
       return {
         ...UNKNOWN_NEMESIS,
         name: name ?? 'nobody',
-        invoke: async () => mismatch(`there is no nemesis ${name ?? 'named'}`),
+        invoke: async () => mismatch(`${NO_NEMESIS} ${name ?? 'named'}`),
       };
     }
     return {
@@ -234,6 +234,21 @@ class ScriptedFaultSchedule implements FaultSchedule {
     };
   }
 }
+
+const faultLabel = ({ f, atMs }: ScriptedFault, when: 'at' | 'after'): string => `${f} ${when} ${atMs / 1000} s`;
+
+const messageLabel = ({ fate, name, from, to, afterMs }: MessageEvent): string =>
+  `${fate} of ${name ?? 'a message'} from ${from} to ${to} after ${afterMs / 1000} s`;
+
+/** Events of one kind at the same time are not told apart. */
+export const isMismatchOf = ({ event }: Mismatch, one: ScriptedFault | MessageEvent): boolean =>
+  'fate' in one ? event === messageLabel(one) : event === faultLabel(one, 'at') || event === faultLabel(one, 'after');
+
+const NO_NEMESIS = 'there is no nemesis';
+
+/** Whether the time or event of this fault came, and its nemesis could not carry it out. */
+export const isFailedInjection = ({ event, why }: Mismatch, fault: ScriptedFault): boolean =>
+  event === faultLabel(fault, 'at') && !why.startsWith(NO_NEMESIS);
 
 /** The full name of the nemesis that made a decision. */
 export function nemesisNameOf({ value }: Pick<ScriptedFault, 'value'>): string | undefined {
@@ -314,7 +329,7 @@ class ScriptedMessages implements MessageOverrides {
 
   neverSent(): Mismatch[] {
     return [...this.#pending.values(), this.#copies.unfinished].flat().map((event) => ({
-      event: `${event.fate} of ${event.name ?? 'a message'} from ${event.from} to ${event.to} after ${event.afterMs / 1000} s`,
+      event: messageLabel(event),
       why: 'no such message was sent',
     }));
   }

@@ -4,19 +4,16 @@
  * are counts, so it finds the same on every machine.
  */
 
-import { fieldsIn } from '../../histories/faults.ts';
 import type { Op } from '../../histories/op.ts';
-import { isStop } from '../../nemesis/decision.ts';
 import type { Target } from '../../targets/target.ts';
 import { isService } from '../../targets/target.ts';
 import { randomOf } from '../core/random.ts';
 import { nsToMs } from '../core/time.ts';
-import { DEFAULTS, isSeeded, nodeNames, type ReproductionPlan, type TestPlan } from '../plan/plan.ts';
+import { DEFAULTS, isSeeded, type ReproductionPlan, type TestPlan } from '../plan/plan.ts';
 import { replayLine } from '../plan/replay-line.ts';
 import {
   type Failure,
   type HitRate,
-  type Mismatch,
   type Original,
   originalOf,
   type Reproduction,
@@ -31,6 +28,7 @@ import { type AllOrders, refusalDoubt, tryAllOrders } from './all-orders.ts';
 import { calmPlan, type Ending, endingsIn, suspects, tookEffect } from './calm-run.ts';
 import { outcomeOrThrow, runMany } from './engine.ts';
 import { canShowRepair, type Measuring, measureHitRate, passesForRepair, tooRareText } from './hit-rate.ts';
+import { misfitsOf } from './misfits.ts';
 import { outcomeWith, sameThreadPool } from './run-pool.ts';
 import { isOtherCrash } from './same-bug.ts';
 import { checkingOnly, checkingOptions, costOf, reusesProcesses, tryCandidate } from './search.ts';
@@ -190,16 +188,6 @@ export function gapIn({ plan, checkers }: TestResult): string | undefined {
 
 export const INTERRUPTED = 'The replay was interrupted before it had tried enough.';
 const interruption = ({ signal }: NearbyOptions) => (signal?.aborted === true ? INTERRUPTED : undefined);
-
-/** Shrinking removes clients, and leaves their names in the end of a fault. That has never applied to them. */
-function misfitsOf({ reproduction, plan }: TestResult): readonly Mismatch[] {
-  const { operations = [], faults = [] } = plan.reproduction ?? {};
-  const known = new Set([...nodeNames(plan), ...operations.map(({ client }) => `c${client}`)]);
-  const stale = faults.filter(
-    (one) => isStop(one) && [fieldsIn(one.value)?.nodes ?? []].flat().some((name) => !known.has(String(name))),
-  );
-  return reproduction?.misfits.filter(({ event }) => !stale.some(({ f }) => event.startsWith(f))) ?? [];
-}
 
 function misfitDoubt(result: TestResult): string | undefined {
   const misfits = misfitsOf(result).map(({ event, why }) => `${event}: ${why}`);

@@ -33,6 +33,7 @@ import { failureOf } from '../runner/failure.ts';
 import type { TestResult, Verdicts } from '../runner/result.ts';
 import { nemesisNameOf } from '../runner/script.ts';
 import { isRuleEvent } from '../workloads/api/rule-event.ts';
+import { removeMisfits } from './misfits.ts';
 import { scriptLateMessages } from './passes/late-messages.ts';
 import {
   removeFaults,
@@ -140,6 +141,11 @@ const FINAL_PASSES: readonly Pass[] = [
   ['messages', removeMessages],
   ['decimals', roundTimes],
 ];
+/** These take few runs, and matter most for a run that has stayed large. */
+const UNBUDGETED_PASSES: readonly Pass[] = [
+  ['settings', resetSettings],
+  ['events that do not apply', removeMisfits],
+];
 const MAX_ROUNDS = 6;
 /** Takes less than a minute on one core. */
 const DEFAULT_BUDGET = 12_000_000;
@@ -174,9 +180,8 @@ export async function shrink(
     if (seconds !== undefined && !(await search.shortenRecovery(seconds))) continue;
     await runAllPasses(search);
     isExhausted = search.isFinished;
-    // This takes one candidate for each setting, and tells the most about a run that has stayed large.
     search.budget = Number.POSITIVE_INFINITY;
-    await runPasses([['settings', resetSettings]], search);
+    await runPasses(UNBUDGETED_PASSES, search);
     if ((await search.confirm()) || isExhausted) break;
   }
   return {
