@@ -40,7 +40,9 @@ export class Deadline {
       (entry) => isRealCluster(entry) || targetNamed(entry.target).services !== undefined,
     );
     this.#searchMs = searchMs ?? Infinity;
-    this.#replaysMs = searchMs === undefined ? Infinity : Math.min(wantedMs, (extraMs ?? Infinity) / 2);
+    // The user's time replaces the estimate, which is too short for a slow system.
+    const replaysMs = extraMs === undefined || replayed.length === 0 ? wantedMs : extraMs / 2;
+    this.#replaysMs = searchMs === undefined ? Infinity : replaysMs;
     const usualMs =
       Math.max(SHRINKING.leastMs, SHRINKING.share * (minutes ?? 0) * MINUTE) + (hasSlowRuns ? SLOW_RUNS_MS : 0);
     this.#afterMs = extraMs === undefined || searchMs === undefined ? usualMs : extraMs - this.#replaysMs;

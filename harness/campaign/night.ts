@@ -225,7 +225,9 @@ export class NightOfCampaign {
     const groups = groupsOf([...this.#sightings, ...drawn], this.#knowledge);
     await triage(groups, options);
     if (deadline.leftMs === 0 && groups.some(({ isAccepted }) => !isAccepted))
-      options.warn('the time is over, so not all findings are shrunk: raise --extra-minutes');
+      options.warn(
+        'the time is over, so not all findings are shrunk, and their files may never confirm a repair: raise --extra-minutes',
+      );
     return trackBugs({
       ...this.#knowledge,
       groups,

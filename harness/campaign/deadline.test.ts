@@ -1,0 +1,18 @@
+import { expect, test } from 'vitest';
+import { scriptedPlan } from '../testing/reproduction.ts';
+import type { KnownBug } from './bugs/known-bugs.ts';
+import type { Campaign } from './campaign.ts';
+import { Deadline } from './deadline.ts';
+
+const campaign = { entries: [], minutes: 1 } as unknown as Campaign;
+const bug = { plan: scriptedPlan() } as KnownBug;
+
+test.each([
+  [undefined, [bug], 'up to 60 s for replays, 60 s of search, up to 3 min 0 s'],
+  [1, [bug], 'up to 30 s for replays, 60 s of search, up to 30 s'],
+  [10, [bug], 'up to 5 min 0 s for replays, 60 s of search, up to 5 min 0 s'],
+  [10, [], '60 s of search, up to 10 min 0 s'],
+])('divides %s extra minutes (case %#)', (minutes, bugs, phases) => {
+  const deadline = new Deadline({ searchMs: 60_000, extraMs: minutes && minutes * 60_000 }, campaign, bugs);
+  expect(deadline.announcement(0)).toContain(`UTC: ${phases} for shrinking`);
+});
