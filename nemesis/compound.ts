@@ -86,8 +86,9 @@ export const compound: BuiltInFamily<'network' | 'pause'> = {
     const texts = Object.entries(states).flatMap(([state, nodes]) =>
       nodes.length === 0 ? [] : who(nodes, [`is ${state}`, `are ${state}`]),
     );
-    const whole = 'every node runs and is connected';
-    return { text: texts.length === 0 ? whole : joinNames(texts), over: `${whole} again` };
+    // Other nemeses may still pause or isolate the same nodes.
+    const text = texts.length === 0 ? 'the compound fault releases its nodes' : joinNames(texts);
+    return { text, over: 'the compound fault ends' };
   },
   tries: () => ['partition', 'pause'],
   of: (shape) => (shape === undefined ? nemesis : undefined),

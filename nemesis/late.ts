@@ -34,7 +34,7 @@ export const late: BuiltInFamily<'timing'> = {
     const again = [fates].flat().includes('twice') ? ', or again that late' : '';
     return {
       text: `${some} arrive up to ${duration(numberOf(op, 'maxMs'))} late${again}`,
-      over: 'messages arrive in time again',
+      over: 'the fault that makes messages late ends',
     };
   },
   hitsOnlyMessages: true,

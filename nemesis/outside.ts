@@ -77,7 +77,7 @@ export const outsideTraits: Traits = {
     }[shape];
     const calls = every === 1 ? 'each call' : 'the next call, and each second one,';
     const text = `${calls.replace('call', `call to ${joinNames(hosts)}`)} ${effect}`;
-    return { text, short: `a call to ${joinNames(hosts)} ${effect}`, over: 'calls are answered as usual again' };
+    return { text, short: `a call to ${joinNames(hosts)} ${effect}`, over: 'the fault of outside calls ends' };
   },
   wordsOf: () => [],
   classics: () => [

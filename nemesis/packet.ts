@@ -68,7 +68,7 @@ export const packet: BuiltInFamily<'network'> = {
     const what = kind === undefined ? HELD_BACK : FAULTS[kind].text(effectOf(op));
     return {
       text: `messages to and from ${joinNames(nodesOf(op))} ${what}`,
-      over: 'messages are delivered normally again',
+      over: 'the packet fault ends',
     };
   },
   hitsOnlyMessages: true,

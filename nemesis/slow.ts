@@ -24,7 +24,7 @@ export const slow: BuiltInFamily<'timing'> = {
     const means = Object.entries({ messages: numberOf(op, 'latencyMs'), syncs: numberOf(op, 'syncMs') });
     const texts = means.flatMap(([what, ms]) => (ms ? `${what} take ${duration(ms)} longer` : []));
     const text = texts.length === 0 ? `${textOf(op, 'nemesis')} is active` : `${texts.join(' and ')} on average`;
-    return { text, over: 'network and disks are fast again' };
+    return { text, over: 'the slowdown of network and disks ends' };
   },
   lastsWholeRun: true,
   sharpens: { network: 'packet:delay', disk: 'disk:slow-sync' },
