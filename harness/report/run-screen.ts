@@ -137,7 +137,7 @@ function failureParts(result: TestResult, cause: Cause | undefined, canvas: Canv
       forms: [`${offer}\n`, leftOut('the lines that allow harmless differences are', canvas)],
     },
     trial && labelled('Trial', `--nemesis trials:${trial} repeats it alone`, canvas),
-    cause === undefined ? textPart(RANK.detail, levelLine(checkers.consistency, canvas), canvas) : undefined,
+    cause === undefined ? { rank: RANK.detail, forms: [levelLine(checkers.consistency, canvas) ?? '', ''] } : undefined,
   ];
 }
 

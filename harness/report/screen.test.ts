@@ -80,3 +80,11 @@ test('a long outage is a warning unless short runs made up for it', () => {
   expect(text).not.toContain('says little');
   expect(text).toMatch(/1 long run and 2 short runs; 1 other run\s+could not be judged$/);
 });
+
+test.each([1, 100])('the level of consistency is whole or missing beside a reason of %i lines', (size) => {
+  const says = `Not linearizable: ${'and so on '.repeat(20)}to the end.`;
+  const consistency = { valid: true, evidence: { levels: { linearizable: false }, says } } as const;
+  const own = { valid: false, because: many(size, 'why').join('\n') } as const;
+  const text = screenOf({ valid: false, checkers: { own, consistency } });
+  expect([/^Consistency/m.test(text), /\send\./.test(text)]).toEqual([size === 1, size === 1]);
+});
