@@ -211,15 +211,15 @@ class ScriptedFaultSchedule implements FaultSchedule {
   #nemesisOf(fault: ScriptedFault): Nemesis {
     const name = nemesisNameOf(fault);
     const nemesis = name === undefined ? undefined : resolveNemesis(name, this.#families);
-    const mismatch = (why: string) => {
-      this.mismatches.push({ event: faultLabel(fault, 'at'), why });
-      return { bites: 0, detail: { missed: why } };
+    const mismatch = (missed: string, reasons = [missed]) => {
+      for (const why of new Set(reasons)) this.mismatches.push({ event: faultLabel(fault, 'at'), why });
+      return { bites: 0, detail: { missed } };
     };
     if (nemesis === undefined) {
       return {
         ...UNKNOWN_NEMESIS,
         name: name ?? 'nobody',
-        invoke: async () => mismatch(`${NO_NEMESIS} ${name ?? 'named'}`),
+        invoke: async () => mismatch(`there is no nemesis ${name ?? 'named'}`),
       };
     }
     return {
@@ -228,12 +228,15 @@ class ScriptedFaultSchedule implements FaultSchedule {
         try {
           return await nemesis.invoke(faults, op);
         } catch (error) {
-          return mismatch(error instanceof Error ? error.message : String(error));
+          const ofHosts: readonly unknown[] = error instanceof AggregateError ? error.errors : [];
+          return mismatch(messageOf(error), ofHosts.length > 0 ? ofHosts.map(messageOf) : undefined);
         }
       },
     };
   }
 }
+
+const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));
 
 const faultLabel = ({ f, atMs }: ScriptedFault, when: 'at' | 'after'): string => `${f} ${when} ${atMs / 1000} s`;
 
@@ -244,11 +247,8 @@ const messageLabel = ({ fate, name, from, to, afterMs }: MessageEvent): string =
 export const isMismatchOf = ({ event }: Mismatch, one: ScriptedFault | MessageEvent): boolean =>
   'fate' in one ? event === messageLabel(one) : event === faultLabel(one, 'at') || event === faultLabel(one, 'after');
 
-const NO_NEMESIS = 'there is no nemesis';
-
-/** Whether the time or event of this fault came, and its nemesis could not carry it out. */
-export const isFailedInjection = ({ event, why }: Mismatch, fault: ScriptedFault): boolean =>
-  event === faultLabel(fault, 'at') && !why.startsWith(NO_NEMESIS);
+/** The node or client that the cluster did not have, if that is why a fault failed. */
+export const missingHostOf = ({ why }: Mismatch): string | undefined => /^no node (\S+) in this cluster/.exec(why)?.[1];
 
 /** The full name of the nemesis that made a decision. */
 export function nemesisNameOf({ value }: Pick<ScriptedFault, 'value'>): string | undefined {

@@ -5,42 +5,54 @@
 
 import { fieldsIn } from '../../histories/faults.ts';
 import { hasCue } from '../../nemesis/cue.ts';
-import { isStop } from '../../nemesis/decision.ts';
-import { nodeNames, type TestPlan } from '../plan/plan.ts';
+import { familyOf, isStop } from '../../nemesis/decision.ts';
+import { isBuiltInName } from '../../nemesis/index.ts';
 import {
   type MessageEvent,
   type Mismatch,
+  type Reproduction,
   type ScriptedFault,
   threadCount,
 } from '../plan/reproduction/reproduction.ts';
 import type { TestResult } from '../runner/result.ts';
-import { isFailedInjection, isMismatchOf } from '../runner/script.ts';
+import { isMismatchOf, missingHostOf, nemesisNameOf } from '../runner/script.ts';
 import type { Search } from './search.ts';
 
-/** The events that did not apply, apart from faults that fail with any code because they name a removed host. */
-export function misfitsOf({ reproduction, plan }: Pick<TestResult, 'reproduction' | 'plan'>): readonly Mismatch[] {
+/**
+ * The events that did not apply, apart from the misses of hosts that the file itself lacks. If the run is a variation,
+ * the times in `stored` decide. Both have their faults in the same order.
+ */
+export function misfitsOf(
+  { reproduction, plan }: Pick<TestResult, 'reproduction' | 'plan'>,
+  stored: Reproduction | undefined = plan.reproduction,
+): readonly Mismatch[] {
   const faults = plan.reproduction?.faults ?? [];
   return (reproduction?.misfits ?? []).filter((misfit) => {
-    const meant = faults.filter((fault) => isFailedInjection(misfit, fault));
-    return meant.length === 0 || !meant.every((fault) => namesRemovedHost(fault, plan));
+    const host = missingHostOf(misfit);
+    if (host === undefined || stored === undefined) return true;
+    const meant = stored.faults.filter((fault, at) => isMismatchOf(misfit, faults[at] ?? fault));
+    return (
+      meant.length === 0 ||
+      meant.some((fault) => !isStop(fault) && mayHaveBegun(host, latestMs(fault, stored, plan), stored))
+    );
   });
 }
 
-/** A missing host matters only at the start of a fault. A missing node always does. */
-function namesRemovedHost(fault: ScriptedFault, plan: TestPlan): boolean {
-  const nodes = nodeNames(plan);
-  const named = [fieldsIn(fault.value)?.nodes ?? []].flat().map(String);
-  const others = named.filter((name) => !nodes.includes(name));
-  if (isStop(fault)) return others.length > 0;
-  if (!others.every((name) => /^c\d+$/.test(name))) return false;
-  return others.some((name) => !canHaveBegun(Number(name.slice(1)), fault, plan));
+/** In the simulation, a graceful stop and a nemesis of the target can take time. */
+const takesTime = (fault: ScriptedFault): boolean =>
+  fieldsIn(fault.value)?.limitMs !== undefined || !isBuiltInName(familyOf(nemesisNameOf(fault) ?? ''));
+
+/** A fault waits for its cue, and for the faults before it. */
+function latestMs(fault: ScriptedFault, { faults }: Reproduction, { env }: TestResult['plan']): number {
+  const mayWait = faults.some((one) => one.atMs <= fault.atMs && takesTime(one));
+  return hasCue(fault) || mayWait || env !== 'sim' ? Infinity : fault.atMs;
 }
 
 /** A client begins with its first operation. After each unknown outcome, the next client of its thread replaces it. */
-function canHaveBegun(client: number, fault: ScriptedFault, plan: TestPlan): boolean {
-  const operations = plan.reproduction?.operations ?? [];
-  const threads = threadCount({ operations });
-  const earlier = operations.filter(({ atMs }) => hasCue(fault) || atMs < fault.atMs);
+function mayHaveBegun(host: string, untilMs: number, { operations }: Reproduction): boolean {
+  if (!/^c\d+$/.test(host)) return true;
+  const [client, threads] = [Number(host.slice(1)), threadCount({ operations })];
+  const earlier = operations.filter(({ atMs }) => atMs <= untilMs);
   return earlier.filter((one) => one.client === client % threads).length > Math.floor(client / threads);
 }
 

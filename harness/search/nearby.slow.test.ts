@@ -67,6 +67,12 @@ test('tries the original test if no schedule fails', async () => {
   expect(found?.plan).not.toHaveProperty('reproduction');
 });
 
+test('a variation that moves a fault before its client does not excuse it', async () => {
+  const operations = [600, 601].map((atMs) => operation(atMs, 'read', { key: 1 }));
+  const faults = [{ atMs: 602, f: 'start-pause', value: { nemesis: 'pause:clients', nodes: ['c1'] } }];
+  expect((await search(scriptedPlan({ operations, faults }))).doubt).toContain('no node c1');
+});
+
 test('ends after an abort, and does not call the failure repaired', async () => {
   const stop = new AbortController();
   const { nearby, doubt } = await search(scriptedPlan(), {
