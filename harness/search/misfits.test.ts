@@ -15,7 +15,6 @@ const fault = (f: string, nemesis: string, nodes: string[], more = {}) => ({
 test.each([
   ['a removed client', fault('start-pause', 'pause:clients', ['c3'])],
   ['two removed clients', fault('start-pause', 'pause:clients', ['c3', 'c5'])],
-  ['a client that begins later', fault('start-pause', 'pause:clients', ['c1'])],
   ['a removed client beside one that stays', fault('start-pause', 'pause:clients', ['c0', 'c3'])],
   ['the clock of a removed client', fault('start-clock', 'clock:clients', ['c3'], { fault: 'drift', ppm: { c3: 9 } })],
   ['a removed node, if it only ends', fault('stop-pause', 'pause', ['n9'])],
@@ -37,21 +36,12 @@ test.each([
   ['its event comes before the client', fault('start-pause', 'pause:clients', ['c1'], cued()), 'no node c1'],
   ['only another client was removed', fault('start-pause', 'pause:clients', ['c2', 'c3']), 'no node c2'],
   ['it is malformed', fault('start-clock', 'clock:clients', ['c0', 'c3'], { fault: 'odd' }), 'start-clock'],
+  ['its client begins later', fault('start-pause', 'pause:clients', ['c1']), 'no node c1'],
   ['its nemesis is gone', fault('start-freeze', 'freeze', ['c3']), 'no nemesis freeze'],
   ['a timeout would have opened its client', fault('start-pause', 'pause:clients', ['c2']), 'no node c2'],
 ])('a fault of a client casts doubt on a repair if %s', async (_, one, why) => {
   const plan = scriptedPlan({ operations: [...operations, operation(650, 'read', { key: 1 })], faults: [one] });
   expect(exactDoubt(await scriptedRun(plan))).toContain(why);
-});
-
-test.each([
-  [fault('start-kill', 'kill:graceful', ['n3'], { limitMs: 500 }), ['no node c1']],
-  [fault('start-kill', 'kill', ['n3']), undefined],
-  [fault('start-disk', 'disk:full', ['n3'], { fault: 'full' }), undefined],
-])('only a fault that takes time can put off the next until its client has begun: %j', async (first, missed) => {
-  const faults = [first, fault('start-pause', 'pause:clients', ['c1', 'c3'])];
-  const doubt = exactDoubt(await scriptedRun(scriptedPlan({ operations, faults })));
-  expect(doubt?.match(/no node \w+/g)).toEqual(missed);
 });
 
 test('shrinking removes the events that do not apply, even without a budget', async () => {

@@ -3,57 +3,36 @@
  * can leave events that did not apply to the faulty code either. These must cast none.
  */
 
-import { fieldsIn } from '../../histories/faults.ts';
-import { hasCue } from '../../nemesis/cue.ts';
-import { familyOf, isStop } from '../../nemesis/decision.ts';
-import { isBuiltInName } from '../../nemesis/index.ts';
+import { isStop } from '../../nemesis/decision.ts';
 import {
   type MessageEvent,
   type Mismatch,
-  type Reproduction,
   type ScriptedFault,
+  type ScriptedOperation,
   threadCount,
 } from '../plan/reproduction/reproduction.ts';
 import type { TestResult } from '../runner/result.ts';
-import { isMismatchOf, missingHostOf, nemesisNameOf } from '../runner/script.ts';
+import { isMismatchOf, missingHostOf } from '../runner/script.ts';
 import type { Search } from './search.ts';
 
-/**
- * The events that did not apply, apart from the misses of hosts that the file itself lacks. If the run is a variation,
- * the times in `stored` decide. Both have their faults in the same order.
- */
-export function misfitsOf(
-  { reproduction, plan }: Pick<TestResult, 'reproduction' | 'plan'>,
-  stored: Reproduction | undefined = plan.reproduction,
-): readonly Mismatch[] {
-  const faults = plan.reproduction?.faults ?? [];
+/** The events that did not apply. A removed client does not count, and neither does a missing host at the end of a fault. */
+export function misfitsOf({ reproduction, plan }: Pick<TestResult, 'reproduction' | 'plan'>): readonly Mismatch[] {
+  const { faults = [], operations = [] } = plan.reproduction ?? {};
   return (reproduction?.misfits ?? []).filter((misfit) => {
     const host = missingHostOf(misfit);
-    if (host === undefined || stored === undefined) return true;
-    const meant = stored.faults.filter((fault, at) => isMismatchOf(misfit, faults[at] ?? fault));
-    return (
-      meant.length === 0 ||
-      meant.some((fault) => !isStop(fault) && mayHaveBegun(host, latestMs(fault, stored, plan), stored))
-    );
+    if (host === undefined) return true;
+    return !isRemovedClient(host, operations) && !faults.some((one) => isStop(one) && isMismatchOf(misfit, one));
   });
 }
 
-/** In the simulation, a graceful stop and a nemesis of the target can take time. */
-const takesTime = (fault: ScriptedFault): boolean =>
-  fieldsIn(fault.value)?.limitMs !== undefined || !isBuiltInName(familyOf(nemesisNameOf(fault) ?? ''));
-
-/** A fault waits for its cue, and for the faults before it. */
-function latestMs(fault: ScriptedFault, { faults }: Reproduction, { env }: TestResult['plan']): number {
-  const mayWait = faults.some((one) => one.atMs <= fault.atMs && takesTime(one));
-  return hasCue(fault) || mayWait || env !== 'sim' ? Infinity : fault.atMs;
-}
-
-/** A client begins with its first operation. After each unknown outcome, the next client of its thread replaces it. */
-function mayHaveBegun(host: string, untilMs: number, { operations }: Reproduction): boolean {
-  if (!/^c\d+$/.test(host)) return true;
+/**
+ * After each unknown outcome, the next client of a thread replaces the one before. Times do not count, because a fault
+ * can run later than its file says.
+ */
+function isRemovedClient(host: string, operations: readonly ScriptedOperation[]): boolean {
+  if (!/^c\d+$/.test(host)) return false;
   const [client, threads] = [Number(host.slice(1)), threadCount({ operations })];
-  const earlier = operations.filter(({ atMs }) => atMs <= untilMs);
-  return earlier.filter((one) => one.client === client % threads).length > Math.floor(client / threads);
+  return operations.filter((one) => one.client === client % threads).length <= Math.floor(client / threads);
 }
 
 /** A shrinking pass of one run at most. */

@@ -102,7 +102,7 @@ export async function searchNearby(plan: ReproductionPlan, exact: ExactRun, opti
   const broken = ending && (interruption(options) ?? brokenText(ending));
   const original = originalPlan(plan, target);
   const found =
-    (await search.among('schedule', variationsOf({ plan, target }, pace, 'nearby'), plan)) ??
+    (await search.among('schedule', variationsOf({ plan, target }, pace, 'nearby'), plan.seed)) ??
     (original && search.gapDoubt === undefined ? await search.amongSeeds(original) : undefined);
   if (found !== undefined) return { nearby: search.nearby, found };
   const doubt =
@@ -320,11 +320,11 @@ class NearbySearch {
   }
 
   async amongSeeds(plan: TestPlan): Promise<Found | undefined> {
-    return this.among('seed', seedsOf(plan), plan);
+    return this.among('seed', seedsOf(plan), plan.seed);
   }
 
   /** Returns the first run that fails. */
-  async among(part: Part, planAt: PlanAt, recorded: TestPlan): Promise<Found | undefined> {
+  async among(part: Part, planAt: PlanAt, recordedSeed: number): Promise<Found | undefined> {
     const { target, signal, onProgress, onInvalid } = this.#options;
     const limit = this.orders?.isExhaustive ? { ...LIMITS[part], runs: LIMITS[part].fewest } : LIMITS[part];
     let events = 0;
@@ -345,7 +345,7 @@ class NearbySearch {
       const { plan } = finished.task;
       events += costOf(target, result);
       const runs = ++this.#runs[part];
-      if (isMeasured && result.valid === true && plan.seed !== recorded.seed) this.#passesLeft--;
+      if (isMeasured && result.valid === true && plan.seed !== recordedSeed) this.#passesLeft--;
       const isHit =
         isMeasured &&
         part === 'seed' &&
@@ -356,8 +356,7 @@ class NearbySearch {
       const spent = Math.min(runs / (runs + passesLeft()), Math.max(runs / limit.runs, events / limit.events));
       onProgress?.({ runs: this.#runs.schedule + this.#runs.seed, spent: (spent + Number(part === 'seed')) / 2 });
       const mayStandIn = part === 'schedule' || isSeeded(plan);
-      if (mayStandIn && result.valid === true && misfitsOf(result, recorded.reproduction).length === 0)
-        this.passing ??= plan;
+      if (mayStandIn && result.valid === true && misfitsOf(result).length === 0) this.passing ??= plan;
       this.#hasOnlyInvalidRuns = result.valid === false && this.#hasOnlyInvalidRuns !== false;
       if (result.valid === false) onInvalid?.(result);
       if (this.#fails(result, part)) {
