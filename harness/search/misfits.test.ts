@@ -29,6 +29,11 @@ test.each([700, 750])('a removed client does not excuse a missing node at %i ms'
   expect(exactDoubt(await scriptedRun(scriptedPlan({ operations, faults })))).toContain('no node n9');
 });
 
+test('the end of a fault is excused only for the hosts that it names', async () => {
+  const ending = (node: string) => scriptedPlan({ operations, faults: [fault('stop-pause', 'pause', [node])] });
+  expect(exactDoubt({ ...(await scriptedRun(ending('n9'))), plan: ending('n1') })).toContain('no node n9');
+});
+
 const cued = (kind?: string) => ({ aimedBy: 'adversary', cue: { node: 'n1', after: 'send', ...(kind && { kind }) } });
 
 test.each([
@@ -44,14 +49,18 @@ test.each([
   expect(exactDoubt(await scriptedRun(plan))).toContain(why);
 });
 
-test('shrinking removes the events that do not apply, even without a budget', async () => {
+test.each(['c0', 'c0 c1'])('shrinking without a budget keeps only what applies, with a pause of %s', async (hosts) => {
   const messages = [{ afterMs: 0, from: 'n1', to: 'n2', name: 'gossip', fate: 'drop' } as const];
-  const faults = [fault('start-kill', 'kill', ['n9']), fault('start-pause', 'pause:clients', ['c0'])];
+  const faults = [fault('start-kill', 'kill', ['n9']), fault('start-pause', 'pause:clients', hosts.split(' '))];
   const cas = operation(600, 'cas', { key: 1, from: 8, to: 9 });
-  const plan = scriptedPlan({ operations: [cas], faults, messages }, 'answered-before-replication');
+  const late = operation(800, 'read', { key: 1 }, 1);
+  const plan = scriptedPlan({ operations: [cas, late], faults, messages }, 'answered-before-replication');
   const failure = failureOf((await scriptedRun(plan)).checkers);
   if (failure === undefined) throw new Error('the planted bug did not show');
   const shrunk = await shrink({ plan, target: targetIn(plan), history: [], failure }, { budget: 0 });
-  expect(shrunk?.plan.reproduction).toMatchObject({ faults: faults.slice(1), messages: [] });
+  expect(shrunk?.plan.reproduction).toMatchObject({
+    faults: [fault('start-pause', 'pause:clients', ['c0'])],
+    messages: [],
+  });
   expect(exactDoubt(await scriptedRun({ ...(shrunk?.plan ?? plan), bug: null }))).toBeUndefined();
 });

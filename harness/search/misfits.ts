@@ -1,12 +1,16 @@
 /**
  * An event of a reproduction that does not apply casts doubt on a repair, because the failure may need it. Shrinking
- * can leave events that did not apply to the faulty code either. These must cast none.
+ * can leave events that did not apply to the faulty code either. It tries to drop them, and a replay excuses those that
+ * cannot matter.
  */
 
+import { fieldsIn } from '../../histories/faults.ts';
 import { isStop } from '../../nemesis/decision.ts';
+import type { Json } from '../core/json.ts';
 import {
   type MessageEvent,
   type Mismatch,
+  removeNodeNames,
   type ScriptedFault,
   type ScriptedOperation,
   threadCount,
@@ -21,9 +25,12 @@ export function misfitsOf({ reproduction, plan }: Pick<TestResult, 'reproduction
   return (reproduction?.misfits ?? []).filter((misfit) => {
     const host = missingHostOf(misfit);
     if (host === undefined) return true;
-    return !isRemovedClient(host, operations) && !faults.some((one) => isStop(one) && isMismatchOf(misfit, one));
+    const stops = faults.filter((one) => isStop(one) && isMismatchOf(misfit, one));
+    return !isRemovedClient(host, operations) && !stops.some((one) => hostsOf(one).includes(host));
   });
 }
+
+const hostsOf = ({ value }: ScriptedFault): readonly Json[] => [fieldsIn(value)?.nodes ?? []].flat();
 
 /**
  * After each unknown outcome, the next client of a thread replaces the one before. Times do not count, because a fault
@@ -38,8 +45,20 @@ function isRemovedClient(host: string, operations: readonly ScriptedOperation[])
 /** A shrinking pass of one run at most. */
 export async function removeMisfits(search: Search): Promise<void> {
   const misfits = misfitsOf({ ...search.result, plan: search.best });
-  const applies = (event: ScriptedFault | MessageEvent): boolean => !misfits.some((one) => isMismatchOf(one, event));
+  const of = (event: ScriptedFault | MessageEvent): Mismatch[] => misfits.filter((one) => isMismatchOf(one, event));
   const { faults, messages } = search.reproduction;
-  if ([...faults, ...messages].every(applies)) return;
-  await search.try({ faults: faults.filter(applies), messages: messages.filter(applies) }, { budgetFactor: 0 });
+  if ([...faults, ...messages].every((one) => of(one).length === 0)) return;
+  const applied = {
+    faults: faults.flatMap((one) => appliedPart(one, of(one)) ?? []),
+    messages: messages.filter((one) => of(one).length === 0),
+  };
+  await search.try(applied, { budgetFactor: 0 });
+}
+
+/** A fault that missed only some of its hosts stays for the others, because the failure may need it there. */
+function appliedPart(fault: ScriptedFault, misfits: readonly Mismatch[]): ScriptedFault | undefined {
+  if (misfits.length === 0) return fault;
+  const missing = misfits.flatMap((one) => missingHostOf(one) ?? []);
+  const part = { ...fault, value: removeNodeNames(fault.value, missing) };
+  return missing.length === misfits.length && hostsOf(part).length > 0 ? part : undefined;
 }
