@@ -83,6 +83,31 @@ describe('a tiny product', () => {
     expect(read('dist/builds')).toBe('++');
   });
 
+  test.each(['.lock', '.seen.7.tmp', 'bundles/harness.js.7.tmp'])(
+    'is packed while another build removes dist/%s',
+    async (name) => {
+      // The file disappears after npm has listed its folder, in each attempt.
+      write(
+        'other-build.cjs',
+        `const [fs, path] = [require('node:fs'), require('node:path')];
+        const [file, readdir] = [path.resolve('dist/${name}'), fs.readdir];
+        fs.readdir = (folder, ...rest) => {
+          if (folder !== path.dirname(file)) return readdir(folder, ...rest);
+          fs.writeFileSync('listed', 'yes');
+          setImmediate(rest.at(-1), null, [...fs.readdirSync(folder), path.basename(file)]);
+        };`,
+      );
+      rmSync(sandbox.path('node_modules'));
+      write('package.json', JSON.stringify({ ...JSON.parse(read('package.json')), scripts: {} }));
+      const words = ['npm', 'pack', '--dry-run', '--json', '--no-update-notifier'];
+      expect(await run('env', 'NODE_OPTIONS=--require=./other-build.cjs', ...words)).toMatchObject({
+        exitCode: 0,
+        stdout: expect.stringContaining('dist/bundles/harness.js'),
+      });
+      expect(read('listed')).toBe('yes');
+    },
+  );
+
   test('is not built for other times or an edited test, under a suite, or if it is installed', async () => {
     const unbuilt = { stdout: 'first', stderr: '' };
     expect((await harness()).stderr).toBe('building');
