@@ -15,6 +15,7 @@ import { Results } from './results.mjs';
 const SIDE_BY_SIDE = process.argv.includes('--all') ? 2 : 3;
 /** The exit code of a suite that this machine cannot run. */
 const SKIPPED = 77;
+const REPEATED_LINES = 60;
 
 const [text, flag] = [{ type: 'string' }, { type: 'boolean' }];
 const { values: options, positionals } = parseArgs({
@@ -25,6 +26,8 @@ const [listFile, folder] = positionals;
 const elapsedSeconds = () => Date.now() / 1000 - Number(options.started);
 const results = new Results(folder, { code: options.code, seed: options.seed && Number(options.seed) });
 const steps = stepsOfShard();
+/** The last lines of each failed step are printed again, because a CI service may keep only the end of the output. */
+const failures = [];
 
 if (steps.length === 0) {
   console.error('this shard has no step: choose fewer shards or more parts');
@@ -33,6 +36,7 @@ if (steps.length === 0) {
 else {
   mkdirSync(folder, { recursive: true });
   await runAll(results.due(steps));
+  for (const failure of failures) console.log(failure);
   process.exitCode = summarize();
 }
 
@@ -94,14 +98,13 @@ async function run(step) {
     seed,
     tests,
   });
-  console.log(
-    [
-      `\n== ${step.name}`,
-      readFileSync(log, 'utf8'),
-      ...idle.map((file) => `no test of ${file} has run`),
-      lineOf(step),
-    ].join('\n'),
-  );
+  const lines = [
+    ...readFileSync(log, 'utf8').trimEnd().split('\n'),
+    ...idle.map((file) => `no test of ${file} has run`),
+  ];
+  console.log([`\n== ${step.name}`, ...lines, lineOf(step)].join('\n'));
+  if (!results.of(step).ok)
+    failures.push([`\n== last lines of ${step.name}`, ...lines.slice(-REPEATED_LINES)].join('\n'));
 }
 
 /**

@@ -56,6 +56,12 @@ test('a failure does not keep the other steps from their turn', async () => {
   for (const ran of ['a', 'ab', 'ac']) expect(await runSteps(OUT_OF_TIME)).toMatchObject({ exitCode: 1, ran });
 });
 
+test('repeats the last lines of a failed step before the summary', async () => {
+  sandbox.write('a', '');
+  const { stdout } = await runSteps('', 'seq 100');
+  expect(stdout).toMatch(/ok +c\n\n== last lines of a\n41\n[\d\n]+\n100\n\n== summary/);
+});
+
 test('shards share no step', async () => {
   expect([(await runSteps('--shard 1/2')).ran, (await runSteps('--shard 2/2')).ran]).toEqual(['ac', 'b']);
 });
