@@ -16,6 +16,7 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { execa } from 'execa';
 import { afterAll, afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { UserError } from '../../core/errors.ts';
 import { transpile } from '../../testing/environments/transpiled.ts';
@@ -96,6 +97,35 @@ test.each([
   await removeLeftovers(registry);
   expect(left()).toEqual([]);
 });
+
+test.each(['lstatSync', 'chmodSync', 'readdirSync', 'writeFileSync'])(
+  'a run goes on if another removes the empty registry before %s',
+  async (call) => {
+    const script = `import fs from 'node:fs';
+    import { syncBuiltinESMExports } from 'node:module';
+    const { RunEntry, registryFolder, removeLeftovers } = await import(process.argv[1]);
+    const [folder, name] = [registryFolder(), process.argv[2]];
+    const original = fs[name];
+    fs[name] = (path, ...rest) => {
+      if (path.startsWith(folder)) {
+        fs[name] = original;
+        syncBuiltinESMExports();
+        fs.rmdirSync(folder);
+        console.log('removed');
+      }
+      return original(path, ...rest);
+    };
+    syncBuiltinESMExports();
+    await removeLeftovers();
+    const entry = new RunEntry('run');
+    console.log(fs.readdirSync(folder).join());
+    entry.close();`;
+    const module = transpile(fileURLToPath(new URL('leftovers.ts', import.meta.url)), built);
+    const words = ['--input-type=module', '-e', script, module, call];
+    const { stdout } = await execa(process.execPath, words, { env: { TMPDIR: registry } });
+    expect([stdout, readdirSync(registry)]).toEqual(['removed\nrun,run.json', []]);
+  },
+);
 
 test('removes the TMPDIRs of a killed run', async () => {
   const temporary = new RunEntry('killed', registry).createTemporaryFolder();

@@ -47,15 +47,33 @@ const RUN_ID = /^[A-Za-z0-9][\w.-]{0,120}$/;
 export function registryFolder(): string {
   // In user namespaces an ordinary user appears as root.
   const folder = join(tmpdir(), `harness-${currentNamespaces()?.uid ?? process.getuid?.() ?? 'user'}`);
+  return inRegistry(folder, () => folder);
+}
+
+/** A link to a missing folder fails in every attempt. */
+const MAX_ATTEMPTS = 100;
+
+/** Creates the registry and uses it. Another run may remove it whenever it is empty, and then both are repeated. */
+function inRegistry<T>(registry: string, use: () => T): T {
+  for (let attempt = 1; ; attempt++) {
+    try {
+      createPrivateFolder(registry);
+      return use();
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code !== 'ENOENT' || attempt === MAX_ATTEMPTS) throw error;
+    }
+  }
+}
+
+function createPrivateFolder(folder: string): void {
   mkdirSync(folder, { recursive: true, mode: 0o700 });
-  const { uid } = lstatSync(folder);
-  if (!lstatSync(folder).isDirectory() || (process.getuid !== undefined && uid !== process.getuid())) {
+  const stat = lstatSync(folder);
+  if (!stat.isDirectory() || (process.getuid !== undefined && stat.uid !== process.getuid())) {
     throw new UserError(
       `${folder} is not a folder that belongs to you: remove it, or set TMPDIR to a folder of your own`,
     );
   }
   chmodSync(folder, 0o700);
-  return folder;
 }
 
 /** The entry of the present run. */
@@ -125,11 +143,9 @@ export class RunEntry {
   }
 
   #write(): void {
-    // Another run may have removed the empty folder when it ended.
-    mkdirSync(this.#registry, { recursive: true, mode: 0o700 });
     // Written to a temporary file and renamed, so that other processes never read an incomplete entry.
     const entry: RegistryEntry = { ...this.#entry, processes: [...this.#processes.values()] };
-    writeFileSync(`${this.#file}.new`, JSON.stringify(entry), { mode: 0o600 });
+    inRegistry(this.#registry, () => writeFileSync(`${this.#file}.new`, JSON.stringify(entry), { mode: 0o600 }));
     renameSync(`${this.#file}.new`, this.#file);
   }
 }
@@ -177,8 +193,7 @@ function entries(registry: string): ReadonlyMap<string, RegistryEntry | undefine
   return new Map(runs.map((run) => [run, readEntry(join(registry, `${run}.json`))]));
 }
 
-/** Empty if the folder does not exist: the last run has removed it. */
-const filesIn = (registry: string): readonly string[] => (existsSync(registry) ? readdirSync(registry) : []);
+const filesIn = (registry: string): readonly string[] => inRegistry(registry, () => readdirSync(registry));
 
 /** Returns undefined if the file is incomplete or was written by a newer version. */
 function readEntry(file: string): RegistryEntry | undefined {
