@@ -5,10 +5,10 @@
  * `*-thread.js` are the threads of simulated processes. All other modules are loaded from dist.
  */
 import { createHash } from 'node:crypto';
-import { mkdir, readdir, readFile, rename, rm, stat, utimes, writeFile } from 'node:fs/promises';
+import { mkdir, readdir, readFile, rm, stat, utimes } from 'node:fs/promises';
 import path from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
-import { isNewerThan } from './build-files.mjs';
+import { isNewerThan, replaceFile } from './build-files.mjs';
 import { inputsOf } from './build-modules.mjs';
 
 /**
@@ -246,10 +246,7 @@ function addressOf(root, id) {
 /** Replaces a file atomically if its content has changed, because other processes may be reading it. */
 async function replace(file, contents) {
   const old = await readFile(file, 'utf8').catch(() => undefined);
-  if (old === String(contents)) return;
-  const temporary = `${file}.${process.pid}`;
-  await writeFile(temporary, contents);
-  await rename(temporary, file);
+  if (old !== String(contents)) replaceFile(file, contents);
 }
 
 /**

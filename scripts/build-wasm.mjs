@@ -3,10 +3,11 @@
  * compiler have not changed. Replaces the file atomically, because tests may be reading it.
  */
 import { createHash } from 'node:crypto';
-import { mkdir, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
+import { readdir, readFile, writeFile } from 'node:fs/promises';
 import { createRequire } from 'node:module';
 import path from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
+import { replaceFile } from './build-files.mjs';
 
 const FLAGS = ['-O3', '--converge', '--runtime', 'stub', '--noAssert', '--use', 'abort='];
 
@@ -20,8 +21,7 @@ export async function buildWasm(root) {
   if (built && builtHash === currentHash) return false;
 
   const { default: asc } = await import('assemblyscript/asc');
-  const output = `core.${process.pid}.wasm`;
-  await mkdir(path.dirname(target), { recursive: true });
+  const output = path.basename(target);
   const args = [path.join('checkers/linearizable/core/index.ts'), '--baseDir', root, '-o', output, ...FLAGS];
   let binary;
   const { error, stderr } = await asc.main(args, {
@@ -32,13 +32,7 @@ export async function buildWasm(root) {
   if (error) throw new Error(`cannot compile the checker's core: ${error.message}\n${stderr.toString()}`);
   if (!binary) throw new Error('the AssemblyScript compiler wrote no module');
 
-  const temporary = path.join(path.dirname(target), output);
-  try {
-    await writeFile(temporary, binary);
-    await rename(temporary, target);
-  } finally {
-    await rm(temporary, { force: true });
-  }
+  replaceFile(target, binary);
   await writeFile(hashFile, currentHash);
   return true;
 }

@@ -83,7 +83,7 @@ describe('a tiny product', () => {
     expect(read('dist/builds')).toBe('++');
   });
 
-  test.each(['.lock', '.seen.7.tmp', 'bundles/harness.js.7.tmp'])(
+  test.each(['.lock', '.seen.7.tmp', 'targets/a.js.7.tmp'])(
     'is packed while another build removes dist/%s',
     async (name) => {
       // The file disappears after npm has listed its folder, in each attempt.
