@@ -27,6 +27,7 @@ import type { Durations } from '../core/durations.ts';
 import type { OnPartFailure, PartFailure } from '../core/own-parts.ts';
 import type { Random } from '../core/random.ts';
 import type { CausalEvent } from './causality.ts';
+import type { Choice, MadeChoice } from './choice.ts';
 import type { Gate } from './gate/gate.ts';
 import type { Traffic } from './gate/traffic.ts';
 import type { EnvironmentOptions, GivenOptions } from './options.ts';
@@ -94,6 +95,8 @@ export interface DeployRequest extends GivenOptions {
   readonly killLosesWrites?: boolean | undefined;
   /** @internal As in the plan. */
   readonly wholeSectors?: boolean | undefined;
+  /** @internal Left out for plans without `drawsChoices`. */
+  readonly choices?: 'drawn' | readonly Choice[] | undefined;
   /** Receives each line of a node's log, without the newline. */
   log(node: NodeId, line: string): void;
   readonly observer?: ClusterObserver | undefined;
@@ -408,6 +411,8 @@ export interface ClusterObserver {
   late?(fate: MessageFate): void;
   /** @internal A nemesis has just decided that a copy of this earlier message arrives at `arrivalNs`. */
   repeated?(message: number, arrivalNs: number): void;
+  /** @internal Called before the choice has any effect. */
+  chose?(made: MadeChoice): void;
   /** Called once for each copy that arrives. */
   delivered(timeNs: number, message: number): void;
   dropped(timeNs: number, message: number, why: DropReason): void;

@@ -103,6 +103,7 @@ export function planOf(options: PlanOptions): TestPlan {
     nemesis,
     ...(isService(target) && faultsVersion === FAULTS_VERSION && { faultsVersion }),
     ...((options.wholeSectors ?? target.hasBinaries) && { wholeSectors: true }),
+    ...(options.drawsChoices !== false && environment.name === DEFAULTS.env && { drawsChoices: true }),
     // With one client more than contacts, two requests can meet on one replica.
     concurrency: hasEpisodes(options)
       ? Math.max(EPISODE_CLIENTS, (target.contacts?.length ?? 0) + 1)
@@ -142,6 +143,7 @@ function unchangedIn(options: PlanOptions): RunValues & Pick<TestPlan, 'reproduc
     faultsVersion,
     finalProbe,
     wholeSectors,
+    drawsChoices,
     ...rest
   } = withoutOptions(options);
   const defaults = valuesOf(ROWS, ({ field, fallback }) => (options[field] === undefined ? fallback : undefined));

@@ -42,6 +42,8 @@ export interface TestPlan extends RunValues, EnvironmentOptions, Protocol {
   readonly faultsVersion?: typeof FAULTS_VERSION;
   /** @internal A torn write leaves no sector half overwritten. Left out in plans of 0.4.0 and earlier, which cut it at any byte. */
   readonly wholeSectors?: true;
+  /** @internal The simulation draws each `Choice`. Left out in plans of 0.5.0 and earlier, which have none. */
+  readonly drawsChoices?: true;
   /** The planted bug of the target, if any. */
   readonly bug: string | null;
   /** Set if the target has a default of its own for `nodes`, so that the line that repeats the run names them. */
@@ -74,6 +76,8 @@ interface ShortOptions {
   readonly finalProbe?: boolean | undefined;
   /** @internal Default: true for unchanged programs. The seeds of Node.js services keep their runs. */
   readonly wholeSectors?: boolean | undefined;
+  /** @internal Default: true in the simulation. */
+  readonly drawsChoices?: boolean | undefined;
   /** Upper limits for figures of the run, as in `--at-most`: `{ longestOutageMs: 500 }`. */
   readonly limits?: Limits | undefined;
   /** The isolation level that transactions must have. Default: the one that the target declares. */

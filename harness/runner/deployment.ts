@@ -127,6 +127,7 @@ export async function deploy<T>(
     onTraffic: options.onTraffic,
     killLosesWrites: plan.faultsVersion === undefined,
     wholeSectors: plan.wholeSectors,
+    choices: plan.reproduction?.choices ?? (plan.drawsChoices && 'drawn'),
     beforeStart(cluster) {
       writer.useClock(cluster.clock);
       supportedFaults(cluster, test);

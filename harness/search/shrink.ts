@@ -34,6 +34,7 @@ import type { TestResult, Verdicts } from '../runner/result.ts';
 import { nemesisNameOf } from '../runner/script.ts';
 import { isRuleEvent } from '../workloads/api/rule-event.ts';
 import { removeMisfits } from './misfits.ts';
+import { recordChoices, removeChoices } from './passes/choices.ts';
 import { scriptLateMessages } from './passes/late-messages.ts';
 import {
   removeFaults,
@@ -108,6 +109,7 @@ const FIRST_PASSES: readonly Pass[] = [['other requests', keepWitness]];
 const ROUND_PASSES: readonly Pass[] = [
   ['time after the failure', endSoonAfterFailure],
   ['healing', removeHealing],
+  ['drawn orders', recordChoices],
   ['order within instants', removeRecording],
   ['late messages', scriptLateMessages],
   ['keys', removeKeys],
@@ -119,6 +121,7 @@ const ROUND_PASSES: readonly Pass[] = [
   ['random latency', useConstantLatency],
   ['time after the failure', endSoonAfterFailure],
   ['operations', removeOperations],
+  ['drawn orders', removeChoices],
   ['revisions', removeRevisions],
   ['earlier requests', mergeReferences],
   ['random latency', replaceDrawnLatency],
@@ -139,6 +142,7 @@ const FINAL_PASSES: readonly Pass[] = [
   ['faults', removeFaults],
   ['operations', removeOperations],
   ['messages', removeMessages],
+  ['drawn orders', removeChoices],
   ['decimals', roundTimes],
 ];
 /** These take few runs, and matter most for a run that has stayed large. */

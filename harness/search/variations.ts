@@ -7,7 +7,13 @@ import type { Target } from '../../targets/target.ts';
 import { isService } from '../../targets/target.ts';
 import type { Random } from '../core/random.ts';
 import type { ReproductionPlan } from '../plan/plan.ts';
-import { addressesOf, mapAddresses, type Reproduction, type Timing } from '../plan/reproduction/reproduction.ts';
+import {
+  addressesOf,
+  mapAddresses,
+  mapChoices,
+  type Reproduction,
+  type Timing,
+} from '../plan/reproduction/reproduction.ts';
 import type { Targeted } from '../plan/test.ts';
 import { contactsOf } from '../runner/contacts.ts';
 
@@ -131,8 +137,9 @@ function withTimes(
   { operationMs }: Pace,
   move: (times: readonly number[]) => readonly number[],
 ): Reproduction {
-  const { operations, faults, messages, healAtMs, untilMs } = reproduction;
+  const { operations, faults, messages, choices, healAtMs, untilMs } = reproduction;
   const events = [
+    ...(choices ?? []).map((event) => ({ event, atMs: event.afterMs, lane: 'faults' })),
     ...faults.map((event) => ({ event, atMs: event.atMs, lane: 'faults' })),
     ...messages.flatMap((one, index) =>
       addressesOf(one).map((event) => ({ event, atMs: event.afterMs, lane: `message ${index}` })),
@@ -155,6 +162,7 @@ function withTimes(
     operations: operations.map((event) => ({ ...event, atMs: timeOf(event, event.atMs) })),
     faults: faults.map((event) => ({ ...event, atMs: timeOf(event, event.atMs) })),
     messages: messages.map((one) => mapAddresses(one, (event) => ({ afterMs: timeOf(event, event.afterMs) }))),
+    ...mapChoices(choices, (event) => ({ ...event, afterMs: timeOf(event, event.afterMs) })),
     healAtMs: healAtMs === undefined ? undefined : healAtMs + laterMs,
     untilMs: Math.ceil(untilMs + laterMs + (healAtMs === undefined ? SLACK_MS + 3 * operationMs : 0)),
   };

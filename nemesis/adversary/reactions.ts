@@ -2,8 +2,7 @@
  * Chooses the faults of the adversary. Rules tie them to kinds of step. Rounds keep the cluster moving if no rule does:
  * each one isolates the latest leader, or heals.
  *
- * Timers are never moved. They collide because nodes are paused together, so each node still handles its events in their
- * order, and a lease that ends by a timer stays safe.
+ * Timers are never moved. They collide because nodes are paused together.
  */
 
 import type { Random } from '../../harness/core/random.ts';

@@ -53,6 +53,7 @@ export class MaelstromCluster extends SimCluster {
     const { traffic } = members;
     super({ ...request, observer: traffic.observing(request.observer) }, (incarnation) => members.start(incarnation), {
       scheduler: machinery.realTime,
+      isProtocol: false,
       latencyOf: (from, to) => traffic.latencyNs(from, to),
     });
     this.#machinery = machinery;

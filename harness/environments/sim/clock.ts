@@ -24,6 +24,8 @@ export class HostClock {
   #monotonicNs: number;
   #wallNs = 0;
   #strobe: Strobe | undefined;
+  /** The part of the last jump that the next `readWall` does not see yet. */
+  #unseenMs = 0;
   /** Number of changes by faults. Lets `StateReporter` detect a change without computing the clock error. */
   changeCount = 0;
 
@@ -44,6 +46,13 @@ export class HostClock {
     return EPOCH_MS + Math.floor((this.#wallNs + this.#elapsed() + this.#strobeOffset()) / NS_PER_MS);
   }
 
+  /** `wall` for the code of a protocol, which can see a jump between two reads of one step. */
+  readWall(): number {
+    const ms = this.wall() - this.#unseenMs;
+    this.#unseenMs = 0;
+    return ms;
+  }
+
   /** The wall clock in microseconds. */
   wallUs(): number {
     return EPOCH_MS * 1000 + Math.floor((this.#wallNs + this.#elapsed() + this.#strobeOffset()) / NS_PER_US);
@@ -56,7 +65,8 @@ export class HostClock {
     return this.#monotonicAt(due) >= monotonicNs ? due : due + 1;
   }
 
-  bump(deltaMs: number): void {
+  bump(deltaMs: number, { afterNextRead = false } = {}): void {
+    this.#unseenMs = afterNextRead ? Math.trunc(deltaMs) : 0;
     this.changeCount++;
     this.#wallNs += msToNs(deltaMs);
   }
@@ -78,6 +88,7 @@ export class HostClock {
     this.#rebase(1);
     this.#wallNs = this.#scheduler.now;
     this.#strobe = undefined;
+    this.#unseenMs = 0;
   }
 
   /** Difference from true time; undefined if the wall clock is right. */

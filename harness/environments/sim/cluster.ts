@@ -9,6 +9,7 @@ import type { NodeId, Runtime } from '../../../targets/runtime.ts';
 import { membersIn, type NodeStatus, type Program, type Service } from '../../../targets/target.ts';
 import type { Breakpoint, ClientHostParts, Cluster, ClusterReport, DeployRequest, RunClock } from '../environment.ts';
 import { CausalRecorder } from './causal-recorder.ts';
+import { Choices } from './choices.ts';
 import type { HostClock } from './clock.ts';
 import {
   ClientHost,
@@ -27,6 +28,7 @@ import { type Crash, NodeHost, type StartRules, StateReporter } from './node.ts'
 import { NodeEvents } from './node-events.ts';
 import { portsOf } from './process/tcp.ts';
 import { Counts, Driver, Scheduler, scheduleForHarness } from './scheduler.ts';
+import { SendBuffers } from './send-buffers.ts';
 import { StepBudget } from './step-budget.ts';
 import { stopInCode } from './stop-in-code.ts';
 import { timingFaults } from './timing-faults.ts';
@@ -40,6 +42,8 @@ const HIDDEN_INDEX = 1_000_000;
 interface Replacements extends Pick<NetworkHooks, 'latencyOf'> {
   readonly scheduler?: Scheduler | undefined;
   readonly supervisor?: StartRules;
+  /** Whether its nodes are written against `Runtime`. Default: true for a program. */
+  readonly isProtocol?: boolean;
 }
 
 export class SimCluster implements Cluster {
@@ -58,7 +62,12 @@ export class SimCluster implements Cluster {
   constructor(
     request: DeployRequest,
     start = startOf(request.program),
-    { scheduler = new Scheduler(), latencyOf, supervisor }: Replacements = {},
+    {
+      scheduler = new Scheduler(),
+      latencyOf,
+      supervisor,
+      isProtocol = request.program.kind === 'program',
+    }: Replacements = {},
   ) {
     const { program, random } = request;
     const counts = new Counts();
@@ -75,6 +84,8 @@ export class SimCluster implements Cluster {
       repeatsRequests: program.toleratesDuplicates === true,
       observer,
     });
+    const choices = request.choices && new Choices(request.choices, { scheduler, random, observer });
+    const ofProtocol = isProtocol ? choices : undefined;
     const network = new SimNetwork(scheduler, counts, random, {
       attemptOf,
       observer,
@@ -82,6 +93,7 @@ export class SimCluster implements Cluster {
       causes,
       timing,
       latencyOf,
+      sendBuffers: ofProtocol && new SendBuffers(request.nodes, ofProtocol),
     });
     this.nodes = request.nodes;
     const states = observer && new StateReporter(observer, scheduler);
@@ -92,6 +104,7 @@ export class SimCluster implements Cluster {
       events,
       random,
       causes,
+      choices,
       // The processes of services count their own turns.
       budget: program.kind === 'program' ? new StepBudget(scheduler, this.nodes.length, program.stepCost) : undefined,
       fixedSyncNs: overrides?.syncNs,
@@ -122,7 +135,11 @@ export class SimCluster implements Cluster {
       at: (timeNs, fire) => scheduleForHarness(scheduler, timeNs, fire),
       slackNs: scheduler.slackNs,
     };
-    const { file, ...byTheClock } = simulatedFaults({ nodes: this.#hosts, clients: this.#clients }, network);
+    const { file, ...byTheClock } = simulatedFaults(
+      { nodes: this.#hosts, clients: this.#clients },
+      network,
+      ofProtocol,
+    );
     const faults = { ...byTheClock, event: events, timing: timingFaults(scheduler, timing, this.#hosts) };
     // The files of services belong to their processes.
     this.faults = request.program.kind === 'program' ? { ...faults, file } : faults;
@@ -248,7 +265,7 @@ interface FaultTargets {
 
 type SimulatedFaults = Omit<Faults, 'access' | 'version'>;
 
-function simulatedFaults({ nodes, clients }: FaultTargets, network: SimNetwork): SimulatedFaults {
+function simulatedFaults({ nodes, clients }: FaultTargets, network: SimNetwork, choices?: Choices): SimulatedFaults {
   const node = (id: NodeId): NodeHost => {
     const host = nodes.get(id);
     if (host === undefined) throw new Error(`no node ${id} in this cluster: it has ${[...nodes.keys()].join(', ')}`);
@@ -275,7 +292,8 @@ function simulatedFaults({ nodes, clients }: FaultTargets, network: SimNetwork):
       resume: async (id) => (clients.get(id) ?? node(id)).resume(),
     },
     clock: {
-      bump: async (id, deltaMs) => change(id, (clock) => clock.bump(deltaMs)),
+      bump: async (id, deltaMs) =>
+        change(id, (clock) => clock.bump(deltaMs, { afterNextRead: choices?.choose('clock-jump', id) !== undefined })),
       drift: async (id, ppm) => change(id, (clock) => clock.drift(ppm), true),
       strobe: async (id, deltaMs, periodMs) => change(id, (clock) => clock.strobe(deltaMs, periodMs)),
       reset: async (id) => change(id, (clock) => clock.reset(), true),

@@ -9,12 +9,15 @@ import type { InvariantStatement, NodeId, Runtime, Timer } from '../../../target
 import type { RunningNode } from '../../../targets/target.ts';
 import type { Random } from '../../core/random.ts';
 import { msToNs, nsToMs } from '../../core/time.ts';
+import { DISK, TIMERS } from '../choice.ts';
 import type { SyncedFile } from '../disk-faults.ts';
 import type { CausalRecorder } from './causal-recorder.ts';
+import type { Choices } from './choices.ts';
 import { HostClock } from './clock.ts';
 import { HostDisk } from './disk.ts';
 import type { NetworkHost, SimNetwork } from './network.ts';
 import type { NodeEvents } from './node-events.ts';
+import { inResumeOrder } from './resume-order.ts';
 import type { Counts } from './scheduler.ts';
 import { type Scheduler, SimEvent } from './scheduler.ts';
 import type { StepBudget } from './step-budget.ts';
@@ -35,11 +38,12 @@ export abstract class Host implements NetworkHost {
   paused = false;
   /** Passes messages to TCP and UDP, if the processes are services or their clients. It works without a process. */
   networkCard: { receive(from: NodeId, message: Uint8Array): void } | undefined;
-  /** Events that a pause has held back, and those that came before they had run. The oldest is at `#next`. */
+  /** Events that a pause has held back, and those that came before they had run. The first is at `#next`. */
   #waiting: HostEvent[] = [];
   #next = 0;
   /** Number of events held back since the pause began, including those that were dropped later. */
   #heldBack = 0;
+  #reorderedNs = -1;
 
   constructor(context: SimContext, id: NodeId, index: number) {
     this.context = context;
@@ -86,7 +90,7 @@ export abstract class Host implements NetworkHost {
   }
 
   /**
-   * Runs the oldest held event. It does not call `fire` again, because the effects outside the process (a write to
+   * Runs the first held event. It does not call `fire` again, because the effects outside the process (a write to
    * disk, a cut message) have already happened.
    */
   runHeld(): boolean {
@@ -123,14 +127,27 @@ export abstract class Host implements NetworkHost {
   resume(): number {
     const heldBack = this.#heldBack;
     this.#heldBack = 0;
+    const { choices, scheduler } = this.context;
+    if (this.paused && choices !== undefined) {
+      this.#reorderedNs = scheduler.now;
+      this.#waiting = inResumeOrder(this.#takeWaiting(), {
+        runsTimersFirst: this.incarnation?.runsTimersFirst === true,
+        choose: (waiting) => choices.choose('resume', this.id, waiting),
+      });
+    }
     this.unpause();
     return heldBack;
+  }
+
+  /** Whether this is the instant of a resume. False in plans that draw no choices. */
+  get isResuming(): boolean {
+    return this.#reorderedNs === this.context.scheduler.now;
   }
 
   /** Runs the callback of the event. Returns true if that code may have resolved promises. */
   protected abstract execute(event: HostEvent): boolean;
 
-  /** Schedules all held events for the current instant, in their original order. */
+  /** Schedules all held events for the current instant. */
   protected unpause(): void {
     this.paused = false;
     this.#scheduleHeld(this.#waiting.length - this.#next);
@@ -192,6 +209,8 @@ export class Incarnation {
   readonly host: Host;
   readonly runtime: Runtime;
   retired = false;
+  /** Set if its timers are those of Node.js, see resume-order.ts. */
+  runsTimersFirst = false;
   receiver: ((from: NodeId, message: Uint8Array) => void) | undefined;
   /** The started node. Undefined for clients. */
   node: HostedNode | undefined;
@@ -204,20 +223,20 @@ export class Incarnation {
 
   /**
    * Runs the callback as an event of this process: at once, or when the host is resumed, or never if the process has
-   * ended by then.
+   * ended by then. Callbacks that must keep their order over a pause need the same `source`.
    */
-  handle(callback: () => void): void {
-    this.host.handle(this.#eventOf(callback));
+  handle(callback: () => void, source?: string): void {
+    this.host.handle(this.#eventOf(callback, source));
   }
 
   /** The same after a delay in virtual time. */
-  handleAfter(delayNs: number, callback: () => void): void {
+  handleAfter(delayNs: number, callback: () => void, source?: string): void {
     const { scheduler } = this.host.context;
-    scheduler.push(scheduler.now + delayNs, this.#eventOf(callback));
+    scheduler.push(scheduler.now + delayNs, this.#eventOf(callback, source));
   }
 
-  #eventOf(callback: () => void): HostEvent {
-    const event = new IncarnationEvent(this, callback);
+  #eventOf(callback: () => void, source: string | undefined): HostEvent {
+    const event = new IncarnationEvent(this, callback, source);
     this.host.context.causes?.scheduled(this.host, event, { kind: 'callback' });
     return event;
   }
@@ -272,7 +291,7 @@ function runtimeOf(
     random: random.fork(label),
     clock: {
       monotonic: () => host.clock.monotonic(),
-      wall: () => host.clock.wall(),
+      wall: () => host.clock.readWall(),
     },
     timers: {
       after(ms, fire, name) {
@@ -342,13 +361,15 @@ export abstract class HostEvent extends SimEvent {
   }
 
   /**
-   * Whether the event waits for those that a pause has held back. In virtual time, a datagram or timer that is due at
+   * Whether the event waits for those that a pause has held back. In old plans, a datagram or timer that is due at
    * the very instant of the resume may come first. In real time, that instant lasts as long as the machine needs.
    */
   keepsOrder(): boolean {
-    return this.host.context.scheduler.slackNs > 0;
+    return this.host.isResuming || this.host.context.scheduler.slackNs > 0;
   }
 
+  /** The name of its sender, `TIMERS` or `DISK`. Undefined if it continues the work of the process itself. */
+  abstract readonly source: string | undefined;
   /** Whether the receiver of the event no longer exists. */
   abstract isStale(): boolean;
   /** Runs the callback of the host's program. */
@@ -375,9 +396,11 @@ class HeldEventTurn extends SimEvent {
 class IncarnationEvent extends HostEvent {
   readonly #incarnation: Incarnation;
   readonly #callback: () => void;
+  readonly source: string | undefined;
 
-  constructor(incarnation: Incarnation, callback: () => void) {
+  constructor(incarnation: Incarnation, callback: () => void, source: string | undefined) {
     super(incarnation.host);
+    this.source = source;
     this.#incarnation = incarnation;
     this.#callback = callback;
   }
@@ -412,6 +435,10 @@ class HostTimer extends HostEvent implements Timer {
     this.ms = ms;
     this.#deadlineNs = incarnation.host.clock.monotonic() + msToNs(Math.max(ms, 0));
     this.#callback = callback;
+  }
+
+  get source(): string {
+    return TIMERS;
   }
 
   /** Virtual time of the deadline, at the current rate of the clock. */
@@ -475,6 +502,8 @@ export interface SimContext {
   readonly counts: Counts;
   readonly network: SimNetwork;
   readonly events: NodeEvents;
+  /** Undefined in real time, and for plans that draw none. */
+  readonly choices?: Choices | undefined;
   readonly budget?: StepBudget | undefined;
   /** Only forked by label, never drawn from, so that components do not influence each other. */
   readonly random: Random;
@@ -506,6 +535,10 @@ class SyncCompletion extends HostEvent {
     this.#file = file;
     this.#upTo = file.lastWrite;
     this.#done = done;
+  }
+
+  get source(): string {
+    return DISK;
   }
 
   override fire(): boolean {
@@ -549,9 +582,14 @@ class MessageDelivery extends HostEvent {
     this.#number = number;
   }
 
+  get source(): string {
+    return this.#from.id;
+  }
+
   override fire(): boolean {
     const { context, networkCard } = this.host;
-    if (!this.#isPastCuts && !context.network.passesCuts(this.#from, this.host, this.#number)) return false;
+    if (!this.#isPastCuts && !context.network.passesCuts(this.#from, this.host, this.#message, this.#number))
+      return false;
     if (networkCard === undefined) return this.host.handle(this);
     context.causes?.received(this.host, this.#number);
     context.network.delivered(this.#number);

@@ -6,7 +6,7 @@
  * A cut applies when a message is sent and again when it arrives, like a firewall at the receiver. So a cut also loses
  * messages that were sent before it. A message that was sent before the cut and arrives after its end gets through. A
  * message that has reached a paused host counts as arrived. A copy that is kept for later waits behind the firewall, so
- * only a cut that has dropped its original can stop it.
+ * only a cut that has dropped its original can stop it. What a cut has dropped may be retransmitted at its end (send-buffers.ts).
  */
 
 import type { Link } from '../../../nemesis/faults.ts';
@@ -19,6 +19,7 @@ import type { CausalRecorder } from './causal-recorder.ts';
 import { Duel } from './duel.ts';
 import type { MessageTiming } from './message-timing.ts';
 import type { Counts, Scheduler, SimEvent } from './scheduler.ts';
+import type { SendBuffers } from './send-buffers.ts';
 
 const BASE_LATENCY_MIN_NS = 300 * NS_PER_US;
 const BASE_LATENCY_MAX_NS = 1 * NS_PER_MS;
@@ -35,6 +36,7 @@ const MAX_QUEUE_NS = NS_PER_S;
 export interface NetworkHost {
   readonly id: NodeId;
   readonly index: number;
+  readonly incarnation?: object | undefined;
   /**
    * Random stream for the messages that this host sends. Each host has its own, so that hosts do not influence each
    * other.
@@ -55,6 +57,7 @@ export interface NetworkHooks {
   readonly overrides?: MessageOverrides | undefined;
   readonly timing?: MessageTiming | undefined;
   readonly causes?: CausalRecorder | undefined;
+  readonly sendBuffers?: SendBuffers<Delivery> | undefined;
 }
 
 /** Messages that multiply would stop the virtual time. After so many within one window, the network loses all for a while. */
@@ -71,6 +74,7 @@ export class SimNetwork {
   readonly #attemptOf: Program['attemptOf'] | undefined;
   readonly #timing: MessageTiming | undefined;
   readonly #latencyOf: NetworkHooks['latencyOf'];
+  readonly #sendBuffers: NetworkHooks['sendBuffers'];
   readonly #duel = new Duel<Delivery>();
   readonly #hosts = new Map<NodeId, NetworkHost>();
   /** Nodes that run twice, and the peers that talk to the second copy. */
@@ -84,7 +88,7 @@ export class SimNetwork {
     scheduler: Scheduler,
     counts: Counts,
     random: Random,
-    { attemptOf, observer, overrides, causes, timing, latencyOf }: NetworkHooks = {},
+    { attemptOf, observer, overrides, causes, timing, latencyOf, sendBuffers }: NetworkHooks = {},
   ) {
     this.#scheduler = scheduler;
     this.#counts = counts;
@@ -95,6 +99,7 @@ export class SimNetwork {
     this.#attemptOf = attemptOf;
     this.#timing = timing;
     this.#latencyOf = latencyOf;
+    this.#sendBuffers = sendBuffers;
   }
 
   attach(host: NetworkHost): void {
@@ -109,7 +114,22 @@ export class SimNetwork {
   setLinks(layer: string, links: readonly Link[]): number {
     const touched = this.links.set(layer, links);
     if (!this.links.hasDuel) for (const message of this.#duel.end()) this.#deliver(message, this.#scheduler.now);
+    const isStillCut = (from: NodeId, to: NodeId): boolean => hasCut(this.links.between(from, to));
+    for (const message of this.#sendBuffers?.release(isStillCut) ?? []) this.#retransmit(message);
     return touched;
+  }
+
+  /** It takes the least time that its link allows, so that no later message overtakes it. */
+  #retransmit(delivery: Delivery): void {
+    const path = this.links.between(delivery.from.id, delivery.to.id) ?? [];
+    const delayNs = path.reduce((sum, { link }) => sum + msToNs(link.delayMs ?? 0), 0);
+    this.#counts.messagesDuplicated++;
+    this.#deliver(delivery, this.#scheduler.now + (this.#overrides?.latencyNs ?? BASE_LATENCY_MIN_NS) + delayNs);
+  }
+
+  #cut(delivery: Delivery): void {
+    this.dropped(delivery.number, 'cut');
+    this.#sendBuffers?.keep(delivery);
   }
 
   /** `sendingNs`: how long the message takes to leave the host, in addition to its latency. */
@@ -128,7 +148,7 @@ export class SimNetwork {
       return;
     }
     const path = this.links.between(from.id, toId);
-    const isCut = path?.some(({ link }) => link.cut) === true;
+    const isCut = hasCut(path);
     let fate = this.#overrides?.fateOf(this.#scheduler.now, from.id, toId, message);
     if (this.#timing?.isActive || fate?.holdsConnection)
       fate = this.#timing?.fateOf({ from, to: toId, bytes: message, number, isCut }, fate);
@@ -169,10 +189,10 @@ export class SimNetwork {
   }
 
   /** Checks the cuts again when a message arrives. Returns false, and counts the message as dropped, if it is cut. */
-  passesCuts(from: NetworkHost, to: NetworkHost, number: number): boolean {
+  passesCuts(from: NetworkHost, to: NetworkHost, message: Uint8Array, number: number): boolean {
     const path = this.links.between(from.id, to.id);
     if (path === undefined || !isCut(path, number)) return true;
-    this.dropped(number, 'cut');
+    this.#cut({ from, to, message, number });
     return false;
   }
 
@@ -192,7 +212,7 @@ export class SimNetwork {
     { from, to, message, number, sendingNs }: SentMessage,
   ): void {
     if (isCut(path, number)) {
-      this.dropped(number, 'cut');
+      this.#cut({ from, to, message, number });
       return;
     }
     if (fate?.isLost) {
@@ -411,6 +431,8 @@ class Links {
     getOrCreate(destinations, to, (): LayerLink[] => []).push({ layer, link, busyUntilNs: 0 });
   }
 }
+
+const hasCut = (path: readonly LayerLink[] | undefined): boolean => path?.some(({ link }) => link.cut) === true;
 
 /** Whether a link on this path is cut. Counts the message for every layer that cuts it. */
 function isCut(path: readonly LayerLink[], message: number): boolean {

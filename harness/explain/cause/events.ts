@@ -1,5 +1,5 @@
 /**
- * Lists the events of a reproduction: operations, faults, and messages that are lost or late. Each comes with the change
+ * Lists the events of a reproduction: operations, faults, choices, and messages that are lost or late. Each comes with the change
  * to the reproduction that prevents it, and is told at the time at which it happened in the run.
  */
 
@@ -15,6 +15,7 @@ import { type MessageEvent, nsOf, type Reproduction, threadCount } from '../../p
 import { nemesisNameOf } from '../../runner/script.ts';
 import { type ToldFault, toldFaults } from '../faults.ts';
 import { capitalize } from '../telling.ts';
+import { choiceText } from './choice-text.ts';
 import { type Moment, placeOf } from './moment.ts';
 import type { Operation, Telling } from './operations.ts';
 import { shortened } from './services/protocols.ts';
@@ -23,7 +24,7 @@ import { hostName, isLate, LENGTH } from './turn-text.ts';
 import type { Turn, Turns } from './turns.ts';
 
 export interface Event {
-  readonly kind: 'operation' | 'fault' | 'end of fault' | 'message';
+  readonly kind: 'operation' | 'fault' | 'end of fault' | 'message' | 'choice';
   readonly moment: Moment;
   /** Changes to the reproduction after which this event does not happen. Missing if it is part of an episode. */
   readonly without?: Partial<Reproduction> | undefined;
@@ -43,7 +44,12 @@ export interface Event {
 
 /** In the order of the run. */
 export function eventsOf(telling: Telling, operations: readonly Operation[]): readonly Event[] {
-  const events = [...scripted(operations, telling.traced), ...faults(telling), ...messages(telling)];
+  const events = [
+    ...scripted(operations, telling.traced),
+    ...faults(telling),
+    ...messages(telling),
+    ...choices(telling.traced, operations),
+  ];
   return events.sort((a, b) => a.moment.place - b.moment.place);
 }
 
@@ -155,6 +161,25 @@ function nodeIn(value: Json | undefined, { nodes }: Reproduction): NodeId | unde
 /** Names clients as in the operations: `c0` is client 0. */
 const sentence = (text: string, { nodes }: Reproduction): string => `${capitalize(withClient(text), nodes)}.`;
 export const withClient = (text: string): string => text.replaceAll(/\bc(\d+)\b/g, 'client $1');
+
+/** A run that was not shrunk draws many choices. Only those count at whose instant a node decides one of the `operations`. */
+function choices({ choices: made, plan: { reproduction } }: Trace, operations: readonly Operation[]): readonly Event[] {
+  return made.flatMap((one): readonly Event[] => {
+    const [{ choice, timeNs, eventsBefore }, text] = [one, choiceText(one)];
+    const without = reproduction.choices && { choices: reproduction.choices.filter((other) => other !== choice) };
+    const decides = operations.some(({ decision }) => decision?.host === choice.host && decision.timeNs === timeNs);
+    if (text === undefined || (without === undefined && !decides)) return [];
+    const node = reproduction.nodes.find((name) => name === choice.host);
+    const moment = {
+      timeNs,
+      place: eventsBefore - 0.1,
+      node,
+      text: capitalize(text, reproduction.nodes),
+      messages: [],
+    };
+    return [{ kind: 'choice', moment, without }];
+  });
+}
 
 function messages({ traced, words, turns }: Telling): readonly Event[] {
   const { reproduction } = traced.plan;

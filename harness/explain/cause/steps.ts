@@ -81,8 +81,8 @@ export type { Step };
 export const MOST_EVENTS = 60;
 
 export function eventCount({ reproduction }: ReproductionPlan): number {
-  const { operations, messages } = reproduction;
-  return operations.length + faultEventCount(reproduction) + messages.length;
+  const { operations, messages, choices = [] } = reproduction;
+  return operations.length + faultEventCount(reproduction) + messages.length + choices.length;
 }
 
 /** Undefined if the reproduction does not fail any more, or if the user interrupts. */

@@ -5,6 +5,7 @@ import type { StateChange } from '../../../histories/states.ts';
 import type { NodeId } from '../../../targets/runtime.ts';
 import type { Program, Service } from '../../../targets/target.ts';
 import type { CausalEvent } from '../../environments/causality.ts';
+import type { MadeChoice } from '../../environments/choice.ts';
 import type { ClusterObserver } from '../../environments/environment.ts';
 import type { ServiceRecord } from '../../environments/service-records.ts';
 import { messageNameOf } from '../../environments/sim/message-name.ts';
@@ -33,6 +34,11 @@ export interface TracedMessage {
   readonly key: string;
 }
 
+interface TracedChoice extends MadeChoice {
+  /** The number of events that had begun. */
+  readonly eventsBefore: number;
+}
+
 export interface Trace {
   readonly plan: ReproductionPlan;
   readonly result: TestResult;
@@ -41,6 +47,7 @@ export interface Trace {
   /** The messages are the packets of a service. */
   readonly hasConnections: boolean;
   readonly states: readonly StateChange[];
+  readonly choices: readonly TracedChoice[];
   /** What the processes of a service read and wrote. */
   readonly records: readonly ServiceRecord[];
   /** What caused what. The index of an event is its id. */
@@ -95,6 +102,7 @@ export async function trace(plan: ReproductionPlan, { target, signal }: Trying, 
     messages,
     hasConnections,
     states,
+    choices: observer.choices,
     events: observer.events,
     records: observer.records,
     eventsBefore,
@@ -139,6 +147,7 @@ class Recorder implements ClusterObserver {
   readonly states: StateChange[] = [];
   readonly records: ServiceRecord[] = [];
   readonly events: CausalEvent[] = [];
+  readonly choices: TracedChoice[] = [];
   readonly stacksFromNs: number;
   readonly #latest = new Map<NodeId, number>();
   readonly #nameOf: (bytes: Uint8Array) => string | undefined;
@@ -172,6 +181,10 @@ class Recorder implements ClusterObserver {
   dropped(_timeNs: number, message: number): void {
     const known = this.messages[message];
     if (known !== undefined && known.arrivedNs === undefined) this.messages[message] = { ...known, isLost: true };
+  }
+
+  chose(made: MadeChoice): void {
+    this.choices.push({ ...made, eventsBefore: this.events.length });
   }
 
   event(event: CausalEvent): void {

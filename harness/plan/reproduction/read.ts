@@ -7,6 +7,7 @@ import type { Episode, EpisodeKill } from '../../../histories/episodes.ts';
 import { excerptOf, UserError } from '../../core/errors.ts';
 import { didYouMean } from '../../core/input.ts';
 import { isObject, type Json } from '../../core/json.ts';
+import { CHOICE_KINDS, type Choice } from '../../environments/choice.ts';
 import {
   DURATIONS,
   type ErrorSite,
@@ -45,6 +46,7 @@ export function parseReproduction(json: Json, file: string): Reproduction {
     'operations',
     'faults',
     'messages',
+    'choices',
     'episodes',
     'healAtMs',
     'untilMs',
@@ -63,6 +65,7 @@ export function parseReproduction(json: Json, file: string): Reproduction {
     operations: fields.list('operations').map(operationIn),
     faults: fields.list('faults').map(faultIn),
     messages: fields.list('messages').map(messageIn),
+    ...(fields.has('choices') && { choices: fields.list('choices').map(choiceIn) }),
     ...(fields.has('episodes') && { episodes: episodesIn(fields) }),
     ...(healAtMs === undefined ? {} : { healAtMs }),
     untilMs: fields.time('untilMs'),
@@ -203,6 +206,16 @@ function killIn(fields: JsonReader): EpisodeKill {
 function faultIn(fields: JsonReader): ScriptedFault {
   fields.allowOnly('atMs', 'f', 'value');
   return { atMs: fields.time('atMs'), f: fields.text('f'), value: fields.json('value') };
+}
+
+function choiceIn(fields: JsonReader): Choice {
+  fields.allowOnly('afterMs', 'kind', 'host', 'sources');
+  return {
+    afterMs: fields.time('afterMs'),
+    kind: fields.oneOf('kind', CHOICE_KINDS),
+    host: fields.text('host'),
+    sources: fields.list('sources').map((source) => source.asText()),
+  };
 }
 
 function messageIn(fields: JsonReader): MessageEvent {

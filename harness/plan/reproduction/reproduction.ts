@@ -4,12 +4,14 @@
  * values, such as election timeouts, from the seed of the plan. A reproduction is part of a plan, and runs only in the
  * simulation.
  */
+
 import { isSentOnce } from '../../../histories/api-requests.ts';
 import type { Episode } from '../../../histories/episodes.ts';
 import { stepOf } from '../../../histories/faults.ts';
 import type { Op } from '../../../histories/op.ts';
 import type { NodeId } from '../../../targets/runtime.ts';
 import { type Json, stringifyJson } from '../../core/json.ts';
+import type { Choice } from '../../environments/choice.ts';
 
 export interface Reproduction {
   readonly version: typeof REPRODUCTION_VERSION;
@@ -21,6 +23,8 @@ export interface Reproduction {
   readonly operations: readonly ScriptedOperation[];
   readonly faults: readonly ScriptedFault[];
   readonly messages: readonly MessageEvent[];
+  /** The orders of resumes and the like that the failure needs. Left out: as in a run of the plan with its seed. */
+  readonly choices?: readonly Choice[] | undefined;
   /**
    * With these, only the time of the first operation counts. The operations are sent one after the other, except those of an episode, whose
    * statements reach the databases in its order. Such a reproduction also runs on real processes.
@@ -192,15 +196,22 @@ export function mapAddresses(
   return { ...event, ...change(event), ...(cue && { cue: { ...cue, ...change(cue) } }) };
 }
 
+/** The change that replaces each listed choice. An empty list removes it. */
+export const mapChoices = (
+  choices: Reproduction['choices'],
+  change: (choice: Choice) => Choice | readonly Choice[],
+): Pick<Reproduction, 'choices'> => (choices === undefined ? {} : { choices: choices.flatMap(change) });
+
 /** The change that moves each time of a reproduction. */
 export function mapTimes(
-  { operations, faults, messages, healAtMs, untilMs }: Reproduction,
+  { operations, faults, messages, choices, healAtMs, untilMs }: Reproduction,
   to: (ms: number) => number,
 ): Partial<Reproduction> {
   return {
     operations: operations.map((operation) => ({ ...operation, atMs: to(operation.atMs) })),
     faults: faults.map((fault) => ({ ...fault, atMs: to(fault.atMs) })),
     messages: messages.map((message) => mapAddresses(message, ({ afterMs }) => ({ afterMs: to(afterMs) }))),
+    ...mapChoices(choices, (choice) => ({ ...choice, afterMs: to(choice.afterMs) })),
     healAtMs: healAtMs === undefined ? undefined : to(healAtMs),
     untilMs: to(untilMs),
   };

@@ -15,6 +15,7 @@ import {
   addressesOf,
   keyOf,
   mapAddresses,
+  mapChoices,
   type Reproduction,
   removeNodeNames,
   replaceNames,
@@ -155,7 +156,7 @@ async function without(search: Search, choices: (nodes: readonly NodeId[]) => re
 }
 
 function withoutNodes(
-  { nodes, operations, faults, messages }: Reproduction,
+  { nodes, operations, faults, messages, choices }: Reproduction,
   removed: readonly NodeId[],
   contacts = nodes,
 ): Partial<Reproduction> & { readonly nodes: readonly NodeId[] } {
@@ -170,6 +171,9 @@ function withoutNodes(
       .map((fault) => ({ ...fault, value: removeNodeNames(fault.value, removed) })),
     messages: messages.filter((event) =>
       addressesOf(event).every(({ from, to }) => !removed.includes(from) && !removed.includes(to)),
+    ),
+    ...mapChoices(choices, (one) =>
+      removed.includes(one.host) ? [] : { ...one, sources: one.sources.filter((source) => !removed.includes(source)) },
     ),
   };
 }
@@ -219,7 +223,7 @@ const namesIn = (value: Json | undefined): readonly string[] =>
 
 /** Renames the remaining nodes to n1, n2, and so on. */
 export async function renumberNodes(search: Search): Promise<void> {
-  const { nodes, operations, faults, messages } = search.reproduction;
+  const { nodes, operations } = search.reproduction;
   const { reproduction: _shrunk, ...plan } = search.best;
   const first = nodeNames({ ...plan, nodes: nodes.length });
   const names = new Map(nodes.map((node, index) => [node, first[index] ?? node]));
@@ -228,26 +232,35 @@ export async function renumberNodes(search: Search): Promise<void> {
   await search.try({
     nodes: nodes.map(of),
     operations: operations.map((operation) => ({ ...operation, contact: of(operation.contact) })),
-    faults: faults.map((fault) => ({ ...fault, value: replaceNames(fault.value, names) })),
-    messages: messages.map((message) => mapAddresses(message, ({ from, to }) => ({ from: of(from), to: of(to) }))),
+    ...withNames(search.reproduction, names),
   });
 }
 
 /** Renumbers the remaining clients from 0, also in the names of their endpoints, which faults and messages use. */
 export async function renumberClients(search: Search): Promise<void> {
-  const { operations, faults, messages } = search.reproduction;
+  const { operations } = search.reproduction;
   const clients = [...new Set(operations.map(({ client }) => client))].sort((a, b) => a - b);
   const numbers = new Map(clients.map((client, index) => [client, index]));
   const names = new Map(clients.map((client, index) => [`c${client}`, `c${index}`]));
-  const of = (name: string): string => names.get(name) ?? name;
   const plan = { concurrency: Math.max(1, clients.length) };
   if (clients.every((client, index) => client === index) && search.best.concurrency === plan.concurrency) return;
   await search.try(
     {
       operations: operations.map((operation) => ({ ...operation, client: numbers.get(operation.client) ?? 0 })),
-      faults: faults.map((fault) => ({ ...fault, value: replaceNames(fault.value, names) })),
-      messages: messages.map((message) => mapAddresses(message, ({ from, to }) => ({ from: of(from), to: of(to) }))),
+      ...withNames(search.reproduction, names),
     },
     { plan },
   );
+}
+
+function withNames(
+  { faults, messages, choices }: Reproduction,
+  names: ReadonlyMap<string, string>,
+): Partial<Reproduction> {
+  const of = (name: string): string => names.get(name) ?? name;
+  return {
+    faults: faults.map((fault) => ({ ...fault, value: replaceNames(fault.value, names) })),
+    messages: messages.map((message) => mapAddresses(message, ({ from, to }) => ({ from: of(from), to: of(to) }))),
+    ...mapChoices(choices, (choice) => ({ ...choice, host: of(choice.host), sources: choice.sources.map(of) })),
+  };
 }

@@ -16,6 +16,7 @@ import {
   addressesOf,
   type MessageEvent,
   mapAddresses,
+  mapChoices,
   mapTimes,
   msOf,
   type Reproduction,
@@ -86,13 +87,14 @@ export function cutAfterFailure(search: Pick<Search, 'result' | 'reproduction'>)
 }
 
 export function cutAt(
-  { operations, faults, messages, healAtMs }: Reproduction,
+  { operations, faults, messages, choices, healAtMs }: Reproduction,
   untilMs: number,
 ): Partial<Reproduction> {
   return {
     operations: operations.filter(({ atMs }) => atMs <= untilMs),
     faults: faults.filter(({ atMs }) => atMs <= untilMs),
     messages: messages.filter((event) => addressesOf(event).every(({ afterMs }) => afterMs <= untilMs)),
+    ...mapChoices(choices, (choice) => (choice.afterMs <= untilMs ? choice : [])),
     healAtMs: healAtMs !== undefined && healAtMs > untilMs ? undefined : healAtMs,
     untilMs,
   };
@@ -130,11 +132,11 @@ export async function roundTimes(search: Search): Promise<void> {
 
 /** The times of all events, sorted. If the reproduction is about recovery, times after the healing stay as they are. */
 function eventTimes(search: Search): number[] {
-  const { operations, faults, messages, healAtMs, untilMs } = search.reproduction;
+  const { operations, faults, messages, choices = [], healAtMs, untilMs } = search.reproduction;
   const all = [
     ...operations.map(({ atMs }) => atMs),
     ...faults.map(({ atMs }) => atMs),
-    ...messages.flatMap(addressesOf).map(({ afterMs }) => afterMs),
+    ...[...messages.flatMap(addressesOf), ...choices].map(({ afterMs }) => afterMs),
     ...(healAtMs === undefined ? [] : [healAtMs]),
     ...(hasRecovery(search) ? [] : [untilMs]),
   ];
@@ -220,7 +222,7 @@ export async function removeTimeWindows(search: Search): Promise<void> {
  * Keeps the events of these windows, which then follow each other without a gap, and the events after the last window.
  */
 function keepWindows(
-  { operations, faults, messages, healAtMs, untilMs }: Reproduction,
+  { operations, faults, messages, choices, healAtMs, untilMs }: Reproduction,
   kept: readonly Window[],
   durationMs: number,
 ): Partial<Reproduction> {
@@ -242,6 +244,7 @@ function keepWindows(
     messages: messages
       .filter((one) => addressesOf(one).every(({ afterMs }) => newTime(afterMs) !== undefined))
       .map((one) => mapAddresses(one, ({ afterMs }) => ({ afterMs: newTime(afterMs) ?? 0 }))),
+    ...mapChoices(choices, (one) => eventAt(newTime(one.afterMs), (afterMs) => ({ ...one, afterMs }))),
     healAtMs: healAtMs === undefined ? undefined : newTime(healAtMs),
     untilMs: newTime(untilMs) ?? 0,
   };

@@ -81,11 +81,11 @@ class HttpConnection {
         incarnation.handle(() => {
           release();
           this.#read(bytes);
-        }),
-      ended: () => incarnation.handle(() => this.close(this.#pending?.reader.end())),
+        }, node),
+      ended: () => incarnation.handle(() => this.close(this.#pending?.reader.end()), node),
       failed: (code) => {
         const error = isConnected ? new Error(`read ${code}`) : new DidNotHappen(`connect ${code} ${url.host}`);
-        incarnation.handle(() => this.close(error));
+        incarnation.handle(() => this.close(error), node);
       },
     });
   }

@@ -58,8 +58,8 @@ export class ProcessConnections {
         incarnation.handle(() => {
           waiting--;
           this.#deliver(['accepted', socket, server, { local, remote }]);
-        });
-        return this.#listenerOf(socket, incarnation);
+        }, peer);
+        return this.#listenerOf(socket, incarnation, peer);
       },
     });
     if (close === undefined) return 'EADDRINUSE';
@@ -122,15 +122,15 @@ export class ProcessConnections {
     const peer = this.#environment.hostNamed(address);
     if (peer === undefined) fail(UNREACHABLE_NS, 'EHOSTUNREACH');
     else if (origin.port !== undefined && tcp.isConnected(peer, port, origin.port)) fail(0, 'EADDRNOTAVAIL');
-    else this.#connections.set(socket, tcp.connect(peer, port, this.#listenerOf(socket, incarnation), origin));
+    else this.#connections.set(socket, tcp.connect(peer, port, this.#listenerOf(socket, incarnation, peer), origin));
   }
 
-  #listenerOf(socket: number, incarnation: Incarnation): ConnectionListener {
-    const deliver = (event: ProcessEvent): void => incarnation.handle(() => this.#deliver(event));
+  #listenerOf(socket: number, incarnation: Incarnation, peer: NodeId): ConnectionListener {
+    const deliver = (event: ProcessEvent): void => incarnation.handle(() => this.#deliver(event), peer);
     const deliverInOrder = (read: () => void): void => {
       const unread = this.#unread.get(socket);
-      if (unread === undefined) incarnation.handle(read);
-      else unread.push(() => incarnation.handle(read));
+      if (unread === undefined) incarnation.handle(read, peer);
+      else unread.push(() => incarnation.handle(read, peer));
     };
     return {
       connected: () => {

@@ -37,7 +37,7 @@ export class ProcessDatagrams {
         incarnation.handle(() => {
           unreadBytes -= payload.length;
           this.#deliver(incarnation, ['datagram', number, payload, remote]);
-        });
+        }, from);
       },
       unreachable: (host, unreachablePort, route) => {
         const remote = { address: route?.from ?? this.#environment.addressOf(host), port: unreachablePort };

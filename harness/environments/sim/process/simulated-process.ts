@@ -2,9 +2,11 @@
  * A process in the simulation that runs ordinary Node.js code. Its thread handles events in turns, as an event loop
  * does. This module gives it the events, and applies what it did to its simulated host: timers, connections, files.
  */
+
 import type { NodeId, Timer } from '../../../../targets/runtime.ts';
 import type { Random } from '../../../core/random.ts';
 import { NS_PER_MS, NS_PER_S, NS_PER_US } from '../../../core/time.ts';
+import { DISK } from '../../choice.ts';
 import type { ProcessRecord } from '../../service-records.ts';
 import type { Incarnation } from '../host.ts';
 import type { Stop } from '../stop-in-code.ts';
@@ -99,6 +101,8 @@ export class SimulatedProcess implements FileObserver {
   #sharesFiles = false;
   /** Events that wait for the end of the present turn. */
   #waiting: ProcessEvent[] = [];
+  /** The alarm that a pause has held back. It ends its turn, because libuv runs all overdue timers before it reads. */
+  #overdueAlarm: ProcessEvent | undefined;
   /** `busy`: a turn is in progress, or its time has not passed. `blocked`: the process waits for the answer to a request. */
   #state: 'idle' | 'busy' | 'blocked' | 'ended' = 'idle';
 
@@ -163,8 +167,8 @@ export class SimulatedProcess implements FileObserver {
   }
 
   #runTurn(): void {
-    const events = this.#waiting;
-    this.#waiting = [];
+    const alarmAt = this.#overdueAlarm ? this.#waiting.indexOf(this.#overdueAlarm) : -1;
+    const events = this.#waiting.splice(0, alarmAt < 0 ? this.#waiting.length : alarmAt + 1);
     this.#state = 'busy';
     this.#countTurn();
     if (!this.#isEnded) this.#give(events);
@@ -346,7 +350,7 @@ export class SimulatedProcess implements FileObserver {
 
   #work(request: number, kind: WorkKind, client: string): void {
     const delayNs = this.#workNs(kind);
-    this.#environment.hostOf(client).incarnation.handleAfter(delayNs, () => this.deliver(['worked', request]));
+    this.#environment.hostOf(client).incarnation.handleAfter(delayNs, () => this.deliver(['worked', request]), DISK);
   }
 
   #workNs(kind: WorkKind): number {
@@ -356,14 +360,18 @@ export class SimulatedProcess implements FileObserver {
 
   #setAlarm(timeNs: number, client: string): void {
     this.#alarms.get(client)?.cancel();
-    const { host, runtime } = this.#environment.hostOf(client).incarnation;
+    const { incarnation } = this.#environment.hostOf(client);
+    const { host, runtime } = incarnation;
+    incarnation.runsTimersFirst = true;
     const { monotonicNs, clientLeadsNs } = this.#hostState();
     const ms = (timeNs - monotonicNs - (clientLeadsNs?.[client] ?? 0)) / NS_PER_MS;
     this.#alarms.set(
       client,
       runtime.timers.after(ms, () => {
         if (client === '') host.context.causes?.ranTimer(host, 0);
-        this.deliver(['alarm', client]);
+        const alarm: ProcessEvent = ['alarm', client];
+        if (host.isResuming) this.#overdueAlarm = alarm;
+        this.deliver(alarm);
       }),
     );
   }
