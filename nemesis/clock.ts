@@ -64,7 +64,7 @@ const FAULTS = {
 } as const satisfies Record<string, ClockFault>;
 const KINDS = Object.keys(FAULTS) as readonly (keyof typeof FAULTS)[];
 /** What correct systems survive. */
-const REALISTIC_KINDS = KINDS.filter((kind) => kind !== 'race');
+const REALISTIC_KINDS: typeof KINDS = KINDS.filter((kind) => kind !== 'race');
 
 const CLIENTS = 'clients';
 
@@ -86,6 +86,8 @@ export const clock: BuiltInFamily<'clock'> = {
     return { text: texts.join(', ') || `${textOf(op, 'nemesis')} is active`, over };
   },
   takesService: true,
+  plainTest: 'clock skew',
+  unrealisticShapes: KINDS.filter((kind) => !REALISTIC_KINDS.includes(kind)),
   // Wrong clocks of clients affect only clients with leases.
   undrawnShapes: [CLIENTS, ...KINDS.map((kind) => `${kind}-${CLIENTS}`)],
   tries: (words) => (words.some((word) => word.split('-').at(-1) === CLIENTS) ? [] : ['clock']),

@@ -98,6 +98,7 @@ export const partition: BuiltInFamily<'network'> = {
     if (handlesMessages) return [{ name: 'partitions', nemesis: 'partition', length: 'brief' }];
     return services ? [] : [{ name: 'leader isolated', nemesis: `partition:${UNTIL_REPLACED}`, length: 'failover' }];
   },
+  plainTest: 'partitions',
   undrawnShapes: ['one-link', UNTIL_REPLACED],
   rareShapes: ['shifting'],
   leaderShapes: ['shifting'],

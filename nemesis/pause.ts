@@ -18,6 +18,7 @@ export const pause: BuiltInFamily<'pause'> = {
   needs: ['pause'],
   shapes: { ...nodeSpecShapes, [CLIENTS]: 'random clients, up to half of them, and no node' },
   classics: (system) => outages('pause', system).map((outage) => ({ ...outage, isSubstitute: true })),
+  plainTest: 'pauses',
   describe: (op) => pauseText(nodesOf(op)),
   mayStopReads: true,
   rareShapes: [CLIENTS],

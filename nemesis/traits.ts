@@ -32,8 +32,12 @@ export interface Traits {
 
   /** The simple faults with which campaigns begin, one in each run. */
   classics?(system: System): readonly Classic[];
+  /** The name of a further first run, which is like `harness test` with this nemesis and no other option. */
+  readonly plainTest?: string;
   /** Shapes that campaigns use only by name, besides `none` and those with a `+`. */
   readonly undrawnShapes?: readonly string[];
+  /** The same for shapes that no real machine shows. Campaigns up to 0.5.0 drew them, which their journals need. */
+  readonly unrealisticShapes?: readonly string[];
   /** Shapes that the family alone draws rarely or never. Campaigns draw them as often as a family. */
   readonly rareShapes?: readonly string[];
   /** Shapes that aim at the leader, besides `primaries`. */

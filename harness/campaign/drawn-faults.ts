@@ -57,7 +57,7 @@ export function drawNemeses(draw: FaultDraw, random: Random): string {
           (name) => oneReplica(name, draw, random) ?? aimedShapes(name, draw, random),
         )
       : chosen.map((name) => {
-          const shapes = name.includes(':') ? [] : drawableShapes(name, families, hasZones);
+          const shapes = name.includes(':') ? [] : drawableShapes(name, families, hasZones, entry);
           return shapes.length > 0 && random.chance(0.5) ? random.pick(shapes) : name;
         });
   // Each `traitor` nemesis turns as many nodes as a protocol can tolerate, so two of them would break any protocol.
@@ -269,13 +269,13 @@ function ownFaults({ variant }: FaultDraw, possible: readonly string[], random: 
 }
 
 /** The whole family, or one or two of its shapes. */
-function aimedShapes(name: string, { target, hasZones }: FaultDraw, random: Random): readonly string[] {
+function aimedShapes(name: string, { entry, target, hasZones }: FaultDraw, random: Random): readonly string[] {
   if (name.includes(':')) return [name];
   const families = nemesesOf(target);
   const duels = target.hasAttempts
     ? shapesOf(name, families).filter((shape) => families[name]?.of(shape)?.needsAttempts)
     : [];
-  const shapes = [...drawableShapes(name, families, hasZones), ...duels.map((shape) => `${name}:${shape}`)];
+  const shapes = [...drawableShapes(name, families, hasZones, entry), ...duels.map((shape) => `${name}:${shape}`)];
   if (shapes.length === 0 || random.chance(0.3)) return [name];
   const ofLeaders = shapes.filter(aimsAtLeader);
   if (ofLeaders.length > 0 && random.chance(0.5)) return [random.pick(ofLeaders)];

@@ -6,7 +6,8 @@ import type { Target, Variant } from '../../targets/target.ts';
 import { checkedTarget } from '../definitions/load.ts';
 import { loadTargetFile } from '../definitions/loaded.ts';
 import { targetNamed } from '../definitions/names.ts';
-import type { TestPlan } from '../plan/plan.ts';
+import { DEFAULTS, type TestPlan } from '../plan/plan.ts';
+import { planOf } from '../plan/plan-of.ts';
 import { survives } from '../plan/survived-faults.ts';
 import { notebook } from '../testing/search/event-faults.ts';
 import { type DrawnRun, drawRun } from './campaign.ts';
@@ -84,22 +85,34 @@ test('a journal of 0.3.0 keeps the plans that this version draws', () => {
   expect(createHash('sha256').update(texts.join()).digest('hex').slice(0, 12)).toBe('cb2ff6b10233');
 });
 
+test('a journal of 0.5.0 keeps its plans, and only it has clocks that race', () => {
+  const entries = entriesFor({ target: ['raft', 'locks', 'quorum'] });
+  const textOf = (some: readonly Entry[]) =>
+    runsOf(some, 400)
+      .map(({ plan }) => JSON.stringify(Object.entries(plan).sort()))
+      .join();
+  const old = textOf(entries.map((entry) => ({ ...entry, draws: { version: 5, fixed: entry.draws?.fixed ?? [] } })));
+  expect(createHash('sha256').update(old).digest('hex').slice(0, 12)).toBe('360ae6a3f76f');
+  expect([old, textOf(entries)].map((text) => text.includes('clock:race'))).toEqual([true, false]);
+});
+
 describe('the classics', () => {
   const namesIn = (runs: readonly { readonly way?: Way }[]) => runs.flatMap(({ way }) => classicOf(way?.name) ?? []);
-  const ALL = ['no fault', 'kill all', 'power failure of all', 'leader isolated', 'one node away'];
+  const PLAIN = ['partitions', 'pauses', 'clock skew'];
+  const ALL = ['no fault', 'kill all', 'power failure of all', 'leader isolated', 'one node away', ...PLAIN];
 
   test.each<[EntryRequest, readonly string[]]>([
     [{}, ALL],
     [{ env: ['local'], runs: 12, 'nemesis-interval': '2' }, ALL],
-    [{ nodes: '1' }, ALL.filter((name) => name !== 'leader isolated')],
-    [{ nemesis: ['partition', 'pause'] }, ['no fault', 'leader isolated', 'one node away']],
+    [{ nodes: '1' }, ALL.filter((name) => name !== 'leader isolated' && name !== 'partitions')],
+    [{ nemesis: ['partition', 'pause'] }, ['no fault', 'leader isolated', 'one node away', 'partitions', 'pauses']],
     [{ nemesis: ['kill:one', 'disk:slow-sync'] }, ['no fault', 'one node away']],
     [{ nemesis: ['none'] }, ['no fault']],
-  ])('with %j come first, the short ones before the long ones', (request, expected) => {
+  ])('with %j come first, the short ones before the long ones and the plain tests', (request, expected) => {
     const runs = runsOf(entriesFor({ target: ['raft'], ...request }), 12);
     const first = runs.slice(0, expected.length);
     expect([namesIn(first), namesIn(runs)]).toEqual([expected, expected]);
-    const seconds = first.map(({ plan }) => plan.timeLimitSeconds);
+    const seconds = first.filter(({ way }) => !way?.prefersDefaults).map(({ plan }) => plan.timeLimitSeconds);
     expect(seconds).toEqual(seconds.toSorted((a, b) => a - b));
   });
 
@@ -109,8 +122,22 @@ describe('the classics', () => {
       { workloads: ['register'], settings: {}, faults: ['kill:all'] },
     ];
     const runs = runsWith({ ...targetNamed('raft'), variants }, {}, 6);
-    expect(namesIn(runs)).toEqual(['no fault', 'kill all']);
+    expect(namesIn(runs)).toEqual(['no fault', 'kill all', 'clock skew']);
     expect(runs[1]?.plan.settings.reads).not.toBe('lease');
+  });
+
+  test.each(['raft', 'locks', 'quorum'])('include the plain tests of %s, with its default settings', (target) => {
+    const { workload, settings } = planOf({ ...DEFAULTS, target, seed: 1 });
+    const plans = plansOf({ target: [target] }, ALL.length).slice(-PLAIN.length);
+    expect(plans.flatMap(nemesesIn)).toEqual(['partition', 'pause', 'clock']);
+    for (const plan of plans) expect(plan).toMatchObject({ workload, settings });
+  });
+
+  test('include a plain test with the only shape that is allowed', () => {
+    const variants = [{ workloads: ['register'], settings: {}, faults: ['clock:bump+max=5'] }];
+    const runs = runsWith({ ...targetNamed('raft'), variants }, {}, 2);
+    expect(namesIn(runs)).toEqual(['no fault', 'clock skew']);
+    expect(runs[1]?.plan.nemesis).toContain('clock:bump+max=5@');
   });
 
   test('take each named service away for 10 to 120 s under little load', async () => {

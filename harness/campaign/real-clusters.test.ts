@@ -24,7 +24,7 @@ function runsIn(env: string) {
 
 test('a test has the defaults of real processes', () => {
   const { fabric: _, ...real } = planOfEtcd('local');
-  expect(planOfEtcd('sim')).toEqual({ ...real, env: 'sim', runsBinaries: true });
+  expect(planOfEtcd('sim')).toEqual({ ...real, env: 'sim', runsBinaries: true, drawsChoices: true });
 });
 
 test.each([

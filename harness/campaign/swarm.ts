@@ -27,6 +27,7 @@ import {
   capAmount,
   drawAmount,
   drawsFeatures,
+  drawsRealisticFaults,
   type Entry,
   isFixed,
   variantsOf,
@@ -131,6 +132,7 @@ function attemptPlan(entry: Entry, target: Target, way: Way, random: Random): Te
     readBack: way.readBack === undefined ? undefined : random.fork('read-back').chance(way.readBack),
     ...(entry.draws === undefined && AS_IN_EARLY_RELEASES),
     ...(!drawsFeatures(entry) && { wholeSectors: false }),
+    drawsChoices: drawsRealisticFaults(entry),
     ...entry.values,
     limits: { ...variant.limits, ...entry.values?.limits },
     ...(entry.values?.upgradeTo !== undefined && !usesUpgradeTo(nemesis, target) && { upgradeTo: undefined }),
@@ -160,7 +162,18 @@ function drawVariant(
   const fatal = target.variants[0]?.fatal;
   if (settings !== null) return { workloads, settings, ...(fatal && { fatal }) };
   const weighted = weightedVariants(entry, target, way, hasZones);
+  const plain = way.prefersDefaults ? weighted.flatMap((one) => withDefaults(one, target) ?? []) : [];
+  if (plain.length > 0) return random.pick(plain);
   return drawsFeatures(entry) ? drawFairVariant(target, weighted, random) : random.pick(weighted);
+}
+
+/** Narrows a variant to the default workload and settings. Undefined if it lacks one of them. */
+function withDefaults(variant: Variant, target: Target): Variant | undefined {
+  const { name } = workloadOf(target);
+  const hasSettings = Object.entries(variant.settings).every(([setting, values]) =>
+    values.some((value) => value === target.settings[setting]?.fallback),
+  );
+  return hasSettings && variant.workloads.includes(name) ? { ...variant, workloads: [name], settings: {} } : undefined;
 }
 
 const zonesShare = ({ variants }: Target, way: Way): number =>

@@ -47,6 +47,8 @@ export interface Totals {
   readonly environments: { readonly [env: string]: number };
   /** Environments without a run, although this shard should have tested them. */
   readonly idleEnvironments: readonly string[];
+  /** Targets without any run. Left out by 0.5.0 and earlier. */
+  readonly idleTargets?: readonly string[];
   /** Families of nemeses whose faults had no effect in any run, or were never drawn. */
   readonly notTried: readonly string[];
   /** The settings and own nemeses of targets that were in hardly any run. Left out by 0.4.0 and earlier. */
@@ -145,6 +147,7 @@ export function totalsOf(campaign: Campaign, all: readonly RunRecord[], missing:
     episodeWarnings: episodesIn(records, 'episodeWarnings'),
     environments,
     idleEnvironments: idleEnvironmentsOf(campaign, environments),
+    idleTargets: idleTargetsOf(campaign, records),
     notTried: untriedFamilies(campaign, records, toothless),
     hardlyRun: hardlyRunIn(campaign, records),
     notReached: [...notReachedIn(records), ...missedByTrials(campaign, records)],
@@ -219,6 +222,11 @@ function idleEnvironmentsOf(campaign: Campaign, done: { readonly [env: string]: 
   const hasTurn = realCount(campaign) > 0;
   const wanted = campaign.entries.filter((entry) => !isRealTime(entry) || hasTurn).map(({ env }) => env);
   return [...new Set(wanted)].filter((env) => (done[env] ?? 0) === 0);
+}
+
+function idleTargetsOf({ entries }: Campaign, records: readonly RunRecord[]): readonly string[] {
+  const tested = new Set(records.map(({ entry }) => entries[entry]?.target));
+  return [...new Set(entries.map(({ target }) => target))].filter((target) => !tested.has(target));
 }
 
 /** `compound` pauses nodes, too, and `crash:power` is a fault of `disk`. */

@@ -105,7 +105,9 @@ export function untestedIn(report: CampaignReport, list = listed): Untested {
   // A run goes on after a race.
   const hasRace = totals.failures.some(({ race }) => race !== undefined);
   const lost = failedReplays.filter(({ run }) => run === null);
+  const idleTargets = runs === 0 ? '' : (totals.idleTargets ?? []).join(', ');
   const warnings = present([
+    ['No run', idleTargets && `${idleTargets}: give the campaign more minutes or runs`],
     ...each('Warning', Object.values(totals.warnings ?? {})),
     [
       'Warning',
