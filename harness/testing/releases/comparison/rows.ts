@@ -2,8 +2,10 @@
  * Turns the examples and the tables of test targets of a checkout into commands. The targets are those of that checkout,
  * and the commands are always today's.
  */
+
 import { existsSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
+import type { ChoicePair } from '../../choices/table.ts';
 import { backendTarget, type Case } from '../../episodes/backend-target.ts';
 import { targetFiles } from '../../equal-verdicts/project.ts';
 import type { System } from '../../equal-verdicts/systems.ts';
@@ -28,6 +30,7 @@ const KINDS: readonly (readonly [kind: string, path: string, (tree: string, path
     ['built-in', 'targets', builtIn],
     ['planted', 'histories/regressions', plantedBugs],
     ['pair', 'harness/testing/pairs', pairs],
+    ['choice', 'harness/testing/choices', choices],
     ['example', 'examples', examples],
   ];
 
@@ -201,6 +204,20 @@ async function pairs(tree: string, folder: string): Promise<Rows> {
         copies: ['kit.mjs', pair.service.split(' ')[0]].map((file) => `${services}/${file}`),
       };
     }),
+  );
+}
+
+async function choices(tree: string, folder: string): Promise<Rows> {
+  const { CHOICE_PAIRS }: { CHOICE_PAIRS: readonly ChoicePair[] } = await import(
+    join(tree, 'dist', folder, 'table.js')
+  );
+  const load = '--time-limit 20 --rate 15 --key-count 1';
+  return CHOICE_PAIRS.filter(({ needsDraw }) => needsDraw).flatMap(({ file, design, nemesis }) =>
+    ['correct', 'faulty'].map((twin) => ({
+      name: `${design}, ${twin}`,
+      words: test(`${folder}/${file}`, `--design ${design} --twin ${twin} --nemesis ${nemesis} ${load}`),
+      copies: [`${folder}/${file}`],
+    })),
   );
 }
 
