@@ -20,6 +20,7 @@ import type {
 import type { Checker } from './checker.ts';
 import type { Kind } from './kinds.ts';
 import { valueText } from './models/texts.ts';
+import { healedAt } from './nemesis.ts';
 import { nothingToJudge } from './unknown.ts';
 import { affecting, invalid, shownAs, type Timed, together, type Violation } from './violation.ts';
 
@@ -324,7 +325,7 @@ function keyHistories(history: readonly Op<VersionedOps>[]): KeyHistory[] {
     { writes: Write[]; read?: Extract<Operation<VersionedOps>, { f: 'replicas'; outcome: 'ok' }>; lastReturnNs: number }
   >();
   const contexts = new Map<string, Context>();
-  for (const operation of operationsOf(history)) {
+  for (const operation of untilFinalReads(history)) {
     const { key } = operation.input;
     const of = keys.get(key) ?? { writes: [], lastReturnNs: 0 };
     keys.set(key, of);
@@ -354,6 +355,15 @@ function keyHistories(history: readonly Op<VersionedOps>[]): KeyHistory[] {
     };
     return { key, writes: writes.map((write) => (isLate(write) ? { ...write, acknowledged: false } : write)), final };
   });
+}
+
+/** Leaves out what follows the final read of a key's replicas: those writes only show that the key takes writes again. */
+function untilFinalReads(history: readonly Op<VersionedOps>[]): readonly Operation<VersionedOps>[] {
+  const operations = operationsOf(history);
+  const healed = history[healedAt(history) ?? -1]?.index ?? Number.POSITIVE_INFINITY;
+  const reads = operations.filter(({ f, outcome, id }) => f === 'replicas' && outcome === 'ok' && id > healed);
+  const ends = new Map(reads.map((read) => [read.input.key, read.return]));
+  return operations.filter(({ input, call }) => call <= (ends.get(input.key) ?? call));
 }
 
 /** The reason for `unknown` if no `replicas` operation succeeded. */
