@@ -31,7 +31,7 @@ const sharing = [
   'harness/cli/{one-screen,progress,regressions,replay-kinds,same-verdict,series,unchecked}',
   'harness/cli/commands/{bugs,diff,inspect,report,shrink}',
   'harness/{explain/story,generators/laws,report/formats/formats}',
-  'harness/runner/{coverage,determinism,fail-fast,new-old-inversion,run-writer,script,survival}',
+  'harness/runner/{coverage,determinism,fail-fast,final-check,new-old-inversion,run-writer,script,survival}',
   'harness/search/{claims,event-faults-protocols,hunt,nearby,shrink}',
   'harness/workloads/{all-saboteurs,forms,locks,ready,saboteurs,transactions,maelstrom/definitions,maelstrom/runs}',
   // These run the product only in other processes.

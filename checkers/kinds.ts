@@ -77,6 +77,7 @@ const OF_CHECKERS = {
   unavailable: 'An available system serves its clients during faults, too.',
   'no-recovery': RECOVERY,
   'clients-not-served': RECOVERY,
+  'keys-not-served': 'When all faults are healed, each key must be readable and writable again.',
   standstill: 'A majority of nodes that run and reach each other must accept writes, whatever the others do.',
   'replica-left-behind':
     'A node must catch up after its fault. Otherwise the next fault of another node stops the cluster.',

@@ -3,9 +3,9 @@
  * events after the last `heal-all`. A client thread that keeps trying a function and never succeeds is a violation.
  * There are three exceptions: every request was refused, which can be correct (another client holds the lock), the run
  * ended early, or the node of the client has ended because its files were damaged. A timeout is no refusal.
+ * The same holds for each key of the load that the recovery has tried.
  */
 import { nsToSeconds, secondsToNs } from '../harness/core/time.ts';
-import { nemesisValue } from '../histories/faults.ts';
 import type { Op, Vocabulary } from '../histories/op.ts';
 import type { Checker, Verdict } from './checker.ts';
 import { functionOf, type KindOptions, withEveryKind } from './each-kind.ts';
@@ -13,12 +13,14 @@ import { errorsOutside, isCrash, isUnexplained, mostFrequentError } from './exce
 import {
   type EndedNodes,
   endedAfterDamage,
+  hadDamage,
   hadFaults,
   healedAt,
   healingText,
   isRecoveryOver,
   latenessIn,
 } from './nemesis.ts';
+import { type KeysOf, keysText, type UnservedKey, uncheckedIn, unservedKeys } from './unserved-keys.ts';
 import { invalid, withAdvice, withMore } from './violation.ts';
 
 export interface LivenessOptions extends KindOptions {
@@ -29,6 +31,10 @@ export interface LivenessOptions extends KindOptions {
   readonly concurrency: number;
   /** Time after which a client gives up a request. Default: 5. */
   readonly opTimeoutSeconds?: number;
+  /** @internal With this, each key of the load must be served within `recoverySeconds`. */
+  readonly keysOf?: KeysOf | undefined;
+  /** @internal */
+  readonly recoverySeconds?: number | undefined;
 }
 
 /**
@@ -50,7 +56,13 @@ const LATE_SHARE = 0.5;
 export const recoveryTimeoutSeconds = (opTimeoutSeconds: number): number => Math.max(opTimeoutSeconds, 1);
 
 /** Creates the checker `liveness`, for the recovery after all faults are healed. */
-export const liveness = ({ concurrency, opTimeoutSeconds = 5, kindOf = functionOf }: LivenessOptions): Checker => ({
+export const liveness = ({
+  concurrency,
+  opTimeoutSeconds = 5,
+  kindOf = functionOf,
+  keysOf,
+  recoverySeconds = 0,
+}: LivenessOptions): Checker => ({
   name: 'liveness',
   summary: 'At the end, when no fault is active, every client is served.',
   async check(history) {
@@ -62,14 +74,17 @@ export const liveness = ({ concurrency, opTimeoutSeconds = 5, kindOf = functionO
     // The clients of the load keep their timeout until they are replaced.
     const ofLoad = new Set(history.slice(0, healed).map(({ process }) => process));
     const timeoutNsOf = (process: number) => secondsToNs(ofLoad.has(process) ? opTimeoutSeconds : timeoutSeconds);
-    const attempts = attemptsAfter(history.slice(healed + 1), { concurrency, timeoutNsOf, kindOf });
+    const counting = { concurrency, timeoutNsOf, kindOf };
+    const ofClients = attemptsAfter(history.slice(healed + 1), counting);
     const spanNs = (history.at(-1)?.time ?? 0) - (history[healed]?.time ?? 0);
-    const verdict = verdictOf(attempts, nsToSeconds(spanNs), {
+    const onClients = verdictOf(ofClients, nsToSeconds(spanNs), {
       isOver: isRecoveryOver(history),
       ended: endedAfterDamage(history),
       healing: healingText(history),
     });
-    if (verdict.valid === true) return withEveryKind(withUnreadKeys(verdict, history, attempts), history, { kindOf });
+    const unserved = keysOf ? unservedKeys(history, { healed, keysOf, recoveryNs: secondsToNs(recoverySeconds) }) : [];
+    const { verdict, attempts } = withKeys({ verdict: onClients, attempts: ofClients }, unserved, history, counting);
+    if (verdict.valid === true) return withUnchecked(withEveryKind(verdict, history, { kindOf }), history, attempts);
     if (verdict.valid !== false) return verdict;
     if (attempts.some(({ succeeded, errors }) => succeeded === 0 && errors.every(isUnexplained) && errors.length > 0)) {
       return inDoubt(verdict, 'But the cluster has answered, and the answers were not understood (see exceptions).');
@@ -106,28 +121,58 @@ export const liveness = ({ concurrency, opTimeoutSeconds = 5, kindOf = functionO
   },
 });
 
-/** Nobody has seen whether the last writes to a key have survived, if no read of it succeeded after the last fault. */
-function withUnreadKeys(verdict: Verdict, history: readonly Op[], attempts: readonly Attempts[]): Verdict {
-  const [first, ...others] = unreadIn(history);
-  if (first === undefined) return verdict;
-  const more = others.length === 0 ? '' : ` and ${others.length} more reads`;
-  const because = `The last writes were not checked: ${first}${more} did not succeed after ${healingText(history)}.`;
-  return {
-    ...verdict,
-    valid: 'unknown',
-    because: because + mostFrequentError(attempts.flatMap(({ errors }) => errors)),
-  };
+interface Judged {
+  readonly verdict: Verdict;
+  /** The attempts on which it rests. */
+  readonly attempts: readonly Attempts[];
 }
 
-/** The event that lists the reads of keys in use that had not succeeded when the time for recovery was over. */
-export const unreadKeys = (reads: readonly string[]) => ({ f: UNREAD, value: { reads } });
+/** Keys are blamed in place of clients only if the same kind of operation has succeeded on another key. */
+function withKeys(
+  ofClients: Judged,
+  unserved: readonly UnservedKey[],
+  history: readonly Op[],
+  counting: Counting,
+): Judged {
+  const stuck = unserved
+    .filter(({ isStuck }) => isStuck)
+    .flatMap(({ key, access, attempts }) => {
+      const events = attempts.flatMap(({ call, end }) => (end ? [call, end] : [call]));
+      return attemptsAfter(events, { ...counting, concurrency: 1 }).map((one) => ({ ...one, key, access }));
+    })
+    .filter(({ f }) => ofClients.attempts.some((other) => other.f === f && other.succeeded > 0));
+  const first = stuck.find(isHanging) ?? (ofClients.verdict.valid === true ? stuck[0] : undefined);
+  if (first === undefined || !isRecoveryOver(history)) return ofClients;
+  const { key, access, tried, errors } = first;
+  const alike = unserved.filter((one) => one.access === access).map((one) => String(one.key));
+  const others = [...new Set([...alike, ...uncheckedIn(history).writes])].filter((one) => one !== String(key));
+  const ofOthers = others.length === 0 ? '' : `The last ${access} of ${keysText(others)} did not succeed either.`;
+  const more = (ofOthers + mostFrequentError(errors)).trim();
+  const evidence = { ...ofClients.verdict.evidence, keys: [String(key), ...others] };
+  const judged = (verdict: Verdict): Judged => ({ verdict, attempts: [...ofClients.attempts, first] });
+  if (!isHanging(first)) {
+    const because = `After ${healingText(history)}, every ${access} of key ${key} was refused.`;
+    return judged(withMore({ valid: 'unknown' as const, because, evidence }, more));
+  }
+  const headline = `Key ${key} did not recover: none of ${tried} ${access}s succeeded after ${healingText(history)}, although other keys were served.`;
+  const verdict = { ...withMore(invalid('keys-not-served', headline), more), evidence };
+  if (!hadDamage(history)) return judged(verdict);
+  if (ofClients.verdict.valid === false) return ofClients;
+  return judged(inDoubt(verdict, 'But files were damaged, and a system may rightly stop serving their data.'));
+}
 
-const UNREAD = 'keys-not-read';
-
-function unreadIn(history: readonly Op[]): readonly string[] {
-  const event = history.findLast(({ f }) => f === UNREAD);
-  const reads = event && nemesisValue(event)?.reads;
-  return Array.isArray(reads) ? reads.map(String) : [];
+/** Nobody has seen whether the last writes to a key have survived, if no read of it succeeded after the last fault. */
+function withUnchecked(verdict: Verdict, history: readonly Op[], attempts: readonly Attempts[]): Verdict {
+  const { reads, writes, leftOut } = uncheckedIn(history);
+  const unseen = [verdict.evidence?.unseen ?? [], leftOut].flat();
+  const evidence = { ...verdict.evidence, ...(unseen.length > 0 && { unseen }) };
+  if (reads.length + writes.length === 0) return { ...verdict, evidence };
+  const more = reads.length > 1 ? ` and ${reads.length - 1} more reads` : '';
+  const because =
+    reads.length > 0
+      ? `The last writes were not checked: ${reads[0]}${more} did not succeed after ${healingText(history)}.`
+      : `No write of ${keysText(writes)} succeeded after ${healingText(history)}.`;
+  return { valid: 'unknown', because: because + mostFrequentError(attempts.flatMap(({ errors }) => errors)), evidence };
 }
 
 /** Whether the client did not repeat its only attempt, although the cluster served it later. */

@@ -120,6 +120,11 @@ export function endedAfterDamage<V extends Vocabulary>(history: readonly Op<V>[]
   };
 }
 
+/** Whether a nemesis has changed files that were synced. */
+export const hadDamage = <V extends Vocabulary>(history: readonly Op<V>[]): boolean =>
+  endedAfterDamage(history).nodes.length > 0 ||
+  outcomesIn(history).some(({ outcome }) => Object.keys(fieldsIn(outcome.detail.changed) ?? {}).length > 0);
+
 /** The events before the last healing began. Later successes show nothing about the behaviour under faults. */
 export function underLoad<V extends Vocabulary>(history: readonly Op<V>[]): readonly Op<V>[] {
   const at = history.findLastIndex(beginsHealing);

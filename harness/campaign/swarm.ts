@@ -130,7 +130,7 @@ function attemptPlan(entry: Entry, target: Target, way: Way, random: Random): Te
     failoverSeconds: canAffordVisits ? random.fork('failover').pick(way.failoverSeconds) : 0,
     readBack: way.readBack === undefined ? undefined : random.fork('read-back').chance(way.readBack),
     ...(entry.draws === undefined && AS_IN_EARLY_RELEASES),
-    ...(!drawsFeatures(entry) && { wholeSectors: false }),
+    ...(!drawsFeatures(entry) && { wholeSectors: false, checksAllKeys: false }),
     ...entry.values,
     limits: { ...variant.limits, ...entry.values?.limits },
     ...(entry.values?.upgradeTo !== undefined && !usesUpgradeTo(nemesis, target) && { upgradeTo: undefined }),

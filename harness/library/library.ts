@@ -40,7 +40,10 @@ import { carriedBy, carrying } from './carried-target.ts';
  */
 export interface TestOptions
   extends Partial<
-    Omit<PlanOptions, 'target' | 'bug' | 'reproduction' | 'faultsVersion' | 'finalProbe' | 'wholeSectors'>
+    Omit<
+      PlanOptions,
+      'target' | 'bug' | 'reproduction' | 'faultsVersion' | 'finalProbe' | 'wholeSectors' | 'checksAllKeys'
+    >
   > {
   /** The maximum number of runs; each uses the next seed. The first run that is not valid ends the test. Default: 1. */
   readonly seeds?: number;

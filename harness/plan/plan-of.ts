@@ -116,6 +116,7 @@ export function planOf(options: PlanOptions): TestPlan {
     ...readerShareOf(workload, options.readerShare),
     ...failoverOf(kind, options.failoverSeconds),
     ...((options.readBack ?? readsBackByDefault(isOwn, kind)) && { readBack: true }),
+    ...((options.checksAllKeys ?? workload.finalKeys ?? workload.readsOf) && { checksAllKeys: true }),
     ...(finalProbe && { finalProbe }),
     ...zones,
   };
@@ -137,6 +138,7 @@ function unchangedIn(options: PlanOptions): RunValues & Pick<TestPlan, 'reproduc
     episodes,
     failoverSeconds,
     readBack,
+    checksAllKeys,
     zones,
     rttMs,
     faultsVersion,

@@ -28,6 +28,7 @@ describe('a plan', () => {
       nemesis: 'none',
       nemesisIntervalSeconds: 5,
       bug: null,
+      checksAllKeys: true,
       nodes: 5,
       concurrency: 10,
       rate: 100,

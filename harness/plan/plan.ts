@@ -54,6 +54,8 @@ export interface TestPlan extends RunValues, EnvironmentOptions, Protocol {
   readonly concurrency: number;
   /** After each fault and each change of the leader, the keys in use are read before they are changed again. */
   readonly readBack?: true;
+  /** The run ends with a read of each key, and a write to those whose last one did not succeed. Left out in older plans, which read only the keys in use. */
+  readonly checksAllKeys?: true;
   /** When the other faults are healed, `pause:bystanders` shows that each former victim counts again. */
   readonly finalProbe?: true;
   /** The highest values of numbers that a run measures. */
@@ -80,6 +82,8 @@ interface ShortOptions {
   readonly level?: string | undefined;
   /** Default: true, except for built-in protocols in the simulation. */
   readonly readBack?: boolean | undefined;
+  /** @internal Default: true if the workload has keys. */
+  readonly checksAllKeys?: boolean | undefined;
   /** A name, the path of a file that has been loaded, or the target itself. */
   readonly target: string | Target;
   /** Default: the first workload of the target. */

@@ -47,6 +47,7 @@ export function planIn(plan: JsonObject, file: string, own?: Target): TestPlan {
     // 0.4.0 probed without this field. But without failover, the field changes which node each process of a history contacts.
     ...(values.failoverSeconds === 0 && { finalProbe: false }),
     ...(plan.finalProbe !== undefined && { finalProbe: field('finalProbe', 'boolean') === true }),
+    checksAllKeys: plan.checksAllKeys !== undefined && field('checksAllKeys', 'boolean') === true,
     ...(plan.reproduction === undefined ? {} : { reproduction: parseReproduction(plan.reproduction, file) }),
   };
   const checked = checkedPlan(options, file);

@@ -221,7 +221,7 @@ function aroundFailure(
   history: readonly Op[],
   faults: readonly Fault[],
 ): Extent | undefined {
-  const time = kind === 'no-recovery' || kind === 'clients-not-served' ? history.at(-1)?.time : timeNs;
+  const time = ['no-recovery', 'clients-not-served', 'keys-not-served'].includes(kind) ? history.at(-1)?.time : timeNs;
   if (time === undefined) return undefined;
   // A node can fail while the fault is injected, before its outcome is recorded.
   if (faults.some(({ decidedNs, fromNs }) => decidedNs < time && time < fromNs)) return undefined;

@@ -48,6 +48,7 @@ import { contactOf, homeOf } from './contacts.ts';
 import { withExtents } from './extent.ts';
 import { OWN_PARTS, verdictOnPart } from './failed-part.ts';
 import { failuresByTime, findingOf, needsFinalReads, provenAtNs } from './failure.ts';
+import { demandedKeys } from './final-check.ts';
 import { withHints } from './hints.ts';
 import { judgeLimits } from './limits.ts';
 import { withMissedLeader } from './missed-leader.ts';
@@ -292,7 +293,8 @@ function generalCheckers(test: Test): readonly AnyChecker[] {
   ];
 }
 
-const livenessOf = ({ plan, workload }: Test): AnyChecker => liveness({ ...plan, kindOf: workload.kindOf });
+const livenessOf = ({ plan, workload }: Test): AnyChecker =>
+  liveness({ ...plan, kindOf: workload.kindOf, keysOf: demandedKeys({ plan, workload })?.keysOf });
 
 function availabilityOf(test: Test): AnyChecker {
   const nodes = nodeNames(test.plan);

@@ -1,13 +1,14 @@
-import { unreadKeys } from '../../checkers/liveness.ts';
 import { recoveryOver } from '../../checkers/nemesis.ts';
-import { stringifyJson } from '../core/json.ts';
+import { uncheckedKeys } from '../../checkers/unserved-keys.ts';
+import type { Invocation } from '../../histories/op.ts';
 import { secondsToNs } from '../core/time.ts';
 import type { RunClock } from '../environments/environment.ts';
-import { phases } from '../generators/composition.ts';
+import type { Generator } from '../generators/generator.ts';
 import { clients } from '../generators/threads.ts';
 import { stagger, timeLimit } from '../generators/timing.ts';
 import { DEFAULTS, type TestPlan } from '../plan/plan.ts';
 import type { AnyWorkload, Companion, LoadOptions } from '../workloads/workload.ts';
+import { checkKeys } from './final-check.ts';
 import type { Interpreter, Recorder } from './interpreter.ts';
 import type { NemesisLoop } from './nemesis-loop.ts';
 import type { ReadBack } from './read-back.ts';
@@ -87,22 +88,30 @@ export async function healAndRecover(context: RunContext, outcomes: PromiseSettl
   if (checks !== undefined) await checks.checkLast(() => isInterrupted() || hasFailed());
 }
 
-/** Runs the end of the workload, and reads the keys that the last faults may have damaged. */
+/** Runs the end of the workload, and then checks the keys of the load. */
 async function recover(context: RunContext): Promise<void> {
   const { plan, workload, clock, interpreter, recorder, recovery } = context;
-  const readBack = workload.readsAllAtEnd ? undefined : context.readBack;
-  recovery.begin(clock.now());
-  const ofWorkload = workload.finalGenerator({
-    ...context.load,
-    history: recorder.history,
-    hasWaitedInVain: context.checks?.hasWaitedInVain,
-  });
-  const final = readBack === undefined ? ofWorkload : phases(ofWorkload, readBack.finalReads());
+  const { history } = recorder;
+  const isStopped = (): boolean => context.isInterrupted() || context.hasFailed();
+  const send = async (generator: Generator<Invocation>): Promise<void> => {
+    if (!isStopped()) await interpreter.run(generator, { atHome: true });
+  };
   const limitNs = secondsToNs(plan.recoverySeconds + (workload.quietSeconds ?? 0));
-  await interpreter.run(timeLimit(limitNs, final), { atHome: true });
-  if (context.isInterrupted() || context.hasFailed()) return;
-  const unread = readBack?.due.map(({ f, value }) => `${f} ${stringifyJson(value)}`) ?? [];
-  if (unread.length > 0) recorder.record({ process: 'nemesis', type: 'info', ...unreadKeys(unread) });
+  const options = { ...context.load, history, hasWaitedInVain: context.checks?.hasWaitedInVain };
+  recovery.begin(clock.now());
+  await send(timeLimit(limitNs, workload.finalGenerator(options)));
+  const unchecked = await checkKeys({
+    plan,
+    workload,
+    history,
+    timeoutSeconds: recovery.timeoutSeconds,
+    nowNs: () => clock.now(),
+    due: () => (workload.readsAllAtEnd ? [] : (context.readBack?.due ?? [])),
+    send,
+    sendEnding: (ending) => send(timeLimit(limitNs, ending)),
+  });
+  if (isStopped()) return;
+  if (unchecked !== undefined) recorder.record({ process: 'nemesis', type: 'info', ...uncheckedKeys(unchecked) });
   recordRecoveryOver(context);
   if (context.companion !== undefined) await finishCompanion(context);
 }

@@ -14,7 +14,7 @@ import { isProbeStep } from '../../nemesis/probe.ts';
 import type { NodeId } from '../../targets/runtime.ts';
 import { stringifyJson } from '../core/json.ts';
 import { msToNs } from '../core/time.ts';
-import { type Generator, type GeneratorContext, type Next, type Thread, withRest } from '../generators/generator.ts';
+import { type Generator, type GeneratorContext, type Next, withRest } from '../generators/generator.ts';
 import { RETRY_DELAY_MS } from '../workloads/ending.ts';
 
 interface ReadBackOptions {
@@ -142,24 +142,6 @@ export class ReadBack {
     };
   }
 
-  /**
-   * Reads one due key after the other, until none is left. Then each thread whose last read has failed repeats it,
-   * because `liveness` would take a thread that has given up for one that is not served.
-   */
-  finalReads(failed: ReadonlyMap<Thread, FailedRead> = new Map()): Generator<Invocation> {
-    const rest: Generator<Invocation> = {
-      op: (context) => this.#nextRead(context, rest) ?? repeated(failed, context, rest),
-      update: (_context, { type, thread, time, op }) => {
-        if (type === 'invoke') return rest;
-        const next = new Map(failed);
-        if (type === 'ok') next.delete(thread);
-        else next.set(thread, { op, retryAtNs: time + msToNs(RETRY_DELAY_MS) });
-        return this.finalReads(next);
-      },
-    };
-    return rest;
-  }
-
   #nextRead({ free, random, time }: GeneratorContext, rest: Generator<Invocation>): Next<Invocation> {
     const [op] = this.#due.values();
     if (op === undefined) return null;
@@ -213,20 +195,4 @@ export class ReadBack {
     ]);
     this.#reading.clear();
   }
-}
-
-interface FailedRead {
-  readonly op: Invocation;
-  readonly retryAtNs: number;
-}
-
-function repeated(
-  failed: ReadonlyMap<Thread, FailedRead>,
-  { free, time }: GeneratorContext,
-  rest: Generator<Invocation>,
-): Next<Invocation> {
-  for (const [thread, { op, retryAtNs }] of failed) {
-    if (free.includes(thread)) return { scheduled: { thread, time: Math.max(time, retryAtNs), op }, rest };
-  }
-  return failed.size === 0 ? null : { scheduled: 'pending', until: Number.POSITIVE_INFINITY, rest };
 }

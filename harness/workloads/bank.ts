@@ -56,6 +56,16 @@ export function bank(options: BankOptions = {}): Workload<BankOps> {
     independent: { reads: ['read'] },
     generator: () => mixWeighted([3, transfers], [1, reads]),
     finalGenerator: () => clients(phases(eachThread(retryUntilOk(transfers)), eachThread(retryUntilOk(reads)))),
+    finalKeys: {
+      keysOf: ({ f, value }) => (f === 'transfer' ? { write: [Object(value).from, Object(value).to] } : {}),
+      // An account may be empty, so the attempts go through all partners, in both directions.
+      write(key, { attempt }) {
+        if (typeof key !== 'number') return undefined;
+        const partner = (key + 1 + (Math.floor((attempt - 1) / 2) % (count - 1))) % count;
+        const [source, target] = attempt % 2 === 1 ? [key, partner] : [partner, key];
+        return { f: 'transfer', value: { from: source, to: target, amount: 1 } };
+      },
+    },
     checkers({ bounds }): readonly Checker<BankOps>[] {
       const total = balance === undefined ? undefined : balance * count;
       return [bankTotals({ accounts, total, allowNegative }), ...(strict ? [linearizable(model, bounds)] : [])];

@@ -9,6 +9,7 @@ import { unfold } from '../generators/basic.ts';
 import { sequence } from '../generators/composition.ts';
 import { clients, eachThread } from '../generators/threads.ts';
 import { finalValue, retryUntilOk } from './ending.ts';
+import { keyIn } from './final-keys.ts';
 import type { Workload } from './workload.ts';
 
 type Request = Invocation<ConfigurationOps>;
@@ -33,6 +34,11 @@ export const configurationWorkload: Workload<ConfigurationOps> = {
       },
     }),
   finalGenerator: () => clients(eachThread(sequence(retryUntilOk(lastChanges), retryUntilOk(lastFollows)))),
+  finalKeys: {
+    keysOf: keyIn('key', { reads: ['follow'], writes: ['change'] }),
+    read: (key) => follow(String(key)),
+    write: (key, { value }) => ({ f: 'change', value: { key, value } }),
+  },
   checkers: () => [configurationChecker],
 };
 

@@ -11,7 +11,8 @@ import { sequence } from '../generators/composition.ts';
 import { rotatingKeys } from '../generators/keys.ts';
 import { clients, eachThread } from '../generators/threads.ts';
 import { finalValue, hasWorked, retryIf, retryUntilOk } from './ending.ts';
-import { readOfKey, type Workload } from './workload.ts';
+import { withKeys } from './final-keys.ts';
+import type { Workload } from './workload.ts';
 
 /** After a decision, everybody gets the same answer for ever. So a key is interesting only for its first operations. */
 const MOST_OPS_PER_KEY = 12;
@@ -29,7 +30,7 @@ export const consensus = ({ name = 'consensus' }: ConsensusOptions = {}): Worklo
   inputs: ({ fields, key, name: value }) => ({ propose: fields({ key, value }), learn: fields({ key }) }),
   model: model.name,
   independent: { reads: ['learn'] },
-  readsOf: readOfKey('learn'),
+  ...withKeys('learn', ['propose'], { write: (key, { value }) => ({ f: 'propose', value: { key, value } }) }),
   generator({ keyCount, opsPerKey }) {
     const count = Math.min(opsPerKey, MOST_OPS_PER_KEY);
     return rotatingKeys<Invocation<ConsensusOps>>({

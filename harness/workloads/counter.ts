@@ -11,7 +11,8 @@ import { sequence } from '../generators/composition.ts';
 import { rotatingKeys } from '../generators/keys.ts';
 import { clients, eachThread } from '../generators/threads.ts';
 import { retryUntilOk } from './ending.ts';
-import { readOfKey, type Workload } from './workload.ts';
+import { withKeys } from './final-keys.ts';
+import type { Workload } from './workload.ts';
 
 export interface CounterOptions {
   /** Default: `counter`. */
@@ -30,7 +31,7 @@ export function counter({ name = 'counter', decrements = false }: CounterOptions
     summary: 'Clients add to counters and read them: each counter must be linearizable.',
     model: model.name,
     independent: { reads: ['read'] },
-    readsOf: readOfKey('read'),
+    ...withKeys('read', ['add'], { write: (key) => ({ f: 'add', value: { key, delta: 1 } }) }),
     generator: ({ keyCount, opsPerKey }) =>
       rotatingKeys<Invocation<CounterOps>>({
         keyCount,

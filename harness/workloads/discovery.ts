@@ -5,12 +5,14 @@
 import { discoveryChecker } from '../../checkers/coordination/discovery.ts';
 import type { Invocation } from '../../histories/op.ts';
 import type { DiscoveryOps } from '../../histories/vocabularies.ts';
+import { objectOf } from '../core/json.ts';
 import { msToNs } from '../core/time.ts';
 import { from, react } from '../generators/basic.ts';
 import { sequence } from '../generators/composition.ts';
 import type { Generator, GeneratorContext, Thread } from '../generators/generator.ts';
 import { clients, eachThread } from '../generators/threads.ts';
 import { RETRY_DELAY_MS, retryUntilOk } from './ending.ts';
+import { keyIn } from './final-keys.ts';
 import { ttlOf } from './lock.ts';
 import type { Workload } from './workload.ts';
 
@@ -32,6 +34,10 @@ export const discoveryWorkload: Workload<DiscoveryOps> = {
     const finds = from<Request>(() => ({ f: 'find', value: { key: FINAL } }));
     const own = eachThread(sequence(retryUntilOk(announcements), retryUntilOk(finds)));
     return clients(sequence(own, untilGone(keyCount)));
+  },
+  finalKeys: {
+    keysOf: keyIn('key', { reads: ['find'], writes: ['announce'] }),
+    write: (key, { last, owner }) => ({ f: 'announce', value: { ...objectOf(last.value), key, instance: owner } }),
   },
   checkers: () => [discoveryChecker],
 };

@@ -69,6 +69,9 @@ const VALUES_PER_ATTEMPT = 1_000;
 export const finalValue = (thread: Thread, attempt: number): number =>
   FIRST_FINAL_VALUE + attempt * VALUES_PER_ATTEMPT + Number(thread);
 
+/** The same for the writes that follow `finalGenerator`. Each has another `serial`. */
+export const rewrittenValue = (serial: number): number => 2 * FIRST_FINAL_VALUE + serial;
+
 /**
  * Returns a function that passes the new events of a growing history to `onEvent`. The history must have the operations
  * of this vocabulary.

@@ -13,7 +13,7 @@ import { mixWeighted, sequence } from '../generators/composition.ts';
 import { rotatingKeys } from '../generators/keys.ts';
 import { clients, eachThread } from '../generators/threads.ts';
 import { retryUntilOk } from './ending.ts';
-import { finalTtlMs, ttlOf } from './lock.ts';
+import { finalTtlMs, leasedKeys, ttlOf } from './lock.ts';
 import type { Workload } from './workload.ts';
 
 export type CounterOps = Pick<LockServiceOps, 'increment' | 'read'>;
@@ -48,6 +48,7 @@ export const fencedCounterWorkload: Workload<CounterOps> = {
     }));
     return clients(eachThread(sequence(retryUntilOk(finalIncrements), retryUntilOk(finalReads))));
   },
+  finalKeys: leasedKeys('increment', 'read'),
   checkers: ({ bounds }) => [lostUpdates, linearizableAs(fetchAndAdd, bounds)],
 };
 

@@ -10,7 +10,7 @@ import { msToNs } from '../core/time.ts';
 import { react } from '../generators/basic.ts';
 import { clients, eachThread } from '../generators/threads.ts';
 import { retryAllSteps } from './ending.ts';
-import { finalTtlMs, ttlOf } from './lock.ts';
+import { finalTtlMs, leasedKeys, ttlOf } from './lock.ts';
 import type { Workload } from './workload.ts';
 
 type WriteOps = Pick<LockServiceOps, 'tryAcquire' | 'store'>;
@@ -37,6 +37,7 @@ export const fencedWritesWorkload: Workload<WriteOps> = {
   answerFields: { tryAcquire: ['token'], store: ['token'] },
   generator: ({ keyCount, settings }) => eachThread(holders(keyCount, ttlOf(settings))),
   finalGenerator: ({ settings }) => clients(eachThread(lastWrite(ttlOf(settings)))),
+  finalKeys: leasedKeys('tryAcquire'),
   checkers: () => [fencedWrites],
 };
 

@@ -14,6 +14,7 @@ import { react } from '../generators/basic.ts';
 import type { ClientEvent, Generator, Thread } from '../generators/generator.ts';
 import { clients, eachThread } from '../generators/threads.ts';
 import { finalValue, RETRY_DELAY_MS } from './ending.ts';
+import { type FinalKeys, keyIn } from './final-keys.ts';
 import type { Forms, Inputs } from './forms.ts';
 import { ttlOf } from './lock.ts';
 import type { Workload, WorkloadOptions } from './workload.ts';
@@ -23,6 +24,20 @@ type Request = Invocation<MvccOps>;
 const REVISION = ['revision'];
 const ANSWER_FIELDS = { put: REVISION, remove: REVISION, range: REVISION, txn: REVISION, watch: ['messages'] };
 
+const keyOfWrite = keyIn('key', { writes: ['put', 'remove'] });
+
+/** The last `range` of each client reads all keys. */
+const finalKeys: FinalKeys = {
+  keysOf(operation) {
+    if (operation.f !== 'txn') return keyOfWrite(operation);
+    const { success, failure } = operation.value as MvccOps['txn']['input'];
+    return { write: [...success, ...failure].filter(([f]) => f !== 'get').map(([, key]) => key) };
+  },
+  // A transaction writes the keys of only one branch.
+  isIneffective: (answer) => 'succeeded' in Object(answer),
+  write: (key, { value }) => ({ f: 'put', value: { key, value: String(value) } }),
+};
+
 /** Transactions, reads and leases on a store with revisions. */
 export const keyValue: Workload<MvccOps> = {
   name: 'key-value',
@@ -30,6 +45,7 @@ export const keyValue: Workload<MvccOps> = {
   inputs,
   generator: (options) => load(options, 0),
   finalGenerator: () => clients(eachThread(ending(LAST_STEPS))),
+  finalKeys,
   answerFields: ANSWER_FIELDS,
   checkers: (options) => [revisionsWith(writersOf(options)), leasesWith(writersOf(options))],
 };
@@ -41,6 +57,7 @@ export const watch: Workload<MvccOps> = {
   inputs,
   generator: (plan) => load(plan, WATCH_SHARE),
   finalGenerator: () => clients(eachThread(ending([...LAST_STEPS, 'watch']))),
+  finalKeys,
   answerFields: ANSWER_FIELDS,
   checkers: (options) => [
     revisionsWith(writersOf(options)),

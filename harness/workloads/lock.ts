@@ -22,6 +22,7 @@ import { sequence } from '../generators/composition.ts';
 import type { Generator, GeneratorContext, GeneratorEvent, Next } from '../generators/generator.ts';
 import { any, clients, eachThread } from '../generators/threads.ts';
 import { hasWorked, retryAllSteps, retryUntilOk } from './ending.ts';
+import { type FinalKeys, keyIn } from './final-keys.ts';
 import type { Forms, Inputs } from './forms.ts';
 import type { Workload } from './workload.ts';
 
@@ -45,6 +46,7 @@ export const lockWorkload: Workload<LockingOps> = {
     const ownLock = sequence(ownLocks(ttlMs, history), ...finalQueries.map((query) => retryUntilOk(query)));
     return clients(sequence(eachThread(ownLock), everyLock(keyCount, ttlMs)));
   },
+  finalKeys: leasedKeys('tryAcquire'),
   checkers: ({ settings, bounds, reproduction }) => [
     forLockingOps(tokenOrder),
     forLockingOps(belief({ areCareful: settings.holder !== 'trusting' })),
@@ -65,6 +67,7 @@ export const exclusiveLockWorkload: Workload<ExclusiveLockOps> = {
     const ttlMs = ttlOf(settings);
     return onlyExclusive(clients(sequence(eachThread(ownLocks(ttlMs, history)), everyLock(keyCount, ttlMs))));
   },
+  finalKeys: leasedKeys('tryAcquire'),
   checkers: ({ settings }) => [forLockingOps(belief({ areCareful: settings.holder !== 'trusting' }))],
 };
 
@@ -102,6 +105,19 @@ const LONGEST_RETRY_TTL_MS = 2_000;
  */
 export const finalTtlMs = (ttlMs: number, attempt: number): number =>
   Math.max(ttlMs, Math.min(ttlMs * 2 ** ((attempt - 1) % TTL_STEPS), LONGEST_RETRY_TTL_MS));
+
+/** For resources that the function `write` locks for a TTL, and that the function `read` reads, if there is one. */
+export function leasedKeys(write: string, read?: string): FinalKeys {
+  return {
+    hasLeases: true,
+    keysOf: keyIn('resource', { reads: read === undefined ? [] : [read], writes: [write] }),
+    read: (resource) => (read === undefined ? undefined : { f: read, value: { resource } }),
+    write: (resource, { last, owner, attempt }) => ({
+      f: write,
+      value: { resource, owner, ttlMs: finalTtlMs(Number(Object(last.value).ttlMs), attempt) },
+    }),
+  };
+}
 
 const lockNames = (count: number): readonly string[] => Array.from({ length: count }, (_, index) => `lock-${index}`);
 

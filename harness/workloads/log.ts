@@ -11,6 +11,7 @@ import { phases } from '../generators/composition.ts';
 import type { Generator } from '../generators/generator.ts';
 import { clients, eachThread } from '../generators/threads.ts';
 import { drain, finalValue, follow, retryUntilOk } from './ending.ts';
+import { keyIn } from './final-keys.ts';
 import { readingsOfLog } from './readings.ts';
 import { seconds, type Workload, wholeNumber } from './workload.ts';
 
@@ -46,6 +47,11 @@ export function log(options: LogOptions = {}): Workload<LogOps> {
           ...partitions.map((key) => readToTheEnd(key, quietSeconds, hasWaitedInVain ? [] : history)),
         ),
       ),
+    finalKeys: {
+      keysOf: keyIn('key', { reads: ['poll'], writes: ['append'] }),
+      write: (key, { value }) => ({ f: 'append', value: { key, value } }),
+      afterWrites: (history) => clients(phases(...partitions.map((key) => readToTheEnd(key, quietSeconds, history)))),
+    },
     checkers: () => [logOffsets({ duplicates })],
   };
 }

@@ -12,12 +12,27 @@ import { react } from '../generators/basic.ts';
 import type { ClientEvent, Generator, Thread } from '../generators/generator.ts';
 import { clients, eachThread } from '../generators/threads.ts';
 import { RETRY_DELAY_MS } from './ending.ts';
+import { type FinalKeys, keyIn } from './final-keys.ts';
 import type { Workload, WorkloadOptions } from './workload.ts';
 
 export interface MutexOptions {
   /** Default: `mutex`, or `fenced-lock`. */
   readonly name?: string;
 }
+
+/**
+ * An acquire shows whether a lock has kept its holder and its token. A lock may rightly stay taken for ever, so this needs
+ * a system that says so in an answer, and neither waits nor fails.
+ */
+const finalKeys: FinalKeys = {
+  keysOf: keyIn('key', { writes: ['acquire'] }),
+  writesAll: true,
+  mayWrite: (history) =>
+    history.some(({ type, f, value }) => type === 'ok' && f === 'acquire' && isRefusal(Object(value))),
+  write: (key, { value }) => ({ f: 'acquire', value: { key, owner: String(value) } }),
+};
+
+const isRefusal = (output: LockEvent['output']): boolean => output?.acquired === false || output?.token === null;
 
 /** Locks that never expire. Only one client at a time may hold a lock, and only its owner can release it. */
 export const mutex = ({ name = 'mutex' }: MutexOptions = {}): Workload<LockOps> => ({
@@ -26,6 +41,7 @@ export const mutex = ({ name = 'mutex' }: MutexOptions = {}): Workload<LockOps> 
   model: ownerAwareMutex.name,
   generator: (options) => lockUsers(plain, options),
   finalGenerator: () => finalLocks(plain),
+  finalKeys,
   checkers: ({ bounds }) => [linearizable(ownerAwareMutex, bounds)],
 });
 
@@ -39,6 +55,7 @@ export const fencedLock = ({ name = 'fenced-lock' }: MutexOptions = {}): Workloa
   model: fencedLockModel.name,
   generator: (options) => lockUsers(fenced, options),
   finalGenerator: () => finalLocks(fenced),
+  finalKeys,
   checkers: ({ bounds }) => [linearizable(fencedLockModel, bounds)],
 });
 
@@ -53,6 +70,7 @@ export const reentrantLock: Workload<LockOps> = {
   inputs: ({ fields, key, name }) => ({ acquire: fields({ key, owner: name }), release: fields({ key, owner: name }) }),
   generator: (options) => lockUsers(plain, options, MOST_HOLDS),
   finalGenerator: () => finalLocks(plain),
+  finalKeys,
   checkers: ({ bounds }) => [linearizable(reentrantFencedMutex, bounds)],
 };
 
@@ -110,7 +128,7 @@ function heldAfter(held: Held | undefined, { type, f, input, output }: LockEvent
   }
   const again = held?.key === input.key && held?.owner === input.owner ? held : undefined;
   if (type === 'fail' || input.key === undefined) return again;
-  if (output?.acquired === false || output?.token === null) return again;
+  if (isRefusal(output)) return again;
   return { key: input.key, owner: input.owner, token: output?.token ?? null, holds: (again?.holds ?? 0) + 1 };
 }
 

@@ -8,6 +8,7 @@ import { type LinearizableOptions, linearizable } from '../../checkers/lineariza
 import { casRegister, type ReadWriteOps, register, registerWithExists } from '../../checkers/models/registers.ts';
 import type { Invocation, Vocabulary } from '../../histories/op.ts';
 import type { ExistenceOps, RegisterKey, RegisterOps, RegisterValue } from '../../histories/vocabularies.ts';
+import { objectOf } from '../core/json.ts';
 import { from, react, unfold } from '../generators/basic.ts';
 import { sequence } from '../generators/composition.ts';
 import type { ClientEvent, Generator, Thread } from '../generators/generator.ts';
@@ -15,9 +16,10 @@ import { rotatingKeys } from '../generators/keys.ts';
 import { clients, eachThread } from '../generators/threads.ts';
 import { nothing } from '../generators/timing.ts';
 import { hasWorked, retryAllSteps, retryIf, retryUntilOk } from './ending.ts';
+import { withKeys } from './final-keys.ts';
 import type { Forms, Inputs } from './forms.ts';
 import { withHintAtEmpty, withHintAtNull } from './register-hints.ts';
-import { readOfKey, type Workload, type WorkloadOptions } from './workload.ts';
+import type { Workload, WorkloadOptions } from './workload.ts';
 
 export interface RegistersOptions {
   /** Default: `register`, and `rw-register` without compare-and-set. */
@@ -42,6 +44,15 @@ export function registers({
   return cas ? casRegisters(name ?? 'register') : readWriteRegisters(name ?? 'rw-register', removals);
 }
 
+const registerKeys = withKeys('read', ['write', 'cas'], {
+  write(key, { last, value }) {
+    const { from: _from, to, value: written = to, ...rest } = objectOf(last.value);
+    // A copy of the workload with another generator may write to a system that takes no numbers.
+    return written === null || typeof written === 'number' ? { f: 'write', value: { ...rest, key, value } } : undefined;
+  },
+  isIneffective: (answer) => objectOf(answer).applied === false,
+});
+
 const casRegisters = (name: string): Workload<RegisterOps> => ({
   name,
   summary: 'Clients read, write and compare-and-set registers: each register must be linearizable.',
@@ -51,7 +62,7 @@ const casRegisters = (name: string): Workload<RegisterOps> => ({
   },
   model: casRegister.name,
   independent: { reads: ['read'] },
-  readsOf: readOfKey('read'),
+  ...registerKeys,
   generator: (options) => rotating<RegisterOps>(options, registerKey),
   finalGenerator: ({ history = [] }) => finalRegisters<RegisterOps>(hasWorked(history, 'cas') ? finalSwap : nothing),
   checkers: ({ bounds }) => [withHintAtEmpty(withHintAtNull(linearizable(casRegister, bounds)))],
@@ -63,7 +74,7 @@ const readWriteRegisters = (name: string, removals: boolean): Workload<ReadWrite
   inputs: readWriteInputs,
   model: register.name,
   independent: { reads: ['read'] },
-  readsOf: readOfKey('read'),
+  ...registerKeys,
   generator: (options) => rotating<ReadWriteOps>(options, (key) => readWriteKey(key, removals)),
   kindOf: kindWithRemovals,
   finalGenerator: ({ history = [] }) =>
@@ -78,7 +89,7 @@ export const existsWorkload: Workload<ExistenceOps> = {
   summary: 'Clients write and remove keys, and ask whether they exist: each key must be linearizable.',
   inputs: (forms) => ({ ...readWriteInputs(forms), exists: forms.fields({ key: forms.key }) }),
   independent: { reads: ['read', 'exists'] },
-  readsOf: readOfKey('read'),
+  ...registerKeys,
   answerFields: { read: ['value'], exists: ['exists'] },
   generator: (options) => rotating<ExistenceOps>(options, removedKey),
   kindOf: kindWithRemovals,

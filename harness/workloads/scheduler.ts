@@ -12,7 +12,7 @@ import { sequence } from '../generators/composition.ts';
 import type { Generator, GeneratorContext, GeneratorEvent, Next } from '../generators/generator.ts';
 import { any, clients, eachThread, onThreads } from '../generators/threads.ts';
 import { retryUntilOk } from './ending.ts';
-import { finalTtlMs, ttlOf } from './lock.ts';
+import { finalTtlMs, leasedKeys, ttlOf } from './lock.ts';
 import type { Workload } from './workload.ts';
 
 type JobOps = Pick<LockServiceOps, 'runJob' | 'read'>;
@@ -52,6 +52,7 @@ export const schedulerWorkload: Workload<JobOps> = {
     }));
     return clients(eachThread(sequence(retryUntilOk(finalJobs), retryUntilOk(finalReads))));
   },
+  finalKeys: leasedKeys('runJob', 'read'),
   checkers: () => [exactlyOnce],
 };
 

@@ -4,10 +4,12 @@
  */
 
 import { durability } from '../../checkers/contents/durability.ts';
+import { stepsOf } from '../../checkers/contents/transaction-writes.ts';
 import { isolation } from '../../checkers/isolation/index.ts';
 import { implies, type LevelName } from '../../checkers/isolation/levels.ts';
 import type { Invocation, Vocabulary } from '../../histories/op.ts';
 import type {
+  Key,
   ListAppendOps,
   ListMicroOp,
   RegisterMicroOp,
@@ -18,12 +20,28 @@ import type {
 import type { Random } from '../core/random.ts';
 import { unfold } from '../generators/basic.ts';
 import type { Generator } from '../generators/generator.ts';
+import type { FinalKeys } from './final-keys.ts';
 import { kindOfTransaction, lastTransactions } from './last-transactions.ts';
 import { readingsOfTransactions } from './readings.ts';
 import { type JudgingOptions, type Workload, type WorkloadOptions, wholeNumber } from './workload.ts';
 
 /** Lists are read as a whole, so long ones would be slow. */
 const MOST_WRITES_PER_KEY = 100;
+
+const readOf = (key: Key): Invocation => ({ f: 'txn', value: [['r', key, null]] });
+const readsOf = (txn: Invocation): readonly Invocation[] => stepsOf(txn).map(([, key]) => readOf(key));
+
+/** Each transaction has one step, so that it has no conflict. Reads are left only if `lastTransactions` ran out of time. */
+const keysOfTransactions = (write: string): FinalKeys => ({
+  readsOf,
+  keysOf(txn) {
+    const steps = stepsOf(txn);
+    const written = steps.filter(([f]) => f !== 'r').map(([, key]) => key);
+    return written.length > 0 ? { write: written } : { read: steps.map(([, key]) => key) };
+  },
+  read: readOf,
+  write: (key, { value }) => ({ f: 'txn', value: [[write, key, value]] }),
+});
 
 export interface ListAppendOptions {
   /** Default: `list-append`. */
@@ -132,8 +150,8 @@ function transactions<V extends Vocabulary>({
     inputs: ({ z, name: key }) => ({
       txn: z.array(z.union([z.tuple([z.literal('r'), key, z.null()]), z.tuple([z.literal(write), key, key])])),
     }),
-    readsOf: ({ value }) =>
-      (value as TransactionOps['txn']['input']).map(([, key]) => ({ f: 'txn', value: [['r', key, null]] })),
+    readsOf,
+    finalKeys: keysOfTransactions(write),
     readings: readingsOfTransactions,
     generator: (options) => onRotatingKeys(options, txn),
     kindOf: kindOfTransaction,

@@ -14,10 +14,16 @@ import type { Generator } from '../generators/generator.ts';
 import { clients, eachThread } from '../generators/threads.ts';
 import { sleep } from '../generators/timing.ts';
 import { hasWorked, retryIf, retryUntilOk } from './ending.ts';
+import { type FinalKeys, keyIn } from './final-keys.ts';
 import type { Forms, Inputs } from './forms.ts';
 import type { FinalOptions, Workload } from './workload.ts';
 
 const ANSWER_FIELDS = { get: ['found'], put: ['stamp'], replicas: ['states'] };
+
+const finalKeys: FinalKeys = {
+  keysOf: keyIn('key', { writes: ['put', 'remove'] }),
+  write: (key, { value }) => ({ f: 'put', value: { key, value } }),
+};
 
 /** All replicas of a key must be equal at the end, and must not have lost an acknowledged write or removal. */
 export const convergenceWorkload: Workload<VersionedOps> = {
@@ -26,6 +32,7 @@ export const convergenceWorkload: Workload<VersionedOps> = {
   inputs,
   generator: ({ keyCount }) => versionedKeys(keyCount, { get: 0.35, remove: 0.15, levels: 0.2 }),
   finalGenerator: readReplicas,
+  finalKeys,
   judgesFinalState: true,
   answerFields: ANSWER_FIELDS,
   checkers: ({ settings }) => [convergence, settings.versions === 'vector' ? siblings : acknowledgedWrites],
@@ -42,6 +49,7 @@ export const lastWriteWorkload: Workload<VersionedOps> = {
   inputs,
   generator: ({ keyCount }) => versionedKeys(keyCount, { get: 0.3, remove: 0, levels: 0 }),
   finalGenerator: readReplicas,
+  finalKeys,
   judgesFinalState: true,
   answerFields: ANSWER_FIELDS,
   checkers: () => [lastWrite, convergence],
@@ -58,6 +66,7 @@ export const siblingsWorkload: Workload<VersionedOps> = {
   inputs,
   generator: ({ keyCount }) => versionedKeys(keyCount, { get: 0.5, remove: 0.05, levels: 0 }),
   finalGenerator: readReplicas,
+  finalKeys,
   judgesFinalState: true,
   answerFields: ANSWER_FIELDS,
   checkers: () => [siblings, convergence],

@@ -16,6 +16,7 @@ import { UserError } from '../core/errors.ts';
 import type { Json } from '../core/json.ts';
 import type { LaterField, RunValues } from '../core/options.ts';
 import type { Generator } from '../generators/generator.ts';
+import type { FinalKeys } from './final-keys.ts';
 import type { Forms, Inputs } from './forms.ts';
 import type { Readings } from './readings.ts';
 
@@ -148,7 +149,7 @@ export interface AnyWorkload {
   readonly awaited?: readonly string[];
   /**
    * For each key of an operation, the operation that only reads this key. With it, keys are read after a fault before they
-   * are changed again (`TestPlan.readBack`).
+   * are changed again (`TestPlan.readBack`), and each key is read at the end.
    */
   readsOf?(operation: Invocation): readonly Invocation[];
   /**
@@ -165,6 +166,8 @@ export interface AnyWorkload {
   readings?(history: readonly Op[]): Readings;
   /** Set if `finalGenerator` reads every key itself. Otherwise the runner adds the reads of `readsOf` after it. */
   readonly readsAllAtEnd?: true;
+  /** @internal How the keys of the load are checked after `finalGenerator`. Default: by the reads of `readsOf`. */
+  readonly finalKeys?: FinalKeys;
   /** @internal Its checkers look only at the last value of each key. */
   readonly judgesFinalState?: true;
   /** How long `finalGenerator` waits even if the cluster is healthy. It is added to the time for recovery. */
@@ -220,12 +223,6 @@ export const allowsReaders = ({ independent, readsOf }: AnyWorkload): boolean =>
 
 /** If a workload does not name its reads, every operation counts as a write. */
 export const countsAsWrite = ({ independent }: AnyWorkload, f: string): boolean => !independent?.reads.includes(f);
-
-/** `readsOf` for operations with a field `key`, which the function `f` reads. */
-export const readOfKey =
-  (f: string) =>
-  ({ value }: Invocation): readonly Invocation[] =>
-    typeof value === 'object' && value !== null && 'key' in value ? [{ f, value: { key: value.key } }] : [];
 
 /**
  * Returns the value, or throws a UserError. `option` is the name in the message, such as `workloads.bank: accounts`.

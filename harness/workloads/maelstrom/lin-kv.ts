@@ -8,6 +8,7 @@ import type { RegisterOps, RegisterValue } from '../../../histories/vocabularies
 import { react, repeat } from '../../generators/basic.ts';
 import type { Generator } from '../../generators/generator.ts';
 import { rotatingKeys } from '../../generators/keys.ts';
+import { keyIn } from '../final-keys.ts';
 import type { WorkloadOptions } from '../workload.ts';
 import { anything, ask } from './requests.ts';
 import { deferred, maelstromWorkload, stricter, untilOneIsServed } from './workload.ts';
@@ -26,6 +27,10 @@ export const linKv = maelstromWorkload<RegisterOps>({
   timeoutSeconds: (latencyMs) => Math.max(1, latencyMs / 100),
   generator: (options) => deferred(({ threads }) => onKeys(options, threads.length)),
   finalGenerator: () => untilOneIsServed(repeat({ f: 'read', value: { key: 0 } })),
+  finalKeys: {
+    keysOf: keyIn('key', { reads: ['read'], writes: ['write', 'cas'] }),
+    read: (key) => ({ f: 'read', value: { key } }),
+  },
   checkers: ({ bounds }) => [withErrorsAsAnswers(bounds)],
   async invoke(request, { f, value }) {
     const body = { type: f, ...value };

@@ -1,0 +1,94 @@
+/**
+ * Finds the keys of the load that the recovery has tried in vain, such as rows whose locks survived a restart. It uses only
+ * the operations, so a reproduction is judged as its run was. `liveness` makes the verdict.
+ */
+import { addTo } from '../harness/core/lists.ts';
+import { nemesisValue } from '../histories/faults.ts';
+import type { Invocation, Op } from '../histories/op.ts';
+import type { Key } from '../histories/vocabularies.ts';
+
+export type Access = 'read' | 'write';
+
+/** The keys that an operation reads, and those that it writes. */
+export type KeysOf = (operation: Invocation) => { readonly [access in Access]?: readonly Key[] };
+
+/** Fewer attempts may fail by chance. */
+export const ATTEMPTS_ON_KEY = 3;
+
+/** Below 1, because shrinking rounds times. */
+const WAITED_SHARE = 0.9;
+
+export interface UnservedKey {
+  readonly key: Key;
+  readonly access: Access;
+  /** An attempt that is still open has no end. */
+  readonly attempts: readonly { readonly call: Op; readonly end: Op | undefined }[];
+  /** It was tried repeatedly, for the whole time for recovery. */
+  readonly isStuck: boolean;
+}
+
+/** The keys that were written before the position `healed`, and whose reads or whose writes after it all lack a success. */
+export function unservedKeys(
+  history: readonly Op[],
+  { healed, keysOf, recoveryNs }: { readonly healed: number; readonly keysOf: KeysOf; readonly recoveryNs: number },
+): readonly UnservedKey[] {
+  const all = attemptsIn(history.slice(healed + 1));
+  if (all.every(({ end }) => end?.type === 'ok')) return [];
+  const ofLoad = new Set(history.slice(0, healed).flatMap((op) => (op.type === 'invoke' && keysOf(op).write) || []));
+  return (['read', 'write'] as const).flatMap((access) => {
+    const byKey = new Map<Key, typeof all>();
+    for (const attempt of all) {
+      for (const key of keysOf(attempt.call)[access] ?? []) if (ofLoad.has(key)) addTo(byKey, key, attempt);
+    }
+    return [...byKey].flatMap(([key, attempts]) => {
+      const [first, last] = [attempts[0]?.call, attempts.at(-1)?.end ?? history.at(-1)];
+      if (first === undefined || last === undefined || attempts.some(({ end }) => end?.type === 'ok')) return [];
+      const isStuck = attempts.length >= ATTEMPTS_ON_KEY && last.time - first.time >= recoveryNs * WAITED_SHARE;
+      return { key, access, attempts, isStuck };
+    });
+  });
+}
+
+function attemptsIn(events: readonly Op[]) {
+  const attempts: { readonly call: Op; end: Op | undefined }[] = [];
+  const open = new Map<Op['process'], (typeof attempts)[number]>();
+  for (const op of events) {
+    const attempt = op.type === 'invoke' ? { call: op, end: undefined } : open.get(op.process);
+    if (attempt === undefined) continue;
+    if (op.type === 'invoke') attempts.push(attempt);
+    else attempt.end = op;
+    open.set(op.process, attempt);
+  }
+  return attempts;
+}
+
+/** What the end of a run has not checked. */
+export type UncheckedKeys = {
+  /** The reads that had to succeed and have not. */
+  readonly reads: readonly string[];
+  /** The keys whose last write has still not succeeded. */
+  readonly writes: readonly string[];
+  /** Clauses for `Not tried`, which do not change the verdict. */
+  readonly leftOut: readonly string[];
+};
+
+const UNCHECKED = 'keys-not-read';
+
+export const uncheckedKeys = (value: UncheckedKeys) => ({ f: UNCHECKED, value });
+
+export function uncheckedIn(history: readonly Op[]): UncheckedKeys {
+  const event = history.findLast(({ f }) => f === UNCHECKED);
+  const listOf = (field: keyof UncheckedKeys): readonly string[] => {
+    const list = event && nemesisValue(event)?.[field];
+    return Array.isArray(list) ? list.map(String) : [];
+  };
+  return { reads: listOf('reads'), writes: listOf('writes'), leftOut: listOf('leftOut') };
+}
+
+const MOST_NAMED = 8;
+
+/** `key 3`, or `keys 3, 5, 7 and 12 more`. */
+export function keysText(keys: readonly Key[]): string {
+  const more = keys.length > MOST_NAMED ? ` and ${keys.length - MOST_NAMED} more` : '';
+  return `${keys.length === 1 ? 'key' : 'keys'} ${keys.slice(0, MOST_NAMED).join(', ')}${more}`;
+}
