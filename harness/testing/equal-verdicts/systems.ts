@@ -302,6 +302,20 @@ const setWithOutage = (isKept: string) =>
       return value;`,
   );
 
+/** Registers whose keys are soon replaced. `habit` runs before each operation, from the second second on. */
+const agingKeys = (habit: string) => ({
+  flags: ['--rate', '60', '--key-count', '2', '--ops-per-key', '10', '--recovery', '4'],
+  ...inMemory(
+    'workloads.registers({ cas: false, removals: false })',
+    `if (seconds > 1) { ${habit} }
+      if (f === 'write') state.lists.set(value.key, value.value);
+      return { ...value, value: state.lists.get(value.key) ?? null };`,
+  ),
+});
+
+const keyLockedUntil = (seconds: number) =>
+  agingKeys(`if (f === 'write' && value.key === 12 && seconds < ${seconds}) throw new Error('lock wait timeout');`);
+
 const keysWithTombstones = (exists: string) =>
   inMemory(
     "'exists'",
@@ -518,6 +532,9 @@ export const SYSTEMS: readonly System[] = [
   },
   { name: 'set-with-outage', ...setWithOutage('true') },
   { name: 'set-with-outage-and-loss', fails: 'set', ...setWithOutage('value.element !== 3') },
+  { name: 'key-that-is-unlocked-late', ...keyLockedUntil(5) },
+  { name: 'key-that-stays-locked', fails: 'liveness', ...keyLockedUntil(Number.POSITIVE_INFINITY) },
+  { name: 'register-that-drops-old-keys', fails: 'linearizable', ...agingKeys('state.lists.delete(0);') },
   { name: 'keys-with-tombstones', ...keysWithTombstones('(held ?? null) !== null') },
   { name: 'tombstones-that-exist', fails: 'linearizable', ...keysWithTombstones('held !== undefined') },
   { name: 'reentrant-locks', ...reentrantLocks('holds.pop()') },
