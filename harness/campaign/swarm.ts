@@ -132,7 +132,7 @@ function attemptPlan(entry: Entry, target: Target, way: Way, random: Random): Te
     readBack: way.readBack === undefined ? undefined : random.fork('read-back').chance(way.readBack),
     ...(entry.draws === undefined && AS_IN_EARLY_RELEASES),
     ...(!drawsFeatures(entry) && { wholeSectors: false }),
-    drawsChoices: drawsRealisticFaults(entry),
+    ...(!drawsRealisticFaults(entry) && { drawsChoices: false, checksAllKeys: false }),
     ...entry.values,
     limits: { ...variant.limits, ...entry.values?.limits },
     ...(entry.values?.upgradeTo !== undefined && !usesUpgradeTo(nemesis, target) && { upgradeTo: undefined }),

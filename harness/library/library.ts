@@ -42,7 +42,7 @@ export interface TestOptions
   extends Partial<
     Omit<
       PlanOptions,
-      'target' | 'bug' | 'reproduction' | 'faultsVersion' | 'finalProbe' | 'wholeSectors' | 'drawsChoices'
+      'target' | 'bug' | 'reproduction' | 'faultsVersion' | 'finalProbe' | 'wholeSectors' | 'drawsChoices' | 'checksAllKeys'
     >
   > {
   /** The maximum number of runs; each uses the next seed. The first run that is not valid ends the test. Default: 1. */
