@@ -5,13 +5,14 @@
 import type { NodeId } from '../../targets/runtime.ts';
 
 /**
+ * - `pause-before-send`: what the last step of the host has sent leaves only at the resume. Without a choice, it has left.
  * - `resume`: the paused host handles the events of `sources` first. Without a choice, it begins with the oldest event.
  * - `retransmission`: the host gets the messages of `sources` that a partition has dropped. Without a choice, they are lost.
  * - `clock-jump`: the wall clock jumps right after the host has read it. Without a choice, it jumps between two steps.
  */
-export const CHOICE_KINDS = ['resume', 'retransmission', 'clock-jump'] as const;
+export const CHOICE_KINDS = ['pause-before-send', 'resume', 'retransmission', 'clock-jump'] as const;
 
-/** What happens at one resume, healing or jump of a clock. */
+/** What happens at one pause, resume, healing or jump of a clock. */
 export interface Choice {
   /** It applies once, at the first occasion from this time on. */
   readonly afterMs: number;

@@ -13,11 +13,13 @@ type Sources = Choice['sources'];
 
 /** Most healings lose the messages, because a retransmission hides the bugs that need a loss. */
 const RETRANSMISSION_PROBABILITY = 0.25;
+const PAUSE_IN_STEP_PROBABILITY = 0.5;
 const JUMP_IN_STEP_PROBABILITY = 0.25;
 /** A recorded choice is due at most this long before its occasion, so that it still applies if that comes a little earlier. */
 const MAX_LEAD_NS = 50 * NS_PER_MS;
 
 const DRAWS: { readonly [kind in Choice['kind']]: (waiting: Sources, random: Random) => Sources | undefined } = {
+  'pause-before-send': (_waiting, random) => (random.chance(PAUSE_IN_STEP_PROBABILITY) ? [] : undefined),
   resume: (waiting, random) => random.shuffle(waiting),
   retransmission: (waiting, random) =>
     random.chance(RETRANSMISSION_PROBABILITY) ? random.sample(waiting, random.between(1, waiting.length)) : undefined,

@@ -288,7 +288,12 @@ function simulatedFaults({ nodes, clients }: FaultTargets, network: SimNetwork, 
       start: async (id) => node(id).start(),
     },
     pause: {
-      pause: async (id) => (clients.get(id) ?? node(id)).pause(),
+      async pause(id) {
+        const host = clients.get(id) ?? node(id);
+        const isPaused = host.pause();
+        if (isPaused && choices !== undefined) host.mayPauseBeforeSend(choices);
+        return isPaused;
+      },
       resume: async (id) => (clients.get(id) ?? node(id)).resume(),
     },
     clock: {

@@ -15,7 +15,7 @@ import type { CausalRecorder } from './causal-recorder.ts';
 import type { Choices } from './choices.ts';
 import { HostClock } from './clock.ts';
 import { HostDisk } from './disk.ts';
-import type { NetworkHost, SimNetwork } from './network.ts';
+import type { Delivery, NetworkHost, SimNetwork } from './network.ts';
 import type { NodeEvents } from './node-events.ts';
 import { inResumeOrder } from './resume-order.ts';
 import type { Counts } from './scheduler.ts';
@@ -44,6 +44,8 @@ export abstract class Host implements NetworkHost {
   /** Number of events held back since the pause began, including those that were dropped later. */
   #heldBack = 0;
   #reorderedNs = -1;
+  /** The messages of its last step have this number, or higher ones. */
+  #firstMessageOfStep = 0;
 
   constructor(context: SimContext, id: NodeId, index: number) {
     this.context = context;
@@ -110,6 +112,7 @@ export abstract class Host implements NetworkHost {
       return false;
     }
     this.context.causes?.handles(this, event);
+    this.#firstMessageOfStep = this.context.counts.messagesSent;
     return this.execute(event);
   }
 
@@ -119,6 +122,26 @@ export abstract class Host implements NetworkHost {
     this.paused = true;
     this.#heldBack = 0;
     return true;
+  }
+
+  /**
+   * Lets the present pause begin within the last step, for example after the check of a lease and before the write that
+   * relies on it. A step cannot be interrupted, so this takes back those of its messages that have not arrived yet.
+   */
+  mayPauseBeforeSend(choices: Choices): void {
+    const { scheduler, network } = this.context;
+    const unsent = scheduler.pending(
+      (event): event is MessageDelivery =>
+        event instanceof MessageDelivery &&
+        event.delivery.from === this &&
+        event.delivery.number >= this.#firstMessageOfStep,
+    );
+    if (unsent.length === 0 || choices.choose('pause-before-send', this.id) === undefined) return;
+    for (const event of unsent) scheduler.cancel(event);
+    const deliveries = unsent.map(({ delivery }) => delivery).sort((a, b) => a.number - b.number);
+    this.incarnation?.handle(() => {
+      for (const delivery of deliveries) network.sendAhead(delivery);
+    });
   }
 
   /**
@@ -584,6 +607,10 @@ class MessageDelivery extends HostEvent {
 
   get source(): string {
     return this.#from.id;
+  }
+
+  get delivery(): Delivery {
+    return { from: this.#from, to: this.host, message: this.#message, number: this.#number };
   }
 
   override fire(): boolean {

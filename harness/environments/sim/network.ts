@@ -115,15 +115,17 @@ export class SimNetwork {
     const touched = this.links.set(layer, links);
     if (!this.links.hasDuel) for (const message of this.#duel.end()) this.#deliver(message, this.#scheduler.now);
     const isStillCut = (from: NodeId, to: NodeId): boolean => hasCut(this.links.between(from, to));
-    for (const message of this.#sendBuffers?.release(isStillCut) ?? []) this.#retransmit(message);
+    for (const message of this.#sendBuffers?.release(isStillCut) ?? []) {
+      this.#counts.messagesDuplicated++;
+      this.sendAhead(message);
+    }
     return touched;
   }
 
-  /** It takes the least time that its link allows, so that no later message overtakes it. */
-  #retransmit(delivery: Delivery): void {
+  /** Sends a message that has waited. It takes the least time that its link allows, so that no later one overtakes it. */
+  sendAhead(delivery: Delivery): void {
     const path = this.links.between(delivery.from.id, delivery.to.id) ?? [];
     const delayNs = path.reduce((sum, { link }) => sum + msToNs(link.delayMs ?? 0), 0);
-    this.#counts.messagesDuplicated++;
     this.#deliver(delivery, this.#scheduler.now + (this.#overrides?.latencyNs ?? BASE_LATENCY_MIN_NS) + delayNs);
   }
 
@@ -319,7 +321,7 @@ export class SimNetwork {
   }
 }
 
-interface Delivery {
+export interface Delivery {
   readonly from: NetworkHost;
   readonly to: NetworkHost;
   readonly message: Uint8Array;

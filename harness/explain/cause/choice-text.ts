@@ -7,6 +7,7 @@ import { hostName } from './turn-text.ts';
 export function choiceText({ choice, waiting }: MadeChoice): string | undefined {
   const host = hostName(choice.host);
   if (choice.kind === 'clock-jump') return `${host} reads its clock once more just before the jump.`;
+  if (choice.kind === 'pause-before-send') return `The last messages of ${host} leave only after its pause.`;
   const first = choice.sources.filter((source) => waiting.includes(source));
   if (first.length === 0) return undefined;
   if (choice.kind === 'retransmission')

@@ -10,11 +10,11 @@ import { reasonWithoutPython } from '../unchanged/machine.ts';
 import { CHOICE_PAIRS, type ChoicePair } from './table.ts';
 
 const fileOf = ({ file }: ChoicePair) => join(import.meta.dirname, file);
-const optionsOf = ({ design, nemesis }: ChoicePair, twin: string) => ({
+const optionsOf = ({ design, nemesis, rate = 15 }: ChoicePair, twin: string) => ({
   nemesis,
   settings: { design, twin },
   timeLimitSeconds: design === 'ticker' ? 2 : 6,
-  rate: 15,
+  rate,
   concurrency: '6',
   opTimeoutSeconds: 3,
 });

@@ -119,6 +119,16 @@ const DESIGNS = {
       must(read() >= startMs, 'a negative duration');
     },
 
+  // n1 passes writes on, each valid for 50 ms. The mistake is to expect that the check of the sender is enough.
+  'check-then-send':
+    ({ self, clock, send, serve, isFaulty }) =>
+    (message) => {
+      if (self === 'n1') return send('n2', { ...message, untilMs: clock.wall() + 50 });
+      const isLate = clock.wall() > message.untilMs;
+      must(!(isLate && isFaulty), 'a write after its lease');
+      return isLate ? send(message.client, { ...message, hasFailed: true }) : serve(message);
+    },
+
   // The mistake is to expect that a step takes no time.
   'quick-step':
     ({ nowMs, serve, isFaulty }) =>
@@ -153,7 +163,7 @@ const DESIGNS = {
       after(20, () => serve(message)),
 };
 
-const WRITES_AT_N1 = ['lease-by-timer', 'lease-by-ticks', 'answer-by-timer', 'failure-by-timer'];
+const WRITES_AT_N1 = ['lease-by-timer', 'lease-by-ticks', 'answer-by-timer', 'failure-by-timer', 'check-then-send'];
 
 export default {
   name: 'choices',

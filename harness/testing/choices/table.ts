@@ -6,6 +6,8 @@ export interface ChoicePair {
   /** A setting of the target. Its setting `twin` is `correct` or `faulty`. */
   readonly design: string;
   readonly nemesis: string;
+  /** Default: 15 operations a second. */
+  readonly rate?: number;
   /** The failure of the faulty twin. Without it, the simulation leaves this choice out, and docs/limits.md says so. */
   readonly failure?: RegExp;
   /** The faulty twin passes in a plan that draws no choices. */
@@ -55,6 +57,15 @@ export const CHOICE_PAIRS: readonly ChoicePair[] = [
     design: 'stopwatch',
     nemesis: 'clock:bump@0.1',
     failure: /negative duration/,
+    needsDraw: true,
+  },
+  {
+    ...PROTOCOL,
+    choice: 'a pause between a check and a send',
+    design: 'check-then-send',
+    nemesis: 'pause:n1@0.06',
+    rate: 400,
+    failure: /after its lease/,
     needsDraw: true,
   },
   { ...PROTOCOL, choice: 'events of one instant', design: 'deferred-write', failure: /two writes/ },
