@@ -44,7 +44,7 @@ const sharing = [
 const withBuiltProduct = {
   globalSetup: './scripts/test-built.mjs',
   env: { HARNESS_IS_BUILT: '1' },
-  server: { deps: { external: [/\/dist\/(?:harness|targets|checkers|nemesis|histories)\/.*\.js$/] } },
+  server: { deps: { external: [/\/dist(?:-\d+)?\/(?:harness|targets|checkers|nemesis|histories)\/.*\.js$/] } },
 };
 
 export default defineConfig({

@@ -29,11 +29,15 @@ const rateText: ClockFault['text'] = (amount) =>
 const jumpText = (deltaMs: number, back: string, forward: string): string =>
   `jumps ${duration(Math.abs(deltaMs))} ${deltaMs < 0 ? back : forward}`;
 
+/** Only errors near the bound use up the margin of a lease, and a logarithmic scale alone hardly ever draws one. */
+const drawError = (low: number, high: number, random: Random): number =>
+  logUniform(random.chance(0.4) ? 0.9 * high : low, high, random);
+
 const FAULTS = {
   bump: {
     summary: 'wall clocks jump by 11 ms to 288 s, forwards or backwards',
     draw(random, maxMs) {
-      const ms = maxMs === undefined ? logUniform(11, 288_000, random) : random.between(1, Math.floor(maxMs));
+      const ms = maxMs === undefined ? drawError(11, 288_000, random) : random.between(1, Math.floor(maxMs));
       return { deltaMs: randomSign(ms, random) };
     },
     act: (clock, node, amount) => clock.bump(node, amount('deltaMs')),
@@ -41,7 +45,7 @@ const FAULTS = {
   },
   drift: {
     summary: 'clocks run up to 5 % fast or slow',
-    draw: (random) => ({ ppm: randomSign(logUniform(100, 50_000, random), random) }),
+    draw: (random) => ({ ppm: randomSign(drawError(100, 50_000, random), random) }),
     act: (clock, node, amount) => clock.drift(node, amount('ppm')),
     text: rateText,
   },

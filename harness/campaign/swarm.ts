@@ -162,18 +162,25 @@ function drawVariant(
   const fatal = target.variants[0]?.fatal;
   if (settings !== null) return { workloads, settings, ...(fatal && { fatal }) };
   const weighted = weightedVariants(entry, target, way, hasZones);
-  const plain = way.prefersDefaults ? weighted.flatMap((one) => withDefaults(one, target) ?? []) : [];
+  const plain = way.prefersDefaults ? nearestToDefaults(weighted, target) : [];
   if (plain.length > 0) return random.pick(plain);
   return drawsFeatures(entry) ? drawFairVariant(target, weighted, random) : random.pick(weighted);
 }
 
-/** Narrows a variant to the default workload and settings. Undefined if it lacks one of them. */
-function withDefaults(variant: Variant, target: Target): Variant | undefined {
+/** The variants with the default workload that differ least from the default settings, narrowed to these defaults. */
+function nearestToDefaults(variants: readonly Variant[], target: Target): readonly Variant[] {
   const { name } = workloadOf(target);
-  const hasSettings = Object.entries(variant.settings).every(([setting, values]) =>
-    values.some((value) => value === target.settings[setting]?.fallback),
-  );
-  return hasSettings && variant.workloads.includes(name) ? { ...variant, workloads: [name], settings: {} } : undefined;
+  const narrowed = variants
+    .filter(({ workloads }) => workloads.includes(name))
+    .map((variant) => {
+      const others = Object.entries(variant.settings).filter(
+        ([setting, values]) => !values.some((value) => value === target.settings[setting]?.fallback),
+      );
+      return { ...variant, workloads: [name], settings: Object.fromEntries(others) };
+    });
+  const differences = ({ settings }: Variant): number => Object.keys(settings).length;
+  const least = Math.min(...narrowed.map(differences));
+  return narrowed.filter((variant) => differences(variant) === least);
 }
 
 const zonesShare = ({ variants }: Target, way: Way): number =>

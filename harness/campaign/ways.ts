@@ -48,7 +48,7 @@ export interface Way {
   readonly someTrials?: { readonly from: number; readonly count: number };
   /** Its runs have this many episodes, with kills if those are allowed, and no random load. */
   readonly episodes?: number;
-  /** Its runs have the default workload and settings of the target, if a variant allows their fault with these. */
+  /** Its runs have the default workload and settings of the target, as far as the variants allow. */
   readonly prefersDefaults?: true;
   /** Its runs are meant to be cheap. */
   readonly isSmall?: true;

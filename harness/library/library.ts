@@ -42,7 +42,14 @@ export interface TestOptions
   extends Partial<
     Omit<
       PlanOptions,
-      'target' | 'bug' | 'reproduction' | 'faultsVersion' | 'finalProbe' | 'wholeSectors' | 'drawsChoices' | 'checksAllKeys'
+      | 'target'
+      | 'bug'
+      | 'reproduction'
+      | 'faultsVersion'
+      | 'finalProbe'
+      | 'wholeSectors'
+      | 'drawsChoices'
+      | 'checksAllKeys'
     >
   > {
   /** The maximum number of runs; each uses the next seed. The first run that is not valid ends the test. Default: 1. */

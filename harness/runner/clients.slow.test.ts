@@ -120,7 +120,8 @@ describe('keys in use are read before they are changed again', () => {
   ])('a write that is lost in %s is always found', async (_name, store, options) => {
     const found = async (readBack: boolean | undefined) => {
       const verdicts = [];
-      for (const seed of SEEDS) verdicts.push(await runOn(store(), { concurrency: '1', ...options, seed, readBack, checksAllKeys: readBack }));
+      for (const seed of SEEDS)
+        verdicts.push(await runOn(store(), { concurrency: '1', ...options, seed, readBack, checksAllKeys: readBack }));
       return verdicts.filter(({ valid }) => valid === false).length;
     };
     expect(await found(undefined)).toBe(SEEDS.length);
@@ -159,7 +160,10 @@ describe('keys in use are read before they are changed again', () => {
       return store.answer(f, input);
     };
     const { valid, because } = await runOn({ answer }, { nemesis: 'kill@0.3' });
-    expect([valid, because]).toEqual(['unknown', expect.stringMatching(/every read of key 0 was refused.*answered 500/)]);
+    expect([valid, because]).toEqual([
+      'unknown',
+      expect.stringMatching(/every read of key 0 was refused.*answered 500/),
+    ]);
   });
 });
 

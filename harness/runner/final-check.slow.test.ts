@@ -109,7 +109,10 @@ test.each<[string, Habit, Partial<PlanOptions>]>([
 
 test.each<Habit>(['forgets-old', 'locks-old'])('%s shrinks, and the correct twin passes its replay', async (habit) => {
   const target = desk(habit);
-  const run = await runOn(target, planFor(target, { concurrency: '2', timeLimitSeconds: 4, rate: 15, opsPerKey: 3, readBack: false }));
+  const run = await runOn(
+    target,
+    planFor(target, { concurrency: '2', timeLimitSeconds: 4, rate: 15, opsPerKey: 3, readBack: false }),
+  );
   const failure = failureOf(run.checkers);
   const shrunk = failure && (await shrink({ ...run, failure }, { budget: 15_000 }));
   if (shrunk === undefined) throw new Error('the run was not shrunk');

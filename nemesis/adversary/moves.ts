@@ -4,12 +4,15 @@ import type { NodeId } from '../../targets/runtime.ts';
 import type { ReactionContext } from '../nemesis.ts';
 import { type Grudge, grudgeWhere } from '../partition-shapes.ts';
 import type { NodeStep } from '../steps.ts';
-import { minorityOf } from '../victims.ts';
+import { minorityOf, randomSign } from '../victims.ts';
 import type { Means } from './means.ts';
 import { Probes } from './probes.ts';
 import { RESTARTS, type Strategy, strategyOf } from './strategy.ts';
 import { type Moment, Strikes } from './strikes.ts';
 import { drawTimeouts, spread } from './time-scale.ts';
+
+/** With several, one is likely to come before the timers and the peers of the node. */
+const READERS_AT_RESUME = 3;
 
 export class Moves {
   readonly strikes: Strikes;
@@ -70,6 +73,19 @@ export class Moves {
     const companions = this.#random.chance(0.67) ? Math.max(0, minorityOf(this.members().length) - 1) : 0;
     this.probes.mayOperate(node, this.messageTimes());
     this.splitOff([node, ...this.#random.sample(this.others(node), companions)], moment);
+    if (this.#random.chance(this.strategy.skews)) this.skew(node, moment);
+  }
+
+  skew(node: NodeId, moment?: Moment): void {
+    const deltaMs = { [node]: randomSign(Math.ceil(this.timeouts(1, 200)), this.#random) };
+    this.strikes.startFor(this.timeouts(2, 12), 'clock:bump', { fault: 'bump', nodes: [node], deltaMs }, moment);
+  }
+
+  /** New clients ask just before the resume, because earlier ones may have given up, and may see the old state. */
+  pause(node: NodeId, ms: number, moment: Moment): void {
+    if (this.strikes.crash('pause', [node], ms, moment).length === 0) return;
+    const askMs = Math.max(0, moment.lagMs + ms - 4 * this.messageTimes());
+    for (let reader = 0; reader < READERS_AT_RESUME; reader++) this.probes.visit(node, 'read', askMs);
   }
 
   splitOff(side: readonly NodeId[], moment?: Moment): void {

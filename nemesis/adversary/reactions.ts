@@ -1,6 +1,6 @@
 /**
  * Chooses the faults of the adversary. Rules tie them to kinds of step. Rounds keep the cluster moving if no rule does:
- * each one isolates the latest leader, or heals.
+ * each one isolates or pauses the latest leader, or heals.
  *
  * Timers are never moved. They collide because nodes are paused together.
  */
@@ -11,7 +11,6 @@ import type { ReactionContext } from '../nemesis.ts';
 import type { NodeEvent } from '../node-event.ts';
 import type { StepLimit } from '../step-limit.ts';
 import type { NodeStep } from '../steps.ts';
-import { randomSign } from '../victims.ts';
 import type { Means } from './means.ts';
 import { Moves } from './moves.ts';
 import { Recoveries } from './recoveries.ts';
@@ -36,6 +35,8 @@ interface Round {
   earliestEndMs: number;
   answers: number;
   strikes: number;
+  /** The node that is paused at its next step. */
+  toPause?: NodeId | undefined;
 }
 
 export class AimedFaults {
@@ -109,7 +110,7 @@ export class AimedFaults {
   }
 
   #endRound(): void {
-    const [{ partitions, bursts, syncMs, lags, laggards }, random] = [this.#moves.strategy, this.#random];
+    const [{ partitions, bursts, syncMs, lags, laggards, pauses }, random] = [this.#moves.strategy, this.#random];
     const leader = this.#moves.leader();
     const node = leader !== undefined && random.chance(0.9) ? leader : random.pick(this.#nodes);
     const isStarved =
@@ -127,7 +128,8 @@ export class AimedFaults {
     // Wait a moment, so that the partition hits the requests of the burst while they are in flight.
     this.#context.after(this.#moves.messageTimes(), () => {
       if (round !== this.#round) return;
-      if (isRest || !this.#moves.leavesMajority() || !random.chance(partitions)) this.#moves.heal();
+      if (!isRest && random.chance(pauses)) round.toPause = node;
+      if (isRest || round.toPause || !this.#moves.leavesMajority() || !random.chance(partitions)) this.#moves.heal();
       else if ((node === leader || !this.#moves.hasHadLeader) && random.chance(laggards))
         this.#recoveries.leaveBehind(node);
       else this.#moves.isolate(node);
@@ -150,6 +152,10 @@ export class AimedFaults {
     if (isPrimary && this.#context.operate) this.#splitAtNewMembers(step, event);
     if (!this.#round.isRest && this.#round.strikes < STRIKES_PER_ROUND) this.#strike(step, event, answersClient);
     const round = this.#round;
+    if (round.toPause === node) {
+      round.toPause = undefined;
+      this.#moves.pause(node, this.#moves.timeouts(2, 8), { event, lagMs: this.#moves.messageTimes() });
+    }
     if (!answersClient || this.#moves.minority.includes(node)) return;
     if (++round.answers !== round.length) return;
     const waitMs = Math.max(0, round.earliestEndMs - this.#context.steps.nowMs()) + 3 * this.#moves.messageTimes();
@@ -216,7 +222,7 @@ export class AimedFaults {
       const ms = this.#random.chance(0.5)
         ? drawDeadline(this.#context.steps, node, this.#random)
         : this.#moves.timeouts(2, 8);
-      this.#moves.strikes.crash('pause', [node], ms, moment);
+      this.#moves.pause(node, ms, moment);
     },
     collide: (_step, moment) => {
       const nodes = this.#random.sample(this.#nodes, this.#nodes.length - this.#random.int(2));
@@ -227,15 +233,7 @@ export class AimedFaults {
       if (nodes.length > 0)
         this.#moves.strikes.startFor(this.#moves.timeouts(2, 16), 'pause:clients', { nodes }, moment);
     },
-    skew: ({ node }, moment) => {
-      const deltaMs = { [node]: randomSign(Math.ceil(this.#moves.timeouts(1, 30)), this.#random) };
-      this.#moves.strikes.startFor(
-        this.#moves.timeouts(1, 8),
-        'clock:bump',
-        { fault: 'bump', nodes: [node], deltaMs },
-        moment,
-      );
-    },
+    skew: ({ node }, moment) => this.#moves.skew(node, moment),
     stallDisk: ({ node }, moment) => {
       const nodes = this.#random.pick([[node], this.#moves.others(node)]);
       const fields = { fault: 'slow-sync', nodes, delayMs: Math.ceil(this.#moves.timeouts(0.2, 4)) };

@@ -66,6 +66,10 @@ const USUAL = {
   /** The longest mean delays of all messages and of all syncs. */
   latencyMs: [0, 0, 10],
   syncMs: [0, 0, 0, 20],
+  /** The probability that the wall clock of a node jumps when it is isolated. */
+  skews: [0, 0, 0.6],
+  /** The probability that a round pauses the leader in place of a partition. */
+  pauses: [0, 0, 0, 0.6],
 };
 
 type Values = { readonly [field in keyof typeof USUAL]: readonly number[] };
@@ -87,6 +91,8 @@ const NEEDED_MEANS: { readonly [field in keyof Values]?: readonly Means[] } = {
   withClients: ['client-links'],
   latencyMs: ['network'],
   syncMs: ['disk'],
+  skews: ['clock'],
+  pauses: ['pause'],
 };
 
 interface Theme extends Partial<Values> {
@@ -234,7 +240,7 @@ export interface Rule {
 export function drawRule(strategy: Strategy, step: NodeStep, answersClient: boolean, random: Random): Rule | undefined {
   const action = drawAction(strategy, step, answersClient, random);
   const [nth, chance] = [random.pick([1, 1, 1, 1, 2, 3]), random.pick([0.2, 0.5, 0.9])];
-  return action && { action, nth, chance, isEarly: random.chance(action === 'pauseClient' ? 0.8 : 0.5) };
+  return action && { action, nth, chance, isEarly: random.chance(action === 'pauseClient' ? 0.6 : 0.5) };
 }
 
 function drawAction(strategy: Strategy, step: NodeStep, answersClient: boolean, random: Random): Action | undefined {

@@ -40,10 +40,11 @@ export class Strikes {
   }
 
   /** Does nothing, and returns false, while the last fault of this nemesis lasts. */
-  startFor(ms: number, nemesis: string, fields: Fields, moment: Moment): boolean {
-    if (!this.#claim(nemesis, moment.lagMs + ms)) return false;
+  startFor(ms: number, nemesis: string, fields: Fields, moment?: Moment): boolean {
+    const endMs = (moment?.lagMs ?? 0) + ms;
+    if (!this.#claim(nemesis, endMs)) return false;
     this.start(nemesis, fields, moment);
-    this.#context.after(moment.lagMs + ms, () => this.stop(nemesis, fields));
+    this.#context.after(endMs, () => this.stop(nemesis, fields));
     return true;
   }
 

@@ -103,6 +103,15 @@ export const raft = defineTarget({
       faults: ['clock:drift', 'operator:transfer', 'partition', 'kill', 'pause', 'packet'],
       nodes: [3, 4, 5],
     },
+    // They must not rest on the wall clock.
+    {
+      isExtreme: true,
+      sinceDraws: 6,
+      workloads: ['register'],
+      settings: { reads: ['lease'], 'check-quorum': ['on', 'off'] },
+      faults: ['clock', 'partition', 'pause'],
+      nodes: [3],
+    },
     withSmallSizes({
       weight: 2,
       workloads: ['register'],
