@@ -54,7 +54,7 @@ export interface Promises {
   readonly survivesPowerFailure?: boolean | undefined;
   /** A node whose sync fails tries again or stops, and loses nothing. With true, campaigns also draw `disk:fail-sync`. */
   readonly survivesFailedSync?: boolean | undefined;
-  /** Each node becomes ready again by itself. With false, trials do not wait for that. */
+  /** Each node becomes ready again by itself. With false, an unready node is only a warning. Default: true, unless `writtenFor` is 0.4.0 or older. */
   readonly nodesReturn?: boolean | undefined;
 }
 

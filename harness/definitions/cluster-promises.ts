@@ -1,4 +1,5 @@
 /** Reads the field `promises` of a definition: what its nodes' reports must show, and which faults campaigns leave out. */
+import { predatesNodesReturn } from './written-for.ts';
 import type { AnyDefinition } from '../../targets/definition.ts';
 import type { Promises, Target, Variant } from '../../targets/target.ts';
 
@@ -8,8 +9,13 @@ const ofConsensus = (holds: boolean): Promises => ({
   majorityServes: holds,
 });
 
+export function promisesOf(definition: AnyDefinition, isBuiltIn: boolean): Promises {
+  const stated = statedPromises(definition, isBuiltIn);
+  return predatesNodesReturn(definition) ? { ...stated, nodesReturn: stated.nodesReturn ?? false } : stated;
+}
+
 /** Built-in protocols state invariants instead, which are checked at each step. */
-export function promisesOf({ promises, start }: AnyDefinition, isBuiltIn: boolean): Promises {
+function statedPromises({ promises, start }: AnyDefinition, isBuiltIn: boolean): Promises {
   if (promises === 'consensus') return { ...ofConsensus(true), survivesRestart: true, survivesPowerFailure: true };
   return promises ?? (isBuiltIn && start !== undefined ? ofConsensus(false) : {});
 }

@@ -18,3 +18,7 @@ export function ignoredBy({ writtenFor, requests = {}, ignore = {} }: AnyDefinit
   const busy = Object.keys(requests).map((name) => `${name}.503`);
   return { ...ignore, statuses: [...new Set([...(ignore.statuses ?? []), ...busy])] };
 }
+
+/** Since 0.5.0, a target promises `nodesReturn` unless it says otherwise. */
+export const predatesNodesReturn = ({ writtenFor }: AnyDefinition): boolean =>
+  writtenFor === '0.2.0' || writtenFor === '0.3.0' || writtenFor === '0.4.0';

@@ -48,13 +48,12 @@ export class TrialChecks {
   /** When a fault last began or ended, and that time at the last check of readiness. */
   #faultNs: number | undefined;
   #checkedNs: number | undefined;
-  #lastResult: CheckResult | undefined;
 
   constructor(run: Run) {
     const { plan, workload } = run.test;
     const { readings, readsOf } = workload;
     this.#run = run;
-    this.readiness = new NodeReadiness(run.cluster);
+    this.readiness = new NodeReadiness(run.cluster, run.test.target.promises);
     if (plan.readBack) this.#readings = readings?.(run.history) ?? (readsOf && readingsOfKeys(run.history, readsOf));
   }
 
@@ -62,9 +61,9 @@ export class TrialChecks {
   get verdicts(): Verdicts {
     const last = trialsIn(this.#run.history).at(-1);
     const check = last && failedCheckOf(last);
-    const { verdicts, warning } = this.readiness;
+    const { verdicts } = this.readiness;
     if (check === undefined)
-      return this.#lastResult === 'failed' && warning ? { ...verdicts, [TRIALS]: unknown(warning) } : verdicts;
+      return verdicts;
     const because = `The trials ended early, because ${last?.name} did not pass the check "${check.for}" within ${duration(check.ms)}. If the system needs longer, raise --recovery.`;
     return { ...verdicts, [TRIALS]: unknown(because) };
   }
@@ -90,14 +89,14 @@ export class TrialChecks {
 
   /** For the trial that the end of the load has cut short. The final reads of the workload do the rest. */
   async checkLast(isInterrupted: () => boolean): Promise<void> {
-    this.#lastResult = await this.readiness.check(this.#faultNs ?? 0, this.#patience(isInterrupted));
+    await this.readiness.check(this.#faultNs ?? 0, this.#patience(isInterrupted));
   }
 
   #ready(patience: Patience): Promise<CheckResult> | undefined {
-    const { cluster, test } = this.#run;
-    if (cluster.readiness === undefined || test.target.promises?.nodesReturn === false) return undefined;
+    if (this.#run.cluster.readiness === undefined) return undefined;
     if (this.#faultNs === undefined) return this.readiness.chooseQuestions(patience);
-    if (this.#checkedNs === this.#faultNs) return undefined;
+    // A warning is not worth the time of the later trials, so it is left to `checkLast`.
+    if (!this.readiness.isPromised || this.#checkedNs === this.#faultNs) return undefined;
     this.#checkedNs = this.#faultNs;
     return this.readiness.check(this.#faultNs, patience);
   }

@@ -2,9 +2,11 @@
  * Checks that each real node is ready again after a trial. The other nodes serve meanwhile, so clients would notice its
  * loss only at the next fault.
  *
- * The `ready` of a target may describe the whole cluster, or only its first state. So a question counts only if each node
- * alone has passed it before the first fault, and blames a node only if another one of its service still passes it.
+ * An unready node is a violation if the target promises `nodesReturn`, however many there are, and otherwise a warning.
+ * The `ready` of a target may describe the whole cluster, so a question counts only if each node alone has passed it
+ * before the first fault.
  */
+import type { Promises } from '../../../targets/target.ts';
 import type { Verdict } from '../../../checkers/checker.ts';
 import { unknown } from '../../../checkers/unknown.ts';
 import { invalid, withMore } from '../../../checkers/violation.ts';
@@ -26,15 +28,17 @@ const ASK_EVERY_MS = 100;
 /** A busy node may miss a question of the first round. */
 const FIRST_ATTEMPTS = 3;
 const MAX_QUOTE_LENGTH = 300;
+const ADVICE = 'If a node may stay unready, write promises: { nodesReturn: false } in the target.';
 
 export class NodeReadiness {
   readonly #cluster: Pick<Cluster, 'readiness' | 'clock' | 'report'>;
+  readonly isPromised: boolean;
   #questions: readonly Question[] = [];
   #verdict: Verdict | undefined;
-  /** Set if all nodes have failed a question. Then `liveness` decides. */
   warning: string | undefined;
 
-  constructor(cluster: Pick<Cluster, 'readiness' | 'clock' | 'report'>) {
+  constructor(cluster: Pick<Cluster, 'readiness' | 'clock' | 'report'>, { nodesReturn = true }: Promises = {}) {
+    this.isPromised = nodesReturn;
     this.#cluster = cluster;
   }
 
@@ -68,10 +72,11 @@ export class NodeReadiness {
       if (isOver()) break;
       const unready = questions.flatMap((question) => failing(all, question));
       if (unready.length === 0) {
-        this.#verdict = { valid: true };
+        if (this.isPromised) this.#verdict = { valid: true };
         return 'passed';
       }
-      const allowedNs = Math.max(limitNs, ...unready.map(({ withinSeconds = 0 }) => secondsToNs(withinSeconds)));
+      const startsNs = this.isPromised ? unready.map(({ withinSeconds = 0 }) => secondsToNs(withinSeconds)) : [];
+ const allowedNs = Math.max(limitNs, ...startsNs);
       if (askedNs - healedNs >= allowedNs) return this.#judge(all, nsToMs(allowedNs), latenessMs());
       await sleep(ASK_EVERY_MS);
     }
@@ -80,20 +85,22 @@ export class NodeReadiness {
 
   #judge(all: readonly Readiness[], allowedMs: number, latenessMs: number): CheckResult {
     const failed = this.#questions.filter((question) => failing(all, question).length > 0);
-    const telling = failed.find((question) => failing(all, question).length < asked(all, question).length);
+    const isOfNodes = (question: Question): boolean => asked(all, question).some(({ node }) => node !== undefined);
+    // A question that another node still passes points at the guilty one.
+    const telling =
+      failed.find((question) => failing(all, question).length < asked(all, question).length) ?? failed.find(isOfNodes);
     const [question = { about: 'ready' }] = telling === undefined ? failed : [telling];
     const unready = failing(all, question);
     const [{ node, complaints, error } = {}] = unready;
     const quote = error === undefined ? '' : ` It has printed: ${error.slice(0, MAX_QUOTE_LENGTH)}`;
-    const text = `${node === undefined ? 'The cluster' : `Node ${node}`} runs, but is not ready ${duration(allowedMs)} after the faults were healed (${complaints?.[question.about]}).${quote}`;
-    if (telling === undefined) {
-      this.warning =
-        node === undefined ? text : `No node${question.service ? ` of ${question.service}` : ''} is ready. ${text}`;
+    const others = unready.slice(1).flatMap((one) => one.node ?? []);
+    const text = `${node === undefined ? 'The cluster' : `Node ${node}`} runs, but is not ready ${duration(allowedMs)} after the faults were healed (${complaints?.[question.about]}).${others.length > 0 ? ` The same holds for ${others.join(', ')}.` : ''}`;
+    // The `ready` of a target with services is about no single node.
+    if (!this.isPromised || telling === undefined) {
+      this.warning = `${text}${this.isPromised ? '' : ' The target does not promise nodesReturn.'}${quote}`;
       this.#questions = this.#questions.filter((one) => !failed.includes(one));
       if (this.#questions.length === 0) this.#verdict = undefined;
-      // The `ready` of a named service is about its own nodes, and not about the first state of the cluster.
-      const isOfService = node !== undefined && question.service !== undefined;
-      return isOfService || failed.some(({ about }) => about === 'port') ? 'failed' : 'skipped';
+      return 'skipped';
     }
     const parts = {
       nodes: unready.flatMap((one) => one.node ?? []),
@@ -102,8 +109,8 @@ export class NodeReadiness {
     };
     this.#verdict =
       latenessMs > allowedMs / 4
-        ? unknown(`${text} That proves nothing, because this machine was too busy.`)
-        : withMore(invalid(NOT_READY, text, parts), this.#cluster.report().recoveryDoubts?.join(' ') ?? '');
+        ? unknown(`${text} That proves nothing, because this machine was too busy.${quote}`)
+        : withMore(invalid(NOT_READY, `${text} ${ADVICE}${quote}`, parts), this.#cluster.report().recoveryDoubts?.join(' ') ?? '');
     return 'failed';
   }
 }
