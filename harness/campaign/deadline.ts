@@ -7,7 +7,7 @@ import { withTimeLimit } from '../core/time-limit.ts';
 import { duration } from '../core/wording.ts';
 import { targetNamed } from '../definitions/names.ts';
 import { hasEpisodes, isRealCluster } from '../plan/plan.ts';
-import { canShowRepair, passesForRepair } from '../search/hit-rate.ts';
+import { canShowRepair, hitRateOf, passesForRepair } from '../search/hit-rate.ts';
 import type { KnownBug } from './bugs/known-bugs.ts';
 import { REPLAY_RULES } from './bugs/replay-verdict.ts';
 import { isSimulated } from './bugs/sighting.ts';
@@ -92,9 +92,10 @@ export class Deadline {
   }
 }
 
-function replayMsOf({ plan, hitRate = plan?.reproduction?.hitRate }: KnownBug): number {
+function replayMsOf({ plan, hitRate: ofFinding }: KnownBug): number {
   if (plan === undefined) return RUN_MS;
   if (hasEpisodes(plan)) return 3 * MINUTE;
+  const hitRate = hitRateOf(plan, ofFinding);
   const passes = isSimulated(plan) && hitRate && canShowRepair(hitRate) ? passesForRepair(hitRate) : 0;
   if (!isRealCluster(plan)) return MINUTE + RUN_MS * passes;
   const runMs = 1_000 * (plan.timeLimitSeconds + plan.recoverySeconds) + MINUTE / 2;

@@ -34,6 +34,16 @@ const [MISS, RARER] = [0.01, 2];
 
 export const NEVER_HIT: HitRate = { of: 'seed', hits: 0, runs: 0 };
 
+/** The rarest failure whose repair a replay can show. */
+const RAREST: HitRate = { of: 'schedule', hits: HITS.fewest, runs: RUNS.most };
+
+/**
+ * The rate that a replay goes by. A reproduction up to 0.4.0 has none, so its bug may be rare. A planted bug is never
+ * repaired, so more runs would decide nothing.
+ */
+export const hitRateOf = ({ reproduction, bug }: TestPlan, ofFinding: HitRate | undefined): HitRate | undefined =>
+  reproduction?.hitRate ?? ofFinding ?? (reproduction !== undefined && bug === null ? RAREST : undefined);
+
 /** Takes the first source of runs that hits often enough, or else the best one. */
 export async function measureHitRate(
   sources: readonly { readonly of: HitRate['of']; planAt(index: number): TestPlan }[],

@@ -12,7 +12,7 @@ import { areSameCalls, type Calls } from '../../runner/calls.ts';
 import { failuresOf } from '../../runner/failure.ts';
 import { withAnyVictim } from '../../runner/missed-leader.ts';
 import { notValid, type TestResult } from '../../runner/result.ts';
-import { NEVER_HIT } from '../../search/hit-rate.ts';
+import { hitRateOf, NEVER_HIT } from '../../search/hit-rate.ts';
 import { isCutShort } from '../../search/kept-runs.ts';
 import {
   type ExactRun,
@@ -118,7 +118,7 @@ async function searchNear(sought: Sought, exact: ExactRun, options: Replaying): 
   if (isSeeded(plan)) return searchSeeds(sought, exact, options);
   const search: NearbyOptions = {
     ...options,
-    hitRate: sought.wasRepaired ? undefined : (plan.reproduction?.hitRate ?? sought.hitRate),
+    hitRate: sought.wasRepaired ? undefined : hitRateOf(plan, sought.hitRate),
     ...(rules.symptom === 'own' && { isSought: (result) => provingFailure(result, sought) !== undefined }),
   };
   const { nearby, found, passing, doubt, weakness } = await (plan.reproduction === undefined
