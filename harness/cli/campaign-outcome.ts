@@ -7,7 +7,6 @@ import { join, resolve } from 'node:path';
 import { addReport } from '../actions/test.ts';
 import {
   isFolder,
-  ownAndForeignIn,
   REGRESSIONS,
   type Regressions,
   readRegressions,
@@ -148,13 +147,7 @@ function withHeartbeat<T>(doing: string, { isJson, warn }: Session, work: Promis
 
 async function regressionsOf({ regressions: named }: Limits, session: Session): Promise<Regressions> {
   const folder = named ?? join(session.io.cwd, REGRESSIONS);
-  if (!isFolder(folder)) return { bugs: [], unreadable: [] };
-  const { own, foreign } = named === undefined ? ownAndForeignIn(folder) : { own: [folder], foreign: [] };
-  const more = foreign.length > 1 ? ` (and ${foreign.length - 1} more)` : '';
-  if (foreign.length > 0) session.warn(printable(`${foreign[0]}${more}: not a reproduction, so it is left out`));
-  const regressions = await readRegressions(own, session.io.cwd);
-  for (const sentence of regressions.unreadable) session.warn(printable(sentence));
-  return regressions;
+  return readRegressions([folder].filter(isFolder), session.io.cwd, (text) => session.warn(printable(text)));
 }
 
 /**

@@ -39,13 +39,13 @@ export async function replayMany(
   const { bugs: known, unreadable } = await readRegressions(
     positionals.map((path) => resolve(cwd, path)),
     cwd,
+ (text) => session.warn(printable(text)),
   );
   if (known.length === 0 && unreadable.length === 0)
     throw new UserError(
       `${positionals.join(', ')}: no run and no reproduction is here; name a run, or files that end with .json`,
     );
   const warn = (text: string): void => session.warn(text);
-  for (const sentence of unreadable) warn(printable(sentence));
   const outputs = await CiOutputs.prepare(values, session);
   const startedMs = performance.now();
   const options = {

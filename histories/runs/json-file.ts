@@ -44,17 +44,22 @@ function sync(fd: number): void {
 }
 
 /** Returns undefined if the file does not exist. */
-export function readJsonIfExists(path: string): Json | undefined {
-  let text: string;
+export function readTextIfExists(path: string): string | undefined {
   try {
     // People edit reproductions, and some editors save them with a byte order mark or as UTF-16.
     const bytes = readFileSync(path);
     const decoder = new FileTextDecoder();
-    text = decoder.decode(bytes) + decoder.decode();
+    return decoder.decode(bytes) + decoder.decode();
   } catch (cause) {
     if (codeOf(cause) === 'ENOENT') return undefined;
     throw storeError(cause, 'read', path);
   }
+}
+
+/** Returns undefined if the file does not exist. */
+export function readJsonIfExists(path: string): Json | undefined {
+  const text = readTextIfExists(path);
+  if (text === undefined) return undefined;
   checkDepth(text, path);
   try {
     return parseJson(text);

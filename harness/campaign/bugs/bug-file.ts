@@ -6,7 +6,7 @@
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { basename, join, sep } from 'node:path';
 import { type JsonObject, planFile } from '../../../histories/index.ts';
-import { readJsonIfExists, withStoreError } from '../../../histories/runs/json-file.ts';
+import { readJsonIfExists, readTextIfExists, withStoreError } from '../../../histories/runs/json-file.ts';
 import { openReproduction } from '../../../histories/runs/opened-run.ts';
 import { excerptOf, UserError, unlessRefused } from '../../core/errors.ts';
 import { type Json, objectOf } from '../../core/json.ts';
@@ -42,7 +42,6 @@ export type ReadBugFile = BugFile & { readonly target: string; readonly file: st
 
 /** Loads its target file. Throws UserError. */
 export async function readBugFile(file: string, cwd: string): Promise<ReadBugFile> {
-  if (kindOf(file) === 'foreign') throw new UserError(`${file}: not a reproduction: move it out of the regressions`);
   const stored = openReproduction(file);
   if (stored === undefined) throw new UserError(`${file}: no such file; name a reproduction, or a folder of them`);
   const { accepted = null, answers } = stored;
@@ -94,16 +93,26 @@ export function findingIn({ finding }: JsonObject, plan: TestPlan, file: string)
   );
 }
 
+const MOST_NAMED = 10;
+
 export interface Regressions {
   readonly bugs: readonly ReadBugFile[];
-  /** A sentence for each file that is damaged, or no reproduction. */
+  /** A sentence for each file that is damaged, or was named and is no reproduction. */
   readonly unreadable: readonly string[];
 }
 
-/** Takes files and folders. One bad file does not keep the others from being read. */
-export async function readRegressions(paths: readonly string[], cwd: string): Promise<Regressions> {
+/**
+ * Takes files and folders. One bad file does not keep the others from being read. A project may use a folder for other
+ * tests, too, so `warn` names the foreign files in it.
+ */
+export async function readRegressions(paths: readonly string[], cwd: string, warn?: (text: string) => void): Promise<Regressions> {
   const [bugs, unreadable]: [ReadBugFile[], string[]] = [[], []];
-  for (const file of new Set(paths.flatMap((path) => (isFolder(path) ? filesIn(path) : path)))) {
+  const files = [...new Set(paths.flatMap((path) => (isFolder(path) ? filesIn(path) : path)))];
+  const foreign = files.filter((file) => !paths.includes(file) && kindOf(file) === 'foreign');
+  for (const file of foreign.slice(0, MOST_NAMED))
+    warn?.(`${file.replace(`${cwd}${sep}`, '')}: not a reproduction, so it is left out`);
+  if (foreign.length > MOST_NAMED) warn?.(`the same holds for ${foreign.length - MOST_NAMED} more`);
+  for (const file of files.filter((one) => !foreign.includes(one))) {
     try {
       const bug = await readBugFile(file, cwd);
       bugs.push({ ...bug, name: freeName(bug.name, bugs) });
@@ -113,6 +122,7 @@ export async function readRegressions(paths: readonly string[], cwd: string): Pr
       unreadable.push(sentence.replace(`${cwd}${sep}`, ''));
     }
   }
+  for (const sentence of unreadable) warn?.(sentence);
   return { bugs, unreadable };
 }
 
@@ -146,21 +156,22 @@ function filesIn(folder: string): readonly string[] {
     .sort();
 }
 
+const OWN_FIELDS = ['nemesis', 'reproduction', 'finding'];
+/** Also with the quotes of another language or of a word processor. */
+const OWN_FIELD = new RegExp(`[{,]\\W?(?:${OWN_FIELDS.join('|')})\\W?:|"(?:${OWN_FIELDS.join('|')})":`);
+/** The names that `harness shrink` and campaigns give. */
+const OWN_NAME = /(?:^reproduction|-[\da-f]{6})(?:-\d+)?\.json$/;
+const OWN_BEGINNINGS = ['{"version":1,"target":', '{"version":1,"accepted":', '{"accepted":'];
+
 /** A file that cannot be parsed may be a damaged reproduction, or a tsconfig.json with comments. */
 function kindOf(file: string): 'ours' | 'foreign' | 'unreadable' {
+  if (existsSync(file) && !statSync(file).isFile()) return 'foreign';
   const value = unlessRefused(() => readJsonIfExists(file));
-  if (value === undefined) return 'unreadable';
-  return ['nemesis', 'reproduction', 'finding'].some((field) => field in Object(value)) ? 'ours' : 'foreign';
-}
-
-/** A project may use a folder of this name for other tests, too. A file that cannot be parsed counts as our own. */
-export function ownAndForeignIn(folder: string): {
-  readonly own: readonly string[];
-  readonly foreign: readonly string[];
-} {
-  const files = filesIn(folder);
-  const foreign = files.filter((file) => kindOf(file) === 'foreign');
-  return { own: files.filter((file) => !foreign.includes(file)), foreign };
+  if (value !== undefined) return OWN_FIELDS.some((field) => field in Object(value)) ? 'ours' : 'foreign';
+  // A file that was cut off may have only its first bytes, or none, or zeros.
+  const text = (unlessRefused(() => readTextIfExists(file)) ?? '').replaceAll(/[\s\0]/g, '');
+  const beginsAsOurs = OWN_BEGINNINGS.some((own) => own.startsWith(text.slice(0, own.length)));
+  return beginsAsOurs || OWN_FIELD.test(text) || OWN_NAME.test(basename(file)) ? 'unreadable' : 'foreign';
 }
 
 /** A project and a damaged run have files of JSON, too. This looks at no subfolder, because the folder may be `/`. */
