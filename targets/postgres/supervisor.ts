@@ -13,7 +13,7 @@
  * The script is written without braces around its variables, because double braces are placeholders.
  */
 export const SUPERVISOR = `# Parameter: the program postgres.
-cd '{{directory}}' || exit 1
+cd "$(dirname "$0")" || exit 1
 # Debian keeps the programs of each version in a folder of its own. The PATH comes first, as for harness doctor.
 case $1 in
   */*) PATH=$(dirname "$1"):$PATH ;;
