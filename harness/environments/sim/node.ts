@@ -8,7 +8,8 @@ import type { Restart } from '../../../histories/faults.ts';
 import { type ClockError, FINISHED, type NodeState, sameState } from '../../../histories/states.ts';
 import type { PowerFailure } from '../../../nemesis/faults.ts';
 import type { NodeId } from '../../../targets/runtime.ts';
-import { UserError } from '../../core/errors.ts';
+import type { NodeStatus } from '../../../targets/target.ts';
+import { excerptOf, UserError } from '../../core/errors.ts';
 import { type Random, randomOf } from '../../core/random.ts';
 import { msToNs, nsToMs } from '../../core/time.ts';
 import type { LostChange } from '../causality.ts';
@@ -93,15 +94,17 @@ export class NodeHost extends Host {
     const incarnation = new Incarnation(this, label, peers, invariants?.checkerFor(this, this.#incarnations));
     this.incarnation = incarnation;
     this.context.causes?.begin(this, { kind: 'start' });
+    let status: NodeStatus | undefined;
     try {
       incarnation.node = this.#options.start(incarnation);
+      status = this.#checkedStatus();
     } catch (error) {
       this.#recordCrash(error);
       return true;
     }
-    this.context.causes?.finished(this, incarnation.node.status());
-    this.reportState();
-    this.#finishStep('start');
+    this.context.causes?.finished(this, status);
+    this.reportState(status);
+    this.#finishStep('start', status);
     invariants?.started(this, incarnation.node);
     return true;
   }
@@ -192,10 +195,11 @@ export class NodeHost extends Host {
   }
 
   /** Must be called after every change that the observer may report. */
-  reportState(): void {
+  reportState(known?: NodeStatus): void {
     const { states, onStatus } = this.#options;
-    states?.update(this);
-    const status = onStatus && this.incarnation?.node?.status();
+    if (states === undefined && onStatus === undefined) return;
+    const status = known ?? this.incarnation?.node?.status();
+    states?.update(this, status);
     if (status !== undefined) onStatus?.(this.id, status);
   }
 
@@ -208,30 +212,40 @@ export class NodeHost extends Host {
   protected override execute(event: HostEvent): boolean {
     if (this.context.budget?.take() === false) return false;
     this.context.beforeEvent?.(this);
+    let status: NodeStatus | undefined;
     try {
       event.run();
+      status = this.#checkedStatus();
     } catch (error) {
       if (!(error instanceof ProcessEnded || error instanceof UserError))
         this.#options.onPartFailure?.({ part: `the simulation of ${this.id}`, why: stackOf(error) });
       this.#recordCrash(error);
       return false;
     }
-    this.context.causes?.finished(this, this.incarnation?.node?.status());
-    this.reportState();
-    this.#finishStep(event);
-    // Not inside the `try`: if an invariant check throws, that is an error of the harness and not of the node.
+    this.context.causes?.finished(this, status);
+    this.reportState(status);
+    this.#finishStep(event, status);
+    // Not inside the `try`: if an invariant check throws, that is an error of the monitor and not of the node.
     if (this.incarnation?.node !== undefined) this.#options.invariants?.step(this, this.incarnation.node);
     return false;
   }
 
+  /** Part of each step even if nobody observes it, because a `status` that throws must crash the node in every run. */
+  #checkedStatus(): NodeStatus | undefined {
+    const node = this.incarnation?.node;
+    const status = node?.status();
+    if (node === undefined || (status !== undefined && status !== null)) return status;
+    throw new TypeError(`status() returned ${excerptOf(status)}: return { role, primary }`);
+  }
+
   /** Not if a fault has halted the process within the step: its code ran on, but its writes and messages were dropped. */
-  #reportStep(): void {
+  #reportStep(status: NodeStatus | undefined): void {
     const { onStep, peers } = this.#options;
-    if (onStep === undefined || this.incarnation?.node === undefined || this.incarnation.retired) return;
+    if (onStep === undefined || status === undefined || this.incarnation?.retired !== false) return;
     onStep({
       node: this.id,
       timeNs: this.context.scheduler.now,
-      status: this.incarnation.node.status(),
+      status,
       peers: peers.length,
       starts: this.#incarnations,
       damages: this.#damages,
@@ -241,12 +255,11 @@ export class NodeHost extends Host {
     this.#hasSent = false;
   }
 
-  #finishStep(event: HostEvent | 'start'): void {
-    this.#reportStep();
+  #finishStep(event: HostEvent | 'start', status: NodeStatus | undefined): void {
+    this.#reportStep(status);
     const { steps } = this.context.events;
     if (!steps.isWatched) return;
-    const status = this.incarnation?.retired === false ? this.incarnation.node?.status() : undefined;
-    if (status === undefined) steps.discard();
+    if (status === undefined || this.incarnation?.retired !== false) steps.discard();
     else steps.finish(this.id, status, event === 'start' ? event : causeOfStep(event), this.disk.hasUnsyncedWrites);
   }
 
@@ -327,11 +340,11 @@ export class StateReporter {
   }
 
   /** Called after every event on the node. */
-  update(host: NodeHost): void {
+  update(host: NodeHost, status: NodeStatus | undefined): void {
     const reported = this.#reported.get(host.id);
     const { changeCount } = host.clock;
     const clock = reported?.changeCount === changeCount ? reported.state.clock : host.clock.error();
-    const state = stateOf(host, clock);
+    const state = stateOf(host, status, clock);
     if (reported !== undefined && sameState(reported.state, state)) return;
     this.#reported.set(host.id, { state, changeCount });
     this.#observer.state(this.#scheduler.now, host.id, state);
@@ -344,9 +357,8 @@ interface ReportedState {
   readonly changeCount: number;
 }
 
-function stateOf(host: NodeHost, clock: ClockError | undefined): NodeState {
+function stateOf(host: NodeHost, status: NodeStatus | undefined, clock: ClockError | undefined): NodeState {
   const { up, paused } = host;
-  const status = host.incarnation?.node?.status();
   return {
     up,
     paused,
