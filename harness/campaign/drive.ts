@@ -3,7 +3,7 @@
  * time have a core of their own beside the simulated ones, and real-lane.ts makes them.
  */
 
-import { ProgramMistake, StartFailure, UserError } from '../core/errors.ts';
+import { CodeMistake, ProgramMistake, StartFailure, UserError } from '../core/errors.ts';
 import { isRealCluster } from '../plan/plan.ts';
 import { START } from '../runner/result.ts';
 import { type Finished, runMany } from '../search/engine.ts';
@@ -294,6 +294,8 @@ class CampaignDriver {
       this.#record(recordOf(done, unjudgedOutcome(START, error.message)));
     } else if (error instanceof ProgramMistake && this.#hasRunOf(drawn.entry)) {
       this.#record(recordOf(done, unjudgedOutcome('lockstep', error.message)));
+    } else if (error instanceof CodeMistake) {
+      this.#record(recordOf(done, unjudgedOutcome('target', error.message)));
     } else this.#refuse(drawn.plan.env, error);
   }
 

@@ -2,11 +2,13 @@
  * Reports a bug of the harness itself, as opposed to a mistake of the user or a failure of the target. The report names
  * the command line that repeats the run, and the folder of the recorded run.
  */
+
 import { listRuns } from '../../histories/store.ts';
 import { UserError } from '../core/errors.ts';
 import { hideSecrets } from '../core/secrets.ts';
 import { stackOf } from '../environments/stack.ts';
 import type { TestPlan } from '../plan/plan.ts';
+import { withOwner } from '../runner/error-owner.ts';
 
 class Crash extends Error {
   override readonly name = 'Crash';
@@ -31,7 +33,8 @@ export async function guardedRun<T>({ plan, store, replay }: GuardedRun, work: (
   const startedAt = new Date().toISOString().replaceAll(':', '-');
   try {
     return await work();
-  } catch (error) {
+  } catch (thrown) {
+    const error = withOwner(thrown);
     if (error instanceof UserError) throw error;
     // Other processes may write to the same store at the same time, so the seed has to match.
     const isThisRun = ({ name }: { name: string }) => name >= startedAt && name.includes(`Z-${plan.seed}`);

@@ -1,8 +1,10 @@
 /** The entry point of the command line: lists the commands, and runs the one that was typed. */
 
 import { compileForRuns } from '../core/compiler.ts';
+import { UserError } from '../core/errors.ts';
 import { PACKAGE_VERSION } from '../core/versions.ts';
 import { followOuterProcess } from '../environments/real/inside.ts';
+import { withOwner } from '../runner/error-owner.ts';
 import type { Command } from './command.ts';
 import { accept } from './commands/accept.ts';
 import { bugs } from './commands/bugs.ts';
@@ -51,9 +53,10 @@ export const main = (words: readonly string[], io: Io): Promise<number> =>
 /** Runs the command line of this process; bin/harness.js ends up here. */
 export async function runCommandLine(): Promise<void> {
   // Without this handler Node exits with 1, the code for an invalid run.
-  process.on('uncaughtException', (error) => {
-    process.stderr.write(`${crashReport(error)}\n`);
-    process.exit(EXIT.crash);
+  process.on('uncaughtException', (thrown) => {
+    const error = withOwner(thrown);
+    process.stderr.write(`${error instanceof UserError ? error.message : crashReport(error)}\n`);
+    process.exit(error instanceof UserError ? EXIT.badArguments : EXIT.crash);
   });
   compileForRuns();
   const io = processIo();

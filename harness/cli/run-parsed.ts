@@ -2,8 +2,10 @@
  * Runs the command that a parser found, and turns the result into an exit code. A UserError is printed as one sentence.
  * Any other error is a bug of the harness and is printed with its stack.
  */
+
 import { UserError } from '../core/errors.ts';
 import { printable } from '../core/wording.ts';
+import { withOwner } from '../runner/error-owner.ts';
 import { interruptedExitCode } from './command.ts';
 import { crashReport } from './crash.ts';
 import { EXIT, type Io } from './io.ts';
@@ -33,7 +35,8 @@ export async function runParsed(words: readonly string[], io: Io, parse: () => P
     });
     const code = await command.run(input, session);
     return interruptedExitCode(io.interrupted) ?? code;
-  } catch (error) {
+  } catch (thrown) {
+    const error = withOwner(thrown);
     const interrupted = interruptedExitCode(io.interrupted);
     if (interrupted !== undefined && error === io.interrupted.reason) return interrupted;
     const isBug = !(error instanceof UserError);

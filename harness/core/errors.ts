@@ -74,6 +74,9 @@ export class ClientMistake extends UserError {
 /** A program in lockstep has broken the protocol. That can depend on a rare state, as an endless loop does. */
 export class ProgramMistake extends ClientMistake {}
 
+/** Another function of a user's file has thrown, has returned something unusable, or never ends. */
+export class CodeMistake extends ClientMistake {}
+
 const MAX_EXCERPT = 60;
 
 /** Formats any value briefly, to quote it in a message. */

@@ -16,6 +16,7 @@ import { lockstepTarget } from './lockstep/target.ts';
 import { maelstromTargetOf } from './maelstrom-file.ts';
 import { secretsOf, type TargetWithSecrets } from './needed-secrets.ts';
 import { errorAt, type Source } from './problems.ts';
+import { withCheckedResults } from './returned.ts';
 import { checkShape } from './schema.ts';
 import { isComposeFile, schemaProblem } from './service-checks.ts';
 import { targetOf } from './target.ts';
@@ -55,7 +56,7 @@ export function checkedTarget(source: DefinitionSource, folder: string): TargetW
   if (Object.hasOwn(Object(source.value), 'protocol')) return maelstromTargetOf(source, folder);
   const checked = checkShape(source.value);
   if ('problem' in checked) throw errorAt(source, checked.problem);
-  const definition = withoutOpenService(checked.definition, source);
+  const definition = withCheckedResults(withoutOpenService(checked.definition, source), source);
   if (definition.lockstep !== undefined) return lockstepTarget(definition, definition.lockstep, { folder, source });
   const problem = firstProblem(definition) ?? schemaProblem(definition, folder);
   if (problem !== undefined) throw errorAt(source, problem);

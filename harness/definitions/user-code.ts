@@ -30,7 +30,7 @@ interface Call {
 }
 
 /** The exit code for a run with an unknown verdict. */
-const UNKNOWN = 2;
+export const ENDED_IN_LOOP = 2;
 
 const calls = new AsyncLocalStorage<Call>();
 /** Files are never removed from this set, because their timers and sockets can outlive the run that opened them. */
@@ -69,7 +69,7 @@ export class UserCode {
         `${error.where}: ${error.text} in your client blocks the harness, which stops now. ` +
           'To judge the operations so far, run: harness check latest\n',
       );
-      calls.exit(() => process.exit(UNKNOWN));
+      calls.exit(() => process.exit(ENDED_IN_LOOP));
     });
     return () => {
       release();
@@ -103,6 +103,12 @@ export class UserCode {
     return foreign === undefined ? caller : `${caller}, in ${packageOf(foreign.path)}:${foreign.line}`;
   }
 
+  /** Such as `my.ts:12`, also for a file that this one imports. Undefined for the harness and for packages. */
+  placeOf({ path, line }: Frame): string | undefined {
+    if (path !== this.#file.path && (packageOf(path) !== undefined || isOfHarness(path))) return undefined;
+    return `${join(dirname(this.#file.file), relative(dirname(this.#file.path), path))}:${line}`;
+  }
+
   /** Whether the stack trace of an error contains this file. */
   appearsIn(error: unknown): boolean {
     return framesOf(error).some((frame) => frame.path === this.#file.path);
@@ -114,9 +120,27 @@ interface Frame {
   readonly line: number;
 }
 
-function framesOf(error: unknown): readonly Frame[] {
-  const stack = error instanceof Error ? (error.stack ?? '') : '';
-  return [...stack.matchAll(/^\s+at .*?\(?((?:file:\/\/)?\/[^()]*?):(\d+):\d+\)?$/gm)].map(([, at = '', line]) => ({
+/** The innermost line of users' code on the stack of an error. Code that only awaits the harness has not thrown. */
+export const placeInUserCode = ({ stack = '' }: Error): string | undefined =>
+  placeAmong(framesIn(stack.replace(/^\s+at async .*/ms, '')));
+
+function placeAmong(frames: readonly Frame[]): string | undefined {
+  const code = [...loaded].at(-1);
+  return frames.map((frame) => code?.placeOf(frame)).find(Boolean);
+}
+
+/** This module is two folders deep in the sources and in a bundle, and three in dist/harness. */
+function isOfHarness(path: string): boolean {
+  const root = fileURLToPath(new URL('../../', import.meta.url).href.replace(/\/dist\/$/, '/'));
+  const sources = import.meta.url.endsWith('.ts') || process.sourceMapsEnabled;
+  const folders = ['dist', 'bin', ...(sources ? ['harness', 'checkers', 'histories', 'nemesis', 'targets'] : [])];
+  return folders.some((folder) => path.startsWith(join(root, folder) + sep));
+}
+
+const framesOf = (error: unknown): readonly Frame[] => framesIn(error instanceof Error ? (error.stack ?? '') : '');
+
+function framesIn(stack: string): readonly Frame[] {
+  return [...stack.matchAll(/^\s+at .*?\(?((?:file:\/\/)?\/.*?):(\d+):\d+\)?$/gm)].map(([, at = '', line]) => ({
     path: at.startsWith('file:') ? fileURLToPath(at) : at,
     line: Number(line),
   }));

@@ -3,13 +3,15 @@
  * library cannot enter namespaces itself, because that changes the whole process. If the run cannot be sent to another
  * process, it runs in this one, on the slower `proxy` network. Runs that go on side by side also get a process each.
  */
+
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { Op } from '../../histories/op.ts';
 import type { Target } from '../../targets/target.ts';
-import { REBUILD, UserError } from '../core/errors.ts';
+import { CodeMistake, REBUILD, UserError } from '../core/errors.ts';
 import { tokens } from '../core/tokens.ts';
+import { ENDED_IN_LOOP } from '../definitions/user-code.ts';
 import { ANY_FABRIC } from '../environments/environment.ts';
 import type { Traffic } from '../environments/gate/traffic.ts';
 import type { FabricName } from '../environments/real/fabric.ts';
@@ -135,6 +137,10 @@ async function runInProcess(
     const ended = inner.begin();
     if (options.signal?.aborted) interrupt();
     const code = await ended;
+    if (outcome === undefined && code === ENDED_IN_LOOP)
+      throw new CodeMistake(
+        `${plan.targetFile?.path}: an endless loop has ended the run: fix the line that it has printed`,
+      );
     if (outcome === undefined)
       throw new Error(`the process of the run ended with exit code ${code} and sent no result`);
   } finally {

@@ -6,7 +6,7 @@
 
 import { setImmediate as afterEvents } from 'node:timers/promises';
 import type { Verdict } from '../../checkers/checker.ts';
-import { ProgramMistake, StartFailure, UserError } from '../core/errors.ts';
+import { CodeMistake, excerptOf, ProgramMistake, StartFailure, UserError } from '../core/errors.ts';
 import { hideSecretsIn } from '../core/secrets.ts';
 import { tokens } from '../core/tokens.ts';
 import { targetOfPlan } from '../definitions/loaded.ts';
@@ -17,6 +17,7 @@ import { DEFAULTS, isRealCluster, nodeNames, type TestPlan } from '../plan/plan.
 import { replayLine } from '../plan/replay-line.ts';
 import { resolve, type Test } from '../plan/test.ts';
 import { type Deployment, deploy } from './deployment.ts';
+import { withOwner } from './error-owner.ts';
 import { runAndCompare } from './exact-run.ts';
 import { PartFailedAtStart } from './failed-part.ts';
 import { failsAs } from './failure.ts';
@@ -45,8 +46,18 @@ export const warnByNode = (text: string): void => process.emitWarning(text);
  * the result names the network that was used.
  */
 export async function runTest(plan: TestPlan, options: RunOptions): Promise<TestResult> {
-  const delegated = await delegateRun(plan, options);
-  return 'result' in delegated ? delegated.result : tokens.keepDuring(() => runConfirmed(delegated.plan, options));
+  try {
+    const delegated = await delegateRun(plan, options);
+    return 'result' in delegated
+      ? delegated.result
+      : await tokens.keepDuring(() => runConfirmed(delegated.plan, options));
+  } catch (error) {
+    // The harness throws nothing but errors and the reasons of aborts.
+    if (error instanceof Error || options.signal?.aborted || options.abandon?.aborted) throw withOwner(error);
+    throw new CodeMistake(
+      `${plan.targetFile?.path ?? plan.target}: your code threw ${excerptOf(error)}; throw an Error to see its line`,
+    );
+  }
 }
 
 /**

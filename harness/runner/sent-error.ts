@@ -1,5 +1,5 @@
 /** Carries the error of a run from the process that made it. An error loses its class on the way, so the message names it. */
-import { ClientMistake, ProgramMistake, StartFailure, UserError } from '../core/errors.ts';
+import { ClientMistake, CodeMistake, ProgramMistake, StartFailure, UserError } from '../core/errors.ts';
 import { ImpossibleNemeses } from './impossible.ts';
 
 export interface SentError {
@@ -12,6 +12,7 @@ const ERRORS = {
   impossible: { of: ImpossibleNemeses, create: () => new ImpossibleNemeses([]) },
   start: { of: StartFailure, create: () => new StartFailure('') },
   program: { of: ProgramMistake, create: () => new ProgramMistake() },
+  code: { of: CodeMistake, create: () => new CodeMistake() },
   client: { of: ClientMistake, create: () => new ClientMistake() },
   user: { of: UserError, create: () => new UserError() },
 };

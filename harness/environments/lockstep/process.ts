@@ -6,7 +6,7 @@ import { execFileSync, spawn } from 'node:child_process';
 import { closeSync, constants, ftruncateSync, mkdtempSync, openSync, readSync, rmSync, writeSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { codeOf, withStoreError } from '../../../histories/runs/json-file.ts';
+import { codeOf } from '../../../histories/runs/json-file.ts';
 import { excerptOf } from '../../core/errors.ts';
 import { addProcessorMs, processorMsOf } from '../sim/process/thread-time.ts';
 
@@ -56,7 +56,7 @@ export class LockstepProcess {
   #errorOutput = '';
 
   constructor({ command, folder, environment, stepSeconds }: Launch) {
-    const { own, ofChild } = withStoreError('create pipes in', tmpdir(), openDescriptors);
+    const { own, ofChild } = openDescriptors();
     const child = spawn('/bin/sh', ['-c', GUARD, 'lockstep', ...command], {
       cwd: folder,
       env: { ...process.env, ...environment },
