@@ -66,7 +66,7 @@ function serverConfig({ node, nodes, directory, listen }: ServiceContext): strin
   return linesOf(
     `bind ${host}`,
     `port ${port}`,
-    `dir "${directory(node)}"`,
+    `dir ${JSON.stringify(directory(node))}`,
     'protected-mode no',
     'appendonly yes',
     'save ""',
@@ -87,7 +87,7 @@ function sentinelConfig({ node, nodes, directory, listen }: ServiceContext): str
   return linesOf(
     `bind ${host}`,
     `port ${port}`,
-    `dir "${directory(node)}"`,
+    `dir ${JSON.stringify(directory(node))}`,
     'protected-mode no',
     `sentinel myid ${idOf(nodes, node)}`,
     `sentinel announce-ip ${host}`,
