@@ -9,6 +9,7 @@ import { DELAY, POWER, RESTART } from '../../../nemesis/fault-class.ts';
 import { Sandbox } from '../../testing/cli.ts';
 import { PLANTED_NODES, PLANTED_SERVICES, PLANTED_STORE } from '../../testing/planted-store.ts';
 import { inGate, ONLY_IN_FULL_RUN } from '../../testing/rows.ts';
+import { UNREADY_SYSTEMS } from '../../testing/unready-nodes.ts';
 import { circumstancesOf } from '../circumstances.ts';
 import type { TestResult } from '../result.ts';
 
@@ -88,4 +89,10 @@ test('a real node that lives but never listens is quoted, and its trial is blame
     finding: { kind: 'node-not-ready', nodes: ['n2'] },
   });
   expect(result.tested?.trials).toMatchObject({ begun: 1, failedIn: 'kill-all' });
+});
+
+test.for(UNREADY_SYSTEMS)('$name exits with $code', ONLY_IN_FULL_RUN, async ({ files, flags, code }) => {
+  for (const [name, text] of Object.entries(files)) sandbox.write(name, text);
+  const ended = await sandbox.run(`test --target ${sandbox.path('target.json')} ${flags} --fabric proxy --seed 1`);
+  expect(ended).toMatchObject({ code, out: expect.stringContaining('nodesReturn') });
 });

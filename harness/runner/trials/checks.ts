@@ -62,8 +62,7 @@ export class TrialChecks {
     const last = trialsIn(this.#run.history).at(-1);
     const check = last && failedCheckOf(last);
     const { verdicts } = this.readiness;
-    if (check === undefined)
-      return verdicts;
+    if (check === undefined) return verdicts;
     const because = `The trials ended early, because ${last?.name} did not pass the check "${check.for}" within ${duration(check.ms)}. If the system needs longer, raise --recovery.`;
     return { ...verdicts, [TRIALS]: unknown(because) };
   }

@@ -6,11 +6,12 @@
  * The `ready` of a target may describe the whole cluster, so a question counts only if each node alone has passed it
  * before the first fault.
  */
-import type { Promises } from '../../../targets/target.ts';
+
 import type { Verdict } from '../../../checkers/checker.ts';
 import { unknown } from '../../../checkers/unknown.ts';
 import { invalid, withMore } from '../../../checkers/violation.ts';
 import type { CheckResult } from '../../../nemesis/waits.ts';
+import type { Promises } from '../../../targets/target.ts';
 import { nsToMs, secondsToNs } from '../../core/time.ts';
 import { duration } from '../../core/wording.ts';
 import type { Cluster, Readiness } from '../../environments/environment.ts';
@@ -76,7 +77,7 @@ export class NodeReadiness {
         return 'passed';
       }
       const startsNs = this.isPromised ? unready.map(({ withinSeconds = 0 }) => secondsToNs(withinSeconds)) : [];
- const allowedNs = Math.max(limitNs, ...startsNs);
+      const allowedNs = Math.max(limitNs, ...startsNs);
       if (askedNs - healedNs >= allowedNs) return this.#judge(all, nsToMs(allowedNs), latenessMs());
       await sleep(ASK_EVERY_MS);
     }
@@ -110,7 +111,10 @@ export class NodeReadiness {
     this.#verdict =
       latenessMs > allowedMs / 4
         ? unknown(`${text} That proves nothing, because this machine was too busy.${quote}`)
-        : withMore(invalid(NOT_READY, `${text} ${ADVICE}${quote}`, parts), this.#cluster.report().recoveryDoubts?.join(' ') ?? '');
+        : withMore(
+            invalid(NOT_READY, `${text} ${ADVICE}${quote}`, parts),
+            this.#cluster.report().recoveryDoubts?.join(' ') ?? '',
+          );
     return 'failed';
   }
 }

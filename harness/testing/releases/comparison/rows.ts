@@ -2,6 +2,7 @@
  * Turns the examples and the tables of test targets of a checkout into commands. The targets are those of that checkout,
  * and the commands are always today's.
  */
+
 import { existsSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { backendTarget, type Case } from '../../episodes/backend-target.ts';
@@ -10,6 +11,7 @@ import type { System } from '../../equal-verdicts/systems.ts';
 import { programFor } from '../../optional.ts';
 import { definitionOf, optionsOf, type Pair } from '../../pairs/pairs.ts';
 import { reasonWithout } from '../../sim/server/servers.ts';
+import { UNREADY_SYSTEMS } from '../../unready-nodes.ts';
 import { EXAMPLE_LINES, fileIn, missingFor, wordsOf } from '../example-lines.ts';
 import { filesIn, inputsOf, type Row } from './side.ts';
 
@@ -23,6 +25,7 @@ const KINDS: readonly (readonly [kind: string, path: string, (tree: string, path
     ['history', 'histories/fixtures/answers', knownAnswers],
     ['format', 'histories/fixtures/good', formats],
     ['system', 'harness/testing/equal-verdicts', systems],
+    ['readiness', 'harness/runner/trials', readiness],
     ['backend', 'harness/testing/episodes/backends', backends],
     ['lockstep', LOCKSTEP_NODE, lockstep],
     ['built-in', 'targets', builtIn],
@@ -124,6 +127,10 @@ function commandsFor({
     }),
     ...(postgres && data.requests !== undefined && { episodes: test(file, '--episodes 20') }),
   };
+}
+
+function readiness(): Rows {
+  return UNREADY_SYSTEMS.map(({ name, files, flags }) => ({ name, files, words: test('target.json', flags) }));
 }
 
 async function backends(tree: string, folder: string): Promise<Rows> {
