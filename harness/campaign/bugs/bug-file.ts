@@ -105,7 +105,11 @@ export interface Regressions {
  * Takes files and folders. One bad file does not keep the others from being read. A project may use a folder for other
  * tests, too, so `warn` names the foreign files in it.
  */
-export async function readRegressions(paths: readonly string[], cwd: string, warn?: (text: string) => void): Promise<Regressions> {
+export async function readRegressions(
+  paths: readonly string[],
+  cwd: string,
+  warn?: (text: string) => void,
+): Promise<Regressions> {
   const [bugs, unreadable]: [ReadBugFile[], string[]] = [[], []];
   const files = [...new Set(paths.flatMap((path) => (isFolder(path) ? filesIn(path) : path)))];
   const foreign = files.filter((file) => !paths.includes(file) && kindOf(file) === 'foreign');

@@ -182,16 +182,16 @@ test('a folder of regressions has a line and a case for each file, and a damaged
   sandbox.write(file, `\uFEFF${read(file).replaceAll('\n', '\r\n')}`);
   sandbox.write('regressions/cut.json', '{"version": 1,');
   sandbox.write('regressions/foreign.json', '{"name": "other"}');
-  const refused = { code: 254, err: expect.stringMatching(/cut\.json.*\n.*foreign\.json/) };
+  const refused = { code: 254, err: expect.stringMatching(/foreign\.json.*left out\n.*cut\.json/) };
   expect(await replay()).toMatchObject(refused);
-  expect(read('junit.xml')).toMatch(/tests="3" failures="0" errors="2" skipped="1"/);
+  expect(read('junit.xml')).toMatch(/tests="2" failures="0" errors="1" skipped="1"/);
   const campaign = (flags = '') =>
     sandbox.run(`campaign --target target.mjs ${SMALL} --store ${sandbox.path('store')}${flags}`);
   expect(await campaign()).toMatchObject({ code: 254, err: expect.stringContaining('cut.json') });
-  sandbox.write('regressions/cut.json', '[]');
-  const warning = 'cut.json (and 1 more): not a reproduction, so it is left out';
+  sandbox.write('regressions/cut.json', '{ // a comment\n}');
+  const warning = 'cut.json: not a reproduction, so it is left out';
   expect(await campaign()).toMatchObject({ code: 0, err: expect.stringContaining(warning) });
-  expect(await campaign(` --regressions ${sandbox.path('regressions')}`)).toMatchObject(refused);
+  expect(await campaign(` --regressions ${sandbox.path('regressions')}`)).toMatchObject({ code: 0 });
 });
 
 test('an acceptance covers neither other settings, nor runs that fail while its own passes', async () => {
