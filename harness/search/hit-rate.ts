@@ -4,7 +4,7 @@
  */
 import { count } from '../core/wording.ts';
 import type { TestPlan } from '../plan/plan.ts';
-import type { Failure, HitRate } from '../plan/reproduction/reproduction.ts';
+import type { Failure, HitRate, Reproduction } from '../plan/reproduction/reproduction.ts';
 import { failsAs } from '../runner/failure.ts';
 import { withAnyVictim } from '../runner/missed-leader.ts';
 import type { Trying } from '../runner/run-options.ts';
@@ -34,15 +34,23 @@ const [MISS, RARER] = [0.01, 2];
 
 export const NEVER_HIT: HitRate = { of: 'seed', hits: 0, runs: 0 };
 
-/** The rarest failure whose repair a replay can show. */
-const RAREST: HitRate = { of: 'schedule', hits: HITS.fewest, runs: RUNS.most };
+/** Stands for the budget of a measurement, which makes fewer runs of a long reproduction. */
+const MEASURED_OPERATIONS = 30_000;
+
+/** The lowest rate that a measurement could have found, and with which a replay can show a repair. */
+function rarestRateOf({ operations }: Reproduction): HitRate {
+  const runs = Math.max(RUNS.fewest, Math.ceil(MEASURED_OPERATIONS / operations.length));
+  return { of: 'schedule', hits: HITS.fewest, runs: Math.min(RUNS.most, runs) };
+}
 
 /**
  * The rate that a replay goes by. A reproduction up to 0.4.0 has none, so its bug may be rare. A planted bug is never
  * repaired, so more runs would decide nothing.
  */
 export const hitRateOf = ({ reproduction, bug }: TestPlan, ofFinding: HitRate | undefined): HitRate | undefined =>
-  reproduction?.hitRate ?? ofFinding ?? (reproduction !== undefined && bug === null ? RAREST : undefined);
+  reproduction?.hitRate ??
+  ofFinding ??
+  (reproduction !== undefined && bug === null ? rarestRateOf(reproduction) : undefined);
 
 /** Takes the first source of runs that hits often enough, or else the best one. */
 export async function measureHitRate(
