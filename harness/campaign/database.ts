@@ -4,14 +4,15 @@
  */
 
 import { createHash } from 'node:crypto';
-import { copyFileSync, mkdirSync, mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs';
-import { availableParallelism, cpus, tmpdir } from 'node:os';
+import { copyFileSync, mkdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { availableParallelism, cpus } from 'node:os';
 import { join } from 'node:path';
 import type { Database } from 'node-sqlite3-wasm';
 import { storeError, temporaryFor, withStoreError } from '../../histories/runs/json-file.ts';
 import { listOf, optional } from '../../histories/shape.ts';
 import { UserError } from '../core/errors.ts';
 import { withPackages } from '../core/optional-package.ts';
+import { temporaryFolder } from '../environments/machine-errors.ts';
 import type { BugState } from './bugs/bug.ts';
 import { hasFinding, type StoredFinding } from './bugs/stored-finding.ts';
 import type { Campaign } from './campaign.ts';
@@ -263,7 +264,7 @@ const STALE_LOCK_MS = 60_000;
 /** The SQLite library makes its lock beside the file, even to read. Where the store refuses that, a copy is read. */
 function withReadableDatabase<T>(path: string, work: (database: Database) => T): T {
   if (writeErrorBeside(path, 0) === undefined) return withDatabase(path, work);
-  const folder = withStoreError('write', tmpdir(), () => mkdtempSync(join(tmpdir(), 'harness-trends-')));
+  const folder = temporaryFolder('trends');
   try {
     withStoreError('copy', path, () => copyFileSync(path, join(folder, HISTORY)));
     return withDatabase(path, work, join(folder, HISTORY));

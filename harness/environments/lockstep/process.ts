@@ -2,12 +2,14 @@
  * One process of a lockstep program, with which lines are exchanged synchronously, because a simulated step cannot
  * await. This module knows nothing about the content of the lines.
  */
+
 import { execFileSync, spawn } from 'node:child_process';
-import { closeSync, constants, ftruncateSync, mkdtempSync, openSync, readSync, rmSync, writeSync } from 'node:fs';
+import { closeSync, constants, ftruncateSync, openSync, readSync, rmSync, writeSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { codeOf } from '../../../histories/runs/json-file.ts';
 import { excerptOf } from '../../core/errors.ts';
+import { temporaryFolder } from '../machine-errors.ts';
 import { addProcessorMs, processorMsOf } from '../sim/process/thread-time.ts';
 
 export interface Launch {
@@ -227,7 +229,7 @@ type Descriptors = { readonly [name in 'input' | 'output' | 'errors' | 'status']
 
 /** The pipes of `spawn` can only be read asynchronously. The standard error is a file, because a full pipe would block the program. */
 function openDescriptors(): { readonly own: Descriptors; readonly ofChild: readonly number[] } {
-  const folder = mkdtempSync(join(tmpdir(), 'harness-lockstep-'));
+  const folder = temporaryFolder('lockstep');
   const opened: number[] = [];
   const open = (name: string, flags: string | number): number => {
     const descriptor = openSync(join(folder, name), flags);
