@@ -45,6 +45,8 @@ export type Verdict =
       readonly checklist?: readonly Item[];
       /** @internal It stands for a result that was no verdict. */
       readonly isMalformed?: true;
+      /** @internal The checker has given no result at all. */
+      readonly isUnanswered?: true;
     };
 
 /** One thing that a run had to check, and how the check ended. */

@@ -7,6 +7,7 @@ import { withTimeLimit } from '../core/time-limit.ts';
 import { duration } from '../core/wording.ts';
 import { targetNamed } from '../definitions/names.ts';
 import { hasEpisodes, isRealCluster } from '../plan/plan.ts';
+import type { Overtime } from '../runner/overtime.ts';
 import { canShowRepair, hitRateOf, passesForRepair } from '../search/hit-rate.ts';
 import type { KnownBug } from './bugs/known-bugs.ts';
 import { REPLAY_RULES } from './bugs/replay-verdict.ts';
@@ -28,7 +29,9 @@ const SHRINKING = { leastMs: 3 * MINUTE, share: 1 / 6 };
 /** The end of the extra time is for stopping clusters and writing reports. */
 const RESERVE = { share: 1 / 4, mostMs: MINUTE };
 
-export class Deadline {
+const LEAST_GRACE_MS = 1_000;
+
+export class Deadline implements Overtime {
   readonly #startedAt = performance.now();
   readonly #searchMs: number;
   readonly #replaysMs: number;
@@ -56,6 +59,10 @@ export class Deadline {
   /** Until all runs must have ended. */
   get leftMs(): number {
     return this.#leftOf(this.totalMs - this.#reserveMs);
+  }
+
+  get graceMs(): number {
+    return Math.max(LEAST_GRACE_MS, this.#reserveMs / 4);
   }
 
   /** The part of one bug in the time that is left for it and the later ones. */

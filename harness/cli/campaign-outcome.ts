@@ -5,12 +5,7 @@
 
 import { join, resolve } from 'node:path';
 import { addReport } from '../actions/test.ts';
-import {
-  isFolder,
-  REGRESSIONS,
-  type Regressions,
-  readRegressions,
-} from '../campaign/bugs/bug-file.ts';
+import { isFolder, REGRESSIONS, type Regressions, readRegressions } from '../campaign/bugs/bug-file.ts';
 import type { Campaign } from '../campaign/campaign.ts';
 import { SUMMARY } from '../campaign/journal.ts';
 import type { DrawnRuns, NightOfCampaign, NightOptions } from '../campaign/night.ts';
@@ -21,6 +16,7 @@ import { EFFORT, EFFORT_TIME, hasCause } from '../explain/cause-search.ts';
 import { targetNameIn } from '../plan/test.ts';
 import { LINE_EVERY_MS } from '../report/campaign/progress.ts';
 import type { CampaignReport } from '../report/campaign/summary.ts';
+import { withOvertime } from '../runner/overtime.ts';
 import { CI_FLAGS, CiOutputs } from './ci-outputs.ts';
 import { exitCodeOf, type Flags, type Session } from './command.ts';
 import type { Values } from './config.ts';
@@ -131,7 +127,12 @@ export async function beginNight(
   });
   const announcement = night.deadline.announcement(Date.now());
   if (announcement !== undefined) tell(`campaign ${campaign.name} ${announcement}`);
-  if (!beginning.skipsReplays) await withHeartbeat('replaying', session, night.replayKnownBugs());
+  if (!beginning.skipsReplays)
+    await withHeartbeat(
+      'replaying',
+      session,
+      withOvertime(night.deadline, () => night.replayKnownBugs()),
+    );
   return night;
 }
 
@@ -165,7 +166,11 @@ export async function finishCampaign(
   { limits: { outputs }, session }: FinishOptions,
 ): Promise<number> {
   const { campaign, refusals, directory, resume } = finished;
-  const { rest, ...result } = await withHeartbeat('shrinking', session, night.conclude(finished));
+  const { rest, ...result } = await withHeartbeat(
+    'shrinking',
+    session,
+    withOvertime(night.deadline, () => night.conclude(finished)),
+  );
   const interrupted = session.io.interrupted.aborted;
   const all = {
     campaign,

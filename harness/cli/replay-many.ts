@@ -39,7 +39,7 @@ export async function replayMany(
   const { bugs: known, unreadable } = await readRegressions(
     positionals.map((path) => resolve(cwd, path)),
     cwd,
- (text) => session.warn(printable(text)),
+    (text) => session.warn(printable(text)),
   );
   if (known.length === 0 && unreadable.length === 0)
     throw new UserError(

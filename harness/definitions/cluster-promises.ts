@@ -1,7 +1,8 @@
 /** Reads the field `promises` of a definition: what its nodes' reports must show, and which faults campaigns leave out. */
-import { predatesNodesReturn } from './written-for.ts';
+
 import type { AnyDefinition } from '../../targets/definition.ts';
 import type { Promises, Target, Variant } from '../../targets/target.ts';
+import { predatesNodesReturn } from './written-for.ts';
 
 const ofConsensus = (holds: boolean): Promises => ({
   risingTerms: holds,

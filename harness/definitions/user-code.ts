@@ -36,6 +36,9 @@ const calls = new AsyncLocalStorage<Call>();
 /** Files are never removed from this set, because their timers and sockets can outlive the run that opened them. */
 const loaded = new Set<UserCode>();
 
+export const hasUserCode = (): boolean => loaded.size > 0;
+export const latestUserFile = (): string | undefined => [...loaded].at(-1)?.name;
+
 /** Marks `process` itself, because the simulation restores this object when it uses a thread again. */
 const GUARDED = Symbol('guarded');
 
@@ -62,7 +65,9 @@ export class UserCode {
     this.#listeners.add(listener);
     if (!detectLoops) return () => this.#listeners.delete(listener);
     const { file, path } = this.#file;
-    const release = detectEndlessLoops(path, (line) => {
+    const release = detectEndlessLoops(IN_RUN, (frames) => {
+      const line = frames.find((frame) => frame.path === path)?.line;
+      if (line === undefined) return;
       const error: ClientError = { kind: 'uncaught', where: `${join(file)}:${line}`, text: 'an endless loop' };
       listener(error);
       process.stderr.write(
@@ -81,6 +86,10 @@ export class UserCode {
   report(error: ClientError): void {
     if (this.#listeners.size === 0) process.stderr.write(`${error.where}: ${error.text}\n`);
     for (const listener of this.#listeners) listener(error);
+  }
+
+  get name(): string {
+    return this.#file.file;
   }
 
   get isWatched(): boolean {
@@ -140,10 +149,12 @@ function isOfHarness(path: string): boolean {
 const framesOf = (error: unknown): readonly Frame[] => framesIn(error instanceof Error ? (error.stack ?? '') : '');
 
 function framesIn(stack: string): readonly Frame[] {
-  return [...stack.matchAll(/^\s+at .*?\(?((?:file:\/\/)?\/.*?):(\d+):\d+\)?$/gm)].map(([, at = '', line]) => ({
-    path: at.startsWith('file:') ? fileURLToPath(at) : at,
-    line: Number(line),
-  }));
+  return [...stack.matchAll(/^\s+at (?:async |.*? \()??((?:file:\/\/)?\/.*?):(\d+):\d+\)?$/gm)].map(
+    ([, at = '', line]) => ({
+      path: at.startsWith('file:') ? fileURLToPath(at) : at,
+      line: Number(line),
+    }),
+  );
 }
 
 /** Whether a path is in a folder, but not in its node_modules. */
@@ -237,55 +248,66 @@ export const textOf = (error: unknown): string =>
 
 /** The main thread counts up a shared number at this interval. */
 const HEARTBEAT_MS = 100;
-/** After this many intervals without a heartbeat (10 s), the main thread is in an endless loop. */
-const MAX_MISSED_HEARTBEATS = 100;
+
+/** When a main thread without a heartbeat counts as being in an endless loop. */
+interface LoopLimits {
+  /** Not before this time of `process.hrtime`. */
+  readonly atMs: number;
+  readonly blockedMs: number;
+}
+
+const IN_RUN: LoopLimits = { atMs: 0, blockedMs: 10_000 };
+
+/** Ends this process if it hangs in users' code, with the line and the sentence. Returns a function that ends the watch. */
+export function endLoopsAfter(limits: LoopLimits, sentence: () => string): () => void {
+  return detectEndlessLoops(limits, (frames) => {
+    const place = placeAmong(frames);
+    if (place === undefined) return;
+    process.stderr.write(`${place}: ${sentence()}\n`);
+    calls.exit(() => process.exit(ENDED_IN_LOOP));
+  });
+}
 
 /** The data of the thread that watches the main thread. */
-interface WatchOptions {
+interface WatchOptions extends LoopLimits {
   /** The number of heartbeats, which the start of a run also raises, and the number of runs in progress. */
   readonly cells: Int32Array;
-  /** The path of the user's file. */
-  readonly path: string;
   readonly event: string;
   readonly intervalMs: number;
-  readonly maxMissed: number;
 }
 
 /** The event of `process` that interrupts the loop. A debugger can reach `process` from any code. */
-const EVENT = 'harness:endless-loop';
+const eventOf = ({ atMs, blockedMs }: LoopLimits): string => `harness:endless-loop:${atMs}:${blockedMs}`;
 
 /**
  * Detects endless loops in a user's file. Such a loop blocks the main thread, so another thread watches it. When the
- * main thread hangs in the user's file, the other thread interrupts it like a debugger, and calls `onLoop` with the
- * line, in the middle of the loop. `onLoop` cannot leave the loop, because Node would crash; it can only end the
+ * main thread hangs, the other thread interrupts it like a debugger, and calls `onLoop` with the
+ * stack, in the middle of the loop. `onLoop` cannot leave the loop, because Node would crash; it can only end the
  * process. It must be synchronous. Returns a function that ends the watch.
  */
-function detectEndlessLoops(path: string, onLoop: (line: number) => void): () => void {
-  const cells = watchers.get(path) ?? startWatcher(path);
+function detectEndlessLoops(limits: LoopLimits, onLoop: (frames: readonly Frame[]) => void): () => void {
+  const event = eventOf(limits);
+  const listener = (stack: string): void => onLoop(framesIn(stack));
+  const cells = watchers.get(event) ?? startWatcher(limits);
   const events: EventEmitter = process;
-  events.on(EVENT, onLoop);
+  events.on(event, listener);
   Atomics.add(cells, 0, 1);
   Atomics.add(cells, 1, 1);
   return () => {
-    if (!events.listeners(EVENT).includes(onLoop)) return;
-    events.off(EVENT, onLoop);
+    if (!events.listeners(event).includes(listener)) return;
+    events.off(event, listener);
     Atomics.sub(cells, 1, 1);
   };
 }
 
-/** By path. The start of a thread costs more than a short run, so runs that follow each other share one. */
+/** By event. The start of a thread costs more than a short run, so runs that follow each other share one. */
 const watchers = new Map<string, Int32Array>();
 const IDLE_HEARTBEATS = 10;
 
-function startWatcher(path: string): Int32Array {
+function startWatcher(limits: LoopLimits): Int32Array {
+  const event = eventOf(limits);
   const cells = new Int32Array(new SharedArrayBuffer(8));
-  const workerData: WatchOptions = {
-    cells,
-    path,
-    event: EVENT,
-    intervalMs: HEARTBEAT_MS,
-    maxMissed: MAX_MISSED_HEARTBEATS,
-  };
+  const workerData: WatchOptions = { ...limits, cells, event, intervalMs: HEARTBEAT_MS };
   const thread = new Worker(`(${watchMainThread})()`, { eval: true, workerData });
   thread.unref();
   let [expected, idle] = [0, 0];
@@ -295,11 +317,11 @@ function startWatcher(path: string): Int32Array {
     expected = beats + 1;
     if (idle < IDLE_HEARTBEATS) return;
     clearInterval(heartbeat);
-    watchers.delete(path);
+    watchers.delete(event);
     void thread.terminate();
   }, HEARTBEAT_MS);
   heartbeat.unref();
-  watchers.set(path, cells);
+  watchers.set(event, cells);
   return cells;
 }
 
@@ -311,27 +333,36 @@ function startWatcher(path: string): Int32Array {
 function watchMainThread(): void {
   const { workerData } = process.getBuiltinModule('node:worker_threads');
   const { Session } = process.getBuiltinModule('node:inspector');
-  const { cells, path, event, intervalMs, maxMissed } = workerData as WatchOptions;
+  const { cells, event, intervalMs, atMs, blockedMs } = workerData as WatchOptions;
   let last = -1;
   let missed = 0;
+  let isAsking = false;
   setInterval(() => {
     const now = Atomics.load(cells, 0);
     missed = now === last && Atomics.load(cells, 1) > 0 ? missed + 1 : 0;
     last = now;
-    if (missed < maxMissed) return;
-    missed = 0;
+    if (isAsking || missed * intervalMs < blockedMs || process.hrtime.bigint() / 1_000_000n < atMs) return;
+    // A pause may hit the code of Node.js between two turns of a loop with `await`, so it is repeated at a deadline.
+    if (atMs === 0) missed = 0;
+    isAsking = true;
     const session = new Session();
     const files = new Map<string, string>();
     session.connectToMainThread();
     session.on('Debugger.scriptParsed', ({ params }) => files.set(params.scriptId, params.url));
     session.on('Debugger.paused', ({ params }) => {
-      const frame = params.callFrames.find(({ location }) => files.get(location.scriptId)?.endsWith(path));
+      const [frame] = params.callFrames;
+      const stack = params.callFrames.map(
+        ({ location }) => ` at ${files.get(location.scriptId)}:${location.lineNumber + 1}:1`,
+      );
       if (frame !== undefined) {
-        const expression = `globalThis.process.emit(${JSON.stringify(event)}, ${frame.location.lineNumber + 1})`;
+        const expression = `globalThis.process.emit(${JSON.stringify(event)}, ${JSON.stringify(stack.join('\n'))})`;
         session.post('Debugger.evaluateOnCallFrame', { callFrameId: frame.callFrameId, expression });
       }
       session.post('Debugger.resume');
-      session.post('Debugger.disable', () => session.disconnect());
+      session.post('Debugger.disable', () => {
+        session.disconnect();
+        isAsking = false;
+      });
     });
     session.post('Debugger.enable');
     session.post('Debugger.pause');

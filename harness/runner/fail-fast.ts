@@ -15,6 +15,7 @@ import type { Cluster } from '../environments/environment.ts';
 import { hasEpisodes, isRealCluster } from '../plan/plan.ts';
 import type { Test } from '../plan/test.ts';
 import { levelOf } from './judge.ts';
+import { punctual } from './overtime.ts';
 import type { Verdicts } from './result.ts';
 import type { LiveOptions } from './run-options.ts';
 
@@ -57,7 +58,14 @@ export class FailFast {
     const isProof = !isRealCluster(plan) && plan.targetFile === undefined && isBuiltIn(plan.target);
     this.#checks = [
       ...(workload.model !== undefined && others.length < all.length ? [modelCheck(modelFor(workload.model))] : []),
-      ...(others.length > 0 ? [checkersCheck(others, isProof)] : []),
+      ...(others.length > 0
+        ? [
+            checkersCheck(
+              others.map((one) => punctual(one, plan)),
+              isProof,
+            ),
+          ]
+        : []),
     ];
   }
 

@@ -52,6 +52,7 @@ import { withHints } from './hints.ts';
 import { judgeLimits } from './limits.ts';
 import { withMissedLeader } from './missed-leader.ts';
 import { unansweredVerdicts } from './outside-calls.ts';
+import { punctual } from './overtime.ts';
 import { PROMISE_CHECKERS } from './promises/verdict.ts';
 import { type NemesisCounts, type OpCounts, START, type Verdicts } from './result.ts';
 import type { CheckingOptions } from './run-options.ts';
@@ -174,9 +175,12 @@ function checkersOf(test: Test, bounds: Omit<CheckingOptions, 'only'>): readonly
   return [
     ...workload
       .checkers({ ...plan, ...levelOf(test), bounds })
-      .map((checker): Planned => ({ kind: 'checker', checker })),
+      .map((checker): Planned => ({ kind: 'checker', checker: punctual(checker, plan) })),
     ...(isSerial ? [serial] : []),
-    ...general.map((checker): Planned => ({ kind: 'check', checker: workload.adjust?.(checker, plan) ?? checker })),
+    ...general.map((checker): Planned => {
+      const own = workload.adjust?.(checker, plan) ?? checker;
+      return { kind: 'check', checker: own === checker ? own : punctual(own, plan) };
+    }),
   ];
 }
 

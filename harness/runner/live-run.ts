@@ -36,6 +36,7 @@ import { NemesisLoop } from './nemesis-loop.ts';
 import type { NodeLogs } from './node-logs.ts';
 import { openClient, openInspector } from './open-client.ts';
 import { eventOfCall } from './outside-calls.ts';
+import { endsInTime } from './overtime.ts';
 import { probePages } from './page-probe.ts';
 import { type RunContext, runGeneratedPhases, runScript } from './phases.ts';
 import { obstacleToMajority } from './promises/majority.ts';
@@ -85,6 +86,8 @@ export class LiveRun {
   #phase: RunProgress['phase'] = 'running';
   #latenessNs = 0;
   #ended = false;
+  /** The phases still drive the cluster then. */
+  #hasGivenUp = false;
   #areClientsClosed = false;
   readonly #stopWatchingErrors: () => void;
   /** Errors that clients reported outside of operations. Each is recorded once. */
@@ -345,7 +348,7 @@ export class LiveRun {
     if (this.#options.signal?.aborted === true) interrupt();
     try {
       this.#tick();
-      await this.#runPhases();
+      if (!(await endsInTime(this.#runPhases(), this.#test.plan))) this.#giveUp();
       if (this.#failure !== undefined) throw this.#failure.error;
       const report = this.#cluster.report();
       const changedMeanings = [...(report.changedMeanings ?? []), ...(this.#companion?.changedMeanings ?? [])];
@@ -363,6 +366,13 @@ export class LiveRun {
         this.#stopWatchingErrors();
       }
     }
+  }
+
+  #giveUp(): void {
+    this.#hasGivenUp = true;
+    const where = this.#test.plan.targetFile?.path ?? this.#test.plan.target;
+    this.#recordClientError({ kind: 'uncaught', where, text: 'the run had not ended when the time was over' });
+    this.#interrupt();
   }
 
   /**
@@ -391,7 +401,7 @@ export class LiveRun {
    */
   async #closeClients(): Promise<void> {
     const closed = this.#interpreter.close();
-    if (closed === undefined) return;
+    if (closed === undefined || this.#hasGivenUp) return;
     const { clock } = this.#cluster;
     const timeout = new Promise<void>((resolve) => {
       clock.at(clock.now() + secondsToNs(this.#test.plan.opTimeoutSeconds), resolve);

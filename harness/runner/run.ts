@@ -6,7 +6,7 @@
 
 import { setImmediate as afterEvents } from 'node:timers/promises';
 import type { Verdict } from '../../checkers/checker.ts';
-import { CodeMistake, excerptOf, ProgramMistake, StartFailure, UserError } from '../core/errors.ts';
+import { ProgramMistake, StartFailure, UserError } from '../core/errors.ts';
 import { hideSecretsIn } from '../core/secrets.ts';
 import { tokens } from '../core/tokens.ts';
 import { targetOfPlan } from '../definitions/loaded.ts';
@@ -30,6 +30,7 @@ import { withLostWrite } from './lost-write.ts';
 import { moreMemoryAdvice } from './memory-watch.ts';
 import { type Probe, withMixedUsers } from './mixed-users.ts';
 import { delegateRun } from './namespaced-run.ts';
+import { withoutEndlessLoops } from './overtime.ts';
 import { START, type TestResult } from './result.ts';
 import type { Trying } from './run-options.ts';
 import { DeploymentSteps, type LiveOptions, type RunOptions } from './run-options.ts';
@@ -48,15 +49,10 @@ export const warnByNode = (text: string): void => process.emitWarning(text);
 export async function runTest(plan: TestPlan, options: RunOptions): Promise<TestResult> {
   try {
     const delegated = await delegateRun(plan, options);
-    return 'result' in delegated
-      ? delegated.result
-      : await tokens.keepDuring(() => runConfirmed(delegated.plan, options));
+    const run = (own: TestPlan) => withoutEndlessLoops(() => runConfirmed(own, options));
+    return 'result' in delegated ? delegated.result : await tokens.keepDuring(() => run(delegated.plan));
   } catch (error) {
-    // The harness throws nothing but errors and the reasons of aborts.
-    if (error instanceof Error || options.signal?.aborted || options.abandon?.aborted) throw withOwner(error);
-    throw new CodeMistake(
-      `${plan.targetFile?.path ?? plan.target}: your code threw ${excerptOf(error)}; throw an Error to see its line`,
-    );
+    throw options.abandon?.aborted ? error : withOwner(error);
   }
 }
 

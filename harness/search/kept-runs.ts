@@ -19,8 +19,9 @@ export interface Keeping extends Store {
   readonly keepsCutShort?: boolean;
 }
 
-/** Such a run shows nothing. A violation counts even if the run was interrupted. */
-export const isCutShort = ({ valid, interrupted }: TestResult): boolean => interrupted && valid !== false;
+/** Such a run shows nothing. A violation counts even if the run was interrupted, and so does a checker that hangs. */
+export const isCutShort = ({ valid, interrupted, checkers }: TestResult): boolean =>
+  interrupted && valid !== false && !Object.values(checkers).some((one) => one.valid === 'unknown' && one.isUnanswered);
 
 /** Removes a stored run unless it has to stay. The result then names no run. */
 export function keepOrDrop(result: TestResult, keeping: Keeping): TestResult {

@@ -27,6 +27,7 @@ import { errorIn, type SentError, sentErrorOf } from '../runner/sent-error.ts';
 import { changedMeaningsIn } from '../runner/tested.ts';
 import { type TrialCounts, trialsAndWarningsIn } from '../runner/trial-counts.ts';
 import { checklistOf, undecided } from '../runner/verdict/checklist.ts';
+import { isCutShort } from './kept-runs.ts';
 import { WorkerDied, Workers } from './workers.ts';
 
 /** The part of a result that is sent between processes. It has no valid verdicts and no plan. */
@@ -99,10 +100,10 @@ const WORKER = import.meta.url.endsWith('.js')
 
 /**
  * Creates a pool for `jobs` runs at the same time; with 1 they stay in this thread. The default is one worker for each
- * core, if there is enough work.
+ * core, if there is enough work. For `patience`, see `Workers`.
  */
-export function runPool(jobs?: number): RunPool {
-  return WORKER === undefined || jobs === 1 ? sameThreadPool : workerPool(WORKER, jobs);
+export function runPool(jobs?: number, patience?: AbortSignal): RunPool {
+  return WORKER === undefined || jobs === 1 ? sameThreadPool : workerPool(WORKER, jobs, patience);
 }
 
 /** Runs in the calling thread, one plan at a time. */
@@ -126,8 +127,7 @@ async function measuredRun(
   };
   const result = await runTest(plan, { store: null, onHistory, ...options });
   const cpuMs = totalProcessorMs() - beforeMs;
-  // A violation that was found before the interruption is still a violation.
-  if (isAborted(options.signal) && result.valid !== false) return undefined;
+  if (isCutShort({ ...result, interrupted: isAborted(options.signal) })) return undefined;
   const around = result.valid === false && { circumstances: circumstancesOf(result.checkers, history) };
   return { ...outcomeOf(result), ...around, cpuMs, ...(keepsResult && { result }) };
 }
@@ -138,9 +138,9 @@ const MAX_BATCH = 32;
 /** The weight of the latest run in the average duration. */
 const SMOOTHING = 0.05;
 
-function workerPool(file: string, requested: number | undefined): RunPool {
+function workerPool(file: string, requested: number | undefined, patience: AbortSignal | undefined): RunPool {
   const jobs = requested ?? availableParallelism();
-  const workers = new Workers<RunRequest, WorkerMessage>(file, jobs);
+  const workers = new Workers<RunRequest, WorkerMessage>(file, jobs, patience);
   const oneAtATime = queue();
   let averageMs: number | undefined;
   let isLazy = requested === undefined;

@@ -35,6 +35,7 @@ interface Job<Request, Answer> {
 export class Workers<Request, Answer> {
   readonly #file: string;
   readonly #most: number;
+  readonly #patience: AbortSignal | undefined;
   readonly #workers = new Set<Worker<Request, Answer>>();
   readonly #watched = new WeakSet<AbortSignal>();
   /** Jobs that no worker has yet. */
@@ -44,7 +45,10 @@ export class Workers<Request, Answer> {
   /** How many requests a worker may hold. More than one saves it the wait for this process after each answer. */
   depth = 1;
 
-  constructor(file: string, most: number) {
+  /** Until `patience` aborts, an aborted request that a worker has still waits for its answer. */
+  constructor(file: string, most: number, patience?: AbortSignal) {
+    this.#patience = patience;
+    patience?.addEventListener('abort', () => void this.close(), { once: true });
     this.#file = file;
     this.#most = most;
   }
@@ -70,7 +74,7 @@ export class Workers<Request, Answer> {
   #cancel(signal: AbortSignal): void {
     for (const job of this.#pending) if (job.signal === signal) job.resolve(undefined);
     this.#pending = this.#pending.filter((job) => job.signal !== signal);
-    for (const worker of this.#workers) worker.cancel(signal);
+    for (const worker of this.#workers) worker.cancel(signal, this.#patience?.aborted === false);
   }
 
   /** Waits for the other requests of this turn, so that they travel in one message. */
@@ -100,6 +104,7 @@ export class Workers<Request, Answer> {
       onAnswer: () => this.#schedule(),
       onEnd: (notBegun) => {
         this.#workers.delete(worker);
+        for (const job of notBegun) if (job.signal?.aborted) job.resolve(undefined);
         this.#pending.unshift(...notBegun.filter(({ signal }) => signal?.aborted !== true));
         this.#schedule();
       },
@@ -164,9 +169,9 @@ class Worker<Request, Answer> {
   }
 
   /** The worker stays, because a new one would have to load and compile everything again. */
-  cancel(signal: AbortSignal): void {
+  cancel(signal: AbortSignal, awaitsAnswers: boolean): void {
     const jobs = this.#jobs.filter((job) => job.signal === signal);
-    for (const job of jobs) job.resolve(undefined);
+    if (!awaitsAnswers) for (const job of jobs) job.resolve(undefined);
     if (jobs.length > 0) this.#send({ requests: [], cancelled: jobs.map(({ id }) => id) });
   }
 

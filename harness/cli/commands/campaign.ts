@@ -21,7 +21,9 @@ import { loadTargetFile } from '../../definitions/loaded.ts';
 import { environmentNamed, targetNamed } from '../../definitions/names.ts';
 import { requireSecrets } from '../../definitions/needed-secrets.ts';
 import { settingsOf } from '../../definitions/settings.ts';
+import { hasUserCode } from '../../definitions/user-code.ts';
 import { CampaignProgress } from '../../report/campaign/progress.ts';
+import { withOvertime } from '../../runner/overtime.ts';
 import { runPool } from '../../search/run-pool.ts';
 import { CAMPAIGN_FLAGS, campaignFrom, SESSION_FLAGS } from '../campaign-flags.ts';
 import { beginNight, type FinishOptions, finishCampaign, limitsOf, OUTCOME_FLAGS } from '../campaign-outcome.ts';
@@ -238,36 +240,45 @@ async function runCampaign(journal: Journal, { jobs, isFresh, ...finishOptions }
   );
   const missing = change === undefined ? [] : [`${change}; start a new campaign`];
   const signal = within(night.deadline.leftMs, session.io.interrupted);
-  const pool = runPool(jobs);
+  const { leftMs, graceMs } = night.deadline;
+  // A run that hangs in a user's code must not be dropped with those that the end of the search has stopped.
+  const pool = runPool(
+    jobs,
+    hasUserCode() && leftMs < Infinity ? within(leftMs + 2 * graceMs, session.io.interrupted) : undefined,
+  );
   const progress = progressOf(journal, session);
   try {
-    await driveCampaign({
-      journal,
-      pool,
-      store,
-      signal,
-      ...night.guidance,
-      refused: new Set(refusals.map(([env]) => env)),
-      otherCode: missing[0],
-      now: () => performance.now(),
-      onRecord(record) {
-        for (const { sighting, group } of night.newsIn(record)) progress.found(sighting, group);
-        progress.update(record);
-      },
-      onTime: (atMs) => progress.show(atMs),
-      onStored: (run) => addReport(run, (text) => session.warn(text)),
-      onRefusal(env, because) {
-        // Several targets can report the same reason.
-        const isKnown = refusals.some(([other, reason]) => other === env && reason === because);
-        if (!isKnown) refusals.push([env, because]);
-      },
-    });
+    await withOvertime(night.deadline, () =>
+      driveCampaign({
+        journal,
+        pool,
+        store,
+        signal,
+        ...night.guidance,
+        refused: new Set(refusals.map(([env]) => env)),
+        otherCode: missing[0],
+        now: () => performance.now(),
+        onRecord(record) {
+          for (const { sighting, group } of night.newsIn(record)) progress.found(sighting, group);
+          progress.update(record);
+        },
+        onTime: (atMs) => progress.show(atMs),
+        onStored: (run) => addReport(run, (text) => session.warn(text)),
+        onRefusal(env, because) {
+          // Several targets can report the same reason.
+          const isKnown = refusals.some(([other, reason]) => other === env && reason === because);
+          if (!isKnown) refusals.push([env, because]);
+        },
+      }),
+    );
   } finally {
     progress.end();
     await pool.close();
   }
   if (signal.aborted && !session.io.interrupted.aborted)
-    missing.push('a run had not ended when the time was over: raise --minutes or --extra-minutes');
+    missing.push(
+      'a run had not ended when the time was over: raise --minutes or --extra-minutes, or look for a function of the target that never returns',
+    );
   journal.refresh();
   const resume = `npx harness campaign --resume ${shellWord(directory)}`;
   return finishCampaign(
