@@ -120,7 +120,10 @@ describe('the regression of examples/booking', () => {
 });
 
 test.each(outdated)('%s passes without its planted bug', inGate(1), async (name) => {
-  const { code, result } = await sandbox.json(`replay ${sandbox.write(name, withoutBug(name))}`);
+  const plan = JSON.parse(withoutBug(name));
+  // Without a rate, each file would need thousands of runs.
+  plan.reproduction.hitRate = { of: 'schedule', hits: 6, runs: 12 };
+  const { code, result } = await sandbox.json(`replay ${sandbox.write(name, JSON.stringify(plan))}`);
   expect({ code, valid: result.valid }).toEqual({ code: 0, valid: true });
 });
 
