@@ -5,13 +5,7 @@
 
 import { join, resolve } from 'node:path';
 import { addReport } from '../actions/test.ts';
-import {
-  isFolder,
-  ownAndForeignIn,
-  REGRESSIONS,
-  type Regressions,
-  readRegressions,
-} from '../campaign/bugs/bug-file.ts';
+import { isFolder, REGRESSIONS, type Regressions, readRegressions } from '../campaign/bugs/bug-file.ts';
 import type { Campaign } from '../campaign/campaign.ts';
 import { SUMMARY } from '../campaign/journal.ts';
 import type { DrawnRuns, NightOfCampaign, NightOptions } from '../campaign/night.ts';
@@ -22,6 +16,7 @@ import { EFFORT, EFFORT_TIME, hasCause } from '../explain/cause-search.ts';
 import { targetNameIn } from '../plan/test.ts';
 import { LINE_EVERY_MS } from '../report/campaign/progress.ts';
 import type { CampaignReport } from '../report/campaign/summary.ts';
+import { withOvertime } from '../runner/overtime.ts';
 import { CI_FLAGS, CiOutputs } from './ci-outputs.ts';
 import { exitCodeOf, type Flags, type Session } from './command.ts';
 import type { Values } from './config.ts';
@@ -132,7 +127,12 @@ export async function beginNight(
   });
   const announcement = night.deadline.announcement(Date.now());
   if (announcement !== undefined) tell(`campaign ${campaign.name} ${announcement}`);
-  if (!beginning.skipsReplays) await withHeartbeat('replaying', session, night.replayKnownBugs());
+  if (!beginning.skipsReplays)
+    await withHeartbeat(
+      'replaying',
+      session,
+      withOvertime(night.deadline, () => night.replayKnownBugs()),
+    );
   return night;
 }
 
@@ -148,13 +148,7 @@ function withHeartbeat<T>(doing: string, { isJson, warn }: Session, work: Promis
 
 async function regressionsOf({ regressions: named }: Limits, session: Session): Promise<Regressions> {
   const folder = named ?? join(session.io.cwd, REGRESSIONS);
-  if (!isFolder(folder)) return { bugs: [], unreadable: [] };
-  const { own, foreign } = named === undefined ? ownAndForeignIn(folder) : { own: [folder], foreign: [] };
-  const more = foreign.length > 1 ? ` (and ${foreign.length - 1} more)` : '';
-  if (foreign.length > 0) session.warn(printable(`${foreign[0]}${more}: not a reproduction, so it is left out`));
-  const regressions = await readRegressions(own, session.io.cwd);
-  for (const sentence of regressions.unreadable) session.warn(printable(sentence));
-  return regressions;
+  return readRegressions([folder].filter(isFolder), session.io.cwd, (text) => session.warn(printable(text)));
 }
 
 /**
@@ -172,7 +166,11 @@ export async function finishCampaign(
   { limits: { outputs }, session }: FinishOptions,
 ): Promise<number> {
   const { campaign, refusals, directory, resume } = finished;
-  const { rest, ...result } = await withHeartbeat('shrinking', session, night.conclude(finished));
+  const { rest, ...result } = await withHeartbeat(
+    'shrinking',
+    session,
+    withOvertime(night.deadline, () => night.conclude(finished)),
+  );
   const interrupted = session.io.interrupted.aborted;
   const all = {
     campaign,

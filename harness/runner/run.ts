@@ -17,6 +17,7 @@ import { DEFAULTS, isRealCluster, nodeNames, type TestPlan } from '../plan/plan.
 import { replayLine } from '../plan/replay-line.ts';
 import { resolve, type Test } from '../plan/test.ts';
 import { type Deployment, deploy } from './deployment.ts';
+import { withOwner } from './error-owner.ts';
 import { runAndCompare } from './exact-run.ts';
 import { PartFailedAtStart } from './failed-part.ts';
 import { failsAs } from './failure.ts';
@@ -29,6 +30,7 @@ import { withLostWrite } from './lost-write.ts';
 import { moreMemoryAdvice } from './memory-watch.ts';
 import { type Probe, withMixedUsers } from './mixed-users.ts';
 import { delegateRun } from './namespaced-run.ts';
+import { withoutEndlessLoops } from './overtime.ts';
 import { START, type TestResult } from './result.ts';
 import type { Trying } from './run-options.ts';
 import { DeploymentSteps, type LiveOptions, type RunOptions } from './run-options.ts';
@@ -45,8 +47,13 @@ export const warnByNode = (text: string): void => process.emitWarning(text);
  * the result names the network that was used.
  */
 export async function runTest(plan: TestPlan, options: RunOptions): Promise<TestResult> {
-  const delegated = await delegateRun(plan, options);
-  return 'result' in delegated ? delegated.result : tokens.keepDuring(() => runConfirmed(delegated.plan, options));
+  try {
+    const delegated = await delegateRun(plan, options);
+    const run = (own: TestPlan) => withoutEndlessLoops(() => runConfirmed(own, options));
+    return 'result' in delegated ? delegated.result : await tokens.keepDuring(() => run(delegated.plan));
+  } catch (error) {
+    throw options.abandon?.aborted ? error : withOwner(error);
+  }
 }
 
 /**

@@ -12,6 +12,7 @@ import type { System } from '../../equal-verdicts/systems.ts';
 import { programFor } from '../../optional.ts';
 import { definitionOf, optionsOf, type Pair } from '../../pairs/pairs.ts';
 import { reasonWithout } from '../../sim/server/servers.ts';
+import { UNREADY_SYSTEMS } from '../../unready-nodes.ts';
 import { EXAMPLE_LINES, fileIn, missingFor, wordsOf } from '../example-lines.ts';
 import { filesIn, inputsOf, type Row } from './side.ts';
 
@@ -25,6 +26,7 @@ const KINDS: readonly (readonly [kind: string, path: string, (tree: string, path
     ['history', 'histories/fixtures/answers', knownAnswers],
     ['format', 'histories/fixtures/good', formats],
     ['system', 'harness/testing/equal-verdicts', systems],
+    ['readiness', 'harness/runner/trials', readiness],
     ['backend', 'harness/testing/episodes/backends', backends],
     ['lockstep', LOCKSTEP_NODE, lockstep],
     ['built-in', 'targets', builtIn],
@@ -127,6 +129,10 @@ function commandsFor({
     }),
     ...(postgres && data.requests !== undefined && { episodes: test(file, '--episodes 20') }),
   };
+}
+
+function readiness(): Rows {
+  return UNREADY_SYSTEMS.map(({ name, files, flags }) => ({ name, files, words: test('target.json', flags) }));
 }
 
 async function backends(tree: string, folder: string): Promise<Rows> {
