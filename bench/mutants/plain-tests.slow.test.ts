@@ -2,6 +2,8 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { drawRun } from '../../harness/campaign/campaign.ts';
 import { entriesOf } from '../../harness/campaign/entries.ts';
+import { shortPlans } from '../../harness/campaign/short-plans.ts';
+import { targetNamed } from '../../harness/definitions/names.ts';
 import { DEFAULTS, type TestPlan } from '../../harness/plan/plan.ts';
 import { planOf } from '../../harness/plan/plan-of.ts';
 import { build } from '../../harness/testing/built.ts';
@@ -13,19 +15,24 @@ const side = new Side();
 afterAll(() => side.remove());
 let slots = 0;
 
-/** With the mistake, and without it. */
-async function verdictsOf(plan: TestPlan, edit: { file: string; search: string; replace: string }) {
-  const { target } = plan;
-  const planted = await side.plant(
-    mutantOf({ id: 'a', name: 'a', unsafe: 'a', model: 'a', shownBy: 'a', target, ...edit }),
-  );
-  return [(await runWith(planted.build(slots++), target, plan)).valid, (await planted.runWithout(plan)).valid];
+/** Whether one of the plans fails with the mistake, and passes without it. */
+async function isFound(
+  plans: readonly TestPlan[],
+  edit: { target: string; file: string; search: string; replace: string },
+) {
+  const planted = await side.plant(mutantOf({ id: 'a', name: 'a', unsafe: 'a', model: 'a', shownBy: 'a', ...edit }));
+  const built = planted.build(slots++);
+  for (const plan of plans)
+    if ((await runWith(built, edit.target, plan)).valid === false) return (await planted.runWithout(plan)).valid;
+  return false;
 }
 
-test('a pause shows that Raft checks its lease with the time of its last event', async () => {
-  const plan = planOf({ ...DEFAULTS, nemesis: 'pause', settings: { reads: 'lease' }, seed: 1 });
+test('the short runs of a test with pauses show that Raft checks its lease with the time of its last event', async () => {
+  const given = { nemesis: 'pause', settings: { reads: 'lease' } };
+  const short = shortPlans({ plan: planOf({ ...DEFAULTS, ...given, seed: 1 }), target: targetNamed('raft') }, given);
+  const plans = Array.from({ length: 8 }, () => short.next().value);
   const search = '«this.now = now;»\n    const { reads }';
-  expect(await verdictsOf(plan, { file: 'targets/raft/core.ts', search, replace: '' })).toEqual([false, true]);
+  expect(await isFound(plans, { target: 'raft', file: 'targets/raft/core.ts', search, replace: '' })).toBe(true);
 });
 
 test('the first runs of a night show that locks expire by the wall clock', async () => {
@@ -33,5 +40,5 @@ test('the first runs of a night show that locks expire by the wall clock', async
   const runs = Array.from({ length: 24 }, (_, number) => drawRun({ seed: 1, entries }, { lane: 'simulated', number }));
   const { plan } = runs.findLast((run) => run.plan.target === 'locks') ?? expect.unreachable();
   const edit = { search: 'return «this.#clock.monotonic() / 1e6»;', replace: 'this.#clock.wall()' };
-  expect(await verdictsOf(plan, { file: 'targets/locks/machine.ts', ...edit })).toEqual([false, true]);
+  expect(await isFound([plan], { target: 'locks', file: 'targets/locks/machine.ts', ...edit })).toBe(true);
 });

@@ -5,6 +5,24 @@ export const LAST_RELEASE = '33039851';
 
 export const CORRECTED: readonly Correction[] = [
   {
+    because: 'The faults of the release always had the one outcome in which these mistakes do no harm.',
+    differences: ['exit 0 -> 1'],
+    rows: [
+      'lease-by-timer',
+      'answer-by-timer',
+      'disk-watchdog',
+      'client-timeout',
+      'failure-by-timer',
+      'stopwatch',
+      'check-then-send',
+    ].map((design) => `new choice: ${design}, faulty`),
+  },
+  {
+    because: 'The release neither read nor wrote old keys at the end of a run.',
+    differences: ['exit 0 -> 1'],
+    rows: ['new system: key-that-stays-locked, test', 'new system: register-that-drops-old-keys, test'],
+  },
+  {
     because: 'The release held a file for 0.4.0 to `nodesReturn`, which it has never promised.',
     differences: ['exit 1 -> 0', 'lost checkers.readiness', 'lost cause', 'lost steps'],
     rows: ['readiness: one unready, written for 0.4.0'],
