@@ -257,9 +257,11 @@ test('clocks jump by 11 ms to 288 s in both directions, each node by its own amo
   const starts = ops.filter((op) => op.f === 'start-clock');
   const jumps = starts.flatMap((op) => Object.values((op.value as { deltaMs: Record<string, number> }).deltaMs));
   expect(jumps.every((ms) => Math.abs(ms) >= 11 && Math.abs(ms) <= 288_000)).toBe(true);
+  const usual = jumps.filter((ms) => Math.abs(ms) < 0.9 * 288_000);
+  expect(usual.length / jumps.length).toBeCloseTo(0.6, 1);
   // In a log-uniform distribution half of the values are below the geometric mean, 1.8 s. In a uniform one, 1 % would
   // be.
-  const short = jumps.filter((ms) => Math.abs(ms) < 1_780).length / jumps.length;
+  const short = usual.filter((ms) => Math.abs(ms) < 1_780).length / usual.length;
   expect(short).toBeGreaterThan(0.4);
   expect(short).toBeLessThan(0.6);
   expect(jumps.some((ms) => ms < 0) && jumps.some((ms) => ms > 0)).toBe(true);

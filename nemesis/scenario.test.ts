@@ -60,15 +60,7 @@ test('without a last wait, the last faults stay for an interval', async () => {
   expect(ops.map((op) => nemesis.followUpMs?.(op))).toEqual([0, undefined, 0, undefined]);
 });
 
-const EVERY_KIND = [
-  'partition',
-  'packet:loss',
-  'clock',
-  'pause:one',
-  'disk:full+one',
-  'disk:corrupt',
-  'kill:primaries',
-];
+const EVERY_KIND = ['partition', 'packet:loss', 'clock', 'pause:one', 'disk:full+one', 'disk:corrupt', 'kill:all'];
 
 test('healing undoes a scenario at any step, and so does the end of a round', async () => {
   const [nemesis, unharmed] = [scenario(...EVERY_KIND), new FakeCluster(5).damage()];

@@ -74,13 +74,31 @@ function adversaryFaults(draw: FaultDraw, random: Random): readonly string[] {
   const { entry, target, variant } = draw;
   const means = meansOf(entry, variant, target);
   if (means.length === 0) return [];
+  const focused = focusedFaults(draw, means, random);
+  if (focused.length > 0) return focused;
   const isFree = drawsFeatures(entry) && !isFixed(entry, 'nemeses');
   return [
-    isFixed(entry, 'timeLimitSeconds') ? adversaryWith(means) : adversaryOfWay(means, draw.way, entry.nemeses),
+    adversaryIn(draw, means),
     ...(isFree ? offeredFaults(draw, random) : oneOtherFault(draw, random)).map((name) =>
       withInterval(name, draw, random),
     ),
   ];
+}
+
+const adversaryIn = ({ entry, way }: FaultDraw, means: readonly Means[]): string =>
+  isFixed(entry, 'timeLimitSeconds') ? adversaryWith(means) : adversaryOfWay(means, way, entry.nemeses);
+
+/** The faults of a variant that belong to the focus of a way. */
+export const focusOf = (entry: Entry, variant: Variant, { focus }: Way): readonly string[] =>
+  faultsOf(entry, variant).filter((name) => familyOf(name) === focus?.family);
+
+/** A family of which the adversary has only a part also runs beside it. Empty if the way has no focus. */
+function focusedFaults(draw: FaultDraw, allowed: readonly Means[], random: Random): readonly string[] {
+  const { entry, variant, way } = draw;
+  const means = way.focus?.means ? random.pick(way.focus.means).filter((one) => allowed.includes(one)) : [];
+  if (means.length === 0) return [];
+  const unaimed = focusOf(entry, variant, way).filter((name) => PARTLY_AIMED.includes(familyOf(name)));
+  return [adversaryIn(draw, means), ...(unaimed.length > 0 ? [withInterval(random.pick(unaimed), draw, random)] : [])];
 }
 
 const isOwn = (name: string): boolean => !Object.hasOwn(builtIn, familyOf(name));
@@ -128,7 +146,7 @@ function offeredFaults(draw: FaultDraw, random: Random): readonly string[] {
 }
 
 /** Plain `disk` among the faults of a variant does not ask for failed syncs, unless the target promises to survive them. */
-const failsSyncs = ({ entry, target, variant }: FaultDraw): boolean =>
+export const failsSyncs = ({ entry, target, variant }: Pick<FaultDraw, 'entry' | 'target' | 'variant'>): boolean =>
   target.promises?.survivesFailedSync
     ? mayDraw(entry, variant, FAILED_SYNC)
     : faultsOf(entry, variant).includes(FAILED_SYNC);

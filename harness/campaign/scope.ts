@@ -8,6 +8,7 @@ import { fieldsIn } from '../../histories/faults.ts';
 import { isAdversary, meansFor } from '../../nemesis/adversary/index.ts';
 import { nemesesFor } from '../../nemesis/adversary/means.ts';
 import { isReaction } from '../../nemesis/cue.ts';
+import { FAILED_SYNC } from '../../nemesis/disk.ts';
 import { parseNemeses, traitsOf } from '../../nemesis/index.ts';
 import { isTrials, wordsOfTrials } from '../../nemesis/trials.ts';
 import type { Target, Variant } from '../../targets/target.ts';
@@ -18,7 +19,7 @@ import type { ScriptedFault } from '../plan/reproduction/reproduction.ts';
 import { trialsWithin } from '../plan/survived-faults.ts';
 import { targetIn, targetNameIn } from '../plan/test.ts';
 import { classicsOf } from './classics.ts';
-import { faultsOf, mayDraw, meansOf } from './drawn-faults.ts';
+import { failsSyncs, faultsOf, mayDraw, meansOf } from './drawn-faults.ts';
 import { type Entry, isFixed, testsCorrectSystem, variantsOf } from './entry.ts';
 import { nemesesIn, withoutNemeses } from './real-lane.ts';
 import { DURABILITY_WAYS, type Way } from './ways.ts';
@@ -112,6 +113,7 @@ function injects({ entry, target, variant }: Scope, name: string): boolean {
     const allowed = trialsWithin(target, room, (fault) => mayDraw(entry, variant, fault));
     return wordsOfTrials(name).names.every((one) => allowed.includes(one));
   }
+  if (name === FAILED_SYNC && failsSyncs({ entry, target, variant })) return true;
   if (!mayDraw(entry, variant, name)) return false;
   // `disk` does not include `disk:corrupt`. Some ways draw such shapes nevertheless.
   if (!traitsOf(name).undrawnShapes?.some((shape) => name.split(/[:+]/).includes(shape))) return true;

@@ -18,7 +18,7 @@ import { clusterKindOf, DEFAULTS, defaultsFor, isRealCluster, type PlanOptions, 
 import { planOf, usesUpgradeTo } from '../plan/plan-of.ts';
 import { allowsReaders } from '../workloads/workload.ts';
 import { costOf, type Size } from './cost.ts';
-import { drawNemeses, type FaultDraw, faultsOf, mayDraw, meansOf } from './drawn-faults.ts';
+import { drawNemeses, type FaultDraw, faultsOf, focusOf, mayDraw, meansOf } from './drawn-faults.ts';
 import { withRoomForScenario } from './drawn-scenario.ts';
 import { withStepLimit } from './drawn-step-limit.ts';
 import {
@@ -45,6 +45,8 @@ const MIN_DECISIONS = 4;
 const MAX_VISITED_DECISIONS = 12;
 /** The least share of small runs with zones, if a variant needs them. */
 const ZONES_OF_VARIANTS = 0.25;
+/** The weight of a variant that lists only the faults of a way's focus. */
+const MOST_FOR_FOCUS = 12;
 /** How many zones a run has, and the milliseconds of a round trip in the simulation. */
 const ZONES = { low: 2, high: 4, rttMs: [undefined, '5', '20'] };
 
@@ -247,9 +249,15 @@ function weightedVariants(entry: Entry, target: Target, way: Way, hasZones: bool
   const weightOf = (one: Variant): number =>
     (one.weight ?? 1) *
     (one.isExtreme ? way.extremes : 1) *
-    (way.adversarySteps ? fitForAdversary(entry, one, target) : 1);
+    (way.focus ? fitForFocus(entry, one, way) : way.adversarySteps ? fitForAdversary(entry, one, target) : 1);
   const weighted = allowing.flatMap((one) => Array<Variant>(weightOf(one)).fill(one));
   return weighted.length > 0 ? weighted : allowing;
+}
+
+/** A variant that lists a fault among few others is there to be tested with it. */
+function fitForFocus(entry: Entry, variant: Variant, way: Way): number {
+  const { length } = focusOf(entry, variant, way);
+  return length && (variant.faults ? Math.ceil((MOST_FOR_FOCUS * length) / variant.faults.length) : 1);
 }
 
 /** Chains of faults need many means, and are much more likely among few nodes. */

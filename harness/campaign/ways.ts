@@ -4,6 +4,7 @@
  *
  * Journals store run numbers and not plans. After a release, a change here needs a new `DRAWS_VERSION`.
  */
+import type { Means } from '../../nemesis/adversary/means.ts';
 import { type Amounts, choices, range } from './entry.ts';
 
 export interface Way {
@@ -42,6 +43,8 @@ export interface Way {
   readonly onlyFault?: { readonly name: string; readonly decisions: number };
   /** Its runs have the adversary, which ends their load after so many steps, unless the user has set the time. */
   readonly adversarySteps?: number;
+  /** Only variants that allow a fault of `family` are drawn. An adversary has only the `means` of one of these lists. */
+  readonly focus?: { readonly family: string; readonly means?: readonly (readonly Means[])[] };
   /** Its runs play all trials that are allowed. A frequent bug ends each run, so later ones have another order. */
   readonly trials?: 'in order' | 'shuffled';
   /** Each run plays only this part of the list. */
@@ -205,6 +208,68 @@ export const PROTOCOL_WAYS: readonly Way[] = [
     adversarySteps: 5_000,
   },
   ...withShares(SHARES_FOR_PROTOCOLS).map((way) => ({ ...way, amountsForFinalState: MANY_KEYS })),
+];
+
+const FOCUSED: Way = {
+  ...ADVERSARIAL_WAY,
+  amounts: {
+    ...ADVERSARIAL_WAY.amounts,
+    nodes: choices(3),
+    nemesisIntervalSeconds: range(0.5, 2),
+    opTimeoutSeconds: choices(2, 5),
+  },
+};
+
+/** Another client always waits for a lease that ends. */
+const CONTENDED = {
+  ...SMALL,
+  amounts: {
+    ...FOCUSED.amounts,
+    clients: range(6, 12),
+    rate: range(40, 70),
+    timeLimitSeconds: choices(25),
+    keyCount: choices(1, 2, 4),
+  },
+  maxCost: 3_000,
+  nemesisCounts: [1],
+  failoverSeconds: [0],
+  readBack: 0,
+} as const;
+
+/**
+ * Added to those after 0.5.0. Among all means of the adversary, pauses and clocks are rare, and a restart or an impatient
+ * client often ends a stale lease before anybody relies on it.
+ */
+export const TIME_WAYS: readonly Way[] = [
+  {
+    ...FOCUSED,
+    name: 'pausing',
+    share: 12,
+    focus: {
+      family: 'pause',
+      means: [
+        ['pause', 'clients'],
+        ['pause', 'clients', 'partition'],
+      ],
+    },
+  },
+  { ...FOCUSED, name: 'skewing', share: 10, focus: { family: 'clock', means: [['clock', 'partition']] } },
+  // A drift needs seconds to use up a margin, which the steps of an adversarial run do not last.
+  {
+    ...CONTENDED,
+    name: 'drifting',
+    share: 14,
+    focus: { family: 'clock' },
+    sureFaults: [{ oneOf: ['clock:drift', 'clock:drift', 'clock'], decisions: 5 }],
+  },
+  // The adversary does not see the steps of clients, so only many pauses hit one between its check and its write.
+  {
+    ...CONTENDED,
+    name: 'stuttering',
+    share: 8,
+    focus: { family: 'pause' },
+    sureFaults: [{ oneOf: ['pause:clients', 'pause:clients', 'pause'], decisions: 50 }],
+  },
 ];
 
 function withShares(shares: { readonly [way: string]: number }): readonly Way[] {

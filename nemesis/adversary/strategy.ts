@@ -240,7 +240,7 @@ export interface Rule {
 export function drawRule(strategy: Strategy, step: NodeStep, answersClient: boolean, random: Random): Rule | undefined {
   const action = drawAction(strategy, step, answersClient, random);
   const [nth, chance] = [random.pick([1, 1, 1, 1, 2, 3]), random.pick([0.2, 0.5, 0.9])];
-  return action && { action, nth, chance, isEarly: random.chance(action === 'pauseClient' ? 0.6 : 0.5) };
+  return action && { action, nth, chance, isEarly: random.chance(action === 'pauseClient' ? 0.8 : 0.5) };
 }
 
 function drawAction(strategy: Strategy, step: NodeStep, answersClient: boolean, random: Random): Action | undefined {

@@ -140,8 +140,10 @@ export const lockVariants: readonly Variant[] = [
     settings: { 'ttl-ms': [200, 500], holder: ['trusting', 'careful'], 'first-touch': ['on'] },
   },
   { workloads: ['reentrant-lock'], settings: { reentrant: ['on'] } },
-  // The defaults, which the first runs of a campaign use. The drift of a clock adds up over so long a lease.
-  { sinceDraws: 6, workloads: ['lock'], settings: {}, faults: ['clock', 'clock:drift', 'partition', 'pause'] },
+  // The defaults, which the first runs of a campaign use.
+  { sinceDraws: 6, workloads: ['lock'], settings: {} },
+  // The drift of a clock adds up over so long a lease.
+  { sinceDraws: 6, workloads: ['lock'], settings: {}, faults: ['clock'] },
   withSmallSizes({ weight: 2, workloads, settings: { 'ttl-ms': [200, 500, 1_000], renewal } }),
   withSmallSizes({ workloads: ['reentrant-lock'], settings: { reentrant: ['on'] } }),
 ];

@@ -73,7 +73,8 @@ function verdictLine(report: CampaignReport, canvas: Canvas): string {
   const { valid, totals, interrupted, bugs } = report;
   const unjudged = bugs.filter(({ isUnjudged }) => isUnjudged).length;
   const why = unjudged > 0 ? `: ${count(unjudged, 'known bugs')} could not be judged` : '';
-  const passed = valid === true ? `: no violation in ${count(totals.runs, 'runs')}` : '';
+  const idle = totals.idleTargets?.length ? `, but ${count(totals.idleTargets.length, 'targets')} had no run` : '';
+  const passed = valid === true ? `: no violation in ${count(totals.runs, 'runs')}${idle}` : '';
   const end = interrupted ? '; the campaign was interrupted' : '';
   return labelled('Verdict', `${colouredWord(campaignWord(report), canvas.style)}${passed || why}${end}`, canvas);
 }
