@@ -121,6 +121,8 @@ export const liveness = ({
   },
 });
 
+const SLOW_KEYS = 'If old keys are only slow, raise --op-timeout or --recovery.';
+
 interface Judged {
   readonly verdict: Verdict;
   /** The attempts on which it rests. */
@@ -155,7 +157,7 @@ function withKeys(
     return judged(withMore({ valid: 'unknown' as const, because, evidence }, more));
   }
   const headline = `Key ${key} did not recover: none of ${tried} ${access}s succeeded after ${healingText(history)}, although other keys were served.`;
-  const verdict = { ...withMore(invalid('keys-not-served', headline), more), evidence };
+  const verdict = { ...withAdvice(withMore(invalid('keys-not-served', headline), more), SLOW_KEYS), evidence };
   if (!hadDamage(history)) return judged(verdict);
   if (ofClients.verdict.valid === false) return ofClients;
   return judged(inDoubt(verdict, 'But files were damaged, and a system may rightly stop serving their data.'));

@@ -4,6 +4,7 @@
  */
 import type { AnyDefinition } from '../../targets/definition.ts';
 import { CodeMistake, excerptOf } from '../core/errors.ts';
+import { isReadyMade } from '../workloads/described.ts';
 import type { AnyWorkload } from '../workloads/workload.ts';
 import { errorAt, type Source } from './problems.ts';
 
@@ -28,9 +29,22 @@ const OF_DEFINITION = { monitor: withMethods('an object', 'started', 'step', 'co
 
 export function withCheckedResults(definition: AnyDefinition, source: Source): AnyDefinition {
   const workloads = definition.workloads?.map((one) =>
-    typeof one === 'object' && 'generator' in one ? checking(one, OF_WORKLOAD, source) : one,
+    typeof one === 'object' && 'generator' in one
+      ? checking(withoutForeignKeys(one), ownFunctionsOf(one), source)
+      : one,
   );
   return { ...checking(definition, OF_DEFINITION, source), ...(workloads && { workloads }) };
+}
+
+/** A stored run recognizes a ready workload by its functions, so those stay as they are. */
+const ownFunctionsOf = (workload: AnyWorkload): { readonly [name: string]: Expected } =>
+  Object.fromEntries(Object.entries(OF_WORKLOAD).filter(([name]) => !isReadyMade(workload, name)));
+
+/** The final check must not invent operations for a copy of a built-in workload that has its own. */
+function withoutForeignKeys(workload: AnyWorkload): AnyWorkload {
+  const { finalKeys, ...rest } = workload;
+  const { generator, readsOf } = finalKeys?.madeFor ?? workload;
+  return generator === workload.generator && readsOf === workload.readsOf ? workload : rest;
 }
 
 function checking<T extends object>(owner: T, all: { readonly [name: string]: Expected }, source: Source): T {

@@ -1,19 +1,25 @@
 /** Whole runs on systems that lose or block old keys, and on their correct twins. */
+
 import { describe, expect, test } from 'vitest';
 import type { Invocation, Op } from '../../histories/op.ts';
 import { DidNotHappen, type Target } from '../../targets/target.ts';
 import type { Json } from '../core/json.ts';
+import { checkedTarget } from '../definitions/load.ts';
+import { workloadOf } from '../definitions/names.ts';
 import { targetOf } from '../definitions/target.ts';
+import { workloads } from '../library/deprecated/workloads.ts';
 import type { PlanOptions, TestPlan } from '../plan/plan.ts';
 import { planIn } from '../plan/stored-plan.ts';
 import { shrink } from '../search/shrink.ts';
 import { inGate } from '../testing/rows.ts';
 import { planWith } from '../testing/runner.ts';
+import { notebook } from '../testing/search/event-faults.ts';
 import { builtInRows, readyRows, runCell, transactionRows } from '../testing/workloads/saboteur-table.ts';
 import type { Saboteur } from '../testing/workloads/saboteurs.ts';
 import { registers } from '../workloads/ready.ts';
 import type { AnyWorkload } from '../workloads/workload.ts';
 import { failureOf } from './failure.ts';
+import { demandedKeys } from './final-check.ts';
 import { runTest } from './run.ts';
 
 type Habit =
@@ -171,4 +177,17 @@ describe.each(ROWS)('$name', (row) => {
       expect(others.filter(({ valid }) => valid !== true)).toEqual([result.checkers.liveness]);
     },
   );
+});
+
+const { generator } = registers();
+test.each([
+  ['a built-in object', workloads['rw-register'], [true, true]],
+  ['a copy with another name', { ...workloads.counter(), name: 'mine' }, [true, true]],
+  ['a copy with another generator', { ...workloads.registers(), generator }, [true, false]],
+  ['a copy without readsOf', { ...workloads.registers(), readsOf: undefined }, [false, false]],
+])('the final reads and writes of %s in a definition', (_, workload, expected) => {
+  const value = { ...notebook('correct'), workloads: [workload] };
+  const target = checkedTarget({ file: 'a test', value, lineOf: () => undefined }, process.cwd());
+  const keys = demandedKeys({ plan: planFor(target), workload: workloadOf(target) });
+  expect([keys?.read, keys?.write].map(Boolean)).toEqual(expected);
 });

@@ -43,7 +43,7 @@ const textOf = ({ f, value }: Invocation): string => `${f} ${stringifyJson(value
 /** Undefined if the workload has no keys. With only `readsOf`, the text of a read stands for its key. */
 function finalKeysOf(workload: AnyWorkload): FinalKeys | undefined {
   const { finalKeys, readsOf, readsAllAtEnd } = workload;
-  if (readsOf === undefined || readsOf === finalKeys?.readsOf) return finalKeys;
+  if (readsOf === undefined || finalKeys !== undefined) return finalKeys;
   return {
     keysOf(operation) {
       const keys = readsOf(operation).map(textOf);
@@ -85,7 +85,7 @@ class FinalCheck {
     this.#keys = keys;
     this.#healed = healedAt(run.history) ?? run.history.length;
     this.#written = writtenKeys(run.history, this.#healed, keys);
-    this.#threadsFor = servedThreads(run, this.#healed);
+    this.#threadsFor = servedThreads(run, keys, this.#healed);
   }
 
   /** Resolves with the reads that had to succeed and have not. */
@@ -199,7 +199,11 @@ function writtenKeys(history: readonly Op[], healed: number, { keysOf, isIneffec
  * The threads for which this kind of operation has succeeded since the healing. With others, the sweep would change what
  * `liveness` says about their clients. A kind that only the load has tried gets one thread, which then retries it.
  */
-function servedThreads({ plan, workload, history }: Run, healed: number): (operation: Invocation) => readonly Thread[] {
+function servedThreads(
+  { plan, workload, history }: Run,
+  keys: FinalKeys,
+  healed: number,
+): (operation: Invocation) => readonly Thread[] {
   const { kindOf = functionOf } = workload;
   const ending = history.slice(healed + 1).filter(({ process }) => process !== 'nemesis');
   const successes = ending.filter(({ type }) => type === 'ok');
@@ -212,7 +216,9 @@ function servedThreads({ plan, workload, history }: Run, healed: number): (opera
   };
   return (operation) => {
     const kind = kindOf(operation);
-    const threads = known.get(kind) ?? (hasWorked(history, kind, kindOf) ? threadsOf(kind) : []);
+    // A system need not have a kind of write that has never succeeded.
+    const isNeeded = (): boolean => keys.keysOf(operation).write === undefined || hasWorked(history, kind, kindOf);
+    const threads = known.get(kind) ?? (isNeeded() ? threadsOf(kind) : []);
     known.set(kind, threads);
     return threads;
   };

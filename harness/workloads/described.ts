@@ -18,16 +18,24 @@ export interface ReadyCall {
 const CALL = Symbol.for('consistency-harness.ready-call');
 
 /** A user may replace these fields of a ready workload without changing how a history is judged. */
-const NOT_JUDGING: ReadonlySet<string> = new Set(['name', 'summary', 'generator', 'finalGenerator']);
+const NOT_JUDGING: ReadonlySet<string> = new Set(['name', 'summary', 'generator', 'finalGenerator', 'finalKeys']);
 
 type Make = (options?: object) => AnyWorkload;
+
+/** Marks `finalKeys` with the functions that it fits, because a user may copy the workload and replace them. */
+export function forUsers<W extends Pick<AnyWorkload, 'readsOf' | 'finalKeys'> & { readonly generator: unknown }>(
+  workload: W,
+): W {
+  const { finalKeys, generator, readsOf } = workload;
+  return finalKeys ? { ...workload, finalKeys: { ...finalKeys, madeFor: { generator, readsOf } } } : workload;
+}
 
 const described = Object.entries(ready).map(([name, make]) => [
   name,
   (options: object = {}) => {
     const workload = (make as Make)(options);
     const checkers: AnyWorkload['checkers'] = (judging) => workload.checkers(judging);
-    const made = { ...workload, checkers };
+    const made = { ...forUsers(workload), checkers };
     Object.assign(checkers, { [CALL]: { ready: name, options, made } });
     return { ...made };
   },
@@ -35,6 +43,10 @@ const described = Object.entries(ready).map(([name, make]) => [
 
 /** The functions of `ready.ts`, whose results `callOf` recognizes. */
 export const describedWorkloads = Object.fromEntries(described) as typeof ready;
+
+/** Whether this field is still that of a ready workload. */
+export const isReadyMade = (workload: AnyWorkload, field: string): boolean =>
+  Reflect.get(workload.checkers, CALL)?.made[field] === Reflect.get(workload, field);
 
 /** Undefined if the workload has code of the user that judges, or options that JSON cannot express. */
 export function callOf(workload: AnyWorkload): ReadyCall | undefined {

@@ -21,8 +21,8 @@ export interface FinalKeys {
   readonly hasLeases?: true;
   /** The reads that the checkers need after the last write. */
   afterWrites?(history: readonly Op[]): Generator<Invocation>;
-  /** That of the workload. In a copy with another `readsOf`, operations may have other keys. */
-  readonly readsOf?: (operation: Invocation) => readonly Invocation[];
+  /** The functions of the workload as a user has got it. A copy with other ones may have other operations. */
+  readonly madeFor?: { readonly generator: unknown; readonly readsOf: unknown };
 }
 
 export interface Rewrite {
@@ -50,9 +50,9 @@ export function withKeys(
   read: string,
   writes: readonly string[],
   rest: Pick<FinalKeys, 'write' | 'isIneffective'>,
-): Pick<Required<FinalKeys>, 'readsOf'> & { readonly finalKeys: FinalKeys } {
+): { readsOf(operation: Invocation): readonly Invocation[]; readonly finalKeys: FinalKeys } {
   const readsOf = ({ value }: Invocation): readonly Invocation[] =>
     typeof value === 'object' && value !== null && 'key' in value ? [{ f: read, value: { key: value.key } }] : [];
   const keysOf = keyIn('key', { reads: [read], writes });
-  return { readsOf, finalKeys: { ...rest, readsOf, keysOf, read: (key) => ({ f: read, value: { key } }) } };
+  return { readsOf, finalKeys: { ...rest, keysOf, read: (key) => ({ f: read, value: { key } }) } };
 }

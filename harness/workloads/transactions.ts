@@ -33,7 +33,6 @@ const readsOf = (txn: Invocation): readonly Invocation[] => stepsOf(txn).map(([,
 
 /** Each transaction has one step, so that it has no conflict. Reads are left only if `lastTransactions` ran out of time. */
 const keysOfTransactions = (write: string): FinalKeys => ({
-  readsOf,
   keysOf(txn) {
     const steps = stepsOf(txn);
     const written = steps.filter(([f]) => f !== 'r').map(([, key]) => key);

@@ -120,6 +120,8 @@ describe('harness test', () => {
     const { result } = await sandbox.json(`test ${typed}`);
     expect(result.plan).toEqual({
       version: 1,
+      drawsChoices: true,
+      checksAllKeys: true,
       target: 'raft',
       workload: 'register',
       settings: settingsOf(targetNamed('raft'), {}),

@@ -177,6 +177,8 @@ export abstract class Host implements NetworkHost {
   }
 
   protected dropWaiting(): void {
+    // The next process must not hold back what this one has sent.
+    this.#firstMessageOfStep = this.context.counts.messagesSent;
     for (const event of this.#takeWaiting()) event.onDropped();
   }
 

@@ -1,7 +1,7 @@
 /** The export `workloads`: the ready workloads, and the members that it had in release 85fa564. */
 import type { Invocation, Vocabulary } from '../../../histories/op.ts';
 import type { Generator } from '../../generators/generator.ts';
-import { describedWorkloads } from '../../workloads/described.ts';
+import { describedWorkloads, forUsers } from '../../workloads/described.ts';
 import { workloads as byName } from '../../workloads/index.ts';
 import type * as ready from '../../workloads/ready.ts';
 import type { Workload, WorkloadOptions } from '../../workloads/workload.ts';
@@ -14,7 +14,7 @@ interface Released<V extends Vocabulary> extends Workload<V> {
   finalGenerator(options: Options): Generator<Invocation<V>>;
 }
 
-const released = <V extends Vocabulary>(workload: Workload<V>): Released<V> => workload;
+const released = <V extends Vocabulary>(workload: Workload<V>): Released<V> => forUsers(workload);
 
 // An object and no module, because TypeScript before 5.6 cannot read exports whose names have a dash.
 /** The built-in workloads, by name. */

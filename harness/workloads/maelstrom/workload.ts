@@ -9,6 +9,7 @@ import { withEveryKind } from '../../../checkers/each-kind.ts';
 import { mostFrequentError } from '../../../checkers/exceptions.ts';
 import { healedAt, healingText, nemesisBites } from '../../../checkers/nemesis.ts';
 import { okFraction } from '../../../checkers/ok-fraction.ts';
+import { uncheckedIn } from '../../../checkers/unserved-keys.ts';
 import { at, invalid, operationAt, shownWithCulprit, withMore } from '../../../checkers/violation.ts';
 import type { Invocation, Output, Vocabulary } from '../../../histories/op.ts';
 import { traitsOf } from '../../../nemesis/index.ts';
@@ -105,6 +106,9 @@ function withFollowers(liveness: AnyChecker, nodes: number, needsEveryNode: bool
       const end = history.slice(healedAt(history));
       const isSilent = end.some(isUnanswered);
       const isServed = Number(evidence.succeeded) > 0 || end.some((op) => malformationIn(op) !== undefined);
+      // Only one node was asked for these keys, and it may have become a follower since.
+      if (isServed && uncheckedIn(history).reads.length > 0)
+        return { valid: 'unknown', because: verdict.because, evidence };
       if (isServed && !(needsEveryNode && isSilent)) return withEveryKind({ valid: true, evidence }, history, {});
       if (verdict.valid !== false) return verdict;
       if (isServed || (isSilent && Number(evidence.clients) >= nodes))
