@@ -42,6 +42,8 @@ export interface FaultDraw {
 export function drawNemeses(draw: FaultDraw, random: Random): string {
   const { entry, target, variant, way, nodes, hasZones } = draw;
   if (way.trials !== undefined) return drawnTrials(draw, random);
+  if (way.focus && focusOf(entry, variant, way).length === 0)
+    throw new UserError(`nemesis ${way.focus.family} is not allowed`);
   const sure = way.adversarySteps ? adversaryFaults(draw, random) : sureFaults(draw, random);
   if (sure.length > 0) return sure.join(',');
   const families = nemesesOf(target);
@@ -206,7 +208,8 @@ function sureFaults(
 ): readonly string[] {
   const only = way.onlyFault && [{ oneOf: [way.onlyFault.name], decisions: way.onlyFault.decisions }];
   return (only ?? way.sureFaults ?? []).flatMap(({ oneOf, decisions }) => {
-    const names = oneOf.filter((name) => only !== undefined || survives(promiseIn(entry, variant), name));
+    const allowed = oneOf.filter((name) => only !== undefined || survives(promiseIn(entry, variant), name));
+    const names = allowed.length > 0 ? allowed : focusOf(entry, variant, way);
     const seconds = isFixed(entry, 'nemesisIntervalSeconds')
       ? drawAmount(intervals, random)
       : Math.ceil((100 * timeLimitSeconds) / decisions) / 100;

@@ -4,7 +4,7 @@
  */
 import type { AnyDefinition } from '../../targets/definition.ts';
 import { CodeMistake, excerptOf } from '../core/errors.ts';
-import { isReadyMade } from '../workloads/described.ts';
+import { fittingKeys, isReadyMade } from '../workloads/described.ts';
 import type { AnyWorkload } from '../workloads/workload.ts';
 import { errorAt, type Source } from './problems.ts';
 
@@ -29,9 +29,7 @@ const OF_DEFINITION = { monitor: withMethods('an object', 'started', 'step', 'co
 
 export function withCheckedResults(definition: AnyDefinition, source: Source): AnyDefinition {
   const workloads = definition.workloads?.map((one) =>
-    typeof one === 'object' && 'generator' in one
-      ? checking(withoutForeignKeys(one), ownFunctionsOf(one), source)
-      : one,
+    typeof one === 'object' && 'generator' in one ? checking(withFittingKeys(one), ownFunctionsOf(one), source) : one,
   );
   return { ...checking(definition, OF_DEFINITION, source), ...(workloads && { workloads }) };
 }
@@ -40,16 +38,15 @@ export function withCheckedResults(definition: AnyDefinition, source: Source): A
 const ownFunctionsOf = (workload: AnyWorkload): { readonly [name: string]: Expected } =>
   Object.fromEntries(Object.entries(OF_WORKLOAD).filter(([name]) => !isReadyMade(workload, name)));
 
-/** The final check must not invent operations for a copy of a built-in workload that has its own. */
-function withoutForeignKeys(workload: AnyWorkload): AnyWorkload {
-  const { finalKeys, ...rest } = workload;
-  const { generator, readsOf } = finalKeys?.madeFor ?? workload;
-  return generator === workload.generator && readsOf === workload.readsOf ? workload : rest;
-}
+/** A copy of an instance of a class would lack its methods and private fields. */
+const isPlain = (owner: object): boolean => Object.getPrototypeOf(owner) === Object.prototype;
+
+/** `fittingKeys` compares the functions of a workload, so it has to see them before they are wrapped. */
+const withFittingKeys = (workload: AnyWorkload): AnyWorkload =>
+  isPlain(workload) ? { ...workload, finalKeys: fittingKeys(workload) } : workload;
 
 function checking<T extends object>(owner: T, all: { readonly [name: string]: Expected }, source: Source): T {
-  // A copy of an instance of a class would lack its methods and private fields.
-  if (Object.getPrototypeOf(owner) !== Object.prototype) return owner;
+  if (!isPlain(owner)) return owner;
   const checked = Object.entries(all).flatMap(([name, { text, fits }]) => {
     const own: unknown = Reflect.get(owner, name);
     if (typeof own !== 'function') return [];

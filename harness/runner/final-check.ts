@@ -11,6 +11,7 @@ import { stringifyJson } from '../core/json.ts';
 import { secondsToNs } from '../core/time.ts';
 import type { Generator, Thread } from '../generators/generator.ts';
 import type { TestPlan } from '../plan/plan.ts';
+import { fittingKeys } from '../workloads/described.ts';
 import { hasWorked, rewrittenValue } from '../workloads/ending.ts';
 import type { FinalKeys } from '../workloads/final-keys.ts';
 import { ttlOf } from '../workloads/lock.ts';
@@ -42,7 +43,7 @@ const textOf = ({ f, value }: Invocation): string => `${f} ${stringifyJson(value
 
 /** Undefined if the workload has no keys. With only `readsOf`, the text of a read stands for its key. */
 function finalKeysOf(workload: AnyWorkload): FinalKeys | undefined {
-  const { finalKeys, readsOf, readsAllAtEnd } = workload;
+  const [finalKeys, { readsOf, readsAllAtEnd }] = [fittingKeys(workload), workload];
   if (readsOf === undefined || finalKeys !== undefined) return finalKeys;
   return {
     keysOf(operation) {

@@ -5,6 +5,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { UserError } from '../core/errors.ts';
 import type { Json } from '../core/json.ts';
+import type { FinalKeys } from './final-keys.ts';
 import * as ready from './ready.ts';
 import type { AnyWorkload } from './workload.ts';
 
@@ -30,6 +31,16 @@ export function forUsers<W extends Pick<AnyWorkload, 'readsOf' | 'finalKeys'> & 
   return finalKeys ? { ...workload, finalKeys: { ...finalKeys, madeFor: { generator, readsOf } } } : workload;
 }
 
+/** What is left of `finalKeys` in such a copy. The final check must not invent operations that its clients do not know. */
+export function fittingKeys({ finalKeys, generator, readsOf }: AnyWorkload): FinalKeys | undefined {
+  if (finalKeys?.madeFor === undefined) return finalKeys;
+  const { madeFor, ...keys } = finalKeys;
+  if (madeFor.readsOf !== readsOf) return undefined;
+  if (madeFor.generator === generator) return keys;
+  const { write, afterWrites, read, ...rest } = keys;
+  return { ...rest, ...(readsOf && read && { read }) };
+}
+
 const described = Object.entries(ready).map(([name, make]) => [
   name,
   (options: object = {}) => {
@@ -46,7 +57,7 @@ export const describedWorkloads = Object.fromEntries(described) as typeof ready;
 
 /** Whether this field is still that of a ready workload. */
 export const isReadyMade = (workload: AnyWorkload, field: string): boolean =>
-  Reflect.get(workload.checkers, CALL)?.made[field] === Reflect.get(workload, field);
+  Object(workload.checkers)[CALL]?.made[field] === Reflect.get(workload, field);
 
 /** Undefined if the workload has code of the user that judges, or options that JSON cannot express. */
 export function callOf(workload: AnyWorkload): ReadyCall | undefined {

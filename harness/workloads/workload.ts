@@ -167,7 +167,7 @@ export interface AnyWorkload {
   /** Set if `finalGenerator` reads every key itself. Otherwise the runner adds the reads of `readsOf` after it. */
   readonly readsAllAtEnd?: true;
   /** @internal How the keys of the load are checked after `finalGenerator`. Default: by the reads of `readsOf`. */
-  readonly finalKeys?: FinalKeys;
+  readonly finalKeys?: FinalKeys | undefined;
   /** @internal Its checkers look only at the last value of each key. */
   readonly judgesFinalState?: true;
   /** How long `finalGenerator` waits even if the cluster is healthy. It is added to the time for recovery. */

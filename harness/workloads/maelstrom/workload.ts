@@ -106,10 +106,14 @@ function withFollowers(liveness: AnyChecker, nodes: number, needsEveryNode: bool
       const end = history.slice(healedAt(history));
       const isSilent = end.some(isUnanswered);
       const isServed = Number(evidence.succeeded) > 0 || end.some((op) => malformationIn(op) !== undefined);
-      // Only one node was asked for these keys, and it may have become a follower since.
-      if (isServed && uncheckedIn(history).reads.length > 0)
+      // Only one node was asked for the keys of the load, and it may have become a follower since.
+      const { reads, leftOut } = uncheckedIn(history);
+      const last = end.findLast(({ type, process }) => type !== 'invoke' && process !== 'nemesis');
+      if (isServed && reads.length > 0 && last && isUnanswered(last))
         return { valid: 'unknown', because: verdict.because, evidence };
-      if (isServed && !(needsEveryNode && isSilent)) return withEveryKind({ valid: true, evidence }, history, {});
+      const withGaps = { ...evidence, ...(leftOut.length > 0 && { unseen: leftOut }) };
+      if (isServed && !(needsEveryNode && isSilent))
+        return withEveryKind({ valid: true, evidence: withGaps }, history, {});
       if (verdict.valid !== false) return verdict;
       if (isServed || (isSilent && Number(evidence.clients) >= nodes))
         return stricter(verdict, 'demands no success after healing');
