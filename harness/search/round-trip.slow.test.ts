@@ -118,7 +118,11 @@ test('a reproduction repeats the slow messages that nodes send at their start', 
 
 async function drawnCharges(number: number): Promise<Targeted> {
   const target = await load(CHARGES);
-  const entries = entriesOf({ env: ['sim'] }, () => '', target);
+  // The draws of 0.5.0, which never change.
+  const entries = entriesOf({ env: ['sim'] }, () => '', target).map((entry) => ({
+    ...entry,
+    draws: { version: 5 as const, fixed: [] },
+  }));
   return { plan: drawRun({ seed: 116720764, entries }, { lane: 'simulated', number }, target).plan, target };
 }
 

@@ -11,7 +11,7 @@ import type { PlanOptions } from '../plan/plan.ts';
 
 export const STALE_READ = {
   bug: ['stale-leader-serves-reads'],
-  seed: 90,
+  seed: 243,
   keyCount: 1,
   nemesis: 'partition:primaries,clock:drift',
   nemesisIntervalSeconds: 0.7,

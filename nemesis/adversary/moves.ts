@@ -13,6 +13,8 @@ import { drawTimeouts, spread } from './time-scale.ts';
 
 /** With several, one is likely to come before the timers and the peers of the node. */
 const READERS_AT_RESUME = 3;
+/** A jump follows its partition by this time, because a reproduction cannot interleave two faults of one instant. */
+const SKEW_LAG_MS = 0.0005;
 
 export class Moves {
   readonly strikes: Strikes;
@@ -78,7 +80,11 @@ export class Moves {
 
   skew(node: NodeId, moment?: Moment): void {
     const deltaMs = { [node]: randomSign(Math.ceil(this.timeouts(1, 200)), this.#random) };
-    this.strikes.startFor(this.timeouts(2, 12), 'clock:bump', { fault: 'bump', nodes: [node], deltaMs }, moment);
+    const ms = this.timeouts(2, 12);
+    const start = (at?: Moment): void =>
+      void this.strikes.startFor(ms, 'clock:bump', { fault: 'bump', nodes: [node], deltaMs }, at);
+    if (moment === undefined) this.#context.after(SKEW_LAG_MS, start);
+    else start({ event: moment.event, lagMs: moment.lagMs + SKEW_LAG_MS });
   }
 
   /** New clients ask just before the resume, because earlier ones may have given up, and may see the old state. */

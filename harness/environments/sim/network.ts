@@ -116,7 +116,7 @@ export class SimNetwork {
     if (!this.links.hasDuel) for (const message of this.#duel.end()) this.#deliver(message, this.#scheduler.now);
     const isStillCut = (from: NodeId, to: NodeId): boolean => hasCut(this.links.between(from, to));
     for (const message of this.#sendBuffers?.release(isStillCut) ?? []) {
-      this.#counts.messagesDuplicated++;
+      this.#counts.messagesDropped--;
       this.sendAhead(message);
     }
     return touched;
