@@ -135,7 +135,7 @@ test.each<Habit>(['forgets-old', 'locks-old'])('a plan without checksAllKeys let
 
 test('a workload with its own readsOf gets all reads, and names the missing writes', async () => {
   const own: AnyWorkload = {
-    ...registers(),
+    ...workloads.registers(),
     readsOf: ({ value }) => [{ f: 'read', value: { key: Object(value).key } }],
   };
   expect((await runOn(desk('forgets-old', own))).valid).toBe(false);

@@ -79,6 +79,8 @@ test('runs a row again only with another build or other inputs', async () => {
 test("reads each of today's tables, and no row names the checkout", async () => {
   const rows = await rowsOfBoth(resolve(root), resolve(root));
   const kinds = new Set(rows.filter(({ words }) => words.length > 0).map(({ name }) => name.split(':')[0]));
-  expect([...kinds].join()).toBe('history,format,system,backend,lockstep,built-in,planted,pair,example');
+  expect([...kinds].join()).toBe(
+    'history,format,system,readiness,backend,lockstep,built-in,planted,pair,choice,example',
+  );
   expect(rows.filter(({ words, files }) => JSON.stringify([words, files]).includes(`${root}dist`))).toEqual([]);
 });
