@@ -60,8 +60,7 @@ export const liveness = ({
   concurrency,
   opTimeoutSeconds = 5,
   kindOf = functionOf,
-  keysOf,
-  recoverySeconds = 0,
+  ...ofKeys
 }: LivenessOptions): Checker => ({
   name: 'liveness',
   summary: 'At the end, when no fault is active, every client is served.',
@@ -82,6 +81,8 @@ export const liveness = ({
       ended: endedAfterDamage(history),
       healing: healingText(history),
     });
+    // Not among the parameters, because the declarations leave out internal fields.
+    const { keysOf, recoverySeconds = 0 } = ofKeys;
     const unserved = keysOf ? unservedKeys(history, { healed, keysOf, recoveryNs: secondsToNs(recoverySeconds) }) : [];
     const { verdict, attempts } = withKeys({ verdict: onClients, attempts: ofClients }, unserved, history, counting);
     if (verdict.valid === true) return withUnchecked(withEveryKind(verdict, history, { kindOf }), history, attempts);
