@@ -134,12 +134,12 @@ const JSON_COMMANDS: readonly (readonly [name: string, line: string])[] = [
   ['serve', 'serve --port 0'],
   ['list', 'list'],
   ['compare', 'compare raft multi-paxos --seed 1 --time-limit 1'],
-  ['campaign', 'campaign --target raft --runs 10 --seed 1 --time-limit 2 --jobs 1'],
+  ['campaign', 'campaign --target raft --runs 13 --seed 1 --time-limit 2 --jobs 1'],
   ['campaign merge', 'campaign merge store'],
   // The names of the ways are keys, and an interval brings the ways without the adversary.
   [
     'campaign',
-    'campaign --target raft --runs 19 --seed 1 --time-limit 2 --nemesis-interval 0.5 --jobs 1 --store timed',
+    'campaign --target raft --runs 22 --seed 1 --time-limit 2 --nemesis-interval 0.5 --jobs 1 --store timed',
   ],
   ['campaign merge', 'campaign merge timed --store timed'],
   ['trends', 'trends'],
