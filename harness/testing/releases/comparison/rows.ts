@@ -217,7 +217,7 @@ async function choices(tree: string, folder: string): Promise<Rows> {
   const { CHOICE_PAIRS }: { CHOICE_PAIRS: readonly ChoicePair[] } = await import(
     join(tree, 'dist', folder, 'table.js')
   );
-  const load = '--time-limit 20 --key-count 1';
+  const load = '--time-limit 60 --key-count 1';
   return CHOICE_PAIRS.filter(({ needsDraw }) => needsDraw).flatMap(({ file, design, nemesis, rate = 15 }) =>
     ['correct', 'faulty'].map((twin) => ({
       name: `${design}, ${twin}`,
