@@ -4,7 +4,7 @@
  * these types.
  */
 
-import type { Verdict } from '../../checkers/checker.ts';
+import type { Verdict, NamedVerdict } from '../../checkers/checker.ts';
 import type { Restart } from '../../histories/faults.ts';
 import type { OutsideCall } from '../../histories/outside-calls.ts';
 import type { NodeState, Standstill } from '../../histories/states.ts';
@@ -352,6 +352,8 @@ export interface ClusterReport {
   readonly recoveryDoubts?: readonly string[];
   /** Verdicts on what the nodes logged, by the names of their checkers. */
   readonly logs?: { readonly [checker: string]: Verdict };
+  /** @internal The items of the run's watchers. The runner adds this. */
+  readonly watched?: readonly NamedVerdict[];
 }
 
 /** A node of a simulated protocol, after it has started or handled an event. */

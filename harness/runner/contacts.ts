@@ -9,6 +9,7 @@ import { zonesOf } from '../environments/zones.ts';
 import { hasEpisodes, nodeNames, type TestPlan } from '../plan/plan.ts';
 import { type ScriptedOperation, threadCount } from '../plan/reproduction/reproduction.ts';
 import { contactAfterFailover } from './failover.ts';
+import type { Cluster } from '../environments/environment.ts';
 
 interface ContactContext {
   readonly plan: TestPlan;
@@ -54,3 +55,5 @@ export const contactsOf = ({ plan, target }: ContactContext): readonly NodeId[] 
 /** The clients of the built-in protocols need no help to be served: any contact will do. */
 export const clientsFindLeader = ({ target }: { readonly target: Target }): boolean =>
   !isService(target) && target.file === undefined && isBuiltIn(target.name);
+
+export const isPrimary = (cluster: Cluster, node: NodeId): boolean => cluster.status(node)?.primary === true;

@@ -102,7 +102,7 @@ export async function deploy<T>(
   const watchRestarts: Deployment['watchRestarts'] = (listener) => {
     onRestart = listener;
   };
-  const parts = new PartWatch((timeNs) => ({ ...logs.verdicts(timeNs), ...findings.verdictsBefore(timeNs) }));
+  const parts = new PartWatch();
   const onStatus = (node: NodeId, status: NodeStatus): void => {
     leaders.see(node, status);
     // The status of a service is repeated until its next poll is answered.

@@ -16,8 +16,8 @@ import { hasEpisodes, isRealCluster } from '../plan/plan.ts';
 import type { Test } from '../plan/test.ts';
 import { levelOf } from './judge.ts';
 import { punctual } from './overtime.ts';
-import type { Verdicts } from './result.ts';
 import type { LiveOptions } from './run-options.ts';
+import type { Watcher } from './watchers/watcher.ts';
 
 /** Episodes end at their first violation by themselves. */
 export const stopsEarly = ({ plan }: Test, { runsToEnd }: Pick<LiveOptions, 'runsToEnd'>): boolean =>
@@ -43,15 +43,15 @@ interface Check {
 
 export class FailFast {
   readonly #cluster: Cluster;
-  readonly #logVerdicts: () => Verdicts;
+  readonly #watchers: Required<Watcher>;
   readonly #checks: readonly Check[];
   #isViolated = false;
   #isProven = false;
 
-  constructor(test: Test, cluster: Cluster, logVerdicts: () => Verdicts) {
+  constructor(test: Test, cluster: Cluster, watchers: Required<Watcher>) {
     const { plan, workload } = test;
     this.#cluster = cluster;
-    this.#logVerdicts = logVerdicts;
+    this.#watchers = watchers;
     const all = workload.checkers({ ...plan, ...levelOf(test), bounds: { timeLimitMs: TIME_LIMIT_MS } });
     const others = all.filter(({ name }) => workload.model === undefined || name !== 'linearizable');
     // Searches for planted bugs make most early stops, and tests show that these checkers never take a violation back.
@@ -105,8 +105,7 @@ export class FailFast {
   hasFailed(): boolean {
     if (this.#isProven) return true;
     const { violations, crashes } = this.#cluster.report();
-    const hasDefect = Object.values(this.#logVerdicts()).some(({ valid }) => valid === false);
-    return violations.length > 0 || crashes.length > 0 || hasDefect;
+    return violations.length > 0 || crashes.length > 0 || this.#watchers.hasFailed();
   }
 }
 

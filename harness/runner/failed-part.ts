@@ -9,7 +9,7 @@ import { StartFailure } from '../core/errors.ts';
 import type { PartFailure } from '../core/own-parts.ts';
 import { msToNs } from '../core/time.ts';
 import type { ClusterReport } from '../environments/environment.ts';
-import type { Verdicts } from './result.ts';
+import type { Watcher } from './watchers/watcher.ts';
 
 type FailedPart = NonNullable<ClusterReport['failedPart']>;
 
@@ -17,16 +17,10 @@ type FailedPart = NonNullable<ClusterReport['failedPart']>;
 export const OWN_PARTS = 'own-parts';
 
 export class PartWatch {
-  readonly #verdictsBefore: (timeNs: number) => Verdicts;
   #first: FailedPart | undefined;
   /** The time is that of the first gap. */
   #gap: FailedPart | undefined;
   #lastGap = '';
-
-  /** `verdictsBefore` gives those on logs and promises. */
-  constructor(verdictsBefore: (timeNs: number) => Verdicts) {
-    this.#verdictsBefore = verdictsBefore;
-  }
 
   get failed(): FailedPart | undefined {
     return this.#first;
@@ -53,17 +47,16 @@ export class PartWatch {
   }
 
   /** Leaves out what the failure may have caused. */
-  trusted(whole: ClusterReport): ClusterReport {
-    const [report, gap] = [this.#first ? this.#before(this.#first, whole) : whole, this.#gapBefore()];
-    return gap && gap.timeNs < (this.#first?.timeNs ?? Infinity)
-      ? { ...report, beforeGap: this.#before(gap, whole) }
-      : report;
-  }
-
-  #before(failedPart: FailedPart, report: ClusterReport): ClusterReport {
-    const isEarlier = ({ timeNs }: { readonly timeNs: number }): boolean => timeNs < failedPart.timeNs;
-    const [crashes, violations] = [report.crashes.filter(isEarlier), report.violations.filter(isEarlier)];
-    return { ...report, failedPart, logs: this.#verdictsBefore(failedPart.timeNs), crashes, violations, warnings: {} };
+  trusted(whole: ClusterReport, watchers: Required<Watcher>): ClusterReport {
+    const before = (failedPart: FailedPart): ClusterReport => {
+      const isEarlier = ({ timeNs }: { readonly timeNs: number }): boolean => timeNs < failedPart.timeNs;
+      const [crashes, violations] = [whole.crashes.filter(isEarlier), whole.violations.filter(isEarlier)];
+      const watched = watchers.itemsBefore(failedPart.timeNs);
+      return { ...whole, failedPart, watched, crashes, violations, warnings: {} };
+    };
+    const report = this.#first ? before(this.#first) : whole;
+    const gap = this.#gapBefore();
+    return gap && gap.timeNs < (this.#first?.timeNs ?? Infinity) ? { ...report, beforeGap: before(gap) } : report;
   }
 }
 

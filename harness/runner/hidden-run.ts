@@ -85,7 +85,8 @@ export async function judgeAndHide(
 ): Promise<ShownRun> {
   const judged = await judge(real);
   const history = hiddenHistory(real.history, nodes);
-  const report = hideSecretsIn(real.report, new Set(nodes));
+  const itemNames = (real.report.watched ?? []).flatMap(({ kind, name, key = name }) => [kind, name, key]);
+  const report = hideSecretsIn(real.report, new Set([...nodes, ...itemNames]));
   if (history === real.history && report === real.report) return { ...real, judged, judgedWithSecrets: [] };
   const { checkers: worded, checklist: wordedItems = [] } = await judge({ history, report });
   const judgedWithSecrets: string[] = [];

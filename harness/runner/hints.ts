@@ -8,7 +8,7 @@ import type { Test } from '../plan/test.ts';
 import { standInAdvice } from './outside-calls.ts';
 import { withHintAtPromises } from './promises/verdict.ts';
 import { withStandstill } from './standstill.ts';
-import type { NamedVerdict } from './verdict/checklist.ts';
+import type { NamedVerdict } from '../../checkers/checker.ts';
 
 interface Run {
   readonly test: Test;

@@ -24,7 +24,6 @@ import { modelFor } from '../../checkers/models/index.ts';
 import { asStopped, healedAt, isRecoveryOver, loadOverNs, nemesisBites, underLoad } from '../../checkers/nemesis.ts';
 import { type Outcomes, withOutcomes } from '../../checkers/observed.ts';
 import { countsToJudge, statsWith } from '../../checkers/stats.ts';
-import { nothingToJudge } from '../../checkers/unknown.ts';
 import { at } from '../../checkers/violation.ts';
 import { historyBefore } from '../../histories/episodes.ts';
 import { outcomesIn } from '../../histories/faults.ts';
@@ -54,10 +53,10 @@ import { judgeLimits } from './limits.ts';
 import { withMissedLeader } from './missed-leader.ts';
 import { unansweredVerdicts } from './outside-calls.ts';
 import { punctual } from './overtime.ts';
-import { PROMISE_CHECKERS } from './promises/verdict.ts';
 import { type NemesisCounts, type OpCounts, START, type Verdicts } from './result.ts';
 import type { CheckingOptions } from './run-options.ts';
-import { checkedBy, checklistOf, type NamedVerdict, ofHarness } from './verdict/checklist.ts';
+import { checkedBy, checklistOf, ofHarness, NOT_TRIED, isBroken } from './verdict/checklist.ts';
+import type { NamedVerdict } from '../../checkers/checker.ts';
 import { firstWith } from './verdict/decide.ts';
 
 /** What `judgeRun` returns: the verdicts, and the counts of operations and faults. */
@@ -106,6 +105,7 @@ async function judgeTrusted(
   const breakdown = report && firstBreakdown(test, report);
   if (breakdown?.timeNs === -Infinity) return undecidedRun(history, breakdown.verdicts);
   const ofCluster: Verdicts = report === undefined ? {} : clusterVerdicts(report, plan.reproduction?.failure);
+  const watched = [...ofHarness(ofCluster), ...(report?.watched ?? [])];
   const trusted = breakdown ? asStopped(historyBefore(history, breakdown.timeNs)) : history;
   const judged = historyToJudge(test, beforeLostNode(plan, ofCluster.nodes, trusted));
   const ofCheckers: NamedVerdict[] = [];
@@ -116,21 +116,16 @@ async function judgeTrusted(
       ofCheckers.push({ ...item, name: String(checker.name), verdict: await checkSafely(checker, judged, signal) });
   };
   await check(planned.filter(isAsked));
-  if (
-    thenAll &&
-    [ofCluster[only ?? ''], ...ofCheckers.map(({ verdict }) => verdict)].some((one) => one?.valid === false)
-  )
+  if (thenAll && [...watched.filter(({ name, key = name }) => key === only), ...ofCheckers].some(isBroken))
     await check(planned.filter((one) => !isAsked(one)));
   const wanted = report?.failedPart ? exceptions.name : plan.reproduction?.failure.checker;
   const verdicts = wanted === undefined ? ofCheckers : withOptionalUnknowns(ofCheckers, wanted);
   const ops = Object.fromEntries(countsToJudge(history));
   const operations = history.filter(({ process, type }) => process !== 'nemesis' && type === 'invoke').length;
-  const isViolated = [...Object.values(ofCluster), ...verdicts.map(({ verdict }) => verdict)].some(
-    ({ valid }) => valid === false,
-  );
+  const isViolated = [...watched, ...verdicts].some(isBroken);
   const found = [
     ...ofHarness(breakdown?.verdicts ?? {}),
-    ...withPromises(ofHarness(ofCluster), report).filter(
+    ...watched.filter(
       (one) => !(isViolated && one.name === TRIALS) && (wanted !== undefined || !repeatsLiveness(one, verdicts)),
     ),
     ...withHints(verdicts, { test, history, report }),
@@ -148,11 +143,7 @@ async function judgeTrusted(
   const all = report?.isLeaderless ? withMissedLeader(test, found) : found;
   // Checkers that need the end of the run cannot decide if a violation has stopped it.
   const stopsEarly = plan.failFast || hasEpisodes(plan) || (report !== undefined && hasLostNode(plan, report));
-  const isStopped =
-    stopsEarly &&
-    !report?.failedPart &&
-    all.some(({ verdict }) => verdict.valid === false) &&
-    hasEndedEarly(test, history);
+  const isStopped = stopsEarly && !report?.failedPart && all.some(isBroken) && hasEndedEarly(test, history);
   const { valid, checkers, checklist } = checkedBy(isStopped ? withOptionalUnknowns(all, exceptions.name) : all);
   return {
     valid,
@@ -185,24 +176,6 @@ function checkersOf(test: Test, bounds: Omit<CheckingOptions, 'only'>): readonly
   ];
 }
 
-/** Names the verdicts on promises as the target does, and adds the promises that the run had no occasion to check. */
-function withPromises(ofCluster: readonly NamedVerdict[], report: ClusterReport | undefined): readonly NamedVerdict[] {
-  const judged = ofCluster.map((one): NamedVerdict => {
-    const [promise] = Object.entries(PROMISE_CHECKERS).find(([, key]) => key === one.name) ?? [];
-    return promise === undefined ? one : { ...one, kind: 'promise', name: promise, key: one.name };
-  });
-  const untried = (report?.untriedPromises ?? []).map(
-    ({ promise, because }): NamedVerdict => ({
-      kind: 'promise',
-      name: promise,
-      key: Reflect.get(PROMISE_CHECKERS, promise),
-      verdict: nothingToJudge(`It had no occasion, because ${because}.`),
-      ...NOT_TRIED,
-    }),
-  );
-  return [...judged, ...untried];
-}
-
 /** A cluster that does not recover after the probe either has one bug, which must be one finding with and without a probe. */
 const repeatsLiveness = ({ verdict }: NamedVerdict, others: readonly NamedVerdict[]): boolean =>
   verdict.valid === false &&
@@ -226,8 +199,6 @@ function missingChecker({ plan }: Test, found: readonly NamedVerdict[]): Verdict
   const because = `This run lacks the checker ${wanted}, which found the failure: restore it, or correct failure.checker in the reproduction.`;
   return { replay: { valid: 'unknown', because } };
 }
-
-const NOT_TRIED = { isOptional: true, attempts: 0 } as const;
 
 const verdictOnStorm = (timeNs: number): Verdict => ({
   valid: 'unknown',

@@ -13,6 +13,7 @@ import { outageOf } from '../../nemesis/outage.ts';
 import { NEW_LEADER } from '../../nemesis/waits.ts';
 import type { NodeId } from '../../targets/runtime.ts';
 import type { NodeStatus } from '../../targets/target.ts';
+import type { Notes, Watcher } from './watchers/watcher.ts';
 
 export interface Takeover {
   readonly timeNs: number;
@@ -35,7 +36,7 @@ interface Watched {
   nowNs(): number;
 }
 
-export class LeaderChanges {
+export class LeaderChanges implements Watcher {
   /** From the first fault on. The elections of a new cluster show nothing about faults. */
   readonly takeovers: Takeover[] = [];
   /** The longest time from the fault of a leader to its failover. */
@@ -69,7 +70,10 @@ export class LeaderChanges {
     return ['counting takeovers by nodes that lead already, because the status names no shards'];
   }
 
-  /** Call this for each event of the history. */
+  conclude(): Notes {
+    return { notReached: this.blindSpots, isLeaderless: !this.#hasLeaders };
+  }
+
   record(op: Op): void {
     if (op.process !== 'nemesis') return;
     const [wait, isFault] = [waitOf(op), faultEventOf(op)?.decision !== undefined];

@@ -7,9 +7,7 @@ import { eventOf } from '../../checkers/exceptions.ts';
 import { LOAD_OVER, restartEvent } from '../../histories/faults.ts';
 import type { Op } from '../../histories/op.ts';
 import type { Inspector } from '../../targets/api-definition.ts';
-import type { NodeId } from '../../targets/runtime.ts';
 import type { ClientError } from '../../targets/target.ts';
-import type { DurationRecorder } from '../core/durations.ts';
 import { randomOf } from '../core/random.ts';
 import { nsToMs, secondsToNs } from '../core/time.ts';
 import type { Cluster, ClusterReport } from '../environments/environment.ts';
@@ -19,8 +17,7 @@ import type { Mismatch } from '../plan/reproduction/reproduction.ts';
 import type { Test } from '../plan/test.ts';
 import type { Companion } from '../workloads/workload.ts';
 import { hasLostNode } from './cluster-verdicts.ts';
-import { clientsFindLeader, contactOf, contactsOf, hasVisitors } from './contacts.ts';
-import type { Coverage } from './coverage.ts';
+import { contactOf, contactsOf, hasVisitors, isPrimary } from './contacts.ts';
 import type { Deployment } from './deployment.ts';
 import { runEpisodes } from './episode-phases.ts';
 import { FailFast, stopsEarly } from './fail-fast.ts';
@@ -29,29 +26,22 @@ import { HiddenEvents } from './hidden-run.ts';
 import { withPossibleTrials } from './impossible.ts';
 import { Interpreter, Recorder } from './interpreter.ts';
 import { lastStatuses } from './last-statuses.ts';
-import type { LeaderChanges } from './leader-changes.ts';
 import { LeaderClients } from './leader-clients.ts';
 import { MemoryWatch } from './memory-watch.ts';
 import { NemesisLoop } from './nemesis-loop.ts';
-import type { NodeLogs } from './node-logs.ts';
 import { openClient, openInspector } from './open-client.ts';
 import { eventOfCall } from './outside-calls.ts';
 import { endsInTime } from './overtime.ts';
 import { probePages } from './page-probe.ts';
 import { type RunContext, runGeneratedPhases, runScript } from './phases.ts';
-import { obstacleToMajority } from './promises/majority.ts';
-import { PROMISE_CHECKERS, type PromiseFindings } from './promises/verdict.ts';
-import { PromiseWatch } from './promises/watch.ts';
-import { ReadBack } from './read-back.ts';
 import { readersOf } from './readers.ts';
 import { runRecording } from './recorded-phases.ts';
-import { Recovery } from './recovery.ts';
 import type { LiveOptions, RunOptions, RunProgress } from './run-options.ts';
 import type { RunWriter } from './run-writer.ts';
 import type { Script } from './script.ts';
-import { hasOnlyTrials, TrialChecks } from './trials/checks.ts';
-import { NOT_READY } from './trials/readiness.ts';
 import { withVisits } from './visits.ts';
+import { type WatchedRun, withNotes } from './watchers/watcher.ts';
+import { type Watchers, watchersOf } from './watchers/index.ts';
 
 /** How often the history and the logs are flushed, and progress is reported. */
 const TICK_NS = secondsToNs(1);
@@ -68,21 +58,12 @@ export class LiveRun {
   readonly #recorder: Recorder;
   readonly #interpreter: Interpreter;
   readonly #nemeses: NemesisLoop;
-  readonly #recovery: Recovery;
-  readonly #readBack: ReadBack | undefined;
-  readonly #checks: TrialChecks | undefined;
+  readonly #deployment: Deployment;
+  readonly #watchers: Watchers;
   readonly #companion: Companion | undefined;
   #inspector: Inspector | undefined;
   /** Set if the run follows a reproduction. Otherwise generators and nemeses draw operations and faults. */
   readonly #script: Script | undefined;
-  readonly #coverage: Coverage;
-  readonly #leaders: LeaderChanges;
-  readonly #durations: DurationRecorder;
-  readonly #logs: NodeLogs;
-  readonly #parts: Deployment['parts'];
-  readonly #findings: PromiseFindings;
-  readonly #terms: Deployment['terms'];
-  readonly #watch: PromiseWatch;
   #phase: RunProgress['phase'] = 'running';
   #latenessNs = 0;
   #ended = false;
@@ -104,36 +85,16 @@ export class LiveRun {
   #spent: number | undefined;
 
   constructor(test: Test, options: LiveOptions, writer: RunWriter, deployment: Deployment) {
-    const { cluster, faults, script, coverage, leaders, durations, logs, parts, findings, terms } = deployment;
+    const { cluster, faults, script } = deployment;
     const { plan, target } = test;
     this.#test = test;
     this.#options = options;
     this.#writer = writer;
     this.#cluster = cluster;
     this.#script = script;
-    this.#coverage = coverage;
-    this.#leaders = leaders;
-    this.#durations = durations;
-    this.#logs = logs;
-    this.#parts = parts;
-    this.#findings = findings;
-    this.#terms = terms;
+    this.#deployment = deployment;
     const random = randomOf(plan.seed);
     const { clock } = cluster;
-    this.#failFast = stopsEarly(test, options)
-      ? new FailFast(test, cluster, () => ({ ...logs.verdicts(), ...this.#certainVerdicts }))
-      : undefined;
-    const recovery = recoveryOf(test, cluster);
-    this.#recovery = recovery;
-    this.#readBack = readBackOf(test, cluster);
-    const latenessMs = (): number => nsToMs(this.#latenessNs);
-    this.#watch = new PromiseWatch(test, deployment, {
-      recovery,
-      readBack: this.#readBack,
-      latenessMs,
-      checks: () => this.#checks,
-    });
-    const { progress, hasScenario } = this.#watch;
     const shown = new HiddenEvents(cluster.nodes);
     const sink = (op: Op): void => {
       writer.append(op);
@@ -141,15 +102,13 @@ export class LiveRun {
         shown.note(op);
         options.onOp(shown.hide(op));
       }
-      coverage.record(op);
-      script?.turns.record(op);
-      leaders.record(op);
-      this.#checks?.record(op);
-      recovery.record(op);
-      this.#readBack?.record(op);
-      this.#watch.record(op);
+      this.#watchers.all.record(op);
     };
     this.#recorder = new Recorder({ now: () => clock.now(), sink });
+    this.#watchers = watchersOf(this.#watchedRun(), deployment);
+    const { all, recovery, promises } = this.#watchers;
+    const { progress, hasScenario, hasProbe, hasDrawnProbe } = promises;
+    this.#failFast = stopsEarly(test, options) ? new FailFast(test, cluster, all) : undefined;
     cluster.watchCalls?.((call) => {
       // Also after the end, when only the logs could give its credentials away.
       const event = eventOfCall(call);
@@ -179,7 +138,6 @@ export class LiveRun {
     });
     const watchErrors = cluster.watchErrors?.bind(cluster) ?? target.watchErrors;
     this.#stopWatchingErrors = watchErrors?.((error) => this.#recordClientError(error)) ?? (() => undefined);
-    this.#checks = hasOnlyTrials(test) && failover ? this.#trialChecks() : undefined;
     this.#nemeses = new NemesisLoop({
       cluster,
       replicas: target.replicas,
@@ -192,30 +150,31 @@ export class LiveRun {
       plainFaults: faults,
       recorder: this.#recorder,
       nemeses: script?.nemeses ?? withPossibleTrials(test.nemeses, { faults, effects: cluster.effects }),
-      progress: hasScenario || this.#watch.hasProbe ? progress : undefined,
+      progress: hasScenario || hasProbe ? progress : undefined,
       stepLimit: plan.stepLimit,
       intervalSeconds: plan.nemesisIntervalSeconds,
       random: random.fork('nemesis'),
       startNs: clock.now(),
       schedule: script?.faultSchedule,
       endLoad: () => this.#endLoadEarly(),
-      hasDrawnProbe: this.#watch.hasDrawnProbe,
+      hasDrawnProbe,
       holdLoad: (untilNs) => this.#interpreter.holdUntil(untilNs),
       visit: test.workload.independent && ((node, access) => this.#interpreter.visit(node, access)),
     });
   }
 
-  #trialChecks(): TrialChecks {
-    return new TrialChecks({
+  #watchedRun(): WatchedRun {
+    return {
       test: this.#test,
       cluster: this.#cluster,
       history: this.history,
-      interpreter: this.#interpreter,
+      interpreter: () => this.#interpreter,
+      hasBegunHealing: () => this.#phase !== 'running',
       isLoadOver: () => this.#interpreter.isEnding || this.#nemeses.isStopped,
       latenessMs: () => nsToMs(this.#latenessNs),
-      onMissing: () => this.#failFast?.judgeSoon(),
+      judgeSoon: () => this.#failFast?.judgeSoon(),
       fail: (error) => this.#fail(error),
-    });
+    };
   }
 
   #openCompanion(): Companion | undefined {
@@ -237,13 +196,6 @@ export class LiveRun {
     });
   }
 
-  /** After a standstill in the drawn probe, the recovery still has to show whether the whole cluster stands still. */
-  get #certainVerdicts() {
-    const verdicts = { ...this.#findings.verdicts, ...this.#checks?.readiness.verdicts };
-    const { [PROMISE_CHECKERS.majorityServes]: _, ...others } = verdicts;
-    return this.#watch.hasDrawnProbe && this.#phase !== 'running' ? others : verdicts;
-  }
-
   #fail(error: unknown): void {
     this.#failure ??= { error };
     this.#interrupt();
@@ -258,12 +210,12 @@ export class LiveRun {
   }
 
   get coverage() {
-    return { situations: this.#coverage.situations(), faults: this.#coverage.faults };
+    return { situations: this.#deployment.coverage.situations(), faults: this.#deployment.coverage.faults };
   }
 
   /** Undefined if no node has reported that it leads. */
   get takeovers() {
-    return this.#leaders.count === undefined ? undefined : this.#leaders.takeovers;
+    return this.#deployment.leaders.count === undefined ? undefined : this.#deployment.leaders.takeovers;
   }
 
   get mismatches() {
@@ -299,45 +251,22 @@ export class LiveRun {
     this.#onInterrupted = resolve;
   });
 
-  /** Runs all phases, stops the cluster, and returns what it reports, with the verdicts on its logs. */
+  /** Runs all phases, stops the cluster, and returns what it reports, with the items and notes of the watchers. */
   async complete(): Promise<ClusterReport> {
+    const { parts, logs } = this.#deployment;
+    const { all } = this.#watchers;
     try {
       const report = await this.#runAndStop().catch((error: unknown) => {
         // For example, a fault cannot start a node whose disk is gone.
-        if (this.#parts.causeOf(error) === undefined) throw error;
+        if (parts.causeOf(error) === undefined) throw error;
         return this.#cluster.report();
       });
-      await this.#logs.readFiles(this.#cluster.nodes);
+      const notes = await all.conclude(this.#cluster);
       // A link that died shortly before the end is noticed only when the cluster stops.
       const { lostMachines } = this.#cluster;
-      this.#terms?.conclude();
-      this.#findings.conclude({
-        ...this.#terms?.obstacles({ needsLeader: this.#script === undefined }),
-        majorityServes: obstacleToMajority(this.#test),
-      });
-      const { verdicts, warnings, untried } = this.#findings;
-      const warning = this.#checks?.readiness.warning;
-      const [logs, loggedErrors] = [
-        { ...this.#logs.verdicts(), ...verdicts, ...this.#checks?.verdicts },
-        this.#logs.errors(),
-      ];
-      const notReached = [...(report.notReached ?? []), ...this.#watch.unprobed, ...this.#leaders.blindSpots];
-      return this.#parts.trusted({
-        ...report,
-        notReached,
-        untriedPromises: untried,
-        standstills: {
-          ofAll: this.#watch.states.standstill({}),
-          ofSome: this.#watch.states.standstill({ servesSome: true }),
-        },
-        warnings: { ...report.warnings, ...warnings, ...(warning && { [NOT_READY]: warning }) },
-        lostMachines,
-        logs,
-        loggedErrors,
-        isLeaderless: this.takeovers === undefined,
-      });
+      return parts.trusted({ ...withNotes(report, notes), lostMachines, watched: all.items() }, all);
     } finally {
-      await this.#logs.hideSecrets(this.#cluster.nodes).finally(() => this.#logs.discard());
+      await logs.hideSecrets(this.#cluster.nodes).finally(() => logs.discard());
     }
   }
 
@@ -352,7 +281,12 @@ export class LiveRun {
       if (this.#failure !== undefined) throw this.#failure.error;
       const report = this.#cluster.report();
       const changedMeanings = [...(report.changedMeanings ?? []), ...(this.#companion?.changedMeanings ?? [])];
-      return { ...report, changedMeanings, durations: this.#durations.durations, nodes: lastStatuses(this.#cluster) };
+      return {
+        ...report,
+        changedMeanings,
+        durations: this.#deployment.durations.durations,
+        nodes: lastStatuses(this.#cluster),
+      };
     } finally {
       this.#options.signal?.removeEventListener('abort', interrupt);
       this.#ended = true;
@@ -430,9 +364,9 @@ export class LiveRun {
       recorder: this.#recorder,
       interpreter: this.#interpreter,
       nemeses: this.#nemeses,
-      recovery: this.#recovery,
-      readBack: this.#readBack,
-      checks: this.#checks,
+      recovery: this.#watchers.recovery,
+      readBack: this.#watchers.readBack,
+      checks: this.#watchers.checks,
       companion: this.#companion,
       load: {
         ...this.#test.plan,
@@ -442,7 +376,7 @@ export class LiveRun {
       },
       isInterrupted: () => this.#isInterrupted,
       interrupted: this.#interrupted,
-      ...this.#watch.phases(() => context),
+      ...this.#watchers.promises.phases(() => context),
       endLoad: () => this.#endLoad(),
       hasFailed: () => this.#hasFailed(),
       latenessMs: () => Math.round(nsToMs(this.#latenessNs)),
@@ -472,7 +406,7 @@ export class LiveRun {
         ...context,
         cluster: this.#cluster,
         inspector: this.#inspector,
-        parts: this.#parts,
+        parts: this.#deployment.parts,
         misfits: this.#misfits,
         onProgress: (spent) => {
           this.#spent = spent;
@@ -493,14 +427,14 @@ export class LiveRun {
   /** Trials can end at any time. The start of a cluster takes so long that their plan cannot say when. */
   #endTrialsIfDue(): void {
     const { endsTrialsAt = Infinity } = this.#options;
-    if (this.#checks?.isMissing !== false || this.#nemeses.isStopped || Date.now() < endsTrialsAt) return;
+    if (this.#watchers.checks?.isMissing !== false || this.#nemeses.isStopped || Date.now() < endsTrialsAt) return;
     if (this.#cluster.clock.now() - (this.history[0]?.time ?? Infinity) < SHORTEST_LOAD_NS) return;
     this.#endLoadEarly();
     this.#nemeses.stop();
   }
 
   #endLoad(): void {
-    if (this.#watch.hasProbe || this.#watch.hasDrawnProbe) this.#interpreter.suspend();
+    if (this.#watchers.promises.hasProbe || this.#watchers.promises.hasDrawnProbe) this.#interpreter.suspend();
     else this.#interpreter.stop();
   }
 
@@ -509,7 +443,7 @@ export class LiveRun {
   }
 
   get #cannotGoOn(): boolean {
-    const hasLostPart = this.#parts.failed !== undefined || Boolean(this.#cluster.lostMachines?.length);
+    const hasLostPart = this.#deployment.parts.failed !== undefined || Boolean(this.#cluster.lostMachines?.length);
     return this.#failure !== undefined || this.#isOutOfMemory || hasLostPart || this.#cluster.stormNs !== undefined;
   }
 
@@ -544,7 +478,7 @@ export class LiveRun {
     if (this.#ended) return;
     try {
       this.#writer.flush();
-      this.#watch.states.sample();
+      this.#watchers.all.tick();
       this.#options.onProgress?.(this.progress);
     } catch (error) {
       this.#failure ??= { error };
@@ -562,28 +496,6 @@ export class LiveRun {
     });
   }
 }
-
-function recoveryOf(test: Test, cluster: Cluster): Recovery {
-  const { plan } = test;
-  return new Recovery({
-    ...plan,
-    contacts: clientsFindLeader(test) ? [] : contactsOf(test),
-    contactOf: (process) => contactOf(test, process),
-    isPrimary: (node) => isPrimary(cluster, node),
-    kindOf: test.workload.kindOf,
-  });
-}
-
-/** The operations of a reproduction contain these reads. */
-function readBackOf({ plan, workload }: Test, cluster: Cluster): ReadBack | undefined {
-  const { readsOf } = workload;
-  if (!plan.readBack || readsOf === undefined || plan.reproduction !== undefined) return undefined;
-  const primaries = () => cluster.nodes.filter((node) => isPrimary(cluster, node));
-  const skipsDueKeys = isRealCluster(plan) && workload.independent !== undefined;
-  return new ReadBack({ keyCount: plan.keyCount, readsOf, primaries, skipsDueKeys });
-}
-
-const isPrimary = (cluster: Cluster, node: NodeId): boolean => cluster.status(node)?.primary === true;
 
 function leaderClientsOf(test: Test, cluster: Cluster): LeaderClients | undefined {
   if (!test.target.followsLeader) return undefined;

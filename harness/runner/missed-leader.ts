@@ -5,7 +5,8 @@ import { nothingToJudge } from '../../checkers/unknown.ts';
 import { aimsAtLeader } from '../../nemesis/index.ts';
 import { withSteps } from '../../nemesis/scenario.ts';
 import type { Test } from '../plan/test.ts';
-import { type Checked, type NamedVerdict, validityOf } from './verdict/checklist.ts';
+import { type Checked, validityOf } from './verdict/checklist.ts';
+import type { NamedVerdict } from '../../checkers/checker.ts';
 import { isMissing } from './verdict/parts.ts';
 
 const MISSED = 'hit random nodes, because no node ever reported that it leads.';

@@ -8,15 +8,17 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { pipeline } from 'node:stream/promises';
-import type { Verdict } from '../../checkers/checker.ts';
+import type { Verdict, NamedVerdict } from '../../checkers/checker.ts';
 import { invalid } from '../../checkers/violation.ts';
 import { kindNamed } from '../../histories/finding.ts';
 import type { NodeId } from '../../targets/runtime.ts';
 import type { LogRules, Program, Service } from '../../targets/target.ts';
 import type { Json } from '../core/json.ts';
 import { hasSecrets, hideReversibly, hideSecrets } from '../core/secrets.ts';
-import type { LoggedError } from '../environments/environment.ts';
+import type { LoggedError, Cluster } from '../environments/environment.ts';
 import { errorIn } from '../environments/launch/failure-reason.ts';
+import type { Notes, Watcher } from './watchers/watcher.ts';
+import { ofHarness } from './verdict/checklist.ts';
 
 /**
  * Lines that always tell of a defect, although the process continues. Not here: lines that a process prints before it
@@ -69,7 +71,7 @@ interface NodeLogsOptions {
 
 export const situationOfLog = (text: string): string => `logged: ${text}`;
 
-export class NodeLogs {
+export class NodeLogs implements Watcher {
   readonly #forbidden: readonly RegExp[];
   readonly #allowed: readonly RegExp[];
   readonly #reached: (situation: string) => void;
@@ -128,6 +130,19 @@ export class NodeLogs {
   /** The folder that receives the log files that the nodes write themselves, when the cluster has stopped. */
   get folder(): string | undefined {
     return this.#folder;
+  }
+
+  async conclude({ nodes }: Cluster): Promise<Notes> {
+    await this.readFiles(nodes);
+    return { loggedErrors: this.errors() };
+  }
+
+  items(): readonly NamedVerdict[] {
+    return ofHarness(this.verdicts());
+  }
+
+  itemsBefore(timeNs: number): readonly NamedVerdict[] {
+    return ofHarness(this.verdicts(timeNs));
   }
 
   async readFiles(nodes: readonly NodeId[]): Promise<void> {

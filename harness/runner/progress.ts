@@ -37,7 +37,7 @@ interface Sources {
   isReadBack(): boolean;
   readonly leaders: LeaderChanges;
   /** Undefined unless trials are the only nemesis. */
-  checks(): TrialChecks | undefined;
+  readonly checks?: TrialChecks | undefined;
   /** A write has succeeded. `server` is set if the client tells which node has answered. */
   onWritten(process: number, server: NodeId | undefined, invokedMs: number): void;
   /** When each awaited text was last logged. */
@@ -85,11 +85,11 @@ export class ClusterProgress implements Progress {
   }
 
   get hasOnlyTrials(): boolean {
-    return this.#sources.checks() !== undefined;
+    return this.#sources.checks !== undefined;
   }
 
   check(name: Check): CheckResult | undefined {
-    const checks = this.#sources.checks();
+    const { checks } = this.#sources;
     return checks === undefined ? 'skipped' : checks.check(name);
   }
 

@@ -16,7 +16,9 @@ import type { ClusterReport } from '../../environments/environment.ts';
 import { isRealCluster, nodeNames } from '../../plan/plan.ts';
 import type { Test } from '../../plan/test.ts';
 import type { Verdicts } from '../result.ts';
-import type { NamedVerdict } from '../verdict/checklist.ts';
+import type { NamedVerdict } from '../../../checkers/checker.ts';
+import { NOT_TRIED } from '../verdict/checklist.ts';
+import { nothingToJudge } from '../../../checkers/unknown.ts';
 
 /** The name of each promise's checker. */
 export const PROMISE_CHECKERS = {
@@ -126,11 +128,19 @@ export class PromiseFindings {
     );
   }
 
-  /** Only the violations that were complete by then. */
-  verdictsBefore(timeNs: number): Verdicts {
-    return Object.fromEntries(
-      Object.entries(this.verdicts).filter(([name]) => (this.#foundNs.get(name) ?? timeNs) < timeNs),
-    );
+  /** One item for each promise that the target has made. With `beforeNs`, only violations that were complete by then are judged. */
+  items(beforeNs?: number): readonly NamedVerdict[] {
+    const { verdicts } = this;
+    return this.#made.flatMap((name): readonly NamedVerdict[] => {
+      const item = { kind: 'promise', name, key: PROMISE_CHECKERS[name] } as const;
+      const verdict = verdicts[item.key];
+      if (verdict === undefined)
+        return [
+          { ...item, verdict: nothingToJudge(`It had no occasion, because ${this.#whyUntried(name)}.`), ...NOT_TRIED },
+        ];
+      const counts = beforeNs === undefined || (this.#foundNs.get(item.key) ?? Infinity) < beforeNs;
+      return counts ? [{ ...item, verdict }] : [];
+    });
   }
 
   get warnings(): Warnings {
@@ -140,7 +150,11 @@ export class PromiseFindings {
   get untried(): NonNullable<ClusterReport['untriedPromises']> {
     return this.#made
       .filter((promise) => !this.#isJudged(promise))
-      .map((promise) => ({ promise, because: this.#passedOver.get(promise) ?? NO_OCCASION[promise] }));
+      .map((promise) => ({ promise, because: this.#whyUntried(promise) }));
+  }
+
+  #whyUntried(promise: Checked): string {
+    return this.#passedOver.get(promise) ?? NO_OCCASION[promise];
   }
 
   get #made(): readonly Checked[] {

@@ -13,22 +13,27 @@ import { DrawnProbe, drawsProbe } from './drawn-probe.ts';
 import { probeFormerVictims } from './final-probe.ts';
 import { MajorityService, obstacleToMajority } from './majority.ts';
 import { PROMISE_CHECKERS } from './verdict.ts';
+import type { Notes, WatchedRun, Watcher } from '../watchers/watcher.ts';
+import type { NamedVerdict } from '../../../checkers/checker.ts';
+import { isBroken } from '../verdict/checklist.ts';
 
-type RunParts = Pick<RunContext, 'recovery' | 'readBack' | 'latenessMs'> & { checks(): RunContext['checks'] };
+type RunParts = WatchedRun & Pick<RunContext, 'recovery' | 'readBack' | 'checks'>;
 
-export class PromiseWatch {
+export class PromiseWatch implements Watcher {
   readonly progress: ClusterProgress | undefined;
-  readonly states: RecentStates;
   readonly hasScenario: boolean;
   readonly hasProbe: boolean;
   readonly hasDrawnProbe: boolean;
   /** What the final probe has left out, for "Not tried". */
-  unprobed: readonly string[] = [];
+  #unprobed: readonly string[] = [];
+  readonly #states: RecentStates;
+  readonly #hasBegunHealing: () => boolean;
   readonly #test: Test;
   readonly #deployment: Deployment;
   readonly #majority: MajorityService | undefined;
 
-  constructor(test: Test, deployment: Deployment, parts: RunParts) {
+  constructor(deployment: Deployment, parts: RunParts) {
+    const { test } = parts;
     const [{ plan, target }, { cluster, faults, script, findings, terms }] = [test, deployment];
     const judgesGaps = judgesWriteGaps(test);
     const repeatsWaits =
@@ -38,7 +43,8 @@ export class PromiseWatch {
     this.hasScenario = script === undefined && test.nemeses.some(({ scenario }) => scenario);
     this.hasProbe = plan.finalProbe === true && judgesGaps && script === undefined && faults.pause !== undefined;
     this.hasDrawnProbe = judgesGaps && script === undefined && drawsProbe(test);
-    this.states = new RecentStates(cluster);
+    this.#hasBegunHealing = parts.hasBegunHealing;
+    this.#states = new RecentStates(cluster);
     if (this.hasScenario || judgesGaps || terms?.source.isPolled)
       this.progress = this.#progressOf(parts, this.hasScenario || repeatsWaits || plan.finalProbe === true);
     if (!findings.isWatched('majorityServes') || target.services || !(this.hasScenario || judgesGaps)) return;
@@ -48,7 +54,7 @@ export class PromiseWatch {
       cluster,
       test,
       steps: faults.event?.steps,
-      states: this.states,
+      states: this.#states,
       repeatsWaits,
       timeoutMs: () => parts.recovery.timeoutSeconds * 1_000,
       disturbedMs: () => nsToMs(script?.messageOverrides.disturbedNs ?? 0),
@@ -56,11 +62,43 @@ export class PromiseWatch {
     });
   }
 
-  /** Call this for each event of the history. */
   record(op: Op): void {
     this.progress?.record(op);
     this.#deployment.terms?.record(op);
     this.#majority?.record(op, this.progress);
+  }
+
+  tick(): void {
+    this.#states.sample();
+  }
+
+  conclude(): Notes {
+    const { terms, findings, script } = this.#deployment;
+    terms?.conclude();
+    findings.conclude({
+      ...terms?.obstacles({ needsLeader: script === undefined }),
+      majorityServes: obstacleToMajority(this.#test),
+    });
+    return {
+      warnings: findings.warnings,
+      notReached: this.#unprobed,
+      untriedPromises: findings.untried,
+      standstills: { ofAll: this.#states.standstill({}), ofSome: this.#states.standstill({ servesSome: true }) },
+    };
+  }
+
+  items(): readonly NamedVerdict[] {
+    return this.#deployment.findings.items();
+  }
+
+  itemsBefore(timeNs: number): readonly NamedVerdict[] {
+    return this.#deployment.findings.items(timeNs);
+  }
+
+  /** After a standstill in the drawn probe, the recovery still has to show whether the whole cluster stands still. */
+  hasFailed(): boolean {
+    const isProbed = this.hasDrawnProbe && this.#hasBegunHealing();
+    return this.items().some((item) => isBroken(item) && !(isProbed && item.key === PROMISE_CHECKERS.majorityServes));
   }
 
   /** These become a part of the context, so they ask for it only when they run. */
@@ -71,7 +109,7 @@ export class PromiseWatch {
     if (majority === undefined) return { isSilent };
     const probing = { majority, test, cluster: this.#deployment.cluster, contacts: contactsOf(test) };
     const probe = async (): Promise<void> => {
-      this.unprobed = await probeFormerVictims(contextOf(), probing);
+      this.#unprobed = await probeFormerVictims(contextOf(), probing);
     };
     return {
       isSilent,

@@ -8,48 +8,39 @@ import { isTrials, TRIALS } from '../../../nemesis/trials.ts';
 import type { CheckResult } from '../../../nemesis/waits.ts';
 import { msToNs, secondsToNs } from '../../core/time.ts';
 import { duration } from '../../core/wording.ts';
-import type { Cluster } from '../../environments/environment.ts';
 import type { Test } from '../../plan/test.ts';
 import { type Readings, readingsOfKeys } from '../../workloads/readings.ts';
-import { contactsOf } from '../contacts.ts';
-import type { Interpreter } from '../interpreter.ts';
-import type { Verdicts } from '../result.ts';
+import { contactsOf, hasVisitors } from '../contacts.ts';
 import type { Patience } from './patience.ts';
-import { NodeReadiness } from './readiness.ts';
+import { NodeReadiness, NOT_READY } from './readiness.ts';
 import { reread } from './reread.ts';
-
-interface Run {
-  readonly test: Test;
-  readonly cluster: Cluster;
-  readonly history: readonly Op[];
-  readonly interpreter: Interpreter;
-  isLoadOver(): boolean;
-  latenessMs(): number;
-  /** Something acknowledged is missing, which a checker may be able to prove at once. */
-  onMissing(): void;
-  fail(error: unknown): void;
-}
+import type { Notes, WatchedRun, Watcher } from '../watchers/watcher.ts';
+import { isBroken } from '../verdict/checklist.ts';
+import type { NamedVerdict } from '../../../checkers/checker.ts';
+import { ofHarness } from '../verdict/checklist.ts';
+import { hasEpisodes } from '../../plan/plan.ts';
 
 /** Under the faults of other nemeses, a correct cluster could fail the checks. */
-export const hasOnlyTrials = ({ plan, nemeses, target }: Test): boolean =>
-  plan.reproduction === undefined &&
-  nemeses.length === 1 &&
-  nemeses.every(({ name }) => isTrials(name, target.nemeses));
+export function checksTrials(test: Test): boolean {
+  const { plan, nemeses, target } = test;
+  const hasOnlyTrials = nemeses.length === 1 && nemeses.every(({ name }) => isTrials(name, target.nemeses));
+  return hasOnlyTrials && plan.reproduction === undefined && !hasEpisodes(plan) && hasVisitors(test);
+}
 
-export class TrialChecks {
+export class TrialChecks implements Watcher {
   readonly readiness: NodeReadiness;
   /** Whether something acknowledged was still missing after the whole time for recovery. */
   hasWaitedInVain = false;
   /** Whether it waits for such data now. If the load ended, the final reads would begin that wait again. */
   isMissing = false;
-  readonly #run: Run;
+  readonly #run: WatchedRun;
   readonly #readings: Readings | undefined;
   #running: { result?: CheckResult } | undefined;
   /** When a fault last began or ended, and that time at the last check of readiness. */
   #faultNs: number | undefined;
   #checkedNs: number | undefined;
 
-  constructor(run: Run) {
+  constructor(run: WatchedRun) {
     const { plan, workload } = run.test;
     const { readings, readsOf } = workload;
     this.#run = run;
@@ -58,16 +49,24 @@ export class TrialChecks {
   }
 
   /** A failed check has cost the later trials. judge.ts leaves that verdict out if the run has a violation. */
-  get verdicts(): Verdicts {
+  items(): readonly NamedVerdict[] {
     const last = trialsIn(this.#run.history).at(-1);
     const check = last && failedCheckOf(last);
     const { verdicts } = this.readiness;
-    if (check === undefined) return verdicts;
+    if (check === undefined) return ofHarness(verdicts);
     const because = `The trials ended early, because ${last?.name} did not pass the check "${check.for}" within ${duration(check.ms)}. If the system needs longer, raise --recovery.`;
-    return { ...verdicts, [TRIALS]: unknown(because) };
+    return ofHarness({ ...verdicts, [TRIALS]: unknown(because) });
   }
 
-  /** Call this for each event of the history. */
+  hasFailed(): boolean {
+    return ofHarness(this.readiness.verdicts).some(isBroken);
+  }
+
+  conclude(): Notes {
+    const { warning } = this.readiness;
+    return warning === undefined ? {} : { warnings: { [NOT_READY]: warning } };
+  }
+
   record(op: Op): void {
     if (faultEventOf(op) !== undefined) this.#faultNs = op.time;
   }
@@ -101,7 +100,9 @@ export class TrialChecks {
   }
 
   #reread(patience: Patience): Promise<CheckResult> | undefined {
-    const [{ test, interpreter, onMissing }, readings] = [this.#run, this.#readings?.()];
+    const { test, judgeSoon } = this.#run;
+    const interpreter = this.#run.interpreter();
+    const readings = this.#readings?.();
     if (readings === undefined) return undefined;
     let pauses = 0;
     return reread(readings, {
@@ -112,7 +113,7 @@ export class TrialChecks {
         this.isMissing = true;
         // A replica may catch up only without load, as it can before the final reads.
         interpreter.holdUntil(patience.nowNs() + msToNs(2 * pauseMs));
-        if (++pauses === PAUSES_BEFORE_JUDGEMENT) onMissing();
+        if (++pauses === PAUSES_BEFORE_JUDGEMENT) judgeSoon();
       },
     }).then((result) => {
       interpreter.holdUntil(patience.nowNs());

@@ -1,17 +1,11 @@
 /** Makes the checklist of a run from the verdicts of its checkers. No verdict replaces another one, whatever their names. */
 
-import { freeName, type Item, type Validity, type Verdict } from '../../../checkers/checker.ts';
+import { freeName, type Item, type Validity, type Verdict, type NamedVerdict } from '../../../checkers/checker.ts';
 import { unknown } from '../../../checkers/unknown.ts';
 import { groupedBy } from '../../core/lists.ts';
 import type { Verdicts } from '../result.ts';
 import { decide } from './decide.ts';
 import { isMissing } from './parts.ts';
-
-export interface NamedVerdict extends Pick<Item, 'kind' | 'name' | 'attempts' | 'isOptional'> {
-  readonly verdict: Verdict;
-  /** Its name in `checkers`, if that is another one. */
-  readonly key?: string;
-}
 
 export interface Checked {
   readonly valid: Validity;
@@ -20,8 +14,12 @@ export interface Checked {
   readonly checklist?: readonly Item[];
 }
 
+export const NOT_TRIED = { isOptional: true, attempts: 0 } as const;
+
 export const ofHarness = (verdicts: Verdicts): readonly NamedVerdict[] =>
   Object.entries(verdicts).map(([name, verdict]) => ({ kind: 'check', name, verdict }));
+
+export const isBroken = ({ verdict }: NamedVerdict): boolean => verdict.valid === false;
 
 export const validityOf = (items: readonly Item[]): Validity => decide([{ role: 'requested', items }]).valid;
 

@@ -1,0 +1,52 @@
+/** The watchers of a run. To add a check, write a `Watcher` in this folder, and add it to `all`. */
+import type { Cluster } from '../../environments/environment.ts';
+import { isRealCluster } from '../../plan/plan.ts';
+import type { Test } from '../../plan/test.ts';
+import { clientsFindLeader, contactOf, contactsOf, isPrimary } from '../contacts.ts';
+import type { Deployment } from '../deployment.ts';
+import { PromiseWatch } from '../promises/watch.ts';
+import { ReadBack } from '../read-back.ts';
+import { Recovery } from '../recovery.ts';
+import { checksTrials, TrialChecks } from '../trials/checks.ts';
+import { allOf, type WatchedRun, type Watcher } from './watcher.ts';
+
+/** The watchers that have a name here also steer the clients or the phases. */
+export interface Watchers {
+  readonly all: Required<Watcher>;
+  readonly recovery: Recovery;
+  readonly readBack: ReadBack | undefined;
+  readonly promises: PromiseWatch;
+  readonly checks: TrialChecks | undefined;
+}
+
+export function watchersOf(run: WatchedRun, deployment: Deployment): Watchers {
+  const { test, cluster } = run;
+  const { coverage, script, logs, leaders } = deployment;
+  const recovery = recoveryOf(test, cluster);
+  const readBack = readBackOf(test, cluster);
+  const checks = checksTrials(test) ? new TrialChecks(run) : undefined;
+  const promises = new PromiseWatch(deployment, { ...run, recovery, readBack, checks });
+  // A watcher may ask those before it about the event that it takes.
+  const all = allOf([coverage, script?.turns, logs, leaders, recovery, readBack, promises, checks]);
+  return { all, recovery, readBack, promises, checks };
+}
+
+function recoveryOf(test: Test, cluster: Cluster): Recovery {
+  const { plan } = test;
+  return new Recovery({
+    ...plan,
+    contacts: clientsFindLeader(test) ? [] : contactsOf(test),
+    contactOf: (process) => contactOf(test, process),
+    isPrimary: (node) => isPrimary(cluster, node),
+    kindOf: test.workload.kindOf,
+  });
+}
+
+/** The operations of a reproduction contain these reads. */
+function readBackOf({ plan, workload }: Test, cluster: Cluster): ReadBack | undefined {
+  const { readsOf } = workload;
+  if (!plan.readBack || readsOf === undefined || plan.reproduction !== undefined) return undefined;
+  const primaries = () => cluster.nodes.filter((node) => isPrimary(cluster, node));
+  const skipsDueKeys = isRealCluster(plan) && workload.independent !== undefined;
+  return new ReadBack({ keyCount: plan.keyCount, readsOf, primaries, skipsDueKeys });
+}
