@@ -24,8 +24,16 @@ export interface SyncedFile {
 export type CrashKind = PowerFailure | 'kill' | 'tear-sectors';
 export type CrashLoss = LostWrites;
 
-export const crashKindOn = (disk: { readonly wholeSectors: boolean }, kind: CrashKind): CrashKind =>
-  kind === 'tear' && disk.wholeSectors ? 'tear-sectors' : kind;
+/** How the disks of services behave in a run. A stored plan keeps the rules of the release that made it. */
+export interface DiskRules {
+  /** A simulated service loses un-synced writes of any age whenever it ends. */
+  readonly killLosesWrites?: boolean | undefined;
+  /** A torn write leaves no sector half overwritten. */
+  readonly wholeSectors?: boolean | undefined;
+}
+
+export const crashKindOn = (rules: DiskRules, kind: CrashKind): CrashKind =>
+  kind === 'tear' && rules.wholeSectors ? 'tear-sectors' : kind;
 
 /** `level` is 0 while the fault is off. */
 class Fault {

@@ -32,6 +32,7 @@ import type { Gate } from './gate/gate.ts';
 import type { Traffic } from './gate/traffic.ts';
 import type { EnvironmentOptions, GivenOptions } from './options.ts';
 import type { ServiceRecord } from './service-records.ts';
+import type { DiskRules } from './disk-faults.ts';
 
 /** Where clusters run. It deploys them, and says which faults it offers. */
 export interface Environment {
@@ -93,8 +94,8 @@ export interface DeployRequest extends GivenOptions {
   readonly onTraffic?: ((traffic: Traffic) => void) | undefined;
   /** For plans without `faultsVersion`: a simulated service loses un-synced writes of any age whenever it ends. */
   readonly killLosesWrites?: boolean | undefined;
-  /** @internal As in the plan. */
-  readonly wholeSectors?: boolean | undefined;
+  /** @internal It takes the place of `killLosesWrites`. */
+  readonly diskRules?: DiskRules | undefined;
   /** @internal Left out for plans without `drawsChoices`. */
   readonly choices?: 'drawn' | readonly Choice[] | undefined;
   /** Receives each line of a node's log, without the newline. */

@@ -14,6 +14,7 @@ import type { Protocol } from '../environments/maelstrom/protocol.ts';
 import { type EnvironmentOptions, type GivenOptions, listedNodes } from '../environments/options.ts';
 import { nodesInZones } from '../environments/zones.ts';
 import type { Reproduction } from './reproduction/reproduction.ts';
+import type { DiskRules } from '../environments/disk-faults.ts';
 
 export const FAULTS_VERSION = 2;
 
@@ -154,6 +155,11 @@ export const defaultFailover = (kind: ClusterKind): number => (isRealCluster(kin
 /** The claims and planted bugs of built-in targets name seeds of the simulation, whose runs have to stay as they are. */
 export const readsBackByDefault = (isOwnTarget: boolean, kind: ClusterKind): boolean =>
   isOwnTarget || isRealCluster(kind);
+
+export const diskRulesOf = ({ faultsVersion, wholeSectors }: TestPlan): DiskRules => ({
+  killLosesWrites: faultsVersion === undefined,
+  wholeSectors,
+});
 
 /** Returns the plan with the fabric that was chosen for it. */
 export function withFabric(plan: TestPlan, fabric: string | undefined): TestPlan {

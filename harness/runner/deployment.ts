@@ -16,7 +16,7 @@ import { withOtherVersion } from '../environments/other-version.ts';
 import { messageKindOf } from '../environments/sim/message-kind.ts';
 import { messageNameOf } from '../environments/sim/message-name.ts';
 import { zonesOf } from '../environments/zones.ts';
-import { DEFAULTS, hasEpisodes, nodeNames, type TestPlan } from '../plan/plan.ts';
+import { DEFAULTS, hasEpisodes, nodeNames, type TestPlan, diskRulesOf } from '../plan/plan.ts';
 import { promisesIn, type Test } from '../plan/test.ts';
 import { Coverage } from './coverage.ts';
 import { stopsEarly } from './fail-fast.ts';
@@ -125,8 +125,7 @@ export async function deploy<T>(
     needsGate: hasEpisodes(plan),
     onPartFailure: (failure) => parts.note(failure, nowNs()),
     onTraffic: options.onTraffic,
-    killLosesWrites: plan.faultsVersion === undefined,
-    wholeSectors: plan.wholeSectors,
+    diskRules: diskRulesOf(plan),
     choices: plan.reproduction?.choices ?? (plan.drawsChoices && 'drawn'),
     beforeStart(cluster) {
       writer.useClock(cluster.clock);

@@ -6,7 +6,7 @@ import type { LostWrites, PowerFailure } from '../../../nemesis/faults.ts';
 import type { NodeId } from '../../../targets/runtime.ts';
 import type { NodeStatus, ServiceProcess } from '../../../targets/target.ts';
 import { StartFailure } from '../../core/errors.ts';
-import { crashKindOn } from '../disk-faults.ts';
+import { crashKindOn, type DiskRules } from '../disk-faults.ts';
 import type { DeployRequest } from '../environment.ts';
 import { processesAt } from '../launch/founding.ts';
 import { Member, type MemberControl } from '../launch/member.ts';
@@ -28,7 +28,7 @@ interface ServiceOptions extends MachineOptions {
   readonly onRestart: DeployRequest['onRestart'];
   /** Whether the node belongs to the new cluster. Otherwise it does not run until it joins. */
   readonly isFounder: boolean;
-  readonly wholeSectors: boolean;
+  readonly diskRules: DiskRules;
   readonly installation: Installation;
   /** Returns what runs on the node after it has joined a cluster with these members. */
   joining(members: readonly NodeId[]): Installation;
@@ -184,7 +184,7 @@ export class ServiceMachine extends Machine {
       // The files must not change below a process that is still there.
       const isDown = this.isUp ? await this.kill() : (await this.processControl.kill()) === undefined;
       if (!isDown) return { writes: 0, bytes: 0 };
-      const lost = await this.#disk.crash(crashKindOn(this.#options, kind));
+      const lost = await this.#disk.crash(crashKindOn(this.#options.diskRules, kind));
       this.#setDiskErrors('power', false);
       return lost;
     });

@@ -60,7 +60,7 @@ export function serviceSoftware(service: Service): NodeSoftware {
         ...machineSetup,
         supervisor,
         onRestart: deployment.request.onRestart,
-        wholeSectors: deployment.request.wholeSectors === true,
+        diskRules: deployment.request.diskRules ?? {},
         isFounder: founders.includes(id),
         installation: installation(service, founders),
         joining: (members) => installation(service.joining ?? service, members),

@@ -11,7 +11,14 @@ import type { Random } from '../../core/random.ts';
 import { msToNs, NS_PER_US } from '../../core/time.ts';
 import type { LostChange } from '../causality.ts';
 import { drawDamage } from '../damage.ts';
-import { type CrashKind, type CrashLoss, crashKindOn, DiskWithFaults, type SyncedFile } from '../disk-faults.ts';
+import {
+  type CrashKind,
+  type CrashLoss,
+  crashKindOn,
+  DiskWithFaults,
+  type SyncedFile,
+  type DiskRules,
+} from '../disk-faults.ts';
 import { GrowingBuffer } from './growing-buffer.ts';
 
 const SYNC_MIN_NS = 100 * NS_PER_US;
@@ -25,7 +32,7 @@ export class HostDisk extends DiskWithFaults {
   /** The file system of a service. Programs use `file` instead. */
   fileSystem: Pick<DiskFile, 'crash'> | undefined;
   /** Only for the files of a service. */
-  wholeSectors = false;
+  rules: DiskRules = {};
 
   /** `fixedSyncNs`: duration of every sync; random if left out. */
   constructor(random: Random, nowMs: () => number, fixedSyncNs?: number) {
@@ -116,7 +123,7 @@ export class HostDisk extends DiskWithFaults {
     if (kind === 'kill' && this.hasPageCache) return { writes, bytes };
     for (const file of [...(this.fileSystem ? [this.fileSystem] : []), ...this.#files.values()]) {
       const loss = file.crash(
-        this.isFull && kind !== 'lose-names' ? 'lose' : crashKindOn(this, kind),
+        this.isFull && kind !== 'lose-names' ? 'lose' : crashKindOn(this.rules, kind),
         this.random,
         lost,
       );

@@ -141,7 +141,7 @@ export class ServiceCluster extends SimCluster {
     const unknownHosts = new Set(migrated?.unknownHosts);
     const systems = new HostSystems(
       [...nodes, ...Object.keys(program.outside ?? {})],
-      request.killLosesWrites !== true,
+      request.diskRules ?? { killLosesWrites: request.killLosesWrites },
     );
     const threads = new RunThreads(request.onThreadReuse, request.abandon, realFiles);
     const gate = request.needsGate ? new Gate(request.onPartFailure) : undefined;
@@ -200,7 +200,6 @@ export class ServiceCluster extends SimCluster {
       { supervisor: records ?? parts.supervisor },
     );
     const { undecided, unknownHosts, threads, servers, supervisor, migrated, gate } = parts;
-    for (const { disk } of this.hosts.values()) disk.wholeSectors = request.wholeSectors === true;
     this.#records = records;
     this.gate = gate;
     this.#binaries = binaries;
