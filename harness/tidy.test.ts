@@ -6,6 +6,7 @@ import { describe, expect, test } from 'vitest';
 import { determinism } from './testing/tidy/determinism.ts';
 import {
   importCycles,
+  importsAcrossPrograms,
   importsOfTests,
   outsideAccess,
   upwardImports,
@@ -74,6 +75,16 @@ const rules: readonly Rule[] = [
       { 'harness/runner/a.test.ts': `import '../report/a.ts';` },
       { 'harness/environments/index.ts': `import './sim/a.ts'; import './options.ts';` },
     ],
+  },
+  {
+    says: 'the kinds of simulated program share only their host',
+    find: (files) => importsAcrossPrograms(sources(files)),
+    breaks: [
+      [{ 'harness/environments/sim/process/a.ts': `import '../binaries/a.ts';` }, 'process must not import binaries'],
+      [{ 'harness/environments/sim/binaries/a.ts': `import '../process/a.ts';` }, 'binaries must not import process'],
+      [{ 'harness/environments/sim/os/a.ts': `import '../services/a.ts';` }, 'os must not import services'],
+    ],
+    allows: [{ 'harness/environments/sim/services/a.ts': `import '../process/a.ts'; import '../os/a.ts';` }],
   },
   {
     says: 'the product imports no test code',

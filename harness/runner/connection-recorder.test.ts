@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { randomOf } from '../core/random.ts';
 import { msToNs } from '../core/time.ts';
-import { type ConnectionListener, TcpStack } from '../environments/sim/process/tcp.ts';
+import { type ConnectionListener, TcpStack } from '../environments/sim/os/tcp.ts';
 import { Scheduler, scheduleAt } from '../environments/sim/scheduler.ts';
 import { connectionActivity, connectionSteps } from '../explain/connections.ts';
 import { ConnectionRecorder } from './connection-recorder.ts';

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterEach, expect, test, vi } from 'vitest';
 import { PostgresCutter } from '../environments/gate/postgres-cutter.ts';
 import { HttpSession } from '../environments/outside/http.ts';
-import { HostFiles } from '../environments/sim/process/file-system.ts';
+import { HostFiles } from '../environments/sim/os/file-system.ts';
 import { Keeper, KeeperLost } from '../environments/sim/server/keeper.ts';
 import { Sandbox } from '../testing/cli.ts';
 import { Project } from '../testing/equal-verdicts/project.ts';

@@ -5,12 +5,14 @@ import type { DeployRequest } from '../environment.ts';
 import { type NodeStep, nodeStepsOf } from '../launch/node-steps.ts';
 import type { Launch } from '../launch/project.ts';
 import type { Incarnation } from '../sim/host.ts';
-import { HostFiles } from '../sim/process/file-system.ts';
-import { DIRECTORY, ProcessEnded } from '../sim/process/service.ts';
-import { type ProcessHost, SimulatedProcess } from '../sim/process/simulated-process.ts';
-import { TcpStack } from '../sim/process/tcp.ts';
+import { HostFiles } from '../sim/os/file-system.ts';
+import { DIRECTORY } from '../sim/services/service.ts';
+import { ProcessEnded } from '../sim/os/process-ended.ts';
+import { SimulatedProcess } from '../sim/process/simulated-process.ts';
+import type { ProcessHost } from '../sim/os/process-host.ts';
+import { TcpStack } from '../sim/os/tcp.ts';
 import { RunThreads } from '../sim/process/thread-pool.ts';
-import { UdpStack } from '../sim/process/udp.ts';
+import { UdpStack } from '../sim/os/udp.ts';
 import type { Launcher, NodeProcess, ProcessListener } from './node.ts';
 
 /**

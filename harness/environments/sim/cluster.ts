@@ -11,22 +11,16 @@ import type { Breakpoint, ClientHostParts, Cluster, ClusterReport, DeployRequest
 import { CausalRecorder } from './causal-recorder.ts';
 import { Choices } from './choices.ts';
 import type { HostClock } from './clock.ts';
-import {
-  ClientHost,
-  type Host,
-  type HostedNode,
-  Incarnation,
-  pendingTimers,
-  rescheduleTimers,
-  type SimContext,
-} from './host.ts';
+import { type Host, type HostedNode, Incarnation, type SimContext } from './host.ts';
+import { ClientHost } from './client-host.ts';
+import { pendingTimers, rescheduleTimers } from './pending-events.ts';
 import { Invariants } from './invariants.ts';
 import { messageKindOf } from './message-kind.ts';
 import { MessageTiming } from './message-timing.ts';
 import { type NetworkHooks, SimNetwork } from './network.ts';
 import { type Crash, NodeHost, type StartRules, StateReporter } from './node.ts';
 import { NodeEvents } from './node-events.ts';
-import { portsOf } from './process/tcp.ts';
+import { portsOf } from './os/tcp.ts';
 import { Counts, Driver, Scheduler, scheduleForHarness } from './scheduler.ts';
 import { SendBuffers } from './send-buffers.ts';
 import { StepBudget } from './step-budget.ts';

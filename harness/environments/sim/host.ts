@@ -4,7 +4,6 @@
  * the new incarnation, as a datagram would.
  */
 
-import type { PendingTimer } from '../../../nemesis/steps.ts';
 import type { InvariantStatement, NodeId, Runtime, Timer } from '../../../targets/runtime.ts';
 import type { RunningNode } from '../../../targets/target.ts';
 import type { Random } from '../../core/random.ts';
@@ -192,37 +191,6 @@ export abstract class Host implements NetworkHost {
     this.#waiting = [];
     this.#next = 0;
     return waiting;
-  }
-}
-
-/**
- * The host of a client. It is never killed. Client code uses promises, and its errors are errors of the harness.
- */
-export class ClientHost extends Host {
-  #isInUse = true;
-
-  get isInUse(): boolean {
-    return this.#isInUse;
-  }
-
-  /** Removes the client from the view. Held events run now and still count, but the client ignores them. */
-  release(): void {
-    this.#isInUse = false;
-    this.unpause();
-  }
-
-  override send(to: NodeId, message: Uint8Array, sendingNs?: number): void {
-    this.context.budget?.addRequest();
-    super.send(to, message, sendingNs);
-  }
-
-  override pause(): boolean {
-    return this.#isInUse && super.pause();
-  }
-
-  protected override execute(event: HostEvent): boolean {
-    event.run();
-    return true;
   }
 }
 
@@ -445,7 +413,7 @@ class IncarnationEvent extends HostEvent {
 }
 
 /** A timer of a host. Its deadline follows the monotonic clock of the host, so it moves when the drift changes. */
-class HostTimer extends HostEvent implements Timer {
+export class HostTimer extends HostEvent implements Timer {
   readonly ms: number;
   /** On the monotonic clock of the host. */
   readonly #deadlineNs: number;
@@ -487,40 +455,6 @@ class HostTimer extends HostEvent implements Timer {
   }
 }
 
-/**
- * Must be called after each change of drift. Otherwise the timers of a slowed clock would fire too early: a lease
- * holder would give up its lease early, which hides the bugs that drift is meant to find.
- */
-export function rescheduleTimers(host: Host): void {
-  host.context.scheduler.reschedule((event) =>
-    event instanceof HostTimer && event.host === host ? event.dueAt() : undefined,
-  );
-}
-
-/** The timers that will fire, the earliest first. The order does not depend on the other events of the scheduler. */
-export function pendingTimers(scheduler: Scheduler): readonly PendingTimer[] {
-  return scheduler
-    .pending((event): event is HostTimer => event instanceof HostTimer && !event.isStale())
-    .map((timer) => ({ host: timer.host.id, ms: timer.ms, leftMs: nsToMs(timer.dueAt() - scheduler.now) }))
-    .sort((a, b) => a.leftMs - b.leftMs || a.ms - b.ms);
-}
-
-/** The cause of the step that this event begins. Undefined for messages and callbacks. */
-export const causeOfStep = (event: HostEvent): string | undefined =>
-  event instanceof HostTimer ? 'timer' : event instanceof SyncCompletion ? 'sync' : undefined;
-
-/** Lets the messages and syncs that are under way finish now, or after the time that `delayOf` gives them. */
-export function rescheduleInFlight(
-  scheduler: Scheduler,
-  delayOf: (host: Host, what: 'message' | 'sync') => number | undefined = () => 0,
-): void {
-  scheduler.reschedule((event) => {
-    if (!(event instanceof MessageDelivery || event instanceof SyncCompletion)) return undefined;
-    const delayNs = delayOf(event.host, event instanceof MessageDelivery ? 'message' : 'sync');
-    return delayNs === undefined ? undefined : scheduler.now + delayNs;
-  });
-}
-
 /** The parts that all hosts of a simulated cluster share. */
 export interface SimContext {
   readonly scheduler: Scheduler;
@@ -547,7 +481,7 @@ export interface SimContext {
  * The end of a sync. The data reaches the disk at that instant even if the process is paused. The callback runs after
  * the resume.
  */
-class SyncCompletion extends HostEvent {
+export class SyncCompletion extends HostEvent {
   readonly #incarnation: Incarnation;
   readonly #file: SyncedFile;
   readonly #upTo: number;
@@ -593,7 +527,7 @@ class SyncCompletion extends HostEvent {
   }
 }
 
-class MessageDelivery extends HostEvent {
+export class MessageDelivery extends HostEvent {
   readonly #from: NetworkHost;
   readonly #message: Uint8Array;
   readonly #number: number;

@@ -27,7 +27,7 @@ export const sim: Environment = {
   probe: async () => ({ ok: true, detail: 'works everywhere' }),
   async deploy(request) {
     if (request.program.kind === 'program') return new SimCluster(request);
-    const { ServiceCluster } = await import('./process/service-cluster.ts');
+    const { ServiceCluster } = await import('./services/service-cluster.ts');
     return ServiceCluster.deploy(request);
   },
 };

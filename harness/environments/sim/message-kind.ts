@@ -4,8 +4,8 @@
  */
 import { messageType } from '../../../targets/message-type.ts';
 import type { Program, Service } from '../../../targets/target.ts';
-import { dataOf, segmentName } from './process/tcp.ts';
-import { datagramPayload, isDatagram } from './process/udp.ts';
+import { dataOf, segmentName } from './os/tcp.ts';
+import { datagramPayload, isDatagram } from './os/udp.ts';
 
 /** Returns undefined for messages that no program has sent, such as the acknowledgements of TCP. */
 export type MessageKindOf = (bytes: Uint8Array) => string | undefined;

@@ -1,7 +1,7 @@
 /** Names the messages of the simulated network, for diagrams and reproductions. */
 import type { Program, Service } from '../../../targets/target.ts';
-import { segmentName } from './process/tcp.ts';
-import { datagramName, isDatagram } from './process/udp.ts';
+import { segmentName } from './os/tcp.ts';
+import { datagramName, isDatagram } from './os/udp.ts';
 
 /** A program names its own messages. The messages of a service belong to TCP or UDP. */
 export const messageNameOf = (program: Program | Service): ((bytes: Uint8Array) => string | undefined) =>

@@ -1,7 +1,8 @@
 /** Connects the nemeses `slow` and `late` to the network and the disks of a simulated cluster. */
 import type { TimeScale, TimingFaults } from '../../../nemesis/faults.ts';
 import type { NodeId } from '../../../targets/runtime.ts';
-import { type Host, rescheduleInFlight } from './host.ts';
+import type { Host } from './host.ts';
+import { rescheduleInFlight } from './pending-events.ts';
 import type { MessageTiming } from './message-timing.ts';
 import type { Scheduler } from './scheduler.ts';
 

@@ -5,7 +5,7 @@ import { randomOf } from '../../core/random.ts';
 import { RunBinaries } from '../../environments/sim/binaries/run-binaries.ts';
 import { SimCluster } from '../../environments/sim/cluster.ts';
 import type { Incarnation } from '../../environments/sim/host.ts';
-import { HostSystems } from '../../environments/sim/process/host-systems.ts';
+import { HostSystems } from '../../environments/sim/services/host-systems.ts';
 
 const LIMIT_NS = 120e9;
 
@@ -20,7 +20,7 @@ export async function runAlone(
   steps: readonly (readonly [string, ...string[]] | 'power failure')[],
   { seed = 1, folder = '/' } = {},
 ) {
-  const [systems, random] = [new HostSystems(['n1'], true), randomOf(seed)];
+  const [systems, random] = [new HostSystems(['n1'], {}), randomOf(seed)];
   const [lines, ends]: [string[], string[]] = [[], []];
   let finish = (_how: string): void => undefined;
   const binaries = new RunBinaries({ folder }, '/data', {

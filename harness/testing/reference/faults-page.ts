@@ -10,7 +10,7 @@ import { UserError } from '../../core/errors.ts';
 import { loadTargetFile } from '../../definitions/loaded.ts';
 import { nemesesOf, targets } from '../../definitions/names.ts';
 import { environments } from '../../environments/index.ts';
-import { NEVER_FOR_SERVICES } from '../../environments/sim/process/service-cluster.ts';
+import { NEVER_FOR_SERVICES } from '../../environments/sim/services/service-cluster.ts';
 import { defaultsFor, type PlanOptions } from '../../plan/plan.ts';
 import { planOf } from '../../plan/plan-of.ts';
 import { code, codes, page, type Row, table } from '../docs/markdown.ts';

@@ -49,7 +49,7 @@ function layerOf(path: string): Layer | undefined {
 /** Stands for the files of a folder that the order does not name. */
 const OTHER_FILES = '*.ts';
 
-/** The parts that the table on the page of a folder names, from its first row. `sim/process/` is no part of its own. */
+/** The parts that the table on the page of a folder names, from its first row. */
 function partsIn(folder: string): readonly string[] {
   const rows = readFileSync(`${ROOT}${folder}README.md`, 'utf8').match(/(?<=its job.*\n.*\n)(?:\|.*\n)+/)?.[0] ?? '';
   return [...rows.matchAll(/^\| (.*?) \|/gm)].flatMap(([, cell = '']) =>
@@ -82,6 +82,28 @@ export function upwardImports(sources: readonly Source[]): Violation[] {
           .map(({ to, line }) => ({ path, line, message: `${partOf(path)} must not import ${partOf(to)} (${to})` }));
       });
   });
+}
+
+const SIM = 'harness/environments/sim/';
+/** What each part of the simulation may import beside itself, `os` and the files that are in no folder. */
+const ABOVE_OS: { readonly [part: string]: readonly string[] } = {
+  server: [],
+  binaries: ['server'],
+  process: [],
+  services: ['server', 'binaries', 'process'],
+  'index.ts': ['services'],
+};
+
+export function importsAcrossPrograms(sources: readonly Source[]): Violation[] {
+  const partOf = (path: string): string => path.slice(SIM.length).split('/')[0] ?? '';
+  return sources
+    .filter(({ path }) => path.startsWith(SIM) && !isTest(path))
+    .flatMap(({ path, imports }) => {
+      const allowed = [partOf(path), ...(ABOVE_OS[partOf(path)] ?? [])];
+      return imports
+        .filter(({ to }) => to.startsWith(SIM) && partOf(to) in ABOVE_OS && !allowed.includes(partOf(to)))
+        .map(({ to, line }) => ({ path, line, message: `${partOf(path)} must not import ${partOf(to)} (${to})` }));
+    });
 }
 
 /** The package has no test code, so the product would fail where it imports some. */
@@ -165,7 +187,7 @@ const OUTSIDE_MODULES = new Set(
 const ALLOWED_FILES: readonly RegExp[] = [
   // Environments run nodes as processes. Protocols in the simulation must not depend on the machine; the threads of
   // simulated processes replace these modules, and other programs take turns.
-  /^harness\/environments\/(?!sim\/(?!process\/|server\/|binaries\/))/,
+  /^harness\/environments\/(?!sim\/(?!process\/|server\/|binaries\/|services\/service-cluster|os\/file-stamp))/,
   // Clients of services. The client of etcd uses the global fetch, and imports of types are always allowed.
   /^targets\/(?:postgres|redis|zookeeper)\/connection\.ts$/,
   // The HTTP client of services.

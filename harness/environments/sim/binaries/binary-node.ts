@@ -5,8 +5,8 @@
 import type { Timer } from '../../../../targets/runtime.ts';
 import type { Random } from '../../../core/random.ts';
 import { NS_PER_MS, NS_PER_US } from '../../../core/time.ts';
-import type { FileChange } from '../process/protocol.ts';
-import type { ProcessHost } from '../process/simulated-process.ts';
+import type { FileChange } from '../os/file-changes.ts';
+import type { ProcessHost } from '../os/process-host.ts';
 import { callName } from './call-names.ts';
 import { SystemCalls } from './calls/table.ts';
 import { Channel, LayerStuck } from './channel.ts';

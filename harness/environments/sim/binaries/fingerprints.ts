@@ -1,7 +1,7 @@
 /** Names what a simulated program still sees of this machine, so that a replay elsewhere can say what differs. */
 import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
-import { stampOf } from '../process/real-files.ts';
+import { stampOf } from '../os/file-stamp.ts';
 
 const shortHash = (content: string | Buffer): string => createHash('sha256').update(content).digest('hex').slice(0, 12);
 

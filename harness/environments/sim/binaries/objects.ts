@@ -1,5 +1,5 @@
 /** What descriptors refer to. Each object has a counterpart in the native layer, which counts its references. */
-import type { ByteRange } from '../process/file-data.ts';
+import type { ByteRange } from '../os/file-data.ts';
 import type { Answer, Call } from './call.ts';
 import { type Channel, LayerStuck } from './channel.ts';
 import { type ErrorCode, fail, O, padded } from './linux.ts';

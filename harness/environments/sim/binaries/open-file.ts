@@ -1,6 +1,6 @@
 /** An open file, directory or device. The native layer reads and writes regular files itself. */
 import { NoSpace } from '../../../../targets/runtime.ts';
-import type { ByteRange } from '../process/file-data.ts';
+import type { ByteRange } from '../os/file-data.ts';
 import type { Answer, Call } from './call.ts';
 import type { Inode } from './inode.ts';
 import { errorOf, fail, O, S } from './linux.ts';

@@ -8,7 +8,9 @@ import type { ProgramOrigin } from '../../environment.ts';
 import type { EnvironmentFile, TypeScriptTool } from '../../launch/node-command.ts';
 import type { ProcessRecord } from '../../service-records.ts';
 import type { Stop } from '../stop-in-code.ts';
-import type { Binding, Route } from './bindings.ts';
+import type { ConnectionEffect, DatagramEffect, SocketRequest } from '../os/sockets.ts';
+import type { SystemEvent } from '../os/process-host.ts';
+import type { FileChange, FileImage, TimedFileChange } from '../os/file-changes.ts';
 
 /** The time on the clocks of the host, and the state of its disk. They do not change during a turn. */
 export interface HostState {
@@ -22,29 +24,6 @@ export interface HostState {
   readonly clientLeadsNs?: { readonly [client: string]: number } | undefined;
 }
 
-export interface SocketAddress {
-  readonly address: string;
-  readonly port: number;
-}
-
-export interface SocketEnds {
-  readonly local: SocketAddress;
-  readonly remote: SocketAddress;
-}
-
-/** Where a connection comes from, if that is not the address of the host and a free port. */
-export interface Origin {
-  readonly route?: Route | undefined;
-  readonly port?: number | undefined;
-}
-
-/** An idle connection sends probes, and fails if none of them is answered. */
-export interface KeepAlive {
-  readonly idleSeconds: number;
-  readonly intervalSeconds: number;
-  readonly probes: number;
-}
-
 /** An event that a process handles. `socket` and `request` are numbers that the thread has chosen. */
 export type ProcessEvent =
   | readonly ['start', StartOptions]
@@ -54,21 +33,7 @@ export type ProcessEvent =
   | readonly ['immediates']
   /** The time of the effect `alarm` has come. `client` is empty for a service. */
   | readonly ['alarm', client: string]
-  /** A new connection to a server. `socket` is chosen by the simulation, and negative. */
-  | readonly ['accepted', socket: number, server: number, ends: SocketEnds]
-  | readonly ['connected', socket: number, local: SocketAddress]
-  | readonly ['data', socket: number, bytes: Uint8Array]
-  /** The other side sends no more data. */
-  | readonly ['ended', socket: number]
-  /** The answer to the effect `drain`. */
-  | readonly ['drained', socket: number]
-  /** The connection is broken; `code` is that of the operating system, such as ECONNRESET. */
-  | readonly ['failed', socket: number, code: string]
-  | readonly ['datagram', socket: number, bytes: Uint8Array, remote: SocketAddress]
-  /** The host that a datagram was sent to has no socket with this port. */
-  | readonly ['unreachable', socket: number, remote: SocketAddress]
-  /** Another process of the node, or this one, has called `process.kill`. */
-  | readonly ['signal', name: string]
+  | SystemEvent
   /** Other processes of the host have changed files. Comes before all events that could tell the process about it. */
   | readonly ['files', changes: readonly TimedFileChange[]]
   /** Text on standard input. Only with the option `hasInput`. */
@@ -90,9 +55,7 @@ export type ProcessEffect =
   | readonly ['timer', ms: number]
   | ConnectionEffect
   | readonly ['signal', processId: number, name: string]
-  | readonly ['sendDatagram', socket: number, bytes: Uint8Array, to: SocketAddress, route: Route | undefined]
-  | readonly ['receiveBuffer', socket: number, size: number]
-  | readonly ['closeDatagrams', socket: number]
+  | DatagramEffect
   | readonly ['file', change: FileChange]
   /** Asks for the event `files` as soon as another process changes a file. */
   | readonly ['watchFiles']
@@ -127,34 +90,13 @@ export type ProcessEffect =
 /** `slow` is work that takes long on purpose, such as the hash of a password. */
 export type WorkKind = 'quick' | 'slow';
 
-/** An effect on a TCP socket. `close` also closes a server. */
-export type ConnectionEffect =
-  | readonly ['connect', socket: number, to: SocketAddress, origin: Origin, client: string]
-  | readonly ['keepAlive', socket: number, times: KeepAlive | undefined]
-  | readonly ['userTimeout', socket: number, ms: number]
-  | readonly ['send', socket: number, bytes: Uint8Array]
-  /** Asks for the event `drained` when the send buffer has space again. */
-  | readonly ['drain', socket: number]
-  /** The process reads no more data until `resume`, so that the window of the connection can close. */
-  | readonly ['pause', socket: number]
-  | readonly ['resume', socket: number]
-  /** Sends no more data. */
-  | readonly ['finish', socket: number]
-  /** `isReset`: the other side gets ECONNRESET, and not the end of the data. */
-  | readonly ['close', socket: number, isReset?: boolean];
-
 /** A request for which the process stops until it is answered with `unblocked`. */
 export type BlockingRequest =
   | readonly ['sync', inode: number]
   | readonly ['sleep', ms: number]
   /** Work in the main thread, which takes as long as in the thread pool. */
   | readonly ['compute', kind: WorkKind]
-  /** Gives a UDP socket its port. The answer is EADDRINUSE if another socket has it, unless both are shared. */
-  | readonly ['bind', socket: number, binding: Binding, client: string]
-  /** For a TCP socket. The answer is its port, a free one in place of 0, or undefined if a server has it. */
-  | readonly ['choosePort', binding: Binding, client: string]
-  /** The answer is EADDRINUSE if another server has the port. */
-  | readonly ['listen', socket: number, binding: Binding, backlog: number];
+  | SocketRequest;
 
 export interface Turn {
   readonly now: HostState;
@@ -243,49 +185,6 @@ export interface TargetReference {
   readonly origin: ProgramOrigin;
   readonly nodes: readonly string[];
 }
-
-/**
- * A change of the file system of a host. Files and directories are identified by numbers (`inode`) that the thread has
- * chosen; they stay the same when a file is renamed. The root directory is inode 1.
- */
-export type FileChange =
-  | readonly ['create', inode: number, type: 'file' | 'directory' | 'symlink', target?: string]
-  | readonly ['write', inode: number, position: number, bytes: Uint8Array]
-  | readonly ['truncate', inode: number, length: number]
-  /** Adds a name to a directory. */
-  | readonly ['link', directory: number, name: string, inode: number]
-  | readonly ['unlink', directory: number, name: string]
-  /** Moves a name atomically, and replaces the file that had the new name. */
-  | readonly [
-      'rename',
-      from: readonly [directory: number, name: string],
-      to: readonly [directory: number, name: string],
-    ]
-  | readonly ['attributes', inode: number, permissions: FilePermissions, modifiedMs: number];
-
-/** A change, and the time on the clock of the host. */
-export type TimedFileChange = readonly [wallMs: number, change: FileChange];
-
-export interface FilePermissions {
-  readonly mode: number;
-  readonly user: number;
-  readonly group: number;
-}
-
-/** The files of a host when a process starts. The first entry is the root directory. */
-export type FileImage = readonly FileEntry[];
-
-export type FileEntry<Content = Uint8Array> = {
-  readonly inode: number;
-  /** Undefined if the file has not changed since the start of the host. */
-  readonly modifiedMs?: number | undefined;
-  /** Undefined if they are the usual ones. */
-  readonly permissions?: FilePermissions | undefined;
-} & (
-  | { readonly type: 'file'; readonly content: Content }
-  | { readonly type: 'directory'; readonly entries: readonly (readonly [name: string, inode: number])[] }
-  | { readonly type: 'symlink'; readonly target: string }
-);
 
 /** A function of the target that runs in the thread of the clients. */
 export type ClientCall =

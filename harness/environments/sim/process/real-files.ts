@@ -2,30 +2,16 @@
  * Notes the real files that simulated processes use, such as their modules and the folder of their migrations, and tells
  * later whether one of them has changed. It compares the status of a file, and never its content.
  */
-import fs from 'node:fs';
+import type fs from 'node:fs';
 import { dirname, join } from 'node:path';
 import { nameOf } from './thread/file-arguments.ts';
-
-// The thread of a process replaces it later.
-const { statSync } = fs;
+import { FOLDER, stampOf } from '../os/file-stamp.ts';
 
 /** The functions with which the simulated file system reads the real one. */
 const READS = ['access', 'exists', 'lstat', 'open', 'readdir', 'readFile', 'readlink', 'realpath', 'stat'];
 /** Node.js and the compiler read these in the folders above a module, and not through `node:fs` of the process. */
 const OF_PROJECT = ['package.json', 'tsconfig.json', 'node_modules', 'node_modules/.package-lock.json'];
 const NOT_FILES = /^\/(?:proc|sys|dev(?!\/shm\/))(?:\/|$)/;
-const FOLDER = 'folder ';
-
-/** Changes when the file is written or replaced. For a folder, it changes with the list of its entries. */
-export function stampOf(path: string): string {
-  try {
-    const status = statSync(path, { bigint: true, throwIfNoEntry: false });
-    if (status === undefined) return 'ENOENT';
-    return `${status.isDirectory() ? FOLDER : ''}${status.ino} ${status.size} ${status.mtimeNs} ${status.ctimeNs}`;
-  } catch (error) {
-    return String(Object(error).code);
-  }
-}
 
 export class RealFiles {
   readonly #stamps = new Map<string, string>();

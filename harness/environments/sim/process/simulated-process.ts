@@ -3,17 +3,16 @@
  * does. This module gives it the events, and applies what it did to its simulated host: timers, connections, files.
  */
 
-import type { NodeId, Timer } from '../../../../targets/runtime.ts';
+import type { Timer } from '../../../../targets/runtime.ts';
 import type { Random } from '../../../core/random.ts';
 import { NS_PER_MS, NS_PER_S, NS_PER_US } from '../../../core/time.ts';
 import { DISK } from '../../choice.ts';
-import type { ProcessRecord } from '../../service-records.ts';
 import type { Incarnation } from '../host.ts';
 import type { Stop } from '../stop-in-code.ts';
-import type { FileObserver, HostFiles } from './file-system.ts';
+import type { FileObserver } from '../os/file-system.ts';
 import { type PackageCache, packageCacheOf } from './package-cache.ts';
-import { joinReads, ProcessConnections } from './process-connections.ts';
-import { ProcessDatagrams } from './process-datagrams.ts';
+import { ProcessConnections } from '../os/process-connections.ts';
+import { ProcessDatagrams } from '../os/process-datagrams.ts';
 import { EndlessTurn, type ProcessThread } from './process-thread.ts';
 import type {
   BlockingRequest,
@@ -23,13 +22,12 @@ import type {
   ProcessEffect,
   ProcessEvent,
   StartOptions,
-  TimedFileChange,
   TurnResult,
   WorkKind,
 } from './protocol.ts';
-import type { TcpStack } from './tcp.ts';
+import type { TimedFileChange } from '../os/file-changes.ts';
 import type { RunThreads } from './thread-pool.ts';
-import type { UdpStack } from './udp.ts';
+import type { HostEnvironment, ProcessHost } from '../os/process-host.ts';
 
 /** The time that a turn takes on the simulated processor. It lets events arrive between two turns. */
 const MIN_TURN_NS = 10 * NS_PER_US;
@@ -42,38 +40,21 @@ const WORK_NS = { quick: [20 * NS_PER_US, 2 * NS_PER_MS], slow: [NS_PER_MS, 30 *
 const MAX_TURNS_AT_ONCE = 5;
 /** A process that needs more turns is in an endless loop of messages or timers, and would take hours of real time. */
 const MAX_TURNS_PER_SECOND = 25_000;
+const MAX_READ_SIZE = 65_536;
 
-/** A host with its operating system. */
-export interface ProcessHost {
-  readonly incarnation: Incarnation;
-  readonly tcp: TcpStack;
-  readonly udp: UdpStack;
-  readonly files: HostFiles;
-}
-
-/** What a process needs from the cluster. */
-export interface ProcessEnvironment {
+/** What a process of Node.js needs from the cluster. */
+export interface ProcessEnvironment extends HostEnvironment {
   readonly threads: RunThreads;
-  /** The host on which a client runs. A service has one host, whose name is empty here. */
-  hostOf(client: string): ProcessHost;
-  /** Finds a host by its name or address. Undefined if there is none. */
-  hostNamed(name: string): NodeId | undefined;
-  addressOf(host: NodeId): string;
   /** See `HostState`. Undefined if no clock of a client was changed. */
   clientLeadsNs?(): { readonly [client: string]: number } | undefined;
   result?(request: number, result: CallResult): void;
   nodeRequest?(number: number, request: NodeRequest): void;
   clientError?(error: Extract<ProcessEffect, readonly ['clientError', unknown]>[1]): void;
-  /** The run says nothing about the real system from now on, for this reason. */
-  undecided(reason: string): void;
   unknownHost?(name: string): void;
-  record?(record: ProcessRecord): void;
   /** Receives what the process prints, in place of the log of its node. */
   print?(text: string, isOutput: boolean): void;
   /** Passes a signal to a process of the node. */
   signal?(processId: number, name: string): void;
-  /** The process has ended by itself. May throw, to report the end as a crash of the node. */
-  exited(code: number, error: string | undefined): void;
 }
 
 export class SimulatedProcess implements FileObserver {
@@ -381,3 +362,13 @@ const codeOf = (error: Error | undefined): string | undefined => {
   if (error === undefined) return undefined;
   return 'code' in error && typeof error.code === 'string' ? error.code : 'EIO';
 };
+
+/** Data that arrives while a process is busy is read as one chunk. Undefined if the events cannot be joined. */
+function joinReads(first: ProcessEvent | undefined, second: ProcessEvent): ProcessEvent | undefined {
+  if (first?.[0] !== 'data' || second[0] !== 'data' || first[1] !== second[1]) return undefined;
+  if (first[2].length + second[2].length > MAX_READ_SIZE) return undefined;
+  const bytes = new Uint8Array(first[2].length + second[2].length);
+  bytes.set(first[2]);
+  bytes.set(second[2], first[2].length);
+  return ['data', first[1], bytes];
+}

@@ -7,18 +7,17 @@ import { StartFailure } from '../../../core/errors.ts';
 import type { Random } from '../../../core/random.ts';
 import type { Gate } from '../../gate/gate.ts';
 import type { ServerStep } from '../../launch/server-command.ts';
-import type { ProcessEvent } from '../process/protocol.ts';
-import type { ProcessEnvironment } from '../process/simulated-process.ts';
 import { type NodeFiles, RealDirectory, type SavedDirectory, templateOf, userFor } from './folders.ts';
 import { Keeper } from './keeper.ts';
 import { type NativePrograms, nativePrograms } from './native-programs.ts';
 import { type ServerProgram, serverProgram } from './programs.ts';
 import { SimulatedServer, TURN_LIMIT_MS } from './simulated-server.ts';
+import type { HostEnvironment, SystemEvent } from '../os/process-host.ts';
 
 /** What a node needs of each of its processes. */
 export interface NodeProcess {
   start(): void;
-  deliver(event: ProcessEvent): void;
+  deliver(event: SystemEvent): void;
   end(): Promise<void>;
 }
 
@@ -82,7 +81,7 @@ export class RunServers {
   }
 
   /** If the server cannot run, the process ends at its start with the reason. */
-  processOf(step: ServerStep, start: ServerStart, environment: ProcessEnvironment): NodeProcess {
+  processOf(step: ServerStep, start: ServerStart, environment: HostEnvironment): NodeProcess {
     const endsAtOnce = (code: number, error?: string): NodeProcess => ({
       start: () => environment.exited(code, error),
       deliver: () => undefined,
@@ -103,7 +102,7 @@ export class RunServers {
     }
   }
 
-  #serverOf(prepared: Prepared, start: ServerStart, environment: ProcessEnvironment): SimulatedServer {
+  #serverOf(prepared: Prepared, start: ServerStart, environment: HostEnvironment): SimulatedServer {
     const { step, program } = prepared;
     const { node, processId, random } = start;
     const files = start.files();

@@ -11,12 +11,11 @@ import type { SyncedFile } from '../../disk-faults.ts';
 import type { Connection as GateConnection, Pipes } from '../../gate/gate.ts';
 import { bufferOf } from '../../wire/postgres-frames.ts';
 import type { Incarnation } from '../host.ts';
-import { ProcessConnections } from '../process/process-connections.ts';
-import type { ProcessEvent } from '../process/protocol.ts';
-import type { ProcessEnvironment } from '../process/simulated-process.ts';
+import { ProcessConnections } from '../os/process-connections.ts';
 import { type Keeper, KeeperLost, type Message, type ServerLaunch, textsOf } from './keeper.ts';
 import { ADVICE } from './programs.ts';
 import { withoutMeasurements } from './redis-info.ts';
+import type { HostEnvironment, SystemEvent } from '../os/process-host.ts';
 
 type Range = readonly [minNs: number, maxNs: number];
 
@@ -71,14 +70,14 @@ interface Connection {
   readonly socket: number;
   reader: ServerProcess;
   /** Events that the server has not got. If there are any, their turn is scheduled. */
-  events: ProcessEvent[];
+  events: SystemEvent[];
   isEncrypted: boolean;
   readonly gate: GateConnection | undefined;
 }
 
 export class SimulatedServer {
   readonly #options: ServerOptions;
-  readonly #environment: ProcessEnvironment;
+  readonly #environment: HostEnvironment;
   readonly #incarnation: Incarnation;
   readonly #sockets: ProcessConnections;
   readonly #connections = new Map<number, Connection>();
@@ -91,7 +90,7 @@ export class SimulatedServer {
   #isTerminated = false;
   #shutdown: 'asked' | 'done' | undefined;
 
-  constructor(options: ServerOptions, environment: ProcessEnvironment) {
+  constructor(options: ServerOptions, environment: HostEnvironment) {
     this.#options = options;
     this.#environment = environment;
     this.#incarnation = environment.hostOf('').incarnation;
@@ -107,7 +106,7 @@ export class SimulatedServer {
   }
 
   /** Must be called as an event of the incarnation. */
-  deliver(event: ProcessEvent): void {
+  deliver(event: SystemEvent): void {
     if (this.#isEnded) return;
     if (event[0] === 'signal') {
       this.#isTerminated ||= event[1] === 'SIGTERM' && this.#shutdown !== 'asked';
@@ -117,7 +116,6 @@ export class SimulatedServer {
       return;
     }
     const [kind, socket] = event;
-    if (typeof socket !== 'number') throw new Error(`a server cannot handle the event ${kind}`);
     if (kind === 'accepted') {
       const gate = this.#options.gateFor(event[3].remote.address, {
         toServer: (bytes, { isRushed }) => this.#receive(socket, ['data', socket, bytes], isRushed && RUSHED_NS),
@@ -131,7 +129,7 @@ export class SimulatedServer {
     else this.#receive(socket, event);
   }
 
-  #receive(socket: number, event: ProcessEvent, delay: Range = REQUEST_NS[this.#options.protocol]): void {
+  #receive(socket: number, event: SystemEvent, delay: Range = REQUEST_NS[this.#options.protocol]): void {
     const connection = this.#connections.get(socket);
     if (connection?.events.push(event) === 1) this.#schedule(connection, delay);
   }
@@ -186,7 +184,7 @@ export class SimulatedServer {
     });
   }
 
-  #pass(event: ProcessEvent): void {
+  #pass(event: SystemEvent): void {
     const { keeper } = this.#options;
     if (event[0] === 'accepted') {
       const [, socket, listener, { local, remote }] = event;

@@ -2,8 +2,8 @@
  * Names the arrows of a service by the messages that their TCP segments carry: `PUT /4 17` in place of `DATA`. A message
  * of several segments is one arrow. Segments of TCP itself, and encrypted ones, keep their names.
  */
-import { decodeSegment } from '../../../environments/sim/process/tcp.ts';
-import { isDatagram } from '../../../environments/sim/process/udp.ts';
+import { decodeSegment } from '../../../environments/sim/os/tcp.ts';
+import { isDatagram } from '../../../environments/sim/os/udp.ts';
 import type { TracedMessage } from '../trace.ts';
 import { type Conversation, chunkFinder } from './databases/conversation.ts';
 import { databaseReader } from './databases/index.ts';

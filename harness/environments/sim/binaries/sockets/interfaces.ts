@@ -1,5 +1,5 @@
 /** The two network interfaces of a node, as programs ask for them: with `ioctl` (netdevice(7)) or with rtnetlink(7). */
-import { LOOPBACK } from '../../process/bindings.ts';
+import { LOOPBACK } from '../../os/bindings.ts';
 import type { Call } from '../call.ts';
 import { fail, pack, padded, readLong, roundUp, textIn, unsupported } from '../linux.ts';
 import type { System } from '../system.ts';

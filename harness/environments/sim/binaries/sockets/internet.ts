@@ -2,10 +2,10 @@
  * The addresses and ports of a node, and the way from its sockets to TCP and UDP of its host. As for simulated Node.js
  * processes, a host has an address of IPv4, and of IPv6 only ::1.
  */
-import { type Binding, Bindings, isLoopback, isWildcard, LOOPBACK, type Route } from '../../process/bindings.ts';
-import { ProcessConnections } from '../../process/process-connections.ts';
-import { ProcessDatagrams } from '../../process/process-datagrams.ts';
-import type { ProcessEvent, SocketAddress } from '../../process/protocol.ts';
+import { type Binding, Bindings, isLoopback, isWildcard, LOOPBACK, type Route } from '../../os/bindings.ts';
+import { ProcessConnections } from '../../os/process-connections.ts';
+import { ProcessDatagrams } from '../../os/process-datagrams.ts';
+import type { SocketAddress, SocketEvent } from '../../os/sockets.ts';
 import { fail, pack, unsupported } from '../linux.ts';
 import type { System } from '../system.ts';
 import { AF, SOCK, type Socket } from './socket.ts';
@@ -49,7 +49,7 @@ export interface Way {
 export class Internet {
   readonly connections: ProcessConnections;
   readonly datagrams: ProcessDatagrams;
-  readonly receivers = new Map<number, (event: ProcessEvent) => void>();
+  readonly receivers = new Map<number, (event: SocketEvent) => void>();
   readonly #system: System;
   /** The host learns of a port only at the end of the turn, so the node keeps these itself. */
   readonly #ports = {
@@ -68,7 +68,7 @@ export class Internet {
   }
 
   /** Returns the number by which the host knows the socket. */
-  register(receiver: (event: ProcessEvent) => void, id = ++this.#lastId): number {
+  register(receiver: (event: SocketEvent) => void, id = ++this.#lastId): number {
     this.receivers.set(id, receiver);
     return id;
   }
@@ -114,7 +114,7 @@ export class Internet {
     this.datagrams.closeAll();
   }
 
-  #deliver(event: ProcessEvent): void {
+  #deliver(event: SocketEvent): void {
     const receiver = this.receivers.get(Number(event[event[0] === 'accepted' ? 2 : 1]));
     if (receiver === undefined && event[0] === 'accepted') this.connections.apply(['close', event[1], true]);
     receiver?.(event);

@@ -2,7 +2,7 @@
  * A TCP socket of a program. The connection itself, with its window and its retransmissions, belongs to the
  * host. Two sockets of one node are joined directly, without a delay.
  */
-import type { ConnectionEffect, ProcessEvent, SocketAddress, SocketEnds } from '../../process/protocol.ts';
+import type { ConnectionEffect, SocketAddress, SocketEnds, SocketEvent } from '../../os/sockets.ts';
 import type { Answer, Call } from '../call.ts';
 import { type ErrorCode, errorOf, fail, unsupported } from '../linux.ts';
 import type { System } from '../system.ts';
@@ -172,7 +172,7 @@ export class TcpSocket extends StreamSocket {
     Object.assign(this, { phase: 'closed', hasEnded: true, isShut: true });
   }
 
-  #receive(event: ProcessEvent): void {
+  #receive(event: SocketEvent): void {
     switch (event[0]) {
       case 'data':
         this.channel.send('feed', [this.index], event[2]);

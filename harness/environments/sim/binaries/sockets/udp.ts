@@ -1,9 +1,9 @@
 /** A UDP socket of a program, without multicast and broadcast. */
-import type { ProcessEvent } from '../../process/protocol.ts';
 import { fail, unsupported } from '../linux.ts';
 import type { System } from '../system.ts';
 import { encodeAddress, type Internet, type Port, type Way } from './internet.ts';
 import { AF, DatagramSocket, type SocketKind } from './socket.ts';
+import type { SocketEvent } from '../../os/sockets.ts';
 
 const [MAX_SIZE, FIRST_MULTICAST] = [65_507, 224];
 
@@ -67,7 +67,7 @@ export class UdpSocket extends DatagramSocket {
     return this.#internet.wayTo(this, address, this.#bound);
   }
 
-  #receive(event: ProcessEvent): void {
+  #receive(event: SocketEvent): void {
     if (event[0] !== 'datagram' && event[0] !== 'unreachable') return;
     const from = encodeAddress(this.kind.family, event[0] === 'datagram' ? event[3] : event[2]);
     const isPeer = this.peerName()?.equals(from);

@@ -1,7 +1,7 @@
 /** The addresses that a simulated process can bind and reach, and how its sockets report them. */
 import { constants } from 'node:os';
-import { isLoopback, isWildcard, LOOPBACK, type Route } from '../bindings.ts';
-import type { SocketAddress } from '../protocol.ts';
+import { isLoopback, isWildcard, LOOPBACK, type Route } from '../../os/bindings.ts';
+import type { SocketAddress } from '../../os/sockets.ts';
 
 /** The result of a native method that fails with this code. */
 export const errorNumber = (code: string): number => -constants.errno[code as keyof typeof constants.errno];

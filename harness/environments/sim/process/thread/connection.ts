@@ -3,8 +3,8 @@
  * native ones: 0, or the negative number of an error.
  */
 import { AsyncResource } from 'node:async_hooks';
-import type { Binding } from '../bindings.ts';
-import type { KeepAlive, SocketAddress, SocketEnds } from '../protocol.ts';
+import type { Binding } from '../../os/bindings.ts';
+import type { KeepAlive, SocketAddress, SocketEnds } from '../../os/sockets.ts';
 import { describeEnd, errorNumber, type Hosts, unmapped } from './addresses.ts';
 import type { ProcessKernel } from './process-kernel.ts';
 

@@ -4,8 +4,8 @@
  */
 import { AsyncResource } from 'node:async_hooks';
 import { constants } from 'node:os';
-import { EPHEMERAL_PORTS } from '../bindings.ts';
-import type { SocketAddress } from '../protocol.ts';
+import { EPHEMERAL_PORTS } from '../../os/bindings.ts';
+import type { SocketAddress } from '../../os/sockets.ts';
 import { describeEnd, type Hosts, unmapped } from './addresses.ts';
 import type { ProcessKernel } from './process-kernel.ts';
 import { internalBinding, replace } from './replace.ts';

@@ -4,7 +4,7 @@ import { promisify } from 'node:util';
 import { expect, test } from 'vitest';
 import { randomOf } from '../../../../core/random.ts';
 import { type Files, outcomeOf, startProcess } from '../../../../testing/sim/process/files.ts';
-import { HostFiles } from '../file-system.ts';
+import { HostFiles } from '../../os/file-system.ts';
 
 /** All results of a race, over many seeds. */
 async function resultsOf(race: (files: Files) => Promise<unknown>) {

@@ -17,7 +17,7 @@ import {
   real,
   startProcess,
 } from '../../../../testing/sim/process/files.ts';
-import { HostFiles } from '../file-system.ts';
+import { HostFiles } from '../../os/file-system.ts';
 
 const parent = fs.mkdtempSync(path.join(fs.realpathSync(os.tmpdir()), 'files-test-'));
 afterAll(() => fs.rmSync(parent, { recursive: true }));

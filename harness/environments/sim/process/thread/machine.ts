@@ -1,6 +1,6 @@
 /** Replaces what `os` and `process` tell about the machine. Memory, load and processors are the same in every run. */
 import os from 'node:os';
-import { LOOPBACK } from '../bindings.ts';
+import { LOOPBACK } from '../../os/bindings.ts';
 import { replace } from './replace.ts';
 
 const TOTAL_MEMORY = 8e9;

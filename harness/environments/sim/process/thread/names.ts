@@ -5,7 +5,7 @@
 import dns from 'node:dns';
 import net from 'node:net';
 import { promisify } from 'node:util';
-import { LOOPBACK } from '../bindings.ts';
+import { LOOPBACK } from '../../os/bindings.ts';
 import { errorNumber, type Hosts } from './addresses.ts';
 import type { ProcessKernel } from './process-kernel.ts';
 import { internalBinding, replace } from './replace.ts';

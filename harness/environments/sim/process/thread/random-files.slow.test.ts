@@ -13,7 +13,7 @@ import {
   real,
   startProcess,
 } from '../../../../testing/sim/process/files.ts';
-import { HostFiles } from '../file-system.ts';
+import { HostFiles } from '../../os/file-system.ts';
 
 const parent = fs.mkdtempSync(path.join(fs.realpathSync(os.tmpdir()), 'random-files-'));
 afterAll(() => fs.rmSync(parent, { recursive: true }));

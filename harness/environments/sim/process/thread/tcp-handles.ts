@@ -3,7 +3,7 @@
  * never gets a file descriptor. It has these methods in Node.js 20 to 26.
  */
 import type { Server, Socket } from 'node:net';
-import type { SocketAddress, SocketEnds } from '../protocol.ts';
+import type { SocketAddress, SocketEnds } from '../../os/sockets.ts';
 import type { Hosts } from './addresses.ts';
 import { Connection, type Reader } from './connection.ts';
 import { simulateRequestTimeouts } from './http-timeouts.ts';

@@ -3,12 +3,12 @@
 import type { NodeId } from '../../../../targets/runtime.ts';
 import { NS_PER_MS } from '../../../core/time.ts';
 import type { Host, Incarnation } from '../host.ts';
-import { HostFiles } from './file-system.ts';
-import { NetworkCard } from './network-card.ts';
+import { HostFiles } from '../os/file-system.ts';
+import { NetworkCard } from '../os/network-card.ts';
 import { DIRECTORY, HostAddresses } from './service.ts';
-import type { ProcessHost } from './simulated-process.ts';
-import { TcpStack } from './tcp.ts';
-import { isDatagram, UdpStack } from './udp.ts';
+import type { ProcessHost } from '../os/process-host.ts';
+import { TcpStack } from '../os/tcp.ts';
+import { isDatagram, UdpStack } from '../os/udp.ts';
 import type { DiskRules } from '../../disk-faults.ts';
 
 export class HostSystems {

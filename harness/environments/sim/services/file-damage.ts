@@ -2,8 +2,8 @@
 import type { FileDamage } from '../../../../nemesis/faults.ts';
 import type { Random } from '../../../core/random.ts';
 import { drawDamage, drawFiles, type FileChoice } from '../../damage.ts';
-import { entriesBelow } from './file-image.ts';
-import type { HostFiles } from './file-system.ts';
+import { entriesBelow } from '../os/file-image.ts';
+import type { HostFiles } from '../os/file-system.ts';
 import { DIRECTORY } from './service.ts';
 
 /** Returns a description of the change, or undefined if no file can be damaged in this way. */

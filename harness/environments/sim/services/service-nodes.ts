@@ -17,7 +17,7 @@ import type { NodeHost, StartRules } from '../node.ts';
 import type { SimulatedClients } from './clients.ts';
 import { damageFile } from './file-damage.ts';
 import type { HostSystems } from './host-systems.ts';
-import type { NodeAnswer, NodeRequest } from './protocol.ts';
+import type { NodeAnswer, NodeRequest } from '../process/protocol.ts';
 import { commandsOn, type SimulatedService } from './service.ts';
 
 const COMMAND_POLL_MS = 5;

@@ -1,32 +1,25 @@
 /** The UDP sockets of a simulated process. */
-import type { NodeId } from '../../../../targets/runtime.ts';
 import type { Incarnation } from '../host.ts';
-import type { BlockingRequest, ProcessEffect, ProcessEvent } from './protocol.ts';
-import type { UdpSocket, UdpStack } from './udp.ts';
+import type { UdpSocket } from './udp.ts';
+import type { DatagramEffect, SocketRequest, SocketEvent } from './sockets.ts';
+import type { HostNetwork } from './process-host.ts';
 
 /** The default of Linux (net.core.rmem_default). What a paused process does not read is lost when it is full. */
 const RECEIVE_BUFFER_SIZE = 212_992;
 
-interface DatagramEnvironment {
-  /** The host on which a client runs, or that of the service. */
-  hostOf(client: string): { readonly incarnation: Incarnation; readonly udp: UdpStack };
-  hostNamed(name: string): NodeId | undefined;
-  addressOf(host: NodeId): string;
-}
-
 export class ProcessDatagrams {
-  readonly #environment: DatagramEnvironment;
-  readonly #deliver: (incarnation: Incarnation, event: ProcessEvent) => void;
+  readonly #environment: HostNetwork;
+  readonly #deliver: (incarnation: Incarnation, event: SocketEvent) => void;
   readonly #sockets = new Map<number, UdpSocket>();
   readonly #bufferSizes = new Map<number, number>();
 
-  constructor(environment: DatagramEnvironment, deliver: (incarnation: Incarnation, event: ProcessEvent) => void) {
+  constructor(environment: HostNetwork, deliver: (incarnation: Incarnation, event: SocketEvent) => void) {
     this.#environment = environment;
     this.#deliver = deliver;
   }
 
   /** Returns the code of an error if the port is in use. */
-  bind([, number, binding, client]: Extract<BlockingRequest, readonly ['bind', ...unknown[]]>) {
+  bind([, number, binding, client]: Extract<SocketRequest, readonly ['bind', ...unknown[]]>) {
     const { incarnation, udp } = this.#environment.hostOf(client);
     let unreadBytes = 0;
     const socket = udp.bind(binding, {
@@ -54,7 +47,7 @@ export class ProcessDatagrams {
   }
 
   send([, number, bytes, { address, port }, route]: Extract<
-    ProcessEffect,
+    DatagramEffect,
     readonly ['sendDatagram', ...unknown[]]
   >): void {
     const host = this.#environment.hostNamed(address);

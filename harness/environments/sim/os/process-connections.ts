@@ -2,25 +2,18 @@
 import type { NodeId } from '../../../../targets/runtime.ts';
 import { NS_PER_S } from '../../../core/time.ts';
 import type { Incarnation } from '../host.ts';
-import type { BlockingRequest, ConnectionEffect, ProcessEvent } from './protocol.ts';
-import type { ConnectionListener, TcpConnection, TcpStack } from './tcp.ts';
+import type { ConnectionEffect, SocketRequest, SocketEvent } from './sockets.ts';
+import type { ConnectionListener, TcpConnection } from './tcp.ts';
+import type { HostNetwork } from './process-host.ts';
 
 /** Linux gives up an address of its network at which nobody answers after this time. */
 const UNREACHABLE_NS = 3 * NS_PER_S;
-const MAX_READ_SIZE = 65_536;
-
-interface ConnectionEnvironment {
-  /** The host on which a client runs, or that of the service. */
-  hostOf(client: string): { readonly incarnation: Incarnation; readonly tcp: TcpStack };
-  hostNamed(name: string): NodeId | undefined;
-  addressOf(host: NodeId): string;
-}
 
 type Named<Message, Name> = Extract<Message, readonly [Name, ...unknown[]]>;
 
 export class ProcessConnections {
-  readonly #environment: ConnectionEnvironment;
-  readonly #deliver: (event: ProcessEvent) => void;
+  readonly #environment: HostNetwork;
+  readonly #deliver: (event: SocketEvent) => void;
   readonly #connections = new Map<number, TcpConnection>();
   /** The functions that close the servers. */
   readonly #servers = new Map<number, () => void>();
@@ -29,20 +22,20 @@ export class ProcessConnections {
   #accepted = 0;
 
   /** `deliver` is called as an event of an incarnation. */
-  constructor(environment: ConnectionEnvironment, deliver: (event: ProcessEvent) => void) {
+  constructor(environment: HostNetwork, deliver: (event: SocketEvent) => void) {
     this.#environment = environment;
     this.#deliver = deliver;
   }
 
   /** Returns the port, or undefined if it is in use. As with SO_REUSEADDR, only a server that listens occupies it. */
-  choosePort([, binding, client]: Named<BlockingRequest, 'choosePort'>): string | undefined {
+  choosePort([, binding, client]: Named<SocketRequest, 'choosePort'>): string | undefined {
     const { tcp } = this.#environment.hostOf(client);
     if (binding.port === 0) return String(tcp.freePort());
     return tcp.listeners.isFree(binding) ? String(binding.port) : undefined;
   }
 
   /** Returns the code of an error if the port is in use. */
-  listen([, server, binding, backlog]: Named<BlockingRequest, 'listen'>): string | undefined {
+  listen([, server, binding, backlog]: Named<SocketRequest, 'listen'>): string | undefined {
     const { incarnation, tcp } = this.#environment.hostOf('');
     let waiting = 0;
     const close = tcp.listeners.add({
@@ -126,7 +119,7 @@ export class ProcessConnections {
   }
 
   #listenerOf(socket: number, incarnation: Incarnation, peer: NodeId): ConnectionListener {
-    const deliver = (event: ProcessEvent): void => incarnation.handle(() => this.#deliver(event), peer);
+    const deliver = (event: SocketEvent): void => incarnation.handle(() => this.#deliver(event), peer);
     const deliverInOrder = (read: () => void): void => {
       const unread = this.#unread.get(socket);
       if (unread === undefined) incarnation.handle(read, peer);
@@ -151,14 +144,4 @@ export class ProcessConnections {
       },
     };
   }
-}
-
-/** Data that arrives while a process is busy is read as one chunk. Undefined if the events cannot be joined. */
-export function joinReads(first: ProcessEvent | undefined, second: ProcessEvent): ProcessEvent | undefined {
-  if (first?.[0] !== 'data' || second[0] !== 'data' || first[1] !== second[1]) return undefined;
-  if (first[2].length + second[2].length > MAX_READ_SIZE) return undefined;
-  const bytes = new Uint8Array(first[2].length + second[2].length);
-  bytes.set(first[2]);
-  bytes.set(second[2], first[2].length);
-  return ['data', first[1], bytes];
 }

@@ -1,5 +1,5 @@
 /** Reads the image of the files of a host. */
-import type { FileEntry, FileImage } from './protocol.ts';
+import type { FileEntry, FileImage } from './file-changes.ts';
 
 /** The file at this path, or all files in the directory at this path. */
 export function filesBelow(image: FileImage, path: string): readonly (readonly [path: string, content: Uint8Array])[] {

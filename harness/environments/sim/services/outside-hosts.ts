@@ -1,7 +1,7 @@
 /** Connects the stand-ins to the TCP of their simulated hosts. They accept connections on every port. */
 import type { StandIns } from '../../outside/stand-ins.ts';
 import type { ProcessRecord, ServiceRecord } from '../../service-records.ts';
-import type { ProcessHost } from './simulated-process.ts';
+import type { ProcessHost } from '../os/process-host.ts';
 
 /** No process of a node has this number. */
 const PROCESS = -3;

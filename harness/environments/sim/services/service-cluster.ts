@@ -25,18 +25,18 @@ import type { RunBinaries } from '../binaries/run-binaries.ts';
 import { OBSERVER, SimCluster } from '../cluster.ts';
 import { RunServers } from '../server/run-servers.ts';
 import { ServerDisks } from '../server/server-disks.ts';
-import { isLoopback } from './bindings.ts';
+import { isLoopback } from '../os/bindings.ts';
 import { SimulatedClients } from './clients.ts';
-import { filesBelow } from './file-image.ts';
+import { filesBelow } from '../os/file-image.ts';
 import { HostSystems } from './host-systems.ts';
 import { HttpSession } from './http-session.ts';
 import { type Migrated, migratedFor } from './migrations.ts';
 import { serveStandIns } from './outside-hosts.ts';
-import type { RealFiles } from './real-files.ts';
-import { RefusedAddons } from './refused-addons.ts';
+import type { RealFiles } from '../process/real-files.ts';
+import { RefusedAddons } from '../process/refused-addons.ts';
 import { commandsOn, DIRECTORY, isServiceNode, SimulatedService } from './service.ts';
 import { NodeRecords, ServiceNodes } from './service-nodes.ts';
-import { RunThreads } from './thread-pool.ts';
+import { RunThreads } from '../process/thread-pool.ts';
 
 const POLL_MS = { ready: 20, status: 500 };
 /** As with real processes, because trials aim at a leader soon after its election. */

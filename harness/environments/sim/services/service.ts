@@ -13,12 +13,14 @@ import type { RunBinaries } from '../binaries/run-binaries.ts';
 import type { Host, HostedNode, Incarnation } from '../host.ts';
 import type { NodeFiles } from '../server/folders.ts';
 import type { NodeProcess, RunServers } from '../server/run-servers.ts';
-import { isLoopback } from './bindings.ts';
-import { filesBelow } from './file-image.ts';
+import { isLoopback } from '../os/bindings.ts';
+import { filesBelow } from '../os/file-image.ts';
 import { Installation } from './installation.ts';
-import type { StartOptions } from './protocol.ts';
-import { type ProcessEnvironment, type ProcessHost, SimulatedProcess } from './simulated-process.ts';
-import type { RunThreads } from './thread-pool.ts';
+import type { StartOptions } from '../process/protocol.ts';
+import { type ProcessEnvironment, SimulatedProcess } from '../process/simulated-process.ts';
+import type { ProcessHost } from '../os/process-host.ts';
+import type { RunThreads } from '../process/thread-pool.ts';
+import { ProcessEnded } from '../os/process-ended.ts';
 
 /** The working directory of every node. Each node has its own, because each has its own disk. */
 export const DIRECTORY = '/data';
@@ -306,26 +308,4 @@ function stepsOf(node: NodeId, process: ServiceProcess): readonly Step[] {
   const found = nodeStepsOf(process);
   if ('steps' in found) return found.steps;
   throw new StartFailure(`${node} runs ${process.command.join(' ')}, ${found.obstacle}: choose --env local`);
-}
-
-/** Frames of Node.js and of the simulated process, which say nothing about the service. */
-const FOREIGN_FRAME = /^\s+at .*(?:node:internal|service-thread\.js)/;
-
-/** A process ended by itself. The message is the stack of its own error. */
-export class ProcessEnded extends Error {
-  override readonly name = 'ProcessEnded';
-
-  readonly exitCode: number;
-  /** For the log, if that has the lines of the message already. */
-  readonly logText: string | undefined;
-
-  constructor(message: string, exitCode = 1, logText?: string) {
-    super(message);
-    this.logText = logText;
-    this.exitCode = exitCode;
-    this.stack = message
-      .split('\n')
-      .filter((line) => !FOREIGN_FRAME.test(line))
-      .join('\n');
-  }
 }

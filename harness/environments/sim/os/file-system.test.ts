@@ -5,7 +5,7 @@ import { randomOf } from '../../../core/random.ts';
 import type { LostChange } from '../../causality.ts';
 import type { CrashKind } from '../../disk-faults.ts';
 import { HostFiles } from './file-system.ts';
-import type { FileChange, FileImage } from './protocol.ts';
+import type { FileChange, FileImage } from './file-changes.ts';
 
 const bytes = (text: string) => new TextEncoder().encode(text);
 

@@ -12,7 +12,7 @@ import { hideSecrets } from '../../../core/secrets.ts';
 import { msToNs, secondsToNs } from '../../../core/time.ts';
 import { type Scheduler, scheduleAt } from '../scheduler.ts';
 import { type Binding, Bindings, decodeRoute, EPHEMERAL_PORTS, encodeRoute, type Route } from './bindings.ts';
-import type { KeepAlive, Origin } from './protocol.ts';
+import type { KeepAlive, Origin } from './sockets.ts';
 import { SqlCodes, statementName } from './statement-names.ts';
 
 /** The bytes that a receiver stores for a process that does not read them, and that a sender keeps for sending. */
