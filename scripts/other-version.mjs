@@ -1,6 +1,6 @@
 /** Checks out and builds another commit of this repository in a temporary folder, to compare it with this version. */
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -9,6 +9,7 @@ export const root = fileURLToPath(new URL('..', import.meta.url));
 
 /**
  * Calls `compare` with the folder of the built commit, and an empty temporary folder. Removes both afterwards.
+ * `commit` may also be the folder of a built checkout, which stays.
  *
  * @param {string} commit
  * @param {(other: string, folder: string) => unknown} compare
@@ -17,6 +18,7 @@ export async function withOtherVersion(commit, compare) {
   const folder = mkdtempSync(path.join(tmpdir(), 'other-version-'));
   const other = path.join(folder, 'other');
   try {
+    if (existsSync(path.resolve(commit, 'dist'))) return await compare(path.resolve(commit), folder);
     run('git', ['worktree', 'add', '--quiet', '--detach', other, commit], root);
     buildIn(other);
     return await compare(other, folder);

@@ -1,5 +1,5 @@
 /**
- * `npm run same-runs -- COMMIT [--seeds N]`: runs the same seeds with this version and with that of another commit, and
+ * `npm run same-runs -- COMMIT|FOLDER [--seeds N]`: runs the same seeds with this version and with that of another commit, and
  * compares the recorded histories, messages and node states byte by byte. A change of form, such as a refactoring, must
  * not change any of them. Exit code 1 if a run differs.
  */
@@ -11,7 +11,16 @@ import { parseArgs } from 'node:util';
 import { root, withOtherVersion } from './other-version.mjs';
 
 const BAD_ARGUMENTS = 254;
-const COMPARED = ['history.jsonl', 'messages.bin', 'states.jsonl'];
+const COMPARED = ['history.jsonl', 'messages.bin', 'states.jsonl', 'checksums.bin'];
+const VERDICTS = 'checklists or system calls';
+const example = (file) => path.join(root, 'examples', file);
+const SHORT = '--nodes 3 --rate 20 --time-limit 5 --nemesis partition,pause,kill,disk --nemesis-interval 1'.split(' ');
+/** The other kinds of simulated run. They need python3, etcd and a C compiler. */
+const PROGRAMS = [
+  { name: 'a Node.js service', plan: ['--target', example('http-kv/primary.ts'), '--env', 'sim', ...SHORT] },
+  { name: 'a library in lockstep', plan: ['--target', example('lockstep/python/target.yaml'), ...SHORT] },
+  { name: 'an unchanged server', plan: ['--target', 'etcd', '--env', 'sim', ...SHORT] },
+];
 /** Settings that a workload needs. */
 const SETTINGS = { siblings: ['--versions', 'vector'], 'reentrant-lock': ['--reentrant', 'on'] };
 const { values, positionals } = parseArgs({
@@ -21,12 +30,12 @@ const { values, positionals } = parseArgs({
 const [commit] = positionals;
 const seeds = Number(values.seeds);
 if (commit === undefined || !(Number.isInteger(seeds) && seeds >= 1)) {
-  console.error('Usage: npm run same-runs -- COMMIT [--seeds N]');
+  console.error('Usage: npm run same-runs -- COMMIT|FOLDER [--seeds N]');
   process.exit(BAD_ARGUMENTS);
 }
 
 const differing = await withOtherVersion(commit, (other, folder) =>
-  simulated(other).reduce((sum, chosen) => sum + compare({ ...chosen, other, folder }), 0),
+  [...PROGRAMS, ...simulated(other)].reduce((sum, chosen) => sum + compare({ ...chosen, other, folder }), 0),
 );
 process.exit(differing === 0 ? 0 : 1);
 
@@ -34,40 +43,55 @@ process.exit(differing === 0 ? 0 : 1);
 function simulated(other) {
   const { targets } = JSON.parse(harness(other, ['list', 'targets', '--json'], root));
   const programs = targets.filter(({ name }) => existsSync(path.join(root, 'targets', name, 'monitor.ts')));
-  return programs.flatMap(({ name, workloads }) => workloads.map((workload) => ({ target: name, workload })));
+  return programs.flatMap(({ name, workloads }) =>
+    workloads.map((workload) => ({
+      name: `${name}, workload ${workload}`,
+      plan: [
+        '--target',
+        name,
+        '--workload',
+        workload,
+        ...(SETTINGS[workload] ?? []),
+        '--nemesis',
+        'all',
+        '--time-limit',
+        '20',
+      ],
+    })),
+  );
 }
 
 /** Returns the number of seeds whose runs differ. */
-function compare({ target, workload, other, folder }) {
-  const [ours, theirs] = [root, other].map((version) => runsOf({ version, target, workload, folder }));
+function compare({ name, plan, other, folder }) {
+  const [ours, theirs] = [root, other].map((version) => runsOf({ version, plan, folder }));
   let count = 0;
   let bytes = 0;
   for (const [seed, files] of ours) {
-    const different = COMPARED.filter((name) => files.get(name)?.hash !== theirs.get(seed)?.get(name)?.hash);
+    const different = [...COMPARED, VERDICTS].filter(
+      (part) => files.get(part)?.hash !== theirs.get(seed)?.get(part)?.hash,
+    );
     bytes += [...files.values()].reduce((sum, { size }) => sum + size, 0);
     if (different.length === 0) continue;
     count++;
     console.log(`  seed ${seed}: ${different.join(', ')} differ`);
   }
   if (ours.size !== seeds || theirs.size !== seeds || bytes === 0)
-    throw new Error(`not every run of ${target} was stored`);
-  console.log(
-    `${target}, workload ${workload}: ${seeds - count} of ${seeds} runs are the same, ${bytes} bytes compared`,
-  );
+    throw new Error(`not every run of ${name} was stored`);
+  console.log(`${name}: ${seeds - count} of ${seeds} runs are the same, ${bytes} bytes compared`);
   return count;
 }
 
 /** Runs the seeds with one version, and returns the hashes of the stored files by seed. */
-function runsOf({ version, target, workload, folder }) {
-  const chosen = ['--target', target, '--workload', workload, ...(SETTINGS[workload] ?? [])];
-  const plan = [...chosen, '--nemesis', 'all', '--time-limit', '20'];
+function runsOf({ version, plan, folder }) {
   const runs = new Map();
   for (let seed = 1; seed <= seeds; seed++) {
     const store = mkdtempSync(path.join(folder, 'store-'));
     // One run at a time, because a series keeps only the runs that failed.
-    const words = ['test', ...plan, '--seed', String(seed), '--store', store, '--json'];
-    const { run } = JSON.parse(harness(version, words, folder));
-    runs.set(seed, new Map(COMPARED.flatMap((name) => hashed(path.resolve(folder, run), name))));
+    const words = ['test', ...plan, '--seed', String(seed), '--store', store, '--no-shrink', '--json'];
+    const { run, checklist = [], calls } = JSON.parse(harness(version, words, folder));
+    const parts = new Map(COMPARED.flatMap((name) => hashed(path.resolve(folder, run), name)));
+    const states = checklist.map(({ kind, name, state }) => `${kind} ${name} ${state}`).sort();
+    runs.set(seed, parts.set(VERDICTS, { hash: JSON.stringify([states, calls?.hash]), size: 0 }));
   }
   return runs;
 }

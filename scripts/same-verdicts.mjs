@@ -22,7 +22,7 @@ if (!isBuilt && commitOf(version, root) === '')
   refuse(
     `${version} is neither a built checkout nor a commit of this clone; a shallow clone needs git fetch --unshallow`,
   );
-process.exitCode = await (isBuilt ? compare(path.resolve(version)) : withOtherVersion(version, compare));
+process.exitCode = await withOtherVersion(version, compare);
 
 async function compare(other) {
   const today = path.resolve(root);
