@@ -21,6 +21,8 @@ export interface NamedVerdict extends Pick<Item, 'kind' | 'name' | 'attempts' | 
   readonly key?: string;
 }
 
+export const isBroken = ({ verdict }: NamedVerdict): boolean => verdict.valid === false;
+
 /** A checker in a list of checkers for different objects. Its history must contain the operations that it knows. */
 export interface AnyChecker {
   readonly name: string;

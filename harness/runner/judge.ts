@@ -55,7 +55,8 @@ import { unansweredVerdicts } from './outside-calls.ts';
 import { punctual } from './overtime.ts';
 import { type NemesisCounts, type OpCounts, START, type Verdicts } from './result.ts';
 import type { CheckingOptions } from './run-options.ts';
-import { checkedBy, checklistOf, ofHarness, NOT_TRIED, isBroken } from './verdict/checklist.ts';
+import { checkedBy, checklistOf, ofHarness, NOT_TRIED } from './verdict/checklist.ts';
+import { isBroken } from '../../checkers/checker.ts';
 import type { NamedVerdict } from '../../checkers/checker.ts';
 import { firstWith } from './verdict/decide.ts';
 

@@ -15,7 +15,7 @@ import { MajorityService, obstacleToMajority } from './majority.ts';
 import { PROMISE_CHECKERS } from './verdict.ts';
 import type { Notes, WatchedRun, Watcher } from '../watchers/watcher.ts';
 import type { NamedVerdict } from '../../../checkers/checker.ts';
-import { isBroken } from '../verdict/checklist.ts';
+import { isBroken } from '../../../checkers/checker.ts';
 
 type RunParts = WatchedRun & Pick<RunContext, 'recovery' | 'readBack' | 'checks'>;
 

@@ -15,7 +15,7 @@ import type { Patience } from './patience.ts';
 import { NodeReadiness, NOT_READY } from './readiness.ts';
 import { reread } from './reread.ts';
 import type { Notes, WatchedRun, Watcher } from '../watchers/watcher.ts';
-import { isBroken } from '../verdict/checklist.ts';
+import { isBroken } from '../../../checkers/checker.ts';
 import type { NamedVerdict } from '../../../checkers/checker.ts';
 import { ofHarness } from '../verdict/checklist.ts';
 import { hasEpisodes } from '../../plan/plan.ts';

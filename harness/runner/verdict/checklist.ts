@@ -19,8 +19,6 @@ export const NOT_TRIED = { isOptional: true, attempts: 0 } as const;
 export const ofHarness = (verdicts: Verdicts): readonly NamedVerdict[] =>
   Object.entries(verdicts).map(([name, verdict]) => ({ kind: 'check', name, verdict }));
 
-export const isBroken = ({ verdict }: NamedVerdict): boolean => verdict.valid === false;
-
 export const validityOf = (items: readonly Item[]): Validity => decide([{ role: 'requested', items }]).valid;
 
 /** Optional verdicts are only in the checklist. */

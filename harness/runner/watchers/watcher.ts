@@ -4,7 +4,7 @@ import type { Op } from '../../../histories/op.ts';
 import type { Cluster, ClusterReport } from '../../environments/environment.ts';
 import type { Test } from '../../plan/test.ts';
 import type { Interpreter } from '../interpreter.ts';
-import { isBroken } from '../verdict/checklist.ts';
+import { isBroken } from '../../../checkers/checker.ts';
 
 /** What a watcher tells beside its items, for hints, warnings and "Not tried". */
 export type Notes = Pick<
