@@ -67,7 +67,8 @@ export function withEveryKind(verdict: Verdict, history: readonly Op[], { kindOf
   const healed = history[healedAt(history) ?? -1]?.index ?? Number.POSITIVE_INFINITY;
   const left = [...latestOfKinds(history, kindOf)].filter(([, { success }]) => success.index < healed);
   if (left.length === 0) return verdict;
-  const evidence = { ...verdict.evidence, unseen: left.map(([kind]) => `${kind} after the faults`) };
+  const unseen = [verdict.evidence?.unseen ?? [], left.map(([kind]) => `${kind} after the faults`)].flat();
+  const evidence = { ...verdict.evidence, unseen };
   const stopped = left.find(([, { failures }]) => failures.length >= FEW);
   if (stopped === undefined) return { ...verdict, evidence };
   const [kind, { success, failures }] = stopped;

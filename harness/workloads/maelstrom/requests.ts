@@ -95,6 +95,9 @@ export const isUnanswered = (op: Op): boolean =>
   (op.type === 'fail' || op.type === 'info') &&
   ![ERROR, MALFORMED].some((start) => errorOf(op).startsWith(start));
 
+/** Whether the answer has error 11, temporarily-unavailable, with which a follower refuses its clients. */
+export const isUnavailable = (op: Op): boolean => errorOf(op).startsWith(`${ERROR}11 `);
+
 const mismatch = (path: string, expected: string, value: Json | undefined): string =>
   `${path} must be ${expected}, got ${excerptOf(value)}`;
 

@@ -23,7 +23,7 @@ import { clients, eachThread } from '../../generators/threads.ts';
 import { delay, limit, sleep, untilOk } from '../../generators/timing.ts';
 import { RETRY_DELAY_MS, retryUntilOk } from '../ending.ts';
 import type { AnyWorkload, Workload } from '../workload.ts';
-import { type Body, isUnanswered, malformationIn, type Request } from './requests.ts';
+import { type Body, isUnanswered, malformationIn, type Request, isUnavailable } from './requests.ts';
 import { settingOf } from './settings.ts';
 
 export interface MaelstromWorkload extends AnyWorkload {
@@ -108,8 +108,8 @@ function withFollowers(liveness: AnyChecker, nodes: number, needsEveryNode: bool
       const isServed = Number(evidence.succeeded) > 0 || end.some((op) => malformationIn(op) !== undefined);
       // Only one node was asked for the keys of the load, and it may have become a follower since.
       const { reads, leftOut } = uncheckedIn(history);
-      const last = end.findLast(({ type, process }) => type !== 'invoke' && process !== 'nemesis');
-      if (isServed && reads.length > 0 && last && isUnanswered(last))
+      const last = end.findLast(({ type, process }) => (type === 'fail' || type === 'info') && process !== 'nemesis');
+      if (isServed && reads.length > 0 && !(last && isUnavailable(last)))
         return { valid: 'unknown', because: verdict.because, evidence };
       const withGaps = { ...evidence, ...(leftOut.length > 0 && { unseen: leftOut }) };
       if (isServed && !(needsEveryNode && isSilent))
