@@ -75,9 +75,8 @@ export function drawNemeses(draw: FaultDraw, random: Random): string {
 function adversaryFaults(draw: FaultDraw, random: Random): readonly string[] {
   const { entry, target, variant } = draw;
   const means = meansOf(entry, variant, target);
+  if (draw.way.focus) return focusedFaults(draw, means, random);
   if (means.length === 0) return [];
-  const focused = focusedFaults(draw, means, random);
-  if (focused.length > 0) return focused;
   const isFree = drawsFeatures(entry) && !isFixed(entry, 'nemeses');
   return [
     adversaryIn(draw, means),
@@ -94,13 +93,16 @@ const adversaryIn = ({ entry, way }: FaultDraw, means: readonly Means[]): string
 export const focusOf = (entry: Entry, variant: Variant, { focus }: Way): readonly string[] =>
   faultsOf(entry, variant).filter((name) => familyOf(name) === focus?.family);
 
-/** A family of which the adversary has only a part also runs beside it. Empty if the way has no focus. */
+/** The family of the focus runs beside the adversary, unless that has all of it. */
 function focusedFaults(draw: FaultDraw, allowed: readonly Means[], random: Random): readonly string[] {
   const { entry, variant, way } = draw;
   const means = way.focus?.means ? random.pick(way.focus.means).filter((one) => allowed.includes(one)) : [];
-  if (means.length === 0) return [];
-  const unaimed = focusOf(entry, variant, way).filter((name) => PARTLY_AIMED.includes(familyOf(name)));
-  return [adversaryIn(draw, means), ...(unaimed.length > 0 ? [withInterval(random.pick(unaimed), draw, random)] : [])];
+  const isAimed = (family: string): boolean => !PARTLY_AIMED.includes(family) && means.some((one) => one === family);
+  const unaimed = focusOf(entry, variant, way).filter((name) => !isAimed(familyOf(name)));
+  return [
+    ...(means.length > 0 ? [adversaryIn(draw, means)] : []),
+    ...(unaimed.length > 0 ? [withInterval(random.pick(unaimed), draw, random)] : []),
+  ];
 }
 
 const isOwn = (name: string): boolean => !Object.hasOwn(builtIn, familyOf(name));

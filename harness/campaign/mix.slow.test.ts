@@ -210,6 +210,17 @@ describe('the ways', () => {
     for (const { plan, way } of runs) expect(plan.nemesis).toContain(way?.focus?.family);
   });
 
+  test.each(['pause:one,kill', 'pause:one,partition', 'clock:drift,kill'])(
+    'have their fault also if a variant allows only %s',
+    (faults) => {
+      const raft = targetNamed('raft');
+      const target = { ...raft, variants: [{ ...raft.variants[0], faults: faults.split(',') }] };
+      const runs = runsWith(target, {}).filter(({ way }) => way?.focus);
+      expect(runs.length).toBeGreaterThan(0);
+      for (const { plan, way } of runs) expect(plan.nemesis).toContain(way?.focus?.family);
+    },
+  );
+
   test('begin with cheap runs', () => {
     const costs = plansOf({ target: ['raft'] }, 200).map(costOf);
     expect(Math.max(...costs)).toBeLessThan(sum(costs) / 12);
