@@ -534,6 +534,11 @@ export const SYSTEMS: readonly System[] = [
   { name: 'set-with-outage-and-loss', fails: 'set', ...setWithOutage('value.element !== 3') },
   { name: 'key-that-is-unlocked-late', ...keyLockedUntil(5) },
   { name: 'key-that-stays-locked', fails: 'liveness', ...keyLockedUntil(Number.POSITIVE_INFINITY) },
+  {
+    name: 'key-that-stays-refused',
+    isUnknown: true,
+    ...agingKeys("if (f === 'write' && value.key === 12) throw new DidNotHappen('read-only');"),
+  },
   { name: 'register-that-drops-old-keys', fails: 'linearizable', ...agingKeys('state.lists.delete(0);') },
   { name: 'keys-with-tombstones', ...keysWithTombstones('(held ?? null) !== null') },
   { name: 'tombstones-that-exist', fails: 'linearizable', ...keysWithTombstones('held !== undefined') },

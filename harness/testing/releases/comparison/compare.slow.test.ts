@@ -52,6 +52,8 @@ test.each<[string, number, Answer, Answer, Choices]>([
   ['1 same', 0, [1, { steps: [{ untilMs: 1 }] }], [1, { steps: [{}] }], { words: ['local'] }],
   ['lost steps', 1, [1, { steps: [] }], INVALID, { words: ['local'] }],
   ['lost steps[].untilMs', 1, [1, { steps: [{ untilMs: 1 }] }], [1, { steps: [{}] }], {}],
+  ['1 same', 0, [0, { totals: { ways: { a: {} } } }], [0, { totals: { ways: { b: {} } } }], {}],
+  ['lost totals.ways', 1, [0, { totals: { ways: { a: {} } } }], [0, { totals: {} }], {}],
   ['exit 0 -> 1', 1, VALID, INVALID, {}],
   ['exit 0 -> 254', 1, VALID, [254], {}],
   ['no result today', 1, INVALID, [1], {}],

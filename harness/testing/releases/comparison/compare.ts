@@ -24,6 +24,9 @@ type State = 'same' | 'corrected' | 'not run' | 'to do' | 'FAILED';
 /** In real time, the timing decides which warnings a run has, and which violation it shows. Simulated rows compare these fields. */
 const BY_TIMING = /^lost (?:tested\.|steps\[\]\.|checkers\.[^.]+\.(?:finding|witness)[.[])/;
 
+/** These names are those of the ways that a seed happens to draw. The surface shows that each of them still exists. */
+const BY_DRAW = /^lost totals\.ways\.[^.]+$/;
+
 /** Returns the exit code. */
 export async function compareRows(rows: readonly Row[], comparison: Comparison): Promise<number> {
   const { corrected, only, print } = comparison;
@@ -58,7 +61,9 @@ async function compareRow(row: Row, comparison: Comparison): Promise<[State, ...
     if (isRefused) return ['not run', `both versions refuse it: ${now.error}`];
     if (now.code !== REFUSED) return ['FAILED', `no result today, exit ${now.code}: ${now.error}`];
   }
-  const found = differencesOf(before, now).filter((one) => !(row.words.includes('local') && BY_TIMING.test(one)));
+  const found = differencesOf(before, now).filter(
+    (one) => !BY_DRAW.test(one) && !(row.words.includes('local') && BY_TIMING.test(one)),
+  );
   const listed = comparison.corrected.flatMap(({ rows, differences }) => (rows.includes(row.name) ? differences : []));
   const wrong = [
     ...found.filter((one) => !listed.includes(one)),

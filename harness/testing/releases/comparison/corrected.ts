@@ -23,6 +23,11 @@ export const CORRECTED: readonly Correction[] = [
     rows: ['new system: key-that-stays-locked, test', 'new system: register-that-drops-old-keys, test'],
   },
   {
+    because: 'The release called a cluster recovered without a successful write to an old key.',
+    differences: ['exit 0 -> 2'],
+    rows: ['new system: key-that-stays-refused, test'],
+  },
+  {
     because: 'The release held a file for 0.4.0 to `nodesReturn`, which it has never promised.',
     differences: ['exit 1 -> 0', 'lost checkers.readiness', 'lost cause', 'lost steps'],
     rows: ['readiness: one unready, written for 0.4.0'],
