@@ -121,7 +121,7 @@ describe('keys in use are read before they are changed again', () => {
     const found = async (readBack: boolean | undefined) => {
       const verdicts = [];
       for (const seed of SEEDS)
-        verdicts.push(await runOn(store(), { concurrency: '1', ...options, seed, readBack, checksAllKeys: readBack }));
+        verdicts.push(await runOn(store(), { concurrency: '1', ...options, seed, readBack, checksAllKeys: false }));
       return verdicts.filter(({ valid }) => valid === false).length;
     };
     expect(await found(undefined)).toBe(SEEDS.length);

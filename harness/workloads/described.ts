@@ -38,7 +38,7 @@ export function fittingKeys({ finalKeys, generator, readsOf }: AnyWorkload): Fin
   if (madeFor.readsOf !== readsOf) return undefined;
   if (madeFor.generator === generator) return keys;
   const { write, afterWrites, read, ...rest } = keys;
-  return { ...rest, ...(readsOf && read && { read }) };
+  return { ...rest, ...(read && (readsOf ? { read } : { lacksRead: true })) };
 }
 
 const described = Object.entries(ready).map(([name, make]) => [

@@ -9,6 +9,8 @@ export interface FinalKeys {
   readonly keysOf: KeysOf;
   /** `write` is an operation that has written the key. Left out if `finalGenerator` reads all keys, or nothing can. */
   read?(key: Key, write: Invocation): Invocation | undefined;
+  /** A copy of the workload has lost `read`, so the run says that it has left out these reads. */
+  readonly lacksRead?: true;
   /** A write that a correct system accepts sooner or later, whatever the key holds. Undefined if there is none. */
   write?(key: Key, rewrite: Rewrite): Invocation | undefined;
   /** Whether this history allows such writes. Default: true. */
