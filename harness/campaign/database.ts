@@ -181,6 +181,7 @@ const TABLES = `
 
 export function addCampaign(store: string, campaign: StoredCampaign): void {
   const path = join(store, HISTORY);
+  createIfMissing(path);
   withDatabase(path, (database) => {
     database.exec('begin immediate');
     try {
@@ -288,6 +289,15 @@ function writeErrorBeside(path: string, bytes: number): unknown {
     return error;
   } finally {
     rmSync(probe, { recursive: true, force: true });
+  }
+}
+
+/** SQLite would create the file with the mode 600, whatever the umask. After `sudo`, the user could then not upload the store. */
+function createIfMissing(path: string): void {
+  try {
+    writeFileSync(path, '', { flag: 'wx' });
+  } catch {
+    // The file exists, or `withDatabase` meets the same error and explains it.
   }
 }
 

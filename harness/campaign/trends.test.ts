@@ -44,6 +44,16 @@ function campaign(night: number, over: Partial<StoredCampaign> = {}): StoredCamp
   };
 }
 
+test('a new history has the mode of other files, and an old one keeps its mode', () => {
+  const modeOf = (name: string): number => fs.statSync(join(store, name)).mode & 0o777;
+  writeFileSync(join(store, 'other'), '');
+  addCampaign(store, campaign(1));
+  expect(modeOf(HISTORY)).toBe(modeOf('other'));
+  fs.chmodSync(join(store, HISTORY), 0o640);
+  addCampaign(store, campaign(2));
+  expect(modeOf(HISTORY)).toBe(0o640);
+});
+
 test('lists campaigns by time, and replaces a campaign that is added again', () => {
   expect(readStoredCampaigns(store)).toEqual([]);
   addCampaign(store, campaign(2));
