@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { compileInto, runAlone } from '../../../testing/binaries/alone.ts';
+import { programFor } from '../../../testing/optional.ts';
 import { binariesObstacle } from '../../launch/server-command.ts';
 
 const SOURCES = join(import.meta.dirname, '../../../testing/binaries');
@@ -39,6 +40,15 @@ describe.skipIf(binariesObstacle())('a node with unchanged programs', () => {
     expect(again.lines).toEqual(first.lines);
     expect(first.calls.firstDifference(again.calls)).toBeUndefined();
     for (const line of [0, 1]) expect(other.lines[line]).not.toBe(first.lines[line]);
+  });
+
+  it.runIf(programFor('servers', ['g++']))('takes the numbers of std::random_device from the seed', async () => {
+    const program = join(folder, 'random-device');
+    execFileSync('g++', ['-o', program, join(SOURCES, 'random-device.cc')]);
+    const numbersOf = async (seed: number) => (await runAlone([[program]], { seed })).lines;
+    const first = await numbersOf(1);
+    expect(await numbersOf(1)).toEqual(first);
+    expect(new Set([...first, ...(await numbersOf(2))]).size).toBe(8);
   });
 
   it('names the first call that differs', async () => {

@@ -168,6 +168,39 @@ describe('a connection that cannot be made', () => {
   });
 });
 
+describe('TCP_USER_TIMEOUT', () => {
+  test.each(['data', 'a probe'])('ends a connection when %s has had no answer for that long', (what) => {
+    const { net, client, connection } = connected();
+    connection.setUserTimeout(5_000);
+    // The timeout replaces the number of probes.
+    if (what === 'a probe') connection.setKeepAlive({ idleSeconds: 1, intervalSeconds: 1, probes: 1 });
+    net.run(0.1);
+    net.isCut = true;
+    if (what === 'data') connection.send(Uint8Array.of(1));
+    net.run(4.8);
+    expect(client.seen).toEqual(['connected']);
+    net.run(0.3);
+    expect(client.seen).toEqual(['connected', 'ETIMEDOUT']);
+  });
+
+  test.each([
+    [5_000, 2],
+    [0, 60],
+  ])('of %d ms keeps a connection through several partitions of %d s', (timeoutMs, seconds) => {
+    const { net, client, connection } = connected();
+    connection.setUserTimeout(timeoutMs);
+    net.run(1);
+    for (let round = 0; round < 3; round++) {
+      net.isCut = true;
+      connection.send(Uint8Array.of(round));
+      net.run(seconds);
+      net.isCut = false;
+      net.run();
+    }
+    expect(client.seen).toEqual(['connected']);
+  });
+});
+
 describe('keep-alive', () => {
   const times = { idleSeconds: 1, intervalSeconds: 1, probes: 10 };
 

@@ -78,6 +78,10 @@ static void options(void) {
   SHOW(option(server, SOL_TCP, TCP_NODELAY));
   SHOW(setsockopt(server, SOL_TCP, TCP_KEEPIDLE, &(int){30}, sizeof(int)));
   SHOW(option(server, SOL_TCP, TCP_KEEPIDLE));
+  SHOW(option(server, SOL_TCP, TCP_USER_TIMEOUT));
+  SHOW(setsockopt(server, SOL_TCP, TCP_USER_TIMEOUT, &(int){600000}, sizeof(int)));
+  SHOW(setsockopt(server, SOL_TCP, TCP_USER_TIMEOUT, &(int){-1}, sizeof(int)));
+  SHOW(option(server, SOL_TCP, TCP_USER_TIMEOUT));
   SHOW(setsockopt(server, SOL_SOCKET, SO_RCVTIMEO, &(struct timeval){0, 5000}, sizeof(struct timeval)));
   SHOW(read(server, text, 1));
 }
