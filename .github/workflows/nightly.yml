@@ -6,7 +6,7 @@ on:
   workflow_dispatch:
     inputs:
       minutes:
-        description: How long each part hunts
+        description: How long each part hunts, at most 320
         type: string
         default: '60'
 
@@ -16,7 +16,8 @@ permissions:
 jobs:
   full:
     name: full run, ${{ matrix.part }}
-    runs-on: ubuntu-latest
+    # A later Ubuntu may lack the version of clang that scripts/check-native.sh names.
+    runs-on: ubuntu-24.04
     timeout-minutes: 180
     strategy:
       fail-fast: false
@@ -94,8 +95,8 @@ jobs:
         continue-on-error: ${{ matrix.env == 'sim' }}
         run: >-
           ${{ matrix.env == 'local' && 'sudo --preserve-env=GITHUB_STEP_SUMMARY,GITHUB_SHA env "PATH=$PATH"' || '' }}
-          npx harness campaign --env ${{ matrix.env }} --shard ${{ matrix.shard }} --real-runs 20
-          --seed ${{ github.run_number }} --minutes "$MINUTES" --junit junit.xml
+          npx harness campaign .ci/campaigns/${{ matrix.env }}.yaml --shard ${{ matrix.shard }}
+          --seed ${{ github.run_number }} --minutes "$MINUTES" --extra-minutes 20 --junit junit.xml
       - uses: actions/cache/save@v6
         if: always()
         with:
@@ -123,6 +124,7 @@ jobs:
     needs: hunt
     if: always()
     runs-on: ubuntu-latest
+    timeout-minutes: 30
     steps:
       - uses: actions/checkout@v7
       - uses: actions/setup-node@v7
@@ -140,7 +142,7 @@ jobs:
           path: store/campaigns.sqlite
           key: trends-result-${{ github.run_id }}-${{ github.run_attempt }}
           restore-keys: trends-result-
-      - run: npx harness campaign merge shards --junit junit.xml
+      - run: npx harness campaign merge shards --extra-minutes 20 --junit junit.xml
       - uses: actions/cache/save@v6
         if: always()
         with:

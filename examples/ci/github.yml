@@ -15,7 +15,7 @@ permissions:
 jobs:
   hunt:
     runs-on: ubuntu-latest
-    # Longer than the time that the campaign prints at its start, which --extra-minutes sets.
+    # Longer than the installation, --minutes and --extra-minutes together.
     timeout-minutes: 90
     strategy:
       fail-fast: false
@@ -31,7 +31,7 @@ jobs:
       # For services that use postgres or redis. The harness starts its own servers.
       - run: sudo apt-get update && sudo apt-get install --yes gcc libc6-dev postgresql redis-server
       # The exit codes 1 and 2 are results, which the job `result` judges.
-      - run: npx --no-install consistency-harness campaign campaign.yaml --minutes 60 --seed "$SEED" --shard "$SHARD" || [ $? -le 2 ]
+      - run: npx --no-install consistency-harness campaign campaign.yaml --minutes 60 --extra-minutes 20 --seed "$SEED" --shard "$SHARD" || [ $? -le 2 ]
         env:
           SEED: ${{ github.run_number }}
           SHARD: ${{ matrix.shard }}/${{ strategy.job-total }}
@@ -70,7 +70,7 @@ jobs:
           path: store/campaigns.sqlite
           key: harness-${{ github.run_id }}-${{ github.run_attempt }}
           restore-keys: harness-
-      - run: npx --no-install consistency-harness campaign merge shards
+      - run: npx --no-install consistency-harness campaign merge shards --extra-minutes 20
       - uses: actions/cache/save@v6
         if: always()
         with:

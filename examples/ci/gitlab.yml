@@ -12,7 +12,7 @@ hunt:
   rules:
     - if: $CI_PIPELINE_SOURCE == "schedule"
   parallel: 4
-  # Longer than the time that the campaign prints at its start, because a job that times out uploads nothing.
+  # Longer than the installation, --minutes and --extra-minutes together, because a job that times out uploads nothing.
   timeout: 90 minutes
   # The job `result` decides.
   allow_failure: true
@@ -23,7 +23,7 @@ hunt:
     # For services that use postgres or redis. The harness starts its own servers.
     - apt-get update && DEBIAN_FRONTEND=noninteractive apt-get install --yes gcc libc6-dev postgresql redis-server
     - npm ci
-    - npx --no-install consistency-harness campaign campaign.yaml --minutes 60 --seed "$CI_PIPELINE_ID" --shard "$CI_NODE_INDEX/$CI_NODE_TOTAL" --store "shards/$CI_NODE_INDEX"
+    - npx --no-install consistency-harness campaign campaign.yaml --minutes 60 --extra-minutes 20 --seed "$CI_PIPELINE_ID" --shard "$CI_NODE_INDEX/$CI_NODE_TOTAL" --store "shards/$CI_NODE_INDEX"
   artifacts:
     when: always
     expire_in: 7 days
@@ -46,7 +46,7 @@ result:
     # The merge may repeat a failing run.
     - apt-get update && DEBIAN_FRONTEND=noninteractive apt-get install --yes gcc libc6-dev postgresql redis-server
     - npm ci
-    - npx --no-install consistency-harness campaign merge shards --junit junit.xml
+    - npx --no-install consistency-harness campaign merge shards --extra-minutes 20 --junit junit.xml
   # A link on the page of the job. Without GitLab Pages, download the artifacts and open the file there.
   after_script:
     - |

@@ -43,7 +43,8 @@ spec:
       # Pods 0 to 3 are the shards. Pod 4 starts when one of them has ended, waits for the others, and merges.
       parallelism: 4
       completions: 5
-      activeDeadlineSeconds: 9000
+      # Longer than a shard, the wait and the merge together.
+      activeDeadlineSeconds: 10800
       ttlSecondsAfterFinished: 604800
       backoffLimit: 6
       podFailurePolicy:
@@ -84,6 +85,8 @@ spec:
                 - { name: STORE, value: /store }
                 - { name: SHARDS, value: '4' }
                 - { name: MINUTES, value: '60' }
+                # For replays, shrinking and reports, in each shard and in the merge.
+                - { name: EXTRA_MINUTES, value: '20' }
                 # As many as the processors above: a container sees all those of its machine.
                 - { name: JOBS, value: '2' }
                 - { name: WAIT_SECONDS, value: '3600' }
@@ -107,7 +110,7 @@ spec:
                     for folder in "$night/$shard"/campaigns/*; do
                       if [ -e "$folder/journal.jsonl" ]; then set -- --resume "$folder"; fi
                     done
-                    harness campaign "$@" --jobs "$JOBS" --store "$night/$shard"
+                    harness campaign "$@" --extra-minutes "$EXTRA_MINUTES" --jobs "$JOBS" --store "$night/$shard"
                     code=$?
                     # These are results, which the merge judges.
                     case $code in 0 | 1 | 2 | 255) exec touch "$night/ended-$shard" ;; *) exit $code ;; esac
@@ -120,4 +123,4 @@ spec:
                   find "$STORE/nights" -mindepth 1 -maxdepth 1 -mtime +3 -exec rm -rf {} +
                   find "$STORE/results/campaigns" -mindepth 1 -maxdepth 1 -mtime +14 -exec rm -rf {} +
                   harness clean --runs --older-than 14d --store "$STORE/results"
-                  harness campaign merge "$night" --store "$STORE/results"
+                  harness campaign merge "$night" --extra-minutes "$EXTRA_MINUTES" --store "$STORE/results"

@@ -12,7 +12,7 @@ inputs:
     description: Path of the target file
     required: true
   minutes:
-    description: How long to search
+    description: How long to search; replays, shrinking and reports get up to 20 more, unless the arguments have --extra-minutes
     default: '5'
   env:
     description: Where the cluster runs, such as local; by default in the simulation, if the target can run there
@@ -71,6 +71,7 @@ runs:
         words=("--target=$INPUT_TARGET" "--minutes=$INPUT_MINUTES" "--seed=$INPUT_SEED" "--store=$store")
         if [ -n "$INPUT_ENV" ]; then words+=("--env=$INPUT_ENV"); fi
         if [ -n "$INPUT_NEMESIS" ]; then words+=("--nemesis=$INPUT_NEMESIS"); fi
+        if [[ $INPUT_ARGUMENTS != *--extra-minutes* ]]; then words+=(--extra-minutes=20); fi
         while IFS= read -r word; do
           if [ -n "$word" ]; then words+=("$word"); fi
         done <<<"$INPUT_ARGUMENTS"

@@ -10,10 +10,11 @@ import { createLinter } from 'actionlint';
 import { execa } from 'execa';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { parse, parseAllDocuments, stringify } from 'yaml';
-import { entriesOf } from '../../campaign/entries.ts';
+import { entriesOf, withAllMinutes } from '../../campaign/entries.ts';
+import type { Entry } from '../../campaign/entry.ts';
 import { parsePlanFile } from '../../campaign/plan-file.ts';
 import { blocksOf } from '../docs/blocks.ts';
-import { action, job, manifest, pipeline, podVariables, workflow } from './manifests.ts';
+import { action, container, job, manifest, pipeline, podVariables, workflow } from './manifests.ts';
 
 const require = createRequire(import.meta.url);
 const lint = await createLinter();
@@ -94,6 +95,44 @@ test('each shard has time to shrink its failures before its job is ended', () =>
   expect(Math.min(...spare)).toBeGreaterThanOrEqual(30);
 });
 
+const ownFile = (name: string): string => readFileSync(new URL(`../../../${name}`, import.meta.url), 'utf8');
+
+test('each campaign and each merge ends ten minutes before its job is ended', () => {
+  const own: typeof workflow = parse(ownFile('.github/workflows/nightly.yml').replace('"$MINUTES"', '320'));
+  const pod = container.args.join().replaceAll(/"\$(\w+)"/g, (word, name) => podVariables[name] ?? word);
+  const jobs = [
+    ...[workflow, own]
+      .flatMap(({ jobs }) => [jobs.hunt, jobs.result])
+      .map((one) => ({ limit: one['timeout-minutes'], script: one.steps.map(({ run }) => run).join('\n') })),
+    ...[pipeline.hunt, pipeline.result].map((one) => ({
+      limit: Number.parseInt(one.timeout, 10),
+      script: one.script.join('\n'),
+    })),
+    { limit: (job.activeDeadlineSeconds - Number(podVariables.WAIT_SECONDS)) / 60, script: pod },
+  ];
+  for (const { limit, script } of jobs) {
+    for (const line of script.match(/harness campaign .*/g) ?? ['']) expect(line).toMatch(/--extra-minutes \d/);
+    const minutes = [...script.matchAll(/-minutes (\d+)/g)].reduce((sum, [, number]) => sum + Number(number), 0);
+    expect(limit - minutes, script).toBeGreaterThanOrEqual(10);
+  }
+});
+
+test.each([
+  ['sim', 1_000],
+  ['local', 40],
+  ['docker', 40],
+])('our night in %s has each protocol, and half of %d runs are of Raft, locks and quorum', (env, runs) => {
+  const { request, locationOf } = parsePlanFile(`${env}.yaml`, ownFile(`.ci/campaigns/${env}.yaml`));
+  const entries = request.entries.flatMap((entry, i) => withAllMinutes(entriesOf(entry, locationOf(i)), entry));
+  const namesOf = (some: readonly Entry[]) => some.map((entry) => `${entry.target} in ${entry.env}`).sort();
+  expect(namesOf(entries)).toEqual(namesOf(entriesOf({ env: [env] }, () => '')));
+  const shares = entries.reduce((sum, { share }) => sum + share, 0);
+  const mostRunsOf = (entry: Entry): number =>
+    env === 'sim' ? (runs * entry.share) / shares : entry.usesAllMinutes ? runs : entry.runs;
+  const others = entries.filter(({ target }) => !['raft', 'locks', 'quorum'].includes(target));
+  expect(others.reduce((sum, entry) => sum + mostRunsOf(entry), 0)).toBeLessThanOrEqual(runs / 2);
+});
+
 test('each job installs the servers and the compiler of a simulated backend before it runs the harness', () => {
   const install = 'apt-get install --yes gcc libc6-dev postgresql redis-server';
   const scripts = [
@@ -113,9 +152,7 @@ test('Kubernetes has a pod for each shard, and one for the merge', () => {
 test('no script contains an expression, and all files use the same version of an action', () => {
   const steps = [...action.runs.steps, ...Object.values(workflow.jobs).flatMap((one) => one.steps)];
   expect(steps.filter(({ run }) => run?.includes('${{'))).toEqual([]);
-  const own = ['ci', 'nightly'].map((name) =>
-    readFileSync(new URL(`../../../.github/workflows/${name}.yml`, import.meta.url)),
-  );
+  const own = ['ci', 'nightly'].map((name) => ownFile(`.github/workflows/${name}.yml`));
   const used = new Set([...own, ...steps.map(({ uses }) => uses)].join(' ').match(/actions\/[\w/-]+@v\d+/g));
   expect(new Set([...used].map((name) => name.split('@')[0])).size).toBe(used.size);
 });

@@ -11,7 +11,8 @@ const FOLDER = fileURLToPath(new URL('../../../.github/workflows', import.meta.u
 const lint = await createLinter();
 
 test.each(readdirSync(FOLDER))('%s is valid, and a mistake in it is found', (name) => {
-  const text = readFileSync(join(FOLDER, name), 'utf8');
+  // This version of actionlint is older than that runner.
+  const text = readFileSync(join(FOLDER, name), 'utf8').replaceAll('ubuntu-24.04', 'ubuntu-22.04');
   expect(lint(text, name)).toEqual([]);
   expect(lint(text.replace('runs-on:', 'run-on:'), name)).not.toEqual([]);
   expect(
