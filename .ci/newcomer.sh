@@ -55,6 +55,7 @@ readme_commands() (
   as_newcomer npx --no-install harness test --nemesis partition || code=1
   STEP_REPORT=$home/report.json counted as_newcomer npm test -- || code=1
   cp "$home/report.json" "$STEP_REPORT"
+  cp "$home/report.json.times" "$STEP_REPORT.times"
   # Tests that need root or a program run in the checkout, where HARNESS_REQUIRE holds.
   skipped=$(files_with_skipped_tests "$STEP_REPORT" "$home/the clone")
   [[ -z $skipped ]] || npm test -- $skipped || code=1

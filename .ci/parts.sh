@@ -9,9 +9,9 @@ packages_of() {
   local databases='postgresql redis-server gcc libc6-dev'
   case $1 in
     readme | soak) echo "$faults" ;;
-    package) echo "$faults gcc libc6-dev clang-format clang-tidy" ;;
+    package) echo "$faults gcc libc6-dev clang-format-14 clang-tidy-14" ;;
     versions) echo "$faults $databases $(size nats-server '')" ;;
-    suites) echo "$faults $servers $databases openssh-server openssl sudo" && toolchains ;;
+    suites) echo "$faults $servers $databases g++ openssh-server openssl sudo" && toolchains ;;
     processes) echo "$faults $servers" ;;
     # docker.io conflicts with the packages of Docker CE, which GitHub's machines have.
     containers) echo "$faults curl" && { has_engine || echo docker.io; } ;;
@@ -28,8 +28,6 @@ toolchains() {
   command -v mvn >/dev/null || echo maven default-jdk-headless
 }
 
-# The checkout may belong to another user than root.
-sources() { git -c safe.directory="$PWD" ls-files --cached --others --exclude-standard "$@"; }
 # The first number in the full run, and the second one in the merge check.
 size() { if is_full; then echo "$1"; else echo "$2"; fi; }
 
@@ -37,8 +35,8 @@ harness() { node bin/harness.js "$@"; }
 harness_test() { harness test "$@" --store "$work/store"; }
 seeded() { "$@" --seed "$HARNESS_SEED"; }
 requiring() { HARNESS_REQUIRE+=,$1 "${@:2}"; }
-# Runs a command of Vitest, and keeps its report for the last line.
-counted() { "$@" --reporter=default --reporter=json --outputFile.json="$STEP_REPORT"; }
+# Runs a command of Vitest, and keeps its report and the times of its files.
+counted() { "$@" --reporter=default --reporter=json --reporter=./.ci/times-reporter.mjs --outputFile.json="$STEP_REPORT"; }
 vitest() { counted node_modules/.bin/vitest run "$@"; }
 
 # Expects another exit code than 0, for runs in which the harness must find a known bug.
@@ -49,12 +47,14 @@ ends_with() {
   ((code == wanted)) || { printf 'expected exit code %d, got %d\n' "$wanted" "$code" && return 1; }
 }
 
-part_readme() { lane=$(size '' quick) step 'the commands of the README, as a newcomer' readme_commands; }
+part_readme() { lane=$(size '' quick) documents=yes step 'the commands of the README, as a newcomer' readme_commands; }
 
 part_package() {
-  lane=lint step 'lint and types' npm run check
-  lane=lint step 'format and lint of the native layer' scripts/check-native.sh
-  lane=package step 'package in empty projects' npm run try-package -- ${all:+--real-time --git}
+  lane=lint documents=yes step 'lint and types' npm run check
+  lane=lint step 'format and warnings of the native layer' scripts/check-native.sh format
+  if is_needed clang-tidy; then lane=lint step 'clang-tidy on the native layer' scripts/check-native.sh tidy; fi
+  is_needed package || return 0
+  lane=package documents=yes step 'package in empty projects' npm run try-package -- ${all:+--real-time --git}
 }
 
 # More workers than cores, because suites with real processes mostly wait.
@@ -65,7 +65,8 @@ VERDICTS_SUITE=harness/testing/equal-verdicts/whole.slow.test.ts
 in_shard() { HARNESS_TABLE_SHARD=$1 "${@:2}"; }
 
 suite_steps() {
-  local command=(requiring servers,ssh vitest "$PWD/$1") shard
+  local command=(requiring servers,ssh vitest "$PWD/$1") shard documents=
+  if reads_documents "$1"; then documents=yes; fi
   if [[ $1 == "$VERDICTS_SUITE" ]]; then
     for shard in {1..12}/12; do lane=$shard step "$1, shard $shard" in_shard "$shard" "${command[@]}"; done
   else
@@ -77,16 +78,28 @@ suite_steps() {
 suites() {
   if is_full; then
     for file in "${@:2}"; do suite_steps "$file"; done
-  else
-    step "$1" with_spare_workers requiring servers,ssh vitest --project 'slow*' "${@:2}"
+  elif (($# > 1)); then
+    files=${*:2} step "$1" with_spare_workers requiring servers,ssh vitest --project 'slow*'
   fi
 }
 
 DISK_SUITE=harness/environments/local/disk/disk.slow.test.ts
 browser_suites() { sources '*.slow.test.ts' | xargs grep -ls 'testing/browser\.ts\|'"'\.\./browser\.ts"; }
+ssh_suites() { sources '*.slow.test.ts' | xargs grep -ls 'testing/environments/lab\.ts'; }
+container_tests() { sources '*.test.ts' | xargs grep -ls 'testing/environments/docker\.ts'; }
 
-part_suites() { suites 'slow suites' $(sources '*.slow.test.ts' | grep -vFx -e "$(browser_suites)" -e "$DISK_SUITE"); }
-part_browser() { lane=browser suites 'suites in a browser' $(browser_suites); }
+part_suites() {
+  local others=(-e "$(browser_suites)" -e "$DISK_SUITE" -e "$(in_checkout ls-files --deleted)")
+  is_needed ssh || others+=(-e "$(ssh_suites)")
+  suites 'slow suites' $(sources '*.slow.test.ts' | grep -vFx "${others[@]}")
+}
+
+part_browser() {
+  local pattern=.
+  # These always run, because most of their tests are about commands.
+  is_needed browser || pattern='/(campaign-page|inspect-node|shown-history)\.'
+  lane=browser suites 'suites in a browser' $(browser_suites | grep -E "$pattern")
+}
 
 # 77 is the exit code of a step that this machine cannot run.
 disk_suite() { if has_fuse; then vitest "$DISK_SUITE"; else echo 'this machine has no FUSE' && return 77; fi; }
@@ -131,9 +144,10 @@ with_containers() {
 container_step() { step "$1" with_containers "${@:2}"; }
 
 part_containers() {
+  is_needed containers || return 0
   # One file at a time, because each expects that no other containers run. Their other tests run in the other parts.
   lane=$(size '' containers) container_step 'tests with containers' vitest --no-file-parallelism -t 'docker|containers' \
-    $(sources '*.test.ts' | xargs grep -ls 'testing/environments/docker\.ts')
+    $(container_tests)
   is_full || return 0
   for target in raft locks quorum; do
     container_step "$target: containers" harness_test --env docker --target "$target" \
@@ -196,6 +210,7 @@ other_node() { if [[ $(node --version) == v20.* ]]; then echo 24; else echo 20.1
 
 # The version of this machine stops its searches in the part `suites`.
 part_versions() {
+  is_needed versions || return 0
   lane=$(size '' versions) step 'the same runs, and stopped searches, on other versions of Node.js' \
     requiring servers npm run same-versions -- --seeds 1 $(size '' "$(other_node)")
   is_full || return 0

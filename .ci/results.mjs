@@ -7,7 +7,7 @@ import path from 'node:path';
 import { replaceFile } from '../scripts/build-files.mjs';
 
 /**
- * @typedef {{ part: string, name: string, lane: string, command: string }} Step
+ * @typedef {{ part: string, name: string, lane: string, command: string, files: string[], readsDocuments: boolean }} Step
  * @typedef {{ passed: number, failed: number, skipped: number }} Counts
  * @typedef {{ ok: boolean, isSkipped: boolean, seconds: number, endedMs: number, seed: number, code?: string, tests: Counts }} Result
  */
@@ -15,17 +15,19 @@ import { replaceFile } from '../scripts/build-files.mjs';
 export class Results {
   #file;
   #code;
+  #documents;
   #givenSeed;
   /** @type {{ seed: number, steps: Record<string, Result> }} */
   #stored;
 
   /**
    * @param {string} folder
-   * @param {{ code: string, seed: number | undefined }} run `code` is a hash of the sources.
+   * @param {{ code: string, documents: string, seed: number | undefined }} run `code` and `documents` are hashes.
    */
-  constructor(folder, { code, seed }) {
+  constructor(folder, { code, documents, seed }) {
     this.#file = path.join(folder, 'steps.json');
     this.#code = code;
+    this.#documents = documents;
     this.#givenSeed = seed;
     this.#stored = { seed: newSeed(), steps: {}, ...storedIn(this.#file) };
   }
@@ -38,7 +40,7 @@ export class Results {
   /** Whether the step has run with today's sources, and with the seed if one was given. @param {Step} step */
   isCurrent(step) {
     const { code, seed } = this.of(step) ?? {};
-    return code === this.#code && seed === (this.#givenSeed ?? seed);
+    return code === this.#hashFor(step) && seed === (this.#givenSeed ?? seed);
   }
 
   /** A step that has failed keeps its seed, so that luck cannot make it pass. @param {Step} step */
@@ -61,9 +63,14 @@ export class Results {
   }
 
   /** @param {Step} step @param {Omit<Result, 'code' | 'endedMs'>} result */
-  add({ name }, result) {
-    this.#stored.steps[name] = { ...result, code: this.#code, endedMs: Date.now() };
+  add(step, result) {
+    this.#stored.steps[step.name] = { ...result, code: this.#hashFor(step), endedMs: Date.now() };
     replaceFile(this.#file, `${JSON.stringify(this.#stored, null, 2)}\n`);
+  }
+
+  /** @param {Step} step */
+  #hashFor({ readsDocuments }) {
+    return readsDocuments ? `${this.#code} ${this.#documents}` : this.#code;
   }
 }
 

@@ -24,6 +24,20 @@ test('the list of parts and the nightly workflow have every part, and every shar
   );
 });
 
+test('the workflow of a change has every shard', () => {
+  expect(parse(read('.github/workflows/ci.yml')).jobs.shard.strategy.matrix.shard).toEqual([
+    '1/4',
+    '2/4',
+    '3/4',
+    '4/4',
+  ]);
+});
+
+test.each(['ci', 'nightly'])('each job of the workflow %s has a time limit', (name) => {
+  const { jobs } = parse(read(`.github/workflows/${name}.yml`));
+  for (const job of Object.values(jobs)) expect(job).toHaveProperty('timeout-minutes');
+});
+
 test('property tests draw the same values each time', () => {
   expect(fc.sample(fc.integer(), 20)).toEqual(fc.sample(fc.integer(), 20));
 });
