@@ -3,11 +3,13 @@ import { availableParallelism } from 'node:os';
 import { fileURLToPath } from 'node:url';
 import { defineConfig } from 'vitest/config';
 import { builtProduct } from './scripts/test-built.mjs';
+import { LongestFirst } from './scripts/test-order.mjs';
 
 const pure = '{targets,checkers,nemesis,histories}';
 const others = '{harness,bench,examples}';
 const slow = '**/*.slow.test.ts';
 const seed = './scripts/test-seed.mjs';
+const certificates = process.env.NODE_EXTRA_CA_CERTS;
 
 /** Tests that mock a module. The mock would stay in a shared worker for the next file, and built modules would ignore it. */
 const mocking = readdirSync(new URL('harness', import.meta.url), { recursive: true, encoding: 'utf8' })
@@ -25,20 +27,25 @@ const mocking = readdirSync(new URL('harness', import.meta.url), { recursive: tr
  */
 const sharing = [
   `${pure}/*/**/*`,
+  'checkers/findings',
+  'examples/stake/evidence',
   'bench/{checker,histories,transactions}/*',
   'harness/campaign/{campaign,journal,tested-code}',
   'harness/cli/{cause-steps,causes,explaining,harder-search,headlines,help,inspect-node,known-answers,other-tools}',
   'harness/cli/{one-screen,progress,regressions,replay-kinds,same-verdict,series,unchecked}',
   'harness/cli/commands/{bugs,diff,inspect,report,shrink}',
-  'harness/{explain/story,generators/laws,report/formats/formats}',
-  'harness/runner/{coverage,determinism,fail-fast,final-check,new-old-inversion,run-writer,script,survival}',
+  'harness/{actions/short-runs,explain/story,generators/laws,report/formats/formats}',
+  'harness/runner/**/{clients,drawn-probe,step-bounds}',
+  'harness/runner/**/{coverage,determinism,fail-fast,final-check,new-old-inversion,run-writer,script,survival}',
   'harness/search/{claims,event-faults-protocols,hunt,nearby,shrink}',
   'harness/workloads/{all-saboteurs,forms,locks,ready,saboteurs,transactions,maelstrom/definitions,maelstrom/runs}',
+  'harness/workloads/api/{saboteurs,saboteur-seeds}',
+  'harness/testing/fuzz/alarms/false-alarms',
   // These run the product only in other processes.
   'harness/cli/{etcd-members,examples,postgres,process,reach,real-episodes,real-processes,scenarios,scripted}',
   'harness/cli/{help-examples,secrets,shared-store,stopped-searches,upgrades,workers,commands/campaign-nights}',
   'harness/testing/releases/{examples,programs,comparison/compare}',
-  'harness/testing/ci/checkout',
+  'harness/testing/ci/{change,checkout,steps}',
 ].map((name) => `${name}.slow.test.ts`);
 
 const withBuiltProduct = {
@@ -48,8 +55,13 @@ const withBuiltProduct = {
 };
 
 export default defineConfig({
-  // Examples import the package by its name, which stands for the sources here.
-  resolve: { alias: { 'consistency-harness': fileURLToPath(new URL('harness/index.ts', import.meta.url)) } },
+  resolve: {
+    alias: {
+      // Examples import the package by its name, which stands for the sources here.
+      'consistency-harness': fileURLToPath(new URL('harness/index.ts', import.meta.url)),
+      typescript: fileURLToPath(new URL('scripts/test-typescript.mjs', import.meta.url)),
+    },
+  },
   test: {
     // `npm test` runs the quick tests, `npm run test:slow` the others.
     projects: [
@@ -94,8 +106,13 @@ export default defineConfig({
       },
       { extends: true, test: { name: 'slow-mocking', include: mocking.filter((file) => file.includes('.slow.')) } },
     ],
-    // The seed of property tests, and of commands without --seed. Only the full run of CI draws a new one.
-    env: { HARNESS_SEED: process.env.HARNESS_SEED || '1' },
+    env: {
+      // The seed of property tests, and of commands without --seed. Only the full run of CI draws a new one.
+      HARNESS_SEED: process.env.HARNESS_SEED || '1',
+      // Node.js 20 parses these certificates at each start, which then takes four times as long. Only npm needs them.
+      ...(certificates && { NODE_EXTRA_CA_CERTS: '', HARNESS_REGISTRY_CERTS: certificates }),
+    },
+    sequence: { sequencer: LongestFirst },
     unstubEnvs: true,
     setupFiles: seed,
     globalSetup: './scripts/test-setup.mjs',

@@ -61,7 +61,8 @@ const parsed = new Map<string, Source>();
 export function parse({ path, text }: TextFile): Source {
   const known = parsed.get(path);
   if (known?.text === text) return known;
-  const tree = ts.createSourceFile(path, text, ts.ScriptTarget.Latest, true);
+  const options = { languageVersion: ts.ScriptTarget.Latest, jsDocParsingMode: ts.JSDocParsingMode.ParseNone };
+  const tree = ts.createSourceFile(path, text, options, true);
   const source = { path, text, tree, imports: importsOf(tree) };
   parsed.set(path, source);
   return source;

@@ -6,7 +6,7 @@ import { execa, execaNode } from 'execa';
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
 import { run, type TestOptions } from '../../../library/library.ts';
 import { build } from '../../../testing/built.ts';
-import { reasonToSkip } from '../../../testing/optional.ts';
+import { REGISTRY_ENV, reasonToSkip } from '../../../testing/optional.ts';
 import { inGate, ONLY_IN_FULL_RUN } from '../../../testing/rows.ts';
 import { fingerprint } from '../../../testing/sim/process/fingerprint.ts';
 import { fileOf } from '../../../testing/sim/process/services.ts';
@@ -30,7 +30,11 @@ beforeAll(build);
 beforeAll(async () => {
   cpSync(fileOf('services/hashes'), folder, { recursive: true });
   const words = ['install', '--prefix', folder, '--no-save', '--no-audit', '--no-fund', '--ignore-scripts'];
-  const { exitCode, stderr } = await execa('npm', [...words, ...PACKAGES], { cwd: folder, reject: false });
+  const { exitCode, stderr } = await execa('npm', [...words, ...PACKAGES], {
+    cwd: folder,
+    env: REGISTRY_ENV,
+    reject: false,
+  });
   reason = reasonToSkip('registry', exitCode === 0 ? undefined : `npm cannot install the packages: ${stderr}`);
 }, 300_000);
 beforeEach(({ skip }) => skip(reason !== undefined, reason));

@@ -16,7 +16,7 @@ import type { ServiceRecord } from '../../../../environments/service-records.ts'
 import { DEFAULTS } from '../../../../plan/plan.ts';
 import { planOf } from '../../../../plan/plan-of.ts';
 import { runTest } from '../../../../runner/run.ts';
-import { reasonToSkip } from '../../../../testing/optional.ts';
+import { REGISTRY_ENV, reasonToSkip } from '../../../../testing/optional.ts';
 import { inGate, ONLY_IN_FULL_RUN } from '../../../../testing/rows.ts';
 import { reasonWithout } from '../../../../testing/sim/server/servers.ts';
 import { Attribution } from '../attribution.ts';
@@ -127,7 +127,11 @@ async function install(name: keyof typeof PACKAGES): Promise<string | undefined>
   const prefix = join(folder, name);
   cpSync(FIXTURE, join(prefix, 'drivers.mjs'));
   const words = ['install', '--prefix', prefix, '--no-save', '--no-audit', '--no-fund', '--ignore-scripts'];
-  const { exitCode, stderr } = await execa('npm', [...words, ...PACKAGES[name]], { cwd: prefix, reject: false });
+  const { exitCode, stderr } = await execa('npm', [...words, ...PACKAGES[name]], {
+    cwd: prefix,
+    env: REGISTRY_ENV,
+    reject: false,
+  });
   return exitCode === 0 ? undefined : `npm cannot install the packages: ${stderr}`;
 }
 
