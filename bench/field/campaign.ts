@@ -8,7 +8,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
 import type { Finding } from '../../harness/campaign/findings.ts';
-import type { Cause, RunRecord } from '../../harness/campaign/record.ts';
+import type { RunRecord } from '../../harness/campaign/record.ts';
+import type { Failure } from '../../harness/plan/reproduction/reproduction.ts';
 import { type Bug, releaseOf, type Side } from './bugs.ts';
 import type { Installed } from './install.ts';
 import { keepLogs, loggedFailovers, logsOf } from './leader-logs.ts';
@@ -33,7 +34,7 @@ export interface Search {
   readonly problem?: string;
 }
 
-export interface Seen extends Omit<Cause, 'because'> {
+export interface Seen extends Omit<Failure, 'because'> {
   /** Whether it is of the published kind. */
   readonly published: boolean;
   readonly headline?: string;
@@ -104,30 +105,30 @@ async function watchCampaign(
   return { ...found, problem: `exit code ${exitCode}: ${stderr.trim().split('\n', 1)[0] || found.problem || ''}` };
 }
 
-const contains = ({ because }: Cause, quote: readonly string[]): boolean =>
+const contains = ({ because }: Failure, quote: readonly string[]): boolean =>
   quote.every((text) => because.includes(text));
 
-export const isPublished = ({ findings, quote = [] }: Kinds, cause: Cause): boolean =>
+export const isPublished = ({ findings, quote = [] }: Kinds, cause: Failure): boolean =>
   findings.some((kind) => [cause.checker, cause.shape, cause.standstill].includes(kind)) && contains(cause, quote);
 
-const isAccepted = (bug: Kinds, cause: Cause): boolean =>
+const isAccepted = (bug: Kinds, cause: Failure): boolean =>
   cause.race !== undefined &&
   !isPublished(bug, cause) &&
   (bug.accepted ?? []).some(({ quote }) => contains(cause, quote));
 
-const headlineOf = ({ because }: Cause): string => because.split('\n', 1)[0] ?? '';
+const headlineOf = ({ because }: Failure): string => because.split('\n', 1)[0] ?? '';
 
-function seen(cause: Cause, bug: Kinds): Seen {
+function seen(cause: Failure, bug: Kinds): Seen {
   const { checker, shape, race } = cause;
   return { checker, shape, ...(race && { race }), published: isPublished(bug, cause), headline: headlineOf(cause) };
 }
 
 type Run = Pick<RunRecord, 'outcome' | 'cause' | 'atMs' | 'trials'> & {
-  readonly circumstances?: { readonly others?: readonly Cause[] };
+  readonly circumstances?: { readonly others?: readonly Failure[] };
 };
 
 /** One run lists each of its races. Without a race, the other failures mostly follow from the first one. */
-function failuresOf({ outcome, cause, circumstances }: Run): Cause[] {
+function failuresOf({ outcome, cause, circumstances }: Run): Failure[] {
   if (outcome !== 'invalid' || cause === null) return [];
   const all = [cause, ...(circumstances?.others ?? [])];
   return all.some(({ race }) => race !== undefined) ? all : [cause];

@@ -1,9 +1,9 @@
 /** Lists the rows of the benchmark, and measures them. A row takes the steps that it needs, unless they are saved. */
 import { type Bug, isFailing } from '../../harness/campaign/bugs/bug.ts';
 import { ruleOf } from '../../harness/campaign/bugs/condition.ts';
-import { symptomKey, symptomOf } from '../../harness/campaign/bugs/identity.ts';
 import type { RunRecord } from '../../harness/campaign/record.ts';
 import { count } from '../../harness/core/wording.ts';
+import { symptomKey, symptomOf } from '../../harness/runner/symptom.ts';
 import type { Ratio, Row } from './figures.ts';
 import { EDITS, MISTAKES, type Mistake } from './plant.ts';
 import type { Night, Replay, Side } from './side.ts';

@@ -28,6 +28,7 @@ import { loadTargetOfRun } from '../plan/target-file.ts';
 import { resolve } from '../plan/test.ts';
 import { failureLike, failureOf, isSameFailure } from '../runner/failure.ts';
 import type { TestResult } from '../runner/result.ts';
+import { TOLERANCES } from '../runner/symptom.ts';
 import { addReport } from './test.ts';
 
 /** Searches for the cause, and brings the report of the run up to date. */
@@ -78,7 +79,7 @@ export class CauseFinder {
     if (path === null || failure === undefined || !hasCause(failure.checker)) return undefined;
     const isReal = isRealCluster(plan);
     if (!isReal && !this.#isOn) return undefined;
-    const isKnown = this.#searched.some((known) => isSameFailure(known, failure));
+    const isKnown = this.#searched.some((known) => isSameFailure(known, failure, TOLERANCES.sameRule));
     if (isKnown || this.#context.signal?.aborted === true) return undefined;
     this.#searched.push(failure);
     try {

@@ -20,6 +20,7 @@ import { failsAs, failureLike, failureOf, placeOfFailure } from '../runner/failu
 import type { Nearby, TestResult } from '../runner/result.ts';
 import { warnByNode } from '../runner/run.ts';
 import type { RunOptions } from '../runner/run-options.ts';
+import { TOLERANCES } from '../runner/symptom.ts';
 import { withDoubt } from '../runner/verdict/checklist.ts';
 import { discard, keepOrDrop } from '../search/kept-runs.ts';
 import { toReproductionPlan } from '../search/shrink.ts';
@@ -64,7 +65,10 @@ export async function replayAndStore(sought: Sought, options: ReplayOptions): Pr
   const { state, because } = judgeReplay(replay);
   const doubt = state === 'still fails' ? undefined : because;
   if (isSeeded(sought.plan))
-    kept = { ...kept, reproduction: { failed: failsAs(kept.checkers, sought.failure), misfits: [] } };
+    kept = {
+      ...kept,
+      reproduction: { failed: failsAs(kept.checkers, sought.failure, TOLERANCES.replay), misfits: [] },
+    };
   else if (sought.plan.reproduction === undefined) {
     const repeats = { failure: sought.failure, runs: counts.runs, failed: counts.failed, passed: counts.passed };
     return conclude({ ...kept, repeats }, doubt, options);
@@ -110,7 +114,7 @@ async function concludeWithFound(
       ? storeSeededFile(path, fileOf({ ...near, history }, failure, hitRate), options)
       : storeReproduction(path, { plan: toReproductionPlan({ plan, target }, history, failure), target });
   if (file !== undefined) warnIfRefused(() => write(file), warn);
-  const same = { failed: failsAs(checkers, nearby.failure), misfits: reproduction?.misfits ?? [] };
+  const same = { failed: failsAs(checkers, nearby.failure, TOLERANCES.replay), misfits: reproduction?.misfits ?? [] };
   return conclude({ ...near, reproduction: same, nearby: { ...nearby, file } }, undefined, options);
 }
 

@@ -4,7 +4,9 @@
  */
 
 import { groupedBy } from '../core/lists.ts';
+import { presentFailure } from '../plan/reproduction/old-shapes.ts';
 import { isSameFailure } from '../runner/failure.ts';
+import { TOLERANCES } from '../runner/symptom.ts';
 import type { CauseKey, CauseRow, KnownCause, StoredCampaign } from './database.ts';
 
 export type { KnownCause };
@@ -73,7 +75,9 @@ const keyOf = ({ target, checker, shape }: CauseKey): string => JSON.stringify([
 const rowOf = <Row extends CauseKey>(cause: CauseKey, rows: readonly Row[] = []): Row | undefined =>
   rows.find((row) => keyOf(row) === keyOf(cause));
 
-const isSame = (one: CauseRow, other: CauseRow): boolean => one.target === other.target && isSameFailure(one, other);
+const isSame = (one: CauseRow, other: CauseRow): boolean =>
+  one.target === other.target &&
+  isSameFailure(presentFailure(one, undefined), presentFailure(other, undefined), TOLERANCES.sameRule);
 
 /** `2 new, 1 known, 0 gone`, and the causes that were not seen, if there are any. */
 export function causeCounts(causes: readonly KnownCause[]): string {

@@ -13,11 +13,12 @@ import { listOf, optional } from '../../histories/shape.ts';
 import { UserError } from '../core/errors.ts';
 import { withPackages } from '../core/optional-package.ts';
 import { temporaryFolder } from '../environments/machine-errors.ts';
+import type { Failure } from '../plan/reproduction/reproduction.ts';
 import type { BugState } from './bugs/bug.ts';
-import { hasFinding, type StoredFinding } from './bugs/stored-finding.ts';
+import { hasFinding, presentFinding, type StoredFinding } from './bugs/stored-finding.ts';
 import type { Campaign } from './campaign.ts';
 import { testsCorrectSystem } from './entry.ts';
-import type { Cause, RunRecord } from './record.ts';
+import type { RunRecord } from './record.ts';
 import type { Totals } from './totals.ts';
 
 // Only commands that need the history import this module, so it can load the database at once. If the optional package
@@ -71,7 +72,7 @@ interface SampleRow {
 }
 
 /** A cause of failures of correct code. */
-export interface CauseRow extends Cause {
+export interface CauseRow extends Failure {
   readonly target: string;
   /** Number of runs that failed in this way. */
   readonly times: number;
@@ -239,7 +240,8 @@ export function readStoredCampaigns(store: string): readonly StoredCampaign[] {
 function nightFieldsIn(text: string, path: string): Partial<NightFields> {
   try {
     const fields = JSON.parse(text);
-    if (optional(listOf(hasFinding))(fields.bugs)) return fields;
+    if (optional(listOf(hasFinding))(fields.bugs))
+      return fields.bugs ? { ...fields, bugs: fields.bugs.map(presentFinding) } : fields;
   } catch {
     // The same advice holds.
   }

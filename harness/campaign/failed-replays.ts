@@ -8,15 +8,16 @@ import { readJsonIfExists, writeFileAtomically } from '../../histories/runs/json
 import { listOf, object, optional, orNull, text } from '../../histories/shape.ts';
 import { UserError } from '../core/errors.ts';
 import { groupedBy } from '../core/lists.ts';
+import type { Failure } from '../plan/reproduction/reproduction.ts';
+import { symptomOf } from '../runner/symptom.ts';
 import { CAUSE_FIELDS, DamagedJournal } from './journal.ts';
-import type { Cause } from './record.ts';
 
 export const FAILED_REPLAYS = 'failed-replays.json';
 
-export interface FailedReplay extends Cause {
+export interface FailedReplay extends Failure {
   readonly target: string;
   /** The bug that was replayed. The run may have failed in another way. */
-  readonly earlier: Pick<Cause, 'checker' | 'shape'> & { readonly name?: string };
+  readonly earlier: Pick<Failure, 'checker' | 'shape'> & { readonly name?: string };
   /** The folder of the run; null if it could not be stored. */
   readonly run: string | null;
 }
@@ -49,8 +50,8 @@ export function writeFailedReplays(directory: string, replays: readonly FailedRe
 
 /** Shards with the same history make the same replays. */
 export function distinctReplays(replays: readonly FailedReplay[]): readonly FailedReplay[] {
-  const groups = groupedBy(replays, ({ target, earlier, because, race }) =>
-    JSON.stringify([target, earlier.name, because, race]),
+  const groups = groupedBy(replays, (one) =>
+    JSON.stringify([one.target, one.earlier.name, symptomOf(one), one.because]),
   );
   return [...groups.values()].flatMap((same) => same.find(({ run }) => run !== null) ?? same.slice(0, 1));
 }

@@ -25,11 +25,13 @@ import { excerptOf, UserError } from '../core/errors.ts';
 import type { Json } from '../core/json.ts';
 import { isMadeWith } from '../core/versions.ts';
 import { isTargetFile } from '../definitions/target-files.ts';
+import { presentFailure } from '../plan/reproduction/old-shapes.ts';
+import type { Failure } from '../plan/reproduction/reproduction.ts';
 import { areCalls } from '../runner/calls.ts';
 import { CAMPAIGN_VERSION, type Campaign, type RunNumber } from './campaign.ts';
 import { assertDrawable } from './entries.ts';
 import { amountsOf, DRAWS_VERSION, type Entry } from './entry.ts';
-import { type Cause, type Outcome, type RunRecord, shareNames } from './record.ts';
+import { type Outcome, type RunRecord, shareNames } from './record.ts';
 
 export const JOURNAL = 'journal.jsonl';
 /** The file beside the journal that contains the summary as JSON. */
@@ -215,12 +217,21 @@ function parseHead(line: string, path: string): Campaign {
   return head;
 }
 
-function parseRecord(line: string, location: string, { entries }: Campaign): RunRecord {
+function parseRecord(line: string, location: string, { entries, madeWith }: Campaign): RunRecord {
   const record = parseObject(line);
-  if (isRecord(record) && entries[record.entry]?.target === record.target) return shareNames(record);
+  if (isRecord(record) && entries[record.entry]?.target === record.target)
+    return shareNames(presentRecord(record, madeWith));
   throw new DamagedJournal(
     `${location}: expected a run, got ${excerpt(line)}: delete this line, and the campaign repeats the run`,
   );
+}
+
+function presentRecord(record: RunRecord, madeWith: Campaign['madeWith']): RunRecord {
+  const { outcome, cause, circumstances } = record;
+  if (outcome !== 'invalid' || cause === null) return record;
+  const present = (failure: Failure): Failure => presentFailure(failure, madeWith);
+  const later = circumstances && { circumstances: { ...circumstances, others: circumstances.others.map(present) } };
+  return { ...record, cause: present(cause), ...later };
 }
 
 function parseObject(line: string): object | undefined {
@@ -299,7 +310,7 @@ export const CAUSE_FIELDS = {
   race: optional(text),
   standstill: optional(text),
   site: optional(object({ error: text, frames: listOf(text) })),
-} satisfies Fields<Cause>;
+} satisfies Fields<Failure>;
 const cause = object(CAUSE_FIELDS);
 const texts = listOf(text);
 const circumstances = object({

@@ -5,13 +5,14 @@
 
 import { resolve } from 'node:path';
 import { UserError, warnIfRefused } from '../core/errors.ts';
+import { symptomKey } from '../runner/symptom.ts';
 import { discard } from '../search/kept-runs.ts';
 import type { Bug } from './bugs/bug.ts';
 import type { Regressions } from './bugs/bug-file.ts';
 import { type Watched, watchedBy } from './bugs/condition.ts';
 import { examine } from './bugs/examine.ts';
 import { acceptedAmong, type Group, groupsOf, type Knowledge } from './bugs/grouping.ts';
-import { symptomKey, systemOf } from './bugs/identity.ts';
+import { systemOf } from './bugs/identity.ts';
 import { isOpen, type KnownBug, type KnownBugs, knownBugs, nightOf } from './bugs/known-bugs.ts';
 import { carriedSighting, failedReplayOf, type Replayed, replayBug } from './bugs/replays.ts';
 import { drawnSightings, type Sighting } from './bugs/sighting.ts';

@@ -12,6 +12,7 @@ import { type Runner, runnerApart } from '../runner/namespaced-run.ts';
 import type { TestResult } from '../runner/result.ts';
 import { runTest, warnByNode } from '../runner/run.ts';
 import type { RunOptions } from '../runner/run-options.ts';
+import { TOLERANCES } from '../runner/symptom.ts';
 import { trialsAndWarningsIn } from '../runner/trial-counts.ts';
 import type { Finished, Task } from '../search/engine.ts';
 import { discard, isCutShort, keepOrDrop } from '../search/kept-runs.ts';
@@ -157,7 +158,9 @@ export class RealLane {
     );
     const again = alone?.outcome;
     const isSame =
-      alone !== undefined && again !== undefined && failures.every((failure) => failsAs(again.problems, failure));
+      alone !== undefined &&
+      again !== undefined &&
+      failures.every((failure) => failsAs(again.problems, failure, TOLERANCES.sameRule));
     discard({ run: (isSame ? whole : alone)?.task.stored?.run ?? null }, this.#options);
     if (!isSame) return whole;
     this.#confirmed.add(key);

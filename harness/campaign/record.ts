@@ -10,7 +10,7 @@ import { wordsOfTrials } from '../../nemesis/trials.ts';
 import { targetNamed } from '../definitions/names.ts';
 import { storedCircumstances } from '../explain/stored-failure.ts';
 import type { TestPlan } from '../plan/plan.ts';
-import type { ErrorSite } from '../plan/reproduction/reproduction.ts';
+import type { Failure } from '../plan/reproduction/reproduction.ts';
 import { targetIn, targetNameIn } from '../plan/test.ts';
 import type { Calls } from '../runner/calls.ts';
 import type { Circumstances } from '../runner/circumstances.ts';
@@ -72,7 +72,7 @@ export interface RunRecord extends RunNumber {
   /** Those of these lines that are warnings. */
   readonly episodeWarnings?: readonly string[];
   /** Why the run is not valid; null if it is. */
-  readonly cause: Cause | null;
+  readonly cause: Failure | null;
   /** A sentence, if the campaign was resumed with other code. */
   readonly otherCode?: string;
   /** Of an invalid run. Left out in campaigns of 0.3.0 and earlier. */
@@ -93,19 +93,6 @@ export interface RunRecord extends RunNumber {
   readonly run: string | null;
   /** Duration of the campaign until the end of this run. */
   readonly atMs: number;
-}
-
-export interface Cause {
-  readonly checker: string;
-  /** The kind of the finding, as in `Failure`. */
-  readonly shape: string;
-  readonly because: string;
-  /** The identity of a race of requests. */
-  readonly race?: string;
-  /** The error of a node, and its place. */
-  readonly site?: ErrorSite;
-  /** The kind of a standstill, such as `no-leader`. */
-  readonly standstill?: string;
 }
 
 /** Limited by the targets, situations and nemeses of a campaign, and not by the number of its runs. */
@@ -225,7 +212,7 @@ export function outcomeOf(outcome: RunOutcome): Outcome {
   return doubtIn(outcome) === undefined ? 'idle' : 'unknown';
 }
 
-function causeOf(outcome: RunOutcome): Cause | null {
+function causeOf(outcome: RunOutcome): Failure | null {
   if (outcome.valid === false) return failuresByTime(outcome.problems)[0] ?? null;
   const doubt = doubtIn(outcome);
   return doubt === undefined ? null : { checker: doubt.name, shape: 'unknown', because: doubt.because ?? '' };

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { presentFailure } from '../plan/reproduction/old-shapes.ts';
 import type { RunRecord } from './record.ts';
 import { failuresIn, notReachedIn } from './totals.ts';
 
@@ -9,7 +10,9 @@ test.each([
   ['seats', ['Hamlet seat was sold twice', 'Faust seat was sold twice', 'violation'], [3]],
 ])('groups the failures of %s %j, also those that an old version recorded', (checker, shapes, causes) => {
   const run = { target: 'raft', bug: null, outcome: 'invalid', operations: 1, virtualMs: 1 };
-  const records = shapes.map((shape) => ({ ...run, cause: { checker, shape, because: 'It is wrong.' } }) as RunRecord);
+  const records = shapes.map(
+    (shape) => ({ ...run, cause: presentFailure({ checker, shape, because: 'It is wrong.' }, undefined) }) as RunRecord,
+  );
   expect(failuresIn(records).map(({ times }) => times)).toEqual(causes);
 });
 

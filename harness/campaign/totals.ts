@@ -8,11 +8,12 @@ import { traitsOf } from '../../nemesis/index.ts';
 import { isService } from '../../targets/target.ts';
 import { groupedBy } from '../core/lists.ts';
 import { targetNamed } from '../definitions/names.ts';
+import type { Failure } from '../plan/reproduction/reproduction.ts';
+import { symptomKey, symptomOf } from '../runner/symptom.ts';
 import { changedMeaningsIn } from '../runner/tested.ts';
 import { type TrialCounts, trialsAndWarningsIn } from '../runner/trial-counts.ts';
 import { decide } from '../runner/verdict/decide.ts';
 import type { Part } from '../runner/verdict/parts.ts';
-import { symptomKey, symptomOf } from './bugs/identity.ts';
 import type { Campaign } from './campaign.ts';
 import { realCount } from './campaign.ts';
 import { checklistsOf, demandsOf, wantedNemeses } from './checklists.ts';
@@ -20,7 +21,7 @@ import { drawsFeatures, isRealTime } from './entry.ts';
 import type { FailedReplay } from './failed-replays.ts';
 import { type FeatureRuns, hardlyRun } from './features.ts';
 import { needText } from './left-out.ts';
-import { type Cause, heldItem, type Outcome, type RunRecord } from './record.ts';
+import { heldItem, type Outcome, type RunRecord } from './record.ts';
 import { missedByTrials } from './trial-order.ts';
 
 export interface Totals {
@@ -89,7 +90,7 @@ interface TargetTotals {
 }
 
 /** All runs that failed with the same cause. */
-export interface FailureGroup extends Cause {
+export interface FailureGroup extends Failure {
   readonly target: string;
   readonly bug: string | null;
   readonly outcome: Outcome;

@@ -25,6 +25,7 @@ import { failureOf } from '../runner/failure.ts';
 import { START, type Verdicts } from '../runner/result.ts';
 import { tryRun } from '../runner/run.ts';
 import type { Trying } from '../runner/run-options.ts';
+import { TOLERANCES } from '../runner/symptom.ts';
 import { withHitRate } from '../search/measured.ts';
 import { isSameBug } from '../search/same-bug.ts';
 import { costOf, costOfModules, repeated } from '../search/search.ts';
@@ -352,7 +353,9 @@ async function failingReproduction(
   try {
     const stored = storedReproduction(run, trying.target.file && trying.target);
     const result = stored && (await repeated(stored, trying));
-    return result?.reproduction?.failed === true && isSameBug(result.checkers, verdictsOf(run)) ? stored : undefined;
+    return result?.reproduction?.failed === true && isSameBug(result.checkers, verdictsOf(run), TOLERANCES.replay)
+      ? stored
+      : undefined;
   } catch (error) {
     if (!(error instanceof UserError)) throw error;
     warn(`${error.message}; shrinking writes the file again`);

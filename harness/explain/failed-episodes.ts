@@ -20,6 +20,7 @@ import { contactOf } from '../runner/contacts.ts';
 import { failsAs, failureLike, failureOf, racesIn } from '../runner/failure.ts';
 import type { TestResult } from '../runner/result.ts';
 import { runTest } from '../runner/run.ts';
+import { TOLERANCES } from '../runner/symptom.ts';
 import { toReproductionPlan } from '../search/shrink.ts';
 import { attemptsOf } from './attempts.ts';
 import { episodeCause, type RecordedRun } from './cause/episode.ts';
@@ -133,7 +134,7 @@ async function play(plan: ReproductionPlan, search: FailedRun, context: Context)
     ? recordServices(plan, { target, signal: context.signal }, nsOf(operations[0]?.atMs ?? 0))
     : recordReal(plan, search, context));
   const failure = recorded && failureLike(recorded.result.checkers, earlier);
-  if (!recorded || !failure || !failsAs(recorded.result.checkers, earlier)) return undefined;
+  if (!recorded || !failure || !failsAs(recorded.result.checkers, earlier, TOLERANCES.sameRule)) return undefined;
   const smaller = toReproductionPlan(recorded, recorded.history, failure);
   return { plan, smaller, cause: { ...episodeCause(recorded, smaller), isReplayed: true } };
 }
@@ -154,6 +155,6 @@ async function causeInRun(whole: ReproductionPlan, search: FailedRun, { signal }
   const { plan, target, run, failure } = search;
   const span = plan.env === DEFAULTS.env ? episodeSpan(run.history().history, failure) : undefined;
   const recorded = span && (await recordServices(plan, { target, signal }, span.fromNs));
-  if (recorded === undefined || !failsAs(recorded.result.checkers, failure)) return undefined;
+  if (recorded === undefined || !failsAs(recorded.result.checkers, failure, TOLERANCES.sameRule)) return undefined;
   return { ...episodeCause(recorded, whole), isRecorded: true };
 }

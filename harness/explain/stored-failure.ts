@@ -4,6 +4,7 @@ import { findingName } from '../../histories/finding.ts';
 import { openRun } from '../../histories/index.ts';
 import { unlessRefused } from '../core/errors.ts';
 import { type Json, objectOf } from '../core/json.ts';
+import { presentFailure } from '../plan/reproduction/old-shapes.ts';
 import type { Failure } from '../plan/reproduction/reproduction.ts';
 import { type Circumstances, circumstancesOf } from '../runner/circumstances.ts';
 import { failureOf, placeOfFailure, racesIn } from '../runner/failure.ts';
@@ -19,7 +20,7 @@ export function storedFailure(results: Json | undefined, checker?: string): Fail
   const replayed = objectOf(objectOf(objectOf(results).repeats).failure);
   const isComplete = [replayed.checker, replayed.shape, replayed.because].every((one) => typeof one === 'string');
   return isComplete && (checker ?? replayed.checker) === replayed.checker
-    ? (replayed as unknown as Failure)
+    ? presentFailure(replayed as unknown as Failure, objectOf(results).madeWith)
     : undefined;
 }
 

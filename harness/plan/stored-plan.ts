@@ -49,7 +49,9 @@ export function planIn(plan: JsonObject, file: string, own?: Target): TestPlan {
     ...(values.failoverSeconds === 0 && { finalProbe: false }),
     ...(plan.finalProbe !== undefined && { finalProbe: field('finalProbe', 'boolean') === true }),
     checksAllKeys: plan.checksAllKeys !== undefined && field('checksAllKeys', 'boolean') === true,
-    ...(plan.reproduction === undefined ? {} : { reproduction: parseReproduction(plan.reproduction, file) }),
+    ...(plan.reproduction === undefined
+      ? {}
+      : { reproduction: parseReproduction(plan.reproduction, file, plan.madeWith) }),
   };
   const checked = checkedPlan(options, file);
   const { reproduction, ...drawn } = options;

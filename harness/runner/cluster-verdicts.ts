@@ -8,13 +8,12 @@ import type { Json } from '../core/json.ts';
 import { printable } from '../core/wording.ts';
 import type { ClusterReport } from '../environments/environment.ts';
 import type { Protocol } from '../environments/maelstrom/protocol.ts';
-import { kindOfStored } from '../plan/reproduction/old-shapes.ts';
 import type { Failure } from '../plan/reproduction/reproduction.ts';
 import type { Verdicts } from './result.ts';
 
 /** `recorded` is the failure of a reproduction. */
 export function clusterVerdicts({ violations, crashes, counts, logs }: ClusterReport, recorded?: Failure): Verdicts {
-  const wantedKind = recorded?.checker === 'invariants' ? kindOfStored(recorded) : undefined;
+  const wantedKind = recorded?.checker === 'invariants' ? kindNamed(recorded.shape) : undefined;
   return {
     invariants: brokenInvariants(violations, wantedKind) ?? { valid: true, evidence: { steps: counts.events ?? 0 } },
     nodes: failedNodes(crashes) ?? { valid: true },

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
+import { presentFailure } from '../plan/reproduction/old-shapes.ts';
 import { failedNodes } from './cluster-verdicts.ts';
-import { errorSiteOf } from './error-site.ts';
 import { failuresOf } from './failure.ts';
 
 const ENDED = 'server ended unexpectedly (exit code 1): listening on 4711\n';
@@ -40,7 +40,7 @@ test.each([
   ['a program without a stack', `${ENDED}12:00:01 bad checksum 0xa1`, '# bad checksum #', []],
 ])('reads the error of %s', (_, text, error, frames) => {
   const stored = { checker: 'nodes', shape: 'node-failed', because: `Node n1 failed at 1.2 s: ${text}` };
-  expect(errorSiteOf(stored)).toEqual({ error, frames });
+  expect(presentFailure(stored, undefined).site).toEqual({ error, frames });
   const crashes = [text, 'out of order'].map((one) => ({ node: 'n1', timeNs: 1, error: one }));
   const fresh = failuresOf({ nodes: { ...failedNodes(crashes), valid: false, because: 'Other words.' } });
   expect(fresh.map(({ site }) => site)).toEqual([
@@ -57,7 +57,7 @@ test('a logged defect has the site that 0.4.0 read from its sentence, whatever t
   const stored = [
     'n1 logged a defect: AssertionError: term 3 (the first of 2 such lines)',
     'Also, api logged a defect: WARNING: DATA RACE',
-  ].map((because) => errorSiteOf({ checker: 'logs', shape: 'a', because }));
+  ].map((because) => presentFailure({ checker: 'logs', shape: 'a', because }, undefined).site);
   expect(stored[0]?.error).toBe('# logged a defect: AssertionError: term #');
   const fresh = failuresOf({ logs: { valid: false, because: 'Other words.', witness } });
   expect(fresh.map(({ site }) => site)).toEqual(stored);

@@ -2,7 +2,9 @@
 import { expect, test } from 'vitest';
 import { checkAll, type Verdict } from '../../checkers/checker.ts';
 import { invalid } from '../../checkers/violation.ts';
+import { presentFailure } from '../plan/reproduction/old-shapes.ts';
 import { failsAs, failureOf } from './failure.ts';
+import { TOLERANCES } from './symptom.ts';
 
 const bad = (kind: string): Verdict => invalid(kind, 'Something is wrong.');
 
@@ -14,12 +16,14 @@ test.each([
   ['not-linearizable', 'lost-update', true],
 ])('%s and %s are the same: %s', (one, other, isSame) => {
   const failure = failureOf({ checker: bad(one) });
-  expect(failure && failsAs({ checker: bad(other) }, failure)).toBe(isSame);
-  expect(failure && failsAs({ another: bad(other) }, failure)).toBe(false);
+  expect(failure && failsAs({ checker: bad(other) }, failure, TOLERANCES.replay)).toBe(isSame);
+  expect(failure && failsAs({ another: bad(other) }, failure, TOLERANCES.replay)).toBe(false);
 });
 
 test.each<Verdict>([{ valid: true }, { valid: 'unknown', because: 'no time' }])('$valid is no failure', (checker) => {
-  expect(failsAs({ checker }, { checker: 'checker', shape: 'read fits nowhere', because: '' })).toBe(false);
+  expect(failsAs({ checker }, { checker: 'checker', shape: 'read fits nowhere', because: '' }, TOLERANCES.replay)).toBe(
+    false,
+  );
 });
 
 test("a user's checker has one kind, whatever its sentence says, unless it names kinds", async () => {
@@ -44,9 +48,9 @@ test.each([
   ['seats', 'Hamlet seat was sold twice', 'violation', undefined],
   ['seats', 'duplicate', 'violation', undefined],
 ])('the old shape of %s "%s" is the kind %s', (checker, shape, kind, otherKind) => {
-  const old = { checker, shape, because: `${shape} 17.` };
-  expect(failsAs({ [checker]: bad(kind) }, old)).toBe(true);
-  if (otherKind !== undefined) expect(failsAs({ [checker]: bad(otherKind) }, old)).toBe(false);
+  const old = presentFailure({ checker, shape, because: `${shape} 17.` }, undefined);
+  expect(failsAs({ [checker]: bad(kind) }, old, TOLERANCES.replay)).toBe(true);
+  if (otherKind !== undefined) expect(failsAs({ [checker]: bad(otherKind) }, old, TOLERANCES.replay)).toBe(false);
 });
 
 test('uses the first checker that found a violation, or the requested one', () => {
@@ -58,6 +62,7 @@ test('uses the first checker that found a violation, or the requested one', () =
 
 test('a failure is still there if another key has gone wrong earlier', () => {
   const checker = invalid('stale-read', 'Something is wrong.', { facts: { laterKind: 'unwritten-value' } });
-  const failsWith = (shape: string) => failsAs({ checker }, { checker: 'checker', shape, because: 'It is wrong.' });
+  const failsWith = (shape: string) =>
+    failsAs({ checker }, { checker: 'checker', shape, because: 'It is wrong.' }, TOLERANCES.replay);
   expect(['stale-read', 'unwritten-value', 'lost-update'].map(failsWith)).toEqual([true, true, false]);
 });

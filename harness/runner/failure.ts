@@ -1,18 +1,15 @@
-/**
- * Decides whether two runs fail the same way: the same checker finds the same kind of violation. Clients, keys, times
- * and sentences are ignored.
- */
+/** Reads the failures of a run from its verdicts. `symptom.ts` compares them. */
 
 import type { Verdict } from '../../checkers/checker.ts';
 import { GENERAL_KIND } from '../../checkers/kinds.ts';
 import { type Finding, isFinding, kindNamed, UNNAMED_KIND, withOthers } from '../../histories/finding.ts';
-import { type Json, objectOf } from '../core/json.ts';
+import { objectOf } from '../core/json.ts';
 import { groupedBy } from '../core/lists.ts';
 import { printable } from '../core/wording.ts';
-import { kindOfStored } from '../plan/reproduction/old-shapes.ts';
 import type { Failure } from '../plan/reproduction/reproduction.ts';
-import { siteIn, siteOfLogged } from './error-site.ts';
+import { siteOf } from './error-site.ts';
 import { notValid, type Verdicts } from './result.ts';
+import { isSameSymptom, symptomKey, symptomOf, type Tolerance } from './symptom.ts';
 
 /** The failure that made a run invalid: the first one, or the one of the requested checker. */
 export function failureOf(checkers: Verdicts, requestedChecker?: string): Failure | undefined {
@@ -24,7 +21,7 @@ export function failureOf(checkers: Verdicts, requestedChecker?: string): Failur
   return undefined;
 }
 
-export function failureFrom(checker: string, finding: Finding | undefined, because: string): Failure {
+function failureFrom(checker: string, finding: Finding | undefined, because: string): Failure {
   const { kind: shape = UNNAMED_KIND, race, standstill } = finding ?? {};
   return {
     checker,
@@ -33,14 +30,6 @@ export function failureFrom(checker: string, finding: Finding | undefined, becau
     ...(race !== undefined && { race }),
     ...(standstill !== undefined && { standstill }),
   };
-}
-
-/** `witnessed` is one crash of `nodes`, or one line of `logs`. */
-function siteOf(checker: string, witnessed: Json | undefined): Pick<Failure, 'site'> {
-  const { node, error, message } = objectOf(witnessed);
-  if (checker === 'nodes' && typeof error === 'string') return { site: siteIn(error) };
-  if (checker === 'logs' && typeof message === 'string') return { site: siteOfLogged(String(node), message) };
-  return {};
 }
 
 /** Each failure of a node, in the order of the run. */
@@ -70,7 +59,7 @@ export const racesIn = (checkers: Verdicts): readonly Failure[] =>
 export function failuresOf(checkers: Verdicts): readonly Failure[] {
   const first = Object.keys(checkers).flatMap((checker) => failureOf(checkers, checker) ?? []);
   const later = first.flatMap((failure) => laterFailures(failure, checkers[failure.checker]));
-  const alike = groupedBy([...first, ...later], (one) => JSON.stringify([one.checker, one.shape, one.race, one.site]));
+  const alike = groupedBy([...first, ...later], (one) => symptomKey(symptomOf(one)));
   return [...alike.values()].flatMap((same) => same.slice(0, 1));
 }
 
@@ -113,40 +102,23 @@ function laterFailures({ checker, shape }: Failure, verdict: Verdict | undefined
   });
 }
 
-export function failsAs(checkers: Verdicts, failure: Failure): boolean {
+export function failsAs(checkers: Verdicts, failure: Failure, tolerance: Tolerance): boolean {
   const found = failureLike(checkers, failure);
   if (found === undefined) return false;
-  const verdict = checkers[failure.checker];
   // The finding shows the key that went wrong first. The failure may be that of another key.
-  const { laterKind, earlyKind } = (verdict?.valid === false && verdict.finding?.facts) || {};
+  const { laterKind, earlyKind } = (tolerance.kinds === 'unnamed' && findingOf(checkers, found)?.facts) || {};
   return [found.shape, laterKind, earlyKind].some(
-    (shape) => typeof shape === 'string' && isSameFailure({ ...found, shape }, failure),
+    (shape) => typeof shape === 'string' && isSameFailure(failure, { ...found, shape }, tolerance),
   );
 }
+
+/** A kind that is not known stays apart from `violation`, which is the one kind of a checker that names none. */
+export const isSameFailure = (wanted: Failure, found: Failure, tolerance: Tolerance): boolean =>
+  isSameSymptom(symptomOf(wanted, GENERAL_KIND), symptomOf(found, GENERAL_KIND), tolerance);
 
 /** Whether only the final reads of a run prove this failure: before them, the element may just be late. */
 export const needsFinalReads = ({ checker, shape }: Failure): boolean =>
   checker !== 'linearizable' && (shape === 'lost-element' || shape === 'wrong-count');
-
-/** Kinds that one bug gives by chance: has the newer write returned yet, and which value does a cas expect? */
-const SAME_AS = new Map([
-  ['non-monotonic-read', 'stale-read'],
-  ['wrong-success', 'lost-update'],
-  ['wrong-refusal', 'lost-update'],
-]);
-
-/** Undefined if it can be any kind of its checker: the checker could not name it, or an old file does not say it. */
-export function preciseKindOf(failure: Failure): string | undefined {
-  const kind = kindOfStored(failure);
-  return kind === undefined || kind === GENERAL_KIND ? undefined : (SAME_AS.get(kind) ?? kind);
-}
-
-export function isSameFailure(one: Failure, other: Failure): boolean {
-  if (one.race !== undefined && other.race !== undefined) return one.race === other.race;
-  if (one.standstill && other.standstill && one.standstill !== other.standstill) return false;
-  const kinds = [one, other].map(preciseKindOf);
-  return one.checker === other.checker && (kinds[0] === kinds[1] || kinds.includes(undefined));
-}
 
 /** The place of a race among those of its run, by which its files are named. 0 for any other failure. */
 export const placeOfFailure = (checkers: Verdicts, { race }: Pick<Failure, 'race'>): number =>

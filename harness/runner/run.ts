@@ -36,6 +36,7 @@ import type { Trying } from './run-options.ts';
 import { DeploymentSteps, type LiveOptions, type RunOptions } from './run-options.ts';
 import { RunWriter } from './run-writer.ts';
 import { collisionIn } from './start-collision.ts';
+import { TOLERANCES } from './symptom.ts';
 import { testedBy } from './tested.ts';
 import { suspectedTrials } from './trials/blame.ts';
 import { checkedBy, checklistOf, ofHarness, withDoubt } from './verdict/checklist.ts';
@@ -177,7 +178,7 @@ async function runAndJudge(
       interrupted: options.signal?.aborted === true,
       ...(plan.reproduction && {
         reproduction: {
-          failed: failsAs(judged.checkers, plan.reproduction.failure),
+          failed: failsAs(judged.checkers, plan.reproduction.failure, TOLERANCES.replay),
           misfits: hideSecretsIn(mismatches ?? []),
         },
       }),
@@ -242,7 +243,9 @@ function resultOfStart(
     virtualMs: 0,
     wallMs: performance.now() - startedAt,
     interrupted: options.signal?.aborted === true,
-    ...(plan.reproduction && { reproduction: { failed: failsAs(checkers, plan.reproduction.failure), misfits: [] } }),
+    ...(plan.reproduction && {
+      reproduction: { failed: failsAs(checkers, plan.reproduction.failure, TOLERANCES.replay), misfits: [] },
+    }),
     ...(writer.madeWith && { madeWith: writer.madeWith }),
     plan,
   };

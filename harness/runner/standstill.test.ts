@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
 import type { NodeStatus } from '../../targets/target.ts';
-import { hasRule, proposal } from '../campaign/bugs/condition.ts';
-import { isSameSymptom, symptomOf } from '../campaign/bugs/identity.ts';
+import { hasRuleAndPlace, proposal } from '../campaign/bugs/condition.ts';
 import { isSameFailure } from './failure.ts';
 import { RecentStates } from './standstill.ts';
+import { isSameSymptom, symptomOf, TOLERANCES } from './symptom.ts';
 
 const nodes = ['n1', 'n2', 'n3'];
 const led = (lengths: number[], term = 1) => lengths.map((logLength, at) => ({ primary: at === 0, term, logLength }));
@@ -38,7 +38,7 @@ test.each([
     { ...plain, ...fields },
     { ...plain, standstill: 'no-leader' },
   ];
-  expect(isSameFailure(stored, found)).toBe(expected);
-  expect(isSameSymptom(symptomOf(stored), symptomOf(found))).toBe(expected);
-  expect(hasRule(proposal({ ...symptomOf(stored), isShrunk: true }, []), symptomOf(found))).toBe(expected);
+  expect(isSameFailure(stored, found, TOLERANCES.replay)).toBe(expected);
+  expect(isSameSymptom(symptomOf(stored), symptomOf(found), TOLERANCES.knownBug)).toBe(expected);
+  expect(hasRuleAndPlace(proposal({ ...symptomOf(stored), isShrunk: true }, []), symptomOf(found))).toBe(expected);
 });

@@ -10,6 +10,7 @@ import { failsAs } from '../runner/failure.ts';
 import type { TestResult } from '../runner/result.ts';
 import { tryRun } from '../runner/run.ts';
 import type { Trying } from '../runner/run-options.ts';
+import { TOLERANCES } from '../runner/symptom.ts';
 import { succeededIn } from '../workloads/api/recovery.ts';
 import { toReproductionPlan } from './shrink.ts';
 
@@ -49,7 +50,8 @@ export async function tryAllOrders(
   if (result === undefined) return undefined;
   const tried = result.tested?.episodes;
   if (result.valid === false) {
-    const isSame = failsAs(result.checkers, reproduction.failure) && failedIn(history) !== undefined;
+    const isSame =
+      failsAs(result.checkers, reproduction.failure, TOLERANCES.sameRule) && failedIn(history) !== undefined;
     const episode = isSame && toReproductionPlan({ plan: all, target }, history, reproduction.failure);
     return { tried, found: all, result, ...(episode && { episode }), isExhaustive: false };
   }

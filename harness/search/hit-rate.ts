@@ -8,7 +8,7 @@ import type { Failure, HitRate, Reproduction } from '../plan/reproduction/reprod
 import { failsAs } from '../runner/failure.ts';
 import { withAnyVictim } from '../runner/missed-leader.ts';
 import type { Trying } from '../runner/run-options.ts';
-import { isOtherCrash } from './same-bug.ts';
+import { TOLERANCES } from '../runner/symptom.ts';
 import { checkingOnly, costOf, tryCandidate } from './search.ts';
 import { shortRecoveries, withRecovery } from './short-recovery.ts';
 
@@ -70,7 +70,7 @@ export async function measureHitRate(
       if (result === undefined) break;
       runs++;
       events += cost;
-      if (failsAs(result.checkers, failure) && !isOtherCrash(result, failure)) hits++;
+      if (failsAs(result.checkers, failure, TOLERANCES.hit)) hits++;
       // Each run that may later count as a pass must count here, or the rate would be too high.
       if ((result.plan.runsBinaries ? withAnyVictim(result) : result).valid === true) passes++;
     }

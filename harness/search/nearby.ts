@@ -24,13 +24,13 @@ import { withAnyVictim } from '../runner/missed-leader.ts';
 import { type Nearby, notValid, START, type TestResult } from '../runner/result.ts';
 import { tryRun } from '../runner/run.ts';
 import type { Trying } from '../runner/run-options.ts';
+import { TOLERANCES } from '../runner/symptom.ts';
 import { type AllOrders, refusalDoubt, tryAllOrders } from './all-orders.ts';
 import { calmPlan, type Ending, endingsIn, suspects, tookEffect } from './calm-run.ts';
 import { outcomeOrThrow, runMany } from './engine.ts';
 import { canShowRepair, type Measuring, measureHitRate, passesForRepair, tooRareText } from './hit-rate.ts';
 import { misfitsOf } from './misfits.ts';
 import { outcomeWith, sameThreadPool } from './run-pool.ts';
-import { isOtherCrash } from './same-bug.ts';
 import { checkingOnly, checkingOptions, costOf, reusesProcesses, tryCandidate } from './search.ts';
 import { type Pace, variationOf } from './variations.ts';
 
@@ -346,11 +346,7 @@ class NearbySearch {
       events += costOf(target, result);
       const runs = ++this.#runs[part];
       if (isMeasured && result.valid === true && plan.seed !== recordedSeed) this.#passesLeft--;
-      const isHit =
-        isMeasured &&
-        part === 'seed' &&
-        failsAs(result.checkers, this.#failure) &&
-        !isOtherCrash(result, this.#failure);
+      const isHit = isMeasured && part === 'seed' && failsAs(result.checkers, this.#failure, TOLERANCES.hit);
       if (isSeeded(plan)) this.#hasHit ||= isHit;
       else this.#hasSameRule ||= isHit;
       const spent = Math.min(runs / (runs + passesLeft()), Math.max(runs / limit.runs, events / limit.events));
@@ -401,6 +397,9 @@ class NearbySearch {
    */
   #fails(result: TestResult, part: Part): boolean {
     if (result.valid !== false) return false;
-    return this.#options.isSought?.(result) ?? (part === 'schedule' || failsAs(result.checkers, this.#failure));
+    return (
+      this.#options.isSought?.(result) ??
+      (part === 'schedule' || failsAs(result.checkers, this.#failure, TOLERANCES.sameRule))
+    );
   }
 }

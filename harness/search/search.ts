@@ -21,7 +21,7 @@ import { needsFinalReads } from '../runner/failure.ts';
 import type { TestResult } from '../runner/result.ts';
 import { tryRun } from '../runner/run.ts';
 import type { CheckingOptions, Trying } from '../runner/run-options.ts';
-import { isOtherCrash, isSameBug } from './same-bug.ts';
+import { isSameBug } from './same-bug.ts';
 import { missingLateRequests, requestsOfWait, withRecovery } from './short-recovery.ts';
 
 interface SearchOptions extends Trying {
@@ -302,10 +302,7 @@ export async function repeated(
 ): Promise<Repeated> {
   const result = await tryCandidate(plan, trying, { isTrial: true, judging });
   // A step that never ends costs its whole time limit.
-  if (result === undefined)
-    return { valid: 'unknown', checkers: {}, counts: { events: CANDIDATE_BUDGET }, virtualMs: 0 };
-  const isOther = isOtherCrash(result, plan.reproduction.failure);
-  return isOther ? { ...result, reproduction: { misfits: [], failed: false } } : result;
+  return result ?? { valid: 'unknown', checkers: {}, counts: { events: CANDIDATE_BUDGET }, virtualMs: 0 };
 }
 
 type Repeated = Pick<TestResult, 'valid' | 'checkers' | 'counts' | 'virtualMs' | 'reproduction' | 'answers'>;

@@ -15,13 +15,13 @@ import { type Failure, type Size, sizeOf } from '../plan/reproduction/reproducti
 import { planIn } from '../plan/stored-plan.ts';
 import { resolve } from '../plan/test.ts';
 import { type Calls, unrepeated } from '../runner/calls.ts';
-import { failsAs, findingOf, provenAtNs } from '../runner/failure.ts';
+import { failsAs, failureLike, findingOf, provenAtNs } from '../runner/failure.ts';
 import type { TestResult } from '../runner/result.ts';
 import { tryRun } from '../runner/run.ts';
 import type { RunOptions, Trying } from '../runner/run-options.ts';
+import { TOLERANCES } from '../runner/symptom.ts';
 import { suspectedTrials } from '../runner/trials/blame.ts';
 import { nemesisNames, trialAlone, withoutUnusedUpgrade } from './real-runs.ts';
-import { isOtherCrash } from './same-bug.ts';
 import { costOf } from './search.ts';
 import { toReproductionPlan } from './shrink.ts';
 
@@ -125,7 +125,10 @@ class SeededSearch {
     const stored = withoutUnusedUpgrade(wanted, target) as unknown as JsonObject;
     const plan = unlessRefused(() => planIn(stored, 'a shorter plan', target));
     const run = plan && (await this.#run(plan));
-    if (run === undefined || !failsAs(run.checkers, failure) || isOtherCrash(run, failure)) return false;
+    if (run === undefined || !failsAs(run.checkers, failure, TOLERANCES.replay)) return false;
+    const shown = failureLike(this.best.checkers, failure) ?? failure;
+    const tolerance = this.#options.isFresh ? TOLERANCES.sameCode : TOLERANCES.knownBug;
+    if (wanted !== this.best.plan && !failsAs(run.checkers, shown, tolerance)) return false;
     if (loadSecondsOf(run.history) > mostSeconds + 1) return false;
     const [size, most] = [sizeOfSeeded(run, this.#options), sizeOfSeeded(this.best, this.#options)];
     // After a rebuild, the original plan makes another run, which may be larger.
@@ -138,7 +141,7 @@ class SeededSearch {
     const { plan, calls } = this.best;
     const again = calls && (await this.#run(plan, { firstCalls: calls }));
     if (calls === undefined || again === undefined) return;
-    this.best = failsAs(again.checkers, this.#options.failure)
+    this.best = failsAs(again.checkers, this.#options.failure, TOLERANCES.replay)
       ? again
       : { ...this.best, calls: unrepeated(calls, again) };
   }

@@ -2,9 +2,10 @@
 
 import { stringifyJson } from '../../core/json.ts';
 import { targetIn } from '../../plan/test.ts';
+import { isSameSymptom, TOLERANCES } from '../../runner/symptom.ts';
 import type { BugFile, ReadBugFile } from './bug-file.ts';
 import { type Condition, proposal, watchedBy, widened } from './condition.ts';
-import { isSameSymptom, nameOf, systemOf } from './identity.ts';
+import { nameOf, systemOf } from './identity.ts';
 import { isSameRace } from './known-bugs.ts';
 import { factsOf } from './sighting.ts';
 
@@ -30,7 +31,9 @@ export function acceptanceOf(read: ReadBugFile, files: readonly ReadBugFile[], a
   const same = inPlace ?? files.find((bug) => bug.name === name);
   // With a situation of its own, the user says that this is another mistake.
   const mayJoin = same === undefined && reached.length + log.length === 0;
-  const beside = files.find((bug) => mayJoin && bug.name === read.beside && isSameSymptom(bug.identity, read.identity));
+  const beside = files.find(
+    (bug) => mayJoin && bug.name === read.beside && isSameSymptom(bug.identity, read.identity, TOLERANCES.knownBug),
+  );
   if (beside?.accepted && hasMarksOf(beside, read)) {
     const accepted =
       beside.accepted.split('; ').includes(reason) || beside.accepted === reason

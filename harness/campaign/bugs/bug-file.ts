@@ -9,18 +9,19 @@ import { type JsonObject, planFile } from '../../../histories/index.ts';
 import { readJsonIfExists, readTextIfExists, withStoreError } from '../../../histories/runs/json-file.ts';
 import { openReproduction } from '../../../histories/runs/opened-run.ts';
 import { excerptOf, UserError, unlessRefused } from '../../core/errors.ts';
-import { type Json, objectOf } from '../../core/json.ts';
+import { objectOf } from '../../core/json.ts';
 import type { Versions } from '../../core/versions.ts';
 import { neededSettings, untriedSettings } from '../../plan/drawn-settings.ts';
 import type { TestPlan } from '../../plan/plan.ts';
 import { planIn } from '../../plan/stored-plan.ts';
 import { loadTargetOfPlan, storeReproduction } from '../../plan/target-file.ts';
 import { targetIn, targetNameIn } from '../../plan/test.ts';
+import { symptomOf } from '../../runner/symptom.ts';
 import { SUMMARY } from '../journal.ts';
-import type { Condition } from './condition.ts';
-import { needsIn, symptomOf } from './identity.ts';
+import { type Condition, ruleOf } from './condition.ts';
+import { needsIn } from './identity.ts';
 import { readCondition } from './read-condition.ts';
-import { findingFields, hasFinding, type StoredFinding } from './stored-finding.ts';
+import { findingFields, hasFinding, presentFinding, type StoredFinding } from './stored-finding.ts';
 
 export const REGRESSIONS = 'regressions';
 
@@ -53,7 +54,7 @@ export async function readBugFile(file: string, cwd: string): Promise<ReadBugFil
   if (plan.reproduction !== undefined) await assertApplicable({ plan, target: targetIn(plan) }, file);
   const rest = { target: targetNameIn(plan), plan, accepted, file, answers: answers as Versions | undefined };
   const bug = { ...findingIn(stored, plan, file), ...rest };
-  if (stored.when !== undefined) return { ...bug, when: conditionIn(stored.when, bug) };
+  if (stored.when !== undefined) return { ...bug, when: conditionIn(stored, bug) };
   // It must not pass for a file of 0.4.0, which may accept more.
   const misnamed = Object.keys(stored).find((field) => field !== 'settings' && 'rule' in objectOf(stored[field]));
   if (misnamed !== undefined)
@@ -61,9 +62,12 @@ export async function readBugFile(file: string, cwd: string): Promise<ReadBugFil
   return bug;
 }
 
-function conditionIn(when: Json, { file, identity, plan }: ReadBugFile): Condition {
+function conditionIn({ when = null, finding }: JsonObject, { file, identity, plan }: ReadBugFile): Condition {
   try {
-    return readCondition(when, identity, targetIn(plan));
+    const condition = readCondition(when, identity, targetIn(plan));
+    // If `presentFinding` has restored the kind, the rule gets it, too.
+    const storedRule = ruleOf({ ...identity, ...objectOf(objectOf(finding).identity) });
+    return condition.rule === storedRule ? { ...condition, rule: ruleOf(identity) } : condition;
   } catch (error) {
     if (!(error instanceof UserError)) throw error;
     const line = readFileSync(file, 'utf8')
@@ -87,7 +91,7 @@ export function findingIn({ finding }: JsonObject, plan: TestPlan, file: string)
     };
     return { name: basename(file, '.json'), identity, failure, firstNight: null, nightBefore: null };
   }
-  if (hasFinding(finding)) return findingFields(finding as unknown as StoredFinding);
+  if (hasFinding(finding)) return presentFinding(findingFields(finding as unknown as StoredFinding));
   throw new UserError(
     `${file}: the field finding is damaged: restore it from git, or take the file from the campaign again`,
   );

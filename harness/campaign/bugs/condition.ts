@@ -8,7 +8,8 @@ import type { Settings } from '../../../targets/settings.ts';
 import type { Target } from '../../../targets/target.ts';
 import { joinNames } from '../../core/wording.ts';
 import { situationOfLog } from '../../runner/node-logs.ts';
-import { faultsAmong, type Identity, racesAmong, type Symptom, symptomKey } from './identity.ts';
+import { isSameSymptom, type Symptom, TOLERANCES } from '../../runner/symptom.ts';
+import { faultsAmong, type Identity, racesAmong } from './identity.ts';
 
 /** A run must meet all parts. */
 export interface Condition {
@@ -54,12 +55,14 @@ export const ruleOf = ({ checker, kind, standstill }: Symptom): string =>
   `${checker}: ${kind}${standstill === undefined ? '' : ` (${standstill})`}`;
 export const placeOf = ({ site, race }: Symptom): string | undefined => race ?? site;
 
-/** A rule that names no kind of standstill covers all. */
-export function hasRule({ rule }: Condition, symptom: Symptom): boolean {
-  if (rule === ruleOf(symptom)) return true;
-  const { checker, kind } = symptom;
-  const named = rule.slice(`${checker}: `.length);
-  return rule.startsWith(`${checker}: `) && symptomKey({ checker, kind: named }) === symptomKey({ checker, kind });
+/** The form that `ruleOf` writes. */
+const RULE = /^(.*): (.*?)(?: \((.*)\))?$/;
+
+/** A condition without a place, or without a kind of standstill, covers all. */
+export function hasRuleAndPlace({ rule, place }: Condition, symptom: Symptom): boolean {
+  const [, checker = '', kind = '', standstill] = RULE.exec(rule) ?? [];
+  const where = place !== undefined && (symptom.race === undefined ? { site: place } : { race: place });
+  return isSameSymptom({ checker, kind, ...(standstill && { standstill }), ...where }, symptom, TOLERANCES.acceptance);
 }
 
 /** A run under random load does not say which requests have raced. */

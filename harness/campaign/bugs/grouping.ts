@@ -9,17 +9,17 @@
 import { joinNames } from '../../core/wording.ts';
 import { isSeeded } from '../../plan/plan.ts';
 import { targetNameIn } from '../../plan/test.ts';
-import { type Condition, conditionOf, hasRule, lacksOf, mayBeSameRequests, placeOf, ruleOf } from './condition.ts';
+import { isSameSymptom, type Symptom, symptomKey, symptomOf, TOLERANCES } from '../../runner/symptom.ts';
 import {
-  type ChosenSettings,
-  hasItsPlace,
-  isSameSymptom,
-  needsOf,
-  type Symptom,
-  symptomKey,
-  symptomOf,
-  systemOf,
-} from './identity.ts';
+  type Condition,
+  conditionOf,
+  hasRuleAndPlace,
+  lacksOf,
+  mayBeSameRequests,
+  placeOf,
+  ruleOf,
+} from './condition.ts';
+import { type ChosenSettings, needsOf, systemOf } from './identity.ts';
 import type { KnownBug } from './known-bugs.ts';
 import { judgeReplay } from './replay-verdict.ts';
 import type { Replayed } from './replays.ts';
@@ -173,15 +173,13 @@ class Candidate {
   }
 }
 
-const hasRuleAndPlace = (condition: Condition, symptom: Symptom): boolean =>
-  hasRule(condition, symptom) && (condition.place === undefined || condition.place === placeOf(symptom));
-
 /** Each edit moves the lines of a crash. The replay tells the new ones, or else the first run with its error and files. */
 function presentSymptom(bug: KnownBug, proof: Sighting | undefined, sightings: readonly Sighting[]): Symptom {
   const { identity, failure } = bug;
-  if (proof && hasItsPlace(bug)) return proof.symptom;
+  // Up to 0.5.0, shrinking could end at another crash. The replay of such a file tells only whether lines have moved.
+  if (proof && identity.site === symptomOf(failure).site) return proof.symptom;
   if (proof && symptomOf(proof.failure).site === symptomOf(failure).site) return identity;
   const { site } = identity;
   if (site === undefined || sightings.some(({ symptom }) => symptom.site === site)) return identity;
-  return sightings.find(({ symptom }) => isSameSymptom(identity, symptom))?.symptom ?? identity;
+  return sightings.find(({ symptom }) => isSameSymptom(identity, symptom, TOLERANCES.knownBug))?.symptom ?? identity;
 }

@@ -4,34 +4,15 @@
  */
 
 import { createHash } from 'node:crypto';
-import { GENERAL_KIND } from '../../../checkers/kinds.ts';
-import { kindNamed, UNNAMED_KIND } from '../../../histories/finding.ts';
+import { kindNamed } from '../../../histories/finding.ts';
 import { classOf, DELAY, DUPLICATE, RESTART, strongest } from '../../../nemesis/fault-class.ts';
 import type { Settings } from '../../../targets/settings.ts';
 import { originalSettings } from '../../plan/drawn-settings.ts';
 import { DEFAULTS, type TestPlan } from '../../plan/plan.ts';
-import {
-  countsAsFault,
-  type Failure,
-  type MessageEvent,
-  type Reproduction,
-} from '../../plan/reproduction/reproduction.ts';
+import { countsAsFault, type MessageEvent, type Reproduction } from '../../plan/reproduction/reproduction.ts';
 import { targetIn, targetNameIn } from '../../plan/test.ts';
 import { racesOf } from '../../runner/circumstances.ts';
-import { errorSiteOf } from '../../runner/error-site.ts';
-import { preciseKindOf } from '../../runner/failure.ts';
-
-export interface Symptom {
-  readonly checker: string;
-  /** The broken rule or invariant. */
-  readonly kind: string;
-  /** The error of a node and its place: `TypeError: no entry # (log.mjs:12, node.mjs:80)`. */
-  readonly site?: string;
-  /** The identity of a race that no serial order explains. It names the requests, so the needs add nothing to it. */
-  readonly race?: string;
-  /** The kind of a standstill, such as `no-leader`. */
-  readonly standstill?: string;
-}
+import { type Symptom, symptomKey } from '../../runner/symptom.ts';
 
 /** The needs are printed, and `accept` proposes them. They do not tell findings apart. */
 export interface Identity extends Symptom {
@@ -42,49 +23,6 @@ export interface Identity extends Symptom {
   /** Otherwise the run only had these faults, and may not need them all. */
   readonly isShrunk: boolean;
 }
-
-export function symptomOf(failure: Failure): Symptom {
-  const { checker, race, standstill } = failure;
-  const kind = preciseKindOf(failure) ?? (checker === 'linearizable' ? GENERAL_KIND : UNNAMED_KIND);
-  if (race !== undefined) return { checker, kind, race };
-  if (standstill !== undefined) return { checker, kind, standstill };
-  const { error, frames = [] } = errorSiteOf(failure) ?? {};
-  if (error === undefined) return { checker, kind };
-  return { checker, kind, site: frames.length === 0 ? error : `${error} (${frames.join(', ')})` };
-}
-
-/** If a node lacks a write, chance decides whether a read or an update notices it first. */
-const MISSED_WRITE = ['stale-read', 'lost-update', GENERAL_KIND];
-
-export function symptomKey({ checker, kind, site, race, standstill }: Symptom): string {
-  return JSON.stringify([
-    checker,
-    checker === 'linearizable' && MISSED_WRITE.includes(kind) ? GENERAL_KIND : kind,
-    race ?? site ?? standstill,
-  ]);
-}
-
-/** For comparisons between nights, because each edit of a file moves its lines. */
-export const withoutLines = <T extends Symptom>(symptom: T): T =>
-  symptom.site === undefined ? symptom : { ...symptom, site: symptom.site.replaceAll(/:\d+/g, '') };
-
-/** A race of 0.3.0 has no identity, so any race may be it. The same holds for a standstill without a kind. */
-export function isSameSymptom(earlier: Symptom, now: Symptom): boolean {
-  const { race: _race, standstill: _standstill, ...general } = now;
-  return (
-    symptomKey(withoutLines(earlier)) ===
-    symptomKey(withoutLines((earlier.race ?? earlier.standstill) === undefined ? general : now))
-  );
-}
-
-/** Whether the reproduction of a bug fails where its drawn runs do. */
-export const hasItsPlace = ({
-  identity,
-  failure,
-}: {
-  readonly identity: Symptom;
-  readonly failure: Failure;
-}): boolean => identity.site === symptomOf(failure).site;
 
 const EPISODE = 'an episode of ';
 

@@ -5,11 +5,14 @@ import { type JsonObject, openRun } from '../../../histories/index.ts';
 import { reproductionOf } from '../../../histories/runs/opened-run.ts';
 import { UserError, unlessRefused } from '../../core/errors.ts';
 import { stringifyJson } from '../../core/json.ts';
+import { harnessVersions } from '../../core/versions.ts';
 import { targetNamed } from '../../definitions/names.ts';
 import { isTargetFile } from '../../definitions/target-files.ts';
 import { isSeeded, type TestPlan } from '../../plan/plan.ts';
+import { presentFailure } from '../../plan/reproduction/old-shapes.ts';
 import { parseReproduction } from '../../plan/reproduction/read.ts';
 import { planIn } from '../../plan/stored-plan.ts';
+import { symptomOf } from '../../runner/symptom.ts';
 import { rarerOf } from '../../search/hit-rate.ts';
 import { openCauses } from '../cause-history.ts';
 import type { BugRow, StoredCampaign } from '../database.ts';
@@ -18,7 +21,7 @@ import { untestedPartOf, withinScope } from '../scope.ts';
 import type { Night } from './bug.ts';
 import type { Regressions } from './bug-file.ts';
 import type { Condition } from './condition.ts';
-import { type ChosenSettings, nameOf, needsIn, symptomOf, systemOf } from './identity.ts';
+import { type ChosenSettings, nameOf, needsIn, systemOf } from './identity.ts';
 import type { StoredFinding } from './stored-finding.ts';
 
 export interface KnownBug extends StoredFinding {
@@ -138,7 +141,8 @@ function planFor({ target }: Entry, text: string): TestPlan | undefined {
 
 function parsed(text: string): JsonObject {
   try {
-    return { ...JSON.parse(text) };
+    // Without versions, it would be read as a plan of 0.1.0.
+    return { madeWith: harnessVersions(), ...JSON.parse(text) };
   } catch {
     throw new UserError('its plan in the history of campaigns is damaged');
   }
@@ -162,7 +166,7 @@ function rowsOfReleases(earlier: readonly StoredCampaign[], store: string): read
       };
       const plan = kept ?? unlessRefused(inStore) ?? null;
       const events = unlessRefused(() => parseReproduction(parsed(plan ?? '').reproduction ?? null, target));
-      const failure = events?.failure ?? { checker, shape, because };
+      const failure = events?.failure ?? presentFailure({ checker, shape, because }, undefined);
       const identity = { ...symptomOf(failure), ...(events && { needs: needsIn(events) }), isShrunk: false };
       const name = nameOf(basename(target, extname(target)), `${target} ${plan}`, identity);
       const nights = { firstNight: nightOf(first), nightBefore: null, isRepaired: false, nightsUnseen: 0 };

@@ -1,8 +1,10 @@
 import { classOf, DELAY, WEAKENINGS } from '../../../nemesis/fault-class.ts';
 import type { ReproductionPlan } from '../../plan/plan.ts';
 import { countsAsFault, type Reproduction } from '../../plan/reproduction/reproduction.ts';
+import { failsAs } from '../../runner/failure.ts';
 import type { Trying } from '../../runner/run-options.ts';
 import { nemesisNameOf } from '../../runner/script.ts';
+import { TOLERANCES } from '../../runner/symptom.ts';
 import { repeated } from '../../search/search.ts';
 import { classOfFate, needsIn } from './identity.ts';
 
@@ -21,7 +23,9 @@ export async function neededFaults(plan: ReproductionPlan, trying: Trying): Prom
     if (needsIn(reproduction).join() === needsIn(best.reproduction).join()) continue;
     const nemesis = [...new Set(reproduction.faults.map(nemesisNameOf))].join() || 'none';
     const candidate = { ...best, nemesis, reproduction };
-    if ((await repeated(candidate, trying).catch(showsNothing))?.reproduction?.failed) best = candidate;
+    const result = await repeated(candidate, trying).catch(showsNothing);
+    if (result?.reproduction?.failed && failsAs(result.checkers, reproduction.failure, TOLERANCES.sameCode))
+      best = candidate;
   }
   return needsIn(best.reproduction);
 }

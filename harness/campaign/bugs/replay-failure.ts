@@ -12,6 +12,7 @@ import { areSameCalls, type Calls } from '../../runner/calls.ts';
 import { failuresOf } from '../../runner/failure.ts';
 import { withAnyVictim } from '../../runner/missed-leader.ts';
 import { notValid, type TestResult } from '../../runner/result.ts';
+import { isSameSymptom, type Symptom, symptomOf, TOLERANCES } from '../../runner/symptom.ts';
 import { hitRateOf, NEVER_HIT } from '../../search/hit-rate.ts';
 import { isCutShort } from '../../search/kept-runs.ts';
 import {
@@ -26,7 +27,6 @@ import {
 } from '../../search/nearby.ts';
 import { outcomeOf } from '../../search/run-pool.ts';
 import { doubtIn } from '../record.ts';
-import { isSameSymptom, type Symptom, symptomOf } from './identity.ts';
 import type { ReplayEvidence, ReplayRules } from './replay-verdict.ts';
 import { isSimulated } from './sighting.ts';
 
@@ -185,7 +185,8 @@ const soughtIn = (run: Run, sought: Sought, { symptom }: ReplayRules): Failure |
   symptom === 'any' ? failuresOf(run.checkers)[0] : withSymptomOf(run, sought);
 
 function withSymptomOf({ checkers }: Run, { identity, failure }: Omit<Sought, 'plan'>): Failure | undefined {
-  const like = (symptom: Symptom) => failuresOf(checkers).find((one) => isSameSymptom(symptom, symptomOf(one)));
+  const like = (symptom: Symptom) =>
+    failuresOf(checkers).find((one) => isSameSymptom(symptom, symptomOf(one), TOLERANCES.knownBug));
   return (identity && like(identity)) ?? like(symptomOf(failure));
 }
 

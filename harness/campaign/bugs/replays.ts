@@ -9,17 +9,18 @@ import { objectOf } from '../../core/json.ts';
 import { targetNamed } from '../../definitions/names.ts';
 import { runKeepingEpisodes } from '../../explain/episode-traffic.ts';
 import { storedCircumstances, storedViolations } from '../../explain/stored-failure.ts';
+import type { Failure } from '../../plan/reproduction/reproduction.ts';
 import { planOfRun } from '../../plan/stored-plan.ts';
 import { targetIn, targetNameIn } from '../../plan/test.ts';
 import { callsIn } from '../../runner/calls.ts';
-import { failuresByTime, failuresOf } from '../../runner/failure.ts';
+import { failuresByTime, failuresOf, isSameFailure } from '../../runner/failure.ts';
 import type { TestResult } from '../../runner/result.ts';
 import { tryRun } from '../../runner/run.ts';
+import { isSameSymptom, type Symptom, symptomKey, symptomOf, TOLERANCES } from '../../runner/symptom.ts';
 import { discard } from '../../search/kept-runs.ts';
 import { INTERRUPTED } from '../../search/nearby.ts';
 import type { FailedReplay } from '../failed-replays.ts';
 import { type Storing, storedRun } from './examine.ts';
-import { hasItsPlace, isSameSymptom, symptomKey, symptomOf } from './identity.ts';
 import type { KnownBug } from './known-bugs.ts';
 import { provingFailure, type Replay, type Replaying, replayFailure, SAME_RULE } from './replay-failure.ts';
 import { REPLAY_RULES, type ReplayEvidence, type ReplayRules } from './replay-verdict.ts';
@@ -97,7 +98,7 @@ export async function replayBug(
   // Unless its variations are known to find the bug, such a run may be all that is left of it.
   const isUnclear =
     plan?.reproduction?.hitRate?.of !== 'schedule' &&
-    sightings.some(({ symptom }) => isSameSymptom(bug.identity, symptom));
+    sightings.some(({ symptom }) => isSameSymptom(bug.identity, symptom, TOLERANCES.knownBug));
   return { evidence: { ...replay, failure, ...(isUnclear && { weakness: SAME_RULE }) }, sightings, tries };
 }
 
@@ -108,7 +109,9 @@ const MOST_SEEDS = 10;
 
 /** The first seed with the symptom of an open bug may belong to an accepted one. */
 function mostHitsOf({ accepted, target, identity }: KnownBug, { known = [] }: ReplayOptions): number {
-  const alike = known.filter((other) => other.target === target && isSameSymptom(other.identity, identity));
+  const alike = known.filter(
+    (other) => other.target === target && isSameSymptom(other.identity, identity, TOLERANCES.knownBug),
+  );
   return accepted === null && alike.some((other) => other.accepted !== null) ? MOST_SEEDS : 1;
 }
 
@@ -124,28 +127,27 @@ function sightingOf(result: InvalidRun, bug: KnownBug | undefined): Sighting {
   const own = bug && provingFailure({ plan, checkers, calls }, bug);
   const failure = own ?? failuresByTime(checkers)[0];
   if (failure === undefined) throw new UserError(`${run}: the results of this failed replay have no violation`);
-  const later = failuresByTime(checkers).filter(
-    ({ checker, because, race }) => checker !== failure.checker || because !== failure.because || race !== failure.race,
-  );
+  const later = failuresByTime(checkers).filter((one) => !isSameFailure(failure, one, TOLERANCES.sameCode));
   const situations = Object.keys({ ...result.situations, ...objectOf(objectOf(stored).situations) });
   const facts = factsOf(plan, situations, storedCircumstances(run));
-  // Shrinking may have changed how the checker names the violation, or the message of a crash.
-  const kind = own &&
-    bug.identity.checker === own.checker && {
-      kind: bug.identity.kind,
-      ...(!hasItsPlace(bug) && bug.identity.site && { site: bug.identity.site }),
-    };
   return {
     plan,
     run,
     failure,
-    symptom: { ...symptomOf(failure), ...kind },
+    symptom: own ? provenSymptom(bug, own) : symptomOf(failure),
     later,
     calls,
     replayOf: bug,
     proves: own && bug,
     ...facts,
   };
+}
+
+/** A replay stands for the runs of its bug, also if its file has another kind or crash than these, as up to 0.5.0. */
+function provenSymptom({ identity, failure: recorded }: KnownBug, failure: Failure): Symptom {
+  const { checker, kind, site } = identity;
+  if (checker !== failure.checker) return symptomOf(failure);
+  return { ...symptomOf(failure), kind, ...(site && site !== symptomOf(recorded).site && { site }) };
 }
 
 export function failedReplayOf(

@@ -16,11 +16,11 @@ import type { Targeted } from '../../plan/test.ts';
 import { callsIn } from '../../runner/calls.ts';
 import { circumstancesOf } from '../../runner/circumstances.ts';
 import { failureLike } from '../../runner/failure.ts';
+import { symptomOf } from '../../runner/symptom.ts';
 import { HITS } from '../../search/hit-rate.ts';
 import { hitRateNear } from '../../search/nearby.ts';
 import { type SeededRun, shrinkSeeded, sizeOfSeeded } from '../../search/seeded.ts';
 import { findingIn } from './bug-file.ts';
-import { symptomOf } from './identity.ts';
 import { factsOf, type SeededFile } from './sighting.ts';
 import { findingFields } from './stored-finding.ts';
 

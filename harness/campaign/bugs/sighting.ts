@@ -7,11 +7,12 @@ import { DEFAULTS, isRealCluster, type ReproductionPlan, type TestPlan } from '.
 import type { Failure, HitRate } from '../../plan/reproduction/reproduction.ts';
 import type { Calls } from '../../runner/calls.ts';
 import { type Circumstances, racesOf } from '../../runner/circumstances.ts';
+import { type Symptom, symptomOf } from '../../runner/symptom.ts';
 import type { Campaign } from '../campaign.ts';
 import { planOfRecord } from '../real-lane.ts';
 import { type RunRecord, situationsOf } from '../record.ts';
 import type { Facts } from './condition.ts';
-import { classesIn, type Identity, type Symptom, symptomOf } from './identity.ts';
+import { classesIn, type Identity } from './identity.ts';
 import type { KnownBug } from './known-bugs.ts';
 import type { StoredFinding } from './stored-finding.ts';
 

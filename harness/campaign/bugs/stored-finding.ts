@@ -12,8 +12,11 @@ import {
   whole,
 } from '../../../histories/shape.ts';
 import { isObject } from '../../core/json.ts';
+import { harnessVersions } from '../../core/versions.ts';
+import { beginsWithShape, presentFailure } from '../../plan/reproduction/old-shapes.ts';
 import type { Failure, HitRate } from '../../plan/reproduction/reproduction.ts';
 import { areCalls, type Calls } from '../../runner/calls.ts';
+import { symptomOf, unnamedKindOf } from '../../runner/symptom.ts';
 import { CAUSE_FIELDS } from '../journal.ts';
 import { isCommit } from '../tested-code.ts';
 import type { Bug } from './bug.ts';
@@ -80,5 +83,20 @@ export const findingFields = ({
   ...(hitRate !== undefined && { hitRate }),
   ...(calls !== undefined && { calls }),
 });
+
+/**
+ * Converts a finding where it is read. Up to 0.5.0, its identity lost the kind if the sentence began with it, as
+ * `lost: order 1` does. Its failure still has that kind.
+ */
+export function presentFinding<T extends StoredFinding>(stored: T): T {
+  // Each release that has stored findings had kinds.
+  const failure = presentFailure(stored.failure, harnessVersions());
+  const hasLostKind = stored.identity.kind === unnamedKindOf(failure) && beginsWithShape(failure);
+  return {
+    ...stored,
+    failure,
+    identity: { ...stored.identity, ...(hasLostKind && { kind: symptomOf(failure).kind }) },
+  };
+}
 
 export const hasFinding: Shape = (value) => isFinding(Object(findingFields(Object(value))));

@@ -1,34 +1,44 @@
 /**
- * Reads the `shape` of a failure in a reproduction or a campaign. Today it is the kind of the finding. Versions up to
- * 0.2 stored the name of an invariant, or the beginning of the checker's sentence without its numbers. Versions up to
- * 0.4 had the error of a node only in that sentence.
+ * Converts the failures of earlier releases, where a file is read. No other code reads the sentence of a failure.
+ *
+ * - Up to 0.2, `shape` had the name of an invariant, or the beginning of the sentence without its numbers.
+ * - Up to 0.4, only the sentence had the error of a node.
  */
 import type { Kind } from '../../../checkers/kinds.ts';
-import { kindNamed } from '../../../histories/finding.ts';
+import { kindNamed, UNNAMED_KIND } from '../../../histories/finding.ts';
+import { isMadeWith } from '../../core/versions.ts';
+import { siteIn } from './printed-error.ts';
 import type { Failure } from './reproduction.ts';
 
-/** The kind. Undefined if an old shape does not tell it, as for "read fits nowhere" and for the checkers of users. */
-export function kindOfStored({ checker, shape, because }: Failure): string | undefined {
+/** `madeWith` is that of its file. The result stays the same if it is stored and read again. */
+export function presentFailure(stored: Failure, madeWith: unknown): Failure {
+  const { checker, shape, because, site } = stored;
+  const hasKinds = isMadeWith(madeWith) && !/^0\.[12]\./.test(madeWith.package);
   // An old shape can be one word, which looks like a kind.
-  if (shape === kindNamed(shape) && shape !== oldShapeOf(because)) return shape;
+  const isKind = shape === kindNamed(shape) && (hasKinds || !beginsWithShape(stored));
+  const lacksSite = site === undefined && (checker === 'nodes' || checker === 'logs');
+  return {
+    ...stored,
+    shape: isKind ? shape : kindOfOldShape(stored),
+    ...(lacksSite && { site: siteIn(because.replaceAll(AROUND_OUTPUT, '')) }),
+  };
+}
+
+/** Words that tell no kind stay, such as "read fits nowhere". */
+function kindOfOldShape({ checker, shape }: Failure): string {
   if (NAMED_BY_SHAPE.has(checker)) return kindNamed(shape);
   if (checker === 'limits') return kindNamed(shape.replace(/ is$/, ' too high'));
-  return SENTENCES.find(([of, pattern]) => of === checker && pattern.test(shape))?.[2];
+  const known = SENTENCES.find(([of, pattern]) => of === checker && pattern.test(shape))?.[2];
+  return known ?? (shape === kindNamed(shape) ? UNNAMED_KIND : shape);
 }
 
 /** What the verdicts `nodes` and `logs` added to the output of a node, up to 0.4.0. */
 const AROUND_OUTPUT = /^Node \S+ failed at [^:]*: |^Also, | \(the first of \d+ such lines\)$/g;
 
-/** The output of a node, for a failure that was stored without `site`. Undefined for other checkers. */
-export const outputOfStored = ({ checker, because }: Failure): string | undefined =>
-  checker === 'nodes' || checker === 'logs' ? because.replaceAll(AROUND_OUTPUT, '') : undefined;
-
-function oldShapeOf(because: string): string {
+export function beginsWithShape({ shape, because }: Failure): boolean {
   const [clause = ''] = because.replaceAll(/\([^)]*\)/g, '').split(/[,:;]|\.(?!\d)/);
-  return clause
-    .split(/\s+/)
-    .filter((word) => word !== '' && !/\d/.test(word))
-    .join(' ');
+  const words = clause.split(/\s+/).filter((word) => word !== '' && !/\d/.test(word));
+  return words.join(' ') === shape;
 }
 
 const NAMED_BY_SHAPE: ReadonlySet<string> = new Set(['invariants', 'logs', 'assertions', 'isolation']);

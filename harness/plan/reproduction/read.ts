@@ -8,6 +8,7 @@ import { excerptOf, UserError } from '../../core/errors.ts';
 import { didYouMean } from '../../core/input.ts';
 import { isObject, type Json } from '../../core/json.ts';
 import { CHOICE_KINDS, type Choice } from '../../environments/choice.ts';
+import { presentFailure } from './old-shapes.ts';
 import {
   DURATIONS,
   type ErrorSite,
@@ -30,7 +31,7 @@ import {
 const NEWER = '; if a newer harness wrote this file, update yours';
 
 /** Parses the field `reproduction` of a plan. `file` is used in error messages. Throws UserError. */
-export function parseReproduction(json: Json, file: string): Reproduction {
+export function parseReproduction(json: Json, file: string, madeWith?: Json): Reproduction {
   const fields = new JsonReader(json, `${file}: reproduction`);
   const version = fields.number('version');
   if (version !== REPRODUCTION_VERSION) {
@@ -59,7 +60,7 @@ export function parseReproduction(json: Json, file: string): Reproduction {
   const healAtMs = fields.optionalTime('healAtMs');
   return {
     version: REPRODUCTION_VERSION,
-    failure: failureIn(fields.field('failure')),
+    failure: presentFailure(failureIn(fields.field('failure')), madeWith),
     nodes: fields.list('nodes').map((node) => node.asText()),
     timing: timingIn(fields.field('timing')),
     operations: fields.list('operations').map(operationIn),

@@ -113,7 +113,7 @@ export const DURATIONS: readonly Duration[] = ['drawn', 'constant'];
 /** A failure, described so that it can be compared with the failure of another run. */
 export interface Failure {
   readonly checker: string;
-  /** The kind of the finding. Old files have words of a sentence here: compare failures with `isSameFailure`. */
+  /** The kind of the finding. A file up to 0.2.0 may have words of a sentence here, which tell no kind. */
   readonly shape: string;
   /** The checker's message about this run. */
   readonly because: string;

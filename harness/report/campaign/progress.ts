@@ -5,14 +5,13 @@
 
 import cliProgress from 'cli-progress';
 import type { Group } from '../../campaign/bugs/grouping.ts';
-import { symptomOf } from '../../campaign/bugs/identity.ts';
 import type { Sighting } from '../../campaign/bugs/sighting.ts';
 import { type Campaign, realCount } from '../../campaign/campaign.ts';
 import { isRealTime } from '../../campaign/entry.ts';
 import type { RunRecord } from '../../campaign/record.ts';
-import { failuresIn } from '../../campaign/totals.ts';
 import { count, duration, number, printable } from '../../core/wording.ts';
 import { replayLine } from '../../plan/replay-line.ts';
+import { symptomKey, symptomOf } from '../../runner/symptom.ts';
 import { commandLine, paragraph } from '../layout.ts';
 
 interface ProgressOptions {
@@ -36,7 +35,7 @@ export class CampaignProgress {
   readonly #failing: cliProgress.SingleBar | undefined;
   readonly #covered: cliProgress.SingleBar | undefined;
   readonly #reached = new Set<string>();
-  readonly #causes = new Map<string, RunRecord>();
+  readonly #causes = new Set<string>();
   #runs = 0;
   #failures = 0;
   #virtualMs = 0;
@@ -101,7 +100,7 @@ export class CampaignProgress {
     this.#runs++;
     this.#virtualMs += virtualMs;
     if (outcome === 'invalid' || outcome === 'crashed') this.#failures++;
-    if (cause !== null) this.#causes.set(JSON.stringify([target, bug, symptomOf(cause)]), record);
+    if (cause !== null) this.#causes.add(JSON.stringify([target, bug, outcome, symptomKey(symptomOf(cause))]));
     for (const index of reached) this.#reached.add(`${target}/${index}`);
   }
 
@@ -131,9 +130,7 @@ export class CampaignProgress {
   }
 
   get #failuresText(): string {
-    return this.#failures === 0
-      ? 'none'
-      : `${number(this.#failures)} failed, ${count(failuresIn([...this.#causes.values()]).length, 'findings')}`;
+    return this.#failures === 0 ? 'none' : `${number(this.#failures)} failed, ${count(this.#causes.size, 'findings')}`;
   }
 
   get #coverageText(): string {
