@@ -10,6 +10,7 @@ import { type CauseFields, causeFields } from '../explain/cause/steps.ts';
 import { causeOfStory } from '../explain/cause/stored-cause.ts';
 import { DEFAULTS, type TestPlan } from '../plan/plan.ts';
 import { replayLine } from '../plan/replay-line.ts';
+import type { Failure } from '../plan/reproduction/reproduction.ts';
 import { replayLineOf } from '../plan/stored-plan.ts';
 import { preciseKindOf, symptomKey } from '../runner/symptom.ts';
 import { discard } from '../search/kept-runs.ts';
@@ -25,6 +26,7 @@ import type { Campaign } from './campaign.ts';
 import type { KnownCause } from './cause-history.ts';
 import { classicOf } from './classics.ts';
 import type { BugRow } from './database.ts';
+import type { KeptByShard } from './merge.ts';
 import { planOfRecord } from './real-lane.ts';
 import type { RunRecord } from './record.ts';
 import type { CampaignPart, FailureGroup } from './totals.ts';
@@ -52,8 +54,6 @@ export interface FindingsOptions extends Storing, Pick<TriageOptions, 'mostKept'
   /** Called when all files of a stored run are written. */
   onStored(run: string): Promise<void>;
 }
-
-export const isPlanted = ({ group }: TrackedBug): boolean => (group?.members[0].plan.bug ?? null) !== null;
 
 /** Writes its file, and removes the stored runs that were less sturdy. */
 export async function storeBug(tracked: TrackedBug, options: FindingsOptions): Promise<Bug> {
@@ -169,40 +169,65 @@ function bisectLine({ firstNight, nightBefore }: TrackedBug, file: string): stri
 
 const drawnRuns = ({ group }: TrackedBug): number => new Set(group?.members.flatMap(({ record }) => record ?? [])).size;
 
-/** Empty if only replays have shown the bug. */
-export function findingOf(tracked: TrackedBug, bug: Bug, cwd: string): readonly Finding[] {
-  const drawn = tracked.group?.members.filter(({ record }) => record) ?? [];
-  const { record: best, plan } = drawn.length === 0 ? {} : bestOf(drawn);
-  if (best === undefined || plan === undefined) return [];
-  const { name, target, run, shrunk, cause } = bug;
-  const shape = preciseKindOf(tracked.failure) ?? tracked.failure.shape;
-  const failing = {
-    ...tracked.failure,
-    shape,
-    target,
-    bug: best.bug,
-    outcome: best.outcome,
-    times: drawnRuns(tracked),
-    best,
-  };
-  const regression = (shrunk ?? bug.accepted) && bug.regression && resolve(cwd, bug.regression);
-  return [
-    {
-      failing,
-      ...(best.bug === null && { name }),
-      replay: replayLine(plan),
-      run,
-      shrunk,
-      regression,
-      ...(cause && { cause }),
-    },
-  ];
+/** An element of the one list that a night keeps of its violations. */
+export interface StoredBug {
+  readonly tracked: TrackedBug;
+  readonly bug: Bug;
 }
 
-/** For runs that are unknown, or have crashed the harness. */
-export function doubtOf(campaign: Campaign, failing: FailureGroup, run: string | null): Finding {
-  const plan = planOfRecord(campaign, failing.best);
-  return { failing, replay: replayLine(plan), run, shrunk: null, regression: null };
+/** The released JSON has that list in four forms, and the history in a fifth. */
+export function listsOf(
+  stored: readonly StoredBug[],
+  doubts: readonly Finding[],
+  { cwd, store }: Pick<FindingsOptions, 'cwd' | 'store'>,
+) {
+  const own = stored.filter(({ tracked }) => (tracked.group?.members[0].plan.bug ?? null) === null);
+  const findings = [...stored.flatMap((one) => findingOf(one, cwd) ?? []), ...doubts];
+  findings.sort((a, b) => b.failing.times - a.failing.times);
+  return {
+    bugs: own.map(({ bug }) => bug),
+    findings: findings.toSorted((a, b) => Number(a.failing.bug !== null) - Number(b.failing.bug !== null)),
+    failures: findings.map(({ failing }) => failing),
+    causes: own.flatMap(({ tracked }) => causeOf(tracked, store) ?? []),
+    rows: own.map(({ tracked }) => rowOf(tracked, store)),
+  };
+}
+
+/** Undefined if only replays have shown the bug. */
+function findingOf({ tracked, bug }: StoredBug, cwd: string): Finding | undefined {
+  const drawn = tracked.group?.members.filter(({ record }) => record) ?? [];
+  const { record: best, plan } = drawn.length === 0 ? {} : bestOf(drawn);
+  if (best === undefined || plan === undefined) return undefined;
+  const { name, run, shrunk, cause } = bug;
+  return {
+    failing: { ...failingOf(tracked.failure, best, drawnRuns(tracked)), target: bug.target },
+    ...(best.bug === null && { name }),
+    replay: replayLine(plan),
+    run,
+    shrunk,
+    regression: (shrunk ?? bug.accepted) && bug.regression && resolve(cwd, bug.regression),
+    ...(cause && { cause }),
+  };
+}
+
+function failingOf(failure: Failure, best: RunRecord, times: number): FailureGroup {
+  const { target, bug, outcome } = best;
+  return { ...failure, shape: preciseKindOf(failure) ?? failure.shape, target, bug, outcome, times, best };
+}
+
+/** The runs that are unknown, or have crashed the harness, by their reason. */
+export function doubtsIn(campaign: Campaign, records: readonly RunRecord[], kept?: KeptByShard): readonly Finding[] {
+  const groups = groupedBy(
+    records.filter(({ cause, outcome }) => cause && outcome !== 'invalid').sort((a, b) => a.number - b.number),
+    ({ target, bug, outcome, cause }) => JSON.stringify([target, bug, outcome, cause?.checker, cause?.shape]),
+  );
+  return [...groups.values()].flatMap((same) => {
+    const [best] = same.toSorted((a, b) => a.operations - b.operations || a.virtualMs - b.virtualMs);
+    if (!best?.cause) return [];
+    const replay = replayLine(planOfRecord(campaign, best));
+    const run = (kept ? kept(best) : best)?.run ?? null;
+    return { failing: failingOf(best.cause, best, same.length), replay, run, shrunk: null, regression: null };
+  });
 }
 
 export function withReplay(part: CampaignPart, campaign: Campaign, records: readonly RunRecord[]): CampaignPart {
@@ -212,7 +237,7 @@ export function withReplay(part: CampaignPart, campaign: Campaign, records: read
 }
 
 /** The history keeps the plan, because CI often keeps only that file. */
-export function rowOf(bug: TrackedBug, store: string): BugRow {
+function rowOf(bug: TrackedBug, store: string): BugRow {
   const { name, target, identity, firstNight, nightBefore, state, group, known } = bug;
   const [plan, { isRepaired = false, nightsUnseen = 0 } = {}] = [planOf(bug), known?.latest];
   const lastReason = known?.accepted ?? known?.latest?.lastReason;
@@ -240,22 +265,20 @@ function latestDrawn(bug: TrackedBug, store: string): Pick<KnownCause, 'times' |
 }
 
 /** A bug in the terms of the JSON field `causes`, whose states tell whether the drawn runs had it. */
-export function causeOf(bug: TrackedBug, store: string): readonly KnownCause[] {
+function causeOf(bug: TrackedBug, store: string): KnownCause | undefined {
   const { name, target, failure, state: bugState, firstNight, group, known } = bug;
-  if (bugState === 'repaired' && known?.latest?.isRepaired) return [];
+  if (bugState === 'repaired' && known?.latest?.isRepaired) return undefined;
   const times = drawnRuns(bug);
   const unseen = bugState === 'repaired' ? 'gone' : 'not seen';
-  return [
-    {
-      name,
-      bugState,
-      target,
-      ...failure,
-      shape: preciseKindOf(failure) ?? failure.shape,
-      ...latestDrawn(bug, store),
-      state: bugState === 'new' ? 'new' : times > 0 ? 'known' : unseen,
-      ...(group && times === 0 && bugState !== 'new' && { stillFails: true }),
-      sinceMs: firstNight?.atMs ?? 0,
-    },
-  ];
+  return {
+    name,
+    bugState,
+    target,
+    ...failure,
+    shape: preciseKindOf(failure) ?? failure.shape,
+    ...latestDrawn(bug, store),
+    state: bugState === 'new' ? 'new' : times > 0 ? 'known' : unseen,
+    ...(group && times === 0 && bugState !== 'new' && { stillFails: true }),
+    sinceMs: firstNight?.atMs ?? 0,
+  };
 }

@@ -5,14 +5,12 @@
 
 import { resolve } from 'node:path';
 import { UserError, warnIfRefused } from '../core/errors.ts';
-import { symptomKey } from '../runner/symptom.ts';
 import { discard } from '../search/kept-runs.ts';
 import type { Bug } from './bugs/bug.ts';
 import type { Regressions } from './bugs/bug-file.ts';
 import { type Watched, watchedBy } from './bugs/condition.ts';
 import { examine } from './bugs/examine.ts';
 import { acceptedAmong, type Group, groupsOf, type Knowledge } from './bugs/grouping.ts';
-import { systemOf } from './bugs/identity.ts';
 import { isOpen, type KnownBug, type KnownBugs, knownBugs, nightOf } from './bugs/known-bugs.ts';
 import { carriedSighting, failedReplayOf, type Replayed, replayBug } from './bugs/replays.ts';
 import { drawnSightings, type Sighting } from './bugs/sighting.ts';
@@ -24,13 +22,11 @@ import { addCampaign, hashOfEntries, readStoredCampaigns, type StoredCampaign, t
 import { type Allowance, Deadline, within } from './deadline.ts';
 import { distinctReplays, type FailedReplay, writeFailedReplays } from './failed-replays.ts';
 import {
-  causeOf,
-  doubtOf,
+  doubtsIn,
   type Finding,
   type FindingsOptions,
-  findingOf,
-  isPlanted,
-  rowOf,
+  listsOf,
+  type StoredBug,
   storeBug,
   withReplay,
 } from './findings.ts';
@@ -117,8 +113,7 @@ export class NightOfCampaign {
     return groupsOf(sightings, this.#knowledge).flatMap((group) => {
       const sighting = group.members.find((one) => one.record === record);
       if (sighting === undefined) return [];
-      const key =
-        group.known?.name ?? `${systemOf(sighting.plan, this.#knowledge.entries)} ${symptomKey(sighting.symptom)}`;
+      const key = group.known?.name ?? group.key;
       if (this.#told.has(key)) return [];
       this.#told.add(key);
       return { sighting, group };
@@ -149,36 +144,20 @@ export class NightOfCampaign {
   }
 
   async conclude(drawn: DrawnRuns): Promise<NightResult> {
-    const { campaign, store, cwd, regressions, warn } = this.#options;
+    const { campaign, store, regressions, warn } = this.#options;
     const { records, missing, jobs, keptByShard } = drawn;
     const endedAtMs = Date.now();
-    const tracked = await this.#track(drawn, endedAtMs);
+    const storing = { ...this.#options, onStored: (run: string) => this.#addPage(run) };
+    const stored: StoredBug[] = [];
+    for (const tracked of await this.#track(drawn, endedAtMs))
+      stored.push({ tracked, bug: await storeBug(tracked, storing) });
+    const doubts = doubtsIn(campaign, records, keptByShard);
+    const { bugs, findings, failures, causes, rows } = listsOf(stored, doubts, this.#options);
     const sums = totalsOf(campaign, records, missing);
-    const [bugs, findings]: [Bug[], Finding[]] = [[], []];
-    for (const one of tracked) {
-      const bug = await storeBug(one, { ...this.#options, onStored: (run) => this.#addPage(run) });
-      if (!isPlanted(one)) bugs.push(bug);
-      findings.push(...findingOf(one, bug, cwd));
-    }
-    for (const failing of sums.failures.filter(({ outcome }) => outcome !== 'invalid'))
-      findings.push(doubtOf(campaign, failing, (keptByShard ? keptByShard(failing.best) : failing.best)?.run ?? null));
-    const failures = findings.map(({ failing }) => failing).sort((a, b) => b.times - a.times);
-    findings.sort(
-      ({ failing: a }, { failing: b }) => Number(a.bug !== null) - Number(b.bug !== null) || b.times - a.times,
-    );
     const parts = sums.parts.map((part) => withReplay(part, campaign, records));
     const totals = { ...sums, parts, failures, failedReplays: this.#failedReplays };
-    const own = tracked.filter((one) => !isPlanted(one));
-    const causes = own.flatMap((one) => causeOf(one, resolve(store)));
     const { id, problem, hasRow } = this.#history;
-    const end = {
-      id,
-      endedAtMs,
-      jobs,
-      totals,
-      bugs: own.map((one) => rowOf(one, resolve(store))),
-      knownCauses: causes,
-    };
+    const end = { id, endedAtMs, jobs, totals, bugs: rows, knownCauses: causes };
     if (records.length > 0 && problem === undefined && !(hasRow && this.#options.skipsReplays)) {
       const add = (): void => addCampaign(resolve(store), toStoredCampaign(campaign, records, end));
       warnIfRefused(add, (text) => warn(`${text}; ${NOT_IN_TRENDS}`));

@@ -9,7 +9,6 @@ import { isService } from '../../targets/target.ts';
 import { groupedBy } from '../core/lists.ts';
 import { targetNamed } from '../definitions/names.ts';
 import type { Failure } from '../plan/reproduction/reproduction.ts';
-import { symptomKey, symptomOf } from '../runner/symptom.ts';
 import { changedMeaningsIn } from '../runner/tested.ts';
 import { type TrialCounts, trialsAndWarningsIn } from '../runner/trial-counts.ts';
 import { decide } from '../runner/verdict/decide.ts';
@@ -120,6 +119,7 @@ interface CoverageTotals {
 /** Follows the name of a way in `ways`. */
 export const IN_REAL_TIME = ' in real time';
 
+/** The night adds `failures` and `failedReplays`. */
 export function totalsOf(campaign: Campaign, all: readonly RunRecord[], missing: readonly string[] = []): Totals {
   const records = [...all].sort((a, b) => a.number - b.number);
   const sum = (of: (record: RunRecord) => number, over = records) => over.reduce((total, one) => total + of(one), 0);
@@ -156,7 +156,7 @@ export function totalsOf(campaign: Campaign, all: readonly RunRecord[], missing:
     ...trialsAndWarningsIn(records),
     toothless,
     parts,
-    failures: failuresIn(records),
+    failures: [],
     failedReplays: [],
     planted: plantedIn(campaign, records),
     coverage: coverageOf(campaign, simulated),
@@ -253,24 +253,6 @@ function untriedFamilies(
   const families = new Set(entries.flatMap(wantedNemeses).map(familyOf));
   return [...families].filter((family) => toothless.includes(family) || !tried.includes(family));
 }
-
-/** Groups runs by their symptom alone. The end of a campaign replaces the groups of invalid runs by its bugs. */
-export function failuresIn(records: readonly RunRecord[]): readonly FailureGroup[] {
-  const groups = new Map<string, FailureGroup>();
-  for (const record of records) {
-    const { cause, target, bug, outcome } = record;
-    if (cause === null) continue;
-    const symptom = outcome === 'invalid' ? symptomKey(symptomOf(cause)) : [cause.checker, cause.shape];
-    const key = JSON.stringify([target, bug, outcome, symptom]);
-    const known = groups.get(key);
-    const best = known === undefined || isSmallerRun(record, known.best) ? record : known.best;
-    groups.set(key, { ...(best.cause ?? cause), target, bug, outcome, times: (known?.times ?? 0) + 1, best });
-  }
-  return [...groups.values()].sort((a, b) => b.times - a.times);
-}
-
-const isSmallerRun = (one: RunRecord, other: RunRecord): boolean =>
-  one.operations !== other.operations ? one.operations < other.operations : one.virtualMs < other.virtualMs;
 
 function plantedIn({ entries }: Campaign, records: readonly RunRecord[]): readonly PlantedBugTotals[] {
   const wanted = entries.flatMap(({ target, bugs }) => bugs.map((bug) => JSON.stringify([target, bug])));

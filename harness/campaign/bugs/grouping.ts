@@ -26,6 +26,8 @@ import type { Replayed } from './replays.ts';
 import { besides, isSimulated, type Sighting, withIndependent } from './sighting.ts';
 
 export interface Group {
+  /** The system and the symptom of its first run. */
+  readonly key: string;
   readonly known: KnownBug | undefined;
   readonly isAccepted: boolean;
   readonly members: [Sighting, ...Sighting[]];
@@ -46,7 +48,7 @@ export interface Knowledge {
 export function groupsOf(given: readonly Sighting[], knowledge: Knowledge): readonly Group[] {
   const sightings = given.flatMap(withIndependent);
   const candidates = knowledge.known.map((bug) => new Candidate(bug, sightings, knowledge));
-  const groups: (Group & { readonly key: string; requests: readonly string[] })[] = [];
+  const groups: (Group & { requests: readonly string[] })[] = [];
   for (const sighting of sightings) {
     const { plan, symptom, requests } = sighting;
     const system = systemOf(plan, knowledge.entries);
