@@ -3,7 +3,8 @@
  * shows under each of them. A bug that needs a restart is another one.
  */
 
-import { fieldsIn, stepOf } from '../histories/faults.ts';
+import { faultEventOf, fieldsIn, isRestartEvent, stepOf } from '../histories/faults.ts';
+import type { Op } from '../histories/op.ts';
 import { repeatsMessages } from './adversary/messages.ts';
 import type { FaultOp } from './nemesis.ts';
 
@@ -72,6 +73,14 @@ export const strongest = (classes: readonly string[]): readonly string[] =>
 export const withRestart = (classes: readonly string[]): readonly string[] => [
   ...new Set(classes.includes(POWER) ? [...classes, RESTART] : classes),
 ];
+
+/** Whether a node has started again at this event, whichever fault or rule has ended it. */
+export function restartsNode(op: Op): boolean {
+  const { family, outcome } = faultEventOf(op) ?? {};
+  if (outcome === undefined) return isRestartEvent(op);
+  const { started } = outcome.detail;
+  return Array.isArray(started) ? started.length > 0 : family === 'upgrade' && outcome.bites > 0;
+}
 
 /** A kill ends a leader's term at once, and a pause does so only after a timeout. */
 const LONG_PAUSE_MS = 1_000;

@@ -316,6 +316,7 @@ const texts = listOf(text);
 const circumstances = object({
   before: texts,
   near: texts,
+  restart: optional(oneOf({ before: true, near: true })),
   races: texts,
   hints: texts,
   others: listOf(cause),

@@ -4,7 +4,7 @@ import { comparedIn, failedIn } from '../../histories/episodes.ts';
 import { type Fault, faultsIn } from '../../histories/faults.ts';
 import { isFinding } from '../../histories/finding.ts';
 import type { Op } from '../../histories/op.ts';
-import { classOf, withRestart } from '../../nemesis/fault-class.ts';
+import { classOf, restartsNode, withRestart } from '../../nemesis/fault-class.ts';
 import type { Failure } from '../plan/reproduction/reproduction.ts';
 import { failuresByTime, findingOf, provenAtNs } from './failure.ts';
 import type { Verdicts } from './result.ts';
@@ -15,6 +15,8 @@ export interface Circumstances {
   readonly before: readonly string[];
   /** Those of the blamed trial, or else those between the operations that prove it, or else the same as `before`. */
   readonly near: readonly string[];
+  /** Whether a node restarted in the time of `near`, or only `before`, whatever ended it. Left out up to 0.5.0. */
+  readonly restart?: 'before' | 'near';
   /** The races of requests after which it showed. */
   readonly races: readonly string[];
   /** Empty, except in the campaigns of 0.4.0. */
@@ -33,15 +35,21 @@ export function circumstancesOf(checkers: Verdicts, history: readonly Op[]): Cir
   const endNs = provenAtNs(finding);
   const faults = faultsIn(history).filter(({ decidedNs }) => decidedNs <= endNs);
   const since = (ns: number): readonly string[] => classesOf(faults.filter(({ toNs }) => toNs >= ns));
-  const suspected = suspectedTrials(history, checkers).map((trial) => classesOf(faultsOfTrial(trial, faults)));
+  const trials = suspectedTrials(history, checkers);
+  const suspected = trials.map((trial) => classesOf(faultsOfTrial(trial, faults)));
   const shared = [...new Set(suspected.flat())].filter((one) =>
     suspected.every((all) => withRestart(all).includes(one)),
   );
   const [undecided] = Object.entries(checkers).find(([, one]) => one.valid === 'unknown' && !one.nothingToJudge) ?? [];
   const { decides, doubt = undecided && `the checker ${undecided} could not decide` } = comparedIn(history) ?? {};
+  const nearNs = times.length > 0 ? Math.min(...times) : 0;
+  const restarts = history.filter((op) => op.time <= endNs && restartsNode(op));
+  const spans = trials.length > 0 ? trials : [{ faultNs: nearNs, toNs: endNs }];
+  const isNear = spans.every(({ faultNs, toNs }) => restarts.some(({ time }) => time >= faultNs && time <= toNs));
   return {
     before: since(0),
-    near: suspected.length > 0 ? shared : since(times.length > 0 ? Math.min(...times) : 0),
+    near: suspected.length > 0 ? shared : since(nearNs),
+    ...(restarts.length > 0 && { restart: isNear ? 'near' : 'before' }),
     races: racesOf(failedIn(history) ?? [], history),
     hints: [],
     others,

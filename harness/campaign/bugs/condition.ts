@@ -47,9 +47,14 @@ function eitherOf(one: Covered, other: Covered): Covered | undefined {
 export interface Facts {
   readonly settings: Settings;
   readonly faults: readonly string[];
+  /** A node can also restart without a kill, for example after errors of its disk. */
+  readonly hasRestart?: boolean;
   readonly requests: readonly string[];
   readonly situations: readonly string[];
 }
+
+/** A condition is about what has happened to the nodes, whichever nemesis has caused it. */
+const effectsOn = ({ faults, hasRestart }: Facts) => ({ faults: hasRestart ? [...faults, RESTART] : faults });
 
 export const ruleOf = ({ checker, kind, standstill }: Symptom): string =>
   `${checker}: ${kind}${standstill === undefined ? '' : ` (${standstill})`}`;
@@ -79,7 +84,7 @@ function partsOf({ requests = [], settings, faults, reached, log }: Condition): 
   const ofRequests = part(`the requests ${requests.join(', or ')}`, (run) => mayBeSameRequests(requests, run.requests));
   return [
     ...(requests.length === 0 ? [] : [ofRequests]),
-    ...faults.map((fault) => part(fault, (run) => run.faults.includes(fault))),
+    ...faults.map((fault) => part(fault, (run) => effectsOn(run).faults.includes(fault))),
     ...Object.entries(settings).map(([name, values]) =>
       part(`${name} ${coveredText(values)}`, (run) => isCovered(values, run.settings[name])),
     ),
@@ -135,7 +140,7 @@ export function proposal(
     ...(place !== undefined && { place }),
     ...(requests.length > 0 && runs.every((run) => mayBeSameRequests(requests, run.requests)) && { requests }),
     settings: Object.fromEntries(shared),
-    faults: commonFaults([{ faults: faultsAmong(needs) }, ...runs]),
+    faults: commonFaults([{ faults: faultsAmong(needs) }, ...runs.map(effectsOn)]),
     reached: [...new Set(stated.flatMap(({ reached }) => reached))].filter(isEverywhere),
     log: [...new Set(stated.flatMap(({ log }) => log))].filter((line) => isEverywhere(situationOfLog(line))),
   };

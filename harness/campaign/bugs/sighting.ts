@@ -77,10 +77,11 @@ export function drawnSightings(campaign: Campaign, records: readonly RunRecord[]
 
 /** A real cluster goes through all kinds of fault in one run, so only those around the violation count. */
 export function factsOf(plan: TestPlan, situations: readonly string[], circumstances?: Circumstances): Facts {
-  const [{ reproduction }, { before = [], near = [], races = [] } = {}] = [plan, circumstances];
+  const [{ reproduction }, { before = [], near = [], races = [], restart } = {}] = [plan, circumstances];
   return {
     settings: originalSettings(plan),
     faults: withRestart(reproduction ? classesIn(reproduction) : isRealCluster(plan) ? near : before),
+    hasRestart: isRealCluster(plan) ? restart === 'near' : restart !== undefined,
     requests: reproduction ? racesOf(reproduction.episodes ?? [], reproduction.operations) : races,
     situations,
   };
