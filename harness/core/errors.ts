@@ -20,6 +20,20 @@ export class UserError extends Error {
   }
 }
 
+/** A fault or a client has named a node that the cluster does not have. */
+export class MissingHost extends Error {
+  static {
+    shareError(MissingHost, 'MissingHost');
+  }
+
+  readonly host: string;
+
+  constructor(host: string, known?: Iterable<string>) {
+    super(`no node ${host} in this cluster${known ? `: it has ${[...known].join(', ')}` : ''}`);
+    this.host = host;
+  }
+}
+
 /** Characters. Longer words are shortened, because they are usually data and not names. */
 const MAX_WORD_LENGTH = 200;
 const MAX_LENGTH = 800;

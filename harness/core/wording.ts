@@ -81,3 +81,6 @@ export const printable = (text: string): string =>
 /** A word of a command line, quoted for a POSIX shell if it needs quotes. */
 export const shellWord = (word: string): string =>
   /^[\w./:=@%+,-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`;
+
+/** Marks the line of a node's log that says that the harness has ended a process. Stored logs have it, so it stays. */
+export const AS_REQUESTED = ', as requested';

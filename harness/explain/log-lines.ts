@@ -6,10 +6,10 @@ import { stripVTControlCharacters } from 'node:util';
 import type { LogLine } from '../../histories/runs/merged-log.ts';
 import { shortened } from '../core/errors.ts';
 import { groupedBy } from '../core/lists.ts';
-import { joinNames, number, printable } from '../core/wording.ts';
 import { errorIn, reasonIn } from '../environments/launch/failure-reason.ts';
 import { withoutPasswords } from './cause/services/passwords.ts';
 import type { Window } from './faults.ts';
+import { AS_REQUESTED, joinNames, number, printable } from '../core/wording.ts';
 
 const MAX_QUOTES = 4;
 const MAX_LAST_LINES = 2;
@@ -31,7 +31,7 @@ export function shownLine(text: string, maxLength: number): string {
 }
 
 /** Blank lines, the indented rest of a message such as a stack, and the harness's own note of a kill. */
-const SAYS_NOTHING = /^(?:\S+: )?(?:\s|$)|, as requested$/;
+const SAYS_NOTHING = new RegExp(String.raw`^(?:\S+: )?(?:\s|$)|${AS_REQUESTED}$`);
 const ERROR_LEVEL = /\b(?:ERROR|SEVERE|CRITICAL|FATAL|PANIC)\b|level=(?:error|fatal)| [EC] \| /;
 const WARNING_LEVEL = /\bwarn(?:ing)?\b| W \| |\d # /i;
 const [PLAIN, WARNING, ERROR] = [0, 1, 2];

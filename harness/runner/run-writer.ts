@@ -36,6 +36,7 @@ import type { Test } from '../plan/test.ts';
 import { ConnectionRecorder } from './connection-recorder.ts';
 import { HiddenEvents } from './hidden-run.ts';
 import type { TestResult } from './result.ts';
+import { AS_REQUESTED } from '../core/wording.ts';
 
 /** Log lines of each node that the error of a failed start quotes. */
 const MAX_QUOTED_LINES = 5;
@@ -177,7 +178,7 @@ export class RunWriter {
 
   log(node: string, line: string): void {
     // Lines about processes that the harness ended do not explain why the start failed.
-    if (!this.#clusterHasStarted && !line.endsWith(', as requested')) {
+    if (!this.#clusterHasStarted && !line.endsWith(AS_REQUESTED)) {
       this.#lastLines.set(node, [...(this.#lastLines.get(node) ?? []), hideSecrets(line)].slice(-MAX_QUOTED_LINES));
     }
     this.#store(node, line);

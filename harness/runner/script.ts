@@ -31,6 +31,7 @@ import {
 import { CuedCopies } from './cued-copies.ts';
 import type { RecordedClients } from './interpreter.ts';
 import { Turns } from './turns.ts';
+import { MissingHost } from '../core/errors.ts';
 
 export class Script {
   readonly reproduction: Reproduction;
@@ -211,9 +212,13 @@ class ScriptedFaultSchedule implements FaultSchedule {
   #nemesisOf(fault: ScriptedFault): Nemesis {
     const name = nemesisNameOf(fault);
     const nemesis = name === undefined ? undefined : resolveNemesis(name, this.#families);
-    const mismatch = (missed: string, reasons = [missed]) => {
-      for (const why of new Set(reasons)) this.mismatches.push({ event: faultLabel(fault, 'at'), why });
-      return { bites: 0, detail: { missed } };
+    const mismatch = (error: unknown) => {
+      const ofHosts: readonly unknown[] = error instanceof AggregateError ? error.errors : [];
+      for (const [why, [one]] of groupedBy(ofHosts.length > 0 ? ofHosts : [error], messageOf)) {
+        const host = one instanceof MissingHost && { missingHost: one.host };
+        this.mismatches.push({ event: faultLabel(fault, 'at'), why, ...host });
+      }
+      return { bites: 0, detail: { missed: messageOf(error) } };
     };
     if (nemesis === undefined) {
       return {
@@ -228,8 +233,7 @@ class ScriptedFaultSchedule implements FaultSchedule {
         try {
           return await nemesis.invoke(faults, op);
         } catch (error) {
-          const ofHosts: readonly unknown[] = error instanceof AggregateError ? error.errors : [];
-          return mismatch(messageOf(error), ofHosts.length > 0 ? ofHosts.map(messageOf) : undefined);
+          return mismatch(error);
         }
       },
     };
@@ -246,9 +250,6 @@ const messageLabel = ({ fate, name, from, to, afterMs }: MessageEvent): string =
 /** Events of one kind at the same time are not told apart. */
 export const isMismatchOf = ({ event }: Mismatch, one: ScriptedFault | MessageEvent): boolean =>
   'fate' in one ? event === messageLabel(one) : event === faultLabel(one, 'at') || event === faultLabel(one, 'after');
-
-/** The node or client that the cluster did not have, if that is why a fault failed. */
-export const missingHostOf = ({ why }: Mismatch): string | undefined => /^no node (\S+) in this cluster/.exec(why)?.[1];
 
 /** The full name of the nemesis that made a decision. */
 export function nemesisNameOf({ value }: Pick<ScriptedFault, 'value'>): string | undefined {

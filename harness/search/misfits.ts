@@ -16,14 +16,14 @@ import {
   threadCount,
 } from '../plan/reproduction/reproduction.ts';
 import type { TestResult } from '../runner/result.ts';
-import { isMismatchOf, missingHostOf } from '../runner/script.ts';
+import { isMismatchOf } from '../runner/script.ts';
 import type { Search } from './search.ts';
 
 /** The events that did not apply. A removed client does not count, and neither does a missing host at the end of a fault. */
 export function misfitsOf({ reproduction, plan }: Pick<TestResult, 'reproduction' | 'plan'>): readonly Mismatch[] {
   const { faults = [], operations = [] } = plan.reproduction ?? {};
   return (reproduction?.misfits ?? []).filter((misfit) => {
-    const host = missingHostOf(misfit);
+    const host = misfit.missingHost;
     if (host === undefined) return true;
     const stops = faults.filter((one) => isStop(one) && isMismatchOf(misfit, one));
     return !isRemovedClient(host, operations) && !stops.some((one) => hostsOf(one).includes(host));
@@ -58,7 +58,7 @@ export async function removeMisfits(search: Search): Promise<void> {
 /** A fault that missed only some of its hosts stays for the others, because the failure may need it there. */
 function appliedPart(fault: ScriptedFault, misfits: readonly Mismatch[]): ScriptedFault | undefined {
   if (misfits.length === 0) return fault;
-  const missing = misfits.flatMap((one) => missingHostOf(one) ?? []);
+  const missing = misfits.flatMap((one) => one.missingHost ?? []);
   const part = { ...fault, value: removeNodeNames(fault.value, missing) };
   return missing.length === misfits.length && hostsOf(part).length > 0 ? part : undefined;
 }

@@ -7,7 +7,6 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { ClusterView } from '../../../nemesis/nemesis.ts';
 import type { Endpoint, Endpoints, NodeId, Runtime } from '../../../targets/runtime.ts';
 import { hostAndPort, type Inquiry, type NodeStatus, type Service } from '../../../targets/target.ts';
-import { UserError } from '../../core/errors.ts';
 import type { Random } from '../../core/random.ts';
 import type { ClientHostParts, Cluster, ClusterReport, DeployRequest, Isolation } from '../environment.ts';
 import { directCalls, INQUIRY_TIMEOUT_MS, Supervisor } from '../launch/supervisor.ts';
@@ -16,6 +15,7 @@ import { NodeCounters } from '../real/node/messages.ts';
 import { RealClock } from '../real/run-clock.ts';
 import { type Address, addressOf } from './addresses.ts';
 import { handshakeProblem, tlsFor, tlsSettingsOf } from './tls.ts';
+import { MissingHost, UserError } from '../../core/errors.ts';
 
 const POLL_MS = 100;
 
@@ -31,7 +31,7 @@ export async function connect(request: DeployRequest): Promise<Cluster> {
   const at = new Map(given.map(({ node, endpoint }) => [node, endpoint]));
   const find = (node: NodeId, port: number): Endpoint => {
     const found = at.get(node);
-    if (found === undefined) throw new Error(`no node ${node} in this cluster`);
+    if (found === undefined) throw new MissingHost(node);
     // The given address belongs to the first port. Other ports have the numbers that the target names.
     return port === program.ports[0] ? found : { ...found, port };
   };

@@ -137,7 +137,9 @@ test.each<[string, Partial<StartControl>]>([
 ])('%s', async (message, own) => {
   let second = 0;
   const control = { ...IDLE, isReady: async () => false, nowMs: () => 1000 * second++, ...own };
-  await expect(new Supervisor({ ports: [80] }).start(control)).rejects.toMatchObject({ message });
+  const supervisor = new Supervisor({ ports: [80] });
+  supervisor.ended('n1', { isFailure: !message.includes('exit code 0'), how: '', nowMs: 0 });
+  await expect(supervisor.start(control)).rejects.toMatchObject({ message });
 });
 
 const API = service('api', { nodes: ['api-1', 'api-2', 'api-3'] });

@@ -125,6 +125,7 @@ interface Replica {
 export class Supervisor {
   readonly #system: Supervised;
   #restarts = 0;
+  readonly #ends = new Map<NodeId, ProcessEnd>();
   readonly #replicas = new Map<NodeId, Replica>();
   readonly #refusals = new Refusals();
   readonly #setUpBefore: readonly ServiceStart[];
@@ -188,6 +189,7 @@ export class Supervisor {
 
   /** What the end of a process means: a crash, the end of its work, or a restart after these milliseconds. */
   ended(node: NodeId, end: ProcessEnd): 'crashed' | 'finished' | number {
+    this.#ends.set(node, end);
     const replica = this.#replicas.get(node);
     if (replica === undefined) return 'crashed';
     const { service, lastEnd } = replica;
@@ -274,8 +276,8 @@ export class Supervisor {
         try {
           await control.start?.(node);
         } catch (error) {
-          if (!(error instanceof StartFailure && error.message.startsWith('local.prepare'))) throw error;
-          throw new StartFailure(...this.#explained(node, error.message.replace(/(?<=\)): .*/s, '')));
+          if (!(error instanceof PrepareFailure)) throw error;
+          throw new StartFailure(...this.#explained(node, error.headline));
         }
       }),
     );
@@ -299,12 +301,13 @@ export class Supervisor {
     if (crash === undefined) return;
     const { node, error } = crash;
     const remedy = this.#replicas.has(node) ? 'give its service once: true' : 'put it into local.prepare';
-    const message = /^\S+ ended (?:with |unexpectedly \()exit code 0\b/.test(error)
+    const hasEndedWell = this.#ends.get(node)?.isFailure === false;
+    const message = hasEndedWell
       ? `node ${node} ended during its start (${error}): it has to keep running; if it is meant to end, as a migration is, ${remedy}`
       : `node ${node} crashed during its start: ${error}`;
     // The error of a real process ends with its last lines, and that of a simulated one with its stack.
     const [headline = ''] = message.replace(/(?<=ended unexpectedly \([^)]*\)): .*/s, '').split('\n');
-    const isExplained = message.includes('crashed') && this.#reasonOf(node) !== undefined;
+    const isExplained = !hasEndedWell && this.#reasonOf(node) !== undefined;
     const failure = isExplained
       ? this.#failureOf(crash, control, ...this.#explained(node, headline))
       : this.#failureOf(crash, control, message);
@@ -418,5 +421,14 @@ async function pollStatus(control: StartControl, node: NodeId): Promise<void> {
       if (!running.isPaused()) running.setStatus(status);
     }
     await control.pause('status');
+  }
+}
+
+export class PrepareFailure extends StartFailure {
+  readonly headline: string;
+
+  constructor(headline: string, output: string) {
+    super(`${headline}: ${output}`);
+    this.headline = headline;
   }
 }

@@ -16,6 +16,7 @@ import type { Child } from './child.ts';
 import type { ClockControl, ClockMethod } from './clock-control.ts';
 import type { WatchedDisk } from './disk-events.ts';
 import type { ProcessControl } from './reach.ts';
+import { MissingHost } from '../../core/errors.ts';
 
 export interface Crash {
   readonly node: NodeId;
@@ -321,8 +322,7 @@ async function drainAnswers(): Promise<void> {
 
 export function findMachine(machines: ReadonlyMap<NodeId, Machine>, id: NodeId): Machine {
   const machine = machines.get(id);
-  if (machine === undefined)
-    throw new Error(`no node ${id} in this cluster: it has ${[...machines.keys()].join(', ')}`);
+  if (machine === undefined) throw new MissingHost(id, machines.keys());
   return machine;
 }
 

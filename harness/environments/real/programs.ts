@@ -14,6 +14,7 @@ import { type Crash, Machine, type MachineOptions } from './machine.ts';
 import type { DiskSettings, FromNode, NodeCommand, NodeCounts, NodeSetup, NodeState, ToNode } from './node/messages.ts';
 import { NodeCounters } from './node/messages.ts';
 import type { NodeSoftware } from './site.ts';
+import { AS_REQUESTED } from '../../core/wording.ts';
 
 /** The port on which each node listens. */
 export const PROGRAM_PORT = 7000;
@@ -216,7 +217,7 @@ export class ProgramMachine extends Machine {
   async #onEnded(incarnation: Incarnation, how: string): Promise<void> {
     addCounts(this.#pastCounts, incarnation.state?.counts);
     if (this.#incarnation === incarnation) this.#incarnation = undefined;
-    this.log(`process ended: ${how}${incarnation.isStopping ? ', as requested' : ''}`);
+    this.log(`process ended: ${how}${incarnation.isStopping ? AS_REQUESTED : ''}`);
     if (incarnation.isStopping) return;
     const { isAfterDiskErrors, child } = incarnation;
     this.recordCrash(`it ended unexpectedly (${how}): ${child.tail.text}`, { isAfterDiskErrors });

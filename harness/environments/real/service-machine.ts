@@ -5,14 +5,14 @@ import type { Restart } from '../../../histories/faults.ts';
 import type { LostWrites, PowerFailure } from '../../../nemesis/faults.ts';
 import type { NodeId } from '../../../targets/runtime.ts';
 import type { NodeStatus, ServiceProcess } from '../../../targets/target.ts';
-import { StartFailure } from '../../core/errors.ts';
 import { crashKindOn } from '../disk-faults.ts';
 import type { DeployRequest } from '../environment.ts';
 import { processesAt } from '../launch/founding.ts';
 import { Member, type MemberControl } from '../launch/member.ts';
-import type { StartControl, Supervisor } from '../launch/supervisor.ts';
 import type { Child, ChildSetup, StartedChild } from './child.ts';
 import { Machine, type MachineDisk, type MachineOptions } from './machine.ts';
+import { PrepareFailure, type StartControl, type Supervisor } from '../launch/supervisor.ts';
+import { AS_REQUESTED } from '../../core/wording.ts';
 
 /** What runs on a node from the time when it has no data until its data is deleted. */
 export interface Installation {
@@ -344,7 +344,7 @@ export class ServiceMachine extends Machine {
     });
     const how = await child.ended;
     if (how === 'exit code 0') return;
-    throw new StartFailure(`local.prepare failed on node ${this.id} (${how}): ${child.tail.text}`);
+    throw new PrepareFailure(`local.prepare failed on node ${this.id} (${how})`, child.tail.text);
   }
 
   #start(process: ServiceProcess, incarnation: Incarnation): StartedChild {
@@ -380,7 +380,7 @@ export class ServiceMachine extends Machine {
     { how, incarnation }: { how: string; incarnation: Incarnation },
   ): Promise<void> {
     if (incarnation.isStopping) {
-      this.log(`${name} ended: ${how}, as requested`);
+      this.log(`${name} ended: ${how}${AS_REQUESTED}`);
       return;
     }
     const others = incarnation.children.flatMap(({ isAlive, pid }) => (isAlive && pid !== undefined ? [pid] : []));

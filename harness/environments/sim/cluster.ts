@@ -32,6 +32,7 @@ import { SendBuffers } from './send-buffers.ts';
 import { StepBudget } from './step-budget.ts';
 import { stopInCode } from './stop-in-code.ts';
 import { timingFaults } from './timing-faults.ts';
+import { MissingHost } from '../../core/errors.ts';
 
 /** The host from which the harness itself asks the nodes. */
 export const OBSERVER = 'harness';
@@ -268,7 +269,7 @@ type SimulatedFaults = Omit<Faults, 'access' | 'version'>;
 function simulatedFaults({ nodes, clients }: FaultTargets, network: SimNetwork, choices?: Choices): SimulatedFaults {
   const node = (id: NodeId): NodeHost => {
     const host = nodes.get(id);
-    if (host === undefined) throw new Error(`no node ${id} in this cluster: it has ${[...nodes.keys()].join(', ')}`);
+    if (host === undefined) throw new MissingHost(id, nodes.keys());
     return host;
   };
   /** Changes the clock of a node or a client. `act` must not change the rate, unless `isRate` is true. */

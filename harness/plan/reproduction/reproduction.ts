@@ -250,6 +250,8 @@ export interface Mismatch {
   /** The event, such as `start-kill at 1.2 s`. */
   readonly event: string;
   readonly why: string;
+  /** The node or client that the cluster did not have, if that is why a fault failed. */
+  readonly missingHost?: string;
 }
 
 /** The size of a reproduction, as reported to the user. */

@@ -19,6 +19,7 @@ import { damageFile } from './file-damage.ts';
 import type { HostSystems } from './host-systems.ts';
 import type { NodeAnswer, NodeRequest } from './protocol.ts';
 import { commandsOn, type SimulatedService } from './service.ts';
+import { MissingHost } from '../../../core/errors.ts';
 
 const COMMAND_POLL_MS = 5;
 
@@ -199,5 +200,5 @@ export class ServiceNodes implements FileFaults {
 }
 
 function unknownNode(node: NodeId): never {
-  throw new Error(`no node ${node} in this cluster`);
+  throw new MissingHost(node);
 }

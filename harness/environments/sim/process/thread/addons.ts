@@ -12,6 +12,7 @@ import { FINISHED, type ThreadData } from '../process-thread.ts';
 import type { ProcessKernel } from './process-kernel.ts';
 import { replace } from './replace.ts';
 import { NotSimulated, refuseCall } from './unsupported.ts';
+import { markOfRefused } from '../refused-addons.ts';
 
 /** Such as `bcrypt_lib.node`, `argon2.glibc.node` and `argon2.linux-x64-gnu.node`. */
 const PASSWORD_HASH = /^(?:bcrypt(?:_lib)?|argon2)(?:\.[\w-]+)*\.node$/;
@@ -46,7 +47,7 @@ export function installAddons(kernel: ProcessKernel): void {
 function refuseAddon(kernel: ProcessKernel, file: string): never {
   const advice = 'if the service needs it, run this target with --env local';
   kernel.emit('print', `the native addon ${file} was not loaded, because it cannot be simulated: ${advice}`);
-  throw Object.assign(new NotSimulated(`the native addon ${file}`), { code: 'ERR_DLOPEN_FAILED' });
+  throw Object.assign(new NotSimulated(`the native addon ${markOfRefused(file)}`), { code: 'ERR_DLOPEN_FAILED' });
 }
 
 function call(kernel: ProcessKernel, request: AddonCall): Exclude<AddonAnswer, { form: 'end' }> {
