@@ -78,8 +78,8 @@ export const withRestart = (classes: readonly string[]): readonly string[] => [
 export function restartsNode(op: Op): boolean {
   const { family, outcome } = faultEventOf(op) ?? {};
   if (outcome === undefined) return isRestartEvent(op);
-  const { started } = outcome.detail;
-  return Array.isArray(started) ? started.length > 0 : family === 'upgrade' && outcome.bites > 0;
+  const started = family === 'upgrade' ? outcome.detail.replaced : outcome.detail.started;
+  return Array.isArray(started) && started.length > 0;
 }
 
 /** A kill ends a leader's term at once, and a pause does so only after a timeout. */

@@ -9,7 +9,7 @@ import { printable } from '../core/wording.ts';
 import type { Failure } from '../plan/reproduction/reproduction.ts';
 import { siteOf } from './error-site.ts';
 import { notValid, type Verdicts } from './result.ts';
-import { isSameSymptom, symptomKey, symptomOf, type Tolerance } from './symptom.ts';
+import { preciseKindOf, isSameSymptom, symptomKey, symptomOf, type Tolerance } from './symptom.ts';
 
 /** The failure that made a run invalid: the first one, or the one of the requested checker. */
 export function failureOf(checkers: Verdicts, requestedChecker?: string): Failure | undefined {
@@ -112,9 +112,11 @@ export function failsAs(checkers: Verdicts, failure: Failure, tolerance: Toleran
   );
 }
 
-/** A kind that is not known stays apart from `violation`, which is the one kind of a checker that names none. */
-export const isSameFailure = (wanted: Failure, found: Failure, tolerance: Tolerance): boolean =>
-  isSameSymptom(symptomOf(wanted, GENERAL_KIND), symptomOf(found, GENERAL_KIND), tolerance);
+export function isSameFailure(wanted: Failure, found: Failure, tolerance: Tolerance): boolean {
+  // A kind that is not known stays apart from `violation`, which is the one kind of a checker that names none.
+  const of = (failure: Failure) => ({ ...symptomOf(failure), kind: preciseKindOf(failure) ?? GENERAL_KIND });
+  return isSameSymptom(of(wanted), of(found), tolerance);
+}
 
 /** Whether only the final reads of a run prove this failure: before them, the element may just be late. */
 export const needsFinalReads = ({ checker, shape }: Failure): boolean =>

@@ -84,9 +84,9 @@ const SITE_PARTS = {
   nothing: () => [''],
 };
 
-export function symptomOf(failure: Omit<Failure, 'because'>, unnamed = unnamedKindOf(failure)): Symptom {
+export function symptomOf(failure: Omit<Failure, 'because'>): Symptom {
   const { checker, race, standstill, site } = failure;
-  const kind = preciseKindOf(failure) ?? unnamed;
+  const kind = preciseKindOf(failure) ?? unnamedKindOf(failure);
   if (race !== undefined) return { checker, kind, race };
   if (standstill !== undefined) return { checker, kind, standstill };
   if (site === undefined) return { checker, kind };
