@@ -25,6 +25,8 @@ const WEIGHTED_FAULTS = ['power', 'power', 'power', 'power', 'torn', 'kill', 'pa
 const WORDS = ['power', 'torn', 'kill', 'pause', ...NODE_ACTIONS, 'one', 'all'] as const;
 type CrashShape = Shape<(typeof WORDS)[number], 'down'>;
 
+const ORDINARY = { power: 'disk:lose-unsynced', torn: 'disk:torn-write', kill: 'kill', pause: 'pause' };
+
 const ALL_NODES_PROBABILITY = 0.2;
 /** The first event of its kind may be the only one, such as the first snapshot. */
 const NEW_KIND_PROBABILITY = 0.2;
@@ -65,7 +67,7 @@ export const crash: BuiltInFamily<Needs> = {
         nemesis: `crash:kill+${name}`,
         length: use === undefined ? 'interruption' : 'flapping',
       })),
-  sharpens: { power: 'disk:lose-unsynced', torn: 'disk:torn-write', kill: 'kill', pause: 'pause' },
+  sharpens: ORDINARY,
   // A message is how a node tells others of what it may still lose.
   likelyWord: 'send',
   optionalAmounts: ['skip'],
@@ -148,6 +150,18 @@ const trigger: Trigger = {
     return { afterMs: numberOf(op, 'downMs'), op: { f: 'stop-crash', value: { nemesis, fault, nodes, node } } };
   },
 };
+
+/** The start and the end of the ordinary fault that does the same at this time. */
+export function crashByClock(op: FaultOp, atMs: number): readonly (FaultOp & { readonly atMs: number })[] {
+  const nemesis = ORDINARY[faultOf(op)];
+  const [family, fault] = nemesis.split(':');
+  const { node = [], nodes = [node].flat(), aimedBy = 'crash' } = fieldsOf(op);
+  const value = { nemesis, ...(fault && { fault }), nodes, aimedBy };
+  return [
+    { atMs, f: `start-${family}`, value },
+    { atMs: atMs + numberOf(op, 'downMs'), f: `stop-${family}`, value },
+  ];
+}
 
 function faultOf(op: FaultOp): (typeof WEIGHTED_FAULTS)[number] {
   const fault = WEIGHTED_FAULTS.find((known) => known === textOf(op, 'fault'));

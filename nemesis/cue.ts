@@ -39,6 +39,13 @@ export const cueOf = ({ node, action, kind, skip }: NodeEvent, lagMs: number) =>
 /** The node whose event a decision waits for. */
 export const cueNodeOf = (op: FaultOp): unknown => fieldsIn(cueIn(op).value)?.node;
 
+/** The event that a recorded decision waits for, such as `n1 sends Vote`, and the field that has its kind. */
+export function awaitedBy(op: FaultOp): { readonly event: string; readonly field: string } | undefined {
+  if (!hasCue(op) && (op.f !== 'start-crash' || fieldsIn(op.value)?.after === undefined)) return undefined;
+  const { node = 'a node', after, kind = 'something' } = fieldsIn(cueIn(op).value) ?? {};
+  return { event: `${node} ${after}s ${kind}`, field: hasCue(op) ? 'value.cue.kind' : 'value.kind' };
+}
+
 export const lagMsOf = (op: FaultOp): number =>
   fieldsIn(cueIn(op).value)?.lagMs === undefined ? 0 : numberOf(cueIn(op), 'lagMs');
 

@@ -30,9 +30,10 @@ export class CuedCopies {
     this.#future = waits.sort((a, b) => b.address.afterMs - a.address.afterMs);
   }
 
-  /** The events whose message or cue was not sent. */
-  get unfinished(): readonly MessageEvent[] {
-    return [...new Set([...this.#begun, ...this.#future].map(({ copy }) => copy.event))];
+  /** The events whose message or cue was not sent, each with the first of the two that is missing. */
+  get unfinished(): ReadonlyMap<MessageEvent, MessageAddress> {
+    const waits = [...this.#begun, ...this.#future];
+    return new Map(waits.map(({ address, copy: { event, repeat } }) => [event, repeat ? address : event]));
   }
 
   /** Call this for each message. Undefined if no event waits for it. */

@@ -32,6 +32,7 @@ import { CuedCopies } from './cued-copies.ts';
 import type { RecordedClients } from './interpreter.ts';
 import { Turns } from './turns.ts';
 import { MissingHost } from '../core/errors.ts';
+import { awaitedBy } from '../../nemesis/cue.ts';
 
 export class Script {
   readonly reproduction: Reproduction;
@@ -79,7 +80,11 @@ export class Script {
   }
 
   mismatches(history: readonly Op[]): readonly Mismatch[] {
-    return [...crashedOperations(history), ...this.faultSchedule.mismatches, ...this.messageOverrides.neverSent()];
+    return [
+      ...crashedOperations(history),
+      ...this.faultSchedule.mismatches,
+      ...this.messageOverrides.neverSent(this.reproduction.messages),
+    ];
   }
 }
 
@@ -185,11 +190,13 @@ const CRASH = 'crash: ';
  */
 class ScriptedFaultSchedule implements FaultSchedule {
   readonly mismatches: Mismatch[] = [];
+  readonly #faults: readonly ScriptedFault[];
   readonly #remaining: ScriptedFault[];
   readonly #families: NemesisFamilies;
 
   constructor(faults: readonly ScriptedFault[], families: NemesisFamilies) {
     this.#families = families;
+    this.#faults = faults;
     this.#remaining = faults.toSorted((a, b) => a.atMs - b.atMs);
   }
 
@@ -197,11 +204,14 @@ class ScriptedFaultSchedule implements FaultSchedule {
     const [fault] = this.#remaining;
     if (fault === undefined) return undefined;
     const { f, value, atMs } = fault;
-    const missed = (): void =>
-      void this.mismatches.push({
+    const missed = (): void => {
+      const cue = awaitedBy(fault);
+      this.mismatches.push({
         event: faultLabel(fault, 'after'),
         why: 'the event that it waits for did not happen',
+        ...(cue && { awaited: { ...cue, field: `faults[${this.#faults.indexOf(fault)}].${cue.field}` } }),
       });
+    };
     return { f, value, timeNs: nsOf(atMs), nemesis: this.#nemesisOf(fault), decide: () => ({ f, value }), missed };
   }
 
@@ -256,6 +266,10 @@ export function nemesisNameOf({ value }: Pick<ScriptedFault, 'value'>): string |
   const nemesis = fieldsIn(value)?.nemesis;
   return typeof nemesis === 'string' ? nemesis : undefined;
 }
+
+/** The field `nemesis` of a plan with these faults. */
+export const nemesisOfPlan = (faults: readonly ScriptedFault[]): string =>
+  [...new Set(faults.flatMap((fault) => nemesisNameOf(fault) ?? []))].join() || 'none';
 
 const UNKNOWN_NEMESIS = {
   summary: '',
@@ -328,10 +342,15 @@ class ScriptedMessages implements MessageOverrides {
     return toFate(event);
   }
 
-  neverSent(): Mismatch[] {
-    return [...this.#pending.values(), this.#copies.unfinished].flat().map((event) => ({
+  neverSent(all: readonly MessageEvent[]): Mismatch[] {
+    const pending = [...this.#pending.values()].flat().map((event) => [event, event] as const);
+    return [...pending, ...this.#copies.unfinished].map(([event, address]) => ({
       event: messageLabel(event),
       why: 'no such message was sent',
+      awaited: {
+        event: `${address.from} sends ${address.name ?? 'a message'}`,
+        field: `messages[${all.indexOf(event)}].${address === event ? 'name' : 'cue.name'}`,
+      },
     }));
   }
 }

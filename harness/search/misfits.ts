@@ -30,6 +30,11 @@ export function misfitsOf({ reproduction, plan }: Pick<TestResult, 'reproduction
   });
 }
 
+export const hasMissedCue = (result: TestResult): boolean =>
+  misfitsOf(result).some(
+    (one) => one.awaited && result.plan.reproduction?.faults.some((fault) => isMismatchOf(one, fault)),
+  );
+
 const hostsOf = ({ value }: ScriptedFault): readonly Json[] => [fieldsIn(value)?.nodes ?? []].flat();
 
 /**

@@ -28,11 +28,12 @@ import { TOLERANCES } from '../runner/symptom.ts';
 import { type AllOrders, refusalDoubt, tryAllOrders } from './all-orders.ts';
 import { calmPlan, type Ending, endingsIn, suspects, tookEffect } from './calm-run.ts';
 import { outcomeOrThrow, runMany } from './engine.ts';
-import { canShowRepair, type Measuring, measureHitRate, passesForRepair, tooRareText } from './hit-rate.ts';
-import { misfitsOf } from './misfits.ts';
 import { outcomeWith, sameThreadPool } from './run-pool.ts';
 import { checkingOnly, checkingOptions, costOf, reusesProcesses, tryCandidate } from './search.ts';
 import { type Pace, variationOf } from './variations.ts';
+import { timedPlan } from './timed-faults.ts';
+import { hasMissedCue, misfitsOf } from './misfits.ts';
+import { NEVER_HIT, canShowRepair, type Measuring, measureHitRate, passesForRepair, tooRareText } from './hit-rate.ts';
 
 export interface NearbyOptions extends Trying {
   /** `spent` goes from 0 to 1. */
@@ -101,8 +102,12 @@ export async function searchNearby(plan: ReproductionPlan, exact: ExactRun, opti
   const { pace, broken: ending } = await tryCalmly(plan, exact, options);
   const broken = ending && (interruption(options) ?? brokenText(ending));
   const original = originalPlan(plan, target);
+  const timed = hasMissedCue(exact.result) ? timedPlan({ plan, target }) : undefined;
+  const near = (one: ReproductionPlan): PlanAt => variationsOf({ plan: one, target }, pace, 'nearby');
   const found =
-    (await search.among('schedule', variationsOf({ plan, target }, pace, 'nearby'), plan.seed)) ??
+    (timed && (await search.once(timed))) ??
+    (await search.among('schedule', near(plan), plan.seed)) ??
+    (timed && search.passing === undefined ? await search.amongTimed(timed, near(timed)) : undefined) ??
     (original && search.gapDoubt === undefined ? await search.amongSeeds(original) : undefined);
   if (found !== undefined) return { nearby: search.nearby, found };
   const doubt =
@@ -134,14 +139,19 @@ export async function hitRateNear(plan: TestPlan, failure: Failure, options: Mea
   const ofTest = (test: TestPlan | undefined) => (test ? [{ of: 'seed', planAt: seedsOf(test, 1) } as const] : []);
   if (plan.reproduction === undefined) return measureHitRate(ofTest(plan), failure, options);
   const own = { plan: { ...plan, reproduction: plan.reproduction }, target: options.target };
+  const history = await historyOf(own.plan, options);
+  const { pace } = await tryCalmly(own.plan, { history }, options, tryCandidate);
+  const variations = { of: 'schedule', planAt: variationsOf(own, pace, 'hit rate') } as const;
+  return measureHitRate([variations, ...ofTest(originalPlan(own.plan, own.target))], failure, options);
+}
+
+export async function historyOf(plan: ReproductionPlan, trying: Trying): Promise<readonly Op[]> {
   let history: readonly Op[] = [];
   const onHistory = (recorded: readonly Op[]): void => {
     history = recorded;
   };
-  await tryCandidate(plan, options, { isTrial: true, judging: checkingOnly(failure), onHistory });
-  const { pace } = await tryCalmly(own.plan, { history }, options, tryCandidate);
-  const variations = { of: 'schedule', planAt: variationsOf(own, pace, 'hit rate') } as const;
-  return measureHitRate([variations, ...ofTest(originalPlan(own.plan, own.target))], failure, options);
+  await tryCandidate(plan, trying, { isTrial: true, judging: checkingOptions(plan), onHistory });
+  return history;
 }
 
 /** Orders that did not go as planned may include the one that failed, unless the exact replay has followed it. */
@@ -190,7 +200,10 @@ export const INTERRUPTED = 'The replay was interrupted before it had tried enoug
 const interruption = ({ signal }: NearbyOptions) => (signal?.aborted === true ? INTERRUPTED : undefined);
 
 function misfitDoubt(result: TestResult): string | undefined {
-  const misfits = misfitsOf(result).map(({ event, why }) => `${event}: ${why}`);
+  const misfits = misfitsOf(result).map(({ event, why, awaited }) => {
+    const advice = awaited && ` (${awaited.event}; if that has another name now, edit reproduction.${awaited.field})`;
+    return `${event}: ${why}${advice ?? ''}`;
+  });
   if (misfits.length === 0) return undefined;
   return `The failure may be missing only because these events do not fit the current code: ${misfits.join('; ')}.`;
 }
@@ -317,6 +330,26 @@ class NearbySearch {
       ...(foundBy && { foundBy }),
       ...(this.#other && { other: this.#other }),
     };
+  }
+
+  /** This run can show the failure, and counts for no repair. */
+  async once(plan: TestPlan): Promise<Found | undefined> {
+    const result = await this.#run(plan);
+    this.#runs.schedule++;
+    if (result?.valid !== false) return undefined;
+    this.#options.onInvalid?.(result);
+    if (!this.#fails(result, 'schedule') || (await this.#failsWithoutBug(plan, 'schedule'))) return undefined;
+    this.#foundBy = 'schedule';
+    return { plan, result };
+  }
+
+  /** The runs so far lacked a fault, so their passes do not count. These count only if they are known to hit the failure. */
+  async amongTimed({ seed, reproduction }: ReproductionPlan, planAt: PlanAt): Promise<Found | undefined> {
+    const { hitRate = NEVER_HIT } = reproduction;
+    this.#passesLeft = this.#options.hitRate && canShowRepair(hitRate) ? passesForRepair(hitRate) : 0;
+    const found = await this.among('schedule', planAt, seed);
+    if (!canShowRepair(hitRate)) this.passing = undefined;
+    return found;
   }
 
   async amongSeeds(plan: TestPlan): Promise<Found | undefined> {

@@ -31,7 +31,6 @@ import type { Targeted } from '../plan/test.ts';
 import { contactOf, homeOf } from '../runner/contacts.ts';
 import { failureOf } from '../runner/failure.ts';
 import type { TestResult, Verdicts } from '../runner/result.ts';
-import { nemesisNameOf } from '../runner/script.ts';
 import { isRuleEvent } from '../workloads/api/rule-event.ts';
 import { removeMisfits } from './misfits.ts';
 import { recordChoices, removeChoices } from './passes/choices.ts';
@@ -64,6 +63,7 @@ import { resetSettings } from './passes/settings.ts';
 import { isSameBug } from './same-bug.ts';
 import { Search, tryCandidate } from './search.ts';
 import { shortRecoveries } from './short-recovery.ts';
+import { nemesisOfPlan } from '../runner/script.ts';
 
 interface ShrinkOptions {
   /** The verdicts of the stored run. The search begins with a repetition that shows the same bug, if there is one. */
@@ -246,11 +246,10 @@ const partCount = ({ reproduction: { operations, faults, messages, nodes } }: Se
 
 /** Updates the fields of the plan that described the original run: nemeses, time limit, and the failure. */
 function finalPlan({ best, result, reproduction }: Search): ReproductionPlan {
-  const names = new Set(reproduction.faults.map(nemesisNameOf).filter((name) => name !== undefined));
   const failure = failureOf(result.checkers, reproduction.failure.checker) ?? reproduction.failure;
   return {
     ...best,
-    nemesis: [...names].join(',') || 'none',
+    nemesis: nemesisOfPlan(reproduction.faults),
     // A run can fail at its first instant, but a plan needs a time limit above 0.
     timeLimitSeconds: Math.max(reproduction.untilMs, 1) / 1000,
     reproduction: { ...reproduction, failure },

@@ -3,10 +3,10 @@ import type { ReproductionPlan } from '../../plan/plan.ts';
 import { countsAsFault, type Reproduction } from '../../plan/reproduction/reproduction.ts';
 import { failsAs } from '../../runner/failure.ts';
 import type { Trying } from '../../runner/run-options.ts';
-import { nemesisNameOf } from '../../runner/script.ts';
 import { TOLERANCES } from '../../runner/symptom.ts';
 import { repeated } from '../../search/search.ts';
 import { classOfFate, needsIn } from './identity.ts';
+import { nemesisOfPlan, nemesisNameOf } from '../../runner/script.ts';
 
 type Change = (reproduction: Reproduction) => Pick<Reproduction, 'faults' | 'messages'>;
 
@@ -21,8 +21,7 @@ export async function neededFaults(plan: ReproductionPlan, trying: Trying): Prom
   for (const change of [...classes.map(without), ...weakenings, without(DELAY)]) {
     const reproduction = { ...best.reproduction, ...change(best.reproduction) };
     if (needsIn(reproduction).join() === needsIn(best.reproduction).join()) continue;
-    const nemesis = [...new Set(reproduction.faults.map(nemesisNameOf))].join() || 'none';
-    const candidate = { ...best, nemesis, reproduction };
+    const candidate = { ...best, nemesis: nemesisOfPlan(reproduction.faults), reproduction };
     const result = await repeated(candidate, trying).catch(showsNothing);
     if (result?.reproduction?.failed && failsAs(result.checkers, reproduction.failure, TOLERANCES.sameCode))
       best = candidate;

@@ -55,6 +55,7 @@ export function parseReproduction(json: Json, file: string, madeWith?: Json): Re
     'original',
     'neededSettings',
     'hitRate',
+    'timedHitRate',
     'recording',
   );
   const healAtMs = fields.optionalTime('healAtMs');
@@ -73,6 +74,7 @@ export function parseReproduction(json: Json, file: string, madeWith?: Json): Re
     ...(fields.has('original') && { original: originalIn(fields.field('original')) }),
     ...(fields.has('neededSettings') && { neededSettings: fields.list('neededSettings').map((name) => name.asText()) }),
     ...(fields.has('hitRate') && { hitRate: hitRateIn(fields.field('hitRate')) }),
+    ...(fields.has('timedHitRate') && { timedHitRate: hitRateIn(fields.field('timedHitRate')) }),
     ...(fields.has('recording') && { recording: recordingIn(fields.field('recording')) }),
   };
 }
@@ -205,8 +207,9 @@ function killIn(fields: JsonReader): EpisodeKill {
 }
 
 function faultIn(fields: JsonReader): ScriptedFault {
-  fields.allowOnly('atMs', 'f', 'value');
-  return { atMs: fields.time('atMs'), f: fields.text('f'), value: fields.json('value') };
+  fields.allowOnly('atMs', 'f', 'value', 'waitedMs');
+  const wait = fields.has('waitedMs') && { waitedMs: fields.time('waitedMs') };
+  return { atMs: fields.time('atMs'), f: fields.text('f'), value: fields.json('value'), ...wait };
 }
 
 function choiceIn(fields: JsonReader): Choice {

@@ -43,6 +43,8 @@ export interface Reproduction {
   readonly neededSettings?: readonly string[] | undefined;
   /** How often runs near this one had the failure when it was written. Missing in files up to 0.4.0. */
   readonly hitRate?: HitRate | undefined;
+  /** The same with each fault at its recorded time in place of its cue. Missing in files up to 0.5.0. */
+  readonly timedHitRate?: HitRate | undefined;
   /** With this, an unchanged reproduction has the history of its run. Shrinking keeps it only if the failure needs it. */
   readonly recording?: Recording | undefined;
 }
@@ -151,6 +153,8 @@ export interface ScriptedFault {
   readonly atMs: number;
   readonly f: string;
   readonly value: Json;
+  /** With a cue: how long after `atMs` the fault began when the file was written. */
+  readonly waitedMs?: number;
 }
 
 /**
@@ -252,6 +256,8 @@ export interface Mismatch {
   readonly why: string;
   /** The node or client that the cluster did not have, if that is why a fault failed. */
   readonly missingHost?: string;
+  /** The cue or message that never came, and the field of the reproduction that names it. */
+  readonly awaited?: { readonly event: string; readonly field: string };
 }
 
 /** The size of a reproduction, as reported to the user. */

@@ -1,0 +1,51 @@
+/**
+ * Replaces the cues of a reproduction by the times at which they came, for code in which a message or a file has another
+ * name. A time is less exact than a cue, so such runs show a repair only by their own rate of hits.
+ */
+import { isDeepStrictEqual } from 'node:util';
+import { decisionsIn } from '../../histories/faults.ts';
+import type { Op } from '../../histories/op.ts';
+import { crashByClock } from '../../nemesis/crash.ts';
+import { awaitedBy, hasCue, lagMsOf } from '../../nemesis/cue.ts';
+import { fieldsOf } from '../../nemesis/decision.ts';
+import type { ReproductionPlan } from '../plan/plan.ts';
+import { msOf, nsOf, type ScriptedFault } from '../plan/reproduction/reproduction.ts';
+import type { Targeted } from '../plan/test.ts';
+import { nemesisOfPlan } from '../runner/script.ts';
+import { isRefused } from './search.ts';
+
+/** Adds to each fault how long it has waited for its cue in this run. */
+export function withWaits(faults: readonly ScriptedFault[], history: readonly Op[]): readonly ScriptedFault[] {
+  const unclaimed = new Set(decisionsIn(history));
+  return faults.map((fault) => {
+    const awaited = awaitedBy(fault);
+    if (awaited === undefined) return fault;
+    const begun = [...unclaimed].find(
+      ({ f, time, decision: value = null }) =>
+        f === fault.f && time >= nsOf(fault.atMs) && isDeepStrictEqual(awaitedBy({ f, value }), awaited),
+    );
+    if (begun === undefined) return fault;
+    unclaimed.delete(begun);
+    return { ...fault, waitedMs: msOf(begun.time - nsOf(fault.atMs)) };
+  });
+}
+
+/** Undefined if the target does not allow the ordinary faults that replace a crash. */
+export function timedPlan({ plan, target }: Targeted<ReproductionPlan>): ReproductionPlan | undefined {
+  const { timedHitRate, ...reproduction } = plan.reproduction;
+  const endMs = reproduction.healAtMs ?? reproduction.untilMs;
+  const faults = reproduction.faults
+    .flatMap((fault) => (awaitedBy(fault) ? byClock(fault).filter(({ atMs }) => atMs < endMs) : fault))
+    .sort((a, b) => a.atMs - b.atMs);
+  // The original test draws its own cues, so its rate still holds.
+  const hitRate = reproduction.hitRate?.of === 'seed' ? reproduction.hitRate : timedHitRate;
+  const timed = { ...plan, nemesis: nemesisOfPlan(faults), reproduction: { ...reproduction, faults, hitRate } };
+  return isRefused(timed, target) ? undefined : timed;
+}
+
+function byClock(fault: ScriptedFault): readonly ScriptedFault[] {
+  // One nanosecond later, so that it still follows its event.
+  const atMs = msOf(nsOf(fault.atMs) + nsOf(fault.waitedMs ?? lagMsOf(fault)) + 1);
+  const { cue: _, ...value } = fieldsOf(fault);
+  return hasCue(fault) ? [{ atMs, f: fault.f, value }] : crashByClock(fault, atMs);
+}
