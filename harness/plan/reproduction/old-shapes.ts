@@ -16,11 +16,13 @@ export function presentFailure(stored: Failure, madeWith: unknown): Failure {
   const hasKinds = isMadeWith(madeWith) && !/^0\.[12]\./.test(madeWith.package);
   // An old shape can be one word, which looks like a kind.
   const isKind = shape === kindNamed(shape) && (hasKinds || !beginsWithShape(stored));
-  const lacksSite = site === undefined && (checker === 'nodes' || checker === 'logs');
+  const output = because.replaceAll(AROUND_OUTPUT, '');
+  // The oldest sentences about a node have another form. Without a site, they match any crash.
+  const hasOutput = checker === 'logs' || (checker === 'nodes' && (isKind || output !== because));
   return {
     ...stored,
     shape: isKind ? shape : kindOfOldShape(stored),
-    ...(lacksSite && { site: siteIn(because.replaceAll(AROUND_OUTPUT, '')) }),
+    ...(site === undefined && hasOutput && { site: siteIn(output) }),
   };
 }
 
