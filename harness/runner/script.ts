@@ -31,6 +31,8 @@ import {
 import { CuedCopies } from './cued-copies.ts';
 import type { RecordedClients } from './interpreter.ts';
 import { Turns } from './turns.ts';
+import { MissingHost } from '../core/errors.ts';
+import { awaitedBy } from '../../nemesis/cue.ts';
 
 export class Script {
   readonly reproduction: Reproduction;
@@ -78,7 +80,11 @@ export class Script {
   }
 
   mismatches(history: readonly Op[]): readonly Mismatch[] {
-    return [...crashedOperations(history), ...this.faultSchedule.mismatches, ...this.messageOverrides.neverSent()];
+    return [
+      ...crashedOperations(history),
+      ...this.faultSchedule.mismatches,
+      ...this.messageOverrides.neverSent(this.reproduction.messages),
+    ];
   }
 }
 
@@ -184,11 +190,13 @@ const CRASH = 'crash: ';
  */
 class ScriptedFaultSchedule implements FaultSchedule {
   readonly mismatches: Mismatch[] = [];
+  readonly #faults: readonly ScriptedFault[];
   readonly #remaining: ScriptedFault[];
   readonly #families: NemesisFamilies;
 
   constructor(faults: readonly ScriptedFault[], families: NemesisFamilies) {
     this.#families = families;
+    this.#faults = faults;
     this.#remaining = faults.toSorted((a, b) => a.atMs - b.atMs);
   }
 
@@ -196,11 +204,14 @@ class ScriptedFaultSchedule implements FaultSchedule {
     const [fault] = this.#remaining;
     if (fault === undefined) return undefined;
     const { f, value, atMs } = fault;
-    const missed = (): void =>
-      void this.mismatches.push({
+    const missed = (): void => {
+      const cue = awaitedBy(fault);
+      this.mismatches.push({
         event: faultLabel(fault, 'after'),
         why: 'the event that it waits for did not happen',
+        ...(cue && { awaited: { ...cue, field: `faults[${this.#faults.indexOf(fault)}].${cue.field}` } }),
       });
+    };
     return { f, value, timeNs: nsOf(atMs), nemesis: this.#nemesisOf(fault), decide: () => ({ f, value }), missed };
   }
 
@@ -211,9 +222,13 @@ class ScriptedFaultSchedule implements FaultSchedule {
   #nemesisOf(fault: ScriptedFault): Nemesis {
     const name = nemesisNameOf(fault);
     const nemesis = name === undefined ? undefined : resolveNemesis(name, this.#families);
-    const mismatch = (missed: string, reasons = [missed]) => {
-      for (const why of new Set(reasons)) this.mismatches.push({ event: faultLabel(fault, 'at'), why });
-      return { bites: 0, detail: { missed } };
+    const mismatch = (error: unknown) => {
+      const ofHosts: readonly unknown[] = error instanceof AggregateError ? error.errors : [];
+      for (const [why, [one]] of groupedBy(ofHosts.length > 0 ? ofHosts : [error], messageOf)) {
+        const host = one instanceof MissingHost && { missingHost: one.host };
+        this.mismatches.push({ event: faultLabel(fault, 'at'), why, ...host });
+      }
+      return { bites: 0, detail: { missed: messageOf(error) } };
     };
     if (nemesis === undefined) {
       return {
@@ -228,8 +243,7 @@ class ScriptedFaultSchedule implements FaultSchedule {
         try {
           return await nemesis.invoke(faults, op);
         } catch (error) {
-          const ofHosts: readonly unknown[] = error instanceof AggregateError ? error.errors : [];
-          return mismatch(messageOf(error), ofHosts.length > 0 ? ofHosts.map(messageOf) : undefined);
+          return mismatch(error);
         }
       },
     };
@@ -247,14 +261,15 @@ const messageLabel = ({ fate, name, from, to, afterMs }: MessageEvent): string =
 export const isMismatchOf = ({ event }: Mismatch, one: ScriptedFault | MessageEvent): boolean =>
   'fate' in one ? event === messageLabel(one) : event === faultLabel(one, 'at') || event === faultLabel(one, 'after');
 
-/** The node or client that the cluster did not have, if that is why a fault failed. */
-export const missingHostOf = ({ why }: Mismatch): string | undefined => /^no node (\S+) in this cluster/.exec(why)?.[1];
-
 /** The full name of the nemesis that made a decision. */
 export function nemesisNameOf({ value }: Pick<ScriptedFault, 'value'>): string | undefined {
   const nemesis = fieldsIn(value)?.nemesis;
   return typeof nemesis === 'string' ? nemesis : undefined;
 }
+
+/** The field `nemesis` of a plan with these faults. */
+export const nemesisOfPlan = (faults: readonly ScriptedFault[]): string =>
+  [...new Set(faults.flatMap((fault) => nemesisNameOf(fault) ?? []))].join() || 'none';
 
 const UNKNOWN_NEMESIS = {
   summary: '',
@@ -327,10 +342,15 @@ class ScriptedMessages implements MessageOverrides {
     return toFate(event);
   }
 
-  neverSent(): Mismatch[] {
-    return [...this.#pending.values(), this.#copies.unfinished].flat().map((event) => ({
+  neverSent(all: readonly MessageEvent[]): Mismatch[] {
+    const pending = [...this.#pending.values()].flat().map((event) => [event, event] as const);
+    return [...pending, ...this.#copies.unfinished].map(([event, address]) => ({
       event: messageLabel(event),
       why: 'no such message was sent',
+      awaited: {
+        event: `${address.from} sends ${address.name ?? 'a message'}`,
+        field: `messages[${all.indexOf(event)}].${address === event ? 'name' : 'cue.name'}`,
+      },
     }));
   }
 }

@@ -8,7 +8,7 @@ import type { Failure, HitRate, Reproduction } from '../plan/reproduction/reprod
 import { failsAs } from '../runner/failure.ts';
 import { withAnyVictim } from '../runner/missed-leader.ts';
 import type { Trying } from '../runner/run-options.ts';
-import { isOtherCrash } from './same-bug.ts';
+import { TOLERANCES } from '../runner/symptom.ts';
 import { checkingOnly, costOf, tryCandidate } from './search.ts';
 import { shortRecoveries, withRecovery } from './short-recovery.ts';
 
@@ -21,6 +21,8 @@ export interface Measuring extends Trying {
   readonly anyOf?: number;
   /** A user waits for the explanation, so a source gets only `BRIEF_BUDGET` for each hit. */
   readonly isBrief?: boolean;
+  /** Tries only schedules near a reproduction, and not its original test. */
+  readonly skipsSeeds?: boolean;
   /** The runs that are made whatever they cost. */
   readonly fewestRuns?: number;
 }
@@ -70,12 +72,12 @@ export async function measureHitRate(
       if (result === undefined) break;
       runs++;
       events += cost;
-      if (failsAs(result.checkers, failure) && !isOtherCrash(result, failure)) hits++;
+      if (failsAs(result.checkers, failure, TOLERANCES.hit)) hits++;
       // Each run that may later count as a pass must count here, or the rate would be too high.
       if ((result.plan.runsBinaries ? withAnyVictim(result) : result).valid === true) passes++;
     }
     if (hits > best.hits || best.runs === 0) best = { of, hits, runs: hits + passes };
-    if (anyOf !== undefined || canShowRepair(best)) break;
+    if (anyOf !== undefined || options.skipsSeeds || canShowRepair(best)) break;
   }
   return best;
 }

@@ -8,7 +8,8 @@ import type { Settings } from '../../../targets/settings.ts';
 import type { Target } from '../../../targets/target.ts';
 import { joinNames } from '../../core/wording.ts';
 import { situationOfLog } from '../../runner/node-logs.ts';
-import { faultsAmong, type Identity, racesAmong, type Symptom, symptomKey } from './identity.ts';
+import { isSameSymptom, type Symptom, TOLERANCES } from '../../runner/symptom.ts';
+import { faultsAmong, type Identity, racesAmong } from './identity.ts';
 
 /** A run must meet all parts. */
 export interface Condition {
@@ -46,20 +47,27 @@ function eitherOf(one: Covered, other: Covered): Covered | undefined {
 export interface Facts {
   readonly settings: Settings;
   readonly faults: readonly string[];
+  /** A node can also restart without a kill, for example after errors of its disk. */
+  readonly hasRestart?: boolean;
   readonly requests: readonly string[];
   readonly situations: readonly string[];
 }
+
+/** A condition is about what has happened to the nodes, whichever nemesis has caused it. */
+const effectsOn = ({ faults, hasRestart }: Facts) => ({ faults: hasRestart ? [...faults, RESTART] : faults });
 
 export const ruleOf = ({ checker, kind, standstill }: Symptom): string =>
   `${checker}: ${kind}${standstill === undefined ? '' : ` (${standstill})`}`;
 export const placeOf = ({ site, race }: Symptom): string | undefined => race ?? site;
 
-/** A rule that names no kind of standstill covers all. */
-export function hasRule({ rule }: Condition, symptom: Symptom): boolean {
-  if (rule === ruleOf(symptom)) return true;
-  const { checker, kind } = symptom;
-  const named = rule.slice(`${checker}: `.length);
-  return rule.startsWith(`${checker}: `) && symptomKey({ checker, kind: named }) === symptomKey({ checker, kind });
+/** The form that `ruleOf` writes. */
+const RULE = /^(.*): (.*?)(?: \((.*)\))?$/;
+
+/** A condition without a place, or without a kind of standstill, covers all. */
+export function hasRuleAndPlace({ rule, place }: Condition, symptom: Symptom): boolean {
+  const [, checker = '', kind = '', standstill] = RULE.exec(rule) ?? [];
+  const where = place !== undefined && (symptom.race === undefined ? { site: place } : { race: place });
+  return isSameSymptom({ checker, kind, ...(standstill && { standstill }), ...where }, symptom, TOLERANCES.acceptance);
 }
 
 /** A run under random load does not say which requests have raced. */
@@ -76,7 +84,7 @@ function partsOf({ requests = [], settings, faults, reached, log }: Condition): 
   const ofRequests = part(`the requests ${requests.join(', or ')}`, (run) => mayBeSameRequests(requests, run.requests));
   return [
     ...(requests.length === 0 ? [] : [ofRequests]),
-    ...faults.map((fault) => part(fault, (run) => run.faults.includes(fault))),
+    ...faults.map((fault) => part(fault, (run) => effectsOn(run).faults.includes(fault))),
     ...Object.entries(settings).map(([name, values]) =>
       part(`${name} ${coveredText(values)}`, (run) => isCovered(values, run.settings[name])),
     ),
@@ -132,7 +140,7 @@ export function proposal(
     ...(place !== undefined && { place }),
     ...(requests.length > 0 && runs.every((run) => mayBeSameRequests(requests, run.requests)) && { requests }),
     settings: Object.fromEntries(shared),
-    faults: commonFaults([{ faults: faultsAmong(needs) }, ...runs]),
+    faults: commonFaults([{ faults: faultsAmong(needs) }, ...runs.map(effectsOn)]),
     reached: [...new Set(stated.flatMap(({ reached }) => reached))].filter(isEverywhere),
     log: [...new Set(stated.flatMap(({ log }) => log))].filter((line) => isEverywhere(situationOfLog(line))),
   };

@@ -8,6 +8,7 @@ import { excerptOf, UserError } from '../../core/errors.ts';
 import { didYouMean } from '../../core/input.ts';
 import { isObject, type Json } from '../../core/json.ts';
 import { CHOICE_KINDS, type Choice } from '../../environments/choice.ts';
+import { presentFailure } from './old-shapes.ts';
 import {
   DURATIONS,
   type ErrorSite,
@@ -30,7 +31,7 @@ import {
 const NEWER = '; if a newer harness wrote this file, update yours';
 
 /** Parses the field `reproduction` of a plan. `file` is used in error messages. Throws UserError. */
-export function parseReproduction(json: Json, file: string): Reproduction {
+export function parseReproduction(json: Json, file: string, madeWith?: Json): Reproduction {
   const fields = new JsonReader(json, `${file}: reproduction`);
   const version = fields.number('version');
   if (version !== REPRODUCTION_VERSION) {
@@ -54,12 +55,13 @@ export function parseReproduction(json: Json, file: string): Reproduction {
     'original',
     'neededSettings',
     'hitRate',
+    'timedHitRate',
     'recording',
   );
   const healAtMs = fields.optionalTime('healAtMs');
   return {
     version: REPRODUCTION_VERSION,
-    failure: failureIn(fields.field('failure')),
+    failure: presentFailure(failureIn(fields.field('failure')), madeWith),
     nodes: fields.list('nodes').map((node) => node.asText()),
     timing: timingIn(fields.field('timing')),
     operations: fields.list('operations').map(operationIn),
@@ -72,6 +74,7 @@ export function parseReproduction(json: Json, file: string): Reproduction {
     ...(fields.has('original') && { original: originalIn(fields.field('original')) }),
     ...(fields.has('neededSettings') && { neededSettings: fields.list('neededSettings').map((name) => name.asText()) }),
     ...(fields.has('hitRate') && { hitRate: hitRateIn(fields.field('hitRate')) }),
+    ...(fields.has('timedHitRate') && { timedHitRate: hitRateIn(fields.field('timedHitRate')) }),
     ...(fields.has('recording') && { recording: recordingIn(fields.field('recording')) }),
   };
 }
@@ -204,8 +207,9 @@ function killIn(fields: JsonReader): EpisodeKill {
 }
 
 function faultIn(fields: JsonReader): ScriptedFault {
-  fields.allowOnly('atMs', 'f', 'value');
-  return { atMs: fields.time('atMs'), f: fields.text('f'), value: fields.json('value') };
+  fields.allowOnly('atMs', 'f', 'value', 'waitedMs');
+  const wait = fields.has('waitedMs') && { waitedMs: fields.time('waitedMs') };
+  return { atMs: fields.time('atMs'), f: fields.text('f'), value: fields.json('value'), ...wait };
 }
 
 function choiceIn(fields: JsonReader): Choice {
