@@ -17,6 +17,7 @@ import { nemesisMatches } from './testing/tidy/nemesis-names.ts';
 import { machinePaths } from './testing/tidy/places.ts';
 import { missingFiles } from './testing/tidy/references.ts';
 import { isSource, parse, repository } from './testing/tidy/source.ts';
+import { environmentMatches } from './testing/tidy/run-kinds.ts';
 
 type Files = { readonly [path: string]: string };
 
@@ -193,6 +194,19 @@ const rules: readonly Rule[] = [
       `const RESTARTING = ['kill', 'disk'];`,
     ].map((text) => [{ 'harness/a.ts': text }, 'matches a nemesis by its name']),
     allows: [{ 'harness/a.ts': `run({ nemesis: 'partition' });`, 'nemesis/a.ts': `f === 'start-kill'` }],
+  },
+  {
+    says: 'only the table of kinds knows what an environment can do',
+    find: (files) => environmentMatches(textFiles(files)),
+    breaks: [
+      `plan.env === 'sim'`,
+      `environment.name !== DEFAULTS.env`,
+      `['local', 'ssh'].includes(env)`,
+      `case 'docker':`,
+      `if (run.plan.runsBinaries) return;`,
+      `const { runsBinaries, seed } = this.#plan;`,
+    ].map((text) => [{ 'harness/a.ts': text }, 'asks which environment a run has']),
+    allows: [{ 'harness/a.ts': `const env = given ?? DEFAULTS.env; plan.env === entry.env; target.runsBinaries;` }],
   },
   {
     says: 'comments and documents name existing files',

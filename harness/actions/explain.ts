@@ -21,7 +21,7 @@ import {
   storedReproduction,
 } from '../explain/cause-search.ts';
 import { storedPlace } from '../explain/stored-failure.ts';
-import { DEFAULTS, hasEpisodes, isRealCluster, isSeeded } from '../plan/plan.ts';
+import { hasEpisodes, repeatsOnlyBySeed } from '../plan/plan.ts';
 import type { Failure } from '../plan/reproduction/reproduction.ts';
 import { planOfRun } from '../plan/stored-plan.ts';
 import { loadTargetOfRun } from '../plan/target-file.ts';
@@ -30,6 +30,7 @@ import { failureLike, failureOf, isSameFailure } from '../runner/failure.ts';
 import type { TestResult } from '../runner/result.ts';
 import { TOLERANCES } from '../runner/symptom.ts';
 import { addReport } from './test.ts';
+import { kindOfRun } from '../core/run-kind.ts';
 
 /** Searches for the cause, and brings the report of the run up to date. */
 export async function explainRun(search: CauseSearch, context: SearchContext): Promise<FoundCause> {
@@ -77,14 +78,14 @@ export class CauseFinder {
   ): Promise<Cause | undefined> {
     const failure = (plan.reproduction && failureLike(checkers, plan.reproduction.failure)) ?? failureOf(checkers);
     if (path === null || failure === undefined || !hasCause(failure.checker)) return undefined;
-    const isReal = isRealCluster(plan);
+    const isReal = kindOfRun(plan).replaysBy !== 'script';
     if (!isReal && !this.#isOn) return undefined;
     const isKnown = this.#searched.some((known) => isSameFailure(known, failure, TOLERANCES.sameRule));
     if (isKnown || this.#context.signal?.aborted === true) return undefined;
     this.#searched.push(failure);
     try {
       const [run, { checker }] = [openRun(path), failure];
-      if (isSeeded(plan) && this.#isOn && replayed === undefined) {
+      if (repeatsOnlyBySeed(plan) && this.#isOn && replayed === undefined) {
         const target = own ?? (await targetOfPlan(plan));
         await shrinkToFile({ run, plan, target, checker, failure, timeLimitMs: this.#timeLimitMs }, this.#context);
       }
@@ -117,8 +118,7 @@ export async function causeOfRun(
   const cause = warnIfRefused(() => storedCause(run, place), context.warn);
   if (cause !== undefined && (place > 0 || cause.checker === checker)) return cause;
   if (!hasCause(checker)) return undefined;
-  if (run.plan.env !== DEFAULTS.env || run.plan.runsBinaries)
-    return warnIfRefused(() => recordedCause(run, checker), context.warn);
+  if (kindOfRun(run.plan).replaysBy !== 'script') return warnIfRefused(() => recordedCause(run, checker), context.warn);
   if (!isOn || run.plan.inProgram === true) return undefined;
   try {
     const { own, remark } = await loadTargetOfRun(run, cwd);

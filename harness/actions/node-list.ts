@@ -19,11 +19,12 @@ import { type RunRecords, readRecords } from '../explain/stored-run.ts';
 import { storyOf } from '../explain/story.ts';
 import { instant } from '../explain/telling.ts';
 import { madeWith } from '../plan/made-with.ts';
-import { DEFAULTS, nodeNames } from '../plan/plan.ts';
+import { nodeNames } from '../plan/plan.ts';
 import { planIn, planOfRun } from '../plan/stored-plan.ts';
 import { loadTargetOfPlan, loadTargetOfRun } from '../plan/target-file.ts';
 import { resolve } from '../plan/test.ts';
 import { addReport } from './test.ts';
+import { kindOfRun } from '../core/run-kind.ts';
 
 export interface NodeRequest extends ListRequest, SearchContext {
   readonly checker?: string | undefined;
@@ -43,7 +44,8 @@ export async function nodeListOfRun(opened: OpenedRun, request: NodeRequest): Pr
   const subjects = [...(first.shrunk && !request.isOriginal ? [first] : []), original];
   const notes: string[] = [];
   // A replay of unchanged programs takes seconds, and adds mostly binary data.
-  const replays = run.plan.env === DEFAULTS.env && (!run.plan.runsBinaries || request.isVerbose);
+  const { replaysBy } = kindOfRun(run.plan);
+  const replays = replaysBy === 'script' || (replaysBy === 'seed' && request.isVerbose);
   for (const subject of replays ? subjects : []) {
     const activity = await replayedActivity(subject, told, request, notes).catch((error: unknown) => {
       if (!(error instanceof UserError)) throw error;
@@ -58,7 +60,7 @@ export async function nodeListOfRun(opened: OpenedRun, request: NodeRequest): Pr
 export async function nodeListOfFile(file: string, stored: JsonObject, request: NodeRequest): Promise<NodeList> {
   const notes: string[] = [];
   const { plan, target } = await loaded({ shrunk: { file, plan: stored } }, request.cwd, notes);
-  if (plan.env !== DEFAULTS.env || request.isOriginal)
+  if (!kindOfRun(plan).hasVirtualTime || request.isOriginal)
     throw new UserError(`${file} does not say what the nodes of its original run did: name the folder of that run`);
   const wanted = hasSpan(request) ? wantedBy(request) : undefined;
   const { activity } = await replayFailing({ plan, target, signal: request.signal, wanted }).catch((error: unknown) => {

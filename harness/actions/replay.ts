@@ -13,7 +13,7 @@ import { warnIfRefused } from '../core/errors.ts';
 import type { Json } from '../core/json.ts';
 import { runKeepingEpisodes } from '../explain/episode-traffic.ts';
 import type { TestPlan } from '../plan/plan.ts';
-import { DEFAULTS, isSeeded } from '../plan/plan.ts';
+import { repeatsOnlyBySeed } from '../plan/plan.ts';
 import { storeReproduction } from '../plan/target-file.ts';
 import { unrepeated } from '../runner/calls.ts';
 import { failsAs, failureLike, failureOf, placeOfFailure } from '../runner/failure.ts';
@@ -25,6 +25,7 @@ import { withDoubt } from '../runner/verdict/checklist.ts';
 import { discard, keepOrDrop } from '../search/kept-runs.ts';
 import { toReproductionPlan } from '../search/shrink.ts';
 import { addReport } from './test.ts';
+import { kindOfRun } from '../core/run-kind.ts';
 
 interface ReplayOptions extends RunOptions, Pick<Replaying, 'runs'> {
   readonly store: string;
@@ -64,7 +65,7 @@ export async function replayAndStore(sought: Sought, options: ReplayOptions): Pr
   if (nearby && found) return concludeWithFound(found, { ...kept, nearby }, options);
   const { state, because } = judgeReplay(replay);
   const doubt = state === 'still fails' ? undefined : because;
-  if (isSeeded(sought.plan))
+  if (repeatsOnlyBySeed(sought.plan))
     kept = {
       ...kept,
       reproduction: { failed: failsAs(kept.checkers, sought.failure, TOLERANCES.replay), misfits: [] },
@@ -110,7 +111,7 @@ async function concludeWithFound(
   // The rate in the old file is that of another build, in which the bug may have been much more frequent.
   const hitRate = { of: 'seed', hits: 1, runs: nearby.seeds } as const;
   const write = (path: string): void =>
-    isSeeded(plan)
+    repeatsOnlyBySeed(plan)
       ? storeSeededFile(path, fileOf({ ...near, history }, failure, hitRate), options)
       : storeReproduction(path, { plan: toReproductionPlan({ plan, target }, history, failure), target });
   if (file !== undefined) warnIfRefused(() => write(file), warn);
@@ -120,7 +121,7 @@ async function concludeWithFound(
 
 function storedRun(plan: TestPlan, options: ReplayOptions): Promise<TestResult> {
   // Real processes may need namespaces in another process, which finds a named target itself.
-  const target = plan.env === DEFAULTS.env || plan.inProgram === true ? options.target : undefined;
+  const target = kindOfRun(plan).hasVirtualTime || plan.inProgram === true ? options.target : undefined;
   return runKeepingEpisodes(plan, { ...options, target });
 }
 

@@ -7,11 +7,11 @@ import { isStandstill } from '../explain/activity/loop.ts';
 import type { SearchContext } from '../explain/cause-search.ts';
 import { toldVerdicts } from '../explain/stored-verdicts.ts';
 import { storyOf } from '../explain/story.ts';
-import { DEFAULTS } from '../plan/plan.ts';
 import { planOfRun } from '../plan/stored-plan.ts';
 import { loadTargetOfRun } from '../plan/target-file.ts';
 import { resolve } from '../plan/test.ts';
 import { addReport } from './test.ts';
+import { kindOfRun } from '../core/run-kind.ts';
 
 interface Failed {
   /** The folder of the run. */
@@ -32,8 +32,8 @@ export async function standstillOf(
   const { valid: verdict, checker } = told;
   if (!isStandstill({ verdict, checker })) return undefined;
   try {
-    const { own } = run.plan.env === DEFAULTS.env ? await loadTargetOfRun(run, cwd) : {};
-    const test = run.plan.env === DEFAULTS.env && resolve(planOfRun(run, own), own);
+    const { own } = kindOfRun(run.plan).hasVirtualTime ? await loadTargetOfRun(run, cwd) : {};
+    const test = kindOfRun(run.plan).hasVirtualTime && resolve(planOfRun(run, own), own);
     if (test && (await keepActivity({ ...test, run, checker }, context))) await addReport(run.path, context.warn);
   } catch (error) {
     if (!(error instanceof UserError)) throw error;

@@ -8,7 +8,6 @@ import type { Settings } from '../../targets/settings.ts';
 import { groupedBy } from '../core/lists.ts';
 import { randomOf } from '../core/random.ts';
 import { changedSettings } from '../definitions/settings.ts';
-import { isRealCluster } from '../plan/plan.ts';
 import { targetIn } from '../plan/test.ts';
 import { symptomKey } from '../runner/symptom.ts';
 import { commonFaults } from './bugs/condition.ts';
@@ -20,6 +19,7 @@ import { type Entry, testsCorrectSystem } from './entry.ts';
 import type { Journal } from './journal.ts';
 import type { Need } from './left-out.ts';
 import type { RunRecord } from './record.ts';
+import { kindOfRun } from '../core/run-kind.ts';
 
 const SHARE = 1 / 3;
 /** Of the runs of its entry. A few runs share much by chance, but a real cluster has no more. */
@@ -80,7 +80,8 @@ export class SearchAround {
     const sightings = drawnSightings(this.#journal.campaign, records).filter((one) => !isRace(one));
     const frequent = [...groupedBy(sightings, ({ symptom }) => symptomKey(symptom)).values()].filter(
       ({ length }) =>
-        length >= Math.max(FREQUENT[isRealCluster(entry) ? 'real' : 'simulated'], FREQUENT.share * records.length),
+        length >=
+        Math.max(FREQUENT[kindOfRun(entry).hasRealPrograms ? 'real' : 'simulated'], FREQUENT.share * records.length),
     );
     const ofAccepted = this.#accepted
       .filter(({ target, plan }) => target === entry.target && plan?.env === entry.env)

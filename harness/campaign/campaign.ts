@@ -10,11 +10,12 @@ import { type Random, randomOf } from '../core/random.ts';
 import type { MadeWith } from '../core/versions.ts';
 import { targetNamed } from '../definitions/names.ts';
 import { classicsOf } from './classics.ts';
-import { type Entry, isRealTime } from './entry.ts';
+import { type Entry, hasSimulatedRuns } from './entry.ts';
 import { drawWithout, type Need } from './left-out.ts';
 import { drawMixed, type MixedPlan } from './mix.ts';
 import { drawPlan } from './swarm.ts';
 import type { Way } from './ways.ts';
+import { kindOfRun } from '../core/run-kind.ts';
 
 export const CAMPAIGN_VERSION = 1;
 
@@ -95,7 +96,7 @@ function simulatedClassics(entries: readonly Entry[], waysOf: WaysOf): Classics 
   const known = knownClassics.get(entries);
   if (known !== undefined) return known;
   const all = entries.flatMap((one, entry) =>
-    isRealTime(one) ? [] : waysOf(one).map((way, round) => ({ entry, way, round })),
+    kindOfRun(one).hasVirtualTime ? waysOf(one).map((way, round) => ({ entry, way, round })) : [],
   );
   const classics = new Map(all.sort((a, b) => a.round - b.round).map(({ entry, way }, i) => [i, { entry, way }]));
   knownClassics.set(entries, classics);
@@ -104,7 +105,7 @@ function simulatedClassics(entries: readonly Entry[], waysOf: WaysOf): Classics 
 
 /** Those up to the number `last`. They take the first turns of their entries. */
 function realClassics(entries: readonly Entry[], last: number, waysOf: WaysOf): Classics {
-  const left = entries.map((entry) => (isRealTime(entry) ? [...waysOf(entry)] : []));
+  const left = entries.map((entry) => (kindOfRun(entry).hasVirtualTime ? [] : [...waysOf(entry)]));
   const counted = countedRounds(entries);
   const end = Math.min(last + 1, counted.length + entries.length * left.flat().length);
   const classics = new Map<number, { entry: number; way: Way }>();
@@ -118,7 +119,7 @@ function realClassics(entries: readonly Entry[], last: number, waysOf: WaysOf): 
 
 /** The numbers of a shard's simulated runs. The sequence is endless if the campaign has no number of runs. */
 export function* simulatedNumbers({ entries, runs, shard }: Campaign): Generator<number> {
-  if (entries.every(isRealTime)) return;
+  if (!hasSimulatedRuns(entries)) return;
   for (let number = shard.index - 1; number < (runs ?? Number.POSITIVE_INFINITY); number += shard.of) yield number;
 }
 
@@ -143,14 +144,16 @@ function realEntry(entries: readonly Entry[], number: number): number | undefine
 
 /** Lists the entries in rounds, so that each has its first run before any has its second. */
 export function countedRounds(entries: readonly Entry[]): readonly number[] {
-  const counted = entries.filter((entry) => isRealTime(entry) && !entry.usesAllMinutes);
+  const counted = entries.filter((entry) => !kindOfRun(entry).hasVirtualTime && !entry.usesAllMinutes);
   return Array.from({ length: Math.max(0, ...counted.map(({ runs }) => runs)) }, (_, round) =>
-    entries.flatMap((entry, i) => (isRealTime(entry) && (entry.usesAllMinutes || entry.runs > round) ? [i] : [])),
+    entries.flatMap((entry, i) =>
+      !kindOfRun(entry).hasVirtualTime && (entry.usesAllMinutes || entry.runs > round) ? [i] : [],
+    ),
   ).flat();
 }
 
 function pickSimulatedEntry(entries: readonly Entry[], position: number): number | undefined {
-  const simulated = entries.flatMap((entry, i) => (isRealTime(entry) ? [] : [{ i, share: entry.share }]));
+  const simulated = entries.flatMap((entry, i) => (kindOfRun(entry).hasVirtualTime ? [{ i, share: entry.share }] : []));
   let remaining = position * simulated.reduce((sum, { share }) => sum + share, 0);
   for (const { i, share } of simulated) {
     remaining -= share;

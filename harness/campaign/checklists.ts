@@ -5,13 +5,13 @@ import { isAdversary, meansFor } from '../../nemesis/adversary/index.ts';
 import { nemesesFor } from '../../nemesis/adversary/means.ts';
 import { familyOf } from '../../nemesis/decision.ts';
 import { traitsOf } from '../../nemesis/index.ts';
-import { isRealCluster } from '../plan/plan.ts';
 import { crashed, undecided } from '../runner/verdict/checklist.ts';
 import type { Checklist } from '../runner/verdict/decide.ts';
 import { type Demands, MANY_RUNS } from '../runner/verdict/parts.ts';
 import type { Campaign } from './campaign.ts';
 import { type Entry, isFixed, testsCorrectSystem } from './entry.ts';
 import { heldItem, type RunRecord } from './record.ts';
+import { kindOfRun } from '../core/run-kind.ts';
 
 /** A system may have no disk or no clock. So a nemesis that the user has not named counts only in a long campaign. */
 export const demandsOf = ({ entries, shard }: Campaign, runs: number): readonly Demands[] =>
@@ -20,7 +20,7 @@ export const demandsOf = ({ entries, shard }: Campaign, runs: number): readonly 
     nemeses: testsCorrectSystem(entry) ? wantedNemeses(entry) : [],
     needsEffects: isFixed(entry, 'nemeses') ? 'in each workload' : runs >= MANY_RUNS ? 'in some run' : 'nowhere',
     needsCompleteRun: shard.of > 1 ? 'in any entry' : 'in this entry',
-    isRealCluster: isRealCluster(entry),
+    hasRealPrograms: kindOfRun(entry).hasRealPrograms,
   }));
 
 /** The nemeses that the user has named, or else the families to draw from. A single node has no links to disturb. */

@@ -6,13 +6,13 @@
 import { withTimeLimit } from '../core/time-limit.ts';
 import { duration } from '../core/wording.ts';
 import { targetNamed } from '../definitions/names.ts';
-import { hasEpisodes, isRealCluster } from '../plan/plan.ts';
+import { hasEpisodes } from '../plan/plan.ts';
 import type { Overtime } from '../runner/overtime.ts';
 import { canShowRepair, hitRateOf, passesForRepair } from '../search/hit-rate.ts';
 import type { KnownBug } from './bugs/known-bugs.ts';
 import { REPLAY_RULES } from './bugs/replay-verdict.ts';
-import { isSimulated } from './bugs/sighting.ts';
 import type { Campaign } from './campaign.ts';
+import { kindOfRun } from '../core/run-kind.ts';
 
 export interface Allowance {
   /** What is left of the minutes. Undefined if the campaign has only a number of runs. */
@@ -40,7 +40,7 @@ export class Deadline implements Overtime {
   constructor({ searchMs, extraMs }: Allowance, { entries, minutes }: Campaign, replayed: readonly KnownBug[]) {
     const wantedMs = replayed.reduce((sum, bug) => sum + replayMsOf(bug), 0);
     const hasSlowRuns = entries.some(
-      (entry) => isRealCluster(entry) || targetNamed(entry.target).services !== undefined,
+      (entry) => kindOfRun(entry).hasRealPrograms || targetNamed(entry.target).services !== undefined,
     );
     this.#searchMs = searchMs ?? Infinity;
     // The user's time replaces the estimate, which is too short for a slow system.
@@ -103,8 +103,8 @@ function replayMsOf({ plan, hitRate: ofFinding }: KnownBug): number {
   if (plan === undefined) return RUN_MS;
   if (hasEpisodes(plan)) return 3 * MINUTE;
   const hitRate = hitRateOf(plan, ofFinding);
-  const passes = isSimulated(plan) && hitRate && canShowRepair(hitRate) ? passesForRepair(hitRate) : 0;
-  if (!isRealCluster(plan)) return MINUTE + RUN_MS * passes;
+  const passes = kindOfRun(plan).hasVirtualTime && hitRate && canShowRepair(hitRate) ? passesForRepair(hitRate) : 0;
+  if (!kindOfRun(plan).hasRealPrograms) return MINUTE + RUN_MS * passes;
   const runMs = 1_000 * (plan.timeLimitSeconds + plan.recoverySeconds) + MINUTE / 2;
   return REPLAY_RULES.folder.realRuns.timed * runMs + 1_000 * plan.timeLimitSeconds * passes;
 }

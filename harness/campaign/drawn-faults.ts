@@ -14,7 +14,6 @@ import { isService, type Target, type Variant } from '../../targets/target.ts';
 import { UserError } from '../core/errors.ts';
 import type { Random } from '../core/random.ts';
 import { environmentOf, nemesesOf } from '../definitions/names.ts';
-import { isRealCluster } from '../plan/plan.ts';
 import { adversaryWith, meansWithin, survives, trialsWithin } from '../plan/survived-faults.ts';
 import {
   type Amount,
@@ -26,6 +25,7 @@ import {
   isFixed,
 } from './entry.ts';
 import type { Way } from './ways.ts';
+import { kindOfRun } from '../core/run-kind.ts';
 
 export interface FaultDraw {
   readonly entry: Entry;
@@ -240,7 +240,7 @@ function withInterval(
 ): string {
   if (isAdversary(name, target.nemeses) && !isFixed(entry, 'nemesisIntervalSeconds')) return name;
   const seconds = drawAmount(intervals, random);
-  const isCostly = isService(target) && !isRealCluster(entry) && traitsOf(name).isCostly;
+  const isCostly = isService(target) && !kindOfRun(entry).hasRealPrograms && traitsOf(name).isCostly;
   if (!way.isSmall || !isCostly || isFixed(entry, 'nemesisIntervalSeconds')) return `${name}@${seconds}`;
   return `${name}@${Math.max(seconds, timeLimitSeconds / RESTARTING_DECISIONS)}`;
 }

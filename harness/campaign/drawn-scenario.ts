@@ -2,8 +2,9 @@
 import { parseNemeses, resolveNemesis } from '../../nemesis/index.ts';
 import type { Target, Variant } from '../../targets/target.ts';
 import { UserError } from '../core/errors.ts';
-import { isRealCluster, type PlanOptions } from '../plan/plan.ts';
+import type { PlanOptions } from '../plan/plan.ts';
 import { type Entry, isFixed } from './entry.ts';
+import { kindOfRun } from '../core/run-kind.ts';
 
 /** A round begins after at most 1.5 intervals, and its last faults may last as long. */
 const INTERVALS = 3;
@@ -31,7 +32,7 @@ export function withRoomForScenario(drawn: PlanOptions, { entry, target, variant
   const { name, scenario, fewestNodes = 1, everySeconds = drawn.nemesisIntervalSeconds } = played;
   const nodes = isFixed(entry, 'nodes') || target.services ? drawn.nodes : Math.max(drawn.nodes, fewestNodes);
   if (variant.nodes?.includes(nodes) === false) throw new UserError(`scenario ${name} needs ${nodes} nodes`);
-  const stepsSeconds = scenario.steps.length * STEP_SECONDS[isRealCluster(entry) ? 'real' : 'simulated'];
+  const stepsSeconds = scenario.steps.length * STEP_SECONDS[kindOfRun(entry).hasRealPrograms ? 'real' : 'simulated'];
   const waitsSeconds = (scenario.waits?.length ?? 0) * USUAL_WAIT_SECONDS;
   const round = Math.ceil(scenario.seconds + waitsSeconds + stepsSeconds + INTERVALS * everySeconds);
   const timeLimitSeconds = Math.max(drawn.timeLimitSeconds, isFixed(entry, 'timeLimitSeconds') ? 0 : round);

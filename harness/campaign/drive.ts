@@ -4,7 +4,6 @@
  */
 
 import { CodeMistake, ProgramMistake, StartFailure, UserError } from '../core/errors.ts';
-import { isRealCluster } from '../plan/plan.ts';
 import { START } from '../runner/result.ts';
 import { type Finished, runMany } from '../search/engine.ts';
 import { discard } from '../search/kept-runs.ts';
@@ -23,11 +22,12 @@ import {
   simulatedNumbers,
   usesAllMinutes,
 } from './campaign.ts';
-import { drawsVictims, isRealTime } from './entry.ts';
+import { drawsVictims, hasSimulatedRuns } from './entry.ts';
 import type { Journal } from './journal.ts';
 import { RealLane, type RealTask } from './real-lane.ts';
 import { crashRecord, type RunRecord, recordOf } from './record.ts';
 import { leastPlayedFirst } from './trial-order.ts';
+import { kindOfRun } from '../core/run-kind.ts';
 
 interface DriveOptions {
   readonly journal: Journal;
@@ -120,7 +120,7 @@ class CampaignDriver {
     const { entries } = journal.campaign;
     if (pool.jobs === 1) {
       // The lanes cannot run side by side, so they share the time.
-      const isShared = usesAllMinutes(entries) && !entries.every(isRealTime);
+      const isShared = usesAllMinutes(entries) && hasSimulatedRuns(entries);
       await this.#runReal(isShared ? this.#limitMs / 2 : this.#limitMs);
       await this.#runSimulated(() => 0);
       if (isShared) await this.#runReal(this.#limitMs);
@@ -137,7 +137,7 @@ class CampaignDriver {
 
   async #runSimulated(spareJobs: () => number): Promise<void> {
     const { pool } = this.#options;
-    if (this.#refused.has('sim')) return;
+    if ([...this.#refused].some((env) => kindOfRun({ env }).hasVirtualTime)) return;
     // Without a count even a short campaign uses workers. A run that ended this process would end each resumption, too.
     const signal = AbortSignal.any([this.#signal, this.#timeOver.simulated.signal]);
     const numbers = this.#unfinished('simulated', simulatedNumbers(this.#options.journal.campaign));
@@ -290,7 +290,7 @@ class CampaignDriver {
     const { error } = finished;
     if (!(error instanceof UserError)) this.#record(crashRecord(done, error));
     // One cluster that does not start must not end a night of runs.
-    else if (error instanceof StartFailure && isRealCluster(plan) && this.#hasRunOf(drawn.entry)) {
+    else if (error instanceof StartFailure && kindOfRun(plan).hasRealPrograms && this.#hasRunOf(drawn.entry)) {
       this.#record(recordOf(done, unjudgedOutcome(START, error.message)));
     } else if (error instanceof ProgramMistake && this.#hasRunOf(drawn.entry)) {
       this.#record(recordOf(done, unjudgedOutcome('lockstep', error.message)));
@@ -308,7 +308,7 @@ class CampaignDriver {
   /** Skips an environment from now on, because it will not support the next run either. */
   #refuse(env: string, error: UserError): void {
     this.#refused.add(env);
-    if (this.#options.onRefusal === undefined || env === 'sim') throw error;
+    if (this.#options.onRefusal === undefined || kindOfRun({ env }).hasVirtualTime) throw error;
     this.#options.onRefusal(env, error.message);
   }
 

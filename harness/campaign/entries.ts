@@ -24,7 +24,7 @@ import { namedValue } from '../definitions/settings.ts';
 import type { Environment } from '../environments/environment.ts';
 import { protocolOf } from '../environments/maelstrom/protocol.ts';
 import { listedNodes, readOptions, refuseForeignOptions } from '../environments/options.ts';
-import { clusterKindOf, DEFAULTS, defaultEnvironment, defaultsFor, isRealCluster } from '../plan/plan.ts';
+import { clusterKindOf, DEFAULTS, defaultEnvironment, defaultsFor } from '../plan/plan.ts';
 import { bugIn, fabricOf, levelOf, missingFaults, refuseUnknownNodes, refuseUnusedUpgrade } from '../plan/plan-of.ts';
 import { survives } from '../plan/survived-faults.ts';
 import {
@@ -34,16 +34,16 @@ import {
   DRAWS_VERSION,
   drawableNemeses,
   type Entry,
-  isRealTime,
   parseAmount,
   REAL_SWARM,
   SWARM,
   variantsOf,
 } from './entry.ts';
-import { isExisting, onExistingCluster } from './existing.ts';
+import { onExistingCluster } from './existing.ts';
 import type { EntryRequest, LocationOf } from './plan-file.ts';
 import { drawPlan } from './swarm.ts';
 import { FIRST_WAY } from './ways.ts';
+import { kindOfRun } from '../core/run-kind.ts';
 
 const REAL_RUNS = 3;
 const RANDOM = 'random';
@@ -69,7 +69,9 @@ export function entriesOf(request: EntryRequest, locationOf: LocationOf, only?: 
 
 /** In a campaign with a time limit, entries in real time use all of it, unless their request has a number of runs. */
 export function withAllMinutes(entries: readonly Entry[], { runs }: EntryRequest): readonly Entry[] {
-  return entries.map((entry) => (isRealTime(entry) && runs === undefined ? { ...entry, usesAllMinutes: true } : entry));
+  return entries.map((entry) =>
+    !kindOfRun(entry).hasVirtualTime && runs === undefined ? { ...entry, usesAllMinutes: true } : entry,
+  );
 }
 
 /**
@@ -106,12 +108,12 @@ function requestIn({ target, environment, request }: EntryParts): EntryRequest {
   const options = readOptions(({ env }, name) => (env === environment.name ? request.options?.[name] : undefined));
   const nodes = request.nodes ?? listedNodes(options)?.toString();
   const own = { ...request, options, ...(nodes !== undefined && { nodes }) };
-  return isExisting(environment.name) ? onExistingCluster(target, own) : own;
+  return kindOfRun({ env: environment.name }).nodes === 'running' ? onExistingCluster(target, own) : own;
 }
 
 function entryOf({ target, environment, request }: EntryParts, inField: <T>(field: string, make: () => T) => T): Entry {
   const kind = clusterKindOf(target, environment.name);
-  const defaults = isRealCluster(kind) ? REAL_SWARM : SWARM;
+  const defaults = kindOfRun(kind).hasRealPrograms ? REAL_SWARM : SWARM;
   const amounts = amountsOf(({ field, flag }) => {
     const text = request[flag];
     return text === undefined ? defaults[field] : inField(flag, () => parseAmount(text, flag));

@@ -13,8 +13,7 @@ import { keysIn } from '../runner/open-client.ts';
 import type { Shard } from './campaign.ts';
 import type { Entry } from './entry.ts';
 import type { EntryRequest } from './plan-file.ts';
-
-export const isExisting = (env: string): boolean => env === 'existing';
+import { kindOfRun } from '../core/run-kind.ts';
 
 /** Variants are not drawn, because their settings may describe other servers than those that run. Throws UserError. */
 export function onExistingCluster(target: Target, request: EntryRequest): EntryRequest {
@@ -30,7 +29,9 @@ export function onExistingCluster(target: Target, request: EntryRequest): EntryR
 
 /** Throws UserError if one shard could empty a cluster during the run of another. */
 export function refuseSharedSetup(entries: readonly Entry[], { index, of }: Shard): void {
-  const entry = entries.find(({ env, target }) => of > 1 && isExisting(env) && hasSetup(targetNamed(target)));
+  const entry = entries.find(
+    ({ env, target }) => of > 1 && kindOfRun({ env }).nodes === 'running' && hasSetup(targetNamed(target)),
+  );
   if (entry === undefined) return;
   throw new UserError(
     `--shard ${index}/${of}: the function setup of ${entry.target} would run on the existing cluster while other shards use it: test this cluster in a campaign without shards`,

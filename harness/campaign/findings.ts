@@ -19,7 +19,7 @@ import { writeBugFile } from './bugs/bug-file.ts';
 import { conditionOf, conditionText, ruleOf } from './bugs/condition.ts';
 import type { Storing } from './bugs/examine.ts';
 import type { Group } from './bugs/grouping.ts';
-import { besides, isRace, isSimulated, type Sighting } from './bugs/sighting.ts';
+import { besides, isRace, type Sighting } from './bugs/sighting.ts';
 import type { TrackedBug } from './bugs/states.ts';
 import { bestOf, proofOf, shownOf, type TriageOptions } from './bugs/triage.ts';
 import type { Campaign } from './campaign.ts';
@@ -30,6 +30,7 @@ import type { KeptByShard } from './merge.ts';
 import { planOfRecord } from './real-lane.ts';
 import type { RunRecord } from './record.ts';
 import type { CampaignPart, FailureGroup } from './totals.ts';
+import { kindOfRun } from '../core/run-kind.ts';
 
 /** The drawn runs that are not valid for one reason. */
 export interface Finding {
@@ -62,7 +63,9 @@ export async function storeBug(tracked: TrackedBug, options: FindingsOptions): P
   const shown = group && shownOf(group);
   const others = group?.members.filter((one) => one !== shown) ?? [];
   // Another race may be shown with the same run.
-  for (const one of others.filter(({ record, plan, isOfShard }) => record && isSimulated(plan) && !isOfShard))
+  for (const one of others.filter(
+    ({ record, plan, isOfShard }) => record && kindOfRun(plan).hasVirtualTime && !isOfShard,
+  ))
     if (!isRace(one)) discard(one, options);
   for (const one of group?.members ?? [])
     if (one.run !== null && (one === shown || !one.record)) await options.onStored(one.run);
@@ -85,7 +88,7 @@ export async function storeBug(tracked: TrackedBug, options: FindingsOptions): P
     ...(group?.isAccepted && { covers: conditionText(conditionOf(tracked)), later: laterIn(group) }),
     notes,
     ...(tracked.isUnjudged && { isUnjudged: true }),
-    times: new Set(group?.members.map(({ plan, run }) => (isSimulated(plan) ? plan : (run ?? plan)))).size,
+    times: new Set(group?.members.map(({ plan, run }) => (kindOfRun(plan).hasVirtualTime ? plan : (run ?? plan)))).size,
     tries,
     firstNight,
     nightBefore,

@@ -13,11 +13,12 @@ import { drawRun } from './campaign.ts';
 import { withRoomForScenario } from './drawn-scenario.ts';
 import { withStepLimit } from './drawn-step-limit.ts';
 import { entriesOf } from './entries.ts';
-import { capAmount, DRAWS_WITHOUT_CLASSICS, drawAmount, type Entry, isRealTime } from './entry.ts';
+import { capAmount, DRAWS_WITHOUT_CLASSICS, drawAmount, type Entry } from './entry.ts';
 import type { MixedPlan } from './mix.ts';
 import type { EntryRequest } from './plan-file.ts';
 import { drawPlan } from './swarm.ts';
 import type { Way } from './ways.ts';
+import { kindOfRun } from '../core/run-kind.ts';
 
 export type FixedOptions = Partial<Omit<PlanOptions, 'target' | 'seed' | 'reproduction'>>;
 
@@ -74,7 +75,7 @@ export class FixedDraws {
   #drawFreely(seed: number, number: number): MixedPlan {
     const way = this.#ways[number % this.#ways.length];
     if (way) return { way, plan: drawPlan(this.entry, way, randomOf(seed).fork(`turn/${number}`), this.#target) };
-    const lane = isRealTime(this.entry) ? 'real' : 'simulated';
+    const lane = kindOfRun(this.entry).hasVirtualTime ? 'simulated' : 'real';
     return drawRun({ seed, entries: this.#entries }, { lane, number }, this.#target);
   }
 

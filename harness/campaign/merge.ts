@@ -13,7 +13,7 @@ import { copyRun, planFile } from '../../histories/store.ts';
 import { UserError } from '../core/errors.ts';
 import { count } from '../core/wording.ts';
 import { type Campaign, type RunNumber, realCount, simulatedNumbers } from './campaign.ts';
-import { isRealTime } from './entry.ts';
+import { hasSimulatedRuns } from './entry.ts';
 import { distinctReplays, type FailedReplay, readFailedReplays, writeFailedReplays } from './failed-replays.ts';
 import { DamagedJournal, JOURNAL, readJournal, SUMMARY } from './journal.ts';
 import type { Outcome, RunRecord } from './record.ts';
@@ -191,7 +191,7 @@ function missingPart(shard: ShardResult | undefined, name: string): readonly str
     return [`${name} is not finished: it did ${count(done('real'), 'runs')} in real time, in ${time}`];
   }
   if (isTimeOver) return [];
-  const hasNoEnd = runs === null && !campaign.entries.every(isRealTime);
+  const hasNoEnd = runs === null && hasSimulatedRuns(campaign.entries);
   const simulated = hasNoEnd ? Number.POSITIVE_INFINITY : [...simulatedNumbers(campaign)].length;
   if (done('simulated') >= simulated) return [];
   const all = runs === null ? `${minutes} minutes` : count(simulated, 'runs');

@@ -14,7 +14,7 @@ import { type DrawnRun, drawRun } from './campaign.ts';
 import { classicOf } from './classics.ts';
 import { costOf } from './cost.ts';
 import { entriesOf } from './entries.ts';
-import { type Entry, isRealTime } from './entry.ts';
+import { type Entry, hasSimulatedRuns } from './entry.ts';
 import { FixedDraws } from './fixed-draws.ts';
 import type { EntryRequest } from './plan-file.ts';
 import { SIMULATED_WAYS, type Way } from './ways.ts';
@@ -22,7 +22,7 @@ import { SIMULATED_WAYS, type Way } from './ways.ts';
 const entriesFor = (request: EntryRequest, own?: Target) => entriesOf(request, () => '', own);
 
 function runsOf(entries: readonly Entry[], length: number, from = 0, own?: Target) {
-  const lane = entries.every(isRealTime) ? 'real' : 'simulated';
+  const lane = !hasSimulatedRuns(entries) ? 'real' : 'simulated';
   return Array.from({ length }, (_, i) => drawRun({ seed: 7, entries }, { lane, number: from + i }, own));
 }
 

@@ -14,7 +14,7 @@ import { isTrials, wordsOfTrials } from '../../nemesis/trials.ts';
 import type { Target, Variant } from '../../targets/target.ts';
 import { environmentOf, nemesesOf } from '../definitions/names.ts';
 import { hasSettings, originalSettings } from '../plan/drawn-settings.ts';
-import { DEFAULTS, type TestPlan } from '../plan/plan.ts';
+import type { TestPlan } from '../plan/plan.ts';
 import type { ScriptedFault } from '../plan/reproduction/reproduction.ts';
 import { trialsWithin } from '../plan/survived-faults.ts';
 import { targetIn, targetNameIn } from '../plan/test.ts';
@@ -23,6 +23,7 @@ import { failsSyncs, faultsOf, mayDraw, meansOf } from './drawn-faults.ts';
 import { type Entry, isFixed, testsCorrectSystem, variantsOf } from './entry.ts';
 import { nemesesIn, withoutNemeses } from './real-lane.ts';
 import { DURABILITY_WAYS, type Way } from './ways.ts';
+import { kindOfRun } from '../core/run-kind.ts';
 
 const entriesFor = (entries: readonly Entry[], target: string): readonly Entry[] =>
   entries.filter((entry) => entry.target === target && testsCorrectSystem(entry));
@@ -52,7 +53,7 @@ export function untestedPartOf(entries: readonly Entry[], plan: TestPlan): strin
   if (plan.bug !== null) return `the planted bug ${plan.bug}`;
   const ofTarget = entriesFor(entries, targetNameIn(plan));
   if (ofTarget.length === 0) return `the target ${plan.target} without a planted bug`;
-  const fitting = ofTarget.filter(({ env }) => [env, DEFAULTS.env].includes(plan.env));
+  const fitting = ofTarget.filter(({ env }) => env === plan.env || kindOfRun(plan).hasVirtualTime);
   if (fitting.length === 0) return `the environment ${plan.env}`;
   const variants = fitting.flatMap<Pick<Variant, 'settings'>>(({ settings }) =>
     settings === null ? variantsOf(targetIn(plan)) : [{ settings }],

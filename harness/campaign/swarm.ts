@@ -14,7 +14,7 @@ import { UserError } from '../core/errors.ts';
 import { CAMPAIGN_ROWS, missingInOldPlan } from '../core/options.ts';
 import type { Random } from '../core/random.ts';
 import { targetNamed, workloadOf } from '../definitions/names.ts';
-import { clusterKindOf, DEFAULTS, defaultsFor, isRealCluster, type PlanOptions, type TestPlan } from '../plan/plan.ts';
+import { clusterKindOf, DEFAULTS, defaultsFor, type PlanOptions, type TestPlan } from '../plan/plan.ts';
 import { planOf, usesUpgradeTo } from '../plan/plan-of.ts';
 import { allowsReaders } from '../workloads/workload.ts';
 import { costOf, type Size } from './cost.ts';
@@ -34,6 +34,7 @@ import {
 } from './entry.ts';
 import { drawFairVariant } from './features.ts';
 import type { Way } from './ways.ts';
+import { kindOfRun } from '../core/run-kind.ts';
 
 /** A target may refuse some combinations. After this many in a row, assume that it refuses all of them. */
 const MAX_ATTEMPTS = 100;
@@ -210,7 +211,7 @@ function affordable(size: Size, entry: Entry, { maxCost }: Way): Size {
 
 function drawZones(entry: Entry, nodes: number, random: Random): Pick<PlanOptions, 'zones' | 'rttMs'> {
   const zones = String(random.between(ZONES.low, Math.min(ZONES.high, nodes)));
-  return isRealCluster(entry) ? { zones } : { zones, rttMs: random.pick(ZONES.rttMs) };
+  return kindOfRun(entry).hasRealPrograms ? { zones } : { zones, rttMs: random.pick(ZONES.rttMs) };
 }
 
 /**

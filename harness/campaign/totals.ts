@@ -16,12 +16,13 @@ import type { Part } from '../runner/verdict/parts.ts';
 import type { Campaign } from './campaign.ts';
 import { realCount } from './campaign.ts';
 import { checklistsOf, demandsOf, wantedNemeses } from './checklists.ts';
-import { drawsFeatures, isRealTime } from './entry.ts';
+import { drawsFeatures } from './entry.ts';
 import type { FailedReplay } from './failed-replays.ts';
 import { type FeatureRuns, hardlyRun } from './features.ts';
 import { needText } from './left-out.ts';
 import { heldItem, type Outcome, type RunRecord } from './record.ts';
 import { missedByTrials } from './trial-order.ts';
+import { kindOfRun } from '../core/run-kind.ts';
 
 export interface Totals {
   readonly runs: number;
@@ -221,7 +222,7 @@ function totalsBy(records: readonly RunRecord[], nameOf: (record: RunRecord) => 
 
 function idleEnvironmentsOf(campaign: Campaign, done: { readonly [env: string]: number }): readonly string[] {
   const hasTurn = realCount(campaign) > 0;
-  const wanted = campaign.entries.filter((entry) => !isRealTime(entry) || hasTurn).map(({ env }) => env);
+  const wanted = campaign.entries.filter((entry) => kindOfRun(entry).hasVirtualTime || hasTurn).map(({ env }) => env);
   return [...new Set(wanted)].filter((env) => (done[env] ?? 0) === 0);
 }
 
@@ -267,7 +268,7 @@ function plantedIn({ entries }: Campaign, records: readonly RunRecord[]): readon
 
 function coverageOf({ entries }: Campaign, records: readonly RunRecord[]): CoverageTotals {
   // In real time, only services report situations: with assertions in their logs.
-  const reporting = entries.filter((entry) => !isRealTime(entry) || isService(targetNamed(entry.target)));
+  const reporting = entries.filter((entry) => kindOfRun(entry).hasVirtualTime || isService(targetNamed(entry.target)));
   const targets = [...new Set(reporting.map(({ target }) => target))];
   const situations = targets.flatMap((target) => {
     const own = records.filter((record) => record.target === target);

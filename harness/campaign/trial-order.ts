@@ -2,9 +2,9 @@
 
 import { trialsWith, wordsOfTrials } from '../../nemesis/trials.ts';
 import { count } from '../core/wording.ts';
-import { isRealCluster } from '../plan/plan.ts';
 import type { Campaign } from './campaign.ts';
 import type { RunRecord } from './record.ts';
+import { kindOfRun } from '../core/run-kind.ts';
 
 /** The same trials, those first that these runs have played least. A frequent bug then hides no other trial. */
 export function leastPlayedFirst(nemesis: string, earlier: readonly RunRecord[]): string {
@@ -19,7 +19,7 @@ const NAMED = 2;
 /** Clauses for "Not tried". */
 export function missedByTrials({ entries }: Campaign, records: readonly RunRecord[]): readonly string[] {
   return entries.flatMap((own, index) => {
-    if (!isRealCluster(own)) return [];
+    if (kindOfRun(own).aimsFaultsBy !== 'trials') return [];
     const runs = records.filter(({ entry }) => entry === index);
     const changes = runs.flatMap(({ leaderChanges }) => leaderChanges ?? []);
     const played = new Set(runs.flatMap(({ trials }) => trials?.names ?? []));

@@ -4,7 +4,7 @@ import { dirname, relative, resolve } from 'node:path';
 import { readInputText } from '../../histories/runs/input-file.ts';
 import { CAMPAIGN_VERSION, type Campaign, type Shard } from '../campaign/campaign.ts';
 import { entriesOf, withAllMinutes } from '../campaign/entries.ts';
-import { AMOUNTS, type Amounts, type Entry, isRealTime } from '../campaign/entry.ts';
+import { AMOUNTS, type Amounts, type Entry, hasSimulatedRuns } from '../campaign/entry.ts';
 import { refuseSharedSetup } from '../campaign/existing.ts';
 import type { CampaignRequest, EntryRequest } from '../campaign/plan-file.ts';
 import { UserError } from '../core/errors.ts';
@@ -21,6 +21,7 @@ import type { Values } from './config.ts';
 import { environmentFlags, environmentOptionsFrom, flagOfRow, pathFrom, runOptionsFrom } from './option-flags.ts';
 import { namedSettings } from './plan-flags.ts';
 import { defaultSeed, JOBS_FLAG } from './shared-flags.ts';
+import { kindOfRun } from '../core/run-kind.ts';
 
 const of = (group: string, describe: string, more: Partial<Flag> = {}): Flag => {
   return { group, describe, isConfigurable: false, ...more };
@@ -124,7 +125,7 @@ export async function campaignFrom({ positional, values }: Input, cwd: string, n
   }
   const runs = values.wholeNumber('runs', { low: 1 }) ?? request.runs ?? null;
   // Runs outside the simulation have their own limit, --real-runs.
-  if (minutes === null && runs === null && !entries.every(isRealTime)) {
+  if (minutes === null && runs === null && hasSimulatedRuns(entries)) {
     throw new UserError('a campaign needs a limit: add --minutes or --runs, or set one of them in the campaign file');
   }
   const seed = values.wholeNumber('seed', { low: 0 }) ?? request.seed;
@@ -247,7 +248,7 @@ async function withTargetFiles(entry: EntryRequest, folder: string, cwd: string)
 /** In other environments, `upgrade-to` is an image, or a path on another machine. */
 function withProgramFrom(folder: string, entry: Entry): Entry {
   const { env, values } = entry;
-  if (env !== 'local' || !values?.upgradeTo?.includes('/')) return entry;
+  if (!kindOfRun({ env }).hasLocalProcesses || !values?.upgradeTo?.includes('/')) return entry;
   return { ...entry, values: { ...values, upgradeTo: resolve(folder, values.upgradeTo) } };
 }
 

@@ -7,10 +7,11 @@ import { CAMPAIGN_ROWS, changedRows, flagText } from '../core/options.ts';
 import { shellWord } from '../core/wording.ts';
 import { changedSettings } from '../definitions/settings.ts';
 import { optionFlags, optionsIn } from '../environments/options.ts';
-import { defaultsFor, isRealCluster, type TestPlan } from '../plan/plan.ts';
+import { defaultsFor, type TestPlan } from '../plan/plan.ts';
 import { defaultsOf } from '../plan/replay-line.ts';
 import { targetIn, targetNameIn } from '../plan/test.ts';
 import type { TestResult } from '../runner/result.ts';
+import { kindOfRun } from '../core/run-kind.ts';
 
 /** A run of a real cluster takes about half a minute. */
 const MINUTES = { simulated: 1, real: 10 };
@@ -19,7 +20,7 @@ const SEEDS = { simulated: 100, real: 10 };
 /** A campaign, or a series if no campaign can test the same system. The summary has another hint for planted bugs. */
 export function harderSearch({ valid, interrupted, plan, replay }: TestResult): string | undefined {
   if (valid !== true || interrupted || plan.bug !== null) return undefined;
-  const kind = isRealCluster(plan) ? 'real' : 'simulated';
+  const kind = kindOfRun(plan).hasRealPrograms ? 'real' : 'simulated';
   const flags = campaignFlags(plan);
   if (flags === undefined) return replay.replace(plan.protocol ? / --seed \d+/ : /$/, `$& --test-count ${SEEDS[kind]}`);
   return `npx harness campaign ${flags.join(' ')} --minutes ${MINUTES[kind]}`;
@@ -55,7 +56,7 @@ function campaignFlags(plan: TestPlan): readonly string[] | undefined {
     `--target ${shellWord(name)}`,
     `--workload ${shellWord(workload)}`,
     ...settings.map(([key, value]) => `--setting ${shellWord(`${key}=${value}`)}`),
-    ...(isRealCluster(plan) ? [`--env ${env}`] : []),
+    ...(kindOfRun(plan).hasRealPrograms ? [`--env ${env}`] : []),
     ...optionFlags(plan),
     ...changedRows(CAMPAIGN_ROWS, kept, defaultsOf(plan)).map((row) => flagText(row, plan[row.field])),
     ...(isSized ? [`--nodes ${nodes}`] : []),

@@ -2,7 +2,7 @@
 
 import { hasReproduction, reproductionPath } from '../../histories/runs/opened-run.ts';
 import { standstillOf } from '../actions/standstill.ts';
-import { isSeeded } from '../plan/plan.ts';
+import { repeatsOnlyBySeed } from '../plan/plan.ts';
 import { campaignParts } from '../report/campaign/screen.ts';
 import { type CampaignReport, campaignSummary } from '../report/campaign/summary.ts';
 import { causeText } from '../report/cause.ts';
@@ -48,7 +48,7 @@ export async function printRun(result: TestResult, output: RunOutput, session: S
 
 /** The steps of such a run are those of the original, so nothing else shows that it was shrunk. */
 const seededFileLines = ({ plan, run, nearby }: TestResult, session: Session): readonly string[] =>
-  isSeeded(plan) && run !== null && nearby === undefined && hasReproduction({ path: run })
+  repeatsOnlyBySeed(plan) && run !== null && nearby === undefined && hasReproduction({ path: run })
     ? [labelledPath('Shrunk', reproductionPath(run, 0), session)]
     : [];
 

@@ -20,6 +20,7 @@ import type { Values } from './config.ts';
 import { EXIT } from './io.ts';
 import { storeOf } from './output-file.ts';
 import { Progress, runProgress } from './progress.ts';
+import { kindOfRun } from '../core/run-kind.ts';
 
 /** Of all nodes together. */
 const SHOWN_LINES = 15;
@@ -29,7 +30,7 @@ export async function replaySignal({ positionals, values }: Input, session: Sess
   if (positionals.length > 1 || reference.endsWith('.json'))
     throw new UserError('--signal needs one stored run: replay a file without it first, and then name "latest"');
   const run = openRun(reference, storeOf(values));
-  if (run.plan.runsBinaries !== true)
+  if (kindOfRun(run.plan).replaysBy !== 'seed')
     throw new UserError(`${reference} is no run of unchanged programs with --env sim, so it cannot take --signal`);
   const { own, remark } = await loadTargetOfRun(run, session.io.cwd);
   const plan = planOfRun(run, own);

@@ -38,6 +38,7 @@ import { crashReport, guardedRun } from './crash.ts';
 import { EXIT } from './io.ts';
 import { printScreen, standstillIn } from './print-result.ts';
 import { Progress } from './progress.ts';
+import { kindOfRun } from '../core/run-kind.ts';
 
 interface SeriesOptions {
   readonly plan: TestPlan;
@@ -156,7 +157,7 @@ function* tasksOf(
     const plan = { ...first, seed };
     const replay = replayOf(plan);
     const one = { ...context, plan, replay, options: { replay, keepsResult: true } };
-    yield plan.env === 'sim' ? one : { ...one, runHere: () => runInRealTime(one, failureStore.store) };
+    yield kindOfRun(plan).hasVirtualTime ? one : { ...one, runHere: () => runInRealTime(one, failureStore.store) };
   }
 }
 

@@ -12,6 +12,7 @@ import { ANY_FABRIC } from '../environments/environment.ts';
 import { currentNamespaces } from '../environments/real/inside.ts';
 import { EXIT, exitWhenWritten, processIo } from './io.ts';
 import { showsLargeHistory, trySmallCheck } from './small-check.ts';
+import { kindOfRun } from '../core/run-kind.ts';
 
 export async function start(words: readonly string[] = process.argv.slice(2)): Promise<void> {
   if (words.length === 1 && words[0] === '--version') return console.log(PACKAGE_VERSION);
@@ -61,7 +62,9 @@ export function requestedFabric(words: readonly string[]): string | undefined {
   const [fabric = ANY_FABRIC, ...others] = valuesOf('fabric', words);
   const isPlain =
     COMMANDS_WITH_FABRIC.includes(command) && envs.length === 1 && others.length === 0 && !words.includes('--help');
-  return isPlain && envs[0] === 'local' && NAMESPACE_FABRICS.includes(fabric) ? fabric : undefined;
+  return isPlain && envs.every((env) => kindOfRun({ env }).hasLocalProcesses) && NAMESPACE_FABRICS.includes(fabric)
+    ? fabric
+    : undefined;
 }
 
 /** The values of a flag, written as `--env local` or `--env=local`. */

@@ -19,6 +19,7 @@ import { isHeaderText } from './api-client.ts';
 import { databaseFor, databasesOf } from './inspector.ts';
 import type { Problem } from './problems.ts';
 import { standInAddresses, withConstantAddresses } from './stand-in-addresses.ts';
+import { kindOfRun } from '../core/run-kind.ts';
 
 /** Placeholders and tables of requests have these names already. */
 const RESERVED = [...Object.keys(COLUMNS), 'headers', 'settings', 'secret'];
@@ -231,7 +232,7 @@ function* databaseProblems(definition: AnyDefinition): Generator<Problem> {
 export function foreignDatabase({ databases = {} }: AnyDefinition, env: string): Problem | undefined {
   const isOfRun = (url: string) => placeholdersIn(url).some((name) => /^first\b|\.(?:address|host)$/.test(name));
   const [name] = Object.entries(databases).find(([, url]) => !isOfRun(url)) ?? [];
-  if (name === undefined || env === 'existing') return undefined;
+  if (name === undefined || kindOfRun({ env }).nodes === 'running') return undefined;
   const text = `environment ${env} starts its own database: write {{first}} or {{SERVICE.address}} in place of the address`;
   return { path: ['databases', name], text };
 }

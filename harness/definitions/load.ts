@@ -22,6 +22,7 @@ import { isComposeFile, schemaProblem } from './service-checks.ts';
 import { targetOf } from './target.ts';
 import { TARGET_FILES } from './target-files.ts';
 import type { UserCode } from './user-code.ts';
+import { kindOfRun } from '../core/run-kind.ts';
 
 /** The options of `loadTarget`. */
 export interface LoadOptions {
@@ -72,7 +73,7 @@ const PORT_OF_ADDRESS = 1;
 const onlyExisting = (target: Target, { file }: Source): Target => ({
   ...target,
   refuse: (settings, plan) =>
-    plan.env === undefined || plan.env === 'existing'
+    plan.env === undefined || kindOfRun({ env: plan.env }).nodes === 'running'
       ? target.refuse?.(settings, plan)
       : `${file} does not say how a node starts: add ports and local.command, or the function start, or choose --env existing with --addresses`,
 });

@@ -16,6 +16,7 @@ import { codeHash } from './code-hash.ts';
 import { maelstromTarget } from './maelstrom-target.ts';
 import { errorAt, type Source } from './problems.ts';
 import { definitionSchema, parsedBy } from './schema.ts';
+import { kindOfRun } from '../core/run-kind.ts';
 
 const WORKLOADS = maelstromTarget.workloads.map(({ name }) => name);
 const MAX_NODES = 64;
@@ -89,7 +90,7 @@ export function maelstromTargetOf(source: Source & { readonly value: unknown }, 
     refuse(_settings, { env, zones }) {
       if (zones !== undefined) return "Maelstrom's network has no zones: choose --latency in place of --zones";
       const [program] = launch.command;
-      if (env !== 'local' || canExecute(program)) return undefined;
+      if (env === undefined || !kindOfRun({ env }).hasLocalProcesses || canExecute(program)) return undefined;
       const text = program.includes('/')
         ? `${program} does not exist or is not executable`
         : `${program} is not on the PATH: install it, or give its path`;

@@ -2,6 +2,7 @@
 import type { AnyDefinition } from '../../targets/definition.ts';
 import type { Target } from '../../targets/target.ts';
 import { secretsIn, secretValue } from '../core/secret-variables.ts';
+import { kindOfRun } from '../core/run-kind.ts';
 
 export interface TargetWithSecrets extends Target {
   /** The placeholders in its definition. An existing cluster needs only those of the clients. */
@@ -18,6 +19,6 @@ export function secretsOf({ settings: _settings, variants: _variants, ...definit
 
 /** `chosen` has the settings and the addresses. Throws UserError. */
 export function requireSecrets({ secrets }: TargetWithSecrets, env: string, chosen: unknown): void {
-  const own = env === 'existing' ? secrets?.ofClients : secrets?.all;
+  const own = kindOfRun({ env }).nodes === 'running' ? secrets?.ofClients : secrets?.all;
   for (const placeholder of [...(own ?? []), ...secretsIn(chosen)]) secretValue(placeholder);
 }

@@ -6,6 +6,7 @@ import { hasInvalidPlaceholder, placeholdersIn } from '../placeholders/placehold
 import { answersOf, callNames, MAIL } from '../placeholders/stand-ins.ts';
 import { bodyTexts } from '../workloads/api/shapes.ts';
 import type { FieldPath, Problem } from './problems.ts';
+import { kindOfRun } from '../core/run-kind.ts';
 
 const HOST = /^(?=.{1,253}$)(?:[a-z\d][a-z\d_-]*\.)*[a-z][a-z\d_-]*$/;
 const NAME = /^[A-Za-z][\w-]{0,49}$/;
@@ -70,8 +71,9 @@ function* answerProblems(path: FieldPath, { request, headers = {}, answer, idemp
 export function unreachableStandIn(definition: AnyDefinition, env: string): Problem | undefined {
   const { outside = {}, ...rest } = definition;
   const hosts = Object.keys(outside);
-  if (env === 'sim' || hosts.length === 0) return undefined;
-  if (env !== 'local' && env !== 'docker') {
+  const { standIns } = kindOfRun({ env });
+  if (standIns === 'by name' || hosts.length === 0) return undefined;
+  if (standIns === 'none') {
     return { path: ['outside'], text: `environment ${env} has no stand-ins: choose --env sim, local or docker` };
   }
   const all = JSON.stringify(rest);

@@ -6,6 +6,7 @@ import type { Target } from '../../targets/target.ts';
 import type { Protocol } from '../environments/maelstrom/protocol.ts';
 import { maelstromTarget } from './maelstrom-target.ts';
 import { keeping, type StoredPromise } from './promise.ts';
+import { kindOfRun } from '../core/run-kind.ts';
 
 /** The extensions of target files: data (YAML or JSON) and code. */
 export const TARGET_FILES = {
@@ -46,8 +47,8 @@ export function targetOfStoredRun(stored: StoredTarget): Target {
     name,
     file,
     summary: 'a user-defined target',
-    kind: env === 'sim' && faultsVersion === undefined ? 'program' : 'service',
-    ...(env === 'sim' && faultsVersion !== undefined && { isNodeService: true }),
+    kind: kindOfRun({ env }).hasVirtualTime && faultsVersion === undefined ? 'program' : 'service',
+    ...(kindOfRun({ env }).hasVirtualTime && faultsVersion !== undefined && { isNodeService: true }),
     ...(stored.runsBinaries && { runsBinaries: true }),
     workloads: [workload],
     nemeses: namingServices({}, services),

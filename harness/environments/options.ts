@@ -4,6 +4,7 @@
  */
 import { excerptOf, UserError } from '../core/errors.ts';
 import { flagText } from '../core/options.ts';
+import { kindOfRun } from '../core/run-kind.ts';
 
 export interface EnvironmentOptions {
   /** The container image of a service, if it is not the one that the target names. */
@@ -143,7 +144,7 @@ export const listedNodes = (options: GivenOptions): number | undefined =>
 export function refuseForeignOptions(options: EnvironmentOptions, environments: readonly string[]): void {
   const foreign = given(options).find(({ env }) => !environments.includes(env));
   if (foreign === undefined) return;
-  const purpose = foreign.env === 'existing' ? 'an existing cluster' : `environment ${foreign.env}`;
+  const purpose = kindOfRun(foreign).nodes === 'running' ? 'an existing cluster' : `environment ${foreign.env}`;
   throw new UserError(`--${foreign.flag} is for ${purpose}: add --env ${foreign.env}`);
 }
 

@@ -15,7 +15,7 @@ import { UserError, unlessRefused, warnIfRefused } from '../core/errors.ts';
 import { objectOf } from '../core/json.ts';
 import { withGrace, withTimeLimit } from '../core/time-limit.ts';
 import { count, duration, shellWord } from '../core/wording.ts';
-import { DEFAULTS, hasEpisodes, type ReproductionPlan } from '../plan/plan.ts';
+import { hasEpisodes, type ReproductionPlan } from '../plan/plan.ts';
 import type { Failure } from '../plan/reproduction/reproduction.ts';
 import { sizeOf } from '../plan/reproduction/reproduction.ts';
 import { planIn } from '../plan/stored-plan.ts';
@@ -39,6 +39,7 @@ import { episodesCause } from './failed-episodes.ts';
 import { type FirstReplay, firstReplay, isBackend, modulesIn, modulesOfStart, untilViolation } from './first-replay.ts';
 import { storedFailure } from './stored-failure.ts';
 import { shellPath, storyOf } from './story.ts';
+import { kindOfRun } from '../core/run-kind.ts';
 
 export interface SearchContext {
   /** Ends the search early. */
@@ -116,7 +117,7 @@ const UNCONFIRMED =
 export async function searchCause(search: CauseSearch, context: SearchContext): Promise<FoundCause> {
   const failure = search.failure ?? storedFailure(search.run.results, search.checker);
   const confirms = search.known === undefined && isForRepair(search);
-  if (search.plan.env !== DEFAULTS.env || failure?.race !== undefined)
+  if (!kindOfRun(search.plan).hasVirtualTime || failure?.race !== undefined)
     return failure
       ? episodesCause({ ...search, failure, confirms }, context)
       : { shrunk: undefined, cause: undefined, doubt: undefined };
@@ -376,9 +377,9 @@ export const recordedCause = (run: OpenedRun, checker: string | undefined): Caus
     story: storyOf(run, { checker }),
     history: run.history().history,
     states: run.states() ?? [],
-    messages: run.plan.runsBinaries ? undefined : run.messages(),
+    messages: kindOfRun(run.plan).records === 'connections' ? undefined : run.messages(),
     connections: unlessRefused(() => readConnections(run.path)),
-    lines: run.plan.env === 'sim' && !run.plan.runsBinaries ? [] : readMergedLog(run.path).lines,
+    lines: kindOfRun(run.plan).records === 'messages' ? [] : readMergedLog(run.path).lines,
   });
 
 /**

@@ -12,6 +12,7 @@ import type { StateChange } from '../../histories/states.ts';
 import { UserError } from '../core/errors.ts';
 import { toldFaults } from './faults.ts';
 import { capitalize } from './telling.ts';
+import { kindOfRun } from '../core/run-kind.ts';
 
 export interface RunEvent {
   readonly timeNs: number;
@@ -190,4 +191,4 @@ function messageAt(log: MessageLog, i: number) {
 }
 
 /** Real processes never do the same twice. */
-export const isComparable = ({ env }: OpenedRun['plan']): boolean => env === 'sim';
+export const isComparable = (plan: OpenedRun['plan']): boolean => kindOfRun(plan).hasVirtualTime;

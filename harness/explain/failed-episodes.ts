@@ -12,7 +12,7 @@ import { ANY_FABRIC } from '../environments/environment.ts';
 import type { Traffic } from '../environments/gate/traffic.ts';
 import { blamedIn } from '../episodes/reproduction.ts';
 import { mayServe } from '../episodes/stage.ts';
-import { DEFAULTS, type ReproductionPlan } from '../plan/plan.ts';
+import type { ReproductionPlan } from '../plan/plan.ts';
 import { type Failure, nsOf, sizeOf } from '../plan/reproduction/reproduction.ts';
 import { storeReproduction } from '../plan/target-file.ts';
 import type { Targeted } from '../plan/test.ts';
@@ -30,6 +30,7 @@ import { causeOfStory, storeCause } from './cause/stored-cause.ts';
 import { recordServices } from './cause/trace.ts';
 import { episodeSpan } from './cause/violation.ts';
 import { storedPlace } from './stored-failure.ts';
+import { kindOfRun } from '../core/run-kind.ts';
 
 const UNCONFIRMED =
   'the last episodes did not fail again in a new cluster, so there is no reproduction: the failure may need the data of earlier ones, or other timing';
@@ -130,7 +131,7 @@ interface Played {
 async function play(plan: ReproductionPlan, search: FailedRun, context: Context): Promise<Played | undefined> {
   const { target } = search;
   const { operations, failure: earlier } = plan.reproduction;
-  const recorded = await (plan.env === DEFAULTS.env
+  const recorded = await (kindOfRun(plan).hasVirtualTime
     ? recordServices(plan, { target, signal: context.signal }, nsOf(operations[0]?.atMs ?? 0))
     : recordReal(plan, search, context));
   const failure = recorded && failureLike(recorded.result.checkers, earlier);
@@ -153,7 +154,7 @@ function recordReal(plan: ReproductionPlan, { run, target }: FailedRun, { signal
 /** The simulation records no lines of code at first, because that is slow. Its seed gives the same run again. */
 async function causeInRun(whole: ReproductionPlan, search: FailedRun, { signal }: Context): Promise<Cause | undefined> {
   const { plan, target, run, failure } = search;
-  const span = plan.env === DEFAULTS.env ? episodeSpan(run.history().history, failure) : undefined;
+  const span = kindOfRun(plan).hasVirtualTime ? episodeSpan(run.history().history, failure) : undefined;
   const recorded = span && (await recordServices(plan, { target, signal }, span.fromNs));
   if (recorded === undefined || !failsAs(recorded.result.checkers, failure, TOLERANCES.sameRule)) return undefined;
   return { ...episodeCause(recorded, whole), isRecorded: true };

@@ -32,6 +32,7 @@ import { type StoredVerdict, scalarOf, storedVerdict, textOf, toldVerdicts } fro
 import type { NextStep, Story, WitnessOperation } from './story-data.ts';
 import type { Explanation } from './telling.ts';
 import { explanationOf } from './violation.ts';
+import { kindOfRun } from '../core/run-kind.ts';
 
 export type * from './story-data.ts';
 
@@ -66,7 +67,7 @@ export function storyOf(run: OpenedRun, { checker }: StoryOptions = {}): Story {
   };
   const calls = verdict === false ? callsIn(results) : undefined;
   const debugStep = (): NextStep =>
-    run.plan.runsBinaries ? signalStep(run, told, records) : debuggerStep(run, focusNs, culprit);
+    kindOfRun(run.plan).replaysBy === 'seed' ? signalStep(run, told, records) : debuggerStep(run, focusNs, culprit);
   return {
     verdict,
     headline: explanation.headline,
@@ -151,7 +152,7 @@ function nextSteps(
   const isReproduction = run.plan.reproduction !== undefined;
   // Shrinking needs runs that repeat exactly, so it works in the simulation only. A reproduction has been shrunk
   // already.
-  const canShrink = isBad && run.plan.env === 'sim' && !isReproduction;
+  const canShrink = isBad && kindOfRun(run.plan).hasVirtualTime && !isReproduction;
   const page = { what: 'Open the report in a browser', command: `npx harness report ${path}` };
   // The target is an object in a test program, so no command line can run it.
   if (replay?.startsWith('run(')) return [page];
@@ -161,7 +162,7 @@ function nextSteps(
     ...(canShrink
       ? [{ kind: 'shrink' as const, what: 'Shrink it to a minimal failing run', command: `npx harness shrink ${path}` }]
       : []),
-    ...(isBad && run.plan.env === 'sim' ? [debugStep()] : []),
+    ...(isBad && kindOfRun(run.plan).hasVirtualTime ? [debugStep()] : []),
     page,
     ...(verdict === 'none' || verdict === 'unknown'
       ? [{ what: 'Judge the recorded history', command: `npx harness check ${path}` }]

@@ -19,7 +19,7 @@ import { isBuiltIn } from '../definitions/names.ts';
 import { ENVIRONMENT_OPTIONS } from '../environments/options.ts';
 import type { Cause } from '../explain/cause/steps.ts';
 import { planLine, storyOf } from '../explain/story.ts';
-import { DEFAULTS, defaultEnvironment, defaultsFor, type PlanOptions, type TestPlan } from '../plan/plan.ts';
+import { defaultEnvironment, defaultsFor, type PlanOptions, type TestPlan } from '../plan/plan.ts';
 import { episodesByDefault, planOf } from '../plan/plan-of.ts';
 import { replayLine } from '../plan/replay-line.ts';
 import { styleOf } from '../report/layout.ts';
@@ -33,6 +33,7 @@ import { outcomeOrThrow, runMany, type Task } from '../search/engine.ts';
 import { keepByRepeating, keepOrDrop } from '../search/kept-runs.ts';
 import { outcomeWith, type RunOutcome, runPool } from '../search/run-pool.ts';
 import { carriedBy, carrying } from './carried-target.ts';
+import { kindOfRun } from '../core/run-kind.ts';
 
 /**
  * The options of the command line, with the same defaults, except for `seed` and `env`: a service that is not
@@ -97,7 +98,7 @@ export async function run(target: AnyDefinition | string, options: TestOptions =
   function* tasks(): Generator<Task> {
     for (let number = seed; ; number++) {
       const plan = planWith(number);
-      const isSimulated = plan.env === DEFAULTS.env;
+      const isSimulated = kindOfRun(plan).hasVirtualTime;
       const keeping = { ...storing, store: isSimulated ? null : store, keepsValid: true, keepsCutShort: true };
       const runHere = async () => outcomeWith(keepOrDrop(await runAndReport(plan, keeping), keeping));
       // A pool drops a run that is aborted. If it is the first, the part that was judged is all there is to return.
@@ -191,7 +192,7 @@ async function checkedDefinition(definition: AnyDefinition): Promise<Target> {
  * file. The same holds for the functions of a simulated service, whose clients run in another thread.
  */
 export function refuseObjectOnRealNodes(target: Target, { env }: TestPlan): void {
-  const isSimulated = env === DEFAULTS.env;
+  const isSimulated = kindOfRun({ env }).hasVirtualTime;
   const needsFile = isService(target) ? isSimulated && target.data === undefined : !isSimulated;
   if (!needsFile || target.location !== undefined || isBuiltIn(target.name)) return;
   throw new UserError(

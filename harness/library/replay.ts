@@ -6,7 +6,7 @@ import type { AnyDefinition } from '../../targets/definition.ts';
 import { replayAndStore } from '../actions/replay.ts';
 import { findingIn } from '../campaign/bugs/bug-file.ts';
 import { UserError } from '../core/errors.ts';
-import { isSeeded } from '../plan/plan.ts';
+import { repeatsOnlyBySeed } from '../plan/plan.ts';
 import { planIn, replayLineOf } from '../plan/stored-plan.ts';
 import { loadTargetOfPlan } from '../plan/target-file.ts';
 import { targetIn } from '../plan/test.ts';
@@ -53,7 +53,7 @@ export async function replay(reproduction: string | URL, options: ReplayOptions 
   const read = planIn(stored, file, own);
   const resolved = own ?? targetIn(read);
   const plan = carrying(read, resolved);
-  const { failure, hitRate, calls } = isSeeded(plan)
+  const { failure, hitRate, calls } = repeatsOnlyBySeed(plan)
     ? findingIn(stored, plan, file)
     : { failure: plan.reproduction?.failure };
   if (failure === undefined)

@@ -14,7 +14,6 @@ import { RealLane, type RealLaneOptions, type RealTask } from '../campaign/real-
 import { type Outcome, outcomeOf } from '../campaign/record.ts';
 import { UserError } from '../core/errors.ts';
 import { nemesesOf } from '../definitions/names.ts';
-import { DEFAULTS, isRealCluster } from '../plan/plan.ts';
 import { partText } from '../report/campaign/parts.ts';
 import type { TestResult } from '../runner/result.ts';
 import { warnByNode } from '../runner/run.ts';
@@ -35,6 +34,7 @@ import {
   type TestOptions,
   targetFrom,
 } from './library.ts';
+import { kindOfRun } from '../core/run-kind.ts';
 
 /** An option of `run` that is given is the same in all runs. The others vary. */
 export interface SearchOptions extends Omit<TestOptions, 'seeds'> {
@@ -97,7 +97,7 @@ export async function search(target: AnyDefinition | string, options: SearchOpti
   const timeMs = seconds === undefined ? undefined : seconds * 1_000;
   const limits = { count: runs, timeMs, signal: AbortSignal.any([storing.signal, found.signal]) };
   try {
-    if (first.env !== DEFAULTS.env) await runInRealTime(tasks(), { ...storing, ...limits, jobs: pool.jobs }, add);
+    if (!kindOfRun(first).hasVirtualTime) await runInRealTime(tasks(), { ...storing, ...limits, jobs: pool.jobs }, add);
     else {
       for await (const finished of runMany(tasks(), { pool, ...limits })) {
         add(finished);
@@ -176,7 +176,7 @@ class SearchedRuns {
       nemeses: named ?? wantedNemeses(entry),
       needsEffects: named === undefined ? 'nowhere' : 'in each workload',
       needsCompleteRun: 'with faults',
-      isRealCluster: isRealCluster(entry),
+      hasRealPrograms: kindOfRun(entry).hasRealPrograms,
     };
   }
 

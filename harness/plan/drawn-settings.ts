@@ -3,8 +3,9 @@
 import type { Settings } from '../../targets/settings.ts';
 import type { Target, Variant } from '../../targets/target.ts';
 import { changedSettings } from '../definitions/settings.ts';
-import { DEFAULTS, hasEpisodes, type TestPlan } from './plan.ts';
+import { hasEpisodes, type TestPlan } from './plan.ts';
 import { targetIn } from './test.ts';
+import { kindOfRun } from '../core/run-kind.ts';
 
 /** Those of the test in which the failure was found. A setting that the target has got since then has its default. */
 export const originalSettings = ({ settings, reproduction }: TestPlan): Settings => ({
@@ -17,7 +18,7 @@ export const neededSettings = ({ settings, reproduction }: TestPlan): Settings =
 
 /** Until shrinking has tried their defaults, the failure may need them all. It never tries them for episodes or real processes. */
 export const untriedSettings = (plan: TestPlan): Settings =>
-  plan.env === DEFAULTS.env && !hasEpisodes(plan)
+  kindOfRun(plan).hasVirtualTime && !hasEpisodes(plan)
     ? Object.fromEntries(changedSettings(targetIn(plan), plan.settings))
     : {};
 

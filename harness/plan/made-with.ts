@@ -4,17 +4,20 @@ import type { Target } from '../../targets/target.ts';
 import { harnessVersions, type MadeWith } from '../core/versions.ts';
 import { codeHash } from '../definitions/code-hash.ts';
 import type { TestPlan } from './plan.ts';
+import { kindOfRun } from '../core/run-kind.ts';
 
 export function madeWith(plan: Pick<TestPlan, 'env' | 'settings'>, target: Target): MadeWith {
-  const { env, settings } = plan;
+  const { settings } = plan;
   const { location, data } = target;
   const code = {
     ...(location !== undefined && data === undefined && { [basename(location)]: codeHash(location) }),
-    // Containers and existing clusters do not run the files of this machine.
-    ...((env === 'sim' || env === 'local') && target.commandHashes?.(settings)),
+    ...(kindOfRun(plan).usesLocalFiles && target.commandHashes?.(settings)),
   };
   const { simulation: _simulation, ...outside } = harnessVersions();
-  return { ...(env === 'sim' ? harnessVersions() : outside), ...(Object.keys(code).length > 0 && { code }) };
+  return {
+    ...(kindOfRun(plan).hasVirtualTime ? harnessVersions() : outside),
+    ...(Object.keys(code).length > 0 && { code }),
+  };
 }
 
 /** The plan as a reproduction stores it. */

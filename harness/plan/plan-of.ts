@@ -38,7 +38,6 @@ import {
   EPISODES_BY_DEFAULT,
   FAULTS_VERSION,
   hasEpisodes,
-  isRealCluster,
   nodeNames,
   type PlanOptions,
   readsBackByDefault,
@@ -46,6 +45,7 @@ import {
   threadsOf,
 } from './plan.ts';
 import { asksForFinalProbe, showsSteps, withPromisedMeans, withPromisedTrials } from './survived-faults.ts';
+import { kindOfRun } from '../core/run-kind.ts';
 
 /** Checks the options and returns the plan. Throws UserError. */
 export function planOf(options: PlanOptions): TestPlan {
@@ -79,7 +79,8 @@ export function planOf(options: PlanOptions): TestPlan {
   const isOwn = target.file !== undefined || !isBuiltIn(target.name);
   // The probe needs new clients at the nodes that are left, which only independent operations allow. Other runs
   // draw their own, which is enough for the built-in protocols.
-  const canProbe = workload.independent !== undefined && isRealCluster(kind) && (isOwn || isService(target));
+  const canProbe =
+    workload.independent !== undefined && kindOfRun(kind).aimsFaultsBy === 'trials' && (isOwn || isService(target));
   const { finalProbe = canProbe && asksForFinalProbe(nemesis, target, run) } = options;
   return {
     version: RUN_VERSION,
@@ -97,13 +98,13 @@ export function planOf(options: PlanOptions): TestPlan {
     ...imageOf(target, environment, options.image),
     // The nodes run in directories of their own.
     ...(upgradeTo && {
-      upgradeTo: upgradeTo.includes('/') && environment.name === 'local' ? resolve(upgradeTo) : upgradeTo,
+      upgradeTo: upgradeTo.includes('/') && kindOfRun(kind).hasLocalProcesses ? resolve(upgradeTo) : upgradeTo,
     }),
     ...checkedOptions(environment, options),
     nemesis,
     ...(isService(target) && faultsVersion === FAULTS_VERSION && { faultsVersion }),
     ...((options.wholeSectors ?? target.hasBinaries) && { wholeSectors: true }),
-    ...(options.drawsChoices !== false && environment.name === DEFAULTS.env && { drawsChoices: true }),
+    ...(options.drawsChoices !== false && kindOfRun(kind).hasVirtualTime && { drawsChoices: true }),
     // With one client more than contacts, two requests can meet on one replica.
     concurrency: hasEpisodes(options)
       ? Math.max(EPISODE_CLIENTS, (target.contacts?.length ?? 0) + 1)
@@ -182,7 +183,11 @@ function checkedEnvironment(target: Target, options: PlanOptions): Environment {
   if (options.rttMs !== undefined && !environment.offers.has('network')) {
     throw new UserError(`--rtt delays messages, which environment ${environment.name} cannot do: leave it out`);
   }
-  if (options.reproduction !== undefined && !hasEpisodes(options) && environment.name !== DEFAULTS.env) {
+  if (
+    options.reproduction !== undefined &&
+    !hasEpisodes(options) &&
+    !kindOfRun({ env: environment.name }).hasVirtualTime
+  ) {
     throw new UserError(`a reproduction runs only in environment ${DEFAULTS.env}, not in ${environment.name}`);
   }
   refuseServiceInSimulation(target, environment);
@@ -281,7 +286,8 @@ function refuseWithServices(name: string, services: readonly NamedService[], opt
   };
   if (zones !== undefined) refuse('--zones', 'leave it out');
   if (image !== undefined) refuse('--image', 'set the image in the target file');
-  if (env === 'existing') refuse('--env existing', 'write a target with ports and without services');
+  if (kindOfRun({ env }).nodes === 'running')
+    refuse('--env existing', 'write a target with ports and without services');
   if (nodes !== (reproduction?.nodes ?? all).length) refuse(`--nodes ${nodes}`, 'set replicas in the target file');
 }
 
@@ -422,7 +428,7 @@ export function fabricOf({ name, fabrics }: Environment, requested: string | und
 /** Returns the plan's field `latencyMs`. Throws UserError if the harness does not carry the messages. */
 function latencyOf(target: Target, { name }: Environment, latencyMs: number | undefined): { latencyMs?: number } {
   if (latencyMs === undefined || (latencyMs === 0 && speaksMaelstrom(target))) return {};
-  if (name === DEFAULTS.env || speaksMaelstrom(target)) return { latencyMs };
+  if (kindOfRun({ env: name }).hasVirtualTime || speaksMaelstrom(target)) return { latencyMs };
   throw new UserError(`--latency is for the simulation: in environment ${name}, choose --nemesis packet:delay`);
 }
 
@@ -440,13 +446,13 @@ function stepLimitOf(
 
 /** Returns the plan's field `failoverSeconds`, which is left out if it is 0 by default. */
 function failoverOf(kind: ClusterKind, seconds = defaultFailover(kind)): { failoverSeconds?: number } {
-  return seconds === 0 && !isRealCluster(kind) ? {} : { failoverSeconds: seconds };
+  return seconds === 0 && !kindOfRun(kind).hasRealPrograms ? {} : { failoverSeconds: seconds };
 }
 
 /** Returns the plan's field `image`. Throws UserError if the target does not run in containers of its own. */
 function imageOf(target: Target, { name }: Environment, image: string | undefined): { image?: string } {
   if (image === undefined) return {};
-  if (name === 'docker' && isService(target)) return { image };
+  if (kindOfRun({ env: name }).nodes === 'images' && isService(target)) return { image };
   const reason = isService(target) ? `environment ${name} runs no containers: add --env docker` : NOT_A_SERVICE;
   throw new UserError(`--image ${image} is only for real systems in containers, and ${reason}`);
 }

@@ -15,6 +15,7 @@ import { type EnvironmentOptions, type GivenOptions, listedNodes } from '../envi
 import { nodesInZones } from '../environments/zones.ts';
 import type { Reproduction } from './reproduction/reproduction.ts';
 import type { DiskRules } from '../environments/disk-faults.ts';
+import { kindOfRun } from '../core/run-kind.ts';
 
 export const FAULTS_VERSION = 2;
 
@@ -136,25 +137,18 @@ export interface ClusterKind {
 
 export const clusterKindOf = (target: Target, env: string): ClusterKind => ({
   env,
-  ...(target.runsBinaries && env === DEFAULTS.env && { runsBinaries: true }),
+  ...(target.runsBinaries && kindOfRun({ env }).hasVirtualTime && { runsBinaries: true }),
 });
-
-/**
- * Whether the nodes are real programs, in real or in virtual time. In both, a failover takes them seconds and a run is
- * costly, so this decides about plans and the rules of verdicts. Only `env` tells whether a run repeats from its seed.
- */
-export const isRealCluster = ({ env, runsBinaries }: ClusterKind): boolean =>
-  env !== DEFAULTS.env || runsBinaries === true;
 
 /**
  * Unless the cluster is real, clients stay with their nodes by default, so that the runs of earlier seeds stay as they are.
  * Campaigns draw both.
  */
-export const defaultFailover = (kind: ClusterKind): number => (isRealCluster(kind) ? 0.5 : 0);
+export const defaultFailover = (kind: ClusterKind): number => (kindOfRun(kind).hasRealPrograms ? 0.5 : 0);
 
 /** The claims and planted bugs of built-in targets name seeds of the simulation, whose runs have to stay as they are. */
 export const readsBackByDefault = (isOwnTarget: boolean, kind: ClusterKind): boolean =>
-  isOwnTarget || isRealCluster(kind);
+  isOwnTarget || kindOfRun(kind).hasRealPrograms;
 
 export const diskRulesOf = ({ faultsVersion, wholeSectors }: TestPlan): DiskRules => ({
   killLosesWrites: faultsVersion === undefined,
@@ -214,5 +208,5 @@ export const EPISODE_CLIENTS = 3;
 export type ReproductionPlan = TestPlan & { readonly reproduction: Reproduction };
 
 /** Whether only its seed repeats the run. Unchanged programs would not follow a script of the same operations and faults. */
-export const isSeeded = (plan: TestPlan): boolean =>
-  plan.runsBinaries === true && plan.reproduction === undefined && !hasEpisodes(plan);
+export const repeatsOnlyBySeed = (plan: TestPlan): boolean =>
+  kindOfRun(plan).replaysBy === 'seed' && plan.reproduction === undefined && !hasEpisodes(plan);

@@ -7,6 +7,7 @@ import { chosenSettings } from '../definitions/settings.ts';
 import { ANY_FABRIC } from '../environments/environment.ts';
 import { ENVIRONMENT_OPTIONS, listedNodes, optionFlags } from '../environments/options.ts';
 import { DEFAULTS, defaultFailover, readsBackByDefault, type TestPlan, threadsOf } from './plan.ts';
+import { kindOfRun } from '../core/run-kind.ts';
 
 /** Describes a plan in a line, such as `raft, workload register, nemesis all, consistency strong`. */
 export function describeVariant(plan: TestPlan): string {
@@ -56,7 +57,7 @@ export function replayLine(plan: TestPlan): string {
 /** What `planOf` makes of the options that have no constant default, if they are left out. */
 export const defaultsOf = ({ nodes, targetFile, inProgram, episodes, concurrency, ...plan }: TestPlan): Fields => ({
   // The simulation runs unchanged programs only on request.
-  ...(plan.runsBinaries && { env: undefined }),
+  ...(kindOfRun(plan).replaysBy === 'seed' && { env: undefined }),
   ...(plan.defaultRecoverySeconds !== undefined && { recoverySeconds: undefined }),
   concurrency: episodes === undefined ? threadsOf(DEFAULTS.concurrency, nodes) : concurrency,
   bug: null,

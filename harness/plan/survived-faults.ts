@@ -11,6 +11,7 @@ import { nemesesOf } from '../definitions/names.ts';
 import type { Environment } from '../environments/environment.ts';
 import { speaksMaelstrom } from '../environments/maelstrom/protocol.ts';
 import { DEFAULTS, type TestPlan } from './plan.ts';
+import { kindOfRun } from '../core/run-kind.ts';
 
 /** Whether the variant promises to survive this nemesis. */
 export function survives({ faults, fatal }: Partial<Variant>, name: string): boolean {
@@ -26,7 +27,9 @@ export function survives({ faults, fatal }: Partial<Variant>, name: string): boo
 
 /** Whether the adversary can watch this target. The messages of other services are streams of TCP, which allow no copies. */
 export const showsSteps = (target: Target, env: string): boolean =>
-  env === DEFAULTS.env && (!isService(target) || speaksMaelstrom(target)) && isAdversary(ADVERSARY, target.nemeses);
+  kindOfRun({ env }).hasVirtualTime &&
+  (!isService(target) || speaksMaelstrom(target)) &&
+  isAdversary(ADVERSARY, target.nemeses);
 
 /**
  * What the adversary may use under this promise. Without a list, that is none of the faults that must be named. If the

@@ -6,7 +6,7 @@ import { episodeLines } from '../episodes/verdict.ts';
 import type { Cause } from '../explain/cause/steps.ts';
 import type { StoredShrunk } from '../explain/cause-search.ts';
 import { neededSettings, settingTexts } from '../plan/drawn-settings.ts';
-import { isSeeded, type TestPlan } from '../plan/plan.ts';
+import { repeatsOnlyBySeed, type TestPlan } from '../plan/plan.ts';
 import type { Size } from '../plan/reproduction/reproduction.ts';
 import { exactText } from '../runner/calls.ts';
 import { type Nearby, notValid, type Repeats, type TestResult } from '../runner/result.ts';
@@ -49,7 +49,7 @@ export function replayLines(result: TestResult, canvas: Canvas): string | undefi
   const lines = [labelled('Reproduced', coloured, canvas)];
   if (nearby !== undefined) lines.push(...nearbyLines(nearby, plan, canvas));
   else if (result.valid !== false)
-    lines.push(labelled('Tried', `only ${isSeeded(plan) ? 'its seed' : 'the exact schedule'}`, canvas));
+    lines.push(labelled('Tried', `only ${repeatsOnlyBySeed(plan) ? 'its seed' : 'the exact schedule'}`, canvas));
   return lines.join('\n');
 }
 
@@ -65,7 +65,7 @@ function nearbyLines(
   plan: TestPlan,
   canvas: Canvas,
 ): readonly string[] {
-  const tried = isSeeded(plan)
+  const tried = repeatsOnlyBySeed(plan)
     ? `its seed, and ${count(seeds, 'other seeds')}`
     : [
         'the exact schedule',

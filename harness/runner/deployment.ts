@@ -16,7 +16,7 @@ import { withOtherVersion } from '../environments/other-version.ts';
 import { messageKindOf } from '../environments/sim/message-kind.ts';
 import { messageNameOf } from '../environments/sim/message-name.ts';
 import { zonesOf } from '../environments/zones.ts';
-import { DEFAULTS, hasEpisodes, nodeNames, type TestPlan, diskRulesOf } from '../plan/plan.ts';
+import { hasEpisodes, nodeNames, type TestPlan, diskRulesOf } from '../plan/plan.ts';
 import { promisesIn, type Test } from '../plan/test.ts';
 import { Coverage } from './coverage.ts';
 import { stopsEarly } from './fail-fast.ts';
@@ -31,6 +31,7 @@ import type { DeploymentSteps, LiveOptions } from './run-options.ts';
 import type { RunWriter } from './run-writer.ts';
 import { Script } from './script.ts';
 import { delayZones } from './zone-delays.ts';
+import { kindOfRun } from '../core/run-kind.ts';
 
 /** A running cluster, and the parts of a run that observe it from its start. */
 export interface Deployment {
@@ -95,8 +96,8 @@ export async function deploy<T>(
   const waits = nemeses.flatMap(({ scenario }) => scenario?.waits ?? []);
   const [logTexts, loggedMs] = [waits.flatMap(({ logText }) => logText ?? []), new Map<string, number>()];
   const promisesTerms = target.promises?.risingTerms || target.promises?.oneLeaderPerTerm;
-  const seesSteps = promisesTerms && plan.env === DEFAULTS.env && program.kind === 'program';
-  const needsStatus = waits.length > 0 || promisesTerms || plan.runsBinaries;
+  const seesSteps = promisesTerms && kindOfRun(plan).hasVirtualTime && program.kind === 'program';
+  const needsStatus = waits.length > 0 || promisesTerms || kindOfRun(plan).records === 'connections';
   const polled = new Map<NodeId, NodeStatus>();
   let onRestart: ((restart: Restart) => void) | undefined;
   const watchRestarts: Deployment['watchRestarts'] = (listener) => {

@@ -13,11 +13,11 @@ import { follow } from '../episodes/follow.ts';
 import { groupsIn } from '../episodes/reproduced-groups.ts';
 import { SERIAL } from '../episodes/serial/verdict.ts';
 import { type Stage, Waiter } from '../episodes/stage.ts';
-import { DEFAULTS } from '../plan/plan.ts';
 import type { Mismatch } from '../plan/reproduction/reproduction.ts';
 import { drawnOf, shapesOf } from '../workloads/api/shapes.ts';
 import type { PartWatch } from './failed-part.ts';
 import { healAndRecover, type RunContext } from './phases.ts';
+import { kindOfRun } from '../core/run-kind.ts';
 
 export interface EpisodeContext extends RunContext {
   readonly cluster: Cluster;
@@ -75,7 +75,7 @@ function stageOf(context: EpisodeContext, isLate: () => boolean): Stage {
   return {
     gate,
     clock,
-    isReal: plan.env !== DEFAULTS.env,
+    isReal: !kindOfRun(plan).hasVirtualTime,
     timeoutMs: 1000 * plan.opTimeoutSeconds,
     inspector,
     shapes: drawnOf(shapesOf(requests)),

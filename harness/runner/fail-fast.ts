@@ -12,12 +12,13 @@ import { operationsOf } from '../../histories/operations.ts';
 import { withTimeLimit } from '../core/time-limit.ts';
 import { isBuiltIn } from '../definitions/names.ts';
 import type { Cluster } from '../environments/environment.ts';
-import { hasEpisodes, isRealCluster } from '../plan/plan.ts';
+import { hasEpisodes } from '../plan/plan.ts';
 import type { Test } from '../plan/test.ts';
 import { levelOf } from './judge.ts';
 import { punctual } from './overtime.ts';
 import type { LiveOptions } from './run-options.ts';
 import type { Watcher } from './watchers/watcher.ts';
+import { kindOfRun } from '../core/run-kind.ts';
 
 /** Episodes end at their first violation by themselves. */
 export const stopsEarly = ({ plan }: Test, { runsToEnd }: Pick<LiveOptions, 'runsToEnd'>): boolean =>
@@ -55,7 +56,7 @@ export class FailFast {
     const all = workload.checkers({ ...plan, ...levelOf(test), bounds: { timeLimitMs: TIME_LIMIT_MS } });
     const others = all.filter(({ name }) => workload.model === undefined || name !== 'linearizable');
     // Searches for planted bugs make most early stops, and tests show that these checkers never take a violation back.
-    const isProof = !isRealCluster(plan) && plan.targetFile === undefined && isBuiltIn(plan.target);
+    const isProof = !kindOfRun(plan).hasRealPrograms && plan.targetFile === undefined && isBuiltIn(plan.target);
     this.#checks = [
       ...(workload.model !== undefined && others.length < all.length ? [modelCheck(modelFor(workload.model))] : []),
       ...(others.length > 0

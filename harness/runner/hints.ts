@@ -9,6 +9,7 @@ import { standInAdvice } from './outside-calls.ts';
 import { withHintAtPromises } from './promises/verdict.ts';
 import { withStandstill } from './standstill.ts';
 import type { NamedVerdict } from '../../checkers/checker.ts';
+import { kindOfRun } from '../core/run-kind.ts';
 
 interface Run {
   readonly test: Test;
@@ -34,7 +35,8 @@ export function withHints(verdicts: readonly NamedVerdict[], { test, history, re
 
 /** Several copies of a single server break every promise. The verdict stays, because they may share a database. */
 function withHintAtNodes({ plan, target }: Test, verdict: Verdict): Verdict {
-  if (verdict.valid !== false || !target.areNodesApart || plan.nodes === 1 || plan.env === 'existing') return verdict;
+  if (verdict.valid !== false || !target.areNodesApart || plan.nodes === 1 || kindOfRun(plan).nodes === 'running')
+    return verdict;
   const hint = `Nothing in the target connects its ${plan.nodes} nodes: if it is a single server, run it with --nodes 1.`;
   return withAdvice(verdict, hint);
 }

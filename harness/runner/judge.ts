@@ -40,7 +40,7 @@ import type { ClusterReport } from '../environments/environment.ts';
 import { zoneOf, zonesOf } from '../environments/zones.ts';
 import { SERIAL, serialChecker } from '../episodes/serial/verdict.ts';
 import { episodesChecker } from '../episodes/verdict.ts';
-import { DEFAULTS, hasEpisodes, nodeNames } from '../plan/plan.ts';
+import { hasEpisodes, nodeNames } from '../plan/plan.ts';
 import type { Test } from '../plan/test.ts';
 import { beforeLostNode, clusterVerdicts, hasLostNode } from './cluster-verdicts.ts';
 import { contactOf, homeOf } from './contacts.ts';
@@ -59,6 +59,7 @@ import { checkedBy, checklistOf, ofHarness, NOT_TRIED } from './verdict/checklis
 import { isBroken } from '../../checkers/checker.ts';
 import type { NamedVerdict } from '../../checkers/checker.ts';
 import { firstWith } from './verdict/decide.ts';
+import { kindOfRun } from '../core/run-kind.ts';
 
 /** What `judgeRun` returns: the verdicts, and the counts of operations and faults. */
 export interface JudgedRun {
@@ -229,7 +230,7 @@ function firstBreakdown({ plan }: Test, report: ClusterReport): { timeNs: number
   const undecided = undecidedVerdicts(report);
   if (undecided !== undefined) return { timeNs: -Infinity, verdicts: undecided };
   if (failedPart !== undefined && failedPart.timeNs <= (stormNs ?? Infinity)) {
-    const name = plan.env === DEFAULTS.env ? 'simulation' : OWN_PARTS;
+    const name = kindOfRun(plan).hasVirtualTime ? 'simulation' : OWN_PARTS;
     return { timeNs: failedPart.timeNs, verdicts: { [name]: verdictOnPart(failedPart) } };
   }
   return stormNs === undefined ? undefined : { timeNs: stormNs, verdicts: { simulation: verdictOnStorm(stormNs) } };

@@ -12,7 +12,7 @@ import { randomOf } from '../core/random.ts';
 import { nsToMs, secondsToNs } from '../core/time.ts';
 import type { Cluster, ClusterReport } from '../environments/environment.ts';
 import { zonesOf } from '../environments/zones.ts';
-import { hasEpisodes, isRealCluster } from '../plan/plan.ts';
+import { hasEpisodes } from '../plan/plan.ts';
 import type { Mismatch } from '../plan/reproduction/reproduction.ts';
 import type { Test } from '../plan/test.ts';
 import type { Companion } from '../workloads/workload.ts';
@@ -42,6 +42,7 @@ import type { Script } from './script.ts';
 import { withVisits } from './visits.ts';
 import { type WatchedRun, withNotes } from './watchers/watcher.ts';
 import { type Watchers, watchersOf } from './watchers/index.ts';
+import { kindOfRun } from '../core/run-kind.ts';
 
 /** How often the history and the logs are flushed, and progress is reported. */
 const TICK_NS = secondsToNs(1);
@@ -141,7 +142,7 @@ export class LiveRun {
     this.#nemeses = new NemesisLoop({
       cluster,
       replicas: target.replicas,
-      isRealCluster: isRealCluster(plan),
+      hasRealPrograms: kindOfRun(plan).hasRealPrograms,
       zones: zonesOf(plan, cluster.nodes),
       // Also in a reproduction, because visits delay the end of a fault. Its operations contain the visits.
       faults: plan.failoverSeconds

@@ -14,6 +14,7 @@ import { isMixed, joinsChains } from '../workloads/api/chains.ts';
 import { Ledger } from '../workloads/api/ledger.ts';
 import { drawnOf, type RequestShape, shapesOf, usedBy } from '../workloads/api/shapes.ts';
 import type { AnyWorkload } from '../workloads/workload.ts';
+import { kindOfRun } from '../core/run-kind.ts';
 
 /** Makes a run and stores nothing. Resolves with undefined if the run did not start, or was interrupted. */
 export type Probe = (test: Test) => Promise<{ readonly valid: Validity; readonly history: readonly Op[] } | undefined>;
@@ -32,7 +33,7 @@ export async function withMixedUsers(test: Test, probe: Probe): Promise<Test> {
   const known = answers.get(mixed) ?? new Map<string, ChangedMeaning>();
   answers.set(mixed, known);
   // In an existing cluster, the run would see what the probe has left.
-  if (!known.has(key) && plan.env !== 'existing') {
+  if (!known.has(key) && kindOfRun(plan).nodes !== 'running') {
     const run = await probe({ ...test, plan, workload: mixed, nemeses: [] });
     const mayMix = run?.valid === true && hasTriedMixing(run.history, shapesOf(mixed.requests ?? {}));
     if (run !== undefined) known.set(key, mayMix ? 'mixing' : run.valid === false ? 'invalid-probe' : 'references');

@@ -21,6 +21,7 @@ import { targetIn } from '../plan/test.ts';
 import type { TestResult } from './result.ts';
 import type { RunOptions, RunProgress } from './run-options.ts';
 import { errorIn, type SentError } from './sent-error.ts';
+import { kindOfRun } from '../core/run-kind.ts';
 
 /** The argument of the separate process, as JSON. */
 export interface NamespacedRequest {
@@ -72,7 +73,8 @@ export async function delegateRun(plan: TestPlan, options: RunOptions): Promise<
  */
 export async function runnerApart(like: TestPlan, target?: Target): Promise<Runner | undefined> {
   const { env, protocol, fabric } = like;
-  if (env !== 'local' || fabric === 'proxy' || delegationObstacle(like, { target }) !== undefined) return undefined;
+  if (!kindOfRun({ env }).hasLocalProcesses || fabric === 'proxy' || delegationObstacle(like, { target }) !== undefined)
+    return undefined;
   if (protocol !== undefined) return (plan, options) => runInProcess(plan, undefined, options);
   if ((target ?? targetIn(like)).mayShareFiles) return undefined;
   const name = currentNamespaces()?.fabric ?? (await chosenFabric(fabric));

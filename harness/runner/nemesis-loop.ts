@@ -39,7 +39,7 @@ interface NemesisLoopOptions extends RandomScheduleOptions {
   readonly plainFaults?: Partial<Faults>;
   readonly recorder: Recorder;
   readonly replicas?: ClusterView['replicas'];
-  readonly isRealCluster?: boolean;
+  readonly hasRealPrograms?: boolean;
   readonly zones?: readonly Zone[] | undefined;
   /** Default: a schedule that is drawn from `random`. */
   readonly schedule?: FaultSchedule | undefined;
@@ -203,7 +203,7 @@ export class NemesisLoop {
   }
 
   async #inject(fault: ScheduledFault): Promise<void> {
-    const { cluster, zones, schedule, progress, replicas, isRealCluster } = this.#options;
+    const { cluster, zones, schedule, progress, replicas, hasRealPrograms } = this.#options;
     const { nemesis, decide, missed } = fault;
     const op = decide({
       ...cluster.view(),
@@ -216,7 +216,7 @@ export class NemesisLoop {
     this.#unhealed?.set(nemesis.name, nemesis);
     if (this.#injectsAtEvent(nemesis, op, { missed })) return;
     // The reproduction of a protocol or a Node.js service could not repeat this instant.
-    const writer = isRealCluster ? nemesis.scenario?.victimOf?.(op, AT_WRITE) : undefined;
+    const writer = hasRealPrograms ? nemesis.scenario?.victimOf?.(op, AT_WRITE) : undefined;
     if (writer !== undefined) await this.#triggered.nextWrite(writer);
     this.#recordDecision(nemesis, op);
     const outcome = await nemesis.invoke(this.#faultsFor(nemesis, op), op);

@@ -8,7 +8,8 @@ import { createContext, runInContext } from 'node:vm';
 import type { AnyChecker, Verdict } from '../../checkers/checker.ts';
 import { unknown } from '../../checkers/unknown.ts';
 import { endLoopsAfter, hasUserCode } from '../definitions/user-code.ts';
-import { isRealCluster, type TestPlan } from '../plan/plan.ts';
+import type { TestPlan } from '../plan/plan.ts';
+import { kindOfRun } from '../core/run-kind.ts';
 
 const VARIABLE = 'HARNESS_OVERTIME';
 const LONGEST_TIMER_MS = 2 ** 31 - 1;
@@ -89,7 +90,7 @@ export function endsInTime(phases: Promise<void>, plan: TestPlan): Promise<boole
   const [limit, ended] = [limits(), phases.then(() => true)];
   // A run that begins later repeats one that has ended, to store it.
   if (limit === undefined || plan.targetFile === undefined || nowMs() > limit.atMs) return ended;
-  const graceMs = isRealCluster(plan) ? REAL_HEALING_MS : limit.graceMs;
+  const graceMs = kindOfRun(plan).hasRealPrograms ? REAL_HEALING_MS : limit.graceMs;
   return firstOf(() => ended, false, { waitMs: Math.min(LONGEST_TIMER_MS, limit.atMs + graceMs - nowMs()) });
 }
 

@@ -6,7 +6,7 @@ import type { RunClock } from '../environments/environment.ts';
 import type { Generator } from '../generators/generator.ts';
 import { clients } from '../generators/threads.ts';
 import { stagger, timeLimit } from '../generators/timing.ts';
-import { DEFAULTS, type TestPlan } from '../plan/plan.ts';
+import type { TestPlan } from '../plan/plan.ts';
 import type { AnyWorkload, Companion, LoadOptions } from '../workloads/workload.ts';
 import { checkKeys } from './final-check.ts';
 import type { Interpreter, Recorder } from './interpreter.ts';
@@ -17,6 +17,7 @@ import type { Recovery } from './recovery.ts';
 import type { RunProgress } from './run-options.ts';
 import type { Script } from './script.ts';
 import type { TrialChecks } from './trials/checks.ts';
+import { kindOfRun } from '../core/run-kind.ts';
 
 /** What the phases of a run need. */
 export interface RunContext {
@@ -67,7 +68,7 @@ export async function runGeneratedPhases(context: RunContext): Promise<void> {
   // Wait for both, even if one throws, because the faults must be healed after both have ended.
   const outcomes = await Promise.allSettled([injectFaults(context), applyLoad(context)]);
   // Timers of nodes are often due at the time limit. They come first, because the history could not tell their order.
-  if (context.plan.env === DEFAULTS.env) await waitUntil(context, context.clock.now());
+  if (kindOfRun(context.plan).hasVirtualTime) await waitUntil(context, context.clock.now());
   await healAndRecover(context, outcomes);
 }
 

@@ -31,12 +31,13 @@ import type { MadeWith } from '../core/versions.ts';
 import { promiseOf } from '../definitions/promise.ts';
 import type { ClusterObserver, DropReason, RunClock } from '../environments/environment.ts';
 import { longestRttMs } from '../environments/zones.ts';
-import { DEFAULTS, isRealCluster, nodeNames, type TestPlan } from '../plan/plan.ts';
+import { nodeNames, type TestPlan } from '../plan/plan.ts';
 import type { Test } from '../plan/test.ts';
 import { ConnectionRecorder } from './connection-recorder.ts';
 import { HiddenEvents } from './hidden-run.ts';
 import type { TestResult } from './result.ts';
 import { AS_REQUESTED } from '../core/wording.ts';
+import { kindOfRun } from '../core/run-kind.ts';
 
 /** Log lines of each node that the error of a failed start quotes. */
 const MAX_QUOTED_LINES = 5;
@@ -123,7 +124,7 @@ export class RunWriter {
   }
 
   get #isReal(): boolean {
-    return this.#plan.env !== DEFAULTS.env;
+    return !kindOfRun(this.#plan).hasVirtualTime;
   }
 
   get #allLogs(): readonly NodeLog[] {
@@ -208,19 +209,20 @@ export class RunWriter {
   /** Returns an observer that stores node states and messages, if the run needs one. Bodies must be lines of text. */
   createObserver(nameOf: MessageNameOf, { withBodies = false } = {}): ClusterObserver | undefined {
     const directory = this.#directory;
-    if (directory === undefined) return this.#plan.runsBinaries ? this.#observerOfStates() : undefined;
+    const hasConnections = kindOfRun(this.#plan).records === 'connections';
+    if (directory === undefined) return hasConnections ? this.#observerOfStates() : undefined;
     this.#tryToRecord(() => {
       this.#states = directory.states();
     });
-    const { runsBinaries, latencyMs = 0 } = this.#plan;
+    const { latencyMs = 0 } = this.#plan;
     this.#trace = new RunTrace(
       (change) => {
-        if (isRealCluster(this.#plan)) this.#changes.push(change);
+        if (kindOfRun(this.#plan).hasRealPrograms) this.#changes.push(change);
         if (!this.#closed) this.#tryToRecord(() => this.#states?.write(encodeState(change)));
       },
       nameOf,
       withBodies ? new BodyRecorder() : undefined,
-      runsBinaries && new ConnectionRecorder(latencyMs + (longestRttMs(this.#plan) ?? 0)),
+      hasConnections ? new ConnectionRecorder(latencyMs + (longestRttMs(this.#plan) ?? 0)) : undefined,
     );
     return this.#trace;
   }

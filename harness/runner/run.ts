@@ -13,7 +13,7 @@ import { targetOfPlan } from '../definitions/loaded.ts';
 import type { LockstepRun } from '../environments/lockstep/run.ts';
 import { netOf } from '../environments/maelstrom/net.ts';
 import { madeWith } from '../plan/made-with.ts';
-import { DEFAULTS, isRealCluster, nodeNames, type TestPlan } from '../plan/plan.ts';
+import { nodeNames, type TestPlan } from '../plan/plan.ts';
 import { replayLine } from '../plan/replay-line.ts';
 import { resolve, type Test } from '../plan/test.ts';
 import { type Deployment, deploy } from './deployment.ts';
@@ -40,6 +40,7 @@ import { TOLERANCES } from './symptom.ts';
 import { testedBy } from './tested.ts';
 import { suspectedTrials } from './trials/blame.ts';
 import { checkedBy, checklistOf, ofHarness, withDoubt } from './verdict/checklist.ts';
+import { kindOfRun } from '../core/run-kind.ts';
 
 export const warnByNode = (text: string): void => process.emitWarning(text);
 
@@ -68,7 +69,7 @@ export async function tryRun(
   // A short run never lets the event loop run, so Ctrl+C and time limits would wait for the end of the search.
   await afterEvents();
   // Real processes have to be ended in order.
-  const isReal = plan.env !== DEFAULTS.env;
+  const isReal = !kindOfRun(plan).hasVirtualTime;
   const ending = isReal ? signal && { signal } : { abandon: signal };
   try {
     const result = await runTest(plan, { ...options, target, store: null, ...ending });
@@ -86,7 +87,7 @@ export async function tryRun(
 async function runConfirmed(plan: TestPlan, options: RunOptions): Promise<TestResult> {
   const { store, observer, breakpoint, isTrial = false, warn = warnByNode } = options;
   // These always get new threads, because a second run must not take back their violation.
-  if (plan.runsBinaries) return runAndCompare((live) => runInThisProcess(plan, live), options, warn);
+  if (kindOfRun(plan).replaysBy === 'seed') return runAndCompare((live) => runInThisProcess(plan, live), options, warn);
   const mayReuse = isTrial || (store === null && observer === undefined && breakpoint === undefined);
   if (!mayReuse) return runInThisProcess(plan, options);
   let hasReused = false;
@@ -156,7 +157,7 @@ async function runAndJudge(
       seed: plan.seed,
       run: writer.path,
       replay: options.replay ?? replayLine(plan),
-      checkers: isRealCluster(plan) ? withLostWrite(judged.checkers, records) : judged.checkers,
+      checkers: kindOfRun(plan).hasRealPrograms ? withLostWrite(judged.checkers, records) : judged.checkers,
       checklist: checklistOf(judged),
       ops: judged.ops,
       nemesis: judged.nemesis,

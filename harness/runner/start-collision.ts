@@ -8,11 +8,11 @@ import { StartFailure } from '../core/errors.ts';
 import { hideSecretsIn } from '../core/secrets.ts';
 import { printable } from '../core/wording.ts';
 import { type ReplicaEnd, ReplicaEnded } from '../environments/launch/supervisor.ts';
-import { DEFAULTS } from '../plan/plan.ts';
 import type { Test } from '../plan/test.ts';
 import { deploy } from './deployment.ts';
 import { DeploymentSteps, type LiveOptions } from './run-options.ts';
 import { RunWriter } from './run-writer.ts';
+import { kindOfRun } from '../core/run-kind.ts';
 
 /** A lack of ports, memory or time is more likely with more processes, and shows no bug. */
 const OF_THE_MACHINE =
@@ -112,5 +112,5 @@ const starterOf =
 /** The violation, if this error of a start shows one. A search that varies a reproduction has no use for it. */
 export async function collisionIn(error: unknown, test: Test, options: LiveOptions): Promise<Violation | undefined> {
   if (!(error instanceof ReplicaEnded) || (options.isTrial && test.plan.reproduction)) return undefined;
-  return collisionOf(error.end, test.plan.env === DEFAULTS.env, starterOf(test, error.end, options));
+  return collisionOf(error.end, kindOfRun(test.plan).hasVirtualTime, starterOf(test, error.end, options));
 }

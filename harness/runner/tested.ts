@@ -23,6 +23,7 @@ import type { Test } from '../plan/test.ts';
 import type { Takeover } from './leader-changes.ts';
 import { callCounts, standInAdvice, unansweredCalls } from './outside-calls.ts';
 import { type TrialCounts, trialCounts, trialsAndWarningsIn } from './trial-counts.ts';
+import { kindOfRun } from '../core/run-kind.ts';
 
 type Verdicts = { readonly [checker: string]: Verdict };
 
@@ -173,7 +174,7 @@ const ONE_NODE = 'several nodes, because the target has nodes: 1 and does not co
 const NO_LEADER = 'faults of the leader, because no node reported that it leads';
 
 const blindSpotsOf = ({ target, plan }: Test): readonly string[] =>
-  plan.env === 'sim' || plan.env === 'local' ? (target.blindSpots?.(plan.settings) ?? []) : [];
+  kindOfRun(plan).usesLocalFiles ? (target.blindSpots?.(plan.settings) ?? []) : [];
 
 const LOW_SUCCESS_SHARE = 0.1;
 const FEW_TRIALS = 2;

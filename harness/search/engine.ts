@@ -3,8 +3,9 @@
  * their outcomes in the order of the plans, so what a caller sees does not depend on the number of cores. It neither
  * draws plans nor stores runs.
  */
-import { DEFAULTS, type TestPlan } from '../plan/plan.ts';
+import type { TestPlan } from '../plan/plan.ts';
 import { type PoolRunOptions, type RunOutcome, type RunPool, sameThreadPool } from './run-pool.ts';
+import { kindOfRun } from '../core/run-kind.ts';
 
 /** One run. Callers add their own fields, and get the task back with its outcome. */
 export interface Task {
@@ -176,7 +177,7 @@ class Engine<T extends Task> {
 }
 
 const staysHere = ({ plan, options, runHere }: Task): boolean =>
-  runHere !== undefined || plan.env !== DEFAULTS.env || options?.target !== undefined;
+  runHere !== undefined || !kindOfRun(plan).hasVirtualTime || options?.target !== undefined;
 
 interface Remaining {
   readonly runs: number | undefined;

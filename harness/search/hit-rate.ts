@@ -11,6 +11,7 @@ import type { Trying } from '../runner/run-options.ts';
 import { TOLERANCES } from '../runner/symptom.ts';
 import { checkingOnly, costOf, tryCandidate } from './search.ts';
 import { shortRecoveries, withRecovery } from './short-recovery.ts';
+import { kindOfRun } from '../core/run-kind.ts';
 
 export interface Measuring extends Trying {
   /** In events of the simulation. */
@@ -74,7 +75,7 @@ export async function measureHitRate(
       events += cost;
       if (failsAs(result.checkers, failure, TOLERANCES.hit)) hits++;
       // Each run that may later count as a pass must count here, or the rate would be too high.
-      if ((result.plan.runsBinaries ? withAnyVictim(result) : result).valid === true) passes++;
+      if ((kindOfRun(result.plan).replaysBy === 'seed' ? withAnyVictim(result) : result).valid === true) passes++;
     }
     if (hits > best.hits || best.runs === 0) best = { of, hits, runs: hits + passes };
     if (anyOf !== undefined || options.skipsSeeds || canShowRepair(best)) break;

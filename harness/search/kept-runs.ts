@@ -5,11 +5,11 @@
  */
 import { removeRun } from '../../histories/store.ts';
 import { warnIfRefused } from '../core/errors.ts';
-import { DEFAULTS } from '../plan/plan.ts';
 import { type Calls, unrepeated } from '../runner/calls.ts';
 import type { TestResult } from '../runner/result.ts';
 import { warnByNode } from '../runner/run.ts';
 import type { RunOptions } from '../runner/run-options.ts';
+import { kindOfRun } from '../core/run-kind.ts';
 
 type Store = Pick<RunOptions, 'store' | 'warn'>;
 
@@ -39,7 +39,7 @@ export async function keepByRepeating(
 ): Promise<TestResult> {
   // A run that was not judged may have ended its worker, and would end this process too.
   const isJudged = first.tested !== undefined || first.valid === false;
-  const isRepeatable = first.plan.env === DEFAULTS.env && isJudged && !options.signal?.aborted;
+  const isRepeatable = kindOfRun(first.plan).hasVirtualTime && isJudged && !options.signal?.aborted;
   if (first.valid === true || !isRepeatable) return first;
   const firstCalls = first.valid === false ? first.calls : undefined;
   const stored = await repeat({ firstCalls });

@@ -9,7 +9,7 @@ import type { Target } from '../../targets/target.ts';
 import { isService } from '../../targets/target.ts';
 import { randomOf } from '../core/random.ts';
 import { nsToMs } from '../core/time.ts';
-import { DEFAULTS, isSeeded, type ReproductionPlan, type TestPlan } from '../plan/plan.ts';
+import { DEFAULTS, repeatsOnlyBySeed, type ReproductionPlan, type TestPlan } from '../plan/plan.ts';
 import { replayLine } from '../plan/replay-line.ts';
 import {
   type Failure,
@@ -34,6 +34,7 @@ import { type Pace, variationOf } from './variations.ts';
 import { timedPlan } from './timed-faults.ts';
 import { hasMissedCue, misfitsOf } from './misfits.ts';
 import { NEVER_HIT, canShowRepair, type Measuring, measureHitRate, passesForRepair, tooRareText } from './hit-rate.ts';
+import { kindOfRun } from '../core/run-kind.ts';
 
 export interface NearbyOptions extends Trying {
   /** `spent` goes from 0 to 1. */
@@ -193,7 +194,7 @@ export function exactDoubt(result: TestResult, advice?: string): string | undefi
 /** Why the simulation could not start or judge these unchanged programs. */
 export function gapIn({ plan, checkers }: TestResult): string | undefined {
   const verdict = checkers.simulation ?? checkers[START];
-  return plan.runsBinaries && verdict?.valid === 'unknown' ? verdict.because : undefined;
+  return kindOfRun(plan).replaysBy === 'seed' && verdict?.valid === 'unknown' ? verdict.because : undefined;
 }
 
 export const INTERRUPTED = 'The replay was interrupted before it had tried enough.';
@@ -380,11 +381,11 @@ class NearbySearch {
       const runs = ++this.#runs[part];
       if (isMeasured && result.valid === true && plan.seed !== recordedSeed) this.#passesLeft--;
       const isHit = isMeasured && part === 'seed' && failsAs(result.checkers, this.#failure, TOLERANCES.hit);
-      if (isSeeded(plan)) this.#hasHit ||= isHit;
+      if (repeatsOnlyBySeed(plan)) this.#hasHit ||= isHit;
       else this.#hasSameRule ||= isHit;
       const spent = Math.min(runs / (runs + passesLeft()), Math.max(runs / limit.runs, events / limit.events));
       onProgress?.({ runs: this.#runs.schedule + this.#runs.seed, spent: (spent + Number(part === 'seed')) / 2 });
-      const mayStandIn = part === 'schedule' || isSeeded(plan);
+      const mayStandIn = part === 'schedule' || repeatsOnlyBySeed(plan);
       if (mayStandIn && result.valid === true && misfitsOf(result).length === 0) this.passing ??= plan;
       this.#hasOnlyInvalidRuns = result.valid === false && this.#hasOnlyInvalidRuns !== false;
       if (result.valid === false) onInvalid?.(result);
@@ -414,7 +415,7 @@ class NearbySearch {
   /** Only new threads of a service decide that a run has failed. */
   async #run(plan: TestPlan): Promise<TestResult | undefined> {
     // Unchanged programs always get new threads, and their calls are compared with those of a whole run.
-    if (plan.runsBinaries) {
+    if (kindOfRun(plan).replaysBy === 'seed') {
       const whole = await tryRun(plan, this.#options);
       return whole && this.#options.allowsAnyVictim ? withAnyVictim(whole) : whole;
     }

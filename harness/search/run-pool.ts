@@ -12,7 +12,7 @@ import type { Op } from '../../histories/op.ts';
 import { totalProcessorMs } from '../environments/sim/process/thread-time.ts';
 import { serialWarnings } from '../episodes/serial/verdict.ts';
 import { episodeLines } from '../episodes/verdict.ts';
-import { isRealCluster, type TestPlan } from '../plan/plan.ts';
+import type { TestPlan } from '../plan/plan.ts';
 import type { Calls } from '../runner/calls.ts';
 import { type Circumstances, circumstancesOf } from '../runner/circumstances.ts';
 import type { Situations } from '../runner/coverage.ts';
@@ -29,6 +29,7 @@ import { type TrialCounts, trialsAndWarningsIn } from '../runner/trial-counts.ts
 import { checklistOf, undecided } from '../runner/verdict/checklist.ts';
 import { isCutShort } from './kept-runs.ts';
 import { WorkerDied, Workers } from './workers.ts';
+import { kindOfRun } from '../core/run-kind.ts';
 
 /** The part of a result that is sent between processes. It has no valid verdicts and no plan. */
 export interface RunOutcome {
@@ -153,7 +154,8 @@ function workerPool(file: string, requested: number | undefined, patience: Abort
       return isLazy;
     },
     async run(plan, signal, options = {}) {
-      if (isRealTime(plan) || options.target) return oneAtATime(() => sameThreadPool.run(plan, signal, options));
+      if (!kindOfRun(plan).hasVirtualTime || options.target)
+        return oneAtATime(() => sameThreadPool.run(plan, signal, options));
       isLazy = false;
       try {
         const message = await workers.ask({ plan, options }, signal);
@@ -192,12 +194,6 @@ export function unjudgedOutcome(checker: string, because: string): RunOutcome {
   };
 }
 
-/**
- * Runs on real processes go one at a time, because they would compete for the machine. They also stay in this process,
- * because nobody would clean up their nodes if a worker died.
- */
-const isRealTime = ({ env }: TestPlan): boolean => env !== 'sim';
-
 /** Returns a function that starts each piece of work when the one before has ended. */
 function queue(): <T>(work: () => Promise<T>) => Promise<T> {
   let last: Promise<unknown> = Promise.resolve();
@@ -220,7 +216,7 @@ export function outcomeOf(result: TestResult): RunOutcome {
     ...(notReached.length > 0 && { notReached }),
     ...(untriedPromises && { untriedPromises }),
     ...changedMeaningsIn([result.tested ?? {}]),
-    ...trialsAndWarningsIn([isRealCluster(result.plan) ? (result.tested ?? {}) : ofSimulation]),
+    ...trialsAndWarningsIn([kindOfRun(result.plan).hasRealPrograms ? (result.tested ?? {}) : ofSimulation]),
     operations,
     ops,
     measures,

@@ -15,7 +15,6 @@ import { promiseIn } from '../../definitions/promise.ts';
 import { foundIn } from '../../explain/old-verdicts.ts';
 import { readRecords } from '../../explain/stored-run.ts';
 import { listOf, storedVerdicts } from '../../explain/stored-verdicts.ts';
-import { isRealCluster } from '../../plan/plan.ts';
 import { planOfRun, standInOf } from '../../plan/stored-plan.ts';
 import { loadTargetOfPlan } from '../../plan/target-file.ts';
 import { resolve, type Test } from '../../plan/test.ts';
@@ -27,6 +26,7 @@ import { PROMISE_CHECKERS } from '../../runner/promises/verdict.ts';
 import { notValid, type Verdicts } from '../../runner/result.ts';
 import { checklistOf, validityOf } from '../../runner/verdict/checklist.ts';
 import type { Judgement } from './judgement.ts';
+import { kindOfRun } from '../../core/run-kind.ts';
 
 interface Context {
   readonly signal: AbortSignal;
@@ -43,7 +43,7 @@ export async function rejudgeRun(run: OpenedRun, options: LinearizableOptions, c
   const stored = verdictsIn(run.results, history);
   const part = beforeLostNode(test.plan, stored.nodes, history);
   const judged = await judgeRun(test, part, undefined, context.signal, options);
-  const mayHaveLoss = isRealCluster(test.plan) && judged.valid === false;
+  const mayHaveLoss = kindOfRun(test.plan).hasRealPrograms && judged.valid === false;
   const named = mayHaveLoss
     ? withLostWrite(judged.checkers, { history, states: readRecords(run).states ?? [] })
     : judged.checkers;

@@ -18,8 +18,8 @@ import { outcomeOf, type PoolRunOptions, type RunOutcome } from '../../search/ru
 import { CAMPAIGN_VERSION, type Campaign, drawRun } from '../campaign.ts';
 import { driveCampaign } from '../drive.ts';
 import { entriesOf } from '../entries.ts';
-import { isRealTime } from '../entry.ts';
 import { Journal } from '../journal.ts';
+import { kindOfRun } from '../../core/run-kind.ts';
 
 export interface SearchRequest {
   /** A built-in name, or the path of a user's file. */
@@ -81,7 +81,7 @@ export function blindCampaign(
   env?: string[],
 ): Campaign {
   const entries = entriesOf({ target: [target], ...(env && { env }), ...(bug !== null && { bug: [bug] }) }, () => '');
-  if (entries.some(isRealTime)) {
+  if (entries.some((entry) => !kindOfRun(entry).hasVirtualTime)) {
     throw new UserError(`a blind search needs the simulation, which cannot run ${target}: leave out --blind`);
   }
   const shard = { index: 1, of: 1 };

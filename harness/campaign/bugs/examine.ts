@@ -8,7 +8,7 @@ import { keepActivity } from '../../explain/activity/keeping.ts';
 import { budgetOf, hasCause, searchCause, storedReproduction } from '../../explain/cause-search.ts';
 import { runKeepingEpisodes } from '../../explain/episode-traffic.ts';
 import { neededSettings } from '../../plan/drawn-settings.ts';
-import { isSeeded, type ReproductionPlan } from '../../plan/plan.ts';
+import { repeatsOnlyBySeed, type ReproductionPlan } from '../../plan/plan.ts';
 import type { Size } from '../../plan/reproduction/reproduction.ts';
 import { targetIn } from '../../plan/test.ts';
 import { callsIn, unrepeated } from '../../runner/calls.ts';
@@ -19,7 +19,8 @@ import { hitRateNear } from '../../search/nearby.ts';
 import { hasFewFaults, type Identity, needsIn } from './identity.ts';
 import { neededFaults } from './needed-faults.ts';
 import { seededFileOf, shrinkToFile } from './seeded-file.ts';
-import { isRace, isSimulated, type Sighting } from './sighting.ts';
+import { isRace, type Sighting } from './sighting.ts';
+import { kindOfRun } from '../../core/run-kind.ts';
 
 export interface Storing {
   readonly store: string;
@@ -46,17 +47,18 @@ export async function examine(sighting: Sighting, options: ExamineOptions, ofSha
   const { effort, timeLimitMs, signal, warn } = options;
   sighting.isExamined = true;
   try {
-    if (isSimulated(plan) && sighting.run === null) Object.assign(sighting, await storedRun(sighting, options));
+    if (kindOfRun(plan).hasVirtualTime && sighting.run === null)
+      Object.assign(sighting, await storedRun(sighting, options));
     if (sighting.run === null) return;
     const [run, target] = [openRun(sighting.run), targetIn(plan)];
     const measuring = { target, signal, budget: budgetOf({ effort }), runCost: RUN_COST };
     // A seed that still fails stays in its file.
-    if (!hasCause(failure.checker) || (isSeeded(plan) && proves)) {
-      if (isSimulated(plan) && plan.bug === null && !proves?.hitRate?.runs)
+    if (!hasCause(failure.checker) || (repeatsOnlyBySeed(plan) && proves)) {
+      if (kindOfRun(plan).hasVirtualTime && plan.bug === null && !proves?.hitRate?.runs)
         sighting.hitRate = await hitRateNear(plan, failure, measuring);
       return;
     }
-    if (isSeeded(plan)) return await examineSeeded(sighting, run, options, ofShard);
+    if (repeatsOnlyBySeed(plan)) return await examineSeeded(sighting, run, options, ofShard);
     const known = proves && plan.reproduction && { ...plan, reproduction: { ...plan.reproduction, failure } };
     const stored = ofShard === undefined ? undefined : storedReproduction(run, target.file && target);
     const kept = stored?.reproduction.failure.checker === failure.checker && !isRace(sighting) ? stored : undefined;
@@ -74,7 +76,8 @@ export async function examine(sighting: Sighting, options: ExamineOptions, ofSha
     } as const;
     const found = kept ? undefined : await searchCause(search, { signal, warn });
     const { shrunk, doubt } = found ?? {};
-    if (doubt !== undefined && (isRace(sighting) || (shrunk === undefined && !isSimulated(plan)))) warn(doubt);
+    if (doubt !== undefined && (isRace(sighting) || (shrunk === undefined && !kindOfRun(plan).hasVirtualTime)))
+      warn(doubt);
     // The file of a known race stays as it is, although each replay has other objects.
     const smallest =
       kept ?? (isRace(sighting) && known?.episodes === undefined ? known : undefined) ?? shrunk?.plan ?? known;
@@ -133,7 +136,7 @@ async function identify({ symptom, proves }: Sighting, plan: ReproductionPlan, t
   // A second bug could make a reproduction fail with fewer faults, so the recorded needs stay.
   if (proves?.identity.isShrunk || (proves?.when && proves.plan?.reproduction))
     return { ...proves.identity, ...symptom };
-  if (!isSimulated(plan) || symptom.race !== undefined)
+  if (!kindOfRun(plan).hasVirtualTime || symptom.race !== undefined)
     return { ...symptom, needs: needsIn(plan.reproduction), isShrunk: true };
   return {
     ...symptom,

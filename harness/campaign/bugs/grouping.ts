@@ -7,7 +7,7 @@
  * 4. The other runs are one new finding for each system, rule and place.
  */
 import { joinNames } from '../../core/wording.ts';
-import { isSeeded } from '../../plan/plan.ts';
+import { repeatsOnlyBySeed } from '../../plan/plan.ts';
 import { targetNameIn } from '../../plan/test.ts';
 import { isSameSymptom, type Symptom, symptomKey, symptomOf, TOLERANCES } from '../../runner/symptom.ts';
 import {
@@ -23,7 +23,8 @@ import { type ChosenSettings, needsOf, systemOf } from './identity.ts';
 import type { KnownBug } from './known-bugs.ts';
 import { judgeReplay } from './replay-verdict.ts';
 import type { Replayed } from './replays.ts';
-import { besides, isSimulated, type Sighting, withIndependent } from './sighting.ts';
+import { besides, type Sighting, withIndependent } from './sighting.ts';
+import { kindOfRun } from '../../core/run-kind.ts';
 
 export interface Group {
   /** The system and the symptom of its first run. */
@@ -87,7 +88,7 @@ function ownerOf(sighting: Sighting, alike: readonly Candidate[]): Candidate | u
   const open = [...fitting, ...alike].filter(({ isAccepted }) => !isAccepted);
   const likely = open.filter((one) => fitting.includes(one));
   const replayed = (likely.length > 0 ? likely : open).find(
-    ({ bug }) => isSeeded(sighting.plan) && bug === sighting.replayOf,
+    ({ bug }) => repeatsOnlyBySeed(sighting.plan) && bug === sighting.replayOf,
   );
   return accepted ?? proven ?? replayed ?? open.find(({ proof }) => proof) ?? open[0];
 }
@@ -103,7 +104,7 @@ export function lacksFor(bug: KnownBug, sighting: Sighting): readonly string[] {
   // A file of 0.4.0 covers a real run only if that has no other faults.
   const hasOtherFaults = needsOf(sighting.faults, sighting.requests).join() !== bug.identity.needs?.join();
   const lacks = lacksOf(conditionOf(bug), sighting);
-  return lacks.length === 0 && !isSimulated(sighting.plan) && hasOtherFaults
+  return lacks.length === 0 && !kindOfRun(sighting.plan).hasVirtualTime && hasOtherFaults
     ? ['exactly the faults of that file']
     : lacks;
 }
@@ -163,13 +164,13 @@ class Candidate {
         ? undefined
         : `Its file is accepted, but the run in that file lacks ${joinNames(lacks)}: correct the field when.`;
     }
-    const canRepeat = plan !== undefined && (isSimulated(plan) || plan.reproduction !== undefined);
+    const canRepeat = plan !== undefined && (kindOfRun(plan).hasVirtualTime || plan.reproduction !== undefined);
     const isRepaired =
       replay !== undefined &&
       judgeReplay(replay.evidence).state === 'repaired' &&
       !replay.sightings.some((one) => hasRuleAndPlace(condition, one.symptom) && lacksFor(bug, one).length === 0);
     // No run proves a bug of unchanged programs after a rebuild.
-    const needsProof = when === undefined && !(plan && isSeeded(plan));
+    const needsProof = when === undefined && !(plan && repeatsOnlyBySeed(plan));
     if (identity.race !== undefined || !(needsProof ? canRepeat : isRepaired)) return undefined;
     return 'Its file is accepted, but the run in that file no longer shows it, so this may be another bug. If it is the same, accept the new file.';
   }

@@ -8,11 +8,12 @@ import { kindNamed } from '../../../histories/finding.ts';
 import { classOf, DELAY, DUPLICATE, RESTART, strongest } from '../../../nemesis/fault-class.ts';
 import type { Settings } from '../../../targets/settings.ts';
 import { originalSettings } from '../../plan/drawn-settings.ts';
-import { DEFAULTS, type TestPlan } from '../../plan/plan.ts';
+import type { TestPlan } from '../../plan/plan.ts';
 import { countsAsFault, type MessageEvent, type Reproduction } from '../../plan/reproduction/reproduction.ts';
 import { targetIn, targetNameIn } from '../../plan/test.ts';
 import { racesOf } from '../../runner/circumstances.ts';
 import { type Symptom, symptomKey } from '../../runner/symptom.ts';
+import { kindOfRun } from '../../core/run-kind.ts';
 
 /** The needs are printed, and `accept` proposes them. They do not tell findings apart. */
 export interface Identity extends Symptom {
@@ -75,5 +76,5 @@ export function systemOf(plan: TestPlan, entries: ChosenSettings): string {
   const settings = Object.entries(targetIn(plan).settings)
     .filter(([name, { fallback }]) => chosen.has(name) && values[name] !== fallback)
     .map(([name]) => [name, values[name]]);
-  return JSON.stringify([targetNameIn(plan).replace(/^\.\//, ''), plan.env === DEFAULTS.env, plan.bug, settings]);
+  return JSON.stringify([targetNameIn(plan).replace(/^\.\//, ''), kindOfRun(plan).hasVirtualTime, plan.bug, settings]);
 }

@@ -8,7 +8,7 @@ import { stringifyJson } from '../../core/json.ts';
 import { harnessVersions } from '../../core/versions.ts';
 import { targetNamed } from '../../definitions/names.ts';
 import { isTargetFile } from '../../definitions/target-files.ts';
-import { isSeeded, type TestPlan } from '../../plan/plan.ts';
+import { repeatsOnlyBySeed, type TestPlan } from '../../plan/plan.ts';
 import { presentFailure } from '../../plan/reproduction/old-shapes.ts';
 import { parseReproduction } from '../../plan/reproduction/read.ts';
 import { planIn } from '../../plan/stored-plan.ts';
@@ -66,7 +66,7 @@ export function knownBugs(files: Regressions['bugs'], earlier: readonly StoredCa
         latest,
         firstNight,
         nightBefore,
-        ...(isSeeded(plan) && { hitRate: rarerOf(bug.hitRate, latest?.hitRate) }),
+        ...(repeatsOnlyBySeed(plan) && { hitRate: rarerOf(bug.hitRate, latest?.hitRate) }),
       });
     else notReplayed.push(`${bug.file} is for ${untested}, which this campaign does not test`);
   }

@@ -6,7 +6,7 @@
 import type { Op } from '../../../histories/op.ts';
 import { mayContain } from '../../episodes/serial/race-list.ts';
 import { isComplete } from '../../episodes/verdict.ts';
-import { isSeeded, type TestPlan } from '../../plan/plan.ts';
+import { repeatsOnlyBySeed, type TestPlan } from '../../plan/plan.ts';
 import type { Failure, HitRate } from '../../plan/reproduction/reproduction.ts';
 import { areSameCalls, type Calls } from '../../runner/calls.ts';
 import { failuresOf } from '../../runner/failure.ts';
@@ -28,7 +28,7 @@ import {
 import { outcomeOf } from '../../search/run-pool.ts';
 import { doubtIn } from '../record.ts';
 import type { ReplayEvidence, ReplayRules } from './replay-verdict.ts';
-import { isSimulated } from './sighting.ts';
+import { kindOfRun } from '../../core/run-kind.ts';
 
 export interface Sought {
   readonly plan: TestPlan;
@@ -66,7 +66,7 @@ export async function replayFailure(sought: Sought, options: Replaying): Promise
   const { plan } = sought;
   const { rules, isExact = false, mostHits = 1, signal } = options;
   const isTimed = dependsOnTiming(plan, options);
-  const wanted = isSimulated(plan) ? 1 : (options.runs ?? rules.realRuns[isTimed ? 'timed' : 'ordered']);
+  const wanted = kindOfRun(plan).hasVirtualTime ? 1 : (options.runs ?? rules.realRuns[isTimed ? 'timed' : 'ordered']);
   // In an exact replay no search follows, which would rule the race out.
   const mayHide = (result: TestResult) => (isExact && !isTimed) || !hasOnlyOtherRaces(result, sought);
   const counts = { runs: 0, passed: 0, failed: 0, hiding: 0 };
@@ -85,20 +85,25 @@ export async function replayFailure(sought: Sought, options: Replaying): Promise
 
   if (last === undefined || counts.runs === 0) return { counts, doubt: INTERRUPTED };
   // After a rebuild, the recorded seed may have hit another bug, as any other seed may.
-  if (failure !== undefined && isSeeded(plan) && rules.symptom === 'own' && !provingFailure(last.result, sought))
+  if (
+    failure !== undefined &&
+    repeatsOnlyBySeed(plan) &&
+    rules.symptom === 'own' &&
+    !provingFailure(last.result, sought)
+  )
     return { counts, ...(mostHits > 1 && !isExact && (await searchSeeds(sought, last, options))) };
   if (failure !== undefined || counts.hiding > 0) return { counts, failure };
   const gap = gapIn(last.result);
   if (gap !== undefined) return { counts, undecided: gap };
   if (isTimed) return { counts, passesNeeded: rules.passesNeeded(wanted), undecided: undecidedIn(last.result) };
-  if (isExact && isSeeded(plan)) return { counts, ...passOf(last.result, sought), weakness: ONE_SEED };
+  if (isExact && repeatsOnlyBySeed(plan)) return { counts, ...passOf(last.result, sought), weakness: ONE_SEED };
   if (isExact) return { counts, ...passOf(last.result, sought), doubt: exactDoubt(last.result, WITHOUT_EXACT) };
   return { counts, ...(await searchNear(sought, last, options)) };
 }
 
 /** The gate orders the statements of real processes, too. So all orders of a reproduction can show its repair. */
 function dependsOnTiming(plan: TestPlan, { rules, isExact = false }: Replaying): boolean {
-  if (isSimulated(plan)) return false;
+  if (kindOfRun(plan).hasVirtualTime) return false;
   if (plan.reproduction === undefined) return true;
   return rules.ordersDecide === 'races' && (isExact || plan.reproduction.failure.race === undefined);
 }
@@ -115,7 +120,7 @@ async function runOnce(plan: TestPlan, { run, rules, onInvalid }: Replaying): Pr
 async function searchNear(sought: Sought, exact: ExactRun, options: Replaying): Promise<Replay> {
   const { plan } = sought;
   const { rules } = options;
-  if (isSeeded(plan)) return searchSeeds(sought, exact, options);
+  if (repeatsOnlyBySeed(plan)) return searchSeeds(sought, exact, options);
   const search: NearbyOptions = {
     ...options,
     hitRate: sought.wasRepaired ? undefined : hitRateOf(plan, sought.hitRate),
@@ -196,8 +201,9 @@ export function provingFailure(
   bug: Omit<Sought, 'plan'> & { readonly plan: TestPlan | undefined },
 ): Failure | undefined {
   const { plan, calls } = run;
-  if (isSeeded(plan) && !(calls && bug.calls && areSameCalls(calls, bug.calls))) return undefined;
+  if (repeatsOnlyBySeed(plan) && !(calls && bug.calls && areSameCalls(calls, bug.calls))) return undefined;
   const hasItsEvents =
-    plan.reproduction !== undefined || (isSimulated(plan) && !bug.plan?.reproduction && plan.seed === bug.plan?.seed);
+    plan.reproduction !== undefined ||
+    (kindOfRun(plan).hasVirtualTime && !bug.plan?.reproduction && plan.seed === bug.plan?.seed);
   return hasItsEvents ? withSymptomOf(run, bug) : undefined;
 }

@@ -24,7 +24,8 @@ import { type Storing, storedRun } from './examine.ts';
 import type { KnownBug } from './known-bugs.ts';
 import { provingFailure, type Replay, type Replaying, replayFailure, SAME_RULE } from './replay-failure.ts';
 import { REPLAY_RULES, type ReplayEvidence, type ReplayRules } from './replay-verdict.ts';
-import { factsOf, isSimulated, type Sighting } from './sighting.ts';
+import { factsOf, type Sighting } from './sighting.ts';
+import { kindOfRun } from '../../core/run-kind.ts';
 
 export interface Replayed {
   readonly evidence: ReplayEvidence;
@@ -56,7 +57,7 @@ export async function replayBug(
     const target = targetIn(plan);
     const run: Replaying['run'] = async (one, onHistory) => {
       // A run of unchanged programs takes seconds, and its file has the calls to compare with.
-      if (isSimulated(one) && !one.runsBinaries) return tryRun(one, { target, signal }, { onHistory, watchedLogs });
+      if (kindOfRun(one).replaysBy === 'script') return tryRun(one, { target, signal }, { onHistory, watchedLogs });
       const result = await runKeepingEpisodes(one, {
         store,
         signal,
@@ -94,7 +95,7 @@ export async function replayBug(
   }
   const failure = replay.failure ?? sightings.find(({ proves }) => proves)?.failure;
   const { runs: made = 0, passed = 0, failed = 0, schedules = 0, seeds = 0 } = { ...replay.counts, ...replay.nearby };
-  const tries = (plan && isSimulated(plan) ? made : passed + failed) + schedules + seeds;
+  const tries = (plan && kindOfRun(plan).hasVirtualTime ? made : passed + failed) + schedules + seeds;
   // Unless its variations are known to find the bug, such a run may be all that is left of it.
   const isUnclear =
     plan?.reproduction?.hitRate?.of !== 'schedule' &&

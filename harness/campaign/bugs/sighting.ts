@@ -3,7 +3,7 @@
 import { withRestart } from '../../../nemesis/fault-class.ts';
 import type { Versions } from '../../core/versions.ts';
 import { originalSettings } from '../../plan/drawn-settings.ts';
-import { DEFAULTS, isRealCluster, type ReproductionPlan, type TestPlan } from '../../plan/plan.ts';
+import type { ReproductionPlan, TestPlan } from '../../plan/plan.ts';
 import type { Failure, HitRate } from '../../plan/reproduction/reproduction.ts';
 import type { Calls } from '../../runner/calls.ts';
 import { type Circumstances, racesOf } from '../../runner/circumstances.ts';
@@ -15,6 +15,7 @@ import type { Facts } from './condition.ts';
 import { classesIn, type Identity } from './identity.ts';
 import type { KnownBug } from './known-bugs.ts';
 import type { StoredFinding } from './stored-finding.ts';
+import { kindOfRun } from '../../core/run-kind.ts';
 
 export interface Sighting extends Facts {
   readonly plan: TestPlan;
@@ -80,8 +81,8 @@ export function factsOf(plan: TestPlan, situations: readonly string[], circumsta
   const [{ reproduction }, { before = [], near = [], races = [], restart } = {}] = [plan, circumstances];
   return {
     settings: originalSettings(plan),
-    faults: withRestart(reproduction ? classesIn(reproduction) : isRealCluster(plan) ? near : before),
-    hasRestart: isRealCluster(plan) ? restart === 'near' : restart !== undefined,
+    faults: withRestart(reproduction ? classesIn(reproduction) : kindOfRun(plan).hasRealPrograms ? near : before),
+    hasRestart: kindOfRun(plan).hasRealPrograms ? restart === 'near' : restart !== undefined,
     requests: reproduction ? racesOf(reproduction.episodes ?? [], reproduction.operations) : races,
     situations,
   };
@@ -99,7 +100,7 @@ export function withIndependent(sighting: Sighting): readonly Sighting[] {
 /** Another violation of the same run. A folder has files for each race, but only one other reproduction. */
 export function besides(sighting: Sighting, failure: Failure): Sighting {
   const { proves: _, shrunk: __, seeded: ___, ...same } = sighting;
-  const sharesRun = !isSimulated(same.plan) || (isRace(sighting) && failure.race !== undefined);
+  const sharesRun = !kindOfRun(same.plan).hasVirtualTime || (isRace(sighting) && failure.race !== undefined);
   return {
     ...same,
     failure,
@@ -111,5 +112,3 @@ export function besides(sighting: Sighting, failure: Failure): Sighting {
 }
 
 export const isRace = ({ failure }: Sighting): boolean => failure.race !== undefined;
-
-export const isSimulated = ({ env }: TestPlan): boolean => env === DEFAULTS.env;

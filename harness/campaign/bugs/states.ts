@@ -14,9 +14,10 @@ import type { Group, Knowledge } from './grouping.ts';
 import { type Identity, nameOf, needsOf, systemOf } from './identity.ts';
 import { isOpen, type KnownBug } from './known-bugs.ts';
 import { judgeReplay } from './replay-verdict.ts';
-import { factsOf, isSimulated } from './sighting.ts';
+import { factsOf } from './sighting.ts';
 import type { StoredFinding } from './stored-finding.ts';
 import { proofOf, shownOf } from './triage.ts';
+import { kindOfRun } from '../../core/run-kind.ts';
 
 export interface TrackedBug
   extends StoredFinding,
@@ -74,7 +75,7 @@ function failing(group: Group, evidence: Evidence): Omit<TrackedBug, 'name'> {
     : shrunk && factsOf(shrunk.plan, situations);
   const runs = [...members, ...(ofFile ? [ofFile] : [])];
   const stated = [known, ...beside].flatMap((bug) => bug?.when ?? []);
-  const needsRate = isSimulated(plan) && shrunk === undefined && !hasEpisodes(plan);
+  const needsRate = kindOfRun(plan).hasVirtualTime && shrunk === undefined && !hasEpisodes(plan);
   return {
     target,
     state,

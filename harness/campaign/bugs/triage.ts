@@ -5,7 +5,8 @@ import { hasEpisodes } from '../../plan/plan.ts';
 import { canShowRepair } from '../../search/hit-rate.ts';
 import { type ExamineOptions, examine } from './examine.ts';
 import type { Group } from './grouping.ts';
-import { isRace, isSimulated, type Sighting } from './sighting.ts';
+import { isRace, type Sighting } from './sighting.ts';
+import { kindOfRun } from '../../core/run-kind.ts';
 
 export interface TriageOptions extends ExamineOptions {
   /** The number of bugs to store and shrink, beside the known ones. All are reported. */
@@ -51,7 +52,8 @@ export async function triage(groups: readonly Group[], options: TriageOptions): 
 export const proofOf = ({ members, known }: Group): Sighting | undefined =>
   known && members.find(({ proves }) => proves === known);
 
-const isOpen = ({ isExamined, plan }: Sighting): boolean => !isExamined && (isSimulated(plan) || hasEpisodes(plan));
+const isOpen = ({ isExamined, plan }: Sighting): boolean =>
+  !isExamined && (kindOfRun(plan).hasVirtualTime || hasEpisodes(plan));
 
 function nextOf(group: Group): Sighting | undefined {
   const tried = group.members.filter(({ isExamined }) => isExamined);

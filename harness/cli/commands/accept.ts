@@ -8,7 +8,7 @@ import { isOneLine } from '../../campaign/bugs/read-condition.ts';
 import { UserError } from '../../core/errors.ts';
 import { stringifyJson } from '../../core/json.ts';
 import { joinNames, printable } from '../../core/wording.ts';
-import { isSeeded, type TestPlan } from '../../plan/plan.ts';
+import { repeatsOnlyBySeed, type TestPlan } from '../../plan/plan.ts';
 import { coversText, present } from '../../report/campaign/bug-text.ts';
 import { labelled, labelledPath, paragraph } from '../../report/layout.ts';
 import { CONFIG_FLAGS, type Command, OUTPUT_FLAGS } from '../command.ts';
@@ -92,7 +92,8 @@ export const accept: Command = {
   },
 };
 
-const runOf = (plan: TestPlan): string => stringifyJson(plan.reproduction ?? (isSeeded(plan) ? plan.seed : null));
+const runOf = (plan: TestPlan): string =>
+  stringifyJson(plan.reproduction ?? (repeatsOnlyBySeed(plan) ? plan.seed : null));
 
 function markOf(values: Values, flag: string): readonly string[] {
   const text = values.text(flag);

@@ -24,6 +24,7 @@ import { EXIT } from '../io.ts';
 import { fabricNames } from '../plan-flags.ts';
 import { Progress } from '../progress.ts';
 import { JOBS_FLAG, jobsOf } from '../shared-flags.ts';
+import { kindOfRun } from '../../core/run-kind.ts';
 
 const MAX_RUNS = 200;
 const MAX_REAL_RUNS = 5;
@@ -120,7 +121,7 @@ export const bugs: Command = {
 };
 
 async function searchBlind(planted: readonly HuntTarget[], { values }: Input, session: Session): Promise<number> {
-  if ((values.text('env') ?? DEFAULTS.env) !== DEFAULTS.env || values.text('fabric') !== undefined) {
+  if (!kindOfRun({ env: values.text('env') ?? DEFAULTS.env }).hasVirtualTime || values.text('fabric') !== undefined) {
     throw new UserError('--blind measures processor time in the simulation: leave out --env and --fabric');
   }
   const { searchBugsBlind } = await import('../blind-bugs.ts');
@@ -152,10 +153,10 @@ async function hunt(
   session: Session,
 ): Promise<readonly HuntedBug[]> {
   const { values } = options.input;
-  const usual = options.place.env === DEFAULTS.env ? MAX_RUNS : MAX_REAL_RUNS;
+  const usual = kindOfRun(options.place).hasVirtualTime ? MAX_RUNS : MAX_REAL_RUNS;
   const maxRuns = values.wholeNumber('max-runs', { low: 1 }) ?? usual;
   const seed = values.wholeNumber('seed', { low: 0, high: Number.MAX_SAFE_INTEGER - maxRuns }) ?? FIRST_SEED;
-  const searched = options.place.env === DEFAULTS.env ? await withCampaigns(planted, seed) : planted;
+  const searched = kindOfRun(options.place).hasVirtualTime ? await withCampaigns(planted, seed) : planted;
   const pool = runPool(jobsOf(values));
   const progress = new Progress(session);
   try {

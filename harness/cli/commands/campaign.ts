@@ -39,6 +39,7 @@ import {
 import { prepareFabric } from '../fabric.ts';
 import { storeOf, writableDirectory, writableStoreOf } from '../output-file.ts';
 import { jobsOf } from '../shared-flags.ts';
+import { kindOfRun } from '../../core/run-kind.ts';
 
 const campaignMerge: Command = {
   name: 'campaign merge',
@@ -154,7 +155,7 @@ export const campaign: Command = {
     if (fresh?.minutes === null && input.values.has('extra-minutes'))
       throw new UserError('--extra-minutes adds to the time of the search, which has no limit here: add --minutes');
     const jobs = jobsOf(input.values);
-    const fabric = fresh?.entries.find((entry) => entry.env === 'local')?.fabric;
+    const fabric = fresh?.entries.find((entry) => kindOfRun(entry).hasLocalProcesses)?.fabric;
     const prepared = await prepareFabric(fabric ?? undefined);
     if ('code' in prepared) return prepared.code;
     const journal = fresh === undefined ? await resumeJournal(input, session.io.cwd) : startJournal(fresh, store);

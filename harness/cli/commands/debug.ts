@@ -5,7 +5,7 @@ import { UserError } from '../../core/errors.ts';
 import { NS_PER_S } from '../../core/time.ts';
 import type { Breakpoint } from '../../environments/environment.ts';
 import type { StopMessage } from '../../environments/sim/stop-in-code.ts';
-import { DEFAULTS, nodeNames, type TestPlan } from '../../plan/plan.ts';
+import { nodeNames, type TestPlan } from '../../plan/plan.ts';
 import { planIn, planOfRun } from '../../plan/stored-plan.ts';
 import { loadTargetOfPlan, loadTargetOfRun } from '../../plan/target-file.ts';
 import { debugRun } from '../../search/debugged-run.ts';
@@ -13,6 +13,7 @@ import { CONFIG_FLAGS, type Command, OUTPUT_FLAGS, type Session, STORE_FLAG } fr
 import type { Values } from '../config.ts';
 import { EXIT } from '../io.ts';
 import { storeOf } from '../output-file.ts';
+import { kindOfRun } from '../../core/run-kind.ts';
 
 const GROUP = 'Where to stop:';
 /** Where debuggers look first. */
@@ -39,10 +40,10 @@ export const debug: Command = {
   ],
   async run({ positional = 'latest', values }, session) {
     const plan = await planNamed(positional, storeOf(values), session);
-    if (plan.env !== DEFAULTS.env) {
+    if (!kindOfRun(plan).hasVirtualTime) {
       throw new UserError(`${positional} ran as real processes: only the simulation can repeat a run up to an instant`);
     }
-    if (plan.runsBinaries) {
+    if (kindOfRun(plan).hasRealPrograms) {
       throw new UserError(
         `${positional} runs unchanged programs, which the debugger of Node.js cannot stop: print their stacks with harness replay RUN --signal QUIT`,
       );

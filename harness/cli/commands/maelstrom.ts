@@ -33,6 +33,7 @@ import { writableStoreOf } from '../output-file.ts';
 import { PLAN_FLAGS, settingFlags, settingsFrom } from '../plan-flags.ts';
 import { defaultSeed, JOBS_FLAG, jobsOf } from '../shared-flags.ts';
 import { refuseLargeSeed, runOne } from './test.ts';
+import { kindOfRun } from '../../core/run-kind.ts';
 
 const MAELSTROM_DEFAULTS = {
   workload: 'lin-kv',
@@ -217,7 +218,7 @@ function planFrom(values: Values, target: Target): TestPlan {
 }
 
 const choiceText = ({ env }: TestPlan): string =>
-  env === DEFAULTS.env
+  kindOfRun({ env }).hasVirtualTime
     ? 'The nodes run in the simulation (--env sim), because they are Node.js programs. For real processes add --env local.'
     : 'The nodes run as real processes (--env local), because they are not Node.js programs.';
 

@@ -18,7 +18,7 @@ import { number } from '../../core/wording.ts';
 import { causeFields } from '../../explain/cause/steps.ts';
 import { differenceIfReadable } from '../../explain/difference.ts';
 import { storedFailure } from '../../explain/stored-failure.ts';
-import { DEFAULTS, hasEpisodes, isSeeded, type TestPlan, withFabric } from '../../plan/plan.ts';
+import { hasEpisodes, repeatsOnlyBySeed, type TestPlan, withFabric } from '../../plan/plan.ts';
 import { changedAnswers } from '../../plan/reproduction/changed-answers.ts';
 import type { Failure } from '../../plan/reproduction/reproduction.ts';
 import { changesBetween, planIn, planOfRun, replayLineOf } from '../../plan/stored-plan.ts';
@@ -48,6 +48,7 @@ import { storeOf, writableStoreOf } from '../output-file.ts';
 import { replayLineWithConfig } from '../plan-flags.ts';
 import { printRun } from '../print-result.ts';
 import { Progress, runProgress } from '../progress.ts';
+import { kindOfRun } from '../../core/run-kind.ts';
 
 const MAX_RUNS = 10_000;
 const SEARCHING = 'the exact schedule did not reproduce it; searching near it (--exact skips this)';
@@ -125,9 +126,9 @@ async function replayOfFile(file: string, stored: JsonObject, session: Session):
   const { own, choice } = await loadTargetOfPlan(stored, file, session.io.cwd);
   const { plan, target } = await applicable(planIn(stored, file, own), file);
   if (choice !== undefined) session.warn(choice);
-  const isReal = plan.env !== DEFAULTS.env && plan.reproduction === undefined;
+  const isReal = !kindOfRun(plan).hasVirtualTime && plan.reproduction === undefined;
   const realFailure = isReal ? findingIn(stored, plan, file).failure : undefined;
-  const seeded = isSeeded(plan) ? findingIn(stored, plan, file) : undefined;
+  const seeded = repeatsOnlyBySeed(plan) ? findingIn(stored, plan, file) : undefined;
   return { plan, target, stored, realFailure, seeded, calls: seeded?.calls, again: replayLineOf(lastingPath(file)) };
 }
 
@@ -147,8 +148,8 @@ async function replayRun(original: OpenedRun, values: Values, session: Session):
   const needsFile = plan.reproduction !== undefined || hasOldFaults;
   const again = needsFile ? replayLineOf(original.path) : replayLineWithConfig(plan, values);
   const failure = storedFailure(original.results);
-  const realFailure = plan.env === DEFAULTS.env || hasEpisodes(plan) ? undefined : failure;
-  const seeded = failure && isSeeded(plan) ? { failure } : undefined;
+  const realFailure = kindOfRun(plan).hasVirtualTime || hasEpisodes(plan) ? undefined : failure;
+  const seeded = failure && repeatsOnlyBySeed(plan) ? { failure } : undefined;
   const calls = wasCutShort(original.results) ? undefined : callsIn(original.results);
   return replayPlan(
     { plan, target, stored: original.plan, again, realFailure, seeded, calls, original: { ...original, recorded } },
@@ -289,7 +290,7 @@ function compareWith(
 ): ComparedRun {
   const repeated = result.run === null ? undefined : openRun(result.run);
   const fields = { ...compareLines(original.recorded, repeated?.historyText() ?? ''), original: original.path };
-  const isRealTime = result.plan.env !== DEFAULTS.env;
+  const isRealTime = !kindOfRun(result.plan).hasVirtualTime;
   const cutShort = result.interrupted ? 'this replay' : wasCutShort(original.results) ? 'that run' : undefined;
   const difference = repeated && differenceIfReadable(original, repeated);
   return {

@@ -18,7 +18,7 @@ import { causeFields } from '../../explain/cause/steps.ts';
 import { type CauseSearch, EFFORT_TIME, shrinkCommand } from '../../explain/cause-search.ts';
 import { storedFailure, storedPlace } from '../../explain/stored-failure.ts';
 import { toldVerdicts } from '../../explain/stored-verdicts.ts';
-import { DEFAULTS, isSeeded, type TestPlan, withFabric } from '../../plan/plan.ts';
+import { repeatsOnlyBySeed, type TestPlan, withFabric } from '../../plan/plan.ts';
 import { planOfRun, replayLineOf } from '../../plan/stored-plan.ts';
 import { loadTargetOfRun } from '../../plan/target-file.ts';
 import { targetIn } from '../../plan/test.ts';
@@ -37,6 +37,7 @@ import { EXIT } from '../io.ts';
 import { storeOf, writableStoreOf } from '../output-file.ts';
 import { replayLineWithConfig } from '../plan-flags.ts';
 import { printScreen } from '../print-result.ts';
+import { kindOfRun } from '../../core/run-kind.ts';
 
 const DEFAULT_EFFORT = 12;
 const MAX_EFFORT = 1_000;
@@ -89,13 +90,13 @@ export const shrink: Command = {
     if (storedFailure(run.results)?.checker === START) {
       throw new UserError(`${run.path} failed before its first operation, so there is nothing to shrink: replay it`);
     }
-    const isRandom = plan.env !== DEFAULTS.env && failedIn(run.history().history) === undefined;
+    const isRandom = !kindOfRun(plan).hasVirtualTime && failedIn(run.history().history) === undefined;
     if (isRandom) return shrinkRealProcesses({ run, plan, remark }, values, session);
     if (values.text('runs') !== undefined)
       throw new UserError('--runs is for real processes under random load: use --effort');
     if (remark !== undefined) session.warn(remark);
     const failed = { run, plan, target: targetIn(plan), checker: values.text('checker') };
-    if (isSeeded(plan)) return shrinkUnchangedPrograms({ ...failed, effort, shrinks: 'always' }, session);
+    if (repeatsOnlyBySeed(plan)) return shrinkUnchangedPrograms({ ...failed, effort, shrinks: 'always' }, session);
     const longer = `Search longer: ${shrinkCommand(failed)} --effort ${Math.min(4 * effort, MAX_EFFORT)}`;
     const goOn = effort < MAX_EFFORT ? longer : 'Try another seed.';
     const { shrunk, cause, doubt } = await explainRun(

@@ -7,7 +7,7 @@ import { runAndReport } from '../../actions/test.ts';
 import { StartFailure, UserError } from '../../core/errors.ts';
 import type { Json } from '../../core/json.ts';
 import { causeFields } from '../../explain/cause/steps.ts';
-import { isRealCluster, type TestPlan, withFabric } from '../../plan/plan.ts';
+import { type TestPlan, withFabric } from '../../plan/plan.ts';
 import { targetIn } from '../../plan/test.ts';
 import type { TestResult } from '../../runner/result.ts';
 import type { RunOptions } from '../../runner/run-options.ts';
@@ -25,6 +25,7 @@ import { loadOwnTarget, openLoadFrom, PLAN_FLAGS, planFrom, replayLineWithConfig
 import { printRun } from '../print-result.ts';
 import { Progress, runProgress, stepList } from '../progress.ts';
 import { JOBS_FLAG, jobsOf } from '../shared-flags.ts';
+import { kindOfRun } from '../../core/run-kind.ts';
 
 export const test: Command = {
   name: 'test',
@@ -158,7 +159,8 @@ async function withEpisodes(first: TestResult, run: OneRun, session: Session): P
 /** Returns the first invalid run, or else the first run. The store keeps that run as its latest one. */
 async function withShortRuns(first: TestResult, run: OneRun, session: Session): Promise<TestResult> {
   const { short, store } = run;
-  if (short === undefined || first.valid === false || first.interrupted || isRealCluster(first.plan)) return first;
+  if (short === undefined || first.valid === false || first.interrupted || kindOfRun(first.plan).hasRealPrograms)
+    return first;
   const { makeShortRuns } = await import('../../actions/short-runs.ts');
   const signal = session.io.interrupted;
   const progress = new Progress(session);

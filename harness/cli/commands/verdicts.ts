@@ -12,7 +12,7 @@ import { count, duration, number } from '../../core/wording.ts';
 import { findTarget } from '../../definitions/loaded.ts';
 import { lookupName, targetNamed, targets } from '../../definitions/names.ts';
 import { ANY_FABRIC } from '../../environments/environment.ts';
-import { DEFAULTS, defaultEnvironment } from '../../plan/plan.ts';
+import { defaultEnvironment } from '../../plan/plan.ts';
 import { describeVariant } from '../../plan/replay-line.ts';
 import { type Canvas, type Column, commandLine, fittingTable, paragraph } from '../../report/layout.ts';
 import { operationLines } from '../../report/witness.ts';
@@ -23,6 +23,7 @@ import { prepareFabric } from '../fabric.ts';
 import { EXIT } from '../io.ts';
 import { Progress } from '../progress.ts';
 import { JOBS_FLAG, jobsOf } from '../shared-flags.ts';
+import { kindOfRun } from '../../core/run-kind.ts';
 
 const DEFAULT_SEEDS = 50;
 /** Real systems take as long as the run says. */
@@ -67,7 +68,9 @@ export const verdicts: Command = {
   async run(input, session) {
     if (input.positional !== undefined) await findTarget(input.positional, session.io.cwd);
     const claims = selectedClaims(input);
-    const needsProcesses = claims.some(({ target }) => defaultEnvironment(targetNamed(target)) !== DEFAULTS.env);
+    const needsProcesses = claims.some(
+      ({ target }) => kindOfRun({ env: defaultEnvironment(targetNamed(target)) }).hasLocalProcesses,
+    );
     const usualSeeds = needsProcesses ? DEFAULT_REAL_SEEDS : DEFAULT_SEEDS;
     const prepared = await prepareFabric(needsProcesses ? ANY_FABRIC : undefined);
     if ('code' in prepared) return prepared.code;

@@ -13,6 +13,7 @@ import { targetOf } from '../target.ts';
 import { servedWorkload } from '../wrapper/answers.ts';
 import { servedWorkloadProblems } from '../wrapper/checks.ts';
 import { LockstepClient, operatorOf } from './client.ts';
+import { kindOfRun } from '../../core/run-kind.ts';
 
 const STEP_SECONDS = 10;
 
@@ -48,7 +49,7 @@ export function lockstepTarget(
     open: (opening) => new LockstepClient(opening, servedWorkload(definition, opening.workload)),
     commandHashes: () => hashesOfWords(command, folder),
     refuse: (settings, plan) =>
-      (plan.env ?? 'sim') === 'sim'
+      plan.env === undefined || kindOfRun({ env: plan.env }).hasVirtualTime
         ? target.refuse(settings, plan)
         : `${source.file} has nodes in lockstep, which run only in the simulation: leave out --env`,
     lockstep(options) {

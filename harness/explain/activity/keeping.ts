@@ -8,6 +8,7 @@ import { isBackend } from '../first-replay.ts';
 import { storyOf } from '../story.ts';
 import { isKept, keep, toldSubject } from './kept.ts';
 import { replayFailing, replayOriginal } from './replayed.ts';
+import { kindOfRun } from '../../core/run-kind.ts';
 
 interface FailedRun extends Targeted {
   readonly run: OpenedRun;
@@ -17,7 +18,7 @@ interface FailedRun extends Targeted {
 /** Returns whether it has written a file. A backend takes seconds to start, so only `inspect --node` replays it. */
 export async function keepActivity(failed: FailedRun, { signal, warn }: SearchContext): Promise<boolean> {
   const { run, plan, target } = failed;
-  if (plan.env !== 'sim' || signal?.aborted === true || plan.runsBinaries || isBackend(failed)) return false;
+  if (kindOfRun(plan).replaysBy !== 'script' || signal?.aborted === true || isBackend(failed)) return false;
   try {
     const checker = failed.checker ?? storyOf(run).checker;
     const subject = toldSubject(run, checker);

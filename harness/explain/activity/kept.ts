@@ -11,6 +11,7 @@ import { type JsonObject, objectOf, stringifyJson } from '../../core/json.ts';
 import { causeOfStory, isOfShrunkRun } from '../cause/stored-cause.ts';
 import { storedPlace } from '../stored-failure.ts';
 import type { Activity, Standstill } from './activity.ts';
+import { kindOfRun } from '../../core/run-kind.ts';
 
 export interface Replayed {
   readonly activity: Activity;
@@ -35,7 +36,9 @@ export function toldSubject(run: OpenedRun, checker: string | undefined): Subjec
   const cause = causeOfStory({ checker }, run);
   // An episode needs no shrinking, and its steps have the times of its reproduction.
   const isTold = cause === undefined || isOfShrunkRun(cause) || episodes !== undefined;
-  return plan?.env === 'sim' && isOwn && isTold ? { run, checker, shrunk: { file, plan } } : { run, checker };
+  return plan !== undefined && kindOfRun(plan).hasVirtualTime && isOwn && isTold
+    ? { run, checker, shrunk: { file, plan } }
+    : { run, checker };
 }
 
 /** Increase this when the shape of an activity changes. Older files are then replaced. */

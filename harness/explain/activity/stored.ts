@@ -17,6 +17,7 @@ import { keptPart, toldSubject } from './kept.ts';
 import { loopIn, statusesAtEnd } from './loop.ts';
 import { answerSteps, outlineOf, type Told } from './outline.ts';
 import { trafficIn, withRecords } from './recorded.ts';
+import { kindOfRun } from '../../core/run-kind.ts';
 
 /** All but the messages and the logs, which the page has in other forms. */
 export function storedOutline(
@@ -26,7 +27,7 @@ export function storedOutline(
   messages: MessageLog | undefined,
 ): Activity {
   const outline = outlineOf(told, history, states);
-  if (run.plan.runsBinaries)
+  if (kindOfRun(run.plan).records === 'connections')
     return withConnections(run, { ...outline, steps: inOrder(answerSteps(history, told), outline.steps) });
   const steps = messages ? outline.steps : inOrder(answerSteps(history, told), outline.steps);
   return { ...outline, steps, notes: storeNotes(messages) };
@@ -60,7 +61,7 @@ function storeNotes(messages: MessageLog | undefined): readonly string[] {
 export function storedActivity(run: OpenedRun, told: Told, records: RunRecords, node?: string): Activity {
   const notes = [...records.missing];
   const attempt = <T>(read: () => T) => warnIfRefused(read, (text) => notes.push(text));
-  const messages = run.plan.runsBinaries ? undefined : attempt(() => run.messages());
+  const messages = kindOfRun(run.plan).records === 'connections' ? undefined : attempt(() => run.messages());
   const { lines: all = [], gaps = [] } = attempt(() => readMergedLog(run.path)) ?? {};
   const lines = all
     .filter((line) => line.node === (node ?? line.node))

@@ -5,6 +5,7 @@ import type { Activity, ActivityStep } from '../../explain/activity/activity.ts'
 import { listOf, type NodeList, stepsOf } from '../../explain/activity/list.ts';
 import { withRecords } from '../../explain/activity/recorded.ts';
 import type { Report, ReportedActivity } from '../html/data.ts';
+import { kindOfRun } from '../../core/run-kind.ts';
 
 export interface NodePlace {
   /** `cause`: the run that the steps of the cause tell. */
@@ -35,7 +36,7 @@ export class NodeSource {
     this.reported = reported;
     this.#report = report;
     // The outline of unchanged programs has their connections.
-    this.#messages = report.plan.runsBinaries ? undefined : messages;
+    this.#messages = kindOfRun(report.plan).records === 'connections' ? undefined : messages;
   }
 
   listAt(place: NodePlace): PlacedList {
@@ -68,7 +69,7 @@ export class NodeSource {
 
   #original(node: string, atNs: number | undefined): Activity {
     const [{ original, outline }, { log, plan }] = [this.reported, this.#report];
-    const head = plan.runsBinaries ? undefined : this.#report.messages;
+    const head = kindOfRun(plan).records === 'connections' ? undefined : this.#report.messages;
     if (original !== undefined && (atNs === undefined || has(original, atNs))) return original;
     const known = this.#recorded.get(node);
     if (known !== undefined) return known;
@@ -83,7 +84,7 @@ export class NodeSource {
       steps: outline.steps.map(coarse),
       fromNs: Math.max(fromNs, outline.fromNs),
       toNs: Math.min(toNs, outline.toNs),
-      notes: [...outline.notes, ...log.notes, ...(plan.env === 'sim' && !plan.runsBinaries ? [REPLAY_NOTE] : [])],
+      notes: [...outline.notes, ...log.notes, ...(kindOfRun(plan).replaysBy === 'script' ? [REPLAY_NOTE] : [])],
     };
     const made = withRecords(part, { messages: this.#messages, lines: log.lines.map(coarse) }, node);
     this.#recorded.set(node, made);

@@ -5,6 +5,7 @@ import { type Bug, isFailing, type Night, STATES } from '../../campaign/bugs/bug
 import { count, joinNames, number, shellWord } from '../../core/wording.ts';
 import { settingTexts } from '../../plan/drawn-settings.ts';
 import { exactText } from '../../runner/calls.ts';
+import { kindOfRun } from '../../core/run-kind.ts';
 
 /** `still failing, accepted`, `not seen in 3 tries` */
 export function bugStateText(bug: Bug): string {
@@ -81,7 +82,7 @@ export function bugCommands(bug: Bug, wanted: readonly (typeof COMMANDS)[number]
   const { replay, bisect, regression, accepted, covers, file, env } = bug;
   const mayAccept = isFailing(bug) && accepted === null && regression !== null;
   const folder = file && dirname(file) !== 'regressions' ? ` --regressions ${shellWord(dirname(file))}` : '';
-  const mark = env === 'sim' && bug.calls === undefined ? "--reached 'SITUATION'" : "--log 'TEXT'";
+  const mark = kindOfRun({ env }).hasVirtualTime && bug.calls === undefined ? "--reached 'SITUATION'" : "--log 'TEXT'";
   const rows = {
     replay: ['Replay', replay],
     later: ['See later', bug.later?.[0]?.replay],

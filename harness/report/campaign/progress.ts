@@ -7,7 +7,7 @@ import cliProgress from 'cli-progress';
 import type { Group } from '../../campaign/bugs/grouping.ts';
 import type { Sighting } from '../../campaign/bugs/sighting.ts';
 import { type Campaign, realCount } from '../../campaign/campaign.ts';
-import { isRealTime } from '../../campaign/entry.ts';
+import { hasSimulatedRuns } from '../../campaign/entry.ts';
 import type { RunRecord } from '../../campaign/record.ts';
 import { count, duration, number, printable } from '../../core/wording.ts';
 import { replayLine } from '../../plan/replay-line.ts';
@@ -116,7 +116,7 @@ export class CampaignProgress {
   #done(atMs: number): number {
     const { campaign } = this.#options;
     const { minutes, runs, shard, entries } = campaign;
-    const simulated = entries.every(isRealTime) ? 0 : runs === null ? undefined : Math.ceil(runs / shard.of);
+    const simulated = !hasSimulatedRuns(entries) ? 0 : runs === null ? undefined : Math.ceil(runs / shard.of);
     const ofTime = minutes === null ? 0 : atMs / (minutes * MS_PER_MINUTE);
     const ofRuns = simulated === undefined ? 0 : this.#runs / Math.max(1, simulated + realCount(campaign));
     return Math.min(1, Math.max(ofTime, ofRuns));

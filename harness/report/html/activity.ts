@@ -11,6 +11,7 @@ import { storedActivity, storedOutline } from '../../explain/activity/stored.ts'
 import type { RunRecords } from '../../explain/stored-run.ts';
 import { type Story, shellPath } from '../../explain/story.ts';
 import type { ReportedActivity } from './data.ts';
+import { kindOfRun } from '../../core/run-kind.ts';
 
 const ROOM_BYTES = 400_000;
 const MOST_STEPS = 20_000;
@@ -26,7 +27,7 @@ export function packActivity(run: OpenedRun, { story, messages, ...records }: Ga
   const outline = storedOutline(run, story, records, messages);
   const shrunk = told.shrunk && keptPart(told, 'activity');
   const original =
-    (run.plan.runsBinaries ? undefined : keptPart({ run, checker }, 'activity')) ??
+    (kindOfRun(run.plan).records === 'connections' ? undefined : keptPart({ run, checker }, 'activity')) ??
     (verdict === false && messages?.bodies && !shrunk ? storedActivity(run, story, records) : undefined);
   for (let most = MOST_STEPS; ; most = Math.floor(most / 2)) {
     const reported: ReportedActivity = {

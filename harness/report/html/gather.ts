@@ -29,6 +29,7 @@ import { builtInWorkload } from '../../workloads/index.ts';
 import type { FaultBand, MessagesHead, NodeInterval, NodeLane, Report, ReportedCause } from './data.ts';
 import { reportedLog } from './log.ts';
 import { reportedTested } from './tested.ts';
+import { kindOfRun } from '../../core/run-kind.ts';
 
 interface GatheredRun {
   readonly report: Report;
@@ -126,10 +127,11 @@ function reportedCause({ run, story, stored, history, changes, messages, lines }
     return { ...stored, smallest: { size: { operations: stored.size.operations, faults: stored.faults }, whole } };
   }
   // The cause of a simulated run is searched with more runs, which show more.
-  if (run.plan.env === 'sim' && !run.plan.runsBinaries) return undefined;
-  const traffic = run.plan.runsBinaries
-    ? { connections: unlessRefused(() => readConnections(run.path)) }
-    : { messages };
+  if (kindOfRun(run.plan).replaysBy === 'script') return undefined;
+  const traffic =
+    kindOfRun(run.plan).records === 'connections'
+      ? { connections: unlessRefused(() => readConnections(run.path)) }
+      : { messages };
   const observed = observedCause({ story, history, states: changes, lines, ...traffic });
   return observed && { ...observed, smallest: undefined };
 }

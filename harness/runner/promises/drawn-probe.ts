@@ -8,12 +8,12 @@ import type { NodeId } from '../../../targets/runtime.ts';
 import { randomOf } from '../../core/random.ts';
 import { msToNs, nsToMs } from '../../core/time.ts';
 import type { Cluster } from '../../environments/environment.ts';
-import { isRealCluster } from '../../plan/plan.ts';
 import { asksForFinalProbe } from '../../plan/survived-faults.ts';
 import type { Test } from '../../plan/test.ts';
 import { clientsFindLeader, contactOf } from '../contacts.ts';
 import { type RunContext, waitUntil } from '../phases.ts';
 import type { MajorityService } from './majority.ts';
+import { kindOfRun } from '../../core/run-kind.ts';
 
 /** The runs of the adversary end in the oddest states, so each has the probe, unless it may wait for locks for seconds. */
 const SHARE_OF_OTHER_RUNS = 0.25;
@@ -27,7 +27,8 @@ const PATIENCE = 1 / 8;
 
 /** Whether the seed of this run gives it the probe. Limits are about the plain run. */
 export function drawsProbe({ plan, target, workload, nemeses, environment: { offers } }: Test): boolean {
-  if (isRealCluster(plan) || plan.finalProbe || plan.limits || Object.hasOwn(target.nemeses, 'pause')) return false;
+  if (kindOfRun(plan).hasRealPrograms || plan.finalProbe || plan.limits || Object.hasOwn(target.nemeses, 'pause'))
+    return false;
   // The variants of the built-in protocols list faults to aim a search. All of them survive a pause.
   const promising = clientsFindLeader({ target }) ? { ...target, variants: [] } : target;
   const share =

@@ -21,7 +21,6 @@ import { msToNs, nsToMs } from '../../core/time.ts';
 import { duration, joinNames } from '../../core/wording.ts';
 import type { Cluster } from '../../environments/environment.ts';
 import { longestRttMs } from '../../environments/zones.ts';
-import { DEFAULTS } from '../../plan/plan.ts';
 import type { Test } from '../../plan/test.ts';
 import { countsAsWrite } from '../../workloads/workload.ts';
 import { clientsFindLeader, contactsOf } from '../contacts.ts';
@@ -30,6 +29,7 @@ import { type RecentStates, withStandstill } from '../standstill.ts';
 import { Quorums, UNFINISHED_CHANGE } from './quorums.ts';
 import type { PromiseFindings } from './verdict.ts';
 import { cleanlyOut, REPEATED_FAILURES, type WriteGap, WriteGaps } from './write-gaps.ts';
+import { kindOfRun } from '../../core/run-kind.ts';
 
 /** If timers of the harness are later than this, those of the nodes may keep them from electing a leader. */
 const MOST_LATENESS_MS = 1_000;
@@ -94,7 +94,7 @@ export class MajorityService {
     this.#options = options;
     const { history, cluster, findings, test } = options;
     this.#contacts = contactsOf(test);
-    this.#seesStates = test.plan.env === DEFAULTS.env && !isService(test.target);
+    this.#seesStates = kindOfRun(test.plan).hasVirtualTime && !isService(test.target);
     this.quorums = new Quorums(cluster, this.#seesStates ? options.steps : undefined);
     this.#gaps =
       history &&

@@ -13,12 +13,13 @@ import { outageOf } from '../../../nemesis/outage.ts';
 import type { Promises } from '../../../targets/target.ts';
 import { excerptOf } from '../../core/errors.ts';
 import type { ClusterReport } from '../../environments/environment.ts';
-import { isRealCluster, nodeNames } from '../../plan/plan.ts';
+import { nodeNames } from '../../plan/plan.ts';
 import type { Test } from '../../plan/test.ts';
 import type { Verdicts } from '../result.ts';
 import type { NamedVerdict } from '../../../checkers/checker.ts';
 import { NOT_TRIED } from '../verdict/checklist.ts';
 import { nothingToJudge } from '../../../checkers/unknown.ts';
+import { kindOfRun } from '../../core/run-kind.ts';
 
 /** The name of each promise's checker. */
 export const PROMISE_CHECKERS = {
@@ -176,7 +177,7 @@ export function withHintAtPromises(
   { name, verdict }: Pick<NamedVerdict, 'name' | 'verdict'>,
   history: readonly Op[],
 ): Verdict {
-  if (!isRealCluster(plan) || target.file === undefined || target.services !== undefined) return verdict;
+  if (!kindOfRun(plan).hasRealPrograms || target.file === undefined || target.services !== undefined) return verdict;
   if (verdict.valid !== false || !isFinding(verdict.finding)) return verdict;
   const [nodes, times] = [nodeNames(plan), verdict.finding.operations.map(({ fromNs }) => fromNs)];
   const classes = faultsIn(history)

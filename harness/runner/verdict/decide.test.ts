@@ -9,9 +9,9 @@ const DEMANDS: Demands = {
   nemeses: ['kill'],
   needsEffects: 'in each workload',
   needsCompleteRun: 'in this entry',
-  isRealCluster: false,
+  hasRealPrograms: false,
 };
-const ENTRIES = [DEMANDS, { ...DEMANDS, isRealCluster: true }];
+const ENTRIES = [DEMANDS, { ...DEMANDS, hasRealPrograms: true }];
 const PARTS = [
   ['checker', 'seats'],
   ['check', 'seats'],
@@ -156,13 +156,13 @@ test.each<[string, Checklist[]]>([
 test.each<[Partial<Item>, number, Partial<Demands>, string]>([
   [{}, 4, {}, 'not tried'],
   [{}, 5, {}, 'not judged'],
-  [{}, 2, { isRealCluster: true }, 'not judged'],
+  [{}, 2, { hasRealPrograms: true }, 'not judged'],
   [{ kind: 'operation', attempts: 3 }, 6, {}, 'not tried'],
   [{ kind: 'operation', attempts: 100 }, 2, {}, 'not judged'],
   [{ kind: 'promise', attempts: 0, isOptional: true }, 20, {}, 'not tried'],
   [{ kind: 'nemesis', name: 'kill' }, 5, {}, 'not judged'],
   [{ kind: 'nemesis', name: 'kill' }, 30, { needsEffects: 'nowhere' }, 'not tried'],
-  [{ kind: 'nemesis', name: 'kill' }, 2, { needsEffects: 'in some run', isRealCluster: true }, 'not tried'],
+  [{ kind: 'nemesis', name: 'kill' }, 2, { needsEffects: 'in some run', hasRealPrograms: true }, 'not tried'],
   [{ kind: 'nemesis', name: 'kill' }, 5, { needsEffects: 'in some run' }, 'not judged'],
 ])('a part %j with %i idle runs and %j is %s', (fields, length, demands, state) => {
   const lists = Array.from({ length: length + 1 }, (_, number): Checklist => {

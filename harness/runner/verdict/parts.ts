@@ -23,7 +23,7 @@ export interface Demands {
   readonly needsEffects: 'in each workload' | 'in some run' | 'nowhere';
   /** Where one run must have judged all its items. A shard may have got only a single run of the entry. */
   readonly needsCompleteRun: 'in any entry' | 'in this entry' | 'with faults';
-  readonly isRealCluster: boolean;
+  readonly hasRealPrograms: boolean;
 }
 
 /** A checker, promise, kind of operation, nemesis or workload that some runs of an entry have not judged. */
@@ -93,14 +93,14 @@ interface Miss {
   readonly run: Run;
 }
 
-function isReallyTried(misses: readonly Miss[], { isRealCluster, nemeses, needsEffects }: Demands): boolean {
+function isReallyTried(misses: readonly Miss[], { hasRealPrograms, nemeses, needsEffects }: Demands): boolean {
   const tries = misses.filter(
     ({ item: { kind, name, attempts } }) =>
       attempts !== 0 && (kind !== 'nemesis' || (needsEffects === 'in each workload' && nemeses.includes(name))),
   );
   const attempts = tries.reduce((sum, { item }) => sum + (item.attempts ?? 1), 0);
   if (attempts < ENOUGH.operations && tries.every(({ item }) => item.kind === 'operation')) return false;
-  return runsOf(tries) >= (isRealCluster || attempts >= ENOUGH.attemptsOfLongRuns ? ENOUGH.longRuns : ENOUGH.runs);
+  return runsOf(tries) >= (hasRealPrograms || attempts >= ENOUGH.attemptsOfLongRuns ? ENOUGH.longRuns : ENOUGH.runs);
 }
 
 /** Whether each nemesis should have had an effect by now. One may never be drawn, such as a partition of a single node. */

@@ -1,6 +1,5 @@
 /** The watchers of a run. To add a check, write a `Watcher` in this folder, and add it to `all`. */
 import type { Cluster } from '../../environments/environment.ts';
-import { isRealCluster } from '../../plan/plan.ts';
 import type { Test } from '../../plan/test.ts';
 import { clientsFindLeader, contactOf, contactsOf, isPrimary } from '../contacts.ts';
 import type { Deployment } from '../deployment.ts';
@@ -9,6 +8,7 @@ import { ReadBack } from '../read-back.ts';
 import { Recovery } from '../recovery.ts';
 import { checksTrials, TrialChecks } from '../trials/checks.ts';
 import { allOf, type WatchedRun, type Watcher } from './watcher.ts';
+import { kindOfRun } from '../../core/run-kind.ts';
 
 /** The watchers that have a name here also steer the clients or the phases. */
 export interface Watchers {
@@ -47,6 +47,6 @@ function readBackOf({ plan, workload }: Test, cluster: Cluster): ReadBack | unde
   const { readsOf } = workload;
   if (!plan.readBack || readsOf === undefined || plan.reproduction !== undefined) return undefined;
   const primaries = () => cluster.nodes.filter((node) => isPrimary(cluster, node));
-  const skipsDueKeys = isRealCluster(plan) && workload.independent !== undefined;
+  const skipsDueKeys = kindOfRun(plan).hasRealPrograms && workload.independent !== undefined;
   return new ReadBack({ keyCount: plan.keyCount, readsOf, primaries, skipsDueKeys });
 }
