@@ -17,7 +17,7 @@ import { withVersions } from '../harness/plan/made-with.ts';
 import type { Size } from '../harness/plan/reproduction/reproduction.ts';
 import { formatReproduction } from '../harness/plan/reproduction/reproduction.ts';
 import { targetIn } from '../harness/plan/test.ts';
-import { failureOf } from '../harness/runner/failure.ts';
+import { failureOf } from '../harness/runner/bug/failure.ts';
 import { runTest } from '../harness/runner/run.ts';
 import { type HuntTarget, huntBug, huntPlan } from '../harness/search/hunt.ts';
 import { shrink } from '../harness/search/shrink.ts';

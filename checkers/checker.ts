@@ -7,7 +7,7 @@ import { excerptOf, UserError } from '../harness/core/errors.ts';
 import type { Op, Vocabulary } from '../histories/op.ts';
 import { ReplayError } from './linearizable/replay.ts';
 import { unknown } from './unknown.ts';
-import type { Verdict, Item } from './verdict.ts';
+import type { Item, Verdict } from './verdict.ts';
 import { withFinding } from './violation.ts';
 
 export type { Evidence, Item, Verdict } from './verdict.ts';

@@ -93,15 +93,15 @@ export {
 export { type VisualizeOptions, visualize } from './library/visualize.ts';
 export { DEFAULTS, type TestPlan } from './plan/plan.ts';
 export { bugOf } from './plan/plan-of.ts';
+export type { NemesisCounts, OpCounts, TestResult } from './runner/result.ts';
+export type { RunProgress } from './runner/run-options.ts';
 export {
   type JudgedHistory,
   type JudgedRun,
   type JudgeOptions,
   judgeHistory,
-} from './runner/judge.ts';
-export type { NemesisCounts, OpCounts, TestResult } from './runner/result.ts';
-export type { RunProgress } from './runner/run-options.ts';
-export type { Tested } from './runner/tested.ts';
+} from './runner/verdict/judge.ts';
+export type { Tested } from './runner/verdict/tested.ts';
 export { type HuntedBug, huntBug, huntBugs, huntPlan } from './search/hunt.ts';
 export type { RunOutcome, RunPool } from './search/run-pool.ts';
 export { type TriedClaim, tryClaims } from './search/trial.ts';

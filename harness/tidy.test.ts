@@ -16,8 +16,8 @@ import {
 import { nemesisMatches } from './testing/tidy/nemesis-names.ts';
 import { machinePaths } from './testing/tidy/places.ts';
 import { missingFiles } from './testing/tidy/references.ts';
-import { isSource, parse, repository } from './testing/tidy/source.ts';
 import { environmentMatches } from './testing/tidy/run-kinds.ts';
+import { isSource, parse, repository } from './testing/tidy/source.ts';
 
 type Files = { readonly [path: string]: string };
 

@@ -3,7 +3,7 @@ import { type Bug, isFailing } from '../../harness/campaign/bugs/bug.ts';
 import { ruleOf } from '../../harness/campaign/bugs/condition.ts';
 import type { RunRecord } from '../../harness/campaign/record.ts';
 import { count } from '../../harness/core/wording.ts';
-import { symptomKey, symptomOf } from '../../harness/runner/symptom.ts';
+import { symptomKey, symptomOf } from '../../harness/runner/bug/symptom.ts';
 import type { Ratio, Row } from './figures.ts';
 import { EDITS, MISTAKES, type Mistake } from './plant.ts';
 import type { Night, Replay, Side } from './side.ts';

@@ -9,8 +9,8 @@ import { nodeNames, type ReproductionPlan, type TestPlan } from '../../harness/p
 import { addressesOf } from '../../harness/plan/reproduction/reproduction.ts';
 import { planIn } from '../../harness/plan/stored-plan.ts';
 import { loadTargetOfPlan } from '../../harness/plan/target-file.ts';
-import { failuresByTime } from '../../harness/runner/failure.ts';
-import { NEMESIS } from '../../harness/runner/open-client.ts';
+import { failuresByTime } from '../../harness/runner/bug/failure.ts';
+import { NEMESIS } from '../../harness/runner/clients/open-client.ts';
 import type { TestResult } from '../../harness/runner/result.ts';
 import { scriptLateMessages } from '../../harness/search/passes/late-messages.ts';
 import { Search } from '../../harness/search/search.ts';

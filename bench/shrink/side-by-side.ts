@@ -11,7 +11,7 @@ import { eventCount } from '../../harness/explain/cause/steps.ts';
 import type { ReproductionPlan } from '../../harness/plan/plan.ts';
 import type { loadTargetOfRun, storeReproduction } from '../../harness/plan/target-file.ts';
 import type { targetIn } from '../../harness/plan/test.ts';
-import type { failureOf } from '../../harness/runner/failure.ts';
+import type { failureOf } from '../../harness/runner/bug/failure.ts';
 import type { TestResult } from '../../harness/runner/result.ts';
 import type { toReproductionPlan } from '../../harness/search/shrink.ts';
 import { openRun } from '../../histories/index.ts';
@@ -69,7 +69,9 @@ interface Recorder {
 }
 
 export async function record(build: string, flags: readonly string[], file: string): Promise<void> {
-  const modules = ['runner/failure', 'plan/target-file', 'plan/test', 'search/shrink'].map(
+  // 0.5.0 and earlier have no such folder.
+  const folder = existsSync(resolve(build, 'dist/harness/runner/bug')) ? 'runner/bug' : 'runner';
+  const modules = [`${folder}/failure`, 'plan/target-file', 'plan/test', 'search/shrink'].map(
     (name) => import(pathToFileURL(resolve(build, `dist/harness/${name}.js`)).href),
   );
   const other: Recorder = Object.assign({}, ...(await Promise.all(modules)));

@@ -7,6 +7,7 @@ import { type OpenedRun, openRun } from '../../histories/index.ts';
 import type { Target } from '../../targets/target.ts';
 import { shrinkToFile } from '../campaign/bugs/seeded-file.ts';
 import { UserError, warnIfRefused } from '../core/errors.ts';
+import { kindOfRun } from '../core/run-kind.ts';
 import { targetOfPlan } from '../definitions/loaded.ts';
 import { keepActivity } from '../explain/activity/keeping.ts';
 import type { Cause } from '../explain/cause/steps.ts';
@@ -26,11 +27,10 @@ import type { Failure } from '../plan/reproduction/reproduction.ts';
 import { planOfRun } from '../plan/stored-plan.ts';
 import { loadTargetOfRun } from '../plan/target-file.ts';
 import { resolve } from '../plan/test.ts';
-import { failureLike, failureOf, isSameFailure } from '../runner/failure.ts';
+import { failureLike, failureOf, isSameFailure } from '../runner/bug/failure.ts';
+import { TOLERANCES } from '../runner/bug/symptom.ts';
 import type { TestResult } from '../runner/result.ts';
-import { TOLERANCES } from '../runner/symptom.ts';
 import { addReport } from './test.ts';
-import { kindOfRun } from '../core/run-kind.ts';
 
 /** Searches for the cause, and brings the report of the run up to date. */
 export async function explainRun(search: CauseSearch, context: SearchContext): Promise<FoundCause> {

@@ -6,6 +6,7 @@ import { type OpenedRun, planFile } from '../../histories/index.ts';
 import { nodesIn } from '../../histories/states.ts';
 import { UserError, warnIfRefused } from '../core/errors.ts';
 import type { JsonObject } from '../core/json.ts';
+import { kindOfRun } from '../core/run-kind.ts';
 import { changesSince } from '../core/versions.ts';
 import type { Activity } from '../explain/activity/activity.ts';
 import { keep, keptPart, type Subject, toldSubject } from '../explain/activity/kept.ts';
@@ -24,7 +25,6 @@ import { planIn, planOfRun } from '../plan/stored-plan.ts';
 import { loadTargetOfPlan, loadTargetOfRun } from '../plan/target-file.ts';
 import { resolve } from '../plan/test.ts';
 import { addReport } from './test.ts';
-import { kindOfRun } from '../core/run-kind.ts';
 
 export interface NodeRequest extends ListRequest, SearchContext {
   readonly checker?: string | undefined;

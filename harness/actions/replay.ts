@@ -11,21 +11,21 @@ import { judgeReplay, REPLAY_RULES } from '../campaign/bugs/replay-verdict.ts';
 import { fileOf, storeSeededFile } from '../campaign/bugs/seeded-file.ts';
 import { warnIfRefused } from '../core/errors.ts';
 import type { Json } from '../core/json.ts';
+import { kindOfRun } from '../core/run-kind.ts';
 import { runKeepingEpisodes } from '../explain/episode-traffic.ts';
 import type { TestPlan } from '../plan/plan.ts';
 import { repeatsOnlyBySeed } from '../plan/plan.ts';
 import { storeReproduction } from '../plan/target-file.ts';
-import { unrepeated } from '../runner/calls.ts';
-import { failsAs, failureLike, failureOf, placeOfFailure } from '../runner/failure.ts';
+import { failsAs, failureLike, failureOf, placeOfFailure } from '../runner/bug/failure.ts';
+import { TOLERANCES } from '../runner/bug/symptom.ts';
+import { unrepeated } from '../runner/replay/calls.ts';
 import type { Nearby, TestResult } from '../runner/result.ts';
 import { warnByNode } from '../runner/run.ts';
 import type { RunOptions } from '../runner/run-options.ts';
-import { TOLERANCES } from '../runner/symptom.ts';
 import { withDoubt } from '../runner/verdict/checklist.ts';
 import { discard, keepOrDrop } from '../search/kept-runs.ts';
 import { toReproductionPlan } from '../search/shrink.ts';
 import { addReport } from './test.ts';
-import { kindOfRun } from '../core/run-kind.ts';
 
 interface ReplayOptions extends RunOptions, Pick<Replaying, 'runs'> {
   readonly store: string;

@@ -11,8 +11,8 @@ import { shortPlans } from '../campaign/short-plans.ts';
 import { ProgramMistake, UserError } from '../core/errors.ts';
 import type { TestPlan } from '../plan/plan.ts';
 import type { ShortRuns, TestResult } from '../runner/result.ts';
-import { isMadeUpFor, type Served } from '../runner/tested.ts';
 import { overturns } from '../runner/verdict/checklist.ts';
+import { isMadeUpFor, type Served } from '../runner/verdict/tested.ts';
 import { runMany, type Task } from '../search/engine.ts';
 import { outcomeWithAnyVictim, runPool } from '../search/run-pool.ts';
 

@@ -1,6 +1,7 @@
 /** The loop of a standstill, for the commands that print it. It takes one replay, and no shrinking. */
 import { openRun } from '../../histories/index.ts';
 import { UserError, unlessRefused } from '../core/errors.ts';
+import { kindOfRun } from '../core/run-kind.ts';
 import type { Standstill } from '../explain/activity/activity.ts';
 import { keepActivity } from '../explain/activity/keeping.ts';
 import { isStandstill } from '../explain/activity/loop.ts';
@@ -11,7 +12,6 @@ import { planOfRun } from '../plan/stored-plan.ts';
 import { loadTargetOfRun } from '../plan/target-file.ts';
 import { resolve } from '../plan/test.ts';
 import { addReport } from './test.ts';
-import { kindOfRun } from '../core/run-kind.ts';
 
 interface Failed {
   /** The folder of the run. */

@@ -3,7 +3,7 @@
 import { openRun } from '../../histories/store.ts';
 import { runKeepingEpisodes } from '../explain/episode-traffic.ts';
 import type { TestPlan } from '../plan/plan.ts';
-import { MemoryWatch, moreMemoryAdvice } from '../runner/memory-watch.ts';
+import { MemoryWatch, moreMemoryAdvice } from '../runner/ending/memory-watch.ts';
 import type { TestResult } from '../runner/result.ts';
 import { warnByNode } from '../runner/run.ts';
 import type { RunOptions } from '../runner/run-options.ts';

@@ -7,9 +7,10 @@ import { strongest } from '../../nemesis/fault-class.ts';
 import type { Settings } from '../../targets/settings.ts';
 import { groupedBy } from '../core/lists.ts';
 import { randomOf } from '../core/random.ts';
+import { kindOfRun } from '../core/run-kind.ts';
 import { changedSettings } from '../definitions/settings.ts';
 import { targetIn } from '../plan/test.ts';
-import { symptomKey } from '../runner/symptom.ts';
+import { symptomKey } from '../runner/bug/symptom.ts';
 import { commonFaults } from './bugs/condition.ts';
 import { faultsAmong } from './bugs/identity.ts';
 import type { KnownBug } from './bugs/known-bugs.ts';
@@ -19,7 +20,6 @@ import { type Entry, testsCorrectSystem } from './entry.ts';
 import type { Journal } from './journal.ts';
 import type { Need } from './left-out.ts';
 import type { RunRecord } from './record.ts';
-import { kindOfRun } from '../core/run-kind.ts';
 
 const SHARE = 1 / 3;
 /** Of the runs of its entry. A few runs share much by chance, but a real cluster has no more. */

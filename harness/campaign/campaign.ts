@@ -7,6 +7,7 @@
 
 import type { Target } from '../../targets/target.ts';
 import { type Random, randomOf } from '../core/random.ts';
+import { kindOfRun } from '../core/run-kind.ts';
 import type { MadeWith } from '../core/versions.ts';
 import { targetNamed } from '../definitions/names.ts';
 import { classicsOf } from './classics.ts';
@@ -15,7 +16,6 @@ import { drawWithout, type Need } from './left-out.ts';
 import { drawMixed, type MixedPlan } from './mix.ts';
 import { drawPlan } from './swarm.ts';
 import type { Way } from './ways.ts';
-import { kindOfRun } from '../core/run-kind.ts';
 
 export const CAMPAIGN_VERSION = 1;
 

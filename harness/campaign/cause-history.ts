@@ -5,8 +5,8 @@
 
 import { groupedBy } from '../core/lists.ts';
 import { presentFailure } from '../plan/reproduction/old-shapes.ts';
-import { isSameFailure } from '../runner/failure.ts';
-import { TOLERANCES } from '../runner/symptom.ts';
+import { isSameFailure } from '../runner/bug/failure.ts';
+import { TOLERANCES } from '../runner/bug/symptom.ts';
 import type { CauseKey, CauseRow, KnownCause, StoredCampaign } from './database.ts';
 
 export type { KnownCause };

@@ -5,13 +5,13 @@ import { isAdversary, meansFor } from '../../nemesis/adversary/index.ts';
 import { nemesesFor } from '../../nemesis/adversary/means.ts';
 import { familyOf } from '../../nemesis/decision.ts';
 import { traitsOf } from '../../nemesis/index.ts';
+import { kindOfRun } from '../core/run-kind.ts';
 import { crashed, undecided } from '../runner/verdict/checklist.ts';
 import type { Checklist } from '../runner/verdict/decide.ts';
 import { type Demands, MANY_RUNS } from '../runner/verdict/parts.ts';
 import type { Campaign } from './campaign.ts';
 import { type Entry, isFixed, testsCorrectSystem } from './entry.ts';
 import { heldItem, type RunRecord } from './record.ts';
-import { kindOfRun } from '../core/run-kind.ts';
 
 /** A system may have no disk or no clock. So a nemesis that the user has not named counts only in a long campaign. */
 export const demandsOf = ({ entries, shard }: Campaign, runs: number): readonly Demands[] =>

@@ -3,16 +3,16 @@
  * one phase does not use goes to the next one.
  */
 
+import { kindOfRun } from '../core/run-kind.ts';
 import { withTimeLimit } from '../core/time-limit.ts';
 import { duration } from '../core/wording.ts';
 import { targetNamed } from '../definitions/names.ts';
 import { hasEpisodes } from '../plan/plan.ts';
-import type { Overtime } from '../runner/overtime.ts';
+import type { Overtime } from '../runner/ending/overtime.ts';
 import { canShowRepair, hitRateOf, passesForRepair } from '../search/hit-rate.ts';
 import type { KnownBug } from './bugs/known-bugs.ts';
 import { REPLAY_RULES } from './bugs/replay-verdict.ts';
 import type { Campaign } from './campaign.ts';
-import { kindOfRun } from '../core/run-kind.ts';
 
 export interface Allowance {
   /** What is left of the minutes. Undefined if the campaign has only a number of runs. */

@@ -3,7 +3,7 @@ import { pausesNodes } from '../../nemesis/pause.ts';
 import type { Target } from '../../targets/target.ts';
 import { StartFailure } from '../core/errors.ts';
 import { resolve } from '../plan/test.ts';
-import { failuresByTime } from '../runner/failure.ts';
+import { failuresByTime } from '../runner/bug/failure.ts';
 import type { Finished, Task } from '../search/engine.ts';
 import { type Seat, TICK_MS } from '../search/side-by-side.ts';
 import { outcomeOf } from './record.ts';

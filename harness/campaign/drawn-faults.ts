@@ -13,6 +13,7 @@ import { TRIALS, trialsWith, withRepeats, wordsOfTrials } from '../../nemesis/tr
 import { isService, type Target, type Variant } from '../../targets/target.ts';
 import { UserError } from '../core/errors.ts';
 import type { Random } from '../core/random.ts';
+import { kindOfRun } from '../core/run-kind.ts';
 import { environmentOf, nemesesOf } from '../definitions/names.ts';
 import { adversaryWith, meansWithin, survives, trialsWithin } from '../plan/survived-faults.ts';
 import {
@@ -25,7 +26,6 @@ import {
   isFixed,
 } from './entry.ts';
 import type { Way } from './ways.ts';
-import { kindOfRun } from '../core/run-kind.ts';
 
 export interface FaultDraw {
   readonly entry: Entry;

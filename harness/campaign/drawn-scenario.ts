@@ -2,9 +2,9 @@
 import { parseNemeses, resolveNemesis } from '../../nemesis/index.ts';
 import type { Target, Variant } from '../../targets/target.ts';
 import { UserError } from '../core/errors.ts';
+import { kindOfRun } from '../core/run-kind.ts';
 import type { PlanOptions } from '../plan/plan.ts';
 import { type Entry, isFixed } from './entry.ts';
-import { kindOfRun } from '../core/run-kind.ts';
 
 /** A round begins after at most 1.5 intervals, and its last faults may last as long. */
 const INTERVALS = 3;

@@ -4,6 +4,7 @@
  */
 
 import { CodeMistake, ProgramMistake, StartFailure, UserError } from '../core/errors.ts';
+import { kindOfRun } from '../core/run-kind.ts';
 import { START } from '../runner/result.ts';
 import { type Finished, runMany } from '../search/engine.ts';
 import { discard } from '../search/kept-runs.ts';
@@ -27,7 +28,6 @@ import type { Journal } from './journal.ts';
 import { RealLane, type RealTask } from './real-lane.ts';
 import { crashRecord, type RunRecord, recordOf } from './record.ts';
 import { leastPlayedFirst } from './trial-order.ts';
-import { kindOfRun } from '../core/run-kind.ts';
 
 interface DriveOptions {
   readonly journal: Journal;

@@ -10,6 +10,7 @@ import { isService, type Target } from '../../targets/target.ts';
 import { UserError } from '../core/errors.ts';
 import { CAMPAIGN_ROWS, checkOption, valuesOf } from '../core/options.ts';
 import { randomOf } from '../core/random.ts';
+import { kindOfRun } from '../core/run-kind.ts';
 import {
   environmentNamed,
   environmentOf,
@@ -43,7 +44,6 @@ import { onExistingCluster } from './existing.ts';
 import type { EntryRequest, LocationOf } from './plan-file.ts';
 import { drawPlan } from './swarm.ts';
 import { FIRST_WAY } from './ways.ts';
-import { kindOfRun } from '../core/run-kind.ts';
 
 const REAL_RUNS = 3;
 const RANDOM = 'random';

@@ -5,15 +5,15 @@
 import { isService, type Target } from '../../targets/target.ts';
 import { UserError } from '../core/errors.ts';
 import { randomOf } from '../core/random.ts';
+import { kindOfRun } from '../core/run-kind.ts';
 import { targetNamed, workloadNamed, workloadNames, workloadOf } from '../definitions/names.ts';
 import { settingsOf } from '../definitions/settings.ts';
 import { simulate } from '../generators/simulate.ts';
 import { DEFAULTS } from '../plan/plan.ts';
-import { keysIn } from '../runner/open-client.ts';
+import { keysIn } from '../runner/clients/open-client.ts';
 import type { Shard } from './campaign.ts';
 import type { Entry } from './entry.ts';
 import type { EntryRequest } from './plan-file.ts';
-import { kindOfRun } from '../core/run-kind.ts';
 
 /** Variants are not drawn, because their settings may describe other servers than those that run. Throws UserError. */
 export function onExistingCluster(target: Target, request: EntryRequest): EntryRequest {

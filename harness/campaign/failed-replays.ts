@@ -9,7 +9,7 @@ import { listOf, object, optional, orNull, text } from '../../histories/shape.ts
 import { UserError } from '../core/errors.ts';
 import { groupedBy } from '../core/lists.ts';
 import type { Failure } from '../plan/reproduction/reproduction.ts';
-import { symptomOf } from '../runner/symptom.ts';
+import { symptomOf } from '../runner/bug/symptom.ts';
 import { CAUSE_FIELDS, DamagedJournal } from './journal.ts';
 
 export const FAILED_REPLAYS = 'failed-replays.json';

@@ -5,6 +5,7 @@ import { dirname, join, relative, resolve } from 'node:path';
 import { warnIfRefused } from '../core/errors.ts';
 import { stringifyJson } from '../core/json.ts';
 import { groupedBy } from '../core/lists.ts';
+import { kindOfRun } from '../core/run-kind.ts';
 import { shellWord } from '../core/wording.ts';
 import { type CauseFields, causeFields } from '../explain/cause/steps.ts';
 import { causeOfStory } from '../explain/cause/stored-cause.ts';
@@ -12,7 +13,7 @@ import { DEFAULTS, type TestPlan } from '../plan/plan.ts';
 import { replayLine } from '../plan/replay-line.ts';
 import type { Failure } from '../plan/reproduction/reproduction.ts';
 import { replayLineOf } from '../plan/stored-plan.ts';
-import { preciseKindOf, symptomKey } from '../runner/symptom.ts';
+import { preciseKindOf, symptomKey } from '../runner/bug/symptom.ts';
 import { discard } from '../search/kept-runs.ts';
 import type { Bug, LaterViolation } from './bugs/bug.ts';
 import { writeBugFile } from './bugs/bug-file.ts';
@@ -30,7 +31,6 @@ import type { KeptByShard } from './merge.ts';
 import { planOfRecord } from './real-lane.ts';
 import type { RunRecord } from './record.ts';
 import type { CampaignPart, FailureGroup } from './totals.ts';
-import { kindOfRun } from '../core/run-kind.ts';
 
 /** The drawn runs that are not valid for one reason. */
 export interface Finding {

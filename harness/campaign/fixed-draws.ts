@@ -3,6 +3,7 @@ import { parseNemeses } from '../../nemesis/index.ts';
 import type { Target, Variant } from '../../targets/target.ts';
 import { UserError } from '../core/errors.ts';
 import { randomOf } from '../core/random.ts';
+import { kindOfRun } from '../core/run-kind.ts';
 import { nemesesOf } from '../definitions/names.ts';
 import { listedNodes, optionsIn } from '../environments/options.ts';
 import { nodesInZones } from '../environments/zones.ts';
@@ -18,7 +19,6 @@ import type { MixedPlan } from './mix.ts';
 import type { EntryRequest } from './plan-file.ts';
 import { drawPlan } from './swarm.ts';
 import type { Way } from './ways.ts';
-import { kindOfRun } from '../core/run-kind.ts';
 
 export type FixedOptions = Partial<Omit<PlanOptions, 'target' | 'seed' | 'reproduction'>>;
 

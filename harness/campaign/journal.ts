@@ -27,7 +27,7 @@ import { isMadeWith } from '../core/versions.ts';
 import { isTargetFile } from '../definitions/target-files.ts';
 import { presentFailure } from '../plan/reproduction/old-shapes.ts';
 import type { Failure } from '../plan/reproduction/reproduction.ts';
-import { areCalls } from '../runner/calls.ts';
+import { areCalls } from '../runner/replay/calls.ts';
 import { CAMPAIGN_VERSION, type Campaign, type RunNumber } from './campaign.ts';
 import { assertDrawable } from './entries.ts';
 import { amountsOf, DRAWS_VERSION, type Entry } from './entry.ts';

@@ -7,7 +7,7 @@ import { strictFields } from '../core/strict-fields.ts';
 import { dataFile } from '../definitions/data-file.ts';
 import type { FieldPath } from '../definitions/problems.ts';
 import { ENVIRONMENT_OPTIONS, type EnvironmentOptions, readOptions } from '../environments/options.ts';
-import { parseLimits } from '../runner/limits.ts';
+import { parseLimits } from '../runner/verdict/limits.ts';
 import { AMOUNTS } from './entry.ts';
 
 const whole = (low: number, what: string) => z.int(`expected ${what}`).min(low, `expected ${what}`);

@@ -5,15 +5,15 @@
 
 import { runKeepingEpisodes } from '../explain/episode-traffic.ts';
 import type { TestPlan } from '../plan/plan.ts';
-import { failsAs, failuresOf } from '../runner/failure.ts';
-import { ImpossibleNemeses } from '../runner/impossible.ts';
-import { withAnyVictim } from '../runner/missed-leader.ts';
-import { type Runner, runnerApart } from '../runner/namespaced-run.ts';
+import { failsAs, failuresOf } from '../runner/bug/failure.ts';
+import { TOLERANCES } from '../runner/bug/symptom.ts';
+import { ImpossibleNemeses } from '../runner/faults/impossible.ts';
+import { type Runner, runnerApart } from '../runner/namespaces/namespaced-run.ts';
 import type { TestResult } from '../runner/result.ts';
 import { runTest, warnByNode } from '../runner/run.ts';
 import type { RunOptions } from '../runner/run-options.ts';
-import { TOLERANCES } from '../runner/symptom.ts';
-import { trialsAndWarningsIn } from '../runner/trial-counts.ts';
+import { trialsAndWarningsIn } from '../runner/trials/trial-counts.ts';
+import { withAnyVictim } from '../runner/verdict/missed-leader.ts';
 import type { Finished, Task } from '../search/engine.ts';
 import { discard, isCutShort, keepOrDrop } from '../search/kept-runs.ts';
 import { trialAlone } from '../search/real-runs.ts';

@@ -12,6 +12,7 @@ import { FAILED_SYNC } from '../../nemesis/disk.ts';
 import { parseNemeses, traitsOf } from '../../nemesis/index.ts';
 import { isTrials, wordsOfTrials } from '../../nemesis/trials.ts';
 import type { Target, Variant } from '../../targets/target.ts';
+import { kindOfRun } from '../core/run-kind.ts';
 import { environmentOf, nemesesOf } from '../definitions/names.ts';
 import { hasSettings, originalSettings } from '../plan/drawn-settings.ts';
 import type { TestPlan } from '../plan/plan.ts';
@@ -23,7 +24,6 @@ import { failsSyncs, faultsOf, mayDraw, meansOf } from './drawn-faults.ts';
 import { type Entry, isFixed, testsCorrectSystem, variantsOf } from './entry.ts';
 import { nemesesIn, withoutNemeses } from './real-lane.ts';
 import { DURABILITY_WAYS, type Way } from './ways.ts';
-import { kindOfRun } from '../core/run-kind.ts';
 
 const entriesFor = (entries: readonly Entry[], target: string): readonly Entry[] =>
   entries.filter((entry) => entry.target === target && testsCorrectSystem(entry));

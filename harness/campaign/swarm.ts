@@ -13,6 +13,7 @@ import type { Target, Variant } from '../../targets/target.ts';
 import { UserError } from '../core/errors.ts';
 import { CAMPAIGN_ROWS, missingInOldPlan } from '../core/options.ts';
 import type { Random } from '../core/random.ts';
+import { kindOfRun } from '../core/run-kind.ts';
 import { targetNamed, workloadOf } from '../definitions/names.ts';
 import { clusterKindOf, DEFAULTS, defaultsFor, type PlanOptions, type TestPlan } from '../plan/plan.ts';
 import { planOf, usesUpgradeTo } from '../plan/plan-of.ts';
@@ -34,7 +35,6 @@ import {
 } from './entry.ts';
 import { drawFairVariant } from './features.ts';
 import type { Way } from './ways.ts';
-import { kindOfRun } from '../core/run-kind.ts';
 
 /** A target may refuse some combinations. After this many in a row, assume that it refuses all of them. */
 const MAX_ATTEMPTS = 100;

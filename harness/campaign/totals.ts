@@ -7,12 +7,13 @@ import { familyOf } from '../../nemesis/decision.ts';
 import { traitsOf } from '../../nemesis/index.ts';
 import { isService } from '../../targets/target.ts';
 import { groupedBy } from '../core/lists.ts';
+import { kindOfRun } from '../core/run-kind.ts';
 import { targetNamed } from '../definitions/names.ts';
 import type { Failure } from '../plan/reproduction/reproduction.ts';
-import { changedMeaningsIn } from '../runner/tested.ts';
-import { type TrialCounts, trialsAndWarningsIn } from '../runner/trial-counts.ts';
+import { type TrialCounts, trialsAndWarningsIn } from '../runner/trials/trial-counts.ts';
 import { decide } from '../runner/verdict/decide.ts';
 import type { Part } from '../runner/verdict/parts.ts';
+import { changedMeaningsIn } from '../runner/verdict/tested.ts';
 import type { Campaign } from './campaign.ts';
 import { realCount } from './campaign.ts';
 import { checklistsOf, demandsOf, wantedNemeses } from './checklists.ts';
@@ -22,7 +23,6 @@ import { type FeatureRuns, hardlyRun } from './features.ts';
 import { needText } from './left-out.ts';
 import { heldItem, type Outcome, type RunRecord } from './record.ts';
 import { missedByTrials } from './trial-order.ts';
-import { kindOfRun } from '../core/run-kind.ts';
 
 export interface Totals {
   readonly runs: number;

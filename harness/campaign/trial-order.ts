@@ -1,10 +1,10 @@
 /** Sees to it that a campaign plays all trials, although a run may end after a few, and tells what it has missed. */
 
 import { trialsWith, wordsOfTrials } from '../../nemesis/trials.ts';
+import { kindOfRun } from '../core/run-kind.ts';
 import { count } from '../core/wording.ts';
 import type { Campaign } from './campaign.ts';
 import type { RunRecord } from './record.ts';
-import { kindOfRun } from '../core/run-kind.ts';
 
 /** The same trials, those first that these runs have played least. A frequent bug then hides no other trial. */
 export function leastPlayedFirst(nemesis: string, earlier: readonly RunRecord[]): string {

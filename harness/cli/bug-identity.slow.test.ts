@@ -3,7 +3,7 @@ import { readdirSync, readFileSync, rmSync } from 'node:fs';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { Bug } from '../campaign/bugs/bug.ts';
-import { failureOf } from '../runner/failure.ts';
+import { failureOf } from '../runner/bug/failure.ts';
 import { Sandbox } from '../testing/cli.ts';
 
 const sandbox = new Sandbox();

@@ -9,6 +9,7 @@ import { refuseSharedSetup } from '../campaign/existing.ts';
 import type { CampaignRequest, EntryRequest } from '../campaign/plan-file.ts';
 import { UserError } from '../core/errors.ts';
 import { CAMPAIGN_ROWS, type Field } from '../core/options.ts';
+import { kindOfRun } from '../core/run-kind.ts';
 import { loadTargetFile } from '../definitions/loaded.ts';
 import { isBuiltIn, targetNamed, targets } from '../definitions/names.ts';
 import { isTargetFile } from '../definitions/target-files.ts';
@@ -21,7 +22,6 @@ import type { Values } from './config.ts';
 import { environmentFlags, environmentOptionsFrom, flagOfRow, pathFrom, runOptionsFrom } from './option-flags.ts';
 import { namedSettings } from './plan-flags.ts';
 import { defaultSeed, JOBS_FLAG } from './shared-flags.ts';
-import { kindOfRun } from '../core/run-kind.ts';
 
 const of = (group: string, describe: string, more: Partial<Flag> = {}): Flag => {
   return { group, describe, isConfigurable: false, ...more };

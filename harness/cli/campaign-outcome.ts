@@ -16,7 +16,7 @@ import { EFFORT, EFFORT_TIME, hasCause } from '../explain/cause-search.ts';
 import { targetNameIn } from '../plan/test.ts';
 import { LINE_EVERY_MS } from '../report/campaign/progress.ts';
 import type { CampaignReport } from '../report/campaign/summary.ts';
-import { withOvertime } from '../runner/overtime.ts';
+import { withOvertime } from '../runner/ending/overtime.ts';
 import { CI_FLAGS, CiOutputs } from './ci-outputs.ts';
 import { exitCodeOf, type Flags, type Session } from './command.ts';
 import type { Values } from './config.ts';

@@ -8,7 +8,7 @@ import { UserError } from '../core/errors.ts';
 import { hideSecrets } from '../core/secrets.ts';
 import { stackOf } from '../environments/stack.ts';
 import type { TestPlan } from '../plan/plan.ts';
-import { withOwner } from '../runner/error-owner.ts';
+import { withOwner } from '../runner/ending/error-owner.ts';
 
 class Crash extends Error {
   override readonly name = 'Crash';

@@ -12,7 +12,7 @@ import { environments } from '../environments/index.ts';
 import type { EnvironmentOptions } from '../environments/options.ts';
 import { probeServer, SERVER_PROGRAMS } from '../environments/sim/server/probe.ts';
 import { type Canvas, paragraph } from '../report/layout.ts';
-import { judgeHistory } from '../runner/judge.ts';
+import { judgeHistory } from '../runner/verdict/judge.ts';
 
 export interface Diagnosis extends Findings {
   /** True if the checker and at least one environment work, and all hosts that were named. */

@@ -4,6 +4,7 @@ import { entriesOf } from '../campaign/entries.ts';
 import { variantsOf } from '../campaign/entry.ts';
 import { UserError } from '../core/errors.ts';
 import { CAMPAIGN_ROWS, changedRows, flagText } from '../core/options.ts';
+import { kindOfRun } from '../core/run-kind.ts';
 import { shellWord } from '../core/wording.ts';
 import { changedSettings } from '../definitions/settings.ts';
 import { optionFlags, optionsIn } from '../environments/options.ts';
@@ -11,7 +12,6 @@ import { defaultsFor, type TestPlan } from '../plan/plan.ts';
 import { defaultsOf } from '../plan/replay-line.ts';
 import { targetIn, targetNameIn } from '../plan/test.ts';
 import type { TestResult } from '../runner/result.ts';
-import { kindOfRun } from '../core/run-kind.ts';
 
 /** A run of a real cluster takes about half a minute. */
 const MINUTES = { simulated: 1, real: 10 };

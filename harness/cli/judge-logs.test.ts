@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { type DecodeOptions, decodeHistory } from '../../histories/index.ts';
 import { judgeFile } from '../actions/check/judge-history.ts';
-import { judgeHistory } from '../runner/judge.ts';
+import { judgeHistory } from '../runner/verdict/judge.ts';
 
 const { signal } = new AbortController();
 

@@ -10,7 +10,7 @@ import { judgeFile } from '../actions/check/judge-history.ts';
 import type { Choices, FileToJudge, Judgement, RunFacts } from '../actions/check/judgement.ts';
 import { UserError } from '../core/errors.ts';
 import { number } from '../core/wording.ts';
-import { judgeHistory } from '../runner/judge.ts';
+import { judgeHistory } from '../runner/verdict/judge.ts';
 import {
   CHECKER_FLAGS,
   choicesOf,

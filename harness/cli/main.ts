@@ -4,7 +4,7 @@ import { compileForRuns } from '../core/compiler.ts';
 import { UserError } from '../core/errors.ts';
 import { PACKAGE_VERSION } from '../core/versions.ts';
 import { followOuterProcess } from '../environments/real/inside.ts';
-import { withOwner } from '../runner/error-owner.ts';
+import { withOwner } from '../runner/ending/error-owner.ts';
 import type { Command } from './command.ts';
 import { accept } from './commands/accept.ts';
 import { bugs } from './commands/bugs.ts';

@@ -9,7 +9,7 @@ import {
   readOptions,
 } from '../environments/options.ts';
 import type { PlanOptions } from '../plan/plan.ts';
-import { parseLimits } from '../runner/limits.ts';
+import { parseLimits } from '../runner/verdict/limits.ts';
 import type { Flag, Flags } from './command.ts';
 import type { Values } from './config.ts';
 

@@ -7,7 +7,7 @@ import { Writable } from 'node:stream';
 import { setFlagsFromString } from 'node:v8';
 import { type MessagePort, parentPort, Worker, workerData } from 'node:worker_threads';
 import { compileForSmallChecks } from '../core/compiler.ts';
-import { moreMemoryAdvice } from '../runner/memory-watch.ts';
+import { moreMemoryAdvice } from '../runner/ending/memory-watch.ts';
 import { loadCheckBundle } from './check-bundle.ts';
 import { EXIT, exitWhenWritten, type Io, type Output, type Steps } from './io.ts';
 import { smallFilesIn } from './small-check.ts';

@@ -6,7 +6,7 @@ import { beforeAll, describe, expect, test } from 'vitest';
 import type { Bug } from '../campaign/bugs/bug.ts';
 import type { CauseFields } from '../explain/cause/steps.ts';
 import type { ReproductionPlan } from '../plan/plan.ts';
-import { racesIn } from '../runner/failure.ts';
+import { racesIn } from '../runner/bug/failure.ts';
 import { build, root } from '../testing/built.ts';
 import { Sandbox, type StoredResult } from '../testing/cli.ts';
 import { inGate, ONLY_IN_FULL_RUN } from '../testing/rows.ts';

@@ -5,6 +5,7 @@ import { type OpenedRun, openRun } from '../../histories/index.ts';
 import { writeFileAtomically } from '../../histories/runs/json-file.ts';
 import { type Printed, replayWithSignal } from '../actions/signal.ts';
 import { excerptOf, UserError } from '../core/errors.ts';
+import { kindOfRun } from '../core/run-kind.ts';
 import { nsToSeconds, secondsToNs } from '../core/time.ts';
 import { count, printable } from '../core/wording.ts';
 import { signalPlaceOf, storyOf } from '../explain/story.ts';
@@ -20,7 +21,6 @@ import type { Values } from './config.ts';
 import { EXIT } from './io.ts';
 import { storeOf } from './output-file.ts';
 import { Progress, runProgress } from './progress.ts';
-import { kindOfRun } from '../core/run-kind.ts';
 
 /** Of all nodes together. */
 const SHOWN_LINES = 15;

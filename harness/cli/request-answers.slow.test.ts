@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url';
 import { describe, expect, test } from 'vitest';
 import { openRun } from '../../histories/store.ts';
 import { reportedTested } from '../report/html/tested.ts';
-import { addTested } from '../runner/tested.ts';
+import { addTested } from '../runner/verdict/tested.ts';
 import { Sandbox } from '../testing/cli.ts';
 import { inGate } from '../testing/rows.ts';
 import { reasonWithout } from '../testing/sim/server/servers.ts';

@@ -10,7 +10,7 @@ import { decodeStates, hasFinished } from '../../histories/states.ts';
 import { openRun } from '../../histories/store.ts';
 import { clusterEventsIn } from '../explain/faults.ts';
 import { targetIn } from '../plan/test.ts';
-import { failureOf } from '../runner/failure.ts';
+import { failureOf } from '../runner/bug/failure.ts';
 import { runTest } from '../runner/run.ts';
 import { type Shrunk, shrink } from '../search/shrink.ts';
 import { expectRefusal, Sandbox } from '../testing/cli.ts';

@@ -5,7 +5,7 @@
 
 import { UserError } from '../core/errors.ts';
 import { printable } from '../core/wording.ts';
-import { withOwner } from '../runner/error-owner.ts';
+import { withOwner } from '../runner/ending/error-owner.ts';
 import { interruptedExitCode } from './command.ts';
 import { crashReport } from './crash.ts';
 import { EXIT, type Io } from './io.ts';

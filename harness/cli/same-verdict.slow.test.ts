@@ -5,7 +5,7 @@ import { decodeHistory } from '../../histories/codecs/index.ts';
 import type { Op } from '../../histories/op.ts';
 import { arbitraryHistory, type Call, lockCall } from '../../histories/testing/arbitrary.ts';
 import { forms } from '../../histories/testing/forms.ts';
-import { judgeHistory } from '../runner/judge.ts';
+import { judgeHistory } from '../runner/verdict/judge.ts';
 import { inGate } from '../testing/rows.ts';
 
 /** Only two values, so that many random histories are valid. */

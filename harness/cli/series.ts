@@ -5,6 +5,7 @@ import type { CauseFinder } from '../actions/explain.ts';
 import { runAndReport } from '../actions/test.ts';
 import { ClientMistake, StartFailure, UserError } from '../core/errors.ts';
 import type { Json } from '../core/json.ts';
+import { kindOfRun } from '../core/run-kind.ts';
 import { count, duration, number, speed } from '../core/wording.ts';
 import { causeFields } from '../explain/cause/steps.ts';
 import { shellPath } from '../explain/story.ts';
@@ -24,11 +25,11 @@ import {
   warningPart,
   warningsOf,
 } from '../report/tested.ts';
-import type { Calls } from '../runner/calls.ts';
+import type { Calls } from '../runner/replay/calls.ts';
 import { notValid, type TestResult } from '../runner/result.ts';
-import { addTested } from '../runner/tested.ts';
 import { checklistOf, crashed, undecided } from '../runner/verdict/checklist.ts';
 import { type Checklist, decide } from '../runner/verdict/decide.ts';
+import { addTested } from '../runner/verdict/tested.ts';
 import { type Finished, outcomeOrThrow, runMany, type Task } from '../search/engine.ts';
 import { isCutShort, keepByRepeating, keepOrDrop } from '../search/kept-runs.ts';
 import { outcomeWith, type RunOutcome, type RunPool, runPool } from '../search/run-pool.ts';
@@ -38,7 +39,6 @@ import { crashReport, guardedRun } from './crash.ts';
 import { EXIT } from './io.ts';
 import { printScreen, standstillIn } from './print-result.ts';
 import { Progress } from './progress.ts';
-import { kindOfRun } from '../core/run-kind.ts';
 
 interface SeriesOptions {
   readonly plan: TestPlan;

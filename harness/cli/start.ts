@@ -7,12 +7,12 @@
 import module from 'node:module';
 import { fileURLToPath } from 'node:url';
 import { isMainThread } from 'node:worker_threads';
+import { kindOfRun } from '../core/run-kind.ts';
 import { PACKAGE_VERSION } from '../core/versions.ts';
 import { ANY_FABRIC } from '../environments/environment.ts';
 import { currentNamespaces } from '../environments/real/inside.ts';
 import { EXIT, exitWhenWritten, processIo } from './io.ts';
 import { showsLargeHistory, trySmallCheck } from './small-check.ts';
-import { kindOfRun } from '../core/run-kind.ts';
 
 export async function start(words: readonly string[] = process.argv.slice(2)): Promise<void> {
   if (words.length === 1 && words[0] === '--version') return console.log(PACKAGE_VERSION);

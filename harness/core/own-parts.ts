@@ -1,6 +1,6 @@
 /**
  * How the parts that the harness puts around a system report their own failure: disks, the gate, proxies, stand-ins and
- * simulated servers. runner/failed-part.ts decides what that means for the run.
+ * simulated servers. runner/ending/failed-part.ts decides what that means for the run.
  */
 import { UserError } from './errors.ts';
 

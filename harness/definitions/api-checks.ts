@@ -8,6 +8,7 @@ import type { AnyRule, ApiRequests } from '../../targets/api-definition.ts';
 import type { AnyDefinition } from '../../targets/definition.ts';
 import type { Settings } from '../../targets/settings.ts';
 import { didYouMean } from '../core/input.ts';
+import { kindOfRun } from '../core/run-kind.ts';
 import { isSecret } from '../core/secret-variables.ts';
 import { servicesOf } from '../placeholders/named-services.ts';
 import { hasInvalidPlaceholder, NodePlaceholders, placeholdersIn } from '../placeholders/placeholders.ts';
@@ -19,7 +20,6 @@ import { isHeaderText } from './api-client.ts';
 import { databaseFor, databasesOf } from './inspector.ts';
 import type { Problem } from './problems.ts';
 import { standInAddresses, withConstantAddresses } from './stand-in-addresses.ts';
-import { kindOfRun } from '../core/run-kind.ts';
 
 /** Placeholders and tables of requests have these names already. */
 const RESERVED = [...Object.keys(COLUMNS), 'headers', 'settings', 'secret'];

@@ -1,4 +1,4 @@
-/** The field `followsLeader`: what it needs, and the leader for `setup`. runner/leader-clients.ts moves the clients. */
+/** The field `followsLeader`: what it needs, and the leader for `setup`. runner/clients/leader-clients.ts moves the clients. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { AnyDefinition } from '../../targets/definition.ts';
 import type { NodeId } from '../../targets/runtime.ts';

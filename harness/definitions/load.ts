@@ -9,6 +9,7 @@ import { dirname, extname, resolve } from 'node:path';
 import { readInputText } from '../../histories/runs/input-file.ts';
 import type { Target, TargetFile } from '../../targets/target.ts';
 import { UserError } from '../core/errors.ts';
+import { kindOfRun } from '../core/run-kind.ts';
 import { shellWord } from '../core/wording.ts';
 import { firstProblem } from './checks.ts';
 import { withoutOpenService } from './deprecated.ts';
@@ -22,7 +23,6 @@ import { isComposeFile, schemaProblem } from './service-checks.ts';
 import { targetOf } from './target.ts';
 import { TARGET_FILES } from './target-files.ts';
 import type { UserCode } from './user-code.ts';
-import { kindOfRun } from '../core/run-kind.ts';
 
 /** The options of `loadTarget`. */
 export interface LoadOptions {

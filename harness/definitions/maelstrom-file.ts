@@ -4,6 +4,7 @@ import { isAbsolute, relative, resolve } from 'node:path';
 import { z } from 'zod';
 import { excerptOf } from '../core/errors.ts';
 import { didYouMean, parseJson } from '../core/input.ts';
+import { kindOfRun } from '../core/run-kind.ts';
 import { strictFields } from '../core/strict-fields.ts';
 import { canExecute } from '../environments/executables.ts';
 import { nodeStepsOf } from '../environments/launch/node-steps.ts';
@@ -16,7 +17,6 @@ import { codeHash } from './code-hash.ts';
 import { maelstromTarget } from './maelstrom-target.ts';
 import { errorAt, type Source } from './problems.ts';
 import { definitionSchema, parsedBy } from './schema.ts';
-import { kindOfRun } from '../core/run-kind.ts';
 
 const WORKLOADS = maelstromTarget.workloads.map(({ name }) => name);
 const MAX_NODES = 64;

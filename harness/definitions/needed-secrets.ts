@@ -1,8 +1,8 @@
 /** Finds the secrets that a run needs, so that a missing variable is refused before anything starts. */
 import type { AnyDefinition } from '../../targets/definition.ts';
 import type { Target } from '../../targets/target.ts';
-import { secretsIn, secretValue } from '../core/secret-variables.ts';
 import { kindOfRun } from '../core/run-kind.ts';
+import { secretsIn, secretValue } from '../core/secret-variables.ts';
 
 export interface TargetWithSecrets extends Target {
   /** The placeholders in its definition. An existing cluster needs only those of the clients. */

@@ -1,12 +1,12 @@
 /** Checks of the field `outside` that the schema cannot express: names, placeholders, and what an environment can do. */
 import type { AnyDefinition } from '../../targets/definition.ts';
 import type { CannedAnswer } from '../../targets/outside-definition.ts';
+import { kindOfRun } from '../core/run-kind.ts';
 import { serviceNamed } from '../placeholders/named-services.ts';
 import { hasInvalidPlaceholder, placeholdersIn } from '../placeholders/placeholders.ts';
 import { answersOf, callNames, MAIL } from '../placeholders/stand-ins.ts';
 import { bodyTexts } from '../workloads/api/shapes.ts';
 import type { FieldPath, Problem } from './problems.ts';
-import { kindOfRun } from '../core/run-kind.ts';
 
 const HOST = /^(?=.{1,253}$)(?:[a-z\d][a-z\d_-]*\.)*[a-z][a-z\d_-]*$/;
 const NAME = /^[A-Za-z][\w-]{0,49}$/;

@@ -3,10 +3,10 @@
 import { namingServices } from '../../nemesis/named-families.ts';
 import type { Setting, Settings } from '../../targets/settings.ts';
 import type { Target } from '../../targets/target.ts';
+import { kindOfRun } from '../core/run-kind.ts';
 import type { Protocol } from '../environments/maelstrom/protocol.ts';
 import { maelstromTarget } from './maelstrom-target.ts';
 import { keeping, type StoredPromise } from './promise.ts';
-import { kindOfRun } from '../core/run-kind.ts';
 
 /** The extensions of target files: data (YAML or JSON) and code. */
 export const TARGET_FILES = {

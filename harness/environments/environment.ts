@@ -4,7 +4,7 @@
  * these types.
  */
 
-import type { Verdict, NamedVerdict } from '../../checkers/checker.ts';
+import type { NamedVerdict, Verdict } from '../../checkers/checker.ts';
 import type { Restart } from '../../histories/faults.ts';
 import type { OutsideCall } from '../../histories/outside-calls.ts';
 import type { NodeState, Standstill } from '../../histories/states.ts';
@@ -28,11 +28,11 @@ import type { OnPartFailure, PartFailure } from '../core/own-parts.ts';
 import type { Random } from '../core/random.ts';
 import type { CausalEvent } from './causality.ts';
 import type { Choice, MadeChoice } from './choice.ts';
+import type { DiskRules } from './disk-faults.ts';
 import type { Gate } from './gate/gate.ts';
 import type { Traffic } from './gate/traffic.ts';
 import type { EnvironmentOptions, GivenOptions } from './options.ts';
 import type { ServiceRecord } from './service-records.ts';
-import type { DiskRules } from './disk-faults.ts';
 
 /** Where clusters run. It deploys them, and says which faults it offers. */
 export interface Environment {

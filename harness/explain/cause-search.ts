@@ -13,6 +13,7 @@ import { hasReproduction, removeCause, reproductionFile, reproductionOf } from '
 import type { Target } from '../../targets/target.ts';
 import { UserError, unlessRefused, warnIfRefused } from '../core/errors.ts';
 import { objectOf } from '../core/json.ts';
+import { kindOfRun } from '../core/run-kind.ts';
 import { withGrace, withTimeLimit } from '../core/time-limit.ts';
 import { count, duration, shellWord } from '../core/wording.ts';
 import { hasEpisodes, type ReproductionPlan } from '../plan/plan.ts';
@@ -21,11 +22,11 @@ import { sizeOf } from '../plan/reproduction/reproduction.ts';
 import { planIn } from '../plan/stored-plan.ts';
 import { storeReproduction } from '../plan/target-file.ts';
 import type { Targeted } from '../plan/test.ts';
-import { failureOf } from '../runner/failure.ts';
+import { failureOf } from '../runner/bug/failure.ts';
+import { TOLERANCES } from '../runner/bug/symptom.ts';
 import { START, type Verdicts } from '../runner/result.ts';
 import { tryRun } from '../runner/run.ts';
 import type { Trying } from '../runner/run-options.ts';
-import { TOLERANCES } from '../runner/symptom.ts';
 import { withHitRate } from '../search/measured.ts';
 import { isSameBug } from '../search/same-bug.ts';
 import { costOf, costOfModules, repeated } from '../search/search.ts';
@@ -39,7 +40,6 @@ import { episodesCause } from './failed-episodes.ts';
 import { type FirstReplay, firstReplay, isBackend, modulesIn, modulesOfStart, untilViolation } from './first-replay.ts';
 import { storedFailure } from './stored-failure.ts';
 import { shellPath, storyOf } from './story.ts';
-import { kindOfRun } from '../core/run-kind.ts';
 
 export interface SearchContext {
   /** Ends the search early. */

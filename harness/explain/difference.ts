@@ -10,9 +10,9 @@ import type { OpenedRun } from '../../histories/index.ts';
 import type { Op } from '../../histories/op.ts';
 import type { StateChange } from '../../histories/states.ts';
 import { UserError } from '../core/errors.ts';
+import { kindOfRun } from '../core/run-kind.ts';
 import { toldFaults } from './faults.ts';
 import { capitalize } from './telling.ts';
-import { kindOfRun } from '../core/run-kind.ts';
 
 export interface RunEvent {
   readonly timeNs: number;

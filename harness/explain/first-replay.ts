@@ -7,7 +7,7 @@ import { isService } from '../../targets/target.ts';
 import type { ReproductionPlan } from '../plan/plan.ts';
 import { type Failure, msOf } from '../plan/reproduction/reproduction.ts';
 import type { Targeted } from '../plan/test.ts';
-import { failureLike } from '../runner/failure.ts';
+import { failureLike } from '../runner/bug/failure.ts';
 import type { Trying } from '../runner/run-options.ts';
 import { cutAt, SLACK_MS } from '../search/passes/schedule.ts';
 import { costOf, costOfModules } from '../search/search.ts';

@@ -14,7 +14,7 @@ import type { Op } from '../../histories/op.ts';
 import { operationsOf } from '../../histories/operations.ts';
 import { withSharedValues } from '../../histories/values.ts';
 import { objectOf } from '../core/json.ts';
-import { brokenInvariants, failedNodes } from '../runner/cluster-verdicts.ts';
+import { brokenInvariants, failedNodes } from '../runner/verdict/cluster-verdicts.ts';
 import { numberOf, objectsOf, type StoredVerdict, textOf } from './stored-verdicts.ts';
 import type { Found } from './violation.ts';
 

@@ -6,8 +6,8 @@ import { unlessRefused } from '../core/errors.ts';
 import { type Json, objectOf } from '../core/json.ts';
 import { presentFailure } from '../plan/reproduction/old-shapes.ts';
 import type { Failure } from '../plan/reproduction/reproduction.ts';
-import { type Circumstances, circumstancesOf } from '../runner/circumstances.ts';
-import { failureOf, placeOfFailure, racesIn } from '../runner/failure.ts';
+import { type Circumstances, circumstancesOf } from '../runner/bug/circumstances.ts';
+import { failureOf, placeOfFailure, racesIn } from '../runner/bug/failure.ts';
 import type { Verdicts } from '../runner/result.ts';
 import { textOf } from './stored-verdicts.ts';
 

@@ -14,11 +14,12 @@ import { UserError, warnIfRefused } from '../core/errors.ts';
 import { didYouMean } from '../core/input.ts';
 import { type JsonObject, objectOf } from '../core/json.ts';
 import { otherOptions } from '../core/options.ts';
+import { kindOfRun } from '../core/run-kind.ts';
 import { NS_PER_MS, NS_PER_S, nsToMs } from '../core/time.ts';
 import { count, duration, joinNames, number, printable, shellWord } from '../core/wording.ts';
-import { callsIn, exactText } from '../runner/calls.ts';
-import { isStalled } from '../runner/last-statuses.ts';
+import { callsIn, exactText } from '../runner/replay/calls.ts';
 import { START } from '../runner/result.ts';
+import { isStalled } from '../runner/watchers/last-statuses.ts';
 import { isStandstill } from './activity/loop.ts';
 import { focusOf, type Told } from './activity/outline.ts';
 import { storedStandstill } from './activity/stored.ts';
@@ -32,7 +33,6 @@ import { type StoredVerdict, scalarOf, storedVerdict, textOf, toldVerdicts } fro
 import type { NextStep, Story, WitnessOperation } from './story-data.ts';
 import type { Explanation } from './telling.ts';
 import { explanationOf } from './violation.ts';
-import { kindOfRun } from '../core/run-kind.ts';
 
 export type * from './story-data.ts';
 

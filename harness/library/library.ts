@@ -14,6 +14,7 @@ import { shareError } from '../core/copies.ts';
 import { UserError } from '../core/errors.ts';
 import { didYouMean } from '../core/input.ts';
 import { type Field, RUN_OPTIONS } from '../core/options.ts';
+import { kindOfRun } from '../core/run-kind.ts';
 import { findTarget } from '../definitions/loaded.ts';
 import { isBuiltIn } from '../definitions/names.ts';
 import { ENVIRONMENT_OPTIONS } from '../environments/options.ts';
@@ -25,7 +26,7 @@ import { replayLine } from '../plan/replay-line.ts';
 import { styleOf } from '../report/layout.ts';
 import { replayLines } from '../report/reproduction.ts';
 import { page } from '../report/terminal/page.ts';
-import { exactText } from '../runner/calls.ts';
+import { exactText } from '../runner/replay/calls.ts';
 import { notValid, type TestResult } from '../runner/result.ts';
 import { warnByNode } from '../runner/run.ts';
 import type { RunOptions } from '../runner/run-options.ts';
@@ -33,7 +34,6 @@ import { outcomeOrThrow, runMany, type Task } from '../search/engine.ts';
 import { keepByRepeating, keepOrDrop } from '../search/kept-runs.ts';
 import { outcomeWith, type RunOutcome, runPool } from '../search/run-pool.ts';
 import { carriedBy, carrying } from './carried-target.ts';
-import { kindOfRun } from '../core/run-kind.ts';
 
 /**
  * The options of the command line, with the same defaults, except for `seed` and `env`: a service that is not

@@ -13,6 +13,7 @@ import type { MixedPlan } from '../campaign/mix.ts';
 import { RealLane, type RealLaneOptions, type RealTask } from '../campaign/real-lane.ts';
 import { type Outcome, outcomeOf } from '../campaign/record.ts';
 import { UserError } from '../core/errors.ts';
+import { kindOfRun } from '../core/run-kind.ts';
 import { nemesesOf } from '../definitions/names.ts';
 import { partText } from '../report/campaign/parts.ts';
 import type { TestResult } from '../runner/result.ts';
@@ -34,7 +35,6 @@ import {
   type TestOptions,
   targetFrom,
 } from './library.ts';
-import { kindOfRun } from '../core/run-kind.ts';
 
 /** An option of `run` that is given is the same in all runs. The others vary. */
 export interface SearchOptions extends Omit<TestOptions, 'seeds'> {

@@ -2,10 +2,10 @@
 
 import type { Settings } from '../../targets/settings.ts';
 import type { Target, Variant } from '../../targets/target.ts';
+import { kindOfRun } from '../core/run-kind.ts';
 import { changedSettings } from '../definitions/settings.ts';
 import { hasEpisodes, type TestPlan } from './plan.ts';
 import { targetIn } from './test.ts';
-import { kindOfRun } from '../core/run-kind.ts';
 
 /** Those of the test in which the failure was found. A setting that the target has got since then has its default. */
 export const originalSettings = ({ settings, reproduction }: TestPlan): Settings => ({

@@ -1,10 +1,10 @@
 /** Finds the versions that a run would have if it started now. Environments add those of servers when they deploy them. */
 import { basename } from 'node:path';
 import type { Target } from '../../targets/target.ts';
+import { kindOfRun } from '../core/run-kind.ts';
 import { harnessVersions, type MadeWith } from '../core/versions.ts';
 import { codeHash } from '../definitions/code-hash.ts';
 import type { TestPlan } from './plan.ts';
-import { kindOfRun } from '../core/run-kind.ts';
 
 export function madeWith(plan: Pick<TestPlan, 'env' | 'settings'>, target: Target): MadeWith {
   const { settings } = plan;

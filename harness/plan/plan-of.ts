@@ -12,6 +12,7 @@ import { isService, type PlantedBug, type Target } from '../../targets/target.ts
 import { UserError } from '../core/errors.ts';
 import { lookUp, unknownName } from '../core/input.ts';
 import { checkOption, checkRange, ROWS, type RunValues, valuesOf } from '../core/options.ts';
+import { kindOfRun } from '../core/run-kind.ts';
 import {
   environmentOf,
   isBuiltIn,
@@ -45,7 +46,6 @@ import {
   threadsOf,
 } from './plan.ts';
 import { asksForFinalProbe, showsSteps, withPromisedMeans, withPromisedTrials } from './survived-faults.ts';
-import { kindOfRun } from '../core/run-kind.ts';
 
 /** Checks the options and returns the plan. Throws UserError. */
 export function planOf(options: PlanOptions): TestPlan {

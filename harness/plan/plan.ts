@@ -9,13 +9,13 @@ import type { Settings } from '../../targets/settings.ts';
 import { isService, type Limits, type Target, type TargetFile } from '../../targets/target.ts';
 import { UserError } from '../core/errors.ts';
 import { type Defaults, type GivenValues, ROWS, type RunValues, valuesOf } from '../core/options.ts';
+import { kindOfRun } from '../core/run-kind.ts';
+import type { DiskRules } from '../environments/disk-faults.ts';
 import type { EnvironmentName } from '../environments/index.ts';
 import type { Protocol } from '../environments/maelstrom/protocol.ts';
 import { type EnvironmentOptions, type GivenOptions, listedNodes } from '../environments/options.ts';
 import { nodesInZones } from '../environments/zones.ts';
 import type { Reproduction } from './reproduction/reproduction.ts';
-import type { DiskRules } from '../environments/disk-faults.ts';
-import { kindOfRun } from '../core/run-kind.ts';
 
 export const FAULTS_VERSION = 2;
 

@@ -2,12 +2,12 @@
 
 import { inspect } from 'node:util';
 import { changedRows, type Field, type Fields, flagText, otherOptions, ROWS } from '../core/options.ts';
+import { kindOfRun } from '../core/run-kind.ts';
 import { targetNamed, workloadOf } from '../definitions/names.ts';
 import { chosenSettings } from '../definitions/settings.ts';
 import { ANY_FABRIC } from '../environments/environment.ts';
 import { ENVIRONMENT_OPTIONS, listedNodes, optionFlags } from '../environments/options.ts';
 import { DEFAULTS, defaultFailover, readsBackByDefault, type TestPlan, threadsOf } from './plan.ts';
-import { kindOfRun } from '../core/run-kind.ts';
 
 /** Describes a plan in a line, such as `raft, workload register, nemesis all, consistency strong`. */
 export function describeVariant(plan: TestPlan): string {

@@ -7,11 +7,11 @@ import { PROBE_FAULT } from '../../nemesis/probe.ts';
 import { isTrials, NO_PROBE, TRIALS, trialsWith, wordsOfTrials } from '../../nemesis/trials.ts';
 import { isService, type Target, type Variant } from '../../targets/target.ts';
 import { UserError } from '../core/errors.ts';
+import { kindOfRun } from '../core/run-kind.ts';
 import { nemesesOf } from '../definitions/names.ts';
 import type { Environment } from '../environments/environment.ts';
 import { speaksMaelstrom } from '../environments/maelstrom/protocol.ts';
 import { DEFAULTS, type TestPlan } from './plan.ts';
-import { kindOfRun } from '../core/run-kind.ts';
 
 /** Whether the variant promises to survive this nemesis. */
 export function survives({ faults, fatal }: Partial<Variant>, name: string): boolean {

@@ -8,7 +8,7 @@ import type { StoredShrunk } from '../explain/cause-search.ts';
 import { neededSettings, settingTexts } from '../plan/drawn-settings.ts';
 import { repeatsOnlyBySeed, type TestPlan } from '../plan/plan.ts';
 import type { Size } from '../plan/reproduction/reproduction.ts';
-import { exactText } from '../runner/calls.ts';
+import { exactText } from '../runner/replay/calls.ts';
 import { type Nearby, notValid, type Repeats, type TestResult } from '../runner/result.ts';
 import { canShowRepair, NEVER_HIT, passesForRepair } from '../search/hit-rate.ts';
 import type { ShrunkRealRun } from '../search/real-runs.ts';

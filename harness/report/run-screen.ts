@@ -9,7 +9,7 @@ import { count, joinNames } from '../core/wording.ts';
 import type { Standstill } from '../explain/activity/activity.ts';
 import type { Cause } from '../explain/cause/steps.ts';
 import { shellPath } from '../explain/story.ts';
-import { racesIn } from '../runner/failure.ts';
+import { racesIn } from '../runner/bug/failure.ts';
 import { notValid, type TestResult } from '../runner/result.ts';
 import { stepParts } from './cause.ts';
 import { type Canvas, labelled, labelledCommand, labelledPath, paragraph } from './layout.ts';

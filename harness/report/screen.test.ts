@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import type { Cause } from '../explain/cause/steps.ts';
 import type { TestResult } from '../runner/result.ts';
-import { isMadeUpFor, type Tested } from '../runner/tested.ts';
+import { isMadeUpFor, type Tested } from '../runner/verdict/tested.ts';
 import { rowsOnScreen } from '../testing/cli.ts';
 import { canvas, result } from '../testing/report.ts';
 import { openingText, runParts } from './run-screen.ts';

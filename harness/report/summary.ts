@@ -32,10 +32,10 @@ import type { Cause } from '../explain/cause/steps.ts';
 import { sentencesOf } from '../explain/violation.ts';
 import type { TestPlan } from '../plan/plan.ts';
 import { sizeOf } from '../plan/reproduction/reproduction.ts';
-import { racesIn } from '../runner/failure.ts';
-import { figuresIn } from '../runner/limits.ts';
+import { racesIn } from '../runner/bug/failure.ts';
 import { notValid, type TestResult } from '../runner/result.ts';
 import type { DeploymentStep } from '../runner/run-options.ts';
+import { figuresIn } from '../runner/verdict/limits.ts';
 import {
   type Canvas,
   labelled,

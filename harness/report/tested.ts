@@ -6,7 +6,7 @@ import type { MadeWith } from '../core/versions.ts';
 import { count, duration, number, wordsOf } from '../core/wording.ts';
 import { serialWarnings } from '../episodes/serial/verdict.ts';
 import { episodeLines, groupLines, limitLines } from '../episodes/verdict.ts';
-import { byFamily, hasEffect, type InjectedFaults, type Served, type Tested } from '../runner/tested.ts';
+import { byFamily, hasEffect, type InjectedFaults, type Served, type Tested } from '../runner/verdict/tested.ts';
 import { type AnswerForms, mostFrequent } from '../workloads/api/answer-forms.ts';
 import { type Canvas, labelled, paragraph } from './layout.ts';
 import { listPart, type Part, type Parts, RANK } from './screen.ts';

@@ -8,10 +8,10 @@ import type { MadeWith } from '../core/versions.ts';
 import type { Net } from '../environments/maelstrom/net.ts';
 import type { TestPlan } from '../plan/plan.ts';
 import type { Failure, Mismatch } from '../plan/reproduction/reproduction.ts';
-import type { Calls } from './calls.ts';
-import type { Situations } from './coverage.ts';
+import type { Calls } from './replay/calls.ts';
 import type { DeploymentStep } from './run-options.ts';
-import type { Tested } from './tested.ts';
+import type { Tested } from './verdict/tested.ts';
+import type { Situations } from './watchers/coverage.ts';
 
 /** Number of events of each type, for one function such as `read`. */
 export interface OpCounts {

@@ -3,7 +3,7 @@ import type { LinearizableOptions } from '../../checkers/index.ts';
 import type { Op } from '../../histories/op.ts';
 import type { Target } from '../../targets/target.ts';
 import type { Breakpoint, CallTrace, ClusterObserver, DeployRequest, RunStep } from '../environments/environment.ts';
-import type { Calls } from './calls.ts';
+import type { Calls } from './replay/calls.ts';
 
 export interface RunOptions {
   /** The folder of recorded runs; null stores nothing. */

@@ -14,7 +14,7 @@ import { checkedTarget } from '../definitions/load.ts';
 import { DEFAULTS } from '../plan/plan.ts';
 import { planOf } from '../plan/plan-of.ts';
 import { targetIn } from '../plan/test.ts';
-import { failureOf } from '../runner/failure.ts';
+import { failureOf } from '../runner/bug/failure.ts';
 import { runTest, tryRun } from '../runner/run.ts';
 import { planWith } from '../testing/runner.ts';
 import { shrink } from './shrink.ts';

@@ -10,7 +10,7 @@ import { drawRun } from '../campaign/campaign.ts';
 import { entriesOf } from '../campaign/entries.ts';
 import { causeOf } from '../explain/cause/steps.ts';
 import { parseReproduction } from '../plan/reproduction/read.ts';
-import { failureOf } from '../runner/failure.ts';
+import { failureOf } from '../runner/bug/failure.ts';
 import { fewer, inGate, ONLY_IN_FULL_RUN, SEED } from '../testing/rows.ts';
 import { firstFailure, follow, notebook, tinyRun } from '../testing/search/event-faults.ts';
 import { fileOf } from '../testing/sim/process/services.ts';

@@ -6,11 +6,11 @@ import { groupsIn } from '../episodes/reproduced-groups.ts';
 import { isComplete } from '../episodes/verdict.ts';
 import { EPISODE_CLIENTS, EPISODES_BY_DEFAULT, type ReproductionPlan } from '../plan/plan.ts';
 import { obstacleToEpisodes } from '../plan/plan-of.ts';
-import { failsAs } from '../runner/failure.ts';
+import { failsAs } from '../runner/bug/failure.ts';
+import { TOLERANCES } from '../runner/bug/symptom.ts';
 import type { TestResult } from '../runner/result.ts';
 import { tryRun } from '../runner/run.ts';
 import type { Trying } from '../runner/run-options.ts';
-import { TOLERANCES } from '../runner/symptom.ts';
 import { succeededIn } from '../workloads/api/recovery.ts';
 import { toReproductionPlan } from './shrink.ts';
 

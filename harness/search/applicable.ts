@@ -16,8 +16,8 @@ import { OBSERVER } from '../environments/sim/cluster.ts';
 import type { TestPlan } from '../plan/plan.ts';
 import type { Reproduction, ScriptedFault, ScriptedOperation } from '../plan/reproduction/reproduction.ts';
 import type { Targeted } from '../plan/test.ts';
-import { NEMESIS } from '../runner/open-client.ts';
-import { nemesisNameOf } from '../runner/script.ts';
+import { NEMESIS } from '../runner/clients/open-client.ts';
+import { nemesisNameOf } from '../runner/replay/script.ts';
 import { forms, type Inputs } from '../workloads/forms.ts';
 import { builtInWorkload } from '../workloads/index.ts';
 

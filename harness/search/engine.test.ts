@@ -5,7 +5,7 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { ClientMistake, StartFailure, UserError } from '../core/errors.ts';
 import { randomOf } from '../core/random.ts';
 import type { TestPlan } from '../plan/plan.ts';
-import { ImpossibleNemeses } from '../runner/impossible.ts';
+import { ImpossibleNemeses } from '../runner/faults/impossible.ts';
 import { planWith } from '../testing/runner.ts';
 import { type EngineOptions, runMany, type Task } from './engine.ts';
 import { messageOf, outcomeIn, type RunOutcome, type RunPool, unjudgedOutcome } from './run-pool.ts';

@@ -3,9 +3,10 @@
  * their outcomes in the order of the plans, so what a caller sees does not depend on the number of cores. It neither
  * draws plans nor stores runs.
  */
+
+import { kindOfRun } from '../core/run-kind.ts';
 import type { TestPlan } from '../plan/plan.ts';
 import { type PoolRunOptions, type RunOutcome, type RunPool, sameThreadPool } from './run-pool.ts';
-import { kindOfRun } from '../core/run-kind.ts';
 
 /** One run. Callers add their own fields, and get the task back with its outcome. */
 export interface Task {

@@ -2,16 +2,17 @@
  * Says how many passing runs show that a failure is gone. If one of 200 runs near it had the failure, 400 passes prove little.
  * So the rate is measured while the bug is still there.
  */
+
+import { kindOfRun } from '../core/run-kind.ts';
 import { count } from '../core/wording.ts';
 import type { TestPlan } from '../plan/plan.ts';
 import type { Failure, HitRate, Reproduction } from '../plan/reproduction/reproduction.ts';
-import { failsAs } from '../runner/failure.ts';
-import { withAnyVictim } from '../runner/missed-leader.ts';
+import { failsAs } from '../runner/bug/failure.ts';
+import { TOLERANCES } from '../runner/bug/symptom.ts';
 import type { Trying } from '../runner/run-options.ts';
-import { TOLERANCES } from '../runner/symptom.ts';
+import { withAnyVictim } from '../runner/verdict/missed-leader.ts';
 import { checkingOnly, costOf, tryCandidate } from './search.ts';
 import { shortRecoveries, withRecovery } from './short-recovery.ts';
-import { kindOfRun } from '../core/run-kind.ts';
 
 export interface Measuring extends Trying {
   /** In events of the simulation. */

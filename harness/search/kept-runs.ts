@@ -5,11 +5,11 @@
  */
 import { removeRun } from '../../histories/store.ts';
 import { warnIfRefused } from '../core/errors.ts';
-import { type Calls, unrepeated } from '../runner/calls.ts';
+import { kindOfRun } from '../core/run-kind.ts';
+import { type Calls, unrepeated } from '../runner/replay/calls.ts';
 import type { TestResult } from '../runner/result.ts';
 import { warnByNode } from '../runner/run.ts';
 import type { RunOptions } from '../runner/run-options.ts';
-import { kindOfRun } from '../core/run-kind.ts';
 
 type Store = Pick<RunOptions, 'store' | 'warn'>;
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { targetIn } from '../plan/test.ts';
-import { failureOf } from '../runner/failure.ts';
+import { failureOf } from '../runner/bug/failure.ts';
 import { operation, scriptedPlan, scriptedRun } from '../testing/reproduction.ts';
 import { exactDoubt } from './nearby.ts';
 import { shrink } from './shrink.ts';

@@ -15,8 +15,8 @@ import {
   type ScriptedOperation,
   threadCount,
 } from '../plan/reproduction/reproduction.ts';
+import { isMismatchOf } from '../runner/replay/script.ts';
 import type { TestResult } from '../runner/result.ts';
-import { isMismatchOf } from '../runner/script.ts';
 import type { Search } from './search.ts';
 
 /** The events that did not apply. A removed client does not count, and neither does a missing host at the end of a fault. */

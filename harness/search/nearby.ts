@@ -8,8 +8,9 @@ import type { Op } from '../../histories/op.ts';
 import type { Target } from '../../targets/target.ts';
 import { isService } from '../../targets/target.ts';
 import { randomOf } from '../core/random.ts';
+import { kindOfRun } from '../core/run-kind.ts';
 import { nsToMs } from '../core/time.ts';
-import { DEFAULTS, repeatsOnlyBySeed, type ReproductionPlan, type TestPlan } from '../plan/plan.ts';
+import { DEFAULTS, type ReproductionPlan, repeatsOnlyBySeed, type TestPlan } from '../plan/plan.ts';
 import { replayLine } from '../plan/replay-line.ts';
 import {
   type Failure,
@@ -19,22 +20,21 @@ import {
   type Reproduction,
 } from '../plan/reproduction/reproduction.ts';
 import type { Targeted } from '../plan/test.ts';
-import { failsAs, needsFinalReads } from '../runner/failure.ts';
-import { withAnyVictim } from '../runner/missed-leader.ts';
+import { failsAs, needsFinalReads } from '../runner/bug/failure.ts';
+import { TOLERANCES } from '../runner/bug/symptom.ts';
 import { type Nearby, notValid, START, type TestResult } from '../runner/result.ts';
 import { tryRun } from '../runner/run.ts';
 import type { Trying } from '../runner/run-options.ts';
-import { TOLERANCES } from '../runner/symptom.ts';
+import { withAnyVictim } from '../runner/verdict/missed-leader.ts';
 import { type AllOrders, refusalDoubt, tryAllOrders } from './all-orders.ts';
 import { calmPlan, type Ending, endingsIn, suspects, tookEffect } from './calm-run.ts';
 import { outcomeOrThrow, runMany } from './engine.ts';
+import { canShowRepair, type Measuring, measureHitRate, NEVER_HIT, passesForRepair, tooRareText } from './hit-rate.ts';
+import { hasMissedCue, misfitsOf } from './misfits.ts';
 import { outcomeWith, sameThreadPool } from './run-pool.ts';
 import { checkingOnly, checkingOptions, costOf, reusesProcesses, tryCandidate } from './search.ts';
-import { type Pace, variationOf } from './variations.ts';
 import { timedPlan } from './timed-faults.ts';
-import { hasMissedCue, misfitsOf } from './misfits.ts';
-import { NEVER_HIT, canShowRepair, type Measuring, measureHitRate, passesForRepair, tooRareText } from './hit-rate.ts';
-import { kindOfRun } from '../core/run-kind.ts';
+import { type Pace, variationOf } from './variations.ts';
 
 export interface NearbyOptions extends Trying {
   /** `spent` goes from 0 to 1. */

@@ -9,7 +9,7 @@ import type { TestPlan } from '../plan/plan.ts';
 import type { Failure } from '../plan/reproduction/reproduction.ts';
 import type { Targeted } from '../plan/test.ts';
 import { resolve } from '../plan/test.ts';
-import { failureOf } from '../runner/failure.ts';
+import { failureOf } from '../runner/bug/failure.ts';
 import type { TestResult } from '../runner/result.ts';
 import { outcomeOrThrow, runMany } from './engine.ts';
 import { discard, type Keeping } from './kept-runs.ts';

@@ -17,7 +17,7 @@ import type { Reproduction } from '../plan/reproduction/reproduction.ts';
 import { planIn } from '../plan/stored-plan.ts';
 import { storeReproduction } from '../plan/target-file.ts';
 import type { Targeted } from '../plan/test.ts';
-import { failureOf } from '../runner/failure.ts';
+import { failureOf } from '../runner/bug/failure.ts';
 import { runTest } from '../runner/run.ts';
 import { Sandbox } from '../testing/cli.ts';
 import { scriptedPlan } from '../testing/reproduction.ts';

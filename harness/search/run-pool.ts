@@ -9,27 +9,27 @@ import type { Item, Validity } from '../../checkers/checker.ts';
 import type { LevelName } from '../../checkers/consistency/levels.ts';
 import { heldLevels } from '../../checkers/consistency/levels.ts';
 import type { Op } from '../../histories/op.ts';
+import { kindOfRun } from '../core/run-kind.ts';
 import { totalProcessorMs } from '../environments/sim/process/thread-time.ts';
 import { serialWarnings } from '../episodes/serial/verdict.ts';
 import { episodeLines } from '../episodes/verdict.ts';
 import type { TestPlan } from '../plan/plan.ts';
-import type { Calls } from '../runner/calls.ts';
-import { type Circumstances, circumstancesOf } from '../runner/circumstances.ts';
-import type { Situations } from '../runner/coverage.ts';
-import { measuresOf } from '../runner/limits.ts';
-import { moreMemoryAdvice } from '../runner/memory-watch.ts';
-import { withAnyVictim } from '../runner/missed-leader.ts';
+import { type Circumstances, circumstancesOf } from '../runner/bug/circumstances.ts';
+import { moreMemoryAdvice } from '../runner/ending/memory-watch.ts';
+import { errorIn, type SentError, sentErrorOf } from '../runner/namespaces/sent-error.ts';
+import type { Calls } from '../runner/replay/calls.ts';
 import type { TestResult } from '../runner/result.ts';
 import { type BadVerdict, notValid } from '../runner/result.ts';
 import { runTest } from '../runner/run.ts';
 import type { RunOptions } from '../runner/run-options.ts';
-import { errorIn, type SentError, sentErrorOf } from '../runner/sent-error.ts';
-import { changedMeaningsIn } from '../runner/tested.ts';
-import { type TrialCounts, trialsAndWarningsIn } from '../runner/trial-counts.ts';
+import { type TrialCounts, trialsAndWarningsIn } from '../runner/trials/trial-counts.ts';
 import { checklistOf, undecided } from '../runner/verdict/checklist.ts';
+import { measuresOf } from '../runner/verdict/limits.ts';
+import { withAnyVictim } from '../runner/verdict/missed-leader.ts';
+import { changedMeaningsIn } from '../runner/verdict/tested.ts';
+import type { Situations } from '../runner/watchers/coverage.ts';
 import { isCutShort } from './kept-runs.ts';
 import { WorkerDied, Workers } from './workers.ts';
-import { kindOfRun } from '../core/run-kind.ts';
 
 /** The part of a result that is sent between processes. It has no valid verdicts and no plan. */
 export interface RunOutcome {

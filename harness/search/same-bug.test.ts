@@ -8,7 +8,7 @@ import { hasReproduction } from '../../histories/runs/opened-run.ts';
 import { storedCause } from '../explain/cause/stored-cause.ts';
 import { searchCause } from '../explain/cause-search.ts';
 import type { ReproductionPlan } from '../plan/plan.ts';
-import { failuresByTime } from '../runner/failure.ts';
+import { failuresByTime } from '../runner/bug/failure.ts';
 import { runTest } from '../runner/run.ts';
 import type { Trying } from '../runner/run-options.ts';
 import { failedRelay, operationsAt, VALUES, withWholeRecovery } from '../testing/search/relay.ts';

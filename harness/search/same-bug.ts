@@ -3,9 +3,9 @@
  * also if a node panics.
  */
 import { objectOf } from '../core/json.ts';
-import { crashesIn, failsAs, failuresByTime, failuresOf, isSameFailure } from '../runner/failure.ts';
+import { crashesIn, failsAs, failuresByTime, failuresOf, isSameFailure } from '../runner/bug/failure.ts';
+import { TOLERANCES, type Tolerance } from '../runner/bug/symptom.ts';
 import type { Verdicts } from '../runner/result.ts';
-import { TOLERANCES, type Tolerance } from '../runner/symptom.ts';
 
 /** Whether a run has the same first symptom as the original, and no failed node that the original lacks. */
 export function isSameBug(checkers: Verdicts, original: Verdicts, tolerance: Tolerance = TOLERANCES.sameCode): boolean {

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import type { Service } from '../../targets/target.ts';
 import { toldFaults } from '../explain/faults.ts';
 import { resolve } from '../plan/test.ts';
-import { judgeRun } from '../runner/judge.ts';
+import { judgeRun } from '../runner/verdict/judge.ts';
 import { firstFailure, follow, notebook, tinyRun } from '../testing/search/event-faults.ts';
 import { assertApplicable } from './applicable.ts';
 import { outcomeWith, outcomeWithAnyVictim } from './run-pool.ts';

@@ -12,7 +12,7 @@ import type { RegisterOps } from '../../histories/vocabularies.ts';
 import { targetNamed } from '../definitions/names.ts';
 import type { TestPlan } from '../plan/plan.ts';
 import { targetIn } from '../plan/test.ts';
-import { failureOf } from '../runner/failure.ts';
+import { failureOf } from '../runner/bug/failure.ts';
 import { runTest } from '../runner/run.ts';
 import { inGate, ONLY_IN_FULL_RUN } from '../testing/rows.ts';
 import { planWith, withStore } from '../testing/runner.ts';

@@ -28,8 +28,9 @@ import {
   threadCount,
 } from '../plan/reproduction/reproduction.ts';
 import type { Targeted } from '../plan/test.ts';
-import { contactOf, homeOf } from '../runner/contacts.ts';
-import { failureOf } from '../runner/failure.ts';
+import { failureOf } from '../runner/bug/failure.ts';
+import { contactOf, homeOf } from '../runner/clients/contacts.ts';
+import { nemesisOfPlan } from '../runner/replay/script.ts';
 import type { TestResult, Verdicts } from '../runner/result.ts';
 import { isRuleEvent } from '../workloads/api/rule-event.ts';
 import { removeMisfits } from './misfits.ts';
@@ -63,7 +64,6 @@ import { resetSettings } from './passes/settings.ts';
 import { isSameBug } from './same-bug.ts';
 import { Search, tryCandidate } from './search.ts';
 import { shortRecoveries } from './short-recovery.ts';
-import { nemesisOfPlan } from '../runner/script.ts';
 
 interface ShrinkOptions {
   /** The verdicts of the stored run. The search begins with a repetition that shows the same bug, if there is one. */

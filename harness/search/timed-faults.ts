@@ -11,7 +11,7 @@ import { fieldsOf } from '../../nemesis/decision.ts';
 import type { ReproductionPlan } from '../plan/plan.ts';
 import { msOf, nsOf, type ScriptedFault } from '../plan/reproduction/reproduction.ts';
 import type { Targeted } from '../plan/test.ts';
-import { nemesisOfPlan } from '../runner/script.ts';
+import { nemesisOfPlan } from '../runner/replay/script.ts';
 import { isRefused } from './search.ts';
 
 /** Adds to each fault how long it has waited for its cue in this run. */

@@ -4,7 +4,7 @@ import { levelNames } from '../../checkers/consistency/levels.ts';
 import type { Claim } from '../../targets/target.ts';
 import { targetNamed, targets } from '../definitions/names.ts';
 import type { TestPlan } from '../plan/plan.ts';
-import { ImpossibleNemeses } from '../runner/impossible.ts';
+import { ImpossibleNemeses } from '../runner/faults/impossible.ts';
 import { type RunOutcome, type RunPool, sameThreadPool } from './run-pool.ts';
 import { type ClaimVerdict, claimPlan, tryClaims } from './trial.ts';
 

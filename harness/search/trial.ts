@@ -10,7 +10,7 @@ import { targetNamed } from '../definitions/names.ts';
 import { defaultEnvironment, defaultsFor, type TestPlan } from '../plan/plan.ts';
 import { planOf } from '../plan/plan-of.ts';
 import { replayLine } from '../plan/replay-line.ts';
-import { ImpossibleNemeses } from '../runner/impossible.ts';
+import { ImpossibleNemeses } from '../runner/faults/impossible.ts';
 import type { BadVerdict } from '../runner/result.ts';
 import { validityOf } from '../runner/verdict/checklist.ts';
 import { itemsIn, type RunOutcome, unjudgedOutcome } from './run-pool.ts';

@@ -15,7 +15,7 @@ import {
   type Timing,
 } from '../plan/reproduction/reproduction.ts';
 import type { Targeted } from '../plan/test.ts';
-import { contactsOf } from '../runner/contacts.ts';
+import { contactsOf } from '../runner/clients/contacts.ts';
 
 /** How fast the code is today. */
 export interface Pace {

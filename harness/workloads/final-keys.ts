@@ -1,4 +1,4 @@
-/** How the end of a run reads and writes the keys of a workload. runner/final-check.ts chooses the keys, and sends the operations. */
+/** How the end of a run reads and writes the keys of a workload. runner/phases/final-check.ts chooses the keys, and sends the operations. */
 import type { KeysOf } from '../../checkers/unserved-keys.ts';
 import type { Invocation, Op } from '../../histories/op.ts';
 import type { Key } from '../../histories/vocabularies.ts';

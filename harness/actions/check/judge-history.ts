@@ -17,7 +17,7 @@ import { UserError } from '../../core/errors.ts';
 import { count, duration, number, printable } from '../../core/wording.ts';
 import { type Canvas, labelled, labelledPath, paragraph, table, verdictWord } from '../../report/layout.ts';
 import { problems, reasonLines } from '../../report/witness.ts';
-import { withExtent, withExtents } from '../../runner/extent.ts';
+import { withExtent, withExtents } from '../../runner/verdict/extent.ts';
 import { checkersOfOptions, defaultCheckers, fittingCheckers, judgeByCheckers, refuse } from './judge-checkers.ts';
 import { judgeLevels } from './judge-levels.ts';
 import { judgeByModel } from './judge-model.ts';

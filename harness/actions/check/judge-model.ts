@@ -11,7 +11,7 @@ import type { Op } from '../../../histories/op.ts';
 import { canonical } from '../../../histories/values.ts';
 import { type Json, objectOf, stringifyJson } from '../../core/json.ts';
 import { shellWord } from '../../core/wording.ts';
-import { type JudgedHistory, judgeFittingHistory } from '../../runner/judge.ts';
+import { type JudgedHistory, judgeFittingHistory } from '../../runner/verdict/judge.ts';
 import type { FileToJudge, Judgement } from './judgement.ts';
 import { counterThatMayFit, withOtherAnswers } from './other-answers.ts';
 

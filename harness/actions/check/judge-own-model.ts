@@ -5,7 +5,7 @@ import { MAPPING_ADVICE } from '../../../histories/codecs/doubts.ts';
 import { canonical } from '../../../histories/values.ts';
 import { excerptOf, UserError } from '../../core/errors.ts';
 import { printable } from '../../core/wording.ts';
-import { judgedBy } from '../../runner/judge.ts';
+import { judgedBy } from '../../runner/verdict/judge.ts';
 import { checkersOfOptions, refuse } from './judge-checkers.ts';
 import type { FileToJudge, Judgement } from './judgement.ts';
 import { answeredOperations } from './other-answers.ts';

@@ -11,6 +11,7 @@ import type { Op } from '../../../histories/op.ts';
 import type { Target } from '../../../targets/target.ts';
 import { UserError } from '../../core/errors.ts';
 import { type Json, objectOf } from '../../core/json.ts';
+import { kindOfRun } from '../../core/run-kind.ts';
 import { promiseIn } from '../../definitions/promise.ts';
 import { foundIn } from '../../explain/old-verdicts.ts';
 import { readRecords } from '../../explain/stored-run.ts';
@@ -18,15 +19,14 @@ import { listOf, storedVerdicts } from '../../explain/stored-verdicts.ts';
 import { planOfRun, standInOf } from '../../plan/stored-plan.ts';
 import { loadTargetOfPlan } from '../../plan/target-file.ts';
 import { resolve, type Test } from '../../plan/test.ts';
-import { beforeLostNode } from '../../runner/cluster-verdicts.ts';
-import { OWN_PARTS } from '../../runner/failed-part.ts';
-import { judgeRun } from '../../runner/judge.ts';
-import { withLostWrite } from '../../runner/lost-write.ts';
+import { OWN_PARTS } from '../../runner/ending/failed-part.ts';
 import { PROMISE_CHECKERS } from '../../runner/promises/verdict.ts';
 import { notValid, type Verdicts } from '../../runner/result.ts';
 import { checklistOf, validityOf } from '../../runner/verdict/checklist.ts';
+import { beforeLostNode } from '../../runner/verdict/cluster-verdicts.ts';
+import { judgeRun } from '../../runner/verdict/judge.ts';
+import { withLostWrite } from '../../runner/verdict/lost-write.ts';
 import type { Judgement } from './judgement.ts';
-import { kindOfRun } from '../../core/run-kind.ts';
 
 interface Context {
   readonly signal: AbortSignal;

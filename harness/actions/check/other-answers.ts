@@ -10,7 +10,7 @@ import type { Op, Operation } from '../../../histories/op.ts';
 import { operationsOf } from '../../../histories/operations.ts';
 import { withSharedValues } from '../../../histories/values.ts';
 import { type Json, objectOf, stringifyJson } from '../../core/json.ts';
-import type { JudgedHistory } from '../../runner/judge.ts';
+import type { JudgedHistory } from '../../runner/verdict/judge.ts';
 import type { FileToJudge } from './judgement.ts';
 
 /** Models skip the events of the nemesis, so a size becomes one, and all events keep their indices. */

@@ -7,6 +7,7 @@
  */
 import type { Target } from '../../../targets/target.ts';
 import { UserError } from '../../core/errors.ts';
+import { kindOfRun } from '../../core/run-kind.ts';
 import { targetNamed } from '../../definitions/names.ts';
 import { DEFAULTS, defaultsFor, type TestPlan } from '../../plan/plan.ts';
 import { planOf } from '../../plan/plan-of.ts';
@@ -19,7 +20,6 @@ import { CAMPAIGN_VERSION, type Campaign, drawRun } from '../campaign.ts';
 import { driveCampaign } from '../drive.ts';
 import { entriesOf } from '../entries.ts';
 import { Journal } from '../journal.ts';
-import { kindOfRun } from '../../core/run-kind.ts';
 
 export interface SearchRequest {
   /** A built-in name, or the path of a user's file. */

@@ -2,7 +2,7 @@
 
 import { stringifyJson } from '../../core/json.ts';
 import { targetIn } from '../../plan/test.ts';
-import { isSameSymptom, TOLERANCES } from '../../runner/symptom.ts';
+import { isSameSymptom, TOLERANCES } from '../../runner/bug/symptom.ts';
 import type { BugFile, ReadBugFile } from './bug-file.ts';
 import { type Condition, proposal, watchedBy, widened } from './condition.ts';
 import { nameOf, systemOf } from './identity.ts';

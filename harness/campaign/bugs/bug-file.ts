@@ -16,7 +16,7 @@ import type { TestPlan } from '../../plan/plan.ts';
 import { planIn } from '../../plan/stored-plan.ts';
 import { loadTargetOfPlan, storeReproduction } from '../../plan/target-file.ts';
 import { targetIn, targetNameIn } from '../../plan/test.ts';
-import { symptomOf } from '../../runner/symptom.ts';
+import { symptomOf } from '../../runner/bug/symptom.ts';
 import { SUMMARY } from '../journal.ts';
 import { type Condition, ruleOf } from './condition.ts';
 import { needsIn } from './identity.ts';

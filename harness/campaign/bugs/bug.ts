@@ -2,7 +2,7 @@
 
 import type { Item } from '../../../checkers/checker.ts';
 import type { CauseFields } from '../../explain/cause/steps.ts';
-import type { Calls } from '../../runner/calls.ts';
+import type { Calls } from '../../runner/replay/calls.ts';
 import { undecided } from '../../runner/verdict/checklist.ts';
 import type { Condition } from './condition.ts';
 import type { Identity } from './identity.ts';

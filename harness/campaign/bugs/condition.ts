@@ -7,8 +7,8 @@ import { POWER, RESTART, withRestart } from '../../../nemesis/fault-class.ts';
 import type { Settings } from '../../../targets/settings.ts';
 import type { Target } from '../../../targets/target.ts';
 import { joinNames } from '../../core/wording.ts';
-import { situationOfLog } from '../../runner/node-logs.ts';
-import { isSameSymptom, type Symptom, TOLERANCES } from '../../runner/symptom.ts';
+import { isSameSymptom, type Symptom, TOLERANCES } from '../../runner/bug/symptom.ts';
+import { situationOfLog } from '../../runner/watchers/node-logs.ts';
 import { faultsAmong, type Identity, racesAmong } from './identity.ts';
 
 /** A run must meet all parts. */

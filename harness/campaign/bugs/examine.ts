@@ -2,16 +2,17 @@
 
 import { type OpenedRun, openRun } from '../../../histories/index.ts';
 import { UserError } from '../../core/errors.ts';
+import { kindOfRun } from '../../core/run-kind.ts';
 import { count } from '../../core/wording.ts';
 import { stackOf } from '../../environments/stack.ts';
 import { keepActivity } from '../../explain/activity/keeping.ts';
 import { budgetOf, hasCause, searchCause, storedReproduction } from '../../explain/cause-search.ts';
 import { runKeepingEpisodes } from '../../explain/episode-traffic.ts';
 import { neededSettings } from '../../plan/drawn-settings.ts';
-import { repeatsOnlyBySeed, type ReproductionPlan } from '../../plan/plan.ts';
+import { type ReproductionPlan, repeatsOnlyBySeed } from '../../plan/plan.ts';
 import type { Size } from '../../plan/reproduction/reproduction.ts';
 import { targetIn } from '../../plan/test.ts';
-import { callsIn, unrepeated } from '../../runner/calls.ts';
+import { callsIn, unrepeated } from '../../runner/replay/calls.ts';
 import type { Trying } from '../../runner/run-options.ts';
 import { discard } from '../../search/kept-runs.ts';
 import { withHitRate } from '../../search/measured.ts';
@@ -20,7 +21,6 @@ import { hasFewFaults, type Identity, needsIn } from './identity.ts';
 import { neededFaults } from './needed-faults.ts';
 import { seededFileOf, shrinkToFile } from './seeded-file.ts';
 import { isRace, type Sighting } from './sighting.ts';
-import { kindOfRun } from '../../core/run-kind.ts';
 
 export interface Storing {
   readonly store: string;

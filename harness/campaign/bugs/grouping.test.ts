@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { DELAY, POWER, RESTART, withRestart } from '../../../nemesis/fault-class.ts';
 import { targetNamed } from '../../definitions/names.ts';
-import { symptomOf } from '../../runner/symptom.ts';
+import { symptomOf } from '../../runner/bug/symptom.ts';
 import { type Condition, type Facts, lacksOf, proposal, widened } from './condition.ts';
 import { groupsOf } from './grouping.ts';
 import type { KnownBug } from './known-bugs.ts';

@@ -6,10 +6,12 @@
  * 3. A run belongs to a known bug with its system, rule and place, unless that one is accepted.
  * 4. The other runs are one new finding for each system, rule and place.
  */
+
+import { kindOfRun } from '../../core/run-kind.ts';
 import { joinNames } from '../../core/wording.ts';
 import { repeatsOnlyBySeed } from '../../plan/plan.ts';
 import { targetNameIn } from '../../plan/test.ts';
-import { isSameSymptom, type Symptom, symptomKey, symptomOf, TOLERANCES } from '../../runner/symptom.ts';
+import { isSameSymptom, type Symptom, symptomKey, symptomOf, TOLERANCES } from '../../runner/bug/symptom.ts';
 import {
   type Condition,
   conditionOf,
@@ -24,7 +26,6 @@ import type { KnownBug } from './known-bugs.ts';
 import { judgeReplay } from './replay-verdict.ts';
 import type { Replayed } from './replays.ts';
 import { besides, type Sighting, withIndependent } from './sighting.ts';
-import { kindOfRun } from '../../core/run-kind.ts';
 
 export interface Group {
   /** The system and the symptom of its first run. */

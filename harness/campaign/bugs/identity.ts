@@ -7,13 +7,13 @@ import { createHash } from 'node:crypto';
 import { kindNamed } from '../../../histories/finding.ts';
 import { classOf, DELAY, DUPLICATE, RESTART, strongest } from '../../../nemesis/fault-class.ts';
 import type { Settings } from '../../../targets/settings.ts';
+import { kindOfRun } from '../../core/run-kind.ts';
 import { originalSettings } from '../../plan/drawn-settings.ts';
 import type { TestPlan } from '../../plan/plan.ts';
 import { countsAsFault, type MessageEvent, type Reproduction } from '../../plan/reproduction/reproduction.ts';
 import { targetIn, targetNameIn } from '../../plan/test.ts';
-import { racesOf } from '../../runner/circumstances.ts';
-import { type Symptom, symptomKey } from '../../runner/symptom.ts';
-import { kindOfRun } from '../../core/run-kind.ts';
+import { racesOf } from '../../runner/bug/circumstances.ts';
+import { type Symptom, symptomKey } from '../../runner/bug/symptom.ts';
 
 /** The needs are printed, and `accept` proposes them. They do not tell findings apart. */
 export interface Identity extends Symptom {

@@ -12,7 +12,7 @@ import { repeatsOnlyBySeed, type TestPlan } from '../../plan/plan.ts';
 import { presentFailure } from '../../plan/reproduction/old-shapes.ts';
 import { parseReproduction } from '../../plan/reproduction/read.ts';
 import { planIn } from '../../plan/stored-plan.ts';
-import { symptomOf } from '../../runner/symptom.ts';
+import { symptomOf } from '../../runner/bug/symptom.ts';
 import { rarerOf } from '../../search/hit-rate.ts';
 import { openCauses } from '../cause-history.ts';
 import type { BugRow, StoredCampaign } from '../database.ts';

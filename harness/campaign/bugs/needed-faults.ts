@@ -1,12 +1,12 @@
 import { classOf, DELAY, WEAKENINGS } from '../../../nemesis/fault-class.ts';
 import type { ReproductionPlan } from '../../plan/plan.ts';
 import { countsAsFault, type Reproduction } from '../../plan/reproduction/reproduction.ts';
-import { failsAs } from '../../runner/failure.ts';
+import { failsAs } from '../../runner/bug/failure.ts';
+import { TOLERANCES } from '../../runner/bug/symptom.ts';
+import { nemesisNameOf, nemesisOfPlan } from '../../runner/replay/script.ts';
 import type { Trying } from '../../runner/run-options.ts';
-import { TOLERANCES } from '../../runner/symptom.ts';
 import { repeated } from '../../search/search.ts';
 import { classOfFate, needsIn } from './identity.ts';
-import { nemesisOfPlan, nemesisNameOf } from '../../runner/script.ts';
 
 type Change = (reproduction: Reproduction) => Pick<Reproduction, 'faults' | 'messages'>;
 

@@ -4,15 +4,16 @@
  */
 
 import type { Op } from '../../../histories/op.ts';
+import { kindOfRun } from '../../core/run-kind.ts';
 import { mayContain } from '../../episodes/serial/race-list.ts';
 import { isComplete } from '../../episodes/verdict.ts';
 import { repeatsOnlyBySeed, type TestPlan } from '../../plan/plan.ts';
 import type { Failure, HitRate } from '../../plan/reproduction/reproduction.ts';
-import { areSameCalls, type Calls } from '../../runner/calls.ts';
-import { failuresOf } from '../../runner/failure.ts';
-import { withAnyVictim } from '../../runner/missed-leader.ts';
+import { failuresOf } from '../../runner/bug/failure.ts';
+import { isSameSymptom, type Symptom, symptomOf, TOLERANCES } from '../../runner/bug/symptom.ts';
+import { areSameCalls, type Calls } from '../../runner/replay/calls.ts';
 import { notValid, type TestResult } from '../../runner/result.ts';
-import { isSameSymptom, type Symptom, symptomOf, TOLERANCES } from '../../runner/symptom.ts';
+import { withAnyVictim } from '../../runner/verdict/missed-leader.ts';
 import { hitRateOf, NEVER_HIT } from '../../search/hit-rate.ts';
 import { isCutShort } from '../../search/kept-runs.ts';
 import {
@@ -28,7 +29,6 @@ import {
 import { outcomeOf } from '../../search/run-pool.ts';
 import { doubtIn } from '../record.ts';
 import type { ReplayEvidence, ReplayRules } from './replay-verdict.ts';
-import { kindOfRun } from '../../core/run-kind.ts';
 
 export interface Sought {
   readonly plan: TestPlan;

@@ -6,17 +6,18 @@
 import { openRun } from '../../../histories/index.ts';
 import { UserError, unlessRefused } from '../../core/errors.ts';
 import { objectOf } from '../../core/json.ts';
+import { kindOfRun } from '../../core/run-kind.ts';
 import { targetNamed } from '../../definitions/names.ts';
 import { runKeepingEpisodes } from '../../explain/episode-traffic.ts';
 import { storedCircumstances, storedViolations } from '../../explain/stored-failure.ts';
 import type { Failure } from '../../plan/reproduction/reproduction.ts';
 import { planOfRun } from '../../plan/stored-plan.ts';
 import { targetIn, targetNameIn } from '../../plan/test.ts';
-import { callsIn } from '../../runner/calls.ts';
-import { failuresByTime, failuresOf, isSameFailure } from '../../runner/failure.ts';
+import { failuresByTime, failuresOf, isSameFailure } from '../../runner/bug/failure.ts';
+import { isSameSymptom, type Symptom, symptomKey, symptomOf, TOLERANCES } from '../../runner/bug/symptom.ts';
+import { callsIn } from '../../runner/replay/calls.ts';
 import type { TestResult } from '../../runner/result.ts';
 import { tryRun } from '../../runner/run.ts';
-import { isSameSymptom, type Symptom, symptomKey, symptomOf, TOLERANCES } from '../../runner/symptom.ts';
 import { discard } from '../../search/kept-runs.ts';
 import { INTERRUPTED } from '../../search/nearby.ts';
 import type { FailedReplay } from '../failed-replays.ts';
@@ -25,7 +26,6 @@ import type { KnownBug } from './known-bugs.ts';
 import { provingFailure, type Replay, type Replaying, replayFailure, SAME_RULE } from './replay-failure.ts';
 import { REPLAY_RULES, type ReplayEvidence, type ReplayRules } from './replay-verdict.ts';
 import { factsOf, type Sighting } from './sighting.ts';
-import { kindOfRun } from '../../core/run-kind.ts';
 
 export interface Replayed {
   readonly evidence: ReplayEvidence;

@@ -13,10 +13,10 @@ import type { Failure, HitRate, Size } from '../../plan/reproduction/reproductio
 import { planIn } from '../../plan/stored-plan.ts';
 import { storeReproduction } from '../../plan/target-file.ts';
 import type { Targeted } from '../../plan/test.ts';
-import { callsIn } from '../../runner/calls.ts';
-import { circumstancesOf } from '../../runner/circumstances.ts';
-import { failureLike } from '../../runner/failure.ts';
-import { symptomOf } from '../../runner/symptom.ts';
+import { circumstancesOf } from '../../runner/bug/circumstances.ts';
+import { failureLike } from '../../runner/bug/failure.ts';
+import { symptomOf } from '../../runner/bug/symptom.ts';
+import { callsIn } from '../../runner/replay/calls.ts';
 import { HITS } from '../../search/hit-rate.ts';
 import { hitRateNear } from '../../search/nearby.ts';
 import { type SeededRun, shrinkSeeded, sizeOfSeeded } from '../../search/seeded.ts';

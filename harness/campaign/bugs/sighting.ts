@@ -1,13 +1,14 @@
 /** A sighting is the first violation of one run of a night: a drawn run, or the replay of a known bug. */
 
 import { withRestart } from '../../../nemesis/fault-class.ts';
+import { kindOfRun } from '../../core/run-kind.ts';
 import type { Versions } from '../../core/versions.ts';
 import { originalSettings } from '../../plan/drawn-settings.ts';
 import type { ReproductionPlan, TestPlan } from '../../plan/plan.ts';
 import type { Failure, HitRate } from '../../plan/reproduction/reproduction.ts';
-import type { Calls } from '../../runner/calls.ts';
-import { type Circumstances, racesOf } from '../../runner/circumstances.ts';
-import { type Symptom, symptomOf } from '../../runner/symptom.ts';
+import { type Circumstances, racesOf } from '../../runner/bug/circumstances.ts';
+import { type Symptom, symptomOf } from '../../runner/bug/symptom.ts';
+import type { Calls } from '../../runner/replay/calls.ts';
 import type { Campaign } from '../campaign.ts';
 import { planOfRecord } from '../real-lane.ts';
 import { type RunRecord, situationsOf } from '../record.ts';
@@ -15,7 +16,6 @@ import type { Facts } from './condition.ts';
 import { classesIn, type Identity } from './identity.ts';
 import type { KnownBug } from './known-bugs.ts';
 import type { StoredFinding } from './stored-finding.ts';
-import { kindOfRun } from '../../core/run-kind.ts';
 
 export interface Sighting extends Facts {
   readonly plan: TestPlan;

@@ -1,6 +1,7 @@
 /** Gives each finding of a night, and each known bug without one, its name, its state and its condition. */
 
 import { kindNamed } from '../../../histories/finding.ts';
+import { kindOfRun } from '../../core/run-kind.ts';
 import { untriedSettings } from '../../plan/drawn-settings.ts';
 import { hasEpisodes } from '../../plan/plan.ts';
 import { targetIn, targetNameIn } from '../../plan/test.ts';
@@ -17,7 +18,6 @@ import { judgeReplay } from './replay-verdict.ts';
 import { factsOf } from './sighting.ts';
 import type { StoredFinding } from './stored-finding.ts';
 import { proofOf, shownOf } from './triage.ts';
-import { kindOfRun } from '../../core/run-kind.ts';
 
 export interface TrackedBug
   extends StoredFinding,

@@ -1,12 +1,12 @@
 /** Chooses the runs of each finding that are stored and shrunk. What shrinking finds changes no finding and no verdict. */
 
+import { kindOfRun } from '../../core/run-kind.ts';
 import { eventCount } from '../../explain/cause/steps.ts';
 import { hasEpisodes } from '../../plan/plan.ts';
 import { canShowRepair } from '../../search/hit-rate.ts';
 import { type ExamineOptions, examine } from './examine.ts';
 import type { Group } from './grouping.ts';
 import { isRace, type Sighting } from './sighting.ts';
-import { kindOfRun } from '../../core/run-kind.ts';
 
 export interface TriageOptions extends ExamineOptions {
   /** The number of bugs to store and shrink, beside the known ones. All are reported. */

@@ -7,6 +7,7 @@ import type { Target } from '../../../targets/target.ts';
 import { UserError } from '../../core/errors.ts';
 import { unknownName } from '../../core/input.ts';
 import type { Json } from '../../core/json.ts';
+import { kindOfRun } from '../../core/run-kind.ts';
 import { duration, number, seconds } from '../../core/wording.ts';
 import { findTarget } from '../../definitions/loaded.ts';
 import { environmentNamed, lookupName, targets } from '../../definitions/names.ts';
@@ -24,7 +25,6 @@ import { EXIT } from '../io.ts';
 import { fabricNames } from '../plan-flags.ts';
 import { Progress } from '../progress.ts';
 import { JOBS_FLAG, jobsOf } from '../shared-flags.ts';
-import { kindOfRun } from '../../core/run-kind.ts';
 
 const MAX_RUNS = 200;
 const MAX_REAL_RUNS = 5;

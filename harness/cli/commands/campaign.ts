@@ -15,6 +15,7 @@ import { CAMPAIGNS, Journal, targetFilesIn } from '../../campaign/journal.ts';
 import { codeDifference, otherBuild, testedCode } from '../../campaign/tested-code.ts';
 import { totalsOf } from '../../campaign/totals.ts';
 import { UserError } from '../../core/errors.ts';
+import { kindOfRun } from '../../core/run-kind.ts';
 import { changesSince, harnessVersions } from '../../core/versions.ts';
 import { shellWord } from '../../core/wording.ts';
 import { loadTargetFile } from '../../definitions/loaded.ts';
@@ -23,7 +24,7 @@ import { requireSecrets } from '../../definitions/needed-secrets.ts';
 import { settingsOf } from '../../definitions/settings.ts';
 import { hasUserCode } from '../../definitions/user-code.ts';
 import { CampaignProgress } from '../../report/campaign/progress.ts';
-import { withOvertime } from '../../runner/overtime.ts';
+import { withOvertime } from '../../runner/ending/overtime.ts';
 import { runPool } from '../../search/run-pool.ts';
 import { CAMPAIGN_FLAGS, campaignFrom, SESSION_FLAGS } from '../campaign-flags.ts';
 import { beginNight, type FinishOptions, finishCampaign, limitsOf, OUTCOME_FLAGS } from '../campaign-outcome.ts';
@@ -39,7 +40,6 @@ import {
 import { prepareFabric } from '../fabric.ts';
 import { storeOf, writableDirectory, writableStoreOf } from '../output-file.ts';
 import { jobsOf } from '../shared-flags.ts';
-import { kindOfRun } from '../../core/run-kind.ts';
 
 const campaignMerge: Command = {
   name: 'campaign merge',

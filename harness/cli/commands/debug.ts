@@ -2,6 +2,7 @@
 import { openRun } from '../../../histories/index.ts';
 import { openReproduction } from '../../../histories/runs/opened-run.ts';
 import { UserError } from '../../core/errors.ts';
+import { kindOfRun } from '../../core/run-kind.ts';
 import { NS_PER_S } from '../../core/time.ts';
 import type { Breakpoint } from '../../environments/environment.ts';
 import type { StopMessage } from '../../environments/sim/stop-in-code.ts';
@@ -13,7 +14,6 @@ import { CONFIG_FLAGS, type Command, OUTPUT_FLAGS, type Session, STORE_FLAG } fr
 import type { Values } from '../config.ts';
 import { EXIT } from '../io.ts';
 import { storeOf } from '../output-file.ts';
-import { kindOfRun } from '../../core/run-kind.ts';
 
 const GROUP = 'Where to stop:';
 /** Where debuggers look first. */

@@ -7,6 +7,7 @@ import type { Target } from '../../../targets/target.ts';
 import { UserError } from '../../core/errors.ts';
 import { lookUp } from '../../core/input.ts';
 import { ROWS } from '../../core/options.ts';
+import { kindOfRun } from '../../core/run-kind.ts';
 import { printable, shellWord } from '../../core/wording.ts';
 import { maelstromTarget } from '../../definitions/maelstrom-target.ts';
 import type { ConsoleLog } from '../../environments/environment.ts';
@@ -33,7 +34,6 @@ import { writableStoreOf } from '../output-file.ts';
 import { PLAN_FLAGS, settingFlags, settingsFrom } from '../plan-flags.ts';
 import { defaultSeed, JOBS_FLAG, jobsOf } from '../shared-flags.ts';
 import { refuseLargeSeed, runOne } from './test.ts';
-import { kindOfRun } from '../../core/run-kind.ts';
 
 const MAELSTROM_DEFAULTS = {
   workload: 'lin-kv',

@@ -14,6 +14,7 @@ import { UserError } from '../../core/errors.ts';
 import { unknownName } from '../../core/input.ts';
 import type { Json } from '../../core/json.ts';
 import { objectOf } from '../../core/json.ts';
+import { kindOfRun } from '../../core/run-kind.ts';
 import { causeFields } from '../../explain/cause/steps.ts';
 import { type CauseSearch, EFFORT_TIME, shrinkCommand } from '../../explain/cause-search.ts';
 import { storedFailure, storedPlace } from '../../explain/stored-failure.ts';
@@ -37,7 +38,6 @@ import { EXIT } from '../io.ts';
 import { storeOf, writableStoreOf } from '../output-file.ts';
 import { replayLineWithConfig } from '../plan-flags.ts';
 import { printScreen } from '../print-result.ts';
-import { kindOfRun } from '../../core/run-kind.ts';
 
 const DEFAULT_EFFORT = 12;
 const MAX_EFFORT = 1_000;

@@ -6,6 +6,7 @@ import type { ShortRunOptions } from '../../actions/short-runs.ts';
 import { runAndReport } from '../../actions/test.ts';
 import { StartFailure, UserError } from '../../core/errors.ts';
 import type { Json } from '../../core/json.ts';
+import { kindOfRun } from '../../core/run-kind.ts';
 import { causeFields } from '../../explain/cause/steps.ts';
 import { type TestPlan, withFabric } from '../../plan/plan.ts';
 import { targetIn } from '../../plan/test.ts';
@@ -25,7 +26,6 @@ import { loadOwnTarget, openLoadFrom, PLAN_FLAGS, planFrom, replayLineWithConfig
 import { printRun } from '../print-result.ts';
 import { Progress, runProgress, stepList } from '../progress.ts';
 import { JOBS_FLAG, jobsOf } from '../shared-flags.ts';
-import { kindOfRun } from '../../core/run-kind.ts';
 
 export const test: Command = {
   name: 'test',

@@ -8,6 +8,7 @@ import { isService, type Target } from '../../../targets/target.ts';
 import { UserError } from '../../core/errors.ts';
 import { unknownName } from '../../core/input.ts';
 import type { Json } from '../../core/json.ts';
+import { kindOfRun } from '../../core/run-kind.ts';
 import { count, duration, number } from '../../core/wording.ts';
 import { findTarget } from '../../definitions/loaded.ts';
 import { lookupName, targetNamed, targets } from '../../definitions/names.ts';
@@ -23,7 +24,6 @@ import { prepareFabric } from '../fabric.ts';
 import { EXIT } from '../io.ts';
 import { Progress } from '../progress.ts';
 import { JOBS_FLAG, jobsOf } from '../shared-flags.ts';
-import { kindOfRun } from '../../core/run-kind.ts';
 
 const DEFAULT_SEEDS = 50;
 /** Real systems take as long as the run says. */

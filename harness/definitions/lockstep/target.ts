@@ -1,6 +1,7 @@
 /** Turns a definition with `lockstep` into the target of a protocol, with the harness's own client and operator. */
 import type { AnyDefinition, Lockstep } from '../../../targets/definition.ts';
 import type { RunOptions, Target } from '../../../targets/target.ts';
+import { kindOfRun } from '../../core/run-kind.ts';
 import { decode, messageName } from '../../environments/lockstep/messages.ts';
 import { ProcessPool } from '../../environments/lockstep/pool.ts';
 import { type InLockstep, LockstepRun } from '../../environments/lockstep/run.ts';
@@ -13,7 +14,6 @@ import { targetOf } from '../target.ts';
 import { servedWorkload } from '../wrapper/answers.ts';
 import { servedWorkloadProblems } from '../wrapper/checks.ts';
 import { LockstepClient, operatorOf } from './client.ts';
-import { kindOfRun } from '../../core/run-kind.ts';
 
 const STEP_SECONDS = 10;
 

@@ -6,13 +6,13 @@ import { type NodeStep, nodeStepsOf } from '../launch/node-steps.ts';
 import type { Launch } from '../launch/project.ts';
 import type { Incarnation } from '../sim/host.ts';
 import { HostFiles } from '../sim/os/file-system.ts';
-import { DIRECTORY } from '../sim/services/service.ts';
 import { ProcessEnded } from '../sim/os/process-ended.ts';
-import { SimulatedProcess } from '../sim/process/simulated-process.ts';
 import type { ProcessHost } from '../sim/os/process-host.ts';
 import { TcpStack } from '../sim/os/tcp.ts';
-import { RunThreads } from '../sim/process/thread-pool.ts';
 import { UdpStack } from '../sim/os/udp.ts';
+import { SimulatedProcess } from '../sim/process/simulated-process.ts';
+import { RunThreads } from '../sim/process/thread-pool.ts';
+import { DIRECTORY } from '../sim/services/service.ts';
 import type { Launcher, NodeProcess, ProcessListener } from './node.ts';
 
 /**

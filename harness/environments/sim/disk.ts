@@ -15,9 +15,9 @@ import {
   type CrashKind,
   type CrashLoss,
   crashKindOn,
+  type DiskRules,
   DiskWithFaults,
   type SyncedFile,
-  type DiskRules,
 } from '../disk-faults.ts';
 import { GrowingBuffer } from './growing-buffer.ts';
 

@@ -18,9 +18,9 @@ import type { ClusterObserver, DeployRequest } from '../environment.ts';
 import type { Supervisor } from '../launch/supervisor.ts';
 import { stackOf } from '../stack.ts';
 import { Host, type HostEvent, type HostedNode, Incarnation, type SimContext } from './host.ts';
-import { causeOfStep } from './pending-events.ts';
 import type { Invariants } from './invariants.ts';
 import { ProcessEnded } from './os/process-ended.ts';
+import { causeOfStep } from './pending-events.ts';
 import { type Scheduler, scheduleAt } from './scheduler.ts';
 
 export interface Crash {

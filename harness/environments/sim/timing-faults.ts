@@ -2,8 +2,8 @@
 import type { TimeScale, TimingFaults } from '../../../nemesis/faults.ts';
 import type { NodeId } from '../../../targets/runtime.ts';
 import type { Host } from './host.ts';
-import { rescheduleInFlight } from './pending-events.ts';
 import type { MessageTiming } from './message-timing.ts';
+import { rescheduleInFlight } from './pending-events.ts';
 import type { Scheduler } from './scheduler.ts';
 
 export function timingFaults(

@@ -1,6 +1,7 @@
 /** Replays the run that a failure is told by, and keeps its activity for the page and for `inspect`. */
 import type { OpenedRun } from '../../../histories/index.ts';
 import { UserError } from '../../core/errors.ts';
+import { kindOfRun } from '../../core/run-kind.ts';
 import { planIn } from '../../plan/stored-plan.ts';
 import type { Targeted } from '../../plan/test.ts';
 import type { SearchContext } from '../cause-search.ts';
@@ -8,7 +9,6 @@ import { isBackend } from '../first-replay.ts';
 import { storyOf } from '../story.ts';
 import { isKept, keep, toldSubject } from './kept.ts';
 import { replayFailing, replayOriginal } from './replayed.ts';
-import { kindOfRun } from '../../core/run-kind.ts';
 
 interface FailedRun extends Targeted {
   readonly run: OpenedRun;

@@ -8,10 +8,10 @@ import { readActivity, writeActivity } from '../../../histories/runs/activity-fi
 import { openReproduction, reproductionPath } from '../../../histories/runs/opened-run.ts';
 import { unlessRefused } from '../../core/errors.ts';
 import { type JsonObject, objectOf, stringifyJson } from '../../core/json.ts';
+import { kindOfRun } from '../../core/run-kind.ts';
 import { causeOfStory, isOfShrunkRun } from '../cause/stored-cause.ts';
 import { storedPlace } from '../stored-failure.ts';
 import type { Activity, Standstill } from './activity.ts';
-import { kindOfRun } from '../../core/run-kind.ts';
 
 export interface Replayed {
   readonly activity: Activity;

@@ -6,7 +6,7 @@ import { hasFinished, type StateChange } from '../../../histories/states.ts';
 import { isObject, type Json, type JsonObject, objectOf, stringifyJson } from '../../core/json.ts';
 import { groupedBy } from '../../core/lists.ts';
 import { NS_PER_S, nsToMs } from '../../core/time.ts';
-import { PROGRESS_CHECKERS } from '../../runner/last-statuses.ts';
+import { PROGRESS_CHECKERS } from '../../runner/watchers/last-statuses.ts';
 import type { Activity, Entry, Loop, LoopMessage, Standstill } from './activity.ts';
 import { plainData } from './contents.ts';
 import { statusAt } from './list.ts';

@@ -8,6 +8,7 @@ import { nodesIn } from '../../../histories/states.ts';
 import { unlessRefused, warnIfRefused } from '../../core/errors.ts';
 import { objectOf } from '../../core/json.ts';
 import { countWhile, groupedBy } from '../../core/lists.ts';
+import { kindOfRun } from '../../core/run-kind.ts';
 import { connectionActivity } from '../connections.ts';
 import type { RunRecords } from '../stored-run.ts';
 import { instant } from '../telling.ts';
@@ -17,7 +18,6 @@ import { keptPart, toldSubject } from './kept.ts';
 import { loopIn, statusesAtEnd } from './loop.ts';
 import { answerSteps, outlineOf, type Told } from './outline.ts';
 import { trafficIn, withRecords } from './recorded.ts';
-import { kindOfRun } from '../../core/run-kind.ts';
 
 /** All but the messages and the logs, which the page has in other forms. */
 export function storedOutline(

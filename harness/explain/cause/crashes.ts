@@ -2,7 +2,7 @@
 import { hasFinished } from '../../../histories/states.ts';
 import { groupedBy } from '../../core/lists.ts';
 import { joinNames } from '../../core/wording.ts';
-import { crashesIn } from '../../runner/failure.ts';
+import { crashesIn } from '../../runner/bug/failure.ts';
 import { type Candidate, candidateOf, candidateOfEvent, candidateOfTurn, repeated } from './candidates.ts';
 import type { Event } from './events.ts';
 import type { Telling } from './operations.ts';

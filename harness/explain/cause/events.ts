@@ -12,7 +12,7 @@ import type { Json } from '../../core/json.ts';
 import { count, duration, joinNames, printable } from '../../core/wording.ts';
 import { callLabelled } from '../../episodes/labels.ts';
 import { type MessageEvent, nsOf, type Reproduction, threadCount } from '../../plan/reproduction/reproduction.ts';
-import { nemesisNameOf } from '../../runner/script.ts';
+import { nemesisNameOf } from '../../runner/replay/script.ts';
 import { type ToldFault, toldFaults } from '../faults.ts';
 import { capitalize } from '../telling.ts';
 import { choiceText } from './choice-text.ts';

@@ -2,8 +2,8 @@
  * What the records of real processes show about a violation, beyond its operations: an outdated leader has answered,
  * the leader has changed, or a confirmed write is gone. A node is named only with such evidence.
  */
-import type { Loss } from '../../runner/lost-write.ts';
-import { failoverBetween, type Reign, type Reigns, roleText, successorOf } from '../../runner/reigns.ts';
+import type { Loss } from '../../runner/verdict/lost-write.ts';
+import { failoverBetween, type Reign, type Reigns, roleText, successorOf } from '../../runner/verdict/reigns.ts';
 import type { Attempt } from '../attempts.ts';
 import type { Phrase } from './phrases.ts';
 

@@ -6,7 +6,7 @@ import { casRegister } from '../../../checkers/models/registers.ts';
 import type { Op } from '../../../histories/op.ts';
 import type { LogLine } from '../../../histories/runs/merged-log.ts';
 import type { StateChange } from '../../../histories/states.ts';
-import { withLostWrite } from '../../runner/lost-write.ts';
+import { withLostWrite } from '../../runner/verdict/lost-write.ts';
 import { expectObserved } from '../../testing/explain/observed.ts';
 import { observedCause } from './observed.ts';
 

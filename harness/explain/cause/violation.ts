@@ -8,7 +8,7 @@ import type { CausalEvent } from '../../environments/causality.ts';
 import { blamedIn } from '../../episodes/reproduction.ts';
 import { SERIAL } from '../../episodes/serial/verdict.ts';
 import type { Failure } from '../../plan/reproduction/reproduction.ts';
-import { findingOf } from '../../runner/failure.ts';
+import { findingOf } from '../../runner/bug/failure.ts';
 import { resultOf } from '../../workloads/api/rule-event.ts';
 import { cellsOf } from '../../workloads/api/witness.ts';
 import { listOf } from '../stored-verdicts.ts';

@@ -18,9 +18,9 @@ import type * as plans from '../../plan/plan.ts';
 import { planOf as currentPlanOf } from '../../plan/plan-of.ts';
 import { replayLine as currentReplayLine } from '../../plan/replay-line.ts';
 import { resolveForJudging, type Test } from '../../plan/test.ts';
-import * as judge from '../../runner/judge.ts';
 import type { TestResult } from '../../runner/result.ts';
 import type { CheckingOptions, RunOptions } from '../../runner/run-options.ts';
+import * as judge from '../../runner/verdict/judge.ts';
 import { carriedBy } from '../carried-target.ts';
 import type { AnyTarget, OwnTarget } from './types.ts';
 

@@ -1,11 +1,11 @@
 /** Finds, in the data of the page, the list that a click has asked for. */
 import type { MessageLog } from '../../../histories/codecs/messages.ts';
 import { countWhile } from '../../core/lists.ts';
+import { kindOfRun } from '../../core/run-kind.ts';
 import type { Activity, ActivityStep } from '../../explain/activity/activity.ts';
 import { listOf, type NodeList, stepsOf } from '../../explain/activity/list.ts';
 import { withRecords } from '../../explain/activity/recorded.ts';
 import type { Report, ReportedActivity } from '../html/data.ts';
-import { kindOfRun } from '../../core/run-kind.ts';
 
 export interface NodePlace {
   /** `cause`: the run that the steps of the cause tell. */

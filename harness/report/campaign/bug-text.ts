@@ -2,10 +2,10 @@
 
 import { dirname } from 'node:path';
 import { type Bug, isFailing, type Night, STATES } from '../../campaign/bugs/bug.ts';
+import { kindOfRun } from '../../core/run-kind.ts';
 import { count, joinNames, number, shellWord } from '../../core/wording.ts';
 import { settingTexts } from '../../plan/drawn-settings.ts';
-import { exactText } from '../../runner/calls.ts';
-import { kindOfRun } from '../../core/run-kind.ts';
+import { exactText } from '../../runner/replay/calls.ts';
 
 /** `still failing, accepted`, `not seen in 3 tries` */
 export function bugStateText(bug: Bug): string {

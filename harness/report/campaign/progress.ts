@@ -11,7 +11,7 @@ import { hasSimulatedRuns } from '../../campaign/entry.ts';
 import type { RunRecord } from '../../campaign/record.ts';
 import { count, duration, number, printable } from '../../core/wording.ts';
 import { replayLine } from '../../plan/replay-line.ts';
-import { symptomKey, symptomOf } from '../../runner/symptom.ts';
+import { symptomKey, symptomOf } from '../../runner/bug/symptom.ts';
 import { commandLine, paragraph } from '../layout.ts';
 
 interface ProgressOptions {

@@ -4,6 +4,7 @@ import type { MessageLog } from '../../../histories/codecs/messages.ts';
 import type { OpenedRun } from '../../../histories/index.ts';
 import { stringifyJson } from '../../core/json.ts';
 import { countWhile } from '../../core/lists.ts';
+import { kindOfRun } from '../../core/run-kind.ts';
 import type { Activity, ActivityStep } from '../../explain/activity/activity.ts';
 import { keptPart, toldSubject } from '../../explain/activity/kept.ts';
 import { statusAt } from '../../explain/activity/list.ts';
@@ -11,7 +12,6 @@ import { storedActivity, storedOutline } from '../../explain/activity/stored.ts'
 import type { RunRecords } from '../../explain/stored-run.ts';
 import { type Story, shellPath } from '../../explain/story.ts';
 import type { ReportedActivity } from './data.ts';
-import { kindOfRun } from '../../core/run-kind.ts';
 
 const ROOM_BYTES = 400_000;
 const MOST_STEPS = 20_000;

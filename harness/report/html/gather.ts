@@ -15,6 +15,7 @@ import { UserError, unlessRefused } from '../../core/errors.ts';
 import { objectOf } from '../../core/json.ts';
 import { groupedBy } from '../../core/lists.ts';
 import { otherOptions } from '../../core/options.ts';
+import { kindOfRun } from '../../core/run-kind.ts';
 import { NS_PER_US } from '../../core/time.ts';
 import { count } from '../../core/wording.ts';
 import { targets } from '../../definitions/names.ts';
@@ -29,7 +30,6 @@ import { builtInWorkload } from '../../workloads/index.ts';
 import type { FaultBand, MessagesHead, NodeInterval, NodeLane, Report, ReportedCause } from './data.ts';
 import { reportedLog } from './log.ts';
 import { reportedTested } from './tested.ts';
-import { kindOfRun } from '../../core/run-kind.ts';
 
 interface GatheredRun {
   readonly report: Report;

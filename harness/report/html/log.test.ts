@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { readMergedLog } from '../../../histories/runs/merged-log.ts';
 import { NodeLog } from '../../../histories/runs/writers.ts';
-import { RunWriter } from '../../runner/run-writer.ts';
+import { RunWriter } from '../../runner/storing/run-writer.ts';
 import { planWith, withStore } from '../../testing/runner.ts';
 import { reportedLog } from './log.ts';
 

@@ -4,7 +4,7 @@ import type { Durations } from '../../core/durations.ts';
 import { type Json, objectOf } from '../../core/json.ts';
 import { isMadeWith } from '../../core/versions.ts';
 import { numberOf, storedVerdict } from '../../explain/stored-verdicts.ts';
-import type { Tested } from '../../runner/tested.ts';
+import type { Tested } from '../../runner/verdict/tested.ts';
 import { durationRows, serverRows, testedRows, warningsOf } from '../tested.ts';
 import type { Report } from './data.ts';
 

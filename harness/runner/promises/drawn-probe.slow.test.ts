@@ -11,7 +11,7 @@ import type { PlanOptions, ReproductionPlan } from '../../plan/plan.ts';
 import { Search } from '../../search/search.ts';
 import { shrink, toReproductionPlan } from '../../search/shrink.ts';
 import { firstFailure, follow, tinyRun } from '../../testing/search/event-faults.ts';
-import { failureOf } from '../failure.ts';
+import { failureOf } from '../bug/failure.ts';
 import type { Trying } from '../run-options.ts';
 
 const { claims, variants, monitor, bugs, ...plain } = raft;

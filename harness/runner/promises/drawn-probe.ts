@@ -6,14 +6,14 @@ import { isAdversary } from '../../../nemesis/adversary/index.ts';
 import { probePause, probeStep } from '../../../nemesis/probe.ts';
 import type { NodeId } from '../../../targets/runtime.ts';
 import { randomOf } from '../../core/random.ts';
+import { kindOfRun } from '../../core/run-kind.ts';
 import { msToNs, nsToMs } from '../../core/time.ts';
 import type { Cluster } from '../../environments/environment.ts';
 import { asksForFinalProbe } from '../../plan/survived-faults.ts';
 import type { Test } from '../../plan/test.ts';
-import { clientsFindLeader, contactOf } from '../contacts.ts';
-import { type RunContext, waitUntil } from '../phases.ts';
+import { clientsFindLeader, contactOf } from '../clients/contacts.ts';
+import { type RunContext, waitUntil } from '../phases/phases.ts';
 import type { MajorityService } from './majority.ts';
-import { kindOfRun } from '../../core/run-kind.ts';
 
 /** The runs of the adversary end in the oddest states, so each has the probe, unless it may wait for locks for seconds. */
 const SHARE_OF_OTHER_RUNS = 0.25;

@@ -6,7 +6,7 @@ import { probeOf } from '../../../nemesis/probe.ts';
 import { minorityOf } from '../../../nemesis/victims.ts';
 import type { NodeId } from '../../../targets/runtime.ts';
 import type { Cluster } from '../../environments/environment.ts';
-import type { RunContext } from '../phases.ts';
+import type { RunContext } from '../phases/phases.ts';
 import type { MajorityService } from './majority.ts';
 
 interface Probing {

@@ -17,19 +17,19 @@ import type { Steps } from '../../../nemesis/steps.ts';
 import { majorityOf } from '../../../nemesis/victims.ts';
 import type { NodeId } from '../../../targets/runtime.ts';
 import { isService } from '../../../targets/target.ts';
+import { kindOfRun } from '../../core/run-kind.ts';
 import { msToNs, nsToMs } from '../../core/time.ts';
 import { duration, joinNames } from '../../core/wording.ts';
 import type { Cluster } from '../../environments/environment.ts';
 import { longestRttMs } from '../../environments/zones.ts';
 import type { Test } from '../../plan/test.ts';
 import { countsAsWrite } from '../../workloads/workload.ts';
-import { clientsFindLeader, contactsOf } from '../contacts.ts';
-import type { ClusterProgress } from '../progress.ts';
-import { type RecentStates, withStandstill } from '../standstill.ts';
+import { clientsFindLeader, contactsOf } from '../clients/contacts.ts';
+import type { ClusterProgress } from '../faults/progress.ts';
+import { type RecentStates, withStandstill } from '../watchers/standstill.ts';
 import { Quorums, UNFINISHED_CHANGE } from './quorums.ts';
 import type { PromiseFindings } from './verdict.ts';
 import { cleanlyOut, REPEATED_FAILURES, type WriteGap, WriteGaps } from './write-gaps.ts';
-import { kindOfRun } from '../../core/run-kind.ts';
 
 /** If timers of the harness are later than this, those of the nodes may keep them from electing a leader. */
 const MOST_LATENESS_MS = 1_000;

@@ -13,7 +13,7 @@ import type { NodeId } from '../../../targets/runtime.ts';
 import { membersIn } from '../../../targets/target.ts';
 import { nsToMs } from '../../core/time.ts';
 import type { Cluster } from '../../environments/environment.ts';
-import { NEMESIS } from '../open-client.ts';
+import { NEMESIS } from '../clients/open-client.ts';
 
 /** One after the other, they commit the joint members, commit the new ones, and tell the followers so. */
 const WRITES_TO_SETTLE = 3;

@@ -3,7 +3,8 @@
  * warning, because many correct systems have no failover, or a term for each shard.
  */
 
-import type { Verdict } from '../../../checkers/checker.ts';
+import type { NamedVerdict, Verdict } from '../../../checkers/checker.ts';
+import { nothingToJudge } from '../../../checkers/unknown.ts';
 import { type Violation, withAdvice } from '../../../checkers/violation.ts';
 import { faultsIn } from '../../../histories/faults.ts';
 import { isFinding } from '../../../histories/finding.ts';
@@ -12,14 +13,12 @@ import { classOf, POWER, RESTART } from '../../../nemesis/fault-class.ts';
 import { outageOf } from '../../../nemesis/outage.ts';
 import type { Promises } from '../../../targets/target.ts';
 import { excerptOf } from '../../core/errors.ts';
+import { kindOfRun } from '../../core/run-kind.ts';
 import type { ClusterReport } from '../../environments/environment.ts';
 import { nodeNames } from '../../plan/plan.ts';
 import type { Test } from '../../plan/test.ts';
 import type { Verdicts } from '../result.ts';
-import type { NamedVerdict } from '../../../checkers/checker.ts';
 import { NOT_TRIED } from '../verdict/checklist.ts';
-import { nothingToJudge } from '../../../checkers/unknown.ts';
-import { kindOfRun } from '../../core/run-kind.ts';
 
 /** The name of each promise's checker. */
 export const PROMISE_CHECKERS = {

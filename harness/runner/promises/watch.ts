@@ -1,21 +1,22 @@
 /** Chooses what a run needs to judge its promises, gives these parts each event, and offers the probe at its end. */
+
+import type { NamedVerdict } from '../../../checkers/checker.ts';
+import { isBroken } from '../../../checkers/checker.ts';
 import { fieldsIn } from '../../../histories/faults.ts';
 import type { Op } from '../../../histories/op.ts';
 import { msToNs, nsToMs } from '../../core/time.ts';
 import { hasEpisodes } from '../../plan/plan.ts';
 import { promisesIn, type Test } from '../../plan/test.ts';
-import { contactOf, contactsOf } from '../contacts.ts';
+import { contactOf, contactsOf } from '../clients/contacts.ts';
 import type { Deployment } from '../deployment.ts';
-import type { RunContext } from '../phases.ts';
-import { ClusterProgress } from '../progress.ts';
-import { RecentStates } from '../standstill.ts';
+import { ClusterProgress } from '../faults/progress.ts';
+import type { RunContext } from '../phases/phases.ts';
+import { RecentStates } from '../watchers/standstill.ts';
+import type { Notes, WatchedRun, Watcher } from '../watchers/watcher.ts';
 import { DrawnProbe, drawsProbe } from './drawn-probe.ts';
 import { probeFormerVictims } from './final-probe.ts';
 import { MajorityService, obstacleToMajority } from './majority.ts';
 import { PROMISE_CHECKERS } from './verdict.ts';
-import type { Notes, WatchedRun, Watcher } from '../watchers/watcher.ts';
-import type { NamedVerdict } from '../../../checkers/checker.ts';
-import { isBroken } from '../../../checkers/checker.ts';
 
 type RunParts = WatchedRun & Pick<RunContext, 'recovery' | 'readBack' | 'checks'>;
 

@@ -9,7 +9,7 @@ import { outageOf, sparesOthers } from '../../../nemesis/outage.ts';
 import { isProbeStep, PROBE_FAULT } from '../../../nemesis/probe.ts';
 import type { NodeId } from '../../../targets/runtime.ts';
 import { nsToMs } from '../../core/time.ts';
-import type { ClusterProgress } from '../progress.ts';
+import type { ClusterProgress } from '../faults/progress.ts';
 
 /** A write that has been open for a shorter time may be about to succeed. */
 const UNANSWERED_MS = 1_000;

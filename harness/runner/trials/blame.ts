@@ -4,7 +4,7 @@ import { isFinding } from '../../../histories/finding.ts';
 import type { Op } from '../../../histories/op.ts';
 import { haveReadBack, type RecordedTrial, trialAt, trialsIn } from '../../../histories/trials.ts';
 import { PROBE_FAULT } from '../../../nemesis/probe.ts';
-import { failuresByTime, findingOf, provenAtNs } from '../failure.ts';
+import { failuresByTime, findingOf, provenAtNs } from '../bug/failure.ts';
 import type { Verdicts } from '../result.ts';
 
 /**

@@ -10,7 +10,7 @@ import { Sandbox } from '../../testing/cli.ts';
 import { PLANTED_NODES, PLANTED_SERVICES, PLANTED_STORE } from '../../testing/planted-store.ts';
 import { inGate, ONLY_IN_FULL_RUN } from '../../testing/rows.ts';
 import { UNREADY_SYSTEMS } from '../../testing/unready-nodes.ts';
-import { circumstancesOf } from '../circumstances.ts';
+import { circumstancesOf } from '../bug/circumstances.ts';
 import type { TestResult } from '../result.ts';
 
 const sandbox = new Sandbox();

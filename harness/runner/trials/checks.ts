@@ -1,5 +1,7 @@
 /** Carries out the checks at the end of each trial, while the nemesis waits for their results. */
 
+import type { NamedVerdict } from '../../../checkers/checker.ts';
+import { isBroken } from '../../../checkers/checker.ts';
 import { unknown } from '../../../checkers/unknown.ts';
 import { faultEventOf } from '../../../histories/faults.ts';
 import type { Op } from '../../../histories/op.ts';
@@ -8,17 +10,15 @@ import { isTrials, TRIALS } from '../../../nemesis/trials.ts';
 import type { CheckResult } from '../../../nemesis/waits.ts';
 import { msToNs, secondsToNs } from '../../core/time.ts';
 import { duration } from '../../core/wording.ts';
+import { hasEpisodes } from '../../plan/plan.ts';
 import type { Test } from '../../plan/test.ts';
 import { type Readings, readingsOfKeys } from '../../workloads/readings.ts';
-import { contactsOf, hasVisitors } from '../contacts.ts';
-import type { Patience } from './patience.ts';
-import { NodeReadiness, NOT_READY } from './readiness.ts';
-import { reread } from './reread.ts';
-import type { Notes, WatchedRun, Watcher } from '../watchers/watcher.ts';
-import { isBroken } from '../../../checkers/checker.ts';
-import type { NamedVerdict } from '../../../checkers/checker.ts';
+import { contactsOf, hasVisitors } from '../clients/contacts.ts';
 import { ofHarness } from '../verdict/checklist.ts';
-import { hasEpisodes } from '../../plan/plan.ts';
+import type { Notes, WatchedRun, Watcher } from '../watchers/watcher.ts';
+import type { Patience } from './patience.ts';
+import { NOT_READY, NodeReadiness } from './readiness.ts';
+import { reread } from './reread.ts';
 
 /** Under the faults of other nemeses, a correct cluster could fail the checks. */
 export function checksTrials(test: Test): boolean {

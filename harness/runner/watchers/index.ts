@@ -1,14 +1,15 @@
 /** The watchers of a run. To add a check, write a `Watcher` in this folder, and add it to `all`. */
+
+import { kindOfRun } from '../../core/run-kind.ts';
 import type { Cluster } from '../../environments/environment.ts';
 import type { Test } from '../../plan/test.ts';
-import { clientsFindLeader, contactOf, contactsOf, isPrimary } from '../contacts.ts';
+import { clientsFindLeader, contactOf, contactsOf, isPrimary } from '../clients/contacts.ts';
+import { ReadBack } from '../clients/read-back.ts';
+import { Recovery } from '../clients/recovery.ts';
 import type { Deployment } from '../deployment.ts';
 import { PromiseWatch } from '../promises/watch.ts';
-import { ReadBack } from '../read-back.ts';
-import { Recovery } from '../recovery.ts';
 import { checksTrials, TrialChecks } from '../trials/checks.ts';
 import { allOf, type WatchedRun, type Watcher } from './watcher.ts';
-import { kindOfRun } from '../../core/run-kind.ts';
 
 /** The watchers that have a name here also steer the clients or the phases. */
 export interface Watchers {

@@ -1,9 +1,9 @@
 import { expect, test, vi } from 'vitest';
 import { invalid } from '../../../checkers/violation.ts';
-import { idleCluster, planWith } from '../../testing/runner.ts';
 import { resolve } from '../../plan/test.ts';
-import { judgeRun } from '../judge.ts';
+import { idleCluster, planWith } from '../../testing/runner.ts';
 import { ofHarness } from '../verdict/checklist.ts';
+import { judgeRun } from '../verdict/judge.ts';
 import { allOf } from './watcher.ts';
 
 const HELD = ofHarness({ sizes: { valid: true } });

@@ -1,10 +1,10 @@
 /** A watcher follows a run while it happens, and may add items to its checklist. index.ts lists those of a run. */
 import type { NamedVerdict } from '../../../checkers/checker.ts';
+import { isBroken } from '../../../checkers/checker.ts';
 import type { Op } from '../../../histories/op.ts';
 import type { Cluster, ClusterReport } from '../../environments/environment.ts';
 import type { Test } from '../../plan/test.ts';
-import type { Interpreter } from '../interpreter.ts';
-import { isBroken } from '../../../checkers/checker.ts';
+import type { Interpreter } from '../clients/interpreter.ts';
 
 /** What a watcher tells beside its items, for hints, warnings and "Not tried". */
 export type Notes = Pick<

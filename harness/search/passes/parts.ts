@@ -22,7 +22,7 @@ import {
   type ScriptedFault,
   type ScriptedOperation,
 } from '../../plan/reproduction/reproduction.ts';
-import { nemesisNameOf } from '../../runner/script.ts';
+import { nemesisNameOf } from '../../runner/replay/script.ts';
 import type { Search } from '../search.ts';
 
 export async function removeKeys(search: Search): Promise<void> {

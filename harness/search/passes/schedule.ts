@@ -23,7 +23,7 @@ import {
   type ScriptedFault,
   type Timing,
 } from '../../plan/reproduction/reproduction.ts';
-import { LATENCY_NS } from '../../runner/script.ts';
+import { LATENCY_NS } from '../../runner/replay/script.ts';
 import { type Search, tryCandidate } from '../search.ts';
 import { waitOf } from '../short-recovery.ts';
 

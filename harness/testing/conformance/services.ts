@@ -11,7 +11,7 @@ import type { Cluster, Environment } from '../../environments/environment.ts';
 import { DEFAULTS } from '../../plan/plan.ts';
 import { planOf } from '../../plan/plan-of.ts';
 import { resolve } from '../../plan/test.ts';
-import { openClient, programOrigin } from '../../runner/open-client.ts';
+import { openClient, programOrigin } from '../../runner/clients/open-client.ts';
 import { faultsOf } from '../environments/environments.ts';
 import { LOST_MS } from './case.ts';
 

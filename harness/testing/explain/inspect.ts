@@ -9,8 +9,8 @@ import { afterAll, beforeAll } from 'vitest';
 import { encodeJsonl, type Op, type OpenedRun, openRun, RUN_VERSION } from '../../../histories/index.ts';
 import type { Json } from '../../core/json.ts';
 import { targetNamed } from '../../definitions/names.ts';
-import { judgeHistory } from '../../runner/judge.ts';
 import { runTest } from '../../runner/run.ts';
+import { judgeHistory } from '../../runner/verdict/judge.ts';
 import { huntPlan } from '../../search/hunt.ts';
 
 const MAX_SEEDS = 20;

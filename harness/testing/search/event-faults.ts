@@ -11,7 +11,7 @@ import { checkedTarget } from '../../definitions/load.ts';
 import { findTarget } from '../../definitions/loaded.ts';
 import { defaultsFor, type PlanOptions, type TestPlan } from '../../plan/plan.ts';
 import { planOf } from '../../plan/plan-of.ts';
-import { failureOf } from '../../runner/failure.ts';
+import { failureOf } from '../../runner/bug/failure.ts';
 import { runTest } from '../../runner/run.ts';
 
 const encode = (message: unknown): Uint8Array => Buffer.from(JSON.stringify(message));

@@ -8,7 +8,7 @@ import { checkedTarget } from '../../definitions/load.ts';
 import { DEFAULTS } from '../../plan/plan.ts';
 import { planOf } from '../../plan/plan-of.ts';
 import { REPRODUCTION_VERSION, type Reproduction } from '../../plan/reproduction/reproduction.ts';
-import { failureOf } from '../../runner/failure.ts';
+import { failureOf } from '../../runner/bug/failure.ts';
 import { runTest } from '../../runner/run.ts';
 
 /** n2 ignores all writes after `jams`, and for five seconds after `naps`. It fails at `panics`, unless it `guards`. */

@@ -200,7 +200,7 @@ const ALLOWED_FILES: readonly RegExp[] = [
   // Blind searches run in processes of their own, and keep their results in a file.
   /^harness\/campaign\/blind\/(?:measure|search-main|results)\.ts$/,
   // Starts a run of the library in a separate process.
-  /^harness\/runner\/namespaced-run\.ts$/,
+  /^harness\/runner\/namespaces\/namespaced-run\.ts$/,
   // Runs in a thread that a debugger can stop.
   /^harness\/search\/(?:debugged-run|debug-worker)\.ts$/,
   // The worker processes of the engine.
@@ -208,7 +208,7 @@ const ALLOWED_FILES: readonly RegExp[] = [
   // Reads the sources of a service and their maps, to name its lines.
   /^harness\/explain\/cause\/services\/source-lines\.ts$/,
   // Reads the log files of the nodes.
-  /^harness\/runner\/node-logs\.ts$/,
+  /^harness\/runner\/watchers\/node-logs\.ts$/,
   // The compiled checker, also in worker threads.
   /^checkers\/linearizable\/(?:platform|worker-pool)\.ts$/,
   // Reads target files and scripts, asks a user's service whether it is ready, and runs the thread that detects endless loops in

@@ -18,7 +18,7 @@ import { from } from '../../generators/basic.ts';
 import type { Generator } from '../../generators/generator.ts';
 import { clients, eachThread } from '../../generators/threads.ts';
 import { limit, stagger, timeLimit } from '../../generators/timing.ts';
-import { Interpreter, Recorder } from '../../runner/interpreter.ts';
+import { Interpreter, Recorder } from '../../runner/clients/interpreter.ts';
 import { inGate } from '../../testing/rows.ts';
 import { apiWorkload, type ClientAnswer, type FilledRequest } from './index.ts';
 import { Ledger } from './ledger.ts';

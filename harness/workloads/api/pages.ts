@@ -25,7 +25,7 @@ export const pathOfRead = ({ definition }: RequestShape): string | undefined =>
 const NO_REDIRECT = 'no redirect';
 const SHOWN_PAGES = 4;
 
-/** The event before the requests of runner/page-probe.ts, with the value null, and the one with what it has found. */
+/** The event before the requests of runner/phases/page-probe.ts, with the value null, and the one with what it has found. */
 export const PAGE_PROBE = 'page-probe';
 
 export type PageDoubt = {

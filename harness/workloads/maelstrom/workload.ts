@@ -23,7 +23,7 @@ import { clients, eachThread } from '../../generators/threads.ts';
 import { delay, limit, sleep, untilOk } from '../../generators/timing.ts';
 import { RETRY_DELAY_MS, retryUntilOk } from '../ending.ts';
 import type { AnyWorkload, Workload } from '../workload.ts';
-import { type Body, isUnanswered, malformationIn, type Request, isUnavailable } from './requests.ts';
+import { type Body, isUnanswered, isUnavailable, malformationIn, type Request } from './requests.ts';
 import { settingOf } from './settings.ts';
 
 export interface MaelstromWorkload extends AnyWorkload {

@@ -9,7 +9,7 @@ import fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { afterEach, beforeAll, describe, expect, test, vi } from 'vitest';
-import { Recorder } from '../../../runner/interpreter.ts';
+import { Recorder } from '../../../runner/clients/interpreter.ts';
 import { build } from '../../../testing/built.ts';
 import { Sandbox } from '../../../testing/cli.ts';
 import { type DiskTest, losesWhatWasNotSynced, withNode } from '../../../testing/environments/disk.ts';

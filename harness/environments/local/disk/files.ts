@@ -6,8 +6,8 @@
 import { constants } from 'node:fs';
 import type { Random } from '../../../core/random.ts';
 import type { CrashKind, CrashLoss, SyncedFile } from '../../disk-faults.ts';
-import { HostFiles } from '../../sim/os/file-system.ts';
 import type { FileChange, FileEntry, FilePermissions } from '../../sim/os/file-changes.ts';
+import { HostFiles } from '../../sim/os/file-system.ts';
 import { SparseBuffer } from '../../sim/sparse-buffer.ts';
 
 export const ROOT = 1;

@@ -3,8 +3,8 @@
  * copied before they change. Each change also goes to `HostFiles`, from which the next start builds a new tree.
  */
 import { readFileSync } from 'node:fs';
-import { HIDDEN, REAL_DIRECTORY } from '../os/file-system.ts';
 import type { FileChange, FileEntry } from '../os/file-changes.ts';
+import { HIDDEN, REAL_DIRECTORY } from '../os/file-system.ts';
 import { SparseBuffer } from '../sparse-buffer.ts';
 import { type Channel, LayerStuck } from './channel.ts';
 import { Inode } from './inode.ts';

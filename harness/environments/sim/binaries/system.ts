@@ -1,7 +1,7 @@
 /** What the handlers of system calls can use: the parts of their node, its clocks, and its simulated host. */
 import type { Timer } from '../../../../targets/runtime.ts';
 import type { Random } from '../../../core/random.ts';
-import type { ProcessHost, HostNetwork } from '../os/process-host.ts';
+import type { HostNetwork, ProcessHost } from '../os/process-host.ts';
 import type { Channel } from './channel.ts';
 import type { FileLocks } from './file-locks.ts';
 import type { FileTree } from './file-tree.ts';

@@ -4,8 +4,8 @@ import { describe, expect, test } from 'vitest';
 import { randomOf } from '../../../core/random.ts';
 import type { LostChange } from '../../causality.ts';
 import type { CrashKind } from '../../disk-faults.ts';
-import { HostFiles } from './file-system.ts';
 import type { FileChange, FileImage } from './file-changes.ts';
+import { HostFiles } from './file-system.ts';
 
 const bytes = (text: string) => new TextEncoder().encode(text);
 

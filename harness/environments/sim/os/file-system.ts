@@ -10,8 +10,8 @@ import type { Random } from '../../../core/random.ts';
 import type { LostChange } from '../../causality.ts';
 import type { CrashKind, CrashLoss, SyncedFile } from '../../disk-faults.ts';
 import type { SparseBuffer } from '../sparse-buffer.ts';
-import { type ByteRange, type DataChange, FileData } from './file-data.ts';
 import type { FileChange, FileEntry, FileImage, FilePermissions, TimedFileChange } from './file-changes.ts';
+import { type ByteRange, type DataChange, FileData } from './file-data.ts';
 
 /**
  * A process also sees the real files of the machine, below those of its host. A directory that shows them has an entry

@@ -1,8 +1,8 @@
 /** The UDP sockets of a simulated process. */
 import type { Incarnation } from '../host.ts';
-import type { UdpSocket } from './udp.ts';
-import type { DatagramEffect, SocketRequest, SocketEvent } from './sockets.ts';
 import type { HostNetwork } from './process-host.ts';
+import type { DatagramEffect, SocketEvent, SocketRequest } from './sockets.ts';
+import type { UdpSocket } from './udp.ts';
 
 /** The default of Linux (net.core.rmem_default). What a paused process does not read is lost when it is full. */
 const RECEIVE_BUFFER_SIZE = 212_992;

@@ -4,9 +4,9 @@
  */
 import { dirname } from 'node:path';
 import { stringifyJson } from '../../../core/json.ts';
+import { stampOf } from '../os/file-stamp.ts';
 import type { PackageModules, StartOptions } from './protocol.ts';
 import { RealFiles } from './real-files.ts';
-import { stampOf } from '../os/file-stamp.ts';
 
 /** A large application needs about 10 MB. */
 const MAX_PROGRAMS = 16;

@@ -7,10 +7,10 @@ import type { Json } from '../../../core/json.ts';
 import type { ProgramOrigin } from '../../environment.ts';
 import type { EnvironmentFile, TypeScriptTool } from '../../launch/node-command.ts';
 import type { ProcessRecord } from '../../service-records.ts';
-import type { Stop } from '../stop-in-code.ts';
-import type { ConnectionEffect, DatagramEffect, SocketRequest } from '../os/sockets.ts';
-import type { SystemEvent } from '../os/process-host.ts';
 import type { FileChange, FileImage, TimedFileChange } from '../os/file-changes.ts';
+import type { SystemEvent } from '../os/process-host.ts';
+import type { ConnectionEffect, DatagramEffect, SocketRequest } from '../os/sockets.ts';
+import type { Stop } from '../stop-in-code.ts';
 
 /** The time on the clocks of the host, and the state of its disk. They do not change during a turn. */
 export interface HostState {

@@ -4,8 +4,8 @@
  */
 import type fs from 'node:fs';
 import { dirname, join } from 'node:path';
-import { nameOf } from './thread/file-arguments.ts';
 import { FOLDER, stampOf } from '../os/file-stamp.ts';
+import { nameOf } from './thread/file-arguments.ts';
 
 /** The functions with which the simulated file system reads the real one. */
 const READS = ['access', 'exists', 'lstat', 'open', 'readdir', 'readFile', 'readlink', 'realpath', 'stat'];

@@ -8,11 +8,13 @@ import type { Random } from '../../../core/random.ts';
 import { NS_PER_MS, NS_PER_S, NS_PER_US } from '../../../core/time.ts';
 import { DISK } from '../../choice.ts';
 import type { Incarnation } from '../host.ts';
-import type { Stop } from '../stop-in-code.ts';
+import type { TimedFileChange } from '../os/file-changes.ts';
 import type { FileObserver } from '../os/file-system.ts';
-import { type PackageCache, packageCacheOf } from './package-cache.ts';
 import { ProcessConnections } from '../os/process-connections.ts';
 import { ProcessDatagrams } from '../os/process-datagrams.ts';
+import type { HostEnvironment, ProcessHost } from '../os/process-host.ts';
+import type { Stop } from '../stop-in-code.ts';
+import { type PackageCache, packageCacheOf } from './package-cache.ts';
 import { EndlessTurn, type ProcessThread } from './process-thread.ts';
 import type {
   BlockingRequest,
@@ -25,9 +27,7 @@ import type {
   TurnResult,
   WorkKind,
 } from './protocol.ts';
-import type { TimedFileChange } from '../os/file-changes.ts';
 import type { RunThreads } from './thread-pool.ts';
-import type { HostEnvironment, ProcessHost } from '../os/process-host.ts';
 
 /** The time that a turn takes on the simulated processor. It lets events arrive between two turns. */
 const MIN_TURN_NS = 10 * NS_PER_US;

@@ -7,12 +7,12 @@ import { StartFailure } from '../../../core/errors.ts';
 import type { Random } from '../../../core/random.ts';
 import type { Gate } from '../../gate/gate.ts';
 import type { ServerStep } from '../../launch/server-command.ts';
+import type { HostEnvironment, SystemEvent } from '../os/process-host.ts';
 import { type NodeFiles, RealDirectory, type SavedDirectory, templateOf, userFor } from './folders.ts';
 import { Keeper } from './keeper.ts';
 import { type NativePrograms, nativePrograms } from './native-programs.ts';
 import { type ServerProgram, serverProgram } from './programs.ts';
 import { SimulatedServer, TURN_LIMIT_MS } from './simulated-server.ts';
-import type { HostEnvironment, SystemEvent } from '../os/process-host.ts';
 
 /** What a node needs of each of its processes. */
 export interface NodeProcess {

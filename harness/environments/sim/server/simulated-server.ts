@@ -12,10 +12,10 @@ import type { Connection as GateConnection, Pipes } from '../../gate/gate.ts';
 import { bufferOf } from '../../wire/postgres-frames.ts';
 import type { Incarnation } from '../host.ts';
 import { ProcessConnections } from '../os/process-connections.ts';
+import type { HostEnvironment, SystemEvent } from '../os/process-host.ts';
 import { type Keeper, KeeperLost, type Message, type ServerLaunch, textsOf } from './keeper.ts';
 import { ADVICE } from './programs.ts';
 import { withoutMeasurements } from './redis-info.ts';
-import type { HostEnvironment, SystemEvent } from '../os/process-host.ts';
 
 type Range = readonly [minNs: number, maxNs: number];
 

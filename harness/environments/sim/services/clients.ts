@@ -19,11 +19,11 @@ import { ClientMistake, StartFailure } from '../../../core/errors.ts';
 import type { Json } from '../../../core/json.ts';
 import { knownSecrets } from '../../../core/secrets.ts';
 import type { ClientOpening, ProgramOrigin, Readiness } from '../../environment.ts';
-import type { CallResult, ClientCall, NodeAnswer, NodeRequest } from '../process/protocol.ts';
-import type { HostAddresses } from './service.ts';
-import { SimulatedProcess } from '../process/simulated-process.ts';
 import type { ProcessHost } from '../os/process-host.ts';
+import type { CallResult, ClientCall, NodeAnswer, NodeRequest } from '../process/protocol.ts';
+import { SimulatedProcess } from '../process/simulated-process.ts';
 import type { RunThreads } from '../process/thread-pool.ts';
+import type { HostAddresses } from './service.ts';
 
 interface ClientsOptions {
   readonly origin: ProgramOrigin;

@@ -2,14 +2,14 @@
 
 import type { NodeId } from '../../../../targets/runtime.ts';
 import { NS_PER_MS } from '../../../core/time.ts';
+import type { DiskRules } from '../../disk-faults.ts';
 import type { Host, Incarnation } from '../host.ts';
 import { HostFiles } from '../os/file-system.ts';
 import { NetworkCard } from '../os/network-card.ts';
-import { DIRECTORY, HostAddresses } from './service.ts';
 import type { ProcessHost } from '../os/process-host.ts';
 import { TcpStack } from '../os/tcp.ts';
 import { isDatagram, UdpStack } from '../os/udp.ts';
-import type { DiskRules } from '../../disk-faults.ts';
+import { DIRECTORY, HostAddresses } from './service.ts';
 
 export class HostSystems {
   readonly addresses = new HostAddresses();

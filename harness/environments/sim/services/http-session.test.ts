@@ -7,9 +7,9 @@ import { DidNotHappen } from '../../../../targets/target.ts';
 import { randomOf } from '../../../core/random.ts';
 import { idle, sleepOf } from '../../../testing/sim/sim.ts';
 import { SimCluster } from '../cluster.ts';
+import { type TcpConnection, TcpStack } from '../os/tcp.ts';
 import { scheduleAt } from '../scheduler.ts';
 import { HttpSession } from './http-session.ts';
-import { type TcpConnection, TcpStack } from '../os/tcp.ts';
 
 /** What a server sends for each request, and whether it closes the connection then. */
 type Script = readonly [answer: string, closes?: boolean];

@@ -10,10 +10,10 @@ import { randomOf } from '../../../core/random.ts';
 import type { DeployRequest } from '../../environment.ts';
 import { nodeStepsOf } from '../../launch/node-steps.ts';
 import { serverPath } from '../../launch/server-command.ts';
-import type { SavedServer } from '../server/run-servers.ts';
 import type { FileImage } from '../os/file-changes.ts';
-import { RealFiles } from '../process/real-files.ts';
 import { stampOf } from '../os/file-stamp.ts';
+import { RealFiles } from '../process/real-files.ts';
+import type { SavedServer } from '../server/run-servers.ts';
 import { contextOf, HostAddresses } from './service.ts';
 
 /** Shrinking alternates between a system and the same one without a replica. */

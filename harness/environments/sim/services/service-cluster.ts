@@ -23,20 +23,20 @@ import { type StartControl, Supervisor } from '../../launch/supervisor.ts';
 import { StandIns } from '../../outside/stand-ins.ts';
 import type { RunBinaries } from '../binaries/run-binaries.ts';
 import { OBSERVER, SimCluster } from '../cluster.ts';
+import { isLoopback } from '../os/bindings.ts';
+import { filesBelow } from '../os/file-image.ts';
+import type { RealFiles } from '../process/real-files.ts';
+import { RefusedAddons } from '../process/refused-addons.ts';
+import { RunThreads } from '../process/thread-pool.ts';
 import { RunServers } from '../server/run-servers.ts';
 import { ServerDisks } from '../server/server-disks.ts';
-import { isLoopback } from '../os/bindings.ts';
 import { SimulatedClients } from './clients.ts';
-import { filesBelow } from '../os/file-image.ts';
 import { HostSystems } from './host-systems.ts';
 import { HttpSession } from './http-session.ts';
 import { type Migrated, migratedFor } from './migrations.ts';
 import { serveStandIns } from './outside-hosts.ts';
-import type { RealFiles } from '../process/real-files.ts';
-import { RefusedAddons } from '../process/refused-addons.ts';
 import { commandsOn, DIRECTORY, isServiceNode, SimulatedService } from './service.ts';
 import { NodeRecords, ServiceNodes } from './service-nodes.ts';
-import { RunThreads } from '../process/thread-pool.ts';
 
 const POLL_MS = { ready: 20, status: 500 };
 /** As with real processes, because trials aim at a leader soon after its election. */

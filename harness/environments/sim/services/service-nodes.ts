@@ -4,6 +4,7 @@
  */
 import type { FaultOutcome, FileFaults } from '../../../../nemesis/faults.ts';
 import type { NodeId } from '../../../../targets/runtime.ts';
+import { MissingHost } from '../../../core/errors.ts';
 import type { Json } from '../../../core/json.ts';
 import { msToNs, nsToMs } from '../../../core/time.ts';
 import type { Readiness, RunClock } from '../../environment.ts';
@@ -14,12 +15,11 @@ import { READY_MS, settleAfterDamage } from '../../launch/readiness.ts';
 import type { Supervisor } from '../../launch/supervisor.ts';
 import type { RunBinaries } from '../binaries/run-binaries.ts';
 import type { NodeHost, StartRules } from '../node.ts';
+import type { NodeAnswer, NodeRequest } from '../process/protocol.ts';
 import type { SimulatedClients } from './clients.ts';
 import { damageFile } from './file-damage.ts';
 import type { HostSystems } from './host-systems.ts';
-import type { NodeAnswer, NodeRequest } from '../process/protocol.ts';
 import { commandsOn, type SimulatedService } from './service.ts';
-import { MissingHost } from '../../../core/errors.ts';
 
 const COMMAND_POLL_MS = 5;
 

@@ -11,16 +11,16 @@ import type { ProcessRecord, ServiceRecord } from '../../service-records.ts';
 import type { NodeCommands } from '../binaries/node-commands.ts';
 import type { RunBinaries } from '../binaries/run-binaries.ts';
 import type { Host, HostedNode, Incarnation } from '../host.ts';
-import type { NodeFiles } from '../server/folders.ts';
-import type { NodeProcess, RunServers } from '../server/run-servers.ts';
 import { isLoopback } from '../os/bindings.ts';
 import { filesBelow } from '../os/file-image.ts';
-import { Installation } from './installation.ts';
+import { ProcessEnded } from '../os/process-ended.ts';
+import type { ProcessHost } from '../os/process-host.ts';
 import type { StartOptions } from '../process/protocol.ts';
 import { type ProcessEnvironment, SimulatedProcess } from '../process/simulated-process.ts';
-import type { ProcessHost } from '../os/process-host.ts';
 import type { RunThreads } from '../process/thread-pool.ts';
-import { ProcessEnded } from '../os/process-ended.ts';
+import type { NodeFiles } from '../server/folders.ts';
+import type { NodeProcess, RunServers } from '../server/run-servers.ts';
+import { Installation } from './installation.ts';
 
 /** The working directory of every node. Each node has its own, because each has its own disk. */
 export const DIRECTORY = '/data';

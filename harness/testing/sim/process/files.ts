@@ -2,9 +2,9 @@
 import fs, { type Dirent, type Stats } from 'node:fs';
 import path from 'node:path';
 import { type Random, randomOf } from '../../../core/random.ts';
+import type { TimedFileChange } from '../../../environments/sim/os/file-changes.ts';
 import { type FileObserver, HostFiles } from '../../../environments/sim/os/file-system.ts';
 import type { BlockingRequest, ProcessEffect, ProcessEvent } from '../../../environments/sim/process/protocol.ts';
-import type { TimedFileChange } from '../../../environments/sim/os/file-changes.ts';
 import type { SharedBy } from '../../../environments/sim/process/thread/file-tree.ts';
 import { createFiles } from '../../../environments/sim/process/thread/files.ts';
 import type { EventValues } from '../../../environments/sim/process/thread/kernel.ts';

@@ -10,9 +10,9 @@ import { type ServerStep, serverOf } from '../../../environments/launch/server-c
 import { SimCluster } from '../../../environments/sim/cluster.ts';
 import type { Host, HostedNode, Incarnation } from '../../../environments/sim/host.ts';
 import { NetworkCard } from '../../../environments/sim/os/network-card.ts';
-import type { ProcessEnvironment } from '../../../environments/sim/process/simulated-process.ts';
 import type { ProcessHost } from '../../../environments/sim/os/process-host.ts';
 import { TcpStack } from '../../../environments/sim/os/tcp.ts';
+import type { ProcessEnvironment } from '../../../environments/sim/process/simulated-process.ts';
 import { type NodeProcess, RunServers } from '../../../environments/sim/server/run-servers.ts';
 
 /** As much of a socket as the package pg needs. It emits `connect`, `data`, `error` and `close`. */

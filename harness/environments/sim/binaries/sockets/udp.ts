@@ -1,9 +1,10 @@
 /** A UDP socket of a program, without multicast and broadcast. */
+
+import type { SocketEvent } from '../../os/sockets.ts';
 import { fail, unsupported } from '../linux.ts';
 import type { System } from '../system.ts';
 import { encodeAddress, type Internet, type Port, type Way } from './internet.ts';
 import { AF, DatagramSocket, type SocketKind } from './socket.ts';
-import type { SocketEvent } from '../../os/sockets.ts';
 
 const [MAX_SIZE, FIRST_MULTICAST] = [65_507, 224];
 

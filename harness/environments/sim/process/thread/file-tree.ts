@@ -7,8 +7,8 @@ import fs from 'node:fs';
 import path from 'node:path';
 import { getSystemErrorMap } from 'node:util';
 import type { Volume } from 'memfs';
-import { HIDDEN, REAL_DIRECTORY } from '../../os/file-system.ts';
 import type { FileChange, FileEntry, FileImage, TimedFileChange } from '../../os/file-changes.ts';
+import { HIDDEN, REAL_DIRECTORY } from '../../os/file-system.ts';
 import type { Kernel } from './kernel.ts';
 
 export type Core = Volume['_core'];

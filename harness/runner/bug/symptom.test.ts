@@ -1,0 +1,81 @@
+import fc from 'fast-check';
+import { expect, test } from 'vitest';
+import { invalid } from '../../../checkers/violation.ts';
+import { hasRuleAndPlace, proposal } from '../../campaign/bugs/condition.ts';
+import { presentFinding } from '../../campaign/bugs/stored-finding.ts';
+import { harnessVersions } from '../../core/versions.ts';
+import { presentFailure } from '../../plan/reproduction/old-shapes.ts';
+import { type Failure, formatReproduction } from '../../plan/reproduction/reproduction.ts';
+import { planIn } from '../../plan/stored-plan.ts';
+import { scriptedPlan } from '../../testing/reproduction.ts';
+import { failureOf } from './failure.ts';
+import { isSameSymptom, symptomKey, symptomOf, TOLERANCES } from './symptom.ts';
+
+const crash = (error: string, ...frames: string[]) =>
+  symptomOf({ checker: 'nodes', shape: 'node-failed', site: { error, frames } });
+const register = (shape: string) => symptomOf({ checker: 'linearizable', shape });
+const full = crash('full (#)', 'a.js:1', 'a.js:9');
+
+test.each([
+  ['moved lines', full, crash('full (#)', 'a.js:2', 'a.js:10'), 'knownBug replay hit sameRule'],
+  ['another file', full, crash('full (#)', 'b.js:1', 'a.js:9'), 'replay hit sameRule'],
+  ['another message', full, crash('empty', 'a.js:1', 'a.js:9'), 'hit sameRule'],
+  ['a shared assertion', full, crash('empty', 'a.js:1', 'a.js:8'), 'sameRule'],
+  ['errors without frames', crash('full'), crash('empty'), 'sameRule'],
+  ['a missed write', register('stale-read'), register('lost-update'), 'sameCode acceptance knownBug'],
+  ['an unnamed kind', register('not-linearizable'), register('unwritten-value'), 'replay hit sameRule'],
+  ['another kind', register('stale-read'), register('unwritten-value'), ''],
+])('which comparisons tolerate %s', (_, wanted, found, expected) => {
+  const matching = Object.entries(TOLERANCES).filter(([, tolerance]) => isSameSymptom(wanted, found, tolerance));
+  expect(matching.map(([name]) => name).join(' ')).toBe(expected);
+});
+
+/** These checkers and beginnings reach each branch of the conversion of old shapes. */
+const KINDS = ['lost', 'overdrawn', 'stale-read', 'lost-update', 'violation', 'not-linearizable'];
+const violations = fc.record({
+  checker: fc.constantFrom('orders', 'rule: a (b)', 'linearizable', 'bank', 'limits', 'invariants', 'nodes', 'logs'),
+  kind: fc.constantFrom(...KINDS),
+  error: fc.constantFrom('out of order', 'Error: full\n  at /a/b.js:1:1', 'Error: full\n  at /a/b.js:2:1'),
+});
+const sentences = fc
+  .tuple(fc.constantFrom(...KINDS, 'Lost', ''), fc.constantFrom(': ', ' 17, ', ' '), fc.string())
+  .map((parts) => parts.join(''));
+
+function judged({ checker, kind, error }: { checker: string; kind: string; error: string }, because: string): Failure {
+  const witness = [{ node: 'n1', error, message: error }];
+  return failureOf({ [checker]: { ...invalid(kind, because), because, witness } }) ?? expect.unreachable();
+}
+
+const MANY = { numRuns: 500 };
+
+test('rewording never changes the symptom', () => {
+  const property = fc.property(violations, sentences, (violation, sentence) => {
+    expect(symptomOf(judged(violation, sentence))).toEqual(symptomOf(judged(violation, 'It is wrong.')));
+  });
+  fc.assert(property, MANY);
+});
+
+test('storing and reading never change a failure or its identity', () => {
+  const property = fc.property(violations, sentences, (violation, sentence) => {
+    const failure = judged(violation, sentence);
+    const stored = { ...scriptedPlan({ failure }), madeWith: harnessVersions() };
+    expect(planIn(JSON.parse(formatReproduction(stored)), 'file').reproduction?.failure).toEqual(failure);
+    const identity = { ...symptomOf(failure), isShrunk: true };
+    const finding = { name: 'bug', identity, failure, firstNight: null, nightBefore: null };
+    expect(presentFinding(JSON.parse(JSON.stringify(finding)))).toEqual(finding);
+    const converted = presentFailure({ ...failure, shape: sentence }, undefined);
+    expect(presentFailure(converted, harnessVersions())).toEqual(converted);
+  });
+  fc.assert(property, MANY);
+});
+
+test('the key of a night, the comparison and a proposed condition agree', () => {
+  const property = fc.property(violations, violations, (a, b) => {
+    const one = symptomOf(judged(a, ''));
+    const other = symptomOf(judged({ ...b, checker: a.checker }, ''));
+    const isSame = symptomKey(one) === symptomKey(other);
+    expect(isSameSymptom(one, other, TOLERANCES.sameCode)).toBe(isSame);
+    expect(hasRuleAndPlace(proposal({ ...one, isShrunk: true }, []), other)).toBe(isSame);
+  });
+  fc.assert(property, MANY);
+});

@@ -1,0 +1,108 @@
+/**
+ * Says which bug a run has, and whether two runs have the same one. Shrinking, replays, grouping and acceptances all use
+ * `isSameSymptom`, and differ only in their row of `TOLERANCES`. No sentence, client, key or time counts.
+ */
+
+import { GENERAL_KIND } from '../../../checkers/kinds.ts';
+import { kindNamed, UNNAMED_KIND } from '../../../histories/finding.ts';
+import type { Failure } from '../../plan/reproduction/reproduction.ts';
+
+export interface Symptom {
+  readonly checker: string;
+  /** The broken rule or invariant. */
+  readonly kind: string;
+  /** The error of a node and its place: `TypeError: no entry # (log.mjs:12, node.mjs:80)`. */
+  readonly site?: string;
+  /** The identity of a race that no serial order explains. It names the requests, so the needs add nothing to it. */
+  readonly race?: string;
+  /** The kind of a standstill, such as `no-leader`. */
+  readonly standstill?: string;
+}
+
+export interface Tolerance {
+  /** Which different kinds match: those of `MISSED_WRITE`, or each kind and one that its checker could not name. */
+  readonly kinds: 'missed write' | 'unnamed';
+  /** What two crashes must share. */
+  readonly site: keyof typeof SITE_PARTS;
+  /** Which side matches any place or kind of standstill by having none, as a file of an old release does. */
+  readonly mayOmit: 'neither' | 'wanted' | 'both';
+}
+
+export const TOLERANCES = {
+  /** Two runs of one build: in a night, or before and after a step of shrinking. */
+  sameCode: { kinds: 'missed write', site: 'error and lines', mayOmit: 'neither' },
+  /** The rule and place of a condition, and a run. */
+  acceptance: { kinds: 'missed write', site: 'error and lines', mayOmit: 'wanted' },
+  /** A known bug, and a run after edits that have moved lines. */
+  knownBug: { kinds: 'missed write', site: 'error and files', mayOmit: 'wanted' },
+  /** A reproduction, and a run of its own events. Code may have moved to another file. */
+  replay: { kinds: 'unnamed', site: 'error', mayOmit: 'both' },
+  /** For the rate of hits. Another seed can put other data into the message of an error. */
+  hit: { kinds: 'unnamed', site: 'error or lines', mayOmit: 'both' },
+  /** For real processes, whose last output differs from run to run, and for seeds that speak against a repair. */
+  sameRule: { kinds: 'unnamed', site: 'nothing', mayOmit: 'both' },
+} as const satisfies Record<string, Tolerance>;
+
+export function isSameSymptom(wanted: Symptom, found: Symptom, { kinds, site, mayOmit }: Tolerance): boolean {
+  const agree = (one: string | undefined, other: string | undefined, partsOf = (text: string) => [text]): boolean => {
+    if (one === undefined) return other === undefined || mayOmit !== 'neither';
+    if (other === undefined) return mayOmit === 'both';
+    return partsOf(one).some((part) => partsOf(other).includes(part));
+  };
+  const hasItsKind =
+    kinds === 'missed write'
+      ? groupedKindOf(wanted) === groupedKindOf(found)
+      : wanted.kind === found.kind || [wanted.kind, found.kind].includes(GENERAL_KIND);
+  return (
+    wanted.checker === found.checker &&
+    hasItsKind &&
+    agree(wanted.race, found.race) &&
+    agree(wanted.standstill, found.standstill) &&
+    agree(wanted.site, found.site, SITE_PARTS[site])
+  );
+}
+
+/** Equal for symptoms that are the same with `sameCode`. The names of stored bugs have its hash, so it must not change. */
+export const symptomKey = (symptom: Symptom): string =>
+  JSON.stringify([symptom.checker, groupedKindOf(symptom), symptom.race ?? symptom.site ?? symptom.standstill]);
+
+/** If a node lacks a write, chance decides whether a read or an update notices it first. */
+const MISSED_WRITE = ['stale-read', 'lost-update', GENERAL_KIND];
+
+const groupedKindOf = ({ checker, kind }: Symptom): string =>
+  checker === 'linearizable' && MISSED_WRITE.includes(kind) ? GENERAL_KIND : kind;
+
+/** The end of a site, as `symptomOf` writes it. Its error has no digits. */
+const FRAMES = / \([^(]+:\d+\)$/;
+
+/** Two sites match if they have one of these parts in common. */
+const SITE_PARTS = {
+  'error and lines': (site: string) => [site],
+  'error and files': (site: string) => [site.replaceAll(/:\d+/g, '')],
+  error: (site: string) => [site.replace(FRAMES, '')],
+  'error or lines': (site: string) => [site.replace(FRAMES, ''), ...(FRAMES.exec(site) ?? [])],
+  nothing: () => [''],
+};
+
+export function symptomOf(failure: Omit<Failure, 'because'>): Symptom {
+  const { checker, race, standstill, site } = failure;
+  const kind = preciseKindOf(failure) ?? unnamedKindOf(failure);
+  if (race !== undefined) return { checker, kind, race };
+  if (standstill !== undefined) return { checker, kind, standstill };
+  if (site === undefined) return { checker, kind };
+  return { checker, kind, site: site.frames.length === 0 ? site.error : `${site.error} (${site.frames.join(', ')})` };
+}
+
+/** Kinds that one bug gives by chance: has the newer write returned yet, and which value does a cas expect? */
+const SAME_AS = new Map([
+  ['non-monotonic-read', 'stale-read'],
+  ['wrong-success', 'lost-update'],
+  ['wrong-refusal', 'lost-update'],
+]);
+
+/** Undefined if the checker could not name the kind, or an old file does not say it. */
+export const preciseKindOf = ({ shape }: Pick<Failure, 'shape'>): string | undefined =>
+  shape === GENERAL_KIND || shape !== kindNamed(shape) ? undefined : (SAME_AS.get(shape) ?? shape);
+
+export const unnamedKindOf = ({ checker }: Pick<Failure, 'checker'>): string =>
+  checker === 'linearizable' ? GENERAL_KIND : UNNAMED_KIND;

@@ -1,0 +1,359 @@
+/**
+ * Injects the faults of a run while the clients work. At each scheduled time a nemesis decides what to do, the decision
+ * is carried out, and both are recorded in the history as `info` events. The loop also heals all faults at the end of
+ * the run.
+ */
+
+import { HEAL_ALL, LOAD_OVER } from '../../../histories/faults.ts';
+import { isReaction, triggerOf } from '../../../nemesis/cue.ts';
+import { textOf } from '../../../nemesis/decision.ts';
+import { type Faults, type NodeEvent, offered } from '../../../nemesis/faults.ts';
+import type { ClusterView, FaultOp, FaultOutcome, Nemesis, NodeTask, RoundCounter } from '../../../nemesis/nemesis.ts';
+import { isProbeStep } from '../../../nemesis/probe.ts';
+import { withSteps } from '../../../nemesis/scenario.ts';
+import {
+  type FaultSchedule,
+  RandomFaultSchedule,
+  type RandomScheduleOptions,
+  type ScheduledFault,
+} from '../../../nemesis/schedule.ts';
+import { endLoadAfter, type LoadContext } from '../../../nemesis/step-limit.ts';
+import { AT_WRITE, WITH_BURST } from '../../../nemesis/trial-list.ts';
+import type { NodeId, Zone } from '../../../targets/runtime.ts';
+import type { Json } from '../../core/json.ts';
+import type { Random } from '../../core/random.ts';
+import { msToNs } from '../../core/time.ts';
+import type { Cluster } from '../../environments/environment.ts';
+import type { Interpreter, Recorder } from '../clients/interpreter.ts';
+import type { ClusterProgress } from './progress.ts';
+import { TriggeredFaults } from './triggered-faults.ts';
+
+/** More writes than a successor commits during a trial, so that the log of the deposed leader is the longer one. */
+const BURST = { writes: 200, atOnce: 10 };
+
+interface NemesisLoopOptions extends RandomScheduleOptions {
+  readonly cluster: Cluster;
+  /** Default: the faults of the cluster. */
+  readonly faults?: Partial<Faults>;
+  /** The same without visits, which take time. Default: the faults of the cluster. */
+  readonly plainFaults?: Partial<Faults>;
+  readonly recorder: Recorder;
+  readonly replicas?: ClusterView['replicas'];
+  readonly hasRealPrograms?: boolean;
+  readonly zones?: readonly Zone[] | undefined;
+  /** Default: a schedule that is drawn from `random`. */
+  readonly schedule?: FaultSchedule | undefined;
+  /** Needed by scenarios that wait for the cluster. */
+  readonly progress?: ClusterProgress | undefined;
+  endLoad?(): void;
+  readonly stepLimit?: number | undefined;
+  /** Left out if the workload allows no visitors. */
+  readonly visit?: Interpreter['visit'] | undefined;
+  readonly hasDrawnProbe?: boolean;
+  readonly holdLoad?: (untilNs: number) => void;
+}
+
+interface EventOptions {
+  readonly event?: NodeEvent | undefined;
+  readonly missed?: ScheduledFault['missed'] | undefined;
+}
+
+export class NemesisLoop {
+  readonly #options: NemesisLoopOptions;
+  readonly #schedule: FaultSchedule;
+  readonly #triggered: TriggeredFaults;
+  /** By the name of the scenario. */
+  readonly #rounds = new Map<string, RoundCounter>();
+  /** By the name of the nemesis. */
+  readonly #reactors = new Map<string, (op: FaultOp) => void>();
+  #wakeUp: (() => void) | undefined;
+  #stopped = false;
+  /** Set when a probe has begun the healing: the nemeses that still have to heal, by name. */
+  #unhealed: Map<string, Nemesis> | undefined;
+
+  constructor(options: NemesisLoopOptions) {
+    this.#options = options;
+    this.#schedule = options.schedule ?? new RandomFaultSchedule(options);
+    this.#triggered = new TriggeredFaults(options.cluster);
+    for (const { name, scenario } of options.nemeses) if (scenario) this.#rounds.set(name, scenario.countRounds());
+  }
+
+  /** Runs until it is stopped, or until the schedule is empty. */
+  async run(): Promise<void> {
+    const { stepLimit, schedule, random } = this.#options;
+    // The load of a given schedule has its recorded end.
+    if (stepLimit !== undefined && schedule === undefined)
+      endLoadAfter(stepLimit, this.#loadContext(random.fork('step-limit')));
+    for (let fault = this.#schedule.peek(); fault !== undefined; fault = this.#schedule.peek()) {
+      await this.#wait(fault.timeNs);
+      if (this.#stopped) return;
+      await this.#inject(fault);
+      this.#schedule.take(this.#options.cluster.clock.now());
+    }
+  }
+
+  get isStopped(): boolean {
+    return this.#stopped;
+  }
+
+  /** Injects a fault now, whatever its time, and also while others are being injected. */
+  inject(fault: ScheduledFault): Promise<void> {
+    return this.#inject(fault);
+  }
+
+  /** Injects one fault outside of the schedule, and ends it at once. */
+  async injectAndEnd(nemesis: Nemesis): Promise<void> {
+    const { cluster, random } = this.#options;
+    const start = nemesis.next(cluster.view(), undefined, random);
+    for (const op of [start, nemesis.next(cluster.view(), start, random)]) {
+      await this.#inject({ timeNs: cluster.clock.now(), nemesis, decide: () => op });
+    }
+  }
+
+  /** Plays a scenario outside of the schedule, until it decides nothing more. If it is cut short, its steps are healed. */
+  async play(nemesis: Nemesis, goesOn: () => boolean): Promise<void> {
+    const { cluster, random, faults = cluster.faults } = this.#options;
+    const [{ clock }, own] = [cluster, random.fork(`play/${nemesis.name}`)];
+    let last: FaultOp | undefined;
+    const decide = (view: ClusterView): FaultOp | undefined => {
+      last = nemesis.next(view, last, own);
+      return last;
+    };
+    try {
+      while (goesOn()) {
+        await this.#inject({ timeNs: clock.now(), nemesis, decide });
+        if (last === undefined) return;
+        const nextNs = clock.now() + msToNs(nemesis.followUpMs?.(last) ?? 0);
+        await new Promise<void>((resolve) => clock.at(nextNs, resolve));
+      }
+    } finally {
+      for (const step of (last && nemesis.scenario?.steps) ?? [])
+        this.#recordHealing(step.name, await step.heal(faults as Faults, cluster.nodes, cluster.view().clients));
+    }
+  }
+
+  stop(): void {
+    this.#stopped = true;
+    this.#triggered.stop();
+    this.#wakeUp?.();
+  }
+
+  /**
+   * Undoes all faults. The history has a `heal-all` event before and after it; the liveness checker expects progress
+   * after the second one. Every nemesis heals, even if another one throws or the history cannot be written. Errors are
+   * thrown at the end. `lastFaults` may inject faults into the healed cluster before the second event, and has to end them.
+   */
+  async heal(isInterrupted = () => false, lastFaults?: () => Promise<void>): Promise<void> {
+    const { cluster, faults = cluster.faults, plainFaults = cluster.faults } = this.#options;
+    if (this.#unhealed === undefined) await this.#healEach(withSteps(this.#options.nemeses), faults, isInterrupted);
+    else await this.#healEach([...this.#unhealed.values()], plainFaults, isInterrupted);
+    if (lastFaults !== undefined) await lastFaults();
+    this.#record(HEAL_ALL, { phase: 'done' });
+  }
+
+  /** Operators heal after the probe, because they would make its paused nodes members. */
+  async #healBefore(probe: Nemesis): Promise<void> {
+    const { cluster, plainFaults = cluster.faults } = this.#options;
+    const all = new Map([...withSteps(this.#options.nemeses), probe].map((one) => [one.name, one]));
+    this.#triggered.stop();
+    await this.#healEach(
+      [...all.values()].filter(({ isRequest }) => !isRequest),
+      plainFaults,
+      () => false,
+    );
+    this.#unhealed = new Map([...all].filter(([, { isRequest }]) => isRequest));
+  }
+
+  async #healEach(nemeses: readonly Nemesis[], faults: Partial<Faults>, isInterrupted: () => boolean): Promise<void> {
+    const { cluster } = this.#options;
+    const errors = new Set<unknown>();
+    const attempt = async (work: () => Promise<void> | void): Promise<void> => {
+      try {
+        await work();
+      } catch (error) {
+        errors.add(error);
+      }
+    };
+    const healed = ({ name }: Nemesis, outcome: FaultOutcome): void => {
+      for (const one of this.#options.nemeses.filter(({ scenario }) =>
+        scenario?.steps.some((step) => step.name === name),
+      ))
+        this.#rounds.get(one.name)?.add({ f: `heal-${name}`, value: { nemesis: name } }, outcome);
+      this.#recordHealing(name, outcome);
+    };
+    const triggered = this.#triggered.finished();
+    if (triggered !== undefined) await attempt(() => triggered);
+    if (this.#unhealed === undefined) await attempt(() => this.#record(HEAL_ALL, { phase: 'start' }));
+    for (const nemesis of nemeses) {
+      const rounds = this.#rounds.get(nemesis.name)?.total();
+      await attempt(async () =>
+        healed(nemesis, rounds ?? (await nemesis.heal(faults as Faults, cluster.nodes, cluster.view().clients))),
+      );
+    }
+    for (const nemesis of nemeses) {
+      const waiting = nemesis.afterHealing?.(faults as Faults, isInterrupted);
+      if (waiting !== undefined) await attempt(async () => healed(nemesis, await waiting));
+    }
+    if (errors.size > 1) throw new AggregateError(errors, 'not every fault could be healed');
+    for (const error of errors) throw error;
+  }
+
+  #recordHealing(name: string, outcome: FaultOutcome): void {
+    this.#record(`heal-${name}`, { nemesis: name, ...this.#outcomeFields(outcome) });
+  }
+
+  async #inject(fault: ScheduledFault): Promise<void> {
+    const { cluster, zones, schedule, progress, replicas, hasRealPrograms } = this.#options;
+    const { nemesis, decide, missed } = fault;
+    const op = decide({
+      ...cluster.view(),
+      ...(zones && { zones }),
+      ...(progress && { progress }),
+      ...(replicas && { replicas }),
+    });
+    if (op === undefined || this.#recordsNotes(nemesis, op)) return;
+    if (this.#unhealed === undefined && isProbeStep(op.value)) await this.#healBefore(nemesis);
+    this.#unhealed?.set(nemesis.name, nemesis);
+    if (this.#injectsAtEvent(nemesis, op, { missed })) return;
+    // The reproduction of a protocol or a Node.js service could not repeat this instant.
+    const writer = hasRealPrograms ? nemesis.scenario?.victimOf?.(op, AT_WRITE) : undefined;
+    if (writer !== undefined) await this.#triggered.nextWrite(writer);
+    this.#recordDecision(nemesis, op);
+    const outcome = await nemesis.invoke(this.#faultsFor(nemesis, op), op);
+    this.#recordOutcome(nemesis, op, outcome);
+    const flooded = nemesis.scenario?.victimOf?.(op, WITH_BURST);
+    if (flooded !== undefined) this.#burst(flooded, BURST.writes);
+    // A given schedule has the reactions among its faults.
+    if (schedule === undefined) this.#reactorOf(nemesis)?.(op);
+  }
+
+  /** In parts, so that the first writes arrive before the node notices its fault. */
+  #burst(node: NodeId, writes: number): void {
+    const { cluster, visit } = this.#options;
+    if (writes <= 0 || this.#stopped || visit === undefined) return;
+    for (let sent = 0; sent < BURST.atOnce; sent++) void visit(node, 'write');
+    cluster.clock.at(cluster.clock.now() + msToNs(1), () => this.#burst(node, writes - BURST.atOnce));
+  }
+
+  /** Returns false if the decision is a fault. */
+  #recordsNotes({ name, scenario }: Nemesis, op: FaultOp): boolean {
+    const notes = scenario?.notesOf?.(op);
+    if (notes === undefined) return false;
+    this.#rounds.get(name)?.add(op, { bites: 0 });
+    const { progress, visit } = this.#options;
+    if (notes.length === 0 && visit !== undefined) progress?.visitIdleNodes((node) => visit(node, 'write'));
+    for (const note of notes) {
+      if (note === LOAD_OVER) this.#options.endLoad?.();
+      else this.#options.recorder.record({ process: 'nemesis', type: 'info', ...note });
+    }
+    return true;
+  }
+
+  /** Returns false if the decision waits for no event. If the fault ends by itself, the history has only the outcome of its end. */
+  #injectsAtEvent(nemesis: Nemesis, op: FaultOp, { event, missed }: EventOptions): boolean {
+    const trigger = triggerOf(nemesis, op);
+    if (trigger === undefined) return false;
+    const faults = this.#faultsFor(nemesis, op);
+    const end = async (one: FaultOp): Promise<void> =>
+      this.#recordOutcome(nemesis, one, await nemesis.invoke(faults, one));
+    const begin = (decided: FaultOp): Promise<void> => {
+      this.#recordDecision(nemesis, decided);
+      return end(decided);
+    };
+    this.#triggered.add({ op, trigger, event, begin, end, missed: () => missed?.() });
+    return true;
+  }
+
+  /** Visits would put off a fault that has to begin at its instant. */
+  #faultsFor({ trigger }: Nemesis, op: FaultOp): Faults {
+    const { cluster, faults = cluster.faults } = this.#options;
+    if (isReaction(op) || isProbeStep(op.value)) return cluster.faults as Faults;
+    return (trigger === undefined ? faults : { ...faults, pause: cluster.faults.pause }) as Faults;
+  }
+
+  #reactorOf({ name, reactions }: Nemesis): ((op: FaultOp) => void) | undefined {
+    if (reactions === undefined || this.#reactors.has(name)) return this.#reactors.get(name);
+    const { cluster, random, visit } = this.#options;
+    const { clock } = cluster;
+    const own = random.fork(`reactions/${name}`);
+    const operators = this.#options.nemeses.filter(({ isRequest }) => isRequest);
+    const operate = (node: NodeId, task?: NodeTask): void => {
+      const nemesis = task ? operators.find((one) => one.request?.(task, node, cluster.view())) : own.pick(operators);
+      if (nemesis === undefined) return;
+      const decide = ({ members = cluster.nodes, ...view }: ClusterView) =>
+        task
+          ? nemesis.request?.(task, node, { ...view, members })
+          : nemesis.next(
+              { ...view, members: members.toSorted((a, b) => Number(b === node) - Number(a === node)) },
+              undefined,
+              own,
+            );
+      this.#triggered.track(this.#inject({ timeNs: clock.now(), nemesis, decide }));
+    };
+    const reactor = reactions.begin({
+      ...this.#loadContext(own),
+      operate: operators.length > 0 ? operate : undefined,
+      view: () => cluster.view(),
+      visit,
+      hasProbe: this.#options.hasDrawnProbe === true,
+      holdLoad: (ms) => this.#options.holdLoad?.(clock.now() + Math.round(msToNs(ms))),
+      inject: (op, event) => {
+        const nemesis = reactions.nemeses.find((one) => one.name === textOf(op, 'nemesis'));
+        if (nemesis === undefined) throw new Error(`${name} may not inject ${textOf(op, 'nemesis')}`);
+        if (this.#stopped || this.#injectsAtEvent(nemesis, op, { event })) return;
+        this.#triggered.track(this.#inject({ timeNs: clock.now(), nemesis, decide: () => op }));
+      },
+    });
+    this.#reactors.set(name, reactor);
+    return reactor;
+  }
+
+  #loadContext(random: Random): LoadContext {
+    const { clock, faults } = this.#options.cluster;
+    return {
+      steps: offered(faults.event?.steps),
+      random,
+      after: (ms, act) => void clock.at(clock.now() + msToNs(ms), () => void (this.#stopped || act())),
+      successes: () => this.#options.recorder.successes,
+      endLoad: () => this.#options.endLoad?.(),
+    };
+  }
+
+  #recordDecision(nemesis: Nemesis, op: FaultOp): void {
+    this.#record(op.f, { nemesis: (nemesis.scenario?.stepOf(op) ?? nemesis).name, decision: op.value });
+  }
+
+  #recordOutcome(nemesis: Nemesis, op: FaultOp, outcome: FaultOutcome): void {
+    this.#rounds.get(nemesis.name)?.add(op, outcome);
+    const { name } = nemesis.scenario?.stepOf(op) ?? nemesis;
+    this.#record(op.f, { nemesis: name, decision: op.value, ...this.#outcomeFields(outcome) });
+  }
+
+  /**
+   * `missed` lists faults that did not work, such as a kill that left a process alive. A run with one is never valid.
+   */
+  #outcomeFields({ bites, detail, effects, missed: ofNemesis = [] }: FaultOutcome): { [name: string]: Json } {
+    const missed = [...ofNemesis, ...(this.#options.cluster.takeIneffectiveFaults?.() ?? [])];
+    return {
+      bites,
+      ...(detail === undefined ? {} : { detail }),
+      ...(effects === undefined ? {} : { effects }),
+      ...(missed.length === 0 ? {} : { missed }),
+    };
+  }
+
+  #record(f: string, value: { [name: string]: Json }): void {
+    this.#options.recorder.record({ process: 'nemesis', type: 'info', f, value });
+  }
+
+  #wait(timeNs: number): Promise<void> {
+    return new Promise((resolve) => {
+      const timer = this.#options.cluster.clock.at(timeNs, resolve);
+      this.#wakeUp = () => {
+        timer.cancel();
+        resolve();
+      };
+      if (this.#stopped) this.#wakeUp();
+    });
+  }
+}

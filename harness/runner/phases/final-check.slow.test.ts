@@ -1,0 +1,193 @@
+/** Whole runs on systems that lose or block old keys, and on their correct twins. */
+
+import { describe, expect, test } from 'vitest';
+import type { Invocation, Op } from '../../../histories/op.ts';
+import { DidNotHappen, type Target } from '../../../targets/target.ts';
+import type { Json } from '../../core/json.ts';
+import { checkedTarget } from '../../definitions/load.ts';
+import { workloadOf } from '../../definitions/names.ts';
+import { targetOf } from '../../definitions/target.ts';
+import { workloads } from '../../library/deprecated/workloads.ts';
+import type { PlanOptions, TestPlan } from '../../plan/plan.ts';
+import { planIn } from '../../plan/stored-plan.ts';
+import { shrink } from '../../search/shrink.ts';
+import { inGate } from '../../testing/rows.ts';
+import { planWith } from '../../testing/runner.ts';
+import { notebook } from '../../testing/search/event-faults.ts';
+import { builtInRows, readyRows, runCell, transactionRows } from '../../testing/workloads/saboteur-table.ts';
+import type { Saboteur } from '../../testing/workloads/saboteurs.ts';
+import { registers } from '../../workloads/ready.ts';
+import type { AnyWorkload } from '../../workloads/workload.ts';
+import { failureOf } from '../bug/failure.ts';
+import { runTest } from '../run.ts';
+import { demandedKeys } from './final-check.ts';
+
+type Habit =
+  | 'none'
+  | 'forgets-old'
+  | 'locks-old'
+  | 'hides-first'
+  | 'refuses-odd'
+  | 'unlocks-late'
+  | 'cold'
+  | 'fails-cas';
+
+/** Registers of one node. The habit begins with its first restart. */
+function desk(habit: Habit, workload: AnyWorkload = registers()): Target {
+  let [values, old, busyUntilMs, firstMs] = [new Map<Json, Json>(), new Set<Json>(), 0, 0];
+  let isReady = false;
+  return targetOf({
+    name: 'desk',
+    workloads: [workload],
+    nodes: [1, 1],
+    start({ disk, clock }) {
+      if (disk.read('started') === undefined) [values, busyUntilMs, firstMs] = [new Map(), 0, clock.wall()];
+      disk.write('started', Uint8Array.of(1));
+      isReady = false;
+      disk.sync('started', () => {
+        isReady = true;
+      });
+      old = new Set(values.keys());
+      if (habit === 'forgets-old') values = new Map([...values].slice(-12));
+      return {};
+    },
+    open: ({ timers, clock, timeoutMs }) => ({
+      async invoke({ f, value: input }: Invocation) {
+        const { key, from, to, value = to } = Object(input);
+        const isLocking = habit === 'locks-old' || (habit === 'unlocks-late' && clock.wall() - firstMs < 30_000);
+        const hangs = old.has(key) && (f === 'read' ? habit === 'hides-first' && key === 0 : isLocking);
+        // One disk serves the reads in turn, also those that their clients have given up.
+        const isCold = habit === 'cold' && f === 'read' && key < old.size - 12;
+        if (isCold) busyUntilMs = Math.max(busyUntilMs, clock.wall()) + 3_000;
+        const ms = hangs ? timeoutMs : isCold ? busyUntilMs - clock.wall() : 1;
+        await new Promise<void>((resolve) => void timers.after(Math.min(ms, timeoutMs), resolve));
+        if (ms >= timeoutMs) throw new Error('no answer');
+        if (!isReady) throw new DidNotHappen('starting');
+        const held = values.get(key) ?? null;
+        if (f === 'read') return { key, value: held };
+        if (f === 'cas' && held !== from) {
+          if (habit === 'fails-cas') throw new DidNotHappen('no match');
+          return { key, from, to, applied: false };
+        }
+        if (habit === 'refuses-odd' && old.size > 0 && key % 2 === 1) throw new DidNotHappen('read-only');
+        values.set(key, value);
+        return f === 'cas' ? { key, from, to, applied: true } : input;
+      },
+    }),
+  });
+}
+
+const LOAD = { nodes: 1, nemesis: 'kill@1', concurrency: '8', timeLimitSeconds: 6, recoverySeconds: 30, rate: 60 };
+const planFor = (target: Target, options: Partial<PlanOptions> = {}): TestPlan =>
+  planWith({ target, ...LOAD, keyCount: 2, opsPerKey: 10, seed: 1, ...options });
+
+async function runOn(target: Target, plan = planFor(target)) {
+  let history: readonly Op[] = [];
+  const result = await runTest(plan, { store: null, target, onHistory: (all) => (history = all) });
+  const because = Object.values(result.checkers).flatMap((one) => (one.valid === true ? [] : one.because));
+  return { ...result, target, history, because: because.join('\n') };
+}
+
+test.each<[Habit, boolean | 'unknown', RegExp]>([
+  ['none', true, /^$/],
+  ['fails-cas', true, /^$/],
+  ['unlocks-late', true, /^$/],
+  ['forgets-old', false, /key \d/],
+  ['locks-old', false, /^Key \d+ did not recover: none of \d writes .* The last write of keys? \d/],
+  ['hides-first', false, /^Key 0 did not recover: none of \d+ reads/],
+  ['refuses-odd', 'unknown', /every write of key \d*[13579] was refused/],
+])('a store with the habit %s: %s', async (habit, valid, words) => {
+  const result = await runOn(desk(habit));
+  expect(result.because).toMatch(words);
+  expect(result.valid).toBe(valid);
+  expect(result.checkers.liveness?.evidence?.unseen).toBeUndefined();
+});
+
+test.each<[string, Habit, Partial<PlanOptions>]>([
+  ['a slow store', 'cold', {}],
+  ['a huge run', 'none', { rate: 3_000, opsPerKey: 1 }],
+])('%s stays valid, and names what was left out', inGate(1), async (_, habit, options) => {
+  const target = desk(habit);
+  const { because, checkers } = await runOn(target, planFor(target, options));
+  expect(because).toBe('');
+  expect(checkers.liveness?.evidence?.unseen).toEqual([expect.stringMatching(/^a last read of \d+ of \d+ keys$/)]);
+});
+
+test.each<Habit>(['forgets-old', 'locks-old'])('%s shrinks, and the correct twin passes its replay', async (habit) => {
+  const target = desk(habit);
+  const run = await runOn(
+    target,
+    planFor(target, { concurrency: '2', timeLimitSeconds: 4, rate: 15, opsPerKey: 3, readBack: false }),
+  );
+  const failure = failureOf(run.checkers);
+  const shrunk = failure && (await shrink({ ...run, failure }, { budget: 15_000 }));
+  if (shrunk === undefined) throw new Error('the run was not shrunk');
+  expect(shrunk.plan.reproduction.operations.length).toBeLessThan(run.operations);
+  expect(failureOf((await runOn(run.target, shrunk.plan)).checkers)?.shape).toBe(failure?.shape);
+  expect((await runOn(desk('none'), shrunk.plan)).because).toBe('');
+});
+
+test.each<Habit>(['forgets-old', 'locks-old'])('a plan without checksAllKeys lets %s pass', async (habit) => {
+  const target = desk(habit);
+  const stored = JSON.parse(JSON.stringify({ ...planFor(target), checksAllKeys: undefined }));
+  expect((await runOn(target, planIn(stored, 'plan.json', target))).because).toBe('');
+});
+
+test('a workload with its own readsOf gets all reads, and names the missing writes', async () => {
+  const own: AnyWorkload = {
+    ...workloads.registers(),
+    readsOf: ({ value }) => [{ f: 'read', value: { key: Object(value).key } }],
+  };
+  expect((await runOn(desk('forgets-old', own))).valid).toBe(false);
+  const { checkers } = await runOn(desk('locks-old', own));
+  expect(checkers.liveness?.evidence?.unseen).toEqual(['a last write to the keys of the load']);
+});
+
+/** After the fault, the writes of one key end with an error. With `until`, they work again after so many of them. */
+const blocksOneKey =
+  (until = Number.POSITIVE_INFINITY): Saboteur =>
+  ({ writes, isAfterFault }) => {
+    let [blocked, errors]: [unknown, number] = [undefined, 0];
+    return async (operation, send) => {
+      const { key, resource, from, to, success = [], failure = [] } = Object(operation.value);
+      const steps = Array.isArray(operation.value) ? operation.value : [...success, ...failure];
+      const ofSteps = steps.flatMap(([f, written]) => (f === 'r' || f === 'get' ? [] : [written]));
+      const keys = operation.f === 'transfer' ? [from, to] : [key ?? resource ?? ofSteps].flat();
+      if (!isAfterFault() || !writes(operation) || operation.f === 'release') return send(operation);
+      blocked ??= keys[0];
+      if (keys.includes(blocked) && errors++ < until) throw new Error('lock wait timeout');
+      return send(operation);
+    };
+  };
+
+const WITHOUT_KEYS = /^(set|queue|uniqueIds|barrier)|leader|terms|strict/;
+const ROWS = [...readyRows, ...builtInRows, ...transactionRows.short, ...transactionRows.rest].filter(
+  ({ name, level = 'serializable' }) => !WITHOUT_KEYS.test(name) && level === 'serializable',
+);
+
+describe.each(ROWS)('$name', (row) => {
+  test(
+    'fails if one key stays blocked, and passes if it is freed',
+    inGate(/mutex|bank|log|convergence|list-append/),
+    async () => {
+      const { result } = await runCell(row, blocksOneKey());
+      expect(result.checkers.liveness).toMatchObject({ finding: { kind: 'keys-not-served' } });
+      const twin = await runCell(row, blocksOneKey(12));
+      const others = [...Object.values(result.checkers), ...Object.values(twin.result.checkers)];
+      expect(others.filter(({ valid }) => valid !== true)).toEqual([result.checkers.liveness]);
+    },
+  );
+});
+
+const { generator } = registers();
+test.each([
+  ['a built-in object', workloads['rw-register'], [true, true]],
+  ['a copy with another name', { ...workloads.counter(), name: 'mine' }, [true, true]],
+  ['a copy with another generator', { ...workloads.registers(), generator }, [true, false]],
+  ['a copy without readsOf', { ...workloads.registers(), readsOf: undefined }, [false, false]],
+])('the final reads and writes of %s in a definition', (_, workload, expected) => {
+  const value = { ...notebook('correct'), workloads: [workload] };
+  const target = checkedTarget({ file: 'a test', value, lineOf: () => undefined }, process.cwd());
+  const keys = demandedKeys({ plan: planFor(target), workload: workloadOf(target) });
+  expect([keys?.read, keys?.write].map(Boolean)).toEqual(expected);
+});

@@ -1,0 +1,236 @@
+/**
+ * Checks all data at the end of a run: reads each key that the load has written, and then writes again to those whose last
+ * write did not succeed. The checkers of the workload judge the answers, and `liveness` the keys that get none.
+ */
+import { functionOf } from '../../../checkers/each-kind.ts';
+import { healedAt } from '../../../checkers/nemesis.ts';
+import { keysText, type UncheckedKeys, unservedKeys } from '../../../checkers/unserved-keys.ts';
+import type { Invocation, Op } from '../../../histories/op.ts';
+import type { Key } from '../../../histories/vocabularies.ts';
+import { stringifyJson } from '../../core/json.ts';
+import { secondsToNs } from '../../core/time.ts';
+import type { Generator, Thread } from '../../generators/generator.ts';
+import type { TestPlan } from '../../plan/plan.ts';
+import { fittingKeys } from '../../workloads/described.ts';
+import { hasWorked, rewrittenValue } from '../../workloads/ending.ts';
+import type { FinalKeys } from '../../workloads/final-keys.ts';
+import { ttlOf } from '../../workloads/lock.ts';
+import { type AnyWorkload, countsAsWrite } from '../../workloads/workload.ts';
+import { KeySweep, type SweptKey } from './key-sweep.ts';
+
+/** The most keys that are read, and the most that are written. */
+const MOST_KEYS = 10_000;
+
+/** A lease may end late, and then a failed attempt may hold the next one. */
+const LEASES_PER_RECOVERY = 4;
+
+interface Run {
+  readonly plan: TestPlan;
+  readonly workload: AnyWorkload;
+  /** It grows. */
+  readonly history: readonly Op[];
+  readonly timeoutSeconds: number;
+  nowNs(): number;
+  /** The reads that `ReadBack` still waits for. They come first, and the run is not valid without them. */
+  due(): readonly Invocation[];
+  /** Does nothing if the run has been stopped. */
+  send(generator: Generator<Invocation>): Promise<void>;
+  /** The same within the time limit of `finalGenerator`. */
+  sendEnding(generator: Generator<Invocation>): Promise<void>;
+}
+
+const textOf = ({ f, value }: Invocation): string => `${f} ${stringifyJson(value)}`;
+
+/** Undefined if the workload has no keys. With only `readsOf`, the text of a read stands for its key. */
+function finalKeysOf(workload: AnyWorkload): FinalKeys | undefined {
+  const [finalKeys, { readsOf, readsAllAtEnd }] = [fittingKeys(workload), workload];
+  if (readsOf === undefined || finalKeys !== undefined) return finalKeys;
+  return {
+    keysOf(operation) {
+      const keys = readsOf(operation).map(textOf);
+      if (keys.includes(textOf(operation))) return { read: keys };
+      return countsAsWrite(workload, operation.f) ? { write: keys } : {};
+    },
+    read: (key, write) => (readsAllAtEnd ? undefined : readsOf(write).find((read) => textOf(read) === key)),
+  };
+}
+
+/** The keys that must be served within the time for recovery. Undefined if the run does not demand that. */
+export function demandedKeys({ plan, workload }: Pick<Run, 'plan' | 'workload'>): FinalKeys | undefined {
+  const keys = plan.checksAllKeys && finalKeysOf(workload);
+  const mayStayTaken = keys?.hasLeases && ttlOf(plan.settings) * LEASES_PER_RECOVERY > plan.recoverySeconds * 1_000;
+  return mayStayTaken ? undefined : keys;
+}
+
+/** Call this after the end of the workload. A plan without `checksAllKeys` gets only the reads that are due. */
+export async function checkKeys(run: Run): Promise<UncheckedKeys | undefined> {
+  const keys = finalKeysOf(run.workload);
+  if (keys === undefined || (!run.plan.checksAllKeys && run.due().length === 0)) return undefined;
+  const check = new FinalCheck(run, keys);
+  const reads = await check.read();
+  const writes = reads.length === 0 && run.plan.checksAllKeys ? await check.write() : [];
+  const { leftOut } = check;
+  return reads.length + writes.length + leftOut.length === 0 ? undefined : { reads, writes, leftOut };
+}
+
+class FinalCheck {
+  readonly leftOut: string[] = [];
+  readonly #run: Run;
+  readonly #keys: FinalKeys;
+  readonly #healed: number;
+  readonly #written: ReadonlyMap<Key, Written>;
+  readonly #threadsFor: (operation: Invocation) => readonly Thread[];
+
+  constructor(run: Run, keys: FinalKeys) {
+    this.#run = run;
+    this.#keys = keys;
+    this.#healed = healedAt(run.history) ?? run.history.length;
+    this.#written = writtenKeys(run.history, this.#healed, keys);
+    this.#threadsFor = servedThreads(run, keys, this.#healed);
+  }
+
+  /** Resolves with the reads that had to succeed and have not. */
+  async read(): Promise<readonly string[]> {
+    const { plan, due } = this.#run;
+    const reads = new Map(due().map((read) => [this.#keys.keysOf(read).read?.[0] ?? textOf(read), read]));
+    for (const [key, { last, isRead }] of plan.checksAllKeys ? spread([...this.#written]) : []) {
+      const read = isRead ? undefined : this.#keys.read?.(key, last);
+      if (read !== undefined) reads.set(key, read);
+    }
+    const { failed, left } = await this.#sweep([...reads].map(([key, read]) => ({ key, operation: () => read })));
+    if (left.length > 0) this.leftOut.push(`a last read of ${left.length} of ${this.#written.size} keys`);
+    if (plan.checksAllKeys && this.#keys.lacksRead) this.leftOut.push('a last read of the keys of the load');
+    return [...new Set([...failed.flatMap((key) => reads.get(key) ?? []), ...due()].map(textOf))];
+  }
+
+  /** Resolves with the keys that have still no successful write, if one was tried in vain. */
+  async write(): Promise<readonly string[]> {
+    const [{ plan, history }, { keysOf, writesAll, afterWrites, mayWrite }] = [this.#run, this.#keys];
+    const wanted = [...this.#written].flatMap(([key, { hasFailed }]) => (hasFailed || writesAll ? [key] : []));
+    if (wanted.length === 0) return [];
+    const isAllowed = demandedKeys(this.#run) !== undefined && mayWrite?.(history) !== false;
+    const writes = isAllowed ? this.#writesOf(spread(wanted)) : [];
+    const { failed, left } = await this.#sweep(writes);
+    if (isAllowed && failed.length === 0) {
+      // A transfer that has waited for one account was also an attempt on another, which needs a turn of its own.
+      const others = unservedKeys(history, {
+        healed: this.#healed,
+        keysOf,
+        recoveryNs: secondsToNs(plan.recoverySeconds),
+      });
+      await this.#sweep(this.#writesOf(others.flatMap(({ key, isStuck }) => (isStuck ? [key] : []))));
+    }
+    if (afterWrites && left.length < writes.length) await this.#run.sendEnding(afterWrites(history));
+    if (failed.length > 0) return [...new Set([...failed, ...left])].map(String);
+    if (left.length > 0) this.leftOut.push(`a last write to ${keysText(left)}`);
+    if (writes.length < wanted.length) this.leftOut.push('a last write to the keys of the load');
+    return [];
+  }
+
+  #writesOf(keys: readonly Key[]): readonly Omit<SweptKey, 'threads'>[] {
+    return keys.flatMap((key) => {
+      const last = this.#written.get(key)?.last;
+      const write = (attempt: number, owner: string) =>
+        last &&
+        this.#keys.write?.(key, {
+          last,
+          attempt,
+          owner,
+          value: rewrittenValue(this.#run.history.length - this.#healed),
+        });
+      const first = write(1, '');
+      return first === undefined ? [] : { key, operation: (attempt, owner) => write(attempt, owner) ?? first };
+    });
+  }
+
+  /** It may take as long as the load, which had the time to write all these keys. */
+  async #sweep(all: readonly Omit<SweptKey, 'threads'>[]): Promise<Record<'failed' | 'left', readonly Key[]>> {
+    const { plan, nowNs, send, timeoutSeconds } = this.#run;
+    const chosen = all
+      .slice(0, MOST_KEYS)
+      .map((one) => ({ ...one, threads: this.#threadsFor(one.operation(1, '')) }))
+      .filter(({ threads }) => threads.length > 0);
+    const sweep = new KeySweep(chosen, {
+      untilNs: nowNs() + secondsToNs(plan.recoverySeconds + plan.timeLimitSeconds),
+      recoveryNs: secondsToNs(plan.recoverySeconds),
+      timeoutNs: secondsToNs(timeoutSeconds),
+    });
+    if (chosen.length > 0) await send(sweep);
+    return { failed: sweep.failed, left: all.map(({ key }) => key).filter((key) => !sweep.served.has(key)) };
+  }
+}
+
+interface Written {
+  last: Op;
+  /** The position of the latest end of a write without a success. */
+  failedAt: number;
+  /** No write that began after that has succeeded. */
+  hasFailed: boolean;
+  /** Whether a read and a write have succeeded after the healing. */
+  isRead: boolean;
+  isWritten: boolean;
+}
+
+/** The keys of the load, the oldest first. */
+function writtenKeys(history: readonly Op[], healed: number, { keysOf, isIneffective }: FinalKeys): Map<Key, Written> {
+  const written = new Map<Key, Written>();
+  const calls = new Map<Op['process'], Op>();
+  for (const op of history) {
+    if (op.type === 'invoke') calls.set(op.process, op);
+    const call = calls.get(op.process);
+    if (call === undefined || call === op) continue;
+    const { read = [], write = [] } = keysOf(call);
+    for (const key of write) {
+      if (call.index < healed && !written.has(key))
+        written.set(key, { last: call, failedAt: -1, hasFailed: false, isRead: false, isWritten: false });
+      const state = written.get(key);
+      if (state === undefined || state.isWritten) continue;
+      state.isWritten = op.type === 'ok' && call.index > healed;
+      if (op.type !== 'ok') Object.assign(state, { last: call, failedAt: op.index, hasFailed: true });
+      else if (state.isWritten || (call.index > state.failedAt && !isIneffective?.(op.value))) state.hasFailed = false;
+    }
+    for (const key of op.type === 'ok' && call.index > healed ? read : []) {
+      const state = written.get(key);
+      if (state !== undefined) state.isRead = true;
+    }
+  }
+  return written;
+}
+
+/**
+ * The threads for which this kind of operation has succeeded since the healing. With others, the sweep would change what
+ * `liveness` says about their clients. A kind that only the load has tried gets one thread, which then retries it.
+ */
+function servedThreads(
+  { plan, workload, history }: Run,
+  keys: FinalKeys,
+  healed: number,
+): (operation: Invocation) => readonly Thread[] {
+  const { kindOf = functionOf } = workload;
+  const ending = history.slice(healed + 1).filter(({ process }) => process !== 'nemesis');
+  const successes = ending.filter(({ type }) => type === 'ok');
+  const known = new Map<string, readonly Thread[]>();
+  const threadsOf = (kind: string): readonly Thread[] => {
+    const isOfKind = (op: Op): boolean => kindOf(op) === kind;
+    const threadOf = ({ process }: Op): Thread => Number(process) % plan.concurrency;
+    if (ending.some(isOfKind)) return [...new Set(successes.filter(isOfKind).map(threadOf))];
+    return ending.length === 0 ? [0] : successes.slice(-1).map(threadOf);
+  };
+  return (operation) => {
+    const kind = kindOf(operation);
+    // A system need not have a kind of write that has never succeeded.
+    const isNeeded = (): boolean => keys.keysOf(operation).write === undefined || hasWorked(history, kind, kindOf);
+    const threads = known.get(kind) ?? (isNeeded() ? threadsOf(kind) : []);
+    known.set(kind, threads);
+    return threads;
+  };
+}
+
+/** The last, the first, the middle, the quarters and so on. So a sweep that ends early has seen data of every age. */
+function spread<T>(items: readonly T[]): readonly T[] {
+  const order = new Set(items.slice(-1));
+  for (let step = 2 ** Math.ceil(Math.log2(items.length)); step >= 1; step /= 2) {
+    for (const item of items.filter((_, at) => at % step === 0)) order.add(item);
+  }
+  return [...order];
+}

@@ -1,0 +1,48 @@
+/** Counts the trials of a run and their failovers. */
+
+import type { Op } from '../../../histories/op.ts';
+import { trialAt, trialsIn } from '../../../histories/trials.ts';
+import type { Takeover } from '../watchers/leader-changes.ts';
+
+/** What the nemesis `trials` has done. */
+export interface TrialCounts {
+  /** The names of the trials that began. */
+  readonly names: readonly string[];
+  readonly begun: number;
+  /** Trials in which another node took over. */
+  readonly failovers: number;
+  /** The trial that is to blame for the first violation. */
+  readonly failedIn?: string;
+}
+
+export function trialCounts(
+  history: readonly Op[],
+  failedIn: string | undefined,
+  takeovers: readonly Takeover[] = [],
+): TrialCounts | undefined {
+  const trials = trialsIn(history);
+  if (trials.length === 0) return undefined;
+  const failovers = new Set(takeovers.flatMap(({ timeNs }) => trialAt(trials, timeNs) ?? [])).size;
+  const names = [...new Set(trials.map(({ name }) => name))];
+  return { names, begun: trials.length, failovers, ...(failedIn && { failedIn }) };
+}
+
+type Evidence = {
+  readonly trials?: TrialCounts;
+  readonly leaderChanges?: number;
+  readonly warnings?: { readonly [kind: string]: string };
+};
+
+/** The trials and leader changes of several runs together, and the first warning of each kind. */
+export function trialsAndWarningsIn(runs: readonly Evidence[]): Evidence {
+  const all = runs.flatMap(({ trials }) => trials ?? []);
+  const sum = (field: 'begun' | 'failovers'): number => all.reduce((total, one) => total + one[field], 0);
+  const names = [...new Set(all.flatMap((one) => one.names))];
+  const warnings = runs.flatMap((one) => Object.entries(one.warnings ?? {})).reverse();
+  const changes = runs.flatMap(({ leaderChanges }) => leaderChanges ?? []);
+  return {
+    ...(changes.length > 0 && { leaderChanges: changes.reduce((total, one) => total + one) }),
+    ...(all.length > 0 && { trials: { names, begun: sum('begun'), failovers: sum('failovers') } }),
+    ...(warnings.length > 0 && { warnings: Object.fromEntries(warnings) }),
+  };
+}

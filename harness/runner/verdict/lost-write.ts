@@ -1,0 +1,141 @@
+/**
+ * Tells a lost write of a register from a stale read, which a checker cannot: it knows neither the roles of the nodes
+ * nor their crashes. Only sentences and facts change. The kind stays, because stored bugs are identified by it.
+ */
+import { inputOf, isSame, onKey, outputOf } from '../../../checkers/linearizable/kinds/suspect.ts';
+import { valueText } from '../../../checkers/models/texts.ts';
+import { faultsIn, isHealing } from '../../../histories/faults.ts';
+import type { Op, Operation } from '../../../histories/op.ts';
+import { pairOperations } from '../../../histories/operations.ts';
+import { nodesIn, type StateChange } from '../../../histories/states.ts';
+import type { Json } from '../../core/json.ts';
+import { joinNames, printable } from '../../core/wording.ts';
+import type { Verdicts } from '../result.ts';
+import { type Answer, failoverBetween, type Reign, Reigns, roleText, successorOf } from './reigns.ts';
+
+interface Records {
+  readonly history: readonly Op[];
+  readonly states: readonly StateChange[];
+}
+
+interface Turn {
+  /** `n1 and n2 were down` */
+  readonly event: string;
+  readonly timeNs: number;
+  /** The new leader, after a failover. */
+  readonly reign?: Reign;
+}
+
+export interface Loss extends Turn {
+  readonly headline: string;
+  readonly writeId: number;
+  /** The nodes through which reads lack the write, as far as the clients know them. */
+  readonly nodes: readonly string[];
+}
+
+const NO_NODES =
+  'The client does not say which node answered: give it the field answeredBy to see the nodes that lack it.';
+
+/** For runs of real processes. The steps of a simulated run show what became of a write. */
+export function withLostWrite(verdicts: Verdicts, records: Records): Verdicts {
+  const { linearizable: verdict } = verdicts;
+  if (verdict?.valid !== false || verdict.finding?.kind !== 'stale-read') return verdicts;
+  const { finding } = verdict;
+  const loss = lossOf(finding.operations.find(({ role }) => role === 'culprit')?.id, finding.operations, records);
+  if (loss === undefined) return verdicts;
+  const { headline, nodes, writeId } = loss;
+  const isAlone = nodesIn(records.states).length === 1;
+  const where = nodes.length > 0 ? `Reads through ${joinNames(nodes)} lack it.` : NO_NODES;
+  const details = [...(isAlone ? [] : [where]), ...finding.details];
+  const renamed = { ...finding, headline, details, nodes, facts: { ...finding.facts, lostWrite: writeId } };
+  const because = verdict.because.replace(finding.headline, () => headline);
+  return { ...verdicts, linearizable: { ...verdict, because, finding: renamed } };
+}
+
+type Access = Operation & Answer;
+
+/**
+ * A write of the witness is lost if nobody but a former leader finds its value from this read on, and if it is missed
+ * after all nodes were down, by a new leader, or in the final reads.
+ */
+export function lossOf(
+  readId: number | undefined,
+  witness: readonly { readonly id: number }[],
+  { history, states }: Records,
+  reigns = new Reigns(states),
+): Loss | undefined {
+  const all = onKeyOf(readId, history);
+  const read = all.find(({ id, f }) => id === readId && f === 'read');
+  if (read === undefined) return undefined;
+  const write = all.findLast(
+    (one) => witness.some(({ id }) => id === one.id) && written(one) !== undefined && one.toNs < read.fromNs,
+  );
+  if (write === undefined || !isOlder(found(read), write, all)) return undefined;
+  const later = all.filter((one) => one.toNs >= read.fromNs && found(one) !== undefined);
+  const lacking = later.filter((one) => one.fromNs > write.toNs && isSame(found(one), found(read)));
+  const reign = failoverBetween(write, read, reigns);
+  const finders = later.filter((one) => isSame(found(one), written(write)));
+  // In a split brain, the former leader serves the write until it is deposed.
+  if (finders.some((one) => reign === undefined || successorOf(one, reigns) === undefined)) return undefined;
+  const last = lacking.find((one) => one === later.at(-1) && successorOf(one, reigns) === undefined);
+  const turn =
+    outageBetween(write, read, states) ??
+    (reign && { event: `${reign.node} has become ${roleText(reign)}`, timeNs: reign.fromNs, reign }) ??
+    (last && healingBetween(write, last, history));
+  if (turn === undefined) return undefined;
+  const what = `${write.f === 'cas' ? 'cas to' : 'write'} ${valueText(written(write))}${onKey(write, 'on key')}`;
+  const who = finders.length === 0 ? 'no later read' : 'only a former leader';
+  const headline = `Lost write: ${what} was confirmed, but after ${turn.event}, a read returns ${valueText(found(read))}, and ${who} finds the write.`;
+  return { ...turn, headline: printable(headline), writeId: write.id, nodes: nodesIn(lacking) };
+}
+
+function onKeyOf(id: number | undefined, history: readonly Op[]): readonly Access[] {
+  const operations = pairOperations(history);
+  if (typeof operations === 'string') return [];
+  const own = operations.find((one) => one.id === id);
+  return operations
+    .filter((one) => own !== undefined && isSame(inputOf(one).key, inputOf(own).key))
+    .map((one) => {
+      const end = history[(one.outcome === 'ok' ? one.completion : undefined) ?? -1];
+      return { ...one, fromNs: one.callTime, toNs: one.returnTime, node: end?.type === 'ok' ? end.node : undefined };
+    });
+}
+
+const hasApplied = (one: Operation): boolean => one.outcome === 'ok' && outputOf(one).applied !== false;
+
+const sent = (one: Operation): Json | undefined =>
+  one.f === 'write' ? inputOf(one).value : one.f === 'cas' ? inputOf(one).to : undefined;
+
+/** The value that a confirmed operation has put into a register. */
+const written = (one: Operation): Json | undefined => (hasApplied(one) ? sent(one) : undefined);
+
+/** The value that an operation has found in a register. */
+const found = (one: Operation): Json | undefined =>
+  one.f === 'read' ? outputOf(one).value : one.f === 'cas' && hasApplied(one) ? inputOf(one).from : undefined;
+
+/** Whether the value is the first one of the register, or only operations that began before the write ended wrote it. */
+function isOlder(value: Json | undefined, write: Access, all: readonly Access[]): boolean {
+  if (value === undefined || isSame(value, written(write))) return false;
+  const writers = all.filter((one) => isSame(sent(one), value));
+  return (value === null || writers.length > 0) && writers.every(({ fromNs }) => fromNs < write.toNs);
+}
+
+/** When the last node went down, if all were down at once. */
+function outageBetween({ fromNs }: Answer, { toNs }: Answer, states: readonly StateChange[]): Turn | undefined {
+  const [up, nodes] = [new Set<string>(), nodesIn(states)];
+  for (const state of states) {
+    if (state.up) up.add(state.node);
+    else if (up.delete(state.node) && up.size === 0 && state.time >= fromNs && state.time <= toNs)
+      return { event: `${joinNames(nodes)} ${nodes.length === 1 ? 'was' : 'were'} down`, timeNs: state.time };
+  }
+  return undefined;
+}
+
+/** A fault must have begun or ended since the write. Otherwise, a replica may only be late. */
+function healingBetween(write: Answer, read: Answer, history: readonly Op[]): Turn | undefined {
+  const timeNs = history.findLast((op) => isHealing(op, 'done'))?.time;
+  if (timeNs === undefined || timeNs > read.fromNs) return undefined;
+  return faultsIn(history).some(({ toNs }) => toNs >= write.fromNs)
+    ? { event: 'all faults were healed', timeNs }
+    : undefined;
+}

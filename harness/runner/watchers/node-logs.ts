@@ -1,0 +1,255 @@
+/**
+ * Reads what the nodes log. Lines that tell of a defect, such as a data race, make the run invalid. So do assertions
+ * that the system reports about itself and that were false; those that hold count as reached situations. Assertions are
+ * JSON lines in the format of the Antithesis SDKs, which write it outside of Antithesis, too.
+ */
+import { createReadStream, createWriteStream, existsSync, mkdtempSync, readdirSync, renameSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { createInterface } from 'node:readline';
+import { pipeline } from 'node:stream/promises';
+import type { NamedVerdict, Verdict } from '../../../checkers/checker.ts';
+import { invalid } from '../../../checkers/violation.ts';
+import { kindNamed } from '../../../histories/finding.ts';
+import type { NodeId } from '../../../targets/runtime.ts';
+import type { LogRules, Program, Service } from '../../../targets/target.ts';
+import type { Json } from '../../core/json.ts';
+import { hasSecrets, hideReversibly, hideSecrets } from '../../core/secrets.ts';
+import type { Cluster, LoggedError } from '../../environments/environment.ts';
+import { errorIn } from '../../environments/launch/failure-reason.ts';
+import { ofHarness } from '../verdict/checklist.ts';
+import type { Notes, Watcher } from './watcher.ts';
+
+/**
+ * Lines that always tell of a defect, although the process continues. Not here: lines that a process prints before it
+ * ends, such as `panic:` of Go, because a node that ends by itself makes the run invalid anyway.
+ */
+const DEFECTS: readonly RegExp[] = [
+  // Go's race detector, and the sanitizers of C, C++ and Rust
+  /WARNING: DATA RACE/,
+  /\b(?:ERROR|WARNING): (?:Address|Leak|Memory|Thread)Sanitizer/,
+  /:\d+:\d+: runtime error: /,
+  // A thread or a request that panicked
+  /\bthread '.*' .*panicked at /,
+  /\bhttp: panic serving /,
+  // A failed assertion in Java, JavaScript or Python
+  /\bAssertionError\b/,
+];
+
+/** Patterns and assertions beyond this number are counted and not kept. */
+const MAX_FINDINGS = 20;
+const MAX_ERRORS = 200;
+const MARK = '{"antithesis_assert":';
+
+/** The fields of an assertion that matter here. `message` is its name. */
+interface Assertion {
+  readonly hit?: boolean;
+  readonly must_hit?: boolean;
+  readonly assert_type?: string;
+  readonly message?: string;
+  readonly condition?: boolean;
+  readonly details?: Json;
+}
+
+interface Finding {
+  readonly node: NodeId;
+  readonly message: string;
+  /** The pattern or the assertion. Two failures with the same one have the same cause. */
+  readonly invariant: string;
+}
+
+interface NodeLogsOptions {
+  readonly rules: LogRules;
+  readonly program: Program | Service;
+  /** The folder of the stored run for log files. Undefined without a store. */
+  readonly stored: string | undefined;
+  /** Called with the name of an assertion whenever it holds. */
+  reached(situation: string): void;
+  /** A line with one of these texts reaches the situation that `situationOfLog` names. */
+  readonly watchedLogs?: readonly string[] | undefined;
+}
+
+export const situationOfLog = (text: string): string => `logged: ${text}`;
+
+export class NodeLogs implements Watcher {
+  readonly #forbidden: readonly RegExp[];
+  readonly #allowed: readonly RegExp[];
+  readonly #reached: (situation: string) => void;
+  readonly #watchedLogs: readonly string[];
+  readonly #folder: string | undefined;
+  readonly #temporary: string | undefined;
+  readonly #defects = new Findings();
+  readonly #broken = new Findings();
+  /** Names of the assertions that were evaluated. */
+  readonly #evaluated = new Set<string>();
+  /** By their text without its numbers. */
+  readonly #errors = new Map<string, LoggedError>();
+
+  constructor({ rules: { forbidden, allowed }, program, stored, reached, watchedLogs = [] }: NodeLogsOptions) {
+    this.#watchedLogs = watchedLogs;
+    this.#folder = stored;
+    if (stored === undefined && program.kind === 'service' && (program.logs ?? []).length > 0) {
+      this.#temporary = mkdtempSync(join(tmpdir(), 'harness-logs-'));
+      this.#folder = this.#temporary;
+    }
+    this.#forbidden = [...DEFECTS, ...forbidden.map((pattern) => new RegExp(pattern))];
+    this.#allowed = allowed.map((pattern) => new RegExp(pattern));
+    this.#reached = reached;
+  }
+
+  /** The lines of log files have no known time. */
+  read(node: NodeId, line: string, timeNs = Infinity): void {
+    for (const text of this.#watchedLogs) if (line.includes(text)) this.#reached(situationOfLog(text));
+    const at = line.indexOf(MARK);
+    if (at >= 0) this.#assertion(node, line.slice(at), timeNs);
+    else this.#ordinaryLine(node, line, timeNs);
+  }
+
+  #ordinaryLine(node: NodeId, line: string, timeNs: number): void {
+    this.#countError(node, line);
+    const pattern = this.#forbidden.find((one) => one.test(line));
+    if (pattern === undefined || this.#allowed.some((one) => one.test(line))) return;
+    this.#defects.add({ node, message: line.trim(), invariant: pattern.source }, timeNs);
+  }
+
+  #countError(node: NodeId, line: string): void {
+    // Hidden first, because the text may be cut inside a secret.
+    const text = errorIn(line) && errorIn(hideSecrets(line));
+    if (text === undefined) return;
+    const key = text.replaceAll(/\d+/g, '');
+    const known = this.#errors.get(key);
+    if (known !== undefined) this.#errors.set(key, { ...known, count: known.count + 1 });
+    else if (this.#errors.size < MAX_ERRORS) this.#errors.set(key, { node, text, count: 1 });
+  }
+
+  /** The most frequent one first. They decide no verdict. */
+  errors(): readonly LoggedError[] {
+    return [...this.#errors.values()].sort((a, b) => b.count - a.count);
+  }
+
+  /** The folder that receives the log files that the nodes write themselves, when the cluster has stopped. */
+  get folder(): string | undefined {
+    return this.#folder;
+  }
+
+  async conclude({ nodes }: Cluster): Promise<Notes> {
+    await this.readFiles(nodes);
+    return { loggedErrors: this.errors() };
+  }
+
+  items(): readonly NamedVerdict[] {
+    return ofHarness(this.verdicts());
+  }
+
+  itemsBefore(timeNs: number): readonly NamedVerdict[] {
+    return ofHarness(this.verdicts(timeNs));
+  }
+
+  async readFiles(nodes: readonly NodeId[]): Promise<void> {
+    for (const { node, path } of this.#files(nodes)) {
+      for await (const line of createInterface({ input: createReadStream(path) })) this.read(node, line);
+    }
+  }
+
+  /** Rewrites the log files without the secrets in them. Call it after `readFiles`. */
+  async hideSecrets(nodes: readonly NodeId[]): Promise<void> {
+    if (!hasSecrets()) return;
+    for (const { path } of this.#files(nodes)) {
+      const hidden = `${path}.hidden`;
+      await pipeline(createReadStream(path, 'latin1'), withoutSecrets, createWriteStream(hidden, 'latin1'));
+      renameSync(hidden, path);
+    }
+  }
+
+  #files(nodes: readonly NodeId[]): readonly { readonly node: NodeId; readonly path: string }[] {
+    return nodes.flatMap((node) => {
+      const folder = this.#folder && join(this.#folder, node);
+      const entries = folder && existsSync(folder) ? readdirSync(folder, { recursive: true, withFileTypes: true }) : [];
+      return entries
+        .filter((one) => one.isFile())
+        .map(({ parentPath, name }) => ({ node, path: join(parentPath, name) }));
+    });
+  }
+
+  /** Deletes the log files, unless the run is stored. */
+  discard(): void {
+    if (this.#temporary !== undefined) rmSync(this.#temporary, { recursive: true, force: true });
+  }
+
+  #assertion(node: NodeId, text: string, timeNs: number): void {
+    const assertion = assertionIn(text);
+    // SDKs also list the assertions that were not evaluated yet.
+    if (assertion?.message === undefined || assertion.hit === false) return;
+    const { message, assert_type: type, must_hit: mustHit, condition, details } = assertion;
+    this.#evaluated.add(message);
+    const isBroken = type === 'always' ? condition !== true : type === 'reachability' && mustHit === false;
+    if (isBroken) {
+      const values = details === undefined || details === null ? '' : ` ${JSON.stringify(details)}`;
+      this.#broken.add({ node, message: `${message}${values}`, invariant: hideReversibly(message) }, timeNs);
+    } else if (condition === true) {
+      this.#reached(message);
+    }
+  }
+
+  /** Verdicts by the names of their checkers. Without any assertion, there is none on assertions. */
+  verdicts(beforeNs?: number): { readonly [checker: string]: Verdict } {
+    const logs = this.#defects.verdict((message) => `logged a defect: ${message}`, beforeNs);
+    const broken = this.#broken.verdict((message) => `reported a false assertion: ${message}`, beforeNs);
+    const evaluated = this.#evaluated.size;
+    return {
+      ...(logs && { logs }),
+      ...(evaluated > 0 && { assertions: broken ?? { valid: true, evidence: { evaluated } } }),
+    };
+  }
+}
+
+/** Works on whole lines, because a secret may lie across two chunks. */
+async function* withoutSecrets(chunks: AsyncIterable<string>): AsyncGenerator<string> {
+  let rest = '';
+  for await (const chunk of chunks) {
+    const end = chunk.lastIndexOf('\n') + 1;
+    if (end > 0) yield hideSecrets(rest + chunk.slice(0, end));
+    rest = (end > 0 ? '' : rest) + chunk.slice(end);
+  }
+  yield hideSecrets(rest);
+}
+
+/** The first finding of each invariant. */
+class Findings {
+  readonly #first = new Map<string, { readonly finding: Finding; readonly timeNs: number }>();
+  count = 0;
+
+  add(finding: Finding, timeNs: number): void {
+    this.count++;
+    if (!this.#first.has(finding.invariant) && this.#first.size < MAX_FINDINGS)
+      this.#first.set(finding.invariant, { finding, timeNs });
+  }
+
+  verdict(describe: (message: string) => string, beforeNs: number | undefined): Verdict | undefined {
+    const found = [...this.#first.values()].flatMap(({ finding, timeNs }) =>
+      beforeNs === undefined || timeNs < beforeNs ? finding : [],
+    );
+    const [first, ...others] = found;
+    if (first === undefined) return undefined;
+    const loggedNs = this.#first.get(first.invariant)?.timeNs;
+    const times = this.count === 1 ? '' : ` (the first of ${this.count} such lines)`;
+    const details = others.map(({ node, message }) => `Also, ${node} ${describe(message)}`);
+    return {
+      ...invalid(kindNamed(first.invariant), `${first.node} ${describe(first.message)}${times}`, {
+        nodes: [first.node],
+        details,
+        ...(Number.isFinite(loggedNs) && { facts: { loggedNs } }),
+      }),
+      witness: found.map((finding) => ({ ...finding })),
+    };
+  }
+}
+
+/** Undefined if the line is cut off, because its node was killed while it wrote. */
+function assertionIn(text: string): Assertion | undefined {
+  try {
+    return (JSON.parse(text) as { antithesis_assert: Assertion }).antithesis_assert;
+  } catch {
+    return undefined;
+  }
+}
