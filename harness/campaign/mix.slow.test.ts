@@ -214,7 +214,7 @@ describe('the ways', () => {
     'have their fault also if a variant allows only %s',
     (faults) => {
       const raft = targetNamed('raft');
-      const target = { ...raft, variants: [{ ...raft.variants[0], faults: faults.split(',') }] };
+      const target = { ...raft, variants: [{ workloads: ['register'], settings: {}, faults: faults.split(',') }] };
       const runs = runsWith(target, {}).filter(({ way }) => way?.focus);
       expect(runs.length).toBeGreaterThan(0);
       for (const { plan, way } of runs) expect(plan.nemesis).toContain(way?.focus?.family);
