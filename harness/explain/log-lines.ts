@@ -6,10 +6,10 @@ import { stripVTControlCharacters } from 'node:util';
 import type { LogLine } from '../../histories/runs/merged-log.ts';
 import { shortened } from '../core/errors.ts';
 import { groupedBy } from '../core/lists.ts';
+import { AS_REQUESTED, joinNames, number, printable } from '../core/wording.ts';
 import { errorIn, reasonIn } from '../environments/launch/failure-reason.ts';
 import { withoutPasswords } from './cause/services/passwords.ts';
 import type { Window } from './faults.ts';
-import { AS_REQUESTED, joinNames, number, printable } from '../core/wording.ts';
 
 const MAX_QUOTES = 4;
 const MAX_LAST_LINES = 2;

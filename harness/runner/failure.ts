@@ -9,7 +9,7 @@ import { printable } from '../core/wording.ts';
 import type { Failure } from '../plan/reproduction/reproduction.ts';
 import { siteOf } from './error-site.ts';
 import { notValid, type Verdicts } from './result.ts';
-import { preciseKindOf, isSameSymptom, symptomKey, symptomOf, type Tolerance } from './symptom.ts';
+import { isSameSymptom, preciseKindOf, symptomKey, symptomOf, type Tolerance } from './symptom.ts';
 
 /** The failure that made a run invalid: the first one, or the one of the requested checker. */
 export function failureOf(checkers: Verdicts, requestedChecker?: string): Failure | undefined {

@@ -28,6 +28,7 @@ import type { Json } from '../core/json.ts';
 import { hasSecrets, hideSecrets, hideSecretsIn } from '../core/secrets.ts';
 import { tokens } from '../core/tokens.ts';
 import type { MadeWith } from '../core/versions.ts';
+import { AS_REQUESTED } from '../core/wording.ts';
 import { promiseOf } from '../definitions/promise.ts';
 import type { ClusterObserver, DropReason, RunClock } from '../environments/environment.ts';
 import { longestRttMs } from '../environments/zones.ts';
@@ -36,7 +37,6 @@ import type { Test } from '../plan/test.ts';
 import { ConnectionRecorder } from './connection-recorder.ts';
 import { HiddenEvents } from './hidden-run.ts';
 import type { TestResult } from './result.ts';
-import { AS_REQUESTED } from '../core/wording.ts';
 
 /** Log lines of each node that the error of a failed start quotes. */
 const MAX_QUOTED_LINES = 5;

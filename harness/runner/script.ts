@@ -6,11 +6,13 @@
 
 import { fieldsIn } from '../../histories/faults.ts';
 import type { Invocation, Op } from '../../histories/op.ts';
+import { awaitedBy } from '../../nemesis/cue.ts';
 import { type NemesisFamilies, resolveNemesis } from '../../nemesis/index.ts';
 import type { Nemesis } from '../../nemesis/nemesis.ts';
 import { isKind } from '../../nemesis/parameters.ts';
 import type { FaultSchedule, ScheduledFault } from '../../nemesis/schedule.ts';
 import type { NodeId } from '../../targets/runtime.ts';
+import { MissingHost } from '../core/errors.ts';
 import { addTo, groupedBy } from '../core/lists.ts';
 import { revealSecretsIn } from '../core/secrets.ts';
 import { NS_PER_US, nsToSeconds } from '../core/time.ts';
@@ -31,8 +33,6 @@ import {
 import { CuedCopies } from './cued-copies.ts';
 import type { RecordedClients } from './interpreter.ts';
 import { Turns } from './turns.ts';
-import { MissingHost } from '../core/errors.ts';
-import { awaitedBy } from '../../nemesis/cue.ts';
 
 export class Script {
   readonly reproduction: Reproduction;

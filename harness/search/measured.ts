@@ -1,11 +1,12 @@
 /** Adds to a new reproduction what the runs near it show: how often they fail, and which settings they really need. */
+
+import { awaitedBy } from '../../nemesis/cue.ts';
 import type { ReproductionPlan } from '../plan/plan.ts';
+import type { Reproduction } from '../plan/reproduction/reproduction.ts';
 import { canShowRepair, type Measuring } from './hit-rate.ts';
+import { historyOf, hitRateNear } from './nearby.ts';
 import { isRefused } from './search.ts';
 import { timedPlan, withWaits } from './timed-faults.ts';
-import { historyOf, hitRateNear } from './nearby.ts';
-import { awaitedBy } from '../../nemesis/cue.ts';
-import { type Reproduction } from '../plan/reproduction/reproduction.ts';
 
 /** A planted bug is never repaired, and all orders of episodes can be tried. */
 export async function withHitRate(plan: ReproductionPlan, measuring: Measuring): Promise<ReproductionPlan> {

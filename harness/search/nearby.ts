@@ -28,12 +28,12 @@ import { TOLERANCES } from '../runner/symptom.ts';
 import { type AllOrders, refusalDoubt, tryAllOrders } from './all-orders.ts';
 import { calmPlan, type Ending, endingsIn, suspects, tookEffect } from './calm-run.ts';
 import { outcomeOrThrow, runMany } from './engine.ts';
+import { canShowRepair, type Measuring, measureHitRate, NEVER_HIT, passesForRepair, tooRareText } from './hit-rate.ts';
+import { hasMissedCue, misfitsOf } from './misfits.ts';
 import { outcomeWith, sameThreadPool } from './run-pool.ts';
 import { checkingOnly, checkingOptions, costOf, reusesProcesses, tryCandidate } from './search.ts';
-import { type Pace, variationOf } from './variations.ts';
 import { timedPlan } from './timed-faults.ts';
-import { hasMissedCue, misfitsOf } from './misfits.ts';
-import { NEVER_HIT, canShowRepair, type Measuring, measureHitRate, passesForRepair, tooRareText } from './hit-rate.ts';
+import { type Pace, variationOf } from './variations.ts';
 
 export interface NearbyOptions extends Trying {
   /** `spent` goes from 0 to 1. */

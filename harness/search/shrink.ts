@@ -31,6 +31,7 @@ import type { Targeted } from '../plan/test.ts';
 import { contactOf, homeOf } from '../runner/contacts.ts';
 import { failureOf } from '../runner/failure.ts';
 import type { TestResult, Verdicts } from '../runner/result.ts';
+import { nemesisOfPlan } from '../runner/script.ts';
 import { isRuleEvent } from '../workloads/api/rule-event.ts';
 import { removeMisfits } from './misfits.ts';
 import { recordChoices, removeChoices } from './passes/choices.ts';
@@ -63,7 +64,6 @@ import { resetSettings } from './passes/settings.ts';
 import { isSameBug } from './same-bug.ts';
 import { Search, tryCandidate } from './search.ts';
 import { shortRecoveries } from './short-recovery.ts';
-import { nemesisOfPlan } from '../runner/script.ts';
 
 interface ShrinkOptions {
   /** The verdicts of the stored run. The search begins with a repetition that shows the same bug, if there is one. */

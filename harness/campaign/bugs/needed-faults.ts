@@ -3,10 +3,10 @@ import type { ReproductionPlan } from '../../plan/plan.ts';
 import { countsAsFault, type Reproduction } from '../../plan/reproduction/reproduction.ts';
 import { failsAs } from '../../runner/failure.ts';
 import type { Trying } from '../../runner/run-options.ts';
+import { nemesisNameOf, nemesisOfPlan } from '../../runner/script.ts';
 import { TOLERANCES } from '../../runner/symptom.ts';
 import { repeated } from '../../search/search.ts';
 import { classOfFate, needsIn } from './identity.ts';
-import { nemesisOfPlan, nemesisNameOf } from '../../runner/script.ts';
 
 type Change = (reproduction: Reproduction) => Pick<Reproduction, 'faults' | 'messages'>;
 

@@ -7,6 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { ClusterView } from '../../../nemesis/nemesis.ts';
 import type { Endpoint, Endpoints, NodeId, Runtime } from '../../../targets/runtime.ts';
 import { hostAndPort, type Inquiry, type NodeStatus, type Service } from '../../../targets/target.ts';
+import { MissingHost, UserError } from '../../core/errors.ts';
 import type { Random } from '../../core/random.ts';
 import type { ClientHostParts, Cluster, ClusterReport, DeployRequest, Isolation } from '../environment.ts';
 import { directCalls, INQUIRY_TIMEOUT_MS, Supervisor } from '../launch/supervisor.ts';
@@ -15,7 +16,6 @@ import { NodeCounters } from '../real/node/messages.ts';
 import { RealClock } from '../real/run-clock.ts';
 import { type Address, addressOf } from './addresses.ts';
 import { handshakeProblem, tlsFor, tlsSettingsOf } from './tls.ts';
-import { MissingHost, UserError } from '../../core/errors.ts';
 
 const POLL_MS = 100;
 

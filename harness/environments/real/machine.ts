@@ -9,6 +9,7 @@ import type { ClockError } from '../../../histories/states.ts';
 import type { ClockFaults, FileDamage, LostWrites, PowerFailure } from '../../../nemesis/faults.ts';
 import type { NodeId } from '../../../targets/runtime.ts';
 import type { NodeStatus } from '../../../targets/target.ts';
+import { MissingHost } from '../../core/errors.ts';
 import type { CrashKind } from '../disk-faults.ts';
 import type { RunClock } from '../environment.ts';
 import { type AwaitedNode, settleAfterDamage } from '../launch/readiness.ts';
@@ -16,7 +17,6 @@ import type { Child } from './child.ts';
 import type { ClockControl, ClockMethod } from './clock-control.ts';
 import type { WatchedDisk } from './disk-events.ts';
 import type { ProcessControl } from './reach.ts';
-import { MissingHost } from '../../core/errors.ts';
 
 export interface Crash {
   readonly node: NodeId;

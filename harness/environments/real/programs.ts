@@ -8,13 +8,13 @@ import { fileURLToPath } from 'node:url';
 import type { LostWrites, PowerFailure } from '../../../nemesis/faults.ts';
 import type { NodeStatus } from '../../../targets/target.ts';
 import { REBUILD, StartFailure, UserError } from '../../core/errors.ts';
+import { AS_REQUESTED } from '../../core/wording.ts';
 import type { DeployRequest } from '../environment.ts';
 import type { Child, ChildSetup } from './child.ts';
 import { type Crash, Machine, type MachineOptions } from './machine.ts';
 import type { DiskSettings, FromNode, NodeCommand, NodeCounts, NodeSetup, NodeState, ToNode } from './node/messages.ts';
 import { NodeCounters } from './node/messages.ts';
 import type { NodeSoftware } from './site.ts';
-import { AS_REQUESTED } from '../../core/wording.ts';
 
 /** The port on which each node listens. */
 export const PROGRAM_PORT = 7000;

@@ -5,14 +5,14 @@ import type { Restart } from '../../../histories/faults.ts';
 import type { LostWrites, PowerFailure } from '../../../nemesis/faults.ts';
 import type { NodeId } from '../../../targets/runtime.ts';
 import type { NodeStatus, ServiceProcess } from '../../../targets/target.ts';
+import { AS_REQUESTED } from '../../core/wording.ts';
 import { crashKindOn } from '../disk-faults.ts';
 import type { DeployRequest } from '../environment.ts';
 import { processesAt } from '../launch/founding.ts';
 import { Member, type MemberControl } from '../launch/member.ts';
+import { PrepareFailure, type StartControl, type Supervisor } from '../launch/supervisor.ts';
 import type { Child, ChildSetup, StartedChild } from './child.ts';
 import { Machine, type MachineDisk, type MachineOptions } from './machine.ts';
-import { PrepareFailure, type StartControl, type Supervisor } from '../launch/supervisor.ts';
-import { AS_REQUESTED } from '../../core/wording.ts';
 
 /** What runs on a node from the time when it has no data until its data is deleted. */
 export interface Installation {

@@ -7,6 +7,7 @@ import type { Faults } from '../../../nemesis/faults.ts';
 import type { ClusterView } from '../../../nemesis/nemesis.ts';
 import type { NodeId, Runtime } from '../../../targets/runtime.ts';
 import { membersIn, type NodeStatus, type Program, type Service } from '../../../targets/target.ts';
+import { MissingHost } from '../../core/errors.ts';
 import type { Breakpoint, ClientHostParts, Cluster, ClusterReport, DeployRequest, RunClock } from '../environment.ts';
 import { CausalRecorder } from './causal-recorder.ts';
 import { Choices } from './choices.ts';
@@ -32,7 +33,6 @@ import { SendBuffers } from './send-buffers.ts';
 import { StepBudget } from './step-budget.ts';
 import { stopInCode } from './stop-in-code.ts';
 import { timingFaults } from './timing-faults.ts';
-import { MissingHost } from '../../core/errors.ts';
 
 /** The host from which the harness itself asks the nodes. */
 export const OBSERVER = 'harness';

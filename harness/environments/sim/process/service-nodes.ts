@@ -4,6 +4,7 @@
  */
 import type { FaultOutcome, FileFaults } from '../../../../nemesis/faults.ts';
 import type { NodeId } from '../../../../targets/runtime.ts';
+import { MissingHost } from '../../../core/errors.ts';
 import type { Json } from '../../../core/json.ts';
 import { msToNs, nsToMs } from '../../../core/time.ts';
 import type { Readiness, RunClock } from '../../environment.ts';
@@ -19,7 +20,6 @@ import { damageFile } from './file-damage.ts';
 import type { HostSystems } from './host-systems.ts';
 import type { NodeAnswer, NodeRequest } from './protocol.ts';
 import { commandsOn, type SimulatedService } from './service.ts';
-import { MissingHost } from '../../../core/errors.ts';
 
 const COMMAND_POLL_MS = 5;
 

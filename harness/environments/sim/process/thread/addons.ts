@@ -9,10 +9,10 @@ import { type MessagePort, workerData } from 'node:worker_threads';
 import { type AddonAnswer, type AddonCall, type AddonError, callAddon, sendable } from '../addon-calls.ts';
 import { askForAddonPort } from '../compiler-channel.ts';
 import { FINISHED, type ThreadData } from '../process-thread.ts';
+import { markOfRefused } from '../refused-addons.ts';
 import type { ProcessKernel } from './process-kernel.ts';
 import { replace } from './replace.ts';
 import { NotSimulated, refuseCall } from './unsupported.ts';
-import { markOfRefused } from '../refused-addons.ts';
 
 /** Such as `bcrypt_lib.node`, `argon2.glibc.node` and `argon2.linux-x64-gnu.node`. */
 const PASSWORD_HASH = /^(?:bcrypt(?:_lib)?|argon2)(?:\.[\w-]+)*\.node$/;
