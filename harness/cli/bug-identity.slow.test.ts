@@ -141,7 +141,7 @@ test.each(['kill', 'power'])('a crash (%s) after a renamed message falls back to
         disk.append(name, Buffer.from('x'));
         disk.sync(name, then);
       };
-      timers.after(400, () => save('begun', () => {
+      timers.after(code.atMs ?? 400, () => save('begun', () => {
         for (let copy = 0; copy < 4; copy++) network.send('n1', Buffer.from(code.message));
         timers.after(20, () => save('done', () => {}));
       }));`,
@@ -151,10 +151,13 @@ test.each(['kill', 'power'])('a crash (%s) after a renamed message falls back to
   edit({ message: 'stored' });
   expect((await sandbox.json(`replay ${file}`)).result).toMatchObject({ valid: false, nearby: { schedules: 1 } });
   edit({ message: 'stored', isRepaired: true });
-  expect(await sandbox.run(`replay ${file}`)).toMatchObject({ code: 0 });
-
-  stored.reproduction.timedHitRate = undefined;
-  const { code, result } = await sandbox.json(`replay ${sandbox.write('unmeasured.json', JSON.stringify(stored))}`);
+  const { code, result } = await sandbox.json(`replay ${file}`);
   expect(code).toBe(2);
   expect(JSON.stringify(result.checkers)).toMatch(/n1 sends appended.*edit reproduction.faults\[0\].value.kind/);
+  const edited = sandbox.write('edited.json', JSON.stringify(stored).replaceAll('appended', 'stored'));
+  expect(await sandbox.run(`replay ${edited}`)).toMatchObject({ code: 0 });
+
+  // The bug is back, at a moment that the recorded time misses.
+  edit({ message: 'stored', atMs: 250 });
+  expect([1, 2]).toContain((await sandbox.run(`replay ${file}`)).code);
 });

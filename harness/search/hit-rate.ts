@@ -23,8 +23,6 @@ export interface Measuring extends Trying {
   readonly anyOf?: number;
   /** A user waits for the explanation, so a source gets only `BRIEF_BUDGET` for each hit. */
   readonly isBrief?: boolean;
-  /** Tries only schedules near a reproduction, and not its original test. */
-  readonly skipsSeeds?: boolean;
   /** The runs that are made whatever they cost. */
   readonly fewestRuns?: number;
 }
@@ -79,7 +77,7 @@ export async function measureHitRate(
       if ((kindOfRun(result.plan).replaysBy === 'seed' ? withAnyVictim(result) : result).valid === true) passes++;
     }
     if (hits > best.hits || best.runs === 0) best = { of, hits, runs: hits + passes };
-    if (anyOf !== undefined || options.skipsSeeds || canShowRepair(best)) break;
+    if (anyOf !== undefined || canShowRepair(best)) break;
   }
   return best;
 }

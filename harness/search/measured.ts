@@ -2,11 +2,10 @@
 
 import { awaitedBy } from '../../nemesis/cue.ts';
 import type { ReproductionPlan } from '../plan/plan.ts';
-import type { Reproduction } from '../plan/reproduction/reproduction.ts';
 import { canShowRepair, type Measuring } from './hit-rate.ts';
 import { historyOf, hitRateNear } from './nearby.ts';
 import { isRefused } from './search.ts';
-import { timedPlan, withWaits } from './timed-faults.ts';
+import { withWaits } from './timed-faults.ts';
 
 /** A planted bug is never repaired, and all orders of episodes can be tried. */
 export async function withHitRate(plan: ReproductionPlan, measuring: Measuring): Promise<ReproductionPlan> {
@@ -18,19 +17,10 @@ export async function withHitRate(plan: ReproductionPlan, measuring: Measuring):
     reproduction.neededSettings && hitRate.of === 'schedule' && canShowRepair(hitRate)
       ? await stillNeeded(plan, { ...measuring, anyOf: hitRate.runs })
       : undefined;
-  const timed = reproduction.faults.some(awaitedBy) && (await measuredByClock(plan, measuring));
-  return { ...plan, reproduction: { ...reproduction, ...(neededSettings && { neededSettings }), hitRate, ...timed } };
-}
-
-/** Few replays need the rate without cues, so it gets only this share of the budget. */
-const TIMED_SHARE = 0.25;
-
-async function measuredByClock(plan: ReproductionPlan, measuring: Measuring): Promise<Partial<Reproduction>> {
-  const { reproduction } = plan;
-  const faults = withWaits(reproduction.faults, await historyOf(plan, measuring));
-  const timed = timedPlan({ plan: { ...plan, reproduction: { ...reproduction, faults } }, target: measuring.target });
-  const limits = { ...measuring, budget: TIMED_SHARE * measuring.budget, skipsSeeds: true };
-  return { faults, timedHitRate: timed && (await hitRateNear(timed, reproduction.failure, limits)) };
+  const faults = reproduction.faults.some(awaitedBy)
+    ? withWaits(reproduction.faults, await historyOf(plan, measuring))
+    : reproduction.faults;
+  return { ...plan, reproduction: { ...reproduction, ...(neededSettings && { neededSettings }), hitRate, faults } };
 }
 
 /** Any setting can shift the timing of a fragile run. It is not needed if another schedule fails with its default. */

@@ -31,9 +31,7 @@ export function misfitsOf({ reproduction, plan }: Pick<TestResult, 'reproduction
 }
 
 export const hasMissedCue = (result: TestResult): boolean =>
-  misfitsOf(result).some(
-    (one) => one.awaited && result.plan.reproduction?.faults.some((fault) => isMismatchOf(one, fault)),
-  );
+  misfitsOf(result).some(({ awaited }) => awaited?.field.startsWith('faults['));
 
 const hostsOf = ({ value }: ScriptedFault): readonly Json[] => [fieldsIn(value)?.nodes ?? []].flat();
 

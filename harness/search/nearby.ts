@@ -29,7 +29,7 @@ import { withAnyVictim } from '../runner/verdict/missed-leader.ts';
 import { type AllOrders, refusalDoubt, tryAllOrders } from './all-orders.ts';
 import { calmPlan, type Ending, endingsIn, suspects, tookEffect } from './calm-run.ts';
 import { outcomeOrThrow, runMany } from './engine.ts';
-import { canShowRepair, type Measuring, measureHitRate, NEVER_HIT, passesForRepair, tooRareText } from './hit-rate.ts';
+import { canShowRepair, type Measuring, measureHitRate, passesForRepair, tooRareText } from './hit-rate.ts';
 import { hasMissedCue, misfitsOf } from './misfits.ts';
 import { outcomeWith, sameThreadPool } from './run-pool.ts';
 import { checkingOnly, checkingOptions, costOf, reusesProcesses, tryCandidate } from './search.ts';
@@ -344,12 +344,13 @@ class NearbySearch {
     return { plan, result };
   }
 
-  /** The runs so far lacked a fault, so their passes do not count. These count only if they are known to hit the failure. */
-  async amongTimed({ seed, reproduction }: ReproductionPlan, planAt: PlanAt): Promise<Found | undefined> {
-    const { hitRate = NEVER_HIT } = reproduction;
-    this.#passesLeft = this.#options.hitRate && canShowRepair(hitRate) ? passesForRepair(hitRate) : 0;
+  /** As `once`, for the schedules near a plan whose faults have times in place of cues. */
+  async amongTimed({ seed }: ReproductionPlan, planAt: PlanAt): Promise<Found | undefined> {
+    const passesLeft = this.#passesLeft;
+    this.#passesLeft = 0;
     const found = await this.among('schedule', planAt, seed);
-    if (!canShowRepair(hitRate)) this.passing = undefined;
+    this.#passesLeft = passesLeft;
+    this.passing = undefined;
     return found;
   }
 

@@ -1,6 +1,6 @@
 /**
  * Replaces the cues of a reproduction by the times at which they came, for code in which a message or a file has another
- * name. A time is less exact than a cue, so such runs show a repair only by their own rate of hits.
+ * name. An edit can also move the event away from its time, so such runs can show the failure, and never its repair.
  */
 import { isDeepStrictEqual } from 'node:util';
 import { decisionsIn } from '../../histories/faults.ts';
@@ -32,14 +32,16 @@ export function withWaits(faults: readonly ScriptedFault[], history: readonly Op
 
 /** Undefined if the target does not allow the ordinary faults that replace a crash. */
 export function timedPlan({ plan, target }: Targeted<ReproductionPlan>): ReproductionPlan | undefined {
-  const { timedHitRate, ...reproduction } = plan.reproduction;
+  const { reproduction } = plan;
   const endMs = reproduction.healAtMs ?? reproduction.untilMs;
   const faults = reproduction.faults
     .flatMap((fault) => (awaitedBy(fault) ? byClock(fault).filter(({ atMs }) => atMs < endMs) : fault))
     .sort((a, b) => a.atMs - b.atMs);
-  // The original test draws its own cues, so its rate still holds.
-  const hitRate = reproduction.hitRate?.of === 'seed' ? reproduction.hitRate : timedHitRate;
-  const timed = { ...plan, nemesis: nemesisOfPlan(faults), reproduction: { ...reproduction, faults, hitRate } };
+  const timed = {
+    ...plan,
+    nemesis: nemesisOfPlan(faults),
+    reproduction: { ...reproduction, faults, hitRate: undefined },
+  };
   return isRefused(timed, target) ? undefined : timed;
 }
 

@@ -55,7 +55,6 @@ export function parseReproduction(json: Json, file: string, madeWith?: Json): Re
     'original',
     'neededSettings',
     'hitRate',
-    'timedHitRate',
     'recording',
   );
   const healAtMs = fields.optionalTime('healAtMs');
@@ -74,7 +73,6 @@ export function parseReproduction(json: Json, file: string, madeWith?: Json): Re
     ...(fields.has('original') && { original: originalIn(fields.field('original')) }),
     ...(fields.has('neededSettings') && { neededSettings: fields.list('neededSettings').map((name) => name.asText()) }),
     ...(fields.has('hitRate') && { hitRate: hitRateIn(fields.field('hitRate')) }),
-    ...(fields.has('timedHitRate') && { timedHitRate: hitRateIn(fields.field('timedHitRate')) }),
     ...(fields.has('recording') && { recording: recordingIn(fields.field('recording')) }),
   };
 }

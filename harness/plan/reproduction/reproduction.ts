@@ -43,8 +43,6 @@ export interface Reproduction {
   readonly neededSettings?: readonly string[] | undefined;
   /** How often runs near this one had the failure when it was written. Missing in files up to 0.4.0. */
   readonly hitRate?: HitRate | undefined;
-  /** The same with each fault at its recorded time in place of its cue. Missing in files up to 0.5.0. */
-  readonly timedHitRate?: HitRate | undefined;
   /** With this, an unchanged reproduction has the history of its run. Shrinking keeps it only if the failure needs it. */
   readonly recording?: Recording | undefined;
 }
