@@ -105,7 +105,7 @@ test('a resumed campaign has the same totals', async () => {
   const { records } = await whole();
   const expected = totalsOf(campaign(), records);
   expect(expected.runs).toBe(40);
-  expect(expected.outcomes.invalid).toBeGreaterThan(3);
+  expect(new Set(records.flatMap(({ cause }) => cause?.shape ?? [])).size).toBeGreaterThan(1);
   const second = mkdtempSync(join(folder, 'second-'));
   const stop = new AbortController();
   const first = Journal.create(second, campaign());

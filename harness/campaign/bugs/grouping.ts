@@ -104,7 +104,7 @@ export function lacksFor(bug: KnownBug, sighting: Sighting): readonly string[] {
   if (sighting.proves === bug || sighting.symptom.race !== undefined) return [];
   // A file of 0.4.0 covers a real run only if that has no other faults.
   const hasOtherFaults = needsOf(sighting.faults, sighting.requests).join() !== bug.identity.needs?.join();
-  const lacks = lacksOf(conditionOf(bug), sighting);
+  const lacks = lacksOf(conditionOf(bug), { ...sighting, hasRestart: false });
   return lacks.length === 0 && !kindOfRun(sighting.plan).hasVirtualTime && hasOtherFaults
     ? ['exactly the faults of that file']
     : lacks;

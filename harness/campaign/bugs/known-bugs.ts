@@ -165,7 +165,10 @@ function rowsOfReleases(earlier: readonly StoredCampaign[], store: string): read
         return opened && stringifyJson(reproductionOf(opened) ?? opened.plan);
       };
       const plan = kept ?? unlessRefused(inStore) ?? null;
-      const events = unlessRefused(() => parseReproduction(parsed(plan ?? '').reproduction ?? null, target));
+      const events = unlessRefused(() => {
+        const { reproduction = null, madeWith } = parsed(plan ?? '');
+        return parseReproduction(reproduction, target, madeWith);
+      });
       const failure = events?.failure ?? presentFailure({ checker, shape, because }, undefined);
       const identity = { ...symptomOf(failure), ...(events && { needs: needsIn(events) }), isShrunk: false };
       const name = nameOf(basename(target, extname(target)), `${target} ${plan}`, identity);

@@ -43,7 +43,9 @@ export function circumstancesOf(checkers: Verdicts, history: readonly Op[]): Cir
   const [undecided] = Object.entries(checkers).find(([, one]) => one.valid === 'unknown' && !one.nothingToJudge) ?? [];
   const { decides, doubt = undecided && `the checker ${undecided} could not decide` } = comparedIn(history) ?? {};
   const nearNs = times.length > 0 ? Math.min(...times) : 0;
-  const restarts = history.filter((op) => op.time <= endNs && restartsNode(op));
+  // A worker that exits regularly must not let an accepted restart cover a run without faults.
+  const firstFaultNs = faults[0]?.decidedNs ?? Infinity;
+  const restarts = history.filter((op) => op.time >= firstFaultNs && op.time <= endNs && restartsNode(op));
   const spans = trials.length > 0 ? trials : [{ faultNs: nearNs, toNs: endNs }];
   const isNear = spans.every(({ faultNs, toNs }) => restarts.some(({ time }) => time >= faultNs && time <= toNs));
   return {

@@ -79,3 +79,13 @@ test('the key of a night, the comparison and a proposed condition agree', () => 
   });
   fc.assert(property, MANY);
 });
+
+test.each([
+  ['linearizable', ['read fits nowhere', 'cas fits nowhere', 'stale-read', 'not-linearizable'], 1],
+  ['linearizable', ['unwritten-value', 'not-linearizable', 'stale-read'], 2],
+  ['tokens', ['client got with token at s', 'Client got with token at s', 'token-went-back'], 1],
+  ['seats', ['Hamlet seat was sold twice', 'Faust seat was sold twice', 'violation'], 1],
+])('the failures of %s %j from an old journal have %i symptoms', (checker, shapes, count) => {
+  const failures = shapes.map((shape) => presentFailure({ checker, shape, because: 'It is wrong.' }, undefined));
+  expect(new Set(failures.map(symptomOf).map(symptomKey)).size).toBe(count);
+});
