@@ -7,17 +7,17 @@ sources() { in_checkout ls-files --cached --others --exclude-standard "$@"; }
 
 # Prints one pathspec of git on each line.
 inputs_of() {
-  local real=(harness/environments/{real,launch,local} ':(glob)harness/environments/*.ts' harness/testing/environments examples/http-kv)
+  local real=(harness/environments/{real,launch,local} ':(glob)harness/environments/*.ts' harness/core/run-kind.ts harness/testing/{environments,servers} examples/http-kv)
   printf '%s\n' .ci .github bin package.json package-lock.json 'tsconfig*.json' vitest.config.ts 'scripts/build*' 'scripts/test-*'
   case $1 in
     containers)
       printf '%s\n' "${real[@]}" harness/environments/{docker,gate} harness/entry 'harness/definitions/service*' \
-        harness/testing/{cli,conformance,servers} targets/{etcd,postgres,redis,zookeeper} scripts/make-base-image.sh $(container_tests)
+        harness/testing/{cli,conformance} targets/{etcd,postgres,redis,zookeeper} scripts/make-base-image.sh $(container_tests)
       ;;
     ssh) printf '%s\n' "${real[@]}" harness/environments/ssh $(ssh_suites) ;;
     package)
       printf '%s\n' {harness,checkers,histories}/index.ts checkers/browser.ts harness/{entry,library} harness/core/optional-package.ts \
-        harness/cli/{start,commands/init}.ts examples/booking scripts/try-package.mjs README.md docs/install.md
+        harness/cli/{start,commands/init}.ts examples/{booking,http-kv} scripts/try-package.mjs README.md docs/install.md
       ;;
     versions)
       printf '%s\n' harness/{environments,testing}/sim harness/entry harness/core/{compiler,time-limit}.ts \
@@ -25,7 +25,8 @@ inputs_of() {
       ;;
     # The version of the simulation is an input, because pages and pictures show the runs of fixed seeds.
     browser)
-      printf '%s\n' harness/{report,serve,explain} harness/core/versions.ts checkers/{browser.ts,linearizable} docs/pictures \
+      printf '%s\n' harness/{report,serve,explain} harness/core/versions.ts checkers/{browser.ts,check.ts,linearizable,models} \
+        harness/{cli/starting,campaign/database}.ts docs/pictures \
         docs/tutorials/four-failures.md harness/testing/{docs,serve,{browser,report,stale-read,unreadable-texts}.ts} $(browser_suites)
       ;;
     clang-tidy) printf '%s\n' '*.[ch]' .clang-tidy scripts/check-native.sh ;;
