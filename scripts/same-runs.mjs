@@ -90,7 +90,7 @@ function runsOf({ version, plan, folder }) {
     const words = ['test', ...plan, '--seed', String(seed), '--store', store, '--no-shrink', '--json'];
     const { run, checklist = [], calls } = JSON.parse(harness(version, words, folder));
     const parts = new Map(COMPARED.flatMap((name) => hashed(path.resolve(folder, run), name)));
-    const states = checklist.map(({ kind, name, state }) => `${kind} ${name} ${state}`).sort();
+    const states = checklist.map(({ kind, name, state }) => `${kind} ${name} ${state}`);
     runs.set(seed, parts.set(VERDICTS, { hash: JSON.stringify([states, calls?.hash]), size: 0 }));
   }
   return runs;

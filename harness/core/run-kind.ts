@@ -60,7 +60,7 @@ const REMOTE: RunKind = {
   standIns: 'none',
 };
 
-const BY_ENVIRONMENT = new Map<string, RunKind>([
+export const BY_ENVIRONMENT = new Map<string, RunKind>([
   ['sim', SIMULATED],
   ['local', { ...REMOTE, usesLocalFiles: true, hasLocalProcesses: true, standIns: 'by address' }],
   ['docker', { ...REMOTE, nodes: 'images', standIns: 'by address' }],

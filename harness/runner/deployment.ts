@@ -96,8 +96,9 @@ export async function deploy<T>(
   const waits = nemeses.flatMap(({ scenario }) => scenario?.waits ?? []);
   const [logTexts, loggedMs] = [waits.flatMap(({ logText }) => logText ?? []), new Map<string, number>()];
   const promisesTerms = target.promises?.risingTerms || target.promises?.oneLeaderPerTerm;
-  const seesSteps = promisesTerms && kindOfRun(plan).hasVirtualTime && program.kind === 'program';
-  const needsStatus = waits.length > 0 || promisesTerms || kindOfRun(plan).records === 'connections';
+  const { hasVirtualTime, hasRealPrograms } = kindOfRun(plan);
+  const seesSteps = promisesTerms && hasVirtualTime && program.kind === 'program';
+  const needsStatus = waits.length > 0 || promisesTerms || (hasVirtualTime && hasRealPrograms);
   const polled = new Map<NodeId, NodeStatus>();
   let onRestart: ((restart: Restart) => void) | undefined;
   const watchRestarts: Deployment['watchRestarts'] = (listener) => {

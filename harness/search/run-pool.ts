@@ -154,6 +154,7 @@ function workerPool(file: string, requested: number | undefined, patience: Abort
       return isLazy;
     },
     async run(plan, signal, options = {}) {
+      // Real processes would compete for the machine, and nobody would clean up their nodes if a worker died.
       if (!kindOfRun(plan).hasVirtualTime || options.target)
         return oneAtATime(() => sameThreadPool.run(plan, signal, options));
       isLazy = false;

@@ -107,7 +107,7 @@ async function judgeTrusted(
   const breakdown = report && firstBreakdown(test, report);
   if (breakdown?.timeNs === -Infinity) return undecidedRun(history, breakdown.verdicts);
   const ofCluster: Verdicts = report === undefined ? {} : clusterVerdicts(report, plan.reproduction?.failure);
-  const watched = [...ofHarness(ofCluster), ...(report?.watched ?? [])];
+  const watched = [...ofHarness(ofCluster), ...(report?.watched ?? [])].sort(optionalLast);
   const trusted = breakdown ? asStopped(historyBefore(history, breakdown.timeNs)) : history;
   const judged = historyToJudge(test, beforeLostNode(plan, ofCluster.nodes, trusted));
   const ofCheckers: NamedVerdict[] = [];
@@ -158,6 +158,9 @@ async function judgeTrusted(
     operations,
   };
 }
+
+const optionalLast = (a: NamedVerdict, b: NamedVerdict): number =>
+  Number(a.isOptional ?? false) - Number(b.isOptional ?? false);
 
 type Planned = Pick<NamedVerdict, 'kind' | 'attempts'> & { readonly checker: AnyChecker };
 
