@@ -97,8 +97,10 @@ export const focusOf = (entry: Entry, variant: Variant, { focus }: Way): readonl
 function focusedFaults(draw: FaultDraw, allowed: readonly Means[], random: Random): readonly string[] {
   const { entry, variant, way } = draw;
   const means = way.focus?.means ? random.pick(way.focus.means).filter((one) => allowed.includes(one)) : [];
-  const isAimed = (family: string): boolean => !PARTLY_AIMED.includes(family) && means.some((one) => one === family);
-  const unaimed = focusOf(entry, variant, way).filter((name) => !isAimed(familyOf(name)));
+  const isAimed = (name: string): boolean =>
+    !PARTLY_AIMED.includes(familyOf(name)) &&
+    means.some((one) => one === familyOf(name) || meansFor(name).includes(one));
+  const unaimed = focusOf(entry, variant, way).filter((name) => !isAimed(name));
   return [
     ...(means.length > 0 ? [adversaryIn(draw, means)] : []),
     ...(unaimed.length > 0 ? [withInterval(random.pick(unaimed), draw, random)] : []),

@@ -21,6 +21,7 @@ import type { AnyWorkload } from '../workloads/workload.ts';
 import { failureOf } from './failure.ts';
 import { demandedKeys } from './final-check.ts';
 import { runTest } from './run.ts';
+import { forUsers } from '../workloads/described.ts';
 
 type Habit =
   | 'none'
@@ -141,6 +142,13 @@ test('a workload with its own readsOf gets all reads, and names the missing writ
   expect((await runOn(desk('forgets-old', own))).valid).toBe(false);
   const { checkers } = await runOn(desk('locks-old', own));
   expect(checkers.liveness?.evidence?.unseen).toEqual(['a last write to the keys of the load']);
+});
+
+test('a copy that has lost the reads of its keys says so', async () => {
+  const { readsOf: _, ...original }: AnyWorkload = registers();
+  const own: AnyWorkload = { ...forUsers(original), generator: (load) => original.generator(load) };
+  const { checkers } = await runOn(desk('forgets-old', own));
+  expect(checkers.liveness?.evidence?.unseen).toContain('a last read of the keys of the load');
 });
 
 /** After the fault, the writes of one key end with an error. With `until`, they work again after so many of them. */

@@ -99,7 +99,8 @@ class FinalCheck {
     }
     const { failed, left } = await this.#sweep([...reads].map(([key, read]) => ({ key, operation: () => read })));
     if (left.length > 0) this.leftOut.push(`a last read of ${left.length} of ${this.#written.size} keys`);
-    if (plan.checksAllKeys && this.#keys.lacksRead) this.leftOut.push('a last read of the keys of the load');
+    const hasUnread = this.#keys.lacksRead && [...this.#written.values()].some(({ isRead }) => !isRead);
+    if (plan.checksAllKeys && hasUnread) this.leftOut.push('a last read of the keys of the load');
     return [...new Set([...failed.flatMap((key) => reads.get(key) ?? []), ...due()].map(textOf))];
   }
 

@@ -24,8 +24,8 @@ type State = 'same' | 'corrected' | 'not run' | 'to do' | 'FAILED';
 /** In real time, the timing decides which warnings a run has, and which violation it shows. Simulated rows compare these fields. */
 const BY_TIMING = /^lost (?:tested\.|steps\[\]\.|checkers\.[^.]+\.(?:finding|witness)[.[])/;
 
-/** These names are those of the ways that a seed happens to draw. The surface shows that each of them still exists. */
-const BY_DRAW = /^lost totals\.ways\.[^.]+$/;
+/** A seed draws other ways in another version. The first runs, whose names have a colon, are not drawn. */
+const BY_DRAW = /^lost totals\.ways\.[^.:]+$/;
 
 /** Returns the exit code. */
 export async function compareRows(rows: readonly Row[], comparison: Comparison): Promise<number> {
