@@ -9,6 +9,7 @@ import { afterEach, beforeEach, expect, test } from 'vitest';
 import type { TestPlan } from '../plan/plan.ts';
 import { type CampaignReport, campaignSummary, testedRows } from '../report/campaign/summary.ts';
 import { styleOf } from '../report/layout.ts';
+import { symptomKey, symptomOf } from '../runner/bug/symptom.ts';
 import type { RunOutcome, RunPool } from '../search/run-pool.ts';
 import { fewer } from '../testing/rows.ts';
 import type { Campaign } from './campaign.ts';
@@ -105,7 +106,7 @@ test('a resumed campaign has the same totals', async () => {
   const { records } = await whole();
   const expected = totalsOf(campaign(), records);
   expect(expected.runs).toBe(40);
-  expect(new Set(records.flatMap(({ cause }) => cause?.shape ?? [])).size).toBeGreaterThan(1);
+  expect(expected.outcomes.invalid).toBeGreaterThan(3);
   const second = mkdtempSync(join(folder, 'second-'));
   const stop = new AbortController();
   const first = Journal.create(second, campaign());
@@ -118,6 +119,9 @@ test('a resumed campaign has the same totals', async () => {
   again.close();
   expect(pool.seeds.length).toBe(40 - 17);
   expect(totalsOf(campaign(), again.records)).toEqual(expected);
+  const causesOf = (all: typeof records) =>
+    new Map(all.map(({ number, cause }) => [number, cause && symptomKey(symptomOf(cause))]));
+  expect(causesOf(again.records)).toEqual(causesOf(records));
 });
 
 /** A kill can leave any prefix of the file. The test cuts it about once in every few lines. */

@@ -32,7 +32,6 @@ import { failureOf } from '../runner/bug/failure.ts';
 import { contactOf, homeOf } from '../runner/clients/contacts.ts';
 import { nemesisOfPlan } from '../runner/replay/script.ts';
 import type { TestResult, Verdicts } from '../runner/result.ts';
-import { nemesisOfPlan } from '../runner/script.ts';
 import { isRuleEvent } from '../workloads/api/rule-event.ts';
 import { removeMisfits } from './misfits.ts';
 import { recordChoices, removeChoices } from './passes/choices.ts';

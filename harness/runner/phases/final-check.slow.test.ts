@@ -16,12 +16,12 @@ import { planWith } from '../../testing/runner.ts';
 import { notebook } from '../../testing/search/event-faults.ts';
 import { builtInRows, readyRows, runCell, transactionRows } from '../../testing/workloads/saboteur-table.ts';
 import type { Saboteur } from '../../testing/workloads/saboteurs.ts';
+import { forUsers } from '../../workloads/described.ts';
 import { registers } from '../../workloads/ready.ts';
 import type { AnyWorkload } from '../../workloads/workload.ts';
 import { failureOf } from '../bug/failure.ts';
 import { runTest } from '../run.ts';
 import { demandedKeys } from './final-check.ts';
-import { forUsers } from '../../workloads/described.ts';
 
 type Habit =
   | 'none'
