@@ -7,21 +7,12 @@ import { excerptOf, UserError } from '../harness/core/errors.ts';
 import type { Op, Vocabulary } from '../histories/op.ts';
 import { ReplayError } from './linearizable/replay.ts';
 import { unknown } from './unknown.ts';
-import type { Item, Verdict } from './verdict.ts';
+import type { Verdict } from './verdict.ts';
 import { withFinding } from './violation.ts';
 
 export type { Evidence, Item, Verdict } from './verdict.ts';
 /** `true`, `false` or `'unknown'`. */
 export type Validity = Verdict['valid'];
-
-/** An item of the checklist, with the verdict that gives it its state. */
-export interface NamedVerdict extends Pick<Item, 'kind' | 'name' | 'attempts' | 'isOptional'> {
-  readonly verdict: Verdict;
-  /** Its name in `checkers`, if that is another one. */
-  readonly key?: string;
-}
-
-export const isBroken = ({ verdict }: NamedVerdict): boolean => verdict.valid === false;
 
 /** A checker in a list of checkers for different objects. Its history must contain the operations that it knows. */
 export interface AnyChecker {

@@ -68,3 +68,12 @@ export type Item = {
   /** @internal Its faults had an effect, but on random nodes, because the target names no leader. */
   readonly lacksLeader?: true;
 };
+
+/** An item of the checklist, with the verdict that gives it its state. */
+export interface NamedVerdict extends Pick<Item, 'kind' | 'name' | 'attempts' | 'isOptional'> {
+  readonly verdict: Verdict;
+  /** Its name in `checkers`, if that is another one. */
+  readonly key?: string;
+}
+
+export const isBroken = ({ verdict }: NamedVerdict): boolean => verdict.valid === false;

@@ -4,7 +4,8 @@
  * these types.
  */
 
-import type { NamedVerdict, Verdict } from '../../checkers/checker.ts';
+import type { Verdict } from '../../checkers/checker.ts';
+import type { NamedVerdict } from '../../checkers/verdict.ts';
 import type { Restart } from '../../histories/faults.ts';
 import type { OutsideCall } from '../../histories/outside-calls.ts';
 import type { NodeState, Standstill } from '../../histories/states.ts';

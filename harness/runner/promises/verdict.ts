@@ -3,8 +3,9 @@
  * warning, because many correct systems have no failover, or a term for each shard.
  */
 
-import type { NamedVerdict, Verdict } from '../../../checkers/checker.ts';
+import type { Verdict } from '../../../checkers/checker.ts';
 import { nothingToJudge } from '../../../checkers/unknown.ts';
+import type { NamedVerdict } from '../../../checkers/verdict.ts';
 import { type Violation, withAdvice } from '../../../checkers/violation.ts';
 import { faultsIn } from '../../../histories/faults.ts';
 import { isFinding } from '../../../histories/finding.ts';

@@ -1,7 +1,7 @@
 /** Chooses what a run needs to judge its promises, gives these parts each event, and offers the probe at its end. */
 
-import type { NamedVerdict } from '../../../checkers/checker.ts';
-import { isBroken } from '../../../checkers/checker.ts';
+import type { NamedVerdict } from '../../../checkers/verdict.ts';
+import { isBroken } from '../../../checkers/verdict.ts';
 import { fieldsIn } from '../../../histories/faults.ts';
 import type { Op } from '../../../histories/op.ts';
 import { msToNs, nsToMs } from '../../core/time.ts';

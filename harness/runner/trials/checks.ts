@@ -1,8 +1,8 @@
 /** Carries out the checks at the end of each trial, while the nemesis waits for their results. */
 
-import type { NamedVerdict } from '../../../checkers/checker.ts';
-import { isBroken } from '../../../checkers/checker.ts';
 import { unknown } from '../../../checkers/unknown.ts';
+import type { NamedVerdict } from '../../../checkers/verdict.ts';
+import { isBroken } from '../../../checkers/verdict.ts';
 import { faultEventOf } from '../../../histories/faults.ts';
 import type { Op } from '../../../histories/op.ts';
 import { type Check, failedCheckOf, READY, trialsIn } from '../../../histories/trials.ts';

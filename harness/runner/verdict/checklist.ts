@@ -1,7 +1,8 @@
 /** Makes the checklist of a run from the verdicts of its checkers. No verdict replaces another one, whatever their names. */
 
-import { freeName, type Item, type NamedVerdict, type Validity, type Verdict } from '../../../checkers/checker.ts';
+import { freeName, type Item, type Validity, type Verdict } from '../../../checkers/checker.ts';
 import { unknown } from '../../../checkers/unknown.ts';
+import type { NamedVerdict } from '../../../checkers/verdict.ts';
 import { groupedBy } from '../../core/lists.ts';
 import type { Verdicts } from '../result.ts';
 import { decide } from './decide.ts';

@@ -1,5 +1,6 @@
 /** Adds the likely cause to the reason of a verdict, from what its checker cannot know. No verdict changes. */
-import type { NamedVerdict, Verdict } from '../../../checkers/checker.ts';
+import type { Verdict } from '../../../checkers/checker.ts';
+import type { NamedVerdict } from '../../../checkers/verdict.ts';
 import { withAdvice } from '../../../checkers/violation.ts';
 import type { Op } from '../../../histories/op.ts';
 import { kindOfRun } from '../../core/run-kind.ts';

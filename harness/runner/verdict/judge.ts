@@ -4,12 +4,10 @@
  */
 
 import { availabilityWith } from '../../../checkers/availability.ts';
-import type { NamedVerdict } from '../../../checkers/checker.ts';
 import {
   type AnyChecker,
   checkSafely,
   type Item,
-  isBroken,
   mayBeNamed,
   type Validity,
   type Verdict,
@@ -26,6 +24,8 @@ import { modelFor } from '../../../checkers/models/index.ts';
 import { asStopped, healedAt, isRecoveryOver, loadOverNs, nemesisBites, underLoad } from '../../../checkers/nemesis.ts';
 import { type Outcomes, withOutcomes } from '../../../checkers/observed.ts';
 import { countsToJudge, statsWith } from '../../../checkers/stats.ts';
+import type { NamedVerdict } from '../../../checkers/verdict.ts';
+import { isBroken } from '../../../checkers/verdict.ts';
 import { at } from '../../../checkers/violation.ts';
 import { historyBefore } from '../../../histories/episodes.ts';
 import { outcomesIn } from '../../../histories/faults.ts';

@@ -1,7 +1,8 @@
 /** Judges faults that aim at the leader in a run in which no node has led. They have hit random nodes instead. */
 
-import type { Item, NamedVerdict } from '../../../checkers/checker.ts';
+import type { Item } from '../../../checkers/checker.ts';
 import { nothingToJudge } from '../../../checkers/unknown.ts';
+import type { NamedVerdict } from '../../../checkers/verdict.ts';
 import { aimsAtLeader } from '../../../nemesis/index.ts';
 import { withSteps } from '../../../nemesis/scenario.ts';
 import type { Test } from '../../plan/test.ts';

@@ -1,6 +1,6 @@
 /** A watcher follows a run while it happens, and may add items to its checklist. index.ts lists those of a run. */
-import type { NamedVerdict } from '../../../checkers/checker.ts';
-import { isBroken } from '../../../checkers/checker.ts';
+import type { NamedVerdict } from '../../../checkers/verdict.ts';
+import { isBroken } from '../../../checkers/verdict.ts';
 import type { Op } from '../../../histories/op.ts';
 import type { Cluster, ClusterReport } from '../../environments/environment.ts';
 import type { Test } from '../../plan/test.ts';
