@@ -150,9 +150,9 @@ export const defaultFailover = (kind: ClusterKind): number => (kindOfRun(kind).h
 export const readsBackByDefault = (isOwnTarget: boolean, kind: ClusterKind): boolean =>
   isOwnTarget || kindOfRun(kind).hasRealPrograms;
 
-export const diskRulesOf = ({ faultsVersion, wholeSectors }: TestPlan): DiskRules => ({
-  killLosesWrites: faultsVersion === undefined,
-  wholeSectors,
+export const diskRulesOf = (plan: TestPlan): DiskRules => ({
+  killLosesWrites: plan.faultsVersion === undefined,
+  wholeSectors: plan.wholeSectors,
 });
 
 /** Returns the plan with the fabric that was chosen for it. */

@@ -7,10 +7,9 @@ import type { Test } from '../../plan/test.ts';
 import type { Interpreter } from '../clients/interpreter.ts';
 
 /** What a watcher tells beside its items, for hints, warnings and "Not tried". */
-export type Notes = Pick<
-  ClusterReport,
-  'notReached' | 'warnings' | 'untriedPromises' | 'standstills' | 'loggedErrors' | 'isLeaderless'
->;
+export type Notes = Pick<ClusterReport, Extract<keyof ClusterReport, NoteName>>;
+/** The packed declaration of the report lacks some of these. */
+type NoteName = 'notReached' | 'warnings' | 'untriedPromises' | 'standstills' | 'loggedErrors' | 'isLeaderless';
 
 export interface Watcher {
   /** Takes each event of the history. */
