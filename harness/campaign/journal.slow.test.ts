@@ -16,6 +16,7 @@ import type { Campaign } from './campaign.ts';
 import { toStoredCampaign } from './database.ts';
 import { driveCampaign } from './drive.ts';
 import { entriesOf } from './entries.ts';
+import { doubtsIn } from './findings.ts';
 import { JOURNAL, Journal, readJournal } from './journal.ts';
 import { totalsOf } from './totals.ts';
 
@@ -194,7 +195,8 @@ test.each([
   const correct = campaign({ entries: entriesOf({ target: ['raft'] }, () => '') });
   const failed = (await whole()).records.filter((record) => record.outcome === 'invalid');
   const records = failed.map((record) => ({ ...record, outcome, bug: null }));
-  const end = { id: 'night', endedAtMs: 0, jobs: 1, bugs: [], knownCauses: [], totals: totalsOf(correct, records) };
+  const totals = { ...totalsOf(correct, records), failures: doubtsIn(correct, records).map(({ failing }) => failing) };
+  const end = { id: 'night', endedAtMs: 0, jobs: 1, bugs: [], knownCauses: [], totals };
   expect(toStoredCampaign(correct, records, end).testedTargets).toEqual(targets);
 });
 
