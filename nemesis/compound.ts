@@ -74,6 +74,7 @@ export const compound: BuiltInFamily<'network' | 'pause'> = {
   summary,
   needs: nemesis.needs,
   isCombination: true,
+  needsPeers: true,
   shapes: {},
   describe(op) {
     const [paused, isolated] = [nodesOf(op, 'paused'), nodesOf(op, 'isolated')];

@@ -4,8 +4,11 @@
  *
  * Each decision picks one of the kinds of event that the run has shown, so a rare kind is picked as often as a common
  * one. It then waits for that event, while later decisions wait for others. Real processes show only their writes and syncs.
+ * crash-points.ts chooses crashes without drawing.
  */
+import { UserError } from '../harness/core/errors.ts';
 import type { Random } from '../harness/core/random.ts';
+import { pointSearch } from './crash-points.ts';
 import { cueOf, cueText, eventFilterOf, lagMsOf } from './cue.ts';
 import { fieldsOf, isStop, nodesOf, numberOf, textOf } from './decision.ts';
 import { cutPower, POWER_IS_BACK } from './disk.ts';
@@ -14,7 +17,7 @@ import { killText } from './kill.ts';
 import type { ClusterView, FaultOp, FaultOutcome, Nemesis, Trigger } from './nemesis.ts';
 import { namedOrAll, parseShape, type Shape, selectsKind } from './parameters.ts';
 import { pauseText } from './pause.ts';
-import { type BuiltInFamily, ofNodes } from './traits.ts';
+import { type BuiltInFamily, ofNodes, type Sentences } from './traits.ts';
 import { actOnAll, affectedNodes, logUniform } from './victims.ts';
 
 const NEEDS = ['event', 'process', 'disk', 'pause'] as const;
@@ -22,10 +25,23 @@ type Needs = (typeof NEEDS)[number];
 
 /** Power failures are the most likely, because they find all that a kill finds, and missing syncs. */
 const WEIGHTED_FAULTS = ['power', 'power', 'power', 'power', 'torn', 'kill', 'pause'] as const;
-const WORDS = ['power', 'torn', 'kill', 'pause', ...NODE_ACTIONS, 'one', 'all'] as const;
-type CrashShape = Shape<(typeof WORDS)[number], 'down'>;
+const FAULTS = ['power', 'torn', 'last-write', 'lose-names', 'reorder', 'kill', 'pause'] as const;
+export type CrashFault = (typeof FAULTS)[number];
+const WORDS = ['points', ...FAULTS, ...NODE_ACTIONS, 'one', 'all'] as const;
+export type CrashShape = Shape<(typeof WORDS)[number], 'down'>;
 
 const ORDINARY = { power: 'disk:lose-unsynced', torn: 'disk:torn-write', kill: 'kill', pause: 'pause' };
+
+/** The shape of `disk` that does the same by the clock, and what is said of its nodes. */
+const POWER_FAILURES = {
+  power: { state: 'lose', shape: 'lose-unsynced', forms: ['loses power', 'lose power'] },
+  torn: { state: 'tear', shape: 'torn-write', forms: ['loses power with a torn write', 'lose power with torn writes'] },
+  'last-write': { state: 'keep-last', shape: 'last-write', forms: ['loses power', 'lose power'] },
+  'lose-names': { state: 'lose-names', shape: 'lose-names', forms: ['loses power', 'lose power'] },
+  reorder: { state: 'reorder', shape: 'reorder', forms: ['loses power', 'lose power'] },
+} as const;
+
+const cutsPower = (fault: CrashFault): fault is keyof typeof POWER_FAILURES => Object.hasOwn(POWER_FAILURES, fault);
 
 const ALL_NODES_PROBABILITY = 0.2;
 /** The first event of its kind may be the only one, such as the first snapshot. */
@@ -39,8 +55,13 @@ export const crash: BuiltInFamily<Needs> = {
   needs: NEEDS,
   mustBeNamed: true,
   shapes: {
+    points: 'each point of the write path in each state of the disk, also during recoveries; no drawn faults',
     power: 'power failures that lose every un-synced write; back after 0.1 to 200 ms',
     torn: 'power failures in the middle of a write',
+    'last-write': 'power failures that keep the last write and lose the un-synced ones before it',
+    'lose-names': 'power failures that also lose names of files unless their directory was synced; for real systems',
+    reorder:
+      'power failures that keep any of the un-synced sectors, with gaps in appends; for real systems, only by name',
     kill: 'kills',
     pause: 'pauses of 1 ms to 2 s',
     send: 'right after a node has sent a message (simulation)',
@@ -53,10 +74,11 @@ export const crash: BuiltInFamily<Needs> = {
   },
   describe(op) {
     const nodes = nodesOf(op);
-    const { text, ...rest } = TEXTS[faultOf(op)](nodes);
+    const { text, ...rest } = faultText(faultOf(op), nodes);
     return { ...rest, text: `${text} ${cueText(op, nodes.join())}` };
   },
   takesService: true,
+  undrawnShapes: ['points', 'last-write', 'lose-names', 'reorder'],
   isCostly: true,
   // A database that dies in a handshake tests how clients reconnect, and a worker that dies between two commands loses jobs.
   classics: ({ services = [] }) =>
@@ -83,6 +105,11 @@ export const crash: BuiltInFamily<Needs> = {
 };
 
 function crashNemesis(name: string, shape: CrashShape): Nemesis<Needs> {
+  const named = FAULTS.filter((fault) => shape.words.includes(fault));
+  const weighted = [...WEIGHTED_FAULTS, ...named.filter((fault) => !Object.hasOwn(ORDINARY, fault))];
+  const onlyPoints = shape.words.includes('points');
+  if (onlyPoints && (named.includes('pause') || shape.words.includes('receive')))
+    throw new UserError(`nemesis "${name}": points are crashes at writes, syncs and sends; remove pause and receive`);
   return {
     name,
     summary: crash.summary,
@@ -90,8 +117,11 @@ function crashNemesis(name: string, shape: CrashShape): Nemesis<Needs> {
     bites: 'nodes hit',
     startsAtOnce: true,
     trigger: { ...trigger, worksOnDisks: !shape.words.some((word) => word === 'send' || word === 'receive') },
+    ...((named.includes('lose-names') || named.includes('reorder')) && { needsService: true }),
+    ...((onlyPoints || name === 'crash') && { points: pointSearch(name, shape, named) }),
     next(view, _previous, random) {
-      const fault = random.pick(namedOrAll(shape.words, WEIGHTED_FAULTS));
+      if (onlyPoints) return undefined;
+      const fault = random.pick(namedOrAll(shape.words, weighted));
       const [extent, other] = namedOrAll(shape.words, ['one', 'all']);
       const hitsAll = other === undefined ? extent === 'all' : random.chance(ALL_NODES_PROBABILITY);
       const downMs =
@@ -131,7 +161,10 @@ const trigger: Trigger = {
     if (!(numberOf(op, 'downMs') >= 0)) throw new Error(`"downMs" of ${op.f} must not be negative`);
     const isVictim = node === undefined || nodes === undefined || nodesOf(op).includes(textOf(op, 'node'));
     const fault = faultOf(op);
-    return { cutsPower: fault === 'power' || fault === 'torn', ...eventFilterOf(op, isVictim && fault !== 'pause') };
+    return {
+      cutsPower: fault === 'power' || fault === 'torn' || fault === 'lose-names',
+      ...eventFilterOf(op, isVictim && fault !== 'pause'),
+    };
   },
   decide(op, event, { up, paused, realDisks = [] }) {
     const [drawn, lagMs, { aimedBy }] = [faultOf(op), lagMsOf(op), fieldsOf(op)];
@@ -153,7 +186,8 @@ const trigger: Trigger = {
 
 /** The start and the end of the ordinary fault that does the same at this time. */
 export function crashByClock(op: FaultOp, atMs: number): readonly (FaultOp & { readonly atMs: number })[] {
-  const nemesis = ORDINARY[faultOf(op)];
+  const crashed = faultOf(op);
+  const nemesis = cutsPower(crashed) ? `disk:${POWER_FAILURES[crashed].shape}` : crashed;
   const [family, fault] = nemesis.split(':');
   const { node = [], nodes = [node].flat(), aimedBy = 'crash' } = fieldsOf(op);
   const value = { nemesis, ...(fault && { fault }), nodes, aimedBy };
@@ -163,15 +197,15 @@ export function crashByClock(op: FaultOp, atMs: number): readonly (FaultOp & { r
   ];
 }
 
-function faultOf(op: FaultOp): (typeof WEIGHTED_FAULTS)[number] {
-  const fault = WEIGHTED_FAULTS.find((known) => known === textOf(op, 'fault'));
-  if (fault === undefined) throw new Error(`"fault" of ${op.f} must be power, torn, kill or pause`);
+function faultOf(op: FaultOp): CrashFault {
+  const fault = FAULTS.find((known) => known === textOf(op, 'fault'));
+  if (fault === undefined) throw new Error(`"fault" of ${op.f} must be one of ${FAULTS.join(', ')}`);
   return fault;
 }
 
 async function begin(faults: Pick<Faults, Needs>, op: FaultOp): Promise<FaultOutcome> {
   const [fault, nodes] = [faultOf(op), nodesOf(op)];
-  if (fault === 'power' || fault === 'torn') return cutPower(faults, nodes, fault === 'torn' ? 'tear' : 'lose');
+  if (cutsPower(fault)) return cutPower(faults, nodes, POWER_FAILURES[fault].state);
   const hit = await affectedNodes(nodes, (node) =>
     fault === 'kill' ? faults.process.kill(node) : faults.pause.pause(node),
   );
@@ -185,10 +219,7 @@ async function end({ pause, process }: Pick<Faults, Needs>, op: FaultOp): Promis
   return { bites: 0 };
 }
 
-const TEXTS = {
-  power: (nodes: readonly string[]) => ofNodes(nodes, ['loses power', 'lose power'], POWER_IS_BACK),
-  torn: (nodes: readonly string[]) =>
-    ofNodes(nodes, ['loses power with a torn write', 'lose power with torn writes'], POWER_IS_BACK),
-  kill: killText,
-  pause: pauseText,
-};
+function faultText(fault: CrashFault, nodes: readonly string[]): Sentences {
+  if (cutsPower(fault)) return ofNodes(nodes, POWER_FAILURES[fault].forms, POWER_IS_BACK);
+  return fault === 'kill' ? killText(nodes) : pauseText(nodes);
+}

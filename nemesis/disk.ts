@@ -11,7 +11,7 @@ import { duration } from '../harness/core/wording.ts';
 import type { NodeId } from '../targets/runtime.ts';
 import { corrupt, corruptions, corruptionText } from './corrupt.ts';
 import { inTurns, isStop, nodesOf, numberOf, textOf, wordOf } from './decision.ts';
-import { type Faults, fileDamages, type PowerFailure } from './faults.ts';
+import { type DiskState, type Faults, fileDamages } from './faults.ts';
 import type { ClusterView, FaultOp, FaultOutcome, Nemesis } from './nemesis.ts';
 import { type BuiltInFamily, type Forms, ofNodes } from './traits.ts';
 import {
@@ -41,7 +41,7 @@ export const POWER_IS_BACK: Forms = ['has power again', 'have power again'];
 const WORKS_AGAIN: Forms = ['has a working disk again', 'have working disks again'];
 
 /** `what` continues `n1 loses power`. */
-const powerFailure = (kind: PowerFailure, what: string, summary: string): DiskFault => ({
+const powerFailure = (kind: DiskState, what: string, summary: string): DiskFault => ({
   summary,
   draw: () => ({}),
   begin: (faults, op) => cutPower(faults, nodesOf(op), kind),
@@ -60,7 +60,12 @@ const FAULTS = {
   'torn-write': powerFailure(
     'tear',
     'during a write',
-    'power failures in the middle of a write: the disk keeps only its first bytes',
+    'power failures in the middle of a write: the disk keeps some of the un-synced pages and appended bytes',
+  ),
+  'last-write': powerFailure(
+    'keep-last',
+    'and its unsynced writes before the last one',
+    'power failures that keep the last write and lose the un-synced ones before it; `torn-write` includes them',
   ),
   reorder: powerFailure(
     'reorder',
@@ -152,7 +157,7 @@ function diskFamily(plainKinds: typeof KINDS): BuiltInFamily<'disk' | 'file' | '
     takesService: true,
     stopsNodes: true,
     isCostly: true,
-    undrawnShapes: ['fail-sync', 'hang', 'corrupt', ...SHAPES_OF_SERVICES],
+    undrawnShapes: ['last-write', 'fail-sync', 'hang', 'corrupt', ...SHAPES_OF_SERVICES],
     powerShape: 'lose-unsynced',
     classics: ({ hasRealDisks }) =>
       hasRealDisks ? [] : [{ name: 'power failure of all', nemesis: 'disk:lose-unsynced+all', length: 'brief' }],
@@ -205,7 +210,7 @@ function diskNemesis(name: string, summary: string, kinds: typeof KINDS, spec?: 
   };
 }
 
-export async function cutPower({ disk }: DiskNeeds, nodes: readonly NodeId[], kind: PowerFailure) {
+export async function cutPower({ disk }: DiskNeeds, nodes: readonly NodeId[], kind: DiskState) {
   const lost = await actOnAll(nodes, async (node) => {
     if (disk.powerFailure !== undefined) return disk.powerFailure(node, kind);
     if (kind === 'lose') return { writes: await disk.loseUnsynced(node), bytes: 0 };

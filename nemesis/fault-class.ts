@@ -30,7 +30,7 @@ const MEMBERS: { readonly [faultClass: string]: readonly string[] } = {
   ],
   [DUPLICATE]: ['packet:duplicate'],
   [RESTART]: ['kill', 'crash:kill'],
-  [POWER]: ['crash', 'disk:lose-unsynced', 'disk:torn-write', 'disk:reorder', 'disk:lose-names'],
+  [POWER]: ['crash', 'disk:lose-unsynced', 'disk:torn-write', 'disk:last-write', 'disk:reorder', 'disk:lose-names'],
   [FAULTY_DISK]: ['disk'],
   'clock skew': ['clock'],
 };

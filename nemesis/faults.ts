@@ -5,7 +5,7 @@
  */
 import type { Json } from '../harness/core/json.ts';
 import type { Endpoints, NodeId, Runtime } from '../targets/runtime.ts';
-import type { EventFilter, NodeEvent } from './node-event.ts';
+import type { EventFilter, Interceptor, NodeEvent } from './node-event.ts';
 import type { MessageAim, Steps } from './steps.ts';
 
 export { type EventFilter, type EventKind, NODE_ACTIONS, type NodeAction, type NodeEvent } from './node-event.ts';
@@ -144,6 +144,9 @@ export interface ClockFaults {
  */
 export type PowerFailure = 'lose' | 'tear' | 'reorder' | 'lose-names';
 
+/** `keep-last` leaves all names and the last change of data, and loses all other un-synced data. */
+export type DiskState = PowerFailure | 'keep-last';
+
 /** What a disk has lost in a power failure. */
 export interface LostWrites {
   /** Number of writes that were lost completely or in part. */
@@ -154,7 +157,7 @@ export interface LostWrites {
 /** Faults of disks, such as the loss of writes that were not synced. */
 export interface DiskFaults {
   /** Kills the node if it runs, and takes away un-synced writes. Every built-in environment with disks has it. */
-  powerFailure?(node: NodeId, kind: PowerFailure): Promise<LostWrites>;
+  powerFailure?(node: NodeId, kind: DiskState): Promise<LostWrites>;
   /**
    * For services: like `failSync`, but a failed sync drops its writes. They stay readable until the power fails, and
    * later syncs succeed without storing them.
@@ -227,6 +230,8 @@ export interface EventFaults {
    * false if the event has happened already.
    */
   waitFor(filter: EventFilter, happened: (event: NodeEvent) => void): () => boolean;
+  /** @internal It gets the events that no wait takes, until the returned function is called. */
+  intercept?(interceptor: Interceptor): () => void;
   /** @internal */
   readonly steps?: Steps;
 }

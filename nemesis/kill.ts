@@ -52,7 +52,7 @@ const RESTARTED = ['is restarted', 'are restarted'] as const;
 
 export const killText = (nodes: readonly string[]) => ofNodes(nodes, ['is killed', 'are killed'], RESTARTED);
 
-function killNemesis(name: string, fixedSpec: NodeSpec | undefined): Nemesis<'process'> {
+export function killNemesis(name: string, fixedSpec: NodeSpec | undefined): Nemesis<'process'> {
   return {
     name,
     summary: kill.summary,

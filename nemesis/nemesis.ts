@@ -18,6 +18,7 @@ import type {
   LinkEffect,
   NodeEvent,
 } from './faults.ts';
+import type { Unsynced } from './node-event.ts';
 import type { Roles } from './roles.ts';
 import type { Steps } from './steps.ts';
 import type { Manner } from './trial-list.ts';
@@ -123,6 +124,36 @@ export interface ReactionContext {
   readonly visit: ((node: NodeId, access: 'read' | 'write') => Promise<boolean>) | undefined;
 }
 
+/** @internal For a nemesis that crashes nodes at each point of their write path. */
+export interface PointSearch {
+  /** The nemeses of its other faults. Each of them heals its own. */
+  readonly nemeses: readonly Nemesis[];
+  /** The search comes beside drawn decisions. Old plans leave it out then, and so does an interval of the nemesis. */
+  readonly isOptional: boolean;
+  /** Called once in a run, and never in a reproduction. Returns the number of crashes at each point so far. */
+  begin(context: PointContext): () => { readonly [point: string]: number };
+}
+
+/** @internal Nothing of this has an effect after the load. */
+export interface PointContext extends Pick<ReactionContext, 'random' | 'view' | 'successes' | 'after'> {
+  nowMs(): number;
+  /** Whether clients have read their keys since the last fault. */
+  isReadBack(): boolean;
+  /** `choose` sees each write, sync and send, and returns the crash for it, if any. */
+  intercept(choose: (event: NodeEvent, unsynced: Unsynced) => ChosenCrash | undefined): void;
+  /** Injects a fault of one of the other nemeses now. */
+  inject(op: FaultOp): void;
+}
+
+/** @internal */
+export interface ChosenCrash {
+  readonly op: FaultOp;
+  /** See `EventFilter`. */
+  readonly cutsPower: boolean;
+  /** Called when its nodes are down, and are about to start again. */
+  restarting(): void;
+}
+
 /** @internal What an operator can ask of one node: to take a snapshot, or to become the leader. */
 export type NodeTask = 'snapshot' | 'transfer';
 
@@ -144,6 +175,8 @@ export interface Nemesis<C extends FaultKind = FaultKind> {
   readonly request?: (task: NodeTask, node: NodeId, view: ClusterView) => FaultOp | undefined;
   /** @internal */
   readonly reactions?: Reactions;
+  /** @internal */
+  readonly points?: PointSearch;
   /** Alternative sets of link effects. The environment must support all effects of at least one set. */
   readonly effects?: readonly (readonly LinkEffect[])[];
   /** It has to know which messages compete, so the target must define `attemptOf`. */

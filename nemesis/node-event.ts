@@ -35,6 +35,21 @@ export interface EventFilter {
   readonly isOfAnyKind?: boolean;
 }
 
+/** @internal What a power failure of a node could undo. */
+export interface Unsynced {
+  readonly data: boolean;
+  readonly names: boolean;
+}
+
+/** @internal How a node is stopped at an event. `cutsPower` is as in `EventFilter`, and `crash` must kill the node. */
+export interface Halt {
+  readonly cutsPower: boolean;
+  crash(): void;
+}
+
+/** @internal Sees each write, sync and send before the node goes on, and may halt it there. */
+export type Interceptor = (event: NodeEvent, unsynced: Unsynced) => Halt | undefined;
+
 /** An event of one node. */
 export interface NodeEvent extends EventKind {
   readonly node: NodeId;

@@ -80,7 +80,7 @@ export function scenarioFamily(name: string, steps: readonly string[], families:
 /** The nemeses under whose names decisions are recorded: also those that others play, each one once. */
 export const withSteps = (nemeses: readonly Nemesis[]): readonly Nemesis[] =>
   nemeses
-    .flatMap((one) => [...(one.scenario?.steps ?? one.reactions?.nemeses ?? []), one])
+    .flatMap((one) => [...(one.scenario?.steps ?? (one.reactions ?? one.points)?.nemeses ?? []), one])
     .filter((one, index, all) => all.findIndex(({ name }) => name === one.name) === index);
 
 export const stepsIn = ({ moves }: Round): readonly Nemesis[] =>

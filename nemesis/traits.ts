@@ -21,6 +21,8 @@ export interface Traits {
   readonly takesService?: boolean;
   /** It only cuts links between nodes: it cannot hit a single node, nor clients unless its decision has `withClients`. */
   readonly isBetweenNodes?: boolean;
+  /** Most of what it does is between nodes, so campaigns do not draw it for a single one. */
+  readonly needsPeers?: boolean;
   /** It has no effect on nodes that send each other nothing. */
   readonly hitsOnlyMessages?: boolean;
   /** Nodes go down because of it, so an explanation does not tell that as a crash. */

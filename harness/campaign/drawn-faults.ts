@@ -47,7 +47,7 @@ export function drawNemeses(draw: FaultDraw, random: Random): string {
   const sure = way.adversarySteps ? adversaryFaults(draw, random) : sureFaults(draw, random);
   if (sure.length > 0) return sure.join(',');
   const families = nemesesOf(target);
-  const all = faultsOf(entry, variant).filter((name) => nodes > 1 || !traitsOf(name).isBetweenNodes);
+  const all = faultsOf(entry, variant).filter((name) => fitsCluster(entry, name, nodes));
   const combinations = way.faults === 'combined' ? all.filter((name) => families[name]?.isCombination) : [];
   const possible = combinations.length > 0 ? combinations : all;
   const main = mainFaults(way, possible, random);
@@ -69,6 +69,12 @@ export function drawNemeses(draw: FaultDraw, random: Random): string {
   const names = [...new Set(drawn.filter((name, index) => entry.draws === undefined || !isSecond(name, index)))];
   const timed = (name: string): string => withInterval(name, draw, random);
   return [...names.map(timed), ...sharpFaults(draw, families, random.fork('sharp'))].join(',') || 'none';
+}
+
+/** A single node gets no fault that needs peers. Draws up to 0.5.0 left out only partitions. */
+export function fitsCluster(entry: Entry, name: string, nodes: number): boolean {
+  const { isBetweenNodes, needsPeers } = traitsOf(name);
+  return nodes > 1 || !(isBetweenNodes || (needsPeers && drawsRealisticFaults(entry)));
 }
 
 /** The adversary, and at times nemeses that it lacks, such as changes of members. Empty if it may use nothing. */
@@ -210,6 +216,7 @@ function sureFaults(
   { entry, variant, way, intervals, timeLimitSeconds }: FaultDraw,
   random: Random,
 ): readonly string[] {
+  if (way.onlyFault?.decisions === 0) return [way.onlyFault.name];
   const only = way.onlyFault && [{ oneOf: [way.onlyFault.name], decisions: way.onlyFault.decisions }];
   return (only ?? way.sureFaults ?? []).flatMap(({ oneOf, decisions }) => {
     const allowed = oneOf.filter((name) => only !== undefined || survives(promiseIn(entry, variant), name));

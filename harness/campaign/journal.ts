@@ -365,18 +365,19 @@ const isRecordShape = object({
   episodeWarnings: optional(listOf(text)),
   changedMeanings: optional(listOf(text)),
   trials: optional(object({ names: listOf(text), begun: whole, failovers: whole })),
+  crashPoints: optional(byName(whole)),
   plannedTrials: optional(texts),
   leaderChanges: optional(whole),
-  warnings: optional(isTextByName),
-  untriedPromises: optional(isTextByName),
+  warnings: optional(byName(text)),
+  untriedPromises: optional(byName(text)),
   changed: optional(object({ nemesis: text, timeLimitSeconds: number })),
   notReached: optional(listOf(text)),
   run: orNull(text),
   atMs: number,
 } satisfies Fields<RunRecord>);
 
-function isTextByName(value: unknown): boolean {
-  return typeof value === 'object' && value !== null && Object.values(value).every(text);
+function byName(shape: Shape): Shape {
+  return (value) => typeof value === 'object' && value !== null && Object.values(value).every(shape);
 }
 
 const isCampaign = (value: unknown): value is Campaign => isCampaignShape(value as Json | undefined);

@@ -61,6 +61,8 @@ export interface RunRecord extends RunNumber {
   readonly changedMeanings?: readonly string[];
   /** What the nemesis `trials` has done. */
   readonly trials?: TrialCounts;
+  /** The number of crashes at each point of the write path that `crash` has seen. */
+  readonly crashPoints?: { readonly [point: string]: number };
   /** The trials that it would have played with enough time. */
   readonly plannedTrials?: readonly string[];
   /** How often another node became the leader. Left out if no node reported that it leads. */

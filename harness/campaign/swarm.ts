@@ -6,20 +6,20 @@
  */
 
 import { familyOf } from '../../nemesis/decision.ts';
-import { resolveNemesis, traitsOf } from '../../nemesis/index.ts';
+import { resolveNemesis } from '../../nemesis/index.ts';
 import { KILL } from '../../nemesis/kill.ts';
 import { needsZones } from '../../nemesis/victims.ts';
 import type { Target, Variant } from '../../targets/target.ts';
 import { UserError } from '../core/errors.ts';
 import { CAMPAIGN_ROWS, missingInOldPlan } from '../core/options.ts';
-import type { Random } from '../core/random.ts';
+import { type Random, randomOf } from '../core/random.ts';
 import { kindOfRun } from '../core/run-kind.ts';
 import { targetNamed, workloadOf } from '../definitions/names.ts';
 import { clusterKindOf, DEFAULTS, defaultsFor, type PlanOptions, type TestPlan } from '../plan/plan.ts';
 import { planOf, usesUpgradeTo } from '../plan/plan-of.ts';
 import { allowsReaders } from '../workloads/workload.ts';
 import { costOf, type Size } from './cost.ts';
-import { drawNemeses, type FaultDraw, faultsOf, focusOf, mayDraw, meansOf } from './drawn-faults.ts';
+import { drawNemeses, type FaultDraw, faultsOf, fitsCluster, focusOf, mayDraw, meansOf } from './drawn-faults.ts';
 import { withRoomForScenario } from './drawn-scenario.ts';
 import { withStepLimit } from './drawn-step-limit.ts';
 import {
@@ -70,6 +70,16 @@ export function drawPlan(entry: Entry, way: Way, random: Random, target: Target 
   );
 }
 
+export function isDrawable(entry: Entry, way: Way, target: Target): boolean {
+  try {
+    drawPlan(entry, way, randomOf(0).fork('trial'), target);
+    return true;
+  } catch (error) {
+    if (error instanceof UserError) return false;
+    throw error;
+  }
+}
+
 function withAmounts(entry: Entry, target: Target, amounts: Partial<Amounts>): Entry {
   const { minimumNodes, maximumNodes, defaultNodes = maximumNodes } = target;
   const sizes = amounts.nodes !== undefined && 'choices' in amounts.nodes ? amounts.nodes.choices : undefined;
@@ -89,7 +99,7 @@ function attemptPlan(entry: Entry, target: Target, way: Way, random: Random): Te
   const sizes = variant.nodes;
   const nodes = drawAmount(sizes === undefined ? entry.nodes : matchingSizes(entry.nodes, sizes), random);
   const only = way.onlyFault?.name;
-  if (only !== undefined && (!mayDraw(entry, variant, only) || (nodes === 1 && traitsOf(only).isBetweenNodes))) {
+  if (only !== undefined && (!mayDraw(entry, variant, only) || !fitsCluster(entry, only, nodes))) {
     throw new UserError(`nemesis ${only} is not allowed`);
   }
   const hasZones = wantsZones && nodes > 1 && target.services === undefined;
@@ -135,7 +145,7 @@ function attemptPlan(entry: Entry, target: Target, way: Way, random: Random): Te
     readBack: way.readBack === undefined ? undefined : random.fork('read-back').chance(way.readBack),
     ...(entry.draws === undefined && AS_IN_EARLY_RELEASES),
     ...(!drawsFeatures(entry) && { wholeSectors: false }),
-    ...(!drawsRealisticFaults(entry) && { drawsChoices: false, checksAllKeys: false }),
+    ...(!drawsRealisticFaults(entry) && { drawsChoices: false, checksAllKeys: false, linuxDisks: false }),
     ...entry.values,
     limits: { ...variant.limits, ...entry.values?.limits },
     ...(entry.values?.upgradeTo !== undefined && !usesUpgradeTo(nemesis, target) && { upgradeTo: undefined }),

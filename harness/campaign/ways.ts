@@ -39,7 +39,7 @@ export interface Way {
   readonly onOneReplica?: number;
   /** Each run has a nemesis of each of these. Others are drawn only if the variant survives none. */
   readonly sureFaults?: readonly { readonly oneOf: readonly string[]; readonly decisions: number }[];
-  /** The one nemesis of each run. No plan can be drawn unless the user and a variant allow it. */
+  /** The one nemesis of each run. No plan can be drawn unless the user and a variant allow it. With 0 decisions, it gets no interval. */
   readonly onlyFault?: { readonly name: string; readonly decisions: number };
   /** Its runs have the adversary, which ends their load after so many steps, unless the user has set the time. */
   readonly adversarySteps?: number;
@@ -346,8 +346,8 @@ const WRITING = {
 } as const;
 
 /**
- * Added for simulated services that keep their own files. The other ways restart a service only a few times, and hardly
- * ever in the millisecond between an answer and its sync, or between two steps of a snapshot.
+ * Only for journals of 0.5.0 and earlier, in place of crash-way.ts. They were added for simulated services that keep their
+ * own files.
  */
 export const DURABILITY_WAYS: readonly Way[] = [
   {

@@ -2,7 +2,7 @@
  * The faults that a disk has now, and how often each has hit. The simulated disk and that of real services extend it:
  * they supply the files and the time. Each setter returns the hits of its fault since the last call.
  */
-import type { LostWrites, PowerFailure } from '../../nemesis/faults.ts';
+import type { DiskState, LostWrites } from '../../nemesis/faults.ts';
 import type { Random } from '../core/random.ts';
 
 /** A file that can be synced. A sync makes durable all writes up to the value of `lastWrite` at its start. */
@@ -19,21 +19,36 @@ export interface SyncedFile {
 
 /**
  * What happens to un-synced writes in a crash. `kill`: a random prefix survives, unless the host has a page cache.
- * `tear-sectors` is `tear` on a disk that overwrites each sector completely or not at all.
+ * `tear-sectors` is `tear` on a disk that overwrites each sector completely or not at all. `tear-unordered` also lets
+ * later writes survive earlier ones.
  */
-export type CrashKind = PowerFailure | 'kill' | 'tear-sectors';
+export type CrashKind = DiskState | 'kill' | 'tear-sectors' | 'tear-unordered';
 export type CrashLoss = LostWrites;
 
-/** How the disks of services behave in a run. A stored plan keeps the rules of the release that made it. */
+/** How the disks behave in a run. A stored plan keeps the rules of the release that made it. */
 export interface DiskRules {
   /** A simulated service loses un-synced writes of any age whenever it ends. */
   readonly killLosesWrites?: boolean | undefined;
   /** A torn write leaves no sector half overwritten. */
   readonly wholeSectors?: boolean | undefined;
+  /** Files and overwritten pages reach the disk in any order. */
+  readonly followsLinux?: boolean | undefined;
 }
 
-export const crashKindOn = (rules: DiskRules, kind: CrashKind): CrashKind =>
-  kind === 'tear' && rules.wholeSectors ? 'tear-sectors' : kind;
+export function crashKindOn({ followsLinux, wholeSectors }: DiskRules, kind: CrashKind): CrashKind {
+  if (kind !== 'tear') return kind;
+  if (followsLinux) return 'tear-unordered';
+  return wholeSectors ? 'tear-sectors' : kind;
+}
+
+/**
+ * Draws how a crash treats the un-synced writes of a disk. Most mistakes of order need the last write without the one
+ * before, which hardly ever happens if each page is drawn by itself. Appends to a single file have only one order.
+ */
+export function drawOrder(kind: CrashKind, hasOneOrder: () => boolean, random: Random): CrashKind {
+  if (kind !== 'tear-unordered') return kind;
+  return hasOneOrder() ? 'tear-sectors' : random.pick(['tear-sectors', 'tear-unordered', 'keep-last', 'keep-last']);
+}
 
 /** `level` is 0 while the fault is off. */
 class Fault {

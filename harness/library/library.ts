@@ -49,6 +49,7 @@ export interface TestOptions
       | 'faultsVersion'
       | 'finalProbe'
       | 'wholeSectors'
+      | 'linuxDisks'
       | 'drawsChoices'
       | 'checksAllKeys'
     >

@@ -103,7 +103,7 @@ export function planOf(options: PlanOptions): TestPlan {
     ...checkedOptions(environment, options),
     nemesis,
     ...(isService(target) && faultsVersion === FAULTS_VERSION && { faultsVersion }),
-    ...((options.wholeSectors ?? target.hasBinaries) && { wholeSectors: true }),
+    ...disksOf(target, options),
     ...(options.drawsChoices !== false && kindOfRun(kind).hasVirtualTime && { drawsChoices: true }),
     // With one client more than contacts, two requests can meet on one replica.
     concurrency: hasEpisodes(options)
@@ -122,6 +122,11 @@ export function planOf(options: PlanOptions): TestPlan {
     ...(finalProbe && { finalProbe }),
     ...zones,
   };
+}
+
+function disksOf(target: Target, options: PlanOptions): Pick<TestPlan, 'wholeSectors' | 'linuxDisks'> {
+  const { linuxDisks = true, wholeSectors = linuxDisks ? isService(target) : target.hasBinaries } = options;
+  return { ...(wholeSectors && { wholeSectors }), ...(linuxDisks && { linuxDisks }) };
 }
 
 /** The options that the plan stores as they are. One that was left out has its default. */
@@ -146,6 +151,7 @@ function unchangedIn(options: PlanOptions): RunValues & Pick<TestPlan, 'reproduc
     faultsVersion,
     finalProbe,
     wholeSectors,
+    linuxDisks,
     drawsChoices,
     ...rest
   } = withoutOptions(options);

@@ -29,6 +29,7 @@ describe('a plan', () => {
       nemesisIntervalSeconds: 5,
       bug: null,
       checksAllKeys: true,
+      linuxDisks: true,
       drawsChoices: true,
       nodes: 5,
       concurrency: 10,

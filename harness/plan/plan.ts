@@ -44,6 +44,8 @@ export interface TestPlan extends RunValues, EnvironmentOptions, Protocol {
   readonly faultsVersion?: typeof FAULTS_VERSION;
   /** @internal A torn write leaves no sector half overwritten. Left out in plans of 0.4.0 and earlier, which cut it at any byte. */
   readonly wholeSectors?: true;
+  /** @internal See `DiskRules`. Plain `crash` also tries crash points. Left out in plans of 0.5.0 and earlier. */
+  readonly linuxDisks?: true;
   /** @internal The simulation draws each `Choice`. Left out in plans of 0.5.0 and earlier, which have none. */
   readonly drawsChoices?: true;
   /** The planted bug of the target, if any. */
@@ -78,8 +80,10 @@ interface ShortOptions {
   readonly faultsVersion?: number | undefined;
   /** @internal Default: true for real nodes, if the target promises `majorityServes` and the run allows it. */
   readonly finalProbe?: boolean | undefined;
-  /** @internal Default: true for unchanged programs. The seeds of Node.js services keep their runs. */
+  /** @internal Default: true for services. Without `linuxDisks`, only for unchanged programs. */
   readonly wholeSectors?: boolean | undefined;
+  /** @internal Default: true. */
+  readonly linuxDisks?: boolean | undefined;
   /** @internal Default: true in the simulation. */
   readonly drawsChoices?: boolean | undefined;
   /** Upper limits for figures of the run, as in `--at-most`: `{ longestOutageMs: 500 }`. */
@@ -153,6 +157,7 @@ export const readsBackByDefault = (isOwnTarget: boolean, kind: ClusterKind): boo
 export const diskRulesOf = (plan: TestPlan): DiskRules => ({
   killLosesWrites: plan.faultsVersion === undefined,
   wholeSectors: plan.wholeSectors,
+  followsLinux: plan.linuxDisks,
 });
 
 /** Returns the plan with the fabric that was chosen for it. */

@@ -44,6 +44,7 @@ export function planIn(plan: JsonObject, file: string, own?: Target): TestPlan {
     ...readOptions((_, option) => plan[option], `${file}: `),
     faultsVersion: plan.faultsVersion === undefined ? 1 : number('faultsVersion'),
     wholeSectors: plan.wholeSectors !== undefined && field('wholeSectors', 'boolean') === true,
+    linuxDisks: plan.linuxDisks !== undefined && field('linuxDisks', 'boolean') === true,
     drawsChoices: plan.drawsChoices !== undefined && field('drawsChoices', 'boolean') === true,
     // 0.4.0 probed without this field. But without failover, the field changes which node each process of a history contacts.
     ...(values.failoverSeconds === 0 && { finalProbe: false }),

@@ -92,6 +92,7 @@ function loadRows(tested: Tested, mark: (text: string) => string): readonly Row[
   const rows: readonly Row[] = [
     ...trialRows(tested.trials),
     ['Faults', did.length === 0 ? 'none' : [...did, ...leaders].join('; ')],
+    ...pointRows(tested.crashPoints),
     ['Served', served === undefined ? '' : servedText(served)],
   ];
   return rows.filter(([, text]) => text !== '');
@@ -113,6 +114,15 @@ export function trialRows(trials: Tested['trials']): readonly Row[] {
   // The count is 0, too, if the system has no leader or does not report it.
   const effect = failovers === 0 ? 'with no failover seen' : `of which ${number(failovers)} changed the leader`;
   return [['Trials', `${number(begun)}, ${effect}: ${names.join(', ')}${failure}`]];
+}
+
+export function pointRows(crashPoints: Tested['crashPoints']): readonly Row[] {
+  if (crashPoints === undefined) return [];
+  const crashes = Object.values(crashPoints);
+  const tried = crashes.filter((times) => times > 0).length;
+  const total = crashes.reduce((sum, times) => sum + times, 0);
+  const made = `${number(total)} ${total === 1 ? 'crash' : 'crashes'}`;
+  return [['Points', `${count(crashes.length, 'crash points')} seen, ${number(tried)} tried with ${made}`]];
 }
 
 const SHOWN_FORMS = 4;

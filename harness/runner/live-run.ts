@@ -159,6 +159,8 @@ export class LiveRun {
       schedule: script?.faultSchedule,
       endLoad: () => this.#endLoadEarly(),
       hasDrawnProbe,
+      hasOptionalSearches: plan.linuxDisks,
+      isReadBack: () => !this.#watchers.readBack?.due.length,
       holdLoad: (untilNs) => this.#interpreter.holdUntil(untilNs),
       visit: test.workload.independent && ((node, access) => this.#interpreter.visit(node, access)),
     });

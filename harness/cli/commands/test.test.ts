@@ -120,6 +120,7 @@ describe('harness test', () => {
     const { result } = await sandbox.json(`test ${typed}`);
     expect(result.plan).toEqual({
       version: 1,
+      linuxDisks: true,
       drawsChoices: true,
       checksAllKeys: true,
       target: 'raft',

@@ -3,7 +3,7 @@
  * the name is not a node.
  */
 
-import type { FaultKind, Faults, Link, Membership, NetworkFaults, PowerFailure } from '../../../nemesis/faults.ts';
+import type { DiskState, FaultKind, Faults, Link, Membership, NetworkFaults } from '../../../nemesis/faults.ts';
 import type { NodeId } from '../../../targets/runtime.ts';
 import { fabricAdvice, thisPlatform } from '../platform.ts';
 import type { ClientEndpoint } from './client-endpoint.ts';
@@ -38,7 +38,7 @@ export function realFaults(
     await stopFirst(machine(id));
     return machine(id).kill();
   };
-  const powerFailure = inTurn(async (id: NodeId, kind: PowerFailure) => {
+  const powerFailure = inTurn(async (id: NodeId, kind: DiskState) => {
     const victim = machine(id);
     // A program cuts its own power: it has to run for that, and never sees connections.
     if (victim instanceof ProgramMachine) return victim.powerFailure(kind);

@@ -6,7 +6,7 @@
 import { join } from 'node:path';
 import { setImmediate, setTimeout as sleep } from 'node:timers/promises';
 import type { ClockError } from '../../../histories/states.ts';
-import type { ClockFaults, FileDamage, LostWrites, PowerFailure } from '../../../nemesis/faults.ts';
+import type { ClockFaults, DiskState, FileDamage, LostWrites } from '../../../nemesis/faults.ts';
 import type { NodeId } from '../../../targets/runtime.ts';
 import type { NodeStatus } from '../../../targets/target.ts';
 import { MissingHost } from '../../core/errors.ts';
@@ -115,7 +115,7 @@ export abstract class Machine {
   async powerOffDisk(): Promise<void> {}
 
   /** Kills the node, and takes away un-synced writes. */
-  abstract powerFailure(kind: PowerFailure): Promise<LostWrites>;
+  abstract powerFailure(kind: DiskState): Promise<LostWrites>;
   /** Returns the number of syncs slowed since the last call. */
   abstract slowSync(delayMs: number): Promise<number>;
   /** Returns the number of syncs held since the last call. */

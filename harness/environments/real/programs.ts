@@ -5,7 +5,7 @@
 
 import { existsSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import type { LostWrites, PowerFailure } from '../../../nemesis/faults.ts';
+import type { DiskState, LostWrites } from '../../../nemesis/faults.ts';
 import type { NodeStatus } from '../../../targets/target.ts';
 import { REBUILD, StartFailure, UserError } from '../../core/errors.ts';
 import { AS_REQUESTED } from '../../core/wording.ts';
@@ -169,7 +169,7 @@ export class ProgramMachine extends Machine {
   }
 
   /** Only the process knows its un-synced writes. If it is paused, it is woken with the command already waiting. */
-  async powerFailure(kind: PowerFailure): Promise<LostWrites> {
+  async powerFailure(kind: DiskState): Promise<LostWrites> {
     if (kind !== 'lose' && kind !== 'tear') throw new Error(`the files of a program cannot ${kind}`);
     const answer = this.#ask({ do: 'power-failure', kind });
     if (this.isPaused) await this.wake();

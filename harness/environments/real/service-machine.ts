@@ -2,7 +2,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Restart } from '../../../histories/faults.ts';
-import type { LostWrites, PowerFailure } from '../../../nemesis/faults.ts';
+import type { DiskState, LostWrites } from '../../../nemesis/faults.ts';
 import type { NodeId } from '../../../targets/runtime.ts';
 import type { NodeStatus, ServiceProcess } from '../../../targets/target.ts';
 import { AS_REQUESTED } from '../../core/wording.ts';
@@ -178,7 +178,7 @@ export class ServiceMachine extends Machine {
   }
 
   /** The page cache of a node is lost even if no process runs. */
-  powerFailure(kind: PowerFailure): Promise<LostWrites> {
+  powerFailure(kind: DiskState): Promise<LostWrites> {
     return this.enqueue(async () => {
       await this.#ending;
       // The files must not change below a process that is still there.

@@ -103,6 +103,7 @@ export class SimCluster implements Cluster {
       // The processes of services count their own turns.
       budget: program.kind === 'program' ? new StepBudget(scheduler, this.nodes.length, program.stepCost) : undefined,
       fixedSyncNs: overrides?.syncNs,
+      diskRules: request.diskRules,
       beforeEvent: request.breakpoint && stopAt(request.breakpoint, this.#hosts),
       log: request.log,
       reached: request.reached,

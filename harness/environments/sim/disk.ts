@@ -4,8 +4,10 @@
  * kernels drop such writes, but `Runtime.disk` promises that a later successful sync covers them. Only the files of
  * services can lose them, with `loseFsync`.
  */
+
 import type { FileDamage } from '../../../nemesis/faults.ts';
 import { matchesPattern } from '../../../nemesis/file-pattern.ts';
+import type { Unsynced } from '../../../nemesis/node-event.ts';
 import { NoSpace } from '../../../targets/runtime.ts';
 import type { Random } from '../../core/random.ts';
 import { msToNs, NS_PER_US } from '../../core/time.ts';
@@ -17,9 +19,11 @@ import {
   crashKindOn,
   type DiskRules,
   DiskWithFaults,
+  drawOrder,
   type SyncedFile,
 } from '../disk-faults.ts';
 import { GrowingBuffer } from './growing-buffer.ts';
+import type { HostFiles } from './os/file-system.ts';
 
 const SYNC_MIN_NS = 100 * NS_PER_US;
 const SYNC_TAIL_MEAN_NS = 200 * NS_PER_US;
@@ -30,8 +34,8 @@ export class HostDisk extends DiskWithFaults {
   /** The mean of a random extra time for each sync, by layer. */
   #scales: readonly { readonly layer: string; readonly meanNs: number; slowed: number }[] = [];
   /** The file system of a service. Programs use `file` instead. */
-  fileSystem: Pick<DiskFile, 'crash'> | undefined;
-  /** Only for the files of a service. */
+  fileSystem: Pick<HostFiles, 'crash' | 'unsynced'> | undefined;
+  #lastWritten: DiskFile | undefined;
   rules: DiskRules = {};
 
   /** `fixedSyncNs`: duration of every sync; random if left out. */
@@ -48,6 +52,16 @@ export class HostDisk extends DiskWithFaults {
       this.#files.set(name, file);
     }
     return file;
+  }
+
+  /** The same for a write. */
+  fileToWrite(name: string): DiskFile {
+    this.#lastWritten = this.file(name);
+    return this.#lastWritten;
+  }
+
+  get unsynced(): Unsynced {
+    return this.fileSystem?.unsynced ?? { data: this.hasUnsyncedWrites, names: false };
   }
 
   get hasUnsyncedWrites(): boolean {
@@ -121,18 +135,31 @@ export class HostDisk extends DiskWithFaults {
   crash(kind: CrashKind, lost?: LostChange[]): CrashLoss {
     let [writes, bytes] = [0, 0];
     if (kind === 'kill' && this.hasPageCache) return { writes, bytes };
-    for (const file of [...(this.fileSystem ? [this.fileSystem] : []), ...this.#files.values()]) {
-      const loss = file.crash(
-        this.isFull && kind !== 'lose-names' ? 'lose' : crashKindOn(this.rules, kind),
-        this.random,
-        lost,
-      );
+    const possible = this.isFull && kind !== 'lose-names' ? 'lose' : crashKindOn(this.rules, kind);
+    for (const loss of this.#crashFiles(possible, lost)) {
       writes += loss.writes;
       bytes += loss.bytes;
     }
     return { writes, bytes };
   }
+
+  *#crashFiles(wanted: CrashKind, lost?: LostChange[]): Generator<CrashLoss> {
+    if (this.fileSystem !== undefined) yield this.fileSystem.crash(wanted, this.random, lost);
+    const files = [...this.#files.values()];
+    const kind = drawOrder(wanted, () => files.filter((file) => !file.isDurable(Infinity)).length < 2, this.random);
+    for (const file of files) {
+      if (kind === 'keep-last' && file === this.#lastWritten) file.makeDurable(file.lastWrite);
+      yield file.crash(FOR_PROGRAMS[kind] ?? kind, this.random, lost);
+    }
+  }
 }
+
+/** The files of a program have no pages or sectors. Each of them keeps a prefix of its writes, as `Disk` promises. */
+const FOR_PROGRAMS: { readonly [kind in CrashKind]?: CrashKind } = {
+  'keep-last': 'lose',
+  'tear-sectors': 'tear',
+  'tear-unordered': 'kill',
+};
 
 interface Prefix {
   readonly bytes: GrowingBuffer;

@@ -9,7 +9,7 @@ import type { RunningNode } from '../../../targets/target.ts';
 import type { Random } from '../../core/random.ts';
 import { msToNs, nsToMs } from '../../core/time.ts';
 import { DISK, TIMERS } from '../choice.ts';
-import type { SyncedFile } from '../disk-faults.ts';
+import type { DiskRules, SyncedFile } from '../disk-faults.ts';
 import type { CausalRecorder } from './causal-recorder.ts';
 import type { Choices } from './choices.ts';
 import { HostClock } from './clock.ts';
@@ -57,6 +57,7 @@ export abstract class Host implements NetworkHost {
       () => nsToMs(context.scheduler.now),
       context.fixedSyncNs,
     );
+    this.disk.rules = context.diskRules ?? {};
     this.networkRandom = context.random.fork(`network/${id}`);
   }
 
@@ -312,13 +313,13 @@ function runtimeOf(
       write(file, bytes) {
         if (incarnation.retired) return;
         causes?.wrote(host, file, bytes);
-        host.disk.file(file).replace(bytes);
+        host.disk.fileToWrite(file).replace(bytes);
         host.usedFile('write', file);
       },
       append(file, bytes) {
         if (incarnation.retired) return;
         causes?.wrote(host, file, bytes);
-        host.disk.file(file).append(bytes);
+        host.disk.fileToWrite(file).append(bytes);
         host.usedFile('write', file);
       },
       sync(file, done) {
@@ -470,6 +471,7 @@ export interface SimContext {
   readonly causes?: CausalRecorder | undefined;
   /** Duration of every sync; random if undefined. */
   readonly fixedSyncNs?: number | undefined;
+  readonly diskRules?: DiskRules | undefined;
   /** Called before each event of a node, if the run stops at one. */
   readonly beforeEvent?: ((host: Host) => void) | undefined;
   log(node: NodeId, line: string): void;

@@ -3,7 +3,14 @@
  * has happened. It does nothing until the first fault waits.
  */
 import type { EventFaults, EventFilter, EventKind, NodeAction, NodeEvent } from '../../../nemesis/faults.ts';
-import { MAX_KINDS, matchesKind, replaces, unawaited } from '../../../nemesis/node-event.ts';
+import {
+  type Interceptor,
+  MAX_KINDS,
+  matchesKind,
+  replaces,
+  type Unsynced,
+  unawaited,
+} from '../../../nemesis/node-event.ts';
 import type { NodeId } from '../../../targets/runtime.ts';
 import { NS_PER_MS } from '../../core/time.ts';
 import { fileKind, type MessageKindOf } from './message-kind.ts';
@@ -16,6 +23,7 @@ const MAX_LEAD_NS = 50 * NS_PER_MS;
 interface WatchedHost {
   readonly id: NodeId;
   readonly paused: boolean;
+  readonly disk: { readonly unsynced: Unsynced };
   readonly incarnation: { readonly retired: boolean; halt(): void } | undefined;
 }
 
@@ -49,6 +57,7 @@ export class NodeEvents implements EventFaults {
   /** By action, kind and node. A joined key would have to be built and hashed for each event. */
   readonly #latest = new Map<NodeAction, Map<string, Map<NodeId, Latest>>>();
   readonly #waiters = new Set<Waiter>();
+  readonly #interceptors = new Set<Interceptor>();
   #sinceNs = 0;
 
   constructor(options: Options) {
@@ -77,6 +86,12 @@ export class NodeEvents implements EventFaults {
     };
   }
 
+  intercept(interceptor: Interceptor): () => void {
+    this.#beginWatching();
+    this.#interceptors.add(interceptor);
+    return () => void this.#interceptors.delete(interceptor);
+  }
+
   /** The kind of a message between a node and its peer. Undefined if the message is no event. */
   kindOf(host: WatchedHost, peer: NodeId, bytes: Uint8Array): string | undefined {
     const { nodes, hidden, kindOf } = this.#options;
@@ -88,7 +103,7 @@ export class NodeEvents implements EventFaults {
   }
 
   saw(
-    { id: node, incarnation, paused }: WatchedHost,
+    { id: node, incarnation, paused, disk }: WatchedHost,
     action: NodeAction,
     kind: string | undefined,
     peer?: NodeId,
@@ -107,7 +122,7 @@ export class NodeEvents implements EventFaults {
     const event = { node, action, kind, skip: latest.simultaneous, leadMs: leadNs / NS_PER_MS };
     // A sync ends before the step in which its node learns of it.
     if (this.steps.isWatched && action !== 'sync') this.steps.add(event, peer);
-    if (this.#waiters.size === 0) return;
+    if (this.#waiters.size + this.#interceptors.size === 0) return;
     let isTaken = false;
     for (const waiter of this.#waiters) {
       const { filter } = waiter;
@@ -121,6 +136,14 @@ export class NodeEvents implements EventFaults {
       // As an event of its own, because the code of the node is running now.
       scheduleForHarness(this.#options.scheduler, latest.timeNs, () => waiter.happened(event));
       isTaken ||= !filter.isShared;
+    }
+    if (isTaken || action === 'receive') return;
+    for (const interceptor of this.#interceptors) {
+      const halt = interceptor(event, disk.unsynced);
+      if (halt === undefined) continue;
+      incarnation.halt();
+      scheduleForHarness(this.#options.scheduler, latest.timeNs, halt.crash);
+      return;
     }
   }
 

@@ -6,7 +6,7 @@
 
 import type { Restart } from '../../../histories/faults.ts';
 import { type ClockError, FINISHED, type NodeState, sameState } from '../../../histories/states.ts';
-import type { PowerFailure } from '../../../nemesis/faults.ts';
+import type { DiskState } from '../../../nemesis/faults.ts';
 import type { NodeId } from '../../../targets/runtime.ts';
 import type { NodeStatus } from '../../../targets/target.ts';
 import { excerptOf, UserError } from '../../core/errors.ts';
@@ -139,7 +139,7 @@ export class NodeHost extends Host {
   }
 
   /** The page cache of a host is lost even if no process runs. */
-  powerFailure(kind: PowerFailure): CrashLoss {
+  powerFailure(kind: DiskState): CrashLoss {
     return this.kill(kind) ?? (this.disk.hasPageCache ? this.#loseUnsynced(kind) : { writes: 0, bytes: 0 });
   }
 

@@ -18,7 +18,7 @@ import type { Part } from '../../runner/verdict/parts.ts';
 import { shrunkCauseLines } from '../cause.ts';
 import { fitted } from '../episode-fit.ts';
 import { type Canvas, labelled, labelledCommand, labelledPath, paragraph, table } from '../layout.ts';
-import { episodeRows, leaderChangesText, trialRows } from '../tested.ts';
+import { episodeRows, leaderChangesText, pointRows, trialRows } from '../tested.ts';
 import { bugCommands, bugCounts, bugFacts, bugRemarks, bugTitle, present, type Row, shortCommit } from './bug-text.ts';
 import { partlyJudgedTexts, partName, type UnjudgedPart, unjudgedParts, untriedParts } from './parts.ts';
 
@@ -205,11 +205,12 @@ function runsText({ outcomes, environments, targets, idleEnvironments }: Totals)
   return [parts.join(', ') || 'none', ...groups].join('; ');
 }
 
-function waysRows({ ways, trials, runsWithout }: Totals, hasDetails: boolean): readonly Row[] {
+function waysRows({ ways, trials, crashPoints, runsWithout }: Totals, hasDetails: boolean): readonly Row[] {
   const classics = new Set(Object.keys(ways).flatMap((way) => classicOf(way)?.replace(IN_REAL_TIME, '') ?? []));
   return present([
     ['First runs', hasDetails && [...classics].join(', ')],
     ...trialRows(trials),
+    ...pointRows(crashPoints),
     ['Mix', hasDetails && mixText(Object.entries(ways).filter(([way]) => classicOf(way) === undefined))],
     [
       'Around',

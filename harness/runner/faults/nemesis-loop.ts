@@ -4,11 +4,20 @@
  * the run.
  */
 
-import { HEAL_ALL, LOAD_OVER } from '../../../histories/faults.ts';
+import { fieldsIn, HEAL_ALL, LOAD_OVER } from '../../../histories/faults.ts';
 import { isReaction, triggerOf } from '../../../nemesis/cue.ts';
 import { textOf } from '../../../nemesis/decision.ts';
 import { type Faults, type NodeEvent, offered } from '../../../nemesis/faults.ts';
-import type { ClusterView, FaultOp, FaultOutcome, Nemesis, NodeTask, RoundCounter } from '../../../nemesis/nemesis.ts';
+import type {
+  ChosenCrash,
+  ClusterView,
+  FaultOp,
+  FaultOutcome,
+  Nemesis,
+  NodeTask,
+  RoundCounter,
+} from '../../../nemesis/nemesis.ts';
+import type { Halt } from '../../../nemesis/node-event.ts';
 import { isProbeStep } from '../../../nemesis/probe.ts';
 import { withSteps } from '../../../nemesis/scenario.ts';
 import {
@@ -22,11 +31,11 @@ import { AT_WRITE, WITH_BURST } from '../../../nemesis/trial-list.ts';
 import type { NodeId, Zone } from '../../../targets/runtime.ts';
 import type { Json } from '../../core/json.ts';
 import type { Random } from '../../core/random.ts';
-import { msToNs } from '../../core/time.ts';
+import { msToNs, nsToMs } from '../../core/time.ts';
 import type { Cluster } from '../../environments/environment.ts';
 import type { Interpreter, Recorder } from '../clients/interpreter.ts';
 import type { ClusterProgress } from './progress.ts';
-import { TriggeredFaults } from './triggered-faults.ts';
+import { type TriggeredFault, TriggeredFaults } from './triggered-faults.ts';
 
 /** More writes than a successor commits during a trial, so that the log of the deposed leader is the longer one. */
 const BURST = { writes: 200, atOnce: 10 };
@@ -50,11 +59,15 @@ interface NemesisLoopOptions extends RandomScheduleOptions {
   /** Left out if the workload allows no visitors. */
   readonly visit?: Interpreter['visit'] | undefined;
   readonly hasDrawnProbe?: boolean;
+  /** See `PointSearch.isOptional`. */
+  readonly hasOptionalSearches?: boolean | undefined;
+  readonly isReadBack?: () => boolean;
   readonly holdLoad?: (untilNs: number) => void;
 }
 
 interface EventOptions {
-  readonly event?: NodeEvent | undefined;
+  readonly event?: TriggeredFault['event'];
+  readonly beforeEnd?: () => void;
   readonly missed?: ScheduledFault['missed'] | undefined;
 }
 
@@ -66,6 +79,8 @@ export class NemesisLoop {
   readonly #rounds = new Map<string, RoundCounter>();
   /** By the name of the nemesis. */
   readonly #reactors = new Map<string, (op: FaultOp) => void>();
+  /** By the name of the nemesis: the number of crashes at each point. */
+  readonly #points = new Map<string, () => Json>();
   #wakeUp: (() => void) | undefined;
   #stopped = false;
   /** Set when a probe has begun the healing: the nemeses that still have to heal, by name. */
@@ -84,6 +99,7 @@ export class NemesisLoop {
     // The load of a given schedule has its recorded end.
     if (stepLimit !== undefined && schedule === undefined)
       endLoadAfter(stepLimit, this.#loadContext(random.fork('step-limit')));
+    if (schedule === undefined) for (const nemesis of this.#options.nemeses) this.#searchPoints(nemesis);
     for (let fault = this.#schedule.peek(); fault !== undefined; fault = this.#schedule.peek()) {
       await this.#wait(fault.timeNs);
       if (this.#stopped) return;
@@ -199,7 +215,9 @@ export class NemesisLoop {
   }
 
   #recordHealing(name: string, outcome: FaultOutcome): void {
-    this.#record(`heal-${name}`, { nemesis: name, ...this.#outcomeFields(outcome) });
+    const crashPoints = this.#points.get(name)?.();
+    const told = crashPoints ? { ...outcome, detail: { ...fieldsIn(outcome.detail), crashPoints } } : outcome;
+    this.#record(`heal-${name}`, { nemesis: name, ...this.#outcomeFields(told) });
   }
 
   async #inject(fault: ScheduledFault): Promise<void> {
@@ -250,15 +268,19 @@ export class NemesisLoop {
   }
 
   /** Returns false if the decision waits for no event. If the fault ends by itself, the history has only the outcome of its end. */
-  #injectsAtEvent(nemesis: Nemesis, op: FaultOp, { event, missed }: EventOptions): boolean {
+  #injectsAtEvent(nemesis: Nemesis, op: FaultOp, { event, missed, beforeEnd }: EventOptions): boolean {
     const trigger = triggerOf(nemesis, op);
     if (trigger === undefined) return false;
     const faults = this.#faultsFor(nemesis, op);
-    const end = async (one: FaultOp): Promise<void> =>
+    const invoke = async (one: FaultOp): Promise<void> =>
       this.#recordOutcome(nemesis, one, await nemesis.invoke(faults, one));
     const begin = (decided: FaultOp): Promise<void> => {
       this.#recordDecision(nemesis, decided);
-      return end(decided);
+      return invoke(decided);
+    };
+    const end = (one: FaultOp): Promise<void> => {
+      beforeEnd?.();
+      return invoke(one);
     };
     this.#triggered.add({ op, trigger, event, begin, end, missed: () => missed?.() });
     return true;
@@ -297,23 +319,59 @@ export class NemesisLoop {
       visit,
       hasProbe: this.#options.hasDrawnProbe === true,
       holdLoad: (ms) => this.#options.holdLoad?.(clock.now() + Math.round(msToNs(ms))),
-      inject: (op, event) => {
-        const nemesis = reactions.nemeses.find((one) => one.name === textOf(op, 'nemesis'));
-        if (nemesis === undefined) throw new Error(`${name} may not inject ${textOf(op, 'nemesis')}`);
-        if (this.#stopped || this.#injectsAtEvent(nemesis, op, { event })) return;
-        this.#triggered.track(this.#inject({ timeNs: clock.now(), nemesis, decide: () => op }));
-      },
+      inject: (op, event) => this.#injectReaction(reactions.nemeses, op, event),
     });
     this.#reactors.set(name, reactor);
     return reactor;
   }
 
+  #searchPoints(nemesis: Nemesis): void {
+    const { name, points, everySeconds } = nemesis;
+    const { cluster, random, recorder, hasOptionalSearches, isReadBack = () => true } = this.#options;
+    if (points === undefined || (points.isOptional && (!hasOptionalSearches || everySeconds !== undefined))) return;
+    const haltFor = ({ op, cutsPower, restarting }: ChosenCrash, seen: NodeEvent): Halt => {
+      let crash = (): void => undefined;
+      const event = new Promise<NodeEvent>((resolve) => {
+        crash = () => resolve(seen);
+      });
+      this.#injectsAtEvent(nemesis, op, { event, beforeEnd: restarting });
+      return { cutsPower, crash };
+    };
+    const tried = points.begin({
+      random: random.fork(`points/${name}`),
+      view: () => cluster.view(),
+      successes: () => recorder.successes,
+      after: (ms, act) => this.#after(ms, act),
+      nowMs: () => nsToMs(cluster.clock.now()),
+      isReadBack,
+      intercept: (choose) =>
+        this.#triggered.intercept((event, unsynced) => {
+          const chosen = choose(event, unsynced);
+          return chosen && haltFor(chosen, event);
+        }),
+      inject: (op) => this.#injectReaction(points.nemeses, op),
+    });
+    this.#points.set(name, tried);
+  }
+
+  #injectReaction(allowed: readonly Nemesis[], op: FaultOp, event?: NodeEvent): void {
+    const nemesis = allowed.find((one) => one.name === textOf(op, 'nemesis'));
+    if (nemesis === undefined) throw new Error(`${textOf(op, 'aimedBy')} may not inject ${textOf(op, 'nemesis')}`);
+    if (this.#stopped || this.#injectsAtEvent(nemesis, op, { event })) return;
+    this.#triggered.track(this.#inject({ timeNs: this.#options.cluster.clock.now(), nemesis, decide: () => op }));
+  }
+
+  #after(ms: number, act: () => void): void {
+    const { clock } = this.#options.cluster;
+    clock.at(clock.now() + msToNs(ms), () => void (this.#stopped || act()));
+  }
+
   #loadContext(random: Random): LoadContext {
-    const { clock, faults } = this.#options.cluster;
+    const { faults } = this.#options.cluster;
     return {
       steps: offered(faults.event?.steps),
       random,
-      after: (ms, act) => void clock.at(clock.now() + msToNs(ms), () => void (this.#stopped || act())),
+      after: (ms, act) => this.#after(ms, act),
       successes: () => this.#options.recorder.successes,
       endLoad: () => this.#options.endLoad?.(),
     };

@@ -6,6 +6,7 @@
 import { type CueTrigger, lagMsOf } from '../../../nemesis/cue.ts';
 import { type NodeEvent, offered } from '../../../nemesis/faults.ts';
 import type { FaultOp } from '../../../nemesis/nemesis.ts';
+import type { Interceptor } from '../../../nemesis/node-event.ts';
 import type { NodeId } from '../../../targets/runtime.ts';
 import { msToNs } from '../../core/time.ts';
 import type { Cluster } from '../../environments/environment.ts';
@@ -15,8 +16,8 @@ const WRITE_WITHIN_MS = 1_000;
 export interface TriggeredFault {
   readonly op: FaultOp;
   readonly trigger: CueTrigger;
-  /** Its event, if that is happening now. */
-  readonly event?: NodeEvent | undefined;
+  /** Its event, if that is happening now. A promise resolves when the halted node can be killed. */
+  readonly event?: NodeEvent | Promise<NodeEvent> | undefined;
   begin(op: FaultOp): Promise<void>;
   end(op: FaultOp): Promise<void>;
   /** Called if the run ends before the event. */
@@ -53,6 +54,11 @@ export class TriggeredFaults {
       if (cancel === undefined) resolve();
       else clock.at(clock.now() + msToNs(WRITE_WITHIN_MS), () => cancel() && resolve());
     });
+  }
+
+  /** Lasts until `stop`. */
+  intercept(interceptor: Interceptor): void {
+    if (!this.#isStopped) this.#cancels.add(offered(this.#cluster.faults.event?.intercept?.(interceptor)));
   }
 
   /** `finished` also waits for this fault, and throws its error. */

@@ -2,6 +2,7 @@
 
 import type { Op } from '../../../histories/op.ts';
 import { trialAt, trialsIn } from '../../../histories/trials.ts';
+import { merged } from '../../core/lists.ts';
 import type { Takeover } from '../watchers/leader-changes.ts';
 
 /** What the nemesis `trials` has done. */
@@ -29,18 +30,21 @@ export function trialCounts(
 
 type Evidence = {
   readonly trials?: TrialCounts;
+  readonly crashPoints?: { readonly [point: string]: number };
   readonly leaderChanges?: number;
   readonly warnings?: { readonly [kind: string]: string };
 };
 
-/** The trials and leader changes of several runs together, and the first warning of each kind. */
+/** The trials, crash points and leader changes of several runs together, and the first warning of each kind. */
 export function trialsAndWarningsIn(runs: readonly Evidence[]): Evidence {
   const all = runs.flatMap(({ trials }) => trials ?? []);
   const sum = (field: 'begun' | 'failovers'): number => all.reduce((total, one) => total + one[field], 0);
   const names = [...new Set(all.flatMap((one) => one.names))];
   const warnings = runs.flatMap((one) => Object.entries(one.warnings ?? {})).reverse();
   const changes = runs.flatMap(({ leaderChanges }) => leaderChanges ?? []);
+  const points = runs.flatMap(({ crashPoints }) => crashPoints ?? []);
   return {
+    ...(points.length > 0 && { crashPoints: merged(points, (one, other) => one + other) }),
     ...(changes.length > 0 && { leaderChanges: changes.reduce((total, one) => total + one) }),
     ...(all.length > 0 && { trials: { names, begun: sum('begun'), failovers: sum('failovers') } }),
     ...(warnings.length > 0 && { warnings: Object.fromEntries(warnings) }),

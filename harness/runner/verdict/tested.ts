@@ -53,6 +53,8 @@ export interface Tested {
   readonly episodes?: TriedEpisodes;
   /** What the nemesis `trials` has done. */
   readonly trials?: TrialCounts;
+  /** The number of crashes at each point of the write path that `crash` has seen. */
+  readonly crashPoints?: { readonly [point: string]: number };
   /** What the nodes did that would break a promise which the target has not made: sentences, by their kind. */
   readonly warnings?: { readonly [kind: string]: string };
   /** Set if the system served so little that a verdict without a violation says little. */
@@ -138,12 +140,17 @@ export function testedBy(test: Test, history: readonly Op[], verdicts: Verdicts,
     ...(episodes && {
       episodes: failedIn(history) && !episodes.serial?.decides ? { ...episodes, hasBrokenRule: true } : episodes,
     }),
-    ...trialsAndWarningsIn([observed]),
+    ...trialsAndWarningsIn([observed, ...crashPointsIn(history)]),
     ...(trials && { trials }),
     ...warningOf(served, trials),
     ...gentleFaultsOf(test.plan),
   };
 }
+
+const crashPointsIn = (history: readonly Op[]): readonly Pick<Tested, 'crashPoints'>[] =>
+  outcomesIn(history).flatMap(({ outcome: { detail } }) =>
+    detail.crashPoints === undefined ? [] : { crashPoints: numbersIn(detail.crashPoints) },
+  );
 
 function gentleFaultsOf(plan: TestPlan): Pick<Tested, 'gentleFaults'> {
   if (plan.services !== undefined) return { gentleFaults: gentleFaults(plan.services) };

@@ -61,7 +61,7 @@ export class FaultyDisk extends DiskWithFaults {
   }
 
   #saw(action: 'write' | 'sync', name: string | undefined): void {
-    if (this.#mayHold) this.watch.saw(action, name);
+    if (this.#mayHold) this.watch.saw(action, name, this.files.unsynced);
   }
 
   #held(): Promise<void> {

@@ -208,6 +208,10 @@ export class DiskFiles {
     return this.#host.file(number);
   }
 
+  get unsynced(): HostFiles['unsynced'] {
+    return this.#host.unsynced;
+  }
+
   /** Makes everything durable at once. */
   syncAll(): void {
     this.#host.syncAll();

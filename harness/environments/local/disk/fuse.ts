@@ -83,8 +83,8 @@ function execute(disk: FaultyDisk, request: Request): Reply {
   const reply = (OPERATIONS[request.operation] ?? unsupported)(disk, request);
   const { hold } = disk.watch;
   // The runner writes files, too, and could not end the hold while it waits.
-  if (hold === before || !hold?.includesCall || request.thread === process.ppid) return reply;
-  return Promise.all([reply, hold.ended]).then(([content]) => content);
+  if (hold === before || hold === undefined || request.thread === process.ppid) return reply;
+  return Promise.all([reply, hold.callReturns]).then(([content]) => content);
 }
 
 const OPERATIONS: { readonly [operation: number]: Operation } = {

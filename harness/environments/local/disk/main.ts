@@ -57,7 +57,7 @@ async function execute(command: DiskCommand): Promise<number | LostWrites> {
       disk.watch.set(command.waits, (event) => tell({ event }));
       return 0;
     case 'release':
-      disk.watch.release();
+      disk.watch.release(command.onlyCall);
       return 0;
     case 'fail-sync':
       return disk.failSync(command.probability);

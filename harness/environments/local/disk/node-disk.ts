@@ -23,8 +23,9 @@ const PING_MS = 50;
 const MAX_MISSED_PINGS = 600;
 
 export type DiskCommand =
-  | { readonly do: 'ping' | 'sync-all' | 'power-off' | 'release' | 'forget-errors' | 'excuses-end' }
+  | { readonly do: 'ping' | 'sync-all' | 'power-off' | 'forget-errors' | 'excuses-end' }
   | { readonly do: 'watch'; readonly waits: readonly DiskWait[] }
+  | { readonly do: 'release'; readonly onlyCall: boolean }
   | { readonly do: 'hang'; readonly isHung: boolean }
   | { readonly do: 'yield'; readonly begins: boolean }
   | { readonly do: 'crash'; readonly kind: CrashKind }
@@ -194,8 +195,8 @@ export class NodeDisk implements MachineDisk {
     void this.#send({ do: 'watch', waits });
   }
 
-  release(): void {
-    void this.#send({ do: 'release' });
+  release(onlyCall = false): void {
+    void this.#send({ do: 'release', onlyCall });
   }
 
   failSync(probability: number): Promise<number> {

@@ -2,7 +2,7 @@
  * Finds the write or sync for which a fault waits, and holds the node there until the fault comes. No sync ends meanwhile.
  * Kinds have the same names as in the simulation.
  */
-import { MAX_KINDS, matchesKind } from '../../../../nemesis/node-event.ts';
+import { MAX_KINDS, matchesKind, type Unsynced } from '../../../../nemesis/node-event.ts';
 import type { DiskEvent, DiskWait } from '../../real/disk-events.ts';
 import { fileKind } from '../../sim/message-kind.ts';
 
@@ -11,13 +11,14 @@ const MAX_HOLD_MS = 5_000;
 
 interface Hold {
   readonly ended: Promise<void>;
-  /** Whether the call of the event waits, too. Before a power failure a write returns, so that the node can answer. */
-  readonly includesCall: boolean;
+  /** The call of the event waits for this. Before a power failure a write returns early, so that the node can answer. */
+  readonly callReturns: Promise<void>;
 }
 
 export class DiskWatch {
   hold: Hold | undefined;
   #endHold = (): void => undefined;
+  #returnCall = (): void => undefined;
   #report: ((event: DiskEvent) => void) | undefined;
   #waits: readonly (DiskWait & { toSkip: number })[] = [];
   readonly #seen = new Set<string>();
@@ -30,7 +31,7 @@ export class DiskWatch {
     );
   }
 
-  saw(action: 'write' | 'sync', name: string | undefined): void {
+  saw(action: 'write' | 'sync', name: string | undefined, unsynced: Unsynced): void {
     if (this.#report === undefined || name === undefined || this.hold !== undefined) return;
     const kind = fileKind(name);
     const isFirst = this.#seen.size < MAX_KINDS && !this.#seen.has(`${action} ${kind}`);
@@ -39,10 +40,12 @@ export class DiskWatch {
       (one) => one.filter.actions.includes(action) && matchesKind(one.filter, kind, isFirst) && one.toSkip-- <= 0,
     );
     if (wait !== undefined) this.#beginHold(action === 'sync' || !wait.filter.cutsPower);
-    if (wait !== undefined || isFirst) this.#report({ action, kind, wait: wait?.id });
+    if (wait !== undefined || isFirst) this.#report({ action, kind, wait: wait?.id, unsynced });
   }
 
-  release(): void {
+  release(onlyCall = false): void {
+    this.#returnCall();
+    if (onlyCall) return;
     this.hold = undefined;
     this.#endHold();
   }
@@ -55,6 +58,10 @@ export class DiskWatch {
         resolve();
       };
     });
-    this.hold = { ended, includesCall };
+    const callReturns = new Promise<void>((resolve) => {
+      this.#returnCall = resolve;
+    });
+    if (!includesCall) this.#returnCall();
+    this.hold = { ended, callReturns };
   }
 }

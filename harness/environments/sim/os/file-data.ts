@@ -24,6 +24,8 @@ type Numbered<T> = T & { readonly number: number };
 
 /** A disk writes this many bytes completely or not at all. */
 const SECTOR = 512;
+/** Linux writes a file back in pieces of this size, in no promised order. */
+const PAGE = 4096;
 
 export class FileData {
   /** Number of failed syncs that have dropped writes. */
@@ -90,8 +92,18 @@ export class FileData {
     );
   }
 
+  /** Whether an un-synced write replaces bytes, or fills space that the file had before. */
+  get hasOverwrites(): boolean {
+    let size = this.#durable.length;
+    for (const change of this.#unsynced) {
+      if (isWrite(change) && change.position < size) return true;
+      size = sizeAfter(size, change);
+    }
+    return false;
+  }
+
   crash(kind: CrashKind, random: Random): CrashLoss {
-    const unsynced = kind === 'reorder' ? this.#keepSectors(random) : this.#keepPrefix(kind, random);
+    const unsynced = this.#keepSome(kind, random);
     const dropped = this.#missingDropped();
     this.#unsynced = [];
     this.#dropped = undefined;
@@ -99,6 +111,51 @@ export class FileData {
       writes: unsynced.writes + dropped.length,
       bytes: dropped.reduce((sum, write) => sum + sizeOf(write), unsynced.bytes),
     };
+  }
+
+  #keepSome(kind: CrashKind, random: Random): CrashLoss {
+    if (kind === 'reorder') return this.#keepSectors(random);
+    if (kind === 'keep-last') return this.#keepLast();
+    return kind === 'tear-unordered' ? this.#keepAnyPages(random) : this.#keepPrefix(kind, random);
+  }
+
+  /** Keeps the pages of the last change, and the appends and truncations without which they would have no place. */
+  #keepLast(): CrashLoss {
+    const last = this.#unsynced.at(-1);
+    if (last === undefined) return { writes: 0, bytes: 0 };
+    const hadPlace = this.#unsynced.every(isWrite) && sizeAfter(0, last) <= this.#durable.length;
+    const pages = new Map(blocksOf(last, PAGE));
+    const sizeAt = hadPlace ? 0 : this.#unsynced.length;
+    return this.#keepPages(sizeAt, (page, writes) => (pages.has(page) ? writes : 0));
+  }
+
+  #keepAnyPages(random: Random): CrashLoss {
+    if (this.#unsynced.length === 0) return { writes: 0, bytes: 0 };
+    // Appends end at any byte, including the last one.
+    if (!this.hasOverwrites) return this.#keepPrefix('kill', random);
+    return this.#keepPages(drawKept(this.#unsynced.length, random), (_, writes) => drawKept(writes, random));
+  }
+
+  /**
+   * Leaves the size that the file had after `sizeAt` changes. `keptOf` says how many of the writes to a page are on the
+   * disk. A page is stored before the size that includes it, so an append leaves no gap.
+   */
+  #keepPages(sizeAt: number, keptOf: (page: number, writes: number) => number): CrashLoss {
+    let size = this.#durable.length;
+    return this.#keepBlocks(sizeAt, PAGE, (possible) => {
+      const counts = new Map<number, number>();
+      const untilAppend = new Map<number, number>();
+      for (const [index, change] of possible.entries()) {
+        for (const [page, part] of blocksOf(change, PAGE)) {
+          const count = (counts.get(page) ?? 0) + 1;
+          counts.set(page, count);
+          if (index < sizeAt && sizeAfter(0, part) > size) untilAppend.set(page, count);
+        }
+        size = sizeAfter(size, change);
+      }
+      for (const [page, writes] of counts) counts.set(page, Math.max(untilAppend.get(page) ?? 0, keptOf(page, writes)));
+      return counts;
+    });
   }
 
   #withUnsynced(): SparseBuffer {
@@ -142,23 +199,33 @@ export class FileData {
     return kept;
   }
 
-  /**
-   * Leaves the size and each sector as they were at some moment since the last sync, each at another one. Writes behind
-   * a truncation that is lost are lost, too, because they went to other blocks.
-   */
+  /** Leaves the size and each sector as they were at some moment since the last sync, each at another one. */
   #keepSectors(random: Random): CrashLoss {
     const changes = this.#unsynced;
     if (changes.length === 0) return { writes: 0, bytes: 0 };
     // Half of the time the size is the newest one, because only then can all sectors show.
     const sizeAt = random.chance(0.5) ? changes.length : random.int(changes.length + 1);
+    return this.#keepBlocks(sizeAt, SECTOR, (possible) => drawWritesPerSector(possible, random));
+  }
+
+  /**
+   * `keptOf` says how many writes to each block of `unit` bytes survive. Writes behind a truncation that is lost are lost,
+   * too, because they went to other blocks.
+   */
+  #keepBlocks(
+    sizeAt: number,
+    unit: number,
+    keptOf: (changes: readonly DataChange[]) => Map<number, number>,
+  ): CrashLoss {
+    const changes = this.#unsynced;
     const size = changes.slice(0, sizeAt).reduce(sizeAfter, this.#durable.length);
     const lostTruncation = changes.findIndex((change, index) => index >= sizeAt && !isWrite(change));
     const possible = lostTruncation < 0 ? changes : changes.slice(0, lostTruncation);
-    const left = drawWritesPerSector(possible, random);
+    const left = keptOf(possible);
     let [writes, bytes] = [0, 0];
     for (const [index, change] of changes.entries()) {
       let missing = sizeOf(change);
-      if (index < possible.length) missing -= this.#keepParts(change, left, index < sizeAt ? Infinity : size);
+      if (index < possible.length) missing -= this.#keepParts(change, unit, left, index < sizeAt ? Infinity : size);
       if (missing > 0 || index >= possible.length) writes++;
       bytes += missing;
     }
@@ -166,13 +233,13 @@ export class FileData {
     return { writes, bytes };
   }
 
-  /** Applies the change to the sectors that have writes `left`, up to the position `end`. Returns the number of bytes. */
-  #keepParts(change: DataChange, left: Map<number, number>, end: number): number {
+  /** Applies the change to the blocks that have writes `left`, up to the position `end`. Returns the number of bytes. */
+  #keepParts(change: DataChange, unit: number, left: Map<number, number>, end: number): number {
     if (!isWrite(change)) applyTo(this.#durable, change);
     let kept = 0;
-    for (const [sector, { position, bytes }] of sectorsOf(change)) {
-      const count = left.get(sector) ?? 0;
-      left.set(sector, count - 1);
+    for (const [block, { position, bytes }] of blocksOf(change, unit)) {
+      const count = left.get(block) ?? 0;
+      left.set(block, count - 1);
       if (count <= 0 || position >= end) continue;
       const part = bytes.subarray(0, Math.min(bytes.length, end - position));
       this.#durable.write(position, part);
@@ -186,19 +253,22 @@ export class FileData {
 function drawWritesPerSector(changes: readonly DataChange[], random: Random): Map<number, number> {
   const counts = new Map<number, number>();
   for (const change of changes) {
-    for (const [sector] of sectorsOf(change)) counts.set(sector, (counts.get(sector) ?? 0) + 1);
+    for (const [sector] of blocksOf(change, SECTOR)) counts.set(sector, (counts.get(sector) ?? 0) + 1);
   }
-  for (const [sector, count] of counts) counts.set(sector, random.chance(0.5) ? count : random.int(count));
+  for (const [sector, count] of counts) counts.set(sector, drawKept(count, random));
   return counts;
 }
 
-function* sectorsOf(change: DataChange): Generator<readonly [sector: number, part: Write]> {
+/** All of them half of the time, and else fewer. */
+const drawKept = (count: number, random: Random): number => (random.chance(0.5) ? count : random.int(count));
+
+function* blocksOf(change: DataChange, unit: number): Generator<readonly [block: number, part: Write]> {
   if (!isWrite(change)) return;
   const end = change.position + change.bytes.length;
   for (let position = change.position; position < end; ) {
-    const sector = Math.floor(position / SECTOR);
-    const next = Math.min(end, (sector + 1) * SECTOR);
-    yield [sector, { position, bytes: change.bytes.subarray(position - change.position, next - change.position) }];
+    const block = Math.floor(position / unit);
+    const next = Math.min(end, (block + 1) * unit);
+    yield [block, { position, bytes: change.bytes.subarray(position - change.position, next - change.position) }];
     position = next;
   }
 }

@@ -6,9 +6,10 @@
  * but a service must not rely on them. The simulation and the FUSE disks of real processes both use this model.
  */
 
+import type { Unsynced } from '../../../../nemesis/node-event.ts';
 import type { Random } from '../../../core/random.ts';
 import type { LostChange } from '../../causality.ts';
-import type { CrashKind, CrashLoss, SyncedFile } from '../../disk-faults.ts';
+import { type CrashKind, type CrashLoss, drawOrder, type SyncedFile } from '../../disk-faults.ts';
 import type { SparseBuffer } from '../sparse-buffer.ts';
 import type { FileChange, FileEntry, FileImage, FilePermissions, TimedFileChange } from './file-changes.ts';
 import { type ByteRange, type DataChange, FileData } from './file-data.ts';
@@ -59,6 +60,8 @@ export class HostFiles {
   /** The changes up to these numbers are written back at these times. */
   #writeBacks: { readonly atMs: number; upTo: number }[] = [];
   #lastChange = 0;
+  /** Undefined if the last change was one of a directory. */
+  #lastWritten: FileData | undefined;
   readonly #observers = new Set<FileObserver>();
 
   /**
@@ -143,6 +146,17 @@ export class HostFiles {
     return isEntry ? `directory entry ${change[2]}` : undefined;
   }
 
+  /** What a power failure could undo now. */
+  get unsynced(): Unsynced {
+    this.#writeBack();
+    // Each clean file is looked at once, so this takes constant time for each write.
+    for (const data of this.#dirty) {
+      if (!data.isDurable(Infinity)) break;
+      this.#dirty.delete(data);
+    }
+    return { data: this.#dirty.size > 0, names: this.#journal.some((change) => !change.isCopy && !isSynced(change)) };
+  }
+
   /** The files that a new process sees. */
   image(): FileImage {
     return this.#reachable('current').map((inode) => inode.entry((content) => content.copy()));
@@ -187,8 +201,9 @@ export class HostFiles {
    * Decides which un-synced changes survive, see `CrashKind`. Each change of a directory counts as one write without
    * bytes. Adds what is undone to `lost`, the changes of directories first.
    */
-  crash(kind: CrashKind, random: Random, lost?: LostChange[]): CrashLoss {
+  crash(wanted: CrashKind, random: Random, lost?: LostChange[]): CrashLoss {
     this.#writeBack();
+    const kind = drawOrder(wanted, () => this.#hasOneOrder(), random);
     const before = new Set(this.#reachable('current'));
     const kept = this.#survivingChanges(kind, random);
     let [writes, bytes] = [this.#journal.length - kept.length, 0];
@@ -205,7 +220,7 @@ export class HostFiles {
     this.#writeBacks = [];
     const survivors = this.#reachable('durable');
     for (const inode of survivors) {
-      const loss = inode.data.crash(kind, random);
+      const loss = inode.data.crash(kind === 'keep-last' && inode.data !== this.#lastWritten ? 'lose' : kind, random);
       // The process had deleted this file, so it does not miss its data.
       if (before.delete(inode)) add(inode, loss);
     }
@@ -222,10 +237,15 @@ export class HostFiles {
     return { writes, bytes };
   }
 
+  #hasOneOrder(): boolean {
+    const [first, second] = [...this.#dirty].filter((data) => !data.isDurable(Infinity));
+    return second === undefined && first?.hasOverwrites !== true;
+  }
+
   #survivingChanges(kind: CrashKind, random: Random): DirectoryChange[] {
     const journal = this.#journal;
     if (kind === 'lose-names') return syncedChanges(journal);
-    if (kind === 'tear' || kind === 'tear-sectors') return journal;
+    if (kind === 'tear' || kind === 'tear-sectors' || kind === 'keep-last') return journal;
     const committed = this.#countWhile(({ number }) => number <= this.#committed);
     return journal.slice(0, committed + (kind === 'lose' ? 0 : random.int(journal.length - committed + 1)));
   }
@@ -290,11 +310,13 @@ export class HostFiles {
       // Otherwise the file is deleted, and nobody can open it after the crash.
       data.write(this.#nextChange(), write);
       this.#dirty.add(data);
+      this.#lastWritten = data;
     }
   }
 
   #record(entries: readonly EntryChange[], wallMs?: number): void {
     const number = this.#nextChange();
+    this.#lastWritten = undefined;
     this.#journal.push({ number, entries, isCopy: entries.every(addsCopy) });
     for (const entry of entries) {
       entry.directory.modifiedMs = wallMs ?? entry.directory.modifiedMs;

@@ -2,7 +2,7 @@
  * The disk faults of a cluster with database servers. Their files are real, so their syncs can be slow, but nothing can
  * be lost. Nemeses leave these nodes out. If an edited reproduction names one, the fault is reported as ineffective.
  */
-import type { DiskFaults, PowerFailure } from '../../../../nemesis/faults.ts';
+import type { DiskFaults, DiskState } from '../../../../nemesis/faults.ts';
 import type { NodeId } from '../../../../targets/runtime.ts';
 
 export class ServerDisks implements DiskFaults {
@@ -23,7 +23,7 @@ export class ServerDisks implements DiskFaults {
     return this.#ineffective.splice(0);
   }
 
-  readonly powerFailure = async (node: NodeId, kind: PowerFailure) =>
+  readonly powerFailure = async (node: NodeId, kind: DiskState) =>
     (this.#spares(node) ? undefined : await this.#disks.powerFailure?.(node, kind)) ?? { writes: 0, bytes: 0 };
 
   readonly loseUnsynced = async (node: NodeId) => (await this.powerFailure(node, 'lose')).writes;

@@ -14,11 +14,9 @@ import { DIRECTORY, HostAddresses } from './service.ts';
 export class HostSystems {
   readonly addresses = new HostAddresses();
   readonly #systems = new Map<NodeId, Omit<ProcessHost, 'incarnation'>>();
-  readonly #diskRules: DiskRules;
   readonly hasPageCaches: boolean;
 
   constructor(nodes: readonly NodeId[], diskRules: DiskRules) {
-    this.#diskRules = diskRules;
     this.hasPageCaches = !diskRules.killLosesWrites;
     for (const node of nodes) this.addresses.add(node);
   }
@@ -60,7 +58,6 @@ export class HostSystems {
       const files = this.#emptyFiles(host);
       host.networkCard = card;
       host.disk.hasPageCache = this.hasPageCaches;
-      host.disk.rules = this.#diskRules;
       system = { tcp, udp, files };
       this.#systems.set(host.id, system);
     }

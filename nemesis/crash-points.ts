@@ -1,0 +1,145 @@
+/**
+ * Crashes nodes at the points that point-order.ts chooses, and lets the clients read and write in between. Each crash is
+ * recorded as an ordinary decision of `crash`, so reproductions and shrinking need nothing of this file.
+ *
+ * Replicas can hide the damage of one node. So all of them lose power together, and a minority often stays down until the
+ * next crash. Example: n3 is down, and n1 and n2 acknowledge a write. Then n1 crashes, and only n1 and n3 start again.
+ */
+import type { NodeId } from '../targets/runtime.ts';
+import type { CrashFault, CrashShape } from './crash.ts';
+import { cueOf } from './cue.ts';
+import { KILL, killNemesis } from './kill.ts';
+import type { ChosenCrash, PointContext, PointSearch } from './nemesis.ts';
+import { NODE_ACTIONS, type NodeEvent, type Unsynced } from './node-event.ts';
+import { namedOrAll, selectsKind } from './parameters.ts';
+import { PointOrder } from './point-order.ts';
+
+/** Long enough for the answers that are under way to arrive. */
+const DOWN_MS = 5;
+const ABSENCE = {
+  probability: 0.8,
+  /** A cluster that does not serve within this time may need all of its nodes. */
+  limitMs: 5_000,
+};
+/** After a longer outage the cluster serves for as long, so that a run is not mostly an outage. */
+const SHORT_OUTAGE_MS = 500;
+
+export function pointSearch(name: string, shape: CrashShape, named: readonly CrashFault[]): PointSearch {
+  const isOptional = !shape.words.includes('points');
+  const leavesNodesOut = !isOptional && !shape.words.includes('one') && !shape.words.includes('all');
+  return {
+    nemeses: leavesNodesOut ? [killNemesis(KILL, undefined)] : [],
+    isOptional,
+    begin(context) {
+      const order = new PointOrder(named, context.random);
+      const search = new Search({ name, shape, order, leavesNodesOut }, context);
+      context.intercept((event, unsynced) => search.choose(event, unsynced));
+      return () => order.crashes;
+    },
+  };
+}
+
+interface Options {
+  readonly name: string;
+  readonly shape: CrashShape;
+  readonly order: PointOrder;
+  readonly leavesNodesOut: boolean;
+}
+
+class Search {
+  readonly #options: Options;
+  readonly #context: PointContext;
+  #phase: 'down' | 'recovering' | 'reading back' | 'serving' = 'serving';
+  /** The number of successes when this phase began. */
+  #successes = 0;
+  #outageSinceMs = 0;
+  #servesUntilMs = 0;
+  #absent: readonly NodeId[] = [];
+  #needsAllNodes = false;
+
+  constructor(options: Options, context: PointContext) {
+    this.#options = options;
+    this.#context = context;
+  }
+
+  choose(event: NodeEvent, unsynced: Unsynced): ChosenCrash | undefined {
+    const { shape, order } = this.#options;
+    const isSelected =
+      namedOrAll(shape.words, NODE_ACTIONS).includes(event.action) && selectsKind(shape.kind, event.kind);
+    if (this.#phase === 'down' || !isSelected) return undefined;
+    this.#advance();
+    const point = order.pass({ event, unsynced, isRecovering: this.#phase !== 'serving' });
+    const isCalm = this.#phase === 'serving' && this.#context.nowMs() >= this.#servesUntilMs;
+    if (isCalm) this.#servesUntilMs = 0;
+    else if (this.#phase === 'serving') this.#successes = this.#context.successes();
+    const fault = order.take(point, isCalm ? this.#context.successes() - this.#successes : 0);
+    return fault && this.#crash(event, fault);
+  }
+
+  #advance(): void {
+    const { successes, isReadBack, nowMs } = this.#context;
+    if (this.#phase === 'recovering' && successes() > this.#successes) {
+      const outageMs = nowMs() - this.#outageSinceMs;
+      if (outageMs > SHORT_OUTAGE_MS)
+        this.#servesUntilMs = Math.max(this.#servesUntilMs + outageMs, nowMs()) + outageMs;
+      this.#enter('reading back');
+    }
+    if (this.#phase === 'reading back' && isReadBack()) this.#enter('serving');
+  }
+
+  #enter(phase: 'recovering' | 'reading back' | 'serving'): void {
+    this.#phase = phase;
+    this.#successes = this.#context.successes();
+  }
+
+  #crash(event: NodeEvent, fault: CrashFault): ChosenCrash {
+    const { name, shape } = this.#options;
+    const { nodes: all, services } = this.#context.view();
+    const replicas = services?.find(({ nodes }) => nodes.includes(event.node))?.nodes ?? all;
+    const absent = this.#phase === 'serving' ? this.#drawAbsent(event.node, replicas) : this.#absent;
+    const nodes = shape.words.includes('one') ? [event.node] : replicas.filter((node) => !absent.includes(node));
+    if (this.#phase !== 'recovering') this.#outageSinceMs = this.#context.nowMs();
+    this.#phase = 'down';
+    const value = { nemesis: name, fault, nodes, ...cueOf(event, 0), downMs: shape.numbers.down ?? DOWN_MS };
+    return {
+      op: { f: 'start-crash', value },
+      // The other faults need the disk exactly as it is now.
+      cutsPower: fault === 'power' || fault === 'lose-names',
+      restarting: () => {
+        this.#leaveOut(absent);
+        this.#enter('recovering');
+        this.#limitAbsence();
+      },
+    };
+  }
+
+  /** The largest minority, of nodes that may have what the crashed one has lost. */
+  #drawAbsent(crashed: NodeId, replicas: readonly NodeId[]): readonly NodeId[] {
+    const { random, view } = this.#context;
+    if (!this.#options.leavesNodesOut || this.#needsAllNodes || !random.chance(ABSENCE.probability)) return [];
+    const { up, members = replicas } = view();
+    const others = members.filter((node) => node !== crashed && up.includes(node));
+    return random.sample(others, Math.min(others.length, Math.floor((members.length - 1) / 2)));
+  }
+
+  #leaveOut(absent: readonly NodeId[]): void {
+    if (absent === this.#absent) return;
+    const inject = (f: string, nodes: readonly NodeId[]): void => {
+      if (nodes.length > 0) this.#context.inject({ f, value: { nemesis: KILL, nodes, aimedBy: this.#options.name } });
+    };
+    inject('stop-kill', this.#absent);
+    inject('start-kill', absent);
+    this.#absent = absent;
+  }
+
+  #limitAbsence(): void {
+    const absent = this.#absent;
+    if (absent.length === 0) return;
+    this.#context.after(ABSENCE.limitMs, () => {
+      if (absent !== this.#absent || this.#phase === 'down') return;
+      this.#advance();
+      this.#needsAllNodes = this.#phase !== 'serving';
+      this.#leaveOut([]);
+    });
+  }
+}
