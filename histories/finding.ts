@@ -3,6 +3,7 @@
  * campaigns read its fields, and never take its sentences apart.
  */
 import type { Json } from '../harness/core/json.ts';
+import { type DiskLoss, isDiskLoss } from './disk-record.ts';
 
 /** A violation as a value: its kind, headline, operations and nodes. */
 export type Finding = {
@@ -28,6 +29,8 @@ export type Finding = {
   readonly affected?: Affected;
   /** Size, time and place of the violation. The harness adds it to what the checker has found. */
   readonly extent?: Extent;
+  /** The power failure that fits the violation best, with the lost changes and the last calls of each file. The harness adds it. */
+  readonly diskLoss?: DiskLoss;
   /** The kind of a standstill, if the states of the nodes show it: `no-leader`, `no-commit`, `replica-behind` or `request-hangs`. */
   readonly standstill?: string;
   /** For `replica-behind`: the replicas that never catch up. */
@@ -184,6 +187,7 @@ export function isFinding(value: unknown): value is Finding {
     isListOf(value.others ?? [], isFinding) &&
     (value.affected === undefined || isAffected(value.affected)) &&
     (value.extent === undefined || (isFields(value.extent) && isListOf(value.extent.sentences, isText))) &&
+    (value.diskLoss === undefined || isDiskLoss(value.diskLoss as Json)) &&
     isListOf(tried, (one) => isFields(one) && isListOf(one.order, isText) && [one.state, one.rejected].every(isText)) &&
     isListOf(dependencies, (one) => isFields(one) && [one.from, one.to, one.relation, one.because].every(isText))
   );

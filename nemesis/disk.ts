@@ -11,7 +11,7 @@ import { duration } from '../harness/core/wording.ts';
 import type { NodeId } from '../targets/runtime.ts';
 import { corrupt, corruptions, corruptionText } from './corrupt.ts';
 import { inTurns, isStop, nodesOf, numberOf, textOf, wordOf } from './decision.ts';
-import { type DiskState, type Faults, fileDamages } from './faults.ts';
+import { type DiskState, type Faults, fileDamages, type LostWrites } from './faults.ts';
 import type { ClusterView, FaultOp, FaultOutcome, Nemesis } from './nemesis.ts';
 import { type BuiltInFamily, type Forms, ofNodes } from './traits.ts';
 import {
@@ -211,7 +211,7 @@ function diskNemesis(name: string, summary: string, kinds: typeof KINDS, spec?: 
 }
 
 export async function cutPower({ disk }: DiskNeeds, nodes: readonly NodeId[], kind: DiskState) {
-  const lost = await actOnAll(nodes, async (node) => {
+  const lost = await actOnAll(nodes, async (node): Promise<LostWrites> => {
     if (disk.powerFailure !== undefined) return disk.powerFailure(node, kind);
     if (kind === 'lose') return { writes: await disk.loseUnsynced(node), bytes: 0 };
     if (kind === 'tear') return { writes: 0, bytes: await disk.tearUnsynced(node) };
@@ -219,8 +219,13 @@ export async function cutPower({ disk }: DiskNeeds, nodes: readonly NodeId[], ki
   });
   const writesLost = sum(lost.map(({ writes }) => writes));
   const bytesLost = sum(lost.map(({ bytes }) => bytes));
+  const disks = nodes.flatMap((node, at) => {
+    const record = lost[at]?.record;
+    return record ? { node, ...record } : [];
+  });
+  const detail = { writesLost, ...(kind === 'tear' && { bytesLost }), ...(disks.length > 0 && { disks }) };
   // Every node counts, even if it had no un-synced writes: its power failed.
-  return { bites: lost.length, detail: kind === 'tear' ? { writesLost, bytesLost } : { writesLost } };
+  return { bites: lost.length, detail };
 }
 
 function loseFsync({ disk }: DiskNeeds, nodes: readonly NodeId[], probability: number): Promise<number[]> {

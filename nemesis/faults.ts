@@ -4,6 +4,7 @@
  * environment lacks one of them.
  */
 import type { Json } from '../harness/core/json.ts';
+import type { DiskRecord } from '../histories/disk-record.ts';
 import type { Endpoints, NodeId, Runtime } from '../targets/runtime.ts';
 import type { EventFilter, Interceptor, NodeEvent } from './node-event.ts';
 import type { MessageAim, Steps } from './steps.ts';
@@ -152,6 +153,8 @@ export interface LostWrites {
   /** Number of writes that were lost completely or in part. */
   readonly writes: number;
   readonly bytes: number;
+  /** The lost changes and the last calls of a few files. Missing if all was synced, or if the disk keeps no record. */
+  readonly record?: Omit<DiskRecord, 'node'> | undefined;
 }
 
 /** Faults of disks, such as the loss of writes that were not synced. */

@@ -9,6 +9,7 @@ import { kindOfRun } from '../core/run-kind.ts';
 import { shellWord } from '../core/wording.ts';
 import { type CauseFields, causeFields } from '../explain/cause/steps.ts';
 import { causeOfStory } from '../explain/cause/stored-cause.ts';
+import { storedDiskLoss } from '../explain/stored-failure.ts';
 import { DEFAULTS, type TestPlan } from '../plan/plan.ts';
 import { replayLine } from '../plan/replay-line.ts';
 import type { Failure } from '../plan/reproduction/reproduction.ts';
@@ -76,6 +77,7 @@ export async function storeBug(tracked: TrackedBug, options: FindingsOptions): P
   // One run that has not repeated is enough to doubt the others.
   const calls = group?.members.find((one) => one.calls?.isExact === false)?.calls ?? shown?.calls;
   const cause = shown?.run ? causeOfStory(failure, { path: shown.run }) : undefined;
+  const diskLoss = cause ? cause.diskLoss : storedDiskLoss(shown?.run ?? null, failure);
   return {
     name,
     target,
@@ -107,6 +109,7 @@ export async function storeBug(tracked: TrackedBug, options: FindingsOptions): P
     ...(calls && { calls }),
     classic: classicOf(shown?.record?.way),
     ...(cause && { cause: causeFields(cause) }),
+    ...(diskLoss && { diskLoss }),
     bisect: regression && bisectLine(tracked, near(regression)),
     otherRuns: others
       .map((one) => ({

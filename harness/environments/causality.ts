@@ -2,6 +2,8 @@
  * The record of what caused what in a simulated run. Each event is one turn of a node or a client: what woke it up,
  * which earlier event caused that, and what it did. Following `cause` backwards gives the chain that led to an event.
  */
+
+import type { LostChange } from '../../histories/disk-record.ts';
 import type { InvariantStatement, NodeId } from '../../targets/runtime.ts';
 import type { NodeStatus, Violation } from '../../targets/target.ts';
 import type { Json } from '../core/json.ts';
@@ -57,14 +59,7 @@ export type Trigger =
   /** The host acted without an event of its own, for example because the runner gave a client an operation. */
   | { readonly kind: 'call' };
 
-/** Changes of one file that a crash has undone. */
-export interface LostChange {
-  readonly call: 'write' | 'creation' | 'rename' | 'removal';
-  readonly file: string;
-  /** The new name of a rename. */
-  readonly to?: string;
-  readonly times: number;
-}
+export type { LostChange };
 
 export interface FileWrite {
   readonly file: string;

@@ -1,5 +1,6 @@
 /** Reads from stored results how a run has failed, for runs that cannot be repeated to find out. */
 
+import { type DiskLoss, isDiskLoss } from '../../histories/disk-record.ts';
 import { findingName } from '../../histories/finding.ts';
 import { openRun } from '../../histories/index.ts';
 import { unlessRefused } from '../core/errors.ts';
@@ -7,7 +8,7 @@ import { type Json, objectOf } from '../core/json.ts';
 import { presentFailure } from '../plan/reproduction/old-shapes.ts';
 import type { Failure } from '../plan/reproduction/reproduction.ts';
 import { type Circumstances, circumstancesOf } from '../runner/bug/circumstances.ts';
-import { failureOf, placeOfFailure, racesIn } from '../runner/bug/failure.ts';
+import { failureOf, findingOf, placeOfFailure, racesIn } from '../runner/bug/failure.ts';
 import type { Verdicts } from '../runner/result.ts';
 import { textOf } from './stored-verdicts.ts';
 
@@ -42,6 +43,12 @@ export function storedViolations(results: Json | undefined): Verdicts {
     ([, verdict]) => objectOf(verdict).valid === false && textOf(objectOf(verdict).because) !== undefined,
   );
   return Object.fromEntries(violations) as Verdicts;
+}
+
+export function storedDiskLoss(path: string | null, failure: Failure): DiskLoss | undefined {
+  const results = path === null ? undefined : unlessRefused(() => openRun(path).results);
+  const loss = findingOf(storedViolations(results), failure)?.diskLoss;
+  return isDiskLoss(loss) ? loss : undefined;
 }
 
 /** Undefined if the run was not stored whole, as on a full disk. */

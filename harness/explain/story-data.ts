@@ -4,6 +4,7 @@
  */
 
 import type { Validity } from '../../checkers/checker.ts';
+import type { DiskLoss } from '../../histories/disk-record.ts';
 import type { DependencyStep, TriedOrder } from '../../histories/finding.ts';
 import type { Standstill } from './activity/activity.ts';
 
@@ -28,6 +29,8 @@ export interface Story {
   readonly tried: readonly TriedOrder[];
   /** The dependencies between transactions that contradict each other. Each one begins where the last one has ended. */
   readonly dependencies?: readonly DependencyStep[];
+  /** The power failure that fits the violation best. */
+  readonly diskLoss?: DiskLoss;
   /** Faults, leader changes and crashes within the window, in the order of time. */
   readonly around: readonly ClusterEvent[];
   /** Set if the cluster made no progress: the last state of its nodes, and the links that were cut. */

@@ -86,6 +86,7 @@ export function storyOf(run: OpenedRun, { checker }: StoryOptions = {}): Story {
         ? []
         : clusterEventsIn(window, toldFaults(records.history, nodesIn(records.states)), records.states ?? [], focusNs),
     ...(stall && { stall }),
+    ...(chosen?.finding?.diskLoss && { diskLoss: chosen.finding.diskLoss }),
     ...(isStandstill(told) && { standstill: storedStandstill(run, told, records) }),
     ...(calls && { exact: printable(`Exact: ${exactText(calls)}.`) }),
     window,

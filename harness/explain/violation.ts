@@ -16,15 +16,19 @@ export interface Found {
   readonly finding: Finding;
 }
 
-/** The headline, what the checker said after it, the details, the extent, and the rule of the kind. */
+/** The headline, what a disk has lost, what the checker said after it, the details, the extent, and the rule of the kind. */
 export function sentencesOf({ because, finding }: Found): readonly [headline: string, ...sentences: string[]] {
-  const { kind, headline, details, extent } = finding;
+  const { kind, headline, details, extent, diskLoss } = finding;
   // A user's checker can wrap a built-in one, and change its reason.
   const told = [[headline, ...details].join(' '), headline].find((start) => because.startsWith(start));
   const [first, rest] = told === undefined ? [because, ''] : [headline, because.slice(told.length).trim()];
-  const sentences = [rest, ...details, ...(extent?.sentences ?? []), ruleOf(kind) ?? ''].filter(
-    (sentence) => sentence !== '',
-  );
+  const sentences = [
+    diskLoss?.sentences.join(' ') ?? '',
+    rest,
+    ...details,
+    ...(extent?.sentences ?? []),
+    ruleOf(kind) ?? '',
+  ].filter((sentence) => sentence !== '');
   return [printable(first), ...sentences.map(printable)];
 }
 

@@ -1,6 +1,7 @@
 /** What a campaign reports about each bug: in its summary, on its page, and in the history of campaigns. */
 
 import type { Item } from '../../../checkers/checker.ts';
+import type { DiskLoss } from '../../../histories/disk-record.ts';
 import type { CauseFields } from '../../explain/cause/steps.ts';
 import type { Calls } from '../../runner/replay/calls.ts';
 import { undecided } from '../../runner/verdict/checklist.ts';
@@ -63,6 +64,8 @@ export interface Bug {
   /** The classic fault that this run had, such as `kill all`. */
   readonly classic?: string | undefined;
   readonly cause?: CauseFields;
+  /** The power failure that fits the violation best: in the run of `cause`, or else in the stored run. */
+  readonly diskLoss?: DiskLoss;
   /** The command line that finds the commit which brought it. */
   readonly bisect: string | null;
   /** Those that were shrunk come first. */

@@ -22,6 +22,7 @@ import {
   drawOrder,
   type SyncedFile,
 } from '../disk-faults.ts';
+import { DiskLog, FileLog } from './disk-log.ts';
 import { GrowingBuffer } from './growing-buffer.ts';
 import type { HostFiles } from './os/file-system.ts';
 
@@ -34,13 +35,15 @@ export class HostDisk extends DiskWithFaults {
   /** The mean of a random extra time for each sync, by layer. */
   #scales: readonly { readonly layer: string; readonly meanNs: number; slowed: number }[] = [];
   /** The file system of a service. Programs use `file` instead. */
-  fileSystem: Pick<HostFiles, 'crash' | 'unsynced'> | undefined;
+  fileSystem: Pick<HostFiles, 'crash' | 'unsynced' | 'log'> | undefined;
   #lastWritten: DiskFile | undefined;
+  readonly #log: DiskLog;
   rules: DiskRules = {};
 
   /** `fixedSyncNs`: duration of every sync; random if left out. */
   constructor(random: Random, nowMs: () => number, fixedSyncNs?: number) {
     super(random, nowMs);
+    this.#log = new DiskLog(nowMs);
     this.#fixedSyncNs = fixedSyncNs;
   }
 
@@ -48,7 +51,7 @@ export class HostDisk extends DiskWithFaults {
   file(name: string): DiskFile {
     let file = this.#files.get(name);
     if (file === undefined) {
-      file = new DiskFile(name);
+      file = new DiskFile(name, this.#log);
       this.#files.set(name, file);
     }
     return file;
@@ -140,7 +143,11 @@ export class HostDisk extends DiskWithFaults {
       writes += loss.writes;
       bytes += loss.bytes;
     }
-    return { writes, bytes };
+    // Older plans keep their histories byte by byte.
+    const isRecorded = kind !== 'kill' && this.rules.followsLinux === true;
+    this.#log.close(isRecorded);
+    const record = isRecorded ? (this.fileSystem?.log.record ?? this.#log.record) : undefined;
+    return record ? { writes, bytes, record } : { writes, bytes };
   }
 
   *#crashFiles(wanted: CrashKind, lost?: LostChange[]): Generator<CrashLoss> {
@@ -148,7 +155,7 @@ export class HostDisk extends DiskWithFaults {
     const files = [...this.#files.values()];
     const kind = drawOrder(wanted, () => files.filter((file) => !file.isDurable(Infinity)).length < 2, this.random);
     for (const file of files) {
-      if (kind === 'keep-last' && file === this.#lastWritten) file.makeDurable(file.lastWrite);
+      if (kind === 'keep-last' && file === this.#lastWritten) file.keep(file.lastWrite);
       yield file.crash(FOR_PROGRAMS[kind] ?? kind, this.random, lost);
     }
   }
@@ -186,8 +193,12 @@ export class DiskFile {
   /** Number of the last write. A sync makes durable all writes up to the value at the start of the sync. */
   lastWrite = 0;
   readonly name: string | undefined;
+  readonly #log: FileLog;
 
-  constructor(name?: string) {
+  constructor(name?: string, disk = new DiskLog()) {
+    this.#log = new FileLog(disk, name);
+    // A program has `Runtime.log` for its text log.
+    this.#log.onlyAppendsText = false;
     this.name = name;
   }
 
@@ -210,6 +221,12 @@ export class DiskFile {
 
   /** Does nothing if a later sync finished first. */
   makeDurable(upTo: number): void {
+    this.keep(upTo);
+    this.#log.synced(upTo);
+  }
+
+  /** Stores these writes without a sync. */
+  keep(upTo: number): void {
     let synced = 0;
     for (const write of this.#unsynced) {
       if (write.number > upTo) break;
@@ -236,6 +253,8 @@ export class DiskFile {
     this.#current = this.#durable?.bytes.prefix(this.#durable.length);
     this.#durable = this.#current && { bytes: this.#current, length: this.#current.length };
     this.#unsynced = [];
+    this.#log.lostWrites = lost.length;
+    for (const call of this.#log.open) call.fate = call.number >= (next?.number ?? Infinity) ? 'lost' : 'kept';
     if (lost.length > 0 && this.name !== undefined)
       changes?.push({ call: 'write', file: this.name, times: lost.length });
     return { writes: lost.length, bytes: lost.reduce((sum, write) => sum + write.end - write.start, -kept) };
@@ -253,5 +272,6 @@ export class DiskFile {
     bytes.append(content);
     this.#current = bytes;
     this.#unsynced.push({ number: ++this.lastWrite, bytes, start, end: bytes.length, replaces });
+    this.#log.add('write', this.lastWrite, start, content.length);
   }
 }

@@ -13,6 +13,7 @@ import { count, duration, joinNames, printable } from '../../core/wording.ts';
 import { callLabelled } from '../../episodes/labels.ts';
 import { type MessageEvent, nsOf, type Reproduction, threadCount } from '../../plan/reproduction/reproduction.ts';
 import { nemesisNameOf } from '../../runner/replay/script.ts';
+import { lossClause } from '../../runner/verdict/disk-text.ts';
 import { type ToldFault, toldFaults } from '../faults.ts';
 import { capitalize } from '../telling.ts';
 import { choiceText } from './choice-text.ts';
@@ -129,24 +130,12 @@ export function killText(text: string, kill: EpisodeKill | undefined): string {
   return `${text} when ${done} its ${shortened(call, MAX_CLAUSE_LENGTH)}, before it gets the answer`;
 }
 
-const MAX_LOSSES = 3;
-
 /** `n1 loses the rename of log.tmp to log and 2 writes to log.tmp.` */
 function lossText({ trigger, host }: Trace['events'][number], fault: string): string | undefined {
   if (trigger.kind !== 'crash' || trigger.lostWrites === 0) return undefined;
   const { lostWrites, lost = [] } = trigger;
-  const shown = lost.slice(0, MAX_LOSSES);
-  const texts = shown.map(({ call, file, to, times }) =>
-    call === 'write'
-      ? `${count(times, 'writes')} to ${fileText(file)}`
-      : `the ${call} of ${fileText(file)}${to === undefined ? '' : ` to ${fileText(to)}`}`,
-  );
-  const rest = shown.reduce((sum, { times }) => sum - times, lostWrites);
-  if (rest > 0) texts.push(count(rest, texts.length > 0 ? 'more changes' : 'writes'));
-  return `${host} loses ${joinNames(texts)}${fault.includes('sync') ? '' : ' without a sync'}.`;
+  return `${lossClause(host, lost, lostWrites)}${fault.includes('sync') ? '' : ' without a sync'}.`;
 }
-
-const fileText = (name: string): string => (/^\d+$/.test(name) ? `file ${name}` : printable(name));
 
 /** A longer sentence has too many details for a title. */
 export const MAX_CLAUSE_LENGTH = 80;

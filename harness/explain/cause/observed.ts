@@ -34,7 +34,8 @@ import type { Cause } from './steps.ts';
 import { witnessPhrase } from './witness-phrase.ts';
 
 interface Recorded {
-  readonly story: Pick<Story, 'kind' | 'verdict' | 'headline' | 'witness'> & Partial<Pick<Story, 'checker'>>;
+  readonly story: Pick<Story, 'kind' | 'verdict' | 'headline' | 'witness'> &
+    Partial<Pick<Story, 'checker' | 'diskLoss'>>;
   readonly history: readonly Op[];
   readonly states: readonly StateChange[];
   readonly messages?: MessageLog | undefined;
@@ -97,7 +98,7 @@ export function observedCause(recorded: Recorded): Cause | undefined {
   );
   // Messages show what became of a write. Without them, the faults at its time are the best clue.
   const missed = wrong && !messages ? shown.find(({ attempt }) => attempt.toNs < wrong.fromNs)?.attempt : undefined;
-  const ofCluster = clusterSteps({ span, seen, faults: effective, reigns, states, lossesNs, missed });
+  const ofCluster = clusterSteps({ ...run, span, seen, faults: effective, lossesNs, missed });
   const events = [
     ...ofCluster,
     ...quotes(
@@ -146,7 +147,7 @@ function causeInLogs(run: Run): Cause | undefined {
     { operations: [], reigns: [], timesNs },
   ];
   const quoted = quotes(run, span, named);
-  if (quoted.length === 0 && timesNs.length === 0) return undefined;
+  if (quoted.length === 0 && timesNs.length === 0 && story.diskLoss === undefined) return undefined;
   const violation = { timeNs, node: named[0], text: story.headline, isViolation: true } as const;
   const stuck = run.states.findLast(
     ({ node, time }) => story.kind === NOT_READY && node === named[0] && time <= timeNs,
@@ -204,6 +205,7 @@ function causeOf(run: Run, chosen: readonly ObservedStep[], seen: Observation, e
     kind: seen.kind ?? story.kind,
     symptom: seen.symptom ?? story.headline,
     isRecorded: true,
+    ...(story.diskLoss && { diskLoss: story.diskLoss }),
     ...(run.connections && { isSeeded: true }),
     steps: steps.map(({ timeNs, untilNs = timeNs, node, text, isViolation, isBackground }) => ({
       timeMs: nsToMs(timeNs),
@@ -271,7 +273,7 @@ function follow(evidence: Evidence): Followed {
   return { operations, steps: [...steps, ...notes], lossesNs };
 }
 
-interface Surroundings extends Pick<Recorded, 'states'> {
+interface Surroundings extends Pick<Run, 'states' | 'story' | 'nodes'> {
   /** From the first operation that is shown to the wrong answer. */
   readonly span: { readonly fromNs: number; readonly toNs: number };
   readonly seen: Observation;
@@ -285,7 +287,7 @@ interface Surroundings extends Pick<Recorded, 'states'> {
 
 /** The faults around the operations, each from its beginning, and the elections and crashes that followed them. */
 function clusterSteps(surroundings: Surroundings): readonly ObservedStep[] {
-  const { span, seen, faults, reigns, lossesNs, missed } = surroundings;
+  const { span, seen, faults, reigns, lossesNs, missed, story, nodes } = surroundings;
   const begun = faults.filter(({ fromNs }) => fromNs <= span.toNs);
   const during = begun.filter(({ toNs }) => toNs >= span.fromNs);
   const explaining = seen.timesNs.flatMap((timeNs) => faultAt(timeNs, surroundings) ?? []);
@@ -295,9 +297,12 @@ function clusterSteps(surroundings: Surroundings): readonly ObservedStep[] {
     ({ event }) => losing.length === 0 || traitsOf(event.nemesis).stopsNodes,
   );
   const first = missed === undefined ? [] : faultsOfWrite(missed, during);
-  const shown = [
-    ...new Set([...first, ...explaining, ...losing, ...others.slice(first.length > 1 ? -1 : -MAX_FAULTS)]),
-  ];
+  const near = [...first, ...explaining, ...losing, ...others.slice(first.length > 1 ? -1 : -MAX_FAULTS)];
+  const fitting = begun.filter(({ decidedNs }) => decidedNs === story.diskLoss?.timeNs);
+  // Beside the power failure that fits, the earlier crashes of a single node would only distract.
+  const isEarlier = ({ toNs }: ToldFault): boolean =>
+    nodes.length === 1 && fitting.some(({ decidedNs }) => toNs < decidedNs);
+  const shown = [...new Set([...near.filter((fault) => !isEarlier(fault)), ...fitting])];
   const untold = missed === undefined ? [] : during.filter((fault) => !shown.includes(fault));
   const sinceNs = Math.min(span.fromNs, ...shown.map(({ fromNs }) => fromNs));
   const isWithin = (timeNs: number): boolean => timeNs >= sinceNs && timeNs <= span.toNs;

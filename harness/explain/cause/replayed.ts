@@ -64,6 +64,7 @@ export function toldFrom(traced: Trace): Replayed {
     symptom: violation.headline,
     steps: stepsOf(moments, violation, telling),
     interleaving,
+    ...(violation.diskLoss && { diskLoss: violation.diskLoss }),
     picture: pictureOf(moments, traced, messages),
     isReplayed: true,
   };

@@ -3,6 +3,7 @@
  * has recorded. The reproduction runs again without each of its events, to see which ones the failure needs.
  */
 
+import type { DiskLoss } from '../../../histories/disk-record.ts';
 import type { NodeId } from '../../../targets/runtime.ts';
 import type { Target } from '../../../targets/target.ts';
 import { hideSecretsIn } from '../../core/secrets.ts';
@@ -45,6 +46,8 @@ export interface Cause {
   /** Where to begin with a debugger. It is an estimate: the mistake may be in another step. */
   readonly focus?: Focus | undefined;
   readonly picture: Picture;
+  /** The power failure that fits the violation best, in the run of the steps. */
+  readonly diskLoss?: DiskLoss;
   /** For a Node.js service: what its code did for each request. */
   readonly interleaving?: Interleaving | undefined;
   /** The steps were recorded from real processes, so nothing proves that the failure needs each one. */
@@ -209,6 +212,7 @@ async function explain(traced: Trace, { bugs }: Target, passes: Passes | undefin
     untold: passes && needed.filter((event) => !isTold(event)).length,
     focus: focusOf(moments, traced, sources.again),
     interleaving: interleavingOf(traced.records, traced.states, witnessedIn(traced, passes !== undefined)),
+    ...(violation.diskLoss && { diskLoss: violation.diskLoss }),
     picture: pictureOf(moments, traced),
   };
 }

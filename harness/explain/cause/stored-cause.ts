@@ -4,6 +4,7 @@
  */
 
 import { join } from 'node:path';
+import { isDiskLoss } from '../../../histories/disk-record.ts';
 import type { OpenedRun } from '../../../histories/index.ts';
 import { readJsonIfExists, writeFileAtomically } from '../../../histories/runs/json-file.ts';
 import { causePath } from '../../../histories/runs/opened-run.ts';
@@ -55,11 +56,15 @@ export function storedCause({ path }: Pick<OpenedRun, 'path'>, place = 0): Store
     throw new UserError(
       `${file}: expected version ${CAUSE_VERSION}, got ${version === undefined ? 'none' : excerptOf(version)}; harness shrink writes the file again`,
     );
-  const { interleaving, picture } = objectOf(value);
+  const { interleaving, picture, diskLoss } = objectOf(value);
   // A node reports its term as a number, and the reader takes one above 2^53 for a bigint.
   for (const state of listOf(objectOf(picture).states).map(objectOf))
     if (typeof state.term === 'bigint') Object.assign(state, { term: Number(state.term) });
-  if (fits(value, SHAPE) && (interleaving === undefined || fits(interleaving, INTERLEAVING)))
+  if (
+    fits(value, SHAPE) &&
+    (diskLoss === undefined || isDiskLoss(diskLoss)) &&
+    (interleaving === undefined || fits(interleaving, INTERLEAVING))
+  )
     return value as unknown as StoredCause;
   throw new UserError(`${file}: expected the cause of a failure; the file was damaged or edited`);
 }

@@ -19,6 +19,7 @@ import type { Trace } from './trace.ts';
 export interface Violation {
   readonly kind: string | undefined;
   readonly headline: string;
+  readonly diskLoss?: Finding['diskLoss'];
   /** The indices of the invocations that prove it. */
   readonly operations: ReadonlySet<number>;
   /** The one with the wrong answer, or else the one that ends last. */
@@ -53,6 +54,7 @@ export function violationOf(traced: Trace): Violation {
     missedNs: found?.result.outcome === 'missed' ? found.op.time : undefined,
     kind: finding?.kind === UNNAMED_KIND ? undefined : finding?.kind,
     headline: finding?.headline ?? because,
+    diskLoss: finding?.diskLoss,
     operations: new Set(operations.map(({ id }) => id)),
     culprit: (byEnd.findLast(({ role }) => role === 'culprit' || role === 'replica') ?? byEnd.at(-1))?.id,
     nodes: finding?.nodes ?? [],

@@ -11,6 +11,7 @@ import { stepTime } from '../step-text.ts';
 import { Diagram, RowNames, sheetOf } from './cause-diagram.tsx';
 import { type Layout, layoutOf, newerLeaderAt, stateText, violationAmong } from './cause-layout.ts';
 import { headingsOf } from './cause-words.ts';
+import { DiskFigure } from './disk-figure.tsx';
 import { InterleavingTable } from './interleaving-table.tsx';
 import { NodeButton } from './node-panel.tsx';
 import { usePage, usePalette } from './page.ts';
@@ -61,6 +62,11 @@ export function CausePage({ report, cause, onWholeRun }: CausePageProps) {
           {details.join(' ')}{' '}
           {cause.rule !== undefined && <span class="muted">Rule of the planted bug: {cause.rule}</span>}
         </p>
+        {cause.diskLoss && (
+          <p>
+            <strong>{cause.diskLoss.sentences[0]}</strong> {cause.diskLoss.sentences.slice(1).join(' ')}
+          </p>
+        )}
         {report.story.exact !== undefined && <p class="muted">{report.story.exact}</p>}
         {others.map(({ checker, because }) => (
           <p key={checker} class="muted">
@@ -88,6 +94,7 @@ export function CausePage({ report, cause, onWholeRun }: CausePageProps) {
         <div class="story">
           <div>
             {(interleaving === undefined || hasStatements) && violation}
+            <DiskFigure loss={cause.diskLoss} />
             {hasEvents(cause) && <ScrolledDiagram cause={cause} step={step} />}
           </div>
           <Steps cause={cause} step={step} onStep={setStep} />

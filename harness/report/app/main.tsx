@@ -5,6 +5,7 @@ import 'uplot/dist/uPlot.min.css';
 import './style.css';
 import './cause.css';
 import './violation.css';
+import './disk.css';
 import './node-panel.css';
 import type { Report } from '../html/data.ts';
 import { CausePage } from './cause-page.tsx';

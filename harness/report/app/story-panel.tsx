@@ -2,6 +2,7 @@
  * The section with the story: the explanation, the witness, the orders that were tried, cluster events and next steps.
  */
 import type { Story } from '../../explain/story.ts';
+import { DiskFigure } from './disk-figure.tsx';
 import { usePage } from './page.ts';
 import { Around, Next, Stalled, WitnessTable } from './story-lists.tsx';
 import { RecordedViolation } from './violation-figure.tsx';
@@ -21,6 +22,7 @@ export function StoryPanel({ story }: { readonly story: Story }) {
             </p>
           ))}
           {witness.length > 0 && <Witness story={story} />}
+          <DiskFigure loss={story.diskLoss} />
           <Stalled {...story} />
           {tried.length > 0 && <Tried tried={tried} />}
         </div>

@@ -57,7 +57,10 @@ const faultsOf = ({ identity: { needs } }: Bug): readonly string[] =>
 export function bugNeeds(bug: Bug): readonly Row[] {
   const { settings = {}, isShrunk } = bug.identity;
   const needed = [...settingTexts(settings), ...(isShrunk ? faultsOf(bug) : [])];
-  return present([['Needs', needed.length > 0 && joinNames(needed)]]);
+  return present([
+    ['Disk', bug.diskLoss?.sentences.join(' ')],
+    ['Needs', needed.length > 0 && joinNames(needed)],
+  ]);
 }
 
 export function bugFacts(bug: Bug): readonly Row[] {

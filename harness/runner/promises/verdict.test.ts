@@ -19,3 +19,22 @@ test.each([
     advice: expect.stringContaining(option),
   });
 });
+
+test.each([
+  [3, 'survivesPowerFailure: false'],
+  [0, 'survivesRestart: false'],
+])('a kill and then a power failure that loses %i writes hint at %s', (writesLost, option) => {
+  const ofStore = { plan: { env: 'local', nodes: 1 }, target: { file: 'store.yaml' } } as unknown as Test;
+  const history = [
+    { nemesis: 'kill', decision: { nodes: ['n1'] }, bites: 1 },
+    { nemesis: 'disk', decision: { nodes: ['n1'], fault: 'lose-unsynced' }, bites: 1, detail: { writesLost } },
+  ].map(
+    (value, index) =>
+      ({ index, time: 5 + index, process: 'nemesis', type: 'info', f: `start-${value.nemesis}`, value }) as Op,
+  );
+  const operations = [1, 9].map((fromNs, id) => ({ id, role: 'culprit', process: 0, fromNs, text: 'read' }));
+  const verdict = invalid('stale-read', 'It is wrong.', { operations });
+  expect(withHintAtPromises(ofStore, { name: 'linearizable', verdict }, history)).toMatchObject({
+    advice: expect.stringContaining(option),
+  });
+});

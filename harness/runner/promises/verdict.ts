@@ -20,6 +20,7 @@ import { nodeNames } from '../../plan/plan.ts';
 import type { Test } from '../../plan/test.ts';
 import type { Verdicts } from '../result.ts';
 import { NOT_TRIED } from '../verdict/checklist.ts';
+import { gapsOf } from '../verdict/disk-loss.ts';
 
 /** The name of each promise's checker. */
 export const PROMISE_CHECKERS = {
@@ -180,16 +181,21 @@ export function withHintAtPromises(
   if (!kindOfRun(plan).hasRealPrograms || target.file === undefined || target.services !== undefined) return verdict;
   if (verdict.valid !== false || !isFinding(verdict.finding)) return verdict;
   const [nodes, times] = [nodeNames(plan), verdict.finding.operations.map(({ fromNs }) => fromNs)];
-  const classes = faultsIn(history)
+  const outages = faultsIn(history)
     .filter(({ decidedNs, toNs }) => toNs > Math.min(...times) && decidedNs < Math.max(...times))
-    .map(({ event: { f, decision = null } }) => ({ f, value: decision }))
-    .filter((op) => outageOf(op, nodes).out.length === nodes.length)
-    .map(classOf);
-  const [field, what] = classes.includes(RESTART)
-    ? (['survivesRestart', 'were killed'] as const)
-    : (['survivesPowerFailure', 'lost power'] as const);
-  if (!classes.some((one) => one === RESTART || one === POWER) || target.promises?.[field] !== undefined)
-    return verdict;
+    .map(({ toNs, event: { f, decision = null, outcome } }) => ({ f, value: decision, toNs, outcome }))
+    .filter((op) => outageOf(op, nodes).out.length === nodes.length && [RESTART, POWER].includes(classOf(op)));
+  if (outages.length === 0) return verdict;
+  // The value has survived the outages before the last read that saw it.
+  const seenNs = gapsOf(verdict.finding, history)[0]?.fromNs ?? 0;
+  const later = outages.filter(({ toNs }) => toNs > seenNs);
+  const suspects = later.length > 0 ? later : outages;
+  const hasLoss = suspects.some(({ outcome }) => Number(outcome?.detail.writesLost) > 0);
+  const [field, what] =
+    !hasLoss && suspects.map(classOf).includes(RESTART)
+      ? (['survivesRestart', 'were killed'] as const)
+      : (['survivesPowerFailure', 'lost power'] as const);
+  if (target.promises?.[field] !== undefined) return verdict;
   // A queue that repeats a value has lost none, and without the promise a campaign would no longer test these faults.
   const advice =
     name === 'total-queue' && verdict.finding.kind === 'duplicate-element'

@@ -55,6 +55,7 @@ import type { CheckingOptions } from '../run-options.ts';
 import { checkedBy, checklistOf, NOT_TRIED, ofHarness } from './checklist.ts';
 import { beforeLostNode, clusterVerdicts, hasLostNode } from './cluster-verdicts.ts';
 import { firstWith } from './decide.ts';
+import { withDiskLosses } from './disk-loss.ts';
 import { withExtents } from './extent.ts';
 import { withHints } from './hints.ts';
 import { judgeLimits } from './limits.ts';
@@ -149,7 +150,7 @@ async function judgeTrusted(
   const { valid, checkers, checklist } = checkedBy(isStopped ? withOptionalUnknowns(all, exceptions.name) : all);
   return {
     valid,
-    checkers: withExtents(checkers, history, nodeNames(plan)),
+    checkers: withSurroundings(checkers, test, history),
     checklist,
     ops,
     nemesis: Object.fromEntries(
@@ -157,6 +158,17 @@ async function judgeTrusted(
     ),
     operations,
   };
+}
+
+function withSurroundings(checkers: Verdicts, { plan }: Test, history: readonly Op[]): Verdicts {
+  const nodes = nodeNames(plan);
+  const run = {
+    history,
+    nodes,
+    isFuse: !kindOfRun(plan).hasVirtualTime,
+    isReproduction: plan.reproduction !== undefined,
+  };
+  return withDiskLosses(withExtents(checkers, history, nodes), run);
 }
 
 const optionalLast = (a: NamedVerdict, b: NamedVerdict): number =>

@@ -89,6 +89,18 @@ export function lossOf(
   return { ...turn, headline: printable(headline), writeId: write.id, nodes: nodesIn(lacking) };
 }
 
+/** The last operation that wrote or found another value in a register, before this one began. */
+export function lastConfirmation(id: number, history: readonly Op[]): Answer | undefined {
+  const all = onKeyOf(id, history);
+  const wrong = all.find((one) => one.id === id);
+  if (wrong === undefined || found(wrong) === undefined || !all.some((one) => sent(one) !== undefined))
+    return undefined;
+  return all.findLast((one) => {
+    const value = written(one) ?? found(one);
+    return one.toNs < wrong.fromNs && value !== undefined && !isSame(value, found(wrong));
+  });
+}
+
 function onKeyOf(id: number | undefined, history: readonly Op[]): readonly Access[] {
   const operations = pairOperations(history);
   if (typeof operations === 'string') return [];

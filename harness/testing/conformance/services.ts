@@ -73,7 +73,7 @@ export async function runServiceCase(
   const cutPower: TestedService['cutPower'] = async (kind) => {
     const lost = await faultsOf(cluster, 'disk').powerFailure?.('n1', kind);
     await restart();
-    return lost;
+    return lost && { writes: lost.writes, bytes: lost.bytes };
   };
   try {
     const missing = needs.find((kind) => cluster.faults[kind] === undefined);

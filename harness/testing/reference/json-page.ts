@@ -154,6 +154,8 @@ const OUTPUTS: { readonly [output: string]: Fields } = {
     next: 'Commands to go on with',
     missing: 'A sentence for each file of the run that cannot be read',
     affected: 'All operations that the violation affects, if the checker can list them',
+    diskLoss:
+      'The [power failure that fits the violation best](explanations.md#what-a-disk-has-lost), in the stored run',
     extent: 'The size, time and place of the violation',
     ...CAUSE,
   },

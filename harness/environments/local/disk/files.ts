@@ -212,6 +212,11 @@ export class DiskFiles {
     return this.#host.unsynced;
   }
 
+  /** Of the last power failure. */
+  get record(): CrashLoss['record'] {
+    return this.#host.log.record;
+  }
+
   /** Makes everything durable at once. */
   syncAll(): void {
     this.#host.syncAll();

@@ -80,7 +80,7 @@ async function crash(kind: CrashKind) {
   await run([...UNMOUNT, directory]);
   const loss = disk.crash(kind);
   await mount();
-  return loss;
+  return { ...loss, record: disk.files.record };
 }
 
 async function mount(): Promise<void> {

@@ -10,9 +10,11 @@ import type { Unsynced } from '../../../../nemesis/node-event.ts';
 import type { Random } from '../../../core/random.ts';
 import type { LostChange } from '../../causality.ts';
 import { type CrashKind, type CrashLoss, drawOrder, type SyncedFile } from '../../disk-faults.ts';
+import { DiskLog, FileLog, type LoggedCall } from '../disk-log.ts';
 import type { SparseBuffer } from '../sparse-buffer.ts';
 import type { FileChange, FileEntry, FileImage, FilePermissions, TimedFileChange } from './file-changes.ts';
 import { type ByteRange, type DataChange, FileData } from './file-data.ts';
+import { crashLogged, logEntries, restorePlaces, settleNames } from './file-fates.ts';
 
 /**
  * A process also sees the real files of the machine, below those of its host. A directory that shows them has an entry
@@ -47,8 +49,9 @@ export interface FileObserver {
  * Permissions and times are durable at once, too.
  */
 export class HostFiles {
-  readonly #root = new Inode(ROOT, 'directory');
-  readonly #hidden = new Inode(HIDDEN, 'file');
+  readonly log = new DiskLog(() => this.#clock?.() ?? 0);
+  readonly #root = new Inode(this.log, ROOT, 'directory');
+  readonly #hidden = new Inode(this.log, HIDDEN, 'file');
   readonly #inodes = new Map([this.#hidden, this.#root].map((inode) => [inode.number, inode]));
   readonly #clock: (() => number) | undefined;
   /** Changes of directories that some kind of crash can still undo, and all that follow them. */
@@ -78,6 +81,8 @@ export class HostFiles {
       if (index < names.length - 1) this.#showRealFiles(parent, `/${names.slice(0, index + 1).join('/')}`);
     }
     this.#persist(this.#journal.length);
+    parent.log.isHome = true;
+    this.log.close();
   }
 
   /** Writes a file that is on the host before a process starts, such as its configuration. It is durable. */
@@ -108,7 +113,7 @@ export class HostFiles {
   apply(change: FileChange, wallMs?: number): void {
     switch (change[0]) {
       case 'create':
-        this.#inodes.set(change[1], new Inode(change[1], change[2], change[3]));
+        this.#inodes.set(change[1], new Inode(this.log, change[1], change[2], change[3]));
         return;
       case 'write':
         this.#write(change[1], { position: change[2], bytes: change[3] }, wallMs);
@@ -179,11 +184,15 @@ export class HostFiles {
       isDurable: (upTo) => data.isDurable(upTo, range),
       makeDurable: (upTo) => {
         data.makeDurable(upTo, range);
+        inode.log.synced(upTo, range);
         inode.syncedUpTo = Math.max(inode.syncedUpTo, upTo);
         this.#committed = Math.max(this.#committed, upTo);
         this.#persist(this.#countWhile(isSynced));
       },
-      drop: (upTo) => data.drop(upTo, range),
+      drop: (upTo) => {
+        data.drop(upTo, range);
+        inode.log.dropped(upTo);
+      },
       wasDropped: () => data.drops > drops,
     };
   }
@@ -208,6 +217,8 @@ export class HostFiles {
     const kept = this.#survivingChanges(kind, random);
     let [writes, bytes] = [this.#journal.length - kept.length, 0];
     const survives = new Set(kept);
+    const unsynced = this.#journal.filter((change) => !isSynced(change));
+    settleNames(unsynced, survives, this.#committed);
     for (const change of this.#journal) if (!survives.has(change) && !change.isCopy) lost?.push(...lostAs(change));
     const add = ({ name: file }: Inode, loss: CrashLoss): void => {
       writes += loss.writes;
@@ -220,11 +231,13 @@ export class HostFiles {
     this.#writeBacks = [];
     const survivors = this.#reachable('durable');
     for (const inode of survivors) {
-      const loss = inode.data.crash(kind === 'keep-last' && inode.data !== this.#lastWritten ? 'lose' : kind, random);
+      const own = kind === 'keep-last' && inode.data !== this.#lastWritten ? 'lose' : kind;
+      if (before.delete(inode)) add(inode, crashLogged(inode, own, random));
       // The process had deleted this file, so it does not miss its data.
-      if (before.delete(inode)) add(inode, loss);
+      else inode.data.crash(own, random);
     }
-    for (const inode of before) add(inode, inode.data.crash('lose', random));
+    for (const inode of before) add(inode, crashLogged(inode, 'lose', random));
+    this.log.close();
     this.#inodes.clear();
     let highest = survivors.reduce((most, { number }) => Math.max(most, number), ROOT);
     for (const inode of [this.#hidden, ...survivors]) {
@@ -234,6 +247,7 @@ export class HostFiles {
       inode.names.current = new Map(inode.names.durable);
     }
     countReferences(survivors);
+    restorePlaces(survivors);
     return { writes, bytes };
   }
 
@@ -280,7 +294,7 @@ export class HostFiles {
   }
 
   #create(parent: Inode, name: string, type: FileEntry['type'], target?: string): Inode {
-    const inode = new Inode(Math.max(...this.#inodes.keys()) + 1, type, target);
+    const inode = new Inode(this.log, Math.max(...this.#inodes.keys()) + 1, type, target);
     this.#inodes.set(inode.number, inode);
     this.#record([{ directory: parent, name, inode }]);
     return inode;
@@ -309,6 +323,8 @@ export class HostFiles {
     } else if (references > 0) {
       // Otherwise the file is deleted, and nobody can open it after the crash.
       data.write(this.#nextChange(), write);
+      if ('bytes' in write) inode.log.wrote(this.#lastChange, write.position, write.bytes);
+      else inode.log.resized(this.#lastChange, write.length);
       this.#dirty.add(data);
       this.#lastWritten = data;
     }
@@ -317,7 +333,8 @@ export class HostFiles {
   #record(entries: readonly EntryChange[], wallMs?: number): void {
     const number = this.#nextChange();
     this.#lastWritten = undefined;
-    this.#journal.push({ number, entries, isCopy: entries.every(addsCopy) });
+    const isCopy = entries.every(addsCopy);
+    this.#journal.push({ number, entries, isCopy, call: logEntries(entries, isCopy) });
     for (const entry of entries) {
       entry.directory.modifiedMs = wallMs ?? entry.directory.modifiedMs;
       entry.inode?.hold();
@@ -361,6 +378,7 @@ interface DirectoryChange {
   readonly entries: readonly EntryChange[];
   /** It adds what was among the real files before, so the process has no reason to sync it. */
   readonly isCopy: boolean;
+  readonly call: LoggedCall | undefined;
 }
 
 function lostAs({ entries: [first, second] }: DirectoryChange): readonly LostChange[] {
@@ -401,6 +419,7 @@ class Inode {
   readonly type: FileEntry['type'];
   readonly target: string;
   readonly data = new FileData();
+  readonly log: FileLog;
   readonly names: { [view in View]: Map<string, Inode> } = { current: new Map(), durable: new Map() };
   /** Number of names in the current and the durable directories and in the journal. */
   references = 0;
@@ -414,7 +433,9 @@ class Inode {
   modifiedMs: number | undefined;
   permissions: FilePermissions | undefined;
 
-  constructor(number: number, type: FileEntry['type'], target = '') {
+  constructor(disk: DiskLog, number: number, type: FileEntry['type'], target = '') {
+    this.log = new FileLog(disk);
+    this.log.isDirectory = type === 'directory';
     this.number = number;
     this.type = type;
     this.target = target;
@@ -427,7 +448,9 @@ class Inode {
 
   /** Frees the memory of a deleted file when no crash can bring it back. */
   release(): void {
-    if (--this.references === 0) this.data.clear();
+    if (--this.references !== 0) return;
+    this.data.clear();
+    this.log.freeContents();
   }
 
   entry<Content>(copyOf: (content: SparseBuffer) => Content): FileEntry<Content> {

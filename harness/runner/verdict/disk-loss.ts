@@ -1,0 +1,198 @@
+/**
+ * Adds to each finding the power failure that fits it best. A run can have hundreds, and the fatal one need not be the
+ * last. The history narrows them down, and what each did to the files ranks the rest. No verdict changes.
+ */
+import type { Verdict } from '../../../checkers/checker.ts';
+import { type DiskLoss, type DiskRecord, type FileRecord, isDiskRecord } from '../../../histories/disk-record.ts';
+import { type FaultEvent, faultEventsIn, fieldsIn } from '../../../histories/faults.ts';
+import { type Finding, isFinding } from '../../../histories/finding.ts';
+import type { Op } from '../../../histories/op.ts';
+import { classOf, RESTART } from '../../../nemesis/fault-class.ts';
+import { msToNs } from '../../core/time.ts';
+import type { Verdicts } from '../result.ts';
+import { type Damage, diskSentences, type FileCall } from './disk-text.ts';
+import { lastConfirmation } from './lost-write.ts';
+
+export interface DiskRun {
+  readonly history: readonly Op[];
+  readonly nodes: readonly string[];
+  readonly isFuse: boolean;
+  /** A reproduction mostly has only the faults that its failure needs. */
+  readonly isReproduction: boolean;
+}
+
+export function withDiskLosses(verdicts: Verdicts, run: DiskRun): Verdicts {
+  if (Object.values(verdicts).every(({ valid }) => valid !== false)) return verdicts;
+  const crashes = crashesIn(run);
+  if (crashes.every(({ disks }) => disks.length === 0)) return verdicts;
+  const extended = (checker: string, verdict: Verdict): Verdict => {
+    if (verdict.valid !== false || !isFinding(verdict.finding)) return verdict;
+    const diskLoss = diskLossOf(checker, verdict.finding, crashes, run);
+    return diskLoss ? { ...verdict, finding: { ...verdict.finding, diskLoss } } : verdict;
+  };
+  return Object.fromEntries(Object.entries(verdicts).map(([name, verdict]) => [name, extended(name, verdict)]));
+}
+
+/** A kill or a power failure, which took effect between these times. */
+interface Crash {
+  readonly decidedNs: number;
+  readonly doneNs: number;
+  readonly nodes: readonly string[];
+  readonly cutsPower: boolean;
+  readonly disks: readonly DiskRecord[];
+}
+
+/** From the events, because `disk:lost-fsync` cuts the power when it ends. */
+function crashesIn({ history, nodes: all }: DiskRun): readonly Crash[] {
+  const decisions = new Map<string, FaultEvent>();
+  return faultEventsIn(history).flatMap((event) => {
+    const { f, phase, nemesis, decision = null, outcome, time } = event;
+    const named = fieldsIn(decision)?.nodes;
+    const key = `${f} ${nemesis} ${String(named)}`;
+    const decidedNs = decisions.get(key)?.time ?? time;
+    if (outcome === undefined) decisions.set(key, event);
+    else decisions.delete(key);
+    const { writesLost, disks } = outcome?.detail ?? {};
+    const kills = phase === 'start' && (outcome?.bites ?? 0) > 0 && classOf({ f, value: decision }) === RESTART;
+    if (writesLost === undefined && !kills) return [];
+    const nodes = Array.isArray(named) ? named.map(String) : all;
+    const records = Array.isArray(disks) ? disks.filter(isDiskRecord) : [];
+    return { decidedNs, doneNs: time, nodes, cutsPower: !kills, disks: records };
+  });
+}
+
+/** From the call of an operation that confirmed a value to the answer that contradicts it. */
+interface Gap {
+  readonly fromNs: number;
+  readonly confirmedNs: number;
+  readonly toNs: number;
+}
+
+/** The narrowest comes first. Empty if no operation of the finding had ended before its wrong answer began. */
+export function gapsOf({ operations }: Finding, history: readonly Op[]): readonly Gap[] {
+  const wrong = operations.findLast(({ role }) => role === 'culprit') ?? operations.at(-1);
+  if (wrong === undefined) return [];
+  // The culprit of some checkers is the lost write itself, which a final read lacks.
+  const last = operations.at(-1) ?? wrong;
+  const answer = wrong === operations[0] ? last : wrong;
+  const earlier = operations.find(({ toNs = Infinity }) => toNs <= answer.fromNs);
+  return [lastConfirmation(answer.id, history), earlier].flatMap((one) =>
+    one?.toNs === undefined ? [] : { fromNs: one.fromNs, confirmedNs: one.toNs, toNs: answer.toNs ?? Infinity },
+  );
+}
+
+function diskLossOf(checker: string, finding: Finding, all: readonly Crash[], run: DiskRun): DiskLoss | undefined {
+  const { operations, timeNs } = finding;
+  if (operations.length === 0 && timeNs === undefined && checker !== 'liveness') return undefined;
+  const isAlone = run.nodes.length === 1;
+  const gaps = checker === 'liveness' ? [] : gapsOf(finding, run.history);
+  const within = ({ fromNs, toNs }: Gap) => all.filter((one) => one.doneNs >= fromNs && one.decidedNs <= toNs);
+  // A replica can still serve a value that another one has lost.
+  const gap = gaps.find((one) => isAlone || within(one).some(({ disks }) => disks.length > 0)) ?? gaps[0];
+  const nodes = gap === undefined && finding.nodes.length > 0 ? finding.nodes : run.nodes;
+  const endNs = timeNs ?? operations.at(-1)?.toNs ?? Infinity;
+  const crashes = gap ? within(gap) : lastInARow(all, { nodes, endNs }, run.history);
+  const suspects = suspectsIn(crashes, gap).filter(({ disk }) => nodes.includes(disk.node));
+  // The first power failure takes an unsynced value, and a node fails at its first start after the damage.
+  const [best] = (gap ? suspects : suspects.toReversed()).toSorted(byFit);
+  // Correct replicas lose writes that are under way all the time, which says nothing about a stale read.
+  const isNear = isAlone || run.isReproduction || ['node-failed', 'node-not-ready'].includes(finding.kind);
+  if (best === undefined || (!isNear && best.weight <= WEIGHT.underWay)) return undefined;
+  const { crash, disk } = best;
+  const others = crash.disks.filter((one) => one !== disk && one.files.some(hasLoss)).map(({ node }) => node);
+  const chosen = { timeNs: crash.decidedNs, crashes: crashes.length };
+  const sentences = diskSentences(disk, best, {
+    ...chosen,
+    isBetween: isAlone && gap !== undefined,
+    others,
+    isFuse: run.isFuse,
+  });
+  return { ...chosen, sentences, ...disk };
+}
+
+/** The last crash of these nodes, and those before it since an operation last succeeded through them. */
+function lastInARow(
+  all: readonly Crash[],
+  { nodes, endNs }: { readonly nodes: readonly string[]; readonly endNs: number },
+  history: readonly Op[],
+): readonly Crash[] {
+  const own = all.filter((crash) => crash.decidedNs <= endNs && crash.nodes.some((node) => nodes.includes(node)));
+  const lastNs = own.at(-1)?.decidedNs ?? 0;
+  const served = history.findLast(
+    (op) => op.type === 'ok' && op.time <= lastNs && (op.node === undefined || nodes.includes(op.node)),
+  );
+  // An answer can arrive after its node has crashed.
+  const call = served && history.findLast(({ process, index }) => process === served.process && index < served.index);
+  return own.filter(({ doneNs }) => doneNs >= (call?.time ?? 0));
+}
+
+/** How much a power failure says. A correct program also loses what is `underWay`. */
+const WEIGHT = { kept: 0, underWay: 1, reordered: 2, emptied: 3, confirmed: 4, renamedEarly: 5 } as const;
+
+interface Suspect extends Damage {
+  readonly crash: Crash;
+  readonly disk: DiskRecord;
+  readonly isData: boolean;
+  readonly weight: number;
+}
+
+const byFit = (a: Suspect, b: Suspect): number => Number(b.isData) - Number(a.isData) || b.weight - a.weight;
+const hasLoss = ({ lost }: FileRecord): boolean => lost.length > 0;
+
+function suspectsIn(crashes: readonly Crash[], gap: Gap | undefined): readonly Suspect[] {
+  // After one power failure, a node has nothing unsynced from the time of the confirmation.
+  const settled = new Set<string>();
+  return crashes.flatMap((crash) => {
+    const found = crash.disks.flatMap((disk) =>
+      suspectsOn(disk, crash, settled.has(disk.node) ? undefined : gap?.confirmedNs),
+    );
+    if (crash.cutsPower && crash.doneNs >= (gap?.confirmedNs ?? 0)) for (const node of crash.nodes) settled.add(node);
+    return found;
+  });
+}
+
+function suspectsOn(disk: DiskRecord, crash: Crash, confirmedNs: number | undefined): readonly Suspect[] {
+  const stored = disk.files
+    .flatMap((file) => file.calls.map((call) => ({ file, call })))
+    .filter(({ call }) => call.fate === 'kept' || call.fate === 'durable')
+    .sort((a, b) => a.call.order - b.call.order);
+  const ofLosses = disk.files.filter(hasLoss).map((file): Suspect => {
+    const overtaker = overtakerOf(file, stored);
+    const weight = Math.max(
+      overtaker ? WEIGHT.reordered : WEIGHT.underWay,
+      confirmedNs !== undefined && lostSinceNs(file, crash) <= confirmedNs ? WEIGHT.confirmed : 0,
+      overtaker?.file === file && overtaker.call.call === 'rename' && !file.isLikeTextLog ? WEIGHT.renamedEarly : 0,
+    );
+    return { crash, disk, file, overtaker, survivor: undefined, isData: !file.isLikeTextLog, weight };
+  });
+  const kept = stored.filter(({ file, call }) => call.fate === 'kept' && !file.isLikeTextLog);
+  const emptying = kept.find(({ call }) => call.call === 'truncation' && call.position === 0 && call.bytes !== 0);
+  const survivor = emptying ?? kept.at(-1);
+  if (survivor === undefined) return ofLosses;
+  const [file, weight] = [disk.files.find(hasLoss), emptying ? WEIGHT.emptied : WEIGHT.kept];
+  return [...ofLosses, { crash, disk, file, overtaker: undefined, survivor, isData: emptying !== undefined, weight }];
+}
+
+/** When the oldest lost change was made. It may be older than all recorded calls. */
+function lostSinceNs({ lost, calls }: FileRecord, { decidedNs }: Crash): number {
+  const shown = calls.filter(({ fate }) => fate === 'lost');
+  const [first] = shown;
+  const isComplete = shown.length >= lost.reduce((sum, { times }) => sum + times, 0);
+  return first && isComplete ? decidedNs - msToNs(first.ageMs) : -Infinity;
+}
+
+/** The rename of the file itself says most. The writes to a file that has lost its name are gone with it. */
+function overtakerOf(file: FileRecord, stored: readonly FileCall[]): FileCall | undefined {
+  const lost = file.calls.find(({ fate, bytes }) => fate === 'lost' && bytes !== 0);
+  const later = stored.filter(
+    (one) =>
+      one.call.order > (lost?.order ?? Infinity) &&
+      one.call.call !== 'creation' &&
+      one.call.bytes !== 0 &&
+      one.file.lost.every(({ call }) => call === 'write'),
+  );
+  return (
+    later.find((one) => one.file === file && one.call.call === 'rename') ??
+    later.find((one) => !file.isLikeTextLog && !one.file.isLikeTextLog)
+  );
+}
