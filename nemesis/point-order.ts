@@ -55,8 +55,9 @@ export class PointOrder {
     this.#lives.set(node, life);
     const exact = nameOf(`${life.before}${action} ${kind}`, moment);
     const name = this.#points.has(exact) || this.#points.size < MAX_POINTS ? exact : nameOf(action, moment);
-    // Messages come in any order, and each pair of them would be a point.
-    life.before = action === 'send' ? '' : `${action} ${kind} > `;
+    // Without its kind, because messages come in any order. One that tells of un-synced data matters to the next step.
+    const ofSend = moment.unsynced.data ? 'early send > ' : '';
+    life.before = action === 'send' ? ofSend : `${action} ${kind} > `;
     const point = this.#points.get(name) ?? { faults: this.#faultsAt(moment), crashes: 0, isCommon: false };
     this.#points.set(name, point);
     const passes = (life.passes.get(point) ?? 0) + 1;

@@ -22,6 +22,7 @@ import {
   drawAmount,
   drawableShapes,
   drawsFeatures,
+  drawsRealisticFaults,
   type Entry,
   isFixed,
 } from './entry.ts';
