@@ -9,7 +9,7 @@ import { faultKey, fieldsIn, outcomesIn } from '../../../histories/faults.ts';
 import { isKind } from '../../../nemesis/parameters.ts';
 import type { NodeId } from '../../../targets/runtime.ts';
 import type { Json } from '../../core/json.ts';
-import { count, duration, joinNames, printable } from '../../core/wording.ts';
+import { duration } from '../../core/wording.ts';
 import { callLabelled } from '../../episodes/labels.ts';
 import { type MessageEvent, nsOf, type Reproduction, threadCount } from '../../plan/reproduction/reproduction.ts';
 import { nemesisNameOf } from '../../runner/replay/script.ts';

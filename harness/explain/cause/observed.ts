@@ -354,7 +354,7 @@ function reignStep(reign: Reign): ObservedStep {
 
 /** Each time that a node went down without a fault that tells so, with its restart. */
 function crashes({ states, faults }: Surroundings): readonly (readonly ObservedStep[])[] {
-  const stopping = faults.filter(({ event }) => traitsOf(event.nemesis).stopsNodes);
+  const stopping = faults.filter(({ event }) => traitsOf(event.nemesis).stopsNodes || event.family === 'crash');
   return states.flatMap((change, at) => {
     const { node, time, up } = change;
     if (up || hasFinished(change) || states.slice(0, at).findLast((state) => state.node === node)?.up !== true)

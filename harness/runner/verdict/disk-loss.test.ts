@@ -10,7 +10,7 @@ import type { CrashKind } from '../../environments/disk-faults.ts';
 import { HostDisk } from '../../environments/sim/disk.ts';
 import { RECORDED } from '../../environments/sim/disk-log.ts';
 import { HostFiles } from '../../environments/sim/os/file-system.ts';
-import { type DiskRun, withDiskLosses } from './disk-loss.ts';
+import { type DiskRun, gapsOf, withDiskLosses } from './disk-loss.ts';
 
 const ROOT = 1;
 
@@ -165,6 +165,16 @@ test('nothing is told of a crash that the value has survived, or of a write unde
   const nodes = ['n1', 'n2', 'n3'];
   expect(new Store(`put 1, ${HARMLESS}, get 0`).told({ nodes })).toBeUndefined();
   expect(new Store('write data, put 1, power lose, get 0').told({ nodes })?.node).toBe('n1');
+});
+
+test('a lost element is searched from its own call, also if the finding shows no operation', () => {
+  const history = ['invoke', 'ok'].map(
+    (type, index) => ({ index, time: 5 + index, process: 0, type, f: 'add', value: 1 }) as Op,
+  );
+  const { finding } = invalid('lost-element', 'It is lost.', {});
+  expect(gapsOf({ ...finding, affected: { how: 'lost', ids: [0] } }, history)).toEqual([
+    { fromNs: 5, confirmedNs: 6, toNs: Infinity },
+  ]);
 });
 
 test('FUSE is named only if something was lost', () => {

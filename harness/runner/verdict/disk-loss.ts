@@ -68,16 +68,18 @@ interface Gap {
   readonly toNs: number;
 }
 
-/** The narrowest comes first. Empty if no operation of the finding had ended before its wrong answer began. */
-export function gapsOf({ operations }: Finding, history: readonly Op[]): readonly Gap[] {
-  const wrong = operations.findLast(({ role }) => role === 'culprit') ?? operations.at(-1);
-  if (wrong === undefined) return [];
-  // The culprit of some checkers is the lost write itself, which a final read lacks.
-  const last = operations.at(-1) ?? wrong;
-  const answer = wrong === operations[0] ? last : wrong;
-  const earlier = operations.find(({ toNs = Infinity }) => toNs <= answer.fromNs);
-  return [lastConfirmation(answer.id, history), earlier].flatMap((one) =>
-    one?.toNs === undefined ? [] : { fromNs: one.fromNs, confirmedNs: one.toNs, toNs: answer.toNs ?? Infinity },
+/** The narrowest comes first. Empty if the finding has no lost write, and no operation before its wrong answer. */
+export function gapsOf({ operations, affected }: Finding, history: readonly Op[]): readonly Gap[] {
+  // The culprit of some checkers is the lost write itself, and others show only the read that lacks it.
+  const lost = affected?.how === 'lost' ? affected.ids : [];
+  const answers = operations.filter(({ id }) => !lost.includes(id));
+  const answer = answers.findLast(({ role }) => role === 'culprit') ?? answers.at(-1);
+  const earlier = operations.find((one) => one !== answer && (one.toNs ?? Infinity) <= (answer?.fromNs ?? 0));
+  const call = history[lost[0] ?? -1];
+  const end = call && history.find(({ process, index }) => process === call.process && index > call.index);
+  const firstLost = call && { fromNs: call.time, toNs: end?.time };
+  return [answer && lastConfirmation(answer.id, history), firstLost ?? earlier].flatMap((one) =>
+    one?.toNs === undefined ? [] : { fromNs: one.fromNs, confirmedNs: one.toNs, toNs: answer?.toNs ?? Infinity },
   );
 }
 
