@@ -22,7 +22,7 @@ import { runTest } from '../harness/runner/run.ts';
 import { type HuntTarget, huntBug, huntPlan } from '../harness/search/hunt.ts';
 import { shrink } from '../harness/search/shrink.ts';
 import { openRun } from '../histories/index.ts';
-import { writeReproduction } from '../histories/runs/opened-run.ts';
+import { writeFileAtomically } from '../histories/runs/json-file.ts';
 import { compareBuilds } from './shrink/side-by-side.ts';
 
 const MAX_RUNS = 200;
@@ -83,7 +83,7 @@ async function shrinkBug({ target, bug }: HuntTarget): Promise<boolean> {
     if (result === undefined) return printRow([bug.name, 'does not fail again']);
     const { before, after, plan: shrunkPlan, passesWithoutBug } = result;
     if (values.write)
-      writeReproduction(
+      writeFileAtomically(
         join(REGRESSIONS, `${target}-${bug.name}.json`),
         formatReproduction(withVersions(shrunkPlan, targetIn(plan))),
       );

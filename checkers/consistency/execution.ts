@@ -25,7 +25,6 @@ export interface Execution {
   readonly isWrite: Uint8Array;
   /** The events of each session in order. */
   readonly sessions: readonly Int32Array[];
-  readonly keys: readonly string[];
   /** The number of different values, over all keys. */
   readonly values: number;
   /** For each key, the sessions that wrote it, with their writes in order. */
@@ -98,7 +97,6 @@ export function executionOf(unsorted: readonly Operation<RegisterOps>[]): Execut
     value: column((event) => event.value),
     isWrite,
     sessions: sessions.map((members) => Int32Array.from(members)),
-    keys: keys.names,
     values: values.names.length,
     writers: writersOf(sessions, key, isWrite, keys.names.length),
     initialValue,

@@ -402,20 +402,19 @@ export function replaced(
   graph: DependencyGraph,
   readers: Iterable<number>,
   writers: ReadonlyMap<number, number>,
-  relation = RW,
 ): void {
   const plain: number[] = [];
   const both: number[] = [];
   for (const reader of new Set(readers)) (writers.has(reader) ? both : plain).push(reader);
   if (plain.length * writers.size <= plain.length + writers.size) {
-    for (const reader of plain) for (const [writer, write] of writers) graph.add(reader, writer, relation, write);
+    for (const reader of plain) for (const [writer, write] of writers) graph.add(reader, writer, RW, write);
   } else {
     const hub = graph.hub();
-    for (const reader of plain) graph.add(reader, hub, relation);
+    for (const reader of plain) graph.add(reader, hub, RW);
     for (const [writer, write] of writers) graph.add(hub, writer, THROUGH, write);
   }
   // Two transactions that read and replaced the same version contradict each other, so no more are needed.
   for (const reader of both.slice(0, 2)) {
-    for (const [writer, write] of writers) graph.add(reader, writer, relation, write);
+    for (const [writer, write] of writers) graph.add(reader, writer, RW, write);
   }
 }

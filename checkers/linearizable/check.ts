@@ -151,14 +151,6 @@ function hintAdvice<V extends Vocabulary, S>(model: Model<V, S>): string {
   return `. Hints in model ${model.name} can shorten the search: ${missing.join(', ')}`;
 }
 
-export function checkOperations<V extends Vocabulary, S>(
-  operations: readonly Operation<V>[],
-  model: Model<V, S>,
-  options: CheckOptions,
-): Promise<LinearizabilityResult> {
-  return checkParts(operations, model, options);
-}
-
 /** Judges the events of a program, whose times may go backwards. `paired` are their operations in the given order. */
 export async function checkEvents<V extends Vocabulary>(
   history: readonly Op<V>[],
@@ -174,7 +166,7 @@ export async function checkEvents<V extends Vocabulary>(
   return { valid: 'unknown', because: ORDERS_DISAGREE, progress: [], ...report };
 }
 
-export function checkParts<V extends Vocabulary, S>(
+export function checkOperations<V extends Vocabulary, S>(
   given: readonly Operation<V>[] | HistoryParts<V>,
   model: Model<V, S>,
   options: CheckOptions,

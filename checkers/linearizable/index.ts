@@ -13,14 +13,7 @@ import { assertModel } from '../models/index.ts';
 import type { Model } from '../models/model.ts';
 import { nothingToJudge, unknown } from '../unknown.ts';
 import { algorithms } from './algorithms/index.ts';
-import {
-  type CheckOptions,
-  checkEvents,
-  checkOperations,
-  checkParts,
-  type LinearizabilityResult,
-  SEARCHES,
-} from './check.ts';
+import { type CheckOptions, checkEvents, checkOperations, type LinearizabilityResult, SEARCHES } from './check.ts';
 import { HistoryParts } from './history-parts.ts';
 import { withOrigin } from './kinds/index.ts';
 import { callWithTimeout, coreFromFile } from './platform.ts';
@@ -91,7 +84,10 @@ export async function checkHistory<V extends Vocabulary, S>(
 ): Promise<LinearizabilityResult> {
   const core = await coreFromFile();
   const parts = HistoryParts.of(history, model);
-  return withOrigins(await checkParts(parts, model, { pool, interrupter: callWithTimeout, ...options, core }), history);
+  return withOrigins(
+    await checkOperations(parts, model, { pool, interrupter: callWithTimeout, ...options, core }),
+    history,
+  );
 }
 
 const withOrigins = <V extends Vocabulary>(result: LinearizabilityResult, history: readonly Op<V>[]) =>

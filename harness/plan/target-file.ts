@@ -2,7 +2,8 @@
 
 import { basename, dirname, isAbsolute, join, relative, resolve } from 'node:path';
 import { type JsonObject, type OpenedRun, planFile } from '../../histories/index.ts';
-import { DEFAULT_STORE, writeReproduction } from '../../histories/runs/opened-run.ts';
+import { writeFileAtomically } from '../../histories/runs/json-file.ts';
+import { DEFAULT_STORE } from '../../histories/runs/opened-run.ts';
 import { filesNamed, type Places, placesOf } from '../../histories/runs/places.ts';
 import type { Target } from '../../targets/target.ts';
 import { UserError } from '../core/errors.ts';
@@ -19,7 +20,7 @@ export function storeReproduction(file: string, { plan, target }: Targeted, answ
   const { location } = target;
   const targetFile = plan.targetFile &&
     location && { ...plan.targetFile, ...placesOf(location, file), ...programOf(target, location) };
-  writeReproduction(
+  writeFileAtomically(
     file,
     formatReproduction({
       ...withVersions(plan, target),

@@ -265,10 +265,6 @@ export function reproductionOf({ path }: Pick<OpenedRun, 'path'>): JsonObject | 
   return isFile(file) ? openReproduction(file) : undefined;
 }
 
-export function writeReproduction(path: string, text: string): void {
-  writeFileAtomically(path, text);
-}
-
 /** Gives `work` a store inside the folder of a run, and removes it afterwards. */
 export async function withTemporaryStore<T>(run: string, work: (store: string) => Promise<T>): Promise<T> {
   const store = join(run, `temporary-${process.pid}`);

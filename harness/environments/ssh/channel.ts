@@ -139,9 +139,9 @@ export class Channel {
     this.#begin(job, Infinity, (id) => this.#send(`job ${id} ${quotedInLine(script)}`));
   }
 
-  /** Resolves with the output. `onLine` receives it instead, if it is given. Rejects with ScriptFailed or MachineLost. */
-  run(script: string, onLine?: (text: string) => void): Promise<string> {
-    return this.#complete((id) => this.#send(`job ${id} ${quotedInLine(script)}`), onLine);
+  /** Resolves with the output. Rejects with ScriptFailed or MachineLost. */
+  run(script: string): Promise<string> {
+    return this.#complete((id) => this.#send(`job ${id} ${quotedInLine(script)}`));
   }
 
   /** Heartbeats wait behind the bytes, so they must arrive within a few seconds. */
@@ -164,7 +164,7 @@ export class Channel {
     this.#ssh.stdin.end();
   }
 
-  #complete(send: (id: string) => void, onLine?: (text: string) => void): Promise<string> {
+  #complete(send: (id: string) => void): Promise<string> {
     return new Promise((resolve, reject) => {
       const lines: string[] = [];
       let [code, isClosed]: [number | undefined, boolean] = [undefined, false];
@@ -174,7 +174,7 @@ export class Channel {
         else reject(new ScriptFailed(lines.join('; ') || `exit code ${code}`));
       };
       const job: Job = {
-        onLine: onLine ?? ((text) => lines.push(text)),
+        onLine: (text) => lines.push(text),
         onExit(given) {
           code = given;
           settle();

@@ -20,8 +20,6 @@ export interface Turn {
   readonly isOvertaken: boolean;
   /** The turn that sent the message or set the timer. */
   readonly cause: Turn | undefined;
-  /** The turn before it on the same host. */
-  readonly previous: Turn | undefined;
   /** The last status of the node before this turn, also if it has crashed since. */
   readonly before: NodeStatus | undefined;
   /** The status of the node after it. */
@@ -152,7 +150,6 @@ export class Turns {
       isCopy: received !== undefined && this.#received.has(received),
       isOvertaken: received !== undefined && received.number < (this.#newest.get(link) ?? 0),
       cause: this.#ofEvent[event.cause ?? -1],
-      previous: own.at(-1),
       before,
       logs,
       sent: [],

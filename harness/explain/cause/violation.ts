@@ -23,7 +23,6 @@ export interface Violation {
   readonly operations: ReadonlySet<number>;
   /** The one with the wrong answer, or else the one that ends last. */
   readonly culprit: number | undefined;
-  readonly nodes: readonly NodeId[];
   /** The event in which a node broke an invariant, or threw an error. */
   readonly event: CausalEvent | undefined;
   /** What is wrong after this event, as a part of a sentence. */
@@ -55,7 +54,6 @@ export function violationOf(traced: Trace): Violation {
     headline: finding?.headline ?? because,
     operations: new Set(operations.map(({ id }) => id)),
     culprit: (byEnd.findLast(({ role }) => role === 'culprit' || role === 'replica') ?? byEnd.at(-1))?.id,
-    nodes: finding?.nodes ?? [],
     ...wrongEvent(finding, traced),
     values: new Set(values.filter((value) => typeof value === 'number' && value >= LOWEST_VALUE)),
   };

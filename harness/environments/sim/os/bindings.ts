@@ -45,10 +45,6 @@ export class Bindings<Socket extends Binding> {
     return this.#byPort.get(port) ?? [];
   }
 
-  all(): readonly Socket[] {
-    return [...this.#byPort.values()].flat();
-  }
-
   isFree(wanted: Binding): boolean {
     const overlaps = (other: Binding): boolean => covers(other, wanted.address) || covers(wanted, other.address);
     return this.on(wanted.port).every((other) => (wanted.isShared && other.isShared) || !overlaps(other));
