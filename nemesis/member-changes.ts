@@ -3,6 +3,8 @@
  * refuses changes while nodes are down. Each attempt takes a step from the members that the cluster has then. So it does
  * not matter whether an earlier request without an answer was carried out.
  */
+
+import { sleep } from '../harness/core/sleep.ts';
 import type { Endpoints, NodeId } from '../targets/runtime.ts';
 
 /** Takes the next step towards these members. Resolves with true if the cluster has them already. */
@@ -57,7 +59,7 @@ export class MemberChanges {
 
   /** Waits for the last change. Resolves with the reason if it failed. */
   async finish(isInterrupted: () => boolean): Promise<string | undefined> {
-    while (this.#isWorking && !isInterrupted()) await this.#pause();
+    while (this.#isWorking && !isInterrupted()) await sleep(this.#endpoints.timers, PAUSE_MS);
     this.#isOver = true;
     return this.#failure;
   }
@@ -93,18 +95,12 @@ export class MemberChanges {
       if (this.#nowMs() > deadlineMs) {
         return refusal ?? `the members did not become ${members.join(', ')} within ${limitMs / 1000} s`;
       }
-      await this.#pause();
+      await sleep(this.#endpoints.timers, PAUSE_MS);
     }
     return refusal;
   }
 
   #nowMs(): number {
     return this.#endpoints.clock.monotonic() / 1e6;
-  }
-
-  #pause(): Promise<void> {
-    return new Promise((resolve) => {
-      this.#endpoints.timers.after(PAUSE_MS, resolve);
-    });
   }
 }

@@ -4,6 +4,7 @@
  * A target defines how each one is done.
  */
 import type { Random } from '../harness/core/random.ts';
+import { sleep } from '../harness/core/sleep.ts';
 import { joinNames } from '../harness/core/wording.ts';
 import { fieldsIn } from '../histories/faults.ts';
 import type { NodeId } from '../targets/runtime.ts';
@@ -220,9 +221,7 @@ async function restore(access: AccessFaults, nodes: readonly NodeId[], operate: 
   for (let attempt = 0; attempt < RESTORE_ATTEMPTS; attempt++) {
     const isDone = await operate(access, 'change-members', nodes).catch(() => false);
     if (isDone || timers === undefined) return;
-    await new Promise<void>((resolve) => {
-      timers.after(RESTORE_PAUSE_MS, resolve);
-    });
+    await sleep(timers, RESTORE_PAUSE_MS);
   }
 }
 

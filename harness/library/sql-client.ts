@@ -12,6 +12,7 @@ import { type BankLocks, notHappened, RETRY_MS, SqlClient } from '../../targets/
 import { ACCOUNTS, type Connect, createTables, type Dialect, type OpenConnection } from '../../targets/sql/dialect.ts';
 import { MYSQL_DIALECT, type MysqlDriver, mysqlConnector } from '../../targets/sql/mysql.ts';
 import { excerptOf, UserError } from '../core/errors.ts';
+import { sleep } from '../core/sleep.ts';
 
 /** The module `pg`, `mysql2` or `mysql2/promise`, as you import it. */
 export type SqlDriver =
@@ -188,7 +189,7 @@ function clientOf(
   };
   const connection = async (): Promise<OpenConnection> => {
     current ??= await connectToNode().catch(async (error: unknown) => {
-      await new Promise<void>((resolve) => void timers.after(RETRY_MS, resolve));
+      await sleep(timers, RETRY_MS);
       throw notHappened(error);
     });
     if (!isClosed) return current;

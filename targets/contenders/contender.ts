@@ -4,6 +4,7 @@
  * when it has not changed for the time of the lease.
  */
 import { ClientMistake } from '../../harness/core/errors.ts';
+import { sleep } from '../../harness/core/sleep.ts';
 import { msToNs, nsToMs } from '../../harness/core/time.ts';
 import type { RecipeHost } from '../../harness/workloads/workload.ts';
 import type { Invocation, Output } from '../../histories/op.ts';
@@ -177,9 +178,7 @@ export class Contender implements Client<LeadershipOps> {
    * store has already arrived.
    */
   #nextEvent(): Promise<void> {
-    return new Promise((resolve) => {
-      this.#host.timers.after(0, resolve);
-    });
+    return sleep(this.#host.timers, 0);
   }
 
   #reached(situation: ContenderSituation): void {

@@ -3,6 +3,8 @@
  * clients of different nodes can use different leaders. A write without an answer has an unknown outcome, and is not sent
  * again, because it could take effect twice.
  */
+
+import { sleep } from '../../harness/core/sleep.ts';
 import type { Invocation, Output } from '../../histories/op.ts';
 import type { LeadershipOps, RegisterOps } from '../../histories/vocabularies.ts';
 import type { NodeId, Runtime } from '../runtime.ts';
@@ -60,9 +62,7 @@ export class ElectionClient implements Client<Ops> {
       const leader = answer?.type === 'notLeader' ? answer.leader : null;
       if (leader === null) {
         contact = this.#after(contact);
-        await new Promise<void>((resolve) => {
-          timers.after(PAUSE_MS, resolve);
-        });
+        await sleep(timers, PAUSE_MS);
       } else contact = leader;
     }
     throw new DidNotHappen(`no node led within ${this.#timeoutMs} ms`);

@@ -7,6 +7,7 @@
 import type { Json } from '../../harness/core/json.ts';
 import type { Invocation, Output } from '../../histories/op.ts';
 import type { Belief, Claimed, LockingOps, Owner } from '../../histories/vocabularies.ts';
+import { HeldLocks } from '../held-locks.ts';
 import { beliefUntil, heldUntilMs } from '../lease-belief.ts';
 import type { Timer } from '../runtime.ts';
 import { DidNotHappen, type Endpoints } from '../target.ts';
@@ -46,7 +47,7 @@ export class EtcdLocks {
   readonly #leases: Leases;
   readonly #endpoints: Endpoints;
   readonly #options: EtcdLocksOptions;
-  readonly #held = new Map<string, HeldLock>();
+  readonly #held = new HeldLocks<HeldLock>();
   #deadlineMs = 0;
 
   constructor(gateway: Gateway, endpoints: Endpoints, options: EtcdLocksOptions) {
@@ -70,12 +71,12 @@ export class EtcdLocks {
       case 'renew':
         return { ...value, ...(await this.#renew(value)) };
       case 'release': {
-        const { lease, token } = this.#takeHeld(value);
+        const { lease, token } = this.#held.take(value);
         await this.#leases.revoke(lease, this.#remainingMs);
         return { ...value, token };
       }
       case 'crash':
-        return { ...value, token: this.#takeHeld(value).token };
+        return { ...value, token: this.#held.take(value).token };
       case 'isLocked':
         return { ...value, locked: (await this.#currentHolder(value.resource)) !== undefined };
       case 'info': {
@@ -140,7 +141,7 @@ export class EtcdLocks {
   }
 
   async #renew(claimed: Claimed & { readonly ttlMs: number }): Promise<{ token: number } & Belief> {
-    const held = this.#heldOf(claimed);
+    const held = this.#held.of(claimed);
     const sentAtMs = this.#nowMs();
     if (sentAtMs >= this.#untilMs(held, claimed.ttlMs)) {
       this.#held.delete(claimed.resource);
@@ -176,18 +177,6 @@ export class EtcdLocks {
 
   #currentHolder(resource: string): Promise<Contender | undefined> {
     return orDidNotHappen(this.#leases.first(resource, this.#remainingMs));
-  }
-
-  #takeHeld(claimed: Claimed): HeldLock {
-    const held = this.#heldOf(claimed);
-    this.#held.delete(claimed.resource);
-    return held;
-  }
-
-  #heldOf({ resource, owner }: Claimed): HeldLock {
-    const held = this.#held.get(resource);
-    if (held === undefined) throw new DidNotHappen(`${resource} is not held by ${owner}`);
-    return held;
   }
 
   #nowMs(): number {

@@ -2,6 +2,8 @@
  * A client of the key-value store. A watcher asks one node again and again for the changes after those that it has. If
  * the node does not answer, the watcher goes on at the next one.
  */
+
+import { sleep } from '../../harness/core/sleep.ts';
 import type { Invocation, Output } from '../../histories/op.ts';
 import type { KeyVersion, MvccOps, WatchMessage } from '../../histories/vocabularies.ts';
 import type { Connection, Session } from '../replication/client.ts';
@@ -101,7 +103,7 @@ export class KvClient implements Client<MvccOps> {
       const isBehind = versions.length > 0;
       // A node that is behind the others can answer with a progress before `next`.
       next = Math.max(next, progress + 1, (versions.at(-1)?.mod ?? 0) + 1);
-      if (!isBehind) await this.#sleep(WATCH_PAUSE_MS);
+      if (!isBehind) await sleep(this.#runtime.timers, WATCH_PAUSE_MS);
     }
     if (!isAnswered) throw new DidNotHappen('no node answered the watcher');
     if (Number.isFinite(until) && next <= until) throw new DidNotHappen(`revision ${until} did not arrive`);
@@ -123,12 +125,6 @@ export class KvClient implements Client<MvccOps> {
 
   get #nowMs(): number {
     return this.#runtime.clock.monotonic() / 1e6;
-  }
-
-  #sleep(ms: number): Promise<void> {
-    return new Promise((resolve) => {
-      this.#runtime.timers.after(ms, resolve);
-    });
   }
 }
 

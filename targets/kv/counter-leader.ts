@@ -2,6 +2,8 @@
  * A client that leads counters, and increments only those that it leads. The leader of a counter holds a lock and keeps it
  * for many increments. Its lease can end without its knowledge, so the store has to refuse what it then writes.
  */
+
+import { sleep } from '../../harness/core/sleep.ts';
 import type { RecipeHost } from '../../harness/workloads/workload.ts';
 import type { Invocation, Output } from '../../histories/op.ts';
 import type { LockingOps, LockServiceOps } from '../../histories/vocabularies.ts';
@@ -40,9 +42,7 @@ export class CounterLeader implements Client<CounterOps> {
     if (f === 'read') return { ...value, value: await this.#counters.read(resource), effects: [] };
     const token = await this.#lead(value);
     const next = (await this.#counters.read(resource)) + 1;
-    await new Promise<void>((resolve) => {
-      this.#host.timers.after(this.#host.random.int(MAX_WORK_MS), resolve);
-    });
+    await sleep(this.#host.timers, this.#host.random.int(MAX_WORK_MS));
     if (!(await this.#counters.write(resource, next, token))) {
       this.#terms.delete(resource);
       throw new DidNotHappen(`not the leader of ${resource} any more`);

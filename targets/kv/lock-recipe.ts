@@ -8,6 +8,7 @@ import type { RecipeHost } from '../../harness/workloads/workload.ts';
 import type { Invocation, Output } from '../../histories/op.ts';
 import type { Belief, Claimed, Comparison, KeyVersion, LockingOps, MvccOps } from '../../histories/vocabularies.ts';
 import { type Client, DidNotHappen } from '../client.ts';
+import { HeldLocks } from '../held-locks.ts';
 import { beliefUntil, heldUntilMs } from '../lease-belief.ts';
 import { kvBugs } from './bugs.ts';
 import { RecipeStore } from './recipe.ts';
@@ -45,7 +46,7 @@ export class LockRecipe implements Client<LockingOps> {
   readonly #store: RecipeStore;
   readonly #host: RecipeHost;
   readonly #rules: KvRules;
-  readonly #held = new Map<string, Held>();
+  readonly #held = new HeldLocks<Held>();
 
   constructor(store: Client<MvccOps>, host: RecipeHost) {
     this.#store = new RecipeStore(store, host);
@@ -62,14 +63,14 @@ export class LockRecipe implements Client<LockingOps> {
       case 'renew':
         return { ...value, ...(await this.#renew(value)) };
       case 'release': {
-        const { token, lease } = this.#take(value);
+        const { token, lease } = this.#held.take(value);
         await this.#release(value, token);
         // Without its key, the lease locks nothing.
         await this.#store.revoke(lease);
         return { ...value, token };
       }
       case 'crash':
-        return { ...value, token: this.#take(value).token };
+        return { ...value, token: this.#held.take(value).token };
       case 'isLocked':
         return { ...value, locked: (await this.#store.find(keyOf(value.resource))) !== undefined };
       case 'info': {
@@ -137,7 +138,7 @@ export class LockRecipe implements Client<LockingOps> {
   }
 
   async #renew(claimed: Claimed & { readonly ttlMs: number }): Promise<{ token: number } & Belief> {
-    const held = this.#take(claimed);
+    const held = this.#held.take(claimed);
     const sentAtMs = this.#store.nowMs;
     if (sentAtMs >= this.#untilMs(held, claimed.ttlMs)) {
       throw new DidNotHappen(`the lease of ${claimed.resource} may have run out`);
@@ -156,13 +157,6 @@ export class LockRecipe implements Client<LockingOps> {
       failure: [],
     });
     if (!succeeded) throw new DidNotHappen(`${resource} is not held by ${owner}`);
-  }
-
-  #take({ resource, owner }: Claimed): Held {
-    const held = this.#held.get(resource);
-    if (held === undefined) throw new DidNotHappen(`${resource} is not held by ${owner}`);
-    this.#held.delete(resource);
-    return held;
   }
 }
 

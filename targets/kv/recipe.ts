@@ -2,6 +2,8 @@
  * What recipes share: they build locks, queues and the like out of the operations of a key-value store, as client
  * libraries of etcd do.
  */
+
+import { sleep } from '../../harness/core/sleep.ts';
 import { nsToMs } from '../../harness/core/time.ts';
 import type { RecipeHost } from '../../harness/workloads/workload.ts';
 import type { Invocation } from '../../histories/op.ts';
@@ -48,9 +50,7 @@ export class RecipeStore {
   }
 
   sleep(ms: number): Promise<void> {
-    return new Promise((resolve) => {
-      this.#host.timers.after(ms, resolve);
-    });
+    return sleep(this.#host.timers, ms);
   }
 
   close(): void | Promise<void> {

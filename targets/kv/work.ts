@@ -1,4 +1,6 @@
 /** What a worker does between the claim of a task and its end. */
+
+import { sleep } from '../../harness/core/sleep.ts';
 import type { RecipeHost } from '../../harness/workloads/workload.ts';
 import { DidNotHappen } from '../client.ts';
 
@@ -12,8 +14,6 @@ const SLOW_TTLS = 1.2;
 export async function workOn({ random, settings, timers }: Pick<RecipeHost, 'random' | 'settings' | 'timers'>) {
   const isSlow = random.chance(SLOW_SHARE);
   const forMs = isSlow ? SLOW_TTLS * Number(settings['ttl-ms']) : random.int(MAX_WORK_MS);
-  await new Promise<void>((resolve) => {
-    timers.after(forMs, resolve);
-  });
+  await sleep(timers, forMs);
   if (random.chance(CRASHING_SHARE)) throw new DidNotHappen('the worker has crashed');
 }

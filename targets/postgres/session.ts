@@ -4,6 +4,7 @@
  * it can take an old primary for the current one.
  */
 import type { Client } from 'pg';
+import { sleep } from '../../harness/core/sleep.ts';
 import { DidNotHappen } from '../client.ts';
 import type { Endpoint, NodeId, Timers } from '../runtime.ts';
 import { RETRY_MS } from '../sql/client.ts';
@@ -82,7 +83,7 @@ export class Session {
       }
       if (db !== undefined) disconnect(db);
     }
-    await new Promise<void>((resolve) => void timers.after(RETRY_MS, resolve));
+    await sleep(timers, RETRY_MS);
     throw new DidNotHappen(`there is no ${role}: ${problems.join('; ')}`);
   }
 }

@@ -3,8 +3,10 @@
  * of the simulation or real Redis servers.
  */
 
+import { sleep } from '../../harness/core/sleep.ts';
 import type { Invocation, Output } from '../../histories/op.ts';
 import type { Belief, Claimed, ExclusiveLockOps } from '../../histories/vocabularies.ts';
+import { HeldLocks } from '../held-locks.ts';
 import { beliefUntil, heldUntilMs } from '../lease-belief.ts';
 import type { Runtime } from '../runtime.ts';
 import { type Client, DidNotHappen } from '../target.ts';
@@ -43,7 +45,7 @@ interface Lease {
 
 export class RedlockClient implements Client<ExclusiveLockOps> {
   readonly #options: RedlockOptions;
-  readonly #leases = new Map<string, Lease>();
+  readonly #leases = new HeldLocks<Lease>();
 
   constructor(options: RedlockOptions) {
     this.#options = options;
@@ -58,13 +60,13 @@ export class RedlockClient implements Client<ExclusiveLockOps> {
       case 'renew':
         return { ...value, ...(await this.#renew(value)) };
       case 'release': {
-        const { token } = this.#take(value);
+        const { token } = this.#leases.take(value);
         const answers = await this.#askAll({ type: 'release', resource: value.resource, token });
         if (answers.length < this.#quorum) throw new Error(`only ${answers.length} servers answered the release`);
         return { ...value, token };
       }
       case 'crash':
-        return { ...value, token: this.#take(value).token };
+        return { ...value, token: this.#leases.take(value).token };
     }
   }
 
@@ -88,9 +90,7 @@ export class RedlockClient implements Client<ExclusiveLockOps> {
       const pauseMs = random.between(RETRY_MS.low, RETRY_MS.high);
       if (this.#nowMs + pauseMs >= calledAtMs + patienceMs)
         throw new DidNotHappen(`no majority of the servers granted ${resource}`);
-      await new Promise<void>((resolve) => {
-        timers.after(pauseMs, resolve);
-      });
+      await sleep(timers, pauseMs);
     }
   }
 
@@ -98,7 +98,7 @@ export class RedlockClient implements Client<ExclusiveLockOps> {
     const calledAtMs = this.#nowMs;
     const { isCareful } = this.#options;
     const { resource } = claimed;
-    const { token, ttlMs, beganAtMs } = this.#take(claimed);
+    const { token, ttlMs, beganAtMs } = this.#leases.take(claimed);
     if (calledAtMs >= heldUntilMs(beganAtMs, ttlMs, isCareful))
       throw new DidNotHappen(`the TTL of ${resource} may be over`);
     const renewedAtMs = await this.#majority({ type: 'extend', resource, token, ttlMs });
@@ -136,14 +136,6 @@ export class RedlockClient implements Client<ExclusiveLockOps> {
       if (answer !== undefined) answers.push(answer);
     }
     return answers;
-  }
-
-  /** Removes and returns the lease. Fails without a request if this client has none. */
-  #take({ resource, owner }: Claimed): Lease {
-    const lease = this.#leases.get(resource);
-    if (lease === undefined) throw new DidNotHappen(`${resource} is not held by ${owner}`);
-    this.#leases.delete(resource);
-    return lease;
   }
 
   get #quorum(): number {

@@ -2,6 +2,8 @@
  * Runs transactions for a client. The group of the first key coordinates: it answers at once if it has all keys, and
  * otherwise the client asks until there is a decision. If another transaction holds a key, the client tries again.
  */
+
+import { sleep } from '../../harness/core/sleep.ts';
 import type { Connection, Session } from '../replication/client.ts';
 import type { Runtime } from '../runtime.ts';
 import { DidNotHappen } from '../target.ts';
@@ -68,7 +70,7 @@ export class TransactionClient {
     for (let pauseMs = 2; ; pauseMs = Math.min(2 * pauseMs, LONGEST_PAUSE_MS)) {
       const answer = await this.#attempt(steps, deadlineMs);
       if (answer.is !== 'conflict') return answer;
-      await this.#pause(this.#runtime.random.float() * pauseMs);
+      await sleep(this.#runtime.timers, this.#runtime.random.float() * pauseMs);
       if (this.#nowMs >= deadlineMs) throw new DidNotHappen('other transactions held the keys');
     }
   }
@@ -83,7 +85,7 @@ export class TransactionClient {
     try {
       answer = await session.command({ f: 'transact', steps }, limit());
       for (let pauseMs = 1; answer.is === 'open'; pauseMs = Math.min(2 * pauseMs, LONGEST_PAUSE_MS)) {
-        await this.#pause(pauseMs);
+        await sleep(this.#runtime.timers, pauseMs);
         answer = await session.query({ f: 'decision', number: answer.number }, limit());
       }
       return answer;
@@ -94,10 +96,6 @@ export class TransactionClient {
       const text = `no decision within ${this.#options.timeoutMs} ms`;
       throw changesNothing(steps) ? new DidNotHappen(text) : new Error(text);
     }
-  }
-
-  #pause(ms: number): Promise<void> {
-    return new Promise((resolve) => void this.#runtime.timers.after(ms, resolve));
   }
 }
 

@@ -7,6 +7,7 @@
 import type { Invocation, Output } from '../../histories/op.ts';
 import type { Belief, Claimed, LockingOps, Owner } from '../../histories/vocabularies.ts';
 import { type Client, DidNotHappen } from '../client.ts';
+import { HeldLocks } from '../held-locks.ts';
 import { withoutEffect } from '../kv/recipe.ts';
 import { beliefUntil, heldUntilMs } from '../lease-belief.ts';
 import { ANY_VERSION, create, exists, getChildren, getData, remove, sync } from './requests.ts';
@@ -41,7 +42,7 @@ const WAITING_SHARE = 0.5;
 export class ZooKeeperLocks implements Client<LockingOps> {
   readonly #sessions: Sessions;
   readonly #options: LockOptions;
-  readonly #held = new Map<string, HeldLock>();
+  readonly #held = new HeldLocks<HeldLock>();
 
   constructor(sessions: Sessions, options: LockOptions) {
     this.#sessions = sessions;
@@ -62,12 +63,12 @@ export class ZooKeeperLocks implements Client<LockingOps> {
       case 'renew':
         return { ...value, ...(await this.#renew(value)) };
       case 'release': {
-        const { session, path, token } = this.#take(value);
+        const { session, path, token } = this.#held.take(value);
         await this.#sessions.in(session, remove(path, ANY_VERSION)).finally(() => session.abandon());
         return { ...value, token };
       }
       case 'crash': {
-        const { session, token } = this.#take(value);
+        const { session, token } = this.#held.take(value);
         session.abandon();
         return { ...value, token };
       }
@@ -157,7 +158,7 @@ export class ZooKeeperLocks implements Client<LockingOps> {
   }
 
   async #renew(claimed: Claimed & { readonly ttlMs: number }): Promise<{ token: number } & Belief> {
-    const held = this.#take(claimed);
+    const held = this.#held.take(claimed);
     const sentAtMs = this.#sessions.nowMs;
     if (sentAtMs >= this.#untilMs(held, claimed.ttlMs)) {
       held.session.abandon();
@@ -192,13 +193,6 @@ export class ZooKeeperLocks implements Client<LockingOps> {
       const entry = await ifThere(this.#sessions.send(getData(`${lock}/${first}`)));
       if (entry !== undefined) return { owner: JSON.parse(entry.data), token: entry.created };
     }
-  }
-
-  #take({ resource, owner }: Claimed): HeldLock {
-    const held = this.#held.get(resource);
-    if (held === undefined) throw new DidNotHappen(`${resource} is not held by ${owner}`);
-    this.#held.delete(resource);
-    return held;
   }
 }
 

@@ -3,6 +3,8 @@
  * ends the session. A session that has ended stays so, and its ephemeral entries are gone. The client tells the server
  * that it is alive by its own timers, so a paused client loses its session, as a paused program does.
  */
+
+import { sleep } from '../../harness/core/sleep.ts';
 import { DidNotHappen } from '../client.ts';
 import type { Endpoint, Timer, Timers } from '../runtime.ts';
 import { Connection, type Credentials } from './connection.ts';
@@ -107,9 +109,7 @@ export class Session {
           return await this.#connectOnce((withinMs * CONNECTING_SHARE) / 2);
         } catch (error) {
           if (isOver || this.#hasEnded) throw error;
-          await new Promise<void>((resolve) => {
-            timers.after(RETRY_MS, resolve);
-          });
+          await sleep(timers, RETRY_MS);
         }
       }
     } finally {

@@ -2,6 +2,8 @@
  * The sessions of one client of ZooKeeper. Its own session has no ephemeral entries. A lock, an instance or a claim has
  * another one, which ends if the client does not renew it. An operation has one time limit for all of its requests.
  */
+
+import { sleep } from '../../harness/core/sleep.ts';
 import type { Endpoint, Endpoints } from '../runtime.ts';
 import { TICK_MS } from './cluster.ts';
 import { ANY_VERSION, check, create, isRefused, multi, type Request } from './requests.ts';
@@ -76,9 +78,7 @@ export class Sessions {
    */
   async renew(session: Session, path: string): Promise<void> {
     await this.in(session, multi([check(path, ANY_VERSION)]));
-    await new Promise<void>((resolve) => {
-      this.#endpoints.timers.after(TICK_MS, resolve);
-    });
+    await sleep(this.#endpoints.timers, TICK_MS);
     await this.in(session, multi([check(path, ANY_VERSION)]));
   }
 

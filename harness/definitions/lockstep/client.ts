@@ -8,6 +8,7 @@ import type { Network, NodeId, Runtime } from '../../../targets/runtime.ts';
 import { type AnyClient, DidNotHappen, type Opening } from '../../../targets/target.ts';
 import { ClientMistake, excerptOf } from '../../core/errors.ts';
 import { type Json, objectOf } from '../../core/json.ts';
+import { sleep } from '../../core/sleep.ts';
 import { nsToMs } from '../../core/time.ts';
 import { decode, encode, type Reply } from '../../environments/lockstep/messages.ts';
 import { LEASES, outputOf, type ServedWorkload } from '../wrapper/answers.ts';
@@ -64,7 +65,7 @@ class Requests {
   }
 
   wait(ms: number): Promise<void> {
-    return new Promise((resolve) => this.#runtime.timers.after(ms, resolve));
+    return sleep(this.#runtime.timers, ms);
   }
 
   #send(node: NodeId, { f, value }: Invocation, timeoutMs: number): Promise<Reply | undefined> {
