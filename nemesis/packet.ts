@@ -9,7 +9,7 @@ import type { NodeId } from '../targets/runtime.ts';
 import { inTurns, isStop, nodesByNodeOf, nodesOf, numbersOf, textOf } from './decision.ts';
 import type { Link, LinkEffect } from './faults.ts';
 import type { ClusterView, FaultOp, Nemesis } from './nemesis.ts';
-import { type Grudge, grudgeWhere, linksOf } from './partition-shapes.ts';
+import { type Grudge, grudgeWhere, isolate, linksOf } from './partition-shapes.ts';
 import { type BuiltInFamily, percent } from './traits.ts';
 import { drawProbability, drawSubset, logUniform } from './victims.ts';
 
@@ -129,7 +129,7 @@ const duel: Nemesis<'network'> = {
   effects: [['duel']],
   needsAttempts: true,
   bites: 'messages held back',
-  next: inTurns('packet:duel', ({ nodes }) => ({ fault: 'duel', nodes, links: linksAround(nodes, nodes) }), []),
+  next: inTurns('packet:duel', ({ nodes }) => ({ fault: 'duel', nodes, links: isolate(nodes, nodes) }), []),
   async invoke({ network }, op) {
     const links = isStop(op) ? [] : linksOf(nodesByNodeOf(op, 'links'), { duel: true });
     return { bites: (await network.setLinks('packet:duel', links)).touched };
@@ -145,7 +145,7 @@ function isPossible(kind: Kind, { effects }: ClusterView): boolean {
 
 function linksOfSomeNodes({ nodes: all }: ClusterView, random: Random): ReturnType<DrawLinks> {
   const nodes = drawSubset(all, random);
-  return { nodes, links: linksAround(all, nodes) };
+  return { nodes, links: isolate(all, nodes) };
 }
 
 function linksBetweenZones({ nodes: all, zones = [] }: ClusterView, random: Random): ReturnType<DrawLinks> {
@@ -153,11 +153,6 @@ function linksBetweenZones({ nodes: all, zones = [] }: ClusterView, random: Rand
   const connects = (a: NodeId, b: NodeId): boolean =>
     (one.includes(a) && other.includes(b)) || (other.includes(a) && one.includes(b));
   return { nodes: [...one, ...other], links: grudgeWhere(all, (receiver, sender) => !connects(receiver, sender)) };
-}
-
-/** Selects all links to and from these nodes. */
-function linksAround(all: readonly NodeId[], nodes: readonly NodeId[]): Grudge {
-  return grudgeWhere(all, (receiver, sender) => !nodes.includes(receiver) && !nodes.includes(sender));
 }
 
 const AMOUNTS = ['delayMs', 'jitterMs', 'loss', 'duplicate', 'reorder', 'kbitPerSecond'];

@@ -3,6 +3,7 @@
  * few edges between sessions as possible, because a verdict explains each of them; steps within a session are combined.
  */
 
+import { doubled } from '../../harness/core/lists.ts';
 import { intAt, outOfRange } from '../out-of-range.ts';
 
 /** Reason of an edge: both events are in one session. Callers number their own reasons from 0. */
@@ -163,14 +164,9 @@ export class Graph {
   }
 
   #grow(): void {
-    const larger = (old: Int32Array): Int32Array<ArrayBuffer> => {
-      const copy = new Int32Array(old.length * 2);
-      copy.set(old);
-      return copy;
-    };
-    this.#next = larger(this.#next);
-    this.#from = larger(this.#from);
-    this.#why = larger(this.#why);
+    this.#next = doubled(this.#next);
+    this.#from = doubled(this.#from);
+    this.#why = doubled(this.#why);
   }
 }
 

@@ -7,7 +7,7 @@
  * must stay.
  */
 
-import { addTo } from '../../harness/core/lists.ts';
+import { addTo, firstOf } from '../../harness/core/lists.ts';
 import { nsToMs } from '../../harness/core/time.ts';
 import { number } from '../../harness/core/wording.ts';
 import type { Operation } from '../../histories/op.ts';
@@ -115,14 +115,6 @@ function waitedFor(acknowledged: readonly Add[], final: readonly Read[]): { read
   if (complete === undefined || complete === final[0]) return {};
   const lastAddNs = acknowledged.reduce((latest, { returnTime }) => Math.max(latest, returnTime), 0);
   return { completeAfterMs: Math.round(nsToMs(complete.returnTime - lastAddNs)) };
-}
-
-function firstOf<T, R>(all: readonly T[], find: (one: T) => R | undefined): R | undefined {
-  for (const one of all) {
-    const found = find(one);
-    if (found !== undefined) return found;
-  }
-  return undefined;
 }
 
 /** An element that cannot be in this read, or is in it twice. */

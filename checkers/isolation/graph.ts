@@ -3,6 +3,7 @@
  * time, so that a million transactions can be judged.
  */
 
+import { doubled } from '../../harness/core/lists.ts';
 import { intAt } from '../out-of-range.ts';
 import type { Budget } from './budget.ts';
 
@@ -180,16 +181,11 @@ export class DependencyGraph {
   }
 
   #grow(): void {
-    const grown = (old: Int32Array): Int32Array<ArrayBuffer> => {
-      const wider = new Int32Array(2 * old.length);
-      wider.set(old);
-      return wider;
-    };
-    this.#from = grown(this.#from);
-    this.#to = grown(this.#to);
-    this.#relations = grown(this.#relations);
-    this.#writes = grown(this.#writes);
-    this.#shownBy = grown(this.#shownBy);
+    this.#from = doubled(this.#from);
+    this.#to = doubled(this.#to);
+    this.#relations = doubled(this.#relations);
+    this.#writes = doubled(this.#writes);
+    this.#shownBy = doubled(this.#shownBy);
   }
 
   /** Sorts the edges by their first node. */

@@ -6,7 +6,7 @@
  * A history is valid only if a sequential store was found that gives all answers and makes exactly these events.
  */
 
-import { countWhile } from '../../harness/core/lists.ts';
+import { countWhile, firstOf } from '../../harness/core/lists.ts';
 import { precedes } from '../../histories/operations.ts';
 import type { Violation } from '../contents/history.ts';
 import { nothingToJudge, unknown } from '../unknown.ts';
@@ -41,9 +41,9 @@ export const watch = ({ isImmediate = false, ...options }: WatchOptions = {}): M
     const compactions = all.requests.filter(({ operation }) => operation.f === 'compact');
     const log = new RevisionLog(all);
     const wrong =
-      first(watches, (one) => disorder(one) ?? wrongCompaction(one, compactions, options)) ??
+      firstOf(watches, (one) => disorder(one) ?? wrongCompaction(one, compactions, options)) ??
       (log.violation === undefined ? together(watches.flatMap((one) => missing(one, log) ?? [])) : undefined) ??
-      (isImmediate ? first(watches, (one) => late(one, log)) : undefined);
+      (isImmediate ? firstOf(watches, (one) => late(one, log)) : undefined);
     if (wrong !== undefined) return verdictOf(wrong, evidence);
     const outcome = await search(log, options, signal);
     if (outcome.valid === false && (await explainWithoutWatches(all, options, signal)).valid === false) {
@@ -56,14 +56,6 @@ export const watch = ({ isImmediate = false, ...options }: WatchOptions = {}): M
     );
   },
 });
-
-function first(watches: readonly Watch[], find: (one: Watch) => Violation | undefined): Violation | undefined {
-  for (const one of watches) {
-    const wrong = find(one);
-    if (wrong !== undefined) return wrong;
-  }
-  return undefined;
-}
 
 const idOf = ({ key, mod }: Pick<KnownVersion, 'key' | 'mod'>): string => `${mod} ${key}`;
 

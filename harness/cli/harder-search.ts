@@ -2,7 +2,7 @@
 
 import { entriesOf } from '../campaign/entries.ts';
 import { variantsOf } from '../campaign/entry.ts';
-import { UserError } from '../core/errors.ts';
+import { unlessRefused } from '../core/errors.ts';
 import { CAMPAIGN_ROWS, changedRows, flagText } from '../core/options.ts';
 import { kindOfRun } from '../core/run-kind.ts';
 import { shellWord } from '../core/wording.ts';
@@ -43,13 +43,8 @@ function campaignFlags(plan: TestPlan): readonly string[] | undefined {
     ...(settings.length > 0 && { settings: Object.fromEntries(settings.map(([key, value]) => [key, [value]])) }),
   };
   const isDrawn = settings.length > 0 || variantsOf(target).some(({ workloads }) => workloads.includes(workload));
-  try {
-    if (!isDrawn) return undefined;
-    entriesOf(request, () => '');
-  } catch (error) {
-    if (error instanceof UserError) return undefined;
-    throw error;
-  }
+  if (!isDrawn) return undefined;
+  if (unlessRefused(() => entriesOf(request, () => '')) === undefined) return undefined;
   // The campaign finds more if it chooses these itself.
   const { fabric, stepLimit, latencyMs, failoverSeconds, readBack, ...kept } = plan;
   return [

@@ -1,4 +1,4 @@
-/** Binary search, groups, sums by name and the median. */
+/** Searches, groups, sums by name, the median, and arrays that grow. */
 
 /** The length of the beginning of a sorted list in which the condition holds. No later element may meet it. */
 export function countWhile<T>(sorted: ArrayLike<T>, holds: (one: T) => boolean): number {
@@ -9,6 +9,15 @@ export function countWhile<T>(sorted: ArrayLike<T>, holds: (one: T) => boolean):
     else high = middle;
   }
   return low;
+}
+
+/** The first result of `find` that is not undefined. */
+export function firstOf<T, R>(all: readonly T[], find: (one: T) => R | undefined): R | undefined {
+  for (const one of all) {
+    const found = find(one);
+    if (found !== undefined) return found;
+  }
+  return undefined;
 }
 
 export function addTo<K, V>(lists: Map<K, V[]>, key: K, value: V): void {
@@ -41,4 +50,11 @@ export function median(numbers: readonly number[]): number {
   const sorted = numbers.toSorted((a, b) => a - b);
   const at = (index: number): number => sorted[Math.floor(index)] ?? Number.NaN;
   return (at((sorted.length - 1) / 2) + at(sorted.length / 2)) / 2;
+}
+
+/** A copy with twice the length. */
+export function doubled(old: Int32Array): Int32Array<ArrayBuffer> {
+  const wider = new Int32Array(2 * old.length);
+  wider.set(old);
+  return wider;
 }

@@ -1,12 +1,11 @@
 /** Checks a target file with `protocol: maelstrom`, and turns it into a target. Such a file needs no ports and no client. */
-import { statSync } from 'node:fs';
 import { isAbsolute, relative, resolve } from 'node:path';
 import { z } from 'zod';
 import { excerptOf } from '../core/errors.ts';
 import { didYouMean, parseJson } from '../core/input.ts';
 import { kindOfRun } from '../core/run-kind.ts';
 import { strictFields } from '../core/strict-fields.ts';
-import { canExecute } from '../environments/executables.ts';
+import { canExecute, isFile } from '../environments/executables.ts';
 import { nodeStepsOf } from '../environments/launch/node-steps.ts';
 import { inProject, type Launch } from '../environments/launch/project.ts';
 import { textOf, typeOf } from '../environments/maelstrom/lines.ts';
@@ -129,14 +128,6 @@ function checked(source: Source & { readonly value: unknown }): MaelstromFile {
   const problem = nodeNamesProblem(nodeNames);
   if (problem !== undefined) throw errorAt(source, { path: ['nodeNames'], text: problem });
   return parsed.value;
-}
-
-function isFile(path: string): boolean {
-  try {
-    return statSync(path).isFile();
-  } catch {
-    return false;
-  }
 }
 
 /** Each node runs in a directory of its own, so a word that names a file of the project becomes its absolute path. */

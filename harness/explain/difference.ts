@@ -9,7 +9,7 @@ import { FATES, type MessageLog } from '../../histories/codecs/messages.ts';
 import type { OpenedRun } from '../../histories/index.ts';
 import type { Op } from '../../histories/op.ts';
 import type { StateChange } from '../../histories/states.ts';
-import { UserError } from '../core/errors.ts';
+import { unlessRefused } from '../core/errors.ts';
 import { kindOfRun } from '../core/run-kind.ts';
 import { toldFaults } from './faults.ts';
 import { capitalize } from './telling.ts';
@@ -100,12 +100,7 @@ function told({ same, before, a, b }: Compared, [ofA, ofB]: readonly [Contents, 
 
 /** The same for runs that may be damaged or ran as real processes. They are not compared. */
 export function differenceIfReadable(a: OpenedRun, b: OpenedRun): RunDifference | undefined {
-  try {
-    return isComparable(a.plan) && isComparable(b.plan) ? differenceOf(a, b) : undefined;
-  } catch (error) {
-    if (error instanceof UserError) return undefined;
-    throw error;
-  }
+  return unlessRefused(() => (isComparable(a.plan) && isComparable(b.plan) ? differenceOf(a, b) : undefined));
 }
 
 const isSame = (a: ComparedEvent, b: ComparedEvent | undefined): boolean =>

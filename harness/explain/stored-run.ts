@@ -4,7 +4,7 @@
  */
 import type { Op, OpenedRun } from '../../histories/index.ts';
 import type { StateChange } from '../../histories/states.ts';
-import { UserError } from '../core/errors.ts';
+import { warnIfRefused } from '../core/errors.ts';
 
 export interface RunRecords {
   readonly history: readonly Op[];
@@ -14,15 +14,7 @@ export interface RunRecords {
 
 export function readRecords(run: OpenedRun): RunRecords {
   const missing: string[] = [];
-  const attempt = <T>(read: () => T): T | undefined => {
-    try {
-      return read();
-    } catch (error) {
-      if (!(error instanceof UserError)) throw error;
-      missing.push(error.message);
-      return undefined;
-    }
-  };
+  const attempt = <T>(read: () => T): T | undefined => warnIfRefused(read, (text) => missing.push(text));
   const decoded = attempt(() => run.history());
   missing.push(...(decoded?.warnings ?? []));
   const endNs = decoded?.history.at(-1)?.time ?? Number.POSITIVE_INFINITY;

@@ -13,7 +13,7 @@ import { streamSSE } from 'hono/streaming';
 import { z } from 'zod';
 import { historyFile, type OpenedRun, planFile, reportFile, resultsFile } from '../../histories/index.ts';
 import { UserError } from '../core/errors.ts';
-import { duration, number } from '../core/wording.ts';
+import { duration, number, wordsOf } from '../core/wording.ts';
 import { differenceIfReadable } from '../explain/difference.ts';
 import { planDifferences } from '../explain/plan-fields.ts';
 import { writeReport } from '../report/html/index.ts';
@@ -289,7 +289,7 @@ function numbersOf({ row, ops, faults, counts, virtualMs, wallMs }: RunDetails):
     ...some('operations', row.operations, number),
     ...ops.flatMap(({ f, counts }) => Object.entries(counts).map(([type, n]) => [`${f}, ${type}`, number(n)] as const)),
     ...faults.map(({ nemesis, decisions, bites }) => [nemesis, `${decisions}, ${bites}`] as const),
-    ...Object.entries(counts).map(([name, n]) => [spaced(name), number(n)] as const),
+    ...Object.entries(counts).map(([name, n]) => [wordsOf(name), number(n)] as const),
     ...some('duration of the run', virtualMs, duration),
     ...some('real time', wallMs, duration),
   ];
@@ -297,9 +297,6 @@ function numbersOf({ row, ops, faults, counts, virtualMs, wallMs }: RunDetails):
 
 const some = (what: string, value: number | undefined, format: (value: number) => string): Named =>
   value === undefined ? [] : [[what, format(value)]];
-
-/** `messagesDropped` becomes `messages dropped`. */
-const spaced = (name: string): string => name.replaceAll(/[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`);
 
 function sameHistory(a: OpenedRun, b: OpenedRun): boolean | undefined {
   try {

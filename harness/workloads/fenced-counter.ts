@@ -8,12 +8,10 @@ import { linearizableAs } from '../../checkers/locks/attempts.ts';
 import { fetchAndAdd, lostUpdates } from '../../checkers/locks/effects.ts';
 import type { Invocation } from '../../histories/op.ts';
 import type { LockServiceOps } from '../../histories/vocabularies.ts';
-import { from, unfold } from '../generators/basic.ts';
-import { mixWeighted, sequence } from '../generators/composition.ts';
+import { from } from '../generators/basic.ts';
+import { mixWeighted } from '../generators/composition.ts';
 import { rotatingKeys } from '../generators/keys.ts';
-import { clients, eachThread } from '../generators/threads.ts';
-import { retryUntilOk } from './ending.ts';
-import { finalTtlMs, leasedKeys, ttlOf } from './lock.ts';
+import { finalLeasedWork, leasedKeys, ttlOf } from './lock.ts';
 import type { Workload } from './workload.ts';
 
 export type CounterOps = Pick<LockServiceOps, 'increment' | 'read'>;
@@ -32,22 +30,7 @@ export const fencedCounterWorkload: Workload<CounterOps> = {
       keyOf: (op) => Number(op.value.resource.split('-')[1]),
     });
   },
-  finalGenerator({ settings }) {
-    const ttlMs = ttlOf(settings);
-    // Every attempt uses a new counter, because the lock of a failed attempt can stay taken for a whole TTL.
-    const finalIncrements = unfold<number, CounterInvocation>(1, {
-      next: (attempt, context, thread) => {
-        const owner = String(context.process(thread));
-        const value = { resource: `final-${thread}-${attempt}`, owner, ttlMs: finalTtlMs(ttlMs, attempt) };
-        return { op: { f: 'increment', value }, state: attempt + 1 };
-      },
-    });
-    const finalReads = from<CounterInvocation>((_context, thread) => ({
-      f: 'read',
-      value: { resource: `final-${thread}-1` },
-    }));
-    return clients(eachThread(sequence(retryUntilOk(finalIncrements), retryUntilOk(finalReads))));
-  },
+  finalGenerator: ({ settings }) => finalLeasedWork('increment', ttlOf(settings)),
   finalKeys: leasedKeys('increment', 'read'),
   checkers: ({ bounds }) => [lostUpdates, linearizableAs(fetchAndAdd, bounds)],
 };

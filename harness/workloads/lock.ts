@@ -17,7 +17,7 @@ import { lockSettings } from '../../targets/locks/settings.ts';
 import type { Settings } from '../../targets/settings.ts';
 import type { Random } from '../core/random.ts';
 import { msToNs } from '../core/time.ts';
-import { from, repeat } from '../generators/basic.ts';
+import { from, repeat, unfold } from '../generators/basic.ts';
 import { sequence } from '../generators/composition.ts';
 import type { Generator, GeneratorContext, GeneratorEvent, Next } from '../generators/generator.ts';
 import { any, clients, eachThread } from '../generators/threads.ts';
@@ -117,6 +117,24 @@ export function leasedKeys(write: string, read?: string): FinalKeys {
       value: { resource, owner, ttlMs: finalTtlMs(Number(Object(last.value).ttlMs), attempt) },
     }),
   };
+}
+
+/** In the recovery, each client calls the function `f` on a resource of its own until it succeeds, and then reads. */
+export function finalLeasedWork<F extends 'increment' | 'runJob'>(f: F, ttlMs: number) {
+  type Work = { f: F; value: LockServiceOps['increment']['input'] } | Invocation<Pick<LockServiceOps, 'read'>>;
+  // Every attempt uses a new resource, because the lock of a failed attempt can stay taken for a whole TTL.
+  const attempts = unfold<number, Work>(1, {
+    next: (attempt, context, thread) => {
+      const owner = String(context.process(thread));
+      const value = { resource: `final-${thread}-${attempt}`, owner, ttlMs: finalTtlMs(ttlMs, attempt) };
+      return { op: { f, value }, state: attempt + 1 };
+    },
+  });
+  const reads = from<Work>((_context, thread) => ({
+    f: 'read',
+    value: { resource: `final-${thread}-1` },
+  }));
+  return clients(eachThread(sequence(retryUntilOk(attempts), retryUntilOk(reads))));
 }
 
 const lockNames = (count: number): readonly string[] => Array.from({ length: count }, (_, index) => `lock-${index}`);

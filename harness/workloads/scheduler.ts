@@ -7,16 +7,12 @@ import { exactlyOnce } from '../../checkers/locks/effects.ts';
 import type { Invocation } from '../../histories/op.ts';
 import type { LockServiceOps } from '../../histories/vocabularies.ts';
 import { msToNs } from '../core/time.ts';
-import { from, unfold } from '../generators/basic.ts';
-import { sequence } from '../generators/composition.ts';
 import type { Generator, GeneratorContext, GeneratorEvent, Next } from '../generators/generator.ts';
-import { any, clients, eachThread, onThreads } from '../generators/threads.ts';
-import { retryUntilOk } from './ending.ts';
-import { finalTtlMs, leasedKeys, ttlOf } from './lock.ts';
+import { any, onThreads } from '../generators/threads.ts';
+import { finalLeasedWork, leasedKeys, ttlOf } from './lock.ts';
 import type { Workload } from './workload.ts';
 
 type JobOps = Pick<LockServiceOps, 'runJob' | 'read'>;
-type WorkloadInvocation = Invocation<JobOps>;
 
 const SCHEDULERS = [0, 1, 2] as const;
 /**
@@ -37,21 +33,7 @@ export const schedulerWorkload: Workload<JobOps> = {
       ),
     );
   },
-  finalGenerator({ settings }) {
-    const ttlMs = ttlOf(settings);
-    const finalJobs = unfold<number, WorkloadInvocation>(1, {
-      next: (attempt, context, thread) => {
-        const owner = String(context.process(thread));
-        const value = { resource: `final-${thread}-${attempt}`, owner, ttlMs: finalTtlMs(ttlMs, attempt) };
-        return { op: { f: 'runJob', value }, state: attempt + 1 };
-      },
-    });
-    const finalReads = from<WorkloadInvocation>((_context, thread) => ({
-      f: 'read',
-      value: { resource: `final-${thread}-1` },
-    }));
-    return clients(eachThread(sequence(retryUntilOk(finalJobs), retryUntilOk(finalReads))));
-  },
+  finalGenerator: ({ settings }) => finalLeasedWork('runJob', ttlOf(settings)),
   finalKeys: leasedKeys('runJob', 'read'),
   checkers: () => [exactlyOnce],
 };

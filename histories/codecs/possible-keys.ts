@@ -2,7 +2,7 @@
  * In a file without keys, a field such as `region` or `session` may say where an operation ran, or which object it used.
  * That is a doubt, unless a value that was written under one of its values is read under another.
  */
-import { UserError } from '../../harness/core/errors.ts';
+import { unlessRefused } from '../../harness/core/errors.ts';
 import { type Json, objectOf } from '../../harness/core/json.ts';
 import type { Op } from '../op.ts';
 import { canonical } from '../values.ts';
@@ -64,15 +64,6 @@ function canBeKey({ name, values }: PossibleKey): boolean {
   const { size } = new Set(all);
   if (all.some((value) => value == null || typeof value === 'object')) return false;
   return size > 1 && (size < all.length || !/index|idx|uuid|^u?id$/i.test(name));
-}
-
-function unlessRefused(read: () => Decoded): Decoded | undefined {
-  try {
-    return read();
-  } catch (error) {
-    if (error instanceof UserError) return undefined;
-    throw error;
-  }
 }
 
 /** Whether an answer has a value that only other keys had got until then, or a count that needs their adds. */

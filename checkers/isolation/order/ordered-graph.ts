@@ -2,6 +2,8 @@
  * A graph with a topological order that stays valid while edges are added and removed (after Marchetti-Spaccamela, Nanni,
  * Rohnert: Maintaining a topological order under edge insertions, 1996). It knows nothing of transactions.
  */
+
+import { doubled } from '../../../harness/core/lists.ts';
 import { intAt, outOfRange } from '../../out-of-range.ts';
 import type { Budget } from '../budget.ts';
 
@@ -29,12 +31,6 @@ class Links {
     this.other[edge] = other;
     this.first[node] = edge;
   }
-}
-
-function doubled(old: Int32Array): Int32Array<ArrayBuffer> {
-  const wider = new Int32Array(2 * old.length);
-  wider.set(old);
-  return wider;
 }
 
 export class OrderedGraph {

@@ -5,6 +5,7 @@
  * insertion (Seidel and Aragon 1996, unique representation).
  */
 
+import { doubled } from '../../../harness/core/lists.ts';
 import { canonical } from '../../../histories/values.ts';
 import type { Element } from '../../../histories/vocabularies.ts';
 import { intAt, outOfRange } from '../../out-of-range.ts';
@@ -246,16 +247,11 @@ class Treaps {
   }
 
   #grow(): void {
-    const larger = (column: Int32Array): Int32Array<ArrayBuffer> => {
-      const copy = new Int32Array(2 * column.length);
-      copy.set(column);
-      return copy;
-    };
-    this.#element = larger(this.#element);
-    this.#times = larger(this.#times);
-    this.#size = larger(this.#size);
-    this.#left = larger(this.#left);
-    this.#right = larger(this.#right);
+    this.#element = doubled(this.#element);
+    this.#times = doubled(this.#times);
+    this.#size = doubled(this.#size);
+    this.#left = doubled(this.#left);
+    this.#right = doubled(this.#right);
   }
 
   #rehash(): void {

@@ -11,7 +11,7 @@ import type { Op } from '../../../histories/op.ts';
 import { readConnections } from '../../../histories/runs/connections.ts';
 import { type LogLine, readMergedLog } from '../../../histories/runs/merged-log.ts';
 import { type NodeState, nodesIn, type StateChange, sameState, sinceFirstStart } from '../../../histories/states.ts';
-import { UserError, unlessRefused } from '../../core/errors.ts';
+import { unlessRefused, warnIfRefused } from '../../core/errors.ts';
 import { objectOf } from '../../core/json.ts';
 import { groupedBy } from '../../core/lists.ts';
 import { otherOptions } from '../../core/options.ts';
@@ -40,15 +40,7 @@ interface GatheredRun {
 
 export function gatherReport(run: OpenedRun): GatheredRun {
   const notes: string[] = [];
-  const attempt = <T>(read: () => T): T | undefined => {
-    try {
-      return read();
-    } catch (error) {
-      if (!(error instanceof UserError)) throw error;
-      notes.push(sentence(error.message));
-      return undefined;
-    }
-  };
+  const attempt = <T>(read: () => T): T | undefined => warnIfRefused(read, (text) => notes.push(sentence(text)));
   const decoded = attempt(() => run.history());
   notes.push(...(decoded?.warnings ?? []).map(sentence));
   const history = decoded?.history ?? [];

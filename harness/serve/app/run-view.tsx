@@ -1,5 +1,6 @@
 /** The view of one run: its verdict and story, the verdicts of all checkers, numbers, the plan and the files. */
 import { useRef, useState } from 'preact/hooks';
+import { wordsOf } from '../../core/wording.ts';
 import { Command } from '../../report/app/parts.tsx';
 import { useObservable } from '../../report/app/store.ts';
 import { type RunDetails, type RunRef, runPath, runText } from '../api.ts';
@@ -171,7 +172,7 @@ function Numbers({ run }: { readonly run: RunDetails }) {
         {virtualMs !== undefined && <Field name="duration of the run" value={duration(virtualMs)} />}
         {wallMs !== undefined && <Field name="real time" value={duration(wallMs)} />}
         {Object.entries(counts).map(([name, n]) => (
-          <Field key={name} name={spaced(name)} value={number(n)} />
+          <Field key={name} name={wordsOf(name)} value={number(n)} />
         ))}
       </dl>
     </section>
@@ -186,8 +187,6 @@ function Field({ name, value }: { readonly name: string; readonly value: string 
     </div>
   );
 }
-
-const spaced = (name: string): string => name.replaceAll(/[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`);
 
 function Files({ run: { row, files } }: { readonly run: RunDetails }) {
   return (
