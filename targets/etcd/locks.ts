@@ -9,6 +9,7 @@ import type { Invocation, Output } from '../../histories/op.ts';
 import type { Belief, Claimed, LockingOps, Owner } from '../../histories/vocabularies.ts';
 import { HeldLocks } from '../held-locks.ts';
 import { beliefUntil, heldUntilMs } from '../lease-belief.ts';
+import type { AcquireRequest } from '../locks/locks.ts';
 import type { Timer } from '../runtime.ts';
 import { DidNotHappen, type Endpoints } from '../target.ts';
 import { at, base64, type Fields, fromBase64, type Gateway } from './gateway.ts';
@@ -18,12 +19,6 @@ interface EtcdLocksOptions {
   readonly timeoutMs: number;
   /** Whether a holder stops by its own clock before its lease can expire, or continues until etcd refuses a renewal. */
   readonly isCareful: boolean;
-}
-
-interface AcquireRequest {
-  readonly resource: string;
-  readonly owner: Owner;
-  readonly ttlMs: number;
 }
 
 /** A lock that this client believes to hold. */

@@ -4,15 +4,18 @@
  * the background. The operations of the workload `reentrant-lock` name a key, and their leases outlast the run.
  */
 
+import { sleep } from '../../harness/core/sleep.ts';
 import type { Invocation, Output } from '../../histories/op.ts';
 import type { Belief, Claimed, LockOps, LockServiceOps } from '../../histories/vocabularies.ts';
+import { HeldLocks } from '../held-locks.ts';
+import { withoutEffect } from '../kv/recipe.ts';
 import { beliefUntil } from '../lease-belief.ts';
 import { Codec } from '../raft/codec.ts';
 import { Connection } from '../replication/client.ts';
 import type { NodeId, Runtime } from '../runtime.ts';
 import { type Client, type ClientOptions, DidNotHappen } from '../target.ts';
 import { lockService } from './codec.ts';
-import { type AcquireRequest, type Content, Lease, Locks, notHeldMessage, nowMs, sleep } from './locks.ts';
+import { type AcquireRequest, type Content, Lease, Locks, nowMs } from './locks.ts';
 import type { LockTypes } from './messages.ts';
 import { type LockVariant, variantOf } from './settings.ts';
 import type { LockSituation } from './situations.ts';
@@ -29,7 +32,7 @@ export class LockClient implements Client<LockServiceOps> {
   readonly #connection: Connection<LockTypes>;
   readonly #locks: Locks;
   readonly #worker: Worker;
-  readonly #leases = new Map<string, Lease>();
+  readonly #leases = new HeldLocks<Lease>();
 
   constructor(runtime: Runtime, node: NodeId, { timeoutMs, settings }: ClientOptions) {
     const variant = variantOf(settings);
@@ -64,12 +67,12 @@ export class LockClient implements Client<LockServiceOps> {
       case 'renew':
         return { ...value, ...(await this.#renew(value)) };
       case 'release': {
-        const lease = this.#takeLease(value);
+        const lease = this.#leases.take(value);
         await this.#locks.release(lease, timeoutMs);
         return { ...value, token: lease.token };
       }
       case 'crash':
-        return { ...value, token: this.#takeLease(value).token };
+        return { ...value, token: this.#leases.take(value).token };
       case 'isLocked':
         return { ...value, locked: (await this.#locks.holderOf(value.resource, timeoutMs)) !== null };
       case 'info':
@@ -115,7 +118,7 @@ export class LockClient implements Client<LockServiceOps> {
 
   /** Writes the token itself, because the value does not matter. */
   async #store(claimed: Claimed): Promise<number> {
-    const lease = this.#leaseOf(claimed);
+    const lease = this.#leases.of(claimed);
     const { token } = lease;
     await new Task(this.#worker).write(lease, (timeoutMs) =>
       this.#locks.work(lease, { f: 'store', value: token }, timeoutMs),
@@ -125,7 +128,7 @@ export class LockClient implements Client<LockServiceOps> {
 
   async #renew(claimed: Claimed): Promise<{ token: number } & Belief> {
     const calledAtMs = nowMs(this.#worker.runtime);
-    const lease = this.#leaseOf(claimed);
+    const lease = this.#leases.of(claimed);
     if (!lease.isHeld) {
       this.#leases.delete(claimed.resource);
       throw new DidNotHappen(`the lease of ${claimed.resource} may have run out`);
@@ -137,19 +140,6 @@ export class LockClient implements Client<LockServiceOps> {
       if (error instanceof DidNotHappen) this.#leases.delete(claimed.resource);
       throw Object.assign(Object(error), beliefUntil(lease.untilMs, calledAtMs));
     }
-  }
-
-  #takeLease(claimed: Claimed): Lease {
-    const lease = this.#leaseOf(claimed);
-    this.#leases.delete(claimed.resource);
-    return lease;
-  }
-
-  /** Fails without a request if this client has no lease. */
-  #leaseOf(claimed: Claimed): Lease {
-    const lease = this.#leases.get(claimed.resource);
-    if (lease === undefined) throw new DidNotHappen(notHeldMessage(claimed));
-    return lease;
   }
 }
 
@@ -174,7 +164,7 @@ async function increment(worker: Worker, request: AcquireRequest): Promise<{ tok
   const lease = await task.acquire((timeoutMs) => locks.acquire(request, timeoutMs));
   return task.withLease(lease, async () => {
     const { value } = await task.fetch(lease);
-    await sleep(runtime, randomBetween(runtime, PROCESSING_MS));
+    await sleep(runtime.timers, randomBetween(runtime, PROCESSING_MS));
     await task.write(lease, (timeoutMs) => locks.work(lease, { f: 'store', value: value + 1 }, timeoutMs));
     return { token: lease.token, value: value + 1 };
   });
@@ -189,7 +179,7 @@ async function runJob(worker: Worker, request: AcquireRequest): Promise<{ token:
     const { token } = lease;
     const { effects } = await task.fetch(lease);
     if (variant.checksRecord && effects.length > 0) return { token, outcome: 'done' };
-    await sleep(runtime, randomBetween(runtime, PROCESSING_MS));
+    await sleep(runtime.timers, randomBetween(runtime, PROCESSING_MS));
     await task.write(lease, (timeoutMs) => locks.work(lease, { f: 'perform', owner: lease.owner }, timeoutMs));
     return { token, outcome: 'ran' };
   });
@@ -211,18 +201,18 @@ class Task {
 
   /** Errors before the write become `DidNotHappen`. */
   async acquire(get: (timeoutMs: number) => Promise<Lease>): Promise<Lease> {
-    return orDidNotHappen(get(this.#remainingMs));
+    return withoutEffect(get(this.#remainingMs));
   }
 
   async fetch(lease: Lease): Promise<Content> {
     this.#mustHold(lease);
-    return orDidNotHappen(this.#worker.locks.work(lease, { f: 'fetch' }, this.#remainingMs));
+    return withoutEffect(this.#worker.locks.work(lease, { f: 'fetch' }, this.#remainingMs));
   }
 
   async write(lease: Lease, send: (timeoutMs: number) => Promise<Content>): Promise<void> {
     const { runtime } = this.#worker;
     this.#mustHold(lease);
-    await sleep(runtime, randomBetween(runtime, SENDING_DELAY_MS));
+    await sleep(runtime.timers, randomBetween(runtime, SENDING_DELAY_MS));
     await send(this.#remainingMs);
   }
 
@@ -246,18 +236,6 @@ class Task {
 
   get #remainingMs(): number {
     return Math.max(1, this.#deadlineMs - nowMs(this.#worker.runtime));
-  }
-}
-
-/**
- * Turns a timeout before the write into `DidNotHappen`, because nothing has changed yet. Other kinds of errors are bugs
- * and stay as they are.
- */
-async function orDidNotHappen<T>(step: Promise<T>): Promise<T> {
-  try {
-    return await step;
-  } catch (error) {
-    throw error instanceof Error && error.name === 'Error' ? new DidNotHappen(error.message) : error;
   }
 }
 

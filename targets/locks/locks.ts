@@ -4,6 +4,7 @@
  * that spread waiting clients over time.
  */
 
+import { sleep } from '../../harness/core/sleep.ts';
 import { heldUntilMs } from '../lease-belief.ts';
 import type { Connection, Session } from '../replication/client.ts';
 import type { Runtime, Timer } from '../runtime.ts';
@@ -59,7 +60,7 @@ export class Locks {
           `${request.resource} was not to be had for ${timeoutMs} ms: it is held by ${owner} with token ${token}`,
         );
       }
-      await sleep(this.#runtime, waitMs);
+      await sleep(this.#runtime.timers, waitMs);
     }
   }
 
@@ -139,12 +140,7 @@ export interface Content {
   readonly effects: readonly Holder[];
 }
 
-export const sleep = (runtime: Runtime, ms: number): Promise<void> =>
-  new Promise((resolve) => {
-    runtime.timers.after(ms, resolve);
-  });
-
-export const notHeldMessage = ({ resource, owner }: { readonly resource: string; readonly owner: Owner }): string =>
+const notHeldMessage = ({ resource, owner }: { readonly resource: string; readonly owner: Owner }): string =>
   `${resource} is not held by ${owner}`;
 
 function contentOf(answer: Result): Content {

@@ -10,6 +10,7 @@ import { type Client, DidNotHappen } from '../client.ts';
 import { HeldLocks } from '../held-locks.ts';
 import { withoutEffect } from '../kv/recipe.ts';
 import { beliefUntil, heldUntilMs } from '../lease-belief.ts';
+import type { AcquireRequest } from '../locks/locks.ts';
 import { ANY_VERSION, create, exists, getChildren, getData, remove, sync } from './requests.ts';
 import { type Session, SessionEnded } from './session.ts';
 import { ifThere, type Sessions } from './sessions.ts';
@@ -19,12 +20,6 @@ interface LockOptions {
   readonly isCareful: boolean;
   /** Whether a client whose turn may have come looks at all entries again. The one before its own may have given up. */
   readonly looksAgain: boolean;
-}
-
-interface Request {
-  readonly resource: string;
-  readonly owner: Owner;
-  readonly ttlMs: number;
 }
 
 /** A lock that this client has got. */
@@ -90,7 +85,7 @@ export class ZooKeeperLocks implements Client<LockingOps> {
     for (const { session } of this.#held.values()) session.abandon();
   }
 
-  async #acquire({ resource, owner, ttlMs }: Request, waitMs: number): Promise<HeldLock> {
+  async #acquire({ resource, owner, ttlMs }: AcquireRequest, waitMs: number): Promise<HeldLock> {
     const sentAtMs = this.#sessions.nowMs;
     const session = this.#sessions.begin(ttlMs);
     try {
