@@ -21,8 +21,8 @@ const ABSENCE = {
   /** A cluster that does not serve within this time may need all of its nodes. */
   limitMs: 5_000,
 };
-/** After a longer outage the cluster serves for as long, so that a run is not mostly an outage. */
-const SHORT_OUTAGE_MS = 500;
+/** Longer outages get at most this share of the time, because a run that is mostly an outage says little. */
+const OUTAGE = { shortMs: 200, share: 0.4 };
 
 export function pointSearch(name: string, shape: CrashShape, named: readonly CrashFault[]): PointSearch {
   const isOptional = !shape.words.includes('points');
@@ -53,13 +53,15 @@ class Search {
   /** The number of successes when this phase began. */
   #successes = 0;
   #outageSinceMs = 0;
-  #servesUntilMs = 0;
+  /** The calm before the next crash counts from this time on. */
+  #earliestMs: number;
   #absent: readonly NodeId[] = [];
   #needsAllNodes = false;
 
   constructor(options: Options, context: PointContext) {
     this.#options = options;
     this.#context = context;
+    this.#earliestMs = context.nowMs();
   }
 
   choose(event: NodeEvent, unsynced: Unsynced): ChosenCrash | undefined {
@@ -68,11 +70,9 @@ class Search {
       namedOrAll(shape.words, NODE_ACTIONS).includes(event.action) && selectsKind(shape.kind, event.kind);
     if (this.#phase === 'down' || !isSelected) return undefined;
     this.#advance();
-    const point = order.pass({ event, unsynced, isRecovering: this.#phase !== 'serving' });
-    const isCalm = this.#phase === 'serving' && this.#context.nowMs() >= this.#servesUntilMs;
-    if (isCalm) this.#servesUntilMs = 0;
-    else if (this.#phase === 'serving') this.#successes = this.#context.successes();
-    const fault = order.take(point, isCalm ? this.#context.successes() - this.#successes : 0);
+    const isRecovering = this.#phase === 'recovering';
+    const calm = this.#phase === 'serving' ? this.#context.successes() - this.#successes : 0;
+    const fault = order.pass({ event, unsynced, isRecovering, calm });
     return fault && this.#crash(event, fault);
   }
 
@@ -80,10 +80,10 @@ class Search {
     const { successes, isReadBack, nowMs } = this.#context;
     if (this.#phase === 'recovering' && successes() > this.#successes) {
       const outageMs = nowMs() - this.#outageSinceMs;
-      if (outageMs > SHORT_OUTAGE_MS)
-        this.#servesUntilMs = Math.max(this.#servesUntilMs + outageMs, nowMs()) + outageMs;
+      if (outageMs > OUTAGE.shortMs) this.#earliestMs += outageMs / OUTAGE.share;
       this.#enter('reading back');
     }
+    if (this.#phase === 'serving' && nowMs() < this.#earliestMs) this.#successes = successes();
     if (this.#phase === 'reading back' && isReadBack()) this.#enter('serving');
   }
 

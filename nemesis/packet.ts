@@ -72,6 +72,7 @@ export const packet: BuiltInFamily<'network'> = {
     };
   },
   hitsOnlyMessages: true,
+  needsPeers: true,
   undrawnShapes: ['duel'],
   drawsFates: 'on links',
   classics: ({ handlesMessages }) =>

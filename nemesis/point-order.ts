@@ -6,19 +6,21 @@ import type { Random } from '../harness/core/random.ts';
 import type { NodeId } from '../targets/runtime.ts';
 import type { CrashFault } from './crash.ts';
 import type { NodeEvent, Unsynced } from './node-event.ts';
+import { sum } from './victims.ts';
 
 /** With more points, their kinds contain data, such as a key. The others then count by their action alone. */
 const MAX_POINTS = 500;
-/** A point that a process passes so often will come again, so its crash can wait. */
-const COMMON = 3;
+/** A point that comes so often, and at most so many operations apart, will soon come again. So its crash can wait. */
+const COMMON = { passes: 3, apart: 10 };
 /** Successful operations before the first crash, which needs data to lose, and between two crashes at common points. */
 const CALM = { first: 20, least: 3 };
 /** The clients must be served now and then, because only their reads show a loss. */
 const MAX_IN_A_ROW = 3;
 
-export interface Point {
+interface Point {
   /** In the order in which they are tried. */
   readonly faults: readonly CrashFault[];
+  readonly isOfRecovery: boolean;
   crashes: number;
   isCommon: boolean;
 }
@@ -27,14 +29,24 @@ export interface Moment {
   readonly event: NodeEvent;
   readonly unsynced: Unsynced;
   readonly isRecovering: boolean;
+  /** The number of successful operations since the last crash was over. */
+  readonly calm: number;
 }
+
+const hasUntriedState = ({ faults, crashes }: Point): boolean => crashes < faults.length;
+const weightOf = (point: Point): number => (hasUntriedState(point) ? 1 / (1 + point.crashes) : 0);
 
 export class PointOrder {
   readonly #named: readonly CrashFault[];
   readonly #random: Random;
   readonly #points = new Map<string, Point>();
-  /** Of each node since the last crash: its last event, and how often it has passed each point. */
-  readonly #lives = new Map<NodeId, { before: string; readonly passes: Map<Point, number> }>();
+  /** Since the last crash: the last event of each node, and how often each point was passed. */
+  readonly #before = new Map<NodeId, string>();
+  readonly #passes = new Map<Point, number>();
+  /** The points of the last recovery that was complete. */
+  #recovery: readonly Point[] = [];
+  /** So many rare points pass first. Otherwise each run would try only the first steps of a recovery or a compaction. */
+  #skips = { recovery: 0, load: 0 };
   #inARow = 0;
   #repeats = 0;
 
@@ -48,37 +60,58 @@ export class PointOrder {
     return Object.fromEntries([...this.#points].map(([name, { crashes }]) => [name, crashes]));
   }
 
-  /** Call this for each event. */
-  pass(moment: Moment): Point {
+  /** Call this for each event. Returns the fault, if a crash is due there. */
+  pass(moment: Moment): CrashFault | undefined {
+    const { calm, isRecovering } = moment;
+    const point = this.#pointOf(moment);
+    const passes = (this.#passes.get(point) ?? 0) + 1;
+    this.#passes.set(point, passes);
+    point.isCommon ||= !isRecovering && passes >= COMMON.passes && calm <= passes * COMMON.apart;
+    if ((isRecovering && passes > 1) || !this.#isDue(point, calm)) return undefined;
+    this.#inARow = calm < CALM.least ? this.#inARow + 1 : 1;
+    if (!hasUntriedState(point)) this.#repeats++;
+    if (!isRecovering) this.#recovery = [...this.#passes.keys()].filter(({ isOfRecovery }) => isOfRecovery);
+    const fault = point.faults[point.crashes++ % point.faults.length];
+    this.#beginAgain();
+    return fault;
+  }
+
+  #pointOf(moment: Moment): Point {
     const { node, action, kind } = moment.event;
-    const life = this.#lives.get(node) ?? { before: '', passes: new Map<Point, number>() };
-    this.#lives.set(node, life);
-    const exact = nameOf(`${life.before}${action} ${kind}`, moment);
+    const exact = nameOf(`${this.#before.get(node) ?? ''}${action} ${kind}`, moment);
     const name = this.#points.has(exact) || this.#points.size < MAX_POINTS ? exact : nameOf(action, moment);
     // Without its kind, because messages come in any order. One that tells of un-synced data matters to the next step.
     const ofSend = moment.unsynced.data ? 'early send > ' : '';
-    life.before = action === 'send' ? ofSend : `${action} ${kind} > `;
-    const point = this.#points.get(name) ?? { faults: this.#faultsAt(moment), crashes: 0, isCommon: false };
+    this.#before.set(node, action === 'send' ? ofSend : `${action} ${kind} > `);
+    const known = this.#points.get(name);
+    if (known !== undefined) return known;
+    const point = { faults: this.#faultsAt(moment), isOfRecovery: moment.isRecovering, crashes: 0, isCommon: false };
     this.#points.set(name, point);
-    const passes = (life.passes.get(point) ?? 0) + 1;
-    life.passes.set(point, passes);
-    point.isCommon ||= passes >= COMMON && !moment.isRecovering;
     return point;
   }
 
-  /**
-   * Returns the fault for this pass of the point, if it is due. `calm` counts the successes since the last crash was over.
-   * Each crash at a point makes it wait longer, so that those which were tried least come first.
-   */
-  take(point: Point, calm: number): CrashFault | undefined {
-    const isRepeat = point.crashes >= point.faults.length;
-    const mustWait = isRepeat || point.isCommon || this.#inARow >= MAX_IN_A_ROW;
-    const wanted = (isRepeat ? this.#patience : CALM.least) + point.crashes;
-    if (this.#inARow === 0 ? calm < CALM.first : mustWait && calm < wanted) return undefined;
-    this.#inARow = calm < CALM.least ? this.#inARow + 1 : 1;
-    if (isRepeat) this.#repeats++;
-    this.#lives.clear();
-    return point.faults[point.crashes++ % point.faults.length];
+  /** Each crash at a point makes it wait longer, or less likely, so that those which were tried least come first. */
+  #isDue(point: Point, calm: number): boolean {
+    if (this.#inARow === 0 && calm < CALM.first) return false;
+    if (!hasUntriedState(point)) return calm >= this.#patience + point.crashes;
+    if (point.isCommon) return calm >= CALM.least + point.crashes;
+    if (this.#inARow >= MAX_IN_A_ROW && calm < CALM.least) return false;
+    const phase = point.isOfRecovery ? 'recovery' : 'load';
+    this.#skips[phase] -= weightOf(point);
+    return this.#skips[phase] < 0;
+  }
+
+  #beginAgain(): void {
+    this.#before.clear();
+    this.#passes.clear();
+    const rare = [...this.#points.values()].filter(({ isCommon, isOfRecovery }) => !isCommon && !isOfRecovery);
+    const random = this.#random;
+    this.#skips = {
+      // The first recovery shows how long one is.
+      recovery: this.#recovery.length === 0 ? Infinity : random.float() * sum(this.#recovery.map(weightOf)),
+      // Mostly few, because many rare points never come again.
+      load: random.float() ** 2 * (1 + sum(rare.map(weightOf))),
+    };
   }
 
   /**

@@ -16,7 +16,7 @@ const NEMESES = ['crash:points', 'crash:points+power+torn+last-write+kill', 'cra
 const SIZES = {
   realPrograms: { seconds: 20, rate: 100, share: 200 },
   services: { seconds: 6, rate: 150, share: 125 },
-  protocols: { seconds: 20, rate: 60, share: 8 },
+  protocols: { seconds: 30, rate: 60, share: 8 },
 };
 
 export const mayKeepOwnFiles = (target: Target): boolean =>
