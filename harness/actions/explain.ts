@@ -27,8 +27,8 @@ import type { Failure } from '../plan/reproduction/reproduction.ts';
 import { planOfRun } from '../plan/stored-plan.ts';
 import { loadTargetOfRun } from '../plan/target-file.ts';
 import { resolve } from '../plan/test.ts';
-import { failureLike, failureOf, isSameFailure } from '../runner/bug/failure.ts';
-import { TOLERANCES } from '../runner/bug/symptom.ts';
+import { failureLike, failureOf } from '../runner/bug/failure.ts';
+import { isSameSymptom, TOLERANCES } from '../runner/bug/symptom.ts';
 import type { TestResult } from '../runner/result.ts';
 import { addReport } from './test.ts';
 
@@ -80,7 +80,7 @@ export class CauseFinder {
     if (path === null || failure === undefined || !hasCause(failure.checker)) return undefined;
     const isReal = kindOfRun(plan).replaysBy !== 'script';
     if (!isReal && !this.#isOn) return undefined;
-    const isKnown = this.#searched.some((known) => isSameFailure(known, failure, TOLERANCES.sameRule));
+    const isKnown = this.#searched.some((known) => isSameSymptom(known, failure, TOLERANCES.sameRule));
     if (isKnown || this.#context.signal?.aborted === true) return undefined;
     this.#searched.push(failure);
     try {

@@ -5,8 +5,7 @@
 
 import { groupedBy } from '../core/lists.ts';
 import { presentFailure } from '../plan/reproduction/old-shapes.ts';
-import { isSameFailure } from '../runner/bug/failure.ts';
-import { TOLERANCES } from '../runner/bug/symptom.ts';
+import { isSameSymptom, TOLERANCES } from '../runner/bug/symptom.ts';
 import type { CauseKey, CauseRow, KnownCause, StoredCampaign } from './database.ts';
 
 export type { KnownCause };
@@ -77,7 +76,7 @@ const rowOf = <Row extends CauseKey>(cause: CauseKey, rows: readonly Row[] = [])
 
 const isSame = (one: CauseRow, other: CauseRow): boolean =>
   one.target === other.target &&
-  isSameFailure(presentFailure(one, undefined), presentFailure(other, undefined), TOLERANCES.sameRule);
+  isSameSymptom(presentFailure(one, undefined), presentFailure(other, undefined), TOLERANCES.sameRule);
 
 /** `2 new, 1 known, 0 gone`, and the causes that were not seen, if there are any. */
 export function causeCounts(causes: readonly KnownCause[]): string {

@@ -3,13 +3,14 @@
  * one that an overloaded machine may have made fail is repeated alone. The caller decides which runs may still begin.
  */
 
+import { addTo } from '../core/lists.ts';
 import { runKeepingEpisodes } from '../explain/episode-traffic.ts';
 import type { TestPlan } from '../plan/plan.ts';
 import { failsAs, failuresOf } from '../runner/bug/failure.ts';
 import { TOLERANCES } from '../runner/bug/symptom.ts';
 import { ImpossibleNemeses } from '../runner/faults/impossible.ts';
 import { type Runner, runnerApart } from '../runner/namespaces/namespaced-run.ts';
-import type { TestResult } from '../runner/result.ts';
+import type { TestResult, Verdicts } from '../runner/result.ts';
 import { runTest, warnByNode } from '../runner/run.ts';
 import type { RunOptions } from '../runner/run-options.ts';
 import { trialsAndWarningsIn } from '../runner/trials/trial-counts.ts';
@@ -62,8 +63,8 @@ export class RealLane {
   readonly #runs: RealRuns;
   /** By entry. Undefined: its runs go one at a time. */
   readonly #runners = new Map<number, Runner | undefined>();
-  /** The trials that have failed alone, each with its entry and its symptom. */
-  readonly #confirmed = new Set<string>();
+  /** The verdicts of the trials that have failed alone, by their entry and trial. */
+  readonly #confirmed = new Map<string, Verdicts[]>();
 
   constructor(options: RealLaneOptions) {
     this.#options = options;
@@ -148,22 +149,20 @@ export class RealLane {
     if (outcome === undefined || failedIn === undefined || (begun === 1 && !isNeeded) || this.#signal.aborted)
       return whole;
     const plan = { ...task.plan, nemesis: trialAlone(task.plan, failedIn) };
-    const failures = failuresOf(outcome.problems);
-    const key = JSON.stringify([task.drawn.entry, failedIn, failures.map(({ shape }) => shape)]);
-    if ((this.#confirmed.has(key) && !isNeeded) || !this.#hasTimeFor(task)) return whole;
+    const failsAlike = (other: Verdicts): boolean =>
+      failuresOf(outcome.problems).every((failure) => failsAs(other, failure, TOLERANCES.sameRule));
+    const key = JSON.stringify([task.drawn.entry, failedIn]);
+    if ((this.#confirmed.get(key)?.some(failsAlike) && !isNeeded) || !this.#hasTimeFor(task)) return whole;
     const leftMs = Math.min(MAX_TIMER_MS, Math.ceil((task.endsTrialsAt ?? Infinity) - Date.now()));
     const alone = await this.#runOnce(
       { ...task, plan, signal: isNeeded ? undefined : AbortSignal.timeout(leftMs) },
       runner,
     );
     const again = alone?.outcome;
-    const isSame =
-      alone !== undefined &&
-      again !== undefined &&
-      failures.every((failure) => failsAs(again.problems, failure, TOLERANCES.sameRule));
+    const isSame = alone !== undefined && again !== undefined && failsAlike(again.problems);
     discard({ run: (isSame ? whole : alone)?.task.stored?.run ?? null }, this.#options);
     if (!isSame) return whole;
-    this.#confirmed.add(key);
+    addTo(this.#confirmed, key, outcome.problems);
     const both = {
       ...trialsAndWarningsIn([outcome, again]),
       nemesis: outcome.nemesis,

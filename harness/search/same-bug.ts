@@ -2,9 +2,10 @@
  * Keeps a search at its bug. Two bugs can end in one symptom: a cluster stands still if its leader forgets a follower, and
  * also if a node panics.
  */
+import { kindNamed } from '../../histories/finding.ts';
 import { objectOf } from '../core/json.ts';
-import { crashesIn, failsAs, failuresByTime, failuresOf, isSameFailure } from '../runner/bug/failure.ts';
-import { TOLERANCES, type Tolerance } from '../runner/bug/symptom.ts';
+import { crashesIn, failsAs, failuresByTime, failuresOf } from '../runner/bug/failure.ts';
+import { isSameSymptom, type Symptom, TOLERANCES, type Tolerance } from '../runner/bug/symptom.ts';
 import type { Verdicts } from '../runner/result.ts';
 
 /** Whether a run has the same first symptom as the original, and no failed node that the original lacks. */
@@ -14,18 +15,20 @@ export function isSameBug(checkers: Verdicts, original: Verdicts, tolerance: Tol
   if (wanted === undefined) return first !== undefined;
   if (first?.checker !== wanted.checker || hasNewCrash(checkers, original, tolerance)) return false;
   return wanted.checker === 'invariants'
-    ? firstInvariantIn(checkers) === firstInvariantIn(original)
+    ? isSameSymptom(firstInvariantIn(original), firstInvariantIn(checkers), tolerance)
     : failsAs(checkers, wanted, tolerance);
 }
 
 /** The finding of a reproduction shows its own invariant, even if another one broke before. */
-const firstInvariantIn = ({ invariants }: Verdicts) =>
-  invariants?.valid === false && Array.isArray(invariants.witness) && objectOf(invariants.witness[0]).invariant;
+function firstInvariantIn({ invariants }: Verdicts): Symptom {
+  const [first] = invariants?.valid === false && Array.isArray(invariants.witness) ? invariants.witness : [];
+  return { checker: 'invariants', kind: kindNamed(String(objectOf(first).invariant)) };
+}
 
 /** Nodes are counted, because their names change with the seed. */
 function hasNewCrash(checkers: Verdicts, original: Verdicts, tolerance: Tolerance): boolean {
   const nodesIn = (verdicts: Verdicts): number => new Set(crashesIn(verdicts).map(({ node }) => node)).size;
   if (nodesIn(checkers) > nodesIn(original)) return true;
   const crashes = failuresOf(checkers).filter(({ checker }) => checker === 'nodes');
-  return crashes.some((crash) => !failuresOf(original).some((known) => isSameFailure(known, crash, tolerance)));
+  return crashes.some((crash) => !failuresOf(original).some((known) => isSameSymptom(known, crash, tolerance)));
 }

@@ -12,7 +12,7 @@ import { repeatsOnlyBySeed, type TestPlan } from '../../plan/plan.ts';
 import { presentFailure } from '../../plan/reproduction/old-shapes.ts';
 import { parseReproduction } from '../../plan/reproduction/read.ts';
 import { planIn } from '../../plan/stored-plan.ts';
-import { symptomOf } from '../../runner/bug/symptom.ts';
+import { isSameSymptom, symptomOf, TOLERANCES } from '../../runner/bug/symptom.ts';
 import { rarerOf } from '../../search/hit-rate.ts';
 import { openCauses } from '../cause-history.ts';
 import type { BugRow, StoredCampaign } from '../database.ts';
@@ -96,8 +96,8 @@ export const isOpen = ({ file, latest }: Pick<KnownBug, 'file' | 'latest'>): boo
 
 /** The file of a race may come from `harness test`, and have another name than a campaign has given. */
 export function isSameRace({ identity, plan }: KnownBug, other: KnownBug, entries: ChosenSettings): boolean {
-  if (identity.race === undefined || identity.race !== other.identity.race || !plan || !other.plan) return false;
-  return systemOf(plan, entries) === systemOf(other.plan, entries);
+  if (identity.race === undefined || !isSameSymptom(identity, other.identity, TOLERANCES.knownBug)) return false;
+  return plan !== undefined && other.plan !== undefined && systemOf(plan, entries) === systemOf(other.plan, entries);
 }
 
 function hasSameEvents({ plan: one, target }: KnownBug, { plan: other, ...rest }: KnownBug): boolean {

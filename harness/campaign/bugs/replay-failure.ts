@@ -10,7 +10,7 @@ import { isComplete } from '../../episodes/verdict.ts';
 import { repeatsOnlyBySeed, type TestPlan } from '../../plan/plan.ts';
 import type { Failure, HitRate } from '../../plan/reproduction/reproduction.ts';
 import { failuresOf } from '../../runner/bug/failure.ts';
-import { isSameSymptom, type Symptom, symptomOf, TOLERANCES } from '../../runner/bug/symptom.ts';
+import { isSameSymptom, type Symptom, TOLERANCES } from '../../runner/bug/symptom.ts';
 import { areSameCalls, type Calls } from '../../runner/replay/calls.ts';
 import { notValid, type TestResult } from '../../runner/result.ts';
 import { withAnyVictim } from '../../runner/verdict/missed-leader.ts';
@@ -190,9 +190,9 @@ const soughtIn = (run: Run, sought: Sought, { symptom }: ReplayRules): Failure |
   symptom === 'any' ? failuresOf(run.checkers)[0] : withSymptomOf(run, sought);
 
 function withSymptomOf({ checkers }: Run, { identity, failure }: Omit<Sought, 'plan'>): Failure | undefined {
-  const like = (symptom: Symptom) =>
-    failuresOf(checkers).find((one) => isSameSymptom(symptom, symptomOf(one), TOLERANCES.knownBug));
-  return (identity && like(identity)) ?? like(symptomOf(failure));
+  const like = (wanted: Symptom | Failure) =>
+    failuresOf(checkers).find((one) => isSameSymptom(wanted, one, TOLERANCES.knownBug));
+  return (identity && like(identity)) ?? like(failure);
 }
 
 /** The failure by which a run proves that the bug is still there. A whole test with another seed or other calls may have hit another bug. */

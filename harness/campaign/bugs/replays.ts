@@ -13,7 +13,7 @@ import { storedCircumstances, storedViolations } from '../../explain/stored-fail
 import type { Failure } from '../../plan/reproduction/reproduction.ts';
 import { planOfRun } from '../../plan/stored-plan.ts';
 import { targetIn, targetNameIn } from '../../plan/test.ts';
-import { failuresByTime, failuresOf, isSameFailure } from '../../runner/bug/failure.ts';
+import { failuresByTime, failuresOf } from '../../runner/bug/failure.ts';
 import { isSameSymptom, type Symptom, symptomKey, symptomOf, TOLERANCES } from '../../runner/bug/symptom.ts';
 import { callsIn } from '../../runner/replay/calls.ts';
 import type { TestResult } from '../../runner/result.ts';
@@ -128,7 +128,7 @@ function sightingOf(result: InvalidRun, bug: KnownBug | undefined): Sighting {
   const own = bug && provingFailure({ plan, checkers, calls }, bug);
   const failure = own ?? failuresByTime(checkers)[0];
   if (failure === undefined) throw new UserError(`${run}: the results of this failed replay have no violation`);
-  const later = failuresByTime(checkers).filter((one) => !isSameFailure(failure, one, TOLERANCES.sameCode));
+  const later = failuresByTime(checkers).filter((one) => !isSameSymptom(failure, one, TOLERANCES.sameCode));
   const situations = Object.keys({ ...result.situations, ...objectOf(objectOf(stored).situations) });
   const facts = factsOf(plan, situations, storedCircumstances(run));
   return {

@@ -1,7 +1,6 @@
 /** Reads the failures of a run from its verdicts. `symptom.ts` compares them. */
 
 import type { Verdict } from '../../../checkers/checker.ts';
-import { GENERAL_KIND } from '../../../checkers/kinds.ts';
 import { type Finding, isFinding, kindNamed, UNNAMED_KIND, withOthers } from '../../../histories/finding.ts';
 import { objectOf } from '../../core/json.ts';
 import { groupedBy } from '../../core/lists.ts';
@@ -9,7 +8,7 @@ import { printable } from '../../core/wording.ts';
 import type { Failure } from '../../plan/reproduction/reproduction.ts';
 import { notValid, type Verdicts } from '../result.ts';
 import { siteOf } from './error-site.ts';
-import { isSameSymptom, preciseKindOf, symptomKey, symptomOf, type Tolerance } from './symptom.ts';
+import { isSameSymptom, symptomKey, symptomOf, type Tolerance } from './symptom.ts';
 
 /** The failure that made a run invalid: the first one, or the one of the requested checker. */
 export function failureOf(checkers: Verdicts, requestedChecker?: string): Failure | undefined {
@@ -108,14 +107,8 @@ export function failsAs(checkers: Verdicts, failure: Failure, tolerance: Toleran
   // The finding shows the key that went wrong first. The failure may be that of another key.
   const { laterKind, earlyKind } = (tolerance.kinds === 'unnamed' && findingOf(checkers, found)?.facts) || {};
   return [found.shape, laterKind, earlyKind].some(
-    (shape) => typeof shape === 'string' && isSameFailure(failure, { ...found, shape }, tolerance),
+    (shape) => typeof shape === 'string' && isSameSymptom(failure, { ...found, shape }, tolerance),
   );
-}
-
-export function isSameFailure(wanted: Failure, found: Failure, tolerance: Tolerance): boolean {
-  // A kind that is not known stays apart from `violation`, which is the one kind of a checker that names none.
-  const of = (failure: Failure) => ({ ...symptomOf(failure), kind: preciseKindOf(failure) ?? GENERAL_KIND });
-  return isSameSymptom(of(wanted), of(found), tolerance);
 }
 
 /** Whether only the final reads of a run prove this failure: before them, the element may just be late. */

@@ -43,7 +43,10 @@ export const TOLERANCES = {
   sameRule: { kinds: 'unnamed', site: 'nothing', mayOmit: 'both' },
 } as const satisfies Record<string, Tolerance>;
 
-export function isSameSymptom(wanted: Symptom, found: Symptom, { kinds, site, mayOmit }: Tolerance): boolean {
+export function isSameSymptom(sought: Symptom | Failure, shown: Symptom | Failure, tolerance: Tolerance): boolean {
+  const { kinds, site, mayOmit } = tolerance;
+  const wanted = 'kind' in sought ? sought : symptomOf(sought);
+  const found = 'kind' in shown ? shown : symptomOf(shown);
   const agree = (one: string | undefined, other: string | undefined, partsOf = (text: string) => [text]): boolean => {
     if (one === undefined) return other === undefined || mayOmit !== 'neither';
     if (other === undefined) return mayOmit === 'both';
@@ -52,7 +55,7 @@ export function isSameSymptom(wanted: Symptom, found: Symptom, { kinds, site, ma
   const hasItsKind =
     kinds === 'missed write'
       ? groupedKindOf(wanted) === groupedKindOf(found)
-      : wanted.kind === found.kind || [wanted.kind, found.kind].includes(GENERAL_KIND);
+      : wanted.kind === found.kind || lacksKind(sought) || lacksKind(shown);
   return (
     wanted.checker === found.checker &&
     hasItsKind &&
@@ -61,6 +64,10 @@ export function isSameSymptom(wanted: Symptom, found: Symptom, { kinds, site, ma
     agree(wanted.site, found.site, SITE_PARTS[site])
   );
 }
+
+/** `violation` is a kind: the only one of a checker that names none. */
+const lacksKind = (one: Symptom | Failure): boolean =>
+  preciseKindOf('kind' in one ? { shape: one.kind } : one) === undefined;
 
 /** Equal for symptoms that are the same with `sameCode`. The names of stored bugs have its hash, so it must not change. */
 export const symptomKey = (symptom: Symptom): string =>

@@ -1,7 +1,6 @@
 import { expect, test } from 'vitest';
 import type { NodeStatus } from '../../../targets/target.ts';
 import { hasRuleAndPlace, proposal } from '../../campaign/bugs/condition.ts';
-import { isSameFailure } from '../bug/failure.ts';
 import { isSameSymptom, symptomOf, TOLERANCES } from '../bug/symptom.ts';
 import { RecentStates } from './standstill.ts';
 
@@ -38,7 +37,7 @@ test.each([
     { ...plain, ...fields },
     { ...plain, standstill: 'no-leader' },
   ];
-  expect(isSameFailure(stored, found, TOLERANCES.replay)).toBe(expected);
+  expect(isSameSymptom(stored, found, TOLERANCES.replay)).toBe(expected);
   expect(isSameSymptom(symptomOf(stored), symptomOf(found), TOLERANCES.knownBug)).toBe(expected);
   expect(hasRuleAndPlace(proposal({ ...symptomOf(stored), isShrunk: true }, []), symptomOf(found))).toBe(expected);
 });
