@@ -8,8 +8,9 @@ import { readJsonIfExists, writeFileAtomically } from '../../histories/runs/json
 import { listOf, object, optional, orNull, text } from '../../histories/shape.ts';
 import { UserError } from '../core/errors.ts';
 import { groupedBy } from '../core/lists.ts';
+import { harnessVersions } from '../core/versions.ts';
+import { presentFailure } from '../plan/reproduction/old-shapes.ts';
 import type { Failure } from '../plan/reproduction/reproduction.ts';
-import { symptomOf } from '../runner/bug/symptom.ts';
 import { CAUSE_FIELDS, DamagedJournal } from './journal.ts';
 
 export const FAILED_REPLAYS = 'failed-replays.json';
@@ -20,6 +21,8 @@ export interface FailedReplay extends Failure {
   readonly earlier: Pick<Failure, 'checker' | 'shape'> & { readonly name?: string };
   /** The folder of the run; null if it could not be stored. */
   readonly run: string | null;
+  /** A hash of its seed, and of all that decides to which bug it belongs. Left out up to 0.5.0. */
+  readonly key?: string;
 }
 
 const isList = listOf(
@@ -28,6 +31,7 @@ const isList = listOf(
     target: text,
     earlier: object({ checker: text, shape: text, name: optional(text) }),
     run: orNull(text),
+    key: optional(text),
   }),
 );
 
@@ -35,11 +39,16 @@ export function readFailedReplays(directory: string): readonly FailedReplay[] {
   const path = join(directory, FAILED_REPLAYS);
   try {
     const read = readJsonIfExists(path) ?? [];
-    if (isList(read)) return read as unknown as readonly FailedReplay[];
+    if (isList(read)) return (read as unknown as readonly FailedReplay[]).map(presentReplay);
   } catch (error) {
     if (!(error instanceof UserError)) throw error;
   }
   throw new DamagedJournal(`${path}: cannot read the failed replays: delete this file, and resume the campaign`);
+}
+
+/** Each release with this file had kinds. Up to 0.5.0, only the sentence and the race told two runs apart. */
+function presentReplay(stored: FailedReplay): FailedReplay {
+  return { key: `${stored.race ?? ''} ${stored.because}`, ...stored, ...presentFailure(stored, harnessVersions()) };
 }
 
 export function writeFailedReplays(directory: string, replays: readonly FailedReplay[]): void {
@@ -50,8 +59,6 @@ export function writeFailedReplays(directory: string, replays: readonly FailedRe
 
 /** Shards with the same history make the same replays. */
 export function distinctReplays(replays: readonly FailedReplay[]): readonly FailedReplay[] {
-  const groups = groupedBy(replays, (one) =>
-    JSON.stringify([one.target, one.earlier.name, symptomOf(one), one.because]),
-  );
+  const groups = groupedBy(replays, ({ target, earlier, key }) => JSON.stringify([target, earlier.name, key]));
   return [...groups.values()].flatMap((same) => same.find(({ run }) => run !== null) ?? same.slice(0, 1));
 }

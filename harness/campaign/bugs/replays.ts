@@ -3,6 +3,7 @@
  * the way becomes a sighting, because it may belong to another bug.
  */
 
+import { createHash } from 'node:crypto';
 import { openRun } from '../../../histories/index.ts';
 import { UserError, unlessRefused } from '../../core/errors.ts';
 import { objectOf } from '../../core/json.ts';
@@ -151,11 +152,12 @@ function provenSymptom({ identity, failure: recorded }: KnownBug, failure: Failu
   return { ...symptomOf(failure), kind, ...(site && site !== symptomOf(recorded).site && { site }) };
 }
 
-export function failedReplayOf(
-  { plan, failure, run }: Sighting,
-  { name, failure: { checker, shape } }: KnownBug,
-): FailedReplay {
-  return { target: targetNameIn(plan), ...failure, earlier: { name, checker, shape }, run };
+export function failedReplayOf(sighting: Sighting, { name, failure: { checker, shape } }: KnownBug): FailedReplay {
+  const { plan, failure, run, later, proves, settings, faults, hasRestart, requests, situations } = sighting;
+  const symptoms = [failure, ...later].map(symptomOf);
+  const facts = [plan.seed, proves?.name, symptoms, settings, faults, hasRestart, requests, situations];
+  const key = createHash('sha256').update(JSON.stringify(facts)).digest('hex').slice(0, 16);
+  return { target: targetNameIn(plan), ...failure, earlier: { name, checker, shape }, run, key };
 }
 
 /** A failed replay of a shard, or from before an interruption. Undefined if its run is lost. */
