@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import sqlite from 'node-sqlite3-wasm';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { causeCounts, causesOf, stateText } from './cause-history.ts';
-import { addCampaign, type CauseRow, HISTORY, readStoredCampaigns, type StoredCampaign } from './database.ts';
+import { addCampaign, HISTORY, type OldCause, readStoredCampaigns, type StoredCampaign } from './database.ts';
 
 let store = '';
 beforeEach(() => {
@@ -13,11 +13,12 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(store, { recursive: true, force: true }));
 
-const cause = (shape: string, target = 'raft'): CauseRow => {
-  return { target, checker: 'linearizable', shape, because: `${shape} of key 7`, times: 2, run: null };
+const cause = (shape: string, target = 'raft'): OldCause => {
+  const failure = { checker: 'linearizable', shape, because: `${shape} of key 7` };
+  return { row: { target, ...failure, times: 2, run: null }, failure, plan: undefined };
 };
 
-function night(number: number, failing: readonly CauseRow[], plan = 'p'): StoredCampaign {
+function night(number: number, failing: readonly OldCause[], plan = 'p'): StoredCampaign {
   const zeros = { jobs: 1, runs: 9, failures: 0, crashes: 0, faults: 0, virtualMs: 0, elapsedMs: 0 };
   const coverage = { reached: 0, situations: 0, pairs: 0, causes: failing.length, targets: [], samples: [] };
   return { id: `${number}`, name: `${number}`, endedAtMs: number, plan, machine: 'm', ...zeros, ...coverage, failing };
@@ -27,8 +28,12 @@ function night(number: number, failing: readonly CauseRow[], plan = 'p'): Stored
 function addAsRelease(campaign: StoredCampaign): void {
   addCampaign(store, campaign);
   const database = new sqlite.Database(join(store, HISTORY));
-  const { id, failing, plans = [], retried = [] } = campaign;
-  for (const [table, rows] of Object.entries({ cause: failing, failing_plan: plans, retry: retried }))
+  const { id, failing, retried = [] } = campaign;
+  const causes = failing.map(({ row }) => row);
+  const plans = failing.flatMap(({ row: { target, checker, shape }, plan }) =>
+    plan ? { target, checker, shape, plan } : [],
+  );
+  for (const [table, rows] of Object.entries({ cause: causes, failing_plan: plans, retry: retried }))
     for (const row of rows)
       database.run(
         `insert into ${table} (id, ${Object.keys(row)}) values (?${', ?'.repeat(Object.keys(row).length)})`,
@@ -61,7 +66,7 @@ test('tells new causes from known ones, and those that were not seen', () => {
 test('a cause is gone only after its plan has passed, and is listed until then', () => {
   const key = { target: 'raft', checker: 'linearizable', shape: 'lost-update' };
   const nights: readonly StoredCampaign[] = [
-    { ...night(1, [cause('lost-update')]), plans: [{ ...key, plan: '{}' }] },
+    night(1, [{ ...cause('lost-update'), plan: '{}' }]),
     night(2, []),
     { ...night(3, []), retried: [{ ...key, outcome: 'fails' }] },
     { ...night(4, []), retried: [{ ...key, outcome: 'passes' }] },
@@ -75,6 +80,17 @@ test('a cause is gone only after its plan has passed, and is listed until then',
     'not seen, still fails',
     'gone',
     '',
+  ]);
+});
+
+test('an old shape is compared as its kind, and shown as it was stored', () => {
+  for (const [at, shape] of ['election-safety', 'log matching', 'election safety'].entries())
+    addAsRelease(night(at, [{ ...cause(shape), row: { ...cause(shape).row, checker: 'invariants' } }]));
+  const nights = readStoredCampaigns(store);
+  expect(nights.map((one, at) => causesOf(one, nights.slice(0, at))[0])).toMatchObject([
+    { state: 'new' },
+    { state: 'new' },
+    { state: 'known', shape: 'election safety' },
   ]);
 });
 

@@ -4,36 +4,32 @@
  */
 
 import { groupedBy } from '../core/lists.ts';
-import { presentFailure } from '../plan/reproduction/old-shapes.ts';
 import { isSameSymptom, TOLERANCES } from '../runner/bug/symptom.ts';
-import type { CauseKey, CauseRow, KnownCause, StoredCampaign } from './database.ts';
+import type { CauseKey, KnownCause, OldCause, StoredCampaign } from './database.ts';
 
 export type { KnownCause };
 
 /** New causes come first, and those that are gone last. `earlier` are all campaigns before this one. */
 export function causesOf(campaign: StoredCampaign, earlier: readonly StoredCampaign[]): readonly KnownCause[] {
   if (campaign.knownCauses !== undefined) return campaign.knownCauses;
-  const sinceOf = (one: CauseRow) =>
-    earlier.find(({ failing }) => failing.some((other) => isSame(one, other)))?.endedAtMs;
+  const sinceOf = (cause: OldCause) => earlier.find((one) => hasFound(one, cause))?.endedAtMs;
   const now = campaign.failing.map((cause): KnownCause => {
     const sinceMs = sinceOf(cause);
-    return { ...cause, state: sinceMs === undefined ? 'new' : 'known', sinceMs: sinceMs ?? campaign.endedAtMs };
+    return { ...cause.row, state: sinceMs === undefined ? 'new' : 'known', sinceMs: sinceMs ?? campaign.endedAtMs };
   });
   const open = openCauses(earlier).filter((cause) => isOwn(campaign, cause) && !hasFound(campaign, cause));
-  const distinct = open.filter((cause) => rowOf(cause, open) === cause);
-  const unseen = distinct.map(({ plan: _plan, origin: _origin, first: _first, ...cause }): KnownCause => {
-    const outcome = rowOf(cause, campaign.retried)?.outcome;
+  const distinct = open.filter((cause) => open.find(({ row }) => keyOf(row) === keyOf(cause.row)) === cause);
+  const unseen = distinct.map((cause): KnownCause => {
+    const outcome = outcomeIn(campaign, cause);
     const state = outcome === 'passes' ? 'gone' : 'not seen';
-    return { ...cause, state, ...(outcome === 'fails' && { stillFails: true }), sinceMs: sinceOf(cause) ?? 0 };
+    return { ...cause.row, state, ...(outcome === 'fails' && { stillFails: true }), sinceMs: sinceOf(cause) ?? 0 };
   });
   return STATES.flatMap((state) => [...now, ...unseen].filter((one) => one.state === state));
 }
 
 const STATES = ['new', 'known', 'not seen', 'gone'] as const;
 
-export interface OpenCause extends CauseRow {
-  /** Its reproduction or failing plan, as JSON. */
-  readonly plan: string | undefined;
+export interface OpenCause extends OldCause {
   /** The campaign that found it last. */
   readonly origin: Pick<StoredCampaign, 'id' | 'plan'>;
   readonly first: StoredCampaign;
@@ -46,16 +42,14 @@ const REMEMBERED = 10;
 export function openCauses(campaigns: readonly StoredCampaign[]): readonly OpenCause[] {
   let open: { readonly cause: OpenCause; readonly age: number }[] = [];
   for (const campaign of campaigns.filter(({ bugs }) => bugs === undefined)) {
-    const { failing, plans, retried } = campaign;
     const unseen = open.flatMap(({ cause, age }) => {
       if (!isOwn(campaign, cause)) return [{ cause, age }];
-      const outcome = rowOf(cause, retried)?.outcome;
+      const outcome = outcomeIn(campaign, cause);
       if (outcome === 'passes' || hasFound(campaign, cause)) return [];
       return [{ cause, age: outcome === 'fails' ? 0 : age + 1 }];
     });
-    const seen = failing.map((cause) => ({
+    const seen = campaign.failing.map((cause) => ({
       ...cause,
-      plan: rowOf(cause, plans)?.plan,
       origin: campaign,
       first: campaigns.find((one) => hasFound(one, cause)) ?? campaign,
     }));
@@ -66,17 +60,15 @@ export function openCauses(campaigns: readonly StoredCampaign[]): readonly OpenC
 
 const isOwn = ({ plan }: StoredCampaign, cause: OpenCause): boolean => plan === cause.origin.plan;
 
-const hasFound = ({ failing }: StoredCampaign, cause: CauseRow): boolean =>
-  failing.some((other) => isSame(cause, other));
+const hasFound = ({ failing }: StoredCampaign, cause: OldCause): boolean =>
+  failing.some(
+    ({ row, failure }) => row.target === cause.row.target && isSameSymptom(cause.failure, failure, TOLERANCES.sameRule),
+  );
 
 const keyOf = ({ target, checker, shape }: CauseKey): string => JSON.stringify([target, checker, shape]);
 
-const rowOf = <Row extends CauseKey>(cause: CauseKey, rows: readonly Row[] = []): Row | undefined =>
-  rows.find((row) => keyOf(row) === keyOf(cause));
-
-const isSame = (one: CauseRow, other: CauseRow): boolean =>
-  one.target === other.target &&
-  isSameSymptom(presentFailure(one, undefined), presentFailure(other, undefined), TOLERANCES.sameRule);
+const outcomeIn = ({ retried }: StoredCampaign, { row }: OldCause) =>
+  retried?.find((one) => keyOf(one) === keyOf(row))?.outcome;
 
 /** `2 new, 1 known, 0 gone`, and the causes that were not seen, if there are any. */
 export function causeCounts(causes: readonly KnownCause[]): string {

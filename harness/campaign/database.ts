@@ -13,6 +13,7 @@ import { listOf, optional } from '../../histories/shape.ts';
 import { UserError } from '../core/errors.ts';
 import { withPackages } from '../core/optional-package.ts';
 import { temporaryFolder } from '../environments/machine-errors.ts';
+import { presentFailure } from '../plan/reproduction/old-shapes.ts';
 import type { Failure } from '../plan/reproduction/reproduction.ts';
 import type { BugState } from './bugs/bug.ts';
 import { hasFinding, presentFinding, type StoredFinding } from './bugs/stored-finding.ts';
@@ -97,9 +98,12 @@ export interface KnownCause extends CauseRow {
 
 export type CauseKey = Pick<CauseRow, 'target' | 'checker' | 'shape'>;
 
-/** The reproduction of a cause, or else its smallest failing plan, as JSON. */
-export interface PlanRow extends CauseKey {
-  readonly plan: string;
+/** A cause of a campaign up to 0.3.0. The trends show its `row` as it was stored, and `failure` has today's form. */
+export interface OldCause {
+  readonly row: CauseRow;
+  readonly failure: Failure;
+  /** Its reproduction, or else its smallest failing plan, as JSON. */
+  readonly plan: string | undefined;
 }
 
 /** A cause of an earlier campaign that this one has tried again. Each failed replay has a row. */
@@ -135,10 +139,8 @@ interface NightFields {
 
 export interface StoredCampaign extends CampaignRow, Partial<NightFields> {
   readonly targets: readonly TargetRow[];
-  /** Only campaigns without `bugs` have these, and the next two fields. */
-  readonly failing: readonly CauseRow[];
-  /** Missing if there are none. */
-  readonly plans?: readonly PlanRow[];
+  /** Only campaigns without `bugs` have these two. */
+  readonly failing: readonly OldCause[];
   readonly retried?: readonly RetryRow[];
   readonly samples: readonly SampleRow[];
 }
@@ -162,9 +164,10 @@ const CAMPAIGN_COLUMNS = [
   'causes',
 ] as const;
 const TARGET_COLUMNS = ['target', 'runs', 'virtualMs', 'wallMs'] as const;
-const CAUSE_COLUMNS = ['target', 'checker', 'shape', 'because', 'times', 'run'] as const;
-const PLAN_COLUMNS = ['target', 'checker', 'shape', 'plan'] as const;
-const RETRY_COLUMNS = ['target', 'checker', 'shape', 'outcome'] as const;
+const CAUSE_KEY = ['target', 'checker', 'shape'] as const;
+const CAUSE_COLUMNS = [...CAUSE_KEY, 'because', 'times', 'run'] as const;
+const PLAN_COLUMNS = [...CAUSE_KEY, 'plan'] as const;
+const RETRY_COLUMNS = [...CAUSE_KEY, 'outcome'] as const;
 const SAMPLE_COLUMNS = ['atMs', 'runs', 'failures', 'reached'] as const;
 
 /** Increase this version when a table changes; new tables need none. Files with another version are refused. */
@@ -222,14 +225,17 @@ export function readStoredCampaigns(store: string): readonly StoredCampaign[] {
           ]) as unknown as T[])
         : [];
     return campaigns.map((campaign) => {
-      const plans = of<PlanRow>('failing_plan', PLAN_COLUMNS, campaign.id);
+      const plans = of<CauseKey & Pick<OldCause, 'plan'>>('failing_plan', PLAN_COLUMNS, campaign.id);
       const retried = of<RetryRow>('retry', RETRY_COLUMNS, campaign.id);
       const [night] = of<{ readonly fields: string }>('night', ['fields'], campaign.id);
       return {
         ...campaign,
         targets: of<TargetRow>('target', TARGET_COLUMNS, campaign.id),
-        failing: of<CauseRow>('cause', CAUSE_COLUMNS, campaign.id),
-        ...(plans.length > 0 && { plans }),
+        failing: of<CauseRow>('cause', CAUSE_COLUMNS, campaign.id).map((row) => ({
+          row,
+          failure: presentFailure({ checker: row.checker, shape: row.shape, because: row.because }, undefined),
+          plan: plans.find((one) => CAUSE_KEY.every((column) => one[column] === row[column]))?.plan,
+        })),
         ...(retried.length > 0 && { retried }),
         ...(night && nightFieldsIn(night.fields, path)),
         samples: of<SampleRow>('sample', SAMPLE_COLUMNS, campaign.id),

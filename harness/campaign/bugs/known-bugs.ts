@@ -9,7 +9,6 @@ import { harnessVersions } from '../../core/versions.ts';
 import { targetNamed } from '../../definitions/names.ts';
 import { isTargetFile } from '../../definitions/target-files.ts';
 import { repeatsOnlyBySeed, type TestPlan } from '../../plan/plan.ts';
-import { presentFailure } from '../../plan/reproduction/old-shapes.ts';
 import { parseReproduction } from '../../plan/reproduction/read.ts';
 import { planIn } from '../../plan/stored-plan.ts';
 import { isSameSymptom, symptomOf, TOLERANCES } from '../../runner/bug/symptom.ts';
@@ -159,7 +158,7 @@ export const nightOf = ({ name, endedAtMs, seed, commit }: StoredCampaign): Nigh
 function rowsOfReleases(earlier: readonly StoredCampaign[], store: string): readonly BugRow[] {
   return openCauses(earlier)
     .toReversed()
-    .map(({ target, checker, shape, because, times, run, plan: kept, first }) => {
+    .map(({ row: { target, times, run }, failure: drawn, plan: kept, first }) => {
       const inStore = (): string | undefined => {
         const opened = run === null ? undefined : openRun(join(store, run));
         return opened && stringifyJson(reproductionOf(opened) ?? opened.plan);
@@ -169,7 +168,7 @@ function rowsOfReleases(earlier: readonly StoredCampaign[], store: string): read
         const { reproduction = null, madeWith } = parsed(plan ?? '');
         return parseReproduction(reproduction, target, madeWith);
       });
-      const failure = events?.failure ?? presentFailure({ checker, shape, because }, undefined);
+      const failure = events?.failure ?? drawn;
       const identity = { ...symptomOf(failure), ...(events && { needs: needsIn(events) }), isShrunk: false };
       const name = nameOf(basename(target, extname(target)), `${target} ${plan}`, identity);
       const nights = { firstNight: nightOf(first), nightBefore: null, isRepaired: false, nightsUnseen: 0 };
