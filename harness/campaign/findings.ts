@@ -80,6 +80,7 @@ export async function storeBug(tracked: TrackedBug, options: FindingsOptions): P
     name,
     target,
     env: planOf(tracked)?.env ?? DEFAULTS.env,
+    hasRealPrograms: kindOfRun(planOf(tracked) ?? DEFAULTS).hasRealPrograms,
     state,
     identity,
     headline: failure.because.split('\n')[0] ?? '',

@@ -27,6 +27,8 @@ export interface Bug {
   /** A built-in name, or the path of a user's file. */
   readonly target: string;
   readonly env: string;
+  /** Such programs, also in the simulation, tell their situations only in their logs. */
+  readonly hasRealPrograms?: boolean;
   readonly state: BugState;
   readonly identity: Identity;
   /** The violation in one sentence. */

@@ -2,7 +2,6 @@
 
 import { dirname } from 'node:path';
 import { type Bug, isFailing, type Night, STATES } from '../../campaign/bugs/bug.ts';
-import { kindOfRun } from '../../core/run-kind.ts';
 import { count, joinNames, number, shellWord } from '../../core/wording.ts';
 import { settingTexts } from '../../plan/drawn-settings.ts';
 import { exactText } from '../../runner/replay/calls.ts';
@@ -79,10 +78,10 @@ export function bugFacts(bug: Bug): readonly Row[] {
 const COMMANDS = ['replay', 'later', 'bisect', 'accept', 'narrow'] as const;
 
 export function bugCommands(bug: Bug, wanted: readonly (typeof COMMANDS)[number][] = COMMANDS): readonly Row[] {
-  const { replay, bisect, regression, accepted, covers, file, env } = bug;
+  const { replay, bisect, regression, accepted, covers, file } = bug;
   const mayAccept = isFailing(bug) && accepted === null && regression !== null;
   const folder = file && dirname(file) !== 'regressions' ? ` --regressions ${shellWord(dirname(file))}` : '';
-  const mark = kindOfRun({ env }).hasVirtualTime && bug.calls === undefined ? "--reached 'SITUATION'" : "--log 'TEXT'";
+  const mark = bug.hasRealPrograms ? "--log 'TEXT'" : "--reached 'SITUATION'";
   const rows = {
     replay: ['Replay', replay],
     later: ['See later', bug.later?.[0]?.replay],

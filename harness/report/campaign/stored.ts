@@ -10,6 +10,7 @@ import { STATES } from '../../campaign/bugs/bug.ts';
 import { JOURNAL, SUMMARY } from '../../campaign/journal.ts';
 import { UserError } from '../../core/errors.ts';
 import type { Json } from '../../core/json.ts';
+import { kindOfRun } from '../../core/run-kind.ts';
 import { shellWord } from '../../core/wording.ts';
 import { storeOfCampaign } from './folder.ts';
 import type { CampaignReport } from './summary.ts';
@@ -43,7 +44,10 @@ export function openCampaign(folder: string): OpenedCampaign {
     directory,
     totals: { ...data.totals, failedReplays: data.totals.failedReplays.map(moved) },
     findings: data.findings.map(moved),
-    bugs: data.bugs.map(moved),
+    // Up to 0.5.0, only the calls told that a simulated bug has real programs.
+    bugs: data.bugs.map((bug) =>
+      moved({ hasRealPrograms: bug.calls !== undefined || kindOfRun(bug).hasRealPrograms, ...bug }),
+    ),
   };
   return { report: { ...summary, resume } as unknown as CampaignReport, json: summary as Json };
 }

@@ -4,6 +4,7 @@
  * that could not be applied.
  */
 
+import { isCrash } from '../../../checkers/exceptions.ts';
 import { fieldsIn } from '../../../histories/faults.ts';
 import type { Invocation, Op } from '../../../histories/op.ts';
 import { awaitedBy } from '../../../nemesis/cue.ts';
@@ -175,13 +176,10 @@ class ScriptedOperations implements Generator<Invocation> {
 function crashedOperations(history: readonly Op[]): Mismatch[] {
   return history.flatMap((op) => {
     const { process, type, f, time } = op;
-    if (process === 'nemesis' || type !== 'info' || op.error?.startsWith(CRASH) !== true) return [];
+    if (process === 'nemesis' || type !== 'info' || op.error === undefined || !isCrash(op.error)) return [];
     return [{ event: `${f} of client ${process}, ended at ${nsToSeconds(time)} s`, why: op.error }];
   });
 }
-
-/** Prefix of errors of the client itself, as the interpreter records them. */
-const CRASH = 'crash: ';
 
 /**
  * The recorded faults, at their recorded times. A recorded decision is complete, so its nemesis can carry it out again.
