@@ -18,7 +18,7 @@ import { driveCampaign } from './drive.ts';
 import { entriesOf } from './entries.ts';
 import { doubtsIn } from './findings.ts';
 import { JOURNAL, Journal, readJournal } from './journal.ts';
-import { totalsOf } from './totals.ts';
+import { type Totals, totalsOf } from './totals.ts';
 
 let folder = '';
 beforeEach(() => {
@@ -195,7 +195,11 @@ test.each([
   const correct = campaign({ entries: entriesOf({ target: ['raft'] }, () => '') });
   const failed = (await whole()).records.filter((record) => record.outcome === 'invalid');
   const records = failed.map((record) => ({ ...record, outcome, bug: null }));
-  const totals = { ...totalsOf(correct, records), failures: doubtsIn(correct, records).map(({ failing }) => failing) };
+  const totals = {
+    ...totalsOf(correct, records),
+    failures: doubtsIn(correct, records).map(({ failing }) => failing),
+    failedReplays: [],
+  };
   const end = { id: 'night', endedAtMs: 0, jobs: 1, bugs: [], knownCauses: [], totals };
   expect(toStoredCampaign(correct, records, end).testedTargets).toEqual(targets);
 });
@@ -304,7 +308,7 @@ test.each([
 ])('the summary describes the way %s, and the totals keep its name', async (way, text) => {
   const drawn = campaign({});
   const records = (await whole()).records.map((record) => ({ ...record, way }));
-  const totals = totalsOf(drawn, records);
+  const totals: Totals = { ...totalsOf(drawn, records), failures: [], failedReplays: [] };
   expect(Object.keys(totals.ways)).toEqual([way]);
   expect(new Map(testedRows({ campaign: drawn, totals } as CampaignReport)).get('Mix')).toContain(text);
 });
@@ -316,7 +320,7 @@ test('the summary warns of runs without a fault, and says nothing about faults i
     campaignSummary(
       {
         campaign: idle,
-        totals: totalsOf(idle, records),
+        totals: { ...totalsOf(idle, records), failures: [], failedReplays: [] },
         findings: [],
         causes: [],
         bugs: [],

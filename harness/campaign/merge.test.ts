@@ -107,7 +107,7 @@ const anyShard = fc
   );
 
 const resultOf = (merged: MergedCampaign) => {
-  const totals = totalsOf(merged.campaign, merged.records, merged.missing);
+  const totals = { ...totalsOf(merged.campaign, merged.records, merged.missing), failedReplays: [] };
   return {
     merged,
     totals,

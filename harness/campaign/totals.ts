@@ -24,7 +24,14 @@ import { needText } from './left-out.ts';
 import { heldItem, type Outcome, type RunRecord } from './record.ts';
 import { missedByTrials } from './trial-order.ts';
 
-export interface Totals {
+export interface Totals extends DrawnTotals {
+  /** Failures by their cause, the most frequent first. */
+  readonly failures: readonly FailureGroup[];
+  /** The invalid runs among the replays of earlier failures. All other fields count only the drawn runs. */
+  readonly failedReplays: readonly FailedReplay[];
+}
+
+export interface DrawnTotals {
   readonly runs: number;
   readonly outcomes: { readonly [outcome in Outcome]: number };
   readonly virtualMs: number;
@@ -68,10 +75,6 @@ export interface Totals {
   readonly toothless: readonly string[];
   /** What some or all runs of an entry have not judged. */
   readonly parts: readonly CampaignPart[];
-  /** Failures by their cause, the most frequent first. */
-  readonly failures: readonly FailureGroup[];
-  /** The invalid runs among the replays of earlier failures. All other fields count only the drawn runs. */
-  readonly failedReplays: readonly FailedReplay[];
   readonly planted: readonly PlantedBugTotals[];
   readonly coverage: CoverageTotals;
   /** For a merged campaign: one sentence for each shard that is missing, unfinished or damaged. */
@@ -120,8 +123,7 @@ interface CoverageTotals {
 /** Follows the name of a way in `ways`. */
 export const IN_REAL_TIME = ' in real time';
 
-/** The night adds `failures` and `failedReplays`. */
-export function totalsOf(campaign: Campaign, all: readonly RunRecord[], missing: readonly string[] = []): Totals {
+export function totalsOf(campaign: Campaign, all: readonly RunRecord[], missing: readonly string[] = []): DrawnTotals {
   const records = [...all].sort((a, b) => a.number - b.number);
   const sum = (of: (record: RunRecord) => number, over = records) => over.reduce((total, one) => total + of(one), 0);
   const simulated = records.filter(({ lane }) => lane === 'simulated');
@@ -157,8 +159,6 @@ export function totalsOf(campaign: Campaign, all: readonly RunRecord[], missing:
     ...trialsAndWarningsIn(records),
     toothless,
     parts,
-    failures: [],
-    failedReplays: [],
     planted: plantedIn(campaign, records),
     coverage: coverageOf(campaign, simulated),
     missing: [...new Set([...missing, ...records.flatMap(({ otherCode }) => otherCode ?? [])])],
@@ -191,9 +191,6 @@ function episodesIn(records: readonly RunRecord[], field: 'episodes' | 'episodeW
     lines.map((line) => (runs.length === 1 ? line : `${target} in ${env}: ${line}`)),
   );
 }
-
-export const hasViolation = ({ failures, failedReplays }: Totals): boolean =>
-  failedReplays.length > 0 || failures.some(({ outcome, bug }) => outcome === 'invalid' && bug === null);
 
 /** Records are almost in the order of their ends, so the end of the campaign is among the latest ones. */
 const latest = (records: readonly RunRecord[]) => records.slice(-64);

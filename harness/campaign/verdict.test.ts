@@ -39,7 +39,7 @@ const recordsOf = (campaign: Campaign, ends: readonly End[]): RunRecord[] =>
   });
 
 function nightOf(campaign: Campaign, records: readonly RunRecord[], missing: readonly string[] = []) {
-  const totals = totalsOf(campaign, records, missing);
+  const totals = { ...totalsOf(campaign, records, missing), failedReplays: [] };
   return {
     ...verdictsOfNight({ campaign, records, totals, bugs: [], unreadable: [], hasLostRun: false }),
     parts: totals.parts,

@@ -6,7 +6,7 @@ import { type Bug, itemsOfBugs } from './bugs/bug.ts';
 import type { Campaign } from './campaign.ts';
 import { checklistsOf, demandsOf } from './checklists.ts';
 import type { RunRecord } from './record.ts';
-import { hasViolation, type Totals } from './totals.ts';
+import type { DrawnTotals, Totals } from './totals.ts';
 
 export interface NightVerdicts {
   /** An accepted bug is a violation, too. */
@@ -18,7 +18,7 @@ export interface NightVerdicts {
 interface Night {
   readonly campaign: Campaign;
   readonly records: readonly RunRecord[];
-  readonly totals: Totals;
+  readonly totals: DrawnTotals & Pick<Totals, 'failedReplays'>;
   readonly bugs: readonly Bug[];
   readonly unreadable: readonly string[];
   /** A failed replay without its run cannot be matched with any bug, so no acceptance covers it. */
@@ -38,7 +38,7 @@ export function verdictsOfNight(night: Night): NightVerdicts {
     totals.failedReplays.map(({ checker }) => broken(checker)),
   );
   // Each invalid run belongs to a bug, and a bug that is not accepted is among the problems.
-  return { valid, rest: hasViolation(totals) ? verdictOf('accepted', []) : valid };
+  return { valid, rest: valid === false ? verdictOf('accepted', []) : valid };
 }
 
 /** Nothing here has held, because only the drawn runs can make a night valid. */

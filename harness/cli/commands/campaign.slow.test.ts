@@ -132,7 +132,11 @@ describe('killed', () => {
     const { campaign: plan, records } = readJournal(directory);
     expect(records.slice(0, before.length)).toEqual(before);
     expect(records.map(({ number }) => number).sort((a, b) => a - b)).toEqual(Array.from({ length: 40 }, (_, i) => i));
-    expect(JSON.parse(stdout).totals).toEqual(JSON.parse(JSON.stringify(totalsOf(plan, records))));
+    expect(JSON.parse(stdout).totals).toEqual({
+      ...JSON.parse(JSON.stringify(totalsOf(plan, records))),
+      failures: [],
+      failedReplays: [],
+    });
   });
 });
 

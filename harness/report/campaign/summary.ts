@@ -10,7 +10,7 @@ import { classicOf } from '../../campaign/classics.ts';
 import type { Finding } from '../../campaign/findings.ts';
 import { SUMMARY } from '../../campaign/journal.ts';
 import type { NightResult } from '../../campaign/night.ts';
-import { hasViolation, IN_REAL_TIME, type Totals } from '../../campaign/totals.ts';
+import { IN_REAL_TIME, type Totals } from '../../campaign/totals.ts';
 import { changedMeaningsNote } from '../../core/changed-meanings.ts';
 import { count, duration, number, printable, shellWord, speed } from '../../core/wording.ts';
 import { hasCause } from '../../explain/cause-search.ts';
@@ -182,7 +182,7 @@ export function headline(report: CampaignReport, { style, width }: Canvas): stri
   const replays = failed === 0 ? '' : `, and ${count(failed, 'replays')} that failed`;
   const violation = passed
     ? `${replays}; each failure is an accepted bug`
-    : hasViolation(totals)
+    : failed > 0 || totals.failures.some(({ outcome, bug }) => outcome === 'invalid' && bug === null)
       ? replays
       : ', which missed a planted bug';
   const why = valid === false ? violation : '';
