@@ -79,6 +79,8 @@ export interface ProcessEnd {
   readonly isFailure: boolean;
   /** Such as `exit code 1`. */
   readonly how: string;
+  /** Its error without the last lines of its output, if the error quotes them. */
+  readonly headline?: string | undefined;
   readonly nowMs: number;
 }
 
@@ -305,11 +307,12 @@ export class Supervisor {
     const message = hasEndedWell
       ? `node ${node} ended during its start (${error}): it has to keep running; if it is meant to end, as a migration is, ${remedy}`
       : `node ${node} crashed during its start: ${error}`;
-    // The error of a real process ends with its last lines, and that of a simulated one with its stack.
-    const [headline = ''] = message.replace(/(?<=ended unexpectedly \([^)]*\)): .*/s, '').split('\n');
+    // The last end may be that of another process of the node.
+    const own = this.#ends.get(node)?.headline;
+    const [headline] = (own !== undefined && error.startsWith(own) ? own : error).split('\n');
     const isExplained = !hasEndedWell && this.#reasonOf(node) !== undefined;
     const failure = isExplained
-      ? this.#failureOf(crash, control, ...this.#explained(node, headline))
+      ? this.#failureOf(crash, control, ...this.#explained(node, `node ${node} crashed during its start: ${headline}`))
       : this.#failureOf(crash, control, message);
     failure.node = node;
     throw failure;

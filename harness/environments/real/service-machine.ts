@@ -400,8 +400,9 @@ export class ServiceMachine extends Machine {
     }
     const what = isDaemon ? 'as a daemon' : how;
     const isFailure = isDaemon || how !== 'exit code 0';
-    const next = supervisor.ended(this.id, { isFailure, how: what, nowMs: runClock.now() / 1e6 });
+    const headline = `${name} ended unexpectedly (${what})`;
+    const next = supervisor.ended(this.id, { isFailure, how: what, headline, nowMs: runClock.now() / 1e6 });
     if (next !== 'crashed') return this.#endAsExpected(incarnation, next);
-    this.recordCrash(`${name} ended unexpectedly (${what}): ${tail.text}`);
+    this.recordCrash(`${headline}: ${tail.text}`);
   }
 }

@@ -277,9 +277,9 @@ export class NodeHost extends Host {
   }
 
   /** Whether the service has run once, or has a restart rule. Then it starts again, unless a fault does so before. */
-  #endAsExpected({ exitCode, stack = '', logText = stack }: ProcessEnded): boolean {
+  #endAsExpected({ exitCode, stack = '', logText = stack, headline }: ProcessEnded): boolean {
     const { scheduler } = this.context;
-    const end = { isFailure: exitCode !== 0, how: `exit code ${exitCode}`, nowMs: nsToMs(scheduler.now) };
+    const end = { isFailure: exitCode !== 0, how: `exit code ${exitCode}`, headline, nowMs: nsToMs(scheduler.now) };
     const restartMs = this.#options.supervisor?.ended(this.id, end) ?? 'crashed';
     if (restartMs === 'crashed') return false;
     const restart = restartMs === 'finished' ? [] : [`starts again in ${restartMs} ms, as its restart rule says`];

@@ -8,10 +8,13 @@ export class ProcessEnded extends Error {
   readonly exitCode: number;
   /** For the log, if that has the lines of the message already. */
   readonly logText: string | undefined;
+  /** The message without the output that it quotes. */
+  readonly headline: string | undefined;
 
-  constructor(message: string, exitCode = 1, logText?: string) {
+  constructor(message: string, exitCode = 1, logText?: string, headline?: string) {
     super(message);
     this.logText = logText;
+    this.headline = headline;
     this.exitCode = exitCode;
     this.stack = message
       .split('\n')

@@ -28,7 +28,7 @@ export interface HostEnvironment extends HostNetwork {
   undecided(reason: string): void;
   record?(record: ProcessRecord): void;
   /** The process has ended by itself. May throw, to report the end as a crash of the node. */
-  exited(code: number, error: string | undefined): void;
+  exited(code: number, error: string | undefined, headline?: string): void;
 }
 
 export type SystemEvent = SocketEvent | readonly ['signal', name: string];

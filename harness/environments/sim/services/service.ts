@@ -165,10 +165,10 @@ export class SimulatedService {
       for (const [processId, process] of numbered) runSteps(processId, process.name, stepsOf(node, process));
     };
     const runAll = (): void =>
-      run(processes, (name) => (code, error) => {
+      run(processes, (name) => (code, error, headline) => {
         if (terminating !== undefined && --terminating > 0) return;
         const plain = `${name} ended with exit code ${code}`;
-        throw new ProcessEnded(error ?? plain, code, commands && plain);
+        throw new ProcessEnded(error ?? plain, code, commands && plain, headline);
       });
     // Not during this call, because the caller must know the node before one of its processes can crash.
     if (preparation === undefined) incarnation.handleAfter(0, runAll);
@@ -230,8 +230,10 @@ export class SimulatedService {
       commands.start(process, {
         mayBeDaemon: !isPreparation && mayBeDaemon?.(host.id) !== false,
         print: (line) => runtime.log(processes.length > 1 ? `${name}: ${line}` : line),
-        ended: ({ code, how, output }) =>
-          exited(name)(code, isPreparation ? output : `${name} ended unexpectedly (${how}): ${output}`),
+        ended: ({ code, how, output }) => {
+          const headline = `${name} ended unexpectedly (${how})`;
+          exited(name)(code, isPreparation ? output : `${headline}: ${output}`, headline);
+        },
       });
     }
     return commands;
