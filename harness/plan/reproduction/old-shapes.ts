@@ -17,7 +17,7 @@ export function presentFailure(stored: Failure, madeWith: unknown): Failure {
   // An old shape can be one word, which looks like a kind.
   const isKind = shape === kindNamed(shape) && (hasKinds || !beginsWithShape(stored));
   const output = because.replaceAll(AROUND_OUTPUT, '');
-  // The oldest sentences about a node have another form. Without a site, they match any crash.
+  // A sentence that was edited by hand has no output. Without a site, its replay matches any crash.
   const hasOutput = checker === 'logs' || (checker === 'nodes' && (isKind || output !== because));
   return {
     ...stored,
@@ -35,7 +35,8 @@ function kindOfOldShape({ checker, shape }: Failure): string {
 }
 
 /** What the verdicts `nodes` and `logs` added to the output of a node, up to 0.4.0. */
-const AROUND_OUTPUT = /^Node \S+ failed at [^:]*: |^Also, | \(the first of \d+ such lines\)$/g;
+const AROUND_OUTPUT =
+  /^(?:Node \S+ failed|the code of \S+ threw) at [^:]*: |^Also, | \(the first of \d+ such lines\)$/g;
 
 export function beginsWithShape({ shape, because }: Failure): boolean {
   const [clause = ''] = because.replaceAll(/\([^)]*\)/g, '').split(/[,:;]|\.(?!\d)/);

@@ -89,3 +89,14 @@ test.each([
   const failures = shapes.map((shape) => presentFailure({ checker, shape, because: 'It is wrong.' }, undefined));
   expect(new Set(failures.map(symptomOf).map(symptomKey)).size).toBe(count);
 });
+
+test.each([
+  ['the code of n1 threw at 1.0 s: full', ['replay', 'hit', 'sameRule']],
+  ['the code of n1 threw at 1.0 s: empty', ['sameRule']],
+  ['edited by hand', ['replay', 'hit', 'sameRule']],
+])('the crash "%s" of 0.1.0 matches the error "full" only with %j', (because, names) => {
+  const old = presentFailure({ checker: 'nodes', shape: 'the code of threw at s', because }, undefined);
+  const today = { checker: 'nodes', kind: 'node-failed', site: 'full' };
+  const matching = Object.entries(TOLERANCES).filter(([, tolerance]) => isSameSymptom(old, today, tolerance));
+  expect(matching.map(([name]) => name)).toEqual(names);
+});
