@@ -42,4 +42,14 @@ export const CORRECTED: readonly Correction[] = [
     differences: ['exit 0 -> 1'],
     rows: ['readiness: all unready, written for 0.5.0'],
   },
+  {
+    because: 'An acceptance covered each kind of a checker whose sentences begin with their kind.',
+    differences: ['exit 0 -> 1', 'lost bugs[].covers', 'lost bugs[].later'],
+    rows: ['new identity: another kind'],
+  },
+  {
+    because: 'Shrinking replaced a crash by another one with the same assertion, whose repair let the replay pass.',
+    differences: ['exit 0 -> 1'],
+    rows: ['new identity: the other crash repaired'],
+  },
 ];

@@ -31,6 +31,7 @@ const KINDS: readonly (readonly [kind: string, path: string, (tree: string, path
     ['lockstep', LOCKSTEP_NODE, lockstep],
     ['built-in', 'targets', builtIn],
     ['planted', 'histories/regressions', plantedBugs],
+    ['identity', 'harness/testing/releases/comparison/two-bugs.mjs', identities],
     ['pair', 'harness/testing/pairs', pairs],
     ['choice', 'harness/testing/choices', choices],
     ['example', 'examples', examples],
@@ -186,6 +187,28 @@ function plantedBugs(tree: string, folder: string): Rows {
     words: ['replay', path, '--json', '--no-shrink'],
     copies: [path],
   }));
+}
+
+/** The target changes between the earlier commands and the compared one. */
+function identities(_tree: string, path: string): Rows {
+  const load = '--nemesis none --time-limit 1 --rate 50';
+  const file = 'store/latest/reproduction.json';
+  const shrink = wordsOf(`test --seed 1 --target ${path} ${load} --recovery 1`);
+  const night = {
+    earlier: [shrink, wordsOf(`accept ${file} --reason later`)],
+    words: campaign(path, `${load} --runs 3`),
+  };
+  const replay = { earlier: [shrink], words: wordsOf(`replay ${file} --json --exact --no-shrink`) };
+  const bugs = (earlier: readonly string[], now: readonly string[]) => ({
+    copies: [path],
+    files: { 'bugs.json': JSON.stringify({ earlier, now }) },
+  });
+  return [
+    { name: 'the accepted kind', ...night, ...bugs(['duplicate'], ['duplicate']) },
+    { name: 'another kind', ...night, ...bugs(['duplicate'], ['lost']) },
+    { name: 'both crashes repaired', ...replay, ...bugs(['full', 'empty'], []) },
+    { name: 'the other crash repaired', ...replay, ...bugs(['full', 'empty'], ['full']) },
+  ];
 }
 
 async function pairs(tree: string, folder: string): Promise<Rows> {

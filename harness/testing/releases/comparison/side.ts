@@ -29,6 +29,8 @@ export interface Row {
   readonly files?: { readonly [name: string]: string };
   /** A command that builds the program of the project. */
   readonly build?: readonly [string, ...string[]];
+  /** Commands that the same build runs first, with `EARLIER=1`. A target can read that to play an edit. */
+  readonly earlier?: readonly (readonly string[])[];
   /** What is its own, if it shares files with other rows. */
   readonly definition?: string;
   /** Why this machine cannot run it. */
@@ -86,14 +88,12 @@ export class Side {
     try {
       const cwd = this.#makeProject(row, parent);
       if (row.build) await execa(row.build[0], row.build.slice(1), { cwd });
-      const words = [join(this.#harness, 'bin/harness.js'), ...row.words];
+      const bin = join(this.#harness, 'bin/harness.js');
       const env = { HARNESS_IS_BUILT: '1', HARNESS_SEED: '1', PASSWORD: 'c5e1f0a7d39b48e6' };
-      const { exitCode, timedOut, stdout, stderr } = await execa(process.execPath, words, {
-        cwd,
-        env,
-        reject: false,
-        timeout: TIMEOUT_MS,
-      });
+      const options = { cwd, env, reject: false, timeout: TIMEOUT_MS };
+      for (const words of row.earlier ?? [])
+        await execa(process.execPath, [bin, ...words], { ...options, env: { ...env, EARLIER: '1' } });
+      const { exitCode, timedOut, stdout, stderr } = await execa(process.execPath, [bin, ...row.words], options);
       const result = { code: timedOut ? null : (exitCode ?? null), json: jsonIn(stdout), error: stderr.slice(0, 300) };
       // Other results may be due to this machine, so the next call tries again.
       if (hasAnswer(result, row) && !isUnjudged(result, row)) {
@@ -131,11 +131,11 @@ function jsonIn(text: string): Json {
 }
 
 /** A hash, which does not depend on the folder of the checkout. */
-export const inputsOf = ({ tree, copies = [], words, files }: Row): string =>
+export const inputsOf = ({ tree, copies = [], words, files, earlier = [] }: Row): string =>
   hashOf(
     tree,
     copies.flatMap((path) => filesIn(tree, path)),
-    JSON.stringify([words, files]),
+    JSON.stringify([words, files, ...earlier]),
   );
 
 function hashOf(tree: string, files: readonly string[], more: string): string {
