@@ -2,14 +2,14 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { planOf } from '../plan/plan-of.ts';
 import { symptomOf } from '../runner/bug/symptom.ts';
+import { planWith } from '../testing/runner.ts';
 import type { KnownBug } from './bugs/known-bugs.ts';
 import { failedReplayOf } from './bugs/replays.ts';
 import { factsOf, type Sighting } from './bugs/sighting.ts';
 import { distinctReplays, readFailedReplays, writeFailedReplays } from './failed-replays.ts';
 
-const plan = planOf({ seed: 1 });
+const plan = planWith({ seed: 1 });
 const failure = { checker: 'orders', shape: 'lost', because: 'An order is lost.' };
 const sighting: Sighting = { plan, failure, symptom: symptomOf(failure), later: [], run: 'a', ...factsOf(plan, []) };
 const bug = { name: 'bug', failure } as KnownBug;

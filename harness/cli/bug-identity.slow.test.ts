@@ -28,7 +28,7 @@ function plant({ start = '', verdict = '{ valid: true }' }): void {
         summary: 'Pings.',
         generator: () => pings,
         finalGenerator: () => g.clients(g.eachThread(g.untilOk(pings))),
-        checkers: () => [{ name: 'orders', summary: 'Any.', check: async () => (${verdict}) }],
+        checkers: () => [{ name: 'orders', summary: 'Any.', check: async (history) => (${verdict}) }],
       }],
       start(runtime) {
         const see = start(runtime, code());
@@ -82,6 +82,26 @@ test.each([
   expect((await night(2)).code).toBe(0);
   edit({ kind: 'lost' });
   expect((await night(3)).code).toBe(1);
+});
+
+test('a file of 0.5.0 whose kind changed while shrinking needs one more acceptance', async () => {
+  const kind = `(history.length > 8 ? code().kind : 'duplicate')`;
+  plant({ verdict: `{ valid: false, kind: ${kind}, because: ${kind} + ': order 1' }` });
+  edit({ kind: 'duplicate' });
+  const file = await accept(await night(1));
+  const stored = JSON.parse(readFileSync(sandbox.path(file), 'utf8'));
+  stored.when.rule = 'orders: violation';
+  stored.finding.identity.kind = 'violation';
+  sandbox.write(file, JSON.stringify(stored));
+  // 0.5.0 wrote the same file if the drawn runs had this kind already, so it may be a new bug.
+  edit({ kind: 'lost' });
+  const red = await night(2);
+  expect(red.bugs.map(({ identity, accepted }) => [identity.kind, accepted])).toEqual([
+    ['lost', null],
+    ['duplicate', 'later'],
+  ]);
+  await accept(red);
+  expect((await night(3)).code).toBe(0);
 });
 
 /** Each smaller run that lacks the early requests has the other crash first. */

@@ -107,6 +107,7 @@ export class FakeStarter implements RunStarter {
 
 /** A stored campaign in which raft ran at 50 times real time, multiplied by `speed`. */
 export function storedNight(night: number, speed = 1): StoredCampaign {
+  const failure = { checker: 'linearizable', shape: 'stale read', because: 'A stale read.' };
   return {
     id: `night-${night}/1of1`,
     name: `night-${night}`,
@@ -125,9 +126,7 @@ export function storedNight(night: number, speed = 1): StoredCampaign {
     pairs: 40,
     causes: 1,
     targets: [{ target: 'raft', runs: 100, virtualMs: 500_000 * speed, wallMs: 10_000 }],
-    failing: [
-      { target: 'raft', checker: 'linearizable', shape: 'stale read', because: 'A stale read.', times: 2, run: null },
-    ],
+    failing: [{ row: { target: 'raft', ...failure, times: 2, run: null }, failure, plan: undefined }],
     samples: [
       { atMs: 5_000, runs: 60, failures: 0, reached: 12 },
       { atMs: 10_000, runs: 100, failures: night, reached: 15 },
