@@ -59,7 +59,7 @@ interface SearchOptions {
 }
 
 const HARNESS = fileURLToPath(new URL('../../../bin/harness.js', import.meta.url));
-const NAME = 'field';
+export const NAME = 'field';
 const POLL_MS = 200;
 /** A campaign ends its last run after its limit, and an explanation repeats runs. This ends those that hang. */
 const GRACE_MS = 5 * 60_000;
@@ -180,7 +180,7 @@ export function failingFlags(bug: Kinds, store: string): readonly string[] | und
   return found?.replay.split(' ').slice('npx harness test'.split(' ').length);
 }
 
-function harness(words: string[], { project, programs, store, harness = HARNESS }: Place, timeout: number) {
+export function harness(words: string[], { project, programs, store, harness = HARNESS }: Place, timeout: number) {
   return execa(process.execPath, [harness, ...words, '--store', store, '--no-config', '--json'], {
     cwd: project,
     env: { PATH: [...programs, process.env.PATH].join(delimiter), DO_NOT_TRACK: '1' },
@@ -194,7 +194,7 @@ function harness(words: string[], { project, programs, store, harness = HARNESS 
 const folderIn = ({ store }: Pick<Place, 'store'>): string => join(store, 'campaigns', NAME);
 
 /** The first line is the campaign, and the last one is empty or not yet complete. */
-function recordsIn(place: Place): RunRecord[] {
+export function recordsIn(place: Place): RunRecord[] {
   const path = join(folderIn(place), 'journal.jsonl');
   const lines = existsSync(path) ? readFileSync(path, 'utf8').split('\n').slice(1, -1) : [];
   return lines.map((line) => JSON.parse(line) as RunRecord);

@@ -25,14 +25,14 @@ export interface Result {
   readonly repaired?: Measured;
 }
 
-export type Results = { readonly [bug: string]: Result };
+export type Results<Row = Result> = { readonly [name: string]: Row };
 
-export function readResults(file: string): Results {
-  return existsSync(file) ? (JSON.parse(readFileSync(file, 'utf8')) as Results) : {};
+export function readResults<Row = Result>(file: string): Results<Row> {
+  return existsSync(file) ? (JSON.parse(readFileSync(file, 'utf8')) as Results<Row>) : {};
 }
 
 /** Reads the file again, because another call may have stored other rows meanwhile. Each row is one line. */
-export function saveResult(file: string, name: string, result: Result): void {
+export function saveResult<Row = Result>(file: string, name: string, result: NoInfer<Row>): void {
   const rows = Object.entries({ ...readResults(file), [name]: result });
   const lines = rows.map((row) => `  ${row.map((part) => JSON.stringify(part)).join(': ')}`).sort();
   writeFileSync(file, `{\n${lines.join(',\n')}\n}\n`);

@@ -39,6 +39,7 @@ testGeneratedParts([
   ['docs/write-a-wrapper.md', ['request: POST /invoke']],
   ['docs/test-a-sql-database.md', ['sqlClient(pg)']],
   ['docs/test-a-library.md', ['python3 -B node.py']],
+  ['docs/test-a-storage-engine.md', ['engine.put(key, value)', 'crash points seen', 'VALID  all']],
   ['docs/etcd.md', ['Lost change', 'from revision 57 -> [key-4=319@60']],
   ['docs/test-a-backend.md', ['idempotency-key']],
   ['docs/test-a-protocol.md', ['decodeMessage: decode', 'Why it happened']],

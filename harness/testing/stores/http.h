@@ -20,7 +20,7 @@ static void put(long key, long value);
 static const char *mode;
 static void (*after_acknowledgement)(void);
 
-static bool is(const char *name) { return strcmp(mode, name) == 0; }
+static inline bool is(const char *name) { return strcmp(mode, name) == 0; }
 
 static void require(bool holds, const char *problem) {
   if (holds) return;
