@@ -6,7 +6,7 @@ import { cpSync, mkdirSync, rmSync, symlinkSync } from 'node:fs';
 import { basename, join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { execa } from 'execa';
-import { commandOf, type Measurement, measure } from './disks/measure.ts';
+import { commandOf, type Measurement, measure, reportedLoss } from './disks/measure.ts';
 import { type Row, SETS } from './disks/rows.ts';
 import { tableOf } from './disks/table.ts';
 import { CACHE } from './field/install.ts';
@@ -33,6 +33,7 @@ const { values, positionals } = parseArgs({
     against: { type: 'string' },
     side: { type: 'string' },
     folder: { type: 'string', default: join(CACHE, 'disks') },
+    'skip-files': { type: 'boolean', default: false },
     again: { type: 'boolean', default: false },
     table: { type: 'boolean', default: false },
   },
@@ -114,7 +115,9 @@ async function run(task: Task): Promise<void> {
   const programs = row.programs === undefined ? [] : [join(project, row.programs)];
   const place = { project, programs, store: join(folder, 'runs', key), harness: join(side.root, 'bin/harness.js') };
   const result = await measure(row, place, task);
-  saveResult<Saved>(resultsFile, key, { ...result, ...conditionsOf(task) });
+  const readsReport = result.verdict === 'invalid' && !result.files && side.name === 'own' && !values['skip-files'];
+  const loss = readsReport ? await reportedLoss(place) : {};
+  saveResult<Saved>(resultsFile, key, { ...result, ...loss, ...conditionsOf(task) });
   console.error(`${key}: ${result.verdict} after ${result.seconds.toFixed(1)} s and run ${result.runs}`);
 }
 

@@ -1,10 +1,11 @@
 /** Runs one row with the command line, as a user does, until its first violation or its limit of processor time. */
 import { rmSync } from 'node:fs';
+import { z } from 'zod';
 import type { RunRecord } from '../../harness/campaign/record.ts';
 import type { TestResult } from '../../harness/runner/result.ts';
 import { trialsAndWarningsIn } from '../../harness/runner/trials/trial-counts.ts';
 import { measured } from '../episodes/processor-time.ts';
-import { harness, NAME, type Place, recordsIn } from '../field/campaign.ts';
+import { failingFlags, harness, NAME, type Place, recordsIn } from '../field/campaign.ts';
 import type { Row } from './rows.ts';
 
 export interface Outcome {
@@ -13,15 +14,20 @@ export interface Outcome {
   readonly runs: number;
   readonly operations: number;
   readonly points: { readonly seen: number; readonly tried: number; readonly crashes: number };
-  /** Those that the failure names as lost. */
-  readonly files: readonly string[];
   /** How the run with the violation was drawn. */
   readonly way?: string;
   /** The violation, or why the verdict is unknown. */
   readonly because?: string;
 }
 
-export interface Measurement extends Outcome {
+interface Loss {
+  /** The report's sentence about the lost write. */
+  readonly loss?: string;
+  /** The files in it. Missing if the report was not read. */
+  readonly files?: readonly string[];
+}
+
+export interface Measurement extends Outcome, Loss {
   readonly seconds: number;
 }
 
@@ -35,7 +41,7 @@ const HANG_MINUTES = 30;
 
 export function commandOf({ target, env = 'sim', settings, flags, nemesis }: Row, seed: number): string[] {
   return [
-    ...(nemesis === undefined ? ['campaign'] : ['test', '--nemesis', nemesis]),
+    ...(nemesis === undefined ? ['campaign'] : ['test', '--no-shrink', '--nemesis', nemesis]),
     ...['--target', target, '--env', env, '--seed', String(seed), '--jobs', '1'],
     ...Object.entries(settings).flatMap(([name, value]) => ['--setting', `${name}=${value}`]),
     ...(flags?.split(' ') ?? []),
@@ -85,9 +91,39 @@ async function test(words: string[], place: Place, limit: number): Promise<Measu
     runs: 1,
     operations,
     points: pointsOf(tested?.crashPoints),
-    files: [],
+    ...(valid === false && lossIn(checkers)),
     ...(because && { because }),
   };
+}
+
+/** An interrupted campaign stores no run, so this runs the command that it prints for its violation. */
+export async function reportedLoss(place: Place): Promise<Loss> {
+  const checker = recordsIn(place).find(isViolation)?.cause?.checker;
+  const flags = checker && failingFlags({ findings: [checker] }, place.store);
+  if (!flags) return { files: [], loss: 'The campaign has printed no command for its violation.' };
+  const words = flags.map((word) => word.replace(/^'(.*)'$/, '$1'));
+  const { stdout, stderr } = await harness(['test', ...words, '--no-shrink'], place, HANG_MINUTES * 60_000);
+  const { valid, checkers = {} } = JSON.parse(stdout || '{}') as Partial<TestResult>;
+  return valid === false ? lossIn(checkers) : { files: [], loss: `The run did not fail again. ${stderr}`.trim() };
+}
+
+const verdictWithLoss = z.object({
+  finding: z.object({
+    diskLoss: z.object({
+      sentences: z.array(z.string()),
+      files: z.array(z.object({ lost: z.array(z.object({ file: z.string(), to: z.string().optional() })) })),
+    }),
+  }),
+});
+
+/** A file counts only if the sentence names it, because the JSON also lists harmless losses. */
+export function lossIn(checkers: { readonly [name: string]: unknown }): Loss {
+  const [first] = Object.values(checkers).flatMap((one) => verdictWithLoss.safeParse(one).data?.finding.diskLoss ?? []);
+  if (first === undefined) return { files: [] };
+  const [loss = ''] = first.sentences;
+  const words = loss.split(/[,;:.]?(?: |$)/);
+  const names = first.files.flatMap(({ lost }) => lost.flatMap(({ file, to = file }) => [file, to]));
+  return { loss, files: [...new Set(names)].filter((name) => words.includes(name)) };
 }
 
 export type Run = Pick<RunRecord, 'outcome' | 'cause' | 'operations' | 'way' | 'crashPoints'>;
@@ -104,7 +140,6 @@ export function outcomeOf(records: readonly Run[]): Outcome {
     runs: counted.length,
     operations: counted.reduce((sum, { operations }) => sum + operations, 0),
     points: pointsOf(trialsAndWarningsIn(counted).crashPoints),
-    files: [],
     ...(failed?.way && { way: failed.way }),
     ...(!hasPassed && { because: deciding?.cause?.because ?? 'no run had a verdict' }),
   };

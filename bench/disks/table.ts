@@ -12,8 +12,9 @@ export interface Cell {
 const HEAD = ['row', 'seed', 'verdict', 'time', 'runs', 'operations', 'points tried', 'crashes', 'named files'];
 
 const isExpected = ({ row, result }: Cell): boolean => result.verdict === row.expected;
-const shouldNameFile = (cell: Cell): boolean => isExpected(cell) && cell.row.file !== undefined;
-const namesFile = ({ row, result }: Cell): boolean => result.files.some((name) => row.file?.test(name));
+const shouldNameFile = (cell: Cell): boolean =>
+  isExpected(cell) && cell.row.file !== undefined && cell.result.files !== undefined;
+const namesFile = ({ row, result }: Cell): boolean => (result.files ?? []).some((name) => row.file?.test(name));
 
 export function tableOf(cells: readonly Cell[]): string {
   const rows = [HEAD, HEAD.map(() => '---'), ...cells.map((cell) => columnsOf(cell, cells))];
@@ -25,7 +26,7 @@ export function tableOf(cells: readonly Cell[]): string {
 
 function columnsOf(cell: Cell, cells: readonly Cell[]): readonly (string | number)[] {
   const { row, seed, result } = cell;
-  const { verdict, seconds, points, files } = result;
+  const { verdict, seconds, points, files = [] } = result;
   const tenth = cells.find((other) => other.row.name === row.tenth && other.seed === seed);
   const growth =
     tenth && isExpected(tenth) && isExpected(cell) ? `, ${(seconds / tenth.result.seconds).toFixed(1)} times` : '';
