@@ -7,7 +7,7 @@ import { basename, join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { execa } from 'execa';
 import { commandOf, type Measurement, measure, reportedLoss } from './disks/measure.ts';
-import { type Row, SETS } from './disks/rows.ts';
+import { type Row, SETS, SOURCES } from './disks/rows.ts';
 import { tableOf } from './disks/table.ts';
 import { CACHE } from './field/install.ts';
 import { harnessVersion, readResults, saveResult } from './field/results.ts';
@@ -21,7 +21,6 @@ interface Saved extends Measurement {
 }
 
 const BAD_ARGUMENTS = 254;
-const SOURCES = ['harness/testing/stores', 'bench/disks/programs'];
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,

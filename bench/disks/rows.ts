@@ -1,8 +1,11 @@
 /** The sets of `npm run bench disks`: what each row runs, and what it should show. */
 
+/** The benchmark copies these folders into one. */
+export const SOURCES = ['harness/testing/stores', 'bench/disks/programs'];
+
 export interface Row {
   readonly name: string;
-  /** A built-in target, or a file of ./programs or of harness/testing/stores. */
+  /** A built-in target, or a file of `SOURCES`. */
   readonly target: string;
   readonly settings: { readonly [name: string]: string };
   readonly expected: 'valid' | 'invalid';
