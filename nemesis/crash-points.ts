@@ -24,14 +24,17 @@ const ABSENCE = {
 /** Longer outages get at most this share of the time, because a run that is mostly an outage says little. */
 const OUTAGE = { shortMs: 200, share: 0.4 };
 
+export const hasOnlyPoints = ({ words }: CrashShape): boolean =>
+  words.includes('points') || words.includes('kill-then-power');
+
 export function pointSearch(name: string, shape: CrashShape, named: readonly CrashFault[]): PointSearch {
-  const isOptional = !shape.words.includes('points');
+  const isOptional = !hasOnlyPoints(shape);
   const leavesNodesOut = !isOptional && !shape.words.includes('one') && !shape.words.includes('all');
   return {
     nemeses: leavesNodesOut ? [killNemesis(KILL, undefined)] : [],
     isOptional,
     begin(context) {
-      const order = new PointOrder(named, context.random);
+      const order = new PointOrder(shape.words.includes('kill-then-power') ? ['kill'] : named, context.random);
       const search = new Search({ name, shape, order, leavesNodesOut }, context);
       context.intercept((event, unsynced) => search.choose(event, unsynced));
       return () => order.crashes;
@@ -57,6 +60,7 @@ class Search {
   #earliestMs: number;
   #absent: readonly NodeId[] = [];
   #needsAllNodes = false;
+  #awaitsPowerFailure = false;
 
   constructor(options: Options, context: PointContext) {
     this.#options = options;
@@ -72,6 +76,7 @@ class Search {
     this.#advance();
     const isRecovering = this.#phase === 'recovering';
     const calm = this.#phase === 'serving' ? this.#context.successes() - this.#successes : 0;
+    if (this.#awaitsPowerFailure) return this.#phase === 'serving' ? this.#crash(event, 'power') : undefined;
     const fault = order.pass({ event, unsynced, isRecovering, calm });
     return fault && this.#crash(event, fault);
   }
@@ -100,6 +105,7 @@ class Search {
     const nodes = shape.words.includes('one') ? [event.node] : replicas.filter((node) => !absent.includes(node));
     if (this.#phase !== 'recovering') this.#outageSinceMs = this.#context.nowMs();
     this.#phase = 'down';
+    this.#awaitsPowerFailure = fault === 'kill' && shape.words.includes('kill-then-power');
     const value = { nemesis: name, fault, nodes, ...cueOf(event, 0), downMs: shape.numbers.down ?? DOWN_MS };
     return {
       op: { f: 'start-crash', value },

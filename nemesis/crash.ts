@@ -8,7 +8,7 @@
  */
 import { UserError } from '../harness/core/errors.ts';
 import type { Random } from '../harness/core/random.ts';
-import { pointSearch } from './crash-points.ts';
+import { hasOnlyPoints, pointSearch } from './crash-points.ts';
 import { cueOf, cueText, eventFilterOf, lagMsOf } from './cue.ts';
 import { fieldsOf, isStop, nodesOf, numberOf, textOf } from './decision.ts';
 import { cutPower, POWER_IS_BACK } from './disk.ts';
@@ -27,7 +27,7 @@ type Needs = (typeof NEEDS)[number];
 const WEIGHTED_FAULTS = ['power', 'power', 'power', 'power', 'torn', 'kill', 'pause'] as const;
 const FAULTS = ['power', 'torn', 'last-write', 'lose-names', 'reorder', 'kill', 'pause'] as const;
 export type CrashFault = (typeof FAULTS)[number];
-const WORDS = ['points', ...FAULTS, ...NODE_ACTIONS, 'one', 'all'] as const;
+const WORDS = ['points', 'kill-then-power', ...FAULTS, ...NODE_ACTIONS, 'one', 'all'] as const;
 export type CrashShape = Shape<(typeof WORDS)[number], 'down'>;
 
 const ORDINARY = { power: 'disk:lose-unsynced', torn: 'disk:torn-write', kill: 'kill', pause: 'pause' };
@@ -56,6 +56,8 @@ export const crash: BuiltInFamily<Needs> = {
   mustBeNamed: true,
   shapes: {
     points: 'each point of the write path in each state of the disk, also during recoveries; no drawn faults',
+    'kill-then-power':
+      'a kill at each point, and a power failure as soon as clients have read what it left; only by name',
     power: 'power failures that lose every un-synced write; back after 0.1 to 200 ms',
     torn: 'power failures in the middle of a write',
     'last-write': 'power failures that keep the last write and lose the un-synced ones before it',
@@ -78,7 +80,7 @@ export const crash: BuiltInFamily<Needs> = {
     return { ...rest, text: `${text} ${cueText(op, nodes.join())}` };
   },
   takesService: true,
-  undrawnShapes: ['points', 'last-write', 'lose-names', 'reorder'],
+  undrawnShapes: ['points', 'kill-then-power', 'last-write', 'lose-names', 'reorder'],
   isCostly: true,
   // A database that dies in a handshake tests how clients reconnect, and a worker that dies between two commands loses jobs.
   classics: ({ services = [] }) =>
@@ -107,7 +109,7 @@ export const crash: BuiltInFamily<Needs> = {
 function crashNemesis(name: string, shape: CrashShape): Nemesis<Needs> {
   const named = FAULTS.filter((fault) => shape.words.includes(fault));
   const weighted = [...WEIGHTED_FAULTS, ...named.filter((fault) => !Object.hasOwn(ORDINARY, fault))];
-  const onlyPoints = shape.words.includes('points');
+  const onlyPoints = hasOnlyPoints(shape);
   if (onlyPoints && (named.includes('pause') || shape.words.includes('receive')))
     throw new UserError(`nemesis "${name}": points are crashes at writes, syncs and sends; remove pause and receive`);
   return {

@@ -12,8 +12,12 @@ import { sum } from './victims.ts';
 const MAX_POINTS = 500;
 /** A point that comes so often, and at most so many operations apart, will soon come again. So its crash can wait. */
 const COMMON = { passes: 3, apart: 10 };
-/** Successful operations before the first crash, which needs data to lose, and between two crashes at common points. */
-const CALM = { first: 20, least: 3 };
+/**
+ * The least numbers of successful operations between crashes. The first crash needs a `long` calm, to have data to lose.
+ * So does the one after a kill: many engines serve what a killed process has left in the page cache, and sync it only with
+ * their next write. That loses no acknowledged write, so only `kill-then-power` looks for it.
+ */
+const CALM = { long: 20, least: 3 };
 /** The clients must be served now and then, because only their reads show a loss. */
 const MAX_IN_A_ROW = 3;
 
@@ -47,6 +51,7 @@ export class PointOrder {
   #recovery: readonly Point[] = [];
   /** So many rare points pass first. Otherwise each run would try only the first steps of a recovery or a compaction. */
   #skips = { recovery: 0, load: 0 };
+  #needsLongCalm = true;
   #inARow = 0;
   #repeats = 0;
 
@@ -72,6 +77,7 @@ export class PointOrder {
     if (!hasUntriedState(point)) this.#repeats++;
     if (!isRecovering) this.#recovery = [...this.#passes.keys()].filter(({ isOfRecovery }) => isOfRecovery);
     const fault = point.faults[point.crashes++ % point.faults.length];
+    this.#needsLongCalm = fault === 'kill' && this.#named.join() !== 'kill';
     this.#beginAgain();
     return fault;
   }
@@ -80,9 +86,8 @@ export class PointOrder {
     const { node, action, kind } = moment.event;
     const exact = nameOf(`${this.#before.get(node) ?? ''}${action} ${kind}`, moment);
     const name = this.#points.has(exact) || this.#points.size < MAX_POINTS ? exact : nameOf(action, moment);
-    // Without its kind, because messages come in any order. One that tells of un-synced data matters to the next step.
-    const ofSend = moment.unsynced.data ? 'early send > ' : '';
-    this.#before.set(node, action === 'send' ? ofSend : `${action} ${kind} > `);
+    // Messages come in any order, and each pair of them would be a point.
+    this.#before.set(node, action === 'send' ? '' : `${action} ${kind} > `);
     const known = this.#points.get(name);
     if (known !== undefined) return known;
     const point = { faults: this.#faultsAt(moment), isOfRecovery: moment.isRecovering, crashes: 0, isCommon: false };
@@ -92,7 +97,7 @@ export class PointOrder {
 
   /** Each crash at a point makes it wait longer, or less likely, so that those which were tried least come first. */
   #isDue(point: Point, calm: number): boolean {
-    if (this.#inARow === 0 && calm < CALM.first) return false;
+    if (this.#needsLongCalm && calm < CALM.long) return false;
     if (!hasUntriedState(point)) return calm >= this.#patience + point.crashes;
     if (point.isCommon) return calm >= CALM.least + point.crashes;
     if (this.#inARow >= MAX_IN_A_ROW && calm < CALM.least) return false;

@@ -1,5 +1,6 @@
 /** Prepares a campaign for `decide`: the checklist of each recorded run, and what each entry demands. It decides nothing. */
 
+import { fitsCluster } from './drawn-faults.ts';
 import type { Item } from '../../checkers/checker.ts';
 import { isAdversary, meansFor } from '../../nemesis/adversary/index.ts';
 import { nemesesFor } from '../../nemesis/adversary/means.ts';
@@ -28,7 +29,8 @@ export function wantedNemeses(entry: Entry): readonly string[] {
   const { nemeses, nodes } = entry;
   if (isFixed(entry, 'nemeses')) return nemeses;
   const isAlone = ('choices' in nodes ? Math.max(...nodes.choices) : nodes.high) === 1;
-  return [...new Set(nemeses.map(familyOf))].filter((family) => !(isAlone && traitsOf(family).hitsOnlyMessages));
+  const fitsOneNode = (family: string): boolean => !traitsOf(family).hitsOnlyMessages && fitsCluster(entry, family, 1);
+  return [...new Set(nemeses.map(familyOf))].filter((family) => !isAlone || fitsOneNode(family));
 }
 
 /** `ofInvalid` is the role of the runs with a violation. */

@@ -1,0 +1,51 @@
+import { expect, test } from 'vitest';
+import { randomOf } from '../harness/core/random.ts';
+import type { CrashFault } from './crash.ts';
+import { PointOrder } from './point-order.ts';
+
+const RECOVERY = [...'abcdefghij'].map((letter) => `recover-${letter}`);
+const COMPACTION = [...'abcdef'].map((letter) => `compact-${letter}`);
+
+/** A node that appends for each operation, and compacts after 50 operations of one process. */
+function crashesIn(operations: number, seed: number, named: readonly CrashFault[] = []) {
+  const order = new PointOrder(named, randomOf(seed));
+  const crashes: { kind: string; fault: CrashFault; calm: number }[] = [];
+  const crashesAt = (kinds: readonly string[], calm: number) =>
+    kinds.some((kind) => {
+      const event = { node: 'n1', action: 'write', kind, skip: 0, leadMs: 0 } as const;
+      const fault = order.pass({ event, unsynced: { data: true, names: false }, isRecovering: calm === 0, calm });
+      return fault !== undefined && crashes.push({ kind, fault, calm }) > 0;
+    });
+  for (let done = 0, calm = 1; done < operations; done++, calm++) {
+    if (!crashesAt(['log', ...(calm % 50 === 0 ? COMPACTION : [])], calm)) continue;
+    calm = 0;
+    while (crashesAt(RECOVERY, 0));
+  }
+  return crashes;
+}
+
+test('each step of the load, the recovery and the compaction gets each state', () => {
+  const crashes = crashesIn(10_000, 1);
+  for (const kind of ['log', ...RECOVERY, ...COMPACTION]) {
+    const faults = new Set(crashes.filter((one) => one.kind === kind).map(({ fault }) => fault));
+    expect([kind, ...[...faults].sort()]).toEqual([kind, 'kill', 'last-write', 'power', 'torn']);
+  }
+});
+
+test('short runs with different seeds reach all steps of a recovery', () => {
+  const kinds = Array.from({ length: 30 }, (_, seed) => crashesIn(60, seed).map(({ kind }) => kind));
+  expect(kinds.flat()).toEqual(expect.arrayContaining(RECOVERY));
+});
+
+test('clients are served after three crashes in a row, and for longer after a kill', () => {
+  const crashes = crashesIn(2_000, 2);
+  expect(crashes.map(({ calm }) => (calm === 0 ? 'r' : 'l')).join('')).not.toContain('rrr');
+  const afterKills = crashes.filter((_, at) => crashes[at - 1]?.fault === 'kill');
+  expect(Math.min(...afterKills.map(({ calm }) => calm))).toBe(20);
+});
+
+test('named faults are the only ones', () => {
+  expect(new Set(crashesIn(500, 1, ['reorder', 'kill']).map(({ fault }) => fault))).toEqual(
+    new Set(['reorder', 'kill']),
+  );
+});
