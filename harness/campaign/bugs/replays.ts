@@ -3,6 +3,7 @@
  * the way becomes a sighting, because it may belong to another bug.
  */
 
+import { createHash } from 'node:crypto';
 import { openRun } from '../../../histories/index.ts';
 import { UserError, unlessRefused } from '../../core/errors.ts';
 import { objectOf } from '../../core/json.ts';
@@ -13,7 +14,7 @@ import { storedCircumstances, storedViolations } from '../../explain/stored-fail
 import type { Failure } from '../../plan/reproduction/reproduction.ts';
 import { planOfRun } from '../../plan/stored-plan.ts';
 import { targetIn, targetNameIn } from '../../plan/test.ts';
-import { failuresByTime, failuresOf, isSameFailure } from '../../runner/bug/failure.ts';
+import { failuresByTime, failuresOf } from '../../runner/bug/failure.ts';
 import { isSameSymptom, type Symptom, symptomKey, symptomOf, TOLERANCES } from '../../runner/bug/symptom.ts';
 import { callsIn } from '../../runner/replay/calls.ts';
 import type { TestResult } from '../../runner/result.ts';
@@ -128,7 +129,7 @@ function sightingOf(result: InvalidRun, bug: KnownBug | undefined): Sighting {
   const own = bug && provingFailure({ plan, checkers, calls }, bug);
   const failure = own ?? failuresByTime(checkers)[0];
   if (failure === undefined) throw new UserError(`${run}: the results of this failed replay have no violation`);
-  const later = failuresByTime(checkers).filter((one) => !isSameFailure(failure, one, TOLERANCES.sameCode));
+  const later = failuresByTime(checkers).filter((one) => !isSameSymptom(failure, one, TOLERANCES.sameCode));
   const situations = Object.keys({ ...result.situations, ...objectOf(objectOf(stored).situations) });
   const facts = factsOf(plan, situations, storedCircumstances(run));
   return {
@@ -151,11 +152,12 @@ function provenSymptom({ identity, failure: recorded }: KnownBug, failure: Failu
   return { ...symptomOf(failure), kind, ...(site && site !== symptomOf(recorded).site && { site }) };
 }
 
-export function failedReplayOf(
-  { plan, failure, run }: Sighting,
-  { name, failure: { checker, shape } }: KnownBug,
-): FailedReplay {
-  return { target: targetNameIn(plan), ...failure, earlier: { name, checker, shape }, run };
+export function failedReplayOf(sighting: Sighting, { name, failure: { checker, shape } }: KnownBug): FailedReplay {
+  const { plan, failure, run, later, proves, settings, faults, hasRestart, requests, situations } = sighting;
+  const symptoms = [failure, ...later].map(symptomOf);
+  const facts = [plan.seed, proves?.name, symptoms, settings, faults, hasRestart, requests, situations];
+  const key = createHash('sha256').update(JSON.stringify(facts)).digest('hex').slice(0, 16);
+  return { target: targetNameIn(plan), ...failure, earlier: { name, checker, shape }, run, key };
 }
 
 /** A failed replay of a shard, or from before an interruption. Undefined if its run is lost. */
