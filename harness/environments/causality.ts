@@ -3,7 +3,7 @@
  * which earlier event caused that, and what it did. Following `cause` backwards gives the chain that led to an event.
  */
 
-import type { LostChange } from '../../histories/disk-record.ts';
+import type { DiskRecord, LostChange } from '../../histories/disk-record.ts';
 import type { InvariantStatement, NodeId } from '../../targets/runtime.ts';
 import type { NodeStatus, Violation } from '../../targets/target.ts';
 import type { Json } from '../core/json.ts';
@@ -55,7 +55,13 @@ export type Trigger =
   | { readonly kind: 'callback' }
   | { readonly kind: 'start' }
   /** The process has ended or the power has failed. `lostWrites` were not synced, and are gone in whole or in part. */
-  | { readonly kind: 'crash'; readonly lostWrites: number; readonly lost?: readonly LostChange[] }
+  | {
+      readonly kind: 'crash';
+      readonly lostWrites: number;
+      readonly lost?: readonly LostChange[];
+      /** @internal */
+      readonly record?: Omit<DiskRecord, 'node'> | undefined;
+    }
   /** The host acted without an event of its own, for example because the runner gave a client an operation. */
   | { readonly kind: 'call' };
 

@@ -45,8 +45,8 @@ test('each report names the lost rename', async () => {
   writeFileSync(sandbox.path('store.mjs'), STORE);
   writeFileSync(sandbox.path('target.yaml'), TARGET);
   const flags = '--env sim --nemesis disk:lose-names@0.3 --time-limit 1 --rate 30 --key-count 1 --seed 1';
-  const { stdout } = await sandbox.run(`test --target ${sandbox.path('target.yaml')} ${flags}`);
-  expect(stdout.split('\nDisk ')[1]?.replaceAll(/\s+/g, ' '), stdout).toMatch(LOSS);
+  const { out } = await sandbox.run(`test --target ${sandbox.path('target.yaml')} ${flags}`, { isExplained: true });
+  expect(out.split('\nDisk ')[1]?.replaceAll(/\s+/g, ' '), out).toMatch(LOSS);
   const { result: story } = await sandbox.json<Story>(`inspect ${sandbox.path('store/latest')}`);
   expect(story.sentences[0]).toMatch(LOSS);
   expect(story.diskLoss?.files.map(({ path }) => path)).toContain('<b>state');

@@ -104,7 +104,7 @@ export class FileLog {
 
   synced(upTo: number, range?: { readonly start: number; readonly end: number }): void {
     this.isSynced = true;
-    if (range !== undefined) {
+    if (range !== undefined && (range.start > 0 || range.end < this.size)) {
       this.add('sync', upTo, range.start, Math.max(0, Math.min(range.end, this.size) - range.start));
       return;
     }

@@ -135,7 +135,7 @@ export class HostDisk extends DiskWithFaults {
   }
 
   /** On a full disk no part of an un-synced write can survive. Adds what is undone to `lost`. */
-  crash(kind: CrashKind, lost?: LostChange[]): CrashLoss {
+  crash(kind: CrashKind, lost?: LostChange[], recordsKill = false): CrashLoss {
     let [writes, bytes] = [0, 0];
     if (kind === 'kill' && this.hasPageCache) return { writes, bytes };
     const possible = this.isFull && kind !== 'lose-names' ? 'lose' : crashKindOn(this.rules, kind);
@@ -144,7 +144,7 @@ export class HostDisk extends DiskWithFaults {
       bytes += loss.bytes;
     }
     // Older plans keep their histories byte by byte.
-    const isRecorded = kind !== 'kill' && this.rules.followsLinux === true;
+    const isRecorded = (kind !== 'kill' || recordsKill) && this.rules.followsLinux === true;
     this.#log.close(isRecorded);
     const record = isRecorded ? (this.fileSystem?.log.record ?? this.#log.record) : undefined;
     return record ? { writes, bytes, record } : { writes, bytes };

@@ -319,9 +319,9 @@ export class NodeHost extends Host {
 
   #loseUnsynced(kind: CrashKind): CrashLoss {
     const lost: LostChange[] = [];
-    const loss = this.disk.crash(kind, lost);
+    const loss = this.disk.crash(kind, lost, this.context.causes !== undefined);
     this.context.counts.writesLost += loss.writes;
-    this.context.causes?.begin(this, { kind: 'crash', lostWrites: loss.writes, lost });
+    this.context.causes?.begin(this, { kind: 'crash', lostWrites: loss.writes, lost, record: loss.record });
     return loss;
   }
 }

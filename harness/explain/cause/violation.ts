@@ -9,6 +9,7 @@ import { blamedIn } from '../../episodes/reproduction.ts';
 import { SERIAL } from '../../episodes/serial/verdict.ts';
 import type { Failure } from '../../plan/reproduction/reproduction.ts';
 import { findingOf } from '../../runner/bug/failure.ts';
+import { withDiskLosses } from '../../runner/verdict/disk-loss.ts';
 import { resultOf } from '../../workloads/api/rule-event.ts';
 import { cellsOf } from '../../workloads/api/witness.ts';
 import { listOf } from '../stored-verdicts.ts';
@@ -53,12 +54,23 @@ export function violationOf(traced: Trace): Violation {
     missedNs: found?.result.outcome === 'missed' ? found.op.time : undefined,
     kind: finding?.kind === UNNAMED_KIND ? undefined : finding?.kind,
     headline: finding?.headline ?? because,
-    diskLoss: finding?.diskLoss,
+    diskLoss: diskLossIn(traced),
     operations: new Set(operations.map(({ id }) => id)),
     culprit: (byEnd.findLast(({ role }) => role === 'culprit' || role === 'replica') ?? byEnd.at(-1))?.id,
     ...wrongEvent(finding, traced),
     values: new Set(values.filter((value) => typeof value === 'number' && value >= LOWEST_VALUE)),
   };
+}
+
+/** Shrinking turns the power failures of a protocol into kills, whose losses are not in the history. */
+function diskLossIn({ plan: { reproduction }, result, history, events }: Trace): Finding['diskLoss'] {
+  const traced = events.flatMap(({ host, timeNs, trigger }) =>
+    trigger.kind === 'crash' && trigger.lostWrites > 0 && trigger.record
+      ? { timeNs, disk: { node: host, ...trigger.record } }
+      : [],
+  );
+  const run = { history, nodes: reproduction.nodes, isFuse: false, isReproduction: true, traced };
+  return findingOf(withDiskLosses(result.checkers, run), reproduction.failure)?.diskLoss;
 }
 
 /** What the explanation of a service needs to choose among its requests. */

@@ -1,8 +1,7 @@
 /** Draws the last calls of each file before a power failure: a column for each file, and time from top to bottom. */
 import type { DiskCall, DiskLoss } from '../../../histories/disk-record.ts';
-import { msToNs } from '../../core/time.ts';
-import { printable } from '../../core/wording.ts';
-import { count, instant, lengthOf, number } from './words.ts';
+import { duration, printable } from '../../core/wording.ts';
+import { count, instant, number } from './words.ts';
 
 const MARKS = { lost: '✕ lost', kept: 'kept without a sync', durable: undefined } as const;
 const VERBS: { readonly [call in DiskCall['call']]?: string } = { creation: 'create', removal: 'remove' };
@@ -32,7 +31,7 @@ export function DiskFigure({ loss }: { readonly loss: DiskLoss | undefined }) {
             const skipped = call.order - (rows[at - 1]?.call.order ?? call.order) - 1;
             return (
               <tr key={call.order} class={skipped > 0 ? 'after-gap' : undefined}>
-                <td class="muted">{lengthOf(msToNs(call.ageMs))}</td>
+                <td class="muted">{duration(call.ageMs)}</td>
                 {files.map((file) => (
                   <td key={file.path}>{file.path === path && <Call call={call} />}</td>
                 ))}
@@ -43,7 +42,7 @@ export function DiskFigure({ loss }: { readonly loss: DiskLoss | undefined }) {
         <tfoot>
           <tr>
             <td colSpan={files.length + 1}>
-              <strong>Power failure at {instant(timeNs)}.</strong>{' '}
+              <strong>Crash at {instant(timeNs)}.</strong>{' '}
               <span class="muted">
                 A lost write may be there in part. A dashed line stands for calls that are left out.
               </span>

@@ -18,6 +18,7 @@ export interface ShownViolation {
   readonly dependencies?: readonly DependencyStep[] | undefined;
   readonly faults: readonly (Interval & { readonly text: string })[];
   readonly affected?: AffectedTimes | undefined;
+  readonly diskLoss?: { readonly timeNs: number } | undefined;
 }
 
 export interface AffectedTimes extends Pick<Affected, 'how' | 'ids' | 'atLeast'> {
@@ -62,7 +63,13 @@ export const AFFECTED_WORDS: Readonly<Record<Affected['how'], string>> = {
 const MAX_OPERATIONS = 7;
 const MAX_FAULT_ROWS = 3;
 
-export function violationLayout({ witness, dependencies = [], faults, affected }: ShownViolation): ViolationLayout {
+export function violationLayout({
+  witness,
+  dependencies = [],
+  faults,
+  affected,
+  diskLoss,
+}: ShownViolation): ViolationLayout {
   const { cycle, others, omitted } = chosenAmong(witness, dependencies);
   const shown = [...cycle.map(({ one }) => one), ...others];
   const whole = hullOf(affected?.operations ?? []);
@@ -70,7 +77,9 @@ export function violationLayout({ witness, dependencies = [], faults, affected }
   if (times.length === 0) return { rows: [], omitted, focus: undefined };
   const [firstNs, lastNs] = [Math.min(...times), Math.max(...times)];
   const during = faults.filter(({ fromNs, toNs }) => fromNs <= lastNs && toNs >= firstNs);
-  const named = during.length > MAX_FAULT_ROWS ? during.slice(0, MAX_FAULT_ROWS - 1) : during;
+  const fitting = diskLoss && during.find(({ fromNs }) => fromNs >= diskLoss.timeNs);
+  const few = fitting ? [fitting] : during.slice(0, MAX_FAULT_ROWS - 1);
+  const named = during.length > MAX_FAULT_ROWS ? few : during;
   const ofFaults = named.flatMap(({ fromNs, toNs }) => [fromNs, toNs]).filter((ns) => ns > firstNs && ns < lastNs);
   const place = scaleOf([...times, ...ofFaults]);
   const spanOf = ({ fromNs, toNs }: Interval): Span => ({ from: place(fromNs), to: place(toNs) });
@@ -104,7 +113,7 @@ export function violationLayout({ witness, dependencies = [], faults, affected }
       dependency,
     };
   };
-  const later = during.slice(named.length);
+  const later = during.filter((fault) => !named.includes(fault));
   const { how = 'lost', atLeast, operations = [], others: unaffected = [] } = affected ?? {};
   const rows = [
     ...cycle.map(({ one, dependency }) => operationRow(one, dependency)),
@@ -117,7 +126,7 @@ export function violationLayout({ witness, dependencies = [], faults, affected }
     ...rowOf('ok', count(unaffected.length, 'others'), 'succeeded', unaffected),
     ...others.map((one) => operationRow(one)),
     ...named.flatMap((fault) => rowOf('fault', 'fault', fault.text, [fault])),
-    ...rowOf('fault', count(later.length, 'faults'), 'later in this time', later),
+    ...rowOf('fault', count(later.length, 'faults'), `${fitting ? 'also' : 'later'} in this time`, later),
   ];
   const focus = cycle.length === 0 ? focusOf(shown) : undefined;
   return { rows, omitted, focus: focus && spanOf(focus) };

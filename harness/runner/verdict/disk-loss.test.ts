@@ -177,6 +177,19 @@ test('a lost element is searched from its own call, also if the finding shows no
   ]);
 });
 
+test('a traced kill is told by its record', () => {
+  const { record = expect.fail('no record') } = new Store(HARMLESS).files.log;
+  const value = { nemesis: 'kill', decision: { nodes: ['n1'] }, bites: 1 };
+  const timeNs = msToNs(1);
+  const history = [{ index: 0, time: timeNs, process: 'nemesis', type: 'info', f: 'start-kill', value } as Op];
+  const loss = new Store('put 1').told({
+    hasFailed: true,
+    history,
+    traced: [{ timeNs, disk: { node: 'n1', ...record } }],
+  });
+  expect(loss?.sentences[0]).toContain('In the kill at 0.001 s, n1 loses the write to head');
+});
+
 test('FUSE is named only if something was lost', () => {
   const told = (script: string) => new Store(`put 1, ${script}, get 0`).told({ isFuse: true })?.sentences.join();
   expect(told(HARMLESS)).toContain('syncfs');

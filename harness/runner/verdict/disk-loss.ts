@@ -19,6 +19,8 @@ export interface DiskRun {
   readonly isFuse: boolean;
   /** A reproduction mostly has only the faults that its failure needs. */
   readonly isReproduction: boolean;
+  /** A kill of a protocol loses writes, too. Only a traced run has these records. */
+  readonly traced?: readonly { readonly timeNs: number; readonly disk: DiskRecord }[];
 }
 
 export function withDiskLosses(verdicts: Verdicts, run: DiskRun): Verdicts {
@@ -43,7 +45,7 @@ interface Crash {
 }
 
 /** From the events, because `disk:lost-fsync` cuts the power when it ends. */
-function crashesIn({ history, nodes: all }: DiskRun): readonly Crash[] {
+function crashesIn({ history, nodes: all, traced = [] }: DiskRun): readonly Crash[] {
   const decisions = new Map<string, FaultEvent>();
   return faultEventsIn(history).flatMap((event) => {
     const { f, phase, nemesis, decision = null, outcome, time } = event;
@@ -56,7 +58,8 @@ function crashesIn({ history, nodes: all }: DiskRun): readonly Crash[] {
     const kills = phase === 'start' && (outcome?.bites ?? 0) > 0 && classOf({ f, value: decision }) === RESTART;
     if (writesLost === undefined && !kills) return [];
     const nodes = Array.isArray(named) ? named.map(String) : all;
-    const records = Array.isArray(disks) ? disks.filter(isDiskRecord) : [];
+    const ofKill = traced.flatMap(({ timeNs, disk }) => (timeNs === time && nodes.includes(disk.node) ? disk : []));
+    const records = Array.isArray(disks) ? disks.filter(isDiskRecord) : ofKill;
     return { decidedNs, doneNs: time, nodes, cutsPower: !kills, disks: records };
   });
 }
@@ -93,7 +96,7 @@ function diskLossOf(checker: string, finding: Finding, all: readonly Crash[], ru
   const gap = gaps.find((one) => isAlone || within(one).some(({ disks }) => disks.length > 0)) ?? gaps[0];
   const nodes = gap === undefined && finding.nodes.length > 0 ? finding.nodes : run.nodes;
   const endNs = timeNs ?? operations.at(-1)?.toNs ?? Infinity;
-  const crashes = gap ? within(gap) : lastInARow(all, { nodes, endNs }, run.history);
+  const crashes = gap ? within(gap) : lastInARow(all, { nodes, endNs }, run);
   const suspects = suspectsIn(crashes, gap).filter(({ disk }) => nodes.includes(disk.node));
   // The first power failure takes an unsynced value, and a node fails at its first start after the damage.
   const [best] = (gap ? suspects : suspects.toReversed()).toSorted(byFit);
@@ -105,6 +108,7 @@ function diskLossOf(checker: string, finding: Finding, all: readonly Crash[], ru
   const chosen = { timeNs: crash.decidedNs, crashes: crashes.length };
   const sentences = diskSentences(disk, best, {
     ...chosen,
+    cutsPower: crash.cutsPower,
     isBetween: isAlone && gap !== undefined,
     others,
     isFuse: run.isFuse,
@@ -112,13 +116,17 @@ function diskLossOf(checker: string, finding: Finding, all: readonly Crash[], ru
   return { ...chosen, sentences, ...disk };
 }
 
+/** A reproduction with no more crashes probably needs them all. */
+const SHRUNK_CRASHES = 3;
+
 /** The last crash of these nodes, and those before it since an operation last succeeded through them. */
 function lastInARow(
   all: readonly Crash[],
   { nodes, endNs }: { readonly nodes: readonly string[]; readonly endNs: number },
-  history: readonly Op[],
+  { history, isReproduction }: DiskRun,
 ): readonly Crash[] {
   const own = all.filter((crash) => crash.decidedNs <= endNs && crash.nodes.some((node) => nodes.includes(node)));
+  if (isReproduction && all.length <= SHRUNK_CRASHES) return own;
   const lastNs = own.at(-1)?.decidedNs ?? 0;
   const served = history.findLast(
     (op) => op.type === 'ok' && op.time <= lastNs && (op.node === undefined || nodes.includes(op.node)),

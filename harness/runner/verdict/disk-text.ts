@@ -25,6 +25,7 @@ export interface Damage {
 export interface Choice {
   readonly timeNs: number;
   readonly crashes: number;
+  readonly cutsPower: boolean;
   /** The only node has crashed between a confirmed value and the wrong answer. */
   readonly isBetween: boolean;
   /** The other nodes that lost something in the same power failure. */
@@ -66,7 +67,7 @@ function callText({ file: { path }, call: { call, file = path, to, position = 0 
 
 export function diskSentences(record: DiskRecord, damage: Damage, choice: Choice): readonly string[] {
   const { file, overtaker, survivor } = damage;
-  const start = `In the power failure at ${at(choice.timeNs)}, ${printable(record.node)}`;
+  const start = `In the ${choice.cutsPower ? 'power failure' : 'kill'} at ${at(choice.timeNs)}, ${printable(record.node)}`;
   const kept = survivor && `keeps the unsynced ${callText(survivor)}`;
   const lost = file ? `loses ${lossText(file, overtaker)}` : 'loses no write';
   const isReplaced = overtaker?.file === file && overtaker?.call.replaces;
