@@ -10,6 +10,7 @@ import type { ConnectionLog } from '../../../histories/runs/connections.ts';
 import type { LogLine } from '../../../histories/runs/merged-log.ts';
 import { hasFinished, nodesIn, type StateChange } from '../../../histories/states.ts';
 import { haveReadBack, trialAt, trialsIn } from '../../../histories/trials.ts';
+import { classOf, POWER, RESTART } from '../../../nemesis/fault-class.ts';
 import { traitsOf } from '../../../nemesis/index.ts';
 import { outageOf } from '../../../nemesis/outage.ts';
 import { nsToMs } from '../../core/time.ts';
@@ -354,7 +355,10 @@ function reignStep(reign: Reign): ObservedStep {
 
 /** Each time that a node went down without a fault that tells so, with its restart. */
 function crashes({ states, faults }: Surroundings): readonly (readonly ObservedStep[])[] {
-  const stopping = faults.filter(({ event }) => traitsOf(event.nemesis).stopsNodes || event.family === 'crash');
+  const stopping = faults.filter(
+    ({ event: { nemesis, f, decision = null } }) =>
+      traitsOf(nemesis).stopsNodes || [RESTART, POWER].includes(classOf({ f, value: decision })),
+  );
   return states.flatMap((change, at) => {
     const { node, time, up } = change;
     if (up || hasFinished(change) || states.slice(0, at).findLast((state) => state.node === node)?.up !== true)
