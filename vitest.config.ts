@@ -41,6 +41,8 @@ const sharing = [
   'harness/workloads/{all-saboteurs,forms,locks,ready,saboteurs,transactions,maelstrom/definitions,maelstrom/runs}',
   'harness/workloads/api/{saboteurs,saboteur-seeds}',
   'harness/testing/fuzz/alarms/false-alarms',
+  'harness/{report/layout,serve/routes,definitions/wrapper/saboteurs,testing/ci/nightly}',
+  'harness/runner/{run,faults/impossible-start,promises/final-probe}',
   // These run the product only in other processes.
   'harness/cli/{etcd-members,examples,postgres,process,reach,real-episodes,real-processes,scenarios,scripted}',
   'harness/cli/{help-examples,secrets,shared-store,stopped-searches,upgrades,workers,commands/campaign-nights}',
