@@ -42,7 +42,7 @@ export function trialsAndWarningsIn(runs: readonly Evidence[]): Evidence {
   const names = [...new Set(all.flatMap((one) => one.names))];
   const warnings = runs.flatMap((one) => Object.entries(one.warnings ?? {})).reverse();
   const changes = runs.flatMap(({ leaderChanges }) => leaderChanges ?? []);
-  const points = runs.flatMap(({ crashPoints }) => crashPoints ?? []);
+  const points = runs.flatMap(({ crashPoints }) => (crashPoints ? [crashPoints] : []));
   return {
     ...(points.length > 0 && { crashPoints: merged(points, (one, other) => one + other) }),
     ...(changes.length > 0 && { leaderChanges: changes.reduce((total, one) => total + one) }),

@@ -44,10 +44,12 @@ function recoveryOf(test: Test, cluster: Cluster): Recovery {
 }
 
 /** The operations of a reproduction contain these reads. */
-function readBackOf({ plan, workload }: Test, cluster: Cluster): ReadBack | undefined {
+function readBackOf({ plan, workload, nemeses }: Test, cluster: Cluster): ReadBack | undefined {
   const { readsOf } = workload;
   if (!plan.readBack || readsOf === undefined || plan.reproduction !== undefined) return undefined;
   const primaries = () => cluster.nodes.filter((node) => isPrimary(cluster, node));
-  const skipsDueKeys = kindOfRun(plan).hasRealPrograms && workload.independent !== undefined;
+  // After a crash point the reads come first, because the next write would sync what the crash has left.
+  const triesPoints = nemeses.some(({ points }) => points?.isOptional === false);
+  const skipsDueKeys = kindOfRun(plan).hasRealPrograms && workload.independent !== undefined && !triesPoints;
   return new ReadBack({ keyCount: plan.keyCount, readsOf, primaries, skipsDueKeys });
 }
