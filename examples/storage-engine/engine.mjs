@@ -3,7 +3,7 @@
 import fs from 'node:fs';
 import { join } from 'node:path';
 
-const FULL_LOG = 20;
+const FULL_LOG = 5;
 
 function sync(path) {
   const file = fs.openSync(path, 'r');
@@ -22,7 +22,8 @@ function recordsIn(path) {
 export function open(directory, { isRepaired }) {
   const [log, snapshot, temporary] = ['log', 'snapshot', 'snapshot.tmp'].map((name) => join(directory, name));
   const recovered = recordsIn(log);
-  const values = new Map([...recordsIn(snapshot), ...recovered]);
+  const saved = fs.existsSync(snapshot) ? JSON.parse(fs.readFileSync(snapshot, 'utf8')) : [];
+  const values = new Map([...saved, ...recovered]);
   const logFile = fs.openSync(log, 'a');
   let logLength = recovered.length;
   fs.ftruncateSync(logFile, Buffer.byteLength(recovered.map(lineOf).join('')));
@@ -31,7 +32,7 @@ export function open(directory, { isRepaired }) {
   sync(directory);
 
   function checkpoint() {
-    fs.writeFileSync(temporary, [...values].map(lineOf).join(''));
+    fs.writeFileSync(temporary, JSON.stringify([...values]));
     if (isRepaired) sync(temporary);
     fs.renameSync(temporary, snapshot);
     if (!isRepaired) sync(snapshot);

@@ -87,6 +87,11 @@ export const EXAMPLE_LINES: readonly string[] = [
     '--nemesis traitor:n2+n3:equivocate',
   ),
   test(
+    'storage-engine/target.yaml --nemesis crash:points --rate 100 --key-count 1 --ops-per-key 10 --fail-fast',
+    '--time-limit 2 --repaired yes',
+    '--time-limit 30 --repaired no',
+  ),
+  test(
     `tickets/target.ts ${REAL} --nodes 2`,
     '--time-limit 1',
     '--time-limit 3 --rate 1000 --nemesis handover:primaries --nemesis-interval 0.1',
