@@ -84,7 +84,9 @@ async function test(words: string[], place: Place, limit: number): Promise<Measu
   if (wasRunning || checkers === undefined) {
     return { ...outcomeOf([]), seconds, because: wasRunning ? 'it reached the limit' : stderr.trim() };
   }
-  const because = valid === true ? undefined : Object.values(checkers).find((one) => one.valid === valid)?.because;
+  const [because] = Object.values(checkers).flatMap((one) =>
+    one.valid !== true && one.valid === valid ? one.because : [],
+  );
   return {
     verdict: valid === true ? 'valid' : valid === false ? 'invalid' : 'unknown',
     seconds,

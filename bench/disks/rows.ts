@@ -15,7 +15,7 @@ export interface Row {
   readonly build?: string;
   /** A folder there to put in front of the PATH. */
   readonly programs?: string;
-  readonly env?: 'local';
+  readonly env?: 'sim' | 'local';
   readonly flags?: string;
   /** With this, the row is one `harness test`, and no campaign. */
   readonly nemesis?: string;
