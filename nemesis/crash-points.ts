@@ -6,13 +6,17 @@
  * next crash. Example: n3 is down, and n1 and n2 acknowledge a write. Then n1 crashes, and only n1 and n3 start again.
  */
 import type { NodeId } from '../targets/runtime.ts';
-import type { CrashFault, CrashShape } from './crash.ts';
 import { cueOf } from './cue.ts';
 import { KILL, killNemesis } from './kill.ts';
 import type { ChosenCrash, PointContext, PointSearch } from './nemesis.ts';
 import { NODE_ACTIONS, type NodeEvent, type Unsynced } from './node-event.ts';
-import { namedOrAll, selectsKind } from './parameters.ts';
-import { PointOrder } from './point-order.ts';
+import { namedOrAll, type Shape, selectsKind } from './parameters.ts';
+import { type CrashFault, PointOrder } from './point-order.ts';
+
+type CrashShape = Shape<string, 'down'>;
+
+/** A campaign uses the first one that its target promises to survive. */
+export const POINT_NEMESES = ['crash:points', 'crash:points+power+torn+last-write+kill', 'crash:points+kill'];
 
 /** Long enough for the answers that are under way to arrive. */
 const DOWN_MS = 5;

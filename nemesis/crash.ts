@@ -19,16 +19,15 @@ import { namedOrAll, parseShape, type Shape, selectsKind } from './parameters.ts
 import { pauseText } from './pause.ts';
 import { type BuiltInFamily, ofNodes, type Sentences } from './traits.ts';
 import { actOnAll, affectedNodes, logUniform } from './victims.ts';
+import { FAULTS, type CrashFault } from './point-order.ts';
 
 const NEEDS = ['event', 'process', 'disk', 'pause'] as const;
 type Needs = (typeof NEEDS)[number];
 
 /** Power failures are the most likely, because they find all that a kill finds, and missing syncs. */
 const WEIGHTED_FAULTS = ['power', 'power', 'power', 'power', 'torn', 'kill', 'pause'] as const;
-const FAULTS = ['power', 'torn', 'last-write', 'lose-names', 'reorder', 'kill', 'pause'] as const;
-export type CrashFault = (typeof FAULTS)[number];
 const WORDS = ['points', 'kill-then-power', ...FAULTS, ...NODE_ACTIONS, 'one', 'all'] as const;
-export type CrashShape = Shape<(typeof WORDS)[number], 'down'>;
+type CrashShape = Shape<(typeof WORDS)[number], 'down'>;
 
 const ORDINARY = { power: 'disk:lose-unsynced', torn: 'disk:torn-write', kill: 'kill', pause: 'pause' };
 

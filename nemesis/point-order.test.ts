@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { randomOf } from '../harness/core/random.ts';
-import type { CrashFault } from './crash.ts';
+import type { CrashFault } from './point-order.ts';
 import { PointOrder } from './point-order.ts';
 
 const RECOVERY = [...'abcdefghij'].map((letter) => `recover-${letter}`);

@@ -4,9 +4,11 @@
  */
 import type { Random } from '../harness/core/random.ts';
 import type { NodeId } from '../targets/runtime.ts';
-import type { CrashFault } from './crash.ts';
 import type { NodeEvent, Unsynced } from './node-event.ts';
 import { sum } from './victims.ts';
+
+export const FAULTS = ['power', 'torn', 'last-write', 'lose-names', 'reorder', 'kill', 'pause'] as const;
+export type CrashFault = (typeof FAULTS)[number];
 
 /** With more points, their kinds contain data, such as a key. The others then count by their action alone. */
 const MAX_POINTS = 500;

@@ -8,9 +8,7 @@ import { speaksMaelstrom } from '../environments/maelstrom/protocol.ts';
 import { choices, drawsRealisticFaults, type Entry } from './entry.ts';
 import { isDrawable } from './swarm.ts';
 import type { Way } from './ways.ts';
-
-/** The first one that the target promises to survive is used. */
-const NEMESES = ['crash:points', 'crash:points+power+torn+last-write+kill', 'crash:points+kill'];
+import { POINT_NEMESES } from '../../nemesis/crash-points.ts';
 
 /** Each has enough writes for a compaction. A protocol has a small share, because its adversary crashes nodes, too. */
 const SIZES = {
@@ -37,7 +35,7 @@ function sizeFor(entry: Entry, target: Target): (typeof SIZES)[keyof typeof SIZE
 export function crashWays(entry: Entry, target: Target): readonly Way[] {
   const size = drawsRealisticFaults(entry) ? sizeFor(entry, target) : undefined;
   if (size === undefined) return [];
-  const way = NEMESES.map(
+  const way = POINT_NEMESES.map(
     (name): Way => ({
       name: 'crashing',
       share: size.share,
