@@ -2,7 +2,6 @@
  * Keeps a search at its bug. Two bugs can end in one symptom: a cluster stands still if its leader forgets a follower, and
  * also if a node panics.
  */
-import { kindNamed } from '../../histories/finding.ts';
 import { objectOf } from '../core/json.ts';
 import { crashesIn, failsAs, failuresByTime, failuresOf } from '../runner/bug/failure.ts';
 import { isSameSymptom, type Symptom, TOLERANCES, type Tolerance } from '../runner/bug/symptom.ts';
@@ -22,7 +21,8 @@ export function isSameBug(checkers: Verdicts, original: Verdicts, tolerance: Tol
 /** The finding of a reproduction shows its own invariant, even if another one broke before. */
 function firstInvariantIn({ invariants }: Verdicts): Symptom {
   const [first] = invariants?.valid === false && Array.isArray(invariants.witness) ? invariants.witness : [];
-  return { checker: 'invariants', kind: kindNamed(String(objectOf(first).invariant)) };
+  // The whole name, because `used <= limit` and `used >= limit` would be one kind.
+  return { checker: 'invariants', kind: String(objectOf(first).invariant) };
 }
 
 /** Nodes are counted, because their names change with the seed. */

@@ -8,7 +8,8 @@ import { nsToMs } from '../../harness/core/time.ts';
 import type { RecipeHost } from '../../harness/workloads/workload.ts';
 import type { Invocation } from '../../histories/op.ts';
 import type { KeyVersion, MvccOps } from '../../histories/vocabularies.ts';
-import { type Client, DidNotHappen } from '../client.ts';
+import type { Client } from '../client.ts';
+import { withoutEffect } from '../without-effect.ts';
 
 /** Leases have random numbers, so that two clients do not choose the same one. */
 const MOST_LEASES = 2 ** 31;
@@ -55,15 +56,5 @@ export class RecipeStore {
 
   close(): void | Promise<void> {
     return this.#store.close();
-  }
-}
-
-/** For requests that change nothing that other clients can see. Mistakes in the code of a client stay what they are. */
-export async function withoutEffect<T>(request: Promise<T>): Promise<T> {
-  try {
-    return await request;
-  } catch (error) {
-    if (error instanceof Error && error.name === 'Error') throw new DidNotHappen(error.message);
-    throw error;
   }
 }

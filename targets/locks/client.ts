@@ -8,7 +8,7 @@ import { sleep } from '../../harness/core/sleep.ts';
 import type { Invocation, Output } from '../../histories/op.ts';
 import type { Belief, Claimed, LockOps, LockServiceOps } from '../../histories/vocabularies.ts';
 import { HeldLocks } from '../held-locks.ts';
-import { withoutEffect } from '../kv/recipe.ts';
+import { withoutEffect } from '../without-effect.ts';
 import { beliefUntil } from '../lease-belief.ts';
 import { Codec } from '../raft/codec.ts';
 import { Connection } from '../replication/client.ts';

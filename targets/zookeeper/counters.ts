@@ -3,7 +3,7 @@
  * exists. No other client can create the same entry again, because its number is never used twice.
  */
 import type { Counters } from '../kv/counter-leader.ts';
-import { withoutEffect } from '../kv/recipe.ts';
+import { withoutEffect } from '../without-effect.ts';
 import type { ZooKeeperLocks } from './locks.ts';
 import { ANY_VERSION, check, getData, multi, setData, sync } from './requests.ts';
 import { ifThere, type Sessions } from './sessions.ts';

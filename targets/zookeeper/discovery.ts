@@ -6,7 +6,7 @@
 import type { Invocation, Output } from '../../histories/op.ts';
 import type { DiscoveryOps } from '../../histories/vocabularies.ts';
 import { type Client, DidNotHappen } from '../client.ts';
-import { withoutEffect } from '../kv/recipe.ts';
+import { withoutEffect } from '../without-effect.ts';
 import { create, getChildren, sync } from './requests.ts';
 import type { Session } from './session.ts';
 import { ifThere, type Sessions } from './sessions.ts';

@@ -8,7 +8,7 @@ import type { Invocation, Output } from '../../histories/op.ts';
 import type { Belief, Claimed, LockingOps, Owner } from '../../histories/vocabularies.ts';
 import { type Client, DidNotHappen } from '../client.ts';
 import { HeldLocks } from '../held-locks.ts';
-import { withoutEffect } from '../kv/recipe.ts';
+import { withoutEffect } from '../without-effect.ts';
 import { beliefUntil, heldUntilMs } from '../lease-belief.ts';
 import type { AcquireRequest } from '../locks/locks.ts';
 import { ANY_VERSION, create, exists, getChildren, getData, remove, sync } from './requests.ts';

@@ -13,7 +13,7 @@ import {
   type RegisterValue,
 } from '../../histories/vocabularies.ts';
 import { DidNotHappen } from '../client.ts';
-import { withoutEffect } from '../kv/recipe.ts';
+import { withoutEffect } from '../without-effect.ts';
 import { ANY_VERSION, check, create, type Entry, getData, isRefused, multi, setData, sync } from './requests.ts';
 import { ifThere, type Sessions } from './sessions.ts';
 

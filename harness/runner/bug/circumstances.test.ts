@@ -12,6 +12,7 @@ import { circumstancesOf } from './circumstances.ts';
 
 const EVENTS = {
   fault: { f: 'start-pause', value: { nemesis: 'pause', decision: { nemesis: 'pause', nodes: ['n1'] } } },
+  end: { f: 'stop-pause', value: { nemesis: 'pause', decision: { nemesis: 'pause', nodes: ['n1'] }, bites: 1 } },
   restart: restartEvent({ node: 'n1', cause: 'restart-rule' }),
 };
 
@@ -19,8 +20,9 @@ test.each<[order: (keyof typeof EVENTS | 'violation')[], counts: boolean]>([
   [['restart', 'violation'], false],
   [['restart', 'fault', 'violation'], false],
   [['fault', 'restart', 'violation'], true],
+  [['fault', 'end', 'restart', 'violation'], false],
   [['fault', 'violation', 'restart'], false],
-])('a restart counts only between a fault and the violation: %j', (order, counts) => {
+])('a restart by a rule counts only during a fault, and before the violation: %j', (order, counts) => {
   const history = order.flatMap((name, index): Op[] =>
     name === 'violation' ? [] : [{ index, time: index, process: 'nemesis', type: 'info', ...EVENTS[name] }],
   );

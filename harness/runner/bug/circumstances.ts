@@ -1,7 +1,7 @@
 /** What an invalid run shows around its violation. A campaign compares this with the conditions of accepted bugs. */
 
 import { comparedIn, failedIn } from '../../../histories/episodes.ts';
-import { type Fault, faultsIn } from '../../../histories/faults.ts';
+import { type Fault, faultsIn, fieldsIn } from '../../../histories/faults.ts';
 import { isFinding } from '../../../histories/finding.ts';
 import type { Op } from '../../../histories/op.ts';
 import { classOf, restartsNode, withRestart } from '../../../nemesis/fault-class.ts';
@@ -43,9 +43,11 @@ export function circumstancesOf(checkers: Verdicts, history: readonly Op[]): Cir
   const [undecided] = Object.entries(checkers).find(([, one]) => one.valid === 'unknown' && !one.nothingToJudge) ?? [];
   const { decides, doubt = undecided && `the checker ${undecided} could not decide` } = comparedIn(history) ?? {};
   const nearNs = times.length > 0 ? Math.min(...times) : 0;
-  // A worker that exits regularly must not let an accepted restart cover a run without faults.
-  const firstFaultNs = faults[0]?.decidedNs ?? Infinity;
-  const restarts = history.filter((op) => op.time >= firstFaultNs && op.time <= endNs && restartsNode(op));
+  // A worker that exits regularly must not let an accepted restart cover runs whose faults are long over.
+  const isByFault = ({ time, value }: Op): boolean =>
+    fieldsIn(value)?.cause !== 'restart-rule' ||
+    faults.some(({ decidedNs, toNs }) => decidedNs <= time && time <= toNs);
+  const restarts = history.filter((op) => op.time <= endNs && restartsNode(op) && isByFault(op));
   const spans = trials.length > 0 ? trials : [{ faultNs: nearNs, toNs: endNs }];
   const isNear = spans.every(({ faultNs, toNs }) => restarts.some(({ time }) => time >= faultNs && time <= toNs));
   return {

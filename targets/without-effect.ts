@@ -1,0 +1,11 @@
+import { DidNotHappen } from './client.ts';
+
+/** For requests that change nothing that other clients can see. Mistakes in the code of a client stay what they are. */
+export async function withoutEffect<T>(request: Promise<T>): Promise<T> {
+  try {
+    return await request;
+  } catch (error) {
+    if (error instanceof Error && error.name === 'Error') throw new DidNotHappen(error.message);
+    throw error;
+  }
+}
