@@ -83,6 +83,7 @@ const OF_CHECKERS = {
     'A node must catch up after its fault. Otherwise the next fault of another node stops the cluster.',
   'node-not-ready': 'A node must be ready again after its fault, even if the other nodes serve without it.',
   'node-failed': 'No fault may make the code of a node fail. This is a bug, even if clients noticed nothing.',
+  'interrupted-start': 'A node must be able to start again after a crash in its very first start.',
   'start-collision': 'Replicas must be able to start at the same time, as they do in a deployment or after an outage.',
 } as const;
 

@@ -33,7 +33,9 @@ export function inTurns(
   return (view, previous, random) => {
     const current = inForce(previous);
     const fields = current
-      ? Object.fromEntries(repeated.map((field) => [field, fieldsOf(current)[field]]))
+      ? Object.fromEntries(
+          repeated.filter((field) => field in fieldsOf(current)).map((field) => [field, fieldsOf(current)[field]]),
+        )
       : draw(view, random);
     return { f: `${current ? 'stop' : 'start'}-${familyOf(name)}`, value: { nemesis: name, ...fields } };
   };

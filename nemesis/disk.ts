@@ -10,7 +10,7 @@ import type { Random } from '../harness/core/random.ts';
 import { duration } from '../harness/core/wording.ts';
 import type { NodeId } from '../targets/runtime.ts';
 import { corrupt, corruptions, corruptionText } from './corrupt.ts';
-import { inTurns, isStop, nodesOf, numberOf, textOf, wordOf } from './decision.ts';
+import { fieldsOf, inTurns, isStop, nodesOf, numberOf, textOf, wordOf } from './decision.ts';
 import { type DiskState, type Faults, fileDamages } from './faults.ts';
 import type { ClusterView, FaultOp, FaultOutcome, Nemesis } from './nemesis.ts';
 import { type BuiltInFamily, type Forms, ofNodes } from './traits.ts';
@@ -29,7 +29,7 @@ type DiskNeeds = Pick<Faults, 'disk' | 'process'>;
 
 interface DiskFault {
   readonly summary: string;
-  draw(random: Random): Readonly<Record<string, Json>>;
+  draw(random: Random, view: ClusterView): Readonly<Record<string, Json>>;
   begin(faults: DiskNeeds, op: FaultOp): Promise<FaultOutcome>;
   end(faults: DiskNeeds, op: FaultOp): Promise<FaultOutcome>;
   /** What is said of its nodes. */
@@ -39,6 +39,9 @@ interface DiskFault {
 
 export const POWER_IS_BACK: Forms = ['has power again', 'have power again'];
 const WORKS_AGAIN: Forms = ['has a working disk again', 'have working disks again'];
+const RESTARTED: Forms = ['is restarted with a working disk', 'are restarted with working disks'];
+
+const restarts = (op: FaultOp): boolean => fieldsOf(op).restarts === true;
 
 /** `what` continues `n1 loses power`. */
 const powerFailure = (kind: DiskState, what: string, summary: string): DiskFault => ({
@@ -109,9 +112,14 @@ const FAULTS = {
   },
   full: {
     summary: 'the disk is full: syncs fail with ENOSPC; not part of plain `disk`',
-    draw: () => ({}),
+    draw: (_, { recoversFromFiles }) => (recoversFromFiles ? { restarts: true } : {}),
     begin: (faults, op) => full(faults, op, true),
-    end: async (faults, op) => restartEnded(faults, op, await full(faults, op, false)),
+    async end(faults, op) {
+      const outcome = await full(faults, op, false);
+      // A node that has ignored ENOSPC answers from its memory until it has to read its files.
+      if (restarts(op)) await actOnAll(nodesOf(op), (node) => faults.process.kill(node));
+      return restartEnded(faults, op, outcome);
+    },
     begins: ['has a full disk', 'have full disks'],
     ends: WORKS_AGAIN,
   },
@@ -152,7 +160,7 @@ function diskFamily(plainKinds: typeof KINDS): BuiltInFamily<'disk' | 'file' | '
     describe(op, detail) {
       if (Object.hasOwn(corruptions, textOf(op, 'fault'))) return corruptionText(op, detail.changed);
       const { begins, ends } = faultOf(op);
-      return ofNodes(nodesOf(op), typeof begins === 'function' ? begins(op) : begins, ends);
+      return ofNodes(nodesOf(op), typeof begins === 'function' ? begins(op) : begins, restarts(op) ? RESTARTED : ends);
     },
     takesService: true,
     stopsNodes: true,
@@ -186,7 +194,7 @@ function diskNemesis(name: string, summary: string, kinds: typeof KINDS, spec?: 
     const onlyDelays = fault === 'slow-sync' || fault === 'hang';
     const possible = view.up.filter((node) => onlyDelays || !view.realDisks?.includes(node));
     const nodes = drawVictims(fault.endsWith('+all') ? 'all' : spec, view, possible, random);
-    return { fault, nodes, ...FAULTS[fault].draw(random) };
+    return { fault, nodes, ...FAULTS[fault].draw(random, view) };
   };
   return {
     name,
@@ -195,7 +203,7 @@ function diskNemesis(name: string, summary: string, kinds: typeof KINDS, spec?: 
     ...(kinds.some((kind) => SHAPES_OF_SERVICES.includes(kind)) && { needsService: true }),
     bites: 'power failures and disturbed syncs',
     bitesBesidePower: 'syncs disturbed',
-    next: inTurns(name, draw, ['fault', 'nodes']),
+    next: inTurns(name, draw, ['fault', 'nodes', 'restarts']),
     invoke: (faults, op) => (isStop(op) ? faultOf(op).end(faults, op) : faultOf(op).begin(faults, op)),
     async heal(faults, nodes) {
       if (kinds.includes('hang')) return hang(faults, nodes, false);

@@ -106,6 +106,8 @@ export interface ProcessFaults {
   terminate?(node: NodeId, limitMs: number): Promise<'ended' | 'killed' | undefined>;
   /** Resolves false if the node was already up. */
   start(node: NodeId): Promise<boolean>;
+  /** @internal The number of crashes at each point of the first start, if the run has asked for them. */
+  readonly firstStartCrashes?: { readonly [point: string]: number };
 }
 
 /** Pauses and resumes nodes. */

@@ -18,6 +18,7 @@ import type {
   LinkEffect,
   NodeEvent,
 } from './faults.ts';
+import type { FirstStartFault } from './first-start.ts';
 import type { Unsynced } from './node-event.ts';
 import type { Roles } from './roles.ts';
 import type { Steps } from './steps.ts';
@@ -51,6 +52,8 @@ export interface ClusterView {
   readonly events?: readonly EventKind[];
   /** @internal See `Target.replicas`. */
   readonly replicas?: readonly NodeId[] | undefined;
+  /** @internal The nodes are programs with files, and have to survive a restart. Old plans leave it out. */
+  readonly recoversFromFiles?: boolean;
   /** @internal Set for the decisions of scenarios. */
   readonly progress?: Progress | undefined;
   /** @internal Set for their steps. */
@@ -177,6 +180,8 @@ export interface Nemesis<C extends FaultKind = FaultKind> {
   readonly reactions?: Reactions;
   /** @internal */
   readonly points?: PointSearch;
+  /** @internal It crashes nodes in their first start: with these faults, or if there are none, with the default ones. */
+  readonly firstStart?: readonly FirstStartFault[];
   /** Alternative sets of link effects. The environment must support all effects of at least one set. */
   readonly effects?: readonly (readonly LinkEffect[])[];
   /** It has to know which messages compete, so the target must define `attemptOf`. */

@@ -52,7 +52,7 @@ export interface Promises {
   readonly survivesRestart?: boolean | undefined;
   /** The data survives if all nodes lose power. With false, campaigns have no faults of disks. */
   readonly survivesPowerFailure?: boolean | undefined;
-  /** A node whose sync fails tries again or stops, and loses nothing. With true, campaigns also draw `disk:fail-sync`. */
+  /** A node whose sync fails loses nothing: it stops, or writes the data again. Only a protocol may just repeat the sync. With true, campaigns also draw `disk:fail-sync`, and `disk:lost-fsync` for programs with files. */
   readonly survivesFailedSync?: boolean | undefined;
   /** Each node becomes ready again by itself. With false, an unready node is only a warning. Default: true, unless `writtenFor` is 0.4.0 or older. */
   readonly nodesReturn?: boolean | undefined;

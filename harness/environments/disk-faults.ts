@@ -11,8 +11,8 @@ export interface SyncedFile {
   readonly lastWrite: number;
   isDurable(upTo: number): boolean;
   makeDurable(upTo: number): void;
-  /** After a failed sync: these writes stay readable, but never become durable. */
-  drop?(upTo: number): void;
+  /** After a failed sync: these writes stay readable, but no sync stores them. With `savesPages`, a later write to their page does. */
+  drop?(upTo: number, savesPages?: boolean): void;
   /** Whether another sync has dropped writes since this one began. Then this one fails, too. */
   wasDropped?(): boolean;
 }
@@ -31,7 +31,7 @@ export interface DiskRules {
   readonly killLosesWrites?: boolean | undefined;
   /** A torn write leaves no sector half overwritten. */
   readonly wholeSectors?: boolean | undefined;
-  /** Files and overwritten pages reach the disk in any order. */
+  /** Files and overwritten pages reach the disk in any order, a write dirties whole pages, and O_DSYNC syncs only those. */
   readonly followsLinux?: boolean | undefined;
 }
 
@@ -106,6 +106,7 @@ export class DiskWithFaults {
   readonly #slow = new Fault();
   readonly #failing = new Fault();
   readonly #dropping = new Fault();
+  #savesPages = false;
   readonly #full = new Fault();
   readonly #hanging = new Fault();
   /** Each lets one sync go on. */
@@ -164,8 +165,9 @@ export class DiskWithFaults {
     return this.#failing.set(probability);
   }
 
-  /** The writes of a failed sync stay readable, but never become durable. */
-  loseFsync(probability: number): number {
+  /** See `SyncedFile.drop`. */
+  loseFsync(probability: number, savesPages = false): number {
+    this.#savesPages = savesPages;
     return this.#dropping.set(probability);
   }
 
@@ -184,7 +186,7 @@ export class DiskWithFaults {
   protected drawFailure(file: SyncedFile, upTo: number): boolean {
     if (file.wasDropped?.() || this.random.chance(this.#dropping.level)) {
       this.#dropping.hits++;
-      file.drop?.(upTo);
+      file.drop?.(upTo, this.#savesPages);
       return true;
     }
     const fails = this.random.chance(this.#failing.level);

@@ -10,6 +10,7 @@ import type { Restart } from '../../histories/faults.ts';
 import type { OutsideCall } from '../../histories/outside-calls.ts';
 import type { NodeState, Standstill } from '../../histories/states.ts';
 import type { FaultKind, Faults, LinkEffect, Membership, SimulatedAccess } from '../../nemesis/faults.ts';
+import type { FirstStartFault } from '../../nemesis/first-start.ts';
 import type { ClusterView } from '../../nemesis/nemesis.ts';
 import type { Inspector } from '../../targets/api-definition.ts';
 import type { NodeId, Runtime, Timer, Zone } from '../../targets/runtime.ts';
@@ -97,6 +98,8 @@ export interface DeployRequest extends GivenOptions {
   readonly killLosesWrites?: boolean | undefined;
   /** @internal It takes the place of `killLosesWrites`. */
   readonly diskRules?: DiskRules | undefined;
+  /** @internal See `Nemesis.firstStart`. */
+  readonly firstStart?: readonly FirstStartFault[] | undefined;
   /** @internal Left out for plans without `drawsChoices`. */
   readonly choices?: 'drawn' | readonly Choice[] | undefined;
   /** Receives each line of a node's log, without the newline. */

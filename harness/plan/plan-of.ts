@@ -213,9 +213,24 @@ function checkedNemeses({ target, environment, options }: Parts): string {
   const listed = possibleForAll(options.nemesis, target, environment);
   const nemeses = parseNemeses(listed, nemesesOf(target));
   if (options.reproduction === undefined) refuseUnusedUpgrade(upgradeTo, [listed], target);
+  refuseFirstStart(nemeses, target, environment);
   for (const nemesis of nemeses) refuseNemesis(nemesis, { target, environment, options });
   // Without spaces, because the list is one word of the replay line.
   return entriesOf(listed, nemesesOf(target)).join(',');
+}
+
+function refuseFirstStart(nemeses: readonly Nemesis[], target: Target, { name: env }: Environment): void {
+  const [first, second] = nemeses.filter(({ firstStart }) => firstStart);
+  if (second !== undefined || nemeses.some(({ scenario }) => scenario?.steps.some(({ firstStart }) => firstStart)))
+    throw new UserError('nemesis crash:first-start comes before the load: name it once, and outside of scenarios');
+  if (first === undefined) return;
+  if (!isService(target) || speaksMaelstrom(target) || target.services !== undefined) {
+    throw new UserError(
+      `nemesis ${first.name} needs a target with local.command and without named services, which ${target.name} is not: use crash:points`,
+    );
+  }
+  if (!kindOfRun({ env }).hasVirtualTime)
+    throw new UserError(`nemesis ${first.name} works only in the simulation: choose --env sim`);
 }
 
 /** Whether one of these nemeses installs the version that `--upgrade-to` names. */

@@ -22,6 +22,7 @@ import { promisesIn, type Test } from '../plan/test.ts';
 import { nodeAccess, programOrigin } from './clients/open-client.ts';
 import { stopsEarly } from './ending/fail-fast.ts';
 import { PartFailedAtStart, PartWatch } from './ending/failed-part.ts';
+import { firstStartOf } from './ending/first-start.ts';
 import { refuseImpossible } from './faults/impossible.ts';
 import { delayZones } from './faults/zone-delays.ts';
 import { ReportedTerms } from './promises/terms.ts';
@@ -128,6 +129,7 @@ export async function deploy<T>(
     onPartFailure: (failure) => parts.note(failure, nowNs()),
     onTraffic: options.onTraffic,
     diskRules: diskRulesOf(plan),
+    firstStart: firstStartOf(test),
     choices: plan.reproduction?.choices ?? (plan.drawsChoices && 'drawn'),
     beforeStart(cluster) {
       writer.useClock(cluster.clock);

@@ -7,7 +7,7 @@ import { eventOf } from '../../checkers/exceptions.ts';
 import { LOAD_OVER, restartEvent } from '../../histories/faults.ts';
 import type { Op } from '../../histories/op.ts';
 import type { Inspector } from '../../targets/api-definition.ts';
-import type { ClientError } from '../../targets/target.ts';
+import { type ClientError, isService } from '../../targets/target.ts';
 import { randomOf } from '../core/random.ts';
 import { kindOfRun } from '../core/run-kind.ts';
 import { nsToMs, secondsToNs } from '../core/time.ts';
@@ -26,6 +26,7 @@ import { readersOf } from './clients/readers.ts';
 import { withVisits } from './clients/visits.ts';
 import type { Deployment } from './deployment.ts';
 import { FailFast, stopsEarly } from './ending/fail-fast.ts';
+import { withFirstStart } from './ending/first-start.ts';
 import { MemoryWatch } from './ending/memory-watch.ts';
 import { endsInTime } from './ending/overtime.ts';
 import { withPossibleTrials } from './faults/impossible.ts';
@@ -143,6 +144,7 @@ export class LiveRun {
       cluster,
       replicas: target.replicas,
       hasRealPrograms: kindOfRun(plan).hasRealPrograms,
+      recoversFromFiles: recoversFromFiles(test),
       zones: zonesOf(plan, cluster.nodes),
       // Also in a reproduction, because visits delay the end of a fault. Its operations contain the visits.
       faults: plan.failoverSeconds
@@ -150,7 +152,9 @@ export class LiveRun {
         : faults,
       plainFaults: faults,
       recorder: this.#recorder,
-      nemeses: script?.nemeses ?? withPossibleTrials(test.nemeses, { faults, effects: cluster.effects }),
+      nemeses: script
+        ? withFirstStart(script.nemeses, test)
+        : withPossibleTrials(test.nemeses, { faults, effects: cluster.effects }),
       progress: hasScenario || hasProbe ? progress : undefined,
       stepLimit: plan.stepLimit,
       intervalSeconds: plan.nemesisIntervalSeconds,
@@ -519,3 +523,10 @@ function failoverOf(test: Test): Failover | undefined {
     staying: failoverSeconds ? readersOf(test.plan) : concurrency,
   });
 }
+
+/** Maelstrom's nodes keep their state in memory. */
+const recoversFromFiles = ({ plan, target }: Test): boolean =>
+  plan.linuxDisks === true &&
+  isService(target) &&
+  plan.protocol === undefined &&
+  target.promises?.survivesRestart !== false;

@@ -11,6 +11,7 @@ import { kindOfRun } from '../core/run-kind.ts';
 import { hideSecretsIn } from '../core/secrets.ts';
 import { tokens } from '../core/tokens.ts';
 import { targetOfPlan } from '../definitions/loaded.ts';
+import { InterruptedStart } from '../environments/launch/interrupted-start.ts';
 import type { LockstepRun } from '../environments/lockstep/run.ts';
 import { netOf } from '../environments/maelstrom/net.ts';
 import { madeWith } from '../plan/made-with.ts';
@@ -23,6 +24,7 @@ import { type Probe, withMixedUsers } from './clients/mixed-users.ts';
 import { type Deployment, deploy } from './deployment.ts';
 import { withOwner } from './ending/error-owner.ts';
 import { PartFailedAtStart } from './ending/failed-part.ts';
+import { violationOfFirstStart } from './ending/first-start.ts';
 import { moreMemoryAdvice } from './ending/memory-watch.ts';
 import { withoutEndlessLoops } from './ending/overtime.ts';
 import { collisionIn } from './ending/start-collision.ts';
@@ -273,6 +275,7 @@ async function recordRun(test: Test, options: LiveOptions, writer: RunWriter) {
   const connect = (deployment: Deployment) => new LiveRun(test, options, writer, deployment);
   const run = await deploy({ test, options, writer, steps }, connect).catch(async (error: unknown) => {
     if (error instanceof PartFailedAtStart) return { start: hideSecretsIn(error.verdict) };
+    if (error instanceof InterruptedStart) return { start: violationOfFirstStart(error) };
     const collision = await collisionIn(error, test, options);
     if (collision !== undefined) return { start: collision };
     if (error instanceof StartFailure && options.signal?.aborted === true) return { start: INTERRUPTED_START };

@@ -249,7 +249,7 @@ function finalPlan({ best, result, reproduction }: Search): ReproductionPlan {
   const failure = failureOf(result.checkers, reproduction.failure.checker) ?? reproduction.failure;
   return {
     ...best,
-    nemesis: nemesisOfPlan(reproduction.faults),
+    nemesis: nemesisOfPlan(reproduction.faults, best.nemesis),
     // A run can fail at its first instant, but a plan needs a time limit above 0.
     timeLimitSeconds: Math.max(reproduction.untilMs, 1) / 1000,
     reproduction: { ...reproduction, failure },

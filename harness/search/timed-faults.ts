@@ -39,7 +39,7 @@ export function timedPlan({ plan, target }: Targeted<ReproductionPlan>): Reprodu
     .sort((a, b) => a.atMs - b.atMs);
   const timed = {
     ...plan,
-    nemesis: nemesisOfPlan(faults),
+    nemesis: nemesisOfPlan(faults, plan.nemesis),
     reproduction: { ...reproduction, faults, hitRate: undefined },
   };
   return isRefused(timed, target) ? undefined : timed;

@@ -21,7 +21,7 @@ export async function neededFaults(plan: ReproductionPlan, trying: Trying): Prom
   for (const change of [...classes.map(without), ...weakenings, without(DELAY)]) {
     const reproduction = { ...best.reproduction, ...change(best.reproduction) };
     if (needsIn(reproduction).join() === needsIn(best.reproduction).join()) continue;
-    const candidate = { ...best, nemesis: nemesisOfPlan(reproduction.faults), reproduction };
+    const candidate = { ...best, nemesis: nemesisOfPlan(reproduction.faults, best.nemesis), reproduction };
     const result = await repeated(candidate, trying).catch(showsNothing);
     if (result?.reproduction?.failed && failsAs(result.checkers, reproduction.failure, TOLERANCES.sameCode))
       best = candidate;

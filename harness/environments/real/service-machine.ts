@@ -192,7 +192,7 @@ export class ServiceMachine extends Machine {
 
   async loseFsync(probability: number): Promise<number> {
     this.#setDiskErrors('lost-fsync', probability > 0);
-    return this.#disk.loseFsync(probability);
+    return this.#disk.loseFsync(probability, this.#options.diskRules.followsLinux);
   }
 
   async slowSync(delayMs: number): Promise<number> {

@@ -236,6 +236,7 @@ const WAY_TEXTS = new Map([
   ['partitioning', 'with partitions'],
   ['crashing', 'with crashes at writes or answers'],
   ['power-failing', 'with power failures'],
+  ['failing syncs', 'with failed syncs'],
   ['reconnecting', 'with crashes of databases'],
   ['interrupting', 'with crashes of workers'],
   ['combined', 'with combined faults'],

@@ -73,6 +73,7 @@ export function withVisits(faults: Partial<Faults>, options: VisitOptions): Part
     ...(process && {
       process: {
         kill: (node) => process.kill(node),
+        ...(process.firstStartCrashes && { firstStartCrashes: process.firstStartCrashes }),
         ...(process.terminate && { terminate: process.terminate.bind(process) }),
         async start(node) {
           const isStarted = await process.start(node);

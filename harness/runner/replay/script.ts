@@ -7,6 +7,7 @@
 import { fieldsIn } from '../../../histories/faults.ts';
 import type { Invocation, Op } from '../../../histories/op.ts';
 import { awaitedBy } from '../../../nemesis/cue.ts';
+import { namesFirstStart } from '../../../nemesis/first-start.ts';
 import { type NemesisFamilies, resolveNemesis } from '../../../nemesis/index.ts';
 import type { Nemesis } from '../../../nemesis/nemesis.ts';
 import { isKind } from '../../../nemesis/parameters.ts';
@@ -268,8 +269,11 @@ export function nemesisNameOf({ value }: Pick<ScriptedFault, 'value'>): string |
 }
 
 /** The field `nemesis` of a plan with these faults. */
-export const nemesisOfPlan = (faults: readonly ScriptedFault[]): string =>
-  [...new Set(faults.flatMap((fault) => nemesisNameOf(fault) ?? []))].join() || 'none';
+export const nemesisOfPlan = (faults: readonly ScriptedFault[], before: string): string => {
+  // It has no faults in the history, but the load begins with the files that it leaves.
+  const ofStart = before.split(',').filter(namesFirstStart);
+  return [...new Set([...ofStart, ...faults.flatMap((fault) => nemesisNameOf(fault) ?? [])])].join() || 'none';
+};
 
 const UNKNOWN_NEMESIS = {
   summary: '',

@@ -30,7 +30,8 @@ export type DiskCommand =
   | { readonly do: 'yield'; readonly begins: boolean }
   | { readonly do: 'crash'; readonly kind: CrashKind }
   | { readonly do: 'slow-sync'; readonly delayMs: number }
-  | { readonly do: 'fail-sync' | 'lose-fsync'; readonly probability: number }
+  | { readonly do: 'fail-sync'; readonly probability: number }
+  | { readonly do: 'lose-fsync'; readonly probability: number; readonly savesPages: boolean }
   | { readonly do: 'fill'; readonly isFull: boolean };
 
 /** Messages between the runner and the process of a disk. */
@@ -170,8 +171,8 @@ export class NodeDisk implements MachineDisk {
     return typeof lost === 'number' ? { writes: 0, bytes: 0 } : lost;
   }
 
-  loseFsync(probability: number): Promise<number> {
-    return this.#count({ do: 'lose-fsync', probability });
+  loseFsync(probability: number, savesPages = false): Promise<number> {
+    return this.#count({ do: 'lose-fsync', probability, savesPages });
   }
 
   slowSync(delayMs: number): Promise<number> {

@@ -27,13 +27,18 @@ const SECTOR = 512;
 /** Linux writes a file back in pieces of this size, in no promised order. */
 const PAGE = 4096;
 
+export const wholePages = ({ start, end }: ByteRange): ByteRange => ({
+  start: Math.floor(start / PAGE) * PAGE,
+  end: Math.ceil(end / PAGE) * PAGE,
+});
+
 export class FileData {
   /** Number of failed syncs that have dropped writes. */
   drops = 0;
   #durable = new SparseBuffer();
   #unsynced: Numbered<DataChange>[] = [];
-  /** Writes that no sync will store, and the content with them, as processes read it. */
-  #dropped: { readonly writes: Write[]; readonly cache: SparseBuffer } | undefined;
+  /** Writes that no sync will store, and the content with them, as processes read it. A write to one of `pages` saves it. */
+  #dropped: { readonly writes: Write[]; readonly cache: SparseBuffer; readonly pages: Set<number> } | undefined;
 
   /** Valid until the next change. It is put together only when a process starts, so that writing stays linear. */
   read(): SparseBuffer {
@@ -42,8 +47,19 @@ export class FileData {
   }
 
   write(number: number, change: DataChange): void {
-    this.#unsynced.push({ number, ...change });
     if (this.#dropped !== undefined) applyTo(this.#dropped.cache, change);
+    this.#unsynced.push({ number, ...this.#withDroppedBytes(change) });
+  }
+
+  /** A write makes its whole pages dirty again, with the bytes that a failed sync has dropped. */
+  #withDroppedBytes(change: DataChange): DataChange {
+    if (this.#dropped === undefined || !isWrite(change)) return change;
+    const { cache, pages } = this.#dropped;
+    let [start, end] = [change.position, change.position + change.bytes.length];
+    for (const [page] of blocksOf(change, PAGE)) {
+      if (pages.delete(page)) [start, end] = [Math.min(start, page * PAGE), Math.max(end, (page + 1) * PAGE)];
+    }
+    return { position: start, bytes: cache.copy(start, end) };
   }
 
   /** Changes the durable content. There must be no un-synced changes. */
@@ -79,16 +95,24 @@ export class FileData {
     if (waiting.length > 0) this.#unsynced = [...waiting, ...this.#unsynced];
   }
 
-  /** Takes these writes for stored although they are not, as Linux does after a failed sync. Truncations still wait. */
-  drop(upTo: number, range = WHOLE): void {
+  /**
+   * Takes these writes for stored although they are not, as Linux does after a failed sync. Truncations still wait. With
+   * `savesPages`, a later write to the same page brings them back, also one that came during the sync.
+   */
+  drop(upTo: number, range = WHOLE, savesPages = false): void {
     const isDue = (change: Numbered<DataChange>): change is Numbered<Write> => change.number <= upTo && isWrite(change);
     const dropped = this.#unsynced.filter(isDue).flatMap((write) => inside(write, range));
     if (dropped.length === 0) return;
     this.drops++;
-    this.#dropped ??= { writes: [], cache: this.#withUnsynced() };
+    this.#dropped ??= { writes: [], cache: this.#withUnsynced(), pages: new Set() };
     for (const write of dropped) this.#dropped.writes.push(write);
+    const later = savesPages ? this.#unsynced.filter(({ number }) => number > upTo) : [];
+    const dirty = new Set(later.flatMap(pagesOf));
+    if (savesPages) for (const page of dropped.flatMap(pagesOf)) if (!dirty.has(page)) this.#dropped.pages.add(page);
+    const stillDirty = (write: Numbered<Write>): Numbered<Write>[] =>
+      [...blocksOf(write, PAGE)].flatMap(([page, part]) => (dirty.has(page) ? { ...write, ...part } : []));
     this.#unsynced = this.#unsynced.flatMap<Numbered<DataChange>>((change) =>
-      isDue(change) ? outside(change, range) : change,
+      isDue(change) ? [...outside(change, range), ...inside(change, range).flatMap(stillDirty)] : change,
     );
   }
 
@@ -272,6 +296,8 @@ function* blocksOf(change: DataChange, unit: number): Generator<readonly [block:
     position = next;
   }
 }
+
+const pagesOf = (change: DataChange): number[] => Array.from(blocksOf(change, PAGE), ([page]) => page);
 
 /** The bytes of a write that lie in a range, if there are any. */
 function inside(write: Numbered<Write>, { start, end }: ByteRange): Numbered<Write>[] {

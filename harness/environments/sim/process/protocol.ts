@@ -8,6 +8,7 @@ import type { ProgramOrigin } from '../../environment.ts';
 import type { EnvironmentFile, TypeScriptTool } from '../../launch/node-command.ts';
 import type { ProcessRecord } from '../../service-records.ts';
 import type { FileChange, FileImage, TimedFileChange } from '../os/file-changes.ts';
+import type { ByteRange } from '../os/file-data.ts';
 import type { SystemEvent } from '../os/process-host.ts';
 import type { ConnectionEffect, DatagramEffect, SocketRequest } from '../os/sockets.ts';
 import type { Stop } from '../stop-in-code.ts';
@@ -59,8 +60,10 @@ export type ProcessEffect =
   | readonly ['file', change: FileChange]
   /** Asks for the event `files` as soon as another process changes a file. */
   | readonly ['watchFiles']
+  /** The full disk has refused a write. */
+  | readonly ['noSpace']
   /** Syncs a file, and asks for the event `synced`. */
-  | readonly ['sync', request: number, inode: number]
+  | readonly ['sync', request: number, inode: number, written?: ByteRange | undefined]
   /** Asks for the event `worked` after the time that such work takes in the thread pool of Node.js. */
   | readonly ['work', request: number, kind: WorkKind, client: string]
   /** Text that the process printed. `isOutput`: on standard output. */
@@ -92,7 +95,7 @@ export type WorkKind = 'quick' | 'slow';
 
 /** A request for which the process stops until it is answered with `unblocked`. */
 export type BlockingRequest =
-  | readonly ['sync', inode: number]
+  | readonly ['sync', inode: number, written?: ByteRange | undefined]
   | readonly ['sleep', ms: number]
   /** Work in the main thread, which takes as long as in the thread pool. */
   | readonly ['compute', kind: WorkKind]

@@ -7,8 +7,10 @@ import type { Timer } from '../../../../targets/runtime.ts';
 import type { Random } from '../../../core/random.ts';
 import { NS_PER_MS, NS_PER_S, NS_PER_US } from '../../../core/time.ts';
 import { DISK } from '../../choice.ts';
+import type { SyncedFile } from '../../disk-faults.ts';
 import type { Incarnation } from '../host.ts';
 import type { TimedFileChange } from '../os/file-changes.ts';
+import { type ByteRange, wholePages } from '../os/file-data.ts';
 import type { FileObserver } from '../os/file-system.ts';
 import { ProcessConnections } from '../os/process-connections.ts';
 import { ProcessDatagrams } from '../os/process-datagrams.ts';
@@ -248,7 +250,13 @@ export class SimulatedProcess implements FileObserver {
     else if (request[0] === 'listen') unblock(this.#connections.listen(request));
     else if (request[0] === 'sleep') this.#main.runtime.timers.after(request[1], () => unblock());
     else if (request[0] === 'compute') this.#main.handleAfter(this.#workNs(request[1]), () => unblock());
-    else this.#main.sync(this.#host.files.file(request[1]), (error) => unblock(codeOf(error)));
+    else this.#main.sync(this.#beginSync(request[1], request[2]), (error) => unblock(codeOf(error)));
+  }
+
+  /** `written` is the range of a write with O_DSYNC or O_SYNC. Old plans sync the whole file for it. */
+  #beginSync(inode: number, written: ByteRange | undefined): SyncedFile {
+    const { followsLinux } = this.#main.host.disk.rules;
+    return this.#host.files.file(inode, written && followsLinux ? wholePages(written) : undefined);
   }
 
   #apply(effect: ProcessEffect): void {
@@ -275,12 +283,15 @@ export class SimulatedProcess implements FileObserver {
         this.#host.files.applyFrom(this, [this.#main.host.clock.wall(), effect[1]]);
         this.#main.host.usedFile('write', this.#host.files.nameOf(effect[1]));
         return;
+      case 'noSpace':
+        if (this.#main.host.disk.rules.followsLinux) this.#main.host.disk.countRefusal();
+        return;
       case 'watchFiles':
         this.#fileWatch = 'watching';
         return;
       case 'sync': {
-        const [, request, inode] = effect;
-        this.#main.sync(this.#host.files.file(inode), (error) => this.deliver(['synced', request, codeOf(error)]));
+        const [, request, inode, written] = effect;
+        this.#main.sync(this.#beginSync(inode, written), (error) => this.deliver(['synced', request, codeOf(error)]));
         return;
       }
       case 'work':

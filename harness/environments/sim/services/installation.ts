@@ -9,6 +9,9 @@ export class Installation {
   version: 'given' | 'other' = 'given';
   /** The paths of the files that the target has given it. */
   readonly givenFiles = new Set<string>();
+  /** Whether its last start still runs `local.prepare`, and whether it had `founding`. No later start repeats them. */
+  isPreparing = false;
+  isFounding = false;
   readonly #service: Service;
   #context: ServiceContext;
   #joining: NodeStart | undefined;
@@ -34,10 +37,11 @@ export class Installation {
     const upgraded = this.version === 'other' ? this.#service.upgraded?.(context) : undefined;
     const installed = upgraded?.map((process) => ({ ...process, files: [] })) ?? start.processes(context);
     this.#isPrepared = true;
-    return {
-      processes: processesAt(isNew && this.#joining === undefined ? 'first' : 'later', installed),
-      preparation: isNew ? start.prepare?.(context) : undefined,
-    };
+    const processes = processesAt(isNew && this.#joining === undefined ? 'first' : 'later', installed);
+    const preparation = isNew ? start.prepare?.(context) : undefined;
+    this.isPreparing = preparation !== undefined;
+    this.isFounding = processes.some(({ founding }) => founding !== undefined);
+    return { processes, preparation };
   }
 
   /** The files to write before this start of the process. */

@@ -6,7 +6,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { OutsideCall } from '../../../../histories/outside-calls.ts';
-import type { SimulatedAccess } from '../../../../nemesis/faults.ts';
+import { offered, type SimulatedAccess } from '../../../../nemesis/faults.ts';
 import type { ClusterView } from '../../../../nemesis/nemesis.ts';
 import { viewOfNodes } from '../../../../nemesis/services.ts';
 import type { Inspector } from '../../../../targets/api-definition.ts';
@@ -31,6 +31,7 @@ import { RunThreads } from '../process/thread-pool.ts';
 import { RunServers } from '../server/run-servers.ts';
 import { ServerDisks } from '../server/server-disks.ts';
 import { SimulatedClients } from './clients.ts';
+import { FirstStarts } from './first-starts.ts';
 import { HostSystems } from './host-systems.ts';
 import { HttpSession } from './http-session.ts';
 import { type Migrated, migratedFor } from './migrations.ts';
@@ -124,7 +125,7 @@ export class ServiceCluster extends SimCluster {
       // The clocks must not be behind the times in the data.
       if (migrated !== undefined) await cluster.#runUntil(migrated.endNs);
       for (const host of cluster.hosts.values()) if (host.hasFinished) host.reportState();
-      await cluster.drive(cluster.#supervisor.start(cluster.#startControl()));
+      await cluster.drive(cluster.#start());
       addons.isStarting = false;
       cluster.#spareServers();
       return cluster;
@@ -156,6 +157,7 @@ export class ServiceCluster extends SimCluster {
       servers,
       binaries,
       mayBeDaemon: (node) => supervisor.mayBeDaemon(node),
+      syncsPreparation: request.firstStart !== undefined,
       addresses: systems.addresses,
       hostOf: (incarnation) => systems.of(incarnation),
       record: request.observer?.serviceRecord?.bind(request.observer),
@@ -332,12 +334,42 @@ export class ServiceCluster extends SimCluster {
     for (const host of this.hosts.values()) host.kill('kill');
     this.#keepLogs();
     setLogsAside(this.#request, ++this.#freshStarts);
+    this.#erase();
+    await this.#supervisor.start(this.#startControl(super.report().crashes.length)).catch((error: unknown) => {
+      throw errorOfStart(error);
+    });
+  }
+
+  #erase(): void {
+    for (const host of this.hosts.values()) host.kill('kill');
     for (const host of this.hosts.values()) this.#systems.deleteFiles(host);
     this.#servers.deleteData();
     for (const node of this.nodes) this.#service.forget(node);
     this.#standIns?.forgetKeys();
-    await this.#supervisor.start(this.#startControl(super.report().crashes.length)).catch((error: unknown) => {
-      throw errorOfStart(error);
+  }
+
+  #start(): Promise<void> {
+    const { firstStart, random, signal } = this.#request;
+    if (firstStart === undefined) return this.#supervisor.start(this.#startControl());
+    const [service, binaries] = [this.#service, this.#binaries];
+    const starts = new FirstStarts(firstStart, {
+      hosts: this.hosts,
+      clock: this.clock,
+      random: random.fork('first-start'),
+      control: this.#startControl(),
+      intercept: (interceptor) => offered(this.faults.event?.intercept?.(interceptor)),
+      awaitStart: (control) => this.#supervisor.start(control),
+      erase: () => this.#erase(),
+      // The preparation of another node may need this one, as a base backup does.
+      mayCrash: (node) =>
+        signal?.aborted !== true &&
+        !this.#servers.nodes.includes(node) &&
+        !service.installationOf(node).isFounding &&
+        !this.nodes.some((one) => service.installationOf(one).isPreparing),
+      doubts: () => this.#undecided.length + (binaries?.gaps.size ?? 0) + Number(binaries?.stuck !== undefined),
+    });
+    return starts.run().then(() => {
+      this.faults = { ...this.faults, process: { ...offered(this.faults.process), firstStartCrashes: starts.crashes } };
     });
   }
 

@@ -35,6 +35,8 @@ export interface ServiceOptions {
   /** Present if some nodes run unchanged programs. */
   readonly binaries?: RunBinaries | undefined;
   mayBeDaemon?(node: NodeId): boolean;
+  /** Whether the files of `local.prepare` are durable as soon as it ends. */
+  readonly syncsPreparation?: boolean;
   readonly addresses: HostAddresses;
   /** Gives a host its operating system. */
   hostOf(incarnation: Incarnation): ProcessHost;
@@ -177,6 +179,7 @@ export class SimulatedService {
         run([preparation], () => (code, error) => {
           if (code !== 0)
             throw new ProcessEnded(`local.prepare failed with exit code ${code}${error ? `: ${error}` : ''}`);
+          this.#endPreparation(incarnation);
           incarnation.handleAfter(0, runAll);
         }),
       );
@@ -207,6 +210,11 @@ export class SimulatedService {
         this.#ending.delete(ended);
       },
     };
+  }
+
+  #endPreparation(incarnation: Incarnation): void {
+    this.installationOf(incarnation.host.id).isPreparing = false;
+    if (this.#options.syncsPreparation) this.#options.hostOf(incarnation).files.syncAll();
   }
 
   /** Undefined for a node whose programs run in threads, or as servers behind the gate. */

@@ -18,6 +18,26 @@ export const CORRECTED: readonly Correction[] = [
     ].map((design) => `new choice: ${design}, faulty`),
   },
   {
+    because: 'The release synced the whole file at a write of Node.js with O_DSYNC.',
+    differences: ['exit 0 -> 1'],
+    rows: ['new disk error: range, faulty'],
+  },
+  {
+    because: 'The release let a program with files keep `survivesFailedSync` by repeating the sync.',
+    differences: ['exit 0 -> 1'],
+    rows: ['new disk error: retry, faulty'],
+  },
+  {
+    because: 'The release made no node read its files after a full disk.',
+    differences: ['exit 2 -> 1'],
+    rows: ['new disk error: no-space, faulty'],
+  },
+  {
+    because: 'The release did not count the refused writes of Node.js as effects of a full disk.',
+    differences: ['exit 2 -> 0'],
+    rows: ['new disk error: no-space, correct'],
+  },
+  {
     because: 'The release neither read nor wrote old keys at the end of a run.',
     differences: ['exit 0 -> 1'],
     rows: ['new system: key-that-stays-locked, test', 'new system: register-that-drops-old-keys, test'],

@@ -6,6 +6,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import type { ChoicePair } from '../../choices/table.ts';
+import { FOUND_BY, STORE_FOLDER, storeWith } from '../../disk-errors/target.ts';
 import { backendTarget, type Case } from '../../episodes/backend-target.ts';
 import { targetFiles } from '../../equal-verdicts/project.ts';
 import type { System } from '../../equal-verdicts/systems.ts';
@@ -33,6 +34,7 @@ const KINDS: readonly (readonly [kind: string, path: string, (tree: string, path
     ['planted', 'histories/regressions', plantedBugs],
     ['pair', 'harness/testing/pairs', pairs],
     ['choice', 'harness/testing/choices', choices],
+    ['disk error', STORE_FOLDER, diskErrors],
     ['example', 'examples', examples],
   ];
 
@@ -224,6 +226,27 @@ async function choices(tree: string, folder: string): Promise<Rows> {
       words: test(`${folder}/${file}`, `--design ${design} --twin ${twin} --nemesis ${nemesis} --rate ${rate} ${load}`),
       copies: [`${folder}/${file}`],
     })),
+  );
+}
+
+function diskErrors(_tree: string, folder: string): Rows {
+  const commands = [
+    ...Object.entries(FOUND_BY).map(([subject, nemesis]) => ({
+      subject,
+      words: test('target.json', `--nemesis ${nemesis}@0.4 --time-limit 3 --rate 60`),
+    })),
+    { subject: 'retry', words: campaign('target.json', '--nemesis disk --runs 4') },
+  ];
+  return commands.flatMap(({ subject, words }) =>
+    (['correct', 'faulty'] as const).map((version) => {
+      const target = { ...storeWith(subject, version, `{{folder}}/${folder}`), promises: { survivesFailedSync: true } };
+      return {
+        name: `${subject}, ${version}`,
+        words,
+        files: { 'target.json': JSON.stringify(target) },
+        copies: [`${folder}/store.mjs`, 'harness/testing/pairs/services/kit.mjs'],
+      };
+    }),
   );
 }
 

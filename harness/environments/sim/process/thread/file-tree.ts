@@ -57,6 +57,8 @@ interface RealDirectory {
 }
 
 export class FileTree {
+  /** The position behind the last write of this process. */
+  writtenEnd = 0;
   readonly core: Core;
   readonly #kernel: Kernel;
   readonly #real: typeof fs;
@@ -85,6 +87,7 @@ export class FileTree {
     if (sharedBy.count > 1) this.#shared = new Map();
     this.#Inode = recordingInode(core.root.node.constructor as InodeClass, {
       isDiskFull: () => kernel.now.isDiskFull && !this.#isReceiving,
+      refused: () => kernel.emit('noSpace'),
       record: (change) => this.#record(change),
     });
     this.#Link = lazyLink(core.root.constructor as LinkClass, (link, name) => this.#findReal(link, name));
@@ -229,7 +232,9 @@ export class FileTree {
   }
 
   #record(change: FileChange): void {
-    if (!this.#isReceiving) this.#kernel.emit('file', change);
+    if (this.#isReceiving) return;
+    if (change[0] === 'write') this.writtenEnd = change[2] + change[3].length;
+    this.#kernel.emit('file', change);
   }
 
   #share(inode: Inode, link?: Link): void {
@@ -403,6 +408,7 @@ function setTimes(inode: Inode, time: Date): void {
 
 interface Recorder {
   isDiskFull(): boolean;
+  refused(): void;
   record(change: FileChange): void;
 }
 
@@ -411,7 +417,10 @@ function recordingInode(Base: InodeClass, recorder: Recorder): InodeClass {
   return class extends Base {
     override write(buffer: Parameters<Inode['write']>[0], offset = 0, length = buffer.length, position = 0): number {
       const end = position + Math.min(length, buffer.length - offset);
-      if (recorder.isDiskFull() && end > this.getSize()) throw systemError('ENOSPC', 'write');
+      if (recorder.isDiskFull() && end > this.getSize()) {
+        recorder.refused();
+        throw systemError('ENOSPC', 'write');
+      }
       const written = super.write(buffer, offset, length, position);
       // A copy, because the process may change its buffer before the turn ends.
       const bytes = new Uint8Array(buffer.subarray(offset, offset + written));

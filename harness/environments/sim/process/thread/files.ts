@@ -9,6 +9,7 @@ import fs from 'node:fs';
 import path from 'node:path';
 import type { Volume } from 'memfs';
 import type { FileImage, TimedFileChange } from '../../os/file-changes.ts';
+import type { ByteRange } from '../../os/file-data.ts';
 import { REAL_DIRECTORY } from '../../os/file-system.ts';
 import { Dir, direntOf, type ListOptions, listTree } from './directories.ts';
 import { bytesOf, type Call, type Calls, flagBits, isForReading, nameOf, optionsOf } from './file-arguments.ts';
@@ -268,25 +269,29 @@ class Files {
 
   /** Each call that waits for the disk has a form that blocks the process, and one for the thread pool. */
   #defineSyncs(): void {
-    const syncNow = (fd: unknown, syscall: string): void => {
+    const syncNow = (fd: unknown, syscall: string, written?: ByteRange): void => {
       const inode = this.#inodeOf(fd, syscall);
-      const code = inode === undefined ? undefined : this.#kernel.block(['sync', inode]);
+      const code = inode === undefined ? undefined : this.#kernel.block(['sync', inode, written]);
       if (code !== undefined) throw systemError(code, syscall);
     };
     for (const name of ['fsync', 'fdatasync']) {
       this.#sync[`${name}Sync`] = (fd) => syncNow(fd, name);
       this.#calls[name] = (fd) => this.#syncLater(fd, name);
     }
+    const rangeOf = (count: unknown): ByteRange => {
+      const end = count === 0 ? 0 : this.#disk.tree.writtenEnd;
+      return { start: end - Number(count), end };
+    };
     for (const name of ['write', 'writev']) {
       const write = this.#calls[name] as Call;
       this.#sync[`${name}Sync`] = (fd, ...rest) => {
         const count = write(fd, ...rest);
-        if (this.#synchronous.has(fd)) syncNow(fd, 'write');
+        if (this.#synchronous.has(fd)) syncNow(fd, 'write', rangeOf(count));
         return count;
       };
       this.#calls[name] = (fd, ...rest) => {
         const count = write(fd, ...rest);
-        return this.#synchronous.has(fd) ? this.#syncLater(fd, 'write').then(() => count) : count;
+        return this.#synchronous.has(fd) ? this.#syncLater(fd, 'write', rangeOf(count)).then(() => count) : count;
       };
     }
   }
@@ -417,13 +422,13 @@ class Files {
     return node.ino;
   }
 
-  async #syncLater(fd: unknown, syscall: string): Promise<void> {
+  async #syncLater(fd: unknown, syscall: string, written?: ByteRange): Promise<void> {
     const inode = this.#inodeOf(fd, syscall);
     if (inode === undefined) return;
     const request = ++this.#lastSync;
     const code = await new Promise<string | undefined>((resolve) => {
       this.#syncs.set(request, resolve);
-      this.#kernel.emit('sync', request, inode);
+      this.#kernel.emit('sync', request, inode, written);
     });
     this.#syncs.delete(request);
     if (code !== undefined) throw systemError(code, syscall);

@@ -1,0 +1,20 @@
+import type { FirstStartFault } from '../../../nemesis/first-start.ts';
+import type { NodeId } from '../../../targets/runtime.ts';
+import { StartFailure } from '../../core/errors.ts';
+
+export interface FirstStartCrash {
+  readonly node: NodeId;
+  readonly fault: FirstStartFault;
+  /** `right after a write to FORMAT` */
+  readonly when: string;
+}
+
+/** A cluster that starts without faults has not become ready after this crash. The runner reports that as a violation. */
+export class InterruptedStart extends StartFailure {
+  readonly crash: FirstStartCrash;
+
+  constructor(crash: FirstStartCrash, message: string) {
+    super(message);
+    this.crash = crash;
+  }
+}

@@ -1,0 +1,146 @@
+/**
+ * Starts a cluster again and again on empty disks, and crashes one node at another point of each start. The first start has
+ * no crash, so that a wrong target file is not blamed on one. Neither has the last one, which alone is set up and gets the
+ * load. Steps that the harness does not repeat are never interrupted: `local.prepare`, `founding` and `setup`.
+ */
+import { FIRST_START_STATES, type FirstStartFault, isFirstStartFault } from '../../../../nemesis/first-start.ts';
+import type { Halt, Interceptor, NodeEvent, Unsynced } from '../../../../nemesis/node-event.ts';
+import { PointOrder } from '../../../../nemesis/point-order.ts';
+import type { NodeId } from '../../../../targets/runtime.ts';
+import { StartFailure } from '../../../core/errors.ts';
+import type { Random } from '../../../core/random.ts';
+import { msToNs } from '../../../core/time.ts';
+import type { RunClock } from '../../environment.ts';
+import { type FirstStartCrash, InterruptedStart } from '../../launch/interrupted-start.ts';
+import type { StartControl } from '../../launch/supervisor.ts';
+import type { NodeHost } from '../node.ts';
+
+const MAX_CRASHES = 300;
+/** A torn write is drawn, so one try sees only one of its outcomes. */
+const MORE_TEARS = 2;
+const DOWN_MS = 5;
+/** A program may open its port before it reads its files. */
+const SETTLING_MS = 200;
+
+interface Parts {
+  readonly hosts: ReadonlyMap<NodeId, NodeHost>;
+  readonly clock: RunClock;
+  readonly random: Random;
+  readonly control: StartControl;
+  intercept(interceptor: Interceptor): () => void;
+  /** `Supervisor.start` */
+  awaitStart(control: StartControl): Promise<void>;
+  /** Kills all nodes, and deletes their data. */
+  erase(): void;
+  mayCrash(node: NodeId): boolean;
+  /** How many things the simulation could not do. A recovery that needs one of them is not to blame. */
+  doubts(): number;
+}
+
+export class FirstStarts {
+  readonly #parts: Parts;
+  readonly #order: PointOrder;
+  #phase: 'undisturbed' | 'searching' | 'down' | 'recovering' | 'last' = 'undisturbed';
+  #crash: FirstStartCrash | undefined;
+  #count = 0;
+  #beganMs = 0;
+  /** A restarted node gets its whole time for a start again. */
+  #uncountedMs = 0;
+
+  /** With `named` faults, it uses no others. */
+  constructor(named: readonly FirstStartFault[], parts: Parts) {
+    this.#parts = parts;
+    this.#order = new PointOrder(named, parts.random);
+  }
+
+  get crashes(): PointOrder['crashes'] {
+    return this.#order.crashes;
+  }
+
+  /** Resolves when the last cluster is ready and set up. Throws StartFailure. */
+  async run(): Promise<void> {
+    const { intercept, erase, hosts } = this.#parts;
+    await this.#awaitStart();
+    const stop = intercept((event, unsynced) => this.#haltAt(event, unsynced));
+    do {
+      erase();
+      await this.#sleep(DOWN_MS);
+      this.#phase = 'searching';
+      this.#crash = undefined;
+      for (const host of hosts.values()) if (host.start()) host.incarnation?.runtime.log('starts on an empty disk');
+      await this.#awaitStart();
+    } while (this.#crash !== undefined);
+    stop();
+  }
+
+  async #awaitStart(): Promise<void> {
+    const { control, awaitStart, doubts } = this.#parts;
+    const doubtsBefore = doubts();
+    this.#beganMs = control.nowMs();
+    try {
+      await awaitStart({
+        ...control,
+        isReady: () => this.#isReady(),
+        nowMs: () => control.nowMs() - this.#uncountedMs,
+        setUp: async () => (this.#phase === 'last' ? control.setUp() : undefined),
+        // The leaders of the earlier clusters must not count as changes of the leader.
+        running: (node) => (this.#phase === 'last' ? control.running(node) : undefined),
+        syncDisk: () => undefined,
+      });
+    } catch (error) {
+      if (!(error instanceof StartFailure) || this.#crash === undefined || doubts() > doubtsBefore) throw error;
+      const ended = control.crash?.();
+      const why = ended ? `${ended.node} failed: ${ended.error.split('\n', 1)}` : error.message;
+      throw new InterruptedStart(this.#crash, why);
+    }
+  }
+
+  async #isReady(): Promise<boolean> {
+    const { control } = this.#parts;
+    const phase = this.#phase;
+    // The answer may be that of a process which has crashed since.
+    if (phase === 'down' || !(await control.isReady()) || phase !== this.#phase) return false;
+    if (phase === 'searching') {
+      this.#phase = 'last';
+      return true;
+    }
+    await this.#sleep(SETTLING_MS);
+    return control.crash?.() === undefined;
+  }
+
+  #haltAt(event: NodeEvent, unsynced: Unsynced): Halt | undefined {
+    const { node, action, kind } = event;
+    if (this.#phase !== 'searching' || action === 'send' || !this.#parts.mayCrash(node)) return undefined;
+    const point = this.#order.pass({ event, unsynced, isRecovering: false });
+    const repeats = point.crashes - point.faults.length;
+    if (this.#count >= MAX_CRASHES || repeats >= (point.faults.includes('torn') ? MORE_TEARS : 0)) return undefined;
+    const due = this.#order.take(point, Infinity);
+    if (due === undefined || !isFirstStartFault(due)) throw new Error(`no crash is due at ${action} ${kind}`);
+    const crash = {
+      node,
+      fault: repeats < 0 ? due : 'torn',
+      when: `right after a ${action === 'sync' ? 'sync of' : 'write to'} ${kind}`,
+    };
+    this.#count++;
+    this.#phase = 'down';
+    this.#crash = crash;
+    return { cutsPower: false, crash: () => this.#carryOut(crash) };
+  }
+
+  #carryOut({ node, fault, when }: FirstStartCrash): void {
+    const { hosts, clock, control } = this.#parts;
+    const host = hosts.get(node);
+    host?.kill(FIRST_START_STATES[fault]);
+    this.#uncountedMs += control.nowMs() - this.#beganMs + DOWN_MS;
+    clock.at(clock.now() + msToNs(DOWN_MS), () => {
+      this.#phase = 'recovering';
+      host?.start();
+      host?.incarnation?.runtime.log(`starts again after a crash (${fault}) ${when}`);
+    });
+  }
+
+  #sleep(ms: number): Promise<void> {
+    const { clock } = this.#parts;
+    return new Promise((resolve) => void clock.at(clock.now() + msToNs(ms), resolve));
+  }
+}
