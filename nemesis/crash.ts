@@ -13,6 +13,7 @@ import { cueOf, cueText, eventFilterOf, lagMsOf } from './cue.ts';
 import { fieldsOf, isStop, nodesOf, numberOf, textOf } from './decision.ts';
 import { cutPower, POWER_IS_BACK } from './disk.ts';
 import { type EventFilter, type Faults, NODE_ACTIONS } from './faults.ts';
+import { FIRST_START_SUMMARY, firstStart } from './first-start.ts';
 import { killText } from './kill.ts';
 import type { ClusterView, FaultOp, FaultOutcome, Nemesis, Trigger } from './nemesis.ts';
 import { namedOrAll, parseShape, type Shape, selectsKind } from './parameters.ts';
@@ -64,6 +65,7 @@ export const crash: BuiltInFamily<Needs> = {
       'power failures that keep any of the un-synced sectors, with gaps in appends; for real systems, only by name',
     kill: 'kills',
     pause: 'pauses of 1 ms to 2 s',
+    'first-start': FIRST_START_SUMMARY,
     send: 'right after a node has sent a message (simulation)',
     receive: 'right after a node has received a message (simulation)',
     write: 'right after a write to a file, or a change of a directory such as a rename',
@@ -78,7 +80,7 @@ export const crash: BuiltInFamily<Needs> = {
     return { ...rest, text: `${text} ${cueText(op, nodes.join())}` };
   },
   takesService: true,
-  undrawnShapes: ['points', 'last-write', 'lose-names', 'reorder'],
+  undrawnShapes: ['first-start', 'points', 'last-write', 'lose-names', 'reorder'],
   isCostly: true,
   // A database that dies in a handshake tests how clients reconnect, and a worker that dies between two commands loses jobs.
   classics: ({ services = [] }) =>
@@ -98,6 +100,7 @@ export const crash: BuiltInFamily<Needs> = {
     return hasCutPower ? ['disk'] : named.length === 1 ? named : [];
   },
   of(text) {
+    if (text?.split('+').includes('first-start')) return firstStart(text);
     const numbers = { down: [0, 60_000, 'milliseconds'] } as const;
     const shape = parseShape(text, { family: 'crash', words: WORDS, numbers, hasKind: true });
     return shape && crashNemesis(text === undefined ? 'crash' : `crash:${text}`, shape);

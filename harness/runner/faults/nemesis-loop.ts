@@ -49,6 +49,7 @@ interface NemesisLoopOptions extends RandomScheduleOptions {
   readonly recorder: Recorder;
   readonly replicas?: ClusterView['replicas'];
   readonly hasRealPrograms?: boolean;
+  readonly recoversFromFiles?: boolean | undefined;
   readonly zones?: readonly Zone[] | undefined;
   /** Default: a schedule that is drawn from `random`. */
   readonly schedule?: FaultSchedule | undefined;
@@ -228,6 +229,7 @@ export class NemesisLoop {
       ...(zones && { zones }),
       ...(progress && { progress }),
       ...(replicas && { replicas }),
+      ...(this.#options.recoversFromFiles && { recoversFromFiles: true }),
     });
     if (op === undefined || this.#recordsNotes(nemesis, op)) return;
     if (this.#unhealed === undefined && isProbeStep(op.value)) await this.#healBefore(nemesis);

@@ -183,7 +183,7 @@ export class HostFiles {
         this.#committed = Math.max(this.#committed, upTo);
         this.#persist(this.#countWhile(isSynced));
       },
-      drop: (upTo) => data.drop(upTo, range),
+      drop: (upTo, savesPages) => data.drop(upTo, range, savesPages),
       wasDropped: () => data.drops > drops,
     };
   }
