@@ -76,6 +76,15 @@ export class PointOrder {
     return fault;
   }
 
+  /** In place of `pass`, if no crash has to wait for clients: each state once, and then `moreTears` other torn writes. */
+  passAtOnce(event: NodeEvent, unsynced: Unsynced, moreTears: number): CrashFault | undefined {
+    const point = this.#pointOf({ event, unsynced, isRecovering: false, calm: 0 });
+    const { faults } = point;
+    if (point.crashes >= faults.length + (faults.includes('torn') ? moreTears : 0)) return undefined;
+    this.#beginAgain();
+    return faults[point.crashes++] ?? 'torn';
+  }
+
   #pointOf(moment: Moment): Point {
     const { node, action, kind } = moment.event;
     const exact = nameOf(`${this.#before.get(node) ?? ''}${action} ${kind}`, moment);

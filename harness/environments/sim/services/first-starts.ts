@@ -57,6 +57,10 @@ export class FirstStarts {
     return this.#order.crashes;
   }
 
+  get notReached(): readonly string[] {
+    return this.#count < MAX_CRASHES ? [] : [`the points of the first start after ${MAX_CRASHES} crashes`];
+  }
+
   /** Resolves when the last cluster is ready and set up. Throws StartFailure. */
   async run(): Promise<void> {
     const { intercept, erase, hosts } = this.#parts;
@@ -111,16 +115,10 @@ export class FirstStarts {
   #haltAt(event: NodeEvent, unsynced: Unsynced): Halt | undefined {
     const { node, action, kind } = event;
     if (this.#phase !== 'searching' || action === 'send' || !this.#parts.mayCrash(node)) return undefined;
-    const point = this.#order.pass({ event, unsynced, isRecovering: false });
-    const repeats = point.crashes - point.faults.length;
-    if (this.#count >= MAX_CRASHES || repeats >= (point.faults.includes('torn') ? MORE_TEARS : 0)) return undefined;
-    const due = this.#order.take(point, Infinity);
-    if (due === undefined || !isFirstStartFault(due)) throw new Error(`no crash is due at ${action} ${kind}`);
-    const crash = {
-      node,
-      fault: repeats < 0 ? due : 'torn',
-      when: `right after a ${action === 'sync' ? 'sync of' : 'write to'} ${kind}`,
-    };
+    const fault = this.#count < MAX_CRASHES ? this.#order.passAtOnce(event, unsynced, MORE_TEARS) : undefined;
+    if (fault === undefined) return undefined;
+    if (!isFirstStartFault(fault)) throw new Error(`a first start has no fault ${fault}`);
+    const crash = { node, fault, when: `right after a ${action === 'sync' ? 'sync of' : 'write to'} ${kind}` };
     this.#count++;
     this.#phase = 'down';
     this.#crash = crash;

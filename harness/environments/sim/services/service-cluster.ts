@@ -107,6 +107,7 @@ export class ServiceCluster extends SimCluster {
   readonly #migrated: Migrated | undefined;
   readonly #standIns: StandIns | undefined;
   #serverDisks: ServerDisks | undefined;
+  #firstStarts: FirstStarts | undefined;
   #isStopped = false;
   #freshStarts = 0;
 
@@ -368,6 +369,7 @@ export class ServiceCluster extends SimCluster {
         !this.nodes.some((one) => service.installationOf(one).isPreparing),
       doubts: () => this.#undecided.length + (binaries?.gaps.size ?? 0) + Number(binaries?.stuck !== undefined),
     });
+    this.#firstStarts = starts;
     return starts.run().then(() => {
       this.faults = { ...this.faults, process: { ...offered(this.faults.process), firstStartCrashes: starts.crashes } };
     });
@@ -421,7 +423,11 @@ export class ServiceCluster extends SimCluster {
   override report(): ClusterReport {
     const report = super.report();
     const gaps = [...(this.#binaries?.gaps ?? [])].map((what) => `${what} is not simulated`);
-    const notReached = [...(this.#serverDisks ? [this.#serverDisks.notReached] : []), ...gaps];
+    const notReached = [
+      ...(this.#serverDisks ? [this.#serverDisks.notReached] : []),
+      ...gaps,
+      ...(this.#firstStarts?.notReached ?? []),
+    ];
     return {
       ...report,
       counts: { ...report.counts, ...this.#supervisor.counts },
