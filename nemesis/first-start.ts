@@ -4,6 +4,7 @@
  */
 import { UserError } from '../harness/core/errors.ts';
 import type { Nemesis } from './nemesis.ts';
+import type { FirstStartFault } from './node-event.ts';
 import { sum } from './victims.ts';
 
 export const FIRST_START_SUMMARY =
@@ -18,7 +19,6 @@ export const FIRST_START_STATES = {
   reorder: 'reorder',
   kill: 'kill',
 } as const;
-export type FirstStartFault = keyof typeof FIRST_START_STATES;
 
 export const isFirstStartFault = (word: string): word is FirstStartFault => Object.hasOwn(FIRST_START_STATES, word);
 

@@ -18,8 +18,7 @@ import type {
   LinkEffect,
   NodeEvent,
 } from './faults.ts';
-import type { FirstStartFault } from './first-start.ts';
-import type { Unsynced } from './node-event.ts';
+import type { FirstStartFault, Unsynced } from './node-event.ts';
 import type { Roles } from './roles.ts';
 import type { Steps } from './steps.ts';
 import type { Manner } from './trial-list.ts';

@@ -50,6 +50,9 @@ export interface Halt {
 /** @internal Sees each write, sync and send before the node goes on, and may halt it there. */
 export type Interceptor = (event: NodeEvent, unsynced: Unsynced) => Halt | undefined;
 
+/** @internal How `crash:first-start` can end a node. */
+export type FirstStartFault = 'power' | 'torn' | 'last-write' | 'lose-names' | 'reorder' | 'kill';
+
 /** An event of one node. */
 export interface NodeEvent extends EventKind {
   readonly node: NodeId;

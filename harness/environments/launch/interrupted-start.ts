@@ -1,4 +1,4 @@
-import type { FirstStartFault } from '../../../nemesis/first-start.ts';
+import type { FirstStartFault } from '../../../nemesis/node-event.ts';
 import type { NodeId } from '../../../targets/runtime.ts';
 import { StartFailure } from '../../core/errors.ts';
 

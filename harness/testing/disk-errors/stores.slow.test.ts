@@ -61,8 +61,11 @@ test('no sync drops writes without that promise, or for a protocol', async () =>
     expect(await lostSyncsAmongFirstRuns(name)).toBeUndefined();
 });
 
-test.each(['format-in-place', 'format-unsynced'])('a crash in the first start finds %s', async (subject) => {
-  const result = await runWith(storeWith(subject, 'faulty'), 'crash:first-start');
+test.each([
+  ['format-in-place', 'crash:first-start'],
+  ['format-unsynced', 'crash:first-start+power'],
+])('the mistake %s is found by %s', async (subject, nemesis) => {
+  const result = await runWith(storeWith(subject, 'faulty'), nemesis);
   expect(result.checkers.start).toMatchObject({
     valid: false,
     finding: { facts: { error: 'n1 failed: Error: FORMAT is damaged' } },
