@@ -1,3 +1,4 @@
+import type { LostChange } from '../../../histories/disk-record.ts';
 import type { FirstStartFault } from '../../../nemesis/node-event.ts';
 import type { NodeId } from '../../../targets/runtime.ts';
 import { StartFailure } from '../../core/errors.ts';
@@ -7,6 +8,7 @@ export interface FirstStartCrash {
   readonly fault: FirstStartFault;
   /** `right after a write to FORMAT` */
   readonly when: string;
+  readonly lost?: readonly LostChange[];
 }
 
 /** A cluster that starts without faults has not become ready after this crash. The runner reports that as a violation. */

@@ -6,6 +6,7 @@ import { hideSecretsIn } from '../../core/secrets.ts';
 import { printable } from '../../core/wording.ts';
 import type { InterruptedStart } from '../../environments/launch/interrupted-start.ts';
 import type { Test } from '../../plan/test.ts';
+import { lossClause } from '../verdict/disk-text.ts';
 
 export const firstStartOf = ({ nemeses }: Test): readonly FirstStartFault[] | undefined =>
   nemeses.find(({ firstStart }) => firstStart)?.firstStart;
@@ -26,10 +27,15 @@ const WHAT: Record<FirstStartFault, string> = {
 };
 
 export function violationOfFirstStart({ crash, message }: InterruptedStart): Violation {
-  const { node, fault, when, error } = hideSecretsIn({ ...crash, error: message });
+  const { node, fault, when, lost = [], error } = hideSecretsIn({ ...crash, error: message });
+  const total = lost.reduce((sum, { times }) => sum + times, 0);
   const headline = `No recovery from a crash in the first start: ${node} ${WHAT[fault]} ${when}.`;
   return invalid('interrupted-start', printable(headline), {
-    details: [`Then ${error.replace(/\.$/, '')}.`, 'Without the crash, the cluster became ready.'],
+    details: [
+      ...(total > 0 ? [`${lossClause(node, lost, total)}.`] : []),
+      `Then ${error.replace(/\.$/, '')}.`,
+      'Without the crash, the cluster became ready.',
+    ],
     nodes: [node],
     facts: { fault, error },
   });

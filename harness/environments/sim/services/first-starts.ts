@@ -128,7 +128,8 @@ export class FirstStarts {
   #carryOut({ node, fault, when }: FirstStartCrash): void {
     const { hosts, clock, control } = this.#parts;
     const host = hosts.get(node);
-    host?.kill(FIRST_START_STATES[fault]);
+    const files = host?.kill(FIRST_START_STATES[fault])?.record?.files ?? [];
+    this.#crash = { node, fault, when, lost: files.flatMap(({ lost }) => lost) };
     this.#uncountedMs += control.nowMs() - this.#beganMs + DOWN_MS;
     clock.at(clock.now() + msToNs(DOWN_MS), () => {
       this.#phase = 'recovering';
