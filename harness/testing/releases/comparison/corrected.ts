@@ -3,6 +3,14 @@ import type { Correction } from './compare.ts';
 
 export const LAST_RELEASE = '33039851';
 
+/** The fields that say why a nemesis had no effect. */
+const NO_EFFECT = [
+  'lost checkers.nemesis.because',
+  'lost checkers.nemesis.nothingToJudge',
+  'lost checklist[].because',
+  'lost checklist[].attempts',
+];
+
 export const CORRECTED: readonly Correction[] = [
   {
     because: 'The faults of the release always had the one outcome in which these mistakes do no harm.',
@@ -29,12 +37,12 @@ export const CORRECTED: readonly Correction[] = [
   },
   {
     because: 'The release made no node read its files after a full disk.',
-    differences: ['exit 2 -> 1'],
+    differences: ['exit 2 -> 1', ...NO_EFFECT],
     rows: ['new disk error: no-space, faulty'],
   },
   {
     because: 'The release did not count the refused writes of Node.js as effects of a full disk.',
-    differences: ['exit 2 -> 0'],
+    differences: ['exit 2 -> 0', ...NO_EFFECT],
     rows: ['new disk error: no-space, correct'],
   },
   {
