@@ -189,8 +189,8 @@ export class HostFiles {
         this.#committed = Math.max(this.#committed, upTo);
         this.#persist(this.#countWhile(isSynced));
       },
-      drop: (upTo) => {
-        data.drop(upTo, range);
+      drop: (upTo, savesPages) => {
+        data.drop(upTo, range, savesPages);
         inode.log.dropped(upTo);
       },
       wasDropped: () => data.drops > drops,

@@ -3,6 +3,14 @@ import type { Correction } from './compare.ts';
 
 export const LAST_RELEASE = '33039851';
 
+/** The fields that say why a nemesis had no effect. */
+const NO_EFFECT = [
+  'lost checkers.nemesis.because',
+  'lost checkers.nemesis.nothingToJudge',
+  'lost checklist[].because',
+  'lost checklist[].attempts',
+];
+
 export const CORRECTED: readonly Correction[] = [
   {
     because: 'The faults of the release always had the one outcome in which these mistakes do no harm.',
@@ -16,6 +24,26 @@ export const CORRECTED: readonly Correction[] = [
       'stopwatch',
       'check-then-send',
     ].map((design) => `new choice: ${design}, faulty`),
+  },
+  {
+    because: 'The release synced the whole file at a write of Node.js with O_DSYNC.',
+    differences: ['exit 0 -> 1'],
+    rows: ['new disk error: range, faulty'],
+  },
+  {
+    because: 'The release let a program with files keep `survivesFailedSync` by repeating the sync.',
+    differences: ['exit 0 -> 1'],
+    rows: ['new disk error: retry, faulty'],
+  },
+  {
+    because: 'The release made no node read its files after a full disk.',
+    differences: ['exit 2 -> 1', ...NO_EFFECT],
+    rows: ['new disk error: no-space, faulty'],
+  },
+  {
+    because: 'The release did not count the refused writes of Node.js as effects of a full disk.',
+    differences: ['exit 2 -> 0', ...NO_EFFECT],
+    rows: ['new disk error: no-space, correct'],
   },
   {
     because: 'The release neither read nor wrote old keys at the end of a run.',
