@@ -105,6 +105,8 @@ const engines: readonly Row[] = [
   rowOf(LEVELDB, 'sync'),
   rowOf(LEVELDB, 'no-sync', /^\d+\.log$/),
   rowOf(BBOLT, 'sync'),
+  // bbolt's own default. A reader sees a commit before its last sync.
+  rowOf(BBOLT, 'concurrent-reads', /^kv\.db$/),
   rowOf(BBOLT, 'no-sync', /^kv\.db$/),
   server('redis', { appendfsync: 'always' }),
   server('redis', { appendfsync: 'everysec' }, /\.aof$/),

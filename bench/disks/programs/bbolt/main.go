@@ -9,6 +9,7 @@ import (
 	"log"
 	"net/http"
 	"os"
+	"sync"
 
 	bolt "go.etcd.io/bbolt"
 )
@@ -28,8 +29,13 @@ func main() {
 		_, err := tx.CreateBucketIfNotExists(bucket)
 		return err
 	}))
+	var committing sync.RWMutex
 	http.HandleFunc("GET /ready", func(http.ResponseWriter, *http.Request) {})
 	http.HandleFunc("GET /kv/{key}", func(w http.ResponseWriter, r *http.Request) {
+		if os.Args[3] != "concurrent-reads" {
+			committing.RLock()
+			defer committing.RUnlock()
+		}
 		check(db.View(func(tx *bolt.Tx) error {
 			value := tx.Bucket(bucket).Get([]byte(r.PathValue("key")))
 			if value == nil {
@@ -44,6 +50,8 @@ func main() {
 		if err != nil {
 			panic(http.ErrAbortHandler)
 		}
+		committing.Lock()
+		defer committing.Unlock()
 		check(db.Update(func(tx *bolt.Tx) error {
 			return tx.Bucket(bucket).Put([]byte(r.PathValue("key")), fmt.Appendf(nil, "%300s", value))
 		}))
