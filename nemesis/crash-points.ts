@@ -28,10 +28,14 @@ const ABSENCE = {
 /** Longer outages get at most this share of the time, because a run that is mostly an outage says little. */
 const OUTAGE = { shortMs: 200, share: 0.4 };
 
-export const hasOnlyPoints = ({ words }: CrashShape): boolean =>
+export const hasOnlyPoints = ({ words }: Pick<CrashShape, 'words'>): boolean =>
   words.includes('points') || words.includes('kill-then-power');
 
-export function pointSearch(name: string, shape: CrashShape, named: readonly CrashFault[]): PointSearch {
+/** Takes the value of `--nemesis`. */
+export const namesPoints = (nemeses: string): boolean =>
+  nemeses.split(',').some((text) => text.startsWith('crash:') && hasOnlyPoints({ words: text.split(/[:+@]/) }));
+
+export function pointSearch(shape: CrashShape, named: readonly CrashFault[]): PointSearch {
   const isOptional = !hasOnlyPoints(shape);
   const leavesNodesOut = !isOptional && !shape.words.includes('one') && !shape.words.includes('all');
   return {
@@ -39,7 +43,7 @@ export function pointSearch(name: string, shape: CrashShape, named: readonly Cra
     isOptional,
     begin(context) {
       const order = new PointOrder(shape.words.includes('kill-then-power') ? ['kill'] : named, context.random);
-      const search = new Search({ name, shape, order, leavesNodesOut }, context);
+      const search = new Search({ shape, order, leavesNodesOut }, context);
       context.intercept((event, unsynced) => search.choose(event, unsynced));
       return () => order.crashes;
     },
@@ -47,7 +51,6 @@ export function pointSearch(name: string, shape: CrashShape, named: readonly Cra
 }
 
 interface Options {
-  readonly name: string;
   readonly shape: CrashShape;
   readonly order: PointOrder;
   readonly leavesNodesOut: boolean;
@@ -75,7 +78,9 @@ class Search {
   choose(event: NodeEvent, unsynced: Unsynced): ChosenCrash | undefined {
     const { shape, order } = this.#options;
     const isSelected =
-      namedOrAll(shape.words, NODE_ACTIONS).includes(event.action) && selectsKind(shape.kind, event.kind);
+      this.#context.victims.includes(event.node) &&
+      namedOrAll(shape.words, NODE_ACTIONS).includes(event.action) &&
+      selectsKind(shape.kind, event.kind);
     if (this.#phase === 'down' || !isSelected) return undefined;
     this.#advance();
     const isRecovering = this.#phase === 'recovering';
@@ -102,9 +107,10 @@ class Search {
   }
 
   #crash(event: NodeEvent, fault: CrashFault): ChosenCrash {
-    const { name, shape } = this.#options;
-    const { nodes: all, services } = this.#context.view();
-    const replicas = services?.find(({ nodes }) => nodes.includes(event.node))?.nodes ?? all;
+    const { shape } = this.#options;
+    const { name, victims, view } = this.#context;
+    const service = view().services?.find(({ nodes }) => nodes.includes(event.node));
+    const replicas = victims.filter((node) => service?.nodes.includes(node) ?? true);
     const absent = this.#phase === 'serving' ? this.#drawAbsent(event.node, replicas) : this.#absent;
     const nodes = shape.words.includes('one') ? [event.node] : replicas.filter((node) => !absent.includes(node));
     if (this.#phase !== 'recovering') this.#outageSinceMs = this.#context.nowMs();
@@ -128,14 +134,14 @@ class Search {
     const { random, view } = this.#context;
     if (!this.#options.leavesNodesOut || this.#needsAllNodes || !random.chance(ABSENCE.probability)) return [];
     const { up, members = replicas } = view();
-    const others = members.filter((node) => node !== crashed && up.includes(node));
+    const others = members.filter((node) => node !== crashed && replicas.includes(node) && up.includes(node));
     return random.sample(others, Math.min(others.length, Math.floor((members.length - 1) / 2)));
   }
 
   #leaveOut(absent: readonly NodeId[]): void {
     if (absent === this.#absent) return;
     const inject = (f: string, nodes: readonly NodeId[]): void => {
-      if (nodes.length > 0) this.#context.inject({ f, value: { nemesis: KILL, nodes, aimedBy: this.#options.name } });
+      if (nodes.length > 0) this.#context.inject({ f, value: { nemesis: KILL, nodes, aimedBy: this.#context.name } });
     };
     inject('stop-kill', this.#absent);
     inject('start-kill', absent);

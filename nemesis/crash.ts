@@ -18,9 +18,9 @@ import { killText } from './kill.ts';
 import type { ClusterView, FaultOp, FaultOutcome, Nemesis, Trigger } from './nemesis.ts';
 import { namedOrAll, parseShape, type Shape, selectsKind } from './parameters.ts';
 import { pauseText } from './pause.ts';
+import { type CrashFault, FAULTS } from './point-order.ts';
 import { type BuiltInFamily, ofNodes, type Sentences } from './traits.ts';
 import { actOnAll, affectedNodes, logUniform } from './victims.ts';
-import { FAULTS, type CrashFault } from './point-order.ts';
 
 const NEEDS = ['event', 'process', 'disk', 'pause'] as const;
 type Needs = (typeof NEEDS)[number];
@@ -122,7 +122,7 @@ function crashNemesis(name: string, shape: CrashShape): Nemesis<Needs> {
     startsAtOnce: true,
     trigger: { ...trigger, worksOnDisks: !shape.words.some((word) => word === 'send' || word === 'receive') },
     ...((named.includes('lose-names') || named.includes('reorder')) && { needsService: true }),
-    ...((onlyPoints || name === 'crash') && { points: pointSearch(name, shape, named) }),
+    ...((onlyPoints || name === 'crash') && { points: pointSearch(shape, named) }),
     next(view, _previous, random) {
       if (onlyPoints) return undefined;
       const fault = random.pick(namedOrAll(shape.words, weighted));

@@ -245,17 +245,17 @@ function loseFsync({ disk }: DiskNeeds, nodes: readonly NodeId[], probability: n
 
 /** Dropped writes stay readable, so only a power failure shows that they are gone. Only failed syncs count as bites. */
 async function showDropped(faults: DiskNeeds, nodes: readonly NodeId[], failedSyncs: number): Promise<FaultOutcome> {
-  const { writesLost } = (await cutPower(faults, nodes, 'lose')).detail;
+  const { detail } = await cutPower(faults, nodes, 'lose');
   const started = await affectedNodes(nodes, (node) => faults.process.start(node));
-  return { bites: failedSyncs, detail: { writesLost, started } };
+  return { bites: failedSyncs, detail: { ...detail, started } };
 }
 
 async function healLostFsync(faults: DiskNeeds, nodes: readonly NodeId[]): Promise<FaultOutcome> {
   const failed = await loseFsync(faults, nodes, 0);
   const hit = nodes.filter((_, index) => failed[index] !== 0);
-  const { writesLost } = (await cutPower(faults, hit, 'lose')).detail;
+  const { detail } = await cutPower(faults, hit, 'lose');
   const started = await affectedNodes(nodes, (node) => faults.process.start(node));
-  return { bites: sum(failed), detail: { ...(hit.length > 0 && { writesLost }), started } };
+  return { bites: sum(failed), detail: { ...(hit.length > 0 && detail), started } };
 }
 
 async function restart({ process }: DiskNeeds, op: FaultOp): Promise<FaultOutcome> {

@@ -71,6 +71,7 @@ function withVictim(name: string, family: NemesisFamily, services: readonly Name
 function confined(nemesis: Nemesis, victims: readonly string[]): Nemesis {
   return {
     ...nemesis,
+    ...(nemesis.points && { points: { ...nemesis.points, victims } }),
     next(view, previous, random) {
       const own = (nodes: readonly string[]) => nodes.filter((node) => victims.includes(node));
       const services = view.services?.filter(({ nodes }) => own(nodes).length > 0);

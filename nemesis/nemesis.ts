@@ -132,12 +132,17 @@ export interface PointSearch {
   readonly nemeses: readonly Nemesis[];
   /** The search comes beside drawn decisions. Old plans leave it out then, and so does an interval of the nemesis. */
   readonly isOptional: boolean;
+  /** The replicas that its shape names. Left out: all nodes. */
+  readonly victims?: readonly NodeId[];
   /** Called once in a run, and never in a reproduction. Returns the number of crashes at each point so far. */
   begin(context: PointContext): () => { readonly [point: string]: number };
 }
 
 /** @internal Nothing of this has an effect after the load. */
 export interface PointContext extends Pick<ReactionContext, 'random' | 'view' | 'successes' | 'after'> {
+  /** The full name of the nemesis, and the nodes that it may hit. */
+  readonly name: string;
+  readonly victims: readonly NodeId[];
   nowMs(): number;
   /** Whether clients have read their keys since the last fault. */
   isReadBack(): boolean;

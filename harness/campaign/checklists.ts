@@ -1,6 +1,5 @@
 /** Prepares a campaign for `decide`: the checklist of each recorded run, and what each entry demands. It decides nothing. */
 
-import { fitsCluster } from './drawn-faults.ts';
 import type { Item } from '../../checkers/checker.ts';
 import { isAdversary, meansFor } from '../../nemesis/adversary/index.ts';
 import { nemesesFor } from '../../nemesis/adversary/means.ts';
@@ -11,6 +10,7 @@ import { crashed, undecided } from '../runner/verdict/checklist.ts';
 import type { Checklist } from '../runner/verdict/decide.ts';
 import { type Demands, MANY_RUNS } from '../runner/verdict/parts.ts';
 import type { Campaign } from './campaign.ts';
+import { fitsCluster } from './drawn-faults.ts';
 import { type Entry, isFixed, testsCorrectSystem } from './entry.ts';
 import { heldItem, type RunRecord } from './record.ts';
 

@@ -2,13 +2,14 @@
  * The way that crashes a system at each point of its write path. It is one of the first runs of a night, and has a share
  * of the others. As in ways.ts, a change after a release needs a new `DRAWS_VERSION`.
  */
+
+import { POINT_NEMESES } from '../../nemesis/crash-points.ts';
 import { isService, type Target } from '../../targets/target.ts';
 import { kindOfRun } from '../core/run-kind.ts';
 import { speaksMaelstrom } from '../environments/maelstrom/protocol.ts';
 import { choices, drawsRealisticFaults, type Entry } from './entry.ts';
 import { isDrawable } from './swarm.ts';
 import type { Way } from './ways.ts';
-import { POINT_NEMESES } from '../../nemesis/crash-points.ts';
 
 /** Each has enough writes for a compaction. A protocol has a small share, because its adversary crashes nodes, too. */
 const SIZES = {

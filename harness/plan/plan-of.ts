@@ -31,7 +31,6 @@ import { linksBetweenZones, zonesOf, zonesText } from '../environments/zones.ts'
 import { API_WORKLOAD } from '../workloads/api/index.ts';
 import { type AnyWorkload, allowsReaders } from '../workloads/workload.ts';
 import {
-  type ClusterKind,
   clusterKindOf,
   DEFAULTS,
   defaultFailover,
@@ -116,7 +115,7 @@ export function planOf(options: PlanOptions): TestPlan {
     ...levelOf(workload, options.level),
     ...episodesOf(workload, { target, environment, options }),
     ...readerShareOf(workload, options.readerShare),
-    ...failoverOf(kind, options.failoverSeconds),
+    ...failoverOf(defaultFailover({ ...kind, nemesis }), options.failoverSeconds),
     ...((options.readBack ?? readsBackByDefault(isOwn, kind)) && { readBack: true }),
     ...((options.checksAllKeys ?? workload.finalKeys ?? workload.readsOf) && { checksAllKeys: true }),
     ...(finalProbe && { finalProbe }),
@@ -466,8 +465,8 @@ function stepLimitOf(
 }
 
 /** Returns the plan's field `failoverSeconds`, which is left out if it is 0 by default. */
-function failoverOf(kind: ClusterKind, seconds = defaultFailover(kind)): { failoverSeconds?: number } {
-  return seconds === 0 && !kindOfRun(kind).hasRealPrograms ? {} : { failoverSeconds: seconds };
+function failoverOf(usual: number, seconds = usual): { failoverSeconds?: number } {
+  return seconds === 0 && usual === 0 ? {} : { failoverSeconds: seconds };
 }
 
 /** Returns the plan's field `image`. Throws UserError if the target does not run in containers of its own. */

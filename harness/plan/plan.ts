@@ -4,6 +4,7 @@
  */
 
 import type { LevelName } from '../../checkers/isolation/levels.ts';
+import { namesPoints } from '../../nemesis/crash-points.ts';
 import type { NamedService } from '../../targets/named-service.ts';
 import type { Settings } from '../../targets/settings.ts';
 import { isService, type Limits, type Target, type TargetFile } from '../../targets/target.ts';
@@ -146,9 +147,12 @@ export const clusterKindOf = (target: Target, env: string): ClusterKind => ({
 
 /**
  * Unless the cluster is real, clients stay with their nodes by default, so that the runs of earlier seeds stay as they are.
- * Campaigns draw both.
+ * Campaigns draw both. Each crash point leaves a client without an answer, so all would soon wait for their timeouts.
  */
-export const defaultFailover = (kind: ClusterKind): number => (kindOfRun(kind).hasRealPrograms ? 0.5 : 0);
+export function defaultFailover(plan: ClusterKind & Pick<TestPlan, 'nemesis'>): number {
+  if (kindOfRun(plan).hasRealPrograms) return 0.5;
+  return namesPoints(plan.nemesis) ? 0.2 : 0;
+}
 
 /** The claims and planted bugs of built-in targets name seeds of the simulation, whose runs have to stay as they are. */
 export const readsBackByDefault = (isOwnTarget: boolean, kind: ClusterKind): boolean =>

@@ -7,8 +7,8 @@ import type { RecipeHost } from '../../harness/workloads/workload.ts';
 import type { Invocation, Output } from '../../histories/op.ts';
 import type { Element, KeyVersion, MvccOps, QueueOps } from '../../histories/vocabularies.ts';
 import { type Client, DidNotHappen } from '../client.ts';
-import { RecipeStore } from './recipe.ts';
 import { withoutEffect } from '../without-effect.ts';
+import { RecipeStore } from './recipe.ts';
 import { workOn } from './work.ts';
 
 export class QueueRecipe implements Client<QueueOps> {

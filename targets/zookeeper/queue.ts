@@ -7,8 +7,8 @@ import type { RecipeHost } from '../../harness/workloads/workload.ts';
 import type { Invocation, Output } from '../../histories/op.ts';
 import type { Element, QueueOps } from '../../histories/vocabularies.ts';
 import { type Client, DidNotHappen } from '../client.ts';
-import { withoutEffect } from '../without-effect.ts';
 import { workOn } from '../kv/work.ts';
+import { withoutEffect } from '../without-effect.ts';
 import {
   ANY_VERSION,
   check,

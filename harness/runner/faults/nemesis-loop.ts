@@ -340,6 +340,8 @@ export class NemesisLoop {
       return { cutsPower, crash };
     };
     const tried = points.begin({
+      name,
+      victims: points.victims ?? cluster.nodes,
       random: random.fork(`points/${name}`),
       view: () => cluster.view(),
       successes: () => recorder.successes,

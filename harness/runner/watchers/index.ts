@@ -1,5 +1,6 @@
 /** The watchers of a run. To add a check, write a `Watcher` in this folder, and add it to `all`. */
 
+import { namesPoints } from '../../../nemesis/crash-points.ts';
 import { kindOfRun } from '../../core/run-kind.ts';
 import type { Cluster } from '../../environments/environment.ts';
 import type { Test } from '../../plan/test.ts';
@@ -44,12 +45,12 @@ function recoveryOf(test: Test, cluster: Cluster): Recovery {
 }
 
 /** The operations of a reproduction contain these reads. */
-function readBackOf({ plan, workload, nemeses }: Test, cluster: Cluster): ReadBack | undefined {
+function readBackOf({ plan, workload }: Test, cluster: Cluster): ReadBack | undefined {
   const { readsOf } = workload;
   if (!plan.readBack || readsOf === undefined || plan.reproduction !== undefined) return undefined;
   const primaries = () => cluster.nodes.filter((node) => isPrimary(cluster, node));
   // After a crash point the reads come first, because the next write would sync what the crash has left.
-  const triesPoints = nemeses.some(({ points }) => points?.isOptional === false);
-  const skipsDueKeys = kindOfRun(plan).hasRealPrograms && workload.independent !== undefined && !triesPoints;
+  const skipsDueKeys =
+    kindOfRun(plan).hasRealPrograms && workload.independent !== undefined && !namesPoints(plan.nemesis);
   return new ReadBack({ keyCount: plan.keyCount, readsOf, primaries, skipsDueKeys });
 }
