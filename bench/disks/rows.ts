@@ -155,8 +155,24 @@ const scale: readonly Row[] = [
   ),
 ];
 
+const LSM = inC('lsm');
+const PAGER = inC('pager');
+const BITCASK: Program = { name: 'bitcask', target: 'bitcask.yaml' };
+const REPLICAS: Program = { name: 'replicas', target: 'replicas.yaml' };
+
 /** For mistakes that were written after the search was tuned. */
-const heldOut: readonly Row[] = [];
+const heldOut: readonly Row[] = [
+  ...[LSM, PAGER, BITCASK, REPLICAS].map((program) => rowOf(program, 'ok')),
+  rowOf(LSM, 'unsynced-edit', /^MANIFEST$/),
+  rowOf(PAGER, 'no-salt', /^journal$/),
+  rowOf(PAGER, 'rollback-order', /^pages$/),
+  rowOf(REPLICAS, 'lazy-repair', /^log$/),
+  rowOf(REPLICAS, 'wipes-replica', /^log$/),
+  // Kills are enough for these, so their disks need not lose anything.
+  { ...rowOf(LSM, 'reuses-number'), expected: 'invalid' },
+  { ...rowOf(BITCASK, 'stale-hint'), expected: 'invalid' },
+  { ...rowOf(REPLICAS, 'drops-suffix'), expected: 'invalid' },
+];
 
 export const SETS: { readonly [name: string]: RowSet } = {
   stores: { seconds: 20, seeds: [1, 2, 3], rows: stores },
