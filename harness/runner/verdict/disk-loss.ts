@@ -146,7 +146,11 @@ interface Suspect extends Damage {
   readonly weight: number;
 }
 
-const byFit = (a: Suspect, b: Suspect): number => Number(b.isData) - Number(a.isData) || b.weight - a.weight;
+/** Correct engines often leave the removal of an old file unsynced. */
+const onlyComesBack = ({ file }: Suspect): boolean => file?.lost.every(({ call }) => call === 'removal') === true;
+
+const byFit = (a: Suspect, b: Suspect): number =>
+  Number(b.isData) - Number(a.isData) || b.weight - a.weight || Number(onlyComesBack(a)) - Number(onlyComesBack(b));
 const hasLoss = ({ lost }: FileRecord): boolean => lost.length > 0;
 
 function suspectsIn(crashes: readonly Crash[], gap: Gap | undefined): readonly Suspect[] {
