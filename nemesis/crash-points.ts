@@ -11,12 +11,9 @@ import { KILL, killNemesis } from './kill.ts';
 import type { ChosenCrash, PointContext, PointSearch } from './nemesis.ts';
 import { NODE_ACTIONS, type NodeEvent, type Unsynced } from './node-event.ts';
 import { namedOrAll, type Shape, selectsKind } from './parameters.ts';
-import { type CrashFault, PointOrder } from './point-order.ts';
+import { type CrashFault, POINT_FAULTS, PointOrder } from './point-order.ts';
 
 type CrashShape = Shape<string, 'down'>;
-
-/** A campaign uses the first one that its target promises to survive. */
-export const POINT_NEMESES = ['crash:points', 'crash:points+power+torn+last-write+kill', 'crash:points+kill'];
 
 /** Long enough for the answers that are under way to arrive. */
 const DOWN_MS = 5;
@@ -35,9 +32,19 @@ export const hasOnlyPoints = ({ words }: Pick<CrashShape, 'words'>): boolean =>
 export const namesPoints = (nemeses: string): boolean =>
   nemeses.split(',').some((text) => text.startsWith('crash:') && hasOnlyPoints({ words: text.split(/[:+@]/) }));
 
+export const POINTS = 'crash:points';
+
+/** The widest search whose faults are all allowed, if there is one. Only the files of services have names to lose. */
+export function pointsWithin(isAllowed: (name: string) => boolean, hasNames: boolean): string | undefined {
+  if (isAllowed(POINTS)) return POINTS;
+  const words = POINT_FAULTS.filter((word) => (hasNames || word !== 'lose-names') && isAllowed(`${POINTS}+${word}`));
+  return words.length === 0 ? undefined : [POINTS, ...words].join('+');
+}
+
 export function pointSearch(shape: CrashShape, named: readonly CrashFault[]): PointSearch {
   const isOptional = !hasOnlyPoints(shape);
-  const leavesNodesOut = !isOptional && !shape.words.includes('one') && !shape.words.includes('all');
+  const mayKill = named.length === 0 || named.includes('kill');
+  const leavesNodesOut = !isOptional && mayKill && !shape.words.includes('one') && !shape.words.includes('all');
   return {
     nemeses: leavesNodesOut ? [killNemesis(KILL, undefined)] : [],
     isOptional,
@@ -112,7 +119,10 @@ class Search {
     const service = view().services?.find(({ nodes }) => nodes.includes(event.node));
     const replicas = victims.filter((node) => service?.nodes.includes(node) ?? true);
     const absent = this.#phase === 'serving' ? this.#drawAbsent(event.node, replicas) : this.#absent;
-    const nodes = shape.words.includes('one') ? [event.node] : replicas.filter((node) => !absent.includes(node));
+    // Another nemesis may have started an absent node, which is now halted.
+    const nodes = shape.words.includes('one')
+      ? [event.node]
+      : replicas.filter((node) => node === event.node || !absent.includes(node));
     if (this.#phase !== 'recovering') this.#outageSinceMs = this.#context.nowMs();
     this.#phase = 'down';
     this.#awaitsPowerFailure = fault === 'kill' && shape.words.includes('kill-then-power');

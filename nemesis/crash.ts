@@ -18,7 +18,7 @@ import { killText } from './kill.ts';
 import type { ClusterView, FaultOp, FaultOutcome, Nemesis, Trigger } from './nemesis.ts';
 import { namedOrAll, parseShape, type Shape, selectsKind } from './parameters.ts';
 import { pauseText } from './pause.ts';
-import { type CrashFault, FAULTS } from './point-order.ts';
+import { type CrashFault, FAULTS, POINT_FAULTS } from './point-order.ts';
 import { type BuiltInFamily, ofNodes, type Sentences } from './traits.ts';
 import { actOnAll, affectedNodes, logUniform } from './victims.ts';
 
@@ -42,6 +42,7 @@ const POWER_FAILURES = {
 } as const;
 
 const cutsPower = (fault: CrashFault): fault is keyof typeof POWER_FAILURES => Object.hasOwn(POWER_FAILURES, fault);
+const ordinaryOf = (fault: CrashFault): string => (cutsPower(fault) ? `disk:${POWER_FAILURES[fault].shape}` : fault);
 
 const ALL_NODES_PROBABILITY = 0.2;
 /** The first event of its kind may be the only one, such as the first snapshot. */
@@ -93,6 +94,12 @@ export const crash: BuiltInFamily<Needs> = {
         length: use === undefined ? 'interruption' : 'flapping',
       })),
   sharpens: ORDINARY,
+  ordinaryFaults(words) {
+    const unnamed = words.includes('points') ? POINT_FAULTS : WEIGHTED_FAULTS;
+    const named = FAULTS.filter((fault) => words.includes(fault));
+    // A torn write can leave the same state.
+    return (named.length > 0 ? named : unnamed).map((fault) => ordinaryOf(fault === 'last-write' ? 'torn' : fault));
+  },
   // A message is how a node tells others of what it may still lose.
   likelyWord: 'send',
   optionalAmounts: ['skip'],
@@ -190,8 +197,7 @@ const trigger: Trigger = {
 
 /** The start and the end of the ordinary fault that does the same at this time. */
 export function crashByClock(op: FaultOp, atMs: number): readonly (FaultOp & { readonly atMs: number })[] {
-  const crashed = faultOf(op);
-  const nemesis = cutsPower(crashed) ? `disk:${POWER_FAILURES[crashed].shape}` : crashed;
+  const nemesis = ordinaryOf(faultOf(op));
   const [family, fault] = nemesis.split(':');
   const { node = [], nodes = [node].flat(), aimedBy = 'crash' } = fieldsOf(op);
   const value = { nemesis, ...(fault && { fault }), nodes, aimedBy };

@@ -9,6 +9,8 @@ import { sum } from './victims.ts';
 
 export const FAULTS = ['power', 'torn', 'last-write', 'lose-names', 'reorder', 'kill', 'pause'] as const;
 export type CrashFault = (typeof FAULTS)[number];
+/** Those that a search uses unless its shape names some. */
+export const POINT_FAULTS: readonly CrashFault[] = ['power', 'torn', 'last-write', 'lose-names', 'kill'];
 
 /** With more points, their kinds contain data, such as a key. The others then count by their action alone. */
 const MAX_POINTS = 500;
@@ -141,7 +143,7 @@ export class PointOrder {
 
   #faultsAt(moment: Moment): readonly CrashFault[] {
     const named = this.#named;
-    const wanted = distinctFaults(moment).filter((one) => (named.length > 0 ? named.includes(one) : one !== 'reorder'));
+    const wanted = distinctFaults(moment).filter((one) => (named.length > 0 ? named : POINT_FAULTS).includes(one));
     return wanted.length > 0 ? this.#random.shuffle(wanted) : named.slice(0, 1);
   }
 }

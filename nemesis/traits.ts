@@ -51,6 +51,8 @@ export interface Traits {
    * at other moments. Campaigns add it to variants that survive these faults.
    */
   readonly sharpens?: { readonly [word: string]: string };
+  /** All ordinary faults that a shape with these words needs, if `sharpens` does not tell them. */
+  ordinaryFaults?(words: readonly string[]): readonly string[];
   /** A word that campaigns often add to those of `sharpens`. */
   readonly likelyWord?: string;
 

@@ -3,7 +3,7 @@
  * of the others. As in ways.ts, a change after a release needs a new `DRAWS_VERSION`.
  */
 
-import { POINT_NEMESES } from '../../nemesis/crash-points.ts';
+import { POINTS } from '../../nemesis/crash-points.ts';
 import { isService, type Target } from '../../targets/target.ts';
 import { kindOfRun } from '../core/run-kind.ts';
 import { speaksMaelstrom } from '../environments/maelstrom/protocol.ts';
@@ -36,29 +36,27 @@ function sizeFor(entry: Entry, target: Target): (typeof SIZES)[keyof typeof SIZE
 export function crashWays(entry: Entry, target: Target): readonly Way[] {
   const size = drawsRealisticFaults(entry) ? sizeFor(entry, target) : undefined;
   if (size === undefined) return [];
-  const way = POINT_NEMESES.map(
-    (name): Way => ({
-      name: 'crashing',
-      share: size.share,
-      amounts: {
-        nodes: choices(3),
-        clients: choices(3),
-        rate: choices(size.rate),
-        timeLimitSeconds: choices(size.seconds),
-        // Few keys are read back quickly. They are soon left alone, so that no later write hides their loss.
-        keyCount: choices(1),
-        opsPerKey: choices(10),
-        opTimeoutSeconds: choices(kindOfRun(entry).hasRealPrograms ? 5 : 1),
-      },
-      maxCost: Number.POSITIVE_INFINITY,
-      nemesisCounts: [0],
-      onlyFault: { name, decisions: 0 },
-      failoverSeconds: [0.2],
-      zones: 0,
-      extremes: 1,
-      readBack: 1,
-      isSmall: true,
-    }),
-  ).find((one) => isDrawable(entry, one, target));
-  return way === undefined ? [] : [way];
+  const way: Way = {
+    name: 'crashing',
+    share: size.share,
+    amounts: {
+      nodes: choices(3),
+      clients: choices(3),
+      rate: choices(size.rate),
+      timeLimitSeconds: choices(size.seconds),
+      // Few keys are read back quickly. They are soon left alone, so that no later write hides their loss.
+      keyCount: choices(1),
+      opsPerKey: choices(10),
+      opTimeoutSeconds: choices(kindOfRun(entry).hasRealPrograms ? 5 : 1),
+    },
+    maxCost: Number.POSITIVE_INFINITY,
+    nemesisCounts: [0],
+    onlyFault: { name: POINTS, decisions: 0 },
+    failoverSeconds: [0.2],
+    zones: 0,
+    extremes: 1,
+    readBack: 1,
+    isSmall: true,
+  };
+  return isDrawable(entry, way, target) ? [way] : [];
 }

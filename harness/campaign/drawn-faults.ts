@@ -27,6 +27,7 @@ import {
   isFixed,
 } from './entry.ts';
 import type { Way } from './ways.ts';
+import { POINTS, pointsWithin } from '../../nemesis/crash-points.ts';
 
 export interface FaultDraw {
   readonly entry: Entry;
@@ -45,6 +46,8 @@ export function drawNemeses(draw: FaultDraw, random: Random): string {
   if (way.trials !== undefined) return drawnTrials(draw, random);
   if (way.focus && focusOf(entry, variant, way).length === 0)
     throw new UserError(`nemesis ${way.focus.family} is not allowed`);
+  const untimed = way.onlyFault?.decisions === 0 ? onlyFaultOf(draw) : undefined;
+  if (untimed !== undefined) return untimed;
   const sure = way.adversarySteps ? adversaryFaults(draw, random) : sureFaults(draw, random);
   if (sure.length > 0) return sure.join(',');
   const families = nemesesOf(target);
@@ -72,10 +75,19 @@ export function drawNemeses(draw: FaultDraw, random: Random): string {
   return [...names.map(timed), ...sharpFaults(draw, families, random.fork('sharp'))].join(',') || 'none';
 }
 
+/** The one nemesis of a way, as far as the user and the variant allow it. */
+export function onlyFaultOf(draw: Pick<FaultDraw, 'entry' | 'target' | 'variant' | 'way'>): string | undefined {
+  const { entry, target, variant, way } = draw;
+  const isAllowed = (name: string): boolean => mayDraw(entry, variant, name);
+  const name = way.onlyFault?.name;
+  if (name === POINTS) return pointsWithin(isAllowed, isService(target));
+  return name !== undefined && isAllowed(name) ? name : undefined;
+}
+
 /** A single node gets no fault that needs peers. Draws up to 0.5.0 left out only partitions. */
 export function fitsCluster(entry: Entry, name: string, nodes: number): boolean {
   const { isBetweenNodes, needsPeers } = traitsOf(name);
-  return nodes > 1 || !(isBetweenNodes || (needsPeers && drawsRealisticFaults(entry)));
+  return nodes > 1 || !(isBetweenNodes || (needsPeers && drawsRealisticFaults(entry) && !isFixed(entry, 'nemeses')));
 }
 
 /** The adversary, and at times nemeses that it lacks, such as changes of members. Empty if it may use nothing. */
@@ -217,7 +229,6 @@ function sureFaults(
   { entry, variant, way, intervals, timeLimitSeconds }: FaultDraw,
   random: Random,
 ): readonly string[] {
-  if (way.onlyFault?.decisions === 0) return [way.onlyFault.name];
   const only = way.onlyFault && [{ oneOf: [way.onlyFault.name], decisions: way.onlyFault.decisions }];
   return (only ?? way.sureFaults ?? []).flatMap(({ oneOf, decisions }) => {
     const allowed = oneOf.filter((name) => only !== undefined || survives(promiseIn(entry, variant), name));

@@ -20,7 +20,7 @@ import type { ScriptedFault } from '../plan/reproduction/reproduction.ts';
 import { trialsWithin } from '../plan/survived-faults.ts';
 import { targetIn, targetNameIn } from '../plan/test.ts';
 import { classicsOf } from './classics.ts';
-import { failsSyncs, faultsOf, mayDraw, meansOf } from './drawn-faults.ts';
+import { failsSyncs, faultsOf, mayDraw, meansOf, onlyFaultOf } from './drawn-faults.ts';
 import { type Entry, isFixed, testsCorrectSystem, variantsOf } from './entry.ts';
 import { nemesesIn, withoutNemeses } from './real-lane.ts';
 import { DURABILITY_WAYS, type Way } from './ways.ts';
@@ -118,8 +118,9 @@ function injects({ entry, target, variant }: Scope, name: string): boolean {
   if (!mayDraw(entry, variant, name)) return false;
   // `disk` does not include `disk:corrupt`. Some ways draw such shapes nevertheless.
   if (!traitsOf(name).undrawnShapes?.some((shape) => name.split(/[:+]/).includes(shape))) return true;
-  const isDrawnBy = ({ onlyFault, sureFaults = [] }: Way): boolean =>
-    onlyFault?.name === name || sureFaults.some(({ oneOf }) => oneOf.includes(name));
+  const isDrawnBy = (way: Way): boolean =>
+    onlyFaultOf({ entry, target, variant, way }) === name ||
+    (way.sureFaults ?? []).some(({ oneOf }) => oneOf.includes(name));
   const isDuel = parseNemeses(name, nemesesOf(target)).some(({ needsAttempts }) => needsAttempts);
   return isDuel || [...classicsOf(entry, target), ...DURABILITY_WAYS].some(isDrawnBy);
 }

@@ -19,7 +19,16 @@ import { clusterKindOf, DEFAULTS, defaultsFor, type PlanOptions, type TestPlan }
 import { planOf, usesUpgradeTo } from '../plan/plan-of.ts';
 import { allowsReaders } from '../workloads/workload.ts';
 import { costOf, type Size } from './cost.ts';
-import { drawNemeses, type FaultDraw, faultsOf, fitsCluster, focusOf, mayDraw, meansOf } from './drawn-faults.ts';
+import {
+  drawNemeses,
+  type FaultDraw,
+  faultsOf,
+  fitsCluster,
+  focusOf,
+  mayDraw,
+  meansOf,
+  onlyFaultOf,
+} from './drawn-faults.ts';
 import { withRoomForScenario } from './drawn-scenario.ts';
 import { withStepLimit } from './drawn-step-limit.ts';
 import {
@@ -99,7 +108,7 @@ function attemptPlan(entry: Entry, target: Target, way: Way, random: Random): Te
   const sizes = variant.nodes;
   const nodes = drawAmount(sizes === undefined ? entry.nodes : matchingSizes(entry.nodes, sizes), random);
   const only = way.onlyFault?.name;
-  if (only !== undefined && (!mayDraw(entry, variant, only) || !fitsCluster(entry, only, nodes))) {
+  if (only !== undefined && (!onlyFaultOf({ entry, target, variant, way }) || !fitsCluster(entry, only, nodes))) {
     throw new UserError(`nemesis ${only} is not allowed`);
   }
   const hasZones = wantsZones && nodes > 1 && target.services === undefined;
@@ -255,8 +264,7 @@ function weightedVariants(entry: Entry, target: Target, way: Way, hasZones: bool
   const fitting = isFixed(entry, 'nemeses')
     ? preferring(sized, (one) => faultsOf(entry, one).length > 0 || entry.nemeses.length === 0)
     : sized;
-  const { onlyFault } = way;
-  const allowing = onlyFault ? preferring(fitting, (one) => mayDraw(entry, one, onlyFault.name)) : fitting;
+  const allowing = preferring(fitting, (variant) => onlyFaultOf({ entry, target, variant, way }) !== undefined);
   const weightOf = (one: Variant): number =>
     (one.weight ?? 1) *
     (one.isExtreme ? way.extremes : 1) *

@@ -220,8 +220,7 @@ function checkedNemeses({ target, environment, options }: Parts): string {
 
 function refuseFirstStart(nemeses: readonly Nemesis[], target: Target, { name: env }: Environment): void {
   const [first, second] = nemeses.filter(({ firstStart }) => firstStart);
-  if (second !== undefined || nemeses.some(({ scenario }) => scenario?.steps.some(({ firstStart }) => firstStart)))
-    throw new UserError('nemesis crash:first-start comes before the load: name it once, and outside of scenarios');
+  if (second !== undefined) throw new UserError('nemesis crash:first-start comes before the load: name it once');
   if (first === undefined) return;
   if (!isService(target) || speaksMaelstrom(target) || target.services !== undefined) {
     throw new UserError(

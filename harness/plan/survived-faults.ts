@@ -20,10 +20,16 @@ export function survives({ faults, fatal }: Partial<Variant>, name: string): boo
     faults?.some((fault) => one === fault || one.startsWith(`${fault}:`)) ??
     !(fatal?.includes(familyOf(one)) || traitsOf(one).sharpens);
   if (isListed(name)) return true;
+  const ordinary = traitsOf(name).ordinaryFaults?.(name.split(/[:+]/));
+  if (ordinary !== undefined) return ordinary.every(isListed);
   const equals = Object.entries(traitsOf(name).sharpens ?? {});
   const named = equals.filter(([word]) => name.split(/[:+]/).includes(word));
   return equals.length > 0 && (named.length > 0 ? named : equals).every(([, fault]) => isListed(fault));
 }
+
+/** The same for the variants that are nearest to this plan. */
+export const survivesIn = (target: Target, plan: Promised, name: string): boolean =>
+  promised(target, plan, (variant) => (survives(variant, name) ? [name] : [])).length > 0;
 
 /** Whether the adversary can watch this target. The messages of other services are streams of TCP, which allow no copies. */
 export const showsSteps = (target: Target, env: string): boolean =>

@@ -44,6 +44,8 @@ import { eventOfCall } from './verdict/outside-calls.ts';
 import { type Watchers, watchersOf } from './watchers/index.ts';
 import { lastStatuses } from './watchers/last-statuses.ts';
 import { type WatchedRun, withNotes } from './watchers/watcher.ts';
+import { survivesIn } from '../plan/survived-faults.ts';
+import { KILL } from '../../nemesis/kill.ts';
 
 /** How often the history and the logs are flushed, and progress is reported. */
 const TICK_NS = secondsToNs(1);
@@ -526,7 +528,4 @@ function failoverOf(test: Test): Failover | undefined {
 
 /** Maelstrom's nodes keep their state in memory. */
 const recoversFromFiles = ({ plan, target }: Test): boolean =>
-  plan.linuxDisks === true &&
-  isService(target) &&
-  plan.protocol === undefined &&
-  target.promises?.survivesRestart !== false;
+  plan.linuxDisks === true && isService(target) && plan.protocol === undefined && survivesIn(target, plan, KILL);

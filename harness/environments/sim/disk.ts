@@ -36,6 +36,8 @@ export class HostDisk extends DiskWithFaults {
   #scales: readonly { readonly layer: string; readonly meanNs: number; slowed: number }[] = [];
   /** The file system of a service. Programs use `file` instead. */
   fileSystem: Pick<HostFiles, 'crash' | 'unsynced' | 'log'> | undefined;
+  /** Files that may have un-synced writes. */
+  readonly #dirty = new Set<DiskFile>();
   #lastWritten: DiskFile | undefined;
   readonly #log: DiskLog;
   rules: DiskRules = {};
@@ -60,6 +62,7 @@ export class HostDisk extends DiskWithFaults {
   /** The same for a write. */
   fileToWrite(name: string): DiskFile {
     this.#lastWritten = this.file(name);
+    this.#dirty.add(this.#lastWritten);
     return this.#lastWritten;
   }
 
@@ -68,7 +71,10 @@ export class HostDisk extends DiskWithFaults {
   }
 
   get hasUnsyncedWrites(): boolean {
-    for (const file of this.#files.values()) if (!file.isDurable(file.lastWrite)) return true;
+    for (const file of this.#dirty) {
+      if (!file.isDurable(file.lastWrite)) return true;
+      this.#dirty.delete(file);
+    }
     return false;
   }
 

@@ -64,6 +64,7 @@ class Store {
     if (verb === 'write') files.apply(['write', inode, Number(more), Uint8Array.of(1, this.#nowMs)]);
     if (verb === 'print') files.apply(['write', inode, Number(more), Buffer.from('started\n')]);
     if (verb === 'cut') files.apply(['truncate', inode, Number(more)]);
+    if (verb === 'remove') files.apply(['unlink', ROOT, name]);
     if (verb === 'rename') files.apply(['rename', [ROOT, name], [ROOT, more]]);
     const sync = files.file(inode, verb === 'msync' ? { start: 0, end: 4096 } : undefined);
     if (verb === 'sync' || verb === 'msync') sync.makeDurable(sync.lastWrite);
@@ -215,4 +216,13 @@ test.each([true, false])('the disk of a protocol makes a record only for a new p
   disk.file('log').makeDurable(1);
   const fates = disk.crash('keep-last').record?.files.map(({ calls }) => calls.map(({ call, fate }) => fate ?? call));
   expect(fates).toEqual(followsLinux ? [['durable', 'lost', 'sync'], ['kept']] : undefined);
+});
+
+test('a lost write comes before the lost removal of an old file', () => {
+  const told = new Store('remove head, write data, put 1, power lose, get 0').told();
+  expect(told?.sentences[0]).toContain('loses the write to data');
+});
+
+test('the loss of a text log is not stated as the cause', () => {
+  expect(new Store('print LOG, put 1, power lose, get 0').told()?.sentences).toContain('It need not be the cause.');
 });

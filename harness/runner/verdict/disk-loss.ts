@@ -109,7 +109,7 @@ function diskLossOf(checker: string, finding: Finding, all: readonly Crash[], ru
   const sentences = diskSentences(disk, best, {
     ...chosen,
     cutsPower: crash.cutsPower,
-    isBetween: isAlone && gap !== undefined,
+    isBetween: isAlone && gap !== undefined && best.isData && best.weight > WEIGHT.underWay,
     others,
     isFuse: run.isFuse,
   });

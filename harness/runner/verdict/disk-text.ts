@@ -26,7 +26,7 @@ export interface Choice {
   readonly timeNs: number;
   readonly crashes: number;
   readonly cutsPower: boolean;
-  /** The only node has crashed between a confirmed value and the wrong answer. */
+  /** The only node has crashed between a confirmed value and the wrong answer, and has lost more than a correct one may. */
   readonly isBetween: boolean;
   /** The other nodes that lost something in the same power failure. */
   readonly others: readonly string[];

@@ -61,3 +61,13 @@ test('replicas do not hide a missing sync, and a correct cluster serves without 
   expect([result.valid, result.tested?.warning]).toEqual([true, undefined]);
   expect(result.tested?.faults.kill?.times).toBeGreaterThan(1);
 });
+
+test('the node of a point crashes, also if another nemesis has started it', async () => {
+  const options = { nemesis: 'crash:points,disk:fail-sync@0.2', nodes: 3, timeLimitSeconds: 30 };
+  const crashes = (await tinyRun('raft', options)).history.filter(({ f }) => f === 'start-crash');
+  expect(crashes.length).toBeGreaterThan(20);
+  for (const { value } of crashes) {
+    const { node, nodes } = Object(value).decision;
+    expect(nodes).toContain(node);
+  }
+});
