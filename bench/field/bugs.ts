@@ -29,7 +29,7 @@ const release = z.strictObject({
 const target = z.string().regex(/^\w[\w.-]*$/);
 
 /** The tables of examples/field/README.md. */
-export const TABLES = ['replicated', 'lockstep', 'backends', 'races'] as const;
+export const TABLES = ['replicated', 'lockstep', 'backends', 'races', 'crashes'] as const;
 
 /** Texts that a finding must all contain. */
 const quote = z.union([

@@ -1,0 +1,59 @@
+// A single server of ZooKeeper starts again after a crash, and keeps each acknowledged write. Each element of the set is a znode.
+import { once } from 'node:events';
+import { hostname } from 'node:os';
+import { promisify } from 'node:util';
+import { defineTarget, hostAndPort } from 'consistency-harness';
+import zookeeper from 'node-zookeeper-client';
+
+const java =
+  'java -Xmx128m -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:-UsePerfData -Djdk.net.hosts.file=hosts -cp {{directory}}:{{folder}}/lib/*';
+
+const configuration = `
+dataDir={{directory}}/data
+clientPort={{port}}
+clientPortAddress={{host}}
+maxClientCnxns=0
+admin.enableServer=false
+preAllocSize=1024
+`;
+
+// Version 3.7 logs with Log4j, and 3.9 with Logback.
+const logging = {
+  'log4j.properties': `
+log4j.rootLogger=WARN, out
+log4j.appender.out=org.apache.log4j.ConsoleAppender
+log4j.appender.out.layout=org.apache.log4j.SimpleLayout
+`,
+  'logback.xml': `<configuration>
+  <appender name="out" class="ch.qos.logback.core.ConsoleAppender"><encoder><pattern>%p - %m%n</pattern></encoder></appender>
+  <root level="WARN"><appender-ref ref="out"/></root>
+</configuration>`,
+};
+
+export default defineTarget({
+  name: 'zookeeper-server',
+  workloads: ['set'],
+  nodes: [1, 1],
+  ports: 2181,
+  // With its own list of hosts, Java asks no name server.
+  files: { 'zoo.cfg': configuration, hosts: `127.0.0.1 localhost ${hostname()}\n`, ...logging },
+  local: { command: `${java} org.apache.zookeeper.server.ZooKeeperServerMain {{directory}}/zoo.cfg` },
+  ready: { tcp: 'srvr', answer: 'Mode: ' },
+  async open({ address, timeoutMs }) {
+    const client = zookeeper.createClient(hostAndPort(address), { retries: 0 });
+    client.connect();
+    await once(client, 'connected', { signal: AbortSignal.timeout(timeoutMs) }).catch((error) => {
+      client.close();
+      throw error;
+    });
+    const call = (method, path) => promisify(client[method]).call(client, path);
+    return {
+      async invoke({ f, value }) {
+        if (f === 'add') return call('create', `/${value.element}`).then(() => value);
+        const names = await call('getChildren', '/');
+        return { elements: names.filter((name) => name !== 'zookeeper').map(Number) };
+      },
+      close: () => client.close(),
+    };
+  },
+});
