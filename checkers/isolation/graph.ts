@@ -3,6 +3,7 @@
  * time, so that a million transactions can be judged.
  */
 
+import { doubled } from '../../harness/core/lists.ts';
 import { intAt } from '../out-of-range.ts';
 import type { Budget } from './budget.ts';
 
@@ -180,16 +181,11 @@ export class DependencyGraph {
   }
 
   #grow(): void {
-    const grown = (old: Int32Array): Int32Array<ArrayBuffer> => {
-      const wider = new Int32Array(2 * old.length);
-      wider.set(old);
-      return wider;
-    };
-    this.#from = grown(this.#from);
-    this.#to = grown(this.#to);
-    this.#relations = grown(this.#relations);
-    this.#writes = grown(this.#writes);
-    this.#shownBy = grown(this.#shownBy);
+    this.#from = doubled(this.#from);
+    this.#to = doubled(this.#to);
+    this.#relations = doubled(this.#relations);
+    this.#writes = doubled(this.#writes);
+    this.#shownBy = doubled(this.#shownBy);
   }
 
   /** Sorts the edges by their first node. */
@@ -402,20 +398,19 @@ export function replaced(
   graph: DependencyGraph,
   readers: Iterable<number>,
   writers: ReadonlyMap<number, number>,
-  relation = RW,
 ): void {
   const plain: number[] = [];
   const both: number[] = [];
   for (const reader of new Set(readers)) (writers.has(reader) ? both : plain).push(reader);
   if (plain.length * writers.size <= plain.length + writers.size) {
-    for (const reader of plain) for (const [writer, write] of writers) graph.add(reader, writer, relation, write);
+    for (const reader of plain) for (const [writer, write] of writers) graph.add(reader, writer, RW, write);
   } else {
     const hub = graph.hub();
-    for (const reader of plain) graph.add(reader, hub, relation);
+    for (const reader of plain) graph.add(reader, hub, RW);
     for (const [writer, write] of writers) graph.add(hub, writer, THROUGH, write);
   }
   // Two transactions that read and replaced the same version contradict each other, so no more are needed.
   for (const reader of both.slice(0, 2)) {
-    for (const [writer, write] of writers) graph.add(reader, writer, relation, write);
+    for (const [writer, write] of writers) graph.add(reader, writer, RW, write);
   }
 }
