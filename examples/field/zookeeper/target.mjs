@@ -6,7 +6,7 @@ import { defineTarget, hostAndPort } from 'consistency-harness';
 import zookeeper from 'node-zookeeper-client';
 
 const java =
-  'java -Xmx128m -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:-UsePerfData -Djdk.net.hosts.file=hosts -cp {{directory}}:{{folder}}/lib/*';
+  'java -Xmx128m -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:-UsePerfData -Djdk.net.hosts.file=hosts -Dorg.slf4j.simpleLogger.defaultLogLevel=warn';
 
 const configuration = `
 dataDir={{directory}}/data
@@ -17,27 +17,16 @@ admin.enableServer=false
 preAllocSize=1024
 `;
 
-// Version 3.7 logs with Log4j, and 3.9 with Logback.
-const logging = {
-  'log4j.properties': `
-log4j.rootLogger=WARN, out
-log4j.appender.out=org.apache.log4j.ConsoleAppender
-log4j.appender.out.layout=org.apache.log4j.SimpleLayout
-`,
-  'logback.xml': `<configuration>
-  <appender name="out" class="ch.qos.logback.core.ConsoleAppender"><encoder><pattern>%p - %m%n</pattern></encoder></appender>
-  <root level="WARN"><appender-ref ref="out"/></root>
-</configuration>`,
-};
-
 export default defineTarget({
   name: 'zookeeper-server',
   workloads: ['set'],
   nodes: [1, 1],
   ports: 2181,
   // With its own list of hosts, Java asks no name server.
-  files: { 'zoo.cfg': configuration, hosts: `127.0.0.1 localhost ${hostname()}\n`, ...logging },
-  local: { command: `${java} org.apache.zookeeper.server.ZooKeeperServerMain {{directory}}/zoo.cfg` },
+  files: { 'zoo.cfg': configuration, hosts: `127.0.0.1 localhost ${hostname()}\n` },
+  local: {
+    command: `${java} -cp {{folder}}/lib/* org.apache.zookeeper.server.ZooKeeperServerMain {{directory}}/zoo.cfg`,
+  },
   ready: { tcp: 'srvr', answer: 'Mode: ' },
   async open({ address, timeoutMs }) {
     const client = zookeeper.createClient(hostAndPort(address), { retries: 0 });
