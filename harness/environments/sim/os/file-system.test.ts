@@ -354,3 +354,9 @@ test('faults can tell the truncation of a file from a write to it', () => {
   expect(host.nameOf(['write', 50, 1, bytes('b')])).toBe('wal');
   expect(host.nameOf(['truncate', 50, 0])).toBe('the length of wal');
 });
+
+test('a file whose rename is lost is written under its old name', () => {
+  const host = hostWith(...create(10, 'a.tmp', 'one'), { sync: 10 }, ['rename', [DATA, 'a.tmp'], [DATA, 'a']]);
+  host.crash('lose', randomOf(1));
+  expect(host.nameOf(['write', 10, 0, bytes('two')])).toBe('a.tmp');
+});

@@ -244,6 +244,8 @@ export class HostFiles {
       // A deleted file is back, and a later process has given its number to another one.
       if (this.#inodes.has(inode.number)) inode.number = ++highest;
       this.#inodes.set(inode.number, inode);
+      // A file whose rename is undone has its old name again.
+      for (const [name, child] of inode.names.durable) if (inode.names.current.get(name) !== child) child.name = name;
       inode.names.current = new Map(inode.names.durable);
     }
     countReferences(survivors);
