@@ -69,6 +69,7 @@ class Search {
   #phase: 'down' | 'recovering' | 'reading back' | 'serving' = 'serving';
   /** The number of successes when this phase began. */
   #successes = 0;
+  #successesAtRestart = 0;
   #outageSinceMs = 0;
   /** The calm before the next crash counts from this time on. */
   #earliestMs: number;
@@ -92,8 +93,11 @@ class Search {
     this.#advance();
     const isRecovering = this.#phase === 'recovering';
     const calm = this.#phase === 'serving' ? this.#context.successes() - this.#successes : 0;
-    if (this.#awaitsPowerFailure) return this.#phase === 'serving' ? this.#crash(event, 'power') : undefined;
-    const fault = order.pass({ event, unsynced, isRecovering, calm });
+    // A key is read back before its next write, whose sync would store what the kill has left.
+    const hasRead = this.#phase === 'serving' || (!isRecovering && event.action === 'write');
+    if (this.#awaitsPowerFailure) return hasRead ? this.#crash(event, 'power') : undefined;
+    const served = this.#context.successes() - this.#successesAtRestart;
+    const fault = order.pass({ event, unsynced, isRecovering, calm, served });
     return fault && this.#crash(event, fault);
   }
 
@@ -134,6 +138,7 @@ class Search {
       restarting: () => {
         this.#leaveOut(absent);
         this.#enter('recovering');
+        this.#successesAtRestart = this.#successes;
         this.#limitAbsence();
       },
     };

@@ -49,3 +49,9 @@ test('named faults are the only ones', () => {
     new Set(['reorder', 'kill']),
   );
 });
+
+test('a torn write is followed by another crash within a few operations', () => {
+  const crashes = crashesIn(10_000, 3);
+  const calms = crashes.filter((_, at) => crashes[at - 1]?.fault === 'torn').map(({ calm }) => calm);
+  expect(Math.max(...calms)).toBe(8);
+});

@@ -39,6 +39,8 @@ export interface Moment {
   readonly isRecovering: boolean;
   /** The number of successful operations since the last crash was over. */
   readonly calm: number;
+  /** The same since the recovery, so with the time in which clients read their keys back. Default: `calm`. */
+  readonly served?: number;
 }
 
 const hasUntriedState = ({ faults, crashes }: Point): boolean => crashes < faults.length;
@@ -56,6 +58,8 @@ export class PointOrder {
   /** So many rare points pass first. Otherwise each run would try only the first steps of a recovery or a compaction. */
   #skips = { recovery: 0, load: 0 };
   #needsLongCalm = true;
+  /** Records behind a torn one show only at the next start, which has to come before a compaction repairs the file. */
+  #followUp = Infinity;
   #inARow = 0;
   #repeats = 0;
 
@@ -71,17 +75,20 @@ export class PointOrder {
 
   /** Call this for each event. Returns the fault, if a crash is due there. */
   pass(moment: Moment): CrashFault | undefined {
-    const { calm, isRecovering } = moment;
+    const { calm, served = calm, isRecovering } = moment;
     const point = this.#pointOf(moment);
     const passes = (this.#passes.get(point) ?? 0) + 1;
     this.#passes.set(point, passes);
     point.isCommon ||= !isRecovering && passes >= COMMON.passes && calm <= passes * COMMON.apart;
-    if ((isRecovering && passes > 1) || !this.#isDue(point, calm)) return undefined;
+    const followsUp = served >= this.#followUp && !this.#needsLongCalm;
+    if ((isRecovering && passes > 1) || !(followsUp || this.#isDue(point, calm))) return undefined;
     this.#inARow = calm < CALM.least ? this.#inARow + 1 : 1;
-    if (!hasUntriedState(point)) this.#repeats++;
+    if (!hasUntriedState(point) && !followsUp) this.#repeats++;
     if (!isRecovering) this.#recovery = [...this.#passes.keys()].filter(({ isOfRecovery }) => isOfRecovery);
     const fault = point.faults[point.crashes++ % point.faults.length];
     this.#needsLongCalm = fault === 'kill' && this.#named.join() !== 'kill';
+    if (!isRecovering) this.#followUp = Infinity;
+    if (fault === 'torn') this.#followUp = this.#random.between(4, 8);
     this.#beginAgain();
     return fault;
   }

@@ -226,3 +226,9 @@ test('a lost write comes before the lost removal of an old file', () => {
 test('the loss of a text log is not stated as the cause', () => {
   expect(new Store('print LOG, put 1, power lose, get 0').told()?.sentences).toContain('It need not be the cause.');
 });
+
+test('a recovery that empties its log too early comes before a write that was under way', () => {
+  const script = 'write data, sync data, put 1, write data 8, power lose, cut data 0, sync data, create table';
+  const told = new Store(`${script}, power keep-last, get 0`).told();
+  expect(told?.sentences[0]).toContain('keeps the truncation of data to 0 bytes');
+});

@@ -3,7 +3,13 @@
  * last. The history narrows them down, and what each did to the files ranks the rest. No verdict changes.
  */
 import type { Verdict } from '../../../checkers/checker.ts';
-import { type DiskLoss, type DiskRecord, type FileRecord, isDiskRecord } from '../../../histories/disk-record.ts';
+import {
+  type DiskCall,
+  type DiskLoss,
+  type DiskRecord,
+  type FileRecord,
+  isDiskRecord,
+} from '../../../histories/disk-record.ts';
 import { type FaultEvent, faultEventsIn, fieldsIn } from '../../../histories/faults.ts';
 import { type Finding, isFinding } from '../../../histories/finding.ts';
 import type { Op } from '../../../histories/op.ts';
@@ -41,6 +47,7 @@ interface Crash {
   readonly doneNs: number;
   readonly nodes: readonly string[];
   readonly cutsPower: boolean;
+  readonly tears: boolean;
   readonly disks: readonly DiskRecord[];
 }
 
@@ -54,13 +61,13 @@ function crashesIn({ history, nodes: all, traced = [] }: DiskRun): readonly Cras
     const decidedNs = decisions.get(key)?.time ?? time;
     if (outcome === undefined) decisions.set(key, event);
     else decisions.delete(key);
-    const { writesLost, disks } = outcome?.detail ?? {};
+    const { writesLost, bytesLost, disks } = outcome?.detail ?? {};
     const kills = phase === 'start' && (outcome?.bites ?? 0) > 0 && classOf({ f, value: decision }) === RESTART;
     if (writesLost === undefined && !kills) return [];
     const nodes = Array.isArray(named) ? named.map(String) : all;
     const ofKill = traced.flatMap(({ timeNs, disk }) => (timeNs === time && nodes.includes(disk.node) ? disk : []));
     const records = Array.isArray(disks) ? disks.filter(isDiskRecord) : ofKill;
-    return { decidedNs, doneNs: time, nodes, cutsPower: !kills, disks: records };
+    return { decidedNs, doneNs: time, nodes, cutsPower: !kills, tears: Number(bytesLost) > 0, disks: records };
   });
 }
 
@@ -99,17 +106,26 @@ function diskLossOf(checker: string, finding: Finding, all: readonly Crash[], ru
   const crashes = gap ? within(gap) : lastInARow(all, { nodes, endNs }, run);
   const suspects = suspectsIn(crashes, gap).filter(({ disk }) => nodes.includes(disk.node));
   // The first power failure takes an unsynced value, and a node fails at its first start after the damage.
-  const [best] = (gap ? suspects : suspects.toReversed()).toSorted(byFit);
+  const [fitting] = (gap ? suspects : suspects.toReversed()).toSorted(byFit);
+  const isHarmless = gap !== undefined && (fitting?.weight ?? 0) <= WEIGHT.underWay;
+  // A recovery that leaves a torn record in place loses the next writes at a crash that does no harm itself.
+  const earlier = isAlone && isHarmless ? lastInARow(all, { nodes, endNs: gap.fromNs }, run) : [];
+  const [torn] = suspectsIn(
+    earlier.filter(({ tears }) => tears),
+    undefined,
+  ).filter(({ isData }) => isData);
+  const best = torn ?? fitting;
   // Correct replicas lose writes that are under way all the time, which says nothing about a stale read.
   const isNear = isAlone || run.isReproduction || ['node-failed', 'node-not-ready'].includes(finding.kind);
   if (best === undefined || (!isNear && best.weight <= WEIGHT.underWay)) return undefined;
   const { crash, disk } = best;
   const others = crash.disks.filter((one) => one !== disk && one.files.some(hasLoss)).map(({ node }) => node);
-  const chosen = { timeNs: crash.decidedNs, crashes: crashes.length };
+  const chosen = { timeNs: crash.decidedNs, crashes: crashes.length + (torn ? earlier.length : 0) };
   const sentences = diskSentences(disk, best, {
     ...chosen,
     cutsPower: crash.cutsPower,
-    isBetween: isAlone && gap !== undefined && best.isData && best.weight > WEIGHT.underWay,
+    isBetween: isAlone && gap !== undefined && best.isData && !isHarmless,
+    isHarmless: isAlone && isHarmless && best.isData,
     others,
     isFuse: run.isFuse,
   });
@@ -137,7 +153,15 @@ function lastInARow(
 }
 
 /** How much a power failure says. A correct program also loses what is `underWay`. */
-const WEIGHT = { kept: 0, underWay: 1, reordered: 2, emptied: 3, confirmed: 4, renamedEarly: 5 } as const;
+const WEIGHT = {
+  kept: 0,
+  underWay: 1,
+  emptiedEarly: 2,
+  reordered: 3,
+  emptied: 4,
+  confirmed: 5,
+  renamedEarly: 6,
+} as const;
 
 interface Suspect extends Damage {
   readonly crash: Crash;
@@ -160,6 +184,7 @@ function suspectsIn(crashes: readonly Crash[], gap: Gap | undefined): readonly S
     const found = crash.disks.flatMap((disk) =>
       suspectsOn(disk, crash, settled.has(disk.node) ? undefined : gap?.confirmedNs),
     );
+    if (gap !== undefined) found.push(...crash.disks.flatMap((disk) => emptiedEarly(disk, crash, gap)));
     if (crash.cutsPower && crash.doneNs >= (gap?.confirmedNs ?? 0)) for (const node of crash.nodes) settled.add(node);
     return found;
   });
@@ -180,11 +205,27 @@ function suspectsOn(disk: DiskRecord, crash: Crash, confirmedNs: number | undefi
     return { crash, disk, file, overtaker, survivor: undefined, isData: !file.isLikeTextLog, weight };
   });
   const kept = stored.filter(({ file, call }) => call.fate === 'kept' && !file.isLikeTextLog);
-  const emptying = kept.find(({ call }) => call.call === 'truncation' && call.position === 0 && call.bytes !== 0);
+  const emptying = kept.find(({ call }) => empties(call));
   const survivor = emptying ?? kept.at(-1);
   if (survivor === undefined) return ofLosses;
   const [file, weight] = [disk.files.find(hasLoss), emptying ? WEIGHT.emptied : WEIGHT.kept];
   return [...ofLosses, { crash, disk, file, overtaker: undefined, survivor, isData: emptying !== undefined, weight }];
+}
+
+const empties = ({ call, position, bytes }: DiskCall): boolean =>
+  call === 'truncation' && position === 0 && bytes !== 0;
+
+/** A file was emptied for good after the confirmation, and the crash came while another one was still being changed. */
+function emptiedEarly(disk: DiskRecord, crash: Crash, { confirmedNs }: Gap): readonly Suspect[] {
+  return disk.files.flatMap((file) => {
+    const call = file.calls.findLast(({ fate }) => fate !== undefined);
+    if (call?.fate !== 'durable' || !empties(call) || crash.decidedNs - msToNs(call.ageMs) < confirmedNs) return [];
+    const isUnfinished = disk.files.some(
+      ({ calls, isLikeTextLog }) => !isLikeTextLog && calls.some(({ fate }) => fate === 'kept' || fate === 'lost'),
+    );
+    const damage = { file: disk.files.find(hasLoss), overtaker: undefined, survivor: { file, call } };
+    return isUnfinished ? { crash, disk, ...damage, isData: true, weight: WEIGHT.emptiedEarly } : [];
+  });
 }
 
 /** When the oldest lost change was made. It may be older than all recorded calls. */

@@ -18,7 +18,7 @@ export interface Damage {
   readonly file: FileRecord | undefined;
   /** A change that came after its loss, and is on the disk. */
   readonly overtaker: FileCall | undefined;
-  /** A change that is on the disk without a sync, and is worth telling by itself. */
+  /** A change that is on the disk, and is worth telling by itself. */
   readonly survivor: FileCall | undefined;
 }
 
@@ -28,6 +28,8 @@ export interface Choice {
   readonly cutsPower: boolean;
   /** The only node has crashed between a confirmed value and the wrong answer, and has lost more than a correct one may. */
   readonly isBetween: boolean;
+  /** No crash has lost anything from before the confirmed value, or has changed an order. */
+  readonly isHarmless: boolean;
   /** The other nodes that lost something in the same power failure. */
   readonly others: readonly string[];
   readonly isFuse: boolean;
@@ -68,13 +70,14 @@ function callText({ file: { path }, call: { call, file = path, to, position = 0 
 export function diskSentences(record: DiskRecord, damage: Damage, choice: Choice): readonly string[] {
   const { file, overtaker, survivor } = damage;
   const start = `In the ${choice.cutsPower ? 'power failure' : 'kill'} at ${at(choice.timeNs)}, ${printable(record.node)}`;
-  const kept = survivor && `keeps the unsynced ${callText(survivor)}`;
+  const kept = survivor && `keeps the ${survivor.call.fate === 'kept' ? 'unsynced ' : ''}${callText(survivor)}`;
   const lost = file ? `loses ${lossText(file, overtaker)}` : 'loses no write';
   const isReplaced = overtaker?.file === file && overtaker?.call.replaces;
   return [
     `${start} ${kept ? `${kept}, and ${lost}` : lost}.`,
     file?.ext4KeepsName && 'POSIX allows this loss, but ext4 would have kept the name.',
     isReplaced && 'POSIX allows this order, but ext4 avoids it by default (auto_da_alloc).',
+    choice.isHarmless && 'A correct program can lose such a change, too: check how the recovery treats it.',
     othersText(record, file, choice),
     choice.isFuse &&
       file?.hasDroppedWrites !== true &&
