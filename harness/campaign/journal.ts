@@ -309,7 +309,7 @@ export const CAUSE_FIELDS = {
   because: text,
   race: optional(text),
   standstill: optional(text),
-  site: optional(object({ error: text, frames: listOf(text) })),
+  site: optional(object({ error: text, frames: listOf(text), functions: optional(listOf(text)) })),
 } satisfies Fields<Failure>;
 const cause = object(CAUSE_FIELDS);
 const texts = listOf(text);

@@ -128,6 +128,25 @@ test.each([
   await fc.assert(property, { numRuns: 2, endOnFailure: true });
 });
 
+test('a crash in another function is not the recorded one, and shows no repair', async () => {
+  plant({
+    start: `let seen = 0;
+      function checkBoot() { assert(!code.isInBoot, 'broken'); }
+      function checkCount() { assert(++seen < code.room, 'broken'); }
+      return () => { checkBoot(); checkCount(); };`,
+  });
+  edit({ isInBoot: true });
+  const file = await accept(await night(1));
+  // Only the seeds of the original test have so many requests.
+  edit({ room: 7 });
+  const { code, result } = await sandbox.json(`replay ${sandbox.path(file)}`);
+  expect([code, result.nearby?.other?.because]).toEqual([2, expect.stringContaining('checkCount')]);
+  expect((await night(2)).code).toBe(1);
+  // This is how a rename looks.
+  edit({ room: 1 });
+  expect((await night(3)).bugs.find(({ accepted }) => accepted)?.state).toBe('not seen');
+});
+
 test('an accepted restart covers one after disk errors, and an accepted power failure does not', async () => {
   plant({
     start: `if (disk.read('log')) timers.after(1, () => assert(false, 'lost'));

@@ -20,8 +20,8 @@ import {
   type Reproduction,
 } from '../plan/reproduction/reproduction.ts';
 import type { Targeted } from '../plan/test.ts';
-import { failsAs, needsFinalReads } from '../runner/bug/failure.ts';
-import { TOLERANCES } from '../runner/bug/symptom.ts';
+import { failsAs, failuresOf, needsFinalReads } from '../runner/bug/failure.ts';
+import { allowingRenames, isSameSymptom, TOLERANCES, type Tolerance } from '../runner/bug/symptom.ts';
 import { type Nearby, notValid, START, type TestResult } from '../runner/result.ts';
 import { tryRun } from '../runner/run.ts';
 import type { Trying } from '../runner/run-options.ts';
@@ -197,6 +197,9 @@ export function gapIn({ plan, checkers }: TestResult): string | undefined {
   return kindOfRun(plan).replaysBy === 'seed' && verdict?.valid === 'unknown' ? verdict.because : undefined;
 }
 
+const MAY_BE_RENAMED =
+  'A run near it has the same error in another function. That is another bug, or this one after a rename: fix that crash, and replay again.';
+
 export const INTERRUPTED = 'The replay was interrupted before it had tried enough.';
 const interruption = ({ signal }: NearbyOptions) => (signal?.aborted === true ? INTERRUPTED : undefined);
 
@@ -302,6 +305,7 @@ class NearbySearch {
   #hasSameRule = false;
   /** A seed of unchanged programs has failed as the rate of hits counts it. The search goes on, but shows no repair. */
   #hasHit = false;
+  #mayBeRenamed = false;
   #hasOnlyInvalidRuns: boolean | undefined;
   #foundBy: Part | undefined;
   #other: Nearby['other'];
@@ -315,6 +319,7 @@ class NearbySearch {
   get weakness(): string | undefined {
     const { hitRate } = this.#options;
     if (hitRate && !canShowRepair(hitRate)) return tooRareText(hitRate);
+    if (this.#mayBeRenamed) return MAY_BE_RENAMED;
     const isHidden = hitRate ? this.#passesLeft > 0 || this.#hasHit : this.#hasOnlyInvalidRuns;
     return isHidden
       ? 'Too many runs near it have failed in another way or were unknown, which may hide it.'
@@ -432,9 +437,15 @@ class NearbySearch {
    */
   #fails(result: TestResult, part: Part): boolean {
     if (result.valid !== false) return false;
+    const { isSought } = this.#options;
+    const shows = (tolerance: Tolerance): boolean =>
+      failuresOf(result.checkers).some((one) => isSameSymptom(this.#failure, one, tolerance));
+    const isElsewhere = shows(allowingRenames(TOLERANCES.replay)) && !shows(TOLERANCES.replay);
+    // A night judges the seeds near a reproduction itself, as sightings.
+    if (part === 'schedule' || !isSought || repeatsOnlyBySeed(result.plan)) this.#mayBeRenamed ||= isElsewhere;
     return (
-      this.#options.isSought?.(result) ??
-      (part === 'schedule' || failsAs(result.checkers, this.#failure, TOLERANCES.sameRule))
+      isSought?.(result) ??
+      (part === 'schedule' || (!isElsewhere && failsAs(result.checkers, this.#failure, TOLERANCES.sameRule)))
     );
   }
 }

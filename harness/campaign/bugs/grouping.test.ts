@@ -83,6 +83,17 @@ test('the place of an accepted crash moves with its replay', () => {
   expect(groups([seen([], { failure: crashAt(12), proves }), ...drawn], proves)).toBe('3 accepted, 1 red');
 });
 
+test.each([
+  ['boot', 'Error', '1 accepted'],
+  ['boot', 'ERROR', '1 accepted'],
+  ['boot', 'Other error', '1 red'],
+  ['count', 'Error', '1 red'],
+])('after an accepted crash in boot, one at another line of %s with "%s" is %s', (name, message, expected) => {
+  const crashIn = (caller: string, error: string, line: number) =>
+    seen([], { failure: { ...crashAt(line), site: { ...crashAt(line).site, error, functions: [caller] } } });
+  expect(groups([crashIn(name, message, 12)], fileOf(crashIn('boot', 'Error', 10), [], {}))).toBe(expected);
+});
+
 test('the place stays if shrinking has turned the crash into another one', () => {
   const proves = { ...fileOf(seen([], { failure: crashAt(10) }), [], {}), failure: crashAt(12) };
   const drawn = [12, 12, 10].map((line) => seen([], { failure: crashAt(line) }));

@@ -15,7 +15,14 @@ import type { Failure } from '../../plan/reproduction/reproduction.ts';
 import { planOfRun } from '../../plan/stored-plan.ts';
 import { targetIn, targetNameIn } from '../../plan/test.ts';
 import { failuresByTime, failuresOf } from '../../runner/bug/failure.ts';
-import { isSameSymptom, type Symptom, symptomKey, symptomOf, TOLERANCES } from '../../runner/bug/symptom.ts';
+import {
+  allowingRenames,
+  isSameSymptom,
+  type Symptom,
+  symptomKey,
+  symptomOf,
+  TOLERANCES,
+} from '../../runner/bug/symptom.ts';
 import { callsIn } from '../../runner/replay/calls.ts';
 import type { TestResult } from '../../runner/result.ts';
 import { tryRun } from '../../runner/run.ts';
@@ -100,7 +107,7 @@ export async function replayBug(
   // Unless its variations are known to find the bug, such a run may be all that is left of it.
   const isUnclear =
     plan?.reproduction?.hitRate?.of !== 'schedule' &&
-    sightings.some(({ symptom }) => isSameSymptom(bug.identity, symptom, TOLERANCES.knownBug));
+    sightings.some(({ symptom }) => isSameSymptom(bug.identity, symptom, allowingRenames(TOLERANCES.knownBug)));
   return { evidence: { ...replay, failure, ...(isUnclear && { weakness: SAME_RULE }) }, sightings, tries };
 }
 
@@ -147,9 +154,9 @@ function sightingOf(result: InvalidRun, bug: KnownBug | undefined): Sighting {
 
 /** A replay stands for the runs of its bug, also if its file has another kind or crash than these, as up to 0.5.0. */
 function provenSymptom({ identity, failure: recorded }: KnownBug, failure: Failure): Symptom {
-  const { checker, kind, site } = identity;
+  const { checker, kind, site, functions } = identity;
   if (checker !== failure.checker) return symptomOf(failure);
-  return { ...symptomOf(failure), kind, ...(site && site !== symptomOf(recorded).site && { site }) };
+  return { ...symptomOf(failure), kind, ...(site && site !== symptomOf(recorded).site && { site, functions }) };
 }
 
 export function failedReplayOf(sighting: Sighting, { name, failure: { checker, shape } }: KnownBug): FailedReplay {

@@ -44,6 +44,7 @@ const isFinding = object({
     checker: text,
     kind: text,
     site: optional(text),
+    functions: optional(listOf(text)),
     standstill: optional(text),
     race: optional(text),
     needs: optional(listOf(text)),
@@ -86,16 +87,18 @@ export const findingFields = ({
 
 /**
  * Converts a finding where it is read. Up to 0.5.0, its identity lost the kind if the sentence began with it, as
- * `lost: order 1` does. Its failure still has that kind.
+ * `lost: order 1` does. Its failure still has that kind, and the functions of a crash.
  */
 export function presentFinding<T extends StoredFinding>(stored: T): T {
   // Each release that has stored findings had kinds.
   const failure = presentFailure(stored.failure, harnessVersions());
   const hasLostKind = stored.identity.kind === unnamedKindOf(failure) && beginsWithShape(failure);
+  const { kind, site, functions } = symptomOf(failure);
+  const hasItsSite = site === stored.identity.site;
   return {
     ...stored,
     failure,
-    identity: { ...stored.identity, ...(hasLostKind && { kind: symptomOf(failure).kind }) },
+    identity: { ...stored.identity, ...(hasLostKind && { kind }), ...(hasItsSite && functions && { functions }) },
   };
 }
 

@@ -3,6 +3,7 @@
  *
  * - Up to 0.2, `shape` had the name of an invariant, or the beginning of the sentence without its numbers.
  * - Up to 0.4, only the sentence had the error of a node.
+ * - Up to 0.5, only the sentence had the names of its functions.
  */
 import type { Kind } from '../../../checkers/kinds.ts';
 import { kindNamed, UNNAMED_KIND } from '../../../histories/finding.ts';
@@ -19,10 +20,12 @@ export function presentFailure(stored: Failure, madeWith: unknown): Failure {
   const output = because.replaceAll(AROUND_OUTPUT, '');
   // A sentence that was edited by hand has no output. Without a site, its replay matches any crash.
   const hasOutput = checker === 'logs' || (checker === 'nodes' && (isKind || output !== because));
+  const printed = hasOutput ? siteIn(output) : undefined;
+  const fits = site === undefined || site.frames.join() === printed?.frames.join();
   return {
     ...stored,
     shape: isKind ? shape : kindOfOldShape(stored),
-    ...(site === undefined && hasOutput && { site: siteIn(output) }),
+    ...(printed && fits && { site: { ...printed, ...site } }),
   };
 }
 

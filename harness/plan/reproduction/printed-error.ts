@@ -19,17 +19,37 @@ export function siteIn(output: string): ErrorSite {
   const isPython = /File "[^"]+", line \d/.test(text);
   const found = isPython ? undefined : ERRORS.map((form) => form.exec(text)).find(Boolean);
   const stack = (found || isPython ? [...text.slice(found?.index).matchAll(FRAME)] : [])
-    .map(([, file = '', line]) => `${file.replaceAll('\\', '/')}:${line}`)
-    .filter((frame) => !OF_RUNTIME.test(frame));
-  const first = stack.findIndex((frame) => !OF_HARNESS.test(frame));
-  const end = stack.findIndex((frame, at) => at > first && OF_HARNESS.test(frame));
-  const frames = stack.slice(first, end < 0 ? undefined : end).map((frame) => frame.slice(frame.lastIndexOf('/') + 1));
+    .map(({ 1: file = '', 2: line, index, input }) => ({
+      place: `${file.replaceAll('\\', '/')}:${line}`,
+      index,
+      input,
+    }))
+    .filter(({ place }) => !OF_RUNTIME.test(place));
+  const first = stack.findIndex(({ place }) => !OF_HARNESS.test(place));
+  const end = stack.findIndex(({ place }, at) => at > first && OF_HARNESS.test(place));
+  const own = stack.slice(first, end < 0 ? undefined : end);
+  const frames = (isPython ? own.reverse() : own).slice(0, FRAMES);
+  const functions = frames.map((frame) => functionAt(frame.input, frame.index, frame === stack[end - 1]));
   const error = (found?.[1] ?? text.slice(text.lastIndexOf('\n') + 1))
     .replaceAll(/(?<![\w.-])(?:\/[\w.@+-]+){2,}/g, '#')
     .replaceAll(/[\w-]+/g, (word) => (/\d/.test(word) ? '#' : word))
     .replaceAll(/#(?:[.,: ]+#)+/g, '#');
   return {
     error: shortened(error.trim(), LONGEST_ERROR),
-    frames: (isPython ? frames.reverse() : frames).slice(0, FRAMES),
+    frames: frames.map(({ place }) => place.slice(place.lastIndexOf('/') + 1)),
+    ...(functions.some((name) => name !== UNNAMED) && { functions }),
   };
+}
+
+const UNNAMED = '?';
+/** How JavaScript or Java, Go, and Python name a function around the path of its frame. */
+const FUNCTIONS = [/(?<=\sat ([^(\n]*[^(\s]) ?\()/y, /(?<=\n(\S+)\([^(\n]*\)\n\s+)/y, /[^"\n]+", line \d+, in (\S+)/y];
+
+/** Leaves out what changes without an edit of the function: the class of `this`, and the numbers of closures. */
+function functionAt(stack: string, index: number, isCalledByHarness: boolean): string {
+  const name = FUNCTIONS.map((form) => Object.assign(form, { lastIndex: index }).exec(stack)?.[1]).find(Boolean);
+  // V8 names an anonymous callback after the field in which the harness keeps it.
+  if (name === undefined || (isCalledByHarness && /\.\S+$/.test(name))) return UNNAMED;
+  const bare = name.replaceAll(/^async | \[as .*|\[\.\.\.\]|\$\d+|\.func[\d.]+$/g, '');
+  return bare.slice(bare.lastIndexOf('.') + 1).replace('<anonymous>', '') || UNNAMED;
 }

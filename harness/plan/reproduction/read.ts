@@ -117,8 +117,13 @@ const failureIn = (fields: JsonReader): Failure => {
 };
 
 function errorSiteIn(fields: JsonReader): ErrorSite {
-  fields.allowOnly('error', 'frames');
-  return { error: fields.text('error'), frames: fields.list('frames').map((frame) => frame.asText()) };
+  fields.allowOnly('error', 'frames', 'functions');
+  const texts = (name: string) => fields.list(name).map((one) => one.asText());
+  return {
+    error: fields.text('error'),
+    frames: texts('frames'),
+    ...(fields.has('functions') && { functions: texts('functions') }),
+  };
 }
 
 function originalIn(fields: JsonReader): Original {

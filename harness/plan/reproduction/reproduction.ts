@@ -131,6 +131,8 @@ export interface ErrorSite {
   readonly error: string;
   /** `log.mjs:12`, the innermost first. */
   readonly frames: readonly string[];
+  /** The function of each frame, or `?`. Missing if the stack names none. */
+  readonly functions?: readonly string[];
 }
 
 export interface ScriptedOperation {

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { presentFailure } from '../../plan/reproduction/old-shapes.ts';
+import { siteIn } from '../../plan/reproduction/printed-error.ts';
 import { failedNodes } from '../verdict/cluster-verdicts.ts';
 import { failuresOf } from './failure.ts';
 
@@ -40,13 +41,29 @@ test.each([
   ['a program without a stack', `${ENDED}12:00:01 bad checksum 0xa1`, '# bad checksum #', []],
 ])('reads the error of %s', (_, text, error, frames) => {
   const stored = { checker: 'nodes', shape: 'node-failed', because: `Node n1 failed at 1.2 s: ${text}` };
-  expect(presentFailure(stored, undefined).site).toEqual({ error, frames });
+  expect(presentFailure(stored, undefined).site).toMatchObject({ error, frames });
   const crashes = [text, 'out of order'].map((one) => ({ node: 'n1', timeNs: 1, error: one }));
   const fresh = failuresOf({ nodes: { ...failedNodes(crashes), valid: false, because: 'Other words.' } });
   expect(fresh.map(({ site }) => site)).toEqual([
-    { error, frames },
+    presentFailure(stored, undefined).site,
     { error: 'out of order', frames: [] },
   ]);
+});
+
+const CALLER = '\n at run (/h/harness/environments/sim/host.ts:5:1)';
+
+test.each([
+  ['Error: x\n at Log.get [as read] (file:///a/log.mjs:1:3)\n at async boot (/a/node.mjs:8:1)', ['get', 'boot']],
+  ['Error: x\n at new Log (/a/log.mjs:1:3)\n at /a/node.mjs:8:1', ['new Log', '?']],
+  [`Error: x\n at must (/a/log.mjs:1:3)\n at Host.receiver (/a/node.mjs:8:1)${CALLER}`, ['must', '?']],
+  [`Error: x\n at Host.onPing [as receiver] (/a/node.mjs:8:1)${CALLER}`, ['onPing']],
+  ['Error: x\n at Object.<anonymous> (/a/node.mjs:8:1)', undefined],
+  ['a.Bad: x\n\tat a.Log.read(Log.java:7)\n\tat a.Log.lambda$boot$0(Log.java:9)', ['read', 'lambda$boot']],
+  ['  File "/a/main.py", line 3, in f\n    g()\n  File "/a/log.py", line 9, in g\nKeyError: 4', ['g', 'f']],
+  ['panic: x\nmain.(*Log).get(0xc0, {0x1})\n\t/a/log.go:3 +0x2\nmain.boot.func1()\n\t/a/b.go:9', ['get', 'boot']],
+  ["thread 'main' panicked at src/log.rs:5:9:\nterm 3 fell", undefined],
+])('the functions of %j are %j', (text, functions) => {
+  expect(siteIn(text).functions).toEqual(functions);
 });
 
 test('a logged defect has the site that 0.4.0 read from its sentence, whatever the sentence is now', () => {

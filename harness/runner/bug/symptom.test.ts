@@ -15,9 +15,18 @@ const crash = (error: string, ...frames: string[]) =>
   symptomOf({ checker: 'nodes', shape: 'node-failed', site: { error, frames } });
 const register = (shape: string) => symptomOf({ checker: 'linearizable', shape });
 const full = crash('full (#)', 'a.js:1', 'a.js:9');
+const inFunction = (name: string, line: number) => ({
+  ...crash('full (#)', 'a.js:1', `a.js:${line}`),
+  functions: ['must', name],
+});
 
 test.each([
   ['moved lines', full, crash('full (#)', 'a.js:2', 'a.js:10'), 'knownBug replay hit sameRule'],
+  ['a moved function', inFunction('boot', 9), inFunction('boot', 12), 'knownBug replay hit sameRule'],
+  ['another function', inFunction('boot', 9), inFunction('count', 12), 'hit sameRule'],
+  ['a rename in place', inFunction('boot', 9), inFunction('start', 9), Object.keys(TOLERANCES).join(' ')],
+  ['unknown functions', full, inFunction('count', 12), 'knownBug replay hit sameRule'],
+  ['other capitals', full, crash('Full (#)', 'a.js:1', 'a.js:9'), 'knownBug replay hit sameRule'],
   ['another file', full, crash('full (#)', 'b.js:1', 'a.js:9'), 'replay hit sameRule'],
   ['another message', full, crash('empty', 'a.js:1', 'a.js:9'), 'hit sameRule'],
   ['a shared assertion', full, crash('empty', 'a.js:1', 'a.js:8'), 'sameRule'],
@@ -35,7 +44,7 @@ const KINDS = ['lost', 'overdrawn', 'stale-read', 'lost-update', 'violation', 'n
 const violations = fc.record({
   checker: fc.constantFrom('orders', 'rule: a (b)', 'linearizable', 'bank', 'limits', 'invariants', 'nodes', 'logs'),
   kind: fc.constantFrom(...KINDS),
-  error: fc.constantFrom('out of order', 'Error: full\n  at /a/b.js:1:1', 'Error: full\n  at /a/b.js:2:1'),
+  error: fc.constantFrom('out of order', 'Error: full\n  at /a/b.js:1:1', 'Error: full\n  at put (/a/b.js:2:1)'),
 });
 const sentences = fc
   .tuple(fc.constantFrom(...KINDS, 'Lost', ''), fc.constantFrom(': ', ' 17, ', ' '), fc.string())
@@ -67,6 +76,23 @@ test('storing and reading never change a failure or its identity', () => {
     expect(presentFailure(converted, harnessVersions())).toEqual(converted);
   });
   fc.assert(property, MANY);
+});
+
+test.each([
+  ['Error: full (b.js:2)', ['put']],
+  ['Error: full (b.js:7)', undefined],
+])('the finding "%s" of 0.5.0 keeps its key, and gets the functions %j', (site, functions) => {
+  const because = 'Node n1 failed at 1 s: Error: full\n  at put (/a/b.js:2:1)';
+  const failure = {
+    checker: 'nodes',
+    shape: 'node-failed',
+    because,
+    site: { error: 'Error: full', frames: ['b.js:2'] },
+  };
+  const identity = { checker: 'nodes', kind: 'node-failed', site, isShrunk: true };
+  const read = presentFinding({ name: 'bug', identity, failure, firstNight: null, nightBefore: null });
+  expect(read.identity).toEqual({ ...identity, functions });
+  expect(symptomKey(read.identity)).toBe(symptomKey(identity));
 });
 
 test('the key of a night, the comparison and a proposed condition agree', () => {

@@ -13,6 +13,8 @@ export interface Symptom {
   readonly kind: string;
   /** The error of a node and its place: `TypeError: no entry # (log.mjs:12, node.mjs:80)`. */
   readonly site?: string;
+  /** The functions of those frames. They tell two crashes apart after an edit has moved their lines. */
+  readonly functions?: readonly string[] | undefined;
   /** The identity of a race that no serial order explains. It names the requests, so the needs add nothing to it. */
   readonly race?: string;
   /** The kind of a standstill, such as `no-leader`. */
@@ -24,6 +26,8 @@ export interface Tolerance {
   readonly kinds: 'missed write' | 'unnamed';
   /** What two crashes must share. */
   readonly site: keyof typeof SITE_PARTS;
+  /** Unless their sites are equal, two crashes must also share their functions, if both name them. */
+  readonly needsFunctions?: boolean;
   /** Which side matches any place or kind of standstill by having none, as a file of an old release does. */
   readonly mayOmit: 'neither' | 'wanted' | 'both';
 }
@@ -34,17 +38,20 @@ export const TOLERANCES = {
   /** The rule and place of a condition, and a run. */
   acceptance: { kinds: 'missed write', site: 'error and lines', mayOmit: 'wanted' },
   /** A known bug, and a run after edits that have moved lines. */
-  knownBug: { kinds: 'missed write', site: 'error and files', mayOmit: 'wanted' },
+  knownBug: { kinds: 'missed write', site: 'error and files', needsFunctions: true, mayOmit: 'wanted' },
   /** A reproduction, and a run of its own events. Code may have moved to another file. */
-  replay: { kinds: 'unnamed', site: 'error', mayOmit: 'both' },
+  replay: { kinds: 'unnamed', site: 'error', needsFunctions: true, mayOmit: 'both' },
   /** For the rate of hits. Another seed can put other data into the message of an error. */
   hit: { kinds: 'unnamed', site: 'error or lines', mayOmit: 'both' },
   /** For real processes, whose last output differs from run to run, and for seeds that speak against a repair. */
   sameRule: { kinds: 'unnamed', site: 'nothing', mayOmit: 'both' },
 } as const satisfies Record<string, Tolerance>;
 
+/** A crash in other functions may be the same one after a rename, so it still speaks against a repair. */
+export const allowingRenames = (tolerance: Tolerance): Tolerance => ({ ...tolerance, needsFunctions: false });
+
 export function isSameSymptom(sought: Symptom | Failure, shown: Symptom | Failure, tolerance: Tolerance): boolean {
-  const { kinds, site, mayOmit } = tolerance;
+  const { kinds, site, needsFunctions, mayOmit } = tolerance;
   const wanted = 'kind' in sought ? sought : symptomOf(sought);
   const found = 'kind' in shown ? shown : symptomOf(shown);
   const agree = (one: string | undefined, other: string | undefined, partsOf = (text: string) => [text]): boolean => {
@@ -56,6 +63,8 @@ export function isSameSymptom(sought: Symptom | Failure, shown: Symptom | Failur
     kinds === 'missed write'
       ? groupedKindOf(wanted) === groupedKindOf(found)
       : wanted.kind === found.kind || lacksKind(sought) || lacksKind(shown);
+  const hasOtherFunctions = wanted.functions && found.functions && wanted.functions.join() !== found.functions.join();
+  if (needsFunctions && hasOtherFunctions && wanted.site !== found.site) return false;
   return (
     wanted.checker === found.checker &&
     hasItsKind &&
@@ -81,13 +90,14 @@ const groupedKindOf = ({ checker, kind }: Symptom): string =>
 
 /** The end of a site, as `symptomOf` writes it. Its error has no digits. */
 const FRAMES = / \([^(]+:\d+\)$/;
+const errorIn = (site: string): string => site.replace(FRAMES, '').toLowerCase();
 
 /** Two sites match if they have one of these parts in common. */
 const SITE_PARTS = {
   'error and lines': (site: string) => [site],
-  'error and files': (site: string) => [site.replaceAll(/:\d+/g, '')],
-  error: (site: string) => [site.replace(FRAMES, '')],
-  'error or lines': (site: string) => [site.replace(FRAMES, ''), ...(FRAMES.exec(site) ?? [])],
+  'error and files': (site: string) => [site.replaceAll(/:\d+/g, '').toLowerCase()],
+  error: (site: string) => [errorIn(site)],
+  'error or lines': (site: string) => [errorIn(site), ...(FRAMES.exec(site) ?? [])],
   nothing: () => [''],
 };
 
@@ -97,7 +107,9 @@ export function symptomOf(failure: Omit<Failure, 'because'>): Symptom {
   if (race !== undefined) return { checker, kind, race };
   if (standstill !== undefined) return { checker, kind, standstill };
   if (site === undefined) return { checker, kind };
-  return { checker, kind, site: site.frames.length === 0 ? site.error : `${site.error} (${site.frames.join(', ')})` };
+  const { error, frames, functions } = site;
+  const place = frames.length === 0 ? error : `${error} (${frames.join(', ')})`;
+  return { checker, kind, site: place, ...(functions && { functions }) };
 }
 
 /** Kinds that one bug gives by chance: has the newer write returned yet, and which value does a cas expect? */
