@@ -95,7 +95,8 @@ export const crash: BuiltInFamily<Needs> = {
       })),
   sharpens: ORDINARY,
   ordinaryFaults(words) {
-    const unnamed = words.includes('points') ? POINT_FAULTS : WEIGHTED_FAULTS;
+    if (words.includes('kill-then-power')) return [ORDINARY.kill, ORDINARY.power];
+    const unnamed = words.includes('points') || words.includes('first-start') ? POINT_FAULTS : WEIGHTED_FAULTS;
     const named = FAULTS.filter((fault) => words.includes(fault));
     // A torn write can leave the same state.
     return (named.length > 0 ? named : unnamed).map((fault) => ordinaryOf(fault === 'last-write' ? 'torn' : fault));

@@ -115,10 +115,11 @@ const FAULTS = {
     draw: (_, { recoversFromFiles }) => (recoversFromFiles ? { restarts: true } : {}),
     begin: (faults, op) => full(faults, op, true),
     async end(faults, op) {
-      const outcome = await full(faults, op, false);
+      const refusals = await actOnAll(nodesOf(op), (node) => faults.disk.full(node, false));
+      const refused = nodesOf(op).filter((_, index) => refusals[index] !== 0);
       // A node that has ignored ENOSPC answers from its memory until it has to read its files.
-      if (restarts(op)) await actOnAll(nodesOf(op), (node) => faults.process.kill(node));
-      return restartEnded(faults, op, outcome);
+      if (restarts(op)) await actOnAll(refused, (node) => faults.process.kill(node));
+      return restartEnded(faults, op, { bites: sum(refusals) });
     },
     begins: ['has a full disk', 'have full disks'],
     ends: WORKS_AGAIN,

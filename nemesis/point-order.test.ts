@@ -50,8 +50,9 @@ test('named faults are the only ones', () => {
   );
 });
 
-test('a torn write is followed by another crash within a few operations', () => {
-  const crashes = crashesIn(10_000, 3);
-  const calms = crashes.filter((_, at) => crashes[at - 1]?.fault === 'torn').map(({ calm }) => calm);
-  expect(Math.max(...calms)).toBe(8);
+test('a torn write is followed by one more crash within a few operations, and long calms still come', () => {
+  const crashes = crashesIn(5_000, 3, ['torn']);
+  const calms = crashes.map(({ calm }) => calm).filter((calm) => calm > 0);
+  expect(calms.filter((calm, at) => calm > 8 && (calms[at - 1] ?? 0) > 8)).toEqual([]);
+  expect(crashes.map(({ kind }) => kind)).toEqual(expect.arrayContaining(COMPACTION));
 });

@@ -88,7 +88,7 @@ export class PointOrder {
     const fault = point.faults[point.crashes++ % point.faults.length];
     this.#needsLongCalm = fault === 'kill' && this.#named.join() !== 'kill';
     if (!isRecovering) this.#followUp = Infinity;
-    if (fault === 'torn') this.#followUp = this.#random.between(4, 8);
+    if (fault === 'torn' && !followsUp) this.#followUp = this.#random.between(4, 8);
     this.#beginAgain();
     return fault;
   }

@@ -12,6 +12,8 @@ import { nemesesOf } from '../definitions/names.ts';
 import type { Environment } from '../environments/environment.ts';
 import { speaksMaelstrom } from '../environments/maelstrom/protocol.ts';
 import { DEFAULTS, type TestPlan } from './plan.ts';
+import { KILL } from '../../nemesis/kill.ts';
+import { classesOfNemesis, RESTART } from '../../nemesis/fault-class.ts';
 
 /** Whether the variant promises to survive this nemesis. */
 export function survives({ faults, fatal }: Partial<Variant>, name: string): boolean {
@@ -27,9 +29,12 @@ export function survives({ faults, fatal }: Partial<Variant>, name: string): boo
   return equals.length > 0 && (named.length > 0 ? named : equals).every(([, fault]) => isListed(fault));
 }
 
-/** The same for the variants that are nearest to this plan. */
-export const survivesIn = (target: Target, plan: Promised, name: string): boolean =>
-  promised(target, plan, (variant) => (survives(variant, name) ? [name] : [])).length > 0;
+/** Whether the variants that are nearest to this plan allow any fault that restarts a node. */
+export function survivesRestart(target: Target, plan: Promised): boolean {
+  const restarting = ({ faults = [KILL] }: Pick<Variant, 'faults'>): readonly string[] =>
+    faults.filter((name) => classesOfNemesis(name).includes(RESTART));
+  return target.promises?.survivesRestart !== false && promised(target, plan, restarting).length > 0;
+}
 
 /** Whether the adversary can watch this target. The messages of other services are streams of TCP, which allow no copies. */
 export const showsSteps = (target: Target, env: string): boolean =>

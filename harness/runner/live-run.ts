@@ -44,8 +44,7 @@ import { eventOfCall } from './verdict/outside-calls.ts';
 import { type Watchers, watchersOf } from './watchers/index.ts';
 import { lastStatuses } from './watchers/last-statuses.ts';
 import { type WatchedRun, withNotes } from './watchers/watcher.ts';
-import { survivesIn } from '../plan/survived-faults.ts';
-import { KILL } from '../../nemesis/kill.ts';
+import { survivesRestart } from '../plan/survived-faults.ts';
 
 /** How often the history and the logs are flushed, and progress is reported. */
 const TICK_NS = secondsToNs(1);
@@ -528,4 +527,4 @@ function failoverOf(test: Test): Failover | undefined {
 
 /** Maelstrom's nodes keep their state in memory. */
 const recoversFromFiles = ({ plan, target }: Test): boolean =>
-  plan.linuxDisks === true && isService(target) && plan.protocol === undefined && survivesIn(target, plan, KILL);
+  plan.linuxDisks === true && isService(target) && plan.protocol === undefined && survivesRestart(target, plan);

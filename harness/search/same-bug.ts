@@ -4,7 +4,7 @@
  */
 import { objectOf } from '../core/json.ts';
 import { crashesIn, failsAs, failuresByTime, failuresOf } from '../runner/bug/failure.ts';
-import { isSameSymptom, type Symptom, TOLERANCES, type Tolerance } from '../runner/bug/symptom.ts';
+import { isSameSymptom, TOLERANCES, type Tolerance } from '../runner/bug/symptom.ts';
 import type { Verdicts } from '../runner/result.ts';
 
 /** Whether a run has the same first symptom as the original, and no failed node that the original lacks. */
@@ -14,15 +14,15 @@ export function isSameBug(checkers: Verdicts, original: Verdicts, tolerance: Tol
   if (wanted === undefined) return first !== undefined;
   if (first?.checker !== wanted.checker || hasNewCrash(checkers, original, tolerance)) return false;
   return wanted.checker === 'invariants'
-    ? isSameSymptom(firstInvariantIn(original), firstInvariantIn(checkers), tolerance)
+    ? firstInvariantIn(original) === firstInvariantIn(checkers)
     : failsAs(checkers, wanted, tolerance);
 }
 
 /** The finding of a reproduction shows its own invariant, even if another one broke before. */
-function firstInvariantIn({ invariants }: Verdicts): Symptom {
+function firstInvariantIn({ invariants }: Verdicts): string {
   const [first] = invariants?.valid === false && Array.isArray(invariants.witness) ? invariants.witness : [];
   // The whole name, because `used <= limit` and `used >= limit` would be one kind.
-  return { checker: 'invariants', kind: String(objectOf(first).invariant) };
+  return String(objectOf(first).invariant);
 }
 
 /** Nodes are counted, because their names change with the seed. */

@@ -157,7 +157,8 @@ export class HostDisk extends DiskWithFaults {
   }
 
   *#crashFiles(wanted: CrashKind, lost?: LostChange[]): Generator<CrashLoss> {
-    if (this.fileSystem !== undefined) yield this.fileSystem.crash(wanted, this.random, lost);
+    if (this.fileSystem !== undefined)
+      yield this.fileSystem.crash(wanted, this.random, lost, this.rules.followsLinux === true);
     const files = [...this.#files.values()];
     const kind = drawOrder(wanted, () => files.filter((file) => !file.isDurable(Infinity)).length < 2, this.random);
     for (const file of files) {

@@ -7,7 +7,7 @@ const MARKS = { lost: '✕ lost', kept: 'kept without a sync', durable: undefine
 const VERBS: { readonly [call in DiskCall['call']]?: string } = { creation: 'create', removal: 'remove' };
 
 export function DiskFigure({ loss }: { readonly loss: DiskLoss | undefined }) {
-  if (loss === undefined) return null;
+  if (loss === undefined || loss.files.length === 0) return null;
   const { node, files, timeNs } = loss;
   const rows = files
     .flatMap(({ path, calls }) => calls.map((call) => ({ path, call })))

@@ -132,13 +132,22 @@ test.each([
     'print head, print LOG, print LOG 8, power lose',
     'loses the write to head at byte 0; the file was not yet synced. Changes are also lost in 1 more file.',
   ],
-  ['create a\n\u001b[31m, power lose', 'loses the creation of "a\\n\\u001b[31m"; its directory was not synced.'],
+  [
+    'create a\n\u001b[31m, power lose',
+    'loses the creation of "a\\n\\u001b[31m"; its directory was not synced. It need not be the cause.',
+  ],
 ])('%j', (script, expected) => {
-  const text = new Store(`put 1, ${script}, get 0`).told()?.sentences.join(' ');
+  // A sync is missing if the answer comes before it. A wrong order also harms older values.
+  const steps = script.includes('power lose') ? script.replace('power', 'put 1, power') : `put 1, ${script}`;
+  const text = new Store(`${steps}, get 0`).told()?.sentences.join(' ');
   expect(text?.replace(/^In the power failure at \S+ s, n1 /, '')).toBe(expected);
 });
 
 const HARMLESS = 'write head, power lose';
+
+test('a write that was under way is no missing sync', () => {
+  expect(new Store(`put 1, ${HARMLESS}, get 0`).told()?.sentences[1]).toMatch(/^A correct program can lose/);
+});
 
 test.each([
   ['the first after the write', `${HARMLESS}, write data, put 1, power lose, cut data 0, power keep-last, get 0`, 5, 2],
@@ -228,7 +237,8 @@ test('the loss of a text log is not stated as the cause', () => {
 });
 
 test('a recovery that empties its log too early comes before a write that was under way', () => {
-  const script = 'write data, sync data, put 1, write data 8, power lose, cut data 0, sync data, create table';
+  const script =
+    'write data, sync data, put 1, write data 8, power lose, cut data 0, sync data, create table, write table';
   const told = new Store(`${script}, power keep-last, get 0`).told();
   expect(told?.sentences[0]).toContain('keeps the truncation of data to 0 bytes');
 });

@@ -16,8 +16,9 @@ import type { Op } from '../../../histories/op.ts';
 import { classOf, RESTART } from '../../../nemesis/fault-class.ts';
 import { msToNs } from '../../core/time.ts';
 import type { Verdicts } from '../result.ts';
-import { type Damage, diskSentences, type FileCall } from './disk-text.ts';
+import { type Damage, diskSentences, type FileCall, killSentences } from './disk-text.ts';
 import { lastConfirmation } from './lost-write.ts';
+import { cueText } from '../../../nemesis/cue.ts';
 
 export interface DiskRun {
   readonly history: readonly Op[];
@@ -32,7 +33,7 @@ export interface DiskRun {
 export function withDiskLosses(verdicts: Verdicts, run: DiskRun): Verdicts {
   if (Object.values(verdicts).every(({ valid }) => valid !== false)) return verdicts;
   const crashes = crashesIn(run);
-  if (crashes.every(({ disks }) => disks.length === 0)) return verdicts;
+  if (crashes.every(({ disks, cue }) => disks.length === 0 && cue === undefined)) return verdicts;
   const extended = (checker: string, verdict: Verdict): Verdict => {
     if (verdict.valid !== false || !isFinding(verdict.finding)) return verdict;
     const diskLoss = diskLossOf(checker, verdict.finding, crashes, run);
@@ -48,6 +49,8 @@ interface Crash {
   readonly nodes: readonly string[];
   readonly cutsPower: boolean;
   readonly tears: boolean;
+  /** For a kill at a write: `right after n1 writes kv.db`. */
+  readonly cue: string | undefined;
   readonly disks: readonly DiskRecord[];
 }
 
@@ -67,7 +70,8 @@ function crashesIn({ history, nodes: all, traced = [] }: DiskRun): readonly Cras
     const nodes = Array.isArray(named) ? named.map(String) : all;
     const ofKill = traced.flatMap(({ timeNs, disk }) => (timeNs === time && nodes.includes(disk.node) ? disk : []));
     const records = Array.isArray(disks) ? disks.filter(isDiskRecord) : ofKill;
-    return { decidedNs, doneNs: time, nodes, cutsPower: !kills, tears: Number(bytesLost) > 0, disks: records };
+    const cue = kills && fieldsIn(decision)?.after === 'write' ? cueText({ f, value: decision }) : undefined;
+    return { cue, decidedNs, doneNs: time, nodes, cutsPower: !kills, tears: Number(bytesLost) > 0, disks: records };
   });
 }
 
@@ -115,6 +119,8 @@ function diskLossOf(checker: string, finding: Finding, all: readonly Crash[], ru
     undefined,
   ).filter(({ isData }) => isData);
   const best = torn ?? fitting;
+  // The steps of a reproduction tell its kill.
+  if (best === undefined && isAlone && !run.isReproduction) return interruptedChange(crashes);
   // Correct replicas lose writes that are under way all the time, which says nothing about a stale read.
   const isNear = isAlone || run.isReproduction || ['node-failed', 'node-not-ready'].includes(finding.kind);
   if (best === undefined || (!isNear && best.weight <= WEIGHT.underWay)) return undefined;
@@ -130,6 +136,13 @@ function diskLossOf(checker: string, finding: Finding, all: readonly Crash[], ru
     isFuse: run.isFuse,
   });
   return { ...chosen, sentences, ...disk };
+}
+
+/** A kill leaves no record of the disk, but one at a write names its file. */
+function interruptedChange(crashes: readonly Crash[]): DiskLoss | undefined {
+  const { cue, decidedNs: timeNs = 0, nodes: [node] = [] } = crashes.findLast((one) => one.cue !== undefined) ?? {};
+  if (cue === undefined || node === undefined) return undefined;
+  return { timeNs, crashes: crashes.length, sentences: killSentences(timeNs, cue), node, files: [] };
 }
 
 /** A reproduction with no more crashes probably needs them all. */

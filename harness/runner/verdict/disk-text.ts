@@ -87,6 +87,11 @@ export function diskSentences(record: DiskRecord, damage: Damage, choice: Choice
   ].filter((text) => typeof text === 'string');
 }
 
+export const killSentences = (timeNs: number, cue: string): readonly string[] => [
+  `The kill at ${at(timeNs)} comes ${printable(hideSecrets(cue))}.`,
+  'It need not be the cause. Check whether the recovery can finish or undo a change that ends there.',
+];
+
 function lossText(file: FileRecord, overtaker: FileCall | undefined): string {
   const later = overtaker && `the later ${callText(overtaker)} reached the disk`;
   const name = file.lost.findLast(({ call }) => call === 'rename') ?? file.lost.find(({ call }) => call !== 'write');

@@ -28,6 +28,11 @@ describe.skipIf(reasonWithoutPython())('an unchanged program', () => {
   });
   afterAll(() => rmSync(folder, { recursive: true }));
 
+  test('a kill within a change names its file', async () => {
+    const run = await firstFailure(target, optionsOf('truncates', 'crash:points+kill'), 3);
+    expect(JSON.stringify(run?.result.checkers)).toMatch(/The kill at .* right after n1 sets the length of state/);
+  });
+
   test.for([
     ['rename-first', 'ok-replace', 'crash:points'],
     ['head-first', 'ok-head', 'crash:points'],

@@ -210,7 +210,7 @@ export class HostFiles {
    * Decides which un-synced changes survive, see `CrashKind`. Each change of a directory counts as one write without
    * bytes. Adds what is undone to `lost`, the changes of directories first.
    */
-  crash(wanted: CrashKind, random: Random, lost?: LostChange[]): CrashLoss {
+  crash(wanted: CrashKind, random: Random, lost?: LostChange[], restoresNames = true): CrashLoss {
     this.#writeBack();
     const kind = drawOrder(wanted, () => this.#hasOneOrder(), random);
     const before = new Set(this.#reachable('current'));
@@ -244,8 +244,9 @@ export class HostFiles {
       // A deleted file is back, and a later process has given its number to another one.
       if (this.#inodes.has(inode.number)) inode.number = ++highest;
       this.#inodes.set(inode.number, inode);
-      // A file whose rename is undone has its old name again.
-      for (const [name, child] of inode.names.durable) if (inode.names.current.get(name) !== child) child.name = name;
+      // A file whose rename is undone has its old name again. The cues of old plans wait for the new one.
+      for (const [name, child] of restoresNames ? inode.names.durable : [])
+        if (inode.names.current.get(name) !== child) child.name = name;
       inode.names.current = new Map(inode.names.durable);
     }
     countReferences(survivors);
