@@ -99,11 +99,19 @@ test('a journal of 0.5.0 keeps its plans, and only it has clocks that race', () 
 describe('the classics', () => {
   const namesIn = (runs: readonly { readonly way?: Way }[]) => runs.flatMap(({ way }) => classicOf(way?.name) ?? []);
   const PLAIN = ['partitions', 'pauses', 'clock skew'];
-  const ALL = ['no fault', 'kill all', 'power failure of all', 'leader isolated', 'one node away', ...PLAIN];
+  const ALL = [
+    'no fault',
+    'kill all',
+    'power failure of all',
+    'leader isolated',
+    'one node away',
+    ...PLAIN,
+    'crash points',
+  ];
 
   test.each<[EntryRequest, readonly string[]]>([
     [{}, ALL],
-    [{ env: ['local'], runs: 12, 'nemesis-interval': '2' }, ALL],
+    [{ env: ['local'], runs: 12, 'nemesis-interval': '2' }, ALL.filter((name) => name !== 'crash points')],
     [{ nodes: '1' }, ALL.filter((name) => name !== 'leader isolated' && name !== 'partitions')],
     [{ nemesis: ['partition', 'pause'] }, ['no fault', 'leader isolated', 'one node away', 'partitions', 'pauses']],
     [{ nemesis: ['kill:one', 'disk:slow-sync'] }, ['no fault', 'one node away']],
@@ -112,7 +120,9 @@ describe('the classics', () => {
     const runs = runsOf(entriesFor({ target: ['raft'], ...request }), 12);
     const first = runs.slice(0, expected.length);
     expect([namesIn(first), namesIn(runs)]).toEqual([expected, expected]);
-    const seconds = first.filter(({ way }) => !way?.prefersDefaults).map(({ plan }) => plan.timeLimitSeconds);
+    const seconds = first
+      .filter(({ way, plan }) => !way?.prefersDefaults && !plan.nemesis.includes('points'))
+      .map(({ plan }) => plan.timeLimitSeconds);
     expect(seconds).toEqual(seconds.toSorted((a, b) => a - b));
   });
 
@@ -128,7 +138,7 @@ describe('the classics', () => {
 
   test.each(['raft', 'locks', 'quorum'])('include the plain tests of %s, with its default settings', (target) => {
     const { workload, settings } = planOf({ ...DEFAULTS, target, seed: 1 });
-    const plans = plansOf({ target: [target] }, ALL.length).slice(-PLAIN.length);
+    const plans = plansOf({ target: [target] }, ALL.length - 1).slice(-PLAIN.length);
     expect(plans.flatMap(nemesesIn)).toEqual(['partition', 'pause', 'clock']);
     for (const plan of plans) expect(plan).toMatchObject({ workload, settings });
   });
@@ -251,7 +261,7 @@ describe('the ways', () => {
     expect(plans.slice(0, 3).map(({ nemesis }) => nemesis.split(/[:@]/)[0])).toEqual(['trials', 'crash', 'compound']);
     expect(combined.length).toBeGreaterThanOrEqual(4);
     const atEvents = plans.flatMap(nemesesIn).filter((name) => /^(crash|slow|late)/.test(name));
-    expect(new Set(atEvents)).toEqual(new Set(['crash:power+write']));
+    expect(new Set(atEvents)).toEqual(new Set(['crash:points']));
   });
 });
 
@@ -304,12 +314,9 @@ describe('a service with its own files', () => {
     return mixOf(runsWith(target, request));
   };
 
-  test.each([
-    [/crash:power\+send@.*,crash:kill.*write/, 6],
-    [/disk:lose-names/, 20],
-  ])('gets %s, and reads back, in any %i runs in a row', async (nemesis, length) => {
-    const hits = (await runsFor({})).map(({ plan }) => plan.readBack === true && nemesis.test(plan.nemesis));
-    expect(hits.map(Number).join('')).not.toContain('0'.repeat(length));
+  test('gets crash points, and reads back, in any eight runs in a row', async () => {
+    const hits = (await runsFor({})).map(({ plan }) => plan.readBack === true && plan.nemesis === 'crash:points');
+    expect(hits.map(Number).join('')).not.toContain('0'.repeat(8));
   });
 
   test('gets only the faults that the user names, or that its variant survives', async () => {
@@ -317,7 +324,7 @@ describe('a service with its own files', () => {
     expect(new Set(named)).toEqual(new Set(['none', 'pause:one']));
     const variants = [{ workloads: ['rw-register'], settings: {}, faults: ['kill'] }];
     const drawn = (await runsFor({}, { variants })).flatMap(({ plan }) => nemesesIn(plan));
-    expect(drawn).toContain('crash:kill+write');
+    expect(drawn).toContain('crash:points+kill');
     expect(drawn.filter((name) => /power|torn|disk/.test(name))).toEqual([]);
   });
 });
@@ -360,7 +367,14 @@ describe('variants', () => {
     const variant: Variant = { workloads, settings: {}, faults: ['kill'], limits: { electionsWon: 99 } };
     const plans = plansWith({ variants: [variant] });
     expect(new Set(plans.flatMap(nemesesIn).map((name) => name.replace(/^kill:.*|\+send$/, '') || 'kill'))).toEqual(
-      new Set(['none', 'kill', 'crash:kill', 'adversary:kill+steps=1200', 'adversary:kill+steps=5000']),
+      new Set([
+        'none',
+        'kill',
+        'crash:kill',
+        'crash:points+kill',
+        'adversary:kill+steps=1200',
+        'adversary:kill+steps=5000',
+      ]),
     );
     for (const plan of plans) expect(plan.limits).toEqual(variant.limits);
   });
