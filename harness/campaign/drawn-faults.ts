@@ -5,6 +5,7 @@
 
 import { ADVERSARY, isAdversary, meansFor, stepsIn } from '../../nemesis/adversary/index.ts';
 import { type Means, PARTLY_AIMED } from '../../nemesis/adversary/means.ts';
+import { POINTS, pointsWithin } from '../../nemesis/crash-points.ts';
 import { familyOf } from '../../nemesis/decision.ts';
 import { FAILED_SYNC } from '../../nemesis/disk.ts';
 import { aimsAtLeader, nemeses as builtIn, type NemesisFamilies, shapesOf, traitsOf } from '../../nemesis/index.ts';
@@ -27,7 +28,6 @@ import {
   isFixed,
 } from './entry.ts';
 import type { Way } from './ways.ts';
-import { POINTS, pointsWithin } from '../../nemesis/crash-points.ts';
 
 export interface FaultDraw {
   readonly entry: Entry;

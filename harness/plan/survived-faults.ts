@@ -2,7 +2,9 @@
 import { ADVERSARY, isAdversary, meansFor } from '../../nemesis/adversary/index.ts';
 import { MEANS, type Means, nemesesFor, ORDINARY_FAULTS } from '../../nemesis/adversary/means.ts';
 import { familyOf } from '../../nemesis/decision.ts';
+import { classesOfNemesis, RESTART } from '../../nemesis/fault-class.ts';
 import { traitsOf } from '../../nemesis/index.ts';
+import { KILL } from '../../nemesis/kill.ts';
 import { PROBE_FAULT } from '../../nemesis/probe.ts';
 import { isTrials, NO_PROBE, TRIALS, trialsWith, wordsOfTrials } from '../../nemesis/trials.ts';
 import { isService, type Target, type Variant } from '../../targets/target.ts';
@@ -12,8 +14,6 @@ import { nemesesOf } from '../definitions/names.ts';
 import type { Environment } from '../environments/environment.ts';
 import { speaksMaelstrom } from '../environments/maelstrom/protocol.ts';
 import { DEFAULTS, type TestPlan } from './plan.ts';
-import { KILL } from '../../nemesis/kill.ts';
-import { classesOfNemesis, RESTART } from '../../nemesis/fault-class.ts';
 
 /** Whether the variant promises to survive this nemesis. */
 export function survives({ faults, fatal }: Partial<Variant>, name: string): boolean {

@@ -15,6 +15,7 @@ import type { Cluster, ClusterReport } from '../environments/environment.ts';
 import { zonesOf } from '../environments/zones.ts';
 import { hasEpisodes } from '../plan/plan.ts';
 import type { Mismatch } from '../plan/reproduction/reproduction.ts';
+import { survivesRestart } from '../plan/survived-faults.ts';
 import type { Test } from '../plan/test.ts';
 import type { Companion } from '../workloads/workload.ts';
 import { contactOf, contactsOf, hasVisitors, isPrimary } from './clients/contacts.ts';
@@ -44,7 +45,6 @@ import { eventOfCall } from './verdict/outside-calls.ts';
 import { type Watchers, watchersOf } from './watchers/index.ts';
 import { lastStatuses } from './watchers/last-statuses.ts';
 import { type WatchedRun, withNotes } from './watchers/watcher.ts';
-import { survivesRestart } from '../plan/survived-faults.ts';
 
 /** How often the history and the logs are flushed, and progress is reported. */
 const TICK_NS = secondsToNs(1);
