@@ -155,9 +155,9 @@ function recordOf(used: readonly FileLog[], nowMs: number): CrashRecord {
   for (const log of used) addTo(byPath, `${log.isHome ? '.' : pathOf(log.place)}${log.isDirectory ? '/' : ''}`, log);
   const rows = Array.from(byPath, ([path, logs]) => {
     const last = logs.reduce((most, { calls }) => Math.max(most, calls.at(-1)?.order ?? 0), 0);
-    // A file of locks or counters changes as often as the data, but by a few bytes.
-    const lost = logs.flatMap(({ calls }) => calls.filter(({ call, fate }) => call === 'write' && fate === 'lost'));
-    return { path, logs, last, rank: rankOf(logs), bytes: lost.reduce((sum, { bytes = 0 }) => sum + bytes, 0) };
+    // A file of locks or counters changes as often as the data, but is smaller.
+    const bytes = logs.reduce((sum, { lostWrites, size }) => sum + (lostWrites > 0 ? size : 0), 0);
+    return { path, logs, last, rank: rankOf(logs), bytes };
   }).sort((a, b) => b.rank - a.rank || b.bytes - a.bytes || b.last - a.last);
   const losing = rows.filter(({ logs }) => logs.some(hasLoss));
   const shown = [...losing.slice(0, RECORDED.filesWithLoss), ...rows.filter(({ logs }) => !logs.some(hasLoss))];

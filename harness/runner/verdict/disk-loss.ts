@@ -183,11 +183,12 @@ interface Suspect extends Damage {
   readonly weight: number;
 }
 
-/** Correct engines often leave the removal of an old file unsynced. */
-const onlyComesBack = ({ file }: Suspect): boolean => file?.lost.every(({ call }) => call === 'removal') === true;
+/** Correct engines often leave the removal of an old file unsynced, and at times a new name. */
+const HARM = { removal: 0, creation: 1, rename: 1, write: 2 } as const;
+const harmOf = ({ file }: Suspect): number => Math.max(0, ...(file?.lost ?? []).map(({ call }) => HARM[call]));
 
 const byFit = (a: Suspect, b: Suspect): number =>
-  Number(b.isData) - Number(a.isData) || b.weight - a.weight || Number(onlyComesBack(a)) - Number(onlyComesBack(b));
+  Number(b.isData) - Number(a.isData) || b.weight - a.weight || harmOf(b) - harmOf(a);
 const hasLoss = ({ lost }: FileRecord): boolean => lost.length > 0;
 
 function suspectsIn(crashes: readonly Crash[], gap: Gap | undefined): readonly Suspect[] {
