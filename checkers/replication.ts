@@ -362,8 +362,12 @@ function untilFinalReads(history: readonly Op<VersionedOps>[]): readonly Operati
   const operations = operationsOf(history);
   const healed = history[healedAt(history) ?? -1]?.index ?? Number.POSITIVE_INFINITY;
   const reads = operations.filter(({ f, outcome, id }) => f === 'replicas' && outcome === 'ok' && id > healed);
-  const ends = new Map(reads.map((read) => [read.input.key, read.return]));
-  return operations.filter(({ input, call }) => call <= (ends.get(input.key) ?? call));
+  // By the order of the history, because such a write can begin at the instant at which the read returns.
+  const later = history.filter(({ index, f }) => index > healed && f === 'replicas');
+  const ends = new Map(
+    reads.map(({ input, id, process }) => [input.key, later.find((op) => op.process === process && op.index > id)]),
+  );
+  return operations.filter(({ input, id }) => id <= (ends.get(input.key)?.index ?? id));
 }
 
 /** The reason for `unknown` if no `replicas` operation succeeded. */
