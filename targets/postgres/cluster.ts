@@ -43,7 +43,8 @@ export const postgresDeployment: Deployment = {
     // In the image, this folder belongs to the user.
     directory: '/var/lib/postgresql',
   },
-  ready: isReady,
+  // Each replica copies and syncs a thousand files, which takes a quarter of a minute on a busy disk.
+  ready: { check: isReady, within: 120 },
   setup: ({ first, timeoutMs }) => withConnection(first, timeoutMs, (db) => createTables(db, POSTGRES_DIALECT)),
   status: statusOf,
 };
