@@ -34,6 +34,7 @@ const TURN_TIMEOUT_MS = 20_000;
 
 /** A thread that needs longer to clean itself is replaced by a new one. */
 const RESET_TIMEOUT_MS = 5_000;
+const MAX_LAST_SYNCS = 20;
 
 /** V8 would let each thread collect 48 MB of garbage before it looks for more. This saves a fifth of the memory of a node. */
 const MAX_YOUNG_GENERATION_MB = 8;
@@ -64,8 +65,8 @@ export class ProcessThread {
   readonly #compiler: CompilerChannel;
   /** The number of turns that were given. */
   #given = 0;
-  /** `stuck`: the thread is in the middle of the code of its process, such as `fsyncSync` or `process.exit`. */
-  #state: 'idle' | 'working' | 'stuck' = 'idle';
+  /** `stuck`: the thread is in the middle of the code of its process, such as `process.exit`. `syncing`: in `fsyncSync`. */
+  #state: 'idle' | 'working' | 'syncing' | 'stuck' = 'idle';
   #now: HostState | undefined;
   /** Infinite as soon as a debugger can stop the thread. */
   #timeoutMs = TURN_TIMEOUT_MS;
@@ -134,7 +135,13 @@ export class ProcessThread {
   /** Lets the thread clean itself for another process. Returns false if it cannot. */
   beginReset(): boolean {
     if (this.#state === 'working') this.#resultWithin(RESET_TIMEOUT_MS);
-    if (this.#state !== 'idle' || this.#now === undefined) return false;
+    if (this.#now === undefined) return false;
+    // Most crash points are in a sync. The process runs to the end of its turn, and its effects are dropped.
+    for (let syncs = 0; this.#state === 'syncing' && syncs < MAX_LAST_SYNCS; syncs++) {
+      this.begin({ now: this.#now, events: [['unblocked', undefined]], maxTurns: 1 });
+      this.#resultWithin(RESET_TIMEOUT_MS);
+    }
+    if (this.#state !== 'idle') return false;
     this.begin({ now: this.#now, events: [['reset']], maxTurns: 1 });
     return true;
   }
@@ -153,6 +160,7 @@ export class ProcessThread {
     if (received === undefined) throw new Error('a simulated process finished its turn without a result');
     const [effects, next, turns, request] = received.message;
     if (next === 'events' || next === 'immediates') this.#state = 'idle';
+    else if (request?.[0] === 'sync') this.#state = 'syncing';
     return { effects, next, turns, request };
   }
 
