@@ -8,6 +8,7 @@ import type { DiskRecord } from '../histories/disk-record.ts';
 import type { Endpoints, NodeId, Runtime } from '../targets/runtime.ts';
 import type { EventFilter, Interceptor, NodeEvent } from './node-event.ts';
 import type { MessageAim, Steps } from './steps.ts';
+import type { ThreadFaults } from './threads.ts';
 
 export { type EventFilter, type EventKind, NODE_ACTIONS, type NodeAction, type NodeEvent } from './node-event.ts';
 
@@ -107,6 +108,8 @@ export interface ProcessFaults {
   terminate?(node: NodeId, limitMs: number): Promise<'ended' | 'killed' | undefined>;
   /** Resolves false if the node was already up. */
   start(node: NodeId): Promise<boolean>;
+  /** @internal Only for unchanged programs in the simulation. */
+  readonly threads?: ThreadFaults | undefined;
   /** @internal The number of crashes at each point of the first start, if the run has asked for them. */
   readonly firstStartCrashes?: { readonly [point: string]: number };
 }

@@ -24,6 +24,7 @@ import { partition } from './partition.ts';
 import { pause } from './pause.ts';
 import { ROLES } from './roles.ts';
 import { slow } from './slow.ts';
+import { STALL, stall } from './stall.ts';
 import { traitorTraits } from './traitor.ts';
 import type { BuiltInFamily, Sentences, Traits } from './traits.ts';
 import { upgrade } from './upgrade.ts';
@@ -41,6 +42,7 @@ const builtIn = {
   slow,
   late,
   adversary,
+  stall,
 } as const satisfies Record<string, BuiltInFamily>;
 /** The name of a built-in nemesis. */
 export type NemesisName = keyof typeof builtIn;
@@ -66,10 +68,10 @@ export const aimsAtLeader = (name: string): boolean =>
 
 /**
  * Whether this word has a meaning in `--nemesis`, or can get one from a field of the target. A scenario may replace the
- * adversary, because that name was free in 0.3.0.
+ * adversary and `stall`, because these names were free in earlier releases.
  */
 export const isBuiltInName = (name: string): boolean =>
-  (TRAITS.has(name) && name !== ADVERSARY) || name === 'all' || name === 'none';
+  (TRAITS.has(name) && name !== ADVERSARY && name !== STALL) || name === 'all' || name === 'none';
 
 /** The words of a name such as `kill:n1+n3` that are the names of nodes. */
 export function nodesNamedBy(name: string): readonly string[] {

@@ -21,6 +21,7 @@ import type {
 import type { FirstStartFault, Unsynced } from './node-event.ts';
 import type { Roles } from './roles.ts';
 import type { Steps } from './steps.ts';
+import type { ThreadFaults } from './threads.ts';
 import type { Manner } from './trial-list.ts';
 import type { Progress, Wait } from './waits.ts';
 
@@ -126,7 +127,7 @@ export interface ReactionContext {
   readonly visit: ((node: NodeId, access: 'read' | 'write') => Promise<boolean>) | undefined;
 }
 
-/** @internal For a nemesis that crashes nodes at each point of their write path. */
+/** @internal For a nemesis that searches the points of a program: those of its write path, or the places of its threads. */
 export interface PointSearch {
   /** The nemeses of its other faults. Each of them heals its own. */
   readonly nemeses: readonly Nemesis[];
@@ -134,8 +135,8 @@ export interface PointSearch {
   readonly isOptional: boolean;
   /** The replicas that its shape names. Left out: all nodes. */
   readonly victims?: readonly NodeId[];
-  /** Called once in a run, and never in a reproduction. Returns the number of crashes at each point so far. */
-  begin(context: PointContext): () => { readonly [point: string]: number };
+  /** Called once in a run, and never in a reproduction. The result counts the crashes at each point so far. */
+  begin(context: PointContext): (() => { readonly [point: string]: number }) | undefined;
 }
 
 /** @internal Nothing of this has an effect after the load. */
@@ -143,12 +144,16 @@ export interface PointContext extends Pick<ReactionContext, 'random' | 'view' | 
   /** The full name of the nemesis, and the nodes that it may hit. */
   readonly name: string;
   readonly victims: readonly NodeId[];
+  /** The interval of the nemesis, if it has its own. */
+  readonly everyMs?: number | undefined;
+  readonly threads?: ThreadFaults | undefined;
   nowMs(): number;
+  isOver(): boolean;
   /** Whether clients have read their keys since the last fault. */
   isReadBack(): boolean;
   /** `choose` sees each write, sync and send, and returns the crash for it, if any. */
   intercept(choose: (event: NodeEvent, unsynced: Unsynced) => ChosenCrash | undefined): void;
-  /** Injects a fault of one of the other nemeses now. */
+  /** Injects a fault of this nemesis or of the other ones now. */
   inject(op: FaultOp): void;
 }
 
@@ -192,6 +197,8 @@ export interface Nemesis<C extends FaultKind = FaultKind> {
   readonly needsAttempts?: boolean;
   /** It acts on a file system, which programs do not have. */
   readonly needsService?: boolean;
+  /** @internal It stalls threads of unchanged programs. */
+  readonly needsThreads?: boolean;
   /** In a smaller cluster it would have no effect. */
   readonly fewestNodes?: number;
   /** It installs a version that only `--upgrade-to` names. */

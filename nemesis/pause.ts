@@ -39,7 +39,7 @@ function drawClients(view: ClusterView, random: Random): readonly NodeId[] {
 
 const notPaused = (all: readonly NodeId[], { paused }: ClusterView) => all.filter((one) => !paused.includes(one));
 
-function pauseNemesis(name: string, spec: NodeSpec | typeof CLIENTS | undefined): Nemesis<'pause'> {
+export function pauseNemesis(name: string, spec: NodeSpec | typeof CLIENTS | undefined): Nemesis<'pause'> {
   return {
     name,
     summary: pause.summary,

@@ -8,8 +8,16 @@ import { type Means, PARTLY_AIMED } from '../../nemesis/adversary/means.ts';
 import { POINTS, pointsWithin } from '../../nemesis/crash-points.ts';
 import { familyOf } from '../../nemesis/decision.ts';
 import { FAILED_SYNC } from '../../nemesis/disk.ts';
-import { aimsAtLeader, nemeses as builtIn, type NemesisFamilies, shapesOf, traitsOf } from '../../nemesis/index.ts';
+import {
+  aimsAtLeader,
+  nemeses as builtIn,
+  type NemesisFamilies,
+  resolveNemesis,
+  shapesOf,
+  traitsOf,
+} from '../../nemesis/index.ts';
 import { OPERATOR } from '../../nemesis/operator.ts';
+import { isStall, STALL } from '../../nemesis/stall.ts';
 import { TRIALS, trialsWith, withRepeats, wordsOfTrials } from '../../nemesis/trials.ts';
 import { isService, type Target, type Variant } from '../../targets/target.ts';
 import { UserError } from '../core/errors.ts';
@@ -47,7 +55,7 @@ export function drawNemeses(draw: FaultDraw, random: Random): string {
   if (way.focus && focusOf(entry, variant, way).length === 0)
     throw new UserError(`nemesis ${way.focus.family} is not allowed`);
   const untimed = way.onlyFault?.decisions === 0 ? onlyFaultOf(draw) : undefined;
-  if (untimed !== undefined) return untimed;
+  if (untimed !== undefined) return [untimed, ...ownRequests(draw, random)].join(',');
   const sure = way.adversarySteps ? adversaryFaults(draw, random) : sureFaults(draw, random);
   if (sure.length > 0) return sure.join(',');
   const families = nemesesOf(target);
@@ -81,7 +89,23 @@ export function onlyFaultOf(draw: Pick<FaultDraw, 'entry' | 'target' | 'variant'
   const isAllowed = (name: string): boolean => mayDraw(entry, variant, name);
   const name = way.onlyFault?.name;
   if (name === POINTS) return pointsWithin(isAllowed, isService(target));
+  if (name !== undefined && isStall(name)) return mayStall(draw, name) ? name : undefined;
   return name !== undefined && isAllowed(name) ? name : undefined;
+}
+
+/** Like faults at events, stalls come unless the user names faults. A target may have its own nemesis of this name. */
+const mayStall = ({ entry, target, variant }: Pick<FaultDraw, 'entry' | 'target' | 'variant'>, name: string): boolean =>
+  resolveNemesis(name, nemesesOf(target))?.needsThreads === true &&
+  (isFixed(entry, 'nemeses') ? mayDraw(entry, variant, name) : survives(promiseIn(entry, variant), name));
+
+const SECONDS_BETWEEN_REQUESTS = 1.5;
+
+function ownRequests({ entry, target, variant, way }: FaultDraw, random: Random): readonly string[] {
+  const [share, families] = [way.onlyFault?.ownRequests, nemesesOf(target)];
+  const own = faultsOf(entry, variant).filter(
+    (name) => isOwn(name) && !isStall(name) && !families[familyOf(name)]?.isCombination,
+  );
+  return share && own.length > 0 && random.chance(share) ? [`${random.pick(own)}@${SECONDS_BETWEEN_REQUESTS}`] : [];
 }
 
 /** A single node gets no fault that needs peers. Draws up to 0.5.0 left out only partitions. */
@@ -126,7 +150,8 @@ function focusedFaults(draw: FaultDraw, allowed: readonly Means[], random: Rando
   ];
 }
 
-const isOwn = (name: string): boolean => !Object.hasOwn(builtIn, familyOf(name));
+/** A target of an earlier release may have its own `stall`, and the built-in one is listed only on request. */
+const isOwn = (name: string): boolean => !Object.hasOwn(builtIn, familyOf(name)) || familyOf(name) === STALL;
 
 /** One shape alone soon has nothing left to do, such as adding members. */
 const withoutCoveredShapes = (names: readonly string[]): readonly string[] =>

@@ -40,7 +40,12 @@ export interface Way {
   /** Each run has a nemesis of each of these. Others are drawn only if the variant survives none. */
   readonly sureFaults?: readonly { readonly oneOf: readonly string[]; readonly decisions: number }[];
   /** The one nemesis of each run. No plan can be drawn unless the user and a variant allow it. With 0 decisions, it gets no interval. */
-  readonly onlyFault?: { readonly name: string; readonly decisions: number };
+  readonly onlyFault?: {
+    readonly name: string;
+    readonly decisions: number;
+    /** The share of runs that also have a nemesis of the target, such as its compactions. */
+    readonly ownRequests?: number;
+  };
   /** Its runs have the adversary, which ends their load after so many steps, unless the user has set the time. */
   readonly adversarySteps?: number;
   /** Only variants that allow a fault of `family` are drawn. An adversary has only the `means` of one of these lists. */

@@ -18,6 +18,8 @@ export interface RunKind {
   readonly records: 'messages' | 'connections' | 'logs';
   /** Whether a campaign aims its faults at single `events` of the nodes, or orders them in `trials` that wait for the cluster. */
   readonly aimsFaultsBy: 'events' | 'trials';
+  /** Whether a single thread of a node can be stalled. */
+  readonly stallsThreads: boolean;
   /** How the nodes start. Those that are `running` already outlive the run, and so do their data. */
   readonly nodes: 'simulated' | 'commands' | 'images' | 'running';
   /** Whether the nodes run the programs and files of this machine. */
@@ -34,6 +36,7 @@ const SIMULATED: RunKind = {
   replaysBy: 'script',
   records: 'messages',
   aimsFaultsBy: 'events',
+  stallsThreads: false,
   nodes: 'simulated',
   usesLocalFiles: true,
   hasLocalProcesses: false,
@@ -46,6 +49,7 @@ const SIMULATED_BINARIES: RunKind = {
   replaysBy: 'seed',
   records: 'connections',
   aimsFaultsBy: 'trials',
+  stallsThreads: true,
 };
 
 const REMOTE: RunKind = {
@@ -54,6 +58,7 @@ const REMOTE: RunKind = {
   replaysBy: 'plan',
   records: 'logs',
   aimsFaultsBy: 'trials',
+  stallsThreads: false,
   nodes: 'commands',
   usesLocalFiles: false,
   hasLocalProcesses: false,

@@ -113,6 +113,8 @@ export interface DeployRequest extends GivenOptions {
   readonly onServer?: ((name: string, version: string) => void) | undefined;
   /** @internal Receives the entries of `MadeWith.machine`. */
   readonly onMachine?: ((name: string, fingerprint: string) => void) | undefined;
+  /** @internal Receives the callers of each stalled thread, the innermost first. */
+  readonly onStall?: ((callers: readonly CodeAddress[]) => void) | undefined;
   /** Receives the status of a running node, at least whenever it has changed. */
   readonly onStatus?: ((node: NodeId, status: NodeStatus) => void) | undefined;
   /** @internal Called for each start of a node that no nemesis has asked for. */
@@ -456,4 +458,10 @@ export interface Readiness {
   readonly withinSeconds: number | undefined;
   /** The error that it has printed since its last start. */
   readonly error?: string | undefined;
+}
+
+/** @internal An address in a program or library of this machine. */
+export interface CodeAddress {
+  readonly file: string;
+  readonly address: number;
 }

@@ -4,6 +4,7 @@
  * campaigns and the library do this with `searchCause`. It prints nothing and writes no report.
  */
 
+import { stalledThreadsOf } from './cause/stalled-threads.ts';
 import { join } from 'node:path';
 import { failedIn } from '../../histories/episodes.ts';
 import type { OpenedRun } from '../../histories/index.ts';
@@ -379,6 +380,7 @@ export const recordedCause = (run: OpenedRun, checker: string | undefined): Caus
     states: run.states() ?? [],
     messages: kindOfRun(run.plan).records === 'connections' ? undefined : run.messages(),
     connections: unlessRefused(() => readConnections(run.path)),
+    threads: stalledThreadsOf(run),
     lines: kindOfRun(run.plan).records === 'messages' ? [] : readMergedLog(run.path).lines,
   });
 

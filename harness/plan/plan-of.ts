@@ -212,6 +212,8 @@ function checkedNemeses({ target, environment, options }: Parts): string {
   const listed = possibleForAll(options.nemesis, target, environment);
   const nemeses = parseNemeses(listed, nemesesOf(target));
   if (options.reproduction === undefined) refuseUnusedUpgrade(upgradeTo, [listed], target);
+  if (nemeses.filter(({ needsThreads }) => needsThreads).length > 1)
+    throw new UserError(`"${listed}" has stall twice: join its forms, as in stall:late+kill`);
   refuseFirstStart(nemeses, target, environment);
   for (const nemesis of nemeses) refuseNemesis(nemesis, { target, environment, options });
   // Without spaces, because the list is one word of the replay line.
@@ -266,6 +268,12 @@ function refuseNemesis(nemesis: Nemesis, { target, environment, options }: Parts
   if (nemesis.needsService && !isService(target)) {
     throw new UserError(
       `nemesis ${nemesis.name} needs a real system with files, and ${target.name} is a protocol whose disk has no pages or directories: use disk:lose-unsynced or disk:torn-write`,
+    );
+  }
+  if (nemesis.needsThreads && !kindOfRun(clusterKindOf(target, environment.name)).stallsThreads) {
+    const advice = target.runsBinaries ? 'choose --env sim' : `use pause for ${target.name}`;
+    throw new UserError(
+      `nemesis ${nemesis.name} needs the threads of an unchanged program in the simulation: ${advice}`,
     );
   }
   if (nemesis.needsAttempts && !target.hasAttempts) throw unknownAttempts(nemesis.name, target);

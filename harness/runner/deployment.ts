@@ -140,6 +140,7 @@ export async function deploy<T>(
     step: steps.step,
     onServer: (name, version) => writer.addServer(name, version),
     onMachine: writer.madeWith && ((name, fingerprint) => writer.addServer(name, fingerprint, 'machine')),
+    onStall: (callers) => writer.addStall(callers),
     log(node, line) {
       writer.log(node, line);
       options.onLog?.(node, line);

@@ -4,6 +4,7 @@
  * are counts, so it finds the same on every machine.
  */
 
+import { withAnyPlace } from '../../nemesis/stall.ts';
 import type { Op } from '../../histories/op.ts';
 import type { Target } from '../../targets/target.ts';
 import { isService } from '../../targets/target.ts';
@@ -133,7 +134,7 @@ const variationsOf =
 
 const seedsOf =
   (plan: TestPlan, first = 0): PlanAt =>
-  (index) => ({ ...plan, seed: nextSeed(plan.seed, first + index) });
+  (index) => ({ ...plan, nemesis: withAnyPlace(plan.nemesis), seed: nextSeed(plan.seed, first + index) });
 
 /** How often the search near a simulated run finds its failure while the bug is there. */
 export async function hitRateNear(plan: TestPlan, failure: Failure, options: Measuring): Promise<HitRate> {

@@ -6,6 +6,7 @@
 import { faultsIn, isHealing } from '../../histories/faults.ts';
 import type { Op } from '../../histories/op.ts';
 import { withSteps } from '../../nemesis/scenario.ts';
+import { isStall, stallIn, withAnyPlace } from '../../nemesis/stall.ts';
 import { StartFailure, unlessRefused } from '../core/errors.ts';
 import type { JsonObject } from '../core/json.ts';
 import { randomOf } from '../core/random.ts';
@@ -52,6 +53,8 @@ export interface ShrunkSeeded {
 /** A cut that leaves more of the load is not worth two more runs. */
 const WORTHWHILE_SHARE = 0.8;
 const SEEDS_OF_SHORT_PLAN = 12;
+/** For each suspected place. The others are tried only with the effort that is left. */
+const STALLS = { seconds: 20, sureSuspects: 3 };
 
 /** Undefined if no run of the present code has failed. */
 export async function shrinkSeeded(original: SeededRun, options: SeededOptions): Promise<ShrunkSeeded | undefined> {
@@ -61,7 +64,8 @@ export async function shrinkSeeded(original: SeededRun, options: SeededOptions):
   if (original.calls?.isExact === false) return search.result;
   if (earlier === undefined || !(await search.fails(earlier))) await search.cutEnd();
   if (search.best === original && !isFresh && !(await search.fails(original.plan))) return undefined;
-  while (await search.findsShortPlan());
+  // Other seeds search all places again, and need the time for that.
+  if (!(await search.findsStall())) while (await search.findsShortPlan());
   if (search.best === original) return search.result;
   await search.verify();
   const isWorse = search.best.calls?.isExact === false && isFresh && original.calls?.isExact === true;
@@ -100,6 +104,33 @@ class SeededSearch {
     while (seconds >= 1 && (await cut(seconds)) && this.#mayGoOn()) seconds /= 2;
   }
 
+  /**
+   * Looks for one place whose stalls are enough, from the last stall backwards. A run with the same kills or pauses but
+   * without stalls comes first, because a failure that needs none would blame any place.
+   */
+  async findsStall(): Promise<boolean> {
+    const { plan } = this.best;
+    if (withAnyPlace(plan.nemesis) !== plan.nemesis) return true;
+    const stalls = this.#faults.flatMap(({ event }) => stallIn(event) ?? []).reverse();
+    const others = plan.nemesis.split(',').filter((entry) => !isStall(entry));
+    const failsWith = async (entries: readonly string[]): Promise<boolean> => {
+      const [nemesis, timeLimitSeconds] = [
+        entries.join(',') || 'none',
+        Math.min(plan.timeLimitSeconds, STALLS.seconds),
+      ];
+      return this.fails({ ...plan, nemesis, timeLimitSeconds, failFast: true }, { mayGrow: true });
+    };
+    const controls = new Set(stalls.flatMap(({ control }) => control ?? []));
+    if (stalls.length === 0 || (await failsWith([...others, ...controls]))) return false;
+    for (const [tried, suspect] of [...new Set(stalls.map(({ alone }) => alone))].entries()) {
+      if (tried >= STALLS.sureSuspects && !this.#mayGoOn()) break;
+      if (!(await failsWith([suspect, ...others]))) continue;
+      if (others.length > 0) await failsWith([suspect]);
+      return true;
+    }
+    return false;
+  }
+
   /** Tries the nemeses of the last faults alone, in half of the time. The same seed comes first. */
   async findsShortPlan(): Promise<boolean> {
     const [{ plan }, { load, violation, lastFault }] = [this.best, this.#times];
@@ -112,14 +143,19 @@ class SeededSearch {
     const random = randomOf(plan.seed).fork('short plans');
     for (let tried = 0; tried < SEEDS_OF_SHORT_PLAN && this.#mayGoOn(); tried++) {
       const seed = tried === 0 && nemesis !== plan.nemesis ? plan.seed : random.int(2 ** 31);
-      if (await this.fails({ ...plan, nemesis, ...(isShorter && { timeLimitSeconds }), seed, failFast: true }, load))
+      if (
+        await this.fails(
+          { ...plan, nemesis, ...(isShorter && { timeLimitSeconds }), seed, failFast: true },
+          { mostSeconds: load },
+        )
+      )
         return true;
     }
     return false;
   }
 
   /** Makes the run the best one if it has the failure, no more operations or faults, and at most about `mostSeconds` of load. */
-  async fails(wanted: TestPlan, mostSeconds = Infinity): Promise<boolean> {
+  async fails(wanted: TestPlan, { mostSeconds = Infinity, mayGrow = false } = {}): Promise<boolean> {
     const { target, failure } = this.#options;
     // Its file must give the same plan, and some fields follow from the nemeses.
     const stored = withoutUnusedUpgrade(wanted, target) as unknown as JsonObject;
@@ -132,7 +168,8 @@ class SeededSearch {
     if (loadSecondsOf(run.history) > mostSeconds + 1) return false;
     const [size, most] = [sizeOfSeeded(run, this.#options), sizeOfSeeded(this.best, this.#options)];
     // After a rebuild, the original plan makes another run, which may be larger.
-    if (wanted !== this.best.plan && (size.operations > most.operations || size.faults > most.faults)) return false;
+    const isLarger = size.operations > most.operations || size.faults > most.faults;
+    if (wanted !== this.best.plan && isLarger && !mayGrow) return false;
     this.best = run;
     return true;
   }

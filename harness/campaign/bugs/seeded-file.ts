@@ -5,6 +5,7 @@
 import type { OpenedRun } from '../../../histories/index.ts';
 import { reproductionOf, reproductionPath } from '../../../histories/runs/opened-run.ts';
 import { warnIfRefused } from '../../core/errors.ts';
+import { neededStallText } from '../../explain/cause/stalled-threads.ts';
 import { withTimeLimit } from '../../core/time-limit.ts';
 import { budgetOf, type CauseSearch, isForRepair, type SearchContext } from '../../explain/cause-search.ts';
 import { storedFailure, storedViolations } from '../../explain/stored-failure.ts';
@@ -28,6 +29,8 @@ export interface ShrunkFile extends SeededFile {
   readonly file: string;
   readonly before: Size;
   readonly after: Size;
+  /** The sentence about the place whose stalls are enough for the failure. */
+  readonly stall: string | undefined;
   readonly runs: number;
   readonly cutShort: boolean;
   readonly interrupted: boolean;
@@ -73,7 +76,8 @@ export async function shrinkToFile(search: CauseSearch, context: SearchContext):
     if (interrupted && earlier !== undefined) return undefined;
     const [file, content] = [reproductionPath(run.path, 0), fileOf(smallest, failure, hitRate)];
     storeSeededFile(file, content, search);
-    return { ...content, file, before: sizeOfRun(original), after: sizeOfRun(smallest), runs, cutShort, interrupted };
+    const sizes = { before: sizeOfRun(original), after: sizeOfRun(smallest) };
+    return { ...content, ...sizes, file, stall: neededStallText(run), runs, cutShort, interrupted };
   } finally {
     progress?.end();
   }

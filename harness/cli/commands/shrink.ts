@@ -131,6 +131,7 @@ async function shrinkUnchangedPrograms(search: CauseSearch, session: Session): P
     interrupted,
     calls,
     hitRate,
+    stall: shrunk.stall,
     file,
     replay,
   } as unknown as Json);

@@ -13,6 +13,7 @@ import { haveReadBack, trialAt, trialsIn } from '../../../histories/trials.ts';
 import { classOf, POWER, RESTART } from '../../../nemesis/fault-class.ts';
 import { traitsOf } from '../../../nemesis/index.ts';
 import { outageOf } from '../../../nemesis/outage.ts';
+import { stallIn } from '../../../nemesis/stall.ts';
 import { nsToMs } from '../../core/time.ts';
 import { count } from '../../core/wording.ts';
 import { faultsOfTrial } from '../../runner/trials/blame.ts';
@@ -31,6 +32,7 @@ import { type Observation, observationOf, type Told } from './observed-title.ts'
 import { type Evidence, faultsAt, type Trail, trailOf } from './observed-trail.ts';
 import { unknownOutcomeText } from './operation-text.ts';
 import { faultsUntil, type PictureMessage, type PictureState, statesUntil } from './picture.ts';
+import { neededStall, type StalledThreads, stallText } from './stalled-threads.ts';
 import type { Cause } from './steps.ts';
 import { witnessPhrase } from './witness-phrase.ts';
 
@@ -42,6 +44,7 @@ interface Recorded {
   readonly messages?: MessageLog | undefined;
   /** Of unchanged programs in the simulation. */
   readonly connections?: ConnectionLog | undefined;
+  readonly threads?: StalledThreads | undefined;
   readonly lines?: readonly LogLine[] | undefined;
 }
 
@@ -148,7 +151,8 @@ function causeInLogs(run: Run): Cause | undefined {
     { operations: [], reigns: [], timesNs },
   ];
   const quoted = quotes(run, span, named);
-  if (quoted.length === 0 && timesNs.length === 0 && story.diskLoss === undefined) return undefined;
+  const hasPlace = story.diskLoss !== undefined || run.faults.some(({ event }) => stallIn(event));
+  if (quoted.length === 0 && timesNs.length === 0 && !hasPlace) return undefined;
   const violation = { timeNs, node: named[0], text: story.headline, isViolation: true } as const;
   const stuck = run.states.findLast(
     ({ node, time }) => story.kind === NOT_READY && node === named[0] && time <= timeNs,
@@ -201,8 +205,9 @@ function quotes(
 function causeOf(run: Run, chosen: readonly ObservedStep[], seen: Observation, endNs: number): Cause {
   const { story, nodes, states, reigns, faults } = run;
   const steps = chosen.toSorted((a, b) => a.timeNs - b.timeNs);
+  const stall = neededStall(faults, run.threads);
   return {
-    cause: seen.title ?? seen.symptom ?? story.headline,
+    cause: (stall && stallText(stall, run.threads)?.short) ?? seen.title ?? seen.symptom ?? story.headline,
     kind: seen.kind ?? story.kind,
     symptom: seen.symptom ?? story.headline,
     isRecorded: true,
@@ -274,7 +279,7 @@ function follow(evidence: Evidence): Followed {
   return { operations, steps: [...steps, ...notes], lossesNs };
 }
 
-interface Surroundings extends Pick<Run, 'states' | 'story' | 'nodes'> {
+interface Surroundings extends Pick<Run, 'states' | 'story' | 'nodes' | 'threads'> {
   /** From the first operation that is shown to the wrong answer. */
   readonly span: { readonly fromNs: number; readonly toNs: number };
   readonly seen: Observation;
@@ -303,7 +308,8 @@ function clusterSteps(surroundings: Surroundings): readonly ObservedStep[] {
   // Beside the power failure that fits, the earlier crashes of a single node would only distract.
   const isEarlier = ({ toNs }: ToldFault): boolean =>
     nodes.length === 1 && fitting.some(({ decidedNs }) => toNs < decidedNs);
-  const shown = [...new Set([...near.filter((fault) => !isEarlier(fault)), ...fitting])];
+  const stall = neededStall(begun, surroundings.threads) ?? begun.findLast(({ event }) => stallIn(event));
+  const shown = [...new Set([...near.filter((fault) => !isEarlier(fault)), ...fitting, ...(stall ? [stall] : [])])];
   const untold = missed === undefined ? [] : during.filter((fault) => !shown.includes(fault));
   const sinceNs = Math.min(span.fromNs, ...shown.map(({ fromNs }) => fromNs));
   const isWithin = (timeNs: number): boolean => timeNs >= sinceNs && timeNs <= span.toNs;
@@ -336,8 +342,10 @@ function faultsOfWrite(write: Attempt, faults: readonly ToldFault[]): readonly T
 const faultAt = (timeNs: number, { faults, span }: Surroundings): ToldFault | undefined =>
   faults.findLast((fault) => fault.fromNs <= span.toNs && fault.decidedNs <= timeNs);
 
-function faultSteps(fault: ToldFault, { faults, span, states }: Surroundings): ObservedStep[] {
+function faultSteps(fault: ToldFault, { faults, span, states, threads }: Surroundings): ObservedStep[] {
   const { decidedNs, fromNs, endingNs, toNs, text } = fault;
+  const stall = stallText(fault, threads);
+  if (stall !== undefined) return [{ timeNs: decidedNs, text: stall.whole }];
   const nodes = states.map(({ node }) => node);
   const sentence = (clause: string): string => `${capitalize(clause, nodes)}.`;
   const [start, over] = [{ timeNs: decidedNs, untilNs: fromNs, text: sentence(text) }, endText(fault, faults)];

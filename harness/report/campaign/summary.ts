@@ -240,6 +240,9 @@ const WAY_TEXTS = new Map([
   ['reconnecting', 'with crashes of databases'],
   ['interrupting', 'with crashes of workers'],
   ['combined', 'with combined faults'],
+  ['stalls', 'with stalled threads'],
+  ['stalls and kills', 'with stalled threads and kills'],
+  ['stalls of leaders', 'with stalled threads of paused leaders'],
   ['overlapping', 'with a paused and isolated node'],
 ]);
 

@@ -3,6 +3,7 @@
  * messages as fit. For a missing or damaged file the report has a note instead of the data.
  */
 
+import { stalledThreadsOf } from '../../explain/cause/stalled-threads.ts';
 import { deflateRawSync } from 'node:zlib';
 import { encodeMessages, type MessageLog } from '../../../histories/codecs/messages.ts';
 import { decisionsIn, isHealing, outcomesIn } from '../../../histories/faults.ts';
@@ -122,7 +123,7 @@ function reportedCause({ run, story, stored, history, changes, messages, lines }
   if (kindOfRun(run.plan).replaysBy === 'script') return undefined;
   const traffic =
     kindOfRun(run.plan).records === 'connections'
-      ? { connections: unlessRefused(() => readConnections(run.path)) }
+      ? { connections: unlessRefused(() => readConnections(run.path)), threads: stalledThreadsOf(run) }
       : { messages };
   const observed = observedCause({ story, history, states: changes, lines, ...traffic });
   return observed && { ...observed, smallest: undefined };

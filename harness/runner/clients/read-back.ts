@@ -7,6 +7,7 @@
  * kill, pause or partition spares half of the keys: if nobody can read until it ends, no write would otherwise meet it.
  */
 
+import { stallIn } from '../../../nemesis/stall.ts';
 import { faultEventOf } from '../../../histories/faults.ts';
 import type { Invocation, Op } from '../../../histories/op.ts';
 import { traitsOf } from '../../../nemesis/index.ts';
@@ -70,6 +71,8 @@ export class ReadBack {
     if (process === 'nemesis') {
       const event = faultEventOf(op);
       if (event === undefined || isProbeStep(event.decision)) return;
+      // A stalled thread does harm only if writes overtake it.
+      if (stallIn(event) !== undefined) return;
       if (event.phase !== 'start' || !traitsOf(event.family).mayStopReads) this.#makeAllDue();
       else this.#makeAllDue(event.outcome === undefined ? this.#nextHalf() : this.#spared);
       return;

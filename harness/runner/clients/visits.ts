@@ -72,6 +72,7 @@ export function withVisits(faults: Partial<Faults>, options: VisitOptions): Part
     }),
     ...(process && {
       process: {
+        threads: process.threads,
         kill: (node) => process.kill(node),
         ...(process.firstStartCrashes && { firstStartCrashes: process.firstStartCrashes }),
         ...(process.terminate && { terminate: process.terminate.bind(process) }),

@@ -347,15 +347,18 @@ export class NemesisLoop {
       successes: () => recorder.successes,
       after: (ms, act) => this.#after(ms, act),
       nowMs: () => nsToMs(cluster.clock.now()),
+      everyMs: everySeconds && 1000 * everySeconds,
+      threads: cluster.faults.process?.threads,
+      isOver: () => this.#stopped || this.#unhealed !== undefined,
       isReadBack,
       intercept: (choose) =>
         this.#triggered.intercept((event, unsynced) => {
           const chosen = choose(event, unsynced);
           return chosen && haltFor(chosen, event);
         }),
-      inject: (op) => this.#injectReaction(points.nemeses, op),
+      inject: (op) => this.#injectReaction([nemesis, ...points.nemeses], op),
     });
-    this.#points.set(name, tried);
+    if (tried !== undefined) this.#points.set(name, tried);
   }
 
   #injectReaction(allowed: readonly Nemesis[], op: FaultOp, event?: NodeEvent): void {

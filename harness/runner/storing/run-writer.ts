@@ -4,6 +4,8 @@
  * the first failure is reported, and the run continues.
  */
 
+import { writeStalls } from '../../../histories/runs/stalls.ts';
+import { symbolized } from '../../environments/sim/binaries/stack/symbols.ts';
 import { join } from 'node:path';
 import {
   checksumOf,
@@ -37,7 +39,7 @@ import { tokens } from '../../core/tokens.ts';
 import type { MadeWith } from '../../core/versions.ts';
 import { AS_REQUESTED } from '../../core/wording.ts';
 import { promiseOf } from '../../definitions/promise.ts';
-import type { ClusterObserver, DropReason, RunClock } from '../../environments/environment.ts';
+import type { ClusterObserver, CodeAddress, DropReason, RunClock } from '../../environments/environment.ts';
 import { longestRttMs } from '../../environments/zones.ts';
 import { nodeNames, type TestPlan } from '../../plan/plan.ts';
 import type { Test } from '../../plan/test.ts';
@@ -62,6 +64,7 @@ export class RunWriter {
   #merged: NodeLog | undefined;
   #clock: Pick<RunClock, 'now'> | undefined;
   readonly #changes: StateChange[] = [];
+  readonly #stalls: (readonly CodeAddress[])[] = [];
   #states: AppendFile | undefined;
   #trace: RunTrace | undefined;
   #hasFailed = false;
@@ -117,6 +120,10 @@ export class RunWriter {
     const servers = this.madeWith?.servers ?? {};
     if (Object.values(servers).some((known) => known.split(' and ').includes(version))) return;
     this.addServer(name, Object.hasOwn(servers, name) ? `${servers[name]} and ${version}` : version);
+  }
+
+  addStall(callers: readonly CodeAddress[]): void {
+    this.#stalls.push(callers);
   }
 
   /** The folder for log files that the nodes write themselves. */
@@ -274,6 +281,8 @@ export class RunWriter {
     if (messages !== undefined) this.#tryTo(() => directory.writeMessages(messages));
     const connections = this.#trace?.connections?.log();
     if (connections !== undefined) this.#tryTo(() => writeConnections(directory.path, connections));
+    if (this.#stalls.length > 0 && result.valid !== true)
+      this.#tryTo(() => writeStalls(directory.path, symbolized(this.#stalls)));
   }
 
   close(): void {

@@ -17,6 +17,7 @@ import { Objects } from './objects.ts';
 import { type Command, Processes } from './processes.ts';
 import type { Note } from './protocol.ts';
 import { Internet } from './sockets/internet.ts';
+import type { RunStalls } from './stalls.ts';
 import type { RunWatch, System } from './system.ts';
 import type { RecordedCalls } from './trace.ts';
 
@@ -27,6 +28,8 @@ const WAKE_NS = [10 * NS_PER_US, 500 * NS_PER_US] as const;
  * again and again, and each of these sleeps would cost a turn.
  */
 const SLACK_NS = [500 * NS_PER_US, 4 * NS_PER_MS] as const;
+/** Threads may spin for a stalled one, which takes a million calls a second. So a busy node then rests between turns. */
+const LONGEST_REST_MS = 50;
 /** No run lasts a month. Some servers wait until 2038, which virtual time cannot express. */
 const LONGEST_WAIT_MS = 30 * 86_400_000;
 /** The numbers from `firstId` on that are kept for commands. */
@@ -39,6 +42,7 @@ export interface NodeOptions extends MachineOptions, Pick<System, 'network' | 'p
   readonly random: Random;
   readonly calls: RecordedCalls;
   readonly watch: RunWatch;
+  readonly stalls: RunStalls;
   /** The node has stopped, because the simulation cannot go on with it. */
   stuck(why: string): void;
 }
@@ -57,6 +61,7 @@ export class BinaryNode {
   /** The last time that the layer has told. */
   #layerNs = 0;
   #commands = 0;
+  #restMs = 0;
 
   /** Throws LayerStuck. */
   constructor(options: NodeOptions) {
@@ -64,10 +69,11 @@ export class BinaryNode {
     this.#host = options.network.hostOf('');
     this.system = this.#systemWith(new Channel(options.layer, (note) => this.#take(note)));
     this.#internet = new Internet(this.system);
-    this.#calls = new SystemCalls(this.system, this.#internet);
+    this.#calls = new SystemCalls(this.system, this.#internet, (call) => options.stalls.answer(this.system, call));
     mountMachineFiles(this.system, options);
     const { random, firstId } = options;
     this.system.channel.send('boot', [random.int(2 ** 48), firstId + MAX_COMMANDS], this.#calls.pathArguments);
+    options.stalls.booted(this.system);
   }
 
   /** Returns the number of its first process. */
@@ -171,7 +177,11 @@ export class BinaryNode {
     this.#applyEffects();
     if (this.#isOver) return;
     this.#state = 'idle';
-    if (nextNs >= 0 && nextNs <= this.#layerNs) this.#turn();
+    const isBusy = nextNs >= 0 && nextNs <= this.#layerNs;
+    const maySpin = isBusy && this.#options.stalls.holdsThreadOf(this.system);
+    this.#restMs = maySpin ? Math.min(2 * this.#restMs + 1, LONGEST_REST_MS) : 0;
+    if (maySpin) this.#alarm = this.#at(nextNs + this.#restMs * NS_PER_MS, () => this.#turn());
+    else if (isBusy) this.#turn();
     else if (this.system.channel.hasUnsent) this.#wake();
     else if (nextNs >= 0)
       this.#alarm = this.#at(nextNs + this.#options.random.between(SLACK_NS[0], SLACK_NS[1]), () => this.#turn());

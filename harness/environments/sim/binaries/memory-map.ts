@@ -23,9 +23,7 @@ const LINE = /^(\w+)-(\w+) (\S+) (\w+) \S+ \d+ *(.*)$/gm;
 export function memoryMap(system: System, randomDevice: string): string {
   const regions: Region[] = [];
   const library = realpathSync(randomDevice);
-  for (const [, from = '', to = '', access = '', at = '', real = ''] of realMap(system).matchAll(LINE)) {
-    const [start, end, position] = [Number.parseInt(from, 16), Number.parseInt(to, 16), Number.parseInt(at, 16)];
-    if (end > STACK.end) break;
+  for (const { start, end, access, offset: position, path: real } of realRegions(system)) {
     const own = real === STORE ? system.tree.inSlot(Math.floor(position / LIMITS.fileSize)) : undefined;
     const file = own?.path ?? (real === library ? RANDOM_DEVICE : system.paths.shown(real));
     const [path, last] = [end === STACK.end ? '[stack]' : file, regions.at(-1)];
@@ -40,6 +38,21 @@ export function memoryMap(system: System, randomDevice: string): string {
     )
     .join('');
 }
+
+/** The regions of the calling process that show files of this machine, with their real paths. */
+export const mappedFiles = (system: System): readonly Region[] =>
+  realRegions(system).filter(({ path }) => path.startsWith('/') && path !== STORE);
+
+const realRegions = (system: System): readonly Region[] =>
+  [...realMap(system).matchAll(LINE)]
+    .map(([, from = '', to = '', access = '', at = '', path = '']) => ({
+      start: Number.parseInt(from, 16),
+      end: Number.parseInt(to, 16),
+      access,
+      offset: Number.parseInt(at, 16),
+      path,
+    }))
+    .filter(({ end }) => end <= STACK.end);
 
 /** The layer opens the file, so `self` is the process that has made the call. */
 function realMap(system: System): string {

@@ -39,6 +39,9 @@ export interface Commands {
   count: [object: number];
   flags: [object: number, flags: number];
   limitDescriptors: [count: number];
+  /** With a bit for each kind of place. */
+  watchPlaces: [kinds: number];
+  releaseThread: [thread: number];
 }
 
 export const COMMANDS: readonly (keyof Commands)[] = [
@@ -74,6 +77,8 @@ export const COMMANDS: readonly (keyof Commands)[] = [
   'count',
   'flags',
   'limitDescriptors',
+  'watchPlaces',
+  'releaseThread',
 ];
 
 export const NOTES = [

@@ -9,17 +9,19 @@ import { HostPaths, PROJECT, RANDOM_DEVICE, TEMPORARY } from './host-paths.ts';
 import type { Inode } from './inode.ts';
 import { NodeCommands } from './node-commands.ts';
 import { type FileUse, SharedFiles } from './shared-files.ts';
+import { RunStalls } from './stalls.ts';
 import { RecordedCalls } from './trace.ts';
 
 const MAX_GAPS = 10;
 /** Each start has other numbers for its processes, so that none takes an old lock file for its own. */
 const IDS = { perStart: 65_536, starts: 60, first: 100 } as const;
 
-type Request = Pick<DeployRequest, 'onPartFailure' | 'onMachine'>;
+type Request = Pick<DeployRequest, 'onPartFailure' | 'onMachine' | 'onStall'>;
 
 export class RunBinaries {
   readonly calls = new RecordedCalls();
   readonly paths: HostPaths;
+  readonly stalls: RunStalls;
   /** What programs have used although it is not simulated. */
   readonly gaps = new Set<string>();
   /** Why a node could not go on. */
@@ -34,6 +36,7 @@ export class RunBinaries {
   /** Throws StartFailure. */
   constructor(service: Pick<Service, 'folder' | 'sharesTemporaryFolder'>, directory: string, request: Request) {
     this.paths = new HostPaths(service.folder);
+    this.stalls = new RunStalls(request.onStall);
     this.#request = request;
     this.#directory = directory;
     this.#files = new SharedFiles([directory, '/proc', ...(service.sharesTemporaryFolder ? [] : [TEMPORARY])]);
@@ -53,6 +56,7 @@ export class RunBinaries {
       ...this.#compiled,
       paths: this.paths,
       calls: this.calls,
+      stalls: this.stalls,
       firstId: IDS.first + (this.#starts++ % IDS.starts) * IDS.perStart,
       watch: { gap, used, loaded: (file) => this.#noteLoaded(file) },
       stuck: (why) => {

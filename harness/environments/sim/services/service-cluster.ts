@@ -252,7 +252,8 @@ export class ServiceCluster extends SimCluster {
   #offer(nodes: ServiceNodes): void {
     const { file: _, ...unavailable } = this.unavailableFaults;
     this.unavailableFaults = unavailable;
-    this.faults = { ...this.faults, file: nodes };
+    const process = { ...offered(this.faults.process), threads: this.#binaries?.stalls };
+    this.faults = { ...this.faults, file: nodes, process };
     this.readiness = () => nodes.readiness();
     this.simulatedAccess.finishNemesis = (name, isInterrupted) => nodes.finishNemesis(name, isInterrupted);
   }

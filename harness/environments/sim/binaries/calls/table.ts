@@ -33,8 +33,9 @@ export class SystemCalls {
   readonly #system: System;
   readonly #handlers: readonly (Handler | undefined)[];
 
-  constructor(system: System, internet: Internet) {
+  constructor(system: System, internet: Internet, place: Handler) {
     const byName = new Map(SUBJECTS.flatMap((callsOf) => Object.entries(callsOf(system, internet))));
+    byName.set('place', place);
     this.#system = system;
     this.#handlers = Array.from({ length: CALL_COUNT }, (_, number) => byName.get(callName(number)));
   }

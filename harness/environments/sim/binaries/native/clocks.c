@@ -90,15 +90,21 @@ bool answer_rdtsc(const siginfo_t *info) {
   return true;
 }
 
-/* The program calls the functions of the vDSO directly. They trap only if the thread has used its budget. */
-static long yielding(long result) {
-  if (node->budget < 0) real_call(CALL_YIELD, VALUES(0));
+/* The program calls the functions of the vDSO directly. They trap only for a place, or if the budget is used. */
+__attribute__((always_inline)) static inline long after_look(long result, bool is_wall, const long *frame) {
+  if (pass_clock(is_wall, frame) || node->budget < 0) real_call(CALL_YIELD, VALUES(0));
   return result;
 }
 
-static long vdso_clock_gettime(int clock, struct timespec *to) { return yielding(sys_clock_gettime(clock, to)); }
-static long vdso_gettimeofday(struct timeval *to, long *zone) { return yielding(sys_gettimeofday(to, zone)); }
-static long vdso_time(long *to) { return yielding(sys_time(to)); }
+static long vdso_clock_gettime(int clock, struct timespec *to) {
+  return after_look(sys_clock_gettime(clock, to), is_wall(clock), __builtin_frame_address(0));
+}
+
+static long vdso_gettimeofday(struct timeval *to, long *zone) {
+  return after_look(sys_gettimeofday(to, zone), true, __builtin_frame_address(0));
+}
+
+static long vdso_time(long *to) { return after_look(sys_time(to), true, __builtin_frame_address(0)); }
 
 /* The smallest shared library that the C libraries and Go accept. Go needs the table of versions. */
 struct vdso {

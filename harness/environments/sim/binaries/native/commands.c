@@ -100,6 +100,8 @@ static long carry_out(const struct message *command) {
                 (struct pending_signal){values[1], values[2], values[3], values[4], values[5], 0});
     break;
   case DO_WAKE: wake_process(process_with(values[0])); break;
+  case DO_WATCH_PLACES: watch_places(values[0]); break;
+  case DO_RELEASE_THREAD: release_thread(values[0]); break;
   case DO_SYNCED: release_hold(values[0], values[1]); break;
   case DO_PEEK: reply(bytes, try_copy(bytes, (void *)values[0], values[1]) ? values[1] : -EFAULT); break;
   case DO_PEEK_TEXTS: reply(bytes, copy_texts((char **)values[0])); break;

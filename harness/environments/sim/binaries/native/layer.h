@@ -38,7 +38,7 @@
     if (thread->id)
 
 enum { MAX_THREADS = 4096, MAX_PROCESSES = 1024, MAX_OBJECTS = 16384, MAX_FDS = 65536 };
-enum { MAX_SIGNALS = 256, MAX_RIGHTS = 1024 };
+enum { MAX_SIGNALS = 256, MAX_RIGHTS = 1024, MAX_PLACES = 1 << 16 };
 /* All files of a node are ranges of one file in memory. */
 enum { SLOT_BITS = 40, MAX_SLOTS = 1 << 22 };
 /* FPU_SIZE is the same on all processors, so that a signal handler finds its stack at the same address. */
@@ -101,9 +101,17 @@ struct call {
   struct object *object; /* That of its first argument, which another thread may close meanwhile. */
 };
 
+/* `code`, `stack` and `frame` are the registers of the caller. */
+struct place {
+  enum place_kind kind;
+  bool is_after;
+  long id, call, fd, code, stack, frame;
+};
+
 struct thread {
-  int id;
-  bool is_runnable, has_saved_mask;
+  int id, last_call, looks, polls;
+  bool is_runnable, has_saved_mask, is_stalled;
+  struct place place; /* It has an id until it is reported. */
   long deadline_ns;
   struct process *process;
   struct call call;
@@ -135,6 +143,7 @@ struct node {
   bool is_disk_full, must_settle;
   long in_start, in_end, out_end;
   struct thread *running;
+  long watched_kinds, place_due_ns[MAX_PLACES];
   uint8_t text_arguments[CALL_COUNT];
   struct trace_entry trace[1024];
   char in[1 << 16], out[1 << 16], chunk[CHUNK_SIZE], payload[CHUNK_SIZE];
@@ -195,13 +204,22 @@ void enter_space(struct space *space);
 void switch_to(struct thread *thread);
 _Noreturn void await_baton_and_resume(void);
 
+/* places.c */
+void watch_places(long kinds);
+void release_thread(int id);
+bool pass_clock(bool is_wall, const long *frame);
+void pass_call(long call, bool is_after);
+bool stalls_here(void);
+
 /* scheduler.c */
+extern volatile bool is_in_layer;
 void on_trap(int signal, siginfo_t *info, ucontext_t *context);
 _Noreturn void resume_scheduler(void);
 void begin_turn(long monotonic_ns, long wall_us, bool is_disk_full);
 void spend(long ns, long budget);
 long block_for(long ns, long result);
 void release_hold(int thread, long result);
+long sys_yield_if_spent(void);
 long sys_sched_yield(void);
 
 /* table.c */

@@ -34,6 +34,8 @@ enum command {
   DO_COUNT,
   DO_FLAGS,
   DO_LIMIT_DESCRIPTORS,
+  DO_WATCH_PLACES,
+  DO_RELEASE_THREAD,
 };
 
 enum note {
@@ -56,8 +58,11 @@ enum object_type { FILE_OBJECT, STREAM, COUNTER, SIGNALS, EPOLL };
 /* The state of an object. Without the first two, its reads and writes go to the simulation. */
 enum { READS_HERE = 1, WRITES_HERE = 2, IS_ON_DISK = 4, IS_SOCKET = 8, IS_SEMAPHORE = 16 };
 
+/* The list of nemesis/threads.ts. */
+enum place_kind { AT_WALL_CLOCK, AT_MONOTONIC_CLOCK, AT_WAKE_UP, AT_CALL, PLACE_KINDS };
+
 /* Calls that only the layer makes. */
-enum { CALL_START = 500, CALL_FORKED, CALL_EXITED, CALL_SETTLE, CALL_YIELD, CALL_REFUSED, CALL_COUNT };
+enum { CALL_START = 500, CALL_FORKED, CALL_EXITED, CALL_SETTLE, CALL_YIELD, CALL_REFUSED, CALL_PLACE, CALL_COUNT };
 
 /* The simulation opens the other ends of both pipes through /proc. */
 enum { COMMANDS_FD = 200, COMMANDS_END_FD, NOTES_END_FD, NOTES_FD, STORE_FD };

@@ -14,13 +14,15 @@ enum { CALL_NS = 1000, YIELD_NS = 5000, NAP_NS = 10000, TURN_NS = 500000 };
 enum { CALL_COST = 4, MAX_SHARE = 256, RESERVE = 40000, MAX_BUDGET = MAX_SHARE + RESERVE };
 /* A loop of quiet calls, such as a wait for a file, must let other threads run, too. */
 enum { MAX_QUIET_CALLS = 20000 };
+/* A thread that only polls waits for another one, so it yields. */
+enum { MAX_POLLS = 16 };
 /* The simulation gives the wall clock in microseconds. Its rounding must not make the clock go back. */
 enum { ROUNDING_NS = 2000 };
 /* Where Linux notes the size and the kinds of the saved FPU registers. */
 enum { FPU_SIZE_AT = 480, FPU_FEATURES_AT = 472 };
 
 static void *resume_point[5];
-static volatile bool is_in_layer;
+volatile bool is_in_layer;
 
 void spend(long ns, long budget) {
   node->now_ns += ns;
@@ -42,6 +44,12 @@ void release_hold(int id, long result) {
   thread->call.hold = RELEASED;
   thread->call.hold_result = result;
   thread->is_runnable = true;
+}
+
+/* The trap of the vDSO. If it only reports a place, the thread keeps its turn. */
+long sys_yield_if_spent(void) {
+  self->call.is_quiet = node->budget >= 0;
+  return self->call.is_quiet ? 0 : sys_sched_yield();
 }
 
 long sys_sched_yield(void) {
@@ -72,6 +80,7 @@ static struct thread *choose(void) {
     static struct thread *runnable[MAX_THREADS];
     long count = 0, next_ns = NEVER;
     EACH_THREAD (thread) {
+      if (thread->is_stalled) continue;
       long due_ns = thread->is_runnable ? node->now_ns : thread->deadline_ns;
       if (due_ns <= node->now_ns) runnable[count++] = thread;
       next_ns = MIN(next_ns, due_ns);
@@ -90,6 +99,11 @@ static struct thread *choose(void) {
   }
 }
 
+static bool is_poll(long number) {
+  return number == SYS_epoll_wait || number == SYS_epoll_pwait || number == SYS_poll || number == SYS_ppoll ||
+         number == SYS_select || number == SYS_pselect6;
+}
+
 static void record_call(long number, long result) {
   node->steps++;
   if (self->call.is_quiet && ++node->quiet_calls < MAX_QUIET_CALLS) return;
@@ -97,6 +111,8 @@ static void record_call(long number, long result) {
   if (self->call.is_quiet) spend(MAX_QUIET_CALLS * (long)CALL_NS, MAX_BUDGET);
   else spend(CALL_NS, CALL_COST);
   if (self->call.is_transfer && node->budget < RESERVE) node->budget = -1;
+  self->polls = is_poll(number) ? self->polls + 1 : 0;
+  if (self->polls > MAX_POLLS) node->budget = -1;
   hash_word(number << 32 | self->id);
   hash_word(result);
   hash_word(node->now_ns);
@@ -106,6 +122,7 @@ static void record_call(long number, long result) {
 
 static void finish_call(long number, long result) {
   record_call(number, result);
+  if (result != JUMPED) pass_call(number, true);
   drop_held_object(self);
   /* The other end of a closed stream must know of it before the next call. */
   while (node->must_settle) {
@@ -149,8 +166,9 @@ __attribute__((noinline)) static void schedule(void) {
   __builtin_setjmp(resume_point);
   for (;; switch_to(choose())) {
     if (self->id && pending_signals() & SIGNAL_BIT(SIGKILL)) end_process(SIGKILL);
+    if (self->id && stalls_here()) continue;
     if (self->id && self->call.is_open) try_call();
-    if (self->call.is_open) continue;
+    if (self->call.is_open || (self->id && stalls_here())) continue;
     for (int signal; self->id && (signal = next_signal());) deliver_signal(signal);
     if (self->id && node->budget >= 0) return;
   }
@@ -210,7 +228,8 @@ void on_trap(int signal, siginfo_t *info, ucontext_t *context) {
     save_registers(context);
     if (info->si_code <= 0) give_up("got signal % from outside of the simulation", signal);
     if (signal == SIGSYS && info->si_arch != AUDIT_ARCH_X86_64) give_up("makes system calls of 32 bits", 0);
-    if (signal == SIGSYS) self->call.is_open = true;
+    self->call.is_open = signal == SIGSYS;
+    if (signal == SIGSYS) pass_call(self->registers[REG_RAX], false);
     else if (!answer_rdtsc(info)) deliver_fault(info);
   }
   schedule();

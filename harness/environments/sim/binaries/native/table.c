@@ -22,7 +22,7 @@ static const any_function CALLS[CALL_COUNT] = {
     CALL(getrandom),
     /* scheduler.c */
     CALL(sched_yield),
-    [CALL_YIELD] = (any_function)sys_sched_yield,
+    [CALL_YIELD] = (any_function)sys_yield_if_spent,
     /* descriptors.c */
     CALL(close),
     CALL(close_range),

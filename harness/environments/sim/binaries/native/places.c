@@ -1,0 +1,112 @@
+/*
+ * Tells the simulation when a thread passes a place: a call or a look at the clock, with its callers. The simulation
+ * stalls the thread there, or says from when on it wants to hear of that place again. See ../stalls.ts.
+ */
+#include "layer.h"
+
+enum { MOST_CALLERS = 12, FEWEST_CALLERS = 3, LONGEST_CALL = 7, MOST_LOOKS = 7, STALLS = 0 };
+
+void watch_places(long kinds) {
+  node->watched_kinds = kinds;
+  memset(node->place_due_ns, 0, sizeof node->place_due_ns);
+}
+
+void release_thread(int id) {
+  struct thread *thread = thread_with(id);
+  if (thread) thread->is_stalled = false;
+}
+
+static bool peek(void *to, long address, long size) {
+  return address > PAGE && address < LAYER_BASE && try_copy(to, (void *)address, size);
+}
+
+/* Code without frame pointers keeps any data in that register, which must not become part of a place. */
+static bool follows_call(long address) {
+  enum { DIRECT = 0xe8, DIRECT_SIZE = 5, INDIRECT = 0xff, OPERATION_BITS = 0x38, IS_CALL = 0x10 };
+  uint8_t code[LONGEST_CALL];
+  if (!peek(code, address - LONGEST_CALL, sizeof code)) return false;
+  for (int i = 0; i + 1 < LONGEST_CALL; i++)
+    if (code[i] == INDIRECT && (code[i + 1] & OPERATION_BITS) == IS_CALL) return true;
+  return code[LONGEST_CALL - DIRECT_SIZE] == DIRECT;
+}
+
+/* Without frame pointers, the depth of the stack and the last steps of the thread stand for the callers. */
+static long id_of(const struct place *place) {
+  const uint64_t prime = 1000003, own = 2 * place->call + place->is_after;
+  uint64_t hash = own * prime + place->code;
+  int depth = 0;
+  for (long pair[2] = {place->frame}; depth < MOST_CALLERS; depth++) {
+    if (pair[0] % sizeof(long) || !peek(pair, pair[0], sizeof pair) || !follows_call(pair[1])) break;
+    hash = hash * prime + pair[1];
+  }
+  if (depth < FEWEST_CALLERS)
+    hash = ((own * prime + place->stack % PAGE) * prime + self->last_call) * prime + self->looks;
+  return (draw(&hash) >> 36) * PLACE_KINDS + place->kind;
+}
+
+static long *due_ns_of(long id) { return node->place_due_ns + id / PLACE_KINDS % MAX_PLACES; }
+
+static void pass(struct place place) {
+  if (!(node->watched_kinds >> place.kind & 1)) return;
+  place.id = id_of(&place);
+  if (node->now_ns >= *due_ns_of(place.id)) self->place = place;
+}
+
+/* It runs outside of a trap. Returns whether the thread must trap, to report the place. */
+bool pass_clock(bool is_wall, const long *frame) {
+  is_in_layer = true;
+  pass((struct place){.kind = is_wall ? AT_WALL_CLOCK : AT_MONOTONIC_CLOCK,
+                      .call = SYS_clock_gettime,
+                      .is_after = true,
+                      .fd = -1,
+                      .code = frame[1],
+                      .stack = (long)(frame + 2),
+                      .frame = frame[0]});
+  is_in_layer = false;
+  self->looks = MIN(self->looks + 1, MOST_LOOKS);
+  return self->place.id;
+}
+
+/* The calls that are places. The others wait, or concern only their thread. */
+enum subject { NO_PLACE, DESCRIPTOR, NAME, WAKE_UP };
+static const uint8_t SUBJECTS[CALL_COUNT] = {
+    [SYS_read] = DESCRIPTOR,     [SYS_readv] = DESCRIPTOR,     [SYS_pread64] = DESCRIPTOR,   [SYS_preadv] = DESCRIPTOR,
+    [SYS_write] = DESCRIPTOR,    [SYS_writev] = DESCRIPTOR,    [SYS_pwrite64] = DESCRIPTOR,  [SYS_pwritev] = DESCRIPTOR,
+    [SYS_recvfrom] = DESCRIPTOR, [SYS_recvmsg] = DESCRIPTOR,   [SYS_sendto] = DESCRIPTOR,    [SYS_sendmsg] = DESCRIPTOR,
+    [SYS_fsync] = DESCRIPTOR,    [SYS_fdatasync] = DESCRIPTOR, [SYS_ftruncate] = DESCRIPTOR, [SYS_close] = DESCRIPTOR,
+    [SYS_connect] = DESCRIPTOR,  [SYS_accept] = DESCRIPTOR,    [SYS_accept4] = DESCRIPTOR,   [SYS_flock] = DESCRIPTOR,
+    [SYS_rename] = NAME,         [SYS_renameat] = NAME,        [SYS_renameat2] = NAME,       [SYS_unlink] = NAME,
+    [SYS_unlinkat] = NAME,       [SYS_link] = NAME,            [SYS_linkat] = NAME,          [SYS_mkdir] = NAME,
+    [SYS_mkdirat] = NAME,        [SYS_futex] = WAKE_UP,
+};
+
+void pass_call(long call, bool is_after) {
+  const greg_t *r = self->registers;
+  enum subject subject = call >= 0 && call < CALL_COUNT ? SUBJECTS[call] : NO_PLACE;
+  if (subject == NO_PLACE || (subject == WAKE_UP && (r[REG_RSI] & FUTEX_CMD_MASK) != FUTEX_WAKE)) return;
+  /* Calls on files of the machine are quiet, so they must not change what is drawn. */
+  const struct object *object = subject == DESCRIPTOR ? object_at(r[REG_RDI]) : NULL;
+  if (subject == DESCRIPTOR && (!object || (object->type == FILE_OBJECT && !(object->state & IS_ON_DISK)))) return;
+  pass((struct place){.kind = subject == WAKE_UP ? AT_WAKE_UP : AT_CALL,
+                      .call = call,
+                      .is_after = is_after,
+                      .fd = object ? r[REG_RDI] : -1,
+                      .code = r[REG_RIP],
+                      .stack = r[REG_RSP],
+                      .frame = r[REG_RBP]});
+  if (!is_after || subject == WAKE_UP) return;
+  self->last_call = call;
+  self->looks = 0;
+}
+
+/* Reports the place that the thread has passed, if there is one. Returns whether the thread is stalled. */
+bool stalls_here(void) {
+  struct place place = self->place;
+  if (!place.id) return self->is_stalled;
+  self->place.id = 0;
+  long call = 2 * place.call + place.is_after;
+  long wait_ns = ask(CALL_PLACE, VALUES(place.fd, place.id, call, place.code, place.stack, place.frame));
+  *due_ns_of(place.id) = node->now_ns + wait_ns;
+  self->is_stalled = wait_ns == STALLS;
+  return self->is_stalled;
+}

@@ -1,0 +1,87 @@
+/** Passes the places that native/places.c reports to the nemesis `stall`, and holds the threads that it chooses. */
+import { kindOfPlace, PLACE_KINDS, type PlaceWatch, type ThreadFaults } from '../../../../nemesis/threads.ts';
+import { NS_PER_MS } from '../../../core/time.ts';
+import type { DeployRequest } from '../../environment.ts';
+import type { Call } from './call.ts';
+import { callName } from './call-names.ts';
+import { OpenFile } from './open-file.ts';
+import { callersOf } from './stack/callers.ts';
+import type { System } from './system.ts';
+
+/** The answer that stalls the thread. Any other is the time until the layer reports the place again. */
+const STALLS = 0;
+const LONGEST_WAIT_MS = 3_600_000;
+
+export class RunStalls implements ThreadFaults {
+  readonly #onStall: DeployRequest['onStall'];
+  /** The last boot of each node. */
+  readonly #systems = new Map<string, System>();
+  #watch: PlaceWatch | undefined;
+  #stalled: { readonly system: System; readonly thread: number }[] = [];
+  #count = 0;
+
+  constructor(onStall: DeployRequest['onStall']) {
+    this.#onStall = onStall;
+  }
+
+  booted(system: System): void {
+    this.#systems.set(system.name, system);
+    if (this.#watch !== undefined) this.#tellWatch(system);
+  }
+
+  watch(watch: PlaceWatch | undefined): void {
+    const concerned = [...(this.#watch?.nodes ?? []), ...(watch?.nodes ?? [])];
+    this.#watch = watch;
+    for (const [node, system] of this.#systems) if (concerned.includes(node)) this.#tellWatch(system);
+  }
+
+  release(): void {
+    for (const { system, thread } of this.#stalled.splice(0)) {
+      system.channel.send('releaseThread', [thread]);
+      system.wake();
+    }
+  }
+
+  holdsThreadOf(system: System): boolean {
+    return this.#stalled.some((one) => one.system === system);
+  }
+
+  answer(system: System, call: Call): number {
+    const [{ place, registers }, before] = [reportIn(call), this.#count];
+    const waitMs = this.#watch?.passed({
+      node: system.name,
+      place,
+      stall: () => {
+        this.#stalled.push({ system, thread: call.threadId });
+        // Also in a run that is not stored, because it opens an object of the node, and the replay must be the same.
+        const callers = callersOf(system, registers);
+        this.#onStall?.(callers);
+        return { stall: ++this.#count, where: whereOf(system, call) };
+      },
+    });
+    if (this.#count > before) return STALLS;
+    return Math.max(1, Math.ceil(Math.min(waitMs ?? Infinity, LONGEST_WAIT_MS) * NS_PER_MS));
+  }
+
+  #tellWatch({ name, channel }: System): void {
+    const kinds = this.#watch?.nodes.includes(name) ? this.#watch.kinds : [];
+    channel.send('watchPlaces', [kinds.reduce((bits, kind) => bits | (1 << PLACE_KINDS.indexOf(kind)), 0)]);
+  }
+}
+
+const reportIn = (call: Call) => ({
+  object: call.objectAt(0),
+  place: call.long(1),
+  name: callName(call.int(2) >> 1),
+  isAfter: call.int(2) % 2 === 1,
+  registers: { code: call.long(3), stack: call.long(4), frame: call.long(5) },
+});
+
+function whereOf({ objects }: System, call: Call): string {
+  const { object, place, name, isAfter } = reportIn(call);
+  const [kind, when] = [kindOfPlace(place), isAfter ? 'after' : 'before'];
+  if (kind === 'wake-up') return `${when} waking another thread`;
+  if (kind !== 'call') return `after reading the ${kind}`;
+  const subject = object < 0 ? undefined : objects.at(object);
+  return `${when} ${name}(${subject instanceof OpenFile ? subject.inode.path : ''})`;
+}

@@ -1,0 +1,117 @@
+/**
+ * Stalls one thread of an unchanged program at a place of its code, while the others go on. Linux may do that to any thread
+ * at any time. Example: a leader has checked its role and stalls, and another thread learns of a new term meanwhile.
+ * stall-rounds.ts chooses and times the stalls. The kill or pause that comes with one is recorded as a fault of its own.
+ */
+import { type FaultEvent, fieldsIn } from '../histories/faults.ts';
+import { familyOf, isStop, nodesOf, textOf } from './decision.ts';
+import { offered } from './faults.ts';
+import { KILL, killNemesis } from './kill.ts';
+import type { FaultOutcome, Nemesis } from './nemesis.ts';
+import { namedOrAll, parseShape } from './parameters.ts';
+import { pauseNemesis } from './pause.ts';
+import { FORMS, type RoundOptions, type StallForm, StallRounds } from './stall-rounds.ts';
+import type { BuiltInFamily } from './traits.ts';
+
+export const STALL = 'stall';
+
+const NEEDS = ['event', 'process', 'pause'] as const;
+type Needs = (typeof NEEDS)[number];
+const NUMBERS = { ms: [1, 600_000, 'milliseconds'], place: [1, 2 ** 30, 'the number of a place'] } as const;
+const ORDINARY = { late: ['pause'], kill: ['pause', KILL], freeze: ['pause'] };
+
+export const stall: BuiltInFamily<Needs> = {
+  summary: 'stalls one thread at a call or at a look at the clock (unchanged programs in the simulation)',
+  needs: NEEDS,
+  mustBeNamed: true,
+  shapes: {
+    late: 'the thread goes on after 0.1 to 3 s',
+    kill: 'the node is killed just before the thread would go on, and restarted',
+    freeze: 'the whole leader is paused until another one is elected, and the thread goes on last',
+    'late+kill+ms=500': 'several of these, and the thread is 500 ms late',
+  },
+  describe(op) {
+    const thread = `thread of ${nodesOf(op).join()}`;
+    return {
+      text: `a ${thread} stalls ${textOf(op, 'where')}`,
+      short: `a ${thread} stalls`,
+      over: `the stall of the ${thread} ends`,
+    };
+  },
+  takesService: true,
+  ordinaryFaults: (words) => namedOrAll(words, FORMS).flatMap((form) => ORDINARY[form]),
+  of(text) {
+    const shape = parseShape(text, { family: STALL, words: FORMS, numbers: NUMBERS });
+    const { place, ms } = shape?.numbers ?? {};
+    return shape && stallNemesis(text === undefined ? STALL : `${STALL}:${text}`, { forms: shape.words, place, ms });
+  },
+};
+
+function stallNemesis(name: string, options: RoundOptions): Nemesis<Needs> {
+  const has = (form: StallForm): boolean => namedOrAll(options.forms, FORMS).includes(form);
+  return {
+    name,
+    summary: stall.summary,
+    needs: NEEDS,
+    needsThreads: true,
+    ...(options.forms.join() === 'freeze' && { fewestNodes: 2 }),
+    bites: 'threads stalled',
+    noEffectAdvice:
+      options.place === undefined
+        ? 'Stalls begin after a second of load: raise --time-limit.'
+        : 'The number of a place holds only for one build: leave out place.',
+    points: {
+      nemeses: [
+        ...(has('kill') ? [killNemesis(KILL, undefined)] : []),
+        ...(has('freeze') ? [pauseNemesis('pause', undefined)] : []),
+      ],
+      isOptional: false,
+      begin: (context) => void new StallRounds(options, context, offered(context.threads)).run(),
+    },
+    next: () => undefined,
+    async invoke({ process }, op): Promise<FaultOutcome> {
+      if (isStop(op)) offered(process.threads).release();
+      return { bites: isStop(op) ? 0 : 1 };
+    },
+    async heal({ process }) {
+      process.threads?.watch(undefined);
+      process.threads?.release();
+      return { bites: 0 };
+    },
+  };
+}
+
+export interface RecordedStall {
+  readonly number: number;
+  readonly node: string;
+  readonly where: string;
+  readonly place: number;
+  /** The nemesis that makes only such stalls, and the one with the same faults but no stall. */
+  readonly alone: string;
+  readonly control: string | undefined;
+}
+
+const CONTROLS = { late: undefined, kill: 'kill:one@0.5', freeze: 'pause:one@3' };
+
+/** Undefined for any other fault. */
+export function stallIn({ family, nemesis, decision }: FaultEvent): RecordedStall | undefined {
+  const { stall: number, nodes, where, place, form: word } = fieldsIn(decision) ?? {};
+  const form = FORMS.find((one) => one === word);
+  if (family !== STALL || form === undefined || typeof number !== 'number' || typeof place !== 'number')
+    return undefined;
+  const others = wordsOf(withAnyPlace(nemesis)).filter((one) => !FORMS.some((known) => known === one));
+  const alone = `${STALL}:${[form, ...others, `place=${place}`].join('+')}`;
+  return { number, node: String(nodes), where: String(where), place, alone, control: CONTROLS[form] };
+}
+
+const wordsOf = (name: string): readonly string[] => name.split(/[:+]/).slice(1);
+
+/** Takes an entry of `--nemesis`. */
+export const isStall = (entry: string): boolean => familyOf(entry.replace(/@.*/, '')) === STALL;
+
+/** Takes the value of `--nemesis`. The result also tests another build, whose places have other numbers. */
+export const withAnyPlace = (nemeses: string): string =>
+  nemeses
+    .split(',')
+    .map((entry) => (isStall(entry) ? entry.replace(/place=\d+\+|[:+]place=\d+(?=@|$)/, '') : entry))
+    .join(',');
