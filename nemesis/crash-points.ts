@@ -49,8 +49,11 @@ export function pointSearch(shape: CrashShape, named: readonly CrashFault[]): Po
     nemeses: leavesNodesOut ? [killNemesis(KILL, undefined)] : [],
     isOptional,
     begin(context) {
-      const order = new PointOrder(shape.words.includes('kill-then-power') ? ['kill'] : named, context.random);
-      const search = new Search({ shape, order, leavesNodesOut }, context);
+      const faults: readonly CrashFault[] = shape.words.includes('kill-then-power') ? ['kill'] : named;
+      const groups = context.view().services?.map(({ nodes }) => nodes) ?? [context.victims];
+      const isReplicated = leavesNodesOut && context.hasFiles === true && groups.some(({ length }) => length > 2);
+      const order = new PointOrder(faults, context.random, { isReplicated });
+      const search = new Search({ shape, order, leavesNodesOut, isReplicated }, context);
       context.intercept((event, unsynced) => search.choose(event, unsynced));
       return () => order.crashes;
     },
@@ -61,6 +64,7 @@ interface Options {
   readonly shape: CrashShape;
   readonly order: PointOrder;
   readonly leavesNodesOut: boolean;
+  readonly isReplicated: boolean;
 }
 
 class Search {
@@ -147,7 +151,8 @@ class Search {
   /** The largest minority, of nodes that may have what the crashed one has lost. */
   #drawAbsent(crashed: NodeId, replicas: readonly NodeId[]): readonly NodeId[] {
     const { random, view } = this.#context;
-    if (!this.#options.leavesNodesOut || this.#needsAllNodes || !random.chance(ABSENCE.probability)) return [];
+    const { leavesNodesOut, isReplicated } = this.#options;
+    if (!leavesNodesOut || this.#needsAllNodes || !random.chance(isReplicated ? 1 : ABSENCE.probability)) return [];
     const { up, members = replicas } = view();
     const others = members.filter((node) => node !== crashed && replicas.includes(node) && up.includes(node));
     return random.sample(others, Math.min(others.length, Math.floor((members.length - 1) / 2)));

@@ -146,6 +146,8 @@ export interface PointContext extends Pick<ReactionContext, 'random' | 'view' | 
   readonly victims: readonly NodeId[];
   /** The interval of the nemesis, if it has its own. */
   readonly everyMs?: number | undefined;
+  /** See `ClusterView.recoversFromFiles`. */
+  readonly hasFiles?: boolean | undefined;
   readonly threads?: ThreadFaults | undefined;
   nowMs(): number;
   isOver(): boolean;

@@ -56,3 +56,22 @@ test('a torn write is followed by one more crash within a few operations, and lo
   expect(calms.filter((calm, at) => calm > 8 && (calms[at - 1] ?? 0) > 8)).toEqual([]);
   expect(crashes.map(({ kind }) => kind)).toEqual(expect.arrayContaining(COMPACTION));
 });
+
+test('replicas get each state three times after a longer calm, and their clean sends are one point', () => {
+  const order = new PointOrder([], randomOf(1), { isReplicated: true });
+  const pass = (action: 'write' | 'send', kind: string, calm: number) => {
+    const event = { node: 'n1', action, kind, skip: 0, leadMs: 0 };
+    return order.pass({ event, unsynced: { data: action === 'write', names: false }, isRecovering: false, calm });
+  };
+  for (const kind of ['PUT', 'GET', '200']) pass('send', kind, 0);
+  expect(order.crashes).toEqual({ send: 0 });
+  const crashes = Array.from({ length: 12 }, () => {
+    for (let calm = 1; ; calm++) {
+      pass('send', 'PUT', 0);
+      const fault = pass('write', 'log', calm);
+      if (fault !== undefined) return { fault, calm };
+    }
+  });
+  expect(crashes.filter(({ fault }) => fault === 'torn')).toHaveLength(3);
+  expect(crashes.filter(({ calm }) => calm < 10 || calm > 21)).toEqual([]);
+});

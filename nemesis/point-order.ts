@@ -24,6 +24,11 @@ const COMMON = { passes: 3, apart: 10 };
 const CALM = { long: 20, least: 3 };
 /** The clients must be served now and then, because only their reads show a loss. */
 const MAX_IN_A_ROW = 3;
+/**
+ * The damage of a replica shows only if an absent node has missed the same writes. So more operations pass between crashes,
+ * and each state with un-synced data gets several tries. To pay for that, all sends with a clean disk are one point.
+ */
+const REPLICATED = { calm: 10, tries: 3 };
 
 interface Point {
   /** In the order in which they are tried. */
@@ -49,6 +54,7 @@ const weightOf = (point: Point): number => (hasUntriedState(point) ? 1 / (1 + po
 export class PointOrder {
   readonly #named: readonly CrashFault[];
   readonly #random: Random;
+  readonly #isReplicated: boolean;
   readonly #points = new Map<string, Point>();
   /** Since the last crash: the last event of each node, and how often each point was passed. */
   readonly #before = new Map<NodeId, string>();
@@ -64,7 +70,8 @@ export class PointOrder {
   #repeats = 0;
 
   /** With `named` faults, it uses no others. */
-  constructor(named: readonly CrashFault[], random: Random) {
+  constructor(named: readonly CrashFault[], random: Random, { isReplicated = false } = {}) {
+    this.#isReplicated = isReplicated;
     this.#named = named;
     this.#random = random;
   }
@@ -104,7 +111,8 @@ export class PointOrder {
 
   #pointOf(moment: Moment): Point {
     const { node, action, kind } = moment.event;
-    const exact = nameOf(`${this.#before.get(node) ?? ''}${action} ${kind}`, moment);
+    const isLikeOthers = this.#isReplicated && action === 'send' && !moment.unsynced.data && !moment.unsynced.names;
+    const exact = nameOf(isLikeOthers ? action : `${this.#before.get(node) ?? ''}${action} ${kind}`, moment);
     const name = this.#points.has(exact) || this.#points.size < MAX_POINTS ? exact : nameOf(action, moment);
     // Messages come in any order, and each pair of them would be a point.
     this.#before.set(node, action === 'send' ? '' : `${action} ${kind} > `);
@@ -119,7 +127,7 @@ export class PointOrder {
   #isDue(point: Point, calm: number): boolean {
     if (this.#needsLongCalm && calm < CALM.long) return false;
     if (!hasUntriedState(point)) return calm >= this.#patience + point.crashes;
-    if (point.isCommon) return calm >= CALM.least + point.crashes;
+    if (point.isCommon) return calm >= (this.#isReplicated ? REPLICATED.calm : CALM.least) + point.crashes;
     if (this.#inARow >= MAX_IN_A_ROW && calm < CALM.least) return false;
     const phase = point.isOfRecovery ? 'recovery' : 'load';
     this.#skips[phase] -= weightOf(point);
@@ -151,7 +159,9 @@ export class PointOrder {
   #faultsAt(moment: Moment): readonly CrashFault[] {
     const named = this.#named;
     const wanted = distinctFaults(moment).filter((one) => (named.length > 0 ? named : POINT_FAULTS).includes(one));
-    return wanted.length > 0 ? this.#random.shuffle(wanted) : named.slice(0, 1);
+    if (wanted.length === 0) return named.slice(0, 1);
+    const length = this.#isReplicated && moment.unsynced.data && !moment.isRecovering ? REPLICATED.tries : 1;
+    return Array.from({ length }, () => this.#random.shuffle(wanted)).flat();
   }
 }
 

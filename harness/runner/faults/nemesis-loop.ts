@@ -348,6 +348,7 @@ export class NemesisLoop {
       after: (ms, act) => this.#after(ms, act),
       nowMs: () => nsToMs(cluster.clock.now()),
       everyMs: everySeconds && 1000 * everySeconds,
+      hasFiles: this.#options.recoversFromFiles,
       threads: cluster.faults.process?.threads,
       isOver: () => this.#stopped || this.#unhealed !== undefined,
       isReadBack,

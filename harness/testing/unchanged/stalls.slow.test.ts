@@ -19,7 +19,7 @@ async function compileExample(...flags: readonly string[]) {
 
 const inOneLine = ({ out }: { out: string }) => out.replaceAll(/\s+/g, ' ');
 const shrink = (run: string) =>
-  sandbox.json<{ stall?: string; file: string; plan: { nemesis: string } }>(`shrink ${run} --effort 0.1`);
+  sandbox.json<{ stall?: string; file: string; plan: { nemesis: string } }>(`shrink ${run} --effort 1`);
 
 describe.skipIf(reasonWithoutPython())('stall', () => {
   test.for([
@@ -64,7 +64,7 @@ describe.skipIf(reasonWithoutPython())('stall', () => {
 
   test('is among the first runs of a campaign', async () => {
     await compileExample('-g', '-O1');
-    const flags = '--env sim --setting mistake=stale-fill --seed 1 --runs 6 --jobs 1 --effort 0.1';
+    const flags = '--env sim --setting mistake=stale-fill --seed 1 --runs 6 --jobs 1 --effort 1';
     const night = await sandbox.run(`campaign --target target.yaml ${flags} --store ${sandbox.path('store')}`);
     expect(inOneLine(night)).toMatch(/stands still for .* in get \(server\.c:47\)/);
     expect(night.code).toBe(1);
