@@ -4,10 +4,12 @@ package main
 import (
 	"encoding/json"
 	"fmt"
+	"hash/crc32"
 	"io"
 	"net/http"
 	"os"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -27,6 +29,7 @@ type snapshot []byte
 func (s store) Apply(entry *raft.Log) any {
 	var op operation
 	must(0, json.Unmarshal(entry.Data, &op))
+	s.compare(entry)
 	key := fmt.Sprint(op.Value.Key)
 	switch {
 	case op.F == "read":
@@ -45,6 +48,31 @@ func (s store) Restore(from io.ReadCloser) error      { clear(s); return json.Ne
 func (s snapshot) Persist(to raft.SnapshotSink) error { _, err := to.Write(s); return err }
 func (s snapshot) Release()                           {}
 
+// Only the leader answers, so clients rarely see that replicas differ. Each entry therefore carries an index that its
+// leader has applied, and the checksum of all commands up to there. A replica must have had the same one.
+var latest atomic.Value
+var checksums = map[uint64]uint32{}
+
+const differs = `{"antithesis_assert":{"hit":true,"assert_type":"always","message":"replicas apply the same commands","condition":false,"details":{"index":%d}}}` + "\n"
+
+func (s store) compare(entry *raft.Log) {
+	before, _ := s["checksum"].(float64) // It is in the store, so that snapshots have it.
+	after := crc32.Update(uint32(before), crc32.IEEETable, entry.Data)
+	s["checksum"], checksums[entry.Index] = float64(after), after
+	latest.Store(fmt.Append(nil, entry.Index, after))
+	var index uint64
+	var ofLeader uint32
+	fmt.Sscan(string(entry.Extensions), &index, &ofLeader)
+	if own, has := checksums[index]; has && own != ofLeader {
+		fmt.Printf(differs, index)
+	}
+}
+
+// Without their own handler, heartbeats go through the main loop as all other requests do.
+type withoutFastPath struct{ *raft.NetworkTransport }
+
+func (withoutFastPath) SetHeartbeatHandler(func(raft.RPC)) {}
+
 func must[T any](value T, err error) T {
 	if err != nil {
 		panic(err)
@@ -52,7 +80,8 @@ func must[T any](value T, err error) T {
 	return value
 }
 
-// Arguments: the HTTP address (also the id), the Raft address, HTTP=RAFT of all nodes, and how often to take snapshots.
+// Arguments: the HTTP address (also the id), the Raft address, HTTP=RAFT of all nodes, how often to take snapshots,
+// and whether heartbeats take the fast path.
 func main() {
 	config := raft.DefaultConfig()
 	config.LocalID, config.LogLevel = raft.ServerID(os.Args[1]), "INFO"
@@ -60,7 +89,11 @@ func main() {
 		config.SnapshotInterval, config.SnapshotThreshold, config.TrailingLogs = 2*time.Second, 64, 32
 	}
 	logs, snapshots := must(bolt.NewBoltStore("raft.db")), must(raft.NewFileSnapshotStore(".", 2, os.Stderr))
-	transport := must(raft.NewTCPTransport(os.Args[2], nil, 3, 2*time.Second, os.Stderr))
+	tcp := must(raft.NewTCPTransport(os.Args[2], nil, 3, 2*time.Second, os.Stderr))
+	var transport raft.Transport = tcp
+	if os.Args[5] == "off" {
+		transport = withoutFastPath{tcp}
+	}
 	node := must(raft.NewRaft(config, store{}, logs, logs, snapshots, transport))
 	var all raft.Configuration
 	for _, one := range strings.Split(os.Args[3], ",") {
@@ -87,7 +120,8 @@ func main() {
 			to := op.Value.Addresses
 			err = node.LeadershipTransferToServer(raft.ServerID(to["http"]), raft.ServerAddress(to["raft"])).Error()
 		default:
-			future := node.Apply(body, 2*time.Second)
+			applied, _ := latest.Load().([]byte)
+			future := node.ApplyLog(raft.Log{Data: body, Extensions: applied}, 2*time.Second)
 			if err = future.Error(); err == nil {
 				answer = future.Response()
 			}
