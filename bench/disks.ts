@@ -9,6 +9,7 @@ import { execa } from 'execa';
 import { commandOf, type Measurement, measure, reportedLoss } from './disks/measure.ts';
 import { type Row, SETS, SOURCES } from './disks/rows.ts';
 import { tableOf } from './disks/table.ts';
+import { orRefuse, refuse, requireLimits } from './field/arguments.ts';
 import { CACHE } from './field/install.ts';
 import { harnessVersion, readResults, saveResult } from './field/results.ts';
 import { ROOT } from './mutants/mutant.ts';
@@ -19,8 +20,6 @@ interface Saved extends Measurement {
   readonly command: string;
   readonly limitSeconds: number;
 }
-
-const BAD_ARGUMENTS = 254;
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
@@ -37,10 +36,7 @@ const { values, positionals } = parseArgs({
     table: { type: 'boolean', default: false },
   },
 });
-for (const name of ['seconds', 'minutes'] as const) {
-  if (!(Number(values[name] ?? 1) > 0)) refuse(`--${name} must be a number above 0, not ${values[name]}.`);
-}
-if (!/^\d+(,\d+)*$/.test(values.seeds ?? '1')) refuse(`--seeds must be a list such as 1,2, not ${values.seeds}.`);
+requireLimits(values);
 const only = orRefuse(() => new RegExp(values.only));
 const folder = resolve(values.folder);
 const resultsFile = join(folder, 'results.json');
@@ -144,17 +140,4 @@ function printTables(): void {
       console.log(`${title}\n\n${tableOf(cells)}\n`);
     }
   }
-}
-
-function orRefuse<T>(read: () => T): T {
-  try {
-    return read();
-  } catch (error) {
-    return refuse((error as Error).message);
-  }
-}
-
-function refuse(problem: string): never {
-  console.error(problem);
-  process.exit(BAD_ARGUMENTS);
 }

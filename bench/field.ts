@@ -5,17 +5,16 @@
  */
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { availableParallelism, loadavg } from 'node:os';
-import { basename, delimiter, join, resolve } from 'node:path';
+import { basename, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
-import { count, shellWord } from '../harness/core/wording.ts';
+import { count } from '../harness/core/wording.ts';
+import { refuse } from './field/arguments.ts';
 import { type Bug, readBugs, type Side, sidesOf } from './field/bugs.ts';
-import { explain, flagsOf, type Place, type Search, search } from './field/campaign.ts';
+import { campaignLine, explain, flagsOf, type Place, type Search, search } from './field/campaign.ts';
 import { CACHE, install } from './field/install.ts';
 import { harnessVersion, type Measured, type Result, readResults, saveResult } from './field/results.ts';
 import { failoversOf, notesOf, tableOf, withTables } from './field/table.ts';
-
-const BAD_ARGUMENTS = 254;
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
@@ -131,12 +130,7 @@ async function printCommands(bug: Bug): Promise<void> {
   for (const side of sidesOf(bug)) {
     const place = await placeOf(bug, side);
     if (typeof place === 'string') return console.log(`# ${bug.name}: ${place}`);
-    const { project, programs } = place;
-    const path = programs.length === 0 ? '' : `PATH=${shellWord(programs.join(delimiter))}${delimiter}$PATH `;
-    const flags = flagsOf(bug, side).map(shellWord).join(' ');
-    console.log(
-      `# ${bug.name}, ${side}\ncd ${shellWord(project)} && ${path}node ${shellWord(harness)} campaign ${flags}`,
-    );
+    console.log(`# ${bug.name}, ${side}\n${campaignLine(flagsOf(bug, side), place)}`);
   }
 }
 
@@ -158,9 +152,4 @@ function save({ name }: Bug, result: Result): void {
 function writePage(): void {
   if (values.results !== undefined) return;
   writeFileSync(page, withTables(readFileSync(page, 'utf8'), bugs, readResults(resultsFile)));
-}
-
-function refuse(problem: string): never {
-  console.error(problem);
-  process.exit(BAD_ARGUMENTS);
 }

@@ -103,8 +103,7 @@ export async function reportedLoss(place: Place): Promise<Loss> {
   const checker = recordsIn(place).find(isViolation)?.cause?.checker;
   const flags = checker && failingFlags({ findings: [checker] }, place.store);
   if (!flags) return { files: [], loss: 'The campaign has printed no command for its violation.' };
-  const words = flags.map((word) => word.replace(/^'(.*)'$/, '$1'));
-  const { stdout, stderr } = await harness(['test', ...words, '--no-shrink'], place, HANG_MINUTES * 60_000);
+  const { stdout, stderr } = await harness(['test', ...flags, '--no-shrink'], place, HANG_MINUTES * 60_000);
   const { valid, checkers = {} } = JSON.parse(stdout || '{}') as Partial<TestResult>;
   return valid === false ? lossIn(checkers) : { files: [], loss: `The run did not fail again. ${stderr}`.trim() };
 }

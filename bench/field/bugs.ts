@@ -8,7 +8,7 @@ const version = z.string().regex(/^v?\d+(?:\.\d+)+(?:[-+][\w.+-]+)?$/, 'expected
 const versions = z.record(z.string().regex(/^[@\w][\w./-]*$/), version);
 
 /** The software under test: what to install, and how to set it up. */
-const release = z.strictObject({
+export const release = z.strictObject({
   npm: versions.default({}),
   conda: versions.default({}),
   /** Debian has one version of a package. The installed one must begin with this. */
@@ -90,12 +90,18 @@ export type Bug = z.infer<typeof bug> &
   Omit<PackageFile['field'], 'bugs'> &
   Pick<PackageFile, 'dependencies'> & { readonly folder: string };
 
+/** What is needed to install and to run a program, with or without a known bug. */
+export type Subject = Pick<
+  Bug,
+  'name' | 'folder' | 'base' | 'dependencies' | 'installScripts' | 'target' | 'env' | 'nodes' | 'workload' | Side
+>;
+
 export const SIDES = ['affected', 'repaired'] as const;
 export type Side = (typeof SIDES)[number];
 
 export const sidesOf = (bug: Bug): Side[] => SIDES.filter((side) => bug[side] !== undefined);
 
-export function releaseOf(bug: Bug, side: Side): Release {
+export function releaseOf(bug: Subject, side: Side): Release {
   const found = bug[side];
   if (found === undefined) throw new Error(`${bug.name} has no ${side} version`);
   return found;
@@ -104,11 +110,11 @@ export function releaseOf(bug: Bug, side: Side): Release {
 export function readBugs(suite: string): Bug[] {
   return readdirSync(suite, { withFileTypes: true })
     .filter((entry) => entry.isDirectory())
-    .flatMap((entry) => {
-      const folder = join(suite, entry.name);
-      return bugsIn(JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8')), folder);
-    });
+    .flatMap((entry) => bugsOfFolder(join(suite, entry.name)));
 }
+
+export const bugsOfFolder = (folder: string): Bug[] =>
+  bugsIn(JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8')), folder);
 
 export function bugsIn(json: unknown, folder: string): Bug[] {
   const { data, error } = packageFile.safeParse(json);

@@ -9,8 +9,9 @@ import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
 import type { Finding } from '../../harness/campaign/findings.ts';
 import type { RunRecord } from '../../harness/campaign/record.ts';
+import { shellWord } from '../../harness/core/wording.ts';
 import type { Failure } from '../../harness/plan/reproduction/reproduction.ts';
-import { type Bug, releaseOf, type Side } from './bugs.ts';
+import { type Bug, releaseOf, type Side, type Subject } from './bugs.ts';
 import type { Installed } from './install.ts';
 import { keepLogs, loggedFailovers, logsOf } from './leader-logs.ts';
 
@@ -65,13 +66,19 @@ const POLL_MS = 200;
 const GRACE_MS = 5 * 60_000;
 const LAST_VERDICT_CODE = 2;
 
-export function flagsOf(bug: Bug, side: Side): string[] {
+export function flagsOf(bug: Subject, side: Side): string[] {
   return [
     ...['--target', bug.target, '--env', bug.env],
     ...(bug.nodes === undefined ? [] : ['--nodes', String(bug.nodes)]),
     ...(bug.workload === undefined ? [] : ['--workload', bug.workload]),
     ...Object.entries(releaseOf(bug, side).settings).flatMap(([name, value]) => ['--setting', `${name}=${value}`]),
   ];
+}
+
+/** The campaign as a command of the shell. */
+export function campaignLine(flags: readonly string[], { project, programs, harness = HARNESS }: Place): string {
+  const path = programs.length === 0 ? '' : `PATH=${shellWord(programs.join(delimiter))}${delimiter}$PATH `;
+  return `cd ${shellWord(project)} && ${path}node ${shellWord(harness)} campaign ${flags.map(shellWord).join(' ')}`;
 }
 
 export async function search(flags: string[], place: Place, options: SearchOptions): Promise<Search> {
@@ -177,11 +184,23 @@ export function failingFlags(bug: Kinds, store: string): readonly string[] | und
   if (!existsSync(path)) return undefined;
   const { findings } = JSON.parse(readFileSync(path, 'utf8')) as { readonly findings: readonly Finding[] };
   const found = findings.find(({ failing }) => failing.outcome === 'invalid' && isPublished(bug, failing));
-  return found?.replay.split(' ').slice('npx harness test'.split(' ').length);
+  return found && flagsIn(found.replay);
 }
 
-export function harness(words: string[], { project, programs, store, harness = HARNESS }: Place, timeout: number) {
-  return execa(process.execPath, [harness, ...words, '--store', store, '--no-config', '--json'], {
+/** The flags of a printed `harness test`, of which none has a space. */
+export const flagsIn = (replay: string): string[] =>
+  replay
+    .split(' ')
+    .slice('npx harness test'.split(' ').length)
+    .map((word) => word.replace(/^'(.*)'$/, '$1'));
+
+export function harness(
+  words: string[],
+  { project, programs, store, harness = HARNESS }: Place,
+  timeout: number,
+  format: '--json' | '--no-color' = '--json',
+) {
+  return execa(process.execPath, [harness, ...words, '--store', store, '--no-config', format], {
     cwd: project,
     env: { PATH: [...programs, process.env.PATH].join(delimiter), DO_NOT_TRACK: '1' },
     reject: false,
@@ -191,7 +210,7 @@ export function harness(words: string[], { project, programs, store, harness = H
   });
 }
 
-const folderIn = ({ store }: Pick<Place, 'store'>): string => join(store, 'campaigns', NAME);
+export const folderIn = ({ store }: Pick<Place, 'store'>): string => join(store, 'campaigns', NAME);
 
 /** The first line is the campaign, and the last one is empty or not yet complete. */
 export function recordsIn(place: Place): RunRecord[] {

@@ -8,7 +8,7 @@ import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, write
 import { homedir } from 'node:os';
 import { basename, join } from 'node:path';
 import { execa } from 'execa';
-import { type Bug, type Release, releaseOf, type Side } from './bugs.ts';
+import { type Release, releaseOf, type Side, type Subject } from './bugs.ts';
 
 export interface Installed {
   /** A copy of the bug's folder, with its node_modules, and with the libraries and the built wrapper in `lib`. */
@@ -21,7 +21,7 @@ export const CACHE = join(homedir(), '.cache', 'consistency-harness-field');
 const INSTALL_LIMIT_MS = 30 * 60_000;
 const COMPLETE = '.installed';
 
-export async function install(bug: Bug, side: Side, cache: string): Promise<Installed> {
+export async function install(bug: Subject, side: Side, cache: string): Promise<Installed> {
   const { npm, conda, debian, go, patch, settings: _, ...libraries } = releaseOf(bug, side);
   for (const [name, version] of Object.entries(debian)) await requireDebian(name, version);
   const programs: string[] = [];

@@ -1,0 +1,159 @@
+/**
+ * `npm run bench races [-- SET...]`: searches unchanged servers for races between their threads. It saves a row after
+ * each run, so the same command goes on where it stopped. docs/benchmarks.md has the method and the options.
+ */
+import { mkdirSync } from 'node:fs';
+import { basename, join, resolve } from 'node:path';
+import { parseArgs } from 'node:util';
+import { orRefuse, refuse, requireLimits } from './field/arguments.ts';
+import { releaseOf } from './field/bugs.ts';
+import { campaignLine, flagsOf, type Place } from './field/campaign.ts';
+import { CACHE, install } from './field/install.ts';
+import { harnessVersion, readResults, saveResult } from './field/results.ts';
+import { ROOT } from './mutants/mutant.ts';
+import { builtCheckout } from './mutants/side.ts';
+import { BEGINNING, namedIn, type Progress, search, shrunk } from './races/measure.ts';
+import { type Row, SETS, SIDES, type Side, subjectOf } from './races/rows.ts';
+import { tableOf } from './races/table.ts';
+
+interface Saved extends Progress {
+  readonly harness: string;
+  readonly definition: string;
+}
+
+const { values, positionals } = parseArgs({
+  allowPositionals: true,
+  options: {
+    only: { type: 'string', default: '' },
+    seeds: { type: 'string' },
+    seconds: { type: 'string' },
+    minutes: { type: 'string', default: 'Infinity' },
+    against: { type: 'string' },
+    sides: { type: 'string' },
+    cache: { type: 'string', default: CACHE },
+    shrink: { type: 'boolean', default: false },
+    'past-failure': { type: 'boolean', default: false },
+    again: { type: 'boolean', default: false },
+    install: { type: 'boolean', default: false },
+    table: { type: 'boolean', default: false },
+  },
+});
+requireLimits(values);
+const only = orRefuse(() => new RegExp(values.only));
+const cache = resolve(values.cache);
+const folder = join(cache, 'races');
+const resultsFile = join(folder, 'results.json');
+const { against } = values;
+const other = against === undefined ? ROOT : orRefuse(() => builtCheckout(against));
+const versions = { own: await harnessVersion(ROOT), other: await harnessVersion(other) };
+const available = SIDES.filter((side) => side !== 'other' || against !== undefined);
+const wanted = values.sides?.split(',');
+if (wanted?.some((name) => !available.some((side) => side === name))) {
+  refuse(`--sides must list own, control, repaired, or other with --against FOLDER, not ${values.sides}.`);
+}
+
+const sets = positionals.length === 0 ? Object.keys(SETS) : positionals;
+const tasks = sets.flatMap(tasksOf);
+type Task = (typeof tasks)[number];
+if (tasks.length === 0) refuse(`No row of ${sets.join(', ')} matches these options.`);
+
+// Otherwise a row would pay for the check of the sources, or even for a build.
+process.env.HARNESS_IS_BUILT = '1';
+mkdirSync(folder, { recursive: true });
+const isTimeOver = (): boolean => process.uptime() > 60 * Number(values.minutes);
+for (const task of values.table ? [] : tasks) {
+  if (isTimeOver()) break;
+  await run(task).catch((error: Error) => {
+    process.exitCode = 1;
+    console.error(`${task.key}: ${error.message}`);
+  });
+}
+if (!values.install) printTable();
+
+/** The sides take turns, so that all have the same load of the machine. */
+function tasksOf(set: string) {
+  const { rows, seeds, seconds, sides } =
+    SETS[set] ?? refuse(`Unknown set ${set}. Available: ${Object.keys(SETS).join(', ')}.`);
+  const chosen = available.filter((side) => (wanted ?? sides).includes(side));
+  const limitSeconds = Number(values.seconds ?? seconds);
+  return (values.seeds?.split(',').map(Number) ?? seeds).flatMap((seed) =>
+    rows
+      .filter(({ name }) => only.test(name))
+      .flatMap((row) =>
+        chosen
+          .filter((side) => side !== 'repaired' || row.repaired)
+          .map((side) => ({ ...taskOf(row, side, seed), limitSeconds })),
+      ),
+  );
+}
+
+function taskOf(row: Row, side: Side, seed: number) {
+  const subject = subjectOf(row, ROOT);
+  const program = side === 'repaired' ? side : 'affected';
+  const flags = [...flagsOf(subject, program), '--seed', String(seed)];
+  const label = side === 'other' ? `other-${basename(other)}` : side;
+  const conditions = {
+    harness: side === 'other' ? versions.other : versions.own,
+    definition: JSON.stringify([flags.join(' '), releaseOf(subject, program)]),
+  };
+  const harness = join(
+    side === 'other' ? other : ROOT,
+    side === 'control' ? 'dist/bench/races/control.js' : 'bin/harness.js',
+  );
+  return {
+    key: [row.name, label, seed].join('/'),
+    row,
+    side: label,
+    seed,
+    subject,
+    program,
+    flags,
+    conditions,
+    harness,
+  } as const;
+}
+
+function savedOf({ key, conditions }: Task): Progress {
+  const saved = readResults<Saved>(resultsFile)[key];
+  return saved?.harness === conditions.harness && saved.definition === conditions.definition ? saved : BEGINNING;
+}
+
+function save({ key, conditions }: Task, progress: Progress): void {
+  saveResult<Saved>(resultsFile, key, { ...progress, ...conditions });
+}
+
+async function run(task: Task): Promise<void> {
+  const { key, flags, harness, limitSeconds } = task;
+  const place = { ...(await install(task.subject, task.program, cache)), harness, store: join(folder, key) };
+  if (values.install) return console.log(`# ${key}\n${campaignLine([...flags, '--jobs', '1'], place)}`);
+  const from = values.again ? BEGINNING : savedOf(task);
+  const goesOn = from.isOpen || from.failures.length === 0 || values['past-failure'];
+  if (goesOn && Math.max(from.seconds, from.reachedSeconds) < limitSeconds) {
+    console.error(`${key}: searching from ${from.seconds.toFixed(0)} s`);
+    await search(flags, place, { from, limitSeconds, isTimeOver, save: (progress) => save(task, progress) });
+  }
+  if (task.side === 'control' && savedOf(task).stalled > 0) {
+    save(task, BEGINNING);
+    throw new Error('the control had stalls: adapt bench/races/without-stalls.ts to the campaign');
+  }
+  if (values.shrink) await shrinkFailures(task, place);
+}
+
+async function shrinkFailures(task: Task, place: Place): Promise<void> {
+  for (const [index, failure] of savedOf(task).failures.entries()) {
+    if (failure.named !== undefined || isTimeOver()) continue;
+    console.error(`${task.key}: shrinking run ${failure.number} in ${place.store}`);
+    const named = namedIn(await shrunk(failure, place), task.row.cause ?? []);
+    const saved = savedOf(task);
+    save(task, { ...saved, failures: saved.failures.with(index, { ...failure, named }) });
+  }
+}
+
+function printTable(): void {
+  const results = readResults<Saved>(resultsFile);
+  const cells = tasks.flatMap(({ key, row, side, seed }) =>
+    results[key] ? { name: row.name, side, seed, result: results[key] } : [],
+  );
+  const builds = new Set(cells.map(({ side, result }) => `${side}: ${result.harness}`));
+  console.log(`${[`${cells.length} of ${tasks.length} begun`, ...builds].join('; ')}\n\n${tableOf(cells)}`);
+}
