@@ -4,6 +4,8 @@
  */
 import type { LoadHook } from 'node:module';
 
+/** `stall:kill` times its own kills. With the default interval, the control would have far fewer. */
+const SECONDS_BETWEEN_KILLS = 0.5;
 const DRAW = /^function drawRun\(/m;
 const WRAPPED = `import { withoutStalls as nemesisOfControl } from ${JSON.stringify(import.meta.url)};
 function drawRun(...all) {
@@ -22,7 +24,7 @@ export function withoutStalls(nemesis: string): string {
   const left = nemesis.split(',').flatMap((text) => {
     const [family, ...words] = text.split(/[:+@]/);
     if (family !== 'stall') return text;
-    return words.includes('kill') ? text.replace(/^[^@]*/, 'kill:one') : [];
+    return words.includes('kill') ? `kill:one@${text.split('@')[1] ?? SECONDS_BETWEEN_KILLS}` : [];
   });
   // A plan may name a nemesis only once.
   return [...new Map(left.map((text) => [text.split('@')[0], text])).values()].join() || 'none';
