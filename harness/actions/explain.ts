@@ -5,7 +5,7 @@
 
 import { type OpenedRun, openRun } from '../../histories/index.ts';
 import type { Target } from '../../targets/target.ts';
-import { shrinkToFile } from '../campaign/bugs/seeded-file.ts';
+import { storeUnshrunk } from '../campaign/bugs/seeded-file.ts';
 import { UserError, warnIfRefused } from '../core/errors.ts';
 import { kindOfRun } from '../core/run-kind.ts';
 import { targetOfPlan } from '../definitions/loaded.ts';
@@ -87,7 +87,7 @@ export class CauseFinder {
       const [run, { checker }] = [openRun(path), failure];
       if (repeatsOnlyBySeed(plan) && this.#isOn && replayed === undefined) {
         const target = own ?? (await targetOfPlan(plan));
-        await shrinkToFile({ run, plan, target, checker, failure, timeLimitMs: this.#timeLimitMs }, this.#context);
+        storeUnshrunk({ run, plan, target }, failure);
       }
       if (isReal && !(this.#isOn && hasEpisodes(plan)))
         return causeOfStory(failure, run) ?? recordedCause(run, checker);

@@ -46,10 +46,10 @@ export async function printRun(result: TestResult, output: RunOutput, session: S
   return { cause, standstill };
 }
 
-/** The steps of such a run are those of the original, so nothing else shows that it was shrunk. */
+/** A test does not shrink such a run, because each attempt costs as much as the test. */
 const seededFileLines = ({ plan, run, nearby }: TestResult, session: Session): readonly string[] =>
   repeatsOnlyBySeed(plan) && run !== null && nearby === undefined && hasReproduction({ path: run })
-    ? [labelledPath('Shrunk', reproductionPath(run, 0), session)]
+    ? [labelledPath('Not shrunk', reproductionPath(run, 0), session)]
     : [];
 
 /** It gets a whole screen, however many lines of progress came before. */

@@ -6,7 +6,7 @@ import type { OpenedRun } from '../../../histories/index.ts';
 import { reproductionOf, reproductionPath } from '../../../histories/runs/opened-run.ts';
 import { warnIfRefused } from '../../core/errors.ts';
 import { withTimeLimit } from '../../core/time-limit.ts';
-import { budgetOf, type CauseSearch, isForRepair, type SearchContext } from '../../explain/cause-search.ts';
+import { budgetOf, type CauseSearch, type SearchContext } from '../../explain/cause-search.ts';
 import { storedFailure, storedViolations } from '../../explain/stored-failure.ts';
 import { untriedSettings } from '../../plan/drawn-settings.ts';
 import type { Failure, HitRate, Size } from '../../plan/reproduction/reproduction.ts';
@@ -17,7 +17,7 @@ import { circumstancesOf } from '../../runner/bug/circumstances.ts';
 import { failureLike } from '../../runner/bug/failure.ts';
 import { symptomOf } from '../../runner/bug/symptom.ts';
 import { callsIn } from '../../runner/replay/calls.ts';
-import { HITS } from '../../search/hit-rate.ts';
+import { HITS, NEVER_HIT } from '../../search/hit-rate.ts';
 import { hitRateNear } from '../../search/nearby.ts';
 import { type SeededRun, shrinkSeeded, sizeOfSeeded } from '../../search/seeded.ts';
 import { findingIn } from './bug-file.ts';
@@ -38,18 +38,12 @@ const SHRINKING_SHARE = 0.5;
 
 /** Undefined if the run does not fail any more. `failure` of the search is set only if the present code has made the run. */
 export async function shrinkToFile(search: CauseSearch, context: SearchContext): Promise<ShrunkFile | undefined> {
-  const { run, plan, target, timeLimitMs, failure = storedFailure(run.results, search.checker) } = search;
+  const { run, target, timeLimitMs, failure = storedFailure(run.results, search.checker) } = search;
   if (failure === undefined) return undefined;
   const within = (share: number) =>
     timeLimitMs === undefined ? context.signal : withTimeLimit(share * timeLimitMs, context.signal);
   const [shrinking, measuring, budget] = [within(SHRINKING_SHARE), within(1), budgetOf(search)];
-  const [calls, earlier] = [callsIn(run.results), seededFileOf(run, search, context)];
-  const original = {
-    plan,
-    history: run.history().history,
-    checkers: storedViolations(run.results),
-    ...(calls && { calls }),
-  };
+  const [original, earlier] = [seededRunOf(search), seededFileOf(run, search, context)];
   const sizeOfRun = (one: SeededRun): Size => sizeOfSeeded(one, { target, failure });
   const progress = context.showProgress?.();
   try {
@@ -59,15 +53,16 @@ export async function shrinkToFile(search: CauseSearch, context: SearchContext):
       signal: shrinking,
       budget: SHRINKING_SHARE * budget,
       isFresh: search.failure !== undefined,
-      earlier: earlier?.plan,
+      // The file of a test has the run itself, whose end is still to be cut.
+      earlier: earlier?.calls?.hash === original.calls?.hash ? undefined : earlier?.plan,
       onRun: (best, { runs, spent }) =>
         progress?.update({ pass: 'time and faults', runs, spent: SHRINKING_SHARE * spent, size: sizeOfRun(best) }),
     });
     if (shrunk === undefined) return undefined;
     const { smallest, runs, cost, cutShort } = shrunk;
-    // A user who waits for a test gets only the runs that the effort allows, and none if these are too few to count.
+    // If the rest of the effort allows too few runs to count, the measurement makes only its fewest.
     const isEnough = (budget - cost) * runs >= HITS.fewest * cost;
-    const limits = { budget: isEnough ? budget - cost : 0, runCost: 0, ...(!isForRepair(search) && { fewestRuns: 0 }) };
+    const limits = { budget: isEnough ? budget - cost : 0, runCost: 0 };
     const hitRate = await hitRateNear(smallest.plan, failure, { target, signal: measuring, ...limits });
     const interrupted = context.signal?.aborted === true;
     if (interrupted && earlier !== undefined) return undefined;
@@ -77,6 +72,18 @@ export async function shrinkToFile(search: CauseSearch, context: SearchContext):
   } finally {
     progress?.end();
   }
+}
+
+type StoredRun = Pick<CauseSearch, 'run' | 'plan' | 'target'>;
+
+/** Makes no run, because a user waits for the test. The file repeats the failure, but cannot show a repair. */
+export function storeUnshrunk(stored: StoredRun, failure: Failure): void {
+  storeSeededFile(reproductionPath(stored.run.path, 0), fileOf(seededRunOf(stored), failure, NEVER_HIT), stored);
+}
+
+function seededRunOf({ run, plan }: StoredRun): SeededRun {
+  const calls = callsIn(run.results);
+  return { plan, history: run.history().history, checkers: storedViolations(run.results), ...(calls && { calls }) };
 }
 
 export function fileOf(run: SeededRun, sought: Failure, hitRate: HitRate | undefined): SeededFile {
