@@ -18,9 +18,43 @@ import { DidNotHappen, type ExchangeAnswer, type ExchangeRequest } from './targe
 
 export type { ExchangeAnswer, ExchangeRequest };
 
+/** @internal An endpoint for code that runs in the thread of the simulation, where sockets are real. */
+export interface SimulatedEndpoint extends Endpoint {
+  exchange(request: ExchangeRequest): Promise<ExchangeAnswer>;
+  probe(times: ProbeTimes): Promise<ProbeOutcome>;
+}
+
+/** @internal How long a connection may take to open, and how long it must then stay open. */
+export interface ProbeTimes {
+  readonly timeoutMs: number;
+  readonly staysOpenMs: number;
+}
+
+/** @internal */
+export type ProbeOutcome = 'open' | 'closed' | 'timeout' | Error;
+
+/** @internal */
+export const isSimulated = (endpoint: Endpoint): endpoint is SimulatedEndpoint => 'probe' in endpoint;
+
+const OVER_HTTP = new WeakMap<object, readonly string[]>();
+
+/**
+ * @internal Marks a function of a built-in target that reaches nodes only with `exchange` and `requestTo`, and takes time
+ * only from its session. The simulation then needs no thread for it. `except` names the operations that do more.
+ */
+export function overHttp<F extends object>(work: F, { except = [] }: { except?: readonly string[] } = {}): F {
+  OVER_HTTP.set(work, except);
+  return work;
+}
+
+/** @internal Undefined if the function is not marked with `overHttp`. */
+export const exceptionsOverHttp = (work: object | undefined) => work && OVER_HTTP.get(work);
+
 /** The part of a request that says where it goes: `exchange({ ...requestTo(session.address, '/kv/1'), timeoutMs })`. */
-export function requestTo({ host, port, tls, user, password }: Endpoint, path: string): Destination {
+export function requestTo(endpoint: Endpoint, path: string): Destination {
+  const { host, port, tls, user, password } = endpoint;
   const url = `${tls === undefined ? 'http' : 'https'}://${host.includes(':') ? `[${host}]` : host}:${port}${path}`;
+  if (isSimulated(endpoint)) return { url, simulated: endpoint };
   return { url, ...(tls && { tls }), ...(user !== undefined && { auth: `${user}:${password}` }) };
 }
 
@@ -29,6 +63,8 @@ export interface Destination extends Pick<Endpoint, 'tls'> {
   readonly url: string;
   /** `user:password`, for basic authentication. */
   readonly auth?: string;
+  /** @internal */
+  readonly simulated?: SimulatedEndpoint;
 }
 
 /**
@@ -42,6 +78,7 @@ export const connectTo = ({ host, port, tls }: Endpoint, onOpen?: () => void): S
 export function exchange(request: ExchangeRequest & Destination): Promise<ExchangeAnswer> {
   const { url, method = 'GET', timeoutMs: requestedMs, tls, auth } = request;
   const timeoutMs = Math.max(1, Math.ceil(requestedMs));
+  if (request.simulated !== undefined) return request.simulated.exchange({ ...request, timeoutMs });
   const { headers, text } = contentOf(request);
   return new Promise((resolve, reject) => {
     const isSecure = url.startsWith('https:');

@@ -461,6 +461,13 @@ export interface Service extends NodeStart {
   readonly container?: ServiceContainer;
   /** Opens a client whose requests the environment sends. Undefined if the client is code and not data. */
   httpClient?(opening: HttpOpening): AnyClient;
+  /** @internal A built-in client that can use simulated endpoints, except for these operations. */
+  readonly clientOverHttp?: {
+    readonly except: readonly string[];
+    open(opening: Omit<Opening, 'settings'>): AnyClient;
+  };
+  /** @internal Whether `ready`, `complaint` and `status` can use simulated endpoints. */
+  readonly checksOverHttp?: boolean;
   /** Reads the databases and the API, for the rules of a target file. */
   inspector?(inquiry: Inquiry): Inspector;
 }

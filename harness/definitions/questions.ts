@@ -3,7 +3,15 @@
  * Readiness checks and status checks use them. Apart from that, this module maps HTTP statuses to their meanings.
  */
 import type { Answers, BodyTest, Statuses, StatusPattern } from '../../targets/definition.ts';
-import { at, connectTo, exchange, requestTo } from '../../targets/exchange.ts';
+import {
+  at,
+  connectTo,
+  exchange,
+  isSimulated,
+  type ProbeOutcome,
+  type ProbeTimes,
+  requestTo,
+} from '../../targets/exchange.ts';
 import { type Endpoint, hostAndPort } from '../../targets/target.ts';
 import type { Json } from '../core/json.ts';
 import { withSecrets, withSecretValues } from '../core/secret-variables.ts';
@@ -15,23 +23,29 @@ import { withSecrets, withSecretValues } from '../core/secret-variables.ts';
 const STAYS_OPEN_MS = 50;
 
 /** What is wrong with connections to an address, such as `accepts no connection on ...`. Undefined if they work. */
-export function connectionProblem(endpoint: Endpoint, timeoutMs: number): Promise<string | undefined> {
-  const where = hostAndPort(endpoint);
+export async function connectionProblem(endpoint: Endpoint, timeoutMs: number): Promise<string | undefined> {
+  const [where, times] = [hostAndPort(endpoint), { timeoutMs, staysOpenMs: STAYS_OPEN_MS }];
+  const outcome = await (isSimulated(endpoint) ? endpoint.probe(times) : probeSocket(endpoint, times));
+  if (outcome === 'open') return undefined;
+  if (outcome === 'closed') return `accepts connections on ${where}, but closes them immediately`;
+  return `accepts no connection on ${where}${outcome === 'timeout' ? ` within ${timeoutMs} ms` : `: ${outcome.message}`}`;
+}
+
+function probeSocket(endpoint: Endpoint, { timeoutMs, staysOpenMs }: ProbeTimes): Promise<ProbeOutcome> {
   return new Promise((resolve) => {
+    let atTimeout: ProbeOutcome = 'timeout';
     const socket = connectTo(endpoint, () => {
-      timeoutProblem = undefined;
-      socket.setTimeout(STAYS_OPEN_MS);
+      atTimeout = 'open';
+      socket.setTimeout(staysOpenMs);
     });
-    const end = (complaint: string | undefined): void => {
+    const end = (outcome: ProbeOutcome): void => {
       socket.destroy();
-      resolve(complaint);
+      resolve(outcome);
     };
-    // Before the connection is open, a timeout is a problem. After that, it means that the connection stays open.
-    let timeoutProblem: string | undefined = `accepts no connection on ${where} within ${timeoutMs} ms`;
-    socket.setTimeout(timeoutMs, () => end(timeoutProblem));
-    socket.once('error', (error) => end(`accepts no connection on ${where}: ${error.message}`));
-    socket.once('close', () => end(`accepts connections on ${where}, but closes them immediately`));
-    socket.once('data', () => end(undefined));
+    socket.setTimeout(timeoutMs, () => end(atTimeout));
+    socket.once('error', end);
+    socket.once('close', () => end('closed'));
+    socket.once('data', () => end('open'));
   });
 }
 

@@ -18,6 +18,7 @@ import type {
   StatusCheck,
   Upgrade,
 } from '../../targets/definition.ts';
+import { exceptionsOverHttp } from '../../targets/exchange.ts';
 import type { Settings } from '../../targets/settings.ts';
 import type {
   Inquiry,
@@ -91,9 +92,17 @@ export function serviceOf(definition: AnyDefinition, options: ServiceOptions): S
     }),
     ...readiness(definition, options),
     connectionProblem,
+    checksOverHttp: options.code === undefined && checksOverHttp(definition),
     ...(setup && { setup: (inquiry) => setUp(definition, options, inquiry) }),
     ...(status !== undefined && { status: statusOf(definition, options, status) }),
   };
+}
+
+function checksOverHttp({ services, ready, status }: AnyDefinition): boolean {
+  const long = readyCheckOf(ready);
+  const isOverHttp = (check: ReadyCheck | ReadyCheck['check'] | Deployment['status']): boolean =>
+    typeof check === 'function' ? exceptionsOverHttp(check) !== undefined : check?.tcp === undefined;
+  return services === undefined && isOverHttp(long.check ?? long) && isOverHttp(status);
 }
 
 /**
@@ -335,7 +344,7 @@ function readiness(
     return {
       async ready(inquiry) {
         const context = clusterContext(definition, inquiry, options.settings);
-        const result = await callWithTimeout(userCall('ready', options, inquiry), () => check(context));
+        const result = await callWithTimeout(userCall('ready', check, options, inquiry), () => check(context));
         complaint = 'failed' in result ? result.failed : `the function ready returned ${String(result.value)}`;
         return 'value' in result && result.value === true;
       },
@@ -403,7 +412,7 @@ function statusOf(
   let [hasReturned, defects] = [false, 0];
   return async (inquiry, node) => {
     const context = nodeContext(clusterContext(definition, inquiry, options.settings), node);
-    const result = await callWithTimeout(userCall('status', options, inquiry), () => status(context, node));
+    const result = await callWithTimeout(userCall('status', status, options, inquiry), () => status(context, node));
     if ('value' in result) {
       hasReturned = true;
       return result.value;
@@ -421,10 +430,12 @@ function statusOf(
 interface UserCall {
   readonly name: 'ready' | 'setup' | 'status';
   readonly code: UserCode | undefined;
-  readonly timeoutMs: number;
+  readonly timeoutMs: number | undefined;
 }
 
-const userCall = (name: UserCall['name'], { code }: ServiceOptions, { timeoutMs }: Inquiry): UserCall => {
+const userCall = (name: UserCall['name'], work: object, { code }: ServiceOptions, { timeoutMs }: Inquiry): UserCall => {
+  // Each request of such a function has a timeout, and a real timer must not decide a simulated run.
+  if (exceptionsOverHttp(work) !== undefined) return { name, code, timeoutMs: undefined };
   return { name, code, timeoutMs: REQUESTS_PER_CALL * timeoutMs };
 };
 
@@ -435,15 +446,15 @@ async function callWithTimeout<T>(
 ): Promise<{ readonly value: T } | { readonly failed: string; readonly error?: unknown }> {
   const timer = new AbortController();
   const failed = `the function ${name} did not return within ${timeoutMs} ms`;
-  const timeout = sleep(timeoutMs, { failed }, { signal: timer.signal });
+  const timeout = timeoutMs === undefined ? undefined : sleep(timeoutMs, { failed }, { signal: timer.signal });
   const result = async () => ({ value: await (code === undefined ? work() : code.call(name, work)) });
   try {
-    return await Promise.race([result(), timeout]);
+    return await (timeout === undefined ? result() : Promise.race([result(), timeout]));
   } catch (error) {
     return { failed: `${code?.whereOf(error, name) ?? name}: ${textOf(error)}`, error };
   } finally {
-    timer.abort();
-    timeout.catch(() => undefined);
+    if (timeout !== undefined) timer.abort();
+    timeout?.catch(() => undefined);
   }
 }
 

@@ -3,7 +3,8 @@
  * JSON gateway. Heartbeats and elections are faster than etcd's defaults, in the same proportion, to save time in
  * tests. All settings that protect data stay on.
  */
-import type { Deployment, Joining } from '../definition.ts';
+import type { ClusterContext, Deployment, Joining, NodeContext } from '../definition.ts';
+import { overHttp } from '../exchange.ts';
 import type { NodeId } from '../runtime.ts';
 import type { Binary, Inquiry } from '../target.ts';
 import { at, gatewayOf, PORTS } from './gateway.ts';
@@ -43,12 +44,12 @@ export const etcdDeployment: Deployment = {
   docker: { image: IMAGE, entrypoint: commandFor('new') },
   // etcd 3.4 starts on 64-bit ARM only with this variable. Other versions ignore it.
   environment: process.arch === 'arm64' ? { ETCD_UNSUPPORTED_ARCH: 'arm64' } : {},
-  async ready(cluster) {
+  ready: overHttp(async (cluster: ClusterContext) => {
     const all = await Promise.all(cluster.nodes.map((node) => memberOf(cluster, node)));
     const leaders = new Set(all.map((member) => member?.leader));
     return leaders.size === 1 && !leaders.has(undefined) && !leaders.has(NO_LEADER);
-  },
-  async status(cluster) {
+  }),
+  status: overHttp(async (cluster: NodeContext) => {
     const member = await memberOf(cluster, cluster.node);
     if (member === undefined) return undefined;
     const { id, leader, term, version } = member;
@@ -56,7 +57,7 @@ export const etcdDeployment: Deployment = {
     const members = await membersAt(gatewayOf(cluster, cluster.node), cluster).catch(() => undefined);
     const voters = members?.filter(({ isLearner }) => !isLearner).map(({ node }) => node);
     return { role: 'leader', primary: true, term, version, ...(voters && { members: voters }) };
-  },
+  }),
 };
 
 /** What differs on a node that joins a running cluster. */

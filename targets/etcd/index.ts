@@ -3,7 +3,8 @@
  * gateway.
  */
 
-import { defineTarget } from '../definition.ts';
+import { defineTarget, type Session } from '../definition.ts';
+import { overHttp } from '../exchange.ts';
 import { kvSettings, kvWorkloads } from '../kv/settings.ts';
 import { lockSettings } from '../locks/settings.ts';
 import { membersSetting, type Setting, type Settings, tooFewNodes } from '../settings.ts';
@@ -224,5 +225,5 @@ export const etcd = defineTarget({
   settings: etcdSettings,
   refuse: refuseEtcd,
   operator: etcdOperator,
-  open: (session) => new EtcdClient(session, session.node, session),
+  open: overHttp((session: Session) => new EtcdClient(session, session.node, session), { except: ['watch'] }),
 });

@@ -43,7 +43,8 @@ interface PendingCall {
 }
 
 export class SimulatedClients {
-  readonly #process: SimulatedProcess;
+  readonly #options: ClientsOptions;
+  #process: SimulatedProcess | undefined;
   readonly #hosts = new Map<string, ProcessHost>();
   /** By how much the clock of each client is ahead of the main one while no fault has changed it. */
   readonly #clockOffsetsNs = new Map<string, number>();
@@ -54,8 +55,15 @@ export class SimulatedClients {
   /** Why the thread has ended. */
   #failure: Error | undefined;
 
-  constructor({ origin, nodes, threads, addresses, host: main, undecided, answer }: ClientsOptions) {
-    this.#main = main;
+  constructor(options: ClientsOptions) {
+    this.#options = options;
+    this.#main = options.host;
+  }
+
+  /** The first call also starts the thread. */
+  start(): SimulatedProcess {
+    if (this.#process !== undefined) return this.#process;
+    const { origin, nodes, threads, addresses, host: main, undecided, answer } = this.#options;
     const { host, runtime } = main.incarnation;
     this.#process = new SimulatedProcess(
       {
@@ -96,6 +104,7 @@ export class SimulatedClients {
       runtime.random.fork('process'),
     );
     this.#process.start();
+    return this.#process;
   }
 
   /** Opens a client on its own host. */
@@ -173,18 +182,19 @@ export class SimulatedClients {
     return () => this.#listeners.delete(listener);
   }
 
-  end(): Promise<void> {
-    return this.#process.end();
+  async end(): Promise<void> {
+    if (this.#process === undefined) this.#fail(new Error('the cluster has stopped'));
+    await this.#process?.end();
   }
 
   #call(call: ClientCall, host = this.#main): Promise<Json | undefined> {
     if (this.#failure !== undefined) return Promise.reject(this.#failure);
-    const request = ++this.#requests;
+    const [thread, request] = [this.start(), ++this.#requests];
     return new Promise((resolve, reject) => {
       this.#pending.set(request, { resolve, reject });
       const { incarnation } = host;
       const client = host === this.#main ? '' : incarnation.host.id;
-      incarnation.handle(() => this.#process.deliver(['call', request, client, call]));
+      incarnation.handle(() => thread.deliver(['call', request, client, call]));
     });
   }
 

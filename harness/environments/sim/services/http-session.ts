@@ -1,7 +1,6 @@
 /**
- * Sends the requests of a client that is described as data (`operations` in a target file) over the TCP of its simulated
- * host. Such a client has no code of a user, so it needs no thread. It sends the same bytes as `exchange`, and comes to
- * the same outcomes.
+ * Sends HTTP requests over the TCP of a simulated host, for the clients and checks of `direct-clients.ts`. It sends the same
+ * bytes as `exchange`, and comes to the same outcomes.
  */
 import { HTTPParser } from 'http-parser-js';
 import {
@@ -10,6 +9,8 @@ import {
   type ExchangeAnswer,
   type ExchangeRequest,
   headerOf,
+  type ProbeOutcome,
+  type ProbeTimes,
 } from '../../../../targets/exchange.ts';
 import type { NodeId } from '../../../../targets/runtime.ts';
 import { DidNotHappen } from '../../../../targets/target.ts';
@@ -30,7 +31,7 @@ export class HttpSession {
   readonly #node: NodeId;
   readonly #nodeAt: (address: string) => NodeId | undefined;
   /** By host and port. */
-  readonly #connections = new Map<string, HttpConnection>();
+  readonly #connections = new Map<string, HttpConnection[]>();
 
   /** `nodeAt` finds the node for the host of a URL. By default, all requests go to `node`. */
   constructor(host: ClientHost, node: NodeId, nodeAt = (_address: string): NodeId | undefined => undefined) {
@@ -39,7 +40,7 @@ export class HttpSession {
     this.#node = node;
   }
 
-  /** Sends one request at a time. Rejects with `DidNotHappen` if it was never sent. */
+  /** Concurrent requests get a connection each. Rejects with `DidNotHappen` if it was never sent. */
   exchange(request: ExchangeRequest): Promise<ExchangeAnswer> {
     return new Promise((resolve, reject) => {
       const url = new URL(request.url);
@@ -49,16 +50,44 @@ export class HttpSession {
     });
   }
 
+  /** Opens a connection, and closes it without a request. */
+  probe(node: NodeId, port: number, { timeoutMs, staysOpenMs }: ProbeTimes): Promise<ProbeOutcome> {
+    const { incarnation, tcp } = this.#host;
+    const { timers } = incarnation.runtime;
+    return new Promise((resolve) => {
+      const end = (outcome: ProbeOutcome): void =>
+        incarnation.handle(() => {
+          timer.cancel();
+          connection.close();
+          resolve(outcome);
+        });
+      let timer = timers.after(timeoutMs, () => end('timeout'));
+      const connection = tcp.connect(node, port, {
+        connected() {
+          timer.cancel();
+          timer = timers.after(staysOpenMs, () => end('open'));
+        },
+        data(_bytes, release) {
+          release();
+          end('open');
+        },
+        ended: () => end('closed'),
+        failed: (code) => end(new Error(`connect ${code}`)),
+      });
+    });
+  }
+
   close(): void {
-    for (const connection of this.#connections.values()) connection.close();
+    for (const connection of [...this.#connections.values()].flat()) connection.close();
   }
 
   #connectionTo(url: URL): HttpConnection {
-    const known = this.#connections.get(url.host);
-    if (known?.isUsable) return known;
-    known?.close();
+    const known = this.#connections.get(url.host) ?? [];
+    const usable = known.find(({ isUsable }) => isUsable);
+    if (usable !== undefined) return usable;
+    for (const old of known) if (!old.isBusy) old.close();
     const connection = new HttpConnection(this.#host, this.#nodeAt(url.hostname) ?? this.#node, url);
-    this.#connections.set(url.host, connection);
+    this.#connections.set(url.host, [...known.filter(({ isBusy }) => isBusy), connection]);
     return connection;
   }
 }
@@ -88,6 +117,10 @@ class HttpConnection {
         incarnation.handle(() => this.close(error), node);
       },
     });
+  }
+
+  get isBusy(): boolean {
+    return this.#pending !== undefined;
   }
 
   get isUsable(): boolean {

@@ -11,7 +11,13 @@ import type { ClusterView } from '../../../../nemesis/nemesis.ts';
 import { viewOfNodes } from '../../../../nemesis/services.ts';
 import type { Inspector } from '../../../../targets/api-definition.ts';
 import type { NodeId } from '../../../../targets/runtime.ts';
-import { type AnyClient, ClientDefect, type ClientError, type ServiceStart } from '../../../../targets/target.ts';
+import {
+  type AnyClient,
+  ClientDefect,
+  type ClientError,
+  type Service,
+  type ServiceStart,
+} from '../../../../targets/target.ts';
 import { StartFailure } from '../../../core/errors.ts';
 import { NS_PER_MS } from '../../../core/time.ts';
 import { printable } from '../../../core/wording.ts';
@@ -31,9 +37,9 @@ import { RunThreads } from '../process/thread-pool.ts';
 import { RunServers } from '../server/run-servers.ts';
 import { ServerDisks } from '../server/server-disks.ts';
 import { SimulatedClients } from './clients.ts';
+import { directChecks, type NodeChecks, openClient } from './direct-clients.ts';
 import { FirstStarts } from './first-starts.ts';
 import { HostSystems } from './host-systems.ts';
-import { HttpSession } from './http-session.ts';
 import { type Migrated, migratedFor } from './migrations.ts';
 import { serveStandIns } from './outside-hosts.ts';
 import { commandsOn, DIRECTORY, isServiceNode, SimulatedService } from './service.ts';
@@ -78,6 +84,11 @@ async function binariesFor(request: DeployRequest): Promise<RunBinaries | undefi
   return new RunBinaries(program, DIRECTORY, request);
 }
 
+function serviceIn({ program }: DeployRequest): Service {
+  if (program.kind !== 'service') throw new Error('the target is a protocol, which SimCluster runs');
+  return program;
+}
+
 const errorOfStart = (error: unknown): unknown =>
   error instanceof ClientDefect ? new StartFailure(`the clients did not start: ${error.message}`) : error;
 
@@ -100,6 +111,7 @@ export class ServiceCluster extends SimCluster {
   readonly #systems: HostSystems;
   readonly #service: SimulatedService;
   readonly #clientThread: SimulatedClients;
+  readonly #checks: NodeChecks;
   readonly #undecided: readonly string[];
   readonly #unknownHosts: ReadonlySet<string>;
   readonly #supervisor: Supervisor;
@@ -137,8 +149,7 @@ export class ServiceCluster extends SimCluster {
   }
 
   static #create(request: DeployRequest, { migrated, realFiles, addons, binaries }: Beginning): ServiceCluster {
-    const { program, nodes } = request;
-    if (program.kind !== 'service') throw new Error('the target is a protocol, which SimCluster runs');
+    const [program, { nodes }] = [serviceIn(request), request];
     const undecided = [...(migrated?.undecided ?? [])];
     const unknownHosts = new Set(migrated?.unknownHosts);
     const systems = new HostSystems(
@@ -230,18 +241,21 @@ export class ServiceCluster extends SimCluster {
     systems.addresses.add(OBSERVER);
     const { clock, hosts } = this;
     const logs = program.kind === 'service' ? program.logs : undefined;
-    const own = { clock, hosts, logs, systems, service, clients: () => this.#clientThread };
+    const own = { clock, hosts, logs, systems, service, clients: () => this.#clientThread, checks: () => this.#checks };
     const serviceNodes = binaries && records && new ServiceNodes({ ...own, binaries, records });
+    const observer = { nodes, addresses: systems.addresses, host: systems.of(this.addObserver(OBSERVER)) };
     this.#clientThread = new SimulatedClients({
+      ...observer,
       origin,
-      nodes,
       threads,
-      addresses: systems.addresses,
-      host: systems.of(this.addObserver(OBSERVER)),
       undecided: (reason) => undecided.push(reason),
       answer: serviceNodes && ((asked) => serviceNodes.answer(asked)),
     });
     const clients = this.#clientThread;
+    // Reproductions of Node.js services count on the times that the checks take in the thread.
+    const isDirect = binaries !== undefined && serviceIn(request).checksOverHttp === true;
+    this.#checks = isDirect ? directChecks({ ...observer, service: serviceIn(request) }) : clients;
+    if (!isDirect) clients.start();
     this.simulatedAccess = {
       invokeNemesis: (name, op) => clients.invokeNemesis(name, op),
       healNemesis: (name, failed) => clients.healNemesis(name, failed),
@@ -303,31 +317,16 @@ export class ServiceCluster extends SimCluster {
   openClient(name: NodeId, opening: ClientOpening): AnyClient {
     const { addresses } = this.#systems;
     addresses.add(name);
-    const { node, timeoutMs } = opening;
-    const host = this.#systems.of(this.addClient(name, node));
-    const { program } = this.#request;
-    if (program.kind !== 'service' || program.httpClient === undefined) return this.#clientThread.open(host, opening);
-    const session = new HttpSession(host, node, (address) => addresses.find(address));
-    const route = (_from: string, to: NodeId, port: number) => ({ host: addresses.of(to), port });
-    const client = program.httpClient({
-      node,
-      nodes: this.nodes,
-      timeoutMs,
-      route,
-      send: (request) => session.exchange(request),
-      wallMs: () => this.hostOf(name).clock.wall(),
-    });
-    return {
-      invoke: (invocation) => client.invoke(invocation),
-      get answeredBy() {
-        return client.answeredBy;
-      },
-      close: () => session.close(),
-    };
+    const host = this.#systems.of(this.addClient(name, opening.node));
+    return openClient(
+      { service: serviceIn(this.#request), nodes: this.nodes, addresses, host },
+      opening,
+      this.#clientThread,
+    );
   }
 
   async isReady(): Promise<boolean> {
-    return (await this.#clientThread.complaint()) === undefined;
+    return (await this.#checks.complaint()) === undefined;
   }
 
   async startAfresh(): Promise<void> {
@@ -465,20 +464,20 @@ export class ServiceCluster extends SimCluster {
 
   #startControl(earlierCrashes = 0): StartControl {
     const { clock, hosts } = this;
-    const [clients, systems] = [this.#clientThread, this.#systems];
+    const [clients, checks, systems] = [this.#clientThread, this.#checks, this.#systems];
     const pollMs = this.#binaries === undefined ? POLL_MS : POLL_MS_OF_BINARIES;
     let lastComplaint: string | undefined;
     return {
       nodes: this.nodes,
       async isReady() {
-        lastComplaint = await clients.complaint();
+        lastComplaint = await checks.complaint();
         return lastComplaint === undefined;
       },
       complaint: async (named, waiting) =>
         named === undefined ? lastComplaint : clients.complaint(named.name, waiting),
       inTurn: this.#request.inTurn,
       setUp: (named) => clients.setUp(named?.name),
-      status: (node) => clients.status(node).catch(() => undefined),
+      status: (node) => checks.status(node).catch(() => undefined),
       nowMs: () => clock.now() / NS_PER_MS,
       pause: (before) => new Promise((resolve) => clock.at(clock.now() + pollMs[before] * NS_PER_MS, resolve)),
       running(node) {

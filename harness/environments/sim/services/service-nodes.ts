@@ -17,6 +17,7 @@ import type { RunBinaries } from '../binaries/run-binaries.ts';
 import type { NodeHost, StartRules } from '../node.ts';
 import type { NodeAnswer, NodeRequest } from '../process/protocol.ts';
 import type { SimulatedClients } from './clients.ts';
+import type { NodeChecks } from './direct-clients.ts';
 import { damageFile } from './file-damage.ts';
 import type { HostSystems } from './host-systems.ts';
 import { commandsOn, type SimulatedService } from './service.ts';
@@ -85,6 +86,7 @@ interface Parts {
   readonly systems: HostSystems;
   readonly service: SimulatedService;
   clients(): SimulatedClients;
+  checks(): NodeChecks;
 }
 
 export class ServiceNodes implements FileFaults {
@@ -95,8 +97,8 @@ export class ServiceNodes implements FileFaults {
   }
 
   async readiness(): Promise<readonly Readiness[]> {
-    const { records, clients } = this.#parts;
-    const all = await clients().readiness(this.#nodesThatAre('inside').filter((node) => this.#host(node).up));
+    const { records, checks } = this.#parts;
+    const all = await checks().readiness(this.#nodesThatAre('inside').filter((node) => this.#host(node).up));
     return all.map((one) => ({ ...one, error: one.node && records.of(one.node).output.error }));
   }
 
@@ -169,11 +171,11 @@ export class ServiceNodes implements FileFaults {
   }
 
   #controlOf(host: NodeHost): MemberControl {
-    const { clock, clients, records, systems, service } = this.#parts;
+    const { clock, checks, records, systems, service } = this.#parts;
     return {
       nowMs: () => nsToMs(clock.now()),
       sleep: (ms) => this.#sleep(ms),
-      isReady: () => clients().isReadyAlone(host.id),
+      isReady: () => checks().isReadyAlone(host.id),
       condition: () => (host.up ? 'up' : records.of(host.id).hasEnded ? 'ended' : 'killed'),
       async erase() {
         host.kill('kill');
