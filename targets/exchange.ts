@@ -190,7 +190,7 @@ export function at(json: Json | undefined, ...path: readonly (string | number)[]
   let value = json;
   for (const step of path) {
     if (typeof value !== 'object' || value === null) return undefined;
-    value = Object.entries(value).find(([name]) => name === String(step))?.[1];
+    value = Object.prototype.propertyIsEnumerable.call(value, step) ? (Reflect.get(value, step) as Json) : undefined;
   }
   return value;
 }

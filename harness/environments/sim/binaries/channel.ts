@@ -3,12 +3,13 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { closeSync, readSync, writeSync } from 'node:fs';
 import { awaitPath, openFifo } from '../server/keeper.ts';
-import { readLong, writeLong } from './linux.ts';
+import { writeLong } from './linux.ts';
 import { COMMANDS, type Commands, FD, NOTES, type Note } from './protocol.ts';
 
 const HEADER_SIZE = 56;
 const BLOCK_SIZE = 2 ** 17;
 const LEAST_ROOM = 2 ** 14;
+const NO_BYTES = Buffer.alloc(0);
 const COMMAND_NUMBERS = new Map(COMMANDS.map((kind, number) => [kind, number]));
 
 /** The node cannot go on. */
@@ -31,6 +32,7 @@ export class Channel {
   #outEnd = 0;
   /** Notes keep views of it, so it is replaced and never overwritten. */
   #in = Buffer.alloc(0);
+  #inView: DataView = new DataView(this.#in.buffer);
   #inStart = 0;
   #inEnd = 0;
 
@@ -98,16 +100,21 @@ export class Channel {
 
   #next(): Note {
     this.#fill(HEADER_SIZE);
-    const size = HEADER_SIZE + this.#in.readInt32LE(this.#inStart + 4);
+    const size = HEADER_SIZE + this.#inView.getInt32(this.#inStart + 4, true);
     this.#fill(size);
-    const bytes = this.#in;
+    const view = this.#inView;
     const start = this.#inStart;
-    const kind = NOTES[bytes.readInt32LE(start)];
+    const kind = NOTES[view.getInt32(start, true)];
     if (kind === undefined) throw new LayerStuck('has overwritten the memory of the simulation');
     this.#inStart += size;
-    const value = (index: number): number => readLong(bytes, start + 8 + 8 * index);
+    const value = (index: number): number =>
+      view.getInt32(start + 12 + 8 * index, true) * 2 ** 32 + view.getUint32(start + 8 + 8 * index, true);
     const values = [value(0), value(1), value(2), value(3), value(4), value(5)] as const;
-    return { kind, values, bytes: bytes.subarray(start + HEADER_SIZE, start + size) };
+    return {
+      kind,
+      values,
+      bytes: size === HEADER_SIZE ? NO_BYTES : this.#in.subarray(start + HEADER_SIZE, start + size),
+    };
   }
 
   #fill(size: number): void {
@@ -117,6 +124,7 @@ export class Channel {
         this.#inEnd = this.#in.copy(block, 0, this.#inStart, this.#inEnd);
         this.#inStart = 0;
         this.#in = block;
+        this.#inView = new DataView(block.buffer, block.byteOffset, block.length);
       }
       const count = readSync(this.#notes, this.#in, this.#inEnd, this.#in.length - this.#inEnd, null);
       if (count === 0) throw new LayerStuck(LOST);

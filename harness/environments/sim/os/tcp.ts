@@ -52,32 +52,39 @@ interface Segment {
 }
 
 const EMPTY: Uint8Array = new Uint8Array(0);
+/** V8 keeps a small array in its heap. A view of each segment would move it out, which costs more than the rest. */
+const header = new Uint8Array(HEADER_SIZE);
+const headerView = new DataView(header.buffer);
 
 function encode({ type, fromPort, toPort, sequence, acknowledged, window, sqlCode = 0, payload }: Segment): Uint8Array {
   const bytes = new Uint8Array(HEADER_SIZE + payload.length);
-  const view = new DataView(bytes.buffer);
-  view.setUint8(0, TYPES.indexOf(type));
-  view.setUint16(1, fromPort);
-  view.setUint16(3, toPort);
-  view.setUint32(5, sequence);
-  view.setUint32(9, acknowledged);
-  view.setUint32(13, window);
-  view.setUint8(13, sqlCode);
-  bytes.set(payload, HEADER_SIZE);
+  headerView.setUint8(0, TYPES.indexOf(type));
+  headerView.setUint16(1, fromPort);
+  headerView.setUint16(3, toPort);
+  headerView.setUint32(5, sequence);
+  headerView.setUint32(9, acknowledged);
+  headerView.setUint32(13, window);
+  headerView.setUint8(13, sqlCode);
+  bytes.set(header);
+  if (payload.length > 0) bytes.set(payload, HEADER_SIZE);
   return bytes;
 }
 
+const byteAt = (bytes: Uint8Array, at: number): number => bytes[at] as number;
+const uint16At = (bytes: Uint8Array, at: number): number => (byteAt(bytes, at) << 8) | byteAt(bytes, at + 1);
+const uint32At = (bytes: Uint8Array, at: number): number => uint16At(bytes, at) * 2 ** 16 + uint16At(bytes, at + 2);
+
 export function decodeSegment(bytes: Uint8Array): Segment & { readonly sqlCode: number } {
-  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
+  if (bytes.length < HEADER_SIZE) throw new RangeError(`${bytes.length} bytes are no segment`);
   return {
-    type: TYPES[view.getUint8(0)] ?? 'RST',
-    fromPort: view.getUint16(1),
-    toPort: view.getUint16(3),
-    sequence: view.getUint32(5),
-    acknowledged: view.getUint32(9),
-    window: view.getUint32(13) & 0xff_ffff,
-    sqlCode: view.getUint8(13),
-    payload: bytes.subarray(HEADER_SIZE),
+    type: TYPES[byteAt(bytes, 0)] ?? 'RST',
+    fromPort: uint16At(bytes, 1),
+    toPort: uint16At(bytes, 3),
+    sequence: uint32At(bytes, 5),
+    acknowledged: uint32At(bytes, 9),
+    window: uint32At(bytes, 13) & 0xff_ffff,
+    sqlCode: byteAt(bytes, 13),
+    payload: bytes.length === HEADER_SIZE ? EMPTY : bytes.subarray(HEADER_SIZE),
   };
 }
 
@@ -114,8 +121,7 @@ export const dataOf = (bytes: Uint8Array): Uint8Array | undefined =>
   TYPES[bytes[0] ?? -1] === 'DATA' ? bytes.subarray(HEADER_SIZE) : undefined;
 
 /** Both ports of a segment as one number. Undefined for a message of UDP. */
-export const portsOf = (bytes: Uint8Array): number | undefined =>
-  TYPES[bytes[0] ?? -1] && new DataView(bytes.buffer, bytes.byteOffset).getUint32(1);
+export const portsOf = (bytes: Uint8Array): number | undefined => TYPES[bytes[0] ?? -1] && uint32At(bytes, 1);
 
 /** What a process learns about one of its connections. */
 export interface ConnectionListener {
