@@ -2,17 +2,21 @@
  * `npm run bench binaries -- PART [SYSTEM...]`: measures unchanged servers in the simulation. Each row is printed when it
  * is done, so a later call can go on with the other systems.
  *
- * - `cost`: the processor time of an operation of etcd, beside that with real processes.
+ * - `cost [CHECKOUT]`: the processor time of an operation of etcd, beside that with real processes, and of another build.
+ * - `answer [CHECKOUT]`: the processor time of the README's command for etcd, beside that of another build and its README.
  * - `repeats`: ten runs of one seed under faults, two at a time, from other folders and with other cores.
  * - `verdicts`: safe and weak settings, beside the verdicts of real processes. Those need root.
  * - `stale-read [affected|repaired] [SEED...]`: default campaigns of five minutes on the two versions of etcd.
  * - `backends`: PostgreSQL and Redis of a backend as unchanged programs, beside the preloaded library.
+ *
+ * `--rounds=N` sets how often times are measured.
  */
 import { createHash } from 'node:crypto';
 import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { availableParallelism, loadavg, tmpdir } from 'node:os';
-import { dirname, join } from 'node:path';
+import { dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { parseArgs } from 'node:util';
 import { execa } from 'execa';
 import { parse } from 'yaml';
 import { serverPath } from '../harness/environments/launch/server-command.ts';
@@ -46,26 +50,28 @@ const SYSTEMS: { readonly [name: string]: System } = {
   pysyncobj: { row: 'pysyncobj-journal', safe: '--nemesis kill:all', weak: POWER },
 };
 const SHORT = '--nodes 3 --time-limit 10 --nemesis-interval 3';
-const [ROUNDS, MS_PER_TICK] = [3, 10];
+const MS_PER_TICK = 10;
 
 const folder = mkdtempSync(join(tmpdir(), 'harness-bench-'));
-const [part, ...named] = process.argv.slice(2);
+const given = parseArgs({ allowPositionals: true, options: { rounds: { type: 'string', default: '3' } } });
+const [[part, ...named], rounds] = [given.positionals, Number(given.values.rounds)];
 const rowNamed = (name?: string) => readBugs(join(ROOT, 'examples/field')).find((one) => one.name === name);
 
 async function test(
   flags: string,
   { project, programs }: Installed = { project: folder, programs: [] },
-  isPinned = false,
+  { isPinned = false, root = ROOT, defaults = ['--seed', '1', '--no-shrink'] } = {},
 ) {
   const words = [
-    join(ROOT, 'bin/harness.js'),
-    ...`test --seed 1 --no-shrink --json ${flags}`.split(' '),
+    join(root, 'bin/harness.js'),
+    ...`test --json ${flags}`.split(' '),
+    ...defaults,
     '--store',
     join(folder, 'store'),
   ];
   const options = {
     cwd: project,
-    env: { PATH: [...programs, process.env.PATH].join(':') },
+    env: { PATH: [...programs, process.env.PATH].join(':'), HARNESS_IS_BUILT: '1' },
     reject: false,
     timeout: 600_000,
   };
@@ -76,25 +82,47 @@ async function test(
   return JSON.parse(stdout) as TestResult;
 }
 
-/** The processor time of the command and of all its nodes. */
-async function costOf(flags: string): Promise<{ readonly ms: number; readonly operations: number }> {
-  const spentMs = (): number => {
-    const fields = readFileSync('/proc/self/stat', 'latin1').split(') ')[1]?.split(' ') ?? [];
-    return (Number(fields[13]) + Number(fields[14])) * MS_PER_TICK;
-  };
+/** The processor time of all ended commands and their nodes. */
+function spentMs(): number {
+  const fields = readFileSync('/proc/self/stat', 'latin1').split(') ')[1]?.split(' ') ?? [];
+  return (Number(fields[13]) + Number(fields[14])) * MS_PER_TICK;
+}
+
+async function costOf(flags: string, root: string): Promise<{ readonly ms: number; readonly operations: number }> {
   const beforeMs = spentMs();
-  const { valid, operations } = await test(flags);
+  const { valid, operations } = await test(flags, undefined, { root });
   if (valid !== true) throw new Error(`${flags} is not valid`);
   return { ms: spentMs() - beforeMs, operations };
 }
 
+async function compareAnswers(roots: readonly string[]): Promise<void> {
+  // The first run of a build compiles the layer.
+  for (const root of roots) await test('--target etcd --env sim --nodes 1 --time-limit 0.1', undefined, { root });
+  for (let round = 1; round <= rounds; round++) {
+    for (const root of roots) {
+      const [flags] = /--target etcd --env sim.*/.exec(readFileSync(join(root, 'README.md'), 'utf8')) ?? [];
+      if (flags === undefined) throw new Error(`the README of ${root} has no command for etcd`);
+      const beforeMs = spentMs();
+      const { valid, calls } = await test(flags, undefined, { root, defaults: [] });
+      if (valid !== false || calls?.isExact !== true) throw new Error(`${flags} gives no exact failure in ${root}`);
+      console.log(`round ${round}, ${root}: ${spentMs() - beforeMs} ms, with ${calls.count} calls in the run`);
+    }
+  }
+}
+
+interface Way {
+  readonly name: string;
+  readonly flags: string;
+  readonly root?: string;
+}
+
 /** An operation costs the difference between a busy run and a nearly idle one of the same length. */
-async function compareCosts(ways: { readonly [name: string]: string }): Promise<void> {
-  for (const flags of Object.values(ways)) await test(`${flags} --time-limit 1`);
-  for (let round = 1; round <= ROUNDS; round++) {
-    for (const [name, flags] of Object.entries(ways)) {
-      const idle = await costOf(`${flags} --time-limit 10 --rate 3`);
-      const busy = await costOf(`${flags} --time-limit 10 --rate 200`);
+async function compareCosts(ways: readonly Way[]): Promise<void> {
+  for (const { flags, root = ROOT } of ways) await test(`${flags} --time-limit 1`, undefined, { root });
+  for (let round = 1; round <= rounds; round++) {
+    for (const { name, flags, root = ROOT } of ways) {
+      const idle = await costOf(`${flags} --time-limit 10 --rate 3`, root);
+      const busy = await costOf(`${flags} --time-limit 10 --rate 200`, root);
       const ms = (busy.ms - idle.ms) / (busy.operations - idle.operations);
       console.log(`round ${round}, ${name}: ${ms.toFixed(2)} ms for an operation, ${idle.ms} ms for a nearly idle run`);
     }
@@ -129,7 +157,7 @@ async function countRepeats(target: string, { project, programs }: Installed): P
   const counts = new Map<string, number>();
   const fiveTimes = async (place: Installed): Promise<void> => {
     for (let round = 0; round < 5; round++) {
-      const { run, calls } = await test(flags, place, round === 4);
+      const { run, calls } = await test(flags, place, { isPinned: round === 4 });
       const hash = createHash('sha256');
       for (const file of readdirSync(run ?? '', { recursive: true, encoding: 'utf8' }).sort())
         if (/^(?:history\.jsonl|nodes.*\.log)$/.test(file)) hash.update(readFileSync(join(run ?? '', file)));
@@ -179,18 +207,23 @@ async function searchStaleRead(): Promise<void> {
 
 try {
   console.log(`Node.js ${process.versions.node}, ${availableParallelism()} cores, load ${loadavg()[0]?.toFixed(1)}`);
+  const roots = [ROOT, ...named].map((root) => resolve(root));
   if (part === 'cost')
-    await compareCosts({ simulated: '--target etcd --nodes 3 --env sim', real: '--target etcd --nodes 3 --env local' });
+    await compareCosts([
+      ...roots.map((root) => ({ name: `simulated by ${root}`, flags: '--target etcd --nodes 3 --env sim', root })),
+      { name: 'real', flags: '--target etcd --nodes 3 --env local' },
+    ]);
+  else if (part === 'answer') await compareAnswers(roots);
   else if (part === 'repeats') await forSystems(countRepeats);
   else if (part === 'verdicts') await forSystems(compareVerdicts);
   else if (part === 'stale-read') await searchStaleRead();
   else if (part === 'backends')
-    await compareCosts({
-      preloaded: backendWith('preloaded.json', (line) => line.split(' ')),
-      unchanged: backendWith('unchanged.json', (line) => ['sh', '-c', `exec ${line}`]),
-    });
+    await compareCosts([
+      { name: 'preloaded', flags: backendWith('preloaded.json', (line) => line.split(' ')) },
+      { name: 'unchanged', flags: backendWith('unchanged.json', (line) => ['sh', '-c', `exec ${line}`]) },
+    ]);
   else {
-    console.error('Name a part: cost, repeats, verdicts, stale-read or backends.');
+    console.error('Name a part: cost, answer, repeats, verdicts, stale-read or backends.');
     process.exitCode = 254;
   }
 } finally {

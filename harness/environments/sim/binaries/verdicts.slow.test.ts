@@ -63,6 +63,12 @@ describe.skipIf(without('etcd'))('real etcd in the simulation', () => {
     );
   });
 
+  test.each(['watch', 'lock'])('passes the workload %s, twice with the same calls', ONLY_IN_FULL_RUN, async (name) => {
+    const flags = `--workload ${name} --nemesis operator:transfer`;
+    const [first, again] = [await run(flags), await run(flags)];
+    expect([first.valid, again.calls?.hash]).toEqual([true, first.calls?.hash ?? 'missing']);
+  });
+
   test('shows the published stale read with the command of the README', ONLY_IN_FULL_RUN, async ({ skip }) => {
     skip(!String(execFileSync('etcd', ['--version'])).includes(' 3.4.23'), 'the seed is that of etcd 3.4.23');
     const readme = readFileSync(join(TESTING, '../../README.md'), 'utf8');

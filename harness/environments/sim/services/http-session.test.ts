@@ -140,3 +140,21 @@ test('a paused client sends nothing', async () => {
   pair.incarnation.host.resume();
   expect(await pair.drive(answer)).toMatchObject({ body: 7 });
 });
+
+test('concurrent requests get a connection each, and later ones use these again', async () => {
+  const pair = new SimulatedPair(80, [SEVEN]);
+  for (let round = 0; round < 2; round++) {
+    const answers = [1, 2].map(() => pair.session.exchange({ url: 'http://n1/', timeoutMs: 100 }));
+    expect(await pair.drive(Promise.all(answers))).toMatchObject([{ body: 7 }, { body: 7 }]);
+  }
+  expect(pair.received).toHaveLength(2);
+});
+
+test.each([
+  [80, false, 'open'],
+  [80, true, 'timeout'],
+  [81, false, new Error('connect ECONNREFUSED')],
+])('a probe of port %d (partitioned: %s) gives %s', async (port, isCut, outcome) => {
+  const pair = Object.assign(new SimulatedPair(80, [SEVEN]), { isCut });
+  expect(await pair.drive(pair.session.probe('n1', port, { timeoutMs: 100, staysOpenMs: 50 }))).toEqual(outcome);
+});
