@@ -17,7 +17,7 @@ import { instant } from '../explain/telling.ts';
 import { expectValid, run } from '../library/library.ts';
 import { replay } from '../library/replay.ts';
 import { gatherReport } from '../report/html/gather.ts';
-import { expectRefusal, Sandbox, type StoredResult } from '../testing/cli.ts';
+import { expectRefusal, Sandbox, type StoredResult, terminal } from '../testing/cli.ts';
 import { reasonToSkip } from '../testing/optional.ts';
 import { inGate, ONLY_IN_FULL_RUN } from '../testing/rows.ts';
 
@@ -108,6 +108,14 @@ describe.skipIf(!canRun)('a failure of an unchanged program', () => {
     if (state !== 'down') return;
     const { out } = await sandbox.run(`replay ${result.run} --signal quit --node n1 --at ${(from + to) / 2}`);
     expect(out.replaceAll(/\s+/g, ' ')).toContain(`up until ${instant(from * 1e9)} and from ${instant(to * 1e9)} on`);
+  });
+
+  test('gets the file of its own run from a test, and a shorter one from shrink', async () => {
+    const { result } = await sandbox.json(`test ${PLAN} ${FAULTS}`, { isExplained: true });
+    const { finding } = JSON.parse(readFileSync(join(result.run, 'reproduction.json'), 'utf8'));
+    expect(finding).toMatchObject({ calls: { ...result.calls, isExact: true }, hitRate: { runs: 0 } });
+    const { before, after } = (await sandbox.json<ShrunkFile>(`shrink ${result.run}`)).result;
+    expect(after.seconds).toBeLessThan(before.seconds / 2);
   });
 
   test('has a smaller file, which only many seeds can call repaired', ONLY_IN_FULL_RUN, async () => {
@@ -249,4 +257,23 @@ describe.skipIf(!canRun)('a failure of an unchanged program', () => {
       await expect(expectValid(result, { shrink: false })).rejects.toThrow('Exact: no: at ');
     },
   );
+});
+
+test.skipIf(!canRun)('a slow start shows its progress, and an interruption ends it with its logs', async () => {
+  const target = {
+    name: 'slow',
+    nodes: [1, 1],
+    ports: 8080,
+    local: { command: ['sh', '-c', 'echo loading; while :; do sleep 0.01; done'] },
+    ready: { within: 600 },
+    operations: { read: { request: 'GET /{{key}}' }, write: { request: 'PUT /{{key}}', body: '{{value}}' } },
+  };
+  sandbox.write('slow.json', JSON.stringify(target));
+  const stop = new AbortController();
+  const bar = terminal((text) => {
+    if (/starting, (?!0\.0)/.test(text)) setImmediate(() => stop.abort('SIGINT'));
+  });
+  const { out } = await sandbox.run('test --target slow.json --env sim --seed 1', { bar, interrupted: stop.signal });
+  expect(out.replaceAll(/\s+/g, ' ')).toContain('interrupted before its cluster was ready');
+  expect(readFileSync(sandbox.path('store/latest/nodes/n1.log'), 'utf8')).toContain('loading');
 });

@@ -4,7 +4,7 @@
  * instead.
  */
 import { SingleBar } from 'cli-progress';
-import type { OnStep, RunProgress } from '../runner/run-options.ts';
+import type { OnStep, RunProgress, StartProgress } from '../runner/run-options.ts';
 import { AS_LINES, PROGRESS_VARIABLE, progressLine } from '../serve/progress-lines.ts';
 import type { Session } from './command.ts';
 import type { Output } from './io.ts';
@@ -78,6 +78,21 @@ export function runProgress(progress: Progress): (at: RunProgress) => void {
     }
     const text = `${at.isReplay ? 'replaying the failure,' : phase} ${nowSeconds.toFixed(0)} s, ${operations.toLocaleString('en-US')} operations`;
     progress.update(text, nowSeconds, totalSeconds);
+  };
+}
+
+/** Without a terminal, a start prints a line after this time, and again whenever its time has doubled. */
+const SILENT_START_S = 10;
+
+export function startProgress(progress: Progress, { io, isJson }: Session): (at: StartProgress) => void {
+  let dueSeconds = SILENT_START_S;
+  return ({ realSeconds, simulatedSeconds, limitSeconds, logFolder }) => {
+    const passed = `${simulatedSeconds.toFixed(1)} s of simulated time`;
+    progress.update(`starting, ${passed}`, simulatedSeconds, limitSeconds);
+    if (io.bar !== undefined || isJson || realSeconds < dueSeconds) return;
+    dueSeconds = 2 * realSeconds;
+    const logs = logFolder === undefined ? '' : `; its logs go to ${logFolder}`;
+    io.stderr.write(`the cluster is still starting, after ${passed}${logs}\n`);
   };
 }
 

@@ -129,7 +129,9 @@ export interface DeployRequest extends GivenOptions {
   readonly signals?: readonly TimedSignal[] | undefined;
   /** Allows a simulated service to use the threads of ended processes, and is called when it does. */
   readonly onThreadReuse?: (() => void) | undefined;
-  /** Ends the wait for real services that are not ready yet, with a StartFailure. */
+  /** @internal Gets the clock of simulated services when their start begins. */
+  readonly onStartClock?: ((clock: RunClock) => void) | undefined;
+  /** Ends the wait for services that are not ready yet, with a StartFailure. */
   readonly signal?: AbortSignal | undefined;
   /** Ends a simulation at once, also during its start: `drive` rejects with the reason. */
   readonly abandon?: AbortSignal | undefined;

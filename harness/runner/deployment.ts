@@ -29,6 +29,7 @@ import { ReportedTerms } from './promises/terms.ts';
 import { PromiseFindings } from './promises/verdict.ts';
 import { Script } from './replay/script.ts';
 import type { DeploymentSteps, LiveOptions } from './run-options.ts';
+import { watchStart } from './start-watch.ts';
 import type { RunWriter } from './storing/run-writer.ts';
 import { Coverage } from './watchers/coverage.ts';
 import { LeaderChanges } from './watchers/leader-changes.ts';
@@ -114,6 +115,7 @@ export async function deploy<T>(
     if (cluster !== undefined && isNew && !seesSteps) terms?.see(node, status, cluster.clock.now());
     if (isNew && status.version) writer.addReportedVersion(target.name, hideSecrets(String(status.version)));
   };
+  const start = watchStart(program, writer, options);
   const deployment = environment.deploy({
     program,
     origin: programOrigin(target, { bug, settings, ...(zones && { zones }) }),
@@ -138,6 +140,7 @@ export async function deploy<T>(
     ...optionsIn(plan),
     logFolder: logs.folder,
     step: steps.step,
+    onStartClock: start.follow,
     onServer: (name, version) => writer.addServer(name, version),
     onMachine: writer.madeWith && ((name, fingerprint) => writer.addServer(name, fingerprint, 'machine')),
     log(node, line) {
@@ -163,7 +166,7 @@ export async function deploy<T>(
     measured: options.isTrial && plan.limits === undefined ? undefined : durations.record,
   });
   try {
-    cluster = await deployment;
+    cluster = await deployment.finally(start.end);
     writer.useClock(cluster.clock);
     const faults = supportedFaults(cluster, test);
     await delayZones(cluster, plan);
@@ -186,6 +189,8 @@ export async function deploy<T>(
     await cluster?.stop();
     await logs.hideSecrets(nodeNames(plan));
     logs.discard();
+    // A call that the simulation lacks has not caused an interruption.
+    if (error instanceof StartFailure && options.signal?.aborted && parts.failed === undefined) throw error;
     const failed = error instanceof StartFailure ? parts.causeOf(error) : parts.failed;
     throw failed === undefined || options.abandon?.aborted ? error : new PartFailedAtStart(failed);
   }

@@ -47,6 +47,8 @@ export interface RunOptions {
   /** Limits which checkers judge the run, and how much they may cost. */
   readonly judging?: CheckingOptions;
   onProgress?(progress: RunProgress): void;
+  /** @internal Called once a second of real time while simulated services start. */
+  onStarting?(progress: StartProgress): void;
   /** Reports problems that do not change the verdict, such as a full disk. */
   warn?(text: string): void;
   /** Called when a slow part of the deployment begins. */
@@ -73,6 +75,15 @@ export interface RunProgress {
   readonly spent?: number;
   /** @internal The run has failed, and is replayed to compare its calls. */
   readonly isReplay?: true;
+}
+
+/** @internal */
+export interface StartProgress {
+  readonly realSeconds: number;
+  readonly simulatedSeconds: number;
+  /** The simulated time after which the start fails. Named services can take longer, because each has its own. */
+  readonly limitSeconds: number;
+  readonly logFolder: string | undefined;
 }
 
 /** A part of the deployment that may take long, such as pulling an image. */

@@ -48,7 +48,7 @@ import { prepareFabric } from '../fabric.ts';
 import { storeOf, writableStoreOf } from '../output-file.ts';
 import { replayLineWithConfig } from '../plan-flags.ts';
 import { printRun } from '../print-result.ts';
-import { Progress, runProgress } from '../progress.ts';
+import { Progress, runProgress, startProgress } from '../progress.ts';
 
 const MAX_RUNS = 10_000;
 const SEARCHING = 'the exact schedule did not reproduce it; searching near it (--exact skips this)';
@@ -240,6 +240,7 @@ async function runAgain(
       if (!warned.has(text)) session.warn(text);
       warned.add(text);
     },
+    onStarting: startProgress(progress, session),
     onProgress: (at: RunProgress) => runProgress(progress)(at),
   };
   let done = 0;

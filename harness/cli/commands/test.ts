@@ -24,7 +24,7 @@ import { harderSearch } from '../harder-search.ts';
 import { writableStoreOf } from '../output-file.ts';
 import { loadOwnTarget, openLoadFrom, PLAN_FLAGS, planFrom, replayLineWithConfig } from '../plan-flags.ts';
 import { printRun } from '../print-result.ts';
-import { Progress, runProgress, stepList } from '../progress.ts';
+import { Progress, runProgress, startProgress, stepList } from '../progress.ts';
 import { JOBS_FLAG, jobsOf } from '../shared-flags.ts';
 
 export const test: Command = {
@@ -131,6 +131,7 @@ function runAndStore(run: OneRun, session: Session): Promise<TestResult> {
       signal: session.io.interrupted,
       warn: (text) => session.warn(text),
       onStep: stepList(session),
+      onStarting: startProgress(progress, session),
       onProgress: runProgress(progress),
     }),
   ).finally(() => progress.end());

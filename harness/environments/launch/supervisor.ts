@@ -9,7 +9,7 @@ import type { Inquiry, NodeStatus, Service, ServiceStart } from '../../../target
 import { StartFailure } from '../../core/errors.ts';
 import { reasonIn, remedyFor } from './failure-reason.ts';
 
-const START_TIMEOUT_S = 30;
+export const START_TIMEOUT_S = 30;
 /** For each request about readiness or status. */
 export const INQUIRY_TIMEOUT_MS = 1_000;
 

@@ -63,6 +63,7 @@ async function replayed(first: Traced, run: Run, options: RunOptions): Promise<C
       ...(judging && { judging }),
       // The first run has given the same warnings.
       warn: () => undefined,
+      onStarting: (at) => options.onStarting?.(at),
       onProgress: (at) => options.onProgress?.({ ...at, isReplay: true }),
     });
     const difference = differenceOf(first, second);

@@ -99,7 +99,7 @@ function keyOf({ origin, nodes }: DeployRequest, program: Service, services: rea
 }
 
 async function migrateAnew(request: DeployRequest, services: readonly ServiceStart[], migrate: Migrate): Promise<Kept> {
-  const { program, origin, nodes, logFolder, onServer, breakpoint, abandon } = request;
+  const { program, origin, nodes, logFolder, onServer, breakpoint, signal, abandon, onStartClock } = request;
   const log: [node: NodeId, line: string][] = [];
   const realFiles = new RealFiles();
   const running = services.flatMap((service) => service.nodes);
@@ -117,6 +117,8 @@ async function migrateAnew(request: DeployRequest, services: readonly ServiceSta
     log: (node, line) => log.push([node, line]),
     observer: { sent, delivered() {}, dropped() {}, state() {} },
     abandon: abandon === undefined ? callsOther.signal : AbortSignal.any([abandon, callsOther.signal]),
+    signal,
+    onStartClock,
     logFolder,
     onServer,
     breakpoint,

@@ -138,7 +138,7 @@ export class ServiceCluster extends SimCluster {
       // The clocks must not be behind the times in the data.
       if (migrated !== undefined) await cluster.#runUntil(migrated.endNs);
       for (const host of cluster.hosts.values()) if (host.hasFinished) host.reportState();
-      await cluster.drive(cluster.#start());
+      await cluster.#driveStart(cluster.#start());
       addons.isStarting = false;
       cluster.#spareServers();
       return cluster;
@@ -290,7 +290,7 @@ export class ServiceCluster extends SimCluster {
   /** Starts only these services, saves what they leave, and stops. Undefined if the servers cannot be saved. */
   async #migrate(services: readonly ServiceStart[]): Promise<Migrated | undefined> {
     try {
-      await this.drive(this.#supervisor.startInOrder(this.#startControl(), services));
+      await this.#driveStart(this.#supervisor.startInOrder(this.#startControl(), services));
       this.#servers.shutDown();
       for (let ms = 0; ms < SHUTDOWN_LIMIT_MS && !this.#servers.areShutDown; ms += POLL_MS.ready) {
         await this.#runUntil(this.clock.now() + POLL_MS.ready * NS_PER_MS);
@@ -307,6 +307,23 @@ export class ServiceCluster extends SimCluster {
       throw errorOfStart(error);
     } finally {
       await this.stop();
+    }
+  }
+
+  /** A start can take minutes of real time, so an interruption does not wait for its next check. */
+  async #driveStart(start: Promise<void>): Promise<void> {
+    const { signal, onStartClock } = this.#request;
+    onStartClock?.(this.clock);
+    let interrupt = (): void => undefined;
+    const interrupted = new Promise<never>((_resolve, reject) => {
+      interrupt = () => reject(new StartFailure('the start was interrupted'));
+    });
+    if (signal?.aborted === true) interrupt();
+    signal?.addEventListener('abort', interrupt);
+    try {
+      await this.drive(Promise.race([start, interrupted]));
+    } finally {
+      signal?.removeEventListener('abort', interrupt);
     }
   }
 
@@ -349,7 +366,7 @@ export class ServiceCluster extends SimCluster {
   }
 
   #start(): Promise<void> {
-    const { firstStart, random, signal } = this.#request;
+    const { firstStart, random } = this.#request;
     if (firstStart === undefined) return this.#supervisor.start(this.#startControl());
     const [service, binaries] = [this.#service, this.#binaries];
     const starts = new FirstStarts(firstStart, {
@@ -362,7 +379,6 @@ export class ServiceCluster extends SimCluster {
       erase: () => this.#erase(),
       // The preparation of another node may need this one, as a base backup does.
       mayCrash: (node) =>
-        signal?.aborted !== true &&
         !this.#servers.nodes.includes(node) &&
         !service.installationOf(node).isFounding &&
         !this.nodes.some((one) => service.installationOf(one).isPreparing),
