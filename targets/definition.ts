@@ -405,6 +405,11 @@ export interface Deployment {
   /** Files and folders in the directory of each node that the stored run keeps. */
   readonly logs?: readonly string[] | undefined;
   /**
+   * System calls such as `io_uring_setup`, and paths in `/proc`, `/sys` or `/dev`, that the programs do without. If the
+   * simulation refuses one of them, a later failure still counts.
+   */
+  readonly worksWithout?: readonly string[] | undefined;
+  /**
    * Your own placeholders. Each one joins a text for every node, such as
    * `n1=http://10.0.0.1:2380,n2=http://10.0.0.2:2380`.
    */

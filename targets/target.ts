@@ -418,6 +418,8 @@ export interface Service extends NodeStart {
   readonly sharesTemporaryFolder?: true;
   /** @internal For each node whose programs the simulation runs unchanged, the name of their user. */
   readonly binaryUserOn?: (node: NodeId) => string | undefined;
+  /** @internal See the field of a definition. */
+  readonly worksWithout?: readonly string[];
   /** The folder of its target file, whose files its commands may name. */
   readonly folder?: string;
   /** Programs that must be installed on the PATH, except in containers. */

@@ -365,6 +365,7 @@ const isRecordShape = object({
   episodeWarnings: optional(listOf(text)),
   changedMeanings: optional(listOf(text)),
   trials: optional(object({ names: listOf(text), begun: whole, failovers: whole })),
+  sometimes: optional(byName(whole)),
   crashPoints: optional(byName(whole)),
   plannedTrials: optional(texts),
   leaderChanges: optional(whole),

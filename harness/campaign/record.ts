@@ -63,6 +63,8 @@ export interface RunRecord extends RunNumber {
   readonly trials?: TrialCounts;
   /** The number of crashes at each point of the write path that `crash` has seen. */
   readonly crashPoints?: { readonly [point: string]: number };
+  /** How often each `sometimes` or `reachable` assertion of the nodes has held. */
+  readonly sometimes?: { readonly [assertion: string]: number };
   /** The trials that it would have played with enough time. */
   readonly plannedTrials?: readonly string[];
   /** How often another node became the leader. Left out if no node reported that it leads. */

@@ -13,6 +13,17 @@ export interface PartFailure {
   readonly agoMs?: number;
   /** The part lacks what the system needs. If the system has `passed` the gap, the run goes on, and can be valid. */
   readonly gap?: 'passed' | 'stuck' | undefined;
+  /** Set if the program got an error for a gap that it passed. `call` is as `worksWithout` of a target names it. */
+  readonly refusal?: { readonly call: string; readonly isDeclared: boolean } | undefined;
+}
+
+/** A failure or a gap, as its run has noted it. */
+export interface FailedPart extends PartFailure {
+  readonly timeNs: number;
+  /** The first failure of the system that it excuses. */
+  readonly afterwards?: string | undefined;
+  /** With this field in the target, no refused call of the run would excuse anything. */
+  readonly worksWithout?: readonly string[] | undefined;
 }
 
 export type OnPartFailure = (failure: PartFailure) => void;

@@ -3,6 +3,7 @@
  * cannot express, such as unknown placeholders.
  */
 
+import { isCallName } from '../environments/sim/binaries/call-names.ts';
 import { z } from 'zod';
 import { levelNames } from '../../checkers/isolation/levels.ts';
 import type {
@@ -87,6 +88,11 @@ function groupsOf(pattern: string): number | undefined {
 const isPattern = (text: string): boolean => (groupsOf(text) ?? 0) > 0;
 
 const LINE_PATTERN = 'expected a regular expression for a line of a log, such as checksum mismatch';
+const CALL_OR_PATH = 'expected the name of a system call, such as io_uring_setup, or a path in /proc, /sys or /dev';
+const callOrPath = z
+  .string(CALL_OR_PATH)
+  .refine((text) => isCallName(text) || /^\/(?:proc|sys|dev)(?:\/[^/]+)*$/.test(text), CALL_OR_PATH);
+
 const linePatterns = z.array(
   nonEmptyText.refine((pattern) => groupsOf(pattern) !== undefined, LINE_PATTERN),
   'expected a list of regular expressions, such as ["checksum mismatch"]',
@@ -498,6 +504,7 @@ export const definitionSchema = strictFields({
   founding,
   files: files.optional(),
   logs: z.array(nonEmptyText, 'expected a list of files or folders').optional(),
+  worksWithout: z.array(callOrPath, 'expected a list of system calls, such as [io_uring_setup]').optional(),
   lists: lists.optional(),
   sharesAddresses: flag.optional(),
   ready: z.union([ready, code<Code<'ready'>>()]).optional(),

@@ -26,7 +26,7 @@ import type {
 } from '../../targets/target.ts';
 import type { ChangedMeaning } from '../core/changed-meanings.ts';
 import type { Durations } from '../core/durations.ts';
-import type { OnPartFailure, PartFailure } from '../core/own-parts.ts';
+import type { OnPartFailure, FailedPart } from '../core/own-parts.ts';
 import type { Random } from '../core/random.ts';
 import type { CausalEvent } from './causality.ts';
 import type { Choice, MadeChoice } from './choice.ts';
@@ -107,6 +107,8 @@ export interface DeployRequest extends GivenOptions {
   readonly observer?: ClusterObserver | undefined;
   /** Folder to which log files of a service are copied when the run ends. They are not kept if it is left out. */
   readonly logFolder?: string | undefined;
+  /** @internal Receives each line of these files when it is written, if the environment sees that. */
+  readonly onFileLine?: ((node: NodeId, line: string) => void) | undefined;
   /** Wraps each slow part of the deployment, so that the caller can show progress. */
   readonly step?: RunStep | undefined;
   /** Receives the version of each program that the service requires, or the id of each of its images. */
@@ -219,6 +221,8 @@ export interface RunClock {
 
 /** A running cluster: its nodes, clients, clock and faults. */
 export interface Cluster {
+  /** @internal Whether `onFileLine` has got the lines of this file, whose path begins in the log folder of its node. */
+  hasReportedLines?(node: NodeId, path: string): boolean;
   readonly nodes: readonly NodeId[];
   readonly clock: RunClock;
   /** The faults that this cluster supports. */
@@ -319,9 +323,15 @@ export interface ClusterReport {
    */
   readonly undecided?: readonly string[];
   /** @internal The first part of the harness that failed. Nothing from that time on is judged. The runner adds this. */
-  readonly failedPart?:
-    | (PartFailure & { readonly timeNs: number; readonly afterwards?: string | undefined })
-    | undefined;
+  readonly failedPart?: FailedPart | undefined;
+  /** @internal The calls that the simulation refused before the cluster was ready. The runner adds this. */
+  readonly refusedAtStart?: FailedPart | undefined;
+  /** @internal The names of these, and of the refused calls under `worksWithout`. The runner adds this. */
+  readonly refusedCalls?: readonly string[];
+  /** @internal Set exactly for unchanged programs in the simulation. The runner adds this. */
+  readonly lastLines?: { readonly [node: NodeId]: readonly string[] };
+  /** @internal See `Tested`. The runner adds this. */
+  readonly sometimes?: { readonly [assertion: string]: number };
   /** @internal The report that counts if the run fails after a gap of the simulation. The runner adds this. */
   readonly beforeGap?: ClusterReport | undefined;
   /** When the simulation cut off a storm of messages or timers. The later history is not judged. */

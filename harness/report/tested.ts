@@ -3,7 +3,7 @@ import type { Validity } from '../../checkers/checker.ts';
 import { changedMeaningsNote } from '../core/changed-meanings.ts';
 import type { Durations } from '../core/durations.ts';
 import type { MadeWith } from '../core/versions.ts';
-import { count, duration, number, wordsOf } from '../core/wording.ts';
+import { count, duration, number, printable, wordsOf } from '../core/wording.ts';
 import { serialWarnings } from '../episodes/serial/verdict.ts';
 import { episodeLines, groupLines, limitLines } from '../episodes/verdict.ts';
 import { byFamily, hasEffect, type InjectedFaults, type Served, type Tested } from '../runner/verdict/tested.ts';
@@ -78,8 +78,21 @@ const requestRows = ({ answers = {}, calls = {} }: Tested): readonly Row[] => [
   ...answerRows(calls, 'Outside'),
 ];
 
-function notTriedRows({ notTried, notReached, unseen = [] }: Tested): readonly Row[] {
-  const missed = [...unseen, ...(notTried.length === 0 ? [] : [`nemesis ${notTried.join(', ')}`]), ...notReached];
+/** One clause, or none if each assertion has held. */
+export function neverHeld(sometimes: Tested['sometimes'] = {}): readonly string[] {
+  const names = Object.entries(sometimes).flatMap(([name, times]) => (times === 0 ? `"${printable(name)}"` : []));
+  return names.length === 0
+    ? []
+    : [`the assertion${names.length > 1 ? 's' : ''} ${names.join(', ')}, which never held`];
+}
+
+function notTriedRows({ notTried, notReached, unseen = [], sometimes }: Tested): readonly Row[] {
+  const missed = [
+    ...neverHeld(sometimes),
+    ...unseen,
+    ...(notTried.length === 0 ? [] : [`nemesis ${notTried.join(', ')}`]),
+    ...notReached,
+  ];
   return missed.length === 0 ? [] : [['Not tried', missed.join('; ')]];
 }
 

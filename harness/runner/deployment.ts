@@ -84,6 +84,7 @@ export async function deploy<T>(
     stored: writer.logFolder,
     reached,
     watchedLogs: options.watchedLogs,
+    keepsLastLines: kindOfRun(plan).replaysBy === 'seed',
   });
   let cluster: Cluster | undefined;
   const nowNs = (): number => cluster?.clock.now() ?? 0;
@@ -137,6 +138,7 @@ export async function deploy<T>(
     },
     ...optionsIn(plan),
     logFolder: logs.folder,
+    onFileLine: (node, line) => logs.read(node, line, nowNs()),
     step: steps.step,
     onServer: (name, version) => writer.addServer(name, version),
     onMachine: writer.madeWith && ((name, fingerprint) => writer.addServer(name, fingerprint, 'machine')),
@@ -164,6 +166,7 @@ export async function deploy<T>(
   });
   try {
     cluster = await deployment;
+    parts.clusterStarted();
     writer.useClock(cluster.clock);
     const faults = supportedFaults(cluster, test);
     await delayZones(cluster, plan);

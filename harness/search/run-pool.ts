@@ -61,6 +61,8 @@ export interface RunOutcome {
   readonly trials?: TrialCounts;
   /** The number of crashes at each point of the write path that `crash` has seen. */
   readonly crashPoints?: { readonly [point: string]: number };
+  /** How often each `sometimes` or `reachable` assertion of the nodes has held. */
+  readonly sometimes?: { readonly [assertion: string]: number };
   /** How often another node became the leader. Left out if no node reported that it leads. */
   readonly leaderChanges?: number;
   /** What the nodes did that would break a promise which the target has not made: sentences, by their kind. */

@@ -26,7 +26,7 @@ import { openDisks } from './disks.ts';
 import { type Engine, EngineRun, requireEngine } from './engine.ts';
 import { engineErrorText, prepareImages } from './images.ts';
 import { createNetwork } from './network.ts';
-import { type ContainerDeployment, copyLogs, machineSetupOf, PROGRAM_CONTAINER } from './place.ts';
+import { type ContainerDeployment, machineSetupOf, PROGRAM_CONTAINER } from './place.ts';
 
 export async function deploy(request: DeployRequest): Promise<RealCluster> {
   const { program, nodes } = request;
@@ -95,6 +95,7 @@ export async function deploy(request: DeployRequest): Promise<RealCluster> {
       clocks,
       containerAt,
       disks: disks?.ok ? disks.disks : new Map(),
+      entry,
       logContainers: new Map(),
     };
     const machines = new Map<NodeId, Machine>();
@@ -107,7 +108,6 @@ export async function deploy(request: DeployRequest): Promise<RealCluster> {
       // Programs simulate their disks themselves.
       disks: disks ?? { ok: true },
       directory: entry.folder,
-      keepLogs: () => copyLogs(deployment),
       close: async () => {
         await network.close();
         await close();

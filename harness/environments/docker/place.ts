@@ -6,6 +6,8 @@ import type { ServiceContainer, ServiceProcess } from '../../../targets/target.t
 import type { ProgramOrigin } from '../environment.ts';
 import type { NodeDisk } from '../local/disk/node-disk.ts';
 import { userFileClosure } from '../real/closure.ts';
+import type { RunEntry } from '../real/leftovers.ts';
+import type { LogSource } from '../real/log-copies.ts';
 import { MachineClock } from '../real/machine.ts';
 import { PROGRAM_PORT } from '../real/programs.ts';
 import { parseTcpTable } from '../real/reach.ts';
@@ -23,6 +25,7 @@ export interface ContainerDeployment {
   readonly base: DeploymentBase;
   readonly engine: Engine;
   readonly run: EngineRun;
+  readonly entry: RunEntry;
   readonly holders: ReadonlyMap<NodeId, Holder>;
   readonly clocks: ContainerClocks;
   /** The image of a node, and how its processes run in it. */
@@ -33,24 +36,20 @@ export interface ContainerDeployment {
   readonly logContainers: Map<NodeId, NodeContainer>;
 }
 
-/**
- * Copies the log files of a service from the container of each node to the stored run. The container may have ended.
- */
-export async function copyLogs({ base, logContainers }: ContainerDeployment): Promise<void> {
-  const { program, nodes, logFolder, log } = base.request;
-  if (program.kind !== 'service' || program.logs === undefined || logFolder === undefined) return;
-  const { extract } = await import('tar-fs');
-  for (const node of nodes) {
-    for (const path of program.logs) {
-      try {
-        const archive = await logContainers.get(node)?.archive(`${base.directory(node)}/${path}`);
-        if (archive !== undefined) await pipeline(archive, extract(join(logFolder, node, dirname(path))));
-      } catch (error) {
-        log(node, `${path} was not kept: ${engineErrorText(error)}`);
-      }
+/** The container may have ended. */
+const logSourceOf = ({ base, entry, logContainers }: ContainerDeployment, id: NodeId): LogSource => ({
+  scratch: entry.logFolderOf(id),
+  isReachable: () => logContainers.has(id),
+  async copy(path, folder) {
+    const { extract } = await import('tar-fs');
+    try {
+      const archive = await logContainers.get(id)?.archive(`${base.directory(id)}/${path}`);
+      if (archive !== undefined) await pipeline(archive, extract(join(folder, dirname(path))));
+    } catch (error) {
+      throw new Error(engineErrorText(error));
     }
-  }
-}
+  },
+});
 
 export const PROGRAM_CONTAINER = { directory: '/data', ports: [PROGRAM_PORT] } as const;
 
@@ -73,6 +72,7 @@ export function machineSetupOf(deployment: ContainerDeployment, id: NodeId): Mac
     clock: clocks.ok ? new MachineClock(clocks.methodFor(holder), '') : undefined,
     disk,
     log: (line) => base.request.log(id, line),
+    logSource: logSourceOf(deployment, id),
     onCrash: (crash) => base.crashes.push(crash),
     processControl: processes,
     reportIneffective: (why) => base.ineffectiveFaults.push(why),

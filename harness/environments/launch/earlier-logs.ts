@@ -5,6 +5,8 @@ import type { DeployRequest } from '../environment.ts';
 
 const PREFIX = 'before-fresh-start-';
 
+export const pathBeforeSetAside = (path: string): string => path.replace(new RegExp(`^${PREFIX}\\d+/`), '');
+
 /** Moves the files that were just copied to the stored run into a numbered folder of their node. */
 export function setLogsAside({ logFolder, nodes }: DeployRequest, number: number): void {
   if (logFolder === undefined) return;

@@ -22,7 +22,7 @@ import { OutsidePorts } from '../real/outside-ports.ts';
 import type { NodeProcesses } from '../real/processes.ts';
 import { programSoftware } from '../real/programs.ts';
 import { RealClock } from '../real/run-clock.ts';
-import { copyLogs, serviceSoftware } from '../real/services.ts';
+import { serviceSoftware } from '../real/services.ts';
 import { chooseClock } from './clock.ts';
 import { chooseDisks, type DiskChoice } from './disk/node-disk.ts';
 import { fabrics } from './fabrics.ts';
@@ -98,7 +98,6 @@ export async function deploy(request: DeployRequest): Promise<RealCluster> {
       disks: program.kind === 'program' ? { ok: true } : diskChoice,
       bypasses,
       directory: entry.folder,
-      keepLogs: async () => copyLogs(request, directory),
       close,
     });
     request.beforeStart?.(cluster);

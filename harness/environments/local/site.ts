@@ -3,6 +3,7 @@
  * folder.
  */
 import { mkdirSync, readdirSync, readlinkSync, rmSync, writeFileSync } from 'node:fs';
+import { cp } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { NodeId } from '../../../targets/runtime.ts';
@@ -72,6 +73,10 @@ export function machineSetupOf(deployment: LocalDeployment, id: NodeId): Machine
     clock: clockChoice.ok ? new MachineClock(clockChoice.method, `${directory}-clock`) : undefined,
     disk,
     log: (line) => request.log(id, line),
+    logSource: {
+      scratch: entry.logFolderOf(id),
+      copy: (path, folder) => cp(join(directory, path), join(folder, path), { recursive: true }),
+    },
     onCrash: (crash) => crashes.push(crash),
     processControl: processes,
     async damageFile(damage, seed, pattern) {

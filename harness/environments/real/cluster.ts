@@ -42,8 +42,6 @@ interface ClusterParts {
   readonly bypasses?: BypassWatch | undefined;
   /** The folder for the files of clients. */
   readonly directory: string;
-  /** Copies log files of the stopped nodes to the stored run. Never rejects. */
-  keepLogs(): Promise<void>;
   /** Removes everything except the machines. */
   close(): Promise<void>;
 }
@@ -170,10 +168,10 @@ export class RealCluster implements Cluster {
   }
 
   async startAfresh(): Promise<void> {
-    const { deployment, software, keepLogs } = this.#parts;
+    const { deployment, software } = this.#parts;
     if (software.eraseAll === undefined) throw new Error('only services have a fresh start');
     const machines = [...this.#parts.machines.values()];
-    await software.eraseAll(machines, keepLogs);
+    await software.eraseAll(machines);
     setLogsAside(deployment.request, ++this.#freshStarts);
     deployment.outsidePorts?.standIns.forgetKeys();
     await software.startAll(machines, deployment);
@@ -224,10 +222,10 @@ export class RealCluster implements Cluster {
   }
 
   async #stop(): Promise<void> {
-    const { machines, keepLogs, close } = this.#parts;
+    const { machines, close } = this.#parts;
     for (const client of this.#clients.values()) client.release();
     await Promise.all([...machines.values()].map((machine) => machine.shutDown()));
-    await keepLogs();
+    await Promise.all([...machines.values()].map((machine) => machine.storeLogs()));
     this.#unwatch();
     await close();
   }

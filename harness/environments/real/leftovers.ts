@@ -125,6 +125,11 @@ export class RunEntry {
     return folder;
   }
 
+  /** Where the copies of the node's log files wait for the end of the run. */
+  logFolderOf(node: string): string {
+    return join(this.folder, '.logs', node);
+  }
+
   /** Whether a node has created a file in a TMPDIR that the other nodes do not have. */
   get hasPrivateTemporaryFiles(): boolean {
     const all = this.#temporaryFolders;

@@ -108,6 +108,9 @@ export abstract class Machine {
   /** Called before the clock is set, so that it is set in all processes. A program has only one. */
   findClocks(): void {}
 
+  /** Copies the log files of the stopped node to the stored run. Never rejects. */
+  async storeLogs(): Promise<void> {}
+
   /** Makes the monotonic clock run fast or slow. */
   abstract drift(ppm: number): Promise<void>;
 

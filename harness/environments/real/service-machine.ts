@@ -12,6 +12,7 @@ import { processesAt } from '../launch/founding.ts';
 import { Member, type MemberControl } from '../launch/member.ts';
 import { PrepareFailure, type StartControl, type Supervisor } from '../launch/supervisor.ts';
 import type { Child, ChildSetup, StartedChild } from './child.ts';
+import type { LogCopies } from './log-copies.ts';
 import { Machine, type MachineDisk, type MachineOptions } from './machine.ts';
 
 /** What runs on a node from the time when it has no data until its data is deleted. */
@@ -25,6 +26,7 @@ export interface Installation {
 
 interface ServiceOptions extends MachineOptions {
   readonly supervisor: Supervisor;
+  readonly logCopies: LogCopies | undefined;
   readonly onRestart: DeployRequest['onRestart'];
   /** Whether the node belongs to the new cluster. Otherwise it does not run until it joins. */
   readonly isFounder: boolean;
@@ -101,6 +103,8 @@ export class ServiceMachine extends Machine {
   /** Ends the node, and deletes its data. */
   async erase(nextStart: 'first' | 'later'): Promise<void> {
     await this.end();
+    // A fresh start has stored the logs.
+    if (nextStart === 'later') await this.#copyLogs();
     await this.#options.renew('deleted');
     // Otherwise a power failure could bring the data back.
     await this.syncDisk();
@@ -124,7 +128,10 @@ export class ServiceMachine extends Machine {
       },
       erase: () => this.erase('later'),
       install: async (members, attempt) => {
-        if (attempt === 'later') await this.#options.renew('kept');
+        if (attempt === 'later') {
+          await this.#copyLogs();
+          await this.#options.renew('kept');
+        }
         this.#installation = this.#options.joining(members);
       },
       start: () => this.start(),
@@ -184,6 +191,7 @@ export class ServiceMachine extends Machine {
       // The files must not change below a process that is still there.
       const isDown = this.isUp ? await this.kill() : (await this.processControl.kill()) === undefined;
       if (!isDown) return { writes: 0, bytes: 0 };
+      await this.#copyLogs();
       const lost = await this.#disk.crash(crashKindOn(this.#options.diskRules, kind));
       this.#setDiskErrors('power', false);
       return lost;
@@ -308,6 +316,7 @@ export class ServiceMachine extends Machine {
     }
     const left = await this.signal('kill');
     if (left !== undefined) this.log(`before the start, ${left}`);
+    if (this.#incarnation.children.length > 0) await this.#copyLogs();
     await this.disk?.forgetErrors();
     const hadDiskFaults = this.#diskErrors.size > 0;
     const incarnation: Incarnation = { children: [], running: new Set(), isStopping: false, hadDiskFaults };
@@ -320,6 +329,18 @@ export class ServiceMachine extends Machine {
     incarnation.children = started.map(({ child }) => child);
     await Promise.all(started.map(({ ready }) => ready));
     this.clock?.attach(this.pids);
+    // A disk with faults could hold the copy, and with it the next power failure.
+    if (this.disk === undefined)
+      void this.#options.logCopies?.updateWhile(() => this.#incarnation === incarnation && this.isUp);
+  }
+
+  override async storeLogs(): Promise<void> {
+    await this.#options.logCopies?.store();
+  }
+
+  async #copyLogs(): Promise<void> {
+    const copied = this.#options.logCopies?.update();
+    if (copied !== undefined) await (this.disk?.yieldTo(copied) ?? copied);
   }
 
   protected isReady(): Promise<boolean> {
@@ -343,7 +364,7 @@ export class ServiceMachine extends Machine {
       },
     });
     const how = await child.ended;
-    if (how === 'exit code 0') return;
+    if (how === 'exit code 0') return this.#copyLogs();
     throw new PrepareFailure(`local.prepare failed on node ${this.id} (${how})`, child.tail.text);
   }
 

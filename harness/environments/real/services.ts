@@ -3,7 +3,6 @@
  * the service reports that it is ready, within a time limit. Network faults may not work with proxies.
  */
 
-import { cpSync } from 'node:fs';
 import { connect } from 'node:net';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -18,9 +17,10 @@ import { directCalls, INQUIRY_TIMEOUT_MS, Supervisor } from '../launch/superviso
 import { fabricAdvice, thisPlatform } from '../platform.ts';
 import type { Child, ChildSetup } from './child.ts';
 import { RUNNER } from './fabric.ts';
+import { LogCopies } from './log-copies.ts';
 import { tcpSockets } from './reach.ts';
 import { type Installation, ServiceMachine } from './service-machine.ts';
-import { addressesOf, type DeploymentBase, type NodeSoftware } from './site.ts';
+import { addressesOf, type DeploymentBase, type MachineSetup, type NodeSoftware } from './site.ts';
 
 const READY_POLL_MS = 20;
 const STATUS_POLL_MS = 100;
@@ -59,6 +59,7 @@ export function serviceSoftware(service: Service): NodeSoftware {
       return new ServiceMachine({
         ...machineSetup,
         supervisor,
+        logCopies: logCopiesOf(service, deployment.request, machineSetup),
         onRestart: deployment.request.onRestart,
         diskRules: deployment.request.diskRules ?? {},
         isFounder: founders.includes(id),
@@ -67,13 +68,13 @@ export function serviceSoftware(service: Service): NodeSoftware {
         isReady: () => isReadyAlone(service, inquiry, id),
       });
     },
-    async eraseAll(machines, keepLogs) {
+    async eraseAll(machines) {
       const all = machines.filter((one) => one instanceof ServiceMachine);
       supervisor.reset();
       // No node may see the end of another one: it could log an error, or crash.
       await Promise.all(all.map((machine) => machine.pause()));
       await Promise.all(all.map((machine) => machine.kill()));
-      await keepLogs();
+      await Promise.all(all.map((machine) => machine.storeLogs()));
       await Promise.all(all.map((machine) => machine.erase('first')));
     },
     async startAll(machines, deployment) {
@@ -155,21 +156,14 @@ const inquiryOf = ({ request, fabric }: DeploymentBase): Inquiry => ({
 const foundersOf = ({ founders }: Service, { request: { nodes } }: DeploymentBase): readonly NodeId[] =>
   founders?.(nodes) ?? nodes;
 
-/**
- * Copies the log files of a service to the stored run. Called when the nodes have ended, before their directories are
- * removed. A missing file is skipped, because a node that never started has no logs.
- */
-export function copyLogs({ program, nodes, logFolder, log }: DeployRequest, directory: (node: NodeId) => string): void {
-  if (program.kind !== 'service' || logFolder === undefined) return;
-  for (const node of nodes) {
-    for (const path of program.logs ?? []) {
-      try {
-        cpSync(join(directory(node), path), join(logFolder, node, path), { recursive: true });
-      } catch (error) {
-        log(node, `${path} was not kept: ${error instanceof Error ? error.message : String(error)}`);
-      }
-    }
-  }
+function logCopiesOf(
+  { logs: paths = [] }: Service,
+  { logFolder, onPartFailure }: DeployRequest,
+  { id, log, logSource }: MachineSetup,
+): LogCopies | undefined {
+  if (paths.length === 0 || logFolder === undefined) return undefined;
+  const onFailure = (why: string) => onPartFailure?.({ part: `the copy of the log files of ${id}`, why });
+  return new LogCopies({ ...logSource, paths, stored: join(logFolder, id), log, onFailure });
 }
 
 /**

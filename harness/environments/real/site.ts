@@ -12,6 +12,7 @@ import type { DeployRequest } from '../environment.ts';
 import type { Child, ChildSetup, StartedChild } from './child.ts';
 import type { ClusterNetwork } from './fabric.ts';
 import type { GateProxy } from './gate-proxy.ts';
+import type { LogSource } from './log-copies.ts';
 import type { Crash, Machine, MachineOptions } from './machine.ts';
 import type { NodeSetup } from './node/messages.ts';
 import type { OutsidePorts } from './outside-ports.ts';
@@ -50,14 +51,15 @@ export interface NodeSoftware {
   /** What the summary of the run counts, such as restarts. */
   counts?(): { readonly [name: string]: number };
   createMachine(deployment: DeploymentBase, setup: MachineSetup): Machine;
-  /** Only for services. Ends all nodes, calls `keepLogs` and deletes their data. The next `startAll` is like the first one. */
-  eraseAll?(machines: readonly Machine[], keepLogs: () => Promise<void>): Promise<void>;
+  /** Only for services. Ends all nodes, stores their log files and deletes their data. The next `startAll` is like the first one. */
+  eraseAll?(machines: readonly Machine[]): Promise<void>;
   /** Starts all machines. Resolves when the cluster is ready. */
   startAll(machines: readonly Machine[], deployment: DeploymentBase): Promise<void>;
 }
 
 /** The options of one machine, and functions that start processes on it. */
 export interface MachineSetup extends MachineOptions {
+  readonly logSource: LogSource;
   /** Starts the node process of a program. */
   startProgram(setup: NodeSetup, childSetup: ChildSetup): Child;
   /** Starts one process of a service. */

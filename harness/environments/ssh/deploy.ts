@@ -3,7 +3,7 @@
  * itself when its channel ends (agent.ts), so `harness clean` has nothing to do there.
  */
 import { randomUUID } from 'node:crypto';
-import { join, resolve } from 'node:path';
+import { resolve } from 'node:path';
 import type { NodeId } from '../../../targets/runtime.ts';
 import type { Service } from '../../../targets/target.ts';
 import { StartFailure } from '../../core/errors.ts';
@@ -22,7 +22,7 @@ import { closeAll, connectAll, type RemoteMachine } from './machines.ts';
 import { checkPorts, HostNetwork, listeningPorts } from './network.ts';
 import { requirePrograms } from './programs.ts';
 import { machineSetupOf, type RemoteNode } from './site.ts';
-import { download, ProjectCopy } from './transfer.ts';
+import { ProjectCopy } from './transfer.ts';
 
 export async function deploy(request: DeployRequest): Promise<RealCluster> {
   const { program: service, nodes, hosts = [] } = request;
@@ -71,12 +71,12 @@ async function clusterOn(remotes: ReadonlyMap<NodeId, RemoteMachine>, service: S
     admitted: (node) => admitted.get(node),
   };
   const software = serviceSoftware(service);
-  const machines = nodes.map((node) =>
-    software.createMachine(deployment, machineSetupOf(deployment, node, noClocks === undefined)),
-  );
-  // Only for the folder of the clients.
+  // Only for the files of the clients, and the copies of logs.
   const entry = new RunEntry(randomUUID());
   const release = cleanUpOnExit(entry, () => undefined);
+  const machines = nodes.map((node) =>
+    software.createMachine(deployment, machineSetupOf(deployment, node, noClocks === undefined, entry)),
+  );
   const cluster = new SshCluster(all, {
     deployment,
     software: {
@@ -91,7 +91,6 @@ async function clusterOn(remotes: ReadonlyMap<NodeId, RemoteMachine>, service: S
     clocks: noClocks === undefined ? { ok: true } : { ok: false, reason: noClocks },
     disks: { ok: false, reason: 'the disks of other machines cannot lose writes' },
     directory: entry.folder,
-    keepLogs: async () => void (await Promise.all(nodes.map((node) => keepLogs(node, service, deployment)))),
     async close() {
       for (const { clock } of machines) clock?.reset();
       await network.close();
@@ -169,22 +168,6 @@ async function checkedNode(
   const isBuiltIn = request.isBuiltIn === true || named?.use !== undefined;
   const restrictsItself = isBuiltIn && programs.versions.has('postgres');
   return { id, machine, copy, loopbackComplaint, programs, ports, isBuiltIn, restrictsItself, exposure };
-}
-
-async function keepLogs(
-  { id, machine }: RemoteNode,
-  { logs = [] }: Service,
-  deployment: DeploymentBase,
-): Promise<void> {
-  const { logFolder, log } = deployment.request;
-  if (logFolder === undefined) return;
-  for (const path of logs) {
-    try {
-      await download(machine.channel, path, { from: deployment.directory(id), to: join(logFolder, id) });
-    } catch (error) {
-      log(id, `${path} was not kept: ${error instanceof Error ? error.message : String(error)}`);
-    }
-  }
 }
 
 const lossesOf = (remotes: readonly RemoteMachine[]): readonly string[] =>

@@ -320,6 +320,18 @@ while True: data, peer = udp.recvfrom(99); print("got", data.decode())'`;
     expect(lines.at(-1)).toMatch(/^n1 absent was not kept: .*No such file/);
   });
 
+  test('a log keeps the lines that a restart has erased', ONLY_IN_FULL_RUN, async () => {
+    const logFolder = join(lab.work, 'erased-logs');
+    const script = `if [ -e log ]; then echo second >log; echo again; else echo first >log; fi; ${IDLE}`;
+    const processes = faultsOf(await deploy(script, { service: { logs: ['log'] }, logFolder }), 'process');
+    await processes.kill('n1');
+    await processes.start('n1');
+    await expect.poll(() => lines, { timeout: 60_000 }).toContain('n1 x: again');
+    await stop();
+    const texts = ['lost-lines-1/log', 'log'].map((path) => readFileSync(join(logFolder, 'n1', path), 'utf8'));
+    expect(texts).toEqual(['first\n', 'second\n']);
+  });
+
   test('--ssh-copy replaces the folder', async () => {
     lab.write({ 'some/wanted': '', 'some/unwanted': '' });
     const folder = join(lab.work, 'some');

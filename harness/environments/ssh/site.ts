@@ -3,6 +3,7 @@ import { posix } from 'node:path';
 import type { NodeId } from '../../../targets/runtime.ts';
 import type { ServiceProcess } from '../../../targets/target.ts';
 import type { ChildSetup, StartedChild } from '../real/child.ts';
+import type { RunEntry } from '../real/leftovers.ts';
 import { commandOutput } from '../real/services.ts';
 import type { DeploymentBase, MachineSetup } from '../real/site.ts';
 import { quoted, quotedAll, TEMPORARY } from './agent.ts';
@@ -13,7 +14,7 @@ import type { RemoteMachine } from './machines.ts';
 import { NodeUsers } from './node-user.ts';
 import { RemoteProcesses } from './processes.ts';
 import type { RemotePrograms } from './programs.ts';
-import type { ProjectCopy } from './transfer.ts';
+import { download, type ProjectCopy } from './transfer.ts';
 
 export interface RemoteNode {
   readonly id: NodeId;
@@ -24,7 +25,12 @@ export interface RemoteNode {
   readonly exposure: Exposure;
 }
 
-export function machineSetupOf(deployment: DeploymentBase, node: RemoteNode, setsClock: boolean): MachineSetup {
+export function machineSetupOf(
+  deployment: DeploymentBase,
+  node: RemoteNode,
+  setsClock: boolean,
+  entry: RunEntry,
+): MachineSetup {
   const { id } = node;
   const { channel } = node.machine;
   const directory = deployment.directory(id);
@@ -47,6 +53,7 @@ export function machineSetupOf(deployment: DeploymentBase, node: RemoteNode, set
     runClock: deployment.clock,
     clock: setsClock ? new HostClock(channel, reportIneffective) : undefined,
     log: (line) => deployment.request.log(id, line),
+    logSource: { scratch: entry.logFolderOf(id), copy: (path, to) => download(channel, path, { from: directory, to }) },
     onCrash(crash) {
       // Nobody knows what has become of the processes of a lost machine.
       if (channel.loss === undefined) deployment.crashes.push(crash);

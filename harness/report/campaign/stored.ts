@@ -123,6 +123,7 @@ const summarySchema = object({
     notTried: added(text),
     notReached: added(text),
     leaderChanges: number.optional(),
+    sometimes: z.record(text, number).optional(),
     crashPoints: z.record(text, number).optional(),
     trials: object({ names: z.array(text), begun: number, failovers: number }).optional(),
     warnings: z.record(text, text).optional(),

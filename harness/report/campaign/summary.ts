@@ -18,7 +18,7 @@ import type { Part } from '../../runner/verdict/parts.ts';
 import { shrunkCauseLines } from '../cause.ts';
 import { fitted } from '../episode-fit.ts';
 import { type Canvas, labelled, labelledCommand, labelledPath, paragraph, table } from '../layout.ts';
-import { episodeRows, leaderChangesText, pointRows, trialRows } from '../tested.ts';
+import { episodeRows, leaderChangesText, neverHeld, pointRows, trialRows } from '../tested.ts';
 import { bugCommands, bugCounts, bugFacts, bugRemarks, bugTitle, present, type Row, shortCommit } from './bug-text.ts';
 import { partlyJudgedTexts, partName, type UnjudgedPart, unjudgedParts, untriedParts } from './parts.ts';
 
@@ -135,7 +135,12 @@ export function untestedIn(report: CampaignReport, list = listed): Untested {
     present([
       [
         'Not tried',
-        [...(hasIdleNemeses ? [`nemesis ${list(idleNemeses)}${why}`] : []), ...notReached, list(untried)]
+        [
+          ...neverHeld(totals.sometimes),
+          ...(hasIdleNemeses ? [`nemesis ${list(idleNemeses)}${why}`] : []),
+          ...notReached,
+          list(untried),
+        ]
           .filter(Boolean)
           .join('; '),
       ],

@@ -30,6 +30,7 @@ function isTested(value: Json | undefined): value is Json & Tested {
   return (
     isByName(faults, areFaults) &&
     isByName(objectOf(value).answers ?? {}, (forms) => isByName(forms, isNumber)) &&
+    isByName(objectOf(value).sometimes ?? {}, isNumber) &&
     isNumber(leaderChanges) &&
     (served === undefined ||
       hasNumbers(served, ['loadMs', 'outages', 'outageMs', 'longestGapMs', 'invoked', 'succeeded'])) &&

@@ -1,26 +1,30 @@
 /**
  * What the failure of one of the harness's own parts means for a run: it ends, and nothing from that time on convicts the
  * system. This file keeps the earlier findings of the cluster, and `judge.ts` the earlier history. After a gap that the
- * system has passed, the same holds only if the run fails.
+ * system has passed, the same holds only if the run fails. verdict/excuses.ts judges the calls that were refused during the start.
  */
 import type { Verdict } from '../../../checkers/checker.ts';
 import { at } from '../../../checkers/violation.ts';
 import { StartFailure } from '../../core/errors.ts';
-import type { PartFailure } from '../../core/own-parts.ts';
+import type { FailedPart, PartFailure } from '../../core/own-parts.ts';
 import { msToNs } from '../../core/time.ts';
 import type { ClusterReport } from '../../environments/environment.ts';
 import type { Watcher } from '../watchers/watcher.ts';
-
-type FailedPart = NonNullable<ClusterReport['failedPart']>;
 
 /** The name of the verdict in real time. In the simulation it is `simulation`. */
 export const OWN_PARTS = 'own-parts';
 
 export class PartWatch {
   #first: FailedPart | undefined;
-  /** The time is that of the first gap. */
-  #gap: FailedPart | undefined;
-  #lastGap = '';
+  /** The gaps that excuse each later failure. */
+  readonly #gaps: FailedPart[] = [];
+  readonly #refusedAtStart: FailedPart[] = [];
+  readonly #declared: FailedPart[] = [];
+  #isReady = false;
+
+  clusterStarted(): void {
+    this.#isReady = true;
+  }
 
   get failed(): FailedPart | undefined {
     return this.#first;
@@ -28,26 +32,33 @@ export class PartWatch {
 
   /** The failure or the gap that may have caused an error, which ends the run. */
   causeOf(error: unknown): FailedPart | undefined {
-    this.#first ??= this.#gapBefore(error instanceof Error ? error : undefined);
+    const gap = together([...this.#refusedAtStart, ...this.#gaps]);
+    this.#first ??= gap && error instanceof Error ? { ...gap, why: `${gap.why}; then ${error.message}` } : gap;
     return this.#first;
-  }
-
-  #gapBefore(error?: Error): FailedPart | undefined {
-    if (this.#gap === undefined) return undefined;
-    const why = [...new Set([this.#gap.why, this.#lastGap])].join('; later ');
-    return { ...this.#gap, why: error ? `${why}; then ${error.message}` : why };
   }
 
   note({ agoMs = 0, ...failure }: PartFailure, nowNs: number): void {
     const timeNs = Math.max(0, nowNs - msToNs(agoMs));
-    if (failure.gap === 'passed') {
-      this.#gap ??= { ...failure, timeNs };
-      this.#lastGap = failure.why;
-    } else if (timeNs < (this.#first?.timeNs ?? Infinity)) this.#first = { ...failure, timeNs };
+    if (failure.gap === 'passed') this.#listFor(failure).push({ ...failure, timeNs });
+    else if (timeNs < (this.#first?.timeNs ?? Infinity)) this.#first = { ...failure, timeNs };
+  }
+
+  #listFor({ refusal }: PartFailure): FailedPart[] {
+    if (refusal?.isDeclared) return this.#declared;
+    return refusal && !this.#isReady ? this.#refusedAtStart : this.#gaps;
+  }
+
+  #withOffer(gaps: readonly FailedPart[]): FailedPart | undefined {
+    const gap = together(gaps);
+    if (gap?.refusal === undefined) return gap;
+    return { ...gap, worksWithout: callsOf([...this.#declared, ...this.#refusedAtStart, ...this.#gaps]) };
   }
 
   /** Leaves out what the failure may have caused. */
-  trusted(whole: ClusterReport, watchers: Required<Watcher>): ClusterReport {
+  trusted(given: ClusterReport, watchers: Required<Watcher>): ClusterReport {
+    const refusedCalls = callsOf([...this.#refusedAtStart, ...this.#declared]);
+    const refusedAtStart = this.#withOffer(this.#refusedAtStart);
+    const whole = refusedCalls.length === 0 ? given : { ...given, refusedCalls, refusedAtStart };
     const before = (failedPart: FailedPart): ClusterReport => {
       const isEarlier = ({ timeNs }: { readonly timeNs: number }): boolean => timeNs < failedPart.timeNs;
       const [crashes, violations] = [whole.crashes.filter(isEarlier), whole.violations.filter(isEarlier)];
@@ -55,10 +66,19 @@ export class PartWatch {
       return { ...whole, failedPart, watched, crashes, violations, warnings: {} };
     };
     const report = this.#first ? before(this.#first) : whole;
-    const gap = this.#gapBefore();
+    const gap = this.#withOffer(this.#gaps);
     return gap && gap.timeNs < (this.#first?.timeNs ?? Infinity) ? { ...report, beforeGap: before(gap) } : report;
   }
 }
+
+/** Has the time of the first gap, and names the last one, too. */
+function together([first, ...later]: readonly FailedPart[]): FailedPart | undefined {
+  return first && { ...first, why: [first, ...later.slice(-1)].map(({ why }) => why).join('; later ') };
+}
+
+const callsOf = (gaps: readonly FailedPart[]): readonly string[] => [
+  ...new Set(gaps.flatMap(({ refusal }) => refusal?.call ?? [])),
+];
 
 export function verdictOnPart({
   part,
@@ -66,16 +86,26 @@ export function verdictOnPart({
   timeNs,
   gap,
   afterwards,
+  worksWithout,
 }: FailedPart): Verdict & { readonly because: string } {
   const when = timeNs === 0 ? 'during the start' : `at ${at(timeNs)}`;
   const quote = afterwards === undefined ? '' : ` ("${afterwards}")`;
+  const offer = worksWithout
+    ? ` If the program does without what was refused, put worksWithout: [${worksWithout.join(', ')}] into the target.`
+    : '';
   const because = gap
-    ? `The simulation fell short ${when}: ${why.split('\n', 1)}. That can be the cause of what went wrong afterwards${quote}: run it with --env local.`
+    ? `The simulation fell short ${when}: ${why.split('\n', 1)}. That can be the cause of what went wrong afterwards${quote}: run it with --env local.${offer}`
     : `A part of the harness failed ${when}, ${part}: ${why.split('\n', 1)}. What followed says nothing about the system: run it again, or with another --env.`;
   return {
     valid: 'unknown',
     because,
-    evidence: { part, timeNs, reasons: [why], ...(afterwards !== undefined && { afterwards }) },
+    evidence: {
+      part,
+      timeNs,
+      reasons: [why],
+      ...(afterwards !== undefined && { afterwards }),
+      ...(worksWithout && { worksWithout }),
+    },
   };
 }
 

@@ -31,11 +31,12 @@ export function trialCounts(
 type Evidence = {
   readonly trials?: TrialCounts;
   readonly crashPoints?: { readonly [point: string]: number };
+  readonly sometimes?: { readonly [assertion: string]: number };
   readonly leaderChanges?: number;
   readonly warnings?: { readonly [kind: string]: string };
 };
 
-/** The trials, crash points and leader changes of several runs together, and the first warning of each kind. */
+/** The trials, crash points, assertions and leader changes of several runs together, and the first warning of each kind. */
 export function trialsAndWarningsIn(runs: readonly Evidence[]): Evidence {
   const all = runs.flatMap(({ trials }) => trials ?? []);
   const sum = (field: 'begun' | 'failovers'): number => all.reduce((total, one) => total + one[field], 0);
@@ -43,7 +44,9 @@ export function trialsAndWarningsIn(runs: readonly Evidence[]): Evidence {
   const warnings = runs.flatMap((one) => Object.entries(one.warnings ?? {})).reverse();
   const changes = runs.flatMap(({ leaderChanges }) => leaderChanges ?? []);
   const points = runs.flatMap(({ crashPoints }) => (crashPoints ? [crashPoints] : []));
+  const held = runs.flatMap(({ sometimes }) => (sometimes ? [sometimes] : []));
   return {
+    ...(held.length > 0 && { sometimes: merged(held, (one, other) => one + other) }),
     ...(points.length > 0 && { crashPoints: merged(points, (one, other) => one + other) }),
     ...(changes.length > 0 && { leaderChanges: changes.reduce((total, one) => total + one) }),
     ...(all.length > 0 && { trials: { names, begun: sum('begun'), failovers: sum('failovers') } }),

@@ -56,6 +56,7 @@ import { checkedBy, checklistOf, NOT_TRIED, ofHarness } from './checklist.ts';
 import { beforeLostNode, clusterVerdicts, hasLostNode } from './cluster-verdicts.ts';
 import { firstWith } from './decide.ts';
 import { withDiskLosses } from './disk-loss.ts';
+import { hasNeverServed, withExcuses } from './excuses.ts';
 import { withExtents } from './extent.ts';
 import { withHints } from './hints.ts';
 import { judgeLimits } from './limits.ts';
@@ -84,8 +85,9 @@ export async function judgeRun(
   signal: AbortSignal,
   options: CheckingOptions = {},
 ): Promise<JudgedRun> {
-  const judged = await judgeTrusted(test, history, report, signal, options);
-  if (report?.beforeGap?.failedPart === undefined) return judged;
+  if (report?.beforeGap?.failedPart === undefined || hasNeverServed(history, report))
+    return judgeTrusted(test, history, report, signal, options);
+  const judged = await judgeTrusted(test, history, { ...report, refusedAtStart: undefined }, signal, options);
   const gap = report.beforeGap.failedPart;
   // A run in which a part only had nothing to judge has not failed. Most campaigns have such runs.
   const doubt = firstWith('doubt', { role: 'drawn', items: checklistOf(judged) });
@@ -147,7 +149,8 @@ async function judgeTrusted(
   // Checkers that need the end of the run cannot decide if a violation has stopped it.
   const stopsEarly = plan.failFast || hasEpisodes(plan) || (report !== undefined && hasLostNode(plan, report));
   const isStopped = stopsEarly && !report?.failedPart && all.some(isBroken) && hasEndedEarly(test, history);
-  const { valid, checkers, checklist } = checkedBy(isStopped ? withOptionalUnknowns(all, exceptions.name) : all);
+  const needed = isStopped ? withOptionalUnknowns(all, exceptions.name) : all;
+  const { valid, checkers, checklist } = checkedBy(report ? withExcuses(needed, history, report) : needed);
   return {
     valid,
     checkers: withSurroundings(checkers, test, history),

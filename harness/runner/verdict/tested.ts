@@ -55,6 +55,8 @@ export interface Tested {
   readonly trials?: TrialCounts;
   /** The number of crashes at each point of the write path that `crash` has seen. */
   readonly crashPoints?: { readonly [point: string]: number };
+  /** How often each `sometimes` or `reachable` assertion of the nodes has held. */
+  readonly sometimes?: { readonly [assertion: string]: number };
   /** What the nodes did that would break a promise which the target has not made: sentences, by their kind. */
   readonly warnings?: { readonly [kind: string]: string };
   /** Set if the system served so little that a verdict without a violation says little. */
@@ -86,7 +88,7 @@ export interface Served {
 }
 
 /** What only the running cluster knows. */
-interface Observed {
+interface Observed extends Pick<Tested, 'sometimes'> {
   readonly warnings?: NonNullable<Tested['warnings']>;
   readonly failedIn?: string | undefined;
   readonly takeovers?: readonly Takeover[] | undefined;

@@ -61,6 +61,13 @@ describe('an assertion', () => {
     logs.discard();
   });
 
+  test('counts behind one that was cut off', () => {
+    const { logs } = logsWith();
+    logs.read('n1', assertion(always).slice(0, -5) + assertion({ ...always, condition: false }));
+    expect(logs.verdicts().assertions?.valid).toBe(false);
+    logs.discard();
+  });
+
   test('that was cut off by a kill is ignored', () => {
     const { logs } = logsWith();
     logs.read('n1', assertion({ ...always, condition: false }).slice(0, -5));

@@ -5,7 +5,7 @@
  */
 import { createReadStream, createWriteStream, existsSync, mkdtempSync, readdirSync, renameSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { join, relative } from 'node:path';
 import { createInterface } from 'node:readline';
 import { pipeline } from 'node:stream/promises';
 import type { Verdict } from '../../../checkers/checker.ts';
@@ -17,7 +17,7 @@ import type { LogRules, Program, Service } from '../../../targets/target.ts';
 import type { Json } from '../../core/json.ts';
 import { hasSecrets, hideReversibly, hideSecrets } from '../../core/secrets.ts';
 import type { Cluster, LoggedError } from '../../environments/environment.ts';
-import { errorIn } from '../../environments/launch/failure-reason.ts';
+import { errorIn, reasonIn } from '../../environments/launch/failure-reason.ts';
 import { ofHarness } from '../verdict/checklist.ts';
 import type { Notes, Watcher } from './watcher.ts';
 
@@ -40,6 +40,7 @@ const DEFECTS: readonly RegExp[] = [
 /** Patterns and assertions beyond this number are counted and not kept. */
 const MAX_FINDINGS = 20;
 const MAX_ERRORS = 200;
+const LAST_LINES = { kept: 20, shown: 3, length: 200 };
 const MARK = '{"antithesis_assert":';
 
 /** The fields of an assertion that matter here. `message` is its name. */
@@ -68,6 +69,7 @@ interface NodeLogsOptions {
   reached(situation: string): void;
   /** A line with one of these texts reaches the situation that `situationOfLog` names. */
   readonly watchedLogs?: readonly string[] | undefined;
+  readonly keepsLastLines?: boolean;
 }
 
 export const situationOfLog = (text: string): string => `logged: ${text}`;
@@ -83,10 +85,21 @@ export class NodeLogs implements Watcher {
   readonly #broken = new Findings();
   /** Names of the assertions that were evaluated. */
   readonly #evaluated = new Set<string>();
+  /** How often each assertion held that has to hold at least once. */
+  readonly #sometimes = new Map<string, number>();
+  readonly #lastLines: Map<NodeId, string[]> | undefined;
   /** By their text without its numbers. */
   readonly #errors = new Map<string, LoggedError>();
 
-  constructor({ rules: { forbidden, allowed }, program, stored, reached, watchedLogs = [] }: NodeLogsOptions) {
+  constructor({
+    rules: { forbidden, allowed },
+    program,
+    stored,
+    reached,
+    watchedLogs = [],
+    keepsLastLines,
+  }: NodeLogsOptions) {
+    this.#lastLines = keepsLastLines ? new Map() : undefined;
     this.#watchedLogs = watchedLogs;
     this.#folder = stored;
     if (stored === undefined && program.kind === 'service' && (program.logs ?? []).length > 0) {
@@ -98,7 +111,7 @@ export class NodeLogs implements Watcher {
     this.#reached = reached;
   }
 
-  /** The lines of log files have no known time. */
+  /** The lines of copied log files have no known time. */
   read(node: NodeId, line: string, timeNs = Infinity): void {
     for (const text of this.#watchedLogs) if (line.includes(text)) this.#reached(situationOfLog(text));
     const at = line.indexOf(MARK);
@@ -108,6 +121,7 @@ export class NodeLogs implements Watcher {
 
   #ordinaryLine(node: NodeId, line: string, timeNs: number): void {
     this.#countError(node, line);
+    this.#lastLines?.set(node, [...(this.#lastLines.get(node) ?? []).slice(1 - LAST_LINES.kept), line]);
     const pattern = this.#forbidden.find((one) => one.test(line));
     if (pattern === undefined || this.#allowed.some((one) => one.test(line))) return;
     this.#defects.add({ node, message: line.trim(), invariant: pattern.source }, timeNs);
@@ -133,9 +147,15 @@ export class NodeLogs implements Watcher {
     return this.#folder;
   }
 
-  async conclude({ nodes }: Cluster): Promise<Notes> {
-    await this.readFiles(nodes);
-    return { loggedErrors: this.errors() };
+  async conclude(cluster: Cluster): Promise<Notes> {
+    await this.readFiles(cluster.nodes, cluster.hasReportedLines?.bind(cluster));
+    const printed = [...(this.#lastLines ?? [])].filter(([node]) => cluster.nodes.includes(node));
+    const sometimes = [...this.#sometimes].map(([name, times]) => [hideSecrets(name), times] as const);
+    return {
+      loggedErrors: this.errors(),
+      ...(this.#lastLines && { lastLines: Object.fromEntries(printed.map(([node, lines]) => [node, shownOf(lines)])) }),
+      ...(sometimes.length > 0 && { sometimes: Object.fromEntries(sometimes) }),
+    };
   }
 
   items(): readonly NamedVerdict[] {
@@ -146,8 +166,9 @@ export class NodeLogs implements Watcher {
     return ofHarness(this.verdicts(timeNs));
   }
 
-  async readFiles(nodes: readonly NodeId[]): Promise<void> {
+  async readFiles(nodes: readonly NodeId[], wasRead?: (node: NodeId, path: string) => boolean): Promise<void> {
     for (const { node, path } of this.#files(nodes)) {
+      if (wasRead?.(node, relative(join(this.#folder ?? '', node), path))) continue;
       for await (const line of createInterface({ input: createReadStream(path) })) this.read(node, line);
     }
   }
@@ -178,10 +199,16 @@ export class NodeLogs implements Watcher {
   }
 
   #assertion(node: NodeId, text: string, timeNs: number): void {
-    const assertion = assertionIn(text);
+    // After a crash, the next line may follow one that was cut off.
+    const assertion = assertionIn(text) ?? assertionIn(text.slice(text.lastIndexOf(MARK)));
+    if (assertion?.message === undefined) return;
+    const { message, assert_type: type, hit, must_hit: mustHit, condition, details } = assertion;
+    if (type === 'sometimes' || (type === 'reachability' && mustHit === true)) {
+      const holds = hit !== false && (condition === true || type === 'reachability');
+      this.#sometimes.set(message, (this.#sometimes.get(message) ?? 0) + Number(holds));
+    }
     // SDKs also list the assertions that were not evaluated yet.
-    if (assertion?.message === undefined || assertion.hit === false) return;
-    const { message, assert_type: type, must_hit: mustHit, condition, details } = assertion;
+    if (hit === false) return;
     this.#evaluated.add(message);
     const isBroken = type === 'always' ? condition !== true : type === 'reachability' && mustHit === false;
     if (isBroken) {
@@ -202,6 +229,19 @@ export class NodeLogs implements Watcher {
       ...(evaluated > 0 && { assertions: broken ?? { valid: true, evidence: { evaluated } } }),
     };
   }
+}
+
+/** The very last lines without their times, after an earlier one that tells of an error. */
+function shownOf(last: readonly string[]): readonly string[] {
+  const lines = last
+    .map((line) =>
+      hideSecrets(line)
+        .replace(/^\d+\.\d{6} /, '')
+        .trim(),
+    )
+    .filter((line) => line !== '');
+  const shown = [reasonIn(lines) ?? [], lines.slice(-LAST_LINES.shown)].flat();
+  return [...new Set(shown.map((line) => line.slice(0, LAST_LINES.length)))];
 }
 
 /** Works on whole lines, because a secret may lie across two chunks. */

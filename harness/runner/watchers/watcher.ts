@@ -9,7 +9,15 @@ import type { Interpreter } from '../clients/interpreter.ts';
 /** What a watcher tells beside its items, for hints, warnings and "Not tried". */
 export type Notes = Pick<ClusterReport, Extract<keyof ClusterReport, NoteName>>;
 /** The packed declaration of the report lacks some of these. */
-type NoteName = 'notReached' | 'warnings' | 'untriedPromises' | 'standstills' | 'loggedErrors' | 'isLeaderless';
+type NoteName =
+  | 'notReached'
+  | 'warnings'
+  | 'untriedPromises'
+  | 'standstills'
+  | 'loggedErrors'
+  | 'isLeaderless'
+  | 'lastLines'
+  | 'sometimes';
 
 export interface Watcher {
   /** Takes each event of the history. */

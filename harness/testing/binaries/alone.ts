@@ -59,5 +59,5 @@ export async function runAlone(
     ends.push(await cluster.drive(ended).finally(() => commands.end()));
     await cluster.faults.process?.kill('n1');
   }
-  return { lines, ends, gaps: [...binaries.gaps], calls: binaries.calls };
+  return { lines, ends, gaps: [...binaries.gaps.keys()], calls: binaries.calls };
 }

@@ -82,9 +82,6 @@ int main(int count, char **words) {
   struct sockaddr_in own = address_of(words[1]), first = address_of(words[2]);
   signal(SIGQUIT, quit);
   signal(SIGPIPE, SIG_IGN);
-#ifdef GAP
-  syscall(SYS_io_uring_setup, 0, NULL);
-#endif
 #ifdef FATAL_GAP
   if (syscall(SYS_io_uring_setup, 0, NULL) < 0) return 1;
 #endif
@@ -100,6 +97,9 @@ int main(int count, char **words) {
     usleep(700);
 #endif
     if (read_until(fd, request, "\r\n\r\n")) is_first ? serve(fd, request) : pass_on(fd, request, first);
+#ifdef GAP
+    if (request[0] == 'P') syscall(SYS_io_uring_setup, 0, NULL);
+#endif
     close(fd);
   }
 }

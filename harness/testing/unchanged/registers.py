@@ -50,6 +50,9 @@ def answer(method, key, body, count):
 
 def serve():
     server = socket.create_server((os.environ['HOST'], int(os.environ['PORT'])))
+    if FLAW == 'never-serves':
+        print('cannot spawn a worker', flush=True)
+        os.read(os.pipe()[0], 1)
     unread, count = {}, 0
     while True:
         for ready in select.select([server, *unread], [], [])[0]:

@@ -215,7 +215,7 @@ export class BinaryNode {
         objects.release(values[0], values[1]);
         return;
       case 'gap':
-        this.system.gap(`${callName(values[1])} ${textOf(note)}`);
+        this.system.gap(`${callName(values[1])} ${textOf(note)}`, callName(values[1]));
         return;
       default: {
         const { program, names } = processes.all.get(values[2]) ?? {};

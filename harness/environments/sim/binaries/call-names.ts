@@ -47,4 +47,6 @@ const numbered = (first: number, names: string) =>
 const NAMES = new Map([...numbered(0, FROM_0), ...numbered(424, FROM_424), ...numbered(500, OF_LAYER)]);
 
 export const CALL_COUNT = 506;
+export const isCallName = (name: string): boolean =>
+  [...NAMES.values()].includes(name) || /^system call \d+$/.test(name);
 export const callName = (number: number): string => NAMES.get(number) ?? `system call ${number}`;

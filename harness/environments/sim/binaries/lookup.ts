@@ -98,6 +98,6 @@ function noteMiss({ missed, gap, processes }: System, path: string): void {
   const [, id] = /^\/proc\/(\d+)/.exec(path) ?? [];
   if (id !== undefined && !processes.all.has(Number(id))) return;
   const shown = path.replace(/^\/proc\/\d+/, '/proc/self');
-  if (!OPTIONAL.test(path)) gap(`the file ${shown}`);
+  if (!OPTIONAL.test(path)) gap(`the file ${shown}`, shown);
   else if (missed.size < MAX_MISSED) missed.add(shown);
 }

@@ -96,7 +96,7 @@ export class NodeCommands {
   /** A file that a real machine may lack, too, becomes a gap if a program ends with its name. */
   #endOf(status: number, output: string): CommandEnd {
     const { missed, gap } = this.#node.system;
-    for (const path of missed) if (output.includes(path)) gap(`the file ${path}`);
+    for (const path of missed) if (output.includes(path)) gap(`the file ${path}`, path);
     const signal = status & 127;
     if (signal === 0) return { code: status >> 8, how: `exit code ${status >> 8}`, output };
     const name = Object.entries(SIGNALS).find(([, number]) => number === signal)?.[0];

@@ -1,6 +1,7 @@
 /** What the nodes with unchanged programs share in one run: the compiled layer, the trace of calls, and the gaps. */
 import type { NodeId } from '../../../../targets/runtime.ts';
 import type { Service } from '../../../../targets/target.ts';
+import { groupedBy } from '../../../core/lists.ts';
 import type { DeployRequest } from '../../environment.ts';
 import { BinaryNode, type NodeOptions } from './binary-node.ts';
 import { compiledLayer } from './compiled-layer.ts';
@@ -11,7 +12,7 @@ import { NodeCommands } from './node-commands.ts';
 import { type FileUse, SharedFiles } from './shared-files.ts';
 import { RecordedCalls } from './trace.ts';
 
-const MAX_GAPS = 10;
+const SHOWN_GAPS = 10;
 /** Each start has other numbers for its processes, so that none takes an old lock file for its own. */
 const IDS = { perStart: 65_536, starts: 60, first: 100 } as const;
 
@@ -20,8 +21,8 @@ type Request = Pick<DeployRequest, 'onPartFailure' | 'onMachine'>;
 export class RunBinaries {
   readonly calls = new RecordedCalls();
   readonly paths: HostPaths;
-  /** What programs have used although it is not simulated. */
-  readonly gaps = new Set<string>();
+  /** What programs have used although it is not simulated, with the call or file if they got an error. */
+  readonly gaps = new Map<string, string | undefined>();
   /** Why a node could not go on. */
   stuck: { readonly node: NodeId; readonly error: string } | undefined;
   readonly #compiled = compiledLayer();
@@ -29,12 +30,18 @@ export class RunBinaries {
   readonly #directory: string;
   readonly #files: SharedFiles;
   readonly #loaded = new Set<string>();
+  readonly #worksWithout: readonly string[];
   #starts = 0;
 
   /** Throws StartFailure. */
-  constructor(service: Pick<Service, 'folder' | 'sharesTemporaryFolder'>, directory: string, request: Request) {
+  constructor(
+    service: Pick<Service, 'folder' | 'sharesTemporaryFolder' | 'worksWithout'>,
+    directory: string,
+    request: Request,
+  ) {
     this.paths = new HostPaths(service.folder);
     this.#request = request;
+    this.#worksWithout = service.worksWithout ?? [];
     this.#directory = directory;
     this.#files = new SharedFiles([directory, '/proc', ...(service.sharesTemporaryFolder ? [] : [TEMPORARY])]);
     request.onMachine?.('the processor', processorName());
@@ -44,7 +51,7 @@ export class RunBinaries {
   boot(start: Pick<NodeOptions, 'network' | 'random' | 'hosts' | 'userName'>): NodeCommands {
     const { id } = start.network.hostOf('').incarnation.host;
     const part = `the simulation of ${id}`;
-    const gap = (what: string): void => this.gap(id, what);
+    const gap = (what: string, refused?: string): void => this.gap(id, what, refused);
     const used = (path: string, use: FileUse): void => {
       if (this.#files.note(id, path, use)) gap(`a file that nodes share (${path})`);
     };
@@ -63,12 +70,25 @@ export class RunBinaries {
     return new NodeCommands(node, this.#directory);
   }
 
-  /** The run goes on, but a later failure is unknown. */
-  gap(node: NodeId, what: string): void {
-    if (this.gaps.has(what) || this.gaps.size === MAX_GAPS) return;
-    this.gaps.add(what);
+  /** The run goes on. Only the first use counts, so a call of the start is no new gap at a restart. */
+  gap(node: NodeId, what: string, refused?: string): void {
+    if (this.gaps.has(what)) return;
+    this.gaps.set(what, refused);
     const why = `${node} used ${what}, which is not simulated`;
-    this.#request.onPartFailure?.({ part: `the simulation of ${node}`, why, gap: 'passed' });
+    const declared = this.#worksWithout.find((one) => refused === one || refused?.startsWith(`${one}/`));
+    const refusal =
+      refused === undefined ? undefined : { call: declared ?? refused, isDeclared: declared !== undefined };
+    this.#request.onPartFailure?.({ part: `the simulation of ${node}`, why, gap: 'passed', refusal });
+  }
+
+  /** The gaps in clauses. The first form of each call comes first, because one call may have many. */
+  get notReached(): readonly string[] {
+    const all = [...this.gaps.keys()];
+    const first = [...groupedBy(all, (what) => this.gaps.get(what) ?? what).values()].flatMap((forms) =>
+      forms.slice(0, 1),
+    );
+    const shown = [...new Set([...first, ...all])].slice(0, SHOWN_GAPS).map((what) => `${what} is not simulated`);
+    return all.length > SHOWN_GAPS ? [...shown, 'more calls that are not simulated'] : shown;
   }
 
   #noteLoaded({ realPath, path }: Inode): void {

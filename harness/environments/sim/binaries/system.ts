@@ -14,8 +14,8 @@ import type { FileUse } from './shared-files.ts';
 
 /** What a node tells its run. */
 export interface RunWatch {
-  /** A program has used what is not simulated, such as `io_uring_setup`. */
-  gap(what: string): void;
+  /** A program has used what is not simulated. If it got an error, `refused` is the name of the call or the path of the file. */
+  gap(what: string, refused?: string): void;
   used(path: string, use: FileUse): void;
   loaded(file: Inode): void;
 }

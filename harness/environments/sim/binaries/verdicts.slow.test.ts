@@ -17,7 +17,14 @@ const without = (program: string) =>
 describe.skipIf(without('python3'))('a gap of the simulation', () => {
   test.each([
     ['$LIMITS io_uring; $SERVE', true, /io_uring_setup is not simulated/],
-    ['$LIMITS io_uring; FLAW=forgets $SERVE', 'unknown', /during the start: n1 used io_uring_setup.*--env local/],
+    ['$LIMITS io_uring; FLAW=forgets $SERVE', false, /ran without io_uring_setup/],
+    [
+      '$LIMITS io_uring; FLAW=dies $SERVE',
+      'unknown',
+      /during the start: n1 used io_uring_setup.*worksWithout: \[io_uring_setup]/,
+    ],
+    ['ulimit -f 99999; FLAW=forgets $SERVE', 'unknown', /during the start: n1 used setrlimit.*--env local\."/],
+    ['cat $(seq -f /proc/no%g 11); ulimit -f 99999; FLAW=forgets $SERVE', 'unknown', /n1 used setrlimit/],
     ['$SERVE & sleep 1; exec $LIMITS io_uring', 'unknown', /at 1\.\d+ s: n1 used io_uring_setup.*--env local/],
     ['(sleep 1.5; $LIMITS io_uring) & FLAW=forgets $SERVE', false, /linearizable/],
     ['exec $LIMITS io_uring', 'unknown', /io_uring_setup.*then node n1 crashed during its start/],

@@ -15,6 +15,7 @@ import type { SparseBuffer } from '../sparse-buffer.ts';
 import type { FileChange, FileEntry, FileImage, FilePermissions, TimedFileChange } from './file-changes.ts';
 import { type ByteRange, type DataChange, FileData } from './file-data.ts';
 import { crashLogged, logEntries, restorePlaces, settleNames } from './file-fates.ts';
+import type { LogFiles } from './log-files.ts';
 
 /**
  * A process also sees the real files of the machine, below those of its host. A directory that shows them has an entry
@@ -66,12 +67,14 @@ export class HostFiles {
   /** Undefined if the last change was one of a directory. */
   #lastWritten: FileData | undefined;
   readonly #observers = new Set<FileObserver>();
+  readonly #logFiles: LogFiles | undefined;
 
   /**
    * `directory` exists from the start, and shows no real files. `clock` is in milliseconds. Without it, nothing is written
    * back.
    */
-  constructor(directory = '/data', clock?: () => number) {
+  constructor(directory = '/data', clock?: () => number, logFiles?: LogFiles) {
+    this.#logFiles = logFiles;
     this.#clock = clock;
     const names = namesOf(directory);
     if (names.length > 0) this.#showRealFiles(this.#root, '/');
@@ -95,6 +98,7 @@ export class HostFiles {
       directory = existing?.type === 'directory' ? existing : this.#create(directory, name, 'directory');
     }
     this.#create(directory, last, 'file').data.replace({ position: 0, bytes: Buffer.from(text) });
+    this.#logFiles?.findIn(this.#root);
     this.#persist(this.#journal.length);
   }
 
@@ -123,6 +127,7 @@ export class HostFiles {
         return;
       case 'link':
         this.#record([{ directory: this.#find(change[1]), name: change[2], inode: this.#find(change[3]) }], wallMs);
+        this.#logFiles?.findIn(this.#root);
         return;
       case 'unlink':
         this.#record([this.#removalOf(this.#find(change[1]), change[2])], wallMs);
@@ -135,6 +140,7 @@ export class HostFiles {
         const [source, target] = [this.#find(from), this.#find(to)];
         const inode = source.names.current.get(oldName) ?? missing(`${oldName} in directory ${from}`);
         this.#record([this.#removalOf(source, oldName), { directory: target, name: newName, inode }], wallMs);
+        this.#logFiles?.findIn(this.#root);
       }
     }
   }
@@ -319,6 +325,7 @@ export class HostFiles {
   #write(number: number, write: DataChange, wallMs?: number): void {
     const inode = this.#find(number);
     const { data, references, wasNamed } = inode;
+    this.#logFiles?.change(inode, write);
     inode.modifiedMs = wallMs ?? inode.modifiedMs;
     if (!wasNamed) {
       inode.isCopy = true;

@@ -5,18 +5,28 @@ import { NS_PER_MS } from '../../../core/time.ts';
 import type { DiskRules } from '../../disk-faults.ts';
 import type { Host, Incarnation } from '../host.ts';
 import { HostFiles } from '../os/file-system.ts';
+import { LogFiles } from '../os/log-files.ts';
 import { NetworkCard } from '../os/network-card.ts';
 import type { ProcessHost } from '../os/process-host.ts';
 import { TcpStack } from '../os/tcp.ts';
 import { isDatagram, UdpStack } from '../os/udp.ts';
 import { DIRECTORY, HostAddresses } from './service.ts';
 
+interface WatchedLogs {
+  /** In the directory of each node. */
+  readonly paths: readonly string[];
+  onLine(node: NodeId, line: string): void;
+}
+
 export class HostSystems {
   readonly addresses = new HostAddresses();
   readonly #systems = new Map<NodeId, Omit<ProcessHost, 'incarnation'>>();
   readonly hasPageCaches: boolean;
+  readonly #logs: WatchedLogs | undefined;
+  readonly #logFiles = new Map<NodeId, LogFiles>();
 
-  constructor(nodes: readonly NodeId[], diskRules: DiskRules) {
+  constructor(nodes: readonly NodeId[], diskRules: DiskRules, logs?: WatchedLogs) {
+    this.#logs = logs;
     this.hasPageCaches = !diskRules.killLosesWrites;
     for (const node of nodes) this.addresses.add(node);
   }
@@ -35,8 +45,26 @@ export class HostSystems {
     if (system !== undefined) this.#systems.set(host.id, { ...system, files: this.#emptyFiles(host) });
   }
 
-  #emptyFiles({ context, disk }: Host): HostFiles {
-    const files = new HostFiles(DIRECTORY, this.hasPageCaches ? () => context.scheduler.now / NS_PER_MS : undefined);
+  /** Reports the last line of each log file, if it has no newline. */
+  flushLogs(): void {
+    for (const files of this.#logFiles.values()) files.flush();
+  }
+
+  #newLogFiles(host: NodeId): LogFiles | undefined {
+    if (this.#logs === undefined) return undefined;
+    const { paths, onLine } = this.#logs;
+    const files = new LogFiles(
+      paths.map((path) => `${DIRECTORY}/${path}`),
+      (line) => onLine(host, line),
+    );
+    this.#logFiles.get(host)?.flush();
+    this.#logFiles.set(host, files);
+    return files;
+  }
+
+  #emptyFiles({ id, context, disk }: Host): HostFiles {
+    const clock = this.hasPageCaches ? () => context.scheduler.now / NS_PER_MS : undefined;
+    const files = new HostFiles(DIRECTORY, clock, this.#newLogFiles(id));
     disk.fileSystem = files;
     return files;
   }

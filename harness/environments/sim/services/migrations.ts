@@ -41,7 +41,7 @@ type Migrate = (
 interface Kept {
   /** Undefined if each run has to make its own migrations. */
   readonly migrated: Migrated | undefined;
-  readonly log: readonly (readonly [node: NodeId, line: string])[];
+  readonly log: readonly (readonly [node: NodeId, line: string, receiver: 'log' | 'onFileLine'])[];
   readonly realFiles: RealFiles;
 }
 
@@ -65,7 +65,7 @@ export async function migratedFor(request: DeployRequest, migrate: Migrate): Pro
   // Such a reason may depend on the machine.
   if ((migrated?.undecided.length ?? 0) === 0) kept.set(key, result);
   for (const oldest of [...kept.keys()].slice(0, -MAX_KEPT)) kept.delete(oldest);
-  if (migrated !== undefined) for (const [node, line] of log) request.log(node, line);
+  if (migrated !== undefined) for (const [node, line, receiver] of log) request[receiver]?.(node, line);
   return migrated;
 }
 
@@ -95,12 +95,12 @@ function keyOf({ origin, nodes }: DeployRequest, program: Service, services: rea
     .flatMap((context) => [program.prepare?.(context) ?? [], program.processes(context)].flat());
   const steps = processes.map(nodeStepsOf).flatMap((found) => ('steps' in found ? found.steps : []));
   const servers = steps.flatMap((step) => ('server' in step ? [stampOf(serverPath(step) ?? '')] : []));
-  return stringifyJson([origin, nodes, processes, steps, servers]);
+  return stringifyJson([origin, nodes, processes, steps, servers, program.logs ?? []]);
 }
 
 async function migrateAnew(request: DeployRequest, services: readonly ServiceStart[], migrate: Migrate): Promise<Kept> {
   const { program, origin, nodes, logFolder, onServer, breakpoint, abandon } = request;
-  const log: [node: NodeId, line: string][] = [];
+  const log: Kept['log'][number][] = [];
   const realFiles = new RealFiles();
   const running = services.flatMap((service) => service.nodes);
   const once = services.flatMap((service) => (service.role === 'once' ? service.nodes : []));
@@ -114,7 +114,8 @@ async function migrateAnew(request: DeployRequest, services: readonly ServiceSta
     ...(origin && { origin }),
     nodes,
     random: randomOf(0).fork('migrations'),
-    log: (node, line) => log.push([node, line]),
+    log: (node, line) => log.push([node, line, 'log']),
+    onFileLine: (node, line) => log.push([node, line, 'onFileLine']),
     observer: { sent, delivered() {}, dropped() {}, state() {} },
     abandon: abandon === undefined ? callsOther.signal : AbortSignal.any([abandon, callsOther.signal]),
     logFolder,
@@ -126,7 +127,7 @@ async function migrateAnew(request: DeployRequest, services: readonly ServiceSta
     return { migrated: callsOther.signal.aborted ? undefined : migrated, log, realFiles };
   } catch (error) {
     if (callsOther.signal.aborted) return { migrated: undefined, log: [], realFiles };
-    for (const [node, line] of log) request.log(node, line);
+    for (const [node, line, receiver] of log) request[receiver]?.(node, line);
     throw error;
   }
 }

@@ -18,7 +18,7 @@ import { printable } from '../../../core/wording.ts';
 import type { CallTrace, ClientOpening, ClusterReport, DeployRequest, Readiness } from '../../environment.ts';
 import { loopbackComplaint, requireBinaries } from '../../executables.ts';
 import { Gate } from '../../gate/gate.ts';
-import { setLogsAside } from '../../launch/earlier-logs.ts';
+import { pathBeforeSetAside, setLogsAside } from '../../launch/earlier-logs.ts';
 import { type StartControl, Supervisor } from '../../launch/supervisor.ts';
 import { StandIns } from '../../outside/stand-ins.ts';
 import type { RunBinaries } from '../binaries/run-binaries.ts';
@@ -106,6 +106,8 @@ export class ServiceCluster extends SimCluster {
   readonly #servers: RunServers;
   readonly #migrated: Migrated | undefined;
   readonly #standIns: StandIns | undefined;
+  /** The stored log files that come from simulated disks, each after the name of its node. */
+  readonly #simulatedLogs = new Set<string>();
   #serverDisks: ServerDisks | undefined;
   #firstStarts: FirstStarts | undefined;
   #isStopped = false;
@@ -144,6 +146,7 @@ export class ServiceCluster extends SimCluster {
     const systems = new HostSystems(
       [...nodes, ...Object.keys(program.outside ?? {})],
       request.diskRules ?? { killLosesWrites: request.killLosesWrites },
+      program.logs && request.onFileLine && { paths: program.logs, onLine: request.onFileLine },
     );
     const threads = new RunThreads(request.onThreadReuse, request.abandon, realFiles);
     const gate = request.needsGate ? new Gate(request.onPartFailure) : undefined;
@@ -422,10 +425,9 @@ export class ServiceCluster extends SimCluster {
 
   override report(): ClusterReport {
     const report = super.report();
-    const gaps = [...(this.#binaries?.gaps ?? [])].map((what) => `${what} is not simulated`);
     const notReached = [
       ...(this.#serverDisks ? [this.#serverDisks.notReached] : []),
-      ...gaps,
+      ...(this.#binaries?.notReached ?? []),
       ...(this.#firstStarts?.notReached ?? []),
     ];
     return {
@@ -446,9 +448,14 @@ export class ServiceCluster extends SimCluster {
     await Promise.all([this.#service.stop(), this.#clientThread.end()]);
   }
 
+  hasReportedLines(node: NodeId, path: string): boolean {
+    return this.#simulatedLogs.has(join(node, pathBeforeSetAside(path)));
+  }
+
   /** Copies the log files of the service to the stored run. */
   #keepLogs(): void {
     const { program, logFolder, nodes, abandon } = this.#request;
+    this.#systems.flushLogs();
     if (program.kind !== 'service' || logFolder === undefined || abandon?.aborted === true) return;
     this.#servers.copyLogs(program.logs ?? [], logFolder);
     for (const node of program.logs === undefined ? [] : nodes) {
@@ -458,6 +465,7 @@ export class ServiceCluster extends SimCluster {
           const copy = join(logFolder, node, file.slice(DIRECTORY.length));
           mkdirSync(dirname(copy), { recursive: true });
           writeFileSync(copy, content);
+          this.#simulatedLogs.add(join(node, file.slice(DIRECTORY.length)));
         }
       }
     }

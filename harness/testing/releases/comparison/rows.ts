@@ -10,6 +10,7 @@ import { FOUND_BY, STORE_FOLDER, storeWith } from '../../disk-errors/target.ts';
 import { backendTarget, type Case } from '../../episodes/backend-target.ts';
 import { targetFiles } from '../../equal-verdicts/project.ts';
 import type { System } from '../../equal-verdicts/systems.ts';
+import { HIDDEN_FAILURES, REGISTERS } from '../../hidden-failures.ts';
 import { programFor } from '../../optional.ts';
 import { definitionOf, optionsOf, type Pair } from '../../pairs/pairs.ts';
 import { reasonWithout } from '../../sim/server/servers.ts';
@@ -36,6 +37,7 @@ const KINDS: readonly (readonly [kind: string, path: string, (tree: string, path
     ['pair', 'harness/testing/pairs', pairs],
     ['choice', 'harness/testing/choices', choices],
     ['disk error', STORE_FOLDER, diskErrors],
+    ['hidden', 'harness/testing/hidden-failures.ts', hiddenFailures],
     ['example', 'examples', examples],
   ];
 
@@ -136,6 +138,17 @@ function commandsFor({
 
 function readiness(): Rows {
   return UNREADY_SYSTEMS.map(({ name, files, flags }) => ({ name, files, words: test('target.json', flags) }));
+}
+
+function hiddenFailures(): Rows {
+  return HIDDEN_FAILURES.map(({ name, files, flags, code, needsPython }) => ({
+    name,
+    files,
+    words: test('target.json', flags),
+    copies: [REGISTERS],
+    mayBeUnknown: code !== 0,
+    obstacle: needsPython ? withoutPython() : undefined,
+  }));
 }
 
 async function backends(tree: string, folder: string): Promise<Rows> {

@@ -50,7 +50,7 @@ export class SystemCalls {
       call.answer((this.#handlers[number] ?? unsupported('', 'ENOSYS'))(call));
     } catch (error) {
       if (!(error instanceof CallFailed)) throw error;
-      if (error.gap !== undefined) this.#system.gap(`${callName(number)} ${error.gap}`.trim());
+      if (error.gap !== undefined) this.#system.gap(`${callName(number)} ${error.gap}`.trim(), callName(number));
       call.answer(error.result);
     }
   }

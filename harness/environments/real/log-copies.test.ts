@@ -1,0 +1,40 @@
+/** The stored run has each line of a real node's log files once, whatever became of them between two copies. */
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join, relative } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import { LogCopies } from './log-copies.ts';
+
+type Files = { readonly [path: string]: string };
+const LONG = 'a line\n'.repeat(20_000);
+
+test.each<[string, Files[], Files]>([
+  ['growth within a line', [{ log: 'a\nb' }, { log: 'a\nbc\n' }], {}],
+  [
+    'truncations',
+    [{ log: 'a\n' }, { log: 'b\n' }, { log: '' }],
+    { 'lost-lines-1/log': 'a\n', 'lost-lines-2/log': 'b\n' },
+  ],
+  ['a rotation', [{ log: 'a\n' }, { log: 'c\n', old: 'a\nb\n' }], {}],
+  ['a wipe', [{ log: 'a\n' }, {}], { 'lost-lines-1/log': 'a\n' }],
+  ['a power failure', [{ log: `${LONG}is bad\n` }, { log: `${LONG}is good\n` }], { 'lost-lines-1/log': 'is bad\n' }],
+])('%s', async (_, states, lost) => {
+  const root = mkdtempSync(join(tmpdir(), 'log-copies-'));
+  onTestFinished(() => rmSync(root, { recursive: true }));
+  const [stored, left] = [join(root, 'stored'), [...states]];
+  const copies = new LogCopies({
+    paths: ['.'],
+    scratch: join(root, 'scratch'),
+    stored,
+    async copy(_path, folder) {
+      for (const [name, text] of Object.entries(left.shift() ?? {})) writeFileSync(join(folder, name), text);
+    },
+    log: expect.unreachable,
+    onFailure: expect.unreachable,
+  });
+  await Promise.all([...states.slice(1).map(() => copies.update()), copies.store()]);
+  const found = readdirSync(stored, { recursive: true, withFileTypes: true })
+    .flatMap((one) => (one.isFile() ? join(one.parentPath, one.name) : []))
+    .map((path) => [relative(stored, path), readFileSync(path, 'utf8')]);
+  expect(Object.fromEntries(found)).toEqual({ ...states.at(-1), ...lost });
+});

@@ -1,0 +1,88 @@
+/** Turns the writes to the log files of a host into lines, so that no later fate of a file takes a line back. */
+import type { SparseBuffer } from '../sparse-buffer.ts';
+import type { DataChange, FileData } from './file-data.ts';
+
+interface File {
+  readonly data: FileData;
+  readonly names: { readonly current: ReadonlyMap<string, File> };
+}
+
+export class LogFiles {
+  readonly #paths: readonly (readonly string[])[];
+  readonly #onLine: (line: string) => void;
+  readonly #followed = new Map<File, Lines>();
+
+  /** `paths` are those of files and directories, from the root on. */
+  constructor(paths: readonly string[], onLine: (line: string) => void) {
+    this.#paths = paths.map((path) => path.split('/').filter((name) => name !== '' && name !== '.'));
+    this.#onLine = onLine;
+  }
+
+  /** Reads the files that have come to one of the paths. They stay log files if they are renamed or deleted. */
+  findIn(root: File): void {
+    for (const path of this.#paths) {
+      const file = path.reduce<File | undefined>((directory, name) => directory?.names.current.get(name), root);
+      if (file !== undefined) this.#follow(file);
+    }
+  }
+
+  /** Call this before the content changes. */
+  change(file: File, change: DataChange): void {
+    this.#followed.get(file)?.change(change, file.data.read());
+  }
+
+  /** Reports the last lines that have no newline. */
+  flush(): void {
+    for (const lines of this.#followed.values()) lines.flush();
+  }
+
+  #follow(file: File): void {
+    for (const child of file.names.current.values()) this.#follow(child);
+    if (this.#followed.has(file)) return;
+    this.#followed.set(file, new Lines(this.#onLine));
+    this.change(file, { position: 0, bytes: file.data.read().copy() });
+  }
+}
+
+class Lines {
+  readonly #onLine: (line: string) => void;
+  readonly #decoder = new TextDecoder();
+  #unfinished = '';
+  /** The position behind the last text that was written. */
+  #end = 0;
+
+  constructor(onLine: (line: string) => void) {
+    this.#onLine = onLine;
+  }
+
+  change(change: DataChange, before: SparseBuffer): void {
+    if ('bytes' in change) this.#write(change.position, change.bytes, before);
+    else if (change.length < this.#end) {
+      this.flush();
+      this.#end = change.length;
+    }
+  }
+
+  flush(): void {
+    const line = this.#unfinished + this.#decoder.decode();
+    this.#unfinished = '';
+    if (line !== '') this.#onLine(line);
+  }
+
+  /** A mapped file is written in whole pages: the earlier text, the new text, and zeros. */
+  #write(position: number, padded: Uint8Array, before: SparseBuffer): void {
+    const bytes = padded.subarray(0, padded.findLastIndex((byte) => byte !== 0) + 1);
+    if (bytes.length === 0) return;
+    const overlap = bytes.subarray(0, Math.max(0, this.#end - position));
+    const isRepeated =
+      overlap.length > 0 &&
+      this.#end <= before.length &&
+      Buffer.compare(overlap, before.copy(position, position + overlap.length)) === 0;
+    if (!isRepeated && position !== this.#end) this.flush();
+    this.#end = Math.max(position + bytes.length, isRepeated ? this.#end : 0);
+    const lines = this.#decoder.decode(bytes.subarray(isRepeated ? overlap.length : 0), { stream: true }).split('\n');
+    lines[0] = this.#unfinished + lines[0];
+    this.#unfinished = lines.pop() ?? '';
+    for (const line of lines) this.#onLine(line.replace(/\r$/, ''));
+  }
+}

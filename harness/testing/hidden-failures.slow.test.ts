@@ -1,0 +1,39 @@
+/** Neither a missing call nor the fate of a log file hides a failure, and the correct twins pass. */
+import { cpSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { canExecute } from '../environments/executables.ts';
+import { binariesObstacle } from '../environments/launch/server-command.ts';
+import { Sandbox } from './cli.ts';
+import { HIDDEN_FAILURES, REGISTERS } from './hidden-failures.ts';
+import { reasonToSkip } from './optional.ts';
+import { inGate, ONLY_IN_FULL_RUN } from './rows.ts';
+
+const sandbox = new Sandbox();
+const obstacle = reasonToSkip(
+  'servers',
+  binariesObstacle() ?? (canExecute('python3') ? undefined : 'python3 is not on the PATH'),
+);
+
+async function run(files: { readonly [name: string]: string }, command: string) {
+  for (const [name, text] of Object.entries(files)) sandbox.write(name, text);
+  cpSync(join(import.meta.dirname, '../..', REGISTERS), sandbox.path(REGISTERS));
+  const { code, out, err } = await sandbox.run(`${command} --target ${sandbox.path('target.json')} --seed 1`);
+  return { code, text: (out + err).replaceAll(/\s+/g, ' ') };
+}
+
+test.for(HIDDEN_FAILURES)('$name', inGate(/emptied|served, f|declared refusal, f/), async ({ files, flags, code, says, needsPython }, { skip }) => {
+  skip(needsPython && obstacle !== undefined, obstacle);
+  expect(await run(files, `test ${flags} --no-shrink`)).toEqual({ code, text: expect.stringMatching(says) });
+});
+
+test('a campaign names the assertion that held in no run', ONLY_IN_FULL_RUN, async () => {
+  const { files = {} } = HIDDEN_FAILURES.find(({ name }) => name === 'log of Node.js, kept, correct') ?? {};
+  const { text } = await run(files, 'campaign --env sim --nemesis none --time-limit 1 --rate 30 --runs 2 --jobs 1');
+  expect(text).toContain('"it rains", which never held');
+});
+
+test('a wrong name under worksWithout is refused', async () => {
+  const { text } = await run({ 'target.json': JSON.stringify({ name: 'a', worksWithout: ['io_uring'] }) }, 'test');
+  expect(text).toMatch(/worksWithout.*expected the name of a system call/);
+});
