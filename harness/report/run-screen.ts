@@ -5,7 +5,7 @@
 
 import { join } from 'node:path';
 import { reportFile } from '../../histories/store.ts';
-import { count, joinNames } from '../core/wording.ts';
+import { count, joinNames, printable } from '../core/wording.ts';
 import type { Standstill } from '../explain/activity/activity.ts';
 import type { Cause } from '../explain/cause/steps.ts';
 import { shellPath } from '../explain/story.ts';
@@ -127,8 +127,13 @@ function failureParts(result: TestResult, cause: Cause | undefined, canvas: Canv
   };
   const races = racesIn(checkers).map(({ because }, at) => labelled(`Race ${at + 1}`, reminder(because), canvas));
   const [offer, trial] = [offerLines(result, canvas), tested?.trials?.failedIn];
+  const [refused] = all
+    .map(([, verdict]) => verdict.valid === false && verdict.finding?.facts.refusedCalls)
+    .filter(Array.isArray);
+  const without = refused && printable(`the programs ran without ${refused.join(', ')}`);
   return [
     named('Failed', false),
+    without && textPart(RANK.reason, labelled('Not simulated', without, canvas), canvas),
     named('Undecided', 'unknown'),
     listPart(RANK.tested, 'further races', races.slice(1), canvas),
     // A part of these lines could not be pasted.

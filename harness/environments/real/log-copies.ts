@@ -1,6 +1,6 @@
 /**
  * Copies the log files of one real node again and again, and sets aside the lines that they have lost in between. So the
- * stored run has each line once. It judges nothing: runner/watchers/node-logs.ts reads what is stored.
+ * stored run has each line that a copy has seen. It judges nothing: runner/watchers/node-logs.ts reads what is stored.
  */
 import { createReadStream, createWriteStream, existsSync } from 'node:fs';
 import { cp, mkdir, open, readdir, rename, rm, stat } from 'node:fs/promises';

@@ -71,6 +71,7 @@ export class ServiceMachine extends Machine {
   /** A node that joins a running cluster never has the first start. */
   #nextStart: 'first' | 'later';
   #isClosed = false;
+  #hasRunSinceCopy = false;
   /** The faults that make the disk return errors now. */
   readonly #diskErrors = new Set<string>();
   /** Settles when the node is down and the files are as its next start will find them. */
@@ -103,8 +104,7 @@ export class ServiceMachine extends Machine {
   /** Ends the node, and deletes its data. */
   async erase(nextStart: 'first' | 'later'): Promise<void> {
     await this.end();
-    // A fresh start has stored the logs.
-    if (nextStart === 'later') await this.#copyLogs();
+    await this.#copyLogs();
     await this.#options.renew('deleted');
     // Otherwise a power failure could bring the data back.
     await this.syncDisk();
@@ -316,11 +316,12 @@ export class ServiceMachine extends Machine {
     }
     const left = await this.signal('kill');
     if (left !== undefined) this.log(`before the start, ${left}`);
-    if (this.#incarnation.children.length > 0) await this.#copyLogs();
+    await this.#copyLogs();
     await this.disk?.forgetErrors();
     const hadDiskFaults = this.#diskErrors.size > 0;
     const incarnation: Incarnation = { children: [], running: new Set(), isStopping: false, hadDiskFaults };
     this.#incarnation = incarnation;
+    this.#hasRunSinceCopy = true;
     await this.#prepare();
     const { processes, upgraded = processes } = this.#installation;
     const starting = processesAt(this.#nextStart, this.#version === 'given' ? processes : upgraded);
@@ -335,10 +336,14 @@ export class ServiceMachine extends Machine {
   }
 
   override async storeLogs(): Promise<void> {
+    this.#hasRunSinceCopy = false;
     await this.#options.logCopies?.store();
   }
 
+  /** A second copy after a power failure could find lines of an earlier start, whose truncation was undone. */
   async #copyLogs(): Promise<void> {
+    if (!this.#hasRunSinceCopy) return;
+    this.#hasRunSinceCopy = false;
     const copied = this.#options.logCopies?.update();
     if (copied !== undefined) await (this.disk?.yieldTo(copied) ?? copied);
   }
@@ -364,7 +369,7 @@ export class ServiceMachine extends Machine {
       },
     });
     const how = await child.ended;
-    if (how === 'exit code 0') return this.#copyLogs();
+    if (how === 'exit code 0') return this.#options.logCopies?.update();
     throw new PrepareFailure(`local.prepare failed on node ${this.id} (${how})`, child.tail.text);
   }
 

@@ -91,10 +91,10 @@ export function verdictOnPart({
   const when = timeNs === 0 ? 'during the start' : `at ${at(timeNs)}`;
   const quote = afterwards === undefined ? '' : ` ("${afterwards}")`;
   const offer = worksWithout
-    ? ` If the program does without what was refused, put worksWithout: [${worksWithout.join(', ')}] into the target.`
-    : '';
+    ? ` If the program does without it, put worksWithout: [${worksWithout.join(', ')}] into the target. Otherwise that`
+    : ' That';
   const because = gap
-    ? `The simulation fell short ${when}: ${why.split('\n', 1)}. That can be the cause of what went wrong afterwards${quote}: run it with --env local.${offer}`
+    ? `The simulation fell short ${when}: ${why.split('\n', 1)}.${offer} can be the cause of what went wrong afterwards${quote}: run it with --env local.`
     : `A part of the harness failed ${when}, ${part}: ${why.split('\n', 1)}. What followed says nothing about the system: run it again, or with another --env.`;
   return {
     valid: 'unknown',
