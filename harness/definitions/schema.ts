@@ -3,7 +3,6 @@
  * cannot express, such as unknown placeholders.
  */
 
-import { isCallName } from '../environments/sim/binaries/call-names.ts';
 import { z } from 'zod';
 import { levelNames } from '../../checkers/isolation/levels.ts';
 import type {
@@ -16,6 +15,7 @@ import type { Binary } from '../../targets/target.ts';
 import { excerptOf } from '../core/errors.ts';
 import { RUN_OPTIONS, rowsIn, valuesOf } from '../core/options.ts';
 import { strictFields } from '../core/strict-fields.ts';
+import { isCallName } from '../environments/sim/binaries/call-names.ts';
 import { apiFields } from './api-schema.ts';
 import { outsideField } from './outside-schema.ts';
 import type { FieldPath, Problem } from './problems.ts';

@@ -26,7 +26,7 @@ import type {
 } from '../../targets/target.ts';
 import type { ChangedMeaning } from '../core/changed-meanings.ts';
 import type { Durations } from '../core/durations.ts';
-import type { OnPartFailure, FailedPart } from '../core/own-parts.ts';
+import type { FailedPart, OnPartFailure } from '../core/own-parts.ts';
 import type { Random } from '../core/random.ts';
 import type { CausalEvent } from './causality.ts';
 import type { Choice, MadeChoice } from './choice.ts';

@@ -22,10 +22,14 @@ async function run(files: { readonly [name: string]: string }, command: string) 
   return { code, text: (out + err).replaceAll(/\s+/g, ' ') };
 }
 
-test.for(HIDDEN_FAILURES)('$name', inGate(/emptied|served, f|declared refusal, f/), async ({ files, flags, code, says, needsPython }, { skip }) => {
-  skip(needsPython && obstacle !== undefined, obstacle);
-  expect(await run(files, `test ${flags} --no-shrink`)).toEqual({ code, text: expect.stringMatching(says) });
-});
+test.for(HIDDEN_FAILURES)(
+  '$name',
+  inGate(/emptied|served, f|declared refusal, f/),
+  async ({ files, flags, code, says, needsPython }, { skip }) => {
+    skip(needsPython && obstacle !== undefined, obstacle);
+    expect(await run(files, `test ${flags} --no-shrink`)).toEqual({ code, text: expect.stringMatching(says) });
+  },
+);
 
 test('a campaign names the assertion that held in no run', ONLY_IN_FULL_RUN, async () => {
   const { files = {} } = HIDDEN_FAILURES.find(({ name }) => name === 'log of Node.js, kept, correct') ?? {};

@@ -80,4 +80,27 @@ export const CORRECTED: readonly Correction[] = [
     differences: ['exit 0 -> 1'],
     rows: ['new identity: the other crash repaired'],
   },
+  {
+    because: 'The release read log files only at the end, when they had lost a false assertion.',
+    differences: ['exit 0 -> 1'],
+    rows: ['real processes, emptied', 'a binary, emptied', 'Node.js, deleted', 'Node.js, power failure'].map(
+      (log) => `new hidden: log of ${log}, faulty`,
+    ),
+  },
+  {
+    because: 'The release let a call that a server did without from its start excuse a lost write.',
+    differences: [
+      'exit 2 -> 1',
+      'lost checkers.simulation',
+      'lost checklist[].because',
+      'lost checklist[].isOptional',
+      'lost checklist[].attempts',
+    ],
+    rows: ['new hidden: refusal at each start, faulty'],
+  },
+  {
+    because: 'The release blamed programs that had never worked in the simulation.',
+    differences: ['exit 1 -> 2', 'lost checkers.liveness', 'lost nodes', 'lost calls.isExact', 'lost standstill'],
+    rows: ['new hidden: never served, faulty'],
+  },
 ];
