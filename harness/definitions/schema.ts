@@ -15,6 +15,7 @@ import type { Binary } from '../../targets/target.ts';
 import { excerptOf } from '../core/errors.ts';
 import { RUN_OPTIONS, rowsIn, valuesOf } from '../core/options.ts';
 import { strictFields } from '../core/strict-fields.ts';
+import { isCallName } from '../environments/sim/binaries/call-names.ts';
 import { apiFields } from './api-schema.ts';
 import { outsideField } from './outside-schema.ts';
 import type { FieldPath, Problem } from './problems.ts';
@@ -87,6 +88,11 @@ function groupsOf(pattern: string): number | undefined {
 const isPattern = (text: string): boolean => (groupsOf(text) ?? 0) > 0;
 
 const LINE_PATTERN = 'expected a regular expression for a line of a log, such as checksum mismatch';
+const CALL_OR_PATH = 'expected the name of a system call, such as io_uring_setup, or a path in /proc, /sys or /dev';
+const callOrPath = z
+  .string(CALL_OR_PATH)
+  .refine((text) => isCallName(text) || /^\/(?:proc|sys|dev)(?:\/[^/]+)*$/.test(text), CALL_OR_PATH);
+
 const linePatterns = z.array(
   nonEmptyText.refine((pattern) => groupsOf(pattern) !== undefined, LINE_PATTERN),
   'expected a list of regular expressions, such as ["checksum mismatch"]',
@@ -498,6 +504,7 @@ export const definitionSchema = strictFields({
   founding,
   files: files.optional(),
   logs: z.array(nonEmptyText, 'expected a list of files or folders').optional(),
+  worksWithout: z.array(callOrPath, 'expected a list of system calls, such as [io_uring_setup]').optional(),
   lists: lists.optional(),
   sharesAddresses: flag.optional(),
   ready: z.union([ready, code<Code<'ready'>>()]).optional(),

@@ -85,6 +85,7 @@ export async function deploy<T>(
     stored: writer.logFolder,
     reached,
     watchedLogs: options.watchedLogs,
+    keepsLastLines: kindOfRun(plan).replaysBy === 'seed',
   });
   let cluster: Cluster | undefined;
   const nowNs = (): number => cluster?.clock.now() ?? 0;
@@ -139,6 +140,7 @@ export async function deploy<T>(
     },
     ...optionsIn(plan),
     logFolder: logs.folder,
+    onFileLine: (node, line) => logs.read(node, line, nowNs()),
     step: steps.step,
     onStartClock: start.follow,
     onServer: (name, version) => writer.addServer(name, version),
@@ -168,6 +170,7 @@ export async function deploy<T>(
   });
   try {
     cluster = await deployment.finally(start.end);
+    parts.clusterStarted();
     writer.useClock(cluster.clock);
     const faults = supportedFaults(cluster, test);
     await delayZones(cluster, plan);
