@@ -160,6 +160,7 @@ export const campaign: Command = {
     if ('code' in prepared) return prepared.code;
     const journal = fresh === undefined ? await resumeJournal(input, session.io.cwd) : startJournal(fresh, store);
     warnOfChanges([journal], session);
+    if (fresh !== undefined && !session.isJson) offerSimulation(fresh, session);
     try {
       requireAllSecrets(journal.campaign);
       return await runCampaign(journal, { ...finishOptions, jobs, isFresh: fresh !== undefined });
@@ -174,6 +175,17 @@ function requireAllSecrets({ entries }: Campaign): void {
     const target = targetNamed(name);
     requireSecrets(target, env, [{ ...settingsOf(target, {}), ...settings }, options]);
   }
+}
+
+/** Real processes are the default of unchanged servers, so their users may never meet the simulation. */
+function offerSimulation({ entries }: Campaign, session: Session): void {
+  const real = new Set(entries.filter((entry) => kindOfRun(entry).hasLocalProcesses).map(({ target }) => target));
+  for (const entry of entries) if (kindOfRun(entry).hasVirtualTime) real.delete(entry.target);
+  const names = [...real].filter((name) => targetNamed(name).runsBinaries);
+  if (names.length > 0)
+    session.warn(
+      `this campaign uses real processes; with --env sim, ${names.join(' and ')} would run unchanged in the simulation, where a failure replays exactly`,
+    );
 }
 
 /** A journal has only the numbers of its runs. Another version may draw other runs from them. */
