@@ -11,7 +11,7 @@ packages_of() {
     readme | soak) echo "$faults" ;;
     package) echo "$faults gcc libc6-dev clang-format-14 clang-tidy-14" ;;
     versions) echo "$faults $databases $(size nats-server '')" ;;
-    suites) echo "$faults $servers $databases g++ openssh-server openssl sudo" && toolchains ;;
+    suites) echo "$faults $servers $databases g++ nginx openssh-server openssl sudo" && toolchains ;;
     processes) echo "$faults $servers" ;;
     # docker.io conflicts with the packages of Docker CE, which GitHub's machines have.
     containers) echo "$faults curl" && { has_engine || echo docker.io; } ;;

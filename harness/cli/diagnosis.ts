@@ -10,6 +10,7 @@ import { settingsOf } from '../definitions/settings.ts';
 import { findBinary, problemWith } from '../environments/executables.ts';
 import { environments } from '../environments/index.ts';
 import type { EnvironmentOptions } from '../environments/options.ts';
+import { probeLayer } from '../environments/sim/binaries/probe.ts';
 import { probeServer, SERVER_PROGRAMS } from '../environments/sim/server/probe.ts';
 import { type Canvas, paragraph } from '../report/layout.ts';
 import { judgeHistory } from '../runner/verdict/judge.ts';
@@ -33,9 +34,10 @@ export async function diagnose(options: EnvironmentOptions = {}): Promise<Diagno
   const databases = await Promise.all(
     SERVER_PROGRAMS.map((program) => finding(program.replace('-server', ''), async () => probeServer(program))),
   );
+  const layer = await finding('layer', probeLayer);
   const hosts = options.hosts && (await diagnoseHosts(options));
   const ok = checker.ok && found.some((one) => one.ok) && (hosts ?? []).every((host) => host.ok);
-  return { ok, node, checker, environments: found, systems, databases, ...(hosts && { hosts }) };
+  return { ok, node, checker, environments: found, systems, databases, layer, ...(hosts && { hosts }) };
 }
 
 async function diagnoseHosts(options: EnvironmentOptions): Promise<readonly Finding[]> {
@@ -98,13 +100,15 @@ interface Findings {
   readonly systems: readonly Finding[];
   /** The servers that can be nodes of the simulation. */
   readonly databases?: readonly Finding[];
+  /** What runs unchanged programs in the simulation. */
+  readonly layer?: Finding;
   /** The machines of `--hosts`. */
   readonly hosts?: readonly Finding[];
 }
 
 /** Formats the diagnosis as text. */
 export function diagnosisReport(findings: Findings, canvas: Canvas): string {
-  const { node, checker, environments, systems, databases, hosts } = findings;
+  const { node, checker, environments, systems, databases, layer, hosts } = findings;
   const { bold } = canvas.style;
   return [
     ...[node, checker].map((finding) => line(finding, canvas)),
@@ -117,6 +121,7 @@ export function diagnosisReport(findings: Findings, canvas: Canvas): string {
     ...(databases === undefined
       ? []
       : ['', bold('Databases in the simulation'), ...databases.map((finding) => line(finding, canvas))]),
+    ...(layer === undefined ? [] : ['', bold('Unchanged servers in the simulation'), line(layer, canvas)]),
     ...(hosts === undefined ? [] : ['', bold('Hosts'), ...hosts.map((finding) => line(finding, canvas))]),
   ].join('\n');
 }

@@ -89,6 +89,34 @@ describe.skipIf(!canRun)('a failure of an unchanged program', () => {
       expectRefusal(await sandbox.run(`replay ${path} ${flags}`), reason);
   });
 
+  test('lists the calls around the violation, with the hash of the stored run', async () => {
+    const { run: path } = await failed(`${FAULTS} --fail-fast --no-shrink`);
+    const { code, out } = await sandbox.run(`replay ${path} --calls`);
+    expect([code, out]).toEqual([
+      0,
+      expect.stringMatching(/has the stored hash.*\nn2 .* \[\d+ relay\] \w+\(TCP :\d+ with /s),
+    ]);
+    const file = readdirSync(path).find((name) => name.startsWith('calls-n2-'));
+    expect(readFileSync(`${path}/${file}`, 'utf8')).toMatch(/\(TCP :\d+ with n1:\d+\) = \d+/);
+    expectRefusal(await sandbox.run(`replay ${path} --calls --signal QUIT`), 'remove --signal');
+    const results = JSON.parse(readFileSync(`${path}/results.json`, 'utf8'));
+    writeFileSync(`${path}/results.json`, JSON.stringify({ ...results, calls: { count: 1, hash: 'other' } }));
+    expect(await sandbox.json(`replay ${path} --calls --node all`)).toMatchObject({
+      code: 2,
+      result: { listedCalls: { isSameRun: false, nodes: [{ node: 'n1' }, { node: 'n2' }] } },
+    });
+  });
+
+  test.each([
+    ['local', true],
+    ['sim', false],
+  ])('a campaign with --env %s offers the simulation: %s', inGate(1), async (env, offers) => {
+    const { err } = await sandbox.run(
+      `campaign --target target.yaml --env ${env} --nodes 2 --nemesis none --time-limit 0.3 --runs 1 --jobs 1 --seed 1${env === 'local' ? ' --fabric proxy' : ''}`,
+    );
+    expect(/with\s+--env\s+sim/.test(err)).toBe(offers);
+  });
+
   test.each([
     ['pause', 'paused', 0],
     ['kill', 'down', 2],

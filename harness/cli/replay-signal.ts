@@ -1,49 +1,32 @@
 /** `harness replay --signal`: shows what unchanged programs print at a signal, such as the stacks of Go and Java at SIGQUIT. */
 import { constants } from 'node:os';
 import { join } from 'node:path';
-import { type OpenedRun, openRun } from '../../histories/index.ts';
+import type { OpenedRun } from '../../histories/index.ts';
 import { writeFileAtomically } from '../../histories/runs/json-file.ts';
 import { type Printed, replayWithSignal } from '../actions/signal.ts';
 import { excerptOf, UserError } from '../core/errors.ts';
-import { kindOfRun } from '../core/run-kind.ts';
-import { nsToSeconds, secondsToNs } from '../core/time.ts';
+import { nsToSeconds } from '../core/time.ts';
 import { count, printable } from '../core/wording.ts';
-import { signalPlaceOf, storyOf } from '../explain/story.ts';
 import { instant } from '../explain/telling.ts';
-import { nodeNames, type TestPlan } from '../plan/plan.ts';
-import { planOfRun } from '../plan/stored-plan.ts';
-import { loadTargetOfRun } from '../plan/target-file.ts';
 import { targetIn } from '../plan/test.ts';
 import { cutTo } from '../report/episode-fit.ts';
 import { labelled, labelledPath } from '../report/layout.ts';
 import type { Input, Session } from './command.ts';
 import type { Values } from './config.ts';
 import { EXIT } from './io.ts';
-import { storeOf } from './output-file.ts';
 import { Progress, runProgress } from './progress.ts';
+import { placeOfReplay, reportInterruption } from './replay-place.ts';
 
 /** Of all nodes together. */
 const SHOWN_LINES = 15;
 
-export async function replaySignal({ positionals, values }: Input, session: Session): Promise<number> {
-  const [name, [reference = '']] = [signalIn(values), positionals];
-  if (positionals.length > 1 || reference.endsWith('.json'))
-    throw new UserError('--signal needs one stored run: replay a file without it first, and then name "latest"');
-  const run = openRun(reference, storeOf(values));
-  if (kindOfRun(run.plan).replaysBy !== 'seed')
-    throw new UserError(`${reference} is no run of unchanged programs with --env sim, so it cannot take --signal`);
-  const { own, remark } = await loadTargetOfRun(run, session.io.cwd);
-  const plan = planOfRun(run, own);
-  const place = placeIn(values, run, plan);
-  if (remark !== undefined) session.warn(remark);
+export async function replaySignal(input: Input, session: Session): Promise<number> {
+  const name = signalIn(input.values);
+  const { run, plan, place } = await placeOfReplay('signal', input, session);
   const [progress, { interrupted }] = [new Progress(session), session.io];
   const replay = { plan, target: targetIn(plan), name, ...place, interrupted, onProgress: runProgress(progress) };
   const { printed, differsNs } = await replayWithSignal(replay).finally(() => progress.end());
-  if (interrupted.aborted) {
-    session.print('The replay was interrupted, and nothing was written.');
-    session.printJson({ error: 'the replay was interrupted' });
-    return EXIT.unknown;
-  }
+  if (interrupted.aborted) return reportInterruption(session);
   const atSeconds = nsToSeconds(place.atNs);
   const same =
     differsNs === undefined
@@ -84,29 +67,10 @@ function outcomeText({ state, takenNs, lines }: Printed, whenUp: string): string
 
 function signalIn(values: Values): NodeJS.Signals {
   const given = values.text('signal');
-  if (given === undefined) throw new UserError('--node and --at say where a signal goes: add --signal QUIT');
-  const other = ['exact', 'runs', 'bisect'].find((flag) => values.has(flag));
-  if (other !== undefined) throw new UserError(`--signal makes one replay, and judges nothing: remove --${other}`);
+  if (given === undefined) throw new UserError('--node and --at say where to look: add --signal QUIT or --calls');
   const name = `SIG${given.toUpperCase().replace(/^SIG/, '')}`;
   if (Object.hasOwn(constants.signals, name) && name !== 'SIGKILL' && name !== 'SIGSTOP') return name as NodeJS.Signals;
   throw new UserError(
     `--signal must name a signal that a program can handle, such as QUIT or USR1, got ${excerptOf(given)}`,
   );
-}
-
-function placeIn(values: Values, run: OpenedRun, plan: TestPlan) {
-  const [{ history }, story, all] = [run.history(), storyOf(run), nodeNames(plan)];
-  const [endNs, seconds] = [history.at(-1)?.time ?? 0, values.number('at')];
-  const usual = signalPlaceOf(run, story, endNs);
-  if (seconds === undefined && story.verdict === true)
-    throw new UserError(
-      'this run has no violation before which the signal could go: add --at with a second of the run',
-    );
-  const atNs = seconds === undefined ? usual.atNs : secondsToNs(seconds);
-  if (!(atNs >= 0 && atNs <= endNs))
-    throw new UserError(`--at must be from 0 to the end of the run at ${instant(endNs)}, got ${seconds}`);
-  const node = values.text('node') ?? usual.node ?? 'all';
-  if (node !== 'all' && !all.includes(node))
-    throw new UserError(`--node names the unknown node ${node}: this run has ${all.join(', ')}`);
-  return { history, atNs, nodes: all.includes(node) ? [node] : all };
 }

@@ -127,6 +127,8 @@ export interface DeployRequest extends GivenOptions {
   readonly breakpoint?: Breakpoint | undefined;
   /** @internal Only nodes that run unchanged programs in the simulation get them. Until the first one, the run is the same. */
   readonly signals?: readonly TimedSignal[] | undefined;
+  /** @internal The run is the same with it and without. */
+  readonly listing?: CallListing | undefined;
   /** Allows a simulated service to use the threads of ended processes, and is called when it does. */
   readonly onThreadReuse?: (() => void) | undefined;
   /** Ends the wait for real services that are not ready yet, with a StartFailure. */
@@ -153,6 +155,26 @@ export interface TimedSignal {
   readonly atNs: number;
   readonly node: NodeId;
   readonly name: NodeJS.Signals;
+}
+
+/** @internal Receives each system call of the unchanged programs of these nodes, when it ends. */
+export interface CallListing {
+  readonly nodes: readonly NodeId[];
+  onCall(call: ListedCall): void;
+}
+
+/** @internal */
+export interface ListedCall {
+  readonly node: NodeId;
+  readonly startNs: number;
+  readonly endNs: number;
+  readonly thread: number;
+  readonly threadName: string;
+  readonly call: string;
+  /** Its files or its peer. Empty if it has none. */
+  readonly subject: string;
+  /** A number, or an error such as `EAGAIN`. Null if the call did not return, as at a kill. */
+  readonly result: number | string | null;
 }
 
 /** @internal The system calls of all unchanged programs of a simulated run, with their results and written bytes. */

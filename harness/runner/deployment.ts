@@ -153,6 +153,7 @@ export async function deploy<T>(
     observer: options.observer ?? writer.createObserver(nameOf, { withBodies: speaksMaelstrom(target) }),
     breakpoint: options.breakpoint,
     signals: options.signals,
+    listing: options.listing,
     inTurn: options.inTurn,
     onThreadReuse: options.onThreadReuse,
     signal: options.signal,

@@ -42,6 +42,8 @@ export interface RunOptions {
   readonly storedCalls?: Calls | undefined;
   /** @internal */
   readonly signals?: DeployRequest['signals'];
+  /** @internal */
+  readonly listing?: DeployRequest['listing'];
   /** @internal Receives each line of a log. Secrets are not hidden. */
   readonly onLog?: DeployRequest['log'];
   /** Limits which checkers judge the run, and how much they may cost. */

@@ -2,6 +2,7 @@
 import { describe, expect, test, vi } from 'vitest';
 import { isService, type Target } from '../../../targets/target.ts';
 import { targets } from '../../definitions/names.ts';
+import { binariesObstacle } from '../../environments/launch/server-command.ts';
 import { Sandbox } from '../../testing/cli.ts';
 import type { Diagnosis } from '../diagnosis.ts';
 
@@ -18,6 +19,7 @@ describe('harness doctor', () => {
       checker: { name: 'checker', ok: true, detail: text },
     });
     expect(result.environments).toContainEqual({ name: 'sim', ok: true, detail: text });
+    expect(result.layer).toMatchObject({ ok: binariesObstacle() === undefined });
     // The programs may be missing on this machine. That must not change the rest of the diagnosis.
     const services = Object.values<Target>(targets).filter(isService);
     expect(result.systems.map(({ name }) => name)).toEqual(services.map(({ name }) => name));
@@ -47,6 +49,7 @@ describe('harness doctor', () => {
           /^redis-server needs (?:Linux|a C compiler) .*: choose --env local or --env docker$/,
         ),
       });
+      expect(result.layer).toMatchObject({ ok: false, reason: expect.stringMatching(/need (?:Linux|a C compiler) /) });
       expect(result.checker).toMatchObject({ ok: true });
     } finally {
       vi.unstubAllEnvs();

@@ -53,14 +53,17 @@ import { Progress, runProgress } from '../progress.ts';
 const MAX_RUNS = 10_000;
 const SEARCHING = 'the exact schedule did not reproduce it; searching near it (--exact skips this)';
 
-const OF_SIGNAL = { group: 'Signal to unchanged programs in the simulation:', isConfigurable: false } as const;
+const OF_BINARIES = { group: 'Unchanged programs in the simulation:', isConfigurable: false } as const;
 const SIGNAL_FLAGS = {
   signal: {
-    ...OF_SIGNAL,
+    ...OF_BINARIES,
     describe: 'Send this signal, and show what the node prints; with QUIT, Go and Java print their stacks',
   },
-  node: { ...OF_SIGNAL, describe: 'The node that gets it, or "all"; default: the node of the violation, or else all' },
-  at: { ...OF_SIGNAL, describe: 'The second of the run at which it is sent; default: just before the violation' },
+  node: {
+    ...OF_BINARIES,
+    describe: 'The node for --signal or --calls, or "all"; default: the node of the violation, or else all',
+  },
+  at: { ...OF_BINARIES, describe: 'The second of the run for --signal or --calls; default: just before the violation' },
 } as const;
 
 export const replay: Command = {
@@ -91,6 +94,11 @@ export const replay: Command = {
       isSwitch: true,
       isConfigurable: false,
     },
+    calls: {
+      ...OF_BINARIES,
+      describe: 'List the system calls of a node around the violation, as strace does',
+      isSwitch: true,
+    },
     ...SIGNAL_FLAGS,
     ...CAUSE_FLAGS,
     ...CONFIG_FLAGS,
@@ -105,6 +113,7 @@ export const replay: Command = {
   ],
   async run(input, session) {
     const { positionals, values } = input;
+    if (values.isOn('calls')) return (await import('../replay-calls.ts')).replayCalls(input, session);
     if (Object.keys(SIGNAL_FLAGS).some((flag) => values.has(flag)))
       return (await import('../replay-signal.ts')).replaySignal(input, session);
     const [first = ''] = positionals;

@@ -2,6 +2,7 @@
 import { execFileSync } from 'node:child_process';
 import { basename, join } from 'node:path';
 import { randomOf } from '../../core/random.ts';
+import type { ListedCall } from '../../environments/environment.ts';
 import { RunBinaries } from '../../environments/sim/binaries/run-binaries.ts';
 import { SimCluster } from '../../environments/sim/cluster.ts';
 import type { Incarnation } from '../../environments/sim/host.ts';
@@ -18,12 +19,14 @@ export function compileInto(folder: string, source: string, ...flags: readonly s
 /** The node starts again for each command, after a kill or after the power failure before it in the list. */
 export async function runAlone(
   steps: readonly (readonly [string, ...string[]] | 'power failure')[],
-  { seed = 1, folder = '/' } = {},
+  { seed = 1, folder = '/', lists = false } = {},
 ) {
   const [systems, random] = [new HostSystems(['n1'], {}), randomOf(seed)];
   const [lines, ends]: [string[], string[]] = [[], []];
   let finish = (_how: string): void => undefined;
+  const listed: ListedCall[] = [];
   const binaries = new RunBinaries({ folder }, '/data', {
+    listing: lists ? { nodes: ['n1'], onCall: (call) => listed.push(call) } : undefined,
     onPartFailure: ({ gap, why }) => gap === 'stuck' && finish(why),
   });
   const starts: Incarnation[] = [];
@@ -59,5 +62,5 @@ export async function runAlone(
     ends.push(await cluster.drive(ended).finally(() => commands.end()));
     await cluster.faults.process?.kill('n1');
   }
-  return { lines, ends, gaps: [...binaries.gaps], calls: binaries.calls };
+  return { lines, ends, listed, gaps: [...binaries.gaps], calls: binaries.calls };
 }

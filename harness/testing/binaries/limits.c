@@ -2,11 +2,13 @@
 #define _GNU_SOURCE
 #include <fcntl.h>
 #include <immintrin.h>
+#include <linux/aio_abi.h>
 #include <pthread.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <sys/mman.h>
 #include <sys/random.h>
 #include <sys/syscall.h>
@@ -71,6 +73,28 @@ static void sync_ranges(void) {
   if (msync(bytes + PAGE, PAGE + 1, MS_SYNC) || pwrite(through, "F", 1, 5 * PAGE + 9) != 1) abort();
 }
 
+static void submit(aio_context_t context, struct iocb block, int waits) {
+  if (syscall(SYS_io_submit, context, 1, &(struct iocb *){&block}) != 1) abort();
+  if (syscall(SYS_io_getevents, context, waits, 1, &(struct io_event){0}, NULL) != waits) abort();
+}
+
+/* The same with Linux AIO. The program ends while the sync of its last letter is under way. */
+static void sync_with_aio(void) {
+  enum { PAGE = 4096 };
+  int fd = open("pages", O_CREAT | O_RDWR, 0600), through = open("pages", O_RDWR | O_DSYNC);
+  aio_context_t context = 0;
+  if (ftruncate(fd, 5 * PAGE) || fsync(fd) || syscall(SYS_io_setup, 1, &context)) abort();
+  for (int page = 0; page < 5; page++) {
+    char letter = "AbCDe"[page];
+    struct iocb block = {.aio_lio_opcode = IOCB_CMD_PWRITE, .aio_buf = (long)&letter, .aio_nbytes = 1};
+    block.aio_offset = page * PAGE;
+    block.aio_fildes = letter == 'C' || letter == 'e' ? through : fd;
+    block.aio_rw_flags = letter == 'D' ? RWF_DSYNC : 0;
+    submit(context, block, letter != 'e');
+    if (letter == 'A') submit(context, (struct iocb){.aio_lio_opcode = IOCB_CMD_FDSYNC, .aio_fildes = fd}, 1);
+  }
+}
+
 int main(int count, char **words) {
   const char *what = count > 1 ? words[1] : "";
   pthread_t other;
@@ -84,6 +108,8 @@ int main(int count, char **words) {
     write_mapped("unsynced", 0);
   }
   if (!strcmp(what, "ranges")) sync_ranges();
+  if (!strcmp(what, "aio")) sync_with_aio();
+  if (!strcmp(what, "ioctl") && !isatty(1)) ioctl(1, FIOQSIZE, &number);
   if (!strcmp(what, "take-turns") && !pthread_create(&other, NULL, take_turns, NULL)) take_turns(NULL);
   if (!strncmp(what, "spin", 4)) pthread_create(&other, NULL, set_later, NULL);
   while (!strcmp(what, "spin") && !is_set) continue;

@@ -65,6 +65,8 @@ const REPLAY: Fields = {
   sameCalls: 'For unchanged programs in the simulation: true if the hash of their calls is the stored one',
   signal:
     'With `--signal`, the only field: its `name`, `atSeconds`, `isSameRun`, and the `nodes` with the `lines` that each has printed',
+  listedCalls:
+    'With `--calls`, the only field: `atSeconds`, `isSameRun`, and the `nodes` with their `file` and `calls`. Each call has `startSeconds`, `endSeconds`, `thread`, `threadName`, `call`, `subject` and `result`',
   changed: 'What has changed since the original run, such as code or versions',
   ...CAUSE,
 };
@@ -208,6 +210,7 @@ const OUTPUTS: { readonly [output: string]: Fields } = {
     environments: 'Which environments work, in the same form',
     systems: 'Which real systems are installed, in the same form',
     databases: 'Which database servers can run in the simulation, in the same form',
+    layer: 'Whether unchanged servers can run in the simulation, in the same form',
     hosts: 'Whether each machine of `--hosts` can be used, in the same form',
   },
   clean: {

@@ -5,8 +5,10 @@
 import type { Timer } from '../../../../targets/runtime.ts';
 import type { Random } from '../../../core/random.ts';
 import { NS_PER_MS, NS_PER_US } from '../../../core/time.ts';
+import type { CallListing } from '../../environment.ts';
 import type { FileChange } from '../os/file-changes.ts';
 import type { ProcessHost } from '../os/process-host.ts';
+import { CallList } from './call-list.ts';
 import { callName } from './call-names.ts';
 import { SystemCalls } from './calls/table.ts';
 import { Channel, LayerStuck } from './channel.ts';
@@ -15,7 +17,7 @@ import { FileTree } from './file-tree.ts';
 import { type MachineOptions, mountMachineFiles } from './machine-files.ts';
 import { Objects } from './objects.ts';
 import { type Command, Processes } from './processes.ts';
-import type { Note } from './protocol.ts';
+import { type Note, textOf } from './protocol.ts';
 import { Internet } from './sockets/internet.ts';
 import type { RunWatch, System } from './system.ts';
 import type { RecordedCalls } from './trace.ts';
@@ -38,6 +40,7 @@ export interface NodeOptions extends MachineOptions, Pick<System, 'network' | 'p
   readonly firstId: number;
   readonly random: Random;
   readonly calls: RecordedCalls;
+  readonly listing: CallListing | undefined;
   readonly watch: RunWatch;
   /** The node has stopped, because the simulation cannot go on with it. */
   stuck(why: string): void;
@@ -49,6 +52,7 @@ export class BinaryNode {
   readonly #host: ProcessHost;
   readonly #internet: Internet;
   readonly #calls: SystemCalls;
+  readonly #list: CallList | undefined;
   #effects: (() => void)[] = [];
   /** `busy`: a turn is about to begin, or its time has not passed. */
   #state: 'idle' | 'busy' | 'ended' = 'idle';
@@ -65,6 +69,7 @@ export class BinaryNode {
     this.system = this.#systemWith(new Channel(options.layer, (note) => this.#take(note)));
     this.#internet = new Internet(this.system);
     this.#calls = new SystemCalls(this.system, this.#internet);
+    if (options.listing?.nodes.includes(this.system.name)) this.#list = new CallList(this.system, options.listing);
     mountMachineFiles(this.system, options);
     const { random, firstId } = options;
     this.system.channel.send('boot', [random.int(2 ** 48), firstId + MAX_COMMANDS], this.#calls.pathArguments);
@@ -84,6 +89,7 @@ export class BinaryNode {
   /** Resolves when no real process is left. */
   end(): Promise<void> {
     this.#state = 'ended';
+    this.#list?.end();
     this.#internet.closeAll();
     this.#ending ??= this.system.channel.end();
     return this.#ending;
@@ -197,6 +203,10 @@ export class BinaryNode {
         this.#layerNs = values[0];
         this.#options.calls.add(name, this.#host.incarnation.host.context.scheduler.now, bytes);
         return;
+      case 'entered':
+      case 'returned':
+        this.#list?.[kind](note);
+        return;
       case 'sent':
         objects.at(values[0]).sent(bytes);
         return;
@@ -225,5 +235,3 @@ export class BinaryNode {
     }
   }
 }
-
-const textOf = ({ bytes, values }: Note): string => String(bytes).replace('%', String(values[0]));

@@ -56,6 +56,11 @@ export class Call {
     return path.includes('\uFFFD') ? unsupported('with a name that is not UTF-8') : path;
   }
 
+  /** For people: it leaves out empty ones, and takes any bytes. */
+  get paths(): readonly string[] {
+    return this.#bytes.toString('utf8', AT.texts).split('\0').filter(Boolean);
+  }
+
   /** The index of the object of a descriptor, or -1. */
   objectAt(position: number): number {
     return readLong(this.#bytes, AT.objects + 8 * position);

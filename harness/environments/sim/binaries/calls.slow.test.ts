@@ -19,7 +19,8 @@ describe.skipIf(binariesObstacle())('small programs get the same results here an
     const program = compileInto(folder, join(SOURCES, 'calls', name));
     const onLinux = execFileSync(program, { cwd: mkdtempSync(join(folder, 'real-')), encoding: 'utf8' });
     for (const seed of [1, 2, 3]) {
-      const { lines, ends, gaps } = await runAlone([[program]], { seed });
+      const { lines, ends, gaps, calls } = await runAlone([[program]], { seed });
+      if (seed === 1) expect((await runAlone([[program]], { seed, lists: true })).calls.hash).toBe(calls.hash);
       expect(lines).toEqual(onLinux.trimEnd().split('\n'));
       expect(ends).toEqual(['exit code 0']);
       // Some calls pass a bad address on purpose.
@@ -51,6 +52,22 @@ describe.skipIf(binariesObstacle())('a node with unchanged programs', () => {
     expect(new Set([...first, ...(await numbersOf(2))]).size).toBe(8);
   });
 
+  it('lists calls with their files and results, also those that never return', async () => {
+    const { listed } = await runAlone([sh('sleep 9 & echo abc >a; sync a; rmdir b; sleep 1; exit 1')], { lists: true });
+    expect(
+      listed.map(({ threadName, call, subject, result }) => `${threadName} ${call}(${subject}) ${result}`),
+    ).toEqual(
+      expect.arrayContaining([
+        'sh write(/data/a) 4',
+        'sync fsync(/data/a) 0',
+        'rmdir rmdir(b) ENOENT',
+        'sleep clock_nanosleep() null',
+      ]),
+    );
+    const slept = listed.filter(({ call, result }) => call === 'clock_nanosleep' && result === 0);
+    expect(slept.map(({ startNs, endNs }) => (endNs - startNs) / 1e9)).toEqual([expect.closeTo(1, 1)]);
+  });
+
   it('names the first call that differs', async () => {
     const [first, again] = [await runAlone([[limits, 'rdrand']]), await runAlone([[limits, 'rdrand']])];
     expect(first.calls.firstDifference(again.calls)).toMatch(/^at 0\.00\d s, write of thread \d+ on n1 had other data/);
@@ -73,6 +90,7 @@ describe.skipIf(binariesObstacle())('a node with unchanged programs', () => {
 
   it.each([
     ['io_uring', 'signal SIGABRT', ['io_uring_setup']],
+    ['ioctl', 'exit code 0', ['ioctl with the request 0x5460']],
     ['stop', 'on n1, limits was to be stopped by signal 19, which is not simulated', []],
     ['spin', 'on n1, limits has computed or spun for seconds without a system call', []],
     ['take-turns', 'exit code 0', []],
@@ -113,6 +131,12 @@ describe.skipIf(binariesObstacle())('a node with unchanged programs', () => {
     const read = sh('tr -cd a-zA-Z <pages; echo');
     const { lines } = await runAlone([[limits, 'ranges'], read, 'power failure', read]);
     expect(lines).toEqual(['aBCdEFg', 'BCEF']);
+  });
+
+  it('keeps a write of Linux AIO only if its sync has completed', async () => {
+    const read = sh('tr -cd a-zA-Z <pages; echo');
+    const { lines, ends } = await runAlone([[limits, 'aio'], read, 'power failure', read]);
+    expect([ends[0], ...lines]).toEqual(['exit code 0', 'AbCDe', 'ACD']);
   });
 
   it('lists its memory without the layer', async () => {

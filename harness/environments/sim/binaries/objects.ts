@@ -27,6 +27,11 @@ export class OpenObject {
     this.channel.send('create', [this.index, OBJECT[type], flags & ~O.CLOEXEC, state, value], path);
   }
 
+  /** Its file or peer, for people. Empty for the objects of event loops. */
+  get description(): string {
+    return '';
+  }
+
   /** Gives the calling process a descriptor, and writes it to the address if there is one. */
   install(flags = 0, address = 0): 'last' {
     this.channel.send('install', [this.index, Number((flags & O.CLOEXEC) !== 0), address]);

@@ -36,6 +36,10 @@ export class OpenFile extends OpenObject {
     inode.opens++;
   }
 
+  override get description(): string {
+    return this.inode.path;
+  }
+
   /** Shorter than `size` at the end of the file. */
   fetch(position: number, size: number): Buffer {
     this.channel.send('fetch', [this.index, position, size]);

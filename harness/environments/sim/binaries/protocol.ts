@@ -13,12 +13,14 @@ export interface Commands {
   spawn: [process: number];
   signal: [process: number, signal: number, thread: number, code: number, sender: number, value: number | bigint];
   wake: [process: number];
-  synced: [thread: number, result: number];
+  synced: [threadOrRequest: number, result: number];
   peek: [address: number, size: number];
   peekTexts: [address: number];
   poke: [address: number];
   listDescriptors: [];
   listThreads: [process: number];
+  /** Turns on the notes `entered` and `returned`. */
+  listCalls: [];
   /** The bytes are the path of a file of the machine. The simulation holds the object until `drop`. */
   create: [object: number, type: number, flags: number, state: number, slotOrValue: number];
   /** Also writes the descriptor to the address, unless that is 0. */
@@ -57,6 +59,7 @@ export const COMMANDS: readonly (keyof Commands)[] = [
   'poke',
   'listDescriptors',
   'listThreads',
+  'listCalls',
   'create',
   'install',
   'drop',
@@ -89,12 +92,16 @@ export const NOTES = [
   'consumed',
   /** Position and time. */
   'wrote',
-  /** The thread, and the start and end of the range. */
+  /** The thread or the request of AIO, and the start and end of the range. */
   'sync',
   /** The process. */
   'closed',
   /** The number of unread bytes. */
   'released',
+  /** A thread begins a call. It has the values and bytes of `call`, and gets no answer. */
+  'entered',
+  /** Thread, time, result, and whether the call has one. */
+  'returned',
   /** trace.ts reads the bytes. */
   'trace',
   /** The number for the % in the text, the call, the process and the thread. The same for `stuck`, after which the layer ends. */
@@ -107,6 +114,9 @@ export interface Note {
   readonly values: readonly [number, number, number, number, number, number];
   readonly bytes: Buffer;
 }
+
+/** Of `gap` and `stuck`. */
+export const textOf = ({ bytes, values }: Note): string => String(bytes).replace('%', String(values[0]));
 
 export const OBJECT = { file: 0, stream: 1, counter: 2, signals: 3, epoll: 4 } as const;
 export const STATE = { readsHere: 1, writesHere: 2, isOnDisk: 4, isSocket: 8, isSemaphore: 16 } as const;

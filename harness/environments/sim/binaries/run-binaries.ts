@@ -15,7 +15,7 @@ const MAX_GAPS = 10;
 /** Each start has other numbers for its processes, so that none takes an old lock file for its own. */
 const IDS = { perStart: 65_536, starts: 60, first: 100 } as const;
 
-type Request = Pick<DeployRequest, 'onPartFailure' | 'onMachine'>;
+type Request = Pick<DeployRequest, 'onPartFailure' | 'onMachine' | 'listing'>;
 
 export class RunBinaries {
   readonly calls = new RecordedCalls();
@@ -53,6 +53,7 @@ export class RunBinaries {
       ...this.#compiled,
       paths: this.paths,
       calls: this.calls,
+      listing: this.#request.listing,
       firstId: IDS.first + (this.#starts++ % IDS.starts) * IDS.perStart,
       watch: { gap, used, loaded: (file) => this.#noteLoaded(file) },
       stuck: (why) => {

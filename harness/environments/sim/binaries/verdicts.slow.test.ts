@@ -46,6 +46,20 @@ describe.skipIf(without('python3'))('a gap of the simulation', () => {
   });
 });
 
+describe.skipIf(without('nginx'))('real nginx with two workers, which never syncs', () => {
+  test.each([
+    ['kill:one', true],
+    ['disk:lose-unsynced', false],
+  ])('with %s gets the verdict %s', inGate(1), async (nemesis, valid) => {
+    sandbox.write('nginx.yaml', readFileSync(join(TESTING, 'binaries/nginx.yaml'), 'utf8'));
+    const { result } = await sandbox.json(
+      `test --target nginx.yaml --env sim --nemesis ${nemesis} --nemesis-interval 1 --time-limit 6 --rate 20 --seed 1 --no-shrink`,
+    );
+    expect(result).toMatchObject({ valid, checkers: { linearizable: { valid } } });
+    expect(JSON.stringify(result.tested)).not.toContain('not simulated');
+  });
+});
+
 describe.skipIf(without('etcd'))('real etcd in the simulation', () => {
   const run = async (flags: string) =>
     (

@@ -13,12 +13,27 @@ import { lockRange } from './files.ts';
 const PIPE_SIZE = { usual: 65_536, most: 2 ** 20 } as const;
 const F = { GETLK: 5, OFD_GETLK: 36, SETPIPE_SZ: 1031, GETPIPE_SZ: 1032, SET_RW_HINT: 1036 } as const;
 const IOCTL = {
-  OUTQ: 0x5411,
   FIONREAD: 0x541b,
-  OF_TERMINALS: 0x54,
   OF_INTERFACES: 0x89,
   FICLONE: 0x4004_9409,
 } as const;
+/** No descriptor is a terminal, so Linux would refuse these, too. Requests for all files have numbers between them. */
+const TERMINAL_REQUESTS = Object.values({
+  TCGETS: 0x5401,
+  TCSETS: 0x5402,
+  TCSETSW: 0x5403,
+  TCSETSF: 0x5404,
+  TCGETA: 0x5405,
+  TCSBRK: 0x5409,
+  TCFLSH: 0x540b,
+  TIOCSCTTY: 0x540e,
+  TIOCGPGRP: 0x540f,
+  TIOCSPGRP: 0x5410,
+  TIOCGWINSZ: 0x5413,
+  TIOCSWINSZ: 0x5414,
+  TIOCNOTTY: 0x5422,
+  TCGETS2: 0x802c_542a,
+});
 const LOCK_ACTIONS = ['test', 'try', 'wait'] as const;
 const EFD_SEMAPHORE = 1;
 
@@ -37,6 +52,10 @@ class PipeEnd extends OpenObject {
     });
     this.#system = system;
     this.#writes = (flags & O.WRONLY) !== 0;
+  }
+
+  override get description(): string {
+    return 'pipe';
   }
 
   override read(): Answer {
@@ -150,6 +169,6 @@ function controlDevice(system: System, call: Call): Answer {
   // ext4 cannot share the blocks of two files.
   if (request === IOCTL.FICLONE) fail('EOPNOTSUPP');
   call.isQuiet = true;
-  if (group === IOCTL.OF_TERMINALS && request !== IOCTL.OUTQ) fail('ENOTTY');
+  if (TERMINAL_REQUESTS.includes(request)) fail('ENOTTY');
   return unsupported(`with the request 0x${request.toString(16)}`, 'ENOTTY');
 }

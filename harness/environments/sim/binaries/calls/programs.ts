@@ -36,6 +36,10 @@ class Output extends OpenObject {
     this.#print = (line) => later(() => command.print(line));
   }
 
+  override get description(): string {
+    return 'output';
+  }
+
   override sent(bytes: Buffer): void {
     const lines = (this.#rest + this.#decoder.write(bytes)).split(/\r?\n/);
     this.#rest = (lines.at(-1)?.length ?? 0) < MAX_LINE ? (lines.pop() ?? '') : '';

@@ -62,9 +62,8 @@ void give_up(const char *why, long number) {
   end_node();
 }
 
-/* Lets the simulation answer a call. It gets the paths, and the object that each argument would name as a descriptor.
- */
-long ask(long call, const long arguments[6]) {
+/* Tells the paths, and the object that each argument would name as a descriptor. Returns the error of a bad path. */
+static long tell_call(enum note kind, long call, const long arguments[6]) {
   struct {
     long arguments[6], objects[6], flags, offset;
     char texts[2 * MAX_PATH];
@@ -75,15 +74,30 @@ long ask(long call, const long arguments[6]) {
     request.objects[i] = index_of(object_at(arguments[i]));
     if (call < 0 || call >= CALL_COUNT || !(node->text_arguments[call] >> i & 1)) continue;
     long size = copy_text(end, arguments[i] ? (const char *)arguments[i] : "", MAX_PATH);
-    if (size < 0) return size;
-    end += size;
+    if (size < 0 && kind == NOTE_CALL) return size;
+    end += MAX(size, 0);
   }
   const struct object *first = object_at(arguments[0]);
   request.flags = first ? first->flags : 0;
   request.offset = first ? first->offset : 0;
-  tell_dirty_pages();
   const struct process *process = self->process;
-  tell(NOTE_CALL, VALUES(call, process->id, self->id, node->now_ns, self->call.is_retry, process->spent_ns), &request,
+  tell(kind, VALUES(call, process->id, self->id, node->now_ns, self->call.is_retry, process->spent_ns), &request,
        end - (char *)&request);
-  return obey();
+  return 0;
+}
+
+/* Lets the simulation answer a call. */
+long ask(long call, const long arguments[6]) {
+  tell_dirty_pages();
+  long error = tell_call(NOTE_CALL, call, arguments);
+  return error ? error : obey();
+}
+
+/* These two must not spend time, draw or hash, because a run with a list has to be the same as without. */
+void list_entry(long call, const long arguments[6]) {
+  if (node->lists_calls && !self->call.is_retry && call < CALL_START) tell_call(NOTE_ENTERED, call, arguments);
+}
+
+void list_return(long result) {
+  if (node->lists_calls) tell(NOTE_RETURNED, VALUES(self->id, node->now_ns, result, result != JUMPED), NULL, 0);
 }

@@ -71,11 +71,13 @@ static long change_object(const struct message *command) {
     object->peer->peer = object;
     break;
   case DO_STATE:
+    if (values[1] & ~object->state & WRITES_HERE || values[2] & (POLLIN | POLLHUP | POLLERR)) signal_owner(object);
     object->state = values[1];
     object->ready = values[2];
     changed(object);
     break;
   case DO_CREDIT:
+    if (!room_in(object)) signal_owner(object);
     object->value += values[1];
     changed(object);
     break;
@@ -100,12 +102,16 @@ static long carry_out(const struct message *command) {
                 (struct pending_signal){values[1], values[2], values[3], values[4], values[5], 0});
     break;
   case DO_WAKE: wake_process(process_with(values[0])); break;
-  case DO_SYNCED: release_hold(values[0], values[1]); break;
+  case DO_SYNCED:
+    if (values[0] < 0) finish_async_sync(values[0], values[1]);
+    else release_hold(values[0], values[1]);
+    break;
   case DO_PEEK: reply(bytes, try_copy(bytes, (void *)values[0], values[1]) ? values[1] : -EFAULT); break;
   case DO_PEEK_TEXTS: reply(bytes, copy_texts((char **)values[0])); break;
   case DO_POKE: return try_copy((void *)values[0], bytes, command->size) ? 0 : -EFAULT;
   case DO_LIST_DESCRIPTORS: list_descriptors(); break;
   case DO_LIST_THREADS: list_threads(values[0]); break;
+  case DO_LIST_CALLS: node->lists_calls = true; break;
   case DO_LIMIT_DESCRIPTORS: self->process->fd_limit = values[0]; break;
   case DO_STORE: store(values[0], values[1], bytes, command->size); break;
   case DO_RESIZE: resize(values[0], values[1]); break;

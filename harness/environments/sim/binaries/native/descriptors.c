@@ -82,6 +82,13 @@ long sys_dup3(int fd, int to, int flags) {
   return install(object_at(fd), to, flags);
 }
 
+/* As in Linux, files and the objects of event loops cannot send SIGIO. */
+static long set_async(struct object *object, bool is_on) {
+  if (is_on && object->type != STREAM) return -ENOTTY;
+  object->flags = is_on ? object->flags | O_ASYNC : object->flags & ~O_ASYNC;
+  return 0;
+}
+
 long sys_fcntl(int fd, int command, int argument) {
   struct object *object = object_at(fd);
   if (!object) return -EBADF;
@@ -94,8 +101,13 @@ long sys_fcntl(int fd, int command, int argument) {
   case F_SETFD: self->process->fds[fd].closes_at_exec = argument & FD_CLOEXEC; return 0;
   case F_GETFL: return object->flags;
   case F_SETFL:
-    if (argument & O_ASYNC) return gap("with O_ASYNC", 0, EINVAL);
+    set_async(object, argument & O_ASYNC);
     object->flags = (object->flags & ~CHANGEABLE_FLAGS) | (argument & CHANGEABLE_FLAGS);
+    return 0;
+  case F_SETOWN:
+    if (argument < 0) return gap("with F_SETOWN for a group of processes", 0, EINVAL);
+    if (argument && !process_with(argument)) return -ESRCH;
+    object->owner = argument;
     return 0;
   default: return FORWARD;
   }
@@ -106,6 +118,7 @@ long sys_ioctl(int fd, unsigned request, int *argument) {
   if (!object) return -EBADF;
   switch (request) {
   case FIONBIO: return sys_fcntl(fd, F_SETFL, *argument ? object->flags | O_NONBLOCK : object->flags & ~O_NONBLOCK);
+  case FIOASYNC: return set_async(object, *argument);
   case FIOCLEX:
   case FIONCLEX: return sys_fcntl(fd, F_SETFD, request == FIOCLEX);
   case FIONREAD:

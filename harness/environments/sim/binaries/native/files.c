@@ -44,11 +44,16 @@ void resize(long slot, long size) {
   node->sizes[slot] = size;
 }
 
-/* Syncs whole pages. Only this thread waits for the disk, so another one can answer a client too early. */
+/* Syncs whole pages. DO_SYNCED comes with the id. */
+void begin_sync(const struct object *file, long id, long start, long end) {
+  tell_dirty_pages();
+  tell(NOTE_SYNC, VALUES(index_of(file), id, start & -PAGE, ROUND_UP(end, PAGE)), NULL, 0);
+}
+
+/* Only this thread waits for the disk, so another one can answer a client too early. */
 long sync_file(struct object *file, long start, long end) {
   if (self->call.hold == NOT_HELD) {
-    tell_dirty_pages();
-    tell(NOTE_SYNC, VALUES(index_of(file), self->id, start & -PAGE, ROUND_UP(end, PAGE)), NULL, 0);
+    begin_sync(file, self->id, start, end);
     self->call.hold = HELD;
   }
   return self->call.hold == HELD ? BLOCKS : self->call.hold_result;

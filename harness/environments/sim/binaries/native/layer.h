@@ -6,6 +6,7 @@
 #include "protocol.h"
 #include <errno.h>
 #include <fcntl.h>
+#include <linux/aio_abi.h>
 #include <linux/futex.h>
 #include <poll.h>
 #include <sched.h>
@@ -38,7 +39,7 @@
     if (thread->id)
 
 enum { MAX_THREADS = 4096, MAX_PROCESSES = 1024, MAX_OBJECTS = 16384, MAX_FDS = 65536 };
-enum { MAX_SIGNALS = 256, MAX_RIGHTS = 1024 };
+enum { MAX_SIGNALS = 256, MAX_RIGHTS = 1024, MAX_CONTEXTS = 256, MAX_REQUESTS = 65536 };
 /* All files of a node are ranges of one file in memory. */
 enum { SLOT_BITS = 40, MAX_SLOTS = 1 << 22 };
 /* FPU_SIZE is the same on all processors, so that a signal handler finds its stack at the same address. */
@@ -51,6 +52,7 @@ struct object {
   enum object_type type;
   int references, flags, state;
   int ready;               /* Events of poll that the simulation has set. */
+  int owner;               /* The process that gets SIGIO, if the flags have O_ASYNC. */
   long generation;         /* Tells it from earlier objects in its place. */
   long changes;            /* For edge-triggered epoll. */
   long timeouts_ns[2];     /* Of reads and of writes. 0 is none. */
@@ -98,7 +100,8 @@ struct call {
   enum { NOT_HELD, HELD, RELEASED } hold; /* No signal interrupts a sync or a vfork. */
   long hold_result, progress, futex, written_end;
   uint32_t futex_bits;
-  struct object *object; /* That of its first argument, which another thread may close meanwhile. */
+  long messages, batch_end_ns; /* Of sendmmsg and recvmmsg. */
+  struct object *object;       /* That of its first argument, which another thread may close meanwhile. */
 };
 
 struct thread {
@@ -122,6 +125,20 @@ struct right {
   long start, end;
 };
 
+/* The counts are those of the requests whose events the program has not taken. */
+struct aio_context {
+  const struct process *process;
+  long address, room, submitted, completed;
+  struct object completions; /* Only for its waiters. */
+};
+
+struct aio_request {
+  struct aio_context *context;
+  struct object *counter;
+  long sync_id; /* Negative, unlike the id of a thread that syncs. 0 once the request is complete. */
+  struct io_event event;
+};
+
 struct trace_entry {
   uint16_t call, thread;
   uint32_t hash;
@@ -132,13 +149,16 @@ struct node {
   long now_ns, wall_offset_ns, turn_start_ns, budget, steps, quiet_calls, generations;
   uint64_t schedule_seed, entropy_seed, hash;
   int next_id, thread_count, trace_count, right_count;
-  bool is_disk_full, must_settle;
+  bool is_disk_full, must_settle, lists_calls;
   long in_start, in_end, out_end;
   struct thread *running;
   uint8_t text_arguments[CALL_COUNT];
   struct trace_entry trace[1024];
   char in[1 << 16], out[1 << 16], chunk[CHUNK_SIZE], payload[CHUNK_SIZE];
   struct right rights[MAX_RIGHTS];
+  long request_count, last_sync_id;
+  struct aio_context contexts[MAX_CONTEXTS];
+  struct aio_request requests[MAX_REQUESTS];
   struct space spaces[MAX_PROCESSES];
   struct process processes[MAX_PROCESSES];
   struct thread threads[MAX_THREADS];
@@ -184,6 +204,8 @@ void receive(void *to, long size);
 long gap(const char *what, long number, int error);
 _Noreturn void give_up(const char *why, long number);
 long ask(long call, const long arguments[6]);
+void list_entry(long call, const long arguments[6]);
+void list_return(long result);
 
 /* commands.c */
 long obey(void);
@@ -226,11 +248,24 @@ long read_file(struct object *file, long size, long position);
 long write_file(struct object *file, long size, long position);
 void store(long slot, long position, const char *bytes, long size);
 void resize(long slot, long size);
+void begin_sync(const struct object *file, long id, long start, long end);
 long sync_file(struct object *file, long start, long end);
 long sys_fsync(int fd);
 long sys_lseek(int fd, long offset, int whence);
 
+/* async-io.c */
+void finish_async_sync(long sync_id, long error);
+void end_contexts(const struct process *process);
+long sys_io_setup(unsigned size, long *address);
+long sys_io_submit(long address, long count, struct iocb **blocks);
+long sys_io_getevents(long address, long least, long most, struct io_event *events, const struct timespec *time);
+long sys_io_pgetevents(long address, long least, long most, struct io_event *events, const struct timespec *time,
+                       uint64_t **mask);
+long sys_io_cancel(void);
+long sys_io_destroy(long address);
+
 /* streams.c */
+void signal_owner(const struct object *stream);
 void feed(struct object *stream, const char *bytes, long size);
 void consume(struct object *stream, long size);
 long room_in(const struct object *stream);
@@ -261,6 +296,8 @@ long sys_recvfrom(int fd, void *bytes, long size, int flags, void *name, socklen
 long sys_sendto(int fd, void *bytes, long size, int flags, void *name, socklen_t name_size);
 long sys_recvmsg(int fd, struct msghdr *message, int flags);
 long sys_sendmsg(int fd, struct msghdr *message, int flags);
+long sys_recvmmsg(int fd, struct mmsghdr *messages, unsigned count, int flags, struct timespec *time);
+long sys_sendmmsg(int fd, struct mmsghdr *messages, unsigned count, int flags);
 long sys_splice(int from, long *from_position, int to, long *to_position, size_t size, int flags);
 long sys_sendfile(int to, int from, long *position, size_t size);
 long sys_copy_file_range(int from, long *from_position, int to, long *to_position, size_t size, int flags);

@@ -106,6 +106,7 @@ static void record_call(long number, long result) {
 
 static void finish_call(long number, long result) {
   record_call(number, result);
+  list_return(result);
   drop_held_object(self);
   /* The other end of a closed stream must know of it before the next call. */
   while (node->must_settle) {

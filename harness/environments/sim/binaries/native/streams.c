@@ -6,6 +6,12 @@
 
 enum { ATOMIC_SIZE = 4096, TELL_AFTER = 32768 };
 
+/* For new data, room in a full stream, a new connection and its end. */
+void signal_owner(const struct object *stream) {
+  if (stream->flags & O_ASYNC)
+    send_signal(process_with(stream->owner), (struct pending_signal){.number = SIGIO, .code = SI_KERNEL});
+}
+
 void feed(struct object *stream, const char *bytes, long size) {
   char *buffer = buffer_of(stream);
   if (stream->start == stream->end || stream->end + size > BUFFER_SIZE) {
@@ -17,6 +23,7 @@ void feed(struct object *stream, const char *bytes, long size) {
   memcpy(buffer + stream->end, bytes, size);
   stream->end += size;
   changed(stream);
+  signal_owner(stream);
 }
 
 /* None, unless a write that must not be split would fit. */
@@ -26,7 +33,10 @@ long room_in(const struct object *stream) {
 }
 
 void consume(struct object *stream, long size) {
-  if (stream->peer && !room_in(stream->peer)) changed(stream->peer);
+  if (stream->peer && !room_in(stream->peer)) {
+    changed(stream->peer);
+    signal_owner(stream->peer);
+  }
   stream->start += size;
   stream->offset += size;
   stream->untold += size;

@@ -35,6 +35,13 @@ static const any_function CALLS[CALL_COUNT] = {
     CALL(fsync),
     CALL(lseek),
     [SYS_fdatasync] = (any_function)sys_fsync,
+    /* async-io.c */
+    CALL(io_setup),
+    CALL(io_submit),
+    CALL(io_getevents),
+    CALL(io_pgetevents),
+    CALL(io_cancel),
+    CALL(io_destroy),
     /* transfers.c */
     CALL(read),
     CALL(write),
@@ -50,6 +57,8 @@ static const any_function CALLS[CALL_COUNT] = {
     CALL(sendto),
     CALL(recvmsg),
     CALL(sendmsg),
+    CALL(recvmmsg),
+    CALL(sendmmsg),
     CALL(splice),
     CALL(sendfile),
     CALL(copy_file_range),
@@ -108,6 +117,7 @@ static const any_function CALLS[CALL_COUNT] = {
 };
 
 long make_call(long number, const long arguments[6]) {
+  list_entry(number, arguments);
   call_function function = number >= 0 && number < CALL_COUNT ? (call_function)CALLS[number] : NULL;
   if (!function) return ask(number, arguments);
   long result = function(arguments[0], arguments[1], arguments[2], arguments[3], arguments[4], arguments[5]);

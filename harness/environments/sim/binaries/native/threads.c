@@ -126,6 +126,7 @@ static void leave_program(struct process *process) {
   EACH_THREAD (thread) {
     if (thread->process == process) end_thread(thread);
   }
+  end_contexts(process);
   release_hold(process->vfork_parent, process->id);
   process->vfork_parent = 0;
 }

@@ -189,6 +189,52 @@ long sys_sendmsg(int fd, struct msghdr *message, int flags) {
                             message->msg_namelen, has_rights ? message : NULL));
 }
 
+/* Counts a message that was moved, and returns its size. A signal ends a message of which a part was moved. */
+static long count_message(struct mmsghdr *message, long size) {
+  if (size == BLOCKS && self->call.progress && next_signal()) size = self->call.progress;
+  if (size < 0) return size;
+  message->msg_len = size;
+  self->call.messages++;
+  self->call.progress = 0;
+  return size;
+}
+
+static long messages_or(long result) {
+  return self->call.messages && (result != BLOCKS || next_signal()) ? self->call.messages : result;
+}
+
+/* As in Linux, the timeout is only checked after each message. */
+long sys_recvmmsg(int fd, struct mmsghdr *messages, unsigned count, int flags, struct timespec *time) {
+  const struct object *socket = object_at(fd);
+  struct call *call = &self->call;
+  if (is_bad_time(time)) return -EINVAL;
+  if (!socket || is_no_socket(fd)) return socket ? -ENOTSOCK : -EBADF;
+  if (!call->is_retry) call->batch_end_ns = time ? node->now_ns + ns_of(time) : NEVER;
+  /* An error after the first message stays for the next call. */
+  while (call->messages < count && !(call->messages && socket->ready & POLLERR)) {
+    struct mmsghdr *message = messages + call->messages;
+    int waiting = call->messages && flags & MSG_WAITFORONE ? MSG_DONTWAIT : 0;
+    long size = count_message(message, sys_recvmsg(fd, &message->msg_hdr, flags | waiting));
+    if (size < 0) return messages_or(size);
+    if (time) *time = timespec_of(MAX(0, call->batch_end_ns - node->now_ns));
+    if (node->now_ns >= call->batch_end_ns) break;
+  }
+  return call->messages;
+}
+
+long sys_sendmmsg(int fd, struct mmsghdr *messages, unsigned count, int flags) {
+  const struct object *socket = object_at(fd);
+  if (!socket || is_no_socket(fd)) return socket ? -ENOTSOCK : -EBADF;
+  while (self->call.messages < MIN(count, MAX_PARTS)) {
+    struct mmsghdr *message = messages + self->call.messages;
+    struct msghdr *header = &message->msg_hdr;
+    long size = count_message(message, sys_sendmsg(fd, header, flags));
+    if (size < 0) return messages_or(size);
+    if (size < size_of(TRANSFER(header->msg_iov, header->msg_iovlen, AT_OFFSET), socket)) break;
+  }
+  return self->call.messages;
+}
+
 /* Takes from the source only what the receiver has accepted. */
 static long move_chunk(struct transfer *from, struct transfer *to, long size) {
   struct object *source = object_at(from->fd);

@@ -11,6 +11,7 @@ import type { System } from '../system.ts';
 import { AF, SOCK, type Socket } from './socket.ts';
 
 const IPV6 = { '::': '0'.repeat(32), '::1': '1'.padStart(32, '0'), mapped: 'ffff'.padStart(24, '0') } as const;
+const FAMILY_SIZE = 2;
 
 export const bytesOfAddress = (address: string): Buffer => Buffer.from(address.split('.').map(Number));
 
@@ -107,6 +108,14 @@ export class Internet {
     if (isLoopback(from) && !isLoopback(address) && address !== own) fail('EINVAL');
     const route = isLoopback(from) || isLoopback(address) ? { from, to: address } : undefined;
     return { from, to: { address, port }, host: { address: route ? own : address, port }, route };
+  }
+
+  /** Such as `:2380 with n2:40112`. A socket without a peer has no name of one, or only its family. */
+  describe(socket: Socket, peerName: Buffer | undefined): string {
+    const own = `:${decodeAddress(socket, socket.ownName()).port}`;
+    if (peerName === undefined || peerName.length <= FAMILY_SIZE) return own;
+    const { address, port } = decodeAddress(socket, peerName);
+    return `${own} with ${this.#system.network.hostNamed(address) ?? address}:${port}`;
   }
 
   closeAll(): void {

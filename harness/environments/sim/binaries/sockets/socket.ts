@@ -175,6 +175,8 @@ const OVERHEAD = 768;
 export abstract class DatagramSocket extends Socket {
   readonly #queue: { readonly bytes: Uint8Array; readonly from: Buffer }[] = [];
   #queuedSize = 0;
+  /** The other side of the last read or write. */
+  protected lastPeer: Buffer | undefined;
 
   protected abstract transmit(bytes: Buffer, to: Buffer | undefined, call: Call): Answer;
 
@@ -192,6 +194,7 @@ export abstract class DatagramSocket extends Socket {
   override read(call: Call): Answer {
     this.failIfBroken();
     const [[next], flags] = [this.#queue, call.int(3)];
+    this.lastPeer = next?.from;
     if (next === undefined) return this.hasEnded ? 0 : call.wait({ flags, timeoutNs: this.settings.readTimeoutNs });
     writeSized(call, 4, next.from);
     call.write(1, next.bytes.subarray(0, call.long(2)));

@@ -34,6 +34,10 @@ export class TcpSocket extends StreamSocket {
     this.#internet = internet;
   }
 
+  override get description(): string {
+    return `TCP ${this.#internet.describe(this, this.remoteName)}`;
+  }
+
   ownName(): Buffer {
     return encodeAddress(this.kind.family, this.#local ?? this.#bound);
   }

@@ -20,6 +20,10 @@ export class UdpSocket extends DatagramSocket {
     this.#id = internet.register((event) => this.#receive(event));
   }
 
+  override get description(): string {
+    return `UDP ${this.#internet.describe(this, this.peerName() ?? this.lastPeer)}`;
+  }
+
   ownName(): Buffer {
     return encodeAddress(
       this.kind.family,
@@ -56,6 +60,7 @@ export class UdpSocket extends DatagramSocket {
 
   protected transmit(bytes: Buffer, to: Buffer | undefined): number {
     const { host, route } = to === undefined ? (this.#way ?? fail('EDESTADDRREQ')) : this.#wayTo(to);
+    this.lastPeer = to;
     if (bytes.length > MAX_SIZE) fail('EMSGSIZE');
     if (Number.parseInt(host.address, 10) >= FIRST_MULTICAST || host.address.endsWith('.255.255'))
       unsupported('for multicast or broadcast', 'ENETUNREACH');

@@ -8,6 +8,11 @@ import { AF, DatagramSocket, SOCK, type Socket, type SocketKind, StreamSocket } 
 
 const UNNAMED = pack('2', AF.UNIX);
 
+function describe(socket: Socket): string {
+  const name = socket.ownName() === UNNAMED ? (socket.peerName() ?? UNNAMED) : socket.ownName();
+  return `Unix ${textIn(name.subarray(UNNAMED.length)) || 'socket'}`;
+}
+
 export class UnixNames {
   readonly #system: System;
   /** By their file, or by their abstract name. */
@@ -58,6 +63,10 @@ export class UnixStream extends StreamSocket {
   constructor(system: System, kind: SocketKind, names: UnixNames) {
     super(system, kind);
     this.#names = names;
+  }
+
+  override get description(): string {
+    return describe(this);
   }
 
   ownName(): Buffer {
@@ -135,6 +144,10 @@ export class UnixDatagrams extends DatagramSocket {
 
   ownName(): Buffer {
     return this.#name;
+  }
+
+  override get description(): string {
+    return describe(this);
   }
 
   peerName(): Buffer | undefined {
