@@ -17,7 +17,7 @@ const SHOWN_GAPS = 10;
 /** Each start has other numbers for its processes, so that none takes an old lock file for its own. */
 const IDS = { perStart: 65_536, starts: 60, first: 100 } as const;
 
-type Request = Pick<DeployRequest, 'onPartFailure' | 'onMachine' | 'onStall'>;
+type Request = Pick<DeployRequest, 'onPartFailure' | 'onMachine' | 'onStall' | 'listing'>;
 
 export class RunBinaries {
   readonly calls = new RecordedCalls();
@@ -64,6 +64,7 @@ export class RunBinaries {
       paths: this.paths,
       calls: this.calls,
       stalls: this.stalls,
+      listing: this.#request.listing,
       firstId: IDS.first + (this.#starts++ % IDS.starts) * IDS.perStart,
       watch: { gap, used, loaded: (file) => this.#noteLoaded(file) },
       stuck: (why) => {

@@ -122,6 +122,7 @@ static void record_call(long number, long result) {
 
 static void finish_call(long number, long result) {
   record_call(number, result);
+  list_return(result);
   if (result != JUMPED) pass_call(number, true);
   drop_held_object(self);
   /* The other end of a closed stream must know of it before the next call. */
