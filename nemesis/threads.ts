@@ -18,7 +18,7 @@ export interface Passage {
 export interface StalledThread {
   /** Counts the stalls of the run, from 1. */
   readonly stall: number;
-  /** Such as `before fsync of wal/1.log`. */
+  /** Such as `before fsync(/data/log)`. */
   readonly where: string;
 }
 

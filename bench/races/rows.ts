@@ -60,7 +60,7 @@ export const SETS: { readonly [name: string]: RowSet } = {
     seconds: 300,
     seeds: [1, 2, 3, 4, 5],
     sides: SIDES,
-    rows: [HEARTBEAT, INDEX, { ...INDEX, name: 'etcd-index-key-value', workload: 'key-value' }],
+    rows: [HEARTBEAT, INDEX],
   },
   newest: {
     seconds: 1_200,

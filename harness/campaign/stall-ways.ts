@@ -38,6 +38,8 @@ export function stallWays(entry: Entry, target: Target): readonly Way[] {
       failoverSeconds: [0],
       zones: 0,
       extremes: 1,
+      // A race mostly damages one key of one replica, which the next write would hide.
+      countingWorkloads: 0.75,
       readBack: 1,
       isSmall: true,
     }),

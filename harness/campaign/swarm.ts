@@ -104,7 +104,7 @@ function attemptPlan(entry: Entry, target: Target, way: Way, random: Random): Te
   const ofZones = random.fork('zones');
   const wantsZones = entry.nemeses.some(needsZones) || ofZones.chance(zonesShare(target, way));
   const variant = drawVariant({ entry, target, way, hasZones: wantsZones }, random);
-  const workload = random.pick(way.trials === 'in order' ? variant.workloads.slice(0, 1) : variant.workloads);
+  const workload = random.pick(workloadsOf({ target, variant, way }, random));
   const sizes = variant.nodes;
   const nodes = drawAmount(sizes === undefined ? entry.nodes : matchingSizes(entry.nodes, sizes), random);
   const only = way.onlyFault?.name;
@@ -174,6 +174,15 @@ function attemptPlan(entry: Entry, target: Target, way: Way, random: Random): Te
     return planOf({ ...drawn, ...unused, nemesis: faults, episodes: way.episodes });
   }
   return withStepLimit(planOf(withRoomForScenario(drawn, { entry, target, variant })), entry, target, way);
+}
+
+function workloadsOf(
+  { target, variant: { workloads }, way }: Pick<FaultDraw, 'target' | 'variant' | 'way'>,
+  random: Random,
+): readonly string[] {
+  if (way.trials === 'in order') return workloads.slice(0, 1);
+  if (way.countingWorkloads === undefined || !random.chance(way.countingWorkloads)) return workloads;
+  return preferring(workloads, (name) => workloadOf(target, name).countsChanges === true);
 }
 
 function drawVariant(

@@ -58,6 +58,8 @@ export interface Way {
   readonly episodes?: number;
   /** Its runs have the default workload and settings of the target, as far as the variants allow. */
   readonly prefersDefaults?: true;
+  /** This share of its runs has a workload with `countsChanges`, if the variant has one. */
+  readonly countingWorkloads?: number;
   /** Its runs are meant to be cheap. */
   readonly isSmall?: true;
 }

@@ -47,6 +47,7 @@ export const keyValue: Workload<MvccOps> = {
   finalGenerator: () => clients(eachThread(ending(LAST_STEPS))),
   finalKeys,
   answerFields: ANSWER_FIELDS,
+  countsChanges: true,
   checkers: (options) => [revisionsWith(writersOf(options)), leasesWith(writersOf(options))],
 };
 
@@ -59,6 +60,7 @@ export const watch: Workload<MvccOps> = {
   finalGenerator: () => clients(eachThread(ending([...LAST_STEPS, 'watch']))),
   finalKeys,
   answerFields: ANSWER_FIELDS,
+  countsChanges: true,
   checkers: (options) => [
     revisionsWith(writersOf(options)),
     watchChecker({ ...writersOf(options), isImmediate: options.settings.changes === 'at-once' }),

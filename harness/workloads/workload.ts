@@ -170,6 +170,8 @@ export interface AnyWorkload {
   readonly finalKeys?: FinalKeys | undefined;
   /** @internal Its checkers look only at the last value of each key. */
   readonly judgesFinalState?: true;
+  /** @internal Each answer counts all changes so far, so a replica that has missed one shows at once. */
+  readonly countsChanges?: true;
   /** How long `finalGenerator` waits even if the cluster is healthy. It is added to the time for recovery. */
   readonly quietSeconds?: number;
   /** Set if the operations are transactions, whose isolation level is judged (`--level`). */

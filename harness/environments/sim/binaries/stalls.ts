@@ -4,7 +4,6 @@ import { NS_PER_MS } from '../../../core/time.ts';
 import type { DeployRequest } from '../../environment.ts';
 import type { Call } from './call.ts';
 import { callName } from './call-names.ts';
-import { OpenFile } from './open-file.ts';
 import { callersOf } from './stack/callers.ts';
 import type { System } from './system.ts';
 
@@ -82,6 +81,5 @@ function whereOf({ objects }: System, call: Call): string {
   const [kind, when] = [kindOfPlace(place), isAfter ? 'after' : 'before'];
   if (kind === 'wake-up') return `${when} waking another thread`;
   if (kind !== 'call') return `after reading the ${kind}`;
-  const subject = object < 0 ? undefined : objects.at(object);
-  return `${when} ${name}(${subject instanceof OpenFile ? subject.inode.path : ''})`;
+  return `${when} ${name}(${object < 0 ? '' : objects.at(object).description})`;
 }
