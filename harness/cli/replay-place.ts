@@ -1,16 +1,16 @@
 /** What `harness replay --signal` and `--calls` share: the stored run, and the nodes and the instant at which they look. */
 import { type OpenedRun, openRun } from '../../histories/index.ts';
 import { UserError } from '../core/errors.ts';
-import { secondsToNs } from '../core/time.ts';
-import { instant } from '../explain/telling.ts';
-import type { Input, Session } from './command.ts';
-import type { Values } from './config.ts';
-import { EXIT } from './io.ts';
 import { kindOfRun } from '../core/run-kind.ts';
+import { secondsToNs } from '../core/time.ts';
 import { signalPlaceOf, storyOf } from '../explain/story.ts';
+import { instant } from '../explain/telling.ts';
 import { nodeNames, type TestPlan } from '../plan/plan.ts';
 import { planOfRun } from '../plan/stored-plan.ts';
 import { loadTargetOfRun } from '../plan/target-file.ts';
+import type { Input, Session } from './command.ts';
+import type { Values } from './config.ts';
+import { EXIT } from './io.ts';
 import { storeOf } from './output-file.ts';
 
 export async function placeOfReplay(flag: 'signal' | 'calls', { positionals, values }: Input, session: Session) {

@@ -95,6 +95,14 @@ static void sync_with_aio(void) {
   }
 }
 
+/* As .NET does at its start. */
+static void measure_loop(void) {
+  struct timespec start, end;
+  clock_gettime(CLOCK_MONOTONIC, &start);
+  clock_gettime(CLOCK_MONOTONIC, &end);
+  printf("%ld\n", (end.tv_sec - start.tv_sec) * 1000000000 + end.tv_nsec - start.tv_nsec);
+}
+
 int main(int count, char **words) {
   const char *what = count > 1 ? words[1] : "";
   pthread_t other;
@@ -108,6 +116,7 @@ int main(int count, char **words) {
     write_mapped("unsynced", 0);
   }
   if (!strcmp(what, "ranges")) sync_ranges();
+  if (!strcmp(what, "measure")) measure_loop();
   if (!strcmp(what, "aio")) sync_with_aio();
   if (!strcmp(what, "ioctl") && !isatty(1)) ioctl(1, FIOQSIZE, &number);
   if (!strcmp(what, "take-turns") && !pthread_create(&other, NULL, take_turns, NULL)) take_turns(NULL);

@@ -33,6 +33,11 @@ const SLACK_NS = [500 * NS_PER_US, 4 * NS_PER_MS] as const;
 const LONGEST_WAIT_MS = 30 * 86_400_000;
 /** The numbers from `firstId` on that are kept for commands. */
 const MAX_COMMANDS = 1000;
+/**
+ * .NET measures the processor: it doubles a loop until that takes up to 4 µs. Computation takes no time here, so the
+ * looks at the clock around the loop have to.
+ */
+const DOTNET_RUNTIME = 'libcoreclr.so';
 
 export interface NodeOptions extends MachineOptions, Pick<System, 'network' | 'paths'> {
   /** The compiled native layer. */
@@ -112,6 +117,10 @@ export class BinaryNode {
     const processes = new Processes(channel);
     return {
       ...watch,
+      loaded(file) {
+        if (file.name === DOTNET_RUNTIME) channel.send('slowClock', []);
+        watch.loaded(file);
+      },
       channel,
       objects: new Objects(channel),
       tree: new FileTree(files.sparseImage(), { channel, record, wallMs, gap: watch.gap }),

@@ -38,13 +38,13 @@ export class CallList {
     this.#system = system;
     this.#listing = listing;
     system.channel.send('listCalls', []);
-    system.processes.onLeave.push(({ id }, how) =>
+    system.processes.onLeave.push(({ id }, how) => {
+      const endNs = this.#timeOf(system.nowNs());
       system.later(() => {
         for (const { thread, processId, call } of this.#open.values())
-          if (processId === id)
-            this.#close(thread, this.#nowNs, how === 'exec' && call.startsWith('execve') ? 0 : null);
-      }),
-    );
+          if (processId === id) this.#close(thread, endNs, how === 'exec' && call.startsWith('execve') ? 0 : null);
+      });
+    });
   }
 
   entered(note: Note): void {

@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { copyFileSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { type AddressInfo, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -106,6 +106,19 @@ describe.skipIf(binariesObstacle())('a node with unchanged programs', () => {
     ['test -e /sys/block/sda/size', []],
   ])('knows whether "%s" has met a gap', async (script, gaps) => {
     expect((await runAlone([sh(script)])).gaps).toEqual(gaps);
+  });
+
+  it('gives the runtime of .NET a clock with which it can time a loop', async () => {
+    const runtime = join(folder, 'libcoreclr.so');
+    copyFileSync(limits, runtime);
+    expect(
+      (
+        await runAlone([
+          [runtime, 'measure'],
+          [limits, 'measure'],
+        ])
+      ).lines,
+    ).toEqual(['4000', '50']);
   });
 
   it('can wait for a time that no run reaches', async () => {

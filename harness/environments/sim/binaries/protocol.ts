@@ -21,6 +21,8 @@ export interface Commands {
   listThreads: [process: number];
   /** Turns on the notes `entered` and `returned`. */
   listCalls: [];
+  /** From now on, a look at a clock takes microseconds. */
+  slowClock: [];
   /** The bytes are the path of a file of the machine. The simulation holds the object until `drop`. */
   create: [object: number, type: number, flags: number, state: number, slotOrValue: number];
   /** Also writes the descriptor to the address, unless that is 0. */
@@ -60,6 +62,7 @@ export const COMMANDS: readonly (keyof Commands)[] = [
   'listDescriptors',
   'listThreads',
   'listCalls',
+  'slowClock',
   'create',
   'install',
   'drop',

@@ -6,11 +6,6 @@
 
 enum { SYNCING_FLAGS = RWF_DSYNC | RWF_SYNC, KNOWN_FLAGS = SYNCING_FLAGS | RWF_APPEND | RWF_NOWAIT | RWF_HIPRI };
 
-#define EACH_CONTEXT(context)                                                                                          \
-  for (struct aio_context *context = node->contexts; context < node->contexts + MAX_CONTEXTS; context++)
-#define EACH_REQUEST(request)                                                                                          \
-  for (struct aio_request *request = node->requests; request < node->requests + node->request_count; request++)
-
 static struct aio_context *context_at(long address) {
   EACH_CONTEXT (context) {
     if (context->process == self->process && context->address == address) return context;

@@ -7,6 +7,8 @@
 
 /* Each look at a clock takes time. Otherwise a loop on the clock would never end. */
 enum { LOOK_NS = 50, OF_THREAD = 4 };
+/* For programs that lengthen a loop until it takes some microseconds between two looks. */
+enum { SLOW_LOOK_NS = 4000 };
 
 bool is_bad_time(const struct timespec *time) {
   return time && (time->tv_sec < 0 || time->tv_nsec < 0 || time->tv_nsec >= NS_PER_S);
@@ -25,7 +27,8 @@ static bool is_wall(int clock) {
 }
 
 static long read_clock(int clock) {
-  spend(LOOK_NS, 1);
+  if (node->has_slow_clock) spend(SLOW_LOOK_NS, SLOW_LOOK_NS / LOOK_NS);
+  else spend(LOOK_NS, 1);
   if (clock == CLOCK_PROCESS_CPUTIME_ID) return self->process->spent_ns;
   if (clock == CLOCK_THREAD_CPUTIME_ID) return self->spent_ns;
   if (clock > CLOCK_TAI) return -EINVAL;

@@ -112,6 +112,7 @@ static long carry_out(const struct message *command) {
   case DO_LIST_DESCRIPTORS: list_descriptors(); break;
   case DO_LIST_THREADS: list_threads(values[0]); break;
   case DO_LIST_CALLS: node->lists_calls = true; break;
+  case DO_SLOW_CLOCK: node->has_slow_clock = true; break;
   case DO_LIMIT_DESCRIPTORS: self->process->fd_limit = values[0]; break;
   case DO_STORE: store(values[0], values[1], bytes, command->size); break;
   case DO_RESIZE: resize(values[0], values[1]); break;

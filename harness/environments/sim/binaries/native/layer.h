@@ -37,6 +37,10 @@
 #define EACH_THREAD(thread)                                                                                            \
   for (struct thread *thread = node->threads; thread < node->threads + node->thread_count; thread++)                   \
     if (thread->id)
+#define EACH_CONTEXT(context)                                                                                          \
+  for (struct aio_context *context = node->contexts; context < node->contexts + MAX_CONTEXTS; context++)
+#define EACH_REQUEST(request)                                                                                          \
+  for (struct aio_request *request = node->requests; request < node->requests + node->request_count; request++)
 
 enum { MAX_THREADS = 4096, MAX_PROCESSES = 1024, MAX_OBJECTS = 16384, MAX_FDS = 65536 };
 enum { MAX_SIGNALS = 256, MAX_RIGHTS = 1024, MAX_CONTEXTS = 256, MAX_REQUESTS = 65536 };
@@ -149,7 +153,7 @@ struct node {
   long now_ns, wall_offset_ns, turn_start_ns, budget, steps, quiet_calls, generations;
   uint64_t schedule_seed, entropy_seed, hash;
   int next_id, thread_count, trace_count, right_count;
-  bool is_disk_full, must_settle, lists_calls;
+  bool is_disk_full, must_settle, lists_calls, has_slow_clock;
   long in_start, in_end, out_end;
   struct thread *running;
   uint8_t text_arguments[CALL_COUNT];
