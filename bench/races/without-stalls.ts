@@ -6,6 +6,8 @@ import type { LoadHook } from 'node:module';
 
 /** `stall:kill` times its own kills. With the default interval, the control would have far fewer. */
 const SECONDS_BETWEEN_KILLS = 0.5;
+/** As long as an election. */
+const PAUSES = 'pause:primaries@2.5';
 const DRAW = /^function drawRun\(/m;
 const WRAPPED = `import { withoutStalls as nemesisOfControl } from ${JSON.stringify(import.meta.url)};
 function drawRun(...all) {
@@ -24,6 +26,7 @@ export function withoutStalls(nemesis: string): string {
   const left = nemesis.split(',').flatMap((text) => {
     const [family, ...words] = text.split(/[:+@]/);
     if (family !== 'stall') return text;
+    if (words.includes('freeze')) return PAUSES;
     return words.includes('kill') ? `kill:one@${text.split('@')[1] ?? SECONDS_BETWEEN_KILLS}` : [];
   });
   // A plan may name a nemesis only once.

@@ -12,8 +12,8 @@ import type { Way } from './ways.ts';
 
 /** `operators` is the share of runs that also have requests of the target, such as compactions. */
 const FORMS = [
-  { form: 'kill', name: 'stalls and kills', share: 700, rate: range(20, 40), seconds: 40, operators: 0.3 },
-  { form: 'freeze', name: 'stalls of leaders', share: 700, rate: range(10, 20), seconds: 60, operators: 0.3 },
+  { form: 'kill', name: 'stalls and kills', share: 700, rate: range(20, 40), seconds: 60, operators: 0.3 },
+  { form: 'freeze', name: 'stalls of leaders', share: 700, rate: range(10, 20), seconds: 150, operators: 0.3 },
   { form: 'late', name: 'stalls', share: 350, rate: range(30, 60), seconds: 20, operators: 0.8 },
 ];
 

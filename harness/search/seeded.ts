@@ -64,7 +64,6 @@ export async function shrinkSeeded(original: SeededRun, options: SeededOptions):
   if (original.calls?.isExact === false) return search.result;
   if (earlier === undefined || !(await search.fails(earlier))) await search.cutEnd();
   if (search.best === original && !isFresh && !(await search.fails(original.plan))) return undefined;
-  // Other seeds search all places again, and need the time for that.
   if (!(await search.findsStall())) while (await search.findsShortPlan());
   if (search.best === original) return search.result;
   await search.verify();
@@ -126,6 +125,9 @@ class SeededSearch {
       if (tried >= STALLS.sureSuspects && !this.#mayGoOn()) break;
       if (!(await failsWith([suspect, ...others]))) continue;
       if (others.length > 0) await failsWith([suspect]);
+      // The run still ends at its violation. Other seeds search all places again, and need the whole time for that.
+      if (plan.timeLimitSeconds > STALLS.seconds)
+        await this.fails({ ...this.best.plan, timeLimitSeconds: plan.timeLimitSeconds });
       return true;
     }
     return false;

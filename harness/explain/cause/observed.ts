@@ -32,7 +32,7 @@ import { type Observation, observationOf, type Told } from './observed-title.ts'
 import { type Evidence, faultsAt, type Trail, trailOf } from './observed-trail.ts';
 import { unknownOutcomeText } from './operation-text.ts';
 import { faultsUntil, type PictureMessage, type PictureState, statesUntil } from './picture.ts';
-import { neededStall, type StalledThreads, stallText } from './stalled-threads.ts';
+import { neededStall, type StalledThreads, stallText, withStall } from './stalled-threads.ts';
 import type { Cause } from './steps.ts';
 import { witnessPhrase } from './witness-phrase.ts';
 
@@ -308,8 +308,7 @@ function clusterSteps(surroundings: Surroundings): readonly ObservedStep[] {
   // Beside the power failure that fits, the earlier crashes of a single node would only distract.
   const isEarlier = ({ toNs }: ToldFault): boolean =>
     nodes.length === 1 && fitting.some(({ decidedNs }) => toNs < decidedNs);
-  const stall = neededStall(begun, surroundings.threads) ?? begun.findLast(({ event }) => stallIn(event));
-  const shown = [...new Set([...near.filter((fault) => !isEarlier(fault)), ...fitting, ...(stall ? [stall] : [])])];
+  const shown = withStall([...near.filter((fault) => !isEarlier(fault)), ...fitting], begun, surroundings.threads);
   const untold = missed === undefined ? [] : during.filter((fault) => !shown.includes(fault));
   const sinceNs = Math.min(span.fromNs, ...shown.map(({ fromNs }) => fromNs));
   const isWithin = (timeNs: number): boolean => timeNs >= sinceNs && timeNs <= span.toNs;

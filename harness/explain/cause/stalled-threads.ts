@@ -25,6 +25,19 @@ export const stalledThreadsOf = (run: OpenedRun): StalledThreads => ({
 export const neededStall = <One extends Fault>(faults: readonly One[], threads?: StalledThreads): One | undefined =>
   faults.findLast(({ event }) => threads?.needed.some((entry) => entry === stallIn(event)?.alone));
 
+/** Adds the last stall to the faults that are `shown`, with its kill or pause. One that shrinking has confirmed replaces all others. */
+export function withStall<One extends Fault>(
+  shown: readonly One[],
+  all: readonly One[],
+  threads?: StalledThreads,
+): readonly One[] {
+  const stalls = all.filter(({ event }) => stallIn(event));
+  const needed = neededStall(stalls, threads);
+  const [stall, others] = [needed ?? stalls.at(-1), needed ? shown.filter((one) => !stalls.includes(one)) : shown];
+  const during = all.filter(({ decidedNs }) => stall && decidedNs >= stall.decidedNs && decidedNs <= stall.toNs);
+  return [...new Set([...others, ...during])];
+}
+
 export function neededStallText(run: OpenedRun): string | undefined {
   const threads = stalledThreadsOf(run);
   const fault = neededStall(faultsIn(run.history().history), threads);

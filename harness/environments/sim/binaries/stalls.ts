@@ -63,8 +63,9 @@ export class RunStalls implements ThreadFaults {
   }
 
   #tellWatch({ name, channel }: System): void {
-    const kinds = this.#watch?.nodes.includes(name) ? this.#watch.kinds : [];
-    channel.send('watchPlaces', [kinds.reduce((bits, kind) => bits | (1 << PLACE_KINDS.indexOf(kind)), 0)]);
+    const kinds: PlaceWatch['kinds'] = this.#watch?.nodes.includes(name) ? this.#watch.kinds : [];
+    const mask = kinds.reduce((bits, kind) => bits | (1 << PLACE_KINDS.indexOf(kind)), 0);
+    channel.send('watchPlaces', [mask]);
   }
 }
 
