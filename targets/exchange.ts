@@ -78,7 +78,8 @@ export const connectTo = ({ host, port, tls }: Endpoint, onOpen?: () => void): S
 export function exchange(request: ExchangeRequest & Destination): Promise<ExchangeAnswer> {
   const { url, method = 'GET', timeoutMs: requestedMs, tls, auth } = request;
   const timeoutMs = Math.max(1, Math.ceil(requestedMs));
-  if (request.simulated !== undefined) return request.simulated.exchange({ ...request, timeoutMs });
+  if (request.simulated !== undefined)
+    return request.simulated.exchange(timeoutMs === requestedMs ? request : { ...request, timeoutMs });
   const { headers, text } = contentOf(request);
   return new Promise((resolve, reject) => {
     const isSecure = url.startsWith('https:');

@@ -36,7 +36,7 @@ export class Gateway {
   }
 
   #send(path: string, body: Fields, timeoutMs: number) {
-    return exchange({ ...requestTo(this.#endpoint, `/v3/${path}`), method: 'POST', body, timeoutMs });
+    return exchange({ method: 'POST', body, timeoutMs, ...requestTo(this.#endpoint, `/v3/${path}`) });
   }
 }
 

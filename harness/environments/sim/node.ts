@@ -344,6 +344,8 @@ export class StateReporter {
   update(host: NodeHost, status: NodeStatus | undefined): void {
     const reported = this.#reported.get(host.id);
     const { changeCount } = host.clock;
+    if (reported?.changeCount === changeCount && status !== undefined && isAsReported(reported.state, host, status))
+      return;
     const clock = reported?.changeCount === changeCount ? reported.state.clock : host.clock.error();
     const state = stateOf(host, status, clock);
     if (reported !== undefined && sameState(reported.state, state)) return;
@@ -357,6 +359,17 @@ interface ReportedState {
   /** Value of `HostClock.changeCount` at that time. */
   readonly changeCount: number;
 }
+
+/** The usual case, which needs no new state. */
+const isAsReported = (state: NodeState, host: NodeHost, status: NodeStatus): boolean =>
+  state.up &&
+  host.up &&
+  state.paused === host.paused &&
+  state.role === status.role &&
+  state.primary === status.primary &&
+  state.term === status.term &&
+  state.shards === undefined &&
+  status.shards === undefined;
 
 function stateOf(host: NodeHost, status: NodeStatus | undefined, clock: ClockError | undefined): NodeState {
   const { up, paused } = host;

@@ -32,6 +32,8 @@ interface Connection {
 export class ConnectionRecorder {
   /** By the end that has connected, and then the one that listens. */
   readonly #connections = new Map<string, Connection>();
+  /** A cache by both ports, which saves building those keys for each segment. */
+  readonly #flows = new Map<number, Flow>();
   readonly #inFlight = new Map<number, { readonly flow: Flow; readonly sequence: number }>();
   readonly #events: ConnectionEvent[] = [];
   readonly #heldNs: number;
@@ -48,6 +50,12 @@ export class ConnectionRecorder {
     if (from === OBSERVER || to === OBSERVER || portsOf(bytes) === undefined) return;
     const { type, fromPort, toPort, sequence } = decodeSegment(bytes);
     if (type === 'ACK' || type === 'KEEP-ALIVE') return;
+    const known = type === 'DATA' ? this.#flows.get((fromPort << 16) | toPort) : undefined;
+    if (known?.ends.from === from && known.ends.to === to) {
+      this.#follow(known, sequence, message);
+      return;
+    }
+    if (type === 'SYN' || type === 'RST') this.#flows.clear();
     const [sender, receiver] = [`${from}:${fromPort}`, `${to}:${toPort}`];
     const [outKey, backKey] = [`${sender} ${receiver}`, `${receiver} ${sender}`];
     if (type === 'SYN' && (this.#connections.get(outKey)?.state ?? 'closed') === 'closed') {
@@ -72,7 +80,12 @@ export class ConnectionRecorder {
       connection.state = 'closed';
       this.#add({ timeNs, kind: 'closed', ...flow.ends });
     }
-    if (sequence >= flow.nextSequence) flow.pending.set(sequence, timeNs);
+    this.#flows.set((fromPort << 16) | toPort, flow);
+    this.#follow(flow, sequence, message);
+  }
+
+  #follow(flow: Flow, sequence: number, message: number): void {
+    if (sequence >= flow.nextSequence) flow.pending.set(sequence, this.#nowNs);
     flow.nextSequence = Math.max(flow.nextSequence, sequence + 1);
     this.#inFlight.set(message, { flow, sequence });
   }

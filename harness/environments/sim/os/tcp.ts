@@ -56,8 +56,10 @@ const EMPTY: Uint8Array = new Uint8Array(0);
 const header = new Uint8Array(HEADER_SIZE);
 const headerView = new DataView(header.buffer);
 
-function encode({ type, fromPort, toPort, sequence, acknowledged, window, sqlCode = 0, payload }: Segment): Uint8Array {
-  const bytes = new Uint8Array(HEADER_SIZE + payload.length);
+function encode(
+  { type, fromPort, toPort, sequence, acknowledged, window, sqlCode = 0, payload }: Segment,
+  bytes: Uint8Array,
+): Uint8Array {
   headerView.setUint8(0, TYPES.indexOf(type));
   headerView.setUint16(1, fromPort);
   headerView.setUint16(3, toPort);
@@ -101,11 +103,20 @@ const MAX_FIRST_LINE = 200;
 export function segmentName(bytes: Uint8Array): string | undefined {
   const type = TYPES[bytes[0] ?? -1];
   if (type !== 'DATA') return type;
+  if (isNameless(bytes)) return type;
   const segment = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
   const start = segment.toString('latin1', HEADER_SIZE, HEADER_SIZE + MAX_FIRST_LINE);
   const [, method, path] = REQUEST.exec(start) ?? [];
   if (path !== undefined) return `${method} ${pathName(path)}`;
   return RESPONSE.exec(start)?.[1] ?? statementName(decodeSegment(bytes), start) ?? type;
+}
+
+/** No message of HTTP, Redis or PostgreSQL begins like a chunk of an HTTP stream, with a hexadecimal size. */
+function isNameless(bytes: Uint8Array): boolean {
+  const [first = 0, second] = [bytes[HEADER_SIZE], bytes[HEADER_SIZE + 1]];
+  const isHex = (first >= 0x30 && first <= 0x39) || (first >= 0x61 && first <= 0x66);
+  // In a segment of PostgreSQL, the second byte is the highest one of a length.
+  return isHex && second !== 0 && byteAt(bytes, 13) === 0;
 }
 
 /** Faults select messages by their names, so a number has the same name if it happens to be a secret. */
@@ -149,7 +160,23 @@ export interface TcpConnection extends Ends {
   reset(): void;
 }
 
+const POOL_SIZE = 8_192;
+
+/** Cuts small segments from shared blocks. A thread that gets such a segment gets a copy of its whole block. */
+export class SegmentPool {
+  #block = new ArrayBuffer(0);
+  #free = 0;
+
+  take(size: number): Uint8Array | undefined {
+    if (size > POOL_SIZE / 4) return undefined;
+    if (size > this.#free) [this.#block, this.#free] = [new ArrayBuffer(POOL_SIZE), POOL_SIZE];
+    this.#free -= size;
+    return new Uint8Array(this.#block, this.#free, size);
+  }
+}
+
 interface StackOptions {
+  readonly pool?: SegmentPool | undefined;
   readonly random: Random;
   readonly scheduler: Scheduler;
   send(to: NodeId, bytes: Uint8Array): void;
@@ -166,7 +193,8 @@ export class TcpStack {
   /** Set on the host of a stand-in, which has no `listeners`. */
   onAnyPort: Listener['accept'] | undefined;
   readonly #options: StackOptions;
-  readonly #connections = new Map<string, Connection>();
+  /** By their peer, and then by both ports. */
+  readonly #connections = new Map<NodeId, Map<number, Connection>>();
   #nextPort: number;
 
   constructor(options: StackOptions) {
@@ -182,7 +210,7 @@ export class TcpStack {
   }
 
   isConnected(peer: NodeId, peerPort: number, port: number): boolean {
-    return this.#connections.has(keyOf(peer, peerPort, port));
+    return this.#connections.get(peer)?.has(keyOf(peerPort, port)) === true;
   }
 
   connect(peer: NodeId, peerPort: number, listener: ConnectionListener, origin: Origin = {}): TcpConnection {
@@ -196,7 +224,7 @@ export class TcpStack {
   receive(from: NodeId, bytes: Uint8Array): void {
     const segment = decodeSegment(bytes);
     const { type, fromPort, toPort } = segment;
-    const connection = this.#connections.get(keyOf(from, fromPort, toPort));
+    const connection = this.#connections.get(from)?.get(keyOf(fromPort, toPort));
     if (connection !== undefined) {
       connection.receive(segment);
       return;
@@ -227,13 +255,17 @@ export class TcpStack {
 
   #open(ends: Ends): Connection {
     const { scheduler, random } = this.#options;
+    const [ofPeer, key] = [
+      this.#connections.get(ends.peer) ?? new Map<number, Connection>(),
+      keyOf(ends.peerPort, ends.port),
+    ];
     const connection = new Connection(ends, {
       scheduler,
       random,
       transmit: (segment) => this.#transmit(ends.peer, segment),
-      forget: () => this.#connections.delete(keyOf(ends.peer, ends.peerPort, ends.port)),
+      forget: () => ofPeer.delete(key),
     });
-    this.#connections.set(keyOf(ends.peer, ends.peerPort, ends.port), connection);
+    this.#connections.set(ends.peer, ofPeer.set(key, connection));
     return connection;
   }
 
@@ -242,11 +274,13 @@ export class TcpStack {
   }
 
   #transmit(to: NodeId, segment: Segment): void {
-    this.#options.send(to, encode(segment));
+    const size = HEADER_SIZE + segment.payload.length;
+    const pooled = size > HEADER_SIZE ? this.#options.pool?.take(size) : undefined;
+    this.#options.send(to, encode(segment, pooled ?? new Uint8Array(size)));
   }
 }
 
-const keyOf = (peer: NodeId, peerPort: number, port: number): string => `${peer} ${peerPort} ${port}`;
+const keyOf = (peerPort: number, port: number): number => (peerPort << 16) | port;
 
 interface Ends {
   readonly peer: NodeId;
@@ -442,9 +476,10 @@ class Connection implements TcpConnection {
       return;
     }
     const hasSpace = this.#unreadBytes < BUFFER_SIZE;
-    if (sequence >= this.#expected && hasSpace) this.#early.set(sequence, segment);
     const isInOrder = sequence === this.#expected && hasSpace;
-    const ready: Segment[] = [];
+    const ready: Segment[] = isInOrder ? [segment] : [];
+    if (isInOrder) this.#expected++;
+    else if (sequence > this.#expected && hasSpace) this.#early.set(sequence, segment);
     for (let next = this.#early.get(this.#expected); next !== undefined; next = this.#early.get(this.#expected)) {
       this.#early.delete(this.#expected++);
       ready.push(next);
@@ -518,7 +553,7 @@ class Connection implements TcpConnection {
 
   /** Data leaves only after the connection is established, so a refused client has certainly said nothing. */
   #sendWaiting(): void {
-    for (let [next] = this.#waiting; next !== undefined; [next] = this.#waiting) {
+    for (let next = this.#waiting[0]; next !== undefined; next = this.#waiting[0]) {
       const isAllowed = this.#isConnected || next.type === 'SYN';
       const fits = this.#bytesInFlight + next.payload.length <= this.#peerWindow;
       // One segment may always be in flight: it finds out when a full receiver has space again.

@@ -7,7 +7,7 @@ import type { Host, Incarnation } from '../host.ts';
 import { HostFiles } from '../os/file-system.ts';
 import { NetworkCard } from '../os/network-card.ts';
 import type { ProcessHost } from '../os/process-host.ts';
-import { TcpStack } from '../os/tcp.ts';
+import { type SegmentPool, TcpStack } from '../os/tcp.ts';
 import { isDatagram, UdpStack } from '../os/udp.ts';
 import { DIRECTORY, HostAddresses } from './service.ts';
 
@@ -15,8 +15,10 @@ export class HostSystems {
   readonly addresses = new HostAddresses();
   readonly #systems = new Map<NodeId, Omit<ProcessHost, 'incarnation'>>();
   readonly hasPageCaches: boolean;
+  readonly #pool: SegmentPool | undefined;
 
-  constructor(nodes: readonly NodeId[], diskRules: DiskRules) {
+  constructor(nodes: readonly NodeId[], diskRules: DiskRules, pool?: SegmentPool) {
+    this.#pool = pool;
     this.hasPageCaches = !diskRules.killLosesWrites;
     for (const node of nodes) this.addresses.add(node);
   }
@@ -53,7 +55,7 @@ export class HostSystems {
         receive: (from, bytes) => (isDatagram(bytes) ? udp : tcp).receive(from, bytes),
       });
       const send = (to: NodeId, bytes: Uint8Array): void => card.send(to, bytes);
-      const tcp = new TcpStack({ random: random.fork(`tcp/${host.id}`), scheduler, send });
+      const tcp = new TcpStack({ random: random.fork(`tcp/${host.id}`), scheduler, send, pool: this.#pool });
       const udp = new UdpStack(send);
       const files = this.#emptyFiles(host);
       host.networkCard = card;

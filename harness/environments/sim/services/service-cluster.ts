@@ -31,6 +31,7 @@ import type { RunBinaries } from '../binaries/run-binaries.ts';
 import { OBSERVER, SimCluster } from '../cluster.ts';
 import { isLoopback } from '../os/bindings.ts';
 import { filesBelow } from '../os/file-image.ts';
+import { SegmentPool } from '../os/tcp.ts';
 import type { RealFiles } from '../process/real-files.ts';
 import { RefusedAddons } from '../process/refused-addons.ts';
 import { RunThreads } from '../process/thread-pool.ts';
@@ -155,6 +156,7 @@ export class ServiceCluster extends SimCluster {
     const systems = new HostSystems(
       [...nodes, ...Object.keys(program.outside ?? {})],
       request.diskRules ?? { killLosesWrites: request.killLosesWrites },
+      binaries && program.checksOverHttp ? new SegmentPool() : undefined,
     );
     const threads = new RunThreads(request.onThreadReuse, request.abandon, realFiles);
     const gate = request.needsGate ? new Gate(request.onPartFailure) : undefined;
