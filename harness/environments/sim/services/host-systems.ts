@@ -8,7 +8,7 @@ import { HostFiles } from '../os/file-system.ts';
 import { LogFiles } from '../os/log-files.ts';
 import { NetworkCard } from '../os/network-card.ts';
 import type { ProcessHost } from '../os/process-host.ts';
-import { TcpStack } from '../os/tcp.ts';
+import { type SegmentPool, TcpStack } from '../os/tcp.ts';
 import { isDatagram, UdpStack } from '../os/udp.ts';
 import { DIRECTORY, HostAddresses } from './service.ts';
 
@@ -24,9 +24,11 @@ export class HostSystems {
   readonly hasPageCaches: boolean;
   readonly #logs: WatchedLogs | undefined;
   readonly #logFiles = new Map<NodeId, LogFiles>();
+  readonly #pool: SegmentPool | undefined;
 
-  constructor(nodes: readonly NodeId[], diskRules: DiskRules, logs?: WatchedLogs) {
+  constructor(nodes: readonly NodeId[], diskRules: DiskRules, logs?: WatchedLogs, pool?: SegmentPool) {
     this.#logs = logs;
+    this.#pool = pool;
     this.hasPageCaches = !diskRules.killLosesWrites;
     for (const node of nodes) this.addresses.add(node);
   }
@@ -81,7 +83,7 @@ export class HostSystems {
         receive: (from, bytes) => (isDatagram(bytes) ? udp : tcp).receive(from, bytes),
       });
       const send = (to: NodeId, bytes: Uint8Array): void => card.send(to, bytes);
-      const tcp = new TcpStack({ random: random.fork(`tcp/${host.id}`), scheduler, send });
+      const tcp = new TcpStack({ random: random.fork(`tcp/${host.id}`), scheduler, send, pool: this.#pool });
       const udp = new UdpStack(send);
       const files = this.#emptyFiles(host);
       host.networkCard = card;
