@@ -42,7 +42,6 @@ const builtIn = {
   slow,
   late,
   adversary,
-  stall,
 } as const satisfies Record<string, BuiltInFamily>;
 /** The name of a built-in nemesis. */
 export type NemesisName = keyof typeof builtIn;
@@ -56,7 +55,7 @@ export type NemesisFamilies = { readonly [name: string]: NemesisFamily };
 
 /** Also of the built-in nemeses that need something from a target. */
 const TRAITS = new Map<string, Traits>(
-  Object.entries({ ...builtIn, upgrade, operator: operatorTraits, traitor: traitorTraits, outside: outsideTraits }),
+  Object.entries({ ...builtIn, stall, upgrade, operator: operatorTraits, traitor: traitorTraits, outside: outsideTraits }),
 );
 
 /** Takes a name with or without a shape. It needs no target, because stored runs are told without one. */

@@ -8,6 +8,7 @@ import type { Nemesis, NemesisFamily } from './nemesis.ts';
 import { partition } from './partition.ts';
 import { pause } from './pause.ts';
 import { replicasNamed, shapesOfServices, viewOfNodes } from './services.ts';
+import { stall } from './stall.ts';
 
 type Families = { readonly [name: string]: NemesisFamily };
 
@@ -17,7 +18,7 @@ export const WORDS_OF_SHAPES = [...Object.keys(pause.shapes), ...Object.keys(par
 /** `own` are the families of the target. The result replaces the built-in families of the same names. */
 export function namingServices(own: Families, services: readonly NamedService[] | undefined): Families {
   if (services === undefined) return own;
-  const builtIn = Object.entries({ ...nemeses, disk: diskOfServices }).filter(
+  const builtIn = Object.entries({ ...nemeses, stall, disk: diskOfServices }).filter(
     ([name, { shapes }]) => traitsOf(name).takesService || Object.hasOwn(shapes, 'n1+n3'),
   );
   const families: Families = { ...Object.fromEntries(builtIn), ...own };

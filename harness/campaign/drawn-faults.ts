@@ -17,7 +17,7 @@ import {
   traitsOf,
 } from '../../nemesis/index.ts';
 import { OPERATOR } from '../../nemesis/operator.ts';
-import { isStall, STALL } from '../../nemesis/stall.ts';
+import { isStall } from '../../nemesis/stall.ts';
 import { TRIALS, trialsWith, withRepeats, wordsOfTrials } from '../../nemesis/trials.ts';
 import { isService, type Target, type Variant } from '../../targets/target.ts';
 import { UserError } from '../core/errors.ts';
@@ -150,8 +150,7 @@ function focusedFaults(draw: FaultDraw, allowed: readonly Means[], random: Rando
   ];
 }
 
-/** A target of an earlier release may have its own `stall`, and the built-in one is listed only on request. */
-const isOwn = (name: string): boolean => !Object.hasOwn(builtIn, familyOf(name)) || familyOf(name) === STALL;
+const isOwn = (name: string): boolean => !Object.hasOwn(builtIn, familyOf(name));
 
 /** One shape alone soon has nothing left to do, such as adding members. */
 const withoutCoveredShapes = (names: readonly string[]): readonly string[] =>

@@ -47,12 +47,14 @@ test('real processes get the same disk on a machine without a C compiler', () =>
   expect([target.runsBinaries, planOfEtcd('local', { target }).wholeSectors]).toEqual([undefined, true]);
 });
 
-test('a campaign has the same ways, and its short classics have the trials of the long one', () => {
+test('a campaign has the same ways and stalls, and its short classics have the trials of the long one', () => {
   const [simulated, real] = ['sim', 'local'].map(runsIn).map((runs) => ({
     ways: new Set(runs.map(({ way }) => way?.name.replace(/ \d+$/, ''))),
     trials: runs.filter(({ way }) => way?.trials === 'in order').map(({ plan }) => wordsOfTrials(plan.nemesis).names),
   }));
-  expect(simulated?.ways).toEqual(real?.ways);
+  const stalls = [...(simulated?.ways ?? [])].filter((name) => name?.includes('stalls'));
+  expect(stalls.slice(0, 3)).toEqual(['classic: stalls and kills', 'classic: stalls of leaders', 'classic: stalls']);
+  expect(simulated?.ways).toEqual(new Set([...(real?.ways ?? []), ...stalls]));
   expect(simulated?.trials[0]).toHaveLength(4);
   expect([simulated?.trials.flat()]).toEqual(real?.trials);
 });

@@ -2,6 +2,7 @@
  * Lists everything that a user can select by name, such as targets and nemeses, for `harness list`. The lists come from
  * the maps that define these things.
  */
+import { stall } from '../../nemesis/stall.ts';
 import { checkers } from '../../checkers/index.ts';
 import { initialStates } from '../../checkers/models/beginnings.ts';
 import { models } from '../../checkers/models/index.ts';
@@ -20,7 +21,7 @@ export const kinds: { readonly [name: string]: Kind } = {
   environments: () => summaries(environments),
   workloads: () => summaries(workloads),
   nemeses: () => [
-    ...nemesisItems({ ...nemeses, ...(targets.raft.trials && { trials: targets.raft.trials() }) }),
+    ...nemesisItems({ ...nemeses, stall, ...(targets.raft.trials && { trials: targets.raft.trials() }) }),
     ...nemesesOfTargets(),
   ],
   checkers: () => summaries(checkers),

@@ -127,7 +127,7 @@ export const PLAN_FLAGS: Flags = Object.assign(
       ...flagOfRow(row),
       ...(row.field in WORDS && { values: WORDS[row.field] }),
       ...(row.field === 'nemesis' && {
-        describe: `${row.describe}. Built in: ${nemesisNames().join(', ')}; skew and clock-skew also mean clock. harness list nemeses shows more, such as trials`,
+        describe: `${row.describe}. Built in: ${nemesisNames().join(', ')}; skew and clock-skew also mean clock. harness list nemeses shows more, such as trials and stall`,
       }),
     },
     ...(row.field === 'nodes' && SETTING_FLAGS),

@@ -2,6 +2,7 @@
  * Looks up targets, workloads and environments by the names that users type. An unknown name throws a UserError that
  * suggests the nearest known one.
  */
+import { stall } from '../../nemesis/stall.ts';
 import { nemeses as builtInNemeses } from '../../nemesis/index.ts';
 import type { NemesisFamily } from '../../nemesis/nemesis.ts';
 import type { AnyDefinition } from '../../targets/definition.ts';
@@ -88,6 +89,7 @@ export function workloadOf(target: Target, name: string | undefined = workloadNa
 /** The nemeses that can be used with this target, by name: the built-in ones and its own. */
 export const nemesesOf = (target: Target): { readonly [name: string]: NemesisFamily } => ({
   ...builtInNemeses,
+  stall,
   ...target.nemeses,
   ...(target.trials && !Object.hasOwn(target.nemeses, 'trials') && { trials: target.trials() }),
 });
