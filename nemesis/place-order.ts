@@ -17,6 +17,8 @@ const KIND_WEIGHTS: { readonly [kind in PlaceKind]: number } = {
 const MEAN_WAIT_MS = 150;
 /** After a round without a stall, the next one waits this much less, because the untried places may never come again. */
 const IMPATIENCE = 0.1;
+/** One stall at a place makes it 2 ** 4 times less likely. */
+const STEEPNESS = 4;
 /** Rare places come in bursts, such as that of a snapshot, and the first ones of a burst must not win each time. */
 const RARE_CHANCES = [0.02, 0.06, 0.2];
 /** A place that so many rounds have seen is no longer rare. */
@@ -59,7 +61,9 @@ export class PlaceOrder {
       [...this.#places].flatMap(([id, one]) => (one.isCommon && kindOfPlace(id) === kind ? weightOf(one, form) : []));
     const kinds = PLACE_KINDS.flatMap((kind) => {
       const weights = weightsOf(kind);
-      return Array<PlaceKind>(weights.includes(1) ? KIND_WEIGHTS[kind] : Math.min(1, weights.length)).fill(kind);
+      // A kind loses its lead slowly, because one stall at the right place does not always meet the right request.
+      const count = Math.ceil(KIND_WEIGHTS[kind] * Math.max(0, ...weights) ** (1 / STEEPNESS));
+      return Array<PlaceKind>(count).fill(kind);
     });
     const kind = this.#random.pick(kinds.length > 0 ? kinds : PLACE_KINDS);
     const total = sum(weightsOf(kind));
@@ -109,5 +113,4 @@ export class PlaceOrder {
   }
 }
 
-/** One stall at a place makes it 16 times less likely. */
-const weightOf = ({ stalls }: Place, form: string): number => (1 + (stalls.get(form) ?? 0)) ** -4;
+const weightOf = ({ stalls }: Place, form: string): number => (1 + (stalls.get(form) ?? 0)) ** -STEEPNESS;

@@ -24,7 +24,7 @@ type Stall = StalledThread & { readonly node: NodeId; readonly place: number };
 /** How long a round waits for a thread. */
 const ROUND_MS = { first: 700, usual: 800, rare: 2_000 };
 /** The shares of rounds for rare places. Freezes and kills take so long that they get to few of the common ones. */
-const RARE_SHARES = { late: 0.3, kill: 0.1, freeze: 0.05 };
+const RARE_SHARES = { late: 0.2, kill: 0.1, freeze: 0.05 };
 /** Most stalls outlast a few requests and a periodic flush. The long ones also outlast timeouts. */
 const LENGTH_MS = { usual: [100, 400], long: [400, 3_000], longShare: 0.1 } as const;
 /** The kill of a leader costs an election, and followers have most of its places. */

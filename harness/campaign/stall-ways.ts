@@ -14,7 +14,7 @@ import type { Way } from './ways.ts';
 const FORMS = [
   { form: 'kill', name: 'stalls and kills', share: 700, rate: range(20, 40), seconds: 60, operators: 0.3 },
   { form: 'freeze', name: 'stalls of leaders', share: 700, rate: range(10, 20), seconds: 150, operators: 0.3 },
-  { form: 'late', name: 'stalls', share: 350, rate: range(30, 60), seconds: 20, operators: 0.8 },
+  { form: 'late', name: 'stalls', share: 350, rate: range(30, 60), seconds: 40, operators: 0.8 },
 ];
 
 export function stallWays(entry: Entry, target: Target): readonly Way[] {

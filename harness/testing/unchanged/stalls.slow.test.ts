@@ -64,7 +64,7 @@ describe.skipIf(reasonWithoutPython())('stall', () => {
 
   test('is among the first runs of a campaign', async () => {
     await compileExample('-g', '-O1');
-    const flags = '--env sim --setting mistake=stale-fill --seed 1 --runs 6 --jobs 1 --effort 1';
+    const flags = '--env sim --setting mistake=stale-fill --seed 1 --runs 4 --jobs 1 --effort 1';
     const night = await sandbox.run(`campaign --target target.yaml ${flags} --store ${sandbox.path('store')}`);
     expect(inOneLine(night)).toMatch(/stands still for .* in get \(server\.c:47\)/);
     expect(night.code).toBe(1);
