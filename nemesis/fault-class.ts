@@ -12,7 +12,7 @@ export const [DELAY, DUPLICATE] = ['a delay or loss', 'a duplicate'];
 export const [RESTART, POWER] = ['a restart', 'a power failure'];
 export const FAULTY_DISK = 'a faulty disk';
 
-/** By family, or by family and the field `fault` or `task` of the decision. Any other family is a class of its own. */
+/** By family, or by family and the field `fault`, `task` or `form` of the decision. Any other family is a class of its own. */
 const MEMBERS: { readonly [faultClass: string]: readonly string[] } = {
   [DELAY]: [
     'partition',
@@ -23,6 +23,9 @@ const MEMBERS: { readonly [faultClass: string]: readonly string[] } = {
     'adversary',
     'packet',
     'crash:pause',
+    'stall:late',
+    'stall:kill',
+    'stall:freeze',
     'disk:slow-sync',
     'disk:hang',
     'operator:snapshot',
@@ -39,7 +42,7 @@ const CLASSES = new Map(Object.entries(MEMBERS).flatMap(([name, members]) => mem
 export function classOf({ f, value }: FaultOp): string {
   const { family } = stepOf(f);
   const fields = fieldsIn(value) ?? {};
-  const { task, fault = task, fates } = fields;
+  const { form, task = form, fault = task, fates } = fields;
   if (family === 'late' && [fates].flat().includes('twice')) return DUPLICATE;
   if (family === 'adversary' && repeatsMessages(fields)) return DUPLICATE;
   return classNamed(family, String(fault).split('+')[0]);

@@ -55,7 +55,14 @@ export type NemesisFamilies = { readonly [name: string]: NemesisFamily };
 
 /** Also of the built-in nemeses that need something from a target. */
 const TRAITS = new Map<string, Traits>(
-  Object.entries({ ...builtIn, stall, upgrade, operator: operatorTraits, traitor: traitorTraits, outside: outsideTraits }),
+  Object.entries({
+    ...builtIn,
+    stall,
+    upgrade,
+    operator: operatorTraits,
+    traitor: traitorTraits,
+    outside: outsideTraits,
+  }),
 );
 
 /** Takes a name with or without a shape. It needs no target, because stored runs are told without one. */

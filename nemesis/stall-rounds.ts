@@ -49,9 +49,10 @@ export class StallRounds {
 
   /** Never resolves, because no wait ends after the load. */
   async run(): Promise<never> {
-    const { random, victims, everyMs = 0, nowMs } = this.#context;
+    const { random, victims, everyMs = 0, nowMs, hasFiles } = this.#context;
+    const fits = { late: true, kill: hasFiles, freeze: victims.length > 1 };
     const { forms: named } = this.#options;
-    const forms = named.length > 0 ? named : FORMS.filter((form) => form !== 'freeze' || victims.length > 1);
+    const forms = named.length > 0 ? named : FORMS.filter((form) => fits[form]);
     await this.#awaitService();
     await this.#awaitStall(this.#order.firstRound(), victims, ROUND_MS.first);
     for (;;) {
@@ -109,12 +110,12 @@ export class StallRounds {
       await wait();
       if (isFree) record(`stop-${nemesis}`, { nemesis, aimedBy: name });
     };
-    record('start-stall', { nemesis: name, form, ...stall });
+    record('start-stall', { nemesis: name, form, ...stall, isLeader: view().primaries.includes(node) });
     if (form === 'freeze') await during('pause', () => this.#awaitElection(node));
     const [shortest, longest] = LENGTH_MS[random.chance(LENGTH_MS.longShare) ? 'long' : 'usual'];
     await this.#sleep(this.#options.ms ?? logUniform(shortest, longest, random));
     if (form === 'kill') await during('kill', () => this.#sleep(1));
-    record('stop-stall', { nemesis: name });
+    record('stop-stall', { nemesis: name, form });
     if (form === 'kill' && victims.length > 1) await this.#sleep(REST.afterKillMs);
   }
 

@@ -1,5 +1,5 @@
 /**
- * Stalls one thread of an unchanged program at a place of its code, while the others go on. Linux may do that to any thread
+ * Stalls one thread of an unchanged program at a place of its code, while the others keep running. Linux may do that to any thread
  * at any time. Example: a leader has checked its role and stalls, and another thread learns of a new term meanwhile.
  * stall-rounds.ts chooses and times the stalls. The kill or pause that comes with one is recorded as a fault of its own.
  */
@@ -25,9 +25,9 @@ export const stall: BuiltInFamily<Needs> = {
   needs: NEEDS,
   mustBeNamed: true,
   shapes: {
-    late: 'the thread goes on after 0.1 to 3 s',
-    kill: 'the node is killed just before the thread would go on, and restarted',
-    freeze: 'the whole leader is paused until another one is elected, and the thread goes on last',
+    late: 'the thread resumes after 0.1 to 3 s',
+    kill: 'the node is killed just before the thread would resume, and restarted',
+    freeze: 'the whole leader is paused until another one is elected, and the thread resumes last',
     'late+kill+ms=500': 'several of these, and the thread is 500 ms late',
   },
   describe(op) {
@@ -39,7 +39,11 @@ export const stall: BuiltInFamily<Needs> = {
     };
   },
   takesService: true,
-  ordinaryFaults: (words) => namedOrAll(words, FORMS).flatMap((form) => ORDINARY[form]),
+  ordinaryFaults(words) {
+    // Without a form, it may be a nemesis of the target.
+    const named = FORMS.filter((form) => words.includes(form));
+    return named.length === 0 ? undefined : named.flatMap((form) => ORDINARY[form]);
+  },
   of(text) {
     const shape = parseShape(text, { family: STALL, words: FORMS, numbers: NUMBERS });
     const { place, ms } = shape?.numbers ?? {};
@@ -91,17 +95,37 @@ export interface RecordedStall {
   readonly control: string | undefined;
 }
 
-const CONTROLS = { late: undefined, kill: 'kill:one@0.5', freeze: 'pause:one@3' };
+/** The nemesis with the kills or pauses of this form, about as often, but without stalls. */
+export function controlOf(form: StallForm, hitsLeader: boolean): string | undefined {
+  const victims = hitsLeader ? 'primaries' : 'one';
+  return { late: undefined, kill: `kill:${victims}@0.5`, freeze: `pause:${victims}@3` }[form];
+}
+
+/** Whether shrinking can leave the nemesis `name` of this one. */
+export const canShrinkTo = ({ name: listed, needsThreads }: Nemesis, name: string): boolean =>
+  needsThreads === true &&
+  namedOrAll(wordsOf(listed), FORMS).some((form) =>
+    isStall(name)
+      ? namedOrAll(wordsOf(name), FORMS).join() === form
+      : [true, false].some((hitsLeader) => controlOf(form, hitsLeader)?.startsWith(`${name}@`)),
+  );
 
 /** Undefined for any other fault. */
 export function stallIn({ family, nemesis, decision }: FaultEvent): RecordedStall | undefined {
-  const { stall: number, nodes, where, place, form: word } = fieldsIn(decision) ?? {};
+  const { stall: number, nodes, where, place, isLeader, form: word } = fieldsIn(decision) ?? {};
   const form = FORMS.find((one) => one === word);
   if (family !== STALL || form === undefined || typeof number !== 'number' || typeof place !== 'number')
     return undefined;
   const others = wordsOf(withAnyPlace(nemesis)).filter((one) => !FORMS.some((known) => known === one));
   const alone = `${STALL}:${[form, ...others, `place=${place}`].join('+')}`;
-  return { number, node: String(nodes), where: String(where), place, alone, control: CONTROLS[form] };
+  return {
+    number,
+    node: String(nodes),
+    where: String(where),
+    place,
+    alone,
+    control: controlOf(form, isLeader === true),
+  };
 }
 
 const wordsOf = (name: string): readonly string[] => name.split(/[:+]/).slice(1);

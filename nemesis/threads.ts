@@ -32,6 +32,6 @@ export interface PlaceWatch {
 export interface ThreadFaults {
   /** Replaces the previous watch. Undefined ends it. */
   watch(watch: PlaceWatch | undefined): void;
-  /** Lets the stalled threads go on. */
+  /** Lets the stalled threads resume. */
   release(): void;
 }

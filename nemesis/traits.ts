@@ -52,7 +52,7 @@ export interface Traits {
    */
   readonly sharpens?: { readonly [word: string]: string };
   /** All ordinary faults that a shape with these words needs, if `sharpens` does not tell them. */
-  ordinaryFaults?(words: readonly string[]): readonly string[];
+  ordinaryFaults?(words: readonly string[]): readonly string[] | undefined;
   /** A word that campaigns often add to those of `sharpens`. */
   readonly likelyWord?: string;
 

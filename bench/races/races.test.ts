@@ -14,9 +14,9 @@ const at = (seconds: number) => ({ seconds, limitSeconds: 10 });
 
 test.each([
   ['stall', 'none'],
-  ['stall:late@1,operator:snapshot@3,stall:freeze', 'operator:snapshot@3,pause:primaries@2.5'],
+  ['stall:late@1,operator:snapshot@3,stall:freeze', 'operator:snapshot@3,pause:primaries@3'],
   ['stall:kill,partition', 'kill:one@0.5,partition'],
-  ['kill:one@4,stall:late+kill@2', 'kill:one@2'],
+  ['kill:one@4,stall:late+kill@2', 'kill:one@0.5'],
   ['crash:kill+one@1', 'crash:kill+one@1'],
 ])('the control of %s is %s', (nemesis, control) => {
   expect(withoutStalls(nemesis)).toBe(control);

@@ -3,11 +3,9 @@
  * for the control. It changes a plan after it is drawn, so load, seed and other faults stay the same.
  */
 import type { LoadHook } from 'node:module';
+import { controlOf } from '../../nemesis/stall.ts';
+import { FORMS } from '../../nemesis/stall-rounds.ts';
 
-/** `stall:kill` times its own kills. With the default interval, the control would have far fewer. */
-const SECONDS_BETWEEN_KILLS = 0.5;
-/** As long as an election. */
-const PAUSES = 'pause:primaries@2.5';
 const DRAW = /^function drawRun\(/m;
 const WRAPPED = `import { withoutStalls as nemesisOfControl } from ${JSON.stringify(import.meta.url)};
 function drawRun(...all) {
@@ -26,8 +24,7 @@ export function withoutStalls(nemesis: string): string {
   const left = nemesis.split(',').flatMap((text) => {
     const [family, ...words] = text.split(/[:+@]/);
     if (family !== 'stall') return text;
-    if (words.includes('freeze')) return PAUSES;
-    return words.includes('kill') ? `kill:one@${text.split('@')[1] ?? SECONDS_BETWEEN_KILLS}` : [];
+    return FORMS.filter((form) => words.includes(form)).flatMap((form) => controlOf(form, form === 'freeze') ?? []);
   });
   // A plan may name a nemesis only once.
   return [...new Map(left.map((text) => [text.split('@')[0], text])).values()].join() || 'none';

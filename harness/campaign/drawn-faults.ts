@@ -8,14 +8,7 @@ import { type Means, PARTLY_AIMED } from '../../nemesis/adversary/means.ts';
 import { POINTS, pointsWithin } from '../../nemesis/crash-points.ts';
 import { familyOf } from '../../nemesis/decision.ts';
 import { FAILED_SYNC } from '../../nemesis/disk.ts';
-import {
-  aimsAtLeader,
-  nemeses as builtIn,
-  type NemesisFamilies,
-  resolveNemesis,
-  shapesOf,
-  traitsOf,
-} from '../../nemesis/index.ts';
+import { aimsAtLeader, nemeses as builtIn, type NemesisFamilies, shapesOf, traitsOf } from '../../nemesis/index.ts';
 import { OPERATOR } from '../../nemesis/operator.ts';
 import { isStall } from '../../nemesis/stall.ts';
 import { TRIALS, trialsWith, withRepeats, wordsOfTrials } from '../../nemesis/trials.ts';
@@ -24,7 +17,7 @@ import { UserError } from '../core/errors.ts';
 import type { Random } from '../core/random.ts';
 import { kindOfRun } from '../core/run-kind.ts';
 import { environmentOf, nemesesOf } from '../definitions/names.ts';
-import { adversaryWith, meansWithin, survives, trialsWithin } from '../plan/survived-faults.ts';
+import { adversaryWith, aimsOrdinaryFaults, meansWithin, survives, trialsWithin } from '../plan/survived-faults.ts';
 import {
   type Amount,
   DRAWS_WITHOUT_ADVERSARY,
@@ -89,14 +82,8 @@ export function onlyFaultOf(draw: Pick<FaultDraw, 'entry' | 'target' | 'variant'
   const isAllowed = (name: string): boolean => mayDraw(entry, variant, name);
   const name = way.onlyFault?.name;
   if (name === POINTS) return pointsWithin(isAllowed, isService(target));
-  if (name !== undefined && isStall(name)) return mayStall(draw, name) ? name : undefined;
   return name !== undefined && isAllowed(name) ? name : undefined;
 }
-
-/** Like faults at events, stalls come unless the user names faults. A target may have its own nemesis of this name. */
-const mayStall = ({ entry, target, variant }: Pick<FaultDraw, 'entry' | 'target' | 'variant'>, name: string): boolean =>
-  resolveNemesis(name, nemesesOf(target))?.needsThreads === true &&
-  (isFixed(entry, 'nemeses') ? mayDraw(entry, variant, name) : survives(promiseIn(entry, variant), name));
 
 const SECONDS_BETWEEN_REQUESTS = 1.5;
 
@@ -301,7 +288,7 @@ export function faultsOf(entry: Entry, variant: Variant): readonly string[] {
 
 /** Whether a nemesis is one of the faults to draw from, or a shape of one. Faults at events come unless the user names some. */
 export const mayDraw = (entry: Entry, variant: Variant, name: string): boolean =>
-  (traitsOf(name).sharpens !== undefined && !isFixed(entry, 'nemeses') && survives(promiseIn(entry, variant), name)) ||
+  (aimsOrdinaryFaults(name) && !isFixed(entry, 'nemeses') && survives(promiseIn(entry, variant), name)) ||
   faultsOf(entry, variant).some((fault) => name === fault || name.startsWith(`${fault}:`));
 
 function sharpFaults(draw: FaultDraw, families: NemesisFamilies, random: Random) {

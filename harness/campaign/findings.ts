@@ -7,6 +7,7 @@ import { stringifyJson } from '../core/json.ts';
 import { groupedBy } from '../core/lists.ts';
 import { kindOfRun } from '../core/run-kind.ts';
 import { shellWord } from '../core/wording.ts';
+import { storedStall } from '../explain/cause/stalled-threads.ts';
 import { type CauseFields, causeFields } from '../explain/cause/steps.ts';
 import { causeOfStory } from '../explain/cause/stored-cause.ts';
 import { storedDiskLoss } from '../explain/stored-failure.ts';
@@ -77,6 +78,7 @@ export async function storeBug(tracked: TrackedBug, options: FindingsOptions): P
   // One run that has not repeated is enough to doubt the others.
   const calls = group?.members.find((one) => one.calls?.isExact === false)?.calls ?? shown?.calls;
   const cause = shown?.run ? causeOfStory(failure, { path: shown.run }) : undefined;
+  const stalledThread = shown?.seeded && storedStall(shown.run, failure);
   const diskLoss = cause ? cause.diskLoss : storedDiskLoss(shown?.run ?? null, failure);
   return {
     name,
@@ -110,6 +112,7 @@ export async function storeBug(tracked: TrackedBug, options: FindingsOptions): P
     ...(calls && { calls }),
     classic: classicOf(shown?.record?.way),
     ...(cause && { cause: causeFields(cause) }),
+    ...(stalledThread && { stalledThread }),
     ...(diskLoss && { diskLoss }),
     bisect: regression && bisectLine(tracked, near(regression)),
     otherRuns: others

@@ -1,5 +1,7 @@
 /** Unchanged programs get the plans of real clusters in the simulation, too. Nothing runs here. */
+
 import { test as anyTest, expect, vi } from 'vitest';
+import { classOf, DELAY } from '../../nemesis/fault-class.ts';
 import { wordsOfTrials } from '../../nemesis/trials.ts';
 import { etcd } from '../../targets/etcd/index.ts';
 import { targetOf } from '../definitions/target.ts';
@@ -8,8 +10,10 @@ import { DEFAULTS, type TestPlan } from '../plan/plan.ts';
 import { planOf } from '../plan/plan-of.ts';
 import { replayLine } from '../plan/replay-line.ts';
 import { planIn } from '../plan/stored-plan.ts';
+import { survives } from '../plan/survived-faults.ts';
 import { drawRun } from './campaign.ts';
 import { entriesOf } from './entries.ts';
+import { withinScope } from './scope.ts';
 
 const test = anyTest.skipIf(binariesObstacle());
 
@@ -57,4 +61,31 @@ test('a campaign has the same ways and stalls, and its short classics have the t
   expect(simulated?.ways).toEqual(new Set([...(real?.ways ?? []), ...stalls]));
   expect(simulated?.trials[0]).toHaveLength(4);
   expect([simulated?.trials.flat()]).toEqual(real?.trials);
+});
+
+test.each([
+  [undefined, 'stall:kill+place=7', true],
+  ['stall:late+kill', 'stall:kill+place=7', true],
+  ['stall:late+kill', 'kill:one@0.5', true],
+  ['stall:late', 'stall:kill+place=7', false],
+  ['partition', 'stall:late', false],
+])('a campaign with the nemesis %s replays a failure under %s: %s', (named, nemesis, isReplayed) => {
+  const entries = entriesOf({ target: ['etcd'], env: ['sim'], ...(named && { nemesis: [named] }) }, () => '');
+  expect(withinScope(entries, planOfEtcd('sim', { nemesis, nodes: 3 })) !== undefined).toBe(isReplayed);
+});
+
+test.each([
+  [{ fatal: ['kill'] }, 'stall:kill', false],
+  [{ fatal: ['kill'] }, 'stall:late', true],
+  [{ faults: ['kill'] }, 'stall:kill', false],
+  [{ faults: ['kill', 'pause'] }, 'stall:kill', true],
+  // It may be the target's own.
+  [{ faults: ['kill', 'pause'] }, 'stall', false],
+])('a variant with %j survives %s: %s', (variant, name, isSurvived) => {
+  expect(survives(variant, name)).toBe(isSurvived);
+});
+
+test("a stall is a delay for an acceptance, unless it is the target's own", () => {
+  const classes = [{ form: 'late' }, {}].map((value) => classOf({ f: 'start-stall', value }));
+  expect(classes).toEqual([DELAY, 'stall']);
 });

@@ -2,11 +2,12 @@
  * Lists everything that a user can select by name, such as targets and nemeses, for `harness list`. The lists come from
  * the maps that define these things.
  */
-import { stall } from '../../nemesis/stall.ts';
+
 import { checkers } from '../../checkers/index.ts';
 import { initialStates } from '../../checkers/models/beginnings.ts';
 import { models } from '../../checkers/models/index.ts';
 import { type NemesisFamilies, nemeses } from '../../nemesis/index.ts';
+import { stall } from '../../nemesis/stall.ts';
 import type { Setting } from '../../targets/settings.ts';
 import type { Target } from '../../targets/target.ts';
 import { targets, workloadNames, workloadOf } from '../definitions/names.ts';

@@ -2,9 +2,10 @@
  * Looks up targets, workloads and environments by the names that users type. An unknown name throws a UserError that
  * suggests the nearest known one.
  */
-import { stall } from '../../nemesis/stall.ts';
+
 import { nemeses as builtInNemeses } from '../../nemesis/index.ts';
 import type { NemesisFamily } from '../../nemesis/nemesis.ts';
+import { stall } from '../../nemesis/stall.ts';
 import type { AnyDefinition } from '../../targets/definition.ts';
 import { targets as definitions } from '../../targets/index.ts';
 import type { Target, TargetFile } from '../../targets/target.ts';

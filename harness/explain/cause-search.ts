@@ -4,7 +4,6 @@
  * campaigns and the library do this with `searchCause`. It prints nothing and writes no report.
  */
 
-import { stalledThreadsOf } from './cause/stalled-threads.ts';
 import { join } from 'node:path';
 import { failedIn } from '../../histories/episodes.ts';
 import type { OpenedRun } from '../../histories/index.ts';
@@ -35,6 +34,7 @@ import { type ShrinkProgress, type Shrunk, shrink, toReproductionPlan } from '..
 import { witnessEpisode, witnessRun } from '../search/witness-run.ts';
 import { observedCause } from './cause/observed.ts';
 import { replayedCause, toldFrom } from './cause/replayed.ts';
+import { stalledThreadsOf } from './cause/stalled-threads.ts';
 import { type Cause, eventCount, failingTrace, MOST_EVENTS, provenCause, unprovenCause } from './cause/steps.ts';
 import { causeOfStory, storeCause } from './cause/stored-cause.ts';
 import { episodesCause } from './failed-episodes.ts';
@@ -148,7 +148,7 @@ export async function searchCause(search: CauseSearch, context: SearchContext): 
 }
 
 /** Campaigns and `harness shrink` make files that later have to show a repair. */
-export const isForRepair = ({ shrinks = 'if-needed' }: CauseSearch): boolean => shrinks !== 'if-needed';
+const isForRepair = ({ shrinks = 'if-needed' }: CauseSearch): boolean => shrinks !== 'if-needed';
 
 /** No time limit ends this replay, because it takes about as long as the run took. */
 async function replayStored(search: CauseSearch, { signal }: SearchContext): Promise<FirstReplay | undefined> {

@@ -15,14 +15,20 @@ import type { Environment } from '../environments/environment.ts';
 import { speaksMaelstrom } from '../environments/maelstrom/protocol.ts';
 import { DEFAULTS, type TestPlan } from './plan.ts';
 
+const ordinaryFaultsOf = (name: string) => traitsOf(name).ordinaryFaults?.(name.split(/[:+]/));
+
+/** Such a nemesis only chooses the moments of other faults, so a variant allows it if it allows those. */
+export const aimsOrdinaryFaults = (name: string): boolean =>
+  (traitsOf(name).sharpens ?? ordinaryFaultsOf(name)) !== undefined;
+
 /** Whether the variant promises to survive this nemesis. */
 export function survives({ faults, fatal }: Partial<Variant>, name: string): boolean {
   if (faults === undefined && fatal === undefined) return true;
   const isListed = (one: string): boolean =>
     faults?.some((fault) => one === fault || one.startsWith(`${fault}:`)) ??
-    !(fatal?.includes(familyOf(one)) || traitsOf(one).sharpens);
+    !(fatal?.includes(familyOf(one)) || aimsOrdinaryFaults(one));
   if (isListed(name)) return true;
-  const ordinary = traitsOf(name).ordinaryFaults?.(name.split(/[:+]/));
+  const ordinary = ordinaryFaultsOf(name);
   if (ordinary !== undefined) return ordinary.every(isListed);
   const equals = Object.entries(traitsOf(name).sharpens ?? {});
   const named = equals.filter(([word]) => name.split(/[:+]/).includes(word));

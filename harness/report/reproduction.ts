@@ -140,7 +140,7 @@ export function seededShrinkReport(
     labelled('After', size(after, plan), canvas),
     runsLine(shrunk, canvas),
     labelled('Fails as', printable(`${failure.checker}: ${failure.because.split('\n', 1)}`), canvas),
-    ...(shrunk.stall === undefined ? [] : [labelled('Cause', shrunk.stall, canvas)]),
+    ...(shrunk.stalledThread === undefined ? [] : [labelled('Cause', shrunk.stalledThread, canvas)]),
     ...exactLines(shrunk, canvas),
     labelled('Other seeds', `${number(hitRate.hits)} of ${number(hitRate.runs)} fail, ${repair}`, canvas),
     labelledCommand('Replay', replay, canvas),

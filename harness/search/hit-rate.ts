@@ -23,8 +23,6 @@ export interface Measuring extends Trying {
   readonly anyOf?: number;
   /** A user waits for the explanation, so a source gets only `BRIEF_BUDGET` for each hit. */
   readonly isBrief?: boolean;
-  /** The runs that are made whatever they cost. */
-  readonly fewestRuns?: number;
 }
 
 /** With fewer hits, a repair would need dozens of times as many runs as the measurement had. */
@@ -60,13 +58,14 @@ export async function measureHitRate(
   failure: Failure,
   options: Measuring,
 ): Promise<HitRate> {
-  const { anyOf, isBrief, fewestRuns = RUNS.fewest } = options;
+  const { anyOf, isBrief } = options;
   const limit =
     anyOf === undefined ? { hits: isBrief ? HITS.fewest : HITS.enough, runs: RUNS.most } : { hits: 1, runs: anyOf };
   let best = NEVER_HIT;
   for (const { of, planAt } of sources) {
     let [hits, passes, runs, events] = [0, 0, 0, 0];
-    const hasTime = () => (isBrief ? events < (hits + 1) * BRIEF_BUDGET : events < options.budget || runs < fewestRuns);
+    const hasTime = () =>
+      isBrief ? events < (hits + 1) * BRIEF_BUDGET : events < options.budget || runs < RUNS.fewest;
     while (hits < limit.hits && runs < limit.runs && hasTime()) {
       const { result, cost } = await judged(planAt(runs), failure, options);
       if (result === undefined) break;

@@ -4,8 +4,8 @@
  * are counts, so it finds the same on every machine.
  */
 
-import { withAnyPlace } from '../../nemesis/stall.ts';
 import type { Op } from '../../histories/op.ts';
+import { withAnyPlace } from '../../nemesis/stall.ts';
 import type { Target } from '../../targets/target.ts';
 import { isService } from '../../targets/target.ts';
 import { randomOf } from '../core/random.ts';

@@ -104,26 +104,31 @@ class SeededSearch {
   }
 
   /**
-   * Looks for one place whose stalls are enough, from the last stall backwards. A run with the same kills or pauses but
-   * without stalls comes first, because a failure that needs none would blame any place.
+   * Looks for one place whose stalls are enough, from the last stall backwards. It must fail with two seeds, and two runs
+   * with the same kills or pauses but without stalls must pass, because a failure that needs none would blame any place.
    */
   async findsStall(): Promise<boolean> {
-    const { plan } = this.best;
+    const original = this.best;
+    const { plan } = original;
     if (withAnyPlace(plan.nemesis) !== plan.nemesis) return true;
     const stalls = this.#faults.flatMap(({ event }) => stallIn(event) ?? []).reverse();
     const others = plan.nemesis.split(',').filter((entry) => !isStall(entry));
-    const failsWith = async (entries: readonly string[]): Promise<boolean> => {
-      const [nemesis, timeLimitSeconds] = [
-        entries.join(',') || 'none',
-        Math.min(plan.timeLimitSeconds, STALLS.seconds),
-      ];
-      return this.fails({ ...plan, nemesis, timeLimitSeconds, failFast: true }, { mayGrow: true });
+    const failsWith = (entries: readonly string[], attempt = 0): Promise<boolean> => {
+      const timeLimitSeconds = Math.min(plan.timeLimitSeconds, STALLS.seconds);
+      const wanted = { nemesis: entries.join(',') || 'none', seed: plan.seed + attempt, timeLimitSeconds };
+      return this.fails({ ...plan, ...wanted, failFast: true }, { mayGrow: true });
     };
-    const controls = new Set(stalls.flatMap(({ control }) => control ?? []));
-    if (stalls.length === 0 || (await failsWith([...others, ...controls]))) return false;
-    for (const [tried, suspect] of [...new Set(stalls.map(({ alone }) => alone))].entries()) {
+    const hasStall = (): boolean => this.#faults.some(({ event }) => stallIn(event));
+    const suspects = stalls.filter(({ alone }, at) => stalls.findIndex((one) => one.alone === alone) === at);
+    for (const [tried, { alone: suspect, control }] of suspects.entries()) {
       if (tried >= STALLS.sureSuspects && !this.#mayGoOn()) break;
-      if (!(await failsWith([suspect, ...others]))) continue;
+      const hits = async (attempt: number) => (await failsWith([suspect, ...others], attempt)) && hasStall();
+      if (!((await hits(0)) && ((await hits(1)) || (await hits(2))))) {
+        this.best = original;
+        continue;
+      }
+      const without = [...others.filter((entry) => nameOf(entry) !== nameOf(control)), ...(control ? [control] : [])];
+      if ((await failsWith(without, 0)) || (await failsWith(without, 1))) return false;
       if (others.length > 0) await failsWith([suspect]);
       // The run still ends at its violation. Other seeds search all places again, and need the whole time for that.
       if (plan.timeLimitSeconds > STALLS.seconds)
@@ -245,6 +250,8 @@ export const sizeOfSeeded = (
   { plan, history }: SeededRun,
   { target, failure }: Pick<SeededOptions, 'target' | 'failure'>,
 ): Size => sizeOf(toReproductionPlan({ plan, target }, history, failure).reproduction);
+
+const nameOf = (entry = ''): string => entry.replace(/@.*/, '');
 
 const loadEndNs = (history: readonly Op[]): number =>
   (history.find((op) => isHealing(op)) ?? history.at(-1))?.time ?? 0;

@@ -66,6 +66,8 @@ export interface Bug {
   /** The classic fault that this run had, such as `kill all`. */
   readonly classic?: string | undefined;
   readonly cause?: CauseFields;
+  /** Where a thread stands still, if shrinking has found that stalls at this one place cause the failure. */
+  readonly stalledThread?: string;
   /** The power failure that fits the violation best: in the run of `cause`, or else in the stored run. */
   readonly diskLoss?: DiskLoss;
   /** The command line that finds the commit which brought it. */

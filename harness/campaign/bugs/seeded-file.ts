@@ -5,8 +5,8 @@
 import type { OpenedRun } from '../../../histories/index.ts';
 import { reproductionOf, reproductionPath } from '../../../histories/runs/opened-run.ts';
 import { warnIfRefused } from '../../core/errors.ts';
-import { neededStallText } from '../../explain/cause/stalled-threads.ts';
 import { withTimeLimit } from '../../core/time-limit.ts';
+import { neededStallText } from '../../explain/cause/stalled-threads.ts';
 import { budgetOf, type CauseSearch, type SearchContext } from '../../explain/cause-search.ts';
 import { storedFailure, storedViolations } from '../../explain/stored-failure.ts';
 import { untriedSettings } from '../../plan/drawn-settings.ts';
@@ -30,7 +30,7 @@ export interface ShrunkFile extends SeededFile {
   readonly before: Size;
   readonly after: Size;
   /** The sentence about the place whose stalls are enough for the failure. */
-  readonly stall: string | undefined;
+  readonly stalledThread: string | undefined;
   readonly runs: number;
   readonly cutShort: boolean;
   readonly interrupted: boolean;
@@ -72,7 +72,7 @@ export async function shrinkToFile(search: CauseSearch, context: SearchContext):
     const [file, content] = [reproductionPath(run.path, 0), fileOf(smallest, failure, hitRate)];
     storeSeededFile(file, content, search);
     const sizes = { before: sizeOfRun(original), after: sizeOfRun(smallest) };
-    return { ...content, ...sizes, file, stall: neededStallText(run), runs, cutShort, interrupted };
+    return { ...content, ...sizes, file, stalledThread: neededStallText(run, failure), runs, cutShort, interrupted };
   } finally {
     progress?.end();
   }

@@ -131,7 +131,7 @@ async function shrinkUnchangedPrograms(search: CauseSearch, session: Session): P
     interrupted,
     calls,
     hitRate,
-    stall: shrunk.stall,
+    stalledThread: shrunk.stalledThread,
     file,
     replay,
   } as unknown as Json);

@@ -205,7 +205,10 @@ function quotes(
 function causeOf(run: Run, chosen: readonly ObservedStep[], seen: Observation, endNs: number): Cause {
   const { story, nodes, states, reigns, faults } = run;
   const steps = chosen.toSorted((a, b) => a.timeNs - b.timeNs);
-  const stall = neededStall(faults, run.threads);
+  const stall = neededStall(
+    faults.filter(({ decidedNs }) => decidedNs < endNs),
+    run.threads,
+  );
   return {
     cause: (stall && stallText(stall, run.threads)?.short) ?? seen.title ?? seen.symptom ?? story.headline,
     kind: seen.kind ?? story.kind,

@@ -1,12 +1,16 @@
 /** Tells where a thread stood still: its function and callers if the program has symbols, and always its call. */
+
 import { basename } from 'node:path';
 import { type Fault, faultsIn } from '../../../histories/faults.ts';
-import { type OpenedRun, reproductionOf } from '../../../histories/runs/opened-run.ts';
+import { type OpenedRun, openRun, reproductionOf } from '../../../histories/runs/opened-run.ts';
 import { type Frame, readStalls, type Stacks } from '../../../histories/runs/stalls.ts';
 import { stallIn } from '../../../nemesis/stall.ts';
 import { unlessRefused } from '../../core/errors.ts';
 import { nsToMs } from '../../core/time.ts';
 import { duration, printable } from '../../core/wording.ts';
+import type { Failure } from '../../plan/reproduction/reproduction.ts';
+import { findingOf, provenAtNs } from '../../runner/bug/failure.ts';
+import { storedViolations } from '../stored-failure.ts';
 
 export interface StalledThreads {
   readonly stacks: Stacks;
@@ -38,9 +42,15 @@ export function withStall<One extends Fault>(
   return [...new Set([...others, ...during])];
 }
 
-export function neededStallText(run: OpenedRun): string | undefined {
+export const storedStall = (run: string | null, failure: Failure): string | undefined =>
+  run === null ? undefined : unlessRefused(() => neededStallText(openRun(run), failure));
+
+export function neededStallText(run: OpenedRun, failure: Failure): string | undefined {
   const threads = stalledThreadsOf(run);
-  const fault = neededStall(faultsIn(run.history().history), threads);
+  if (threads.stacks.length === 0) return undefined;
+  const endNs = provenAtNs(findingOf(storedViolations(run.results), failure));
+  const earlier = faultsIn(run.history().history).filter(({ decidedNs }) => decidedNs < endNs);
+  const fault = neededStall(earlier, threads);
   return fault && stallText(fault, threads)?.whole;
 }
 
@@ -58,23 +68,36 @@ export function stallText(fault: Fault, threads?: StalledThreads): { short: stri
 }
 
 const SYSTEM_LIBRARY = /^(?:libc|libpthread|libstdc\+\+|libc\+\+|ld)[.-]/;
-const OF_STANDARD_LIBRARY = [
-  /^(?:runtime|syscall|time|os|io|bufio|net|sync|context|fmt|log|internal)(?:\/[\w/]+)?\./,
-  /^_?<?&?(?:std|core|alloc)::/,
-];
+const STANDARD = {
+  goPackage: /^(?:runtime|syscall|time|os|io|bufio|net|sync|context|fmt|log|internal)(?:\/[\w/]+)?\./,
+  rustCrate: /^_?<?&?(?:std|core|alloc)::.*::h[\da-f]{16}/,
+  folder: /^\/(?:rustc|usr\/include)\//,
+};
+
+const isStandard = ({ function: name = '', file = '' }: Frame): boolean =>
+  /\.(?:go|s)$/.test(file)
+    ? STANDARD.goPackage.test(name)
+    : name.startsWith('std::') || STANDARD.rustCrate.test(name) || STANDARD.folder.test(file);
 
 /** Every stack begins in a standard library, and ends in one. These frames are left out if it has others. */
 function shownFrames(stack: readonly Frame[]): readonly Frame[] {
   const ofProgram = stack.filter(({ program }) => !SYSTEM_LIBRARY.test(program));
-  const own = ofProgram.filter(
-    ({ function: name = '', file = '' }) =>
-      !OF_STANDARD_LIBRARY.some((pattern) => pattern.test(name)) && !/^\/(?:rustc|usr\/include)\//.test(file),
-  );
+  const own = ofProgram.filter((frame) => !isStandard(frame));
   return own.length > 0 ? own : ofProgram;
 }
 
+const RUST_SIGNS: { readonly [code: string]: string } = { LT: '<', GT: '>', LP: '(', RP: ')', RF: '&', BP: '*', C: ',' };
+
+/** Older versions of llvm-symbolizer leave the escapes of Rust, as in `_$u7b$$u7b$closure$u7d$$u7d$`. */
+const unescaped = (path: string): string =>
+  path
+    .replaceAll(/(^|::)_\$/g, '$1$$')
+    .replaceAll(/\$u([\da-f]{2})\$/g, (_, code) => String.fromCharCode(Number.parseInt(code, 16)))
+    .replaceAll(/\$([A-Z]+)\$/g, (whole, code) => RUST_SIGNS[code] ?? whole)
+    .replaceAll('..', '::');
+
 /** Without the import path of Go, and the hash of Rust. */
 function frameText({ function: name = '', file, line }: Frame): string {
-  const short = name.replace(/^[\w./-]*\//, '').replace(/::h[\da-f]{16}.*/, '');
+  const short = name.replace(/^[\w./-]*\//, '').replace(/^(.*)::h[\da-f]{16}.*/, (_, path) => unescaped(path));
   return printable(file === undefined ? short : `${short} (${basename(file)}:${line})`);
 }

@@ -57,6 +57,7 @@ export function bugNeeds(bug: Bug): readonly Row[] {
   const { settings = {}, isShrunk } = bug.identity;
   const needed = [...settingTexts(settings), ...(isShrunk ? faultsOf(bug) : [])];
   return present([
+    ['Stall', bug.stalledThread],
     ['Disk', bug.diskLoss?.sentences.join(' ')],
     ['Needs', needed.length > 0 && joinNames(needed)],
   ]);

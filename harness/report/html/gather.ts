@@ -3,7 +3,6 @@
  * messages as fit. For a missing or damaged file the report has a note instead of the data.
  */
 
-import { stalledThreadsOf } from '../../explain/cause/stalled-threads.ts';
 import { deflateRawSync } from 'node:zlib';
 import { encodeMessages, type MessageLog } from '../../../histories/codecs/messages.ts';
 import { decisionsIn, isHealing, outcomesIn } from '../../../histories/faults.ts';
@@ -22,6 +21,7 @@ import { count } from '../../core/wording.ts';
 import { targets } from '../../definitions/names.ts';
 import { withDebugStep } from '../../explain/cause/debug-step.ts';
 import { observedCause } from '../../explain/cause/observed.ts';
+import { stalledThreadsOf } from '../../explain/cause/stalled-threads.ts';
 import { type StoredCause, storedCause } from '../../explain/cause/stored-cause.ts';
 import { decidedFaults } from '../../explain/faults.ts';
 import { numberOf, textOf, toldVerdicts } from '../../explain/stored-verdicts.ts';

@@ -7,11 +7,11 @@
  * kill, pause or partition spares half of the keys: if nobody can read until it ends, no write would otherwise meet it.
  */
 
-import { stallIn } from '../../../nemesis/stall.ts';
 import { faultEventOf } from '../../../histories/faults.ts';
 import type { Invocation, Op } from '../../../histories/op.ts';
 import { traitsOf } from '../../../nemesis/index.ts';
 import { isProbeStep } from '../../../nemesis/probe.ts';
+import { stallIn } from '../../../nemesis/stall.ts';
 import type { NodeId } from '../../../targets/runtime.ts';
 import { stringifyJson } from '../../core/json.ts';
 import { msToNs } from '../../core/time.ts';
@@ -72,7 +72,7 @@ export class ReadBack {
       const event = faultEventOf(op);
       if (event === undefined || isProbeStep(event.decision)) return;
       // A stalled thread does harm only if writes overtake it.
-      if (stallIn(event) !== undefined) return;
+      if (event.phase === 'start' && stallIn(event) !== undefined) return;
       if (event.phase !== 'start' || !traitsOf(event.family).mayStopReads) this.#makeAllDue();
       else this.#makeAllDue(event.outcome === undefined ? this.#nextHalf() : this.#spared);
       return;

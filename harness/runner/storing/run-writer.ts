@@ -4,8 +4,6 @@
  * the first failure is reported, and the run continues.
  */
 
-import { writeStalls } from '../../../histories/runs/stalls.ts';
-import { symbolized } from '../../environments/sim/binaries/stack/symbols.ts';
 import { join } from 'node:path';
 import {
   checksumOf,
@@ -21,6 +19,7 @@ import { mergedLines } from '../../../histories/runs/merged-log.ts';
 import { writeNodeEvents } from '../../../histories/runs/node-events.ts';
 import { placesOf } from '../../../histories/runs/places.ts';
 import { mergedLogFile } from '../../../histories/runs/run-directory.ts';
+import { writeStalls } from '../../../histories/runs/stalls.ts';
 import { NodeLog } from '../../../histories/runs/writers.ts';
 import { encodeState, FINISHED, type NodeState, type StateChange } from '../../../histories/states.ts';
 import {
@@ -40,6 +39,7 @@ import type { MadeWith } from '../../core/versions.ts';
 import { AS_REQUESTED } from '../../core/wording.ts';
 import { promiseOf } from '../../definitions/promise.ts';
 import type { ClusterObserver, CodeAddress, DropReason, RunClock } from '../../environments/environment.ts';
+import { symbolized } from '../../environments/sim/binaries/stack/symbols.ts';
 import { longestRttMs } from '../../environments/zones.ts';
 import { nodeNames, type TestPlan } from '../../plan/plan.ts';
 import type { Test } from '../../plan/test.ts';

@@ -33,7 +33,7 @@ export function withExcuses(
   const isUnserved = hasNeverServed(history, report);
   const named = (some: readonly NamedVerdict[]) => some.map((one) => withRefusedCalls(one, refusedCalls));
   if (!isUnserved && refusedAtStart === undefined) return named(all);
-  const excused = all.filter((one) => isBroken(one) && (isUnserved || !isAboutAnswers(one)));
+  const excused = all.filter((one) => isBroken(one) && (isUnserved ? one.name !== 'assertions' : !isAboutAnswers(one)));
   const isExplained = failedPart !== undefined || all.some(isBroken);
   const doubt = isExplained ? undefined : firstWith('doubt', { role: 'drawn', items: checkedBy(all).checklist });
   const failure = excused.flatMap(({ verdict }) => (verdict.valid === false ? verdict : []))[0] ?? doubt;

@@ -1,5 +1,5 @@
 /** Stalls find the races of examples/threaded-server, name their lines, and repeat in each language. */
-import { cpSync, readFileSync } from 'node:fs';
+import { appendFileSync, cpSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { execa, execaSync } from 'execa';
 import { describe, expect, test } from 'vitest';
@@ -19,31 +19,42 @@ async function compileExample(...flags: readonly string[]) {
 
 const inOneLine = ({ out }: { out: string }) => out.replaceAll(/\s+/g, ' ');
 const shrink = (run: string) =>
-  sandbox.json<{ stall?: string; file: string; plan: { nemesis: string } }>(`shrink ${run} --effort 1`);
+  sandbox.json<{ stalledThread?: string; file: string; plan: { nemesis: string } }>(`shrink ${run} --effort 1`);
 
 describe.skipIf(reasonWithoutPython())('stall', () => {
   test.for([
     ['stale-fill', 'late', 'pause@0.3', /in get \(server\.c:47\), after reading the wall clock\. Callers: serve /],
     ['early-index', 'kill', 'kill@0.3', /in apply \(server\.c:63\).* Callers: put \(server\.c:75\), serve /],
-  ] as const)('finds %s as stall:%s, which %s misses, and names its line', async ([mistake, form, control, place]) => {
-    await compileExample('-g', '-O2');
-    expect((await sandbox.json(`${EXAMPLE} --mistake ${mistake} --nemesis ${control}`)).code).toBe(0);
-    const { code, result } = await sandbox.json(`${EXAMPLE} --mistake ${mistake} --nemesis stall:${form}`);
-    expect([code, result.checkers.linearizable?.valid, result.calls?.isExact]).toEqual([1, false, true]);
-    const shrunk = (await shrink(result.run)).result;
-    expect(shrunk.stall).toMatch(place);
-    expect(shrunk.plan.nemesis).toMatch(new RegExp(`^stall:${form}\\+place=\\d+$`));
-    expect(inOneLine(await sandbox.run(`inspect ${result.run}`))).toMatch(place);
-    // The place has another number in this build, which must not look like a repair.
-    await compileExample('-g', '-O0');
-    expect((await sandbox.run(`replay ${shrunk.file}`)).code).toBe(1);
-  });
+  ] as const)(
+    'finds %s as stall:%s, which %s misses, and names its line',
+    inGate(/early-index/),
+    async ([mistake, form, control, place]) => {
+      await compileExample('-g', '-O2');
+      expect((await sandbox.json(`${EXAMPLE} --mistake ${mistake} --nemesis ${control}`)).code).toBe(0);
+      const { code, result } = await sandbox.json(`${EXAMPLE} --mistake ${mistake} --nemesis stall:${form}`);
+      expect([code, result.checkers.linearizable?.valid, result.calls?.isExact]).toEqual([1, false, true]);
+      const shrunk = (await shrink(result.run)).result;
+      expect(shrunk.stalledThread).toMatch(place);
+      expect(shrunk.plan.nemesis).toMatch(new RegExp(`^stall:${form}\\+place=\\d+$`));
+      expect(inOneLine(await sandbox.run(`inspect ${result.run}`))).toMatch(place);
+      // The place has another number in this build, which must not look like a repair.
+      await compileExample('-g', '-O0');
+      expect((await sandbox.run(`replay ${shrunk.file}`)).code).toBe(1);
+    },
+  );
 
   test.for(['stall', 'stall:late+ms=40000', 'stall,kill@3,pause@2'])('%s blames no correct server', async (nemesis) => {
     await compileExample('-O1');
     const { code, result } = await sandbox.json(`${EXAMPLE} --nemesis ${nemesis}`);
     expect(result.nemesis[nemesis.replace(/,.*/, '')]?.bites).toBeGreaterThan(0);
     expect(code).toBe(0);
+  });
+
+  test('kills no server that need not survive a restart', async () => {
+    await compileExample('-O1');
+    appendFileSync(sandbox.path('target.yaml'), 'promises: { survivesRestart: false }\n');
+    const { code, result } = await sandbox.json(`${EXAMPLE} --nemesis stall`);
+    expect([code, result.nemesis.kill?.bites ?? 0]).toEqual([0, 0]);
   });
 
   test('names the call of a program without symbols', async () => {
@@ -59,15 +70,17 @@ describe.skipIf(reasonWithoutPython())('stall', () => {
     sandbox.write('server.c', source.replace('  recover();', '  unlink("log"), unlink("checkpoint"), recover();'));
     await execa('cc', ['-g', '-pthread', '-o', 'server', 'server.c'], { cwd: sandbox.path() });
     const { result } = await shrink((await sandbox.json(`${EXAMPLE} --nemesis stall:kill`)).result.run);
-    expect([result.stall, result.plan.nemesis]).toEqual([undefined, 'kill:one@0.5']);
+    expect([result.stalledThread, result.plan.nemesis]).toEqual([undefined, 'kill:one@0.5']);
   });
 
-  test('is among the first runs of a campaign', async () => {
+  test('is among the first runs of a campaign, and the next night replays its bug', async () => {
     await compileExample('-g', '-O1');
     const flags = '--env sim --setting mistake=stale-fill --seed 1 --runs 4 --jobs 1 --effort 1';
     const night = await sandbox.run(`campaign --target target.yaml ${flags} --store ${sandbox.path('store')}`);
     expect(inOneLine(night)).toMatch(/stands still for .* in get \(server\.c:47\)/);
     expect(night.code).toBe(1);
+    const next = flags.replace('--seed 1 --runs 4', '--seed 2 --runs 1');
+    expect((await sandbox.run(`campaign --target target.yaml ${next} --store ${sandbox.path('store')}`)).code).toBe(1);
   });
 
   test.for([
