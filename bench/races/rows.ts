@@ -62,6 +62,23 @@ export const SETS: { readonly [name: string]: RowSet } = {
     sides: SIDES,
     rows: [HEARTBEAT, INDEX],
   },
+  // Chosen after the search was tuned.
+  'held-out': {
+    seconds: 300,
+    seeds: [1],
+    sides: ['own', 'control'],
+    rows: [
+      { name: 'etcd-leases', system: 'etcd', workload: 'lock', affected: etcd('3.5.2'), cause: ['raftNode.start'] },
+      {
+        name: 'etcd-progress',
+        system: 'etcd',
+        workload: 'watch',
+        affected: { ...etcd('3.5.2'), settings: { progress: 'on' } },
+        cause: ['sendLoop', 'syncWatchers'],
+      },
+      { name: 'nats-term', system: 'nats', affected: nats('2.11.8'), cause: ['sendAppendEntry'] },
+    ],
+  },
   newest: {
     seconds: 1_200,
     seeds: [1],

@@ -5,6 +5,7 @@
 
 import { familyOf } from '../../nemesis/decision.ts';
 import { traitsOf } from '../../nemesis/index.ts';
+import { STALL } from '../../nemesis/stall.ts';
 import { isService } from '../../targets/target.ts';
 import { groupedBy } from '../core/lists.ts';
 import { kindOfRun } from '../core/run-kind.ts';
@@ -17,7 +18,7 @@ import { changedMeaningsIn } from '../runner/verdict/tested.ts';
 import type { Campaign } from './campaign.ts';
 import { realCount } from './campaign.ts';
 import { checklistsOf, demandsOf, wantedNemeses } from './checklists.ts';
-import { drawsFeatures } from './entry.ts';
+import { drawsFeatures, drawsRealisticFaults, isFixed } from './entry.ts';
 import type { FailedReplay } from './failed-replays.ts';
 import { type FeatureRuns, hardlyRun } from './features.ts';
 import { needText } from './left-out.ts';
@@ -253,6 +254,10 @@ function untriedFamilies(
     if (named.size === 1) tried.push(...named);
   }
   const families = new Set(entries.flatMap(wantedNemeses).map(familyOf));
+  if (
+    entries.some((entry) => kindOfRun(entry).stallsThreads && drawsRealisticFaults(entry) && !isFixed(entry, 'nemeses'))
+  )
+    families.add(STALL);
   return [...families].filter((family) => toothless.includes(family) || !tried.includes(family));
 }
 

@@ -7,7 +7,7 @@ import { valueText } from '../../checkers/models/texts.ts';
 import type { Finding, FindingOperation } from '../../histories/finding.ts';
 import type { StateChange } from '../../histories/states.ts';
 import { printable } from '../core/wording.ts';
-import { listOf, textOf } from './stored-verdicts.ts';
+import { listOf, numberOf, textOf } from './stored-verdicts.ts';
 import type { WitnessOperation } from './story-data.ts';
 import type { Explanation } from './telling.ts';
 
@@ -68,14 +68,15 @@ const NODE_MARKS: { readonly [kind: string]: string } = {
 
 /** For a finding about nodes: who led in its terms, and a mark for each of its nodes at its time. */
 function nodeMarks(
-  { kind, nodes, timeNs, facts }: Finding,
+  { kind, nodes, facts, timeNs = numberOf(facts.loggedNs) }: Finding,
   states: readonly StateChange[],
 ): readonly WitnessOperation[] {
   if (timeNs === undefined) return [];
   const leaders = leadersIn(states, listOf(facts.terms), timeNs);
   const [first] = nodes;
+  const plain = facts.loggedNs === undefined ? 'fails' : 'has logged it';
   const what =
-    facts.invariant === undefined ? (NODE_MARKS[kind] ?? 'fails') : `breaks ${printable(String(facts.invariant))}`;
+    facts.invariant === undefined ? (NODE_MARKS[kind] ?? plain) : `breaks ${printable(String(facts.invariant))}`;
   const marks = nodes
     .filter((node) => !leaders.some(({ process, isCulprit }) => process === node && (isCulprit || node !== first)))
     .map((node) => {

@@ -86,7 +86,15 @@ function shownFrames(stack: readonly Frame[]): readonly Frame[] {
   return own.length > 0 ? own : ofProgram;
 }
 
-const RUST_SIGNS: { readonly [code: string]: string } = { LT: '<', GT: '>', LP: '(', RP: ')', RF: '&', BP: '*', C: ',' };
+const RUST_SIGNS: { readonly [code: string]: string } = {
+  LT: '<',
+  GT: '>',
+  LP: '(',
+  RP: ')',
+  RF: '&',
+  BP: '*',
+  C: ',',
+};
 
 /** Older versions of llvm-symbolizer leave the escapes of Rust, as in `_$u7b$$u7b$closure$u7d$$u7d$`. */
 const unescaped = (path: string): string =>

@@ -14,6 +14,7 @@ import { PROBE_FAULT, probePause } from '../../../nemesis/probe.ts';
 import { rolesIn } from '../../../nemesis/roles.ts';
 import { withSteps } from '../../../nemesis/scenario.ts';
 import { gentleFaults } from '../../../nemesis/services.ts';
+import { STALL } from '../../../nemesis/stall.ts';
 import type { ChangedMeaning } from '../../core/changed-meanings.ts';
 import { type Json, numbersIn } from '../../core/json.ts';
 import { merged } from '../../core/lists.ts';
@@ -245,7 +246,7 @@ function servedIn({ availability }: Verdicts, history: readonly Op[]): Served | 
 }
 
 /** The families of `all` of which no fault hit a node. A disk that was only slow has not lost power, and a probe is no test of pauses. */
-function notTried({ target }: Test, faults: Tested['faults']): readonly string[] {
+function notTried({ target, plan }: Test, faults: Tested['faults']): readonly string[] {
   const tried = new Set(
     Object.entries(faults)
       .filter(([name, one]) => name !== PROBE_FAULT && hasEffect(one))
@@ -257,7 +258,8 @@ function notTried({ target }: Test, faults: Tested['faults']): readonly string[]
   return Object.entries(nemesesOf(target)).flatMap(([name, { isCombination, mustBeNamed }]) => {
     const { powerShape } = traitsOf(name);
     if (powerShape !== undefined && tried.has(name) && !hasLostPower) return [`${name}:${powerShape}`];
-    return isCombination || mustBeNamed || tried.has(name) ? [] : [name];
+    const isUsual = !mustBeNamed || (name === STALL && kindOfRun(plan).stallsThreads);
+    return isCombination || !isUsual || tried.has(name) ? [] : [name];
   });
 }
 

@@ -129,6 +129,7 @@ const OUTPUTS: { readonly [output: string]: Fields } = {
     passesWithoutBug: 'Whether the smallest run passes without the planted bug',
     answers: 'The hashes of what the databases have answered',
     calls: CALLS,
+    stalledThread: 'For these programs: a sentence about the one place whose stalls cause the failure',
     hitRate: 'For these programs: the `hits` among so many `runs` with other seeds',
     file: 'The file of the reproduction',
     run: 'For real processes: the folder of the smallest run',
