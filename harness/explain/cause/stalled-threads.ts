@@ -39,7 +39,7 @@ export function withStall<One extends Fault>(
   const needed = neededStall(stalls, threads);
   const [stall, others] = [needed ?? stalls.at(-1), needed ? shown.filter((one) => !stalls.includes(one)) : shown];
   const during = all.filter(({ decidedNs }) => stall && decidedNs >= stall.decidedNs && decidedNs <= stall.toNs);
-  return [...new Set([...others, ...during])];
+  return [...new Set([...during, ...others])];
 }
 
 export const storedStall = (run: string | null, failure: Failure): string | undefined =>
