@@ -59,6 +59,8 @@ export const classesOfFamilies = (families: readonly string[]): readonly string[
 /** The classes that an ordinary nemesis can cause, such as `disk` or `packet:duplicate`. */
 export function classesOfNemesis(name: string): readonly string[] {
   const [family = '', word] = name.split(/[:+]/);
+  // Its stalls are delays, and its kills are faults of their own.
+  if (family === 'stall' && name.split(/[:+]/).includes('kill')) return [DELAY, RESTART];
   if (word !== undefined) return withRestart([classNamed(family, word)]);
   const ofShapes = [...CLASSES].flatMap(([member, faultClass]) => (member.startsWith(`${family}:`) ? faultClass : []));
   return withRestart([classNamed(family), ...ofShapes]);

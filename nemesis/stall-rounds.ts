@@ -110,12 +110,17 @@ export class StallRounds {
       await wait();
       if (isFree) record(`stop-${nemesis}`, { nemesis, aimedBy: name });
     };
-    record('start-stall', { nemesis: name, form, ...stall, isLeader: view().primaries.includes(node) });
+    record('start-stall', { nemesis: name, form, ...stall });
+    const isControl = this.#options.ms === 0;
+    if (isControl) {
+      record('stop-stall', { nemesis: name, form });
+      await this.#sleep(POLL_MS);
+    }
     if (form === 'freeze') await during('pause', () => this.#awaitElection(node));
     const [shortest, longest] = LENGTH_MS[random.chance(LENGTH_MS.longShare) ? 'long' : 'usual'];
-    await this.#sleep(this.#options.ms ?? logUniform(shortest, longest, random));
+    await this.#sleep(this.#options.ms || logUniform(shortest, longest, random));
     if (form === 'kill') await during('kill', () => this.#sleep(1));
-    record('stop-stall', { nemesis: name, form });
+    if (!isControl) record('stop-stall', { nemesis: name, form });
     if (form === 'kill' && victims.length > 1) await this.#sleep(REST.afterKillMs);
   }
 

@@ -17,7 +17,9 @@ export const STALL = 'stall';
 
 const NEEDS = ['event', 'process', 'pause'] as const;
 type Needs = (typeof NEEDS)[number];
-const NUMBERS = { ms: [1, 600_000, 'milliseconds'], place: [1, 2 ** 30, 'the number of a place'] } as const;
+const NUMBERS = { ms: [0, 600_000, 'milliseconds'], place: [1, 2 ** 30, 'the number of a place'] } as const;
+/** The thread resumes at once, so only the kills and pauses remain. */
+const NO_TIME = 'ms=0';
 const ORDINARY = { late: ['pause'], kill: ['pause', KILL], freeze: ['pause'] };
 
 export const stall: BuiltInFamily<Needs> = {
@@ -92,43 +94,44 @@ export interface RecordedStall {
   readonly place: number;
   /** The nemesis that makes only such stalls, and the one with the same faults but no stall. */
   readonly alone: string;
-  readonly control: string | undefined;
+  readonly control: string;
 }
 
-/** The nemesis with the kills or pauses of this form, about as often, but without stalls. */
-export function controlOf(form: StallForm, hitsLeader: boolean): string | undefined {
-  const victims = hitsLeader ? 'primaries' : 'one';
-  return { late: undefined, kill: `kill:${victims}@0.5`, freeze: `pause:${victims}@3` }[form];
+/**
+ * Names the forms of a built-in stall that names none. Variants and campaigns know a nemesis only by its name, and a stall
+ * without a form may be the target's own.
+ */
+export function withForms({ name, needsThreads }: Nemesis, { mayKill }: { readonly mayKill: boolean }): string {
+  if (!needsThreads || formsIn(name).length > 0) return name;
+  return nameWith(...FORMS.filter((form) => mayKill || form !== 'kill'), ...wordsOf(name));
 }
 
-/** Whether shrinking can leave the nemesis `name` of this one. */
-export const canShrinkTo = ({ name: listed, needsThreads }: Nemesis, name: string): boolean =>
-  needsThreads === true &&
-  namedOrAll(wordsOf(listed), FORMS).some((form) =>
-    isStall(name)
-      ? namedOrAll(wordsOf(name), FORMS).join() === form
-      : [true, false].some((hitsLeader) => controlOf(form, hitsLeader)?.startsWith(`${name}@`)),
-  );
+/** Whether `name` makes only stalls that `listed` makes, too, or their control. Shrinking leaves such names. */
+export function includesStalls(listed: string, name: string): boolean {
+  const [forms, isControl] = [formsIn(name), wordsOf(name).includes(NO_TIME)];
+  const rest = (one: string): string => otherWords(one, isControl).join();
+  return forms.length > 0 && forms.every((form) => formsIn(listed).includes(form)) && rest(name) === rest(listed);
+}
 
 /** Undefined for any other fault. */
 export function stallIn({ family, nemesis, decision }: FaultEvent): RecordedStall | undefined {
-  const { stall: number, nodes, where, place, isLeader, form: word } = fieldsIn(decision) ?? {};
+  const { stall: number, nodes, where, place, form: word } = fieldsIn(decision) ?? {};
   const form = FORMS.find((one) => one === word);
   if (family !== STALL || form === undefined || typeof number !== 'number' || typeof place !== 'number')
     return undefined;
-  const others = wordsOf(withAnyPlace(nemesis)).filter((one) => !FORMS.some((known) => known === one));
-  const alone = `${STALL}:${[form, ...others, `place=${place}`].join('+')}`;
-  return {
-    number,
-    node: String(nodes),
-    where: String(where),
-    place,
-    alone,
-    control: controlOf(form, isLeader === true),
-  };
+  const alone = nameWith(form, ...otherWords(nemesis, false), `place=${place}`);
+  const control = nameWith(form, ...otherWords(nemesis, true), NO_TIME);
+  return { number, node: String(nodes), where: String(where), place, alone, control };
 }
 
 const wordsOf = (name: string): readonly string[] => name.split(/[:+]/).slice(1);
+const nameWith = (...words: readonly string[]): string => `${STALL}:${words.join('+')}`;
+const formsIn = (name: string): readonly string[] =>
+  FORMS.filter((form) => isStall(name) && wordsOf(name).includes(form));
+
+/** Without forms and place. */
+const otherWords = (name: string, dropsTime: boolean): readonly string[] =>
+  wordsOf(withAnyPlace(name)).filter((word) => !formsIn(name).includes(word) && !(dropsTime && word.startsWith('ms=')));
 
 /** Takes an entry of `--nemesis`. */
 export const isStall = (entry: string): boolean => familyOf(entry.replace(/@.*/, '')) === STALL;

@@ -74,7 +74,7 @@ export async function search(flags: readonly string[], place: Place, options: Se
     throw new Error(`the campaign ended early with code ${exitCode}: ${stderr || stdout}`);
 }
 
-export type NumberedRun = Run & Pick<RunRecord, 'number' | 'bit'>;
+export type NumberedRun = Run & Pick<RunRecord, 'number' | 'held'>;
 
 /** Returns the same object if nothing has happened. A run that ends after the limit does not count. */
 export function advanced(
@@ -94,7 +94,7 @@ export function advanced(
     because: verdict === 'unknown' ? because?.split('\n', 1)[0] : undefined,
     seconds,
     runs: counted.length,
-    stalled: counted.filter(({ bit }) => bit.includes('stall')).length,
+    stalled: counted.filter(({ held = [] }) => held.some((item) => /^nemesis stall(?!.*ms=0)/.test(item))).length,
     failures: [...before.failures, ...(failed ? [{ seconds, number: failed.number, way: failed.way, headline }] : [])],
     isOpen: failed === undefined,
   };

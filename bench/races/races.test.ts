@@ -8,15 +8,13 @@ import { tableOf } from './table.ts';
 import { withoutStalls } from './without-stalls.ts';
 
 const RUNS = (['valid', 'invalid', 'valid', 'invalid'] as const).map(
-  (outcome, number): NumberedRun => ({ outcome, number, cause: null, operations: 1, bit: ['stall'] }),
+  (outcome, number): NumberedRun => ({ outcome, number, cause: null, operations: 1, held: ['nemesis stall:late'] }),
 );
 const at = (seconds: number) => ({ seconds, limitSeconds: 10 });
 
 test.each([
-  ['stall', 'none'],
-  ['stall:late@1,operator:snapshot@3,stall:freeze', 'operator:snapshot@3,pause:primaries@3'],
-  ['stall:kill,partition', 'kill:one@0.5,partition'],
-  ['kill:one@4,stall:late+kill@2', 'kill:one@0.5'],
+  ['stall:kill', 'stall:kill+ms=0'],
+  ['operator:snapshot@3,stall:freeze@2', 'operator:snapshot@3,stall:freeze+ms=0@2'],
   ['crash:kill+one@1', 'crash:kill+one@1'],
 ])('the control of %s is %s', (nemesis, control) => {
   expect(withoutStalls(nemesis)).toBe(control);

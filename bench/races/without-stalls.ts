@@ -3,8 +3,6 @@
  * for the control. It changes a plan after it is drawn, so load, seed and other faults stay the same.
  */
 import type { LoadHook } from 'node:module';
-import { controlOf } from '../../nemesis/stall.ts';
-import { FORMS } from '../../nemesis/stall-rounds.ts';
 
 const DRAW = /^function drawRun\(/m;
 const WRAPPED = `import { withoutStalls as nemesisOfControl } from ${JSON.stringify(import.meta.url)};
@@ -20,12 +18,5 @@ export const load: LoadHook = async (url, context, next) => {
   return { ...loaded, source: String(loaded.source).replace(DRAW, () => WRAPPED) };
 };
 
-export function withoutStalls(nemesis: string): string {
-  const left = nemesis.split(',').flatMap((text) => {
-    const [family, ...words] = text.split(/[:+@]/);
-    if (family !== 'stall') return text;
-    return FORMS.filter((form) => words.includes(form)).flatMap((form) => controlOf(form, form === 'freeze') ?? []);
-  });
-  // A plan may name a nemesis only once.
-  return [...new Map(left.map((text) => [text.split('@')[0], text])).values()].join() || 'none';
-}
+/** With `ms=0`, each thread resumes at once, and the kills and pauses stay as they are. */
+export const withoutStalls = (nemesis: string): string => nemesis.replace(/(?<=^|,)stall:[^,@]+/, '$&+ms=0');

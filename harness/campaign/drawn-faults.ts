@@ -10,7 +10,7 @@ import { familyOf } from '../../nemesis/decision.ts';
 import { FAILED_SYNC } from '../../nemesis/disk.ts';
 import { aimsAtLeader, nemeses as builtIn, type NemesisFamilies, shapesOf, traitsOf } from '../../nemesis/index.ts';
 import { OPERATOR } from '../../nemesis/operator.ts';
-import { isStall } from '../../nemesis/stall.ts';
+import { includesStalls, isStall } from '../../nemesis/stall.ts';
 import { TRIALS, trialsWith, withRepeats, wordsOfTrials } from '../../nemesis/trials.ts';
 import { isService, type Target, type Variant } from '../../targets/target.ts';
 import { UserError } from '../core/errors.ts';
@@ -289,7 +289,9 @@ export function faultsOf(entry: Entry, variant: Variant): readonly string[] {
 /** Whether a nemesis is one of the faults to draw from, or a shape of one. Faults at events come unless the user names some. */
 export const mayDraw = (entry: Entry, variant: Variant, name: string): boolean =>
   (aimsOrdinaryFaults(name) && !isFixed(entry, 'nemeses') && survives(promiseIn(entry, variant), name)) ||
-  faultsOf(entry, variant).some((fault) => name === fault || name.startsWith(`${fault}:`));
+  faultsOf(entry, variant).some(
+    (fault) => name === fault || name.startsWith(`${fault}:`) || includesStalls(fault, name),
+  );
 
 function sharpFaults(draw: FaultDraw, families: NemesisFamilies, random: Random) {
   const { entry, variant, way } = draw;

@@ -6,6 +6,7 @@
 import { isAdversary } from '../../nemesis/adversary/index.ts';
 import { FAILED_SYNC } from '../../nemesis/disk.ts';
 import { parseNemeses } from '../../nemesis/index.ts';
+import { withForms } from '../../nemesis/stall.ts';
 import { isService, type Target } from '../../targets/target.ts';
 import { UserError } from '../core/errors.ts';
 import { CAMPAIGN_ROWS, checkOption, valuesOf } from '../core/options.ts';
@@ -219,7 +220,7 @@ function nemesesIn(target: Target, environment: Environment, names: readonly str
       `${withInterval.name} has an interval of its own, but campaigns draw intervals from nemesis-interval: leave it out`,
     );
   }
-  return parsed.map(({ name }) => name);
+  return parsed.map((one) => withForms(one, { mayKill: target.promises?.survivesRestart !== false }));
 }
 
 function bugsOf(target: Target, names: readonly string[] = []): readonly string[] {

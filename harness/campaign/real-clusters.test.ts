@@ -66,7 +66,9 @@ test('a campaign has the same ways and stalls, and its short classics have the t
 test.each([
   [undefined, 'stall:kill+place=7', true],
   ['stall:late+kill', 'stall:kill+place=7', true],
-  ['stall:late+kill', 'kill:one@0.5', true],
+  ['stall:late+kill', 'stall:kill+ms=0', true],
+  ['stall', 'stall:freeze+place=7', true],
+  ['stall:late', 'stall:late+ms=9000', false],
   ['stall:late', 'stall:kill+place=7', false],
   ['partition', 'stall:late', false],
 ])('a campaign with the nemesis %s replays a failure under %s: %s', (named, nemesis, isReplayed) => {

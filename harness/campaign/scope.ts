@@ -10,7 +10,6 @@ import { nemesesFor } from '../../nemesis/adversary/means.ts';
 import { isReaction } from '../../nemesis/cue.ts';
 import { FAILED_SYNC } from '../../nemesis/disk.ts';
 import { parseNemeses, traitsOf } from '../../nemesis/index.ts';
-import { canShrinkTo, isStall } from '../../nemesis/stall.ts';
 import { isTrials, wordsOfTrials } from '../../nemesis/trials.ts';
 import type { Target, Variant } from '../../targets/target.ts';
 import { kindOfRun } from '../core/run-kind.ts';
@@ -116,8 +115,6 @@ function injects({ entry, target, variant }: Scope, name: string): boolean {
     return wordsOfTrials(name).names.every((one) => allowed.includes(one));
   }
   if (name === FAILED_SYNC && failsSyncs({ entry, target, variant })) return true;
-  const listed = faultsOf(entry, variant).filter(isStall);
-  if (listed.some((one) => parseNemeses(one, nemesesOf(target)).some((stall) => canShrinkTo(stall, name)))) return true;
   if (!mayDraw(entry, variant, name)) return false;
   // `disk` does not include `disk:corrupt`. Some ways draw such shapes nevertheless.
   if (!traitsOf(name).undrawnShapes?.some((shape) => name.split(/[:+]/).includes(shape))) return true;

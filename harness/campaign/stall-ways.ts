@@ -3,9 +3,11 @@
  * request at the right place, and the time is better spent on more places. As in ways.ts, a change after a release needs a
  * new `DRAWS_VERSION`.
  */
+import { resolveNemesis } from '../../nemesis/index.ts';
 import { STALL } from '../../nemesis/stall.ts';
 import type { Target } from '../../targets/target.ts';
 import { kindOfRun } from '../core/run-kind.ts';
+import { nemesesOf } from '../definitions/names.ts';
 import { choices, drawsRealisticFaults, type Entry, range } from './entry.ts';
 import { isDrawable } from './swarm.ts';
 import type { Way } from './ways.ts';
@@ -19,6 +21,7 @@ const FORMS = [
 
 export function stallWays(entry: Entry, target: Target): readonly Way[] {
   if (!drawsRealisticFaults(entry) || !kindOfRun(entry).stallsThreads) return [];
+  if (!resolveNemesis(STALL, nemesesOf(target))?.needsThreads) return [];
   return FORMS.map(
     ({ form, name, share, rate, seconds, operators }): Way => ({
       name,

@@ -5,7 +5,7 @@
 
 import { nemeses as builtInNemeses } from '../../nemesis/index.ts';
 import type { NemesisFamily } from '../../nemesis/nemesis.ts';
-import { stall } from '../../nemesis/stall.ts';
+import { STALL, stall } from '../../nemesis/stall.ts';
 import type { AnyDefinition } from '../../targets/definition.ts';
 import { targets as definitions } from '../../targets/index.ts';
 import type { Target, TargetFile } from '../../targets/target.ts';
@@ -90,7 +90,7 @@ export function workloadOf(target: Target, name: string | undefined = workloadNa
 /** The nemeses that can be used with this target, by name: the built-in ones and its own. */
 export const nemesesOf = (target: Target): { readonly [name: string]: NemesisFamily } => ({
   ...builtInNemeses,
-  stall,
+  ...(!Object.hasOwn(target.nemeses, STALL) && { stall }),
   ...target.nemeses,
   ...(target.trials && !Object.hasOwn(target.nemeses, 'trials') && { trials: target.trials() }),
 });

@@ -53,8 +53,8 @@ export interface ShrunkSeeded {
 /** A cut that leaves more of the load is not worth two more runs. */
 const WORTHWHILE_SHARE = 0.8;
 const SEEDS_OF_SHORT_PLAN = 12;
-/** For each suspected place. The others are tried only with the effort that is left. */
-const STALLS = { seconds: 20, sureSuspects: 3 };
+/** The length of a run at one place, the places that are tried whatever the effort is, and the controls that must pass. */
+const STALLS = { seconds: 20, sureSuspects: 3, controls: 2 };
 
 /** Undefined if no run of the present code has failed. */
 export async function shrinkSeeded(original: SeededRun, options: SeededOptions): Promise<ShrunkSeeded | undefined> {
@@ -75,6 +75,7 @@ class SeededSearch {
   best: SeededRun;
   readonly #options: SeededOptions;
   #runs = 0;
+  #passes = 0;
   #cost = 0;
   #isCutShort = false;
 
@@ -127,9 +128,14 @@ class SeededSearch {
         this.best = original;
         continue;
       }
-      const without = [...others.filter((entry) => nameOf(entry) !== nameOf(control)), ...(control ? [control] : [])];
-      if ((await failsWith(without, 0)) || (await failsWith(without, 1))) return false;
-      if (others.length > 0) await failsWith([suspect]);
+      const [aimed, passes] = [this.best, this.#passes + STALLS.controls];
+      for (let attempt = 0; attempt < 2 * STALLS.controls && this.#passes < passes; attempt++)
+        if (await failsWith([control, ...others], attempt)) return false;
+      if (this.#passes < passes) {
+        this.best = original;
+        return false;
+      }
+      if (others.length > 0 && (await failsWith([suspect])) && !hasStall()) this.best = aimed;
       // The run still ends at its violation. Other seeds search all places again, and need the whole time for that.
       if (plan.timeLimitSeconds > STALLS.seconds)
         await this.fails({ ...this.best.plan, timeLimitSeconds: plan.timeLimitSeconds });
@@ -202,6 +208,7 @@ class SeededSearch {
       error instanceof StartFailure && plan.seed !== this.best.plan.seed ? undefined : Promise.reject(error),
     );
     if (result !== undefined) this.#cost += costOf(target, result);
+    if (result?.valid === true) this.#passes++;
     return result && { ...result, history };
   }
 
@@ -250,8 +257,6 @@ export const sizeOfSeeded = (
   { plan, history }: SeededRun,
   { target, failure }: Pick<SeededOptions, 'target' | 'failure'>,
 ): Size => sizeOf(toReproductionPlan({ plan, target }, history, failure).reproduction);
-
-const nameOf = (entry = ''): string => entry.replace(/@.*/, '');
 
 const loadEndNs = (history: readonly Op[]): number =>
   (history.find((op) => isHealing(op)) ?? history.at(-1))?.time ?? 0;

@@ -57,7 +57,7 @@ export async function faultsPage(): Promise<string> {
 function pageOf(programs: readonly Target[], maelstrom: Target): string {
   return page(
     'Faults by environment',
-    '[What each fault means](../faults.md). A row covers all shapes of its nemesis that have no row of their own.',
+    '[What each fault means](../faults.md). A row covers all shapes of its nemesis that have no row of their own. Only [unchanged programs in the simulation](../binaries.md) have `stall`.',
     '## Programs with commands and ports',
     tableFor(programs),
     [
@@ -80,7 +80,7 @@ function tableFor(samples: readonly Target[]): string {
   const isPossible = (env: string, nemesis: string): boolean => samples.some((one) => accepts(one, env, nemesis));
   const columns = Object.keys(environments).filter((env) => isPossible(env, 'none'));
   const cellsOf = (nemesis: string): Row => columns.map((env) => (isPossible(env, nemesis) ? 'yes' : 'no'));
-  const ofTarget = ['stall', 'upgrade', 'outside'].filter((name) => samples.some((one) => name in nemesesOf(one)));
+  const ofTarget = ['upgrade', 'outside'].filter((name) => samples.some((one) => name in nemesesOf(one)));
   const names = [...nemesisNames(), ...ofTarget];
   const rows = names.flatMap((name) => {
     const byCells = new Map([[String(cellsOf(name)), [name]]]);

@@ -70,7 +70,7 @@ describe.skipIf(reasonWithoutPython())('stall', () => {
     sandbox.write('server.c', source.replace('  recover();', '  unlink("log"), unlink("checkpoint"), recover();'));
     await execa('cc', ['-g', '-pthread', '-o', 'server', 'server.c'], { cwd: sandbox.path() });
     const { result } = await shrink((await sandbox.json(`${EXAMPLE} --nemesis stall:kill`)).result.run);
-    expect([result.stalledThread, result.plan.nemesis]).toEqual([undefined, 'kill:one@0.5']);
+    expect([result.stalledThread, result.plan.nemesis]).toEqual([undefined, 'stall:kill+ms=0']);
   });
 
   test('is among the first runs of a campaign, and the next night replays its bug', async () => {
