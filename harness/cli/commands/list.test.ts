@@ -25,6 +25,7 @@ describe('harness list', () => {
     expect({ code, kinds: Object.keys(result) }).toEqual({ code: 0, kinds });
     expect(result.nemeses?.map(({ name }) => name)).toEqual([
       ...Object.keys(nemeses),
+      'stall',
       'trials',
       'operator',
       'traitor',

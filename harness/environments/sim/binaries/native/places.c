@@ -70,14 +70,21 @@ bool pass_clock(bool is_wall, const long *frame) {
 /* The calls that are places. The others wait, or concern only their thread. */
 enum subject { NO_PLACE, DESCRIPTOR, NAME, WAKE_UP };
 static const uint8_t SUBJECTS[CALL_COUNT] = {
-    [SYS_read] = DESCRIPTOR,     [SYS_readv] = DESCRIPTOR,     [SYS_pread64] = DESCRIPTOR,   [SYS_preadv] = DESCRIPTOR,
-    [SYS_write] = DESCRIPTOR,    [SYS_writev] = DESCRIPTOR,    [SYS_pwrite64] = DESCRIPTOR,  [SYS_pwritev] = DESCRIPTOR,
-    [SYS_recvfrom] = DESCRIPTOR, [SYS_recvmsg] = DESCRIPTOR,   [SYS_sendto] = DESCRIPTOR,    [SYS_sendmsg] = DESCRIPTOR,
-    [SYS_fsync] = DESCRIPTOR,    [SYS_fdatasync] = DESCRIPTOR, [SYS_ftruncate] = DESCRIPTOR, [SYS_close] = DESCRIPTOR,
-    [SYS_connect] = DESCRIPTOR,  [SYS_accept] = DESCRIPTOR,    [SYS_accept4] = DESCRIPTOR,   [SYS_flock] = DESCRIPTOR,
-    [SYS_rename] = NAME,         [SYS_renameat] = NAME,        [SYS_renameat2] = NAME,       [SYS_unlink] = NAME,
-    [SYS_unlinkat] = NAME,       [SYS_link] = NAME,            [SYS_linkat] = NAME,          [SYS_mkdir] = NAME,
-    [SYS_mkdirat] = NAME,        [SYS_futex] = WAKE_UP,
+    [SYS_read] = DESCRIPTOR,      [SYS_readv] = DESCRIPTOR,
+    [SYS_pread64] = DESCRIPTOR,   [SYS_preadv] = DESCRIPTOR,
+    [SYS_write] = DESCRIPTOR,     [SYS_writev] = DESCRIPTOR,
+    [SYS_pwrite64] = DESCRIPTOR,  [SYS_pwritev] = DESCRIPTOR,
+    [SYS_recvfrom] = DESCRIPTOR,  [SYS_recvmsg] = DESCRIPTOR,
+    [SYS_sendto] = DESCRIPTOR,    [SYS_sendmsg] = DESCRIPTOR,
+    [SYS_fsync] = DESCRIPTOR,     [SYS_fdatasync] = DESCRIPTOR,
+    [SYS_ftruncate] = DESCRIPTOR, [SYS_close] = DESCRIPTOR,
+    [SYS_connect] = DESCRIPTOR,   [SYS_accept] = DESCRIPTOR,
+    [SYS_accept4] = DESCRIPTOR,   [SYS_flock] = DESCRIPTOR,
+    [SYS_rename] = NAME,          [SYS_renameat] = NAME,
+    [SYS_renameat2] = NAME,       [SYS_unlink] = NAME,
+    [SYS_unlinkat] = NAME,        [SYS_link] = NAME,
+    [SYS_linkat] = NAME,          [SYS_mkdir] = NAME,
+    [SYS_mkdirat] = NAME,         [SYS_futex] = WAKE_UP,
 };
 
 void pass_call(long call, bool is_after) {
