@@ -68,7 +68,8 @@ export async function shrinkToFile(search: CauseSearch, context: SearchContext):
     const limits = { budget: isEnough ? budget - cost : 0, runCost: 0 };
     const hitRate = await hitRateNear(smallest.plan, failure, { target, signal: measuring, ...limits });
     const interrupted = context.signal?.aborted === true;
-    if (interrupted && earlier !== undefined) return undefined;
+    // The file of a test has no measured rate that an interrupted search could spoil.
+    if (interrupted && earlier?.hitRate?.runs) return undefined;
     const [file, content] = [reproductionPath(run.path, 0), fileOf(smallest, failure, hitRate)];
     storeSeededFile(file, content, search);
     const sizes = { before: sizeOfRun(original), after: sizeOfRun(smallest) };
