@@ -50,6 +50,15 @@ describe.skipIf(reasonWithoutPython())('stall', () => {
     expect(code).toBe(0);
   });
 
+  test.for([
+    ['stale-fill', 1],
+    ['none', 0],
+  ] as const)('judges the mistake %s in a server with a spinlock', inGate(/none/), async ([mistake, expected]) => {
+    await compileExample('-O1', join(root, 'harness/testing/unchanged/threads/spinning-clock.c'));
+    const { code, result } = await sandbox.json(`${EXAMPLE} --mistake ${mistake} --nemesis stall:late --concurrency 4`);
+    expect([code, result.calls?.isExact ?? true]).toEqual([expected, true]);
+  });
+
   test('kills no server that need not survive a restart', async () => {
     await compileExample('-O1');
     appendFileSync(sandbox.path('target.yaml'), 'promises: { survivesRestart: false }\n');

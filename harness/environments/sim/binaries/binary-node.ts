@@ -243,6 +243,9 @@ export class BinaryNode {
       case 'released':
         objects.release(values[0], values[1]);
         return;
+      case 'spun':
+        this.#options.stalls.hasSpun = true;
+        return;
       case 'gap':
         this.system.gap(`${callName(values[1])} ${textOf(note)}`, callName(values[1]));
         return;

@@ -20,6 +20,7 @@ import { filesIn, inputsOf, type Row } from './side.ts';
 
 type Rows = readonly Omit<Row, 'tree'>[];
 
+const THREADED_SERVER = 'examples/threaded-server';
 const LOCKSTEP_NODE = 'harness/testing/lockstep-node.py';
 
 /** Each kind reads its rows from a path, which an old commit may lack. */
@@ -38,6 +39,7 @@ const KINDS: readonly (readonly [kind: string, path: string, (tree: string, path
     ['choice', 'harness/testing/choices', choices],
     ['disk error', STORE_FOLDER, diskErrors],
     ['hidden', 'harness/testing/hidden-failures.ts', hiddenFailures],
+    ['threads', THREADED_SERVER, threads],
     ['example', 'examples', examples],
   ];
 
@@ -148,6 +150,17 @@ function hiddenFailures(): Rows {
     copies: [REGISTERS],
     mayBeUnknown: code !== 0,
     obstacle: needsPython ? withoutPython() : undefined,
+  }));
+}
+
+/** Default campaigns have stalls, which must leave a correct server valid. */
+function threads(_tree: string, folder: string): Rows {
+  const locks = { mutexes: [], spinlock: ['harness/testing/unchanged/threads/spinning-clock.c'] };
+  return Object.entries(locks).map(([name, sources]) => ({
+    name,
+    words: campaign(`${folder}/target.yaml`, '--env sim --runs 4'),
+    copies: [folder, ...sources],
+    build: ['cc', '-O1', '-pthread', '-o', `${folder}/server`, `${folder}/server.c`, ...sources],
   }));
 }
 
@@ -301,7 +314,7 @@ function examples(tree: string, folder: string): Rows {
     };
   });
   const others = files.filter(
-    (path) => /^examples\/(?!field\/).*\/target\.\w+$/.test(path) && !EXAMPLE_LINES.map(fileIn).includes(path),
+    (path) => /^examples\/(?!field\/|threaded-server\/).*\/target\.\w+$/.test(path) && !EXAMPLE_LINES.map(fileIn).includes(path),
   );
   return [...rows, ...others.map((name) => ({ name, words: [], obstacle: 'example-lines.ts has no line for it' }))];
 }

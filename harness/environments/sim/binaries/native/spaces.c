@@ -2,9 +2,6 @@
 #include "layer.h"
 #include <sys/prctl.h>
 
-/* Seconds of processor time between two looks at whether the program still makes calls. */
-enum { WATCHDOG_S = 5 };
-
 static struct space *own;
 
 struct space *new_space(void) {
@@ -15,7 +12,7 @@ struct space *new_space(void) {
 }
 
 void enter_space(struct space *space) {
-  struct itimerval watchdog = {{WATCHDOG_S, 0}, {WATCHDOG_S, 0}};
+  struct itimerval watchdog = {{0, WATCHDOG_MS * 1000L}, {0, WATCHDOG_MS * 1000L}};
   own = space;
   REAL(setitimer, ITIMER_VIRTUAL, &watchdog);
 }
