@@ -282,7 +282,9 @@ export function faultsOf(entry: Entry, variant: Variant): readonly string[] {
   const { faults } = variant;
   if (!isFixed(entry, 'nemeses')) return faults ?? entry.nemeses.filter((name) => survives(variant, name));
   if (faults === undefined) return entry.nemeses;
-  const narrower = faults.filter((fault) => entry.nemeses.some((name) => fault.startsWith(`${name}:`)));
+  const narrower = faults.filter((fault) =>
+    entry.nemeses.some((name) => fault.startsWith(`${name}:`) || (fault !== name && includesStalls(name, fault))),
+  );
   return [...entry.nemeses.filter((name) => survives(variant, name)), ...narrower];
 }
 

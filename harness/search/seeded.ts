@@ -6,7 +6,7 @@
 import { faultsIn, isHealing } from '../../histories/faults.ts';
 import type { Op } from '../../histories/op.ts';
 import { withSteps } from '../../nemesis/scenario.ts';
-import { isStall, stallIn, withAnyPlace } from '../../nemesis/stall.ts';
+import { isStall, lastingStallIn, withAnyPlace } from '../../nemesis/stall.ts';
 import { StartFailure, unlessRefused } from '../core/errors.ts';
 import type { JsonObject } from '../core/json.ts';
 import { randomOf } from '../core/random.ts';
@@ -112,14 +112,14 @@ class SeededSearch {
     const original = this.best;
     const { plan } = original;
     if (withAnyPlace(plan.nemesis) !== plan.nemesis) return true;
-    const stalls = this.#faults.flatMap(({ event }) => stallIn(event) ?? []).reverse();
+    const stalls = this.#faults.flatMap(({ event }) => lastingStallIn(event) ?? []).reverse();
     const others = plan.nemesis.split(',').filter((entry) => !isStall(entry));
     const failsWith = (entries: readonly string[], attempt = 0): Promise<boolean> => {
       const timeLimitSeconds = Math.min(plan.timeLimitSeconds, STALLS.seconds);
       const wanted = { nemesis: entries.join(',') || 'none', seed: plan.seed + attempt, timeLimitSeconds };
       return this.fails({ ...plan, ...wanted, failFast: true }, { mayGrow: true });
     };
-    const hasStall = (): boolean => this.#faults.some(({ event }) => stallIn(event));
+    const hasStall = (): boolean => this.#faults.some(({ event }) => lastingStallIn(event));
     const suspects = stalls.filter(({ alone }, at) => stalls.findIndex((one) => one.alone === alone) === at);
     for (const [tried, { alone: suspect, control }] of suspects.entries()) {
       if (tried >= STALLS.sureSuspects && !this.#mayGoOn()) break;

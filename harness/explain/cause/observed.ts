@@ -13,7 +13,7 @@ import { haveReadBack, trialAt, trialsIn } from '../../../histories/trials.ts';
 import { classOf, POWER, RESTART } from '../../../nemesis/fault-class.ts';
 import { traitsOf } from '../../../nemesis/index.ts';
 import { outageOf } from '../../../nemesis/outage.ts';
-import { stallIn } from '../../../nemesis/stall.ts';
+import { lastingStallIn } from '../../../nemesis/stall.ts';
 import { nsToMs } from '../../core/time.ts';
 import { count } from '../../core/wording.ts';
 import { faultsOfTrial } from '../../runner/trials/blame.ts';
@@ -151,7 +151,7 @@ function causeInLogs(run: Run): Cause | undefined {
     { operations: [], reigns: [], timesNs },
   ];
   const quoted = quotes(run, span, named);
-  const hasPlace = story.diskLoss !== undefined || run.faults.some(({ event }) => stallIn(event));
+  const hasPlace = story.diskLoss !== undefined || run.faults.some(({ event }) => lastingStallIn(event));
   if (quoted.length === 0 && timesNs.length === 0 && !hasPlace) return undefined;
   const violation = { timeNs, node: named[0], text: story.headline, isViolation: true } as const;
   const stuck = run.states.findLast(

@@ -4,7 +4,7 @@ import { basename } from 'node:path';
 import { type Fault, faultsIn } from '../../../histories/faults.ts';
 import { type OpenedRun, openRun, reproductionOf } from '../../../histories/runs/opened-run.ts';
 import { type Frame, readStalls, type Stacks } from '../../../histories/runs/stalls.ts';
-import { stallIn } from '../../../nemesis/stall.ts';
+import { lastingStallIn } from '../../../nemesis/stall.ts';
 import { unlessRefused } from '../../core/errors.ts';
 import { nsToMs } from '../../core/time.ts';
 import { duration, printable } from '../../core/wording.ts';
@@ -27,7 +27,7 @@ export const stalledThreadsOf = (run: OpenedRun): StalledThreads => ({
 
 /** The last one at the place to which shrinking has narrowed the failure. */
 export const neededStall = <One extends Fault>(faults: readonly One[], threads?: StalledThreads): One | undefined =>
-  faults.findLast(({ event }) => threads?.needed.some((entry) => entry === stallIn(event)?.alone));
+  faults.findLast(({ event }) => threads?.needed.some((entry) => entry === lastingStallIn(event)?.alone));
 
 /** Adds the last stall to the faults that are `shown`, with its kill or pause. One that shrinking has confirmed replaces all others. */
 export function withStall<One extends Fault>(
@@ -35,7 +35,7 @@ export function withStall<One extends Fault>(
   all: readonly One[],
   threads?: StalledThreads,
 ): readonly One[] {
-  const stalls = all.filter(({ event }) => stallIn(event));
+  const stalls = all.filter(({ event }) => lastingStallIn(event));
   const needed = neededStall(stalls, threads);
   const [stall, others] = [needed ?? stalls.at(-1), needed ? shown.filter((one) => !stalls.includes(one)) : shown];
   const during = all.filter(({ decidedNs }) => stall && decidedNs >= stall.decidedNs && decidedNs <= stall.toNs);
@@ -56,7 +56,7 @@ export function neededStallText(run: OpenedRun, failure: Failure): string | unde
 
 /** Undefined for any other fault. */
 export function stallText(fault: Fault, threads?: StalledThreads): { short: string; whole: string } | undefined {
-  const stall = stallIn(fault.event);
+  const stall = lastingStallIn(fault.event);
   if (stall === undefined) return undefined;
   const length = Number.isFinite(fault.toNs) ? ` for ${duration(nsToMs(fault.toNs - fault.fromNs))}` : '';
   const start = `A thread of ${stall.node} stands still${length}`;

@@ -53,11 +53,17 @@ describe.skipIf(reasonWithoutPython())('stall', () => {
   test.for([
     ['stale-fill', 1],
     ['none', 0],
-  ] as const)('judges the mistake %s in a server with a spinlock', inGate(/none/), async ([mistake, expected]) => {
-    await compileExample('-O1', join(root, 'harness/testing/unchanged/threads/spinning-clock.c'));
-    const { code, result } = await sandbox.json(`${EXAMPLE} --mistake ${mistake} --nemesis stall:late --concurrency 4`);
-    expect([code, result.calls?.isExact ?? true]).toEqual([expected, true]);
-  });
+  ] as const)(
+    'judges the mistake %s in a server with a spinlock',
+    inGate(/stale-fill/),
+    async ([mistake, expected]) => {
+      await compileExample('-O1', join(root, 'harness/testing/unchanged/threads/spinning-clock.c'));
+      const { code, result } = await sandbox.json(
+        `${EXAMPLE} --mistake ${mistake} --nemesis stall:late --concurrency 4`,
+      );
+      expect([code, result.calls?.isExact]).toEqual([expected, expected === 1 || undefined]);
+    },
+  );
 
   test('kills no server that need not survive a restart', async () => {
     await compileExample('-O1');
@@ -79,7 +85,10 @@ describe.skipIf(reasonWithoutPython())('stall', () => {
     sandbox.write('server.c', source.replace('  recover();', '  unlink("log"), unlink("checkpoint"), recover();'));
     await execa('cc', ['-g', '-pthread', '-o', 'server', 'server.c'], { cwd: sandbox.path() });
     const { result } = await shrink((await sandbox.json(`${EXAMPLE} --nemesis stall:kill`)).result.run);
-    expect([result.stalledThread, result.plan.nemesis]).toEqual([undefined, 'stall:kill+ms=0']);
+    expect([result.stalledThread, result.plan.nemesis]).toEqual([
+      undefined,
+      expect.stringMatching(/^stall:kill\+ms=0\+place=/),
+    ]);
   });
 
   test('is among the first runs of a campaign, and the next night replays its bug', async () => {

@@ -190,10 +190,22 @@ long sys_set_robust_list(struct robust_list_head *list) {
   return 0;
 }
 
-/* All threads run on processor 0. None is interrupted between two calls, so no sequence has to restart. */
-long sys_rseq(int *area) {
-  area[0] = area[1] = 0;
+/* All threads run on processor 0. */
+long sys_rseq(struct rseq *area, int size, int flags) {
+  (void)size;
+  area->cpu_id_start = area->cpu_id = 0;
+  self->rseq = flags & RSEQ_FLAG_UNREGISTER ? NULL : area;
   return 0;
+}
+
+/* A restartable sequence has no calls, so only the preemption of a spinner can interrupt one. */
+void abort_sequence(void) {
+  struct rseq_cs sequence;
+  void *address = NULL;
+  if (!self->rseq || !try_copy(&address, &self->rseq->rseq_cs, sizeof address)) return;
+  if (!address || !try_copy(&sequence, address, sizeof sequence)) return;
+  greg_t *code = self->registers + REG_RIP;
+  if (*code - sequence.start_ip < sequence.post_commit_offset) *code = (greg_t)sequence.abort_ip;
 }
 
 long sys_arch_prctl(int operation, long address) {
