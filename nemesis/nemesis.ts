@@ -111,7 +111,7 @@ export interface ReactionContext {
   successes(): number;
   /** Clients begin no more operations, as at the time limit. */
   endLoad(): void;
-  /** For this time, only `visit` sends operations. It replaces the time of an earlier call. */
+  /** For this time, only `visit` and `operate` send requests. It replaces the time of an earlier call. */
   holdLoad(ms: number): void;
   /** Whether a probe judges the state in which the load ends. */
   readonly hasProbe: boolean;

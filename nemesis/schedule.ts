@@ -83,6 +83,7 @@ export class RandomFaultSchedule implements FaultSchedule {
     if (first === undefined) return;
     const delayNs = this.#followUpMs === undefined ? first.drawDelayNs() : msToNs(this.#followUpMs);
     first.timeNs = Math.max(first.timeNs, nowNs) + delayNs;
+    this.#followUpMs = undefined;
   }
 
   #decide(timer: Timer, view: ClusterView): FaultOp | undefined {

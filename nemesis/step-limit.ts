@@ -11,6 +11,7 @@ export type LoadContext = Pick<ReactionContext, 'steps' | 'random' | 'successes'
 const FEW_SUCCESSES = 10;
 
 export interface StepLimit {
+  isReached(): boolean;
   /** Ends the load now, if at most so many of its steps are left, and a quarter is used. */
   endWithin(steps: number): void;
 }
@@ -29,5 +30,5 @@ export function endLoadAfter(maxSteps: number, context: LoadContext): StepLimit 
     steps++;
     endFrom(maxSteps);
   });
-  return { endWithin: (left) => endFrom(Math.max(maxSteps - left, maxSteps / 4)) };
+  return { isReached: () => hasEnded, endWithin: (left) => endFrom(Math.max(maxSteps - left, maxSteps / 4)) };
 }

@@ -240,10 +240,13 @@ function sureFaults(
   { entry, variant, way, intervals, timeLimitSeconds }: FaultDraw,
   random: Random,
 ): readonly string[] {
-  const only = way.onlyFault && [{ oneOf: [way.onlyFault.name], decisions: way.onlyFault.decisions }];
-  return (only ?? way.sureFaults ?? []).flatMap(({ oneOf, decisions }) => {
+  const only: Way['sureFaults'] = way.onlyFault && [
+    { oneOf: [way.onlyFault.name], decisions: way.onlyFault.decisions },
+  ];
+  return (only ?? way.sureFaults ?? []).flatMap(({ oneOf, decisions, share }) => {
+    if (share !== undefined && !random.chance(share)) return [];
     const allowed = oneOf.filter((name) => only !== undefined || survives(promiseIn(entry, variant), name));
-    const names = allowed.length > 0 ? allowed : focusOf(entry, variant, way);
+    const names = allowed.length > 0 || share !== undefined ? allowed : focusOf(entry, variant, way);
     const seconds = isFixed(entry, 'nemesisIntervalSeconds')
       ? drawAmount(intervals, random)
       : Math.ceil((100 * timeLimitSeconds) / decisions) / 100;

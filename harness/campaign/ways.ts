@@ -37,8 +37,12 @@ export interface Way {
   readonly mainFault?: string;
   /** The probability that the main fault hits one replica of a service, and never its store. */
   readonly onOneReplica?: number;
-  /** Each run has a nemesis of each of these. Others are drawn only if the variant survives none. */
-  readonly sureFaults?: readonly { readonly oneOf: readonly string[]; readonly decisions: number }[];
+  /** Each run, or that `share` of them, has a nemesis of each of these. Others are drawn only if the variant survives none. */
+  readonly sureFaults?: readonly {
+    readonly oneOf: readonly string[];
+    readonly decisions: number;
+    readonly share?: number;
+  }[];
   /** The one nemesis of each run. No plan can be drawn unless the user and a variant allow it. With 0 decisions, it gets no interval. */
   readonly onlyFault?: {
     readonly name: string;
@@ -221,7 +225,7 @@ const FOCUSED: Way = {
   ...ADVERSARIAL_WAY,
   amounts: {
     ...ADVERSARIAL_WAY.amounts,
-    nodes: choices(3),
+    nodes: choices(3, 3, 5),
     nemesisIntervalSeconds: range(0.5, 2),
     opTimeoutSeconds: choices(2, 5),
   },
@@ -232,6 +236,7 @@ const CONTENDED = {
   ...SMALL,
   amounts: {
     ...FOCUSED.amounts,
+    nodes: choices(3),
     clients: range(6, 12),
     rate: range(40, 70),
     timeLimitSeconds: choices(25),
@@ -247,7 +252,7 @@ const CONTENDED = {
  * Added to those after 0.5.0. Among all means of the adversary, pauses and clocks are rare, and a restart or an impatient
  * client often ends a stale lease before anybody relies on it.
  */
-export const TIME_WAYS: readonly Way[] = [
+export const FOCUSED_WAYS: readonly Way[] = [
   {
     ...FOCUSED,
     name: 'pausing',
@@ -276,6 +281,20 @@ export const TIME_WAYS: readonly Way[] = [
     share: 8,
     focus: { family: 'pause' },
     sureFaults: [{ oneOf: ['pause:clients', 'pause:clients', 'pause'], decisions: 50 }],
+  },
+  // An adversarial run completes about two changes of members. Dozens in a row also reach the smallest clusters.
+  {
+    ...CONTENDED,
+    name: 'reconfiguring',
+    share: 14,
+    amounts: { ...ADVERSARIAL_WAY.amounts, nodes: choices(3), rate: range(4, 30), timeLimitSeconds: range(4, 12) },
+    focus: { family: 'operator' },
+    sureFaults: [
+      { oneOf: ['operator'], decisions: 80 },
+      { oneOf: ['operator:remove'], decisions: 30, share: 0.6 },
+      { oneOf: ['partition:primaries'], decisions: 16, share: 0.75 },
+      { oneOf: ['slow:network'], decisions: 1, share: 0.7 },
+    ],
   },
 ];
 

@@ -16,6 +16,8 @@ const READERS_AT_RESUME = 3;
 /** A jump follows its partition by this time, because a reproduction cannot interleave two faults of one instant. */
 const SKEW_LAG_MS = 0.0005;
 
+type Delays = Pick<Strategy, 'latencyMs' | 'syncMs'>;
+
 export class Moves {
   readonly strikes: Strikes;
   readonly probes: Probes;
@@ -25,6 +27,7 @@ export class Moves {
   strategy: Strategy = strategyOf(0, []);
   hasHadLeader = false;
   minority: readonly NodeId[] = [];
+  #delays: Delays = { latencyMs: 0, syncMs: 0 };
   readonly #context: ReactionContext;
   readonly #means: readonly Means[];
   readonly #nodes: readonly NodeId[];
@@ -111,6 +114,13 @@ export class Moves {
     this.#onCut();
     const withClients = this.#random.chance(this.strategy.withClients);
     this.strikes.start('partition', { shape: 'named', grudge, ...(withClients && { withClients }) }, moment);
+  }
+
+  slowDown({ latencyMs, syncMs }: Delays): void {
+    if (latencyMs === this.#delays.latencyMs && syncMs === this.#delays.syncMs) return;
+    this.#delays = { latencyMs, syncMs };
+    if (latencyMs + syncMs > 0) this.strikes.start('slow', this.#delays);
+    else this.strikes.stop('slow');
   }
 
   heal(): void {

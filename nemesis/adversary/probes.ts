@@ -15,6 +15,8 @@ const MAX_OPEN_BEFORE_BURST = 6;
 export class Probes {
   /** False until a visitor's write has succeeded, and after one was not even sent, as to a node that is no contact. */
   canWrite = false;
+  /** True once a node that does not lead has accepted a write. */
+  followersServe = false;
   readonly #context: ReactionContext;
   readonly #leaders: ReadonlySet<NodeId>;
   #open = 0;
@@ -65,10 +67,12 @@ export class Probes {
     if (visit === undefined) return;
     this.#context.after(afterMs + instantMs(random), () => {
       const sentMs = steps.nowMs();
+      const wasFollower = !this.#leaders.has(node);
       this.#open++;
       void visit(node, access).then((hasSucceeded) => {
         this.#open--;
         if (access === 'write' && (hasSucceeded || steps.nowMs() === sentMs)) this.canWrite = hasSucceeded;
+        this.followersServe ||= hasSucceeded && access === 'write' && wasFollower && !this.#leaders.has(node);
         if (hasSucceeded) onSuccess?.();
       });
     });

@@ -29,7 +29,7 @@ export interface Rounds {
 /** Libraries keep some entries before a snapshot, and send it only to a node that has missed more. */
 const MISSED_WRITES = [2, 4, 8, 8, 12];
 /** For the steps of a returning node that are no routine. The chunks of a snapshot are too many to be rare by count. */
-const LEAST_RARITY = 0.4;
+const LEAST_RARITY = 0.6;
 /** After so many looks in vain, the probe begins up to so many steps early, before another nemesis changes the state. */
 const STUCK = { looks: 5, stepsLeft: 900, mostLooks: 40 };
 
@@ -55,16 +55,18 @@ export class Recoveries {
   /** Followers miss several writes, or the leader misses their answers. Logs are compacted before they return. */
   leaveBehind(leader: NodeId): void {
     const [moves, random] = [this.#moves, this.#random];
-    const laggards = this.#minorityWithout([leader]);
+    const isMuted = random.chance(0.4);
+    // A muted node must be up to date, because it cannot ask for what it lacks.
+    const laggards = this.#minorityWithout([leader, ...(isMuted ? moves.minority : [])]);
     const [first] = laggards;
     if (first === undefined) {
       moves.heal();
       return;
     }
-    const isMuted = random.chance(0.3);
     if (isMuted) moves.mute(laggards);
     else moves.splitOff(laggards);
     const lasts = this.#rounds.reserve();
+    this.#isCalm = lasts;
     const compact = (): void => {
       for (const node of moves.members())
         if (random.chance(laggards.includes(node) === isMuted ? 0.9 : 0.2)) moves.probes.ask(node, 'snapshot', 0);
@@ -73,15 +75,16 @@ export class Recoveries {
     };
     // A muted node learns of the writes only when the leader repeats them.
     const goOn = (): void => {
-      if (lasts()) this.#afterCalm(isMuted ? moves.shortTimeouts(0.5, 2) : instantMs(random), compact);
+      if (lasts()) this.#afterCalm(isMuted ? moves.shortTimeouts(1, 3) : instantMs(random), compact);
     };
     moves.probes.writes(leader, random.pick(MISSED_WRITES), lasts, goOn);
     this.#wait(moves.shortTimeouts(3, 8), goOn);
   }
 
   /**
-   * Leaves a bare majority with this node and the leader, until it accepts a write. If it never does, the load ends in
-   * that state, for the probe to judge. Any further fault could end the standstill by an election.
+   * Leaves a bare majority with this node and the leader, until it accepts a write. If followers serve clients, the write
+   * goes to this node, which may acknowledge entries and never apply them. Without a success, the load ends in that
+   * state, for the probe to judge. Any further fault could end the standstill by an election.
    */
   rely(node: NodeId): () => boolean {
     const [moves, members] = [this.#moves, this.#moves.members().join()];
@@ -106,7 +109,9 @@ export class Recoveries {
       }
       if (nth >= STUCK.looks) this.#rounds.limit?.endWithin(STUCK.stepsLeft);
       // Ever more rarely, because each request without an answer makes the history harder to check.
-      if (Number.isInteger(Math.log2(nth))) moves.probes.visit(leader, 'write', 0, end);
+      if (Number.isInteger(Math.log2(nth)))
+        for (const asked of moves.probes.followersServe ? [node] : [node, leader])
+          moves.probes.visit(asked, 'write', 0, end);
       this.#wait(moves.shortTimeouts(1.5, 3), () => look(nth + 1));
     };
     look(1);
@@ -125,10 +130,16 @@ export class Recoveries {
     const { rare } = moves.strategy;
     const { own, sent } = this.#rareSteps.count(step, this.#context.successes() > 0);
     if (rare === 0 || event === undefined || this.#isCalm()) return;
-    const isCatchingUp = own > 0 && this.#needed?.node === step.node && this.#needed.lasts();
-    const stalled = sent.find(({ to, rarity }) => !moves.minority.includes(to) && random.chance(0.3 * rare * rarity));
+    const stalled = sent.find(
+      ({ to, rarity }) => !moves.minority.includes(to) && random.chance(0.3 * rare * this.#rarityAt(to, rarity)),
+    );
     if (stalled !== undefined && moves.mayUse('disk')) this.#stall(stalled.to, event);
-    else if (random.chance(rare * Math.max(own, isCatchingUp ? LEAST_RARITY : 0))) this.#follow(step, event);
+    else if (random.chance(rare * this.#rarityAt(step.node, own))) this.#follow(step, event);
+  }
+
+  #rarityAt(node: NodeId, rarity: number): number {
+    const isCatchingUp = rarity > 0 && this.#needed?.node === node && this.#needed.lasts();
+    return isCatchingUp ? Math.max(rarity, LEAST_RARITY) : rarity;
   }
 
   /** What a rare step has done must survive a restart and a lost answer, and its node must be able to lead with it. */
@@ -138,7 +149,7 @@ export class Recoveries {
     const restarts = moves.mayUse(...RESTARTS) && random.chance(hasUnsyncedWrites && sent.length > 0 ? 0.9 : 0.5);
     if (restarts) moves.restart(random.chance(0.85) ? [node] : this.#context.steps.nodes, soon());
     const leader = moves.leader() ?? node;
-    if (leader !== node && moves.mayUse('partition') && random.chance(0.5)) {
+    if (leader !== node && moves.mayUse('partition') && random.chance(0.7)) {
       if (!restarts) moves.mute([node], soon());
       this.#relyAfter(moves.shortTimeouts(0.2, 1), node);
       return;

@@ -66,6 +66,9 @@ const USUAL = {
   /** The longest mean delays of all messages and of all syncs. */
   latencyMs: [0, 0, 10],
   syncMs: [0, 0, 0, 20],
+  /** The probabilities that all messages, and that all syncs of a round take nearly as long as a timer of the nodes. */
+  slowMessages: [0],
+  slowSyncs: [0],
   /** The probability that the wall clock of a node jumps when it is isolated. */
   skews: [0, 0, 0.6],
   /** The probability that a round pauses the leader in place of a partition. */
@@ -91,12 +94,16 @@ const NEEDED_MEANS: { readonly [field in keyof Values]?: readonly Means[] } = {
   withClients: ['client-links'],
   latencyMs: ['network'],
   syncMs: ['disk'],
+  slowMessages: ['network'],
+  slowSyncs: ['disk'],
   skews: ['clock'],
   pauses: ['pause'],
 };
 
 interface Theme extends Partial<Values> {
   readonly weight: number;
+  /** All that it does not name is off. */
+  readonly isPure?: true;
   /** A strategy takes three of these. */
   readonly actions: readonly Action[];
 }
@@ -167,6 +174,7 @@ const THEMES: { readonly [name: string]: Theme } = {
     floods: [0, 0.4],
     lags: [0, 0.4, 0.4],
     latencyMs: [0, 30],
+    slowMessages: [0, 0.7],
   },
   // Faults outlast timeouts and leases.
   deadlines: {
@@ -178,10 +186,11 @@ const THEMES: { readonly [name: string]: Theme } = {
     withClients: [0, 1],
     holds: [0, 0.4],
     deadlines: [0, 0.3, 0.6],
+    slowMessages: [0, 0.7],
   },
   // Followers fall behind and return, and faults wait for what is rare, such as their way to catch up.
   recoveries: {
-    weight: 8,
+    weight: 5,
     actions: ['isolate', 'restart', 'pause'],
     density: [0],
     rare: [0.4, 0.7],
@@ -194,6 +203,29 @@ const THEMES: { readonly [name: string]: Theme } = {
     synced: [0],
     withClients: [0],
     deadlines: [0],
+  },
+  // The same alone, because a copy of an old message or a new leader ends most standstills.
+  standstills: {
+    weight: 7,
+    isPure: true,
+    actions: [],
+    rare: [0, 0.7, 0.7],
+    laggards: [1],
+    quiet: [1],
+    partitions: [1],
+    roundAnswers: [2, 4],
+  },
+  // Retries overtake a slow sync, and all nodes fail right after an answer. Clients with sessions are paused there.
+  answers: {
+    weight: 3,
+    isPure: true,
+    actions: [],
+    blackouts: [1],
+    answered: [1],
+    routine: [0.3],
+    roundAnswers: [4, 8],
+    bursts: [1],
+    slowSyncs: [0, 0.9],
   },
   mixed: { weight: 2, actions: ALL_ACTIONS },
 };
@@ -213,7 +245,7 @@ export function strategyOf(seed: number, means: readonly Means[]): Strategy {
   const [name, theme] = random.pick(themes);
   const draw = (field: keyof Values): number => {
     if (!has(NEEDED_MEANS[field])) return 0;
-    const values = theme[field] ?? USUAL[field];
+    const values = theme[field] ?? (theme.isPure ? [0] : USUAL[field]);
     const isWanted = means.length <= FEW_MEANS && (field in NEEDED_MEANS || !has(['partition']));
     const positive = [values, USUAL[field]].map((some) => some.filter(Boolean)).find((some) => some.length > 0);
     return random.pick(isWanted ? (positive ?? values) : values);

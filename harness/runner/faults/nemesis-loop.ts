@@ -84,6 +84,7 @@ export class NemesisLoop {
   readonly #points = new Map<string, () => Json>();
   #wakeUp: (() => void) | undefined;
   #stopped = false;
+  #loadHeldUntilNs = 0;
   /** Set when a probe has begun the healing: the nemeses that still have to heal, by name. */
   #unhealed: Map<string, Nemesis> | undefined;
 
@@ -104,7 +105,8 @@ export class NemesisLoop {
     for (let fault = this.#schedule.peek(); fault !== undefined; fault = this.#schedule.peek()) {
       await this.#wait(fault.timeNs);
       if (this.#stopped) return;
-      await this.#inject(fault);
+      const isHeld = fault.nemesis.isRequest && fault.timeNs < this.#loadHeldUntilNs;
+      if (!isHeld) await this.#inject(fault);
       this.#schedule.take(this.#options.cluster.clock.now());
     }
   }
@@ -320,7 +322,10 @@ export class NemesisLoop {
       view: () => cluster.view(),
       visit,
       hasProbe: this.#options.hasDrawnProbe === true,
-      holdLoad: (ms) => this.#options.holdLoad?.(clock.now() + Math.round(msToNs(ms))),
+      holdLoad: (ms) => {
+        this.#loadHeldUntilNs = clock.now() + Math.round(msToNs(ms));
+        this.#options.holdLoad?.(this.#loadHeldUntilNs);
+      },
       inject: (op, event) => this.#injectReaction(reactions.nemeses, op, event),
     });
     this.#reactors.set(name, reactor);
