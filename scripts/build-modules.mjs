@@ -33,8 +33,10 @@ export async function buildModules(root, changed) {
 export async function buildDeclarations(root) {
   const stamp = path.join(root, 'dist/.declared');
   if (isNewerThan(stamp, inputsOf(root))) return;
-  const tsc = createRequire(import.meta.url).resolve('typescript/bin/tsc');
-  const compiler = spawn(process.execPath, [tsc, '-p', 'tsconfig.build.json'], { cwd: root, stdio: 'inherit' });
+  const tsc = path.join(createRequire(import.meta.url).resolve('typescript-native/package.json'), '../bin/tsc');
+  // Each further thread would infer the shared types again.
+  const words = [tsc, '--checkers', '1', '-p', 'tsconfig.build.json'];
+  const compiler = spawn(process.execPath, words, { cwd: root, stdio: 'inherit' });
   const [code, signal] = await once(compiler, 'exit');
   if (code !== 0) throw new Error(`cannot write the type declarations: tsc ended with ${signal ?? code}`);
   removeUnreachable(root);

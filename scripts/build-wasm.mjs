@@ -7,6 +7,7 @@ import { readdir, readFile, writeFile } from 'node:fs/promises';
 import { createRequire } from 'node:module';
 import path from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
+import { setFlagsFromString } from 'node:v8';
 import { replaceFile } from './build-files.mjs';
 
 const FLAGS = ['-O3', '--converge', '--runtime', 'stub', '--noAssert', '--use', 'abort='];
@@ -20,6 +21,9 @@ export async function buildWasm(root) {
   const [builtHash, built] = await Promise.all([readFile(hashFile, 'utf8').catch(() => ''), exists(target)]);
   if (built && builtHash === currentHash) return false;
 
+  // The compiler is itself a large WebAssembly module, and is done before V8's optimized code for it pays off.
+  setFlagsFromString('--no-wasm-dynamic-tiering');
+  setFlagsFromString('--no-wasm-tier-up');
   const { default: asc } = await import('assemblyscript/asc');
   const output = path.basename(target);
   const args = [path.join('checkers/linearizable/core/index.ts'), '--baseDir', root, '-o', output, ...FLAGS];

@@ -3,7 +3,7 @@
  * Compiles TypeScript to dist/ and the checker's core to WebAssembly, builds the
  * pages, and bundles the command line. Each step skips outputs that are up to date, and prints only errors. Outputs are
  * replaced and not deleted first, because tests may be reading them. `--declarations` also writes the types of the
- * package, which take longer than all the rest.
+ * package.
  */
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
