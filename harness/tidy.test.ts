@@ -49,6 +49,10 @@ const rules: readonly Rule[] = [
       [{ 'nemesis/a.ts': `import type { A } from '../targets/target.ts';` }, 'nemesis must not import targets'],
       [{ 'harness/a.ts': `import { a } from '../bench/a.ts';` }, 'harness must not import bench'],
       [{ 'checkers/a.ts': `import { a } from './linearizable/core/wgl.ts';` }, 'checkers must not import wasm'],
+      [
+        { 'targets/a.ts': `import './b.ts';\nf(() => {\n  import(\n// why\n'../nemesis/a.ts'\n);\n});` },
+        'import nemesis',
+      ],
       [{ 'stray/a.ts': '' }, 'belongs to no layer'],
     ],
     allows: [

@@ -5,7 +5,7 @@
  */
 import ts from 'typescript';
 import type { Violation } from './imports.ts';
-import { lineOf, type Source } from './source.ts';
+import { lineOf, type Source, treeOf } from './source.ts';
 
 const DETERMINISTIC = ['targets/', 'nemesis/', 'checkers/models/', 'harness/environments/sim/'];
 
@@ -27,6 +27,14 @@ const MEMBERS: { readonly [object: string]: readonly string[] } = {
 };
 
 const FUNCTIONS = ['setTimeout', 'setInterval'];
+/** A file without these words needs no parsing. */
+const SUSPECT = new RegExp(
+  [
+    'Date',
+    ...FUNCTIONS,
+    ...Object.entries(MEMBERS).map(([object, members]) => `${object}\\W+(?:${members.join('|')})`),
+  ].join('|'),
+);
 /** Modules that export the same functions. */
 const MODULES = /^(?:node:)?(?:timers|timers\/promises|perf_hooks)$/;
 
@@ -38,18 +46,20 @@ export function determinism(sources: readonly Source[]): Violation[] {
     .flatMap((source) => [...calls(source), ...modules(source)]);
 }
 
-function calls({ path, tree }: Source): Violation[] {
+function calls({ path, text }: Source): Violation[] {
+  if (!SUSPECT.test(text)) return [];
+  const tree = treeOf({ path, text });
   const found: Violation[] = [];
-  const visit = (node: ts.Node): void => {
-    const name = forbiddenName(node);
+  const visit = (node: ts.Node, parent: ts.Node): void => {
+    const name = forbiddenName(node, parent);
     if (name !== undefined) found.push({ path, line: lineOf(node, tree), message: `must not use ${name}` });
-    ts.forEachChild(node, visit);
+    ts.forEachChild(node, (child) => visit(child, node));
   };
-  visit(tree);
+  visit(tree, tree);
   return found;
 }
 
-function forbiddenName(node: ts.Node): string | undefined {
+function forbiddenName(node: ts.Node, parent: ts.Node): string | undefined {
   if (ts.isPropertyAccessExpression(node)) {
     const object = objectName(node.expression);
     const member = node.name.text;
@@ -63,7 +73,6 @@ function forbiddenName(node: ts.Node): string | undefined {
   }
   if (!ts.isIdentifier(node) || !FUNCTIONS.includes(node.text)) return undefined;
   // Methods and properties with the same name are allowed, such as `runtime.timers.setTimeout`.
-  const { parent } = node;
   const isOther =
     (ts.isPropertyAccessExpression(parent) && parent.name === node) ||
     ((ts.isPropertyAssignment(parent) || ts.isMethodDeclaration(parent)) && parent.name === node);

@@ -160,9 +160,24 @@ export function importCycles(sources: readonly Source[]): Violation[] {
 /** Returns, for each file in a cycle, the set of files that import each other in this cycle. */
 function cycleSets(sources: readonly Source[], counts: (imported: Import) => boolean): string[][] {
   const next = new Map(sources.map(({ path, imports }) => [path, imports.filter(counts).map(({ to }) => to)]));
-  const reach = new Map(sources.map(({ path }) => [path, reachable(path, next)]));
-  const inCircle = sources.map(({ path }) => path).filter((path) => reach.get(path)?.has(path));
+  const suspects = leadingToCycles(next);
+  const reach = new Map(suspects.map((path) => [path, reachable(path, next)]));
+  const inCircle = suspects.filter((path) => reach.get(path)?.has(path));
   return inCircle.map((path) => inCircle.filter((other) => reach.get(path)?.has(other) && reach.get(other)?.has(path)));
+}
+
+/** The files that are in a cycle or import one. This visits each file once. */
+function leadingToCycles(next: ReadonlyMap<string, readonly string[]>): string[] {
+  const known = new Map<string, boolean>();
+  const leads = (path: string): boolean => {
+    if (!known.has(path)) {
+      // The answer for an import that returns to this file.
+      known.set(path, true);
+      known.set(path, (next.get(path) ?? []).some(leads));
+    }
+    return known.get(path) === true;
+  };
+  return [...next.keys()].filter(leads);
 }
 
 function reachable(from: string, next: ReadonlyMap<string, readonly string[]>): Set<string> {

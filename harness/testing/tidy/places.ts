@@ -8,7 +8,7 @@ const QUOTED = /\/fixtures\/|^LICENSE$/;
 
 export function machinePaths(files: readonly TextFile[]): Violation[] {
   return files
-    .filter(({ path }) => !QUOTED.test(path))
+    .filter(({ path, text }) => !QUOTED.test(path) && MACHINE_PATH.test(text))
     .flatMap(({ path, text }) =>
       text.split('\n').flatMap((line, index) => {
         const found = MACHINE_PATH.exec(line);

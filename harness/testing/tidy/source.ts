@@ -26,7 +26,6 @@ export interface Import {
 }
 
 export interface Source extends TextFile {
-  readonly tree: ts.SourceFile;
   readonly imports: readonly Import[];
 }
 
@@ -61,11 +60,26 @@ const parsed = new Map<string, Source>();
 export function parse({ path, text }: TextFile): Source {
   const known = parsed.get(path);
   if (known?.text === text) return known;
-  const options = { languageVersion: ts.ScriptTarget.Latest, jsDocParsingMode: ts.JSDocParsingMode.ParseNone };
-  const tree = ts.createSourceFile(path, text, options, true);
-  const source = { path, text, tree, imports: importsOf(tree) };
+  const source = { path, text, imports: importsOf(treeOf({ path, text: untilLastImport(text) })) };
   parsed.set(path, source);
   return source;
+}
+
+/** Its nodes do not know their parents. */
+export const treeOf = ({ path, text }: TextFile): ts.SourceFile =>
+  ts.createSourceFile(path, text, {
+    languageVersion: ts.ScriptTarget.Latest,
+    jsDocParsingMode: ts.JSDocParsingMode.ParseNone,
+  });
+
+const MAYBE_IMPORT = /\b(?:import|require|from)(?:[\s(]|\/\*[\s\S]*?\*\/|\/\/.*\n)*['"`]/g;
+
+/** Most files import only in their first lines, and the parser accepts a text that ends anywhere. */
+function untilLastImport(text: string): string {
+  const last = [...text.matchAll(MAYBE_IMPORT)].at(-1);
+  if (last === undefined) return '';
+  const end = text.indexOf('\n', last.index + last[0].length);
+  return end === -1 ? text : text.slice(0, end);
 }
 
 function importsOf(tree: ts.SourceFile): Import[] {
