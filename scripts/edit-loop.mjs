@@ -1,31 +1,65 @@
 /**
- * `npm run edit-loop -- COMMIT`: measures the processor time of a build after one edited line, and of `npm test`, for that
- * commit and for the last one. Both run in temporary checkouts. Needs bash.
+ * `npm run edit-loop -- COMMIT [PART...]`: measures the processor time of `npm ci`, of `npm test`, of a build after one edited
+ * line, and of an installation from git. New clones of that commit and of the last one take turns. COMMIT may be the
+ * folder of a checkout, which is only read. Both use the cache of npm as it is. Needs bash.
  */
 import { execFileSync } from 'node:child_process';
-import { appendFileSync } from 'node:fs';
+import { appendFileSync, existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { withOtherVersion } from './other-version.mjs';
+import { pathToFileURL } from 'node:url';
+import { root, run } from './other-version.mjs';
 
 const BAD_ARGUMENTS = 254;
 /** The pages import the second file, and not the first. */
 const EDITED = ['harness/explain/stall.ts', 'harness/core/wording.ts'];
 
-const [other] = process.argv.slice(2);
-if (other === undefined) {
-  console.error('Usage: npm run edit-loop -- COMMIT');
+const PARTS = {
+  ci: (clones) => compare('npm ci', 'npm ci', clones),
+  test: (clones) => compare('npm test', 'npm test', installed(clones)),
+  build(clones) {
+    for (const file of EDITED) {
+      for (const clone of installed(clones)) appendFileSync(path.join(clone, file), '// An edit.\n');
+      compare(`build after an edit of ${file}`, 'npm run build', clones);
+    }
+  },
+  git(clones) {
+    const projects = clones.map((clone) => mkdtempSync(`${clone}-user-`));
+    for (const [at, project] of projects.entries()) {
+      const devDependencies = { 'consistency-harness': `git+${pathToFileURL(clones[at])}` };
+      writeFileSync(path.join(project, 'package.json'), JSON.stringify({ devDependencies }));
+    }
+    compare('installation from git', 'npm install', projects);
+  },
+};
+
+const [other, ...parts] = process.argv.slice(2);
+if (other === undefined || !parts.every((part) => Object.hasOwn(PARTS, part))) {
+  console.error(`Usage: npm run edit-loop -- COMMIT [${Object.keys(PARTS).join('|')}]...`);
   process.exit(BAD_ARGUMENTS);
 }
 
-await withOtherVersion(other, (theirs) =>
-  withOtherVersion('HEAD', (ours) => {
-    for (const file of EDITED) {
-      for (const folder of [theirs, ours]) appendFileSync(path.join(folder, file), '// An edit.\n');
-      compare(`build after an edit of ${file}`, 'npm run build', [theirs, ours]);
-    }
-    compare('npm test', 'npm test', [theirs, ours]);
-  }),
-);
+const folder = mkdtempSync(path.join(tmpdir(), 'edit-loop-'));
+try {
+  const clones = [cloneOf(other, 'theirs'), cloneOf('HEAD', 'ours')];
+  for (const part of parts.length > 0 ? parts : Object.keys(PARTS)) PARTS[part](clones);
+} finally {
+  rmSync(folder, { recursive: true, force: true });
+}
+
+function cloneOf(version, name) {
+  const [from, commit] = existsSync(path.join(version, '.git')) ? [path.resolve(version), 'HEAD'] : [root, version];
+  const hash = execFileSync('git', ['rev-parse', '--verify', commit], { cwd: from, encoding: 'utf8' }).trim();
+  const clone = path.join(folder, name);
+  run('git', ['clone', '--quiet', '--no-checkout', from, clone], root);
+  run('git', ['checkout', '--quiet', '-B', 'measured', hash], clone);
+  return clone;
+}
+
+function installed(clones) {
+  for (const clone of clones) if (!existsSync(path.join(clone, 'dist'))) run('npm', ['ci'], clone);
+  return clones;
+}
 
 function compare(title, command, folders) {
   const [theirs, ours] = folders.map((cwd) => processorSeconds(command, cwd));
