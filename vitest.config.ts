@@ -9,16 +9,17 @@ const pure = '{targets,checkers,nemesis,histories}';
 const others = '{harness,bench,examples}';
 const slow = '**/*.slow.test.ts';
 const seed = './scripts/test-seed.mjs';
+const reset = './scripts/test-reset.mjs';
 const certificates = process.env.NODE_EXTRA_CA_CERTS;
 
-/** Tests that mock a module. The mock would stay in a shared worker for the next file, and built modules would ignore it. */
+/** Tests that mock or reload a module. The mock would stay in a shared worker for the next file, and built modules would ignore it. */
 const mocking = readdirSync(new URL('harness', import.meta.url), { recursive: true, encoding: 'utf8' })
   .map((file) => `harness/${file.replaceAll('\\', '/')}`)
   .filter((file) => file.endsWith('.test.ts'))
   .filter((file) => {
     const text = readFileSync(new URL(file, import.meta.url), 'utf8');
     const spiesOnExport = /^import \* as (\w+) .*\.spyOn\(\1,/ms.test(text);
-    return /\bvi\.(?:doM|m)ock\(/.test(text) || (file.includes('.slow.') && spiesOnExport);
+    return /\bvi\.(?:doMock|mock|resetModules)\(/.test(text) || (file.includes('.slow.') && spiesOnExport);
   });
 
 /**
@@ -50,11 +51,13 @@ const sharing = [
   'harness/testing/ci/{change,checkout,steps}',
 ].map((name) => `${name}.slow.test.ts`);
 
-const withBuiltProduct = {
-  globalSetup: './scripts/test-built.mjs',
-  env: { HARNESS_IS_BUILT: '1' },
-  server: { deps: { external: [/\/dist(?:-\d+)?\/(?:harness|targets|checkers|nemesis|histories)\/.*\.js$/] } },
-};
+/** Quick tests that need their own worker, because a process remembers its secrets and the code of users. */
+const alone = [
+  'harness/{core/secrets,runner/storing/hidden-run,runner/verdict/outside-calls,workloads/api/answer-tokens}',
+  'harness/{campaign/minutes,cli/mappings,definitions/api,definitions/load,definitions/user-code}',
+  // Otherwise their tests with containers are skipped.
+  ...(process.env.HARNESS_REQUIRE?.includes('docker') ? ['harness/**/*-docker', 'harness/environments/docker/*'] : []),
+].map((name) => `${name}.test.ts`);
 
 export default defineConfig({
   resolve: {
@@ -67,48 +70,39 @@ export default defineConfig({
   test: {
     // `npm test` runs the quick tests, `npm run test:slow` the others.
     projects: [
-      // A new worker for each file would double the time. Each file still gets its own instances of our modules.
       {
         extends: true,
+        plugins: [builtProduct({ followsEdits: true })],
         test: {
           name: 'quick',
-          include: [`${others}/**/*.test.ts`],
-          exclude: [slow, ...mocking],
+          include: [`{${pure},${others}}/**/*.test.ts`],
+          exclude: [slow, ...mocking, ...alone],
           isolate: false,
-          setupFiles: [seed, './scripts/test-reset.mjs'],
+          setupFiles: [reset, './scripts/test-leftovers.mjs'],
+          // These workers run hundreds of files, so optimized code pays off. Later versions of Node.js lack this flag.
+          execArgv: process.versions.node.startsWith('20.') ? ['--interrupt-budget=200000'] : [],
         },
+      },
+      {
+        extends: true,
+        plugins: [builtProduct({ followsEdits: true })],
+        test: { name: 'quick-alone', include: alone, exclude: [slow, ...mocking] },
       },
       { extends: true, test: { name: 'quick-mocking', include: mocking, exclude: [slow] } },
-      // These have no global state, so they can share modules, too.
       {
         extends: true,
-        test: { name: 'quick-pure', include: [`${pure}/**/*.test.ts`], exclude: [slow], isolate: false },
+        plugins: [builtProduct()],
+        test: { name: 'slow', include: [`{${pure},${others}}/${slow}`], exclude: [...mocking, ...sharing] },
       },
       {
         extends: true,
-        plugins: [builtProduct],
-        test: {
-          ...withBuiltProduct,
-          name: 'slow',
-          include: [`{${pure},${others}}/${slow}`],
-          exclude: [...mocking, ...sharing],
-        },
-      },
-      {
-        extends: true,
-        plugins: [builtProduct],
-        test: {
-          ...withBuiltProduct,
-          name: 'slow-sharing',
-          include: sharing,
-          exclude: mocking,
-          isolate: false,
-          setupFiles: [seed, './scripts/test-reset.mjs'],
-        },
+        plugins: [builtProduct()],
+        test: { name: 'slow-sharing', include: sharing, exclude: mocking, isolate: false, setupFiles: [reset] },
       },
       { extends: true, test: { name: 'slow-mocking', include: mocking.filter((file) => file.includes('.slow.')) } },
     ],
     env: {
+      HARNESS_IS_BUILT: '1',
       // The seed of property tests, and of commands without --seed. Only the full run of CI draws a new one.
       HARNESS_SEED: process.env.HARNESS_SEED || '1',
       // Node.js 20 parses these certificates at each start, which then takes four times as long. Only npm needs them.
@@ -116,8 +110,9 @@ export default defineConfig({
     },
     sequence: { sequencer: LongestFirst },
     unstubEnvs: true,
-    setupFiles: seed,
-    globalSetup: './scripts/test-setup.mjs',
+    setupFiles: [seed],
+    globalSetup: './scripts/test-built.mjs',
+    server: { deps: { external: [/\/dist(?:-\d+)?\/(?:harness|targets|checkers|nemesis|histories)\/.*\.js$/] } },
     // These limits end tests that hang. They are long, because the machine may be busy with other work.
     testTimeout: 600_000,
     hookTimeout: 1_200_000,

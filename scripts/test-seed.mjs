@@ -6,7 +6,7 @@ import { skipOtherRows } from '../harness/testing/rows.ts';
 
 // A test file is over before most optimized code pays off, and the compiler takes its time from the other workers.
 compileForRuns();
-compileForSmallChecks();
+if (!process.execArgv.some((flag) => flag.startsWith('--interrupt-budget'))) compileForSmallChecks();
 
 fc.configureGlobal({ seed: Number(process.env.HARNESS_SEED) });
 

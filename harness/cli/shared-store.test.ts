@@ -1,12 +1,18 @@
 /** Forces the races between processes that share a store, which shared-store.slow.test.ts meets only by chance. */
-import { readFileSync, rmSync } from 'node:fs';
-import { expect, test, vi } from 'vitest';
+import fs, { readFileSync, rmSync } from 'node:fs';
+import { syncBuiltinESMExports } from 'node:module';
+import { beforeAll, expect, test, vi } from 'vitest';
 import { createRun, listRuns, openRun, removeRun } from '../../histories/index.ts';
 import { Sandbox } from '../testing/cli.ts';
 
-vi.mock('node:fs', async (original) => {
-  const fs = await original<typeof import('node:fs')>();
-  return { ...fs, readFileSync: vi.fn(fs.readFileSync), rmSync: vi.fn(fs.rmSync) };
+beforeAll(() => {
+  vi.spyOn(fs, 'readFileSync');
+  vi.spyOn(fs, 'rmSync');
+  syncBuiltinESMExports();
+  return () => {
+    vi.restoreAllMocks();
+    syncBuiltinESMExports();
+  };
 });
 
 const sandbox = new Sandbox();

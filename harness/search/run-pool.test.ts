@@ -2,7 +2,7 @@
  * Tests that hunts with a pool find the same as one run after the other, in whatever order the runs end. The runs are
  * fake, because only their order matters. `harness/cli/process.slow.test.ts` tests real workers with the compiled command.
  */
-import { describe, expect, test } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
 import { randomOf } from '../core/random.ts';
 import { targets } from '../definitions/names.ts';
 import type { TestPlan } from '../plan/plan.ts';
@@ -115,8 +115,10 @@ describe('a hunt', () => {
 });
 
 describe('a pool of one thread', () => {
-  test('is used if the harness runs from source', () => {
-    expect(runPool(8)).toBe(sameThreadPool);
+  test('is used if the harness runs from source', async () => {
+    // With a query, Vitest does not take the built module.
+    const source = await vi.importActual<typeof import('./run-pool.ts')>('./run-pool.ts?source');
+    expect(source.runPool(8)).toBe(source.sameThreadPool);
     expect(runPool(1)).toBe(sameThreadPool);
   });
 

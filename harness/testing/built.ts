@@ -7,7 +7,7 @@ import { execa } from 'execa';
 
 export const root = fileURLToPath(new URL('../../', import.meta.url));
 
-/** The global set-up of the slow suites has built already. */
+/** The global set-up of Vitest has built already. */
 export async function build(): Promise<void> {
   if (process.env.HARNESS_IS_BUILT !== '1') await runBuild([]);
 }

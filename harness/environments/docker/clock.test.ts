@@ -7,17 +7,13 @@ import { build } from '../../testing/built.ts';
 import { whyNoContainers } from '../../testing/environments/docker.ts';
 import { faultsOf, withCluster } from '../../testing/environments/environments.ts';
 import type { Answer } from '../../testing/environments/exercise.ts';
+import { vdso } from '../real/vdso.ts';
 import { chooseContainerClock } from './clock.ts';
 import { docker } from './index.ts';
 
-vi.mock('../real/vdso.ts', () => ({
-  vdso: {
-    environment: () => ({}),
-    control() {
-      throw new Error('no permission to write its memory');
-    },
-  },
-}));
+vi.spyOn(vdso, 'control').mockImplementation(() => {
+  throw new Error('no permission to write its memory');
+});
 
 const reason = await whyNoContainers();
 const wallMs = (answer: Answer | undefined): number => answer?.wallMs ?? Number.NaN;

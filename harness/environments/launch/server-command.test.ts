@@ -1,15 +1,21 @@
-import { expect, test, vi } from 'vitest';
+import { chmodSync } from 'node:fs';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { targetNamed } from '../../definitions/names.ts';
 import { targetOf } from '../../definitions/target.ts';
 import { defaultEnvironment } from '../../plan/plan.ts';
+import { Sandbox } from '../../testing/cli.ts';
 import { withPrimaryGroup } from './as-user.ts';
 import { nodeStepsOf } from './node-steps.ts';
 
-const machine = vi.hoisted(() => ({ obstacle: undefined as string | undefined }));
-vi.mock('./server-command.ts', async (original) => ({
-  ...(await original()),
-  machineObstacle: () => machine.obstacle,
-}));
+const sandbox = new Sandbox();
+
+/** Pretends to be a machine with a compiler and Redis. */
+function runOn(platform: NodeJS.Platform): void {
+  for (const program of ['cc', 'redis-server']) chmodSync(sandbox.write(program, ''), 0o755);
+  vi.stubEnv('PATH', `${sandbox.path()}:${process.env.PATH}`);
+  const spy = vi.spyOn(process, 'platform', 'get').mockReturnValue(platform);
+  onTestFinished(() => spy.mockRestore());
+}
 
 const ORIGIN = { folder: '/', source: { file: 'a.yaml' } } as Parameters<typeof targetOf>[1];
 
@@ -32,11 +38,16 @@ test.each(['--replicaof', '--sentinel', '--cluster-enabled'])('redis-server %s n
 });
 
 test.each([
-  ['node /a.js', undefined, 'sim', undefined],
-  ['redis-server', undefined, 'local', undefined],
-  ['node /a.js', 'needs Linux', 'local', expect.stringMatching(/^cache runs "redis-server .*", which needs Linux$/)],
-])('beside redis-server, %s on a machine that %s runs in %s by default', (command, obstacle, env, said) => {
-  machine.obstacle = obstacle;
+  ['node /a.js', 'linux', 'sim', undefined],
+  ['redis-server', 'linux', 'local', undefined],
+  [
+    'node /a.js',
+    'darwin',
+    'local',
+    expect.stringMatching(/^cache runs "redis-server .*", which needs Linux in the simulation$/),
+  ],
+] as const)('beside redis-server, %s on %s runs in %s by default', (command, platform, env, said) => {
+  runOn(platform);
   const target = targetOf({ name: 'a', services: { cache: 'redis', own: { command, port: 1 } } }, ORIGIN);
   expect([defaultEnvironment(target), target.simulationObstacle]).toEqual([env, said]);
 });
@@ -45,7 +56,7 @@ test.each([
   ['redis-server', 'local'],
   ['node /b.js', 'sim'],
 ])('without services, a Node.js program beside %s runs in %s by default, as in the releases', (n1, env) => {
-  machine.obstacle = undefined;
+  runOn('linux');
   const target = targetOf({ name: 'a', ports: 1, local: { command: 'node /a.js', nodes: { n1 } } }, ORIGIN);
   expect([defaultEnvironment(target), target.isNodeService]).toEqual([env, true]);
 });
