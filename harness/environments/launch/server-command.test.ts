@@ -1,5 +1,5 @@
 import { chmodSync } from 'node:fs';
-import { expect, onTestFinished, test, vi } from 'vitest';
+import { beforeEach, expect, test, vi } from 'vitest';
 import { targetNamed } from '../../definitions/names.ts';
 import { targetOf } from '../../definitions/target.ts';
 import { defaultEnvironment } from '../../plan/plan.ts';
@@ -9,20 +9,29 @@ import { nodeStepsOf } from './node-steps.ts';
 
 const sandbox = new Sandbox();
 
-/** Pretends to be a machine with a compiler and Redis. */
-function runOn(platform: NodeJS.Platform): void {
-  for (const program of ['cc', 'redis-server']) chmodSync(sandbox.write(program, ''), 0o755);
+const runOn = (platform: NodeJS.Platform) => vi.spyOn(process, 'platform', 'get').mockReturnValue(platform);
+
+// Pretends to be a machine with a compiler and all servers.
+beforeEach(() => {
+  for (const program of ['cc', 'redis-server', 'valkey-server', 'initdb']) chmodSync(sandbox.write(program, ''), 0o755);
   vi.stubEnv('PATH', `${sandbox.path()}:${process.env.PATH}`);
-  const spy = vi.spyOn(process, 'platform', 'get').mockReturnValue(platform);
-  onTestFinished(() => spy.mockRestore());
-}
+  runOn('linux');
+  return () => vi.restoreAllMocks();
+});
 
 const ORIGIN = { folder: '/', source: { file: 'a.yaml' } } as Parameters<typeof targetOf>[1];
 
 const stepsOf = (line: string) => nodeStepsOf({ command: line.split(' ') as [string], environment: {} });
 
+test('postgres with its whole path is one step', () => {
+  const program = sandbox.write('postgres', '');
+  chmodSync(program, 0o755);
+  expect(nodeStepsOf({ command: [program, '-D', 'data'], environment: {} })).toMatchObject({
+    steps: [{ server: 'postgres', program, parameters: ['-D', 'data'] }],
+  });
+});
+
 test.each([
-  ['/opt/bin/postgres -D data', { server: 'postgres', program: '/opt/bin/postgres', parameters: ['-D', 'data'] }],
   ['valkey-server --cluster-enabled no', { server: 'redis', program: 'valkey-server' }],
   ['unshare --user --map-user=a --map-group=a -- initdb data', { server: 'initdb', parameters: ['data'] }],
   ['unshare --user --map-user=a --map-group=a -- node /a.js', { program: '/a.js' }],
@@ -56,7 +65,6 @@ test.each([
   ['redis-server', 'local'],
   ['node /b.js', 'sim'],
 ])('without services, a Node.js program beside %s runs in %s by default, as in the releases', (n1, env) => {
-  runOn('linux');
   const target = targetOf({ name: 'a', ports: 1, local: { command: 'node /a.js', nodes: { n1 } } }, ORIGIN);
   expect([defaultEnvironment(target), target.isNodeService]).toEqual([env, true]);
 });
