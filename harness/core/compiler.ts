@@ -6,6 +6,18 @@ import module from 'node:module';
 import { setFlagsFromString } from 'node:v8';
 
 const MAX_INLINED_BYTES = 100;
+const RUN_FLAGS = [
+  `--max-inlined-bytecode-size=${MAX_INLINED_BYTES}`,
+  `--max-inlined-bytecode-size-cumulative=${MAX_INLINED_BYTES}`,
+  // Twice the default, so that a function has met more situations before it is optimized.
+  '--interrupt-budget=140000',
+  // The loops of a run are too short to repay these passes.
+  '--no-turbo-loop-peeling',
+  '--no-turbo-splitting',
+  '--no-turbo-move-optimization',
+  // The workers of a campaign leave no core to the helpers of the collector.
+  '--no-parallel-scavenge',
+];
 
 /**
  * Lets the compiler inline small functions only. A run has hundreds of warm functions, and each new situation, such as
@@ -17,8 +29,7 @@ const MAX_INLINED_BYTES = 100;
  */
 export function compileForRuns(): void {
   if ('enableCompileCache' in module) return;
-  setFlagsFromString(`--max-inlined-bytecode-size=${MAX_INLINED_BYTES}`);
-  setFlagsFromString(`--max-inlined-bytecode-size-cumulative=${MAX_INLINED_BYTES}`);
+  for (const flag of RUN_FLAGS) setFlagsFromString(flag);
 }
 
 /** Fifteen times the default. */
