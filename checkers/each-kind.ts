@@ -40,7 +40,8 @@ export function unhealthyKind(history: readonly Op[], options: HealthOptions): s
     faults.record(op);
     if (!faults.isQuiet) break;
     if (op.process === 'nemesis' || op.type === 'invoke') continue;
-    const [kind, thread] = [kindOf(op), op.process % concurrency];
+    const kind = kindOf(op);
+    const thread = op.process % concurrency;
     if (op.type === 'ok') {
       served.add(thread);
       working.add(`${thread} ${kind}`);

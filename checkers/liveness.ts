@@ -317,7 +317,8 @@ function attemptsAfter(events: readonly Op[], { concurrency, timeoutNsOf, kindOf
     const { process, type, time } = op;
     if (process === 'nemesis') continue;
     if (type === 'invoke') {
-      const [thread, f] = [process % concurrency, kindOf(op)];
+      const thread = process % concurrency;
+      const f = kindOf(op);
       const key = `${thread} ${f}`;
       const attempts = found.get(key) ?? { thread, f, tried: 0, succeeded: 0, failed: 0, refused: 0, errors: [] };
       found.set(key, attempts);

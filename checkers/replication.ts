@@ -338,10 +338,11 @@ function keyHistories(history: readonly Op<VersionedOps>[]): KeyHistory[] {
     } else if (operation.f === 'replicas') {
       if (operation.outcome === 'ok') of.read = operation;
     } else {
-      const shared = { operation, op, process, key, call, return: end, context: contexts.get(reader) ?? {} };
+      const context = contexts.get(reader) ?? {};
       const value = operation.f === 'put' ? operation.input.value : null;
       const stamp = operation.outcome === 'ok' ? (operation.output.stamp ?? undefined) : undefined;
-      of.writes.push({ ...shared, value, acknowledged: operation.outcome === 'ok', stamp });
+      const acknowledged = operation.outcome === 'ok';
+      of.writes.push({ operation, op, process, key, call, return: end, context, value, acknowledged, stamp });
     }
   }
   return [...keys].map(([key, { writes, read, lastReturnNs }]) => {

@@ -57,9 +57,7 @@ export class WellFormedness {
   violation(op: Op): string | undefined {
     if (op.index !== this.#nextIndex)
       return `expected index ${this.#nextIndex}, got ${op.index}: indices must be consecutive`;
-    if (!Number.isSafeInteger(op.time) || op.time < 0)
-      return `time must be a whole number of nanoseconds, got ${op.time}`;
-    if (op.time < this.#time) return `time must not go backwards: got ${op.time} after ${this.#time}`;
+    if (!Number.isSafeInteger(op.time) || op.time < this.#time) return timeViolation(op.time, this.#time);
     const violation = op.process === 'nemesis' ? nemesisViolation(op) : this.#clientViolation(op, op.process);
     if (violation !== undefined) return violation;
     this.#nextIndex++;
@@ -94,6 +92,13 @@ export class WellFormedness {
     else state.last = undefined;
     return undefined;
   }
+}
+
+/** Apart from its caller, whose optimized code would format the time of each event, also of a correct one. */
+function timeViolation(time: number, before: number): string {
+  return Number.isSafeInteger(time) && time >= 0
+    ? `time must not go backwards: got ${time} after ${before}`
+    : `time must be a whole number of nanoseconds, got ${time}`;
 }
 
 function nemesisViolation(op: Op): string | undefined {

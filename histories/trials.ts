@@ -37,7 +37,8 @@ export function trialsIn(history: readonly Op[]): readonly RecordedTrial[] {
   const trials: RecordedTrial[] = [];
   for (const op of history) {
     if (op.process !== 'nemesis') continue;
-    const [name, wait] = [nemesisValue(op)?.trial, waitOf(op)];
+    const name = nemesisValue(op)?.trial;
+    const wait = waitOf(op);
     const last = trials.at(-1);
     if (typeof name === 'string') trials.push({ name, fromNs: op.time, faultNs: Infinity, toNs: Infinity, waits: [] });
     if (last === undefined) continue;

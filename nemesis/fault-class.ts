@@ -3,6 +3,7 @@
  * shows under each of them. A bug that needs a restart is another one.
  */
 
+import { memoized } from '../harness/core/memoized.ts';
 import { faultEventOf, fieldsIn, isRestartEvent, stepOf } from '../histories/faults.ts';
 import type { Op } from '../histories/op.ts';
 import { repeatsMessages } from './adversary/messages.ts';
@@ -45,8 +46,10 @@ export function classOf({ f, value }: FaultOp): string {
   const { form, task = form, fault = task, fates } = fields;
   if (family === 'late' && [fates].flat().includes('twice')) return DUPLICATE;
   if (family === 'adversary' && repeatsMessages(fields)) return DUPLICATE;
-  return classNamed(family, String(fault).split('+')[0]);
+  return classesIn(family)(String(fault));
 }
+
+const classesIn = memoized((family: string) => memoized((fault: string) => classNamed(family, fault.split('+')[0])));
 
 const classNamed = (family: string, word = ''): string =>
   CLASSES.get(`${family}:${word}`) ?? CLASSES.get(family) ?? family;

@@ -5,7 +5,6 @@ import { MESSAGE_RATES } from './adversary/messages.ts';
 import { nodesByNodeOf, nodesOf } from './decision.ts';
 import { classOf, POWER, RESTART } from './fault-class.ts';
 import type { FaultOp, Link } from './faults.ts';
-import { linksOf } from './partition-shapes.ts';
 import { majorityOf } from './victims.ts';
 
 export interface Outage {
@@ -30,10 +29,10 @@ function readOutage(op: FaultOp, nodes: readonly NodeId[]): Outage {
   const [{ family }, fields = {}] = [stepOf(op.f), fieldsIn(op.value)];
   if (family === 'partition' && fields.grudge !== undefined) {
     const grudge = nodesByNodeOf(op, 'grudge');
-    const out = isolatedNodes(nodes, linksOf(grudge, { cut: true }));
     const isCut = (from: NodeId, to: NodeId): boolean => grudge[to]?.includes(from) === true;
+    const out = withoutMajority(nodes, isCut);
     const seesOnlyRest = (node: NodeId): boolean =>
-      nodes.every((other) => [isCut(node, other), isCut(other, node)].every((cut) => cut === out.includes(other)));
+      nodes.every((other) => isCut(node, other) === out.includes(other) && isCut(other, node) === out.includes(other));
     return { out, isClean: !fields.withClients && nodes.every((node) => out.includes(node) || seesOnlyRest(node)) };
   }
   const stops = family === 'pause' || [RESTART, POWER].includes(classOf(op));
@@ -53,8 +52,12 @@ export function sparesOthers(op: FaultOp, out: readonly NodeId[]): boolean {
 /** The nodes that are not connected to a majority, counting themselves. */
 export function isolatedNodes(nodes: readonly NodeId[], links: readonly Link[]): readonly NodeId[] {
   const cut = new Set(links.filter((link) => link.cut === true).map(({ from, to }) => `${from} ${to}`));
+  return withoutMajority(nodes, (from, to) => cut.has(`${from} ${to}`));
+}
+
+function withoutMajority(nodes: readonly NodeId[], isCut: (from: NodeId, to: NodeId) => boolean): readonly NodeId[] {
   return nodes.filter((node) => {
-    const reached = nodes.filter((other) => !cut.has(`${node} ${other}`) && !cut.has(`${other} ${node}`));
+    const reached = nodes.filter((other) => !isCut(node, other) && !isCut(other, node));
     return reached.length < majorityOf(nodes.length);
   });
 }

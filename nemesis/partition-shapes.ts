@@ -226,7 +226,9 @@ export function isolate(nodes: readonly NodeId[], alone: readonly NodeId[]): Gru
 
 /** Converts a grudge to a list of links that all have this effect. */
 export function linksOf(grudge: Grudge, effect: Omit<Link, 'from' | 'to'>): Link[] {
-  return Object.entries(grudge).flatMap(([to, senders]) => senders.map((from) => ({ from, to, ...effect })));
+  const links: Link[] = [];
+  for (const [to, senders] of Object.entries(grudge)) for (const from of senders) links.push({ from, to, ...effect });
+  return links;
 }
 
 /** Builds a grudge from a predicate on pairs of different nodes. */

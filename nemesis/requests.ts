@@ -32,7 +32,9 @@ class Requests implements ChangeReport {
   }
 
   outcome(): FaultOutcome {
-    const [bites, errors, { removed, added }] = [this.#accepted, this.#errors, this.#moved];
+    const bites = this.#accepted;
+    const errors = this.#errors;
+    const { removed, added } = this.#moved;
     this.#accepted = 0;
     this.#errors = [];
     this.#moved = { removed: [], added: [] };

@@ -79,7 +79,7 @@ export const isRefusal = (attempt: Attempt): boolean => attempt.outcome === 'fai
 
 function attempt<V extends Vocabulary>(invoke: Op<V>, completion: Op<V> | undefined): Attempt {
   const { index: id, process, f, value: input, time: callTime } = invoke;
-  const shared = {
+  const fields: { [field: string]: unknown } = {
     id,
     process,
     f,
@@ -87,17 +87,13 @@ function attempt<V extends Vocabulary>(invoke: Op<V>, completion: Op<V> | undefi
     callTime,
     returnTime: completion?.time ?? Number.POSITIVE_INFINITY,
     beliefMs: objectOf(completion?.value).beliefMs,
-    ...(completion === undefined ? {} : { completion: completion.index }),
+    outcome: completion?.type ?? 'open',
   };
-  const outcome =
-    completion?.type === 'ok'
-      ? { outcome: 'ok', output: completion.value }
-      : {
-          outcome: completion === undefined ? 'open' : completion.type,
-          ...(completion !== undefined && 'error' in completion ? { error: completion.error } : {}),
-        };
+  if (completion !== undefined) fields.completion = completion.index;
+  if (completion?.type === 'ok') fields.output = completion.value;
+  else if (completion !== undefined && 'error' in completion) fields.error = completion.error;
   // The types connect f, input and output for each event, but the compiler cannot see this for a pair of events.
-  return { ...shared, ...outcome } as unknown as Attempt;
+  return fields as unknown as Attempt;
 }
 
 export const tokens = (...numbers: readonly number[]): string =>
@@ -172,7 +168,9 @@ export function linearizableAs<V extends Vocabulary, M extends Vocabulary, S>(
   model: Model<M, S>,
   bounds: LinearizableOptions,
 ): Checker<V> {
-  const { name, summary, check } = linearizable(model, bounds);
+  // Our own models always return, and an interrupter would start a thread for each batch of their steps.
+  const options = { ...bounds, interrupter: undefined };
+  const { name, summary, check } = linearizable(model, options);
   const functions = new Set<string>(model.fs);
   const isKnown = (op: Op<V>): boolean => op.process === 'nemesis' || functions.has(op.f);
   return {

@@ -130,7 +130,8 @@ function overdue(
     const refusals = requests.filter(
       (request) => request.f !== 'renew' && request.callTime > healthySince && isSelected(request),
     );
-    let [next, last] = [0, undefined as LeaseRequest | undefined];
+    let next = 0;
+    let last = undefined as LeaseRequest | undefined;
     for (const refused of refusals.sort((a, b) => a.returnTime - b.returnTime)) {
       for (
         let request = requests[next];

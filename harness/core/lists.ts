@@ -2,7 +2,8 @@
 
 /** The length of the beginning of a sorted list in which the condition holds. No later element may meet it. */
 export function countWhile<T>(sorted: ArrayLike<T>, holds: (one: T) => boolean): number {
-  let [low, high] = [0, sorted.length];
+  let low = 0;
+  let high = sorted.length;
   while (low < high) {
     const middle = (low + high) >>> 1;
     if (holds(sorted[middle] as T)) low = middle + 1;
@@ -57,4 +58,10 @@ export function doubled(old: Int32Array): Int32Array<ArrayBuffer> {
   const wider = new Int32Array(2 * old.length);
   wider.set(old);
   return wider;
+}
+
+export function isSameList<T>(one: readonly T[] | undefined, other: readonly T[] | undefined): boolean {
+  if (one === undefined || other === undefined || one.length !== other.length) return one === other;
+  for (let i = 0; i < one.length; i++) if (one[i] !== other[i]) return false;
+  return true;
 }

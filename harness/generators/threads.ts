@@ -214,9 +214,10 @@ class EarliestOf<O> implements Generator<O> {
     let until = Number.POSITIVE_INFINITY;
     let running = 0;
     let weights = 0;
-    for (const [index, group] of this.groups.entries()) {
+    for (let index = 0; index < this.groups.length; index++) {
+      const group = this.groups[index];
       const generator = this.generators[index] ?? null;
-      if (generator === null) continue;
+      if (group === undefined || generator === null) continue;
       const next = generator.op(group.restrict(context));
       if (next === null) {
         generators = generators.with(index, null);
@@ -246,9 +247,10 @@ class EarliestOf<O> implements Generator<O> {
 
   update(context: GeneratorContext, event: GeneratorEvent<O>): Generator<O> {
     let generators = this.generators;
-    for (const [index, group] of this.groups.entries()) {
+    for (let index = 0; index < this.groups.length; index++) {
+      const group = this.groups[index];
       const generator = this.generators[index] ?? null;
-      if (generator === null || !group.includes(event.thread)) continue;
+      if (group === undefined || generator === null || !group.includes(event.thread)) continue;
       const updated = generator.update(group.restrict(context), event);
       if (updated !== generator) generators = generators.with(index, updated);
     }

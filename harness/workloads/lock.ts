@@ -227,7 +227,7 @@ class LockHolder implements Generator<LockInvocation> {
   }
 
   op(context: GeneratorContext): Next<LockInvocation> {
-    const [thread] = context.threads;
+    const thread = context.threads[0];
     if (thread === undefined) return null;
     const { state } = this;
     if (context.free.length === 0 || state.is === 'acquiring') {

@@ -121,7 +121,9 @@ export class Recoveries {
   }
 
   stepped(step: NodeStep): void {
-    const [{ event }, moves, random] = [step, this.#moves, this.#random];
+    const { event } = step;
+    const moves = this.#moves;
+    const random = this.#random;
     const { rare } = moves.strategy;
     const { own, sent } = this.#rareSteps.count(step, this.#context.successes() > 0);
     if (rare === 0 || event === undefined || this.#isCalm()) return;

@@ -239,7 +239,8 @@ export interface Rule {
 
 export function drawRule(strategy: Strategy, step: NodeStep, answersClient: boolean, random: Random): Rule | undefined {
   const action = drawAction(strategy, step, answersClient, random);
-  const [nth, chance] = [random.pick([1, 1, 1, 1, 2, 3]), random.pick([0.2, 0.5, 0.9])];
+  const nth = random.pick([1, 1, 1, 1, 2, 3]);
+  const chance = random.pick([0.2, 0.5, 0.9]);
   return action && { action, nth, chance, isEarly: random.chance(action === 'pauseClient' ? 0.8 : 0.5) };
 }
 

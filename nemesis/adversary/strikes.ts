@@ -32,7 +32,7 @@ export class Strikes {
   start(nemesis: string, fields: Fields, moment?: Moment): void {
     this.#active.add(nemesis);
     const cue = moment && { cue: cueOf(moment.event, moment.lagMs) };
-    this.#inject('start', nemesis, { ...fields, ...cue }, moment?.event);
+    this.#inject('start', nemesis, Object.assign({}, fields, cue), moment?.event);
   }
 
   stop(nemesis: string, fields: Fields = {}): void {

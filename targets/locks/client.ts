@@ -59,34 +59,34 @@ export class LockClient implements Client<LockServiceOps> {
     const { timeoutMs } = this.#worker;
     switch (f) {
       case 'tryAcquire':
-        return { ...value, ...(await this.#keepLease(value, this.#locks.tryAcquire(value, timeoutMs))) };
+        return Object.assign({}, value, await this.#keepLease(value, this.#locks.tryAcquire(value, timeoutMs)));
       case 'acquire': {
         const patienceMs = Math.min(value.timeoutMs, timeoutMs);
-        return { ...value, ...(await this.#keepLease(value, this.#locks.acquire(value, patienceMs))) };
+        return Object.assign({}, value, await this.#keepLease(value, this.#locks.acquire(value, patienceMs)));
       }
       case 'renew':
-        return { ...value, ...(await this.#renew(value)) };
+        return Object.assign({}, value, await this.#renew(value));
       case 'release': {
         const lease = this.#leases.take(value);
         await this.#locks.release(lease, timeoutMs);
-        return { ...value, token: lease.token };
+        return Object.assign({}, value, { token: lease.token });
       }
       case 'crash':
-        return { ...value, token: this.#leases.take(value).token };
+        return Object.assign({}, value, { token: this.#leases.take(value).token });
       case 'isLocked':
-        return { ...value, locked: (await this.#locks.holderOf(value.resource, timeoutMs)) !== null };
+        return Object.assign({}, value, { locked: (await this.#locks.holderOf(value.resource, timeoutMs)) !== null });
       case 'info':
-        return { ...value, holder: await this.#locks.holderOf(value.resource, timeoutMs) };
+        return Object.assign({}, value, { holder: await this.#locks.holderOf(value.resource, timeoutMs) });
       case 'list':
-        return { ...value, locks: await this.#locks.list(value.prefix, timeoutMs) };
+        return Object.assign({}, value, { locks: await this.#locks.list(value.prefix, timeoutMs) });
       case 'store':
-        return { ...value, token: await this.#store(value) };
+        return Object.assign({}, value, { token: await this.#store(value) });
       case 'increment':
-        return { ...value, ...(await increment(this.#worker, value)) };
+        return Object.assign({}, value, await increment(this.#worker, value));
       case 'runJob':
-        return { ...value, ...(await runJob(this.#worker, value)) };
+        return Object.assign({}, value, await runJob(this.#worker, value));
       case 'read':
-        return { ...value, ...(await this.#locks.content(value.resource, timeoutMs)) };
+        return Object.assign({}, value, await this.#locks.content(value.resource, timeoutMs));
     }
   }
 

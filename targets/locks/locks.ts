@@ -4,6 +4,7 @@
  * that spread waiting clients over time.
  */
 
+import { withoutStack } from '../../harness/core/errors.ts';
 import { sleep } from '../../harness/core/sleep.ts';
 import { heldUntilMs } from '../lease-belief.ts';
 import type { Connection, Session } from '../replication/client.ts';
@@ -44,7 +45,7 @@ export class Locks {
   async tryAcquire(request: AcquireRequest, timeoutMs: number): Promise<Lease> {
     const answer = await this.attempt(request, timeoutMs);
     if (answer instanceof Lease) return answer;
-    throw new DidNotHappen(`${request.resource} is held by ${answer.owner} with token ${answer.token}`);
+    throw withoutStack(DidNotHappen, `${request.resource} is held by ${answer.owner} with token ${answer.token}`);
   }
 
   /** Retries until the deadline. If an attempt gets no answer, the client may hold the lock without knowing it. */

@@ -109,11 +109,16 @@ export class LockMachine implements StateMachine<LockTypes> {
       const expiresAtMs = this.#leaseClock.expiresAtMs(command.ttlMs);
       return { ...command, stamp: { expiresAtMs, token: command.f === 'acquire' ? ++this.#leaderTokens : 0 } };
     },
-    proposals: () => [...this.#leases].flatMap(([resource, lease]) => this.#expiryOf(resource, lease)),
+    proposals: () => {
+      const expiries: Command[] = [];
+      for (const [resource, lease] of this.#leases) expiries.push(...this.#expiryOf(resource, lease));
+      return expiries;
+    },
   };
 
-  #expiryOf(resource: string, { token, renewals, ...lease }: Lease): Command[] {
-    if (!this.#leaseClock.hasExpired(resource, { token, renewals, ...lease })) return [];
+  #expiryOf(resource: string, lease: Lease): Command[] {
+    if (!this.#leaseClock.hasExpired(resource, lease)) return [];
+    const { token, renewals } = lease;
     // Each leader proposes an expiry only once.
     const leaseKey = `${token}/${renewals}`;
     if (this.#proposedExpiries.get(resource) === leaseKey) return [];

@@ -6,6 +6,7 @@
  * of the key.
  */
 
+import { withoutStack } from '../../harness/core/errors.ts';
 import type { Invocation, Output } from '../../histories/op.ts';
 import type { Context, ExistenceOps, Key, QuorumOps, RegisterValue } from '../../histories/vocabularies.ts';
 import type { NodeId, Runtime, Timer } from '../runtime.ts';
@@ -47,7 +48,7 @@ export class QuorumClient implements Client<StoreOps> {
       case 'exists': {
         // A whole read: only the versions tell whether the value of one replica or the tombstone of another is newer.
         const { state } = await this.#request({ f: 'get', key, level }, 'got');
-        return { ...value, exists: state.found.some((version) => version.value !== null) };
+        return Object.assign({}, value, { exists: state.found.some((version) => version.value !== null) });
       }
       case 'write':
         // A write of null removes the key.
@@ -60,7 +61,7 @@ export class QuorumClient implements Client<StoreOps> {
       case 'get': {
         const { state } = await this.#request({ f: 'get', key, level }, 'got');
         this.#contexts.set(key, state.seen);
-        return { ...value, found: state.found, context: state.seen };
+        return Object.assign({}, value, { found: state.found, context: state.seen });
       }
       case 'put': {
         const { stamp } = await this.#request(
@@ -68,15 +69,17 @@ export class QuorumClient implements Client<StoreOps> {
           'done',
         );
         if (stamp === null) throw new Error('the store made a version without a name');
-        return { ...value, stamp };
+        return Object.assign({}, value, { stamp });
       }
       case 'remove': {
         const { stamp } = await this.#request({ f: 'remove', key, level, context: this.#seen(key) }, 'done');
-        return { ...value, stamp };
+        return Object.assign({}, value, { stamp });
       }
       case 'replicas': {
         const { states } = await this.#request({ f: 'replicas', key }, 'states');
-        return { ...value, states: states.map(([node, { found, seen }]) => ({ node, found, context: seen })) };
+        return Object.assign({}, value, {
+          states: states.map(([node, { found, seen }]) => ({ node, found, context: seen })),
+        });
       }
     }
   }
@@ -195,8 +198,8 @@ class PendingRequest {
   }
 
   #failed(from: NodeId, { failure, reason }: Extract<Message, { type: 'failed' }>): void {
-    if (failure === 'refused') this.#finish(new DidNotHappen(reason), from);
-    else if (failure === 'unknown') this.#finish(new Error(reason), from);
+    if (failure === 'refused') this.#finish(withoutStack(DidNotHappen, reason), from);
+    else if (failure === 'unknown') this.#finish(withoutStack(Error, reason), from);
     else {
       this.#mayHappen = false;
       this.#why = `: ${reason}`;
@@ -226,7 +229,7 @@ class PendingRequest {
 
   #timedOut(): void {
     const text = `no answer within ${this.#options.timeoutMs} ms${this.#why}`;
-    this.#finish(this.#mayHappen ? new Error(text) : new DidNotHappen(text), this.#nextNode());
+    this.#finish(withoutStack(this.#mayHappen ? Error : DidNotHappen, text), this.#nextNode());
   }
 
   #finish(outcome: Message | Error, contact: NodeId): void {

@@ -12,7 +12,8 @@ const LEAVES = 2 ** DEPTH;
 export const ROOT = 1;
 
 export class MerkleTree {
-  readonly #leaves = Array.from({ length: LEAVES }, () => new Map<Key, number>());
+  /** Only those that have had a key. A node builds dozens of trees at each start, and most stay empty. */
+  readonly #leaves: Map<Key, number>[] = [];
   readonly #hashes: number[] = new Array<number>(2 * LEAVES).fill(0);
   /** True if the hashes above the leaves must be computed again. */
   #stale = false;
@@ -20,8 +21,8 @@ export class MerkleTree {
   /** Sets the digest of a key: a text that is equal for equal states. Undefined removes the key. */
   set(key: Key, digest: string | undefined): void {
     const leaf = positionOf(key) % LEAVES;
+    this.#leaves[leaf] ??= new Map();
     const keys = this.#leaves[leaf];
-    if (keys === undefined) throw new Error(`no leaf ${leaf}`);
     const before = keys.get(key) ?? 0;
     const after = digest === undefined ? 0 : hashOf(`${typeof key}:${key}:${digest}`);
     if (digest === undefined) keys.delete(key);

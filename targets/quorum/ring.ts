@@ -9,6 +9,7 @@
  */
 
 import { countWhile } from '../../harness/core/lists.ts';
+import { memoized } from '../../harness/core/memoized.ts';
 import type { Key } from '../../histories/vocabularies.ts';
 import type { NodeId, Zone } from '../runtime.ts';
 
@@ -42,7 +43,11 @@ export class Ring {
     this.#arcEnds = positions.map(({ at }) => at);
     const owners = positions.map(({ node }) => node);
     this.#preferenceLists = positions.map((_, arc) => {
-      const clockwise = [...new Set([...owners.slice(arc), ...owners.slice(0, arc)])];
+      const clockwise: NodeId[] = [];
+      for (let step = 0; step < owners.length && clockwise.length < nodes.length; step++) {
+        const owner = owners[(arc + step) % owners.length] as NodeId;
+        if (!clockwise.includes(owner)) clockwise.push(owner);
+      }
       return zones.length === 0 ? clockwise : spread(clockwise, zones, replication / zones.length);
     });
   }
@@ -96,7 +101,7 @@ function spread(clockwise: readonly NodeId[], zones: readonly Zone[], replicasPe
 }
 
 /** Returns the position of a key on the ring. The number 1 and the text '1' are different keys. */
-export const positionOf = (key: Key): number => hashOf(typeof key === 'number' ? `#${key}` : `"${key}`);
+export const positionOf = memoized((key: Key): number => hashOf(typeof key === 'number' ? `#${key}` : `"${key}`));
 
 /**
  * A hash of 53 bits, for positions on the ring and for Merkle trees. It multiplies like murmur3, so unlike a CRC it is
@@ -104,7 +109,8 @@ export const positionOf = (key: Key): number => hashOf(typeof key === 'number' ?
  * deliberate collisions.
  */
 export function hashOf(text: string): number {
-  let [a, b] = [0xdeadbeef, 0x41c6ce57];
+  let a = 0xdeadbeef;
+  let b = 0x41c6ce57;
   for (let i = 0; i < text.length; i++) {
     const unit = text.charCodeAt(i);
     a = Math.imul(a ^ unit, 0x9e3779b1);

@@ -37,7 +37,21 @@ export function digestOf({ found, seen }: KeyState): string {
 }
 
 export const sameState = (one: KeyState, other: KeyState): boolean =>
-  one === other || digestOf(one) === digestOf(other);
+  one === other || (hasSameStamps(one, other) && (isCopy(one, other) || digestOf(one) === digestOf(other)));
+
+const hasSameStamps = (one: KeyState, other: KeyState): boolean =>
+  one.found.length === other.found.length && one.found.every(({ stamp }) => has(other, stamp));
+
+/** The usual case among states with the same stamps, which needs no digests. */
+function isCopy({ found, seen }: KeyState, other: KeyState): boolean {
+  const actors = Object.keys(seen);
+  return (
+    found.length <= 1 &&
+    found[0]?.value === other.found[0]?.value &&
+    actors.length === Object.keys(other.seen).length &&
+    actors.every((actor) => seen[actor] === other.seen[actor])
+  );
+}
 
 /**
  * Dotted version vectors (Preguica, Baquero, Almeida, Fonte, Goncalves 2012, section 5). Each value has the dot (actor
@@ -90,8 +104,8 @@ function has({ found }: KeyState, [counter, actor]: Stamp): boolean {
  */
 export const totalOrder: VersionScheme = {
   merge(one, other) {
-    const [mine] = one.found;
-    const [theirs] = other.found;
+    const mine = one.found[0];
+    const theirs = other.found[0];
     if (theirs === undefined) return one;
     return mine === undefined || compare(mine, theirs) < 0 ? other : one;
   },
@@ -118,7 +132,8 @@ export function newestOf({ found }: KeyState): Stamped | undefined {
  */
 function compare(one: Stamped, other: Stamped): number {
   const byStamp = compareStamps(one.stamp, other.stamp);
-  if (byStamp !== 0) return byStamp;
-  const [a, b] = [JSON.stringify(one.value), JSON.stringify(other.value)];
+  if (byStamp !== 0 || one.value === other.value) return byStamp;
+  const a = JSON.stringify(one.value);
+  const b = JSON.stringify(other.value);
   return a < b ? -1 : a > b ? 1 : 0;
 }

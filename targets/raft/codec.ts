@@ -84,8 +84,16 @@ export class Codec<O extends ServiceTypes> extends MessageCodec<O, PeerMessage<O
     switch (type) {
       case 'requestVote': {
         expectSize(fields, 5);
-        const log = { lastLogIndex: number(fields[1]), lastLogTerm: number(fields[2]) };
-        return { type, isTransfer: boolean(fields[4]), term: number(fields[0]), ...log, preVote: boolean(fields[3]) };
+        const lastLogIndex = number(fields[1]);
+        const lastLogTerm = number(fields[2]);
+        return {
+          type,
+          isTransfer: boolean(fields[4]),
+          term: number(fields[0]),
+          lastLogIndex,
+          lastLogTerm,
+          preVote: boolean(fields[3]),
+        };
       }
       case 'vote':
         expectSize(fields, 3);

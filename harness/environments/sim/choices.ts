@@ -62,7 +62,8 @@ export class Choices {
   }
 
   #draw(kind: Choice['kind'], host: NodeId, waiting: Sources): Choice | undefined {
-    const [label, { now }] = [`${kind}/${host}`, this.#parts.scheduler];
+    const label = `${kind}/${host}`;
+    const { now } = this.#parts.scheduler;
     const { random, lastNs } = this.#streams.get(label) ?? { random: this.#parts.random.fork(label), lastNs: 0 };
     this.#streams.set(label, { random, lastNs: now });
     const sources = DRAWS[kind](waiting, random);

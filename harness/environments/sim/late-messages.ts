@@ -45,7 +45,8 @@ export class AimedLate extends LateMessages {
   }
 
   draw(message: Candidate): MessageFate | undefined {
-    const [delayNs, { keep }] = [msToNs(this.#aim.delayMs(message)), this.#aim];
+    const delayNs = msToNs(this.#aim.delayMs(message));
+    const { keep } = this.#aim;
     if (delayNs > 0) this.count('once', message.kind);
     if (keep === undefined || !message.mayRepeat || message.size > MAX_KEPT_BYTES)
       return delayNs > 0 ? { delayNs } : undefined;

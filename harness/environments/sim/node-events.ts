@@ -102,47 +102,53 @@ export class NodeEvents implements EventFaults {
     if (name !== undefined && this.#options.nodes.includes(host.id)) this.saw(host, action, fileKind(name));
   }
 
-  saw(
-    { id: node, incarnation, paused, disk }: WatchedHost,
-    action: NodeAction,
-    kind: string | undefined,
-    peer?: NodeId,
-  ): void {
+  saw(host: WatchedHost, action: NodeAction, kind: string | undefined, peer?: NodeId): void {
+    const { id: node, incarnation, paused } = host;
     if (kind === undefined || incarnation === undefined || incarnation.retired) return;
     const byNode = this.#latestOf(action, kind);
     const isNew = byNode.size === 0 && this.#kinds.length < MAX_KINDS;
     if (isNew) this.#kinds.push({ action, kind, seenOn: [] });
-    const newOnNode = byNode.has(node)
-      ? undefined
-      : this.#kinds.find((one) => one.action === action && one.kind === kind);
+    const last = byNode.get(node);
+    const newOnNode = last ? undefined : this.#kinds.find((one) => one.action === action && one.kind === kind);
     newOnNode?.seenOn.push(node);
-    const latest = this.#note(byNode, node);
+    const latest = this.#note(byNode, node, last);
     if (paused) return;
     const leadNs = Math.min(Math.floor((latest.timeNs - latest.beforeNs) / 2), MAX_LEAD_NS);
     const event = { node, action, kind, skip: latest.simultaneous, leadMs: leadNs / NS_PER_MS };
     // A sync ends before the step in which its node learns of it.
     if (this.steps.isWatched && action !== 'sync') this.steps.add(event, peer);
-    if (this.#waiters.size + this.#interceptors.size === 0) return;
+    if (this.#waiters.size + this.#interceptors.size > 0)
+      this.#offer(event, host, { inRun: isNew, onNode: newOnNode !== undefined });
+  }
+
+  /** Gives the event to the faults that wait for it. */
+  #offer(
+    event: NodeEvent,
+    { incarnation, disk }: WatchedHost,
+    isNew: { readonly inRun: boolean; readonly onNode: boolean },
+  ): void {
+    const { node, action, kind } = event;
+    const { scheduler } = this.#options;
     let isTaken = false;
     for (const waiter of this.#waiters) {
       const { filter } = waiter;
       if (isTaken && !filter.isShared) continue;
       if (!filter.actions.includes(action) || (filter.node ?? node) !== node) continue;
-      const isFirst = filter.node === undefined ? isNew : newOnNode !== undefined;
+      const isFirst = filter.node === undefined ? isNew.inRun : isNew.onNode;
       if (!matchesKind(filter, kind, isFirst) || waiter.toSkip-- > 0) continue;
       waiter.hasHappened = true;
       this.#waiters.delete(waiter);
-      if (filter.halts) incarnation.halt();
+      if (filter.halts) incarnation?.halt();
       // As an event of its own, because the code of the node is running now.
-      scheduleForHarness(this.#options.scheduler, latest.timeNs, () => waiter.happened(event));
+      scheduleForHarness(scheduler, scheduler.now, () => waiter.happened(event));
       isTaken ||= !filter.isShared;
     }
     if (isTaken || action === 'receive') return;
     for (const interceptor of this.#interceptors) {
       const halt = interceptor(event, disk.unsynced);
       if (halt === undefined) continue;
-      incarnation.halt();
-      scheduleForHarness(this.#options.scheduler, latest.timeNs, halt.crash);
+      incarnation?.halt();
+      scheduleForHarness(scheduler, scheduler.now, halt.crash);
       return;
     }
   }
@@ -155,9 +161,8 @@ export class NodeEvents implements EventFaults {
     return byNode;
   }
 
-  #note(byNode: Map<NodeId, Latest>, node: NodeId): Latest {
+  #note(byNode: Map<NodeId, Latest>, node: NodeId, last: Latest | undefined): Latest {
     const { now } = this.#options.scheduler;
-    const last = byNode.get(node);
     const latest = last ?? { timeNs: now, simultaneous: 0, beforeNs: this.#sinceNs };
     if (last === undefined) byNode.set(node, latest);
     else if (last.timeNs === now) last.simultaneous++;

@@ -39,7 +39,9 @@ export class SendBuffers<M extends Message> {
 
   keep(message: M): void {
     const { from, to } = message;
-    const [bySender, sender, receiver] = [this.#buffers.get(to.id), from.incarnation, to.incarnation];
+    const bySender = this.#buffers.get(to.id);
+    const sender = from.incarnation;
+    const receiver = to.incarnation;
     if (bySender === undefined || !this.#nodes.includes(from.id) || !sender || !receiver) return;
     const buffer = bySender.get(from.id);
     if (buffer?.isOpen() !== true) {
@@ -50,13 +52,20 @@ export class SendBuffers<M extends Message> {
 
   /** Empties the buffers of all links that work again. Returns the messages that are retransmitted, in their order. */
   release(isCut: (from: NodeId, to: NodeId) => boolean): readonly M[] {
-    return [...this.#buffers].flatMap(([to, bySender]) => {
-      const healed = [...bySender].filter(([from]) => !isCut(from, to));
-      for (const [from] of healed) bySender.delete(from);
-      const open = new Map(healed.filter(([, buffer]) => buffer.isOpen()));
+    const released: M[] = [];
+    for (const to of this.#nodes) {
+      const bySender = this.#buffers.get(to);
+      if (!bySender?.size) continue;
+      const open = new Map<NodeId, M[]>();
+      bySender.forEach(({ isOpen, messages }, from) => {
+        if (isCut(from, to)) return;
+        bySender.delete(from);
+        if (isOpen()) open.set(from, messages);
+      });
       const senders = open.size === 0 ? [] : (this.#choices.choose('retransmission', to, [...open.keys()]) ?? []);
       // A message that was in flight at the cut is dropped after those that were sent right after the cut.
-      return senders.flatMap((from) => open.get(from)?.messages.sort((a, b) => a.number - b.number) ?? []);
-    });
+      for (const from of senders) released.push(...(open.get(from)?.sort((a, b) => a.number - b.number) ?? []));
+    }
+    return released;
   }
 }

@@ -560,10 +560,18 @@ export class Recorder {
   record({ process, type, f, value, error, node, closes }: RecordedEvent): void {
     if (type === 'invoke') this.invocations++;
     if (type === 'ok') this.successes++;
-    const op = { index: this.#builder.length, time: this.#now(), process, type, f, value } as Op;
-    if (error !== undefined) Object.assign(op, { error });
-    if (node !== undefined) Object.assign(op, { node });
-    if (closes !== undefined) Object.assign(op, { closes });
+    // Times outgrow V8's small integers. After that, it would convert each event of a literal to a new shape.
+    const fields: { -readonly [field in keyof RecordedEvent | 'index' | 'time']?: unknown } = {};
+    fields.index = this.#builder.length;
+    fields.time = this.#now();
+    fields.process = process;
+    fields.type = type;
+    fields.f = f;
+    fields.value = value;
+    if (error !== undefined) fields.error = error;
+    if (node !== undefined) fields.node = node;
+    if (closes !== undefined) fields.closes = closes;
+    const op = fields as Op;
     this.#builder.append(op);
     this.#sink(op);
   }

@@ -1,4 +1,5 @@
 /** Opens the client of a process, and gives nemeses and node processes access to the target. */
+
 import type { Invocation } from '../../../histories/op.ts';
 import type { AccessFaults } from '../../../nemesis/faults.ts';
 import type { Inspector } from '../../../targets/api-definition.ts';
@@ -6,6 +7,7 @@ import type { Endpoints, NodeId, Runtime } from '../../../targets/runtime.ts';
 import { type AnyClient, isService, type Target } from '../../../targets/target.ts';
 import { ClientMistake } from '../../core/errors.ts';
 import { type Json, type JsonObject, objectOf } from '../../core/json.ts';
+import { interned, memoized } from '../../core/memoized.ts';
 import { workloadNamed } from '../../definitions/names.ts';
 import type { Cluster, Isolation, ProgramOrigin } from '../../environments/environment.ts';
 import { longestRttMs, nearestFirst, zoneOf, zonesOf } from '../../environments/zones.ts';
@@ -43,6 +45,8 @@ export function openClient(context: ClientContext, process: number, choice: Clie
   });
 }
 
+const clientName = memoized((process: number) => interned(`c${process}`));
+
 function openAtNode(
   { test, cluster, atLeader, companion, progress }: ClientContext,
   process: number,
@@ -51,7 +55,7 @@ function openAtNode(
   const { plan, target, workload } = test;
   const { settings } = plan;
   const { recipe } = workload;
-  const name = `c${process}`;
+  const name = clientName(process);
   const opening = {
     node: movedTo ?? contactOf(test, process),
     timeoutMs: recipe?.timeoutMs(settings) ?? timeoutSeconds * 1000,
@@ -103,9 +107,9 @@ function openAtNode(
 /** With zones, the client is in the zone of its home node, and tries the nodes there before all others. */
 function runtimeOf({ test, cluster }: ClientContext, process: number, contact: NodeId): Runtime {
   const zones = zonesOf(test.plan, cluster.nodes);
-  if (zones === undefined) return cluster.client(`c${process}`, contact);
+  if (zones === undefined) return cluster.client(clientName(process), contact);
   const home = homeOf(test, process);
-  const runtime = cluster.client(`c${process}`, zoneOf(zones, home)?.nodes.includes(contact) ? contact : home);
+  const runtime = cluster.client(clientName(process), zoneOf(zones, home)?.nodes.includes(contact) ? contact : home);
   return { ...runtime, peers: nearestFirst(cluster.nodes, cluster.nodes.indexOf(contact), zones) };
 }
 

@@ -146,7 +146,7 @@ export class ReadBack {
   }
 
   #nextRead({ free, random, time }: GeneratorContext, rest: Generator<Invocation>): Next<Invocation> {
-    const [op] = this.#due.values();
+    const op = this.#due.values().next().value;
     if (op === undefined) return null;
     if (this.#reading.size > 0 || free.length === 0) {
       return { scheduled: 'pending', until: Number.POSITIVE_INFINITY, rest };

@@ -224,13 +224,17 @@ export class NemesisLoop {
   async #inject(fault: ScheduledFault): Promise<void> {
     const { cluster, zones, schedule, progress, replicas, hasRealPrograms } = this.#options;
     const { nemesis, decide, missed } = fault;
-    const op = decide({
-      ...cluster.view(),
-      ...(zones && { zones }),
-      ...(progress && { progress }),
-      ...(replicas && { replicas }),
-      ...(this.#options.recoversFromFiles && { recoversFromFiles: true }),
-    });
+    const fromFiles = this.#options.recoversFromFiles && { recoversFromFiles: true };
+    const op = decide(
+      Object.assign(
+        {},
+        cluster.view(),
+        zones && { zones },
+        progress && { progress },
+        replicas && { replicas },
+        fromFiles,
+      ),
+    );
     if (op === undefined || this.#recordsNotes(nemesis, op)) return;
     if (this.#unhealed === undefined && isProbeStep(op.value)) await this.#healBefore(nemesis);
     this.#unhealed?.set(nemesis.name, nemesis);

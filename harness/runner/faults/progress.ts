@@ -96,7 +96,8 @@ export class ClusterProgress implements Progress {
   /** Call this for each event. */
   record({ process, type, time, f }: Op): void {
     if (process === 'nemesis') return;
-    const [{ test }, endedMs] = [this.#sources, nsToMs(time)];
+    const { test } = this.#sources;
+    const endedMs = nsToMs(time);
     const isWrite = countsAsWrite(test.workload, f);
     if (type === 'invoke') {
       this.#open.set(process, { invokedMs: endedMs, isWrite });
@@ -104,7 +105,8 @@ export class ClusterProgress implements Progress {
     }
     const invokedMs = this.#open.get(process)?.invokedMs ?? endedMs;
     this.#open.delete(process);
-    const [node, server] = [this.#contactOf(process), this.#servers.get(process)];
+    const node = this.#contactOf(process);
+    const server = this.#servers.get(process);
     this.#servers.delete(process);
     // A lock that is taken is refused by a cluster that works.
     const mayBeService =

@@ -115,7 +115,8 @@ export class MajorityService {
   /** Call this for each event of the history. `progress` is set in runs with scenarios. */
   record(op: Op, progress: Silence['progress'] | undefined): void {
     this.#hasServed ||= op.type === 'ok';
-    const [event, answer] = [faultEventOf(op), this.#options.history?.latestAnswer];
+    const event = faultEventOf(op);
+    const answer = this.#options.history?.latestAnswer;
     const write = op.type === 'ok' && answer?.isWrite ? answer : undefined;
     if (write) this.#fastestWriteMs = Math.min(this.#fastestWriteMs ?? Infinity, write.endedMs - write.invokedMs);
     if (write && write.invokedMs >= this.#outageMs) this.silentWithout = undefined;

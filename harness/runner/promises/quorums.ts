@@ -11,6 +11,7 @@ import type { Steps } from '../../../nemesis/steps.ts';
 import { majorityOf } from '../../../nemesis/victims.ts';
 import type { NodeId } from '../../../targets/runtime.ts';
 import { membersIn } from '../../../targets/target.ts';
+import { isSameList } from '../../core/lists.ts';
 import { nsToMs } from '../../core/time.ts';
 import type { Cluster } from '../../environments/environment.ts';
 import { NEMESIS } from '../clients/open-client.ts';
@@ -21,8 +22,6 @@ const WRITES_TO_SETTLE = 3;
 const OTHER_REQUESTS: readonly string[] = ['snapshot', 'transfer'];
 
 const keyOf = (members: readonly NodeId[]): string => members.toSorted().join();
-const isSameList = (members: readonly NodeId[], other: readonly NodeId[] | undefined): boolean =>
-  members.length === other?.length && members.every((node, at) => node === other[at]);
 
 export class Quorums {
   readonly #cluster: Pick<Cluster, 'nodes' | 'status'>;

@@ -2,12 +2,15 @@
  * Finds the times of a history in which clients tried in vain to write, while the same nodes were out and no fault disturbed
  * the others. It does not decide whether those were a majority, or are to blame.
  */
+
 import { type FaultTimeline, faultEventOf, isHealing } from '../../../histories/faults.ts';
 import type { Op } from '../../../histories/op.ts';
+import type { FaultOp } from '../../../nemesis/faults.ts';
 import { isOperatorRequest } from '../../../nemesis/operator.ts';
 import { outageOf, sparesOthers } from '../../../nemesis/outage.ts';
 import { isProbeStep, PROBE_FAULT } from '../../../nemesis/probe.ts';
 import type { NodeId } from '../../../targets/runtime.ts';
+import { isSameList } from '../../core/lists.ts';
 import { nsToMs } from '../../core/time.ts';
 import type { ClusterProgress } from '../faults/progress.ts';
 
@@ -79,7 +82,8 @@ export class WriteGaps {
   }
 
   #followFaults(op: Op): void {
-    const [event, { timeline, nodes }] = [faultEventOf(op), this.#options];
+    const event = faultEventOf(op);
+    const { timeline, nodes } = this.#options;
     if (event === undefined && !isHealing(op)) return;
     // `liveness` judges the time after the healing. A user's fault that has no end may last until then.
     this.#hasEnded = event === undefined || (event.phase === 'once' && !isOperatorRequest(event));
@@ -89,7 +93,7 @@ export class WriteGaps {
     // The wait of a probe is judged instead, which names the former victim.
     const out = isProbe ? undefined : cleanlyOut(timeline, nodes);
     // Another fault of a node that is out already changes nothing for the others.
-    const isSame = out !== undefined && out.join() === this.#out?.join();
+    const isSame = out !== undefined && isSameList(out, this.#out);
     if (isSame && event !== undefined && event.phase !== 'once') return;
     if (event?.outcome !== undefined) this.#acting.delete(event.nemesis);
     else if (event?.decision !== undefined) this.#acting.add(event.nemesis);
@@ -130,7 +134,8 @@ export class WriteGaps {
   }
 
   #report(untilMs: number, isOver: boolean): void {
-    const [{ progress, onGap }, out] = [this.#options, this.#out];
+    const { progress, onGap } = this.#options;
+    const out = this.#out;
     if (out !== undefined && untilMs - this.#beganMs >= progress.limitMs) {
       for (const write of progress.openWrites) if (untilMs - write.invokedMs >= UNANSWERED_MS) this.#noteFailure(write);
       const failed = [...this.#failed];
@@ -140,7 +145,7 @@ export class WriteGaps {
       const lateFailures = failed.flatMap(([node, { lastMs }]) => lastMs.filter(isLate).map(() => node));
       if (untilMs - sinceMs >= progress.limitMs) onGap({ out, sinceMs, untilMs, failedAfterMs, lateFailures, isOver });
     }
-    if (isOver) this.#failed.clear();
+    if (isOver && this.#failed.size > 0) this.#failed.clear();
   }
 }
 
@@ -149,8 +154,14 @@ export function cleanlyOut(
   { active }: GapOptions['timeline'],
   nodes: readonly NodeId[],
 ): readonly NodeId[] | undefined {
-  const faults = active.map(({ event: { f, decision = null } }) => ({ f, value: decision }));
-  const outages = faults.map((fault) => outageOf(fault, nodes));
-  const out = nodes.filter((node) => outages.some((outage) => outage.isClean && outage.out.includes(node)));
-  return faults.every((fault, at) => outages[at]?.isClean || sparesOthers(fault, out)) ? out : undefined;
+  const taken: NodeId[] = [];
+  const others: FaultOp[] = [];
+  for (const { event } of active) {
+    const fault = { f: event.f, value: event.decision ?? null };
+    const outage = outageOf(fault, nodes);
+    if (outage.isClean) taken.push(...outage.out);
+    else others.push(fault);
+  }
+  const out = nodes.filter((node) => taken.includes(node));
+  return others.every((fault) => sparesOthers(fault, out)) ? out : undefined;
 }

@@ -151,13 +151,14 @@ async function judgeTrusted(
   const isStopped = stopsEarly && !report?.failedPart && all.some(isBroken) && hasEndedEarly(test, history);
   const needed = isStopped ? withOptionalUnknowns(all, exceptions.name) : all;
   const { valid, checkers, checklist } = checkedBy(report ? withExcuses(needed, history, report) : needed);
+  const outcomes = outcomesIn(history);
   return {
     valid,
     checkers: withSurroundings(checkers, test, history),
     checklist,
     ops,
     nemesis: Object.fromEntries(
-      withSteps(nemeses).map(({ name, bites }) => [name, nemesisCounts(history, name, bites)]),
+      withSteps(nemeses).map(({ name, bites }) => [name, nemesisCounts(outcomes, name, bites)]),
     ),
     operations,
   };
@@ -320,10 +321,10 @@ function withOptionalUnknowns(verdicts: readonly NamedVerdict[], wanted: string)
   });
 }
 
-function nemesisCounts(history: readonly Op[], name: string, noun: string): NemesisCounts {
+function nemesisCounts(outcomes: ReturnType<typeof outcomesIn>, name: string, noun: string): NemesisCounts {
   let [decisions, bites] = [0, 0];
   const effects: { [unit: string]: number } = {};
-  for (const { nemesis, phase, outcome } of outcomesIn(history)) {
+  for (const { nemesis, phase, outcome } of outcomes) {
     if (nemesis !== name) continue;
     // Healing also has effects, but no nemesis decided on it.
     if (phase !== 'heal') decisions++;

@@ -213,7 +213,9 @@ function injectedFaults(history: readonly Op[], { nemeses, plan }: Test): Tested
   const faults = new Map(planned.map(({ name }) => [name, NO_FAULTS]));
   const active = new Set<string>();
   for (const event of outcomesIn(history)) {
-    const [{ nemesis }, { bites, effects, detail }, begins] = [event, event.outcome, beginsFault(event)];
+    const { nemesis } = event;
+    const { bites, effects, detail } = event.outcome;
+    const begins = beginsFault(event);
     if (event.phase === 'heal' && units.has(nemesis) && !faults.has(nemesis)) continue;
     const { writesLost, bytesLost, rounds } = numbersIn(detail);
     // A power failure at the start of a fault counts its nodes as bites. One at the end follows failed syncs.

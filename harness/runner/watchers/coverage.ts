@@ -17,7 +17,8 @@ export type Situations = { readonly [situation: string]: SituationCount };
 export class Coverage {
   readonly #reached = new Map<string, { times: number; readonly under: { [family: string]: number } }>();
   readonly #timeline = new FaultTimeline();
-  #families: readonly string[] = [];
+  /** Those of the active faults. Undefined after a change, until a situation needs them. */
+  #families: readonly string[] | undefined;
 
   reached(situation: string): void {
     let counts = this.#reached.get(situation);
@@ -26,6 +27,7 @@ export class Coverage {
       this.#reached.set(situation, counts);
     }
     counts.times++;
+    this.#families ??= [...new Set(this.#timeline.active.map(({ event }) => event.family))];
     for (const family of this.#families) counts.under[family] = (counts.under[family] ?? 0) + 1;
   }
 
@@ -33,7 +35,7 @@ export class Coverage {
   record(op: Op): void {
     if (op.process !== 'nemesis') return;
     this.#timeline.record(op);
-    this.#families = [...new Set(this.#timeline.active.map(({ event }) => event.family))];
+    this.#families = undefined;
   }
 
   /** Number of faults that were started or changed so far. */

@@ -76,7 +76,8 @@ export class LeaderChanges implements Watcher {
 
   record(op: Op): void {
     if (op.process !== 'nemesis') return;
-    const [wait, isFault] = [waitOf(op), faultEventOf(op)?.decision !== undefined];
+    const wait = waitOf(op);
+    const isFault = faultEventOf(op)?.decision !== undefined;
     if (this.#isServed && (isFault || op.f === LOAD_OVER.f)) this.#settle();
     if (isFault || wait?.isMet === false) this.#isServed = false;
     if (wait?.for === SERVICE) this.#isServed = wait.isMet && this.#timeline.active.length === 0;
@@ -85,7 +86,8 @@ export class LeaderChanges implements Watcher {
   }
 
   see(node: NodeId, status: NodeStatus): void {
-    const [{ role, primary, term }, last] = [status, this.#last.get(node)];
+    const { role, primary, term } = status;
+    const last = this.#last.get(node);
     const shards = Array.isArray(status.shards) ? status.shards.map(String) : undefined;
     const isSame = last?.primary === primary && last.term === term && last.role === role;
     if ((isSame && last.shards?.join() === shards?.join()) || this.#watched.replicas?.includes(node) === false) return;
