@@ -16,7 +16,7 @@ packages_of() {
     # docker.io conflicts with the packages of Docker CE, which GitHub's machines have.
     containers) echo "$faults curl" && { has_engine || echo docker.io; } ;;
     browser) has_chromium || echo chromium ;;
-    simulation) echo "$databases" ;;
+    simulation) echo "$databases" && if is_full; then toolchains; fi ;;
   esac
 }
 
@@ -176,6 +176,8 @@ ALTERNATIVES=(
 
 part_simulation() {
   lane=$(size '' campaign) step 'campaign' harness campaign --runs "$(size 100 10)" --store "$work/store"
+  # The merge check only prints the ratio. The full run fails on a loss.
+  lane=$(size '' speed) step 'the speed beside the last release' npm run same-speed -- $(size '' --short)
   is_full || return 0
   for target in raft locks quorum; do
     for runs in 10 60 300; do

@@ -1,23 +1,17 @@
 /**
- * `npm run bench sim`: measures the speed of the simulation, the simulator's share of a run, the rate of tiny
- * runs, its memory in a long run, and the time to find all planted Raft bugs. Compare the shares rather than the times,
- * because times depend on the machine.
+ * `npm run bench sim`: measures the speed of one long run, the simulator's share of it, the memory in an hour, and the
+ * time to find all planted Raft bugs. `npm run same-speed` measures campaigns and the README's command.
  */
 import { Session } from 'node:inspector/promises';
 import { performance } from 'node:perf_hooks';
-import { execa } from 'execa';
-import { randomOf } from '../harness/core/random.ts';
 import { DEFAULTS } from '../harness/plan/plan.ts';
 import { planOf } from '../harness/plan/plan-of.ts';
 import type { TestResult } from '../harness/runner/result.ts';
 import { runTest } from '../harness/runner/run.ts';
-import { outcomeOrThrow, runMany, type Task } from '../harness/search/engine.ts';
 import { huntBug } from '../harness/search/hunt.ts';
-import { runPool } from '../harness/search/run-pool.ts';
 import { raftBugs } from '../targets/raft/bugs.ts';
 
 const REPETITIONS = 5;
-const TINY_RUNS = 1_000;
 const REFERENCE = { ...DEFAULTS, nemesis: 'partition' };
 
 const IDLE = 'idle';
@@ -25,8 +19,8 @@ const REST = 'runner, generators, history and the rest';
 /** By the file of a function, or by the name that the profiler gives to other work. */
 const PARTS: readonly (readonly [name: string, pattern: RegExp])[] = [
   ['the simulator: scheduler, network, hosts, disks', /\/dist\/harness\/environments\/sim\//],
+  ['MessagePack', /\/node_modules\/msgpackr\/|\/small-pack\.js/],
   ['the target', /\/dist\/targets\//],
-  ['MessagePack', /\/node_modules\/msgpackr\//],
   ['checkers', /\/dist\/checkers\/|^wasm:/],
   ['the garbage collector', /^\(garbage collector\)$/],
   [IDLE, /^\(idle\)$/],
@@ -37,8 +31,6 @@ const line = (what: string, figure: string): void => console.log(`${what.padEnd(
 await warmUp();
 await referenceRun();
 await shares();
-await tinyRuns();
-await wholeCommand();
 await hunt();
 await oneHour();
 
@@ -88,56 +80,6 @@ async function shares(): Promise<void> {
   console.log(`  Shares of the main thread's time in ${thousands(busy.length)} samples of warm runs`);
   for (const name of [...PARTS.map(([part]) => part), REST].filter((part) => part !== IDLE))
     line(`    ${name}`, `${((100 * busy.filter((part) => part === name).length) / busy.length).toFixed(0)} %`);
-}
-
-/** Most runs of a campaign are like these. They run in its workers, whose time for compiling code is included. */
-async function tinyRuns(): Promise<void> {
-  console.log('Tiny runs of Raft: 3 nodes, 1 to 6 s, 2 to 6 clients, 5 to 100 ops/s, one nemesis, checking included');
-  const pool = runPool(2);
-  const runs: { readonly events: number; readonly cpuMs: number }[] = [];
-  try {
-    for await (const finished of runMany(
-      Array.from({ length: TINY_RUNS }, (_, i) => tinyTask(i + 1)),
-      { pool },
-    )) {
-      const { valid, result, cpuMs = Number.NaN } = outcomeOrThrow(finished);
-      if (valid === false) throw new Error(`the tiny run with seed ${finished.task.plan.seed} is invalid`);
-      runs.push({ events: result?.counts.events ?? 0, cpuMs });
-    }
-  } finally {
-    await pool.close();
-  }
-  const perSecond = (some: typeof runs): string =>
-    thousands((1000 * some.length) / some.reduce((sum, { cpuMs }) => sum + cpuMs, 0));
-  line('  events per run (median)', thousands(median(runs.map(({ events }) => events))));
-  line(`  runs per CPU second, all ${thousands(TINY_RUNS)}`, perSecond(runs));
-  line('  runs per CPU second, the last quarter', perSecond(runs.slice(-TINY_RUNS / 4)));
-}
-
-function tinyTask(seed: number): Task {
-  const random = randomOf(seed).fork('bench/tiny');
-  const plan = planOf({
-    ...DEFAULTS,
-    seed,
-    nodes: 3,
-    timeLimitSeconds: random.between(1, 6),
-    concurrency: String(random.between(2, 6)),
-    rate: Math.round(5 * 20 ** random.float()),
-    nemesis: random.pick(['partition', 'kill', 'pause', 'packet']),
-    nemesisIntervalSeconds: 0.5,
-    failoverSeconds: 0,
-  });
-  return { plan, options: { keepsResult: true } };
-}
-
-async function wholeCommand(): Promise<void> {
-  const times: number[] = [];
-  for (let seed = 1; seed <= REPETITIONS; seed++) {
-    const startedAt = performance.now();
-    await execa(process.execPath, ['bin/harness.js', 'test', '--nemesis', 'partition', '--seed', String(seed)]);
-    times.push(performance.now() - startedAt);
-  }
-  line('Whole command with start-up and storing (goal 2 s)', `${(median(times) / 1000).toFixed(2)} s`);
 }
 
 async function hunt(): Promise<void> {

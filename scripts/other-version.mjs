@@ -1,11 +1,12 @@
 /** Checks out and builds another commit of this repository in a temporary folder, to compare it with this version. */
 import { spawnSync } from 'node:child_process';
-import { existsSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
+import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 export const root = fileURLToPath(new URL('..', import.meta.url));
+const CORE = 'dist/checkers/linearizable/core.wasm';
 
 /**
  * Calls `compare` with the folder of the built commit, and an empty temporary folder. Removes both afterwards.
@@ -28,11 +29,28 @@ export async function withOtherVersion(commit, compare) {
   }
 }
 
-/** The other version shares the installed packages if both need the same ones. */
+/** Says why `withOtherVersion` cannot get this version, or returns undefined. */
+export function obstacleTo(version) {
+  if (existsSync(path.resolve(version, 'dist')) || commitOf(version, root) !== '') return undefined;
+  return `${version} is neither a built checkout nor a commit of this clone; a shallow clone needs git fetch --unshallow`;
+}
+
+/** Empty if there is no such commit. */
+export function commitOf(name, cwd) {
+  const words = ['rev-parse', '--verify', '--quiet', `${name}^{commit}`];
+  return spawnSync('git', words, { cwd, encoding: 'utf8' }).stdout?.trim() ?? '';
+}
+
+/** The other version shares the installed packages if they include all that it needs. */
 function buildIn(directory) {
-  const lock = (at) => readFileSync(path.join(at, 'package-lock.json'), 'utf8');
-  if (lock(directory) === lock(root)) {
+  const [needed, installed] = [directory, root].map(
+    (at) => JSON.parse(readFileSync(path.join(at, 'package-lock.json'), 'utf8')).packages,
+  );
+  if (Object.keys(needed).every((name) => name === '' || needed[name].version === installed[name]?.version)) {
     symlinkSync(path.join(root, 'node_modules'), path.join(directory, 'node_modules'));
+    // The slowest step of a build. It is skipped if the hash fits the sources of that version.
+    for (const file of [CORE, `${CORE}.sha256`])
+      if (existsSync(path.join(root, file))) cpSync(path.join(root, file), path.join(directory, file));
     run(process.execPath, ['scripts/build.mjs'], directory);
   } else run('npm', ['ci'], directory);
 }

@@ -3,25 +3,21 @@
  * other exit code and each lost JSON field. Exit code 1 if they are not exactly the corrected results of corrected.ts,
  * and 2 if rows are still to do.
  */
-import { spawnSync } from 'node:child_process';
-import { existsSync, realpathSync } from 'node:fs';
+import { realpathSync } from 'node:fs';
 import path from 'node:path';
 import { parseArgs } from 'node:util';
 import { compareRows } from '../dist/harness/testing/releases/comparison/compare.js';
 import { CORRECTED, LAST_RELEASE } from '../dist/harness/testing/releases/comparison/corrected.js';
 import { rowsOfBoth } from '../dist/harness/testing/releases/comparison/rows.js';
 import { Side } from '../dist/harness/testing/releases/comparison/side.js';
-import { root, withOtherVersion } from './other-version.mjs';
+import { commitOf, obstacleTo, root, withOtherVersion } from './other-version.mjs';
 
 const BAD_ARGUMENTS = 254;
 const SAVED = path.join(root, '.ci/results/same-verdicts');
 
 const { version, only, minutes, again } = readArguments();
-const isBuilt = existsSync(path.resolve(version, 'dist'));
-if (!isBuilt && commitOf(version, root) === '')
-  refuse(
-    `${version} is neither a built checkout nor a commit of this clone; a shallow clone needs git fetch --unshallow`,
-  );
+const obstacle = obstacleTo(version);
+if (obstacle !== undefined) refuse(obstacle);
 process.exitCode = await withOtherVersion(version, compare);
 
 async function compare(other) {
@@ -40,12 +36,6 @@ async function compare(other) {
     hasTime: () => Date.now() < endMs,
     print: console.log,
   });
-}
-
-/** Empty if there is no such commit. */
-function commitOf(name, cwd) {
-  const words = ['rev-parse', '--verify', '--quiet', `${name}^{commit}`];
-  return spawnSync('git', words, { cwd, encoding: 'utf8' }).stdout?.trim() ?? '';
 }
 
 function readArguments() {

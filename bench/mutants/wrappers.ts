@@ -34,9 +34,9 @@ export const isWrapper = (target: string): boolean => BUILDERS.has(target);
 export const isOfLibrary = (file: string): boolean => file.startsWith(`${RAFT_MODULE}/`);
 
 /** The texts of the files that a mistake of this target can change, by their names in mistakes. */
-export function wrapperSources(target: string, file = ''): Map<string, string> {
+export function wrapperSources(target: string, file = '', checkout = ROOT): Map<string, string> {
   const example = dirname(target);
-  const own = sourcesIn(join(ROOT, example), example);
+  const own = sourcesIn(join(checkout, example), example);
   if (example !== GO_EXAMPLE || !isOfLibrary(file)) return new Map(own);
   const module: { Dir: string } = JSON.parse(run(join(ROOT, example), 'go', 'mod', 'download', '-json', RAFT_MODULE));
   return new Map([...own, ...sourcesIn(module.Dir, RAFT_MODULE)]);
@@ -48,8 +48,8 @@ function sourcesIn(folder: string, prefix: string): readonly (readonly [file: st
 }
 
 /** Returns the path of the target file in the built copy. Throws UserError if it does not build. */
-export function builtWrapper(target: string, mutant?: Mutant): string {
-  const sources = wrapperSources(target, mutant?.file);
+export function builtWrapper(target: string, mutant?: Mutant, checkout = ROOT): string {
+  const sources = wrapperSources(target, mutant?.file, checkout);
   if (mutant !== undefined) sources.set(mutant.file, mutated(mutant, sources.get(mutant.file) ?? ''));
   const copy = join(CACHE, hashOf(JSON.stringify([...sources])).slice(0, 12));
   if (existsSync(copy)) return join(copy, basename(target));

@@ -1,5 +1,5 @@
 /**
- * Measures the checker and the simulation of the version in the given folder, for same-speed.mjs. Prints the shortest
+ * Measures the checker of the version in the given folder, for same-speed.mjs. Prints the shortest
  * milliseconds of each measurement as JSON.
  */
 import path from 'node:path';
@@ -10,7 +10,6 @@ const REPETITIONS = 25;
 const [version] = process.argv.slice(2);
 const load = (file) => import(pathToFileURL(path.join(version, 'dist', file)).href);
 const { checkLinearizable, modelFor } = await load('checkers/index.js');
-const { DEFAULTS, planOf, runTest } = await load('harness/index.js');
 
 // Unique values have an algorithm of their own for each model. Few values need the general search.
 const UNIQUE = ['register', 'cas-register', 'fifo-queue', 'stack', 'priority-queue', 'set'];
@@ -28,8 +27,6 @@ const best = {};
 for (let i = 0; i < REPETITIONS; i++) {
   for (const { name, model, operations } of histories)
     await measure(name, () => checkLinearizable(operations, modelFor(model), { explain: false }));
-  const plan = planOf({ ...DEFAULTS, nemesis: 'partition', seed: 1, timeLimitSeconds: 10 });
-  await measure('simulation of raft, 10 s', () => runTest(plan, { store: null }));
 }
 console.log(JSON.stringify(best));
 
