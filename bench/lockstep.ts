@@ -1,6 +1,7 @@
 /**
  * `npm run bench lockstep -- speed|repeat|find TARGET [--seeds N] [--seconds N]` measures a built target with `lockstep`.
  * `speed` has one `--seed`, and compares with the built checkout `--against FOLDER`, which may get its own `--against-target`.
+ * With `--runs N`, both make so many runs, however long they take.
  * All times are processor times of the harness and the program together, which only Linux gives.
  */
 import { createHash } from 'node:crypto';
@@ -21,13 +22,14 @@ import { planOf } from '../harness/plan/plan-of.ts';
 import { runTest } from '../harness/runner/run.ts';
 import { sameThreadPool } from '../harness/search/run-pool.ts';
 import type { Target } from '../targets/target.ts';
-import { compareSpeeds } from './lockstep/speed.ts';
+import { compareSpeeds, type Share } from './lockstep/speed.ts';
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
   options: {
     seeds: { type: 'string' },
     seconds: { type: 'string' },
+    runs: { type: 'string' },
     seed: { type: 'string', default: '1' },
     against: { type: 'string' },
     'against-target': { type: 'string' },
@@ -43,10 +45,12 @@ const seeds = (fallback: number) => Array.from({ length: Number(values.seeds ?? 
 await lookUp('mode', { speed, repeat, find }, mode)();
 
 function speed(): Promise<void> {
-  const { against, 'against-target': target = file, seed, seconds = 15 } = values;
+  const { against, 'against-target': target = file, seed, runs, seconds = 15 } = values;
   const other = against === undefined ? [] : [{ name: against, root: resolve(against), target }];
   const own = { name: 'this version', root: join(import.meta.dirname, '../..'), target: file };
-  return compareSpeeds([...other, own], Number(seed), Number(seconds));
+  const share: Share =
+    runs === undefined ? { unit: 'ms', amount: 1e3 * Number(seconds) } : { unit: 'runs', amount: Number(runs) };
+  return compareSpeeds([...other, own], Number(seed), share);
 }
 
 /** Compares the history and all messages of each seed between two sets of processes, which take the seeds in opposite orders. */

@@ -12,16 +12,26 @@ export interface Version {
 
 const SIDE = fileURLToPath(new URL('campaign-side.js', import.meta.url));
 
-/** Each version gets the same processor time. A ratio compares it with the first one. */
-export async function compareSpeeds(versions: readonly Version[], seed: number, seconds: number): Promise<void> {
+/** What each version gets. With equal time, the faster one also makes later runs, in code that is warmer. */
+export interface Share {
+  readonly unit: 'ms' | 'runs';
+  readonly amount: number;
+}
+
+/** A ratio compares a version with the first one. */
+export async function compareSpeeds(
+  versions: readonly Version[],
+  seed: number,
+  { unit, amount }: Share,
+): Promise<void> {
   const sides = [];
   for (const { name, root, target } of versions) {
     const child = fork(SIDE, [root, target, String(seed)]);
     sides.push({ name, child, totals: await totalsOf(child) });
   }
   for (;;) {
-    const next = sides.reduce((a, b) => (b.totals.ms < a.totals.ms ? b : a));
-    if (next.totals.ms >= 1e3 * seconds) break;
+    const next = sides.reduce((a, b) => (b.totals[unit] < a.totals[unit] ? b : a));
+    if (next.totals[unit] >= amount) break;
     next.child.send('run');
     next.totals = await totalsOf(next.child);
   }
@@ -32,7 +42,7 @@ export async function compareSpeeds(versions: readonly Version[], seed: number, 
     const rate = (1e3 * steps) / ms;
     const ratio = first === undefined ? '' : `, ${(rate / first).toFixed(2)} times as many`;
     const [own, other] = [harnessMs, ms - harnessMs].map((part) => Math.round((1e3 * part) / steps));
-    const detail = `${runs} runs in ${(ms / 1e3).toFixed(1)} s; a step takes ${own} µs in the harness, and ${other} µs in the program`;
+    const detail = `${runs} runs with ${steps} steps in ${(ms / 1e3).toFixed(1)} s; a step takes ${own} µs in the harness, and ${other} µs in the program`;
     console.log(`${name}: ${Math.round(rate)} steps/s${ratio} (${detail})`);
     first ??= rate;
   }
