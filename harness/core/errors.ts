@@ -136,3 +136,12 @@ export function unlessRefused<T>(read: () => T): T | undefined {
     throw error;
   }
 }
+
+/** For an expected outcome, such as a timeout. Only its message is recorded, and a stack costs more than the request. */
+export function withoutStack(Kind: new (message: string) => Error, message: string): Error {
+  const { stackTraceLimit } = Error;
+  Error.stackTraceLimit = 0;
+  const error = new Kind(message);
+  Error.stackTraceLimit = stackTraceLimit;
+  return error;
+}

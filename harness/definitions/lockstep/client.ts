@@ -6,7 +6,7 @@ import type { Invocation } from '../../../histories/op.ts';
 import type { Lockstep, NemesisContext, OperatorDefinition } from '../../../targets/definition.ts';
 import type { Network, NodeId, Runtime } from '../../../targets/runtime.ts';
 import { type AnyClient, DidNotHappen, type Opening } from '../../../targets/target.ts';
-import { ClientMistake, excerptOf } from '../../core/errors.ts';
+import { ClientMistake, excerptOf, withoutStack } from '../../core/errors.ts';
 import { type Json, objectOf } from '../../core/json.ts';
 import { sleep } from '../../core/sleep.ts';
 import { nsToMs } from '../../core/time.ts';
@@ -47,10 +47,10 @@ class Requests {
       const { node } = route;
       const reply = await this.#send(node, invocation, leftMs());
       if (reply?.type === 'ok') return reply.value;
-      if (reply?.type === 'fail') throw new DidNotHappen(reply.error ?? 'refused');
+      if (reply?.type === 'fail') throw withoutStack(DidNotHappen, reply.error ?? 'refused');
       route.node = reply?.to ?? peers[(peers.indexOf(node) + 1) % peers.length] ?? node;
-      if (reply === undefined) throw new Error(`no answer from ${node} within ${timeoutMs} ms`);
-      if (reply.type === 'unknown') throw new Error(reply.error ?? `${node} does not know the outcome`);
+      if (reply === undefined) throw withoutStack(Error, `no answer from ${node} within ${timeoutMs} ms`);
+      if (reply.type === 'unknown') throw withoutStack(Error, reply.error ?? `${node} does not know the outcome`);
       if (route.isFixed) break;
       asked.add(node);
       if (reply.to && !asked.has(reply.to)) continue;
@@ -61,7 +61,7 @@ class Requests {
       await this.wait(backoffMs);
       backoffMs = Math.min(2 * backoffMs, BACKOFF_MS.longest);
     }
-    throw new DidNotHappen('each node that was asked has answered with redirect');
+    throw withoutStack(DidNotHappen, 'each node that was asked has answered with redirect');
   }
 
   wait(ms: number): Promise<void> {
@@ -106,12 +106,13 @@ export class LockstepClient implements AnyClient {
   }
 
   async invoke(invocation: Invocation): Promise<Json> {
-    const [{ f, value }, { reads, rules }] = [invocation, this.#workload];
+    const { f, value } = invocation;
+    const { reads, rules } = this.#workload;
     const route = f === 'whoLeads' ? { node: String(objectOf(value).node), isFixed: true } : this.#route;
     const answer = await this.#requests.call(route, invocation, this.#timeoutMs).catch((error: Error) => {
       // The checker `expiry` would take a text such as "database is locked" for a refusal of the lock.
-      if (error instanceof DidNotHappen && rules === LEASES) throw new DidNotHappen('not served');
-      throw reads.includes(f) ? new DidNotHappen(error.message) : error;
+      if (error instanceof DidNotHappen && rules === LEASES) throw withoutStack(DidNotHappen, 'not served');
+      throw reads.includes(f) ? withoutStack(DidNotHappen, error.message) : error;
     });
     this.answeredBy = route.node;
     const result = outputOf(invocation, answer, rules);

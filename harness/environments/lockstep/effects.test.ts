@@ -14,6 +14,9 @@ test.each(['{"step":N,"effects":[E]}', '{"effects": [E], "step": N}'])(
     const line = (step: string) => form.replace('N', step).replace('E', '{"effect":"cancel","name":"t"}');
     expect(effectsIn(line('1'), 1)).toBe(effectsIn(line('12'), 12));
     expect(() => effectsIn(line('12'), 2)).toThrow('answered step 12 in step 2');
+    expect(effectsIn(line('0'), 0)).toBe(effectsIn(line('100'), 100));
+    expect(() => effectsIn(line('2'), 12)).toThrow('answered step 2 in step 12');
+    expect(() => effectsIn(line(''), 0)).toThrow('exactly one line');
     expect(() => effectsIn(line('02'), 2)).toThrow('exactly one line');
   },
 );

@@ -93,15 +93,26 @@ export function effectsIn(line: string, step: number): readonly Effect[] {
   return effects;
 }
 
-const STEP_FIRST = /^\{"step": ?(0|[1-9]\d{0,14}),/;
-const STEP_LAST = /"step": ?(0|[1-9]\d{0,14})\}$/;
-
 /** Undefined unless the line begins or ends with this step. The rest keeps its comma, which tells the two forms apart. */
 function withoutStep(line: string, step: number): string | undefined {
-  const first = STEP_FIRST.exec(line);
-  if (first !== null) return Number(first[1]) === step ? line.slice(first[0].length - 1) : undefined;
-  const last = STEP_LAST.exec(line);
-  return last !== null && Number(last[1]) === step && line[0] === '{' ? line.slice(0, last.index) : undefined;
+  const isFirst = line.startsWith('{"s');
+  const end = isFirst ? line.indexOf(',') : line.length - 1;
+  const start = startOfStep(line, end, step);
+  if (isFirst) return start === 1 ? line.slice(end) : undefined;
+  return start > 0 && line[0] === '{' && line[end] === '}' ? line.slice(0, start) : undefined;
+}
+
+const STEP = '"step":';
+const ZERO = 0x30;
+
+/** Where the field with this step begins, if it ends before `end`, and otherwise -1. */
+function startOfStep(line: string, end: number, step: number): number {
+  let at = end;
+  for (let rest = step; rest > 0 || at === end; rest = Math.floor(rest / 10)) {
+    if (line.charCodeAt(--at) !== ZERO + (rest % 10)) return -1;
+  }
+  at -= STEP.length + (line[at - 1] === ' ' ? 1 : 0);
+  return line.startsWith(STEP, at) ? at : -1;
 }
 
 function readEffects(line: string, step: number): readonly Effect[] {

@@ -13,22 +13,25 @@ export type Reply = {
   readonly to?: string | null;
 };
 
-/** Bytes that keep their text and name, because a message is read three times. Copies that faults make have neither. */
-type Message = Uint8Array & { text?: string; name?: string | undefined };
+/** Bytes that keep what they were made from, because a message is read three times. Copies that faults make do not. */
+type Message = Uint8Array & { text?: string; name?: string | undefined; value?: Json | undefined };
 
-export function messageOf(text: string, name: string | undefined): Uint8Array {
+export function messageOf(text: string, name: string | undefined, value?: Json): Uint8Array {
   const message: Message = Buffer.from(text);
   message.text = text;
   message.name = name;
+  message.value = value;
   return message;
 }
 
-export const encode = (message: Request | Reply): Uint8Array => messageOf(stringifyJson(message), message.type);
+/** The value of `ok` goes into the history. It is parsed again, so that it is as in a stored run: -0 becomes 0. */
+export const encode = (message: Request | Reply): Uint8Array =>
+  messageOf(stringifyJson(message), message.type, message.type === 'ok' ? undefined : message);
 
 export const textOf = (bytes: Message): string =>
   bytes.text ?? Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString();
 
-export const decode = (bytes: Uint8Array): Json => parseJson(textOf(bytes));
+export const decode = (bytes: Message): Json => bytes.value ?? parseJson(textOf(bytes));
 
 export function messageName(bytes: Message): string | undefined {
   if (bytes.text !== undefined) return bytes.name;

@@ -193,8 +193,10 @@ export class LockstepNode implements HostedNode {
 
   #setTimer(name: string, ms: number | undefined): void {
     this.#timers.get(name)?.cancel();
-    this.#timers.delete(name);
-    if (ms === undefined) return;
+    if (ms === undefined) {
+      this.#timers.delete(name);
+      return;
+    }
     const fire = (): void => {
       this.#timers.delete(name);
       this.#step(`"event":"timer","name":${quoted(name)}`);

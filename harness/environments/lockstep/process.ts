@@ -26,6 +26,8 @@ const MAX_MIB = 16;
 const MAX_BYTES = MAX_MIB * 2 ** 20;
 /** The first step includes the start of a virtual machine or a compiler. */
 const FIRST_STEP_FACTOR = 3;
+/** PIPE_BUF: a pipe takes so many bytes whole, or none of them. */
+const ATOMIC_BYTES = process.platform === 'linux' ? 4_096 : 512;
 const [HEARTBEAT, LINE_FEED] = [0, 10];
 
 /**
@@ -40,7 +42,6 @@ echo $? >&3
 kill -9 0`;
 
 const buffer = Buffer.allocUnsafe(64 * 1024);
-const outgoing = Buffer.allocUnsafe(64 * 1024);
 const neverNotified = new Int32Array(new SharedArrayBuffer(4));
 
 export class LockstepProcess {
@@ -127,13 +128,14 @@ export class LockstepProcess {
   }
 
   #write(line: string): void {
+    const { input } = this.#files;
+    const text = `${line}\n`;
     // A character has at most three bytes.
-    const bytes = 3 * line.length < outgoing.length ? outgoing : Buffer.allocUnsafe(Buffer.byteLength(line) + 1);
-    const size = bytes.write(line) + 1;
-    bytes[size - 1] = LINE_FEED;
-    for (let written = 0; written < size; ) {
+    const bytes = 3 * text.length > ATOMIC_BYTES ? Buffer.from(text) : undefined;
+    for (let written = 0; ; ) {
       try {
-        written += writeSync(this.#files.input, bytes, written, size - written);
+        written += bytes === undefined ? writeSync(input, text) : writeSync(input, bytes, written);
+        if (bytes === undefined || written === bytes.length) return;
       } catch (error) {
         if (codeOf(error) === 'EPIPE') return;
         if (codeOf(error) !== 'EAGAIN') throw error;
@@ -148,7 +150,10 @@ export class LockstepProcess {
     for (let total = 0, missing = lines; total <= MAX_BYTES; this.#checkLimits()) {
       const size = this.#read();
       if (size === 0) return undefined;
-      if (total === 0 && lines === 1 && isOneLine(size)) return buffer.toString(undefined, 0, size - 1);
+      if (total === 0 && lines === 1 && buffer[size - 1] === LINE_FEED) {
+        const line = buffer.toString(undefined, 0, size - 1);
+        if (!line.includes('\n') && !line.includes('\0')) return line;
+      }
       const chunk = buffer.subarray(0, size);
       const part = chunk.includes(HEARTBEAT) ? chunk.filter((byte) => byte !== HEARTBEAT) : Buffer.from(chunk);
       total += part.length;
@@ -210,13 +215,6 @@ export const strayOutput = (line: string): ProtocolError =>
   new ProtocolError(
     `wrote ${excerptOf(line)}: answer with exactly one line, such as {"step":0,"effects":[]}, and print all else to the standard error`,
   );
-
-/** Whether `buffer` has one whole line and no heartbeat. */
-function isOneLine(size: number): boolean {
-  let at = 0;
-  while (at < size && (buffer[at] as number) > LINE_FEED) at++;
-  return at === size - 1 && buffer[at] === LINE_FEED;
-}
 
 function onlyLine(text: string): string {
   const end = text.indexOf('\n');
