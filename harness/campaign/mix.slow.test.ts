@@ -212,9 +212,9 @@ describe('the ways', () => {
   );
 
   test.each([
-    ['register', ['drifting', 'pausing', 'skewing', 'stuttering']],
+    ['register', ['drifting', 'pausing', 'reconfiguring', 'skewing', 'stuttering']],
     ['leadership', []],
-  ])('for pauses and clocks have their fault, or are left out: %s', (workload, expected) => {
+  ])('with a focus have their fault, or are left out: %s', (workload, expected) => {
     const runs = runsOf(entriesFor({ target: ['raft'], workload: [workload] }), 200).filter(({ way }) => way?.focus);
     expect([...new Set(runs.map(({ way }) => way?.name))].sort()).toEqual(expected);
     for (const { plan, way } of runs) expect(plan.nemesis).toContain(way?.focus?.family);

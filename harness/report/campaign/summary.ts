@@ -237,6 +237,7 @@ const WAY_TEXTS = new Map([
   ['skewing', 'with clock skew'],
   ['drifting', 'with clock drift'],
   ['stuttering', 'with many short pauses'],
+  ['reconfiguring', 'with many changes of members'],
   ['killing', 'with kills'],
   ['partitioning', 'with partitions'],
   ['crashing', 'with crashes at writes or answers'],

@@ -314,7 +314,9 @@ function examples(tree: string, folder: string): Rows {
     };
   });
   const others = files.filter(
-    (path) => /^examples\/(?!field\/|threaded-server\/).*\/target\.\w+$/.test(path) && !EXAMPLE_LINES.map(fileIn).includes(path),
+    (path) =>
+      /^examples\/(?!field\/|threaded-server\/).*\/target\.\w+$/.test(path) &&
+      !EXAMPLE_LINES.map(fileIn).includes(path),
   );
   return [...rows, ...others.map((name) => ({ name, words: [], obstacle: 'example-lines.ts has no line for it' }))];
 }
