@@ -1,13 +1,14 @@
-/** Two classic mistakes about time in the built-in targets, which the simplest commands have to find. */
+/** Classic mistakes in the built-in targets, which the simplest commands have to find. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { drawRun } from '../../harness/campaign/campaign.ts';
 import { entriesOf } from '../../harness/campaign/entries.ts';
 import { shortPlans } from '../../harness/campaign/short-plans.ts';
 import { targetNamed } from '../../harness/definitions/names.ts';
-import { DEFAULTS, type TestPlan } from '../../harness/plan/plan.ts';
+import { DEFAULTS, defaultsFor, type TestPlan } from '../../harness/plan/plan.ts';
 import { planOf } from '../../harness/plan/plan-of.ts';
 import { build } from '../../harness/testing/built.ts';
-import { mutantOf } from './data.ts';
+import { inGate } from '../../harness/testing/rows.ts';
+import { MISTAKES, mutantOf, writtenMistakes } from './data.ts';
 import { runWith, Side } from './side.ts';
 
 beforeAll(build);
@@ -41,4 +42,19 @@ test('the first runs of a night show that locks expire by the wall clock', async
   const { plan } = runs.findLast((run) => run.plan.target === 'locks') ?? expect.unreachable();
   const edit = { search: 'return «this.#clock.monotonic() / 1e6»;', replace: 'this.#clock.wall()' };
   expect(await isFound([plan], { target: 'locks', file: 'targets/locks/machine.ts', ...edit })).toBe(true);
+});
+
+const AIMED = { nodes: 3, concurrency: '3', rate: 15, keyCount: 1, opTimeoutSeconds: 1, failFast: true };
+
+test.for([
+  ['append-before-snapshot-refused', ',operator:snapshot@1', { 'check-quorum': 'off' }],
+  ['snapshot-offset-never-goes-back', ',operator:snapshot@1', { 'check-quorum': 'off', 'chunk-bytes': 32 }],
+  ['repeated-store-answered-at-once', '', {}],
+] as const)('the adversary finds %s', inGate(/append/), async ([name, requests, settings]) => {
+  const mistakes = writtenMistakes(`${MISTAKES}/standstills-and-snapshots.json`);
+  const mistake = mistakes.find(({ id }) => id === name) ?? expect.unreachable();
+  const [{ target }, nemesis] = [mistake, `adversary:steps=1200@30${requests}`];
+  const options = { ...defaultsFor(targetNamed(target)), ...AIMED, target, nemesis, settings };
+  const plans = Array.from({ length: 150 }, (_, seed) => planOf({ ...options, seed }));
+  expect(await isFound(plans, mistake)).toBe(true);
 });

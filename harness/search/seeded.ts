@@ -111,7 +111,8 @@ class SeededSearch {
   async findsStall(): Promise<boolean> {
     const original = this.best;
     const { plan } = original;
-    if (withAnyPlace(plan.nemesis) !== plan.nemesis) return true;
+    const hasStall = (): boolean => this.#faults.some(({ event }) => lastingStallIn(event));
+    if (withAnyPlace(plan.nemesis) !== plan.nemesis) return hasStall();
     const stalls = this.#faults.flatMap(({ event }) => lastingStallIn(event) ?? []).reverse();
     const others = plan.nemesis.split(',').filter((entry) => !isStall(entry));
     const failsWith = (entries: readonly string[], attempt = 0): Promise<boolean> => {
@@ -119,7 +120,6 @@ class SeededSearch {
       const wanted = { nemesis: entries.join(',') || 'none', seed: plan.seed + attempt, timeLimitSeconds };
       return this.fails({ ...plan, ...wanted, failFast: true }, { mayGrow: true });
     };
-    const hasStall = (): boolean => this.#faults.some(({ event }) => lastingStallIn(event));
     const suspects = stalls.filter(({ alone }, at) => stalls.findIndex((one) => one.alone === alone) === at);
     for (const [tried, { alone: suspect, control }] of suspects.entries()) {
       if (tried >= STALLS.sureSuspects && !this.#mayGoOn()) break;

@@ -27,7 +27,7 @@ export class Moves {
   strategy: Strategy = strategyOf(0, []);
   hasHadLeader = false;
   minority: readonly NodeId[] = [];
-  #delays: Delays = { latencyMs: 0, syncMs: 0 };
+  delays: Delays = { latencyMs: 0, syncMs: 0 };
   readonly #context: ReactionContext;
   readonly #means: readonly Means[];
   readonly #nodes: readonly NodeId[];
@@ -117,9 +117,9 @@ export class Moves {
   }
 
   slowDown({ latencyMs, syncMs }: Delays): void {
-    if (latencyMs === this.#delays.latencyMs && syncMs === this.#delays.syncMs) return;
-    this.#delays = { latencyMs, syncMs };
-    if (latencyMs + syncMs > 0) this.strikes.start('slow', this.#delays);
+    if (latencyMs === this.delays.latencyMs && syncMs === this.delays.syncMs) return;
+    this.delays = { latencyMs, syncMs };
+    if (latencyMs + syncMs > 0) this.strikes.start('slow', this.delays);
     else this.strikes.stop('slow');
   }
 
@@ -143,7 +143,7 @@ export class Moves {
 
   /** The time of one message, or of a few in a row. */
   messageTimes(): number {
-    return spread(0.6, 4 + 4 * this.strategy.latencyMs, this.#random);
+    return spread(0.6, 4 + 4 * this.delays.latencyMs, this.#random);
   }
 
   timeouts(low: number, high: number): number {

@@ -15,7 +15,7 @@ const MAX_OPEN_BEFORE_BURST = 6;
 export class Probes {
   /** False until a visitor's write has succeeded, and after one was not even sent, as to a node that is no contact. */
   canWrite = false;
-  /** True once a node that does not lead has accepted a write. */
+  /** True once a write that was sent to a follower has succeeded, be it after a redirect. */
   followersServe = false;
   readonly #context: ReactionContext;
   readonly #leaders: ReadonlySet<NodeId>;

@@ -82,7 +82,7 @@ export class Recoveries {
   }
 
   /**
-   * Leaves a bare majority with this node and the leader, until it accepts a write. If followers serve clients, the write
+   * Leaves a bare majority with this node and the leader, until it accepts a write. If writes at followers succeed, the write
    * goes to this node, which may acknowledge entries and never apply them. Without a success, the load ends in that
    * state, for the probe to judge. Any further fault could end the standstill by an election.
    */
@@ -168,7 +168,7 @@ export class Recoveries {
   #stall(node: NodeId, event: NodeEvent): void {
     const [moves, random] = [this.#moves, this.#random];
     const delayMs = Math.ceil(moves.shortTimeouts(8, 24));
-    const arrival = { event, lagMs: 4 + 3 * moves.strategy.latencyMs + moves.messageTimes() };
+    const arrival = { event, lagMs: 4 + 3 * moves.delays.latencyMs + moves.messageTimes() };
     const fields = { fault: 'slow-sync', nodes: [node], delayMs };
     if (!moves.strikes.startFor(arrival.lagMs, 'disk:slow-sync', fields, { event, lagMs: instantMs(random) })) return;
     if (moves.mayUse('partition') && random.chance(0.5)) moves.splitOff([node], arrival);

@@ -66,7 +66,7 @@ const USUAL = {
   /** The longest mean delays of all messages and of all syncs. */
   latencyMs: [0, 0, 10],
   syncMs: [0, 0, 0, 20],
-  /** The probabilities that all messages, and that all syncs of a round take nearly as long as a timer of the nodes. */
+  /** With 1, all messages or all syncs take about as long as a timer of the nodes. Each round draws that time anew. */
   slowMessages: [0],
   slowSyncs: [0],
   /** The probability that the wall clock of a node jumps when it is isolated. */
@@ -102,8 +102,8 @@ const NEEDED_MEANS: { readonly [field in keyof Values]?: readonly Means[] } = {
 
 interface Theme extends Partial<Values> {
   readonly weight: number;
-  /** All that it does not name is off. */
-  readonly isPure?: true;
+  /** All that it does not name is off, so it is drawn only with all of these means. */
+  readonly pureWith?: readonly Means[];
   /** A strategy takes three of these. */
   readonly actions: readonly Action[];
 }
@@ -174,7 +174,7 @@ const THEMES: { readonly [name: string]: Theme } = {
     floods: [0, 0.4],
     lags: [0, 0.4, 0.4],
     latencyMs: [0, 30],
-    slowMessages: [0, 0.7],
+    slowMessages: [0, 0, 1],
   },
   // Faults outlast timeouts and leases.
   deadlines: {
@@ -186,7 +186,7 @@ const THEMES: { readonly [name: string]: Theme } = {
     withClients: [0, 1],
     holds: [0, 0.4],
     deadlines: [0, 0.3, 0.6],
-    slowMessages: [0, 0.7],
+    slowMessages: [0, 0, 1],
   },
   // Followers fall behind and return, and faults wait for what is rare, such as their way to catch up.
   recoveries: {
@@ -207,7 +207,7 @@ const THEMES: { readonly [name: string]: Theme } = {
   // The same alone, because a copy of an old message or a new leader ends most standstills.
   standstills: {
     weight: 7,
-    isPure: true,
+    pureWith: ['partition', 'kill'],
     actions: [],
     rare: [0, 0.7, 0.7],
     laggards: [1],
@@ -218,14 +218,15 @@ const THEMES: { readonly [name: string]: Theme } = {
   // Retries overtake a slow sync, and all nodes fail right after an answer. Clients with sessions are paused there.
   answers: {
     weight: 3,
-    isPure: true,
+    pureWith: ['power', 'disk'],
     actions: [],
     blackouts: [1],
     answered: [1],
     routine: [0.3],
     roundAnswers: [4, 8],
     bursts: [1],
-    slowSyncs: [0, 0.9],
+    syncMs: [20],
+    slowSyncs: [0, 1],
   },
   mixed: { weight: 2, actions: ALL_ACTIONS },
 };
@@ -241,18 +242,20 @@ const FEW_MEANS = 2;
 export function strategyOf(seed: number, means: readonly Means[]): Strategy {
   const random = randomOf(seed).fork('strategy');
   const has = (needs = means): boolean => needs.some((one) => means.includes(one));
-  const themes = Object.entries(THEMES).flatMap((entry) => Array.from({ length: entry[1].weight }, () => entry));
+  const themes = Object.entries(THEMES)
+    .filter(([, { pureWith = [] }]) => pureWith.every((one) => means.includes(one)))
+    .flatMap((entry) => Array.from({ length: entry[1].weight }, () => entry));
   const [name, theme] = random.pick(themes);
   const draw = (field: keyof Values): number => {
     if (!has(NEEDED_MEANS[field])) return 0;
-    const values = theme[field] ?? (theme.isPure ? [0] : USUAL[field]);
+    const values = theme[field] ?? (theme.pureWith ? [0] : USUAL[field]);
     const isWanted = means.length <= FEW_MEANS && (field in NEEDED_MEANS || !has(['partition']));
     const positive = [values, USUAL[field]].map((some) => some.filter(Boolean)).find((some) => some.length > 0);
     return random.pick(isWanted ? (positive ?? values) : values);
   };
   const fields = Object.keys(USUAL) as (keyof Values)[];
   const values = Object.fromEntries(fields.map((field) => [field, draw(field)])) as Pick<Strategy, keyof Values>;
-  const [actions = []] = [theme.actions, ALL_ACTIONS]
+  const [actions = []] = [theme.actions, theme.pureWith ? [] : ALL_ACTIONS]
     .map((some) => some.filter((action) => has(ACTIONS[action])))
     .filter((some) => some.length > 0);
   const upTo = (ms: number): number => ms && spread(ms / 8, ms, random);

@@ -69,7 +69,7 @@ export class NodeSteps implements Steps {
       from: cause === undefined ? (this.#received?.from ?? previous?.from) : undefined,
       role,
       term,
-      members: status.members,
+      members: status.members ?? undefined,
       isPrimary: status.primary,
       hasChanged: cause === 'start' || role !== previous?.role || term !== previous?.term,
       hasTruncated: logLength < (previous?.logLength ?? 0),
