@@ -30,7 +30,7 @@ export interface Source extends TextFile {
 }
 
 /** Folders without sources of this repository: dependencies, build output and recorded runs. */
-const SKIPPED = new Set(['node_modules', 'dist', '.git', 'store', 'coverage']);
+const SKIPPED = new Set(['node_modules', 'dist', '.git', 'store', 'coverage', '.ci/results']);
 const TEXT = /\.(?:ts|tsx|mts|js|mjs|cjs|css|html|json|jsonl|md|yml|yaml|edn|log|txt|sh)$|^[^.]+$|^\.ci\/run$/;
 
 /** Reads all text files of the repository. */
@@ -43,7 +43,7 @@ export function repository(): TextFile[] {
 function filesIn(folder: string): string[] {
   return readdirSync(`${ROOT}${folder}`, { withFileTypes: true }).flatMap((entry) => {
     const path = posix.join(folder, entry.name);
-    if (entry.isDirectory()) return SKIPPED.has(entry.name) ? [] : filesIn(path);
+    if (entry.isDirectory()) return SKIPPED.has(entry.name) || SKIPPED.has(path) ? [] : filesIn(path);
     return entry.isFile() ? [path] : [];
   });
 }
