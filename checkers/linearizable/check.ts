@@ -13,10 +13,12 @@ import type { SetOps } from '../../histories/vocabularies.ts';
 import { hasHints, isBuiltIn } from '../models/index.ts';
 import type { Model } from '../models/model.ts';
 import { set } from '../models/sets.ts';
+import { outOfRange } from '../out-of-range.ts';
 import { algorithmsOf } from './algorithms/index.ts';
 import { setTurns } from './algorithms/set-turns.ts';
 import { ALL_RULES, type Core, type CoreSearch, type HashSeeds, type SearchName } from './core.ts';
 import type { Explanation, Part, Witness } from './explanation.ts';
+import { hasEvidence, type LegalPart } from './guards/evidence.ts';
 import { ModelGuard } from './guards/index.ts';
 import { HistoryParts } from './history-parts.ts';
 import { violationOf } from './kinds/index.ts';
@@ -24,7 +26,8 @@ import { type Interrupter, Limits } from './limits.ts';
 import { modelError } from './model-error.ts';
 import { earliestViolation } from './other-keys.ts';
 import { PartChecker, type PartCheckerOptions } from './part.ts';
-import { partKeys } from './part-keys.ts';
+import { partsOf } from './part-keys.ts';
+import { Round } from './round.ts';
 import { type ProvedElements, proveElements } from './set-elements.ts';
 import { survey, UNSURVEYED } from './survey.ts';
 
@@ -49,6 +52,10 @@ export interface CheckOptions {
   readonly maxRounds?: number | undefined;
   /** Default: true. If false, an illegal history is not explained in detail, which is faster. */
   readonly explain?: boolean | undefined;
+  /** @internal Default: true. If false, a model that is not built in also passes without an answer that it could refuse. */
+  readonly needsEvidence?: boolean | undefined;
+  /** @internal The names of the fields that the reader of a file has kept out of inputs and outputs. */
+  readonly withheld?: readonly string[] | undefined;
   /** Searches hard parts in parallel. Without it, they are searched one after the other in this thread. */
   readonly pool?: WorkerPool | undefined;
   /** @deprecated Use `pool`. */
@@ -112,7 +119,13 @@ export type LinearizabilityResult = CheckReport &
   (
     | { readonly valid: true; readonly linearizations: readonly Linearization[] }
     | { readonly valid: false; readonly because: string; readonly finding: Finding; readonly witness: Witness }
-    | { readonly valid: 'unknown'; readonly because: string; readonly progress: readonly PartProgress[] }
+    | {
+        readonly valid: 'unknown';
+        readonly because: string;
+        readonly progress: readonly PartProgress[];
+        /** Set if the history is legal, but your model could have refused none of its answers. */
+        readonly nothingToJudge?: true;
+      }
   );
 
 /**
@@ -188,7 +201,7 @@ async function checkWith<V extends Vocabulary, S>(
   const [split, operations] = given instanceof HistoryParts ? [given, []] : [undefined, given];
   const count = split?.operations ?? operations.length;
   const builderOf = (parts: number) => new ResultBuilder({ operations: count, parts, limits, onProgress });
-  const { algorithm = 'auto', explain = true } = options;
+  const { algorithm = 'auto' } = options;
   const isSet = (model as unknown) === set && (algorithm === 'auto' || algorithm === setTurns.name);
   // The model says which vocabulary the operations have, which the compiler cannot see.
   const proved =
@@ -203,23 +216,23 @@ async function checkWith<V extends Vocabulary, S>(
     const because = `operation ${id} is a ${f}, which model ${model.name} does not support (it supports ${supported})`;
     return builderOf(0).unknown(because);
   }
+  const guard = isBuiltIn(model) ? undefined : new ModelGuard(model, operations, limits, options.withheld);
   const parts =
     split ??
     (proved?.left as readonly Part<V>[] | undefined) ??
-    (hasKeys ? partsOf(operations, model, limits) : [{ key: '', operations }]);
+    (hasKeys ? partsOf(operations, model, guard) : [{ key: '', operations }]);
   if (parts instanceof Error) return builderOf(0).unknown(parts.message);
 
   const builder = builderOf(proved?.count ?? parts.length);
   if (proved !== undefined) builder.addProved(proved);
   const searches = searchesOf(model, algorithm);
-  const [search] = searches;
   const checkerOptions: PartCheckerOptions<V, S> = {
     model,
     core,
     algorithms:
       algorithm === 'auto' ? algorithmsOf(model) : algorithmsOf(model).filter(({ name }) => algorithm === name),
     searches,
-    guard: isBuiltIn(model) ? undefined : new ModelGuard(model, operations),
+    guard,
     rules: options.rules ?? ALL_RULES,
     seeds: options.seeds ?? DEFAULT_SEEDS,
     limits,
@@ -229,8 +242,19 @@ async function checkWith<V extends Vocabulary, S>(
       builder.configurations += explored;
     },
   };
+  return decideParts(parts, checkerOptions, builder, options);
+}
+
+async function decideParts<V extends Vocabulary, S>(
+  parts: readonly Part<V>[] | HistoryParts<V>,
+  checkerOptions: PartCheckerOptions<V, S>,
+  builder: ResultBuilder,
+  options: CheckOptions,
+): Promise<LinearizabilityResult> {
+  const { model, core, limits, guard, searches } = checkerOptions;
+  const [search] = searches;
   let undecided: readonly PartChecker<V, S>[] = [];
-  const { maxRounds = ROUND_BUDGETS.length } = options;
+  const { maxRounds = ROUND_BUDGETS.length, explain = true, needsEvidence = true, signal } = options;
   const pool = 'farm' in options ? options.farm : options.pool;
   for (let round = 0; round < maxRounds; round++) {
     const budget = ROUND_BUDGETS[round] ?? Infinity;
@@ -241,36 +265,48 @@ async function checkWith<V extends Vocabulary, S>(
       const undecidedParts = undecided.map(({ part }) => part);
       return collectPoolResults(undecided, await pool.search(undecidedParts, task, options.signal), builder);
     }
-    const nextRound: PartChecker<V, S>[] = [];
     const { length } = round === 0 ? parts : undecided;
-    for (let i = 0; i < length; i++) {
-      if (i > 0 && limits.isPauseDue) await limits.pause();
-      // Created one after the other, so that the memory of a decided part can be reused.
-      const checker = undecided[i] ?? new PartChecker(parts.at(i) as Part<V>, checkerOptions);
-      const reason = limits.stopReason();
-      const mark = core.arrays.mark();
-      const stopped = reason === undefined ? undefined : ({ answer: 'gave-up', reason, isMistake: false } as const);
-      const isLast = nextRound.length === 0 && i === length - 1;
-      const answer = stopped ?? checker.decideByAlgorithm() ?? (await checker.search(budget, isLast));
-      if (answer.answer === 'illegal') {
-        const why = await checker.explain(answer, explain);
-        if (!explain) return builder.illegal(answer.by, violationOf(why, [], model));
-        const later = round === 0 ? parts : undecided.map(({ part }) => part);
-        const open = { parts: openParts(nextRound, later, i + 1), count: builder.openParts - 1, total: parts.length };
-        return builder.illegal(answer.by, await earliestViolation({ part: checker.part, why }, open, checkerOptions));
-      }
-      if (answer.answer === 'gave-up' && answer.isMistake) return builder.unknown(answer.reason);
-      if (answer.answer === 'out-of-budget') nextRound.push(checker);
-      else if (answer.answer === 'gave-up') builder.addUndecided(checker, answer.reason);
-      else builder.addLegal(checker.part, answer.by, answer.ids);
-      // An undecided part needs its arrays in the next round.
-      if (answer.answer !== 'out-of-budget') core.arrays.release(mark);
+    const checkerAt = (i: number) => undecided[i] ?? new PartChecker(parts.at(i) as Part<V>, checkerOptions);
+    const pass: Round<V, S> = new Round({ core, limits, budget, length, checkerAt, results: builder });
+    const ending = await pass.run();
+    if (ending !== undefined) {
+      const { checker, answer } = ending;
+      if (answer.answer === 'gave-up') return builder.unknown(answer.reason);
+      const why = await checker.explain(answer, explain);
+      if (!explain) return builder.illegal(answer.by, violationOf(why, [], model));
+      const later = openParts(pass.postponed, round === 0 ? parts : undecided.map(({ part }) => part), pass.next);
+      const open = { parts: later, count: builder.openParts - 1, total: parts.length };
+      return builder.illegal(answer.by, await earliestViolation({ part: checker.part, why }, open, checkerOptions));
     }
-    undecided = nextRound;
+    undecided = pass.postponed;
     if (undecided.length === 0) break;
   }
   for (const checker of undecided) builder.addUndecided(checker, `not decided after ${maxRounds} rounds`);
-  return builder.build(signal?.aborted ? undefined : () => hintAdvice(model));
+  const result = builder.build(signal?.aborted ? undefined : () => hintAdvice(model));
+  if (result.valid !== true || guard === undefined || !needsEvidence) return result;
+  const orders = new Map(result.linearizations.map(({ key, order }) => [key, order]));
+  const legal = Array.from(openParts([], parts, 0), ({ key, operations }) => ({
+    operations,
+    ids: orders.get(key) ?? outOfRange(),
+  }));
+  return withoutEvidence(guard, legal, builder) ?? result;
+}
+
+/** The result that replaces a pass which no answer supports. */
+function withoutEvidence<V extends Vocabulary, S>(
+  guard: ModelGuard<V, S>,
+  parts: readonly LegalPart<V>[],
+  builder: ResultBuilder,
+): LinearizabilityResult | undefined {
+  try {
+    if (guard.limits.callModel(() => hasEvidence(guard, parts))) return undefined;
+  } catch (error) {
+    return builder.unknown(modelError('step', guard.model, undefined, error).message);
+  }
+  const because = guard.history.some(({ outcome }) => outcome === 'ok')
+    ? `nothing was observed: model ${guard.model.name} could have refused none of the answers, so every system would pass. Record reads that succeed, and let step(state, { f, input, output }) return [] for a wrong one`
+    : 'no operation completed: there is nothing to judge';
+  return { ...builder.unknown(because), nothingToJudge: true };
 }
 
 /** A generator, because the operations of a part may be made only when it is asked for. */
@@ -297,52 +333,6 @@ function collectPoolResults<V extends Vocabulary, S>(
     else builder.addUndecided(checker, result?.progress[0]?.reason ?? result?.because ?? 'the check was aborted');
   }
   return builder.build();
-}
-
-function partsOf<V extends Vocabulary, S>(
-  operations: readonly Operation<V>[],
-  model: Model<V, S>,
-  limits: Limits,
-): readonly Part<V>[] | Error {
-  if (!model.partition) return [{ key: undefined, operations }];
-  const partKey = partKeys(model);
-  let current: Operation<V> | undefined;
-  const keyOf = (operation: Operation<V>): string => {
-    current = operation;
-    return partKey(operation) ?? '';
-  };
-  try {
-    return limits.callModel(() => split(operations, keyOf));
-  } catch (error) {
-    return modelError('partition', model, current, error);
-  }
-}
-
-function split<V extends Vocabulary>(
-  operations: readonly Operation<V>[],
-  keyOf: (operation: Operation<V>) => string,
-): readonly Part<V>[] {
-  const [first] = operations;
-  if (first === undefined) return [];
-  const firstKey = keyOf(first);
-  let sameKey = 1;
-  while (sameKey < operations.length && keyOf(operations[sameKey] as Operation<V>) === firstKey) sameKey++;
-  if (sameKey === operations.length) return [{ key: firstKey, operations }];
-  // Operations on the same key often follow each other, which saves looking up the part.
-  let lastKey = firstKey;
-  let last = operations.slice(0, sameKey);
-  const parts = new Map([[lastKey, last]]);
-  for (let i = sameKey; i < operations.length; i++) {
-    const operation = operations[i] as Operation<V>;
-    const key = keyOf(operation);
-    if (key !== lastKey) {
-      lastKey = key;
-      last = parts.get(key) ?? [];
-      parts.set(key, last);
-    }
-    last.push(operation);
-  }
-  return Array.from(parts, ([key, members]) => ({ key, operations: members }));
 }
 
 interface ResultBuilderOptions {
@@ -406,7 +396,7 @@ class ResultBuilder {
     return Object.assign({ valid: false as const, because, finding, witness }, this.#report());
   }
 
-  unknown(because: string): LinearizabilityResult {
+  unknown(because: string): Extract<LinearizabilityResult, { valid: 'unknown' }> {
     return { valid: 'unknown', because: sentence(because), progress: this.#undecided, ...this.#report() };
   }
 

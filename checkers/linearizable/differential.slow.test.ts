@@ -19,7 +19,7 @@ import { checkLinearizable } from './index.ts';
 import { Limits } from './limits.ts';
 import { StateSpace } from './states.ts';
 import { timelineOf } from './timeline.ts';
-import { Frontier } from './witness.ts';
+import { Frontier } from './frontier.ts';
 
 /** Brute force for each key, because the state of the kv model belongs to one key. */
 function legal<V extends Vocabulary, S>(operations: readonly Operation<V>[], model: Model<V, S>): boolean {

@@ -8,10 +8,11 @@ import { type Clock, clockOf } from '../../harness/core/time.ts';
 import type { Operation, Vocabulary } from '../../histories/op.ts';
 import type { Model } from '../models/model.ts';
 import type { CoreProgress } from './core.ts';
+import { classifierOf } from './kinds/index.ts';
 import type { Limits } from './limits.ts';
 import { outputOf } from './operation-classes.ts';
 import type { StateSpace } from './states.ts';
-import { witnessOf } from './witness.ts';
+import { latestChanges, witnessOf } from './witness.ts';
 
 /** An operation as a report shows it. Operations of unknown outcome have no return. */
 export type WitnessOperation = {
@@ -67,12 +68,16 @@ export async function explainSearch<V extends Vocabulary, S>(
   const { operations, key } = part;
   const show = (i: number): WitnessOperation => witnessOperationOf(at(operations, i), model);
   const blocked = at(operations, progress.blocked);
-  const rejected = rejectedOperations(operations, progress, model, space);
+  const { rejected, refusal, changes } = limits.callModel(() => ({
+    rejected: rejectedOperations(operations, progress, model, space),
+    refusal: space.describeRefusal(progress.state, blocked),
+    // A classifier looks for the wrong answer among the latest operations, and adds the writes that matter.
+    changes: classifierOf(model) ? undefined : latestChanges(operations, progress, space),
+  }));
   const states = [progress.state, ...progress.states.filter((state) => state !== progress.state)];
-  const core = await witnessOf(operations, progress.blocked, space, limits);
+  const core = await witnessOf(operations, { blocked: progress.blocked, changes }, space, limits);
   const shownOperations = core.operations.map((i) => at(operations, i));
   const reached = describeStates(states, progress.prefix.length, rejected.length - 1, space);
-  const refusal = space.describeRefusal(progress.state, blocked);
   const where = states.length > 1 ? ` at ${space.describe(progress.state)}` : '';
   // In the headline, because the summary of a run shows no details.
   const reason = refusal === undefined ? '' : ` The model refuses it${where}: ${refusal}.`;

@@ -65,6 +65,15 @@ export function linearizable<V extends Vocabulary, S>(
   };
 }
 
+/** For the model of a built-in workload. As with built-in models, the other checkers of its run ask for observations. */
+export function linearizableInWorkload<V extends Vocabulary, S>(
+  model: Model<V, S>,
+  bounds?: LinearizableOptions,
+): Checker<V> {
+  const options: Omit<CheckOptions, 'core'> = { ...bounds, needsEvidence: false };
+  return linearizable(model, options);
+}
+
 /** Checks operations that are already paired. Has no time limit unless the options set one. */
 export async function checkLinearizable<V extends Vocabulary, S>(
   operations: readonly Operation<V>[],
@@ -118,6 +127,7 @@ function verdictOf<V extends Vocabulary>(
       evidence,
     };
   if (result.valid === 'unknown') {
+    if (result.nothingToJudge) return { ...nothingToJudge(result.because), evidence };
     return { ...unknown(result.because), evidence: { ...evidence, progress: result.progress as Json } };
   }
   // A history without a completed operation is always linearizable, so "valid" would say nothing about the system.

@@ -11,6 +11,16 @@ export class ModelCallTimeout extends Error {
   override readonly name = 'ModelCallTimeout';
 }
 
+/** The time limit has passed while the model kept returning. */
+export class TimeIsUp extends Error {
+  override readonly name = 'TimeIsUp';
+}
+
+export const isOutOfTime = (error: unknown): boolean => error instanceof TimeIsUp || error instanceof ModelCallTimeout;
+
+/** Work that yields when it is time to let the event loop run. */
+export type Work<T> = Generator<void, T, void>;
+
 interface LimitOptions {
   readonly signal?: AbortSignal | undefined;
   readonly timeLimitMs?: number | undefined;
@@ -29,6 +39,9 @@ const PAUSE_EVERY_MS = 40;
  * model that does not return.
  */
 const GRACE_MS = 250;
+/** The part of that time in which a replay or a short explanation may still finish. */
+const OVERTIME_MS = 50;
+const MAX_TICKS_UNTIMED = 32;
 
 export class Limits {
   readonly explanationSteps: number | undefined;
@@ -37,6 +50,9 @@ export class Limits {
   readonly #startMs = performance.now();
   readonly #interrupter: Interrupter | undefined;
   #lastPauseMs = this.#startMs;
+  #ticksUntimed = 0;
+  #ticksLeft = 0;
+  #lastTickMs = 0;
 
   constructor({ signal, timeLimitMs, interrupter, explanationSteps }: LimitOptions) {
     this.explanationSteps = explanationSteps;
@@ -51,6 +67,32 @@ export class Limits {
     const { remainingMs } = this;
     if (remainingMs === undefined || remainingMs === Infinity) return call();
     return this.#interrupter(call, Math.ceil(remainingMs) + GRACE_MS);
+  }
+
+  /** Runs work that may call the model. The work cannot catch the ModelCallTimeout that ends it. */
+  async run<T>(work: Work<T>): Promise<T> {
+    for (;;) {
+      const slice = this.callModel(() => work.next());
+      if (slice.done) return slice.value;
+      await this.pause();
+    }
+  }
+
+  /** Throws TimeIsUp between two steps, so that a slow model is not taken for one that hangs. Fast ones rarely read the clock. */
+  tick(): void {
+    if (this.#timeLimitMs === undefined || this.#ticksLeft-- > 0) return;
+    const { elapsedMs } = this;
+    if (elapsedMs >= this.#timeLimitMs + OVERTIME_MS) throw new TimeIsUp(this.stopReason());
+    this.#ticksUntimed = elapsedMs - this.#lastTickMs < 1 ? Math.min(this.#ticksUntimed + 1, MAX_TICKS_UNTIMED) : 0;
+    this.#ticksLeft = this.#ticksUntimed;
+    this.#lastTickMs = elapsedMs;
+  }
+
+  /** The limits of an explanation, which end no later than these. */
+  forExplanation(maxMs: number, explanationSteps: number | undefined): Limits {
+    const { remainingMs = Infinity } = this;
+    const interrupter = remainingMs === Infinity ? undefined : this.#interrupter;
+    return new Limits({ timeLimitMs: Math.min(maxMs, remainingMs), explanationSteps, interrupter });
   }
 
   get elapsedMs(): number {

@@ -1,5 +1,6 @@
 /** The errors by which a model makes a verdict unknown. Their messages name the model and the operation. */
 import type { Operation, Vocabulary } from '../../histories/op.ts';
+import { TimeIsUp } from './limits.ts';
 
 /** The model threw an error, or one of its hints is wrong. The part is undecided. */
 export class ModelError extends Error {
@@ -40,7 +41,7 @@ export function modelError<V extends Vocabulary>(
   operation: Operation<V> | undefined,
   error: unknown,
 ): Error {
-  if (error instanceof StatesExhausted || error instanceof ModelError) return error;
+  if (error instanceof StatesExhausted || error instanceof ModelError || error instanceof TimeIsUp) return error;
   const open = operation?.outcome === 'info' ? ', whose outcome is unknown, so it has no output' : '';
   const where = operation ? ` on ${named(operation)}${open}` : '';
   const what = error instanceof Error ? error.message : String(error);

@@ -1,6 +1,6 @@
 /**
  * After the first illegal key of a register, looks at a few more. Keys are checked in the order of their first operation,
- * so another one may have gone wrong much earlier. All limits count work, and none of this changes the verdict.
+ * so another one may have gone wrong much earlier. Within the time limit, all limits count work, and none of this changes the verdict.
  */
 import { number } from '../../harness/core/wording.ts';
 import type { Vocabulary } from '../../histories/op.ts';
@@ -61,7 +61,11 @@ export async function earliestViolation<V extends Vocabulary, S>(
 
 /** Only the key whose refutation ends first is explained in full. */
 async function lookAt<V extends Vocabulary, S>(parts: Iterable<Part<V>>, given: PartCheckerOptions<V, S>) {
-  const options = { ...given, limits: new Limits({}), onConfigurations: () => {} };
+  const options = {
+    ...given,
+    limits: new Limits({ timeLimitMs: given.limits.remainingMs }),
+    onConfigurations: () => {},
+  };
   let best: { readonly end: number; explain(): Promise<Illegal<V>> } | undefined;
   let [illegal, decided, operations] = [0, 0, 0];
   for (const part of parts) {

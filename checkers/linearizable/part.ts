@@ -19,7 +19,7 @@ import {
 import { type Explanation, explainRefutation, explainSearch, type Part } from './explanation.ts';
 import type { ModelGuard } from './guards/index.ts';
 import { withTwinsApart } from './guards/twins.ts';
-import { Limits, ModelCallTimeout } from './limits.ts';
+import { isOutOfTime, type Limits, ModelCallTimeout, TimeIsUp, type Work } from './limits.ts';
 import { ModelError, ModelMistake, modelError, StatesExhausted } from './model-error.ts';
 import { IllegalStep, ReplayError, replay } from './replay.ts';
 import { CheckerScratch } from './scratch.ts';
@@ -37,9 +37,9 @@ type SearchAnswer =
   | { readonly answer: 'out-of-budget'; readonly furthest: Furthest | undefined }
   | { readonly answer: 'gave-up'; readonly reason: string; readonly furthest: Furthest | undefined };
 
-async function searchVariant(core: CoreSearch, variant: Variant, options: SearchOptions): Promise<SearchAnswer> {
+function* searchVariant(core: CoreSearch, variant: Variant, options: SearchOptions): Work<SearchAnswer> {
   const rules = options.rules & ~variant.rulesOff;
-  const { end, by } = await searchInTurns(core, variant.history, { ...options, rules });
+  const { end, by } = yield* searchInTurns(core, variant.history, { ...options, rules });
   if (by === undefined) return outOfMemory(options, undefined);
   if (end === 'ok') {
     const order = by.core.placed();
@@ -86,12 +86,15 @@ type Refutation =
   | Pick<Extract<Decision, { decision: 'illegal' }>, 'because' | 'operations' | 'isPartial' | 'isExplained'>
   | { readonly variant: Variant; readonly progress: CoreProgress };
 
-type PartAnswer =
+export type PartAnswer =
   /** The ids of the operations in a legal order. */
   | { readonly answer: 'legal'; readonly by: string; readonly ids: readonly number[] }
   | { readonly answer: 'illegal'; readonly by: string; readonly refutation: Refutation }
   | { readonly answer: 'out-of-budget' }
   | { readonly answer: 'gave-up'; readonly reason: string; readonly isMistake?: boolean };
+
+type Illegal = Extract<PartAnswer, { answer: 'illegal' }>;
+type GaveUp = Extract<PartAnswer, { answer: 'gave-up' }>;
 
 /** Up to this number of operations, an algorithm that can only prove "legal" runs first, because it needs no tables. */
 const SHORT_PART = 2_000;
@@ -108,8 +111,11 @@ const HARD_EXPLANATION_STEPS = 15_000;
 const MAX_EXPLAINED_OPERATIONS = 20_000;
 /** A round that begins again repeats the steps of a user's model, so its first budget is enough for an easy part. */
 const LEAST_BUDGET_PER_OPERATION = 30;
-/** The search with twins apart gets this budget more than the refutation needed. */
-const TWINS_BUDGET = 20_000;
+/**
+ * The steps of the search with twins apart. One order is cheaper than a refutation, so it gets a share of those steps, and
+ * some for each operation up to the failure. It gets `further` ones only if it has passed the failure.
+ */
+const TWINS_STEPS = { least: 500, share: 0.25, perOperation: 8, further: 400_000 };
 
 export class PartChecker<V extends Vocabulary, S> {
   readonly part: Part<V>;
@@ -142,24 +148,30 @@ export class PartChecker<V extends Vocabulary, S> {
       const first = this.#runAlgorithms(({ onlyProvesLegal = false }) => onlyProvesLegal === isShort);
       return first ?? this.#runAlgorithms(() => true) ?? this.#answerWithoutSearch;
     } catch (error) {
-      return this.#gaveUp(error);
+      return this.gaveUp(error);
     }
   }
 
+  /** A search on its own, for a model without a guard. */
+  search(budget: number): Promise<PartAnswer> {
+    return this.#options.limits.run(this.searching(budget, false));
+  }
+
   /** Searches each undecided variant with a budget of configurations. The last part of a check has no budget. */
-  async search(budget: number, isLastPart = false): Promise<PartAnswer> {
+  *searching(budget: number, isLastPart: boolean): Work<PartAnswer> {
     const least = this.#options.searches.length > 1 ? LEAST_BUDGET_PER_OPERATION * this.part.operations.length : 0;
     if (budget <= least && this.#lastBudget === least) return { answer: 'out-of-budget' };
     this.#lastBudget = Math.max(budget, least);
     try {
-      return await this.#searchVariants(this.#lastBudget, isLastPart);
+      return yield* this.#searchVariants(this.#lastBudget, isLastPart);
     } catch (error) {
-      return this.#gaveUp(error);
+      return this.gaveUp(error);
     }
   }
 
   /** If the model throws an error or does not return, the part is undecided. */
-  #gaveUp(error: unknown): PartAnswer {
+  gaveUp(error: unknown): GaveUp {
+    if (error instanceof TimeIsUp) return { answer: 'gave-up', reason: error.message };
     if (error instanceof ModelError)
       return { answer: 'gave-up', reason: error.message, isMistake: error instanceof ModelMistake };
     if (error instanceof ModelCallTimeout) return { answer: 'gave-up', reason: this.#timeoutMessage() };
@@ -212,18 +224,17 @@ export class PartChecker<V extends Vocabulary, S> {
     return { answer: 'gave-up', reason };
   }
 
-  async #searchVariants(budget: number, isLastPart: boolean): Promise<PartAnswer> {
+  *#searchVariants(budget: number, isLastPart: boolean): Work<PartAnswer> {
     const { core, searches } = this.#options;
     const space = this.#stateSpace();
     let reason = '';
     const undecidedVariants: Variant[] = [];
     const options = this.#searchOptions(searches, isLastPart && this.#variants.length === 1 ? Infinity : budget, space);
     for (const variant of this.#variants) {
-      const answer = await searchVariant(core, variant, options);
+      const answer = yield* searchVariant(core, variant, options);
       if (answer.answer === 'legal') return { answer: 'legal', by: answer.by, ids: this.#replay(answer.order, space) };
       if (answer.answer === 'illegal') {
         if (!variant.isExact) continue;
-        await this.#confirm(variant, answer, space);
         return { answer: 'illegal', by: answer.by, refutation: { variant, progress: answer.progress } };
       }
       this.#noteFurthest(variant, answer.furthest);
@@ -236,61 +247,71 @@ export class PartChecker<V extends Vocabulary, S> {
 
   /** With a user's model, a step that was legal only in the search is no defect of the search. */
   #replay(order: Int32Array, space: StateSpace<V, S>): readonly number[] {
-    const { model, guard, limits } = this.#options;
-    return limits.callModel(() => {
-      // `init` may give the same object to the search, the replay and the next part.
-      if (guard !== undefined) space.assertUnchanged(space.initial + 1);
-      try {
-        return replay(this.part.operations, order, model, this.#scratch);
-      } catch (error) {
-        if (guard === undefined) throw error;
-        if (!(error instanceof ReplayError)) throw modelError('step', model, undefined, error);
-        if (!(error instanceof IllegalStep)) throw error;
-        space.assertUnchanged();
-        throw guard.unrepeatable;
-      }
-    });
-  }
-
-  /** No replay proves a refutation, which rests on the stored states and their keys. Throws ModelMistake. */
-  async #confirm(
-    { positions }: Variant,
-    { by, progress }: Extract<SearchAnswer, { answer: 'illegal' }>,
-    space: StateSpace<V, S>,
-  ): Promise<void> {
-    const { model, guard, limits } = this.#options;
-    if (guard === undefined) return;
-    limits.callModel(() => space.assertUnchanged());
-    if (space.twins !== undefined) {
-      const budget = this.#configurations + TWINS_BUDGET;
-      const options = { ...this.#options, model: withTwinsApart(model, budget), guard: undefined };
-      if (await new PartChecker(this.part, options).#findsOrder(budget))
-        throw guard.joins(space.twins.key, 'there is a legal order if they are kept apart');
+    const { model, guard } = this.#options;
+    // `init` may give the same object to the search, the replay and the next part.
+    if (guard !== undefined) space.assertUnchanged(space.initial + 1);
+    try {
+      return replay(this.part.operations, order, guard?.replayed ?? model, this.#scratch);
+    } catch (error) {
+      if (guard === undefined) throw error;
+      if (!(error instanceof ReplayError)) throw modelError('step', model, undefined, error);
+      if (!(error instanceof IllegalStep)) throw error;
+      space.assertUnchanged();
+      throw guard.unrepeatable;
     }
-    const { operations } = this.part;
-    const at = (i: number): Operation<V> => operations[intAt(positions, i)] ?? outOfRange();
-    // A legal operation can block, too: if it waits for a tied one, or if a hint shows that it leads nowhere.
-    const looksAhead = by === 'jit' && (model.produces ?? model.reach) !== undefined;
-    const blocked = looksAhead || this.#scratch.ties ? undefined : at(progress.blocked);
-    limits.callModel(() => guard.assertSameAnswers(operations, at(progress.blocked)));
-    limits.callModel(() => guard.assertStuck(operations[0], progress.prefix.map(at), blocked));
   }
 
-  async #findsOrder(budget: number): Promise<boolean> {
-    const options = this.#searchOptions(['lazy'], budget, this.#stateSpace());
-    const exact = this.#variants.at(-1) ?? outOfRange();
-    return (await searchVariant(this.#options.core, exact, options)).answer === 'legal';
+  /** No replay proves a refutation, which rests on the stored states and their keys. It stands if the time ends first. */
+  async confirmed(answer: Illegal): Promise<Illegal | GaveUp> {
+    const { guard, limits } = this.#options;
+    try {
+      if (guard !== undefined) await limits.run(this.#confirm(answer, guard));
+      return answer;
+    } catch (error) {
+      return isOutOfTime(error) ? answer : this.gaveUp(error);
+    }
+  }
+
+  /** Throws ModelMistake. */
+  *#confirm({ by, refutation }: Illegal, guard: ModelGuard<V, S>): Work<void> {
+    if ('because' in refutation) return;
+    const { variant, progress } = refutation;
+    const { operations } = this.part;
+    const at = (i: number): Operation<V> => operations[intAt(variant.positions, i)] ?? outOfRange();
+    const [space, blocked] = [this.#stateSpace(), at(progress.blocked)];
+    // A legal operation can block, too: if it waits for a tied one, or if a hint shows that it leads nowhere.
+    const looksAhead = by === 'jit' && (guard.model.produces ?? guard.model.reach) !== undefined;
+    space.assertUnchanged();
+    if (space.twins !== undefined) {
+      const { least, share, perOperation, further } = TWINS_STEPS;
+      const steps = least + Math.min(guard.searched, share * guard.searched + perOperation * progress.prefix.length);
+      let reached = yield* this.#searchTwinsApart(guard, steps);
+      if (reached !== Infinity && reached > blocked.return && !looksAhead)
+        reached = yield* this.#searchTwinsApart(guard, steps + further);
+      if (reached === Infinity) throw guard.joins(space.twins.key, 'there is a legal order if they are kept apart');
+    }
+    guard.assertSameAnswers(operations, blocked);
+    guard.assertStuck(operations[0], progress.prefix.map(at), looksAhead || this.#scratch.ties ? undefined : blocked);
+  }
+
+  /** Returns the furthest return that an unfinished search has reached, or Infinity for a legal order. */
+  *#searchTwinsApart(guard: ModelGuard<V, S>, steps: number): Work<number> {
+    const model = withTwinsApart(guard, steps);
+    const apart = new PartChecker(this.part, { ...this.#options, model, guard: undefined });
+    // The core remembers steps, so a model with few states needs far more configurations than steps.
+    const options = apart.#searchOptions(['lazy'], steps + this.#configurations, apart.#stateSpace());
+    const exact = apart.#variants.at(-1) ?? outOfRange();
+    const answer = yield* searchVariant(this.#options.core, exact, options);
+    if (answer.answer === 'legal') return Infinity;
+    if (answer.answer === 'illegal' || answer.furthest === undefined) return -Infinity;
+    return (this.part.operations[intAt(exact.positions, answer.furthest.blocked)] ?? outOfRange()).return;
   }
 
   #stateSpace(): StateSpace<V, S> {
     if (this.#space === undefined) {
       const { model, memoryLimitBytes, guard } = this.#options;
-      const { operations } = this.part;
-      return this.#options.limits.callModel(() => {
-        this.#space = new StateSpace(model, memoryLimitBytes, operations, guard);
-        this.#variants = variantsOf(operations, this.#space, this.#scratch);
-        return this.#space;
-      });
+      this.#space = new StateSpace(model, memoryLimitBytes, this.part.operations, guard);
+      this.#variants = variantsOf(this.part.operations, this.#space, this.#scratch);
     }
     return this.#space;
   }
@@ -320,14 +341,25 @@ export class PartChecker<V extends Vocabulary, S> {
   }
 
   /** Explains why the part is illegal: a sentence, and the few operations that prove it. */
-  async explain({ by, refutation }: Extract<PartAnswer, { answer: 'illegal' }>, fully = true): Promise<Explanation> {
+  async explain(answer: Illegal, fully = true): Promise<Explanation> {
+    if (!fully) return this.#explainBriefly(answer.refutation);
+    try {
+      return await this.#explainFully(answer);
+    } catch (error) {
+      if (!isOutOfTime(error)) throw error;
+      const brief = this.#explainBriefly(answer.refutation);
+      const because = `${brief.because} The time limit ended the explanation.`;
+      return { because, witness: { ...brief.witness, minimal: false } };
+    }
+  }
+
+  async #explainFully({ by, refutation }: Illegal): Promise<Explanation> {
     const { model } = this.#options;
-    if (!fully) return this.#explainBriefly(refutation);
     const isHardPart =
       maxConcurrency(this.part.operations, this.#scratch) > MAX_EASY_CONCURRENCY ||
       ('because' in refutation && refutation.isPartial);
     const explanationSteps = isHardPart ? HARD_EXPLANATION_STEPS : this.#options.limits.explanationSteps;
-    const limits = new Limits({ timeLimitMs: EXPLANATION_TIME_LIMIT_MS, explanationSteps });
+    const limits = this.#options.limits.forExplanation(EXPLANATION_TIME_LIMIT_MS, explanationSteps);
     if ('because' in refutation) {
       const searched = refutation.isExplained ? undefined : await this.#explainPrefix(refutation.operations, limits);
       return explainRefutation(this.part, refutation, model, searched);
@@ -354,7 +386,7 @@ export class PartChecker<V extends Vocabulary, S> {
   async #searchWithoutLookahead(variant: Variant, limits: Limits): Promise<CoreProgress | undefined> {
     const options = this.#searchOptions(['jit'], explanationBudget(limits), this.#stateSpace());
     const rules = this.#options.rules & ~(RULES.liveness | RULES.reach);
-    const answer = await searchVariant(this.#options.core, variant, { ...options, rules, limits });
+    const answer = await limits.run(searchVariant(this.#options.core, variant, { ...options, rules, limits }));
     return answer.answer === 'illegal' ? answer.progress : undefined;
   }
 

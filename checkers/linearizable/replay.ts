@@ -25,11 +25,13 @@ export class ReplayError extends Error {
 /** The order respects real time, but the model refuses one of its operations. */
 export class IllegalStep extends ReplayError {}
 
+type Steps<V extends Vocabulary, S> = Pick<Model<V, S>, 'init' | 'step' | 'key' | 'replayer'>;
+
 /** `order` contains positions of operations. Returns their ids in the same order. Throws ReplayError. */
 export function replay<V extends Vocabulary, S>(
   operations: readonly Operation<V>[],
   order: Int32Array,
-  model: Model<V, S>,
+  model: Steps<V, S>,
   { arrays = freshArrays, ties }: { readonly arrays?: Arrays; readonly ties?: Ties | undefined } = {},
 ): readonly number[] {
   const ids = new Array<number>(order.length);
@@ -119,7 +121,7 @@ export class PartsReplay<V extends Vocabulary, S> {
 }
 
 function replayerOf<V extends Vocabulary, S>(
-  model: Model<V, S>,
+  model: Steps<V, S>,
   first: Operation<V> | undefined,
 ): (operation: Operation<V>) => boolean {
   const replayer = model.replayer?.(first);
@@ -131,7 +133,7 @@ function replayerOf<V extends Vocabulary, S>(
  * lead to several, which are told apart by their keys.
  */
 function statesTracker<V extends Vocabulary, S>(
-  model: Model<V, S>,
+  model: Steps<V, S>,
   first: Operation<V> | undefined,
 ): (operation: Operation<V>) => boolean {
   let state = model.init(first);

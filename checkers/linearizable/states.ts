@@ -241,6 +241,7 @@ export class StateSpace<V extends Vocabulary, S> {
     this.lastOperation = operation;
     const reach = this.#reach;
     if (reach === undefined) return set;
+    this.#guard?.limits.tick();
     try {
       for (const member of this.#membersOf(set)) if (reach(this.#stateOf(member), operation)) return set;
       return ILLEGAL;
@@ -383,7 +384,7 @@ export class StateSpace<V extends Vocabulary, S> {
       this.twins = { key };
       guard.assertKeyHasContents(state, key);
     }
-    if ((this.twins === undefined && !isInstance(state)) || !guard.twins.isDue()) return;
+    if ((this.twins === undefined && !isInstance(state)) || !guard.areTwinsDue()) return;
     const at = this.#operations.indexOf(this.lastOperation as Operation<V>);
     guard.assertEquivalent([known, state], key, this.#operations, at);
   }

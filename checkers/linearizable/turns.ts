@@ -4,7 +4,7 @@
  */
 import { outOfRange } from '../out-of-range.ts';
 import type { CoreHistory, CoreSearch, CoreStatus, HashSeeds, SearchName, Transition } from './core.ts';
-import type { Limits } from './limits.ts';
+import { type Limits, TimeIsUp, type Work } from './limits.ts';
 import { StatesExhausted } from './model-error.ts';
 
 export interface SearchOptions {
@@ -45,20 +45,20 @@ const HEAD_START_PER_OPERATION = 1_000;
 /** The search that has come furthest gets this many times the work of each other one. */
 const LEADER_SHARE = 8;
 
-export async function searchInTurns(core: CoreSearch, history: CoreHistory, options: SearchOptions): Promise<Finish> {
-  const { limits, searches } = options;
+export function* searchInTurns(core: CoreSearch, history: CoreHistory, options: SearchOptions): Work<Finish> {
+  const { searches } = options;
   const turns = new Turns(core, history, options);
-  let finish = limits.callModel(() => turns.run());
+  let finish = turns.run();
   while (finish === undefined) {
-    await limits.pause();
-    finish = limits.callModel(() => turns.run());
+    yield;
+    finish = turns.run();
   }
   options.onConfigurations(turns.configurations);
   // Each search had only a share of the memory.
   if (searches.length > 1 && !turns.areStatesExhausted)
     for (const search of searches)
       if (finish.end === 'out-of-memory')
-        finish = await searchInTurns(core, history, { ...options, searches: [search] });
+        finish = yield* searchInTurns(core, history, { ...options, searches: [search] });
   return finish;
 }
 
@@ -115,6 +115,8 @@ class Turns {
     try {
       return core.run(Math.min((searches.length > 1 ? STEPS_PER_TURN : STEPS_ALONE)[search], budget));
     } catch (error) {
+      // `run` sees the limit next.
+      if (error instanceof TimeIsUp) return 'continue';
       if (!(error instanceof StatesExhausted)) throw error;
       this.areStatesExhausted = true;
       return 'out-of-memory';

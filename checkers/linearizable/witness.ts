@@ -7,7 +7,9 @@
  */
 import type { Operation, Vocabulary } from '../../histories/op.ts';
 import { intAt, outOfRange } from '../out-of-range.ts';
-import type { Limits } from './limits.ts';
+import type { CoreProgress } from './core.ts';
+import { Frontier } from './frontier.ts';
+import { isOutOfTime, type Limits, type Work } from './limits.ts';
 import type { StateSpace } from './states.ts';
 import { isCompleted, type Ties, tiesOf, timelineOf } from './timeline.ts';
 
@@ -20,9 +22,10 @@ interface WitnessOperations {
 
 const LATEST_OPERATIONS = 12;
 
+/** `changes` are shown if no proof is found. Default: the latest operations of any kind. */
 export async function witnessOf<V extends Vocabulary, S>(
   operations: readonly Operation<V>[],
-  blocked: number,
+  { blocked, changes }: { readonly blocked: number; readonly changes: readonly number[] | undefined },
   space: StateSpace<V, S>,
   limits: Limits,
 ): Promise<WitnessOperations> {
@@ -38,20 +41,25 @@ export async function witnessOf<V extends Vocabulary, S>(
     ties,
   };
   const frontier = new Frontier(history, limits);
-  const required = await findRequired(frontier, history.events, blocked, limits);
   const withEnabling = (shown: ReadonlySet<number>): ReadonlySet<number> =>
-    new Set([...shown, ...enablingOperations(operations, [...shown], classes, space)]);
+    new Set([...shown, ...enablingOperations(operations, [...shown], classes, space, limits)]);
 
-  let chosen: ReadonlySet<number> = latestOperations(history.events, blocked);
-  if (required) {
-    chosen = withEnabling(required);
+  function* prove(): Work<ReadonlySet<number> | undefined> {
+    const required = yield* findRequired(frontier, history.events, blocked, limits);
+    if (required === undefined) return undefined;
+    const first = withEnabling(required);
     // An enabling write that is shown now can make one of the required reads unnecessary.
-    const changes = (i: number): boolean => changesState(intAt(classes, i), space);
-    const other = withEnabling(makeOptional(frontier, chosen, operations, blocked, changes));
-    if (other.size < chosen.size) chosen = other;
+    const isChange = (i: number): boolean => changesState(intAt(classes, i), space);
+    const other = withEnabling(makeOptional(frontier, first, operations, blocked, isChange));
+    return other.size < first.size ? other : first;
   }
+  const proof = await limits.run(prove()).catch((error: unknown) => {
+    if (isOutOfTime(error)) return undefined;
+    throw error;
+  });
+  const chosen = proof ?? (changes ? new Set([blocked, ...changes]) : latestOperations(history.events, blocked));
   const byCall = (a: number, b: number): number => (operations[a]?.call ?? 0) - (operations[b]?.call ?? 0);
-  return { operations: [...chosen].sort(byCall), minimal: required !== undefined };
+  return { operations: [...chosen].sort(byCall), minimal: proof !== undefined };
 }
 
 /**
@@ -80,30 +88,30 @@ function endOf<V extends Vocabulary>(
  * makes a history more legal, so each member is found by bisection, starting with the latest operations. Returns
  * undefined at the limit.
  */
-async function findRequired(
+function* findRequired(
   frontier: Frontier,
   events: Int32Array,
   blocked: number,
   limits: Limits,
-): Promise<ReadonlySet<number> | undefined> {
+): Work<ReadonlySet<number> | undefined> {
   const required = new Set([blocked]);
   let candidates = Array.from(events)
     .filter((event) => event & 1 && event >> 1 !== blocked)
     .map((event) => event >> 1)
     .reverse();
-  const refutesWith = async (count: number): Promise<boolean | undefined> => {
-    if (limits.isPauseDue) await limits.pause();
+  function* refutesWith(count: number): Work<boolean | undefined> {
+    if (limits.isPauseDue) yield;
     return frontier.refutes(new Set([...required, ...candidates.slice(0, count)]));
-  };
+  }
 
   for (;;) {
-    const enough = await refutesWith(0);
+    const enough = yield* refutesWith(0);
     if (enough === undefined) return undefined;
     if (enough) return required;
     let legal = 0;
     let illegal = 1;
     for (;;) {
-      const refuted = await refutesWith(Math.min(illegal, candidates.length));
+      const refuted = yield* refutesWith(Math.min(illegal, candidates.length));
       if (refuted === undefined) return undefined;
       if (refuted) break;
       if (illegal >= candidates.length) return undefined;
@@ -113,7 +121,7 @@ async function findRequired(
     illegal = Math.min(illegal, candidates.length);
     while (illegal - legal > 1) {
       const middle = (legal + illegal) >> 1;
-      const refuted = await refutesWith(middle);
+      const refuted = yield* refutesWith(middle);
       if (refuted === undefined) return undefined;
       if (refuted) illegal = middle;
       else legal = middle;
@@ -175,6 +183,7 @@ function enablingOperations<V extends Vocabulary, S>(
   shown: readonly number[],
   classes: Int32Array,
   space: StateSpace<V, S>,
+  limits: Limits,
 ): Set<number> {
   const added = new Set<number>();
   const queue = [...shown];
@@ -186,6 +195,7 @@ function enablingOperations<V extends Vocabulary, S>(
     const key = `${from}:${to}`;
     let answer = enabling.get(key);
     if (answer === undefined) {
+      limits.tick();
       answer = false;
       for (let state = 0; state < states && !answer; state++) {
         if (space.step(state, to) >= 0) continue;
@@ -217,287 +227,21 @@ function enablingOperations<V extends Vocabulary, S>(
   return added;
 }
 
-/**
- * A set of pending operations. An operation has a slot, which is its bit, from its call to its return. With more than
- * `NUMBER_SLOTS` slots all sets are really bigints, which are slower. So use only `&`, `|`, `~` and truth on them.
- */
-type Bits = number;
-const NUMBER_SLOTS = 30;
-
-interface Configuration {
-  readonly state: number;
-  /** The operations that have taken effect but not returned: those that must happen, and those that are optional. */
-  readonly required: Bits;
-  readonly optional: Bits;
-}
-
-interface FrontierHistory {
-  readonly events: Int32Array;
-  /** The class of each operation, for `step`. */
-  readonly classes: Int32Array;
-  readonly initial: number;
-  readonly ties?: Ties | undefined;
-  /** Returns the next state, or a negative number if the operation is illegal. */
-  step(state: number, operationClass: number): number;
-}
-
-interface FinalConfiguration {
-  readonly state: number;
-  /** Operations that have taken effect but not returned yet. */
-  readonly placed: readonly number[];
-}
-
-const MAX_CONFIGURATIONS = 20_000;
-/** Limits the number of steps and not the time, so that every machine finds the same explanation. */
-const MAX_STEPS = 150_000;
-const CHEAP_PENDING = 64;
-const STEPS_BETWEEN_TIME_CHECKS = 256;
-
-class LimitReached extends Error {}
-
-/**
- * A breadth-first search that keeps all possible configurations after each event (Lowe's just-in-time linearization). Only
- * for explanations of small histories: verdicts come from the core. Any completed operation can be made optional, so
- * that it may take effect within its interval or not at all. This never makes a legal history illegal.
- */
-export class Frontier {
-  readonly #history: FrontierHistory;
-  readonly #limits: Limits;
-  /** The bit of each operation. */
-  readonly #bits: readonly Bits[];
-  readonly #slotCount: number;
-  /** The configurations before each event if all operations are optional. Computed when needed. */
-  readonly #allOptional: Antichain[];
-  #steps = 0;
-
-  constructor(history: FrontierHistory, limits: Limits) {
-    this.#history = history;
-    this.#limits = limits;
-    const { slots, used } = slotsOf(history);
-    const isWide = used > NUMBER_SLOTS;
-    const ofSlots = Array.from({ length: used }, (_, slot) => (isWide ? 1n << BigInt(slot) : 1 << slot) as Bits);
-    this.#bits = Array.from(slots, (slot) => ofSlots[slot] ?? 0);
-    this.#slotCount = used;
-    const none = (isWide ? 0n : 0) as Bits;
-    const first = new Antichain(used);
-    first.add(history.initial, none, none);
-    this.#allOptional = [first];
+/** The last operations of the longest order that changed the state, and the last one that made the blocked one illegal. */
+export function latestChanges<V extends Vocabulary, S>(
+  operations: readonly Operation<V>[],
+  { prefix, blocked }: CoreProgress,
+  space: StateSpace<V, S>,
+): readonly number[] {
+  const step = (state: number, i: number): number => space.step(state, space.classOf(operations[i] ?? outOfRange()));
+  const changes: { readonly by: number; readonly from: number }[] = [];
+  let state = space.initial;
+  for (const by of prefix) {
+    const next = step(state, by);
+    if (next < 0) break;
+    if (next !== state) changes.push({ by, from: state });
+    state = next;
   }
-
-  /** Whether the history is illegal even if only these operations must happen. Undefined if the limit is reached. */
-  refutes(required: ReadonlySet<number>): boolean | undefined {
-    try {
-      return this.#refutes(required);
-    } catch (error) {
-      if (error instanceof LimitReached) return undefined;
-      throw error;
-    }
-  }
-
-  /**
-   * Returns the configurations after the last event if these operations must happen. Undefined if the limit is reached.
-   */
-  configurations(required: ReadonlySet<number>): readonly FinalConfiguration[] | undefined {
-    try {
-      const pending = [...this.#pendingBefore(this.#history.events.length)].filter((operation) =>
-        required.has(operation),
-      );
-      return this.#after(required)
-        .all()
-        .map(({ state, required: done }) => ({
-          state,
-          placed: pending.filter((operation) => done & this.#bit(operation)),
-        }));
-    } catch (error) {
-      if (error instanceof LimitReached) return undefined;
-      throw error;
-    }
-  }
-
-  #refutes(required: ReadonlySet<number>): boolean {
-    return required.size > 0 && this.#after(required).size === 0;
-  }
-
-  /** Returns the configurations after the last event. Stops early if none is left. */
-  #after(required: ReadonlySet<number>): Antichain {
-    const { events } = this.#history;
-    const found = events.findIndex((event) => required.has(event >> 1));
-    const firstRequired = found < 0 ? events.length : found;
-    let frontier = this.#allOptionalBefore(firstRequired);
-    const pending = this.#pendingBefore(firstRequired);
-    for (let i = firstRequired; i < events.length && frontier.size > 0; i++) {
-      frontier = this.#advance(frontier, pending, intAt(events, i), required);
-    }
-    return frontier;
-  }
-
-  #allOptionalBefore(event: number): Antichain {
-    const { events } = this.#history;
-    const nothing: ReadonlySet<number> = new Set();
-    const pending = this.#pendingBefore(this.#allOptional.length - 1);
-    let returns = 0;
-    for (let i = this.#allOptional.length - 1; i < event; i++) returns += intAt(events, i) & 1;
-    for (let i = this.#allOptional.length - 1; i < event; i++) {
-      if (intAt(events, i) & 1) this.#foresee(this.#allOptional[i] as Antichain, returns--);
-      this.#allOptional.push(this.#advance(this.#allOptional[i] as Antichain, pending, intAt(events, i), nothing));
-    }
-    return this.#allOptional[event] as Antichain;
-  }
-
-  /** Gives up early. A configuration without pending operations stays, and takes a step at each later return. */
-  #foresee(frontier: Antichain, returns: number): void {
-    const left = (this.#limits.explanationSteps ?? MAX_STEPS) - this.#steps;
-    if (frontier.size * returns <= left) return;
-    if (frontier.all().filter(({ optional }) => !optional).length * returns > left) throw new LimitReached();
-  }
-
-  #pendingBefore(event: number): Set<number> {
-    const pending = new Set<number>();
-    for (let i = 0; i < event; i++) {
-      const past = intAt(this.#history.events, i);
-      if (past & 1) pending.delete(past >> 1);
-      else pending.add(past >> 1);
-    }
-    return pending;
-  }
-
-  #advance(frontier: Antichain, pending: Set<number>, event: number, required: ReadonlySet<number>): Antichain {
-    const operation = event >> 1;
-    if ((event & 1) === 0) {
-      pending.add(operation);
-      return frontier;
-    }
-    pending.delete(operation);
-    return this.#place(frontier, pending, operation, required);
-  }
-
-  /**
-   * Handles a return: places the operation if it is not placed yet, after every possible order of other pending
-   * operations.
-   */
-  #place(frontier: Antichain, pending: Set<number>, returning: number, required: ReadonlySet<number>): Antichain {
-    const { classes, step } = this.#history;
-    const bit = this.#bit(returning);
-    const isRequired = required.has(returning);
-    const after = new Antichain(this.#slotCount);
-    const seen = new Antichain(this.#slotCount);
-    const queue: Configuration[] = [];
-    const visit = (state: number, done: Bits, optional: Bits): void => {
-      const added = seen.add(state, done, optional);
-      if (added !== undefined) queue.push(added);
-    };
-    for (const { state, required: done, optional } of frontier.all()) {
-      if (done & bit) after.add(state, done & ~bit, optional);
-      else if (optional & bit) after.add(state, done, optional & ~bit);
-      else {
-        if (!isRequired) after.add(state, done, optional);
-        visit(state, done, optional);
-      }
-    }
-    const others = queue.length === 0 ? [] : [...pending];
-    for (let configuration = queue.pop(); configuration; configuration = queue.pop()) {
-      this.#checkBounds(seen.size + after.size);
-      // Each step looks at all pending operations, which can be thousands if they have the same time.
-      this.#steps += Math.max(0, others.length - CHEAP_PENDING);
-      const { state, required: done, optional } = configuration;
-      const afterReturning = step(state, intAt(classes, returning));
-      if (afterReturning >= 0) after.add(afterReturning, done, optional);
-      for (let i = 0; i < others.length; i++) {
-        const other = others[i] ?? outOfRange();
-        const otherBit = this.#bit(other);
-        if ((done | optional) & otherBit || this.#mustWait(other, returning, done, pending, required)) continue;
-        const next = step(state, intAt(classes, other));
-        if (next < 0) continue;
-        if (required.has(other)) visit(next, done | otherBit, optional);
-        else if (next !== state) visit(next, done, optional | otherBit);
-      }
-    }
-    return after;
-  }
-
-  /** Whether a tied operation must wait for its predecessor. Optional predecessors are skipped. */
-  #mustWait(
-    operation: number,
-    returning: number,
-    done: Bits,
-    pending: ReadonlySet<number>,
-    required: ReadonlySet<number>,
-  ): boolean {
-    const { ties } = this.#history;
-    if (ties === undefined) return false;
-    for (let before = ties[operation] ?? outOfRange(); before !== 0; before = ties[before - 1] ?? outOfRange()) {
-      if (!required.has(before - 1)) continue;
-      return before - 1 === returning || (pending.has(before - 1) && !(done & this.#bit(before - 1)));
-    }
-    return false;
-  }
-
-  #bit(operation: number): Bits {
-    return this.#bits[operation] ?? outOfRange();
-  }
-
-  #checkBounds(size: number): void {
-    const maxSteps = this.#limits.explanationSteps ?? MAX_STEPS;
-    if (size > MAX_CONFIGURATIONS || this.#steps >= maxSteps) throw new LimitReached();
-    if (++this.#steps % STEPS_BETWEEN_TIME_CHECKS === 0 && this.#limits.stopReason() !== undefined)
-      throw new LimitReached();
-  }
-}
-
-/**
- * A set of configurations. If two differ only in their optional operations and one has placed a subset of the other's,
- * only the one with the subset is kept, because it can do everything that the other can do.
- */
-class Antichain {
-  readonly #groups = new Map<number | string, Configuration[]>();
-  readonly #slotCount: number;
-  size = 0;
-
-  constructor(slotCount: number) {
-    this.#slotCount = slotCount;
-  }
-
-  /** Returns undefined if a configuration in the set makes this one unnecessary. */
-  add(state: number, required: Bits, optional: Bits): Configuration | undefined {
-    const isShort = this.#slotCount <= NUMBER_SLOTS && state < MAX_SHORT_STATE;
-    const key = isShort ? state * (1 << this.#slotCount) + required : `${state}:${required}`;
-    let group = this.#groups.get(key);
-    if (group === undefined) {
-      group = [];
-      this.#groups.set(key, group);
-    }
-    let kept = 0;
-    for (let i = 0; i < group.length; i++) {
-      const other = group[i] ?? outOfRange();
-      // No member has a subset of another one, so none was dropped before this one.
-      if (!(other.optional & ~optional)) return undefined;
-      if (optional & ~other.optional) group[kept++] = other;
-    }
-    const added = { state, required, optional };
-    this.size += kept + 1 - group.length;
-    group[kept] = added;
-    if (group.length > kept + 1) group.length = kept + 1;
-    return added;
-  }
-
-  all(): Configuration[] {
-    const all: Configuration[] = [];
-    for (const group of this.#groups.values()) for (const one of group) all.push(one);
-    return all;
-  }
-}
-
-/** Together with the bits of a number, such a state fits into a safe integer. */
-const MAX_SHORT_STATE = 2 ** (53 - NUMBER_SLOTS);
-
-function slotsOf({ events, classes }: FrontierHistory): { readonly slots: Int32Array; readonly used: number } {
-  const slots = new Int32Array(classes.length);
-  const free: number[] = [];
-  let used = 0;
-  for (const event of events) {
-    const operation = event >> 1;
-    if (event & 1) free.push(intAt(slots, operation));
-    else slots[operation] = free.pop() ?? used++;
-  }
-  return { slots, used };
+  const decisive = changes.findLast(({ from }) => step(from, blocked) >= 0);
+  return [...(decisive ? [decisive] : []), ...changes.slice(2 - LATEST_OPERATIONS)].map(({ by }) => by);
 }

@@ -11,7 +11,7 @@ import { precedes } from '../../histories/operations.ts';
 import type { LockServiceOps } from '../../histories/vocabularies.ts';
 import type { Checker } from '../checker.ts';
 import type { Kind } from '../kinds.ts';
-import { type LinearizableOptions, linearizable } from '../linearizable/index.ts';
+import { type LinearizableOptions, linearizableInWorkload } from '../linearizable/index.ts';
 import type { Model } from '../models/model.ts';
 import { invalid, shownWithCulprit, type Violation } from '../violation.ts';
 
@@ -172,7 +172,7 @@ export function linearizableAs<V extends Vocabulary, M extends Vocabulary, S>(
   model: Model<M, S>,
   bounds: LinearizableOptions,
 ): Checker<V> {
-  const { name, summary, check } = linearizable(model, bounds);
+  const { name, summary, check } = linearizableInWorkload(model, bounds);
   const functions = new Set<string>(model.fs);
   const isKnown = (op: Op<V>): boolean => op.process === 'nemesis' || functions.has(op.f);
   return {

@@ -25,7 +25,7 @@ export async function visualize<V extends Vocabulary, S>(
   // Op<V> is always an Op, but the compiler cannot see this through the mapped union.
   const events = history as unknown as readonly Op[];
   assertDrawable(events);
-  // Only a built-in model shows which answers observe something.
+  // The checker has already asked an own model for evidence.
   const counted = isBuiltIn(model) ? withOutcomes(checked, events) : checked;
   const result = counted.valid === checked.valid ? checked : { ...counted, progress: [] };
   const { judgedFileOf } = await import('../actions/check/judged-file.ts');

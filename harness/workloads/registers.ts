@@ -4,7 +4,7 @@
  */
 import type { Checker } from '../../checkers/checker.ts';
 import { consistency } from '../../checkers/consistency/index.ts';
-import { type LinearizableOptions, linearizable } from '../../checkers/linearizable/index.ts';
+import { type LinearizableOptions, linearizable, linearizableInWorkload } from '../../checkers/linearizable/index.ts';
 import { casRegister, type ReadWriteOps, register, registerWithExists } from '../../checkers/models/registers.ts';
 import type { Invocation, Vocabulary } from '../../histories/op.ts';
 import type { ExistenceOps, RegisterKey, RegisterOps, RegisterValue } from '../../histories/vocabularies.ts';
@@ -97,7 +97,7 @@ export const existsWorkload: Workload<ExistenceOps> = {
     finalRegisters<ExistenceOps>(
       sequence<Invocation<ExistenceOps>>(retryUntilOk(finalRemovals), retryUntilOk(finalQuestions)),
     ),
-  checkers: ({ bounds }) => [linearizable(registerWithExists, bounds)],
+  checkers: ({ bounds }) => [linearizableInWorkload(registerWithExists, bounds)],
 };
 
 const REMOVAL = 'write of null';

@@ -49,6 +49,8 @@ export interface Facts {
   readonly rowKinds?: readonly RowKind[];
   /** The fields that a mapping may have forgotten. With one of them, no verdict is definite. */
   readonly unreadFields?: readonly UnreadField[];
+  /** @internal The fields that a mapping returns among the others, but that an own model does not get. */
+  readonly withheldFields?: readonly string[];
   /** The files that were joined. Lines are counted through all of them. */
   readonly files?: readonly { readonly name: string; readonly linesBefore: number }[];
   /** A read of nil found no value. */

@@ -33,15 +33,21 @@ export function cellsText(cells: NamedCells): string {
   return [...shown, ...(filled.length > MAX_CELLS ? ['...'] : [])].join(' ');
 }
 
-export function meaningText({ f, type, input, output }: Meaning): string {
+/** If an own model gets the same fields as input and output, any of them may be the answer, so there is no arrow. */
+export function meaningText(
+  { f, type, input, output }: Meaning,
+  { isOwn = false, unknown = 'outcome unknown' } = {},
+): string {
   const textOf = (value: Json, known: Json): string =>
     isObject(value)
       ? cellsText(Object.entries(value).filter(([name, cell]) => cell !== objectOf(known)[name]))
       : value === known
         ? ''
         : excerptOf(value);
-  const answer = type === 'ok' ? textOf(output, input) || 'ok' : type === 'fail' ? 'failed' : 'outcome unknown';
-  return `${`${f} ${textOf(input, null)}`.trim()} -> ${answer}`;
+  const call = `${f} ${textOf(input, null)}`.trim();
+  if (isOwn && type === 'ok' && isObject(input) && input === output) return call;
+  const answer = type === 'ok' ? textOf(output, input) || 'ok' : type === 'fail' ? 'failed' : unknown;
+  return `${call} -> ${answer}`;
 }
 
 const OF_TYPES = { ok: 1, fail: 2, info: 3 };

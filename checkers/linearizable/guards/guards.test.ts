@@ -164,7 +164,9 @@ test.each([
   ['private fields', modelOf({ ...hidden, key: (one) => String(one.read()) })],
 ])('a correct model with %s has the verdicts of brute force', async (_name, model) => {
   const histories = historiesOf(model);
-  const verdicts = await Promise.all(histories.map(async (one) => (await checkLinearizable(one, model)).valid));
+  const verdicts = await Promise.all(
+    histories.map(async (one) => (await checkLinearizable(one, model, { needsEvidence: false })).valid),
+  );
   expect(verdicts).toEqual(histories.map((one) => bruteForce(one, model)));
   expect(new Set(verdicts).size).toBe(2);
 });

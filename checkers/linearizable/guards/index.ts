@@ -5,18 +5,32 @@
 import type { Operation, Vocabulary } from '../../../histories/op.ts';
 import { hasHints } from '../../models/index.ts';
 import type { Model } from '../../models/model.ts';
+import type { Limits } from '../limits.ts';
 import { guarded, ModelMistake, named } from '../model-error.ts';
-import { isBareState, isFlag, isFlagAndState, kindOf, probe, returnsItsArgument, type Subject } from './results.ts';
+import { AbsentFields, absentFieldText, meantValue, valuesToTry, withField } from './fields.ts';
+import {
+  isBareState,
+  isFlag,
+  isFlagAndState,
+  kindOf,
+  probe,
+  returnsItsArgument,
+  type Subject,
+  withoutOmission,
+} from './results.ts';
 import { tellApart } from './twins.ts';
 
 /** All of the first steps and twins are tested, and later ever fewer. */
 const FIRST_STEPS = 64;
 const FIRST_TWINS = 4;
+/** Beyond these steps, the comparison of twins gets one step for several of the search. */
+const FREE_PROBES = 1_000;
+const STEPS_PER_PROBE = 4;
 const NEARBY_OPERATIONS = 24;
 const MAX_KEY_SHOWN = 60;
 
 /** Chooses the `first` calls, and then about as many each time that their number has tripled. */
-class Sampler {
+export class Sampler {
   readonly #first: number;
   #calls = 0;
   #next = 0;
@@ -35,7 +49,12 @@ class Sampler {
 export class ModelGuard<V extends Vocabulary, S> implements Subject<V, S> {
   readonly model: Model<V, S>;
   readonly history: readonly Operation<V>[];
-  readonly twins = new Sampler(FIRST_TWINS);
+  readonly limits: Limits;
+  /** The number of steps that the searches have made. */
+  searched = 0;
+  #probes = 0;
+  readonly #absent: AbsentFields<V>;
+  readonly #twins = new Sampler(FIRST_TWINS);
   readonly #steps = new Sampler(FIRST_STEPS);
   /** The functions that have been legal. The first legal step of a rare one is tested, too. */
   readonly #tested: string[] = [];
@@ -43,24 +62,88 @@ export class ModelGuard<V extends Vocabulary, S> implements Subject<V, S> {
   readonly #pairsOfStates = new Set<string>();
   #hasMixedStates = false;
 
-  constructor(model: Model<V, S>, history: readonly Operation<V>[]) {
+  /** `withheld` are the names of the fields that a reader has kept out of inputs and outputs. */
+  constructor(model: Model<V, S>, history: readonly Operation<V>[], limits: Limits, withheld: readonly string[] = []) {
     this.model = model;
     this.history = history;
+    this.limits = limits;
+    this.#absent = new AbsentFields(history, withheld);
+  }
+
+  areTwinsDue(): boolean {
+    return this.#probes <= FREE_PROBES + this.searched / STEPS_PER_PROBE && this.#twins.isDue();
+  }
+
+  /** The model with the steps that the search has seen. */
+  get replayed(): Pick<Model<V, S>, 'init' | 'step' | 'key' | 'replayer'> {
+    const { model } = this;
+    if (model.replayer) return model;
+    return { init: (of) => model.init(of), key: (state) => model.key(state), step: this.listAfter.bind(this) };
+  }
+
+  probe(state: unknown, operation: Operation<V>): readonly S[] | undefined {
+    this.limits.tick();
+    this.#probes++;
+    return probe(this.model, state, operation);
+  }
+
+  /** Whether the operation is illegal in one of the states. */
+  refuses(states: Iterable<unknown>, operation: Operation<V>): boolean {
+    for (const state of states) if (this.probe(state, operation)?.length === 0) return true;
+    return false;
   }
 
   /** A step from a stored state, which had this key. */
   step(state: S, key: string, operation: Operation<V>): readonly S[] {
+    this.searched++;
     const next = this.listAfter(state, operation);
     const isFirst = next.length > 0 && !this.#tested.includes(operation.f);
     if (isFirst) this.#tested.push(operation.f);
     else if (!this.#steps.isDue()) return next;
     this.assertUnchanged(state, key, operation);
     if ((this.listAfter(state, operation).length === 0) !== (next.length === 0)) throw this.#twoAnswers(operation);
+    this.#assertGetsFields(state, operation);
     return next;
+  }
+
+  #assertGetsFields(state: S, operation: Operation<V>): void {
+    const { model } = this;
+    const resultOf = (one: Operation<V>) =>
+      this.#attempt(() => JSON.stringify(model.step(state, one).map((next) => String(model.key(next)))));
+    for (const field of this.#absent.readBy((one) => probe(model, state, one), operation)) {
+      const result = resultOf(operation);
+      const matters = (value: unknown) => (resultOf(withField(operation, field, value)) ?? result) !== result;
+      if (!matters(undefined) && valuesToTry(operation, field, state).some(matters))
+        throw this.#mistake(absentFieldText('step', field));
+    }
+  }
+
+  /** For a history that `partition` has left in one part. */
+  assertOnePart(): void {
+    const partOf = (one: Operation<V>) => this.#attempt(() => JSON.stringify(this.model.partition?.(one)));
+    for (const field of this.history.slice(0, 1).flatMap((first) => this.#absent.readBy(partOf, first)))
+      if (new Set(this.history.map((one) => partOf(withField(one, field, meantValue(one, field))))).size > 1)
+        throw this.#mistake(absentFieldText('partition', field));
+  }
+
+  /** The model may throw at an invented operation. */
+  #attempt<T>(call: () => T): T | undefined {
+    this.limits.tick();
+    try {
+      return call();
+    } catch {
+      return undefined;
+    }
+  }
+
+  statesAfter(states: readonly S[], operation: Operation<V>): readonly S[] {
+    const next = states.flatMap((state) => this.listAfter(state, operation));
+    return next.length > 1 ? [...new Map(next.map((state) => [this.model.key(state), state])).values()] : next;
   }
 
   /** A step whose result is a list of states. */
   listAfter(state: S, operation: Operation<V>): readonly S[] {
+    this.limits.tick();
     const result = this.model.step(state, operation);
     if (!Array.isArray(result)) throw this.#wrongResult(kindOf(result), operation);
     // One constant may be both the empty state and the empty list.
@@ -71,7 +154,7 @@ export class ModelGuard<V extends Vocabulary, S> implements Subject<V, S> {
         throw this.#wrongResult('a state without a list around it', operation);
       this.#hasMixedStates = true;
     }
-    return result;
+    return result.length > 1 && operation.outcome === 'info' ? withoutOmission(this.model, state, result) : result;
   }
 
   #assertTwoStates(state: S, operation: Operation<V>, pair: readonly S[]): void {
@@ -88,7 +171,7 @@ export class ModelGuard<V extends Vocabulary, S> implements Subject<V, S> {
     const { model } = this;
     const state = guarded('init', model, undefined, () => model.init(operations[0]));
     if (typeof state !== 'object') return;
-    const isRefused = (operation: Operation<V>): boolean => probe(model, state, operation)?.length === 0;
+    const isRefused = (operation: Operation<V>): boolean => this.probe(state, operation)?.length === 0;
     const wasBlocked = isRefused(blocked);
     const before = operations.map((operation) => {
       const answer = isRefused(operation);
@@ -100,6 +183,7 @@ export class ModelGuard<V extends Vocabulary, S> implements Subject<V, S> {
   }
 
   assertUnchanged(state: S, key: string, by?: Operation<V>): void {
+    this.limits.tick();
     const now = this.model.key(state);
     // A key that is new at each call joins no states, and shows no change.
     if (now === key || now !== this.model.key(state)) return;
@@ -117,7 +201,7 @@ export class ModelGuard<V extends Vocabulary, S> implements Subject<V, S> {
   /** Compares two states with one key, on the operations of their part around this position. */
   assertEquivalent(twins: readonly [S, S], key: string, operations: readonly Operation<V>[], at: number): void {
     const nearby = operations.slice(Math.max(0, at - NEARBY_OPERATIONS), at + NEARBY_OPERATIONS);
-    const telling = tellApart(this.model, twins, nearby);
+    const telling = tellApart(this, twins, nearby);
     if (telling === undefined) return;
     for (const twin of twins) this.assertUnchanged(twin, key);
     throw this.joins(key, `${named(telling)} tells them apart`);
@@ -128,12 +212,10 @@ export class ModelGuard<V extends Vocabulary, S> implements Subject<V, S> {
     const { model } = this;
     guarded('step', model, undefined, () => {
       let states: readonly S[] = [model.init(first)];
-      for (const operation of order) {
-        states = states.flatMap((state) => this.listAfter(state, operation));
-        if (states.length > 1) states = [...new Map(states.map((state) => [model.key(state), state])).values()];
-      }
+      for (const operation of order) states = this.statesAfter(states, operation);
       if (states.length === 0 || (blocked && states.some((state) => probe(model, state, blocked)?.length)))
         throw this.unrepeatable;
+      if (blocked) this.#assertGetsFields(states[0] as S, blocked);
     });
   }
 

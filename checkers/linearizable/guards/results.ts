@@ -25,6 +25,18 @@ export function probe<V extends Vocabulary, S>(
   }
 }
 
+/**
+ * After a timeout, many models return both the old and the new state. The search can omit the operation anyway, so the old
+ * state would only double the set of states at each timeout.
+ */
+export function withoutOmission<S>(model: { key(state: S): string }, before: S, after: readonly S[]): readonly S[] {
+  const others = after.filter((state) => !Object.is(state, before));
+  if (others.length <= 1) return others.length === 0 ? [before] : others;
+  const key = model.key(before);
+  const changed = others.filter((state) => model.key(state) !== key);
+  return changed.length === 0 ? others : changed;
+}
+
 export const isFlag = (value: unknown): value is boolean => typeof value === 'boolean';
 
 /** Whether the boolean in a list of two says if the operation is legal, and is no state. */

@@ -5,7 +5,8 @@
 import type { Operation, Vocabulary } from '../../../histories/op.ts';
 import type { Model } from '../../models/model.ts';
 import { StatesExhausted } from '../model-error.ts';
-import { probe } from './results.ts';
+import type { ModelGuard } from './index.ts';
+import { withoutOmission } from './results.ts';
 
 type Fields = { readonly [name: string]: unknown };
 
@@ -24,8 +25,11 @@ export function isAlike(one: unknown, other: unknown, depth = MAX_DEPTH): boolea
   }
   if (one.constructor !== other.constructor) return false;
   const isPlain = one.constructor === Object;
-  if (!isPlain && (one instanceof Map || one instanceof Set))
-    return isAlike([...one], [...(other as Iterable<unknown>)], depth);
+  if (!isPlain && (one instanceof Map || one instanceof Set)) {
+    const others = (other as Iterable<unknown>)[Symbol.iterator]();
+    for (const entry of one) if (!isAlike(entry, others.next().value, depth - 1)) return false;
+    return one.size === (other as typeof one).size;
+  }
   const names = Object.keys(other);
   let at = 0;
   for (const name in one)
@@ -41,7 +45,7 @@ const MAX_CHANGES = 4;
 
 /** A completed operation that is legal for only one of the twins, at once or after the same few changes. */
 export function tellApart<V extends Vocabulary, S>(
-  model: Model<V, S>,
+  guard: ModelGuard<V, S>,
   twins: readonly S[],
   operations: readonly Operation<V>[],
   changesLeft = MAX_CHANGES,
@@ -49,7 +53,7 @@ export function tellApart<V extends Vocabulary, S>(
   let change: { readonly by: Operation<V>; readonly to: readonly S[] } | undefined;
   for (const operation of operations) {
     if (operation.outcome !== 'ok') continue;
-    const [one, other] = twins.map((state) => probe(model, state, operation));
+    const [one, other] = twins.map((state) => guard.probe(state, operation));
     if (one === undefined || other === undefined) continue;
     if ((one.length === 0) !== (other.length === 0)) return operation;
     if (change !== undefined || one.length !== 1 || other.length !== 1 || one[0] === twins[0]) continue;
@@ -57,16 +61,18 @@ export function tellApart<V extends Vocabulary, S>(
   }
   if (change === undefined || changesLeft === 0) return undefined;
   const { by, to } = change;
-  return tellApart(model, to, operations.toSpliced(operations.indexOf(by), 1), changesLeft - 1);
+  return tellApart(guard, to, operations.toSpliced(operations.indexOf(by), 1), changesLeft - 1);
 }
 
 const MAX_COMPARED = 16;
-/** A budget of configurations is not enough: the sets of states of a nondeterministic model may double at each step. */
-const STEPS_PER_CONFIGURATION = 20;
+/** The sets of states of a nondeterministic model may double at each step. */
 const MAX_BRANCHES = 2_000;
 
-/** The model without hints, and with a key that does not join twins, for a search of `budget` configurations. */
-export function withTwinsApart<V extends Vocabulary, S>(model: Model<V, S>, budget: number): Model<V, S> {
+/** The model without hints, and with a key that does not join twins, for a search of `budget` steps. */
+export function withTwinsApart<V extends Vocabulary, S>(
+  { model, limits }: ModelGuard<V, S>,
+  budget: number,
+): Model<V, S> {
   const recent = new Map<string, { readonly state: S; readonly key: string }[]>();
   let [count, steps, branches] = [0, 0, 0];
   return {
@@ -75,10 +81,11 @@ export function withTwinsApart<V extends Vocabulary, S>(model: Model<V, S>, budg
     fs: model.fs,
     init: (of) => model.init(of),
     step(state, operation) {
-      const next = model.step(state, operation);
+      limits.tick();
+      let next = model.step(state, operation);
+      if (next.length > 1 && operation.outcome === 'info') next = withoutOmission(model, state, next);
       if (next.length > 1) branches += next.length - 1;
-      if (branches > MAX_BRANCHES || (branches > 0 && ++steps > STEPS_PER_CONFIGURATION * budget))
-        throw new StatesExhausted(`${count} states`);
+      if (branches > MAX_BRANCHES || ++steps > budget) throw new StatesExhausted(`${count} states`);
       return next;
     },
     ...(model.operationClass && { operationClass: model.operationClass.bind(model) }),

@@ -57,6 +57,11 @@ const OF_WORKLOAD_MODELS = new Map([
   ['register with exists', registerWithExists],
 ]);
 
+export function classifierOf<V extends Vocabulary, S>(model: Model<V, S>): Classifier | undefined {
+  const { name } = model.begins?.as ?? model;
+  return isBuiltIn(model) ? OF_MODELS[name] : OF_WORKLOAD_MODELS.get(name);
+}
+
 /** Each costs some passes over the operations of the object. */
 const MAX_SUSPECTS = 6;
 
@@ -68,8 +73,7 @@ export function violationOf<V extends Vocabulary, S>(
 ): Violation & { readonly witness: Witness } {
   // Every vocabulary is a Vocabulary, but the compiler cannot see this through the mapped type.
   const [own, model] = [operations as unknown as readonly Operation[], typedModel as unknown as AnyModel];
-  const { name } = model.begins?.as ?? model;
-  const classify = isBuiltIn(model) ? OF_MODELS[name] : OF_WORKLOAD_MODELS.get(name);
+  const classify = classifierOf(model);
   const texts = new Map(witness.operations.map(({ id, text }) => [id, text]));
   const shown = own.filter(({ id }) => texts.has(id));
   const all = [...(model.begins?.preamble(own[0]) ?? []), ...own];

@@ -29,7 +29,7 @@ export async function judgeByOwnModel(file: FileToJudge, model: AnyModel): Promi
       problem: `expected an operation of model ${model.name} (${model.fs.join(', ')}), got ${other.f}`,
     },
   );
-  const result = await checkLinearizable(operations, model, file.judging);
+  const result = await checkLinearizable(operations, model, { ...file.judging, withheld: withheldIn(file) });
   // A reader turns Jepsen's `3` into `{ value: 3 }`, which the author of the model may not expect.
   const examples = model.fs.flatMap((f) => {
     const one = operations.find((operation) => operation.f === f && operation.outcome === 'ok');
@@ -44,6 +44,10 @@ export async function judgeByOwnModel(file: FileToJudge, model: AnyModel): Promi
     );
   return { source: file.name, ...judgedBy(model.name, result), notes };
 }
+
+/** An input that a mapping returns whole may have an optional `start` or `end` of its own, as that of a scan. */
+const withheldIn = ({ facts }: FileToJudge): readonly string[] =>
+  facts?.withheldFields ?? (facts?.hasRows || facts?.unreadFields ? ['op', 'client'] : []);
 
 /** Built-in models keep keys apart by themselves, so the author may expect the same. */
 function joinsKeys(model: AnyModel, operations: ReturnType<typeof answeredOperations>): boolean {

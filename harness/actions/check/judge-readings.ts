@@ -81,13 +81,9 @@ function withoutPasses(judged: Judgement): Judgement {
   };
 }
 
-/** Only a built-in model shows which answers observe something. */
+/** The checker has already asked an own model for evidence. */
 const countedIn = ({ history, facts, ownModel }: NonNullable<Judgement['reading']>, judged: Judgement) =>
-  withOutcomes(
-    judged,
-    history,
-    ownModel ? history.some(({ type }) => type === 'ok') : Boolean(facts?.foundValues?.size),
-  );
+  withOutcomes(judged, history, ownModel !== undefined || Boolean(facts?.foundValues?.size));
 
 async function judgeAll(file: FileToJudge, chosen: FileToJudge, judge: Judge): Promise<Judgement> {
   const read = async (assumed: Assumptions, isShown: IsShown = () => true): Promise<Reading> => {

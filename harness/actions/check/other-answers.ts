@@ -37,7 +37,7 @@ export async function withOtherAnswers(judged: JudgedHistory, file: FileToJudge)
       : name === 'counter'
         ? withCounts(plain)
         : withSize(ofMap ?? plain, name, operations);
-  const result = await checkLinearizable(operations, model, file.judging);
+  const result = await checkLinearizable(operations, model, { ...file.judging, needsEvidence: false });
   const checked = {
     ...judged,
     algorithm: result.algorithm,

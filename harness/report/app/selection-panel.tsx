@@ -11,7 +11,7 @@ import { Limits } from '../../../checkers/linearizable/limits.ts';
 import { ModelError, StatesExhausted } from '../../../checkers/linearizable/model-error.ts';
 import { StateSpace } from '../../../checkers/linearizable/states.ts';
 import { tiesOf, timelineOf } from '../../../checkers/linearizable/timeline.ts';
-import { Frontier } from '../../../checkers/linearizable/witness.ts';
+import { Frontier } from '../../../checkers/linearizable/frontier.ts';
 import type { AnyModel } from '../../../checkers/models/index.ts';
 import type { Operation } from '../../../histories/op.ts';
 import { stringifyJson } from '../../core/json.ts';

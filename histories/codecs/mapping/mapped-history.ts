@@ -150,7 +150,7 @@ export class MappedHistory implements FilesDecoder {
         count: 0,
         line,
         example: cellsText(cellsOf(record)),
-        meaning: meaning === SKIPPED ? 'skipped' : meaningText(meaning),
+        meaning: meaning === SKIPPED ? 'skipped' : meaningText(meaning, { isOwn: this.#loaded.model === undefined }),
       });
     kind.count++;
     return kind;
@@ -232,7 +232,15 @@ export class MappedHistory implements FilesDecoder {
         ...events,
         model: this.#meanings.fitting,
         warnings: this.#warnings,
-        facts: { ...facts, ...timeline.facts, ...this.#lines.facts, isNilSeen: true, rowKinds, unreadFields: unread },
+        facts: {
+          ...facts,
+          ...timeline.facts,
+          ...this.#lines.facts,
+          ...this.#meanings.facts,
+          isNilSeen: true,
+          rowKinds,
+          unreadFields: unread,
+        },
       };
     });
   }

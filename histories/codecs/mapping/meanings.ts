@@ -3,6 +3,7 @@ import { excerptOf } from '../../../harness/core/errors.ts';
 import type { Json } from '../../../harness/core/json.ts';
 import type { ShapePair } from '../../shape.ts';
 import { shapesOfModel } from '../../shapes.ts';
+import type { Facts } from '../decoded.ts';
 import { RepeatedValues } from '../repeated-values.ts';
 import type { Meaning } from '../row-kinds.ts';
 import type { MappedOperation } from './mapping.ts';
@@ -32,8 +33,8 @@ export function operationIn(result: MappedOperation | null | undefined): MappedO
   throw new WrongResult('read returned a promise: remove its async');
 }
 
-const isOfEveryOperation = (name: string): boolean =>
-  name === 'op' || name === 'outcome' || name === 'client' || name === 'start' || name === 'end';
+const OF_EVERY_OPERATION = ['op', 'outcome', 'client', 'start', 'end'];
+const isOfEveryOperation = (name: string): boolean => OF_EVERY_OPERATION.includes(name);
 
 const answersOf = ({ input, output }: ShapePair): readonly string[] =>
   Object.keys(output.fields ?? {}).filter((name) => input.fields?.[name] === undefined);
@@ -42,6 +43,7 @@ export class Meanings {
   readonly #model: string | undefined;
   readonly #shapes: ReadonlyMap<string, ShapePair & { readonly answers: readonly string[] }>;
   readonly #values = new RepeatedValues();
+  #hasWholeInputs = false;
   #hasTextKeys: boolean | undefined;
   /** The built-in model, as long as all operations are known to fit it. */
   fitting: string | undefined;
@@ -58,6 +60,10 @@ export class Meanings {
     );
   }
 
+  get facts(): Pick<Facts, 'withheldFields'> {
+    return this.#hasWholeInputs ? {} : { withheldFields: OF_EVERY_OPERATION };
+  }
+
   of(mapped: MappedOperation): Meaning {
     const { op: f, outcome } = mapped;
     if (typeof f !== 'string' || f === '')
@@ -69,6 +75,7 @@ export class Meanings {
     const type = outcome === 'unknown' ? 'info' : outcome;
     if (mapped.input !== undefined || mapped.output !== undefined) {
       this.fitting = undefined;
+      this.#hasWholeInputs = true;
       return asWhole(mapped, type);
     }
     const shapes = this.#shapes.get(f);

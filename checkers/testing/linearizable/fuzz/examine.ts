@@ -184,7 +184,7 @@ function checkerStrategy(core: Core, explain: boolean): Strategy {
     isBounded: false,
     answer: (operations, model, search) =>
       guarded(async () => {
-        const result = await checkOperations(operations, model, { core, explain });
+        const result = await checkOperations(operations, model, { core, explain, needsEvidence: false });
         if (result.valid === 'unknown') {
           if (isRefused(operations, model)) return { verdict: 'undecided' };
           return { verdict: 'error', because: `gave up: ${result.because}` };

@@ -1,0 +1,170 @@
+/** What an own model needs for a pass, and what its guards may cost. Costs are counted, and the clock is a fake. */
+import { afterEach, expect, test, vi } from 'vitest';
+import type { Json } from '../../../harness/core/json.ts';
+import type { Operation } from '../../../histories/op.ts';
+import { check } from '../../index.ts';
+import type { AnyModel } from '../../models/index.ts';
+import { historyFrom, operationsFrom } from '../../testing/operations.ts';
+import { checkLinearizable, linearizable } from '../index.ts';
+
+afterEach(() => vi.restoreAllMocks());
+
+type Call = readonly [f: string, input: Json, output?: Json];
+const inRounds = (calls: readonly Call[], width = 1) =>
+  operationsFrom(
+    calls.map(([f, input, output = null], at) => [
+      f,
+      input,
+      output,
+      2 * Math.floor(at / width),
+      2 * Math.floor(at / width) + 1,
+    ]),
+  );
+const puts = (length: number): Call[] => Array.from({ length }, (_, at) => ['put', at + 1]);
+
+function modelOf<S>(
+  initial: S,
+  put: (state: S, one: Operation) => S[],
+  fits: (state: S, output: Json, input: Json) => boolean,
+): AnyModel {
+  const step = (state: S, one: Operation) =>
+    one.f === 'put' ? put(state, one) : one.outcome !== 'ok' || fits(state, one.output, one.input) ? [state] : [];
+  const key = (state: S) => JSON.stringify(state instanceof Set ? [...state].sort() : state);
+  return { name: 'mine', summary: '', fs: ['put', 'get'], init: () => initial, step, key, describe: ({ f }) => f };
+}
+
+const cell = (initial: Json, fits = (state: Json, output: Json, _input: Json) => state === output) =>
+  modelOf(initial, (_, { input }) => [input], fits);
+const setWith = (fits: (all: Set<Json>, output: Json, input: Json) => boolean) =>
+  modelOf(new Set<Json>(), (all, { input }) => [new Set(all).add(input)], fits);
+const counted = setWith((all, size) => all.size === size);
+
+test.each<[string, AnyModel, readonly Call[]]>([
+  ['one read of null', cell(null), [['get', null]]],
+  ['one read of an empty list', cell([], (state, output) => String(state) === String(output)), [['get', null, []]]],
+  [
+    'one 404 among lenient statuses',
+    setWith((all, status, key) => status !== 404 || !all.has(key)),
+    [['get', 'a', 404]],
+  ],
+  [
+    'one answer without its field',
+    cell(null, (state, output) => (Object(output).value ?? null) === state),
+    [['get', null, {}]],
+  ],
+  ['one echo', cell(0, (_, output, input) => output === input), [['get', 'a', 'a']]],
+  ['one grant of three', modelOf(0, (held) => (held < 3 ? [held + 1] : []), Boolean), puts(1)],
+  ['one read after many writes', cell(0), [...puts(300), ['get', null, 300]]],
+  ['one read in the last part', { ...cell(0), partition: ({ input }) => String(input) }, [...puts(300), ['get', 0, 0]]],
+])('%s is evidence', async (_name, model, calls) => {
+  expect(await check(inRounds(calls), model)).toMatchObject({ valid: true });
+});
+
+test.each<[string, AnyModel, readonly Call[]]>([
+  ['writes', cell(0), puts(300)],
+  ['validated writes', modelOf(0, (_, { input }) => (input === 1 ? [1] : []), Boolean), [['put', 1, 1]]],
+  ['reads that are not compared', cell(0, () => true), [...puts(1), ['get', null, 7]]],
+])('%s are no evidence', async (_name, model, calls) => {
+  expect(await check(inRounds(calls), model)).toMatchObject({ valid: 'unknown', nothingToJudge: true });
+});
+
+test('another run of a campaign can make up for one without evidence', async () => {
+  const history = historyFrom([
+    [0, 0, 'invoke', 'put', 1],
+    [1, 0, 'ok', 'put'],
+  ]);
+  const verdict = await linearizable(cell(0)).check(history, new AbortController().signal);
+  expect(verdict).toMatchObject({ valid: 'unknown', nothingToJudge: true });
+});
+
+test('a field that no operation has is a mistake, and one that no input has is optional', async () => {
+  const operations = inRounds([
+    ['put', {}],
+    ['get', null, 1],
+  ]);
+  const adding = (by: (one: Operation) => number | undefined) =>
+    modelOf(0, (sum, one) => [sum + (by(one) ?? 1)], Object.is);
+  expect(
+    await check(
+      operations,
+      adding((one) => Object(one.input).end),
+    ),
+  ).toMatchObject({ valid: true });
+  expect(
+    await check(
+      operations,
+      adding((one) => Object(one).who),
+    ),
+  ).toMatchObject({ because: expect.stringContaining('reads operation.who') });
+});
+
+async function stepsOf(operations: readonly Operation[], model: AnyModel): Promise<number> {
+  let steps = 0;
+  const step: AnyModel['step'] = (state, one) => {
+    steps++;
+    return model.step(state, one);
+  };
+  expect((await checkLinearizable(operations, { ...model, step }, { explain: false })).valid).toBe(false);
+  return steps;
+}
+
+const miscounted = inRounds([...puts(120), ['get', null, 119]], 6);
+
+test('a set in the state at most doubles the steps of a refutation', async () => {
+  const sorted = modelOf<Json[]>(
+    [],
+    (all, { input }) => [[...all, input].sort()],
+    (all, size) => all.length === size,
+  );
+  expect(await stepsOf(miscounted, counted)).toBeLessThan(2 * (await stepsOf(miscounted, sorted)));
+});
+
+test('both states after a timeout cost as many steps as one, also as a copy', async () => {
+  const operations = inRounds([...puts(8), ['get', null, -1]]).map(
+    (one): Operation => (one.f === 'put' ? { ...one, outcome: 'info', return: Infinity } : one),
+  );
+  const stepsWith = (old: (state: { sum: number }) => { sum: number }[]) =>
+    stepsOf(
+      operations,
+      modelOf(
+        { sum: 0 },
+        (state, { input }) => [...old(state), { sum: state.sum + Number(input) }],
+        ({ sum }, output) => sum === output,
+      ),
+    );
+  const steps = await stepsWith(() => []);
+  expect([await stepsWith((state) => [state]), await stepsWith((state) => [{ ...state }])]).toEqual([steps, steps]);
+});
+
+test('the time limit ends guards and explanation, and neither withdraws a violation nor blames the model', async () => {
+  const operations = inRounds([...puts(12), ['get', null, 11]], 3);
+  let [now, isRefuted] = [0, false];
+  vi.spyOn(performance, 'now').mockImplementation(() => now);
+  const step: AnyModel['step'] = (state, one) => {
+    now += 2;
+    return counted.step(state, one);
+  };
+  for (const timeLimitMs of [100, 500, 1_000, 1_500, 2_000, 2_500, 3_000, 4_000]) {
+    now = 0;
+    const result = await checkLinearizable(operations, { ...counted, step }, { timeLimitMs, interrupter: undefined });
+    isRefuted ||= result.valid === false;
+    expect(result).toMatchObject(isRefuted ? { valid: false } : { because: expect.stringMatching(/^The time limit/) });
+    expect(now).toBeLessThan(timeLimitMs + 100);
+  }
+  expect(isRefuted).toBe(true);
+});
+
+test('many parts share one call of the interrupter', async () => {
+  vi.spyOn(performance, 'now').mockReturnValue(0);
+  let calls = 0;
+  const interrupter = <T>(call: () => T): T => {
+    calls++;
+    return call();
+  };
+  const model: AnyModel = { ...cell(0), partition: ({ input }) => String(input) };
+  const { valid } = await checkLinearizable(inRounds([['get', 0, 0], ...puts(100)]), model, {
+    timeLimitMs: 1,
+    interrupter,
+  });
+  expect([valid, calls]).toEqual([true, 3]);
+});

@@ -1,0 +1,131 @@
+/**
+ * A pass needs an answer that the model could have refused. Otherwise every system would pass, because no read succeeded
+ * or because `step` never compares one. The states of the legal order nearly always show a refusal at once. A history
+ * with few states, such as one read, is also tried with invented states and answers.
+ */
+import type { Operation, Vocabulary } from '../../../histories/op.ts';
+import { outOfRange } from '../../out-of-range.ts';
+import { outputOf } from '../operation-classes.ts';
+import { type ModelGuard, Sampler } from './index.ts';
+import { isAlike } from './twins.ts';
+
+export interface LegalPart<V extends Vocabulary> {
+  readonly operations: readonly Operation<V>[];
+  /** The ids of the operations in a legal order. */
+  readonly ids: readonly number[];
+}
+
+interface Sample<V extends Vocabulary, S> {
+  readonly operation: Operation<V>;
+  readonly before: S;
+  /** The first states of its part. */
+  readonly early: readonly S[];
+}
+
+const EARLY_STATES = 50;
+const FIRST_SAMPLES = 3;
+const MAX_KINDS = 64;
+/** A semaphore refuses only after several grants. */
+const REPEATS = 16;
+const MAX_FIELDS = 16;
+const MAX_DEPTH = 4;
+const MAX_CHANGES = 128;
+
+export function hasEvidence<V extends Vocabulary, S>(guard: ModelGuard<V, S>, parts: readonly LegalPart<V>[]): boolean {
+  const samples: Sample<V, S>[] = [];
+  const samplers = new Map<string, Sampler>();
+  for (const { operations, ids } of parts) {
+    const initial = guard.model.init(operations[0]);
+    const early = [initial];
+    let states: readonly S[] = [initial];
+    let replaced = initial;
+    for (const operation of inOrder(operations, ids)) {
+      const before = states[0] as S;
+      states = guard.statesAfter(states, operation);
+      if (states.length === 0) throw guard.unrepeatable;
+      const after = states[0] as S;
+      if (operation.outcome === 'ok') {
+        if (guard.refuses(new Set([initial, replaced, after]), operation)) return true;
+        // One read among a million writes is a kind of its own.
+        const kind = `${operation.f} ${after === before} ${samplers.size < MAX_KINDS && formOf(operation.output)}`;
+        const sampler = samplers.get(kind) ?? new Sampler(FIRST_SAMPLES);
+        samplers.set(kind, sampler);
+        if (sampler.isDue()) samples.push({ operation, before, early });
+      }
+      if (after === before) continue;
+      replaced = before;
+      if (early.length < EARLY_STATES) early.push(after);
+    }
+  }
+  return samples.some((sample) => canBeRefused(guard, sample));
+}
+
+/** Reads only as many operations as are asked for. */
+function* inOrder<O extends { readonly id: number }>(operations: readonly O[], ids: readonly number[]): Generator<O> {
+  const waiting = new Map<number, O[]>();
+  let read = 0;
+  for (const id of ids) {
+    while (!waiting.get(id)?.length) {
+      const next = operations[read++] ?? outOfRange();
+      waiting.set(next.id, [...(waiting.get(next.id) ?? []), next]);
+    }
+    yield waiting.get(id)?.shift() ?? outOfRange();
+  }
+}
+
+const isCollection = (value: unknown): value is object => typeof value === 'object' && value !== null;
+const formOf = (value: unknown): string =>
+  isCollection(value) && !Array.isArray(value) ? Object.keys(value).join() : typeof value;
+
+function canBeRefused<V extends Vocabulary, S>(
+  guard: ModelGuard<V, S>,
+  { operation, before, early }: Sample<V, S>,
+): boolean {
+  if (guard.refuses(early, operation) || guard.refuses(inventedStates(guard, before, operation), operation))
+    return true;
+  const output = outputOf(operation);
+  const isEcho = isAlike(output, operation.input);
+  const changesState = (state: S) => guard.probe(state, operation)?.some((next) => !isAlike(next, state));
+  // A write that returns nothing, or its own arguments, has no answer. The model may still validate these.
+  if ((isEcho || output == null) && [before, ...early].some(changesState)) return false;
+  const others = changed(output).flatMap((one) => [{ output: one }, ...(isEcho ? [{ input: one, output: one }] : [])]);
+  return others.some((fields) => guard.refuses([before], { ...operation, ...fields } as Operation<V>));
+}
+
+/** The states after repeats of the operation and after similar operations, and changed copies of the state. */
+function* inventedStates<V extends Vocabulary, S>(
+  guard: ModelGuard<V, S>,
+  before: S,
+  operation: Operation<V>,
+): Generator<unknown> {
+  let states: readonly S[] = [before];
+  for (let i = 0; i < REPEATS && states.length > 0; i++) {
+    states = guard.probe(states.at(-1), operation) ?? [];
+    yield* states;
+  }
+  const { input } = operation;
+  // The input of a read lacks the value that a write needs.
+  const filled = new Proxy({ ...Object(input) }, { get: (fields, name) => fields[name] ?? 1 });
+  for (const other of [input, filled, ...changed(input)])
+    for (const f of guard.model.fs)
+      for (const outcome of ['ok', 'info'])
+        yield* guard.probe(before, { ...operation, f, outcome, input: other }) ?? [];
+  yield* changed(before);
+}
+
+/** Values that differ from this one in one place. */
+function changed(value: unknown, depth = MAX_DEPTH): readonly unknown[] {
+  if (typeof value === 'number') return [value + 1, value - 1, 2 * value + 1_000];
+  if (typeof value === 'bigint') return [value + 1n, value - 1n];
+  if (typeof value === 'boolean') return [!value];
+  if (typeof value === 'string') return [`${value}1`, ''];
+  if (!isCollection(value)) return [1, '1', [1]];
+  if (depth === 0 || !(Array.isArray(value) || value.constructor === Object)) return [];
+  const places = Object.entries(value)
+    .slice(0, MAX_FIELDS)
+    .flatMap(([name, inner]) => changed(inner, depth - 1).map((other) => [name, other] as const))
+    .slice(0, MAX_CHANGES);
+  if (!Array.isArray(value))
+    return places.length === 0 ? [{ 1: 1 }] : places.map(([name, other]) => ({ ...value, [name]: other }));
+  return [[...value, value[0] ?? 1], value.slice(1), ...places.map(([at, other]) => value.with(Number(at), other))];
+}
