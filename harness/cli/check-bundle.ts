@@ -11,7 +11,7 @@ import { type Context, Script } from 'node:vm';
 import type { Io } from './io.ts';
 
 export interface CheckBundle {
-  checkFiles(words: readonly string[], io: Io): Promise<number | undefined>;
+  checkFiles(words: readonly string[], io: Io, maxSeconds?: number): Promise<number | undefined>;
   /** Stores the code that was compiled so far for the next command, unless there is such a file. */
   keepCompiled(): void;
 }

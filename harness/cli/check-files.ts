@@ -4,6 +4,9 @@
  * the mistakes in them.
  */
 
+import { resolve } from 'node:path';
+import { parseDecimal } from '../core/input.ts';
+import { isSelfContained } from '../environments/launch/imports.ts';
 import { sizeOfPlainFile } from './check-bundle.ts';
 import { moduleFilesOf } from './check-flags.ts';
 import type { Input } from './command.ts';
@@ -12,14 +15,16 @@ import { findConfig, Values } from './config.ts';
 import type { Io } from './io.ts';
 import { runParsed } from './run-parsed.ts';
 
-/** Returns the exit code, or undefined if it did nothing and the whole program is needed. */
-export async function checkFiles(words: readonly string[], io: Io): Promise<number | undefined> {
-  const input = plainInput(words);
+/** Returns the exit code, or undefined if it did nothing and the whole program is needed. `maxSeconds` lowers `--time-limit`. */
+export async function checkFiles(words: readonly string[], io: Io, maxSeconds?: number): Promise<number | undefined> {
+  const input = plainInput(words, maxSeconds);
   if (
     input === undefined ||
     input.positionals.some((path) => sizeOfPlainFile(path) === undefined) ||
     ['junit', 'join', 'skeleton'].some((flag) => input.values.has(flag)) ||
-    moduleFilesOf(input.values) !== undefined ||
+    Object.values(moduleFilesOf(input.values) ?? {}).some(
+      (file) => file !== undefined && !isSelfContained(resolve(io.cwd, file)),
+    ) ||
     findConfig(io.cwd) !== undefined
   )
     return undefined;
@@ -30,7 +35,7 @@ export async function checkFiles(words: readonly string[], io: Io): Promise<numb
 const isPlainWord = (word: string): boolean => /^(?!(?:true|false|help)$)[^-\s'"\uFFFD][^\uFFFD]*$/.test(word);
 
 /** What `parse` returns for these words without a configuration file. Undefined if that is not obvious. */
-export function plainInput([name, ...words]: readonly string[]): Input | undefined {
+export function plainInput([name, ...words]: readonly string[], maxSeconds?: number): Input | undefined {
   const positionals: string[] = [];
   const typed: { [flag: string]: string | true } = {};
   for (let word = words.shift(); word !== undefined; word = words.shift()) {
@@ -47,5 +52,8 @@ export function plainInput([name, ...words]: readonly string[]): Input | undefin
     typed[flag] = value ?? true;
   }
   if (name !== check.name || positionals.length === 0) return undefined;
+  const limit = typed['time-limit'];
+  if (maxSeconds !== undefined && (limit === undefined || Number(parseDecimal(String(limit))) > maxSeconds))
+    typed['time-limit'] = String(maxSeconds);
   return { positional: positionals[0], positionals, values: new Values(typed) };
 }

@@ -25,7 +25,9 @@ import type { Values } from './config.ts';
 import { type HistorySource, openSource } from './history-source.ts';
 import { factsBeside } from './jepsen-run.ts';
 import { storeOf } from './output-file.ts';
+import { withModules } from './own-modules.ts';
 import { Progress } from './progress.ts';
+import { openRecords } from './record-files.ts';
 import { JUDGING_FLAGS, judgingOf, modelNames } from './shared-flags.ts';
 
 export const HISTORY_FLAGS = {
@@ -111,7 +113,7 @@ export async function historyJudge(values: Values, session: Session, options: Ju
     throw new UserError(`the mapping says how the file is read: remove --${guessing}`);
   if (values.isOn('join') && formatOf(values, formatFlag) !== undefined)
     throw new UserError(`--join reads tables, JSON and EDN by their content: remove --${formatFlag}`);
-  const loaded = files && (await (await import('./own-modules.ts')).withModules(given, files, session.io.cwd));
+  const loaded = files && (await withModules(given, files, session.io.cwd));
   const mapping = loaded?.mapping;
   const choices = { ...(loaded?.choices ?? given), needsNoNotes, isMapped: mapping !== undefined };
   const model = choices.model?.split(':', 1)[0] ?? choices.checkers?.find((name) => name === 'set' || name === 'bank');
@@ -121,7 +123,7 @@ export async function historyJudge(values: Values, session: Session, options: Ju
     async open(references) {
       const [reference = '', second] = references;
       if ((mapping ?? second) === undefined) return openSource({ reference, ...reading }, session);
-      return (await import('./record-files.ts')).openRecords(references, { ...reading, mapping }, session);
+      return openRecords(references, { ...reading, mapping }, session);
     },
     judge(source) {
       const progress = new Progress(session);

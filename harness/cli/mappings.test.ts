@@ -293,7 +293,7 @@ test('a table with the operations of an own model leads to a skeleton that has t
 
 test.each([
   ['', false],
-  ['partition: (one) => one.key', false],
+  ['partition: ({ input }) => input.tenant', false],
   ['partition: ({ input }) => input.key', true],
 ])('says if an own model with "%s" has judged all keys as one object', async (partition, isApart) => {
   const text = lines(inTurn({ op: 'draw', key: 'a', n: 1 }, { op: 'draw', key: 'b', n: 1 }));

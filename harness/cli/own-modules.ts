@@ -9,6 +9,7 @@ import type { Choices } from '../actions/check/judgement.ts';
 import { excerptOf, UserError } from '../core/errors.ts';
 import { stringifyJson } from '../core/json.ts';
 import { codeFile, problemIn } from '../definitions/code-file.ts';
+import { isSelfContained } from '../environments/launch/imports.ts';
 import { type ModuleFiles, modelOf } from './check-flags.ts';
 
 type Exports = { readonly [name: string]: unknown };
@@ -48,7 +49,8 @@ const withoutModel = ({ model: _, ...others }: Choices) => others;
 async function exportsOf(file: string, kind: string, cwd: string): Promise<Exports> {
   const path = resolve(cwd, file);
   const text = await readInputText({ file, path, kind });
-  const { value, exported } = await codeFile({ file, path, text, harness: await import('../index.ts') });
+  const harness = isSelfContained(path) ? undefined : await import('../index.ts');
+  const { value, exported } = await codeFile({ file, path, text, harness });
   return (value ?? { ...exported }) as Exports;
 }
 
@@ -93,7 +95,10 @@ function modelIn(value: unknown, file: string): ReturnType<typeof modelOf> {
     name: basename(file),
     summary: '',
     describe: (one) =>
-      meaningText({ f: one.f, type: one.outcome, input: one.input, output: one.outcome === 'ok' ? one.output : null }),
+      meaningText(
+        { f: one.f, type: one.outcome, input: one.input, output: one.outcome === 'ok' ? one.output : null },
+        { isOwn: true, unknown: '?' },
+      ),
   };
   // An instance of a class keeps its methods and private fields only if it is not copied.
   const missing = Object.entries(texts).filter(([name]) => !(name in model));

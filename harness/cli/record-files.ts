@@ -12,6 +12,7 @@ import { choicesOf, columnsOf, moduleFilesOf } from './check-flags.ts';
 import type { Session } from './command.ts';
 import type { Values } from './config.ts';
 import { type HistorySource, readWithProgress } from './history-source.ts';
+import { withModules } from './own-modules.ts';
 
 interface Reading {
   readonly mapping: LoadedMapping | undefined;
@@ -41,11 +42,7 @@ export async function openRecords(
 export async function skeletonOf(paths: readonly string[], values: Values, session: Session): Promise<string> {
   const [columns, model] = [columnsOf(values), moduleFilesOf(values)?.model];
   // The file of --mapping may be the one that is being written.
-  const { choices } = await (await import('./own-modules.ts')).withModules(
-    choicesOf(values, session.warn),
-    { model, mapping: undefined },
-    session.io.cwd,
-  );
+  const { choices } = await withModules(choicesOf(values, session.warn), { model, mapping: undefined }, session.io.cwd);
   const textWith = async (header: readonly string[] | undefined): Promise<string> => {
     const skeleton = new Skeleton(header);
     await readAll(paths, (name) => skeleton.open(name, session.warn), session);

@@ -1,11 +1,13 @@
 /**
  * Tries `harness check` of one small file in the main thread, because a thread of its own takes longer to start than
  * such a check. A full heap would abort the process here, so the attempt is ended by force long before it can fill one.
- * It prints only a definite verdict. In all other cases it prints nothing, and the check starts again in its thread.
+ * It prints only a result that no limit has cut short. Otherwise it prints nothing, and the check starts again in its thread.
  */
 import { executionAsyncId } from 'node:async_hooks';
+import { readFileSync } from 'node:fs';
 import { getHeapStatistics } from 'node:v8';
 import { constants, createContext, Script } from 'node:vm';
+import { INTERRUPTIONS } from '../core/interruptions.ts';
 import { loadCheckBundle, sizeOfPlainFile } from './check-bundle.ts';
 import { EXIT, type Io, type Output } from './io.ts';
 
@@ -13,10 +15,15 @@ const MAX_FILE_BYTES = 128 * 1_024;
 const MAX_MS = 400;
 /** More than JavaScript can fill. */
 const MAX_BYTES_PER_MS = 4 * 2 ** 20;
+/** A call of a model is ended a little after its time limit. */
+const LEAST_HEAP_FOR_MODULES = 2 ** 30;
+const GZIP_START = 0x1f;
 
-/** The number of files that the command names, or 0 if one of them is large. */
+const isModule = (word: string): boolean => /\.[cm]?[jt]s$/.test(word);
+
+/** The number of history files that the command names, or 0 if one of them is large. */
 export function smallFilesIn(words: readonly string[]): number {
-  const sizes = words.slice(1).flatMap((word) => sizeOfPlainFile(word) ?? []);
+  const sizes = words.slice(1).flatMap((word) => (isModule(word) ? [] : (sizeOfPlainFile(word) ?? [])));
   return sizes.every((size) => size <= MAX_FILE_BYTES) ? sizes.length : 0;
 }
 
@@ -36,8 +43,9 @@ export async function trySmallCheck(words: readonly string[], io: Io): Promise<n
   const holding = (output: Output): Output => ({ ...output, write: (text) => held.push(() => output.write(text)) });
   const silent = { ...io, stdout: holding(io.stdout), stderr: holding(io.stderr), bar: undefined };
   // The timeout is an error. The thread meets any other one again, and reports it.
-  const code = await attempt(words, silent).catch(() => undefined);
-  if (code !== EXIT.valid && code !== EXIT.invalid) return undefined;
+  const hasModules = words.some(isModule);
+  const code = await (hasModules ? attemptWithModules : attempt)(words, silent).catch(() => undefined);
+  if (code === undefined || !(hasModules || code === EXIT.valid || code === EXIT.invalid)) return undefined;
   for (const write of held) write();
   return code;
 }
@@ -82,4 +90,29 @@ async function attempt(words: readonly string[], io: Io): Promise<number | undef
     await new Promise((resolve) => setTimeout(resolve));
   }
   return undefined;
+}
+
+/**
+ * A mapping or a model must share its context with the bundle, or `instanceof Array` would be false in it. So the time
+ * limit of the checker ends this attempt. Modules that need compiling would use up that time.
+ */
+async function attemptWithModules(words: readonly string[], io: Io): Promise<number | undefined> {
+  const mayTakeLong = (word: string): boolean =>
+    isModule(word) ? !word.endsWith('.mjs') : Boolean(sizeOfPlainFile(word)) && readFileSync(word)[0] === GZIP_START;
+  if (words.slice(1).some(mayTakeLong) || getHeapStatistics().total_available_size < LEAST_HEAP_FOR_MODULES)
+    return undefined;
+  const bundle = loadCheckBundle((name) => import(name));
+  // Without listeners, Ctrl-C also ends an endless loop in a mapping.
+  const listeners = INTERRUPTIONS.flatMap((signal) => process.listeners(signal).map((one) => [signal, one] as const));
+  for (const [signal, listener] of listeners) process.off(signal, listener);
+  try {
+    const startedAt = performance.now();
+    const late = new Promise<undefined>((resolve) => setTimeout(resolve, MAX_MS, undefined));
+    const code = await Promise.race([bundle.checkFiles(words, io, MAX_MS / 1_000), late]);
+    if (code === undefined || performance.now() - startedAt >= MAX_MS) return undefined;
+    bundle.keepCompiled();
+    return code;
+  } finally {
+    for (const [signal, listener] of listeners) process.on(signal, listener);
+  }
 }

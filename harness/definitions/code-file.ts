@@ -23,8 +23,8 @@ interface CodeOptions {
   /** The absolute path. */
   readonly path: string;
   readonly text: string;
-  /** The module that the file gets when it imports `consistency-harness`. */
-  readonly harness: object;
+  /** The module that the file gets when it imports `consistency-harness`. Undefined if it does not, which loads faster. */
+  readonly harness: object | undefined;
 }
 
 export async function codeFile({ file, path, text, harness }: CodeOptions): Promise<CodeFile> {
@@ -37,9 +37,16 @@ export async function codeFile({ file, path, text, harness }: CodeOptions): Prom
   return { file, ...loaded, code, lineOf: (path) => lineIn(text, path) };
 }
 
-async function exportedBy(path: string, harness: object): Promise<Pick<CodeFile, 'value' | 'exported'>> {
+type Exported = { readonly default?: unknown };
+
+async function importFile(path: string, harness: object | undefined): Promise<Exported> {
+  try {
+    if (harness === undefined && path.endsWith('.mjs')) return await import(pathToFileURL(path).href);
+  } catch {
+    // jiti accepts more, such as an import without its extension, and knows the line of a syntax error.
+  }
   const { createJiti } = await import('jiti');
-  const entries = {
+  const entries = harness && {
     '': harness,
     '/checkers': await import('../../checkers/index.ts'),
     '/histories': await import('../../histories/index.ts'),
@@ -48,10 +55,16 @@ async function exportedBy(path: string, harness: object): Promise<Pick<CodeFile,
   const jiti = createJiti(pathToFileURL(path).href, {
     fsCache: false,
     virtualModules: Object.fromEntries(
-      OWN_PACKAGES.flatMap((name) => Object.entries(entries).map(([entry, module]) => [`${name}${entry}`, module])),
+      OWN_PACKAGES.flatMap((name) =>
+        Object.entries(entries ?? {}).map(([entry, module]) => [`${name}${entry}`, module]),
+      ),
     ),
   });
-  const exported = await jiti.import<{ readonly default?: unknown }>(path);
+  return jiti.import<Exported>(path);
+}
+
+async function exportedBy(path: string, harness: object | undefined): Promise<Pick<CodeFile, 'value' | 'exported'>> {
+  const exported = await importFile(path, harness);
   // The option `default` of jiti returns all exports if there is no default export, so it cannot be used here.
   if (Object.hasOwn(exported, 'default')) return { value: await exported.default, exported };
   // `module.exports = ...` is the default export of CommonJS.

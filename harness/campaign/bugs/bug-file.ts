@@ -188,6 +188,6 @@ export function hasRegressions(folder: string): boolean {
   if (names.some((name) => [planFile, 'results.json', SUMMARY, 'package.json'].includes(name))) return false;
   return (
     basename(folder) === REGRESSIONS ||
-    names.some((name) => name.endsWith('.json') && kindOf(join(folder, name)) === 'ours')
+    names.some((name) => name.endsWith('.json') && kindOf(join(folder, name)) !== 'foreign')
   );
 }

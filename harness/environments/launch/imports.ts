@@ -44,6 +44,30 @@ export function importsOf(
   return { paths, packages: packages.map(packageOf) };
 }
 
+const TYPE_IMPORT = /^import type\s[\w\s{},*]+\sfrom\s*["'][^"']+["']/gm;
+const COMPUTED_IMPORT = /\b(?:import|require)\s*\((?!\s*["'][^"']+["']\s*\))/;
+
+/** Whether the module and the files that it imports need no package, not even this one. False if in doubt. */
+export function isSelfContained(file: string): boolean {
+  const files = new Set([file]);
+  try {
+    for (const next of files) {
+      if (!statSync(next).isFile()) return false;
+      const text = readFileSync(next, 'utf8').replaceAll(TYPE_IMPORT, '');
+      if (COMPUTED_IMPORT.test(text)) return false;
+      for (const [, name = ''] of text.matchAll(ANY_IMPORT)) {
+        const source = name.startsWith('.') ? sourceOf(join(dirname(realpathSync(next)), name)) : undefined;
+        if (source !== undefined) files.add(source);
+        // Other matches are texts, such as `from '${node}'`.
+        else if (!isBuiltin(name) && /^(?:[./#]|file:|[\w@][\w@./-]*$)/.test(name)) return false;
+      }
+    }
+    return true;
+  } catch {
+    return false;
+  }
+}
+
 const packageOf = (imported: string): string =>
   imported
     .split('/')

@@ -3,6 +3,7 @@
  * events around them, and the next steps. `harness inspect`, JUnit files and the test library use it.
  */
 
+import { printable } from '../../core/wording.ts';
 import type { Cause } from '../../explain/cause/steps.ts';
 import { isOfShrunkRun } from '../../explain/cause/stored-cause.ts';
 import type { ClusterEvent, NextStep, Story } from '../../explain/story-data.ts';
@@ -131,7 +132,11 @@ const missingSection = ({ missing }: Story, canvas: Canvas): string =>
 function orderSection({ tried }: Story, canvas: Canvas): string {
   const lines = tried.map(({ order, state, rejected }) => {
     const after = order.length === 0 ? 'At the start' : `After ${order.join(' and then ')}`;
-    return paragraph(`${after}${state === '' ? '' : `, the state is ${state}`}: ${rejected}.`, canvas.width, 2);
+    return paragraph(
+      printable(`${after}${state === '' ? '' : `, the state is ${state}`}: ${rejected}.`),
+      canvas.width,
+      2,
+    );
   });
   return section('Why no order is legal', lines, canvas);
 }

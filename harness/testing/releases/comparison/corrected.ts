@@ -13,6 +13,23 @@ const NO_EFFECT = [
 
 export const CORRECTED: readonly Correction[] = [
   {
+    because: 'The release passed an own model that could refuse no answer, or that read a field which it never got.',
+    differences: ['exit 0 -> 2'],
+    rows: ['register, no-read', 'input-op, stale', 'three-arguments, stale', 'lock-client, two-holders'].map(
+      (name) => `new own model: ${name}`,
+    ),
+  },
+  {
+    because: 'The release checked an operation without a partition against an empty object.',
+    differences: ['exit 0 -> 2'],
+    rows: ['new own model: folder-by-key, list-misses'],
+  },
+  {
+    because: 'The release blamed the system for a mistake in `partition`.',
+    differences: ['exit 1 -> 2', 'lost finding', 'lost witness'],
+    rows: ['new own model: folder-by-key, list-sees', 'new own model: partition-undefined, fine'],
+  },
+  {
     because: 'The faults of the release always had the one outcome in which these mistakes do no harm.',
     differences: ['exit 0 -> 1'],
     rows: [

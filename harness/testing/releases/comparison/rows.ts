@@ -12,6 +12,7 @@ import { targetFiles } from '../../equal-verdicts/project.ts';
 import type { System } from '../../equal-verdicts/systems.ts';
 import { HIDDEN_FAILURES, REGISTERS } from '../../hidden-failures.ts';
 import { programFor } from '../../optional.ts';
+import { filesOfCase, OWN_MODEL_CASES, OWN_MODEL_FLAGS, OWN_MODELS } from '../../own-models/cases.ts';
 import { definitionOf, optionsOf, type Pair } from '../../pairs/pairs.ts';
 import { reasonWithout } from '../../sim/server/servers.ts';
 import { UNREADY_SYSTEMS } from '../../unready-nodes.ts';
@@ -28,6 +29,7 @@ const KINDS: readonly (readonly [kind: string, path: string, (tree: string, path
   [
     ['history', 'histories/fixtures/answers', knownAnswers],
     ['format', 'histories/fixtures/good', formats],
+    ['own model', OWN_MODELS, ownModels],
     ['system', 'harness/testing/equal-verdicts', systems],
     ['readiness', 'harness/runner/trials', readiness],
     ['backend', 'harness/testing/episodes/backends', backends],
@@ -92,6 +94,16 @@ function formats(tree: string, folder: string): Rows {
     copies: [path],
     mayBeRefused: true,
     mayBeUnknown: true,
+  }));
+}
+
+function ownModels(_tree: string, path: string): Rows {
+  // 0.5.0 has no verdict in time if a model returns both states after each timeout.
+  return OWN_MODEL_CASES.filter(([model]) => model !== 'sum-both').map((one) => ({
+    name: `${one[0]}, ${one[1]}`,
+    words: ['check', 'history.jsonl', '--json', ...OWN_MODEL_FLAGS],
+    files: filesOfCase(one, `./${path}`),
+    copies: [path],
   }));
 }
 
@@ -314,7 +326,9 @@ function examples(tree: string, folder: string): Rows {
     };
   });
   const others = files.filter(
-    (path) => /^examples\/(?!field\/|threaded-server\/).*\/target\.\w+$/.test(path) && !EXAMPLE_LINES.map(fileIn).includes(path),
+    (path) =>
+      /^examples\/(?!field\/|threaded-server\/).*\/target\.\w+$/.test(path) &&
+      !EXAMPLE_LINES.map(fileIn).includes(path),
   );
   return [...rows, ...others.map((name) => ({ name, words: [], obstacle: 'example-lines.ts has no line for it' }))];
 }
