@@ -7,7 +7,7 @@ import { parseArgs } from 'node:util';
 import { Lab } from './checker/lab.ts';
 import { MIB, type Outcome } from './checker/task.ts';
 import type { Load } from './own-models/history.ts';
-import { HELD_OUT, OBJECTS, type ObjectName, TUNED } from './own-models/objects.ts';
+import { HELD_OUT, OBJECTS, type ObjectName, PORTED, TUNED } from './own-models/objects.ts';
 import { buildPorcupine, type PeerReport } from './peers/index.ts';
 
 const BAD_ARGUMENTS = 254;
@@ -46,6 +46,8 @@ for (const object of Object.keys(OBJECTS) as ObjectName[])
   for (const load of Object.entries(LOADS)) for (const isLegal of [true, false]) await measure(object, load, isLegal);
 summarize('Models of the tuning', TUNED);
 summarize('Models written after the tuning', HELD_OUT);
+summarize('Models after public projects', PORTED);
+summarize('All models', OBJECTS);
 for (const problem of lab.problems) console.log(`PROBLEM: ${problem}`);
 process.exitCode = lab.problems.length === 0 ? 0 : 1;
 

@@ -1,12 +1,14 @@
 /**
- * `npm run bench start [-- FOLDER]`: measures the real time and the processor time of short commands, with all their
+ * `npm run bench start [-- FOLDER --own-model]`: measures the real time and the processor time of short commands, with all their
  * threads, beside those of another built version in FOLDER. It compares them with an empty Node.js, and `harness check`
  * of Porcupine's etcd logs with Porcupine's own program. The commands take turns, so that a busy machine slows all of
  * them alike, and the least time of each counts. So the first command, which stores compiled code, does not.
+ * `--own-model` measures only a small check with and without a mapping and a model.
  */
 import { existsSync, mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
+import { parseArgs } from 'node:util';
 import { execaSync } from 'execa';
 import { buildPorcupine } from './peers/porcupine.ts';
 
@@ -20,7 +22,8 @@ interface Command {
   readonly cwd?: string;
 }
 
-const versions = ['.', ...process.argv.slice(2, 3)].map((version) => resolve(version, 'bin/harness.js'));
+const { values, positionals } = parseArgs({ options: { 'own-model': { type: 'boolean' } }, allowPositionals: true });
+const versions = ['.', ...positionals.slice(0, 1)].map((version) => resolve(version, 'bin/harness.js'));
 const missing = versions.find((bin) => !existsSync(bin));
 if (missing !== undefined) {
   console.error(`${missing} does not exist: name the folder of a built version of the harness`);
@@ -29,6 +32,13 @@ if (missing !== undefined) {
 
 const folder = mkdtempSync(join(tmpdir(), 'bench-start-'));
 try {
+  if (!values['own-model']) await compareCommands();
+  compareOwnModel();
+} finally {
+  rmSync(folder, { recursive: true, force: true });
+}
+
+async function compareCommands(): Promise<void> {
   const peer = await buildPorcupine();
   const logs = typeof peer === 'string' ? undefined : join(peer.testData, 'jepsen');
   compare(
@@ -55,8 +65,24 @@ try {
       { [`check, ${files.length} etcd logs (goal 1)`]: { words: ['check', ...files], exitCode: 1, cwd: logs } },
     );
   }
-} finally {
-  rmSync(folder, { recursive: true, force: true });
+}
+
+function compareOwnModel(): void {
+  const checks = smallChecks();
+  writeFileSync(
+    join(folder, 'mapping.mjs'),
+    "export const read = ({ process, ...row }) => ({ ...row, client: process, outcome: 'ok' });",
+  );
+  writeFileSync(
+    join(folder, 'model.mjs'),
+    `export default { fs: ['read', 'write'], init: () => null, key: String,
+      step: (now, { f, input, output }) => (f === 'write' ? [input.value] : output.value === now ? [now] : []) };`,
+  );
+  for (const [name, plain] of Object.entries(checks).filter(([one]) => one.includes('.csv'))) {
+    const words = [...plain.words, '--mapping', './mapping.mjs', '--model', './model.mjs'];
+    const reference = { ...plain, words: [process.execPath, resolve('bin/harness.js'), ...plain.words] };
+    compare(name, reference, { 'with mapping and model (goal 1.3)': { ...plain, words } });
+  }
 }
 
 /** Writes histories in which clients take turns to change and to read an object. In an invalid one, a late read is stale. */

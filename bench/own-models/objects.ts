@@ -12,6 +12,9 @@ export interface OwnObject<S = unknown> {
   readonly fs: readonly string[];
   readonly initial: S;
   readonly isPartitioned?: boolean;
+  /** After a timeout, `step` returns the old and the new state, as Porcupine's nondeterministic models do. */
+  readonly keepsBoth?: boolean;
+  key?(state: S): string;
   /** The arguments of a request. `serial` is a value that no other one has. */
   draw(random: Random, state: S, serial: number): Partial<Input>;
   answer(state: S, f: string, input: Input): number;
@@ -129,16 +132,60 @@ const files: OwnObject<number[]> = {
   },
 };
 
+/** Remembers which of 200 request ids it has seen. Its set keeps the order of insertion, and its key does not. */
+const requests: OwnObject<ReadonlySet<number>> = {
+  fs: ['count', 'send'],
+  initial: new Set(),
+  key: (seen) => String([...seen].sort()),
+  draw: (random) => ({ a: random.int(200) }),
+  answer: (seen, f) => (f === 'count' ? seen.size : 1),
+  next: (seen, f, { a }) => (f === 'count' || seen.has(a) ? seen : new Set(seen).add(a)),
+};
+
+const sum: OwnObject<number> = {
+  fs: ['read', 'add'],
+  initial: 0,
+  keepsBoth: true,
+  draw: (random) => ({ a: random.between(1, 5) }),
+  answer: (total, f, { a }) => (f === 'add' ? total + a : total),
+  next: (total, f, { a }) => (f === 'add' ? total + a : total),
+};
+
+/** Eight names. `create` is conditional, and a listing has a bit for each name. */
+const bucket: OwnObject<number[]> = {
+  fs: ['list', 'create', 'delete'],
+  initial: [],
+  draw: (random) => ({ key: random.int(8) }),
+  answer: (names, f, { key }) =>
+    f === 'list' ? names.reduce((bits, name) => bits | (1 << name), 0) : Number(f === 'delete' || !names.includes(key)),
+  next(names, f, { key }) {
+    if (f === 'list' || names.includes(key) === (f === 'create')) return names;
+    return f === 'create' ? [...names, key].sort() : names.filter((name) => name !== key);
+  },
+};
+
+/** Owner a may lock again. */
+const lock: OwnObject<{ by: number }> = {
+  fs: ['holder', 'lock', 'unlock'],
+  initial: { by: 0 },
+  draw: (random) => ({ a: random.between(1, 3) }),
+  answer: ({ by }, f, { a }) => (f === 'holder' ? by : Number(by === a || (f === 'lock' && by === 0))),
+  next: (state, f, { a }) =>
+    f === 'lock' && state.by === 0 ? { by: a } : f === 'unlock' && state.by === a ? { by: 0 } : state,
+};
+
 /** The search was tuned on these. */
 export const TUNED = { register, revisions, queue, lease, accounts, stock };
 /** These were written after the tuning. */
 export const HELD_OUT = { cache, files };
+/** These follow the models of public projects. */
+export const PORTED = { requests, sum, bucket, lock };
 
-export type ObjectName = keyof typeof TUNED | keyof typeof HELD_OUT;
-export const OBJECTS: { readonly [name in ObjectName]: OwnObject } = { ...TUNED, ...HELD_OUT };
+export type ObjectName = keyof typeof TUNED | keyof typeof HELD_OUT | keyof typeof PORTED;
+export const OBJECTS: { readonly [name in ObjectName]: OwnObject } = { ...TUNED, ...HELD_OUT, ...PORTED };
 
 export function ownModel(name: ObjectName): Model<OwnOps, unknown> {
-  const { fs, initial, isPartitioned, answer, next } = OBJECTS[name];
+  const { fs, initial, isPartitioned, keepsBoth, key, answer, next } = OBJECTS[name];
   return {
     name,
     summary: 'A model without hints.',
@@ -146,9 +193,10 @@ export function ownModel(name: ObjectName): Model<OwnOps, unknown> {
     init: () => initial,
     step(state, operation) {
       const { f, input } = operation;
+      if (keepsBoth && operation.outcome === 'info') return [state, next(state, f, input)];
       return operation.outcome === 'ok' && operation.output !== answer(state, f, input) ? [] : [next(state, f, input)];
     },
-    key: (state) => JSON.stringify(state),
+    key: key ?? ((state) => JSON.stringify(state)),
     ...(isPartitioned && { partition: ({ input }) => String(input.key) }),
     describe: ({ f }) => f,
   };

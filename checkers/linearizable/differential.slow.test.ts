@@ -65,7 +65,7 @@ async function agreesWithBruteForce<V extends Vocabulary, S>(
     const expected = legal(operations, model);
     const algorithm = isRefused(operations, model) ? 'jit' : 'auto';
     if (algorithm === 'jit') expect((await checkLinearizable(operations, model)).valid).toBe('unknown');
-    const result = await checkLinearizable(operations, model, { algorithm });
+    const result = await checkLinearizable(operations, model, { algorithm, needsEvidence: false });
     expect(result.valid, JSON.stringify(operations)).toBe(expected);
     seen[expected ? 'valid' : 'invalid']++;
     if (result.valid === false) expectSoundWitness(operations, model, result.witness);
@@ -113,7 +113,7 @@ describe('the lazy search, on models that are random tables', () => {
       const table = randomTable(random);
       const [model, operations] = [modelOfTable(table), randomWalk(table, length, random)];
       const by = async (algorithm: string) =>
-        (await checkLinearizable(operations, model, { algorithm, explain: false })).valid;
+        (await checkLinearizable(operations, model, { algorithm, explain: false, needsEvidence: false })).valid;
       const expected = reference === 'jit' ? await by(reference) : bruteForce(operations, model);
       expect(await by('lazy'), JSON.stringify({ table, operations })).toBe(expected);
       if (expected === true) valid++;
@@ -134,7 +134,7 @@ describe('the lazy search, on models that are random tables', () => {
       ['apply', 2, null, 2, 11],
       ['apply', 3, null, 20, 21],
     ]);
-    const result = await checkLinearizable(operations, model, { algorithm: 'lazy' });
+    const result = await checkLinearizable(operations, model, { algorithm: 'lazy', needsEvidence: false });
     expect(result).toMatchObject({ valid: true, linearizations: [{ order: [2, 0, 1, 3] }] });
   });
 });

@@ -115,7 +115,7 @@ const LEAST_BUDGET_PER_OPERATION = 30;
  * The steps of the search with twins apart. One order is cheaper than a refutation, so it gets a share of those steps, and
  * some for each operation up to the failure. It gets `further` ones only if it has passed the failure.
  */
-const TWINS_STEPS = { least: 500, share: 0.25, perOperation: 8, further: 400_000 };
+const TWINS_STEPS = { least: 500, share: 0.05, perOperation: 8, further: 400_000 };
 
 export class PartChecker<V extends Vocabulary, S> {
   readonly part: Part<V>;

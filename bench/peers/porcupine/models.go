@@ -29,6 +29,10 @@ var models = map[string]func(*history) porcupine.Model{
 	"own-stock":     ownStock,
 	"own-cache":     ownCache,
 	"own-files":     ownFiles,
+	"own-requests":  ownRequests,
+	"own-sum":       ownSum,
+	"own-bucket":    ownBucket,
+	"own-lock":      ownLock,
 }
 
 // The state of a register is the index of its value, where 0 is the initial value. Go does not allocate memory for small ints.

@@ -1,6 +1,10 @@
 package main
 
-import "github.com/anishathalye/porcupine"
+import (
+	"maps"
+
+	"github.com/anishathalye/porcupine"
+)
 
 // The models of bench/own-models/objects.ts. A function has the number of its place in `fs` there.
 
@@ -175,3 +179,66 @@ var ownFiles = own([4]int32{},
 		}
 		return 1, names
 	})
+
+func ownRequests(*history) porcupine.Model {
+	type ids = map[int32]bool
+	return porcupine.Model{
+		Init: func() interface{} { return ids{} },
+		Step: func(state, input, _ interface{}) (bool, interface{}) {
+			o, seen := input.(*operation), state.(ids)
+			if o.f == 0 {
+				return int(o.output) == len(seen), state
+			}
+			if !seen[o.a] {
+				seen = maps.Clone(seen)
+				seen[o.a] = true
+			}
+			return o.open || o.output == 1, seen
+		},
+		// The operations that are placed decide the state, so a hash would only take time.
+		Equal: func(a, b interface{}) bool { return maps.Equal(a.(ids), b.(ids)) },
+	}
+}
+
+func ownSum(*history) porcupine.Model {
+	model := porcupine.NondeterministicModel{
+		Init: func() []interface{} { return []interface{}{int32(0)} },
+		Step: func(state, input, _ interface{}) []interface{} {
+			o, total := input.(*operation), state.(int32)
+			if o.f == 1 {
+				total += o.a
+			}
+			if o.open {
+				return []interface{}{state, total}
+			}
+			if o.output != total {
+				return nil
+			}
+			return []interface{}{total}
+		},
+		Equal: func(a, b interface{}) bool { return a.(int32) == b.(int32) },
+	}
+	return model.ToModel()
+}
+
+var ownBucket = own(0, hashWord, func(names int32, o *operation) (int32, int32) {
+	switch o.f {
+	case 0:
+		return names, names
+	case 1:
+		return 1 - names>>o.key&1, names | 1<<o.key
+	}
+	return 1, names &^ (1 << o.key)
+})
+
+var ownLock = own(0, hashWord, func(by int32, o *operation) (int32, int32) {
+	switch {
+	case o.f == 0:
+		return by, by
+	case o.f == 1 && (by == 0 || by == o.a):
+		return 1, o.a
+	case by == o.a:
+		return 1, 0
+	}
+	return 0, by
+})

@@ -25,7 +25,7 @@ const FIRST_STEPS = 64;
 const FIRST_TWINS = 4;
 /** Beyond these steps, the comparison of twins gets one step for several of the search. */
 const FREE_PROBES = 1_000;
-const STEPS_PER_PROBE = 4;
+const STEPS_PER_PROBE = 16;
 const NEARBY_OPERATIONS = 24;
 const MAX_KEY_SHOWN = 60;
 
