@@ -6,7 +6,7 @@ import { readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { decodeHistory, operationsOf } from '../histories/index.ts';
-import type { Operation } from '../histories/op.ts';
+import type { Op } from '../histories/op.ts';
 import type { KvOps } from '../histories/vocabularies.ts';
 import { kvMap } from './checker/whole-map.ts';
 import { buildPorcupine } from './peers/index.ts';
@@ -21,7 +21,9 @@ if (typeof peer === 'string') {
 }
 for (const name of ['c10-ok', 'c10-bad']) {
   const file = join(peer.testData, 'kv', `${name}.txt`);
-  const operations = operationsOf(decodeHistory(readFileSync(file, 'utf8'), file).history) as Operation<KvOps>[];
+  const operations = operationsOf<KvOps>(
+    decodeHistory(readFileSync(file, 'utf8'), file).history as unknown as Op<KvOps>[],
+  );
   const sides = ['.', ...process.argv.slice(2)].map((folder) => ({ folder, ms: Infinity, configurations: 0 }));
   for (let round = 0; round < ROUNDS; round++) {
     for (const side of sides) {

@@ -267,7 +267,7 @@ async function decideParts<V extends Vocabulary, S>(
     }
     const { length } = round === 0 ? parts : undecided;
     const checkerAt = (i: number) => undecided[i] ?? new PartChecker(parts.at(i) as Part<V>, checkerOptions);
-    const pass: Round<V, S> = new Round({ core, limits, budget, length, checkerAt, results: builder });
+    const pass: Round<V, S> = new Round<V, S>({ core, limits, budget, length, checkerAt, results: builder });
     const ending = await pass.run();
     if (ending !== undefined) {
       const { checker, answer } = ending;

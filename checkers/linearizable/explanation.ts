@@ -8,7 +8,6 @@ import { type Clock, clockOf } from '../../harness/core/time.ts';
 import type { Operation, Vocabulary } from '../../histories/op.ts';
 import type { Model } from '../models/model.ts';
 import type { CoreProgress } from './core.ts';
-import { classifierOf } from './kinds/index.ts';
 import type { Limits } from './limits.ts';
 import { outputOf } from './operation-classes.ts';
 import type { StateSpace } from './states.ts';
@@ -63,7 +62,7 @@ export async function explainSearch<V extends Vocabulary, S>(
   progress: CoreProgress,
   model: Model<V, S>,
   space: StateSpace<V, S>,
-  limits: Limits,
+  { limits, hasClassifier }: { readonly limits: Limits; readonly hasClassifier: boolean },
 ): Promise<Explanation> {
   const { operations, key } = part;
   const show = (i: number): WitnessOperation => witnessOperationOf(at(operations, i), model);
@@ -72,7 +71,7 @@ export async function explainSearch<V extends Vocabulary, S>(
     rejected: rejectedOperations(operations, progress, model, space),
     refusal: space.describeRefusal(progress.state, blocked),
     // A classifier looks for the wrong answer among the latest operations, and adds the writes that matter.
-    changes: classifierOf(model) ? undefined : latestChanges(operations, progress, space),
+    changes: hasClassifier ? undefined : latestChanges(operations, progress, space),
   }));
   const states = [progress.state, ...progress.states.filter((state) => state !== progress.state)];
   const core = await witnessOf(operations, { blocked: progress.blocked, changes }, space, limits);

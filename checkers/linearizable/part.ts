@@ -19,6 +19,7 @@ import {
 import { type Explanation, explainRefutation, explainSearch, type Part } from './explanation.ts';
 import type { ModelGuard } from './guards/index.ts';
 import { withTwinsApart } from './guards/twins.ts';
+import { classifierOf } from './kinds/index.ts';
 import { isOutOfTime, type Limits, ModelCallTimeout, TimeIsUp, type Work } from './limits.ts';
 import { ModelError, ModelMistake, modelError, StatesExhausted } from './model-error.ts';
 import { IllegalStep, ReplayError, replay } from './replay.ts';
@@ -368,7 +369,8 @@ export class PartChecker<V extends Vocabulary, S> {
     const again = by === 'jit' ? await this.#searchWithoutLookahead(variant, limits) : undefined;
     const progress = again ?? refutation.progress;
     const operations = Array.from(variant.positions, (i) => this.part.operations[i]).filter((one) => one !== undefined);
-    return explainSearch({ key: this.part.key, operations }, progress, model, this.#stateSpace(), limits);
+    const options = { limits, hasClassifier: classifierOf(model) !== undefined };
+    return explainSearch({ key: this.part.key, operations }, progress, model, this.#stateSpace(), options);
   }
 
   #explainBriefly(refutation: Refutation): Explanation {

@@ -58,6 +58,8 @@ export class StateSpace<V extends Vocabulary, S> {
   readonly #states: (S | typeof UNSEEN)[] = [];
   readonly #stateOfKey = new Map<string, number>();
   readonly #keys: string[] = [];
+  /** Whether `step` has got the state. If it has changed another one, then through a part that they share. */
+  readonly #isStepped: boolean[] = [];
   /** The sets of several states. The set of one state has the number of that state. */
   readonly #sets = new Map<number, readonly number[]>();
   readonly #setOfKey = new Map<string, number>();
@@ -210,6 +212,7 @@ export class StateSpace<V extends Vocabulary, S> {
 
   #next(member: number, operation: Operation<V>, { readonly, overwrites }: CheckedHints): number {
     const state = this.#stateOf(member);
+    if (this.#guard !== undefined) this.#isStepped[member] = true;
     const states =
       this.#guard?.step(state, this.#keys[member] as string, operation) ?? this.#model.step(state, operation);
     if (overwrites && states.length !== 1) this.#throwWrongHint(operation, 'overwrites', 'it is not always legal');
@@ -224,7 +227,8 @@ export class StateSpace<V extends Vocabulary, S> {
   assertUnchanged(count = this.setCount): void {
     guarded('key', this.#model, undefined, () => {
       this.#states.slice(0, count).forEach((state, id) => {
-        if (typeof state === 'object') this.#guard?.assertUnchanged(state, this.#keys[id] as string);
+        if (typeof state === 'object' && this.#isStepped[id])
+          this.#guard?.assertUnchanged(state, this.#keys[id] as string);
       });
     });
   }
@@ -399,7 +403,10 @@ export class StateSpace<V extends Vocabulary, S> {
     this.#bytes += BYTES_PER_STATE + (typeof key === 'string' ? 2 * key.length : 0);
     if (this.#bytes > this.#bytesLimit) throw new StatesExhausted(`${this.#states.length} states`);
     numbers.set(key, this.#states.length);
-    if (this.#guard !== undefined) this.#keys.push(key);
+    if (this.#guard !== undefined) {
+      this.#keys.push(key);
+      this.#isStepped.push(false);
+    }
     return this.#states.push(UNSEEN) - 1;
   }
 

@@ -22,6 +22,12 @@ export function sizeOfPlainFile(path: string): number | undefined {
   return stats?.isFile() && basename(path) !== 'latest' ? stats.size : undefined;
 }
 
+const GZIP_START = 0x1f;
+
+/** Reads the whole file, so it must be small. */
+export const isGzipFile = (path: string): boolean =>
+  Boolean(sizeOfPlainFile(path)) && readFileSync(path)[0] === GZIP_START;
+
 /** `importModule` stands for `import()`. Without a context, the bundle runs in that of the caller. */
 export function loadCheckBundle(importModule: (name: string) => Promise<unknown>, context?: Context): CheckBundle {
   const url = new URL('../../bundles/check-files.js', import.meta.url);

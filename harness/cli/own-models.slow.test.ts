@@ -18,7 +18,7 @@ async function run(files: { readonly [name: string]: string }, words = ['check',
   return [exitCode, all.replaceAll(/\s+/g, ' ')];
 }
 
-test.each(OWN_MODEL_CASES)('%s, %s: exit code %i', async (...one) => {
+test.for(OWN_MODEL_CASES)('%s, %s: exit code %i', async (one) => {
   expect(await run(filesOfCase(one, './models.mjs'))).toEqual([one[2], expect.stringMatching(one[3] ?? /VALID/)]);
 });
 

@@ -4,11 +4,10 @@
  * It prints only a result that no limit has cut short. Otherwise it prints nothing, and the check starts again in its thread.
  */
 import { executionAsyncId } from 'node:async_hooks';
-import { readFileSync } from 'node:fs';
 import { getHeapStatistics } from 'node:v8';
 import { constants, createContext, Script } from 'node:vm';
 import { INTERRUPTIONS } from '../core/interruptions.ts';
-import { loadCheckBundle, sizeOfPlainFile } from './check-bundle.ts';
+import { isGzipFile, loadCheckBundle, sizeOfPlainFile } from './check-bundle.ts';
 import { EXIT, type Io, type Output } from './io.ts';
 
 const MAX_FILE_BYTES = 128 * 1_024;
@@ -17,7 +16,6 @@ const MAX_MS = 400;
 const MAX_BYTES_PER_MS = 4 * 2 ** 20;
 /** A call of a model is ended a little after its time limit. */
 const LEAST_HEAP_FOR_MODULES = 2 ** 30;
-const GZIP_START = 0x1f;
 
 const isModule = (word: string): boolean => /\.[cm]?[jt]s$/.test(word);
 
@@ -97,8 +95,7 @@ async function attempt(words: readonly string[], io: Io): Promise<number | undef
  * limit of the checker ends this attempt. Modules that need compiling would use up that time.
  */
 async function attemptWithModules(words: readonly string[], io: Io): Promise<number | undefined> {
-  const mayTakeLong = (word: string): boolean =>
-    isModule(word) ? !word.endsWith('.mjs') : Boolean(sizeOfPlainFile(word)) && readFileSync(word)[0] === GZIP_START;
+  const mayTakeLong = (word: string): boolean => (isModule(word) ? !word.endsWith('.mjs') : isGzipFile(word));
   if (words.slice(1).some(mayTakeLong) || getHeapStatistics().total_available_size < LEAST_HEAP_FOR_MODULES)
     return undefined;
   const bundle = loadCheckBundle((name) => import(name));

@@ -53,7 +53,7 @@ test.each<[string, AnyModel, readonly Call[]]>([
     [['get', null, {}]],
   ],
   ['one echo', cell(0, (_, output, input) => output === input), [['get', 'a', 'a']]],
-  ['one grant of three', modelOf(0, (held) => (held < 3 ? [held + 1] : []), Boolean), puts(1)],
+  ['one grant of three', modelOf<number>(0, (held) => (held < 3 ? [held + 1] : []), Boolean), puts(1)],
   ['one read after many writes', cell(0), [...puts(300), ['get', null, 300]]],
   ['one read in the last part', { ...cell(0), partition: ({ input }) => String(input) }, [...puts(300), ['get', 0, 0]]],
 ])('%s is evidence', async (_name, model, calls) => {
@@ -62,7 +62,7 @@ test.each<[string, AnyModel, readonly Call[]]>([
 
 test.each<[string, AnyModel, readonly Call[]]>([
   ['writes', cell(0), puts(300)],
-  ['validated writes', modelOf(0, (_, { input }) => (input === 1 ? [1] : []), Boolean), [['put', 1, 1]]],
+  ['validated writes', modelOf<number>(0, (_, { input }) => (input === 1 ? [1] : []), Boolean), [['put', 1, 1]]],
   ['reads that are not compared', cell(0, () => true), [...puts(1), ['get', null, 7]]],
 ])('%s are no evidence', async (_name, model, calls) => {
   expect(await check(inRounds(calls), model)).toMatchObject({ valid: 'unknown', nothingToJudge: true });
@@ -83,7 +83,7 @@ test('a field that no operation has is a mistake, and one that no input has is o
     ['get', null, 1],
   ]);
   const adding = (by: (one: Operation) => number | undefined) =>
-    modelOf(0, (sum, one) => [sum + (by(one) ?? 1)], Object.is);
+    modelOf<number>(0, (sum, one) => [sum + (by(one) ?? 1)], Object.is);
   expect(
     await check(
       operations,

@@ -109,7 +109,7 @@ function* inventedStates<V extends Vocabulary, S>(
   for (const other of [input, filled, ...changed(input)])
     for (const f of guard.model.fs)
       for (const outcome of ['ok', 'info'])
-        yield* guard.probe(before, { ...operation, f, outcome, input: other }) ?? [];
+        yield* guard.probe(before, { ...operation, f, outcome, input: other } as Operation<V>) ?? [];
   yield* changed(before);
 }
 

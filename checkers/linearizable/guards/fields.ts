@@ -49,7 +49,7 @@ export class AbsentFields<V extends Vocabulary> {
     let given = operation;
     for (const of of this.#withheld.length === 0 ? [] : (['input', 'output'] as const)) {
       const value: unknown = Reflect.get(operation, of);
-      if (typeof value === 'object' && value !== null) given = { ...given, [of]: watched(value, of) };
+      if (typeof value === 'object' && value !== null) given = { ...given, [of]: watched(value, of) } as Operation<V>;
     }
     call(watched(given, 'operation'));
     return [...read].flatMap(([path, field]) => {

@@ -4,9 +4,15 @@
  */
 import type { Operation, Vocabulary } from '../../../histories/op.ts';
 import type { Model } from '../../models/model.ts';
+import type { Limits } from '../limits.ts';
 import { StatesExhausted } from '../model-error.ts';
-import type { ModelGuard } from './index.ts';
 import { withoutOmission } from './results.ts';
+
+interface Prober<V extends Vocabulary, S> {
+  readonly model: Model<V, S>;
+  readonly limits: Limits;
+  probe(state: unknown, operation: Operation<V>): readonly S[] | undefined;
+}
 
 type Fields = { readonly [name: string]: unknown };
 
@@ -45,7 +51,7 @@ const MAX_CHANGES = 4;
 
 /** A completed operation that is legal for only one of the twins, at once or after the same few changes. */
 export function tellApart<V extends Vocabulary, S>(
-  guard: ModelGuard<V, S>,
+  guard: Prober<V, S>,
   twins: readonly S[],
   operations: readonly Operation<V>[],
   changesLeft = MAX_CHANGES,
@@ -69,10 +75,7 @@ const MAX_COMPARED = 16;
 const MAX_BRANCHES = 2_000;
 
 /** The model without hints, and with a key that does not join twins, for a search of `budget` steps. */
-export function withTwinsApart<V extends Vocabulary, S>(
-  { model, limits }: ModelGuard<V, S>,
-  budget: number,
-): Model<V, S> {
+export function withTwinsApart<V extends Vocabulary, S>({ model, limits }: Prober<V, S>, budget: number): Model<V, S> {
   const recent = new Map<string, { readonly state: S; readonly key: string }[]>();
   let [count, steps, branches] = [0, 0, 0];
   return {
