@@ -11,7 +11,7 @@ import type { CoreProgress } from './core.ts';
 import type { Limits } from './limits.ts';
 import { outputOf } from './operation-classes.ts';
 import type { StateSpace } from './states.ts';
-import { witnessOf } from './witness.ts';
+import { latestChanges, witnessOf } from './witness.ts';
 
 /** An operation as a report shows it. Operations of unknown outcome have no return. */
 export type WitnessOperation = {
@@ -62,17 +62,21 @@ export async function explainSearch<V extends Vocabulary, S>(
   progress: CoreProgress,
   model: Model<V, S>,
   space: StateSpace<V, S>,
-  limits: Limits,
+  { limits, hasClassifier }: { readonly limits: Limits; readonly hasClassifier: boolean },
 ): Promise<Explanation> {
   const { operations, key } = part;
   const show = (i: number): WitnessOperation => witnessOperationOf(at(operations, i), model);
   const blocked = at(operations, progress.blocked);
-  const rejected = rejectedOperations(operations, progress, model, space);
+  const { rejected, refusal, changes } = limits.callModel(() => ({
+    rejected: rejectedOperations(operations, progress, model, space),
+    refusal: space.describeRefusal(progress.state, blocked),
+    // A classifier looks for the wrong answer among the latest operations, and adds the writes that matter.
+    changes: hasClassifier ? undefined : latestChanges(operations, progress, space),
+  }));
   const states = [progress.state, ...progress.states.filter((state) => state !== progress.state)];
-  const core = await witnessOf(operations, progress.blocked, space, limits);
+  const core = await witnessOf(operations, { blocked: progress.blocked, changes }, space, limits);
   const shownOperations = core.operations.map((i) => at(operations, i));
   const reached = describeStates(states, progress.prefix.length, rejected.length - 1, space);
-  const refusal = space.describeRefusal(progress.state, blocked);
   const where = states.length > 1 ? ` at ${space.describe(progress.state)}` : '';
   // In the headline, because the summary of a run shows no details.
   const reason = refusal === undefined ? '' : ` The model refuses it${where}: ${refusal}.`;

@@ -11,7 +11,7 @@ import { type Context, Script } from 'node:vm';
 import type { Io } from './io.ts';
 
 export interface CheckBundle {
-  checkFiles(words: readonly string[], io: Io): Promise<number | undefined>;
+  checkFiles(words: readonly string[], io: Io, maxSeconds?: number): Promise<number | undefined>;
   /** Stores the code that was compiled so far for the next command, unless there is such a file. */
   keepCompiled(): void;
 }
@@ -21,6 +21,12 @@ export function sizeOfPlainFile(path: string): number | undefined {
   const stats = attempt(() => statSync(path));
   return stats?.isFile() && basename(path) !== 'latest' ? stats.size : undefined;
 }
+
+const GZIP_START = 0x1f;
+
+/** Reads the whole file, so it must be small. */
+export const isGzipFile = (path: string): boolean =>
+  Boolean(sizeOfPlainFile(path)) && readFileSync(path)[0] === GZIP_START;
 
 /** `importModule` stands for `import()`. Without a context, the bundle runs in that of the caller. */
 export function loadCheckBundle(importModule: (name: string) => Promise<unknown>, context?: Context): CheckBundle {
