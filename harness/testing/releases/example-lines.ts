@@ -71,6 +71,7 @@ export const EXAMPLE_LINES: readonly string[] = [
   maelstrom('unique-ids.mjs -w unique-ids --rate 500', 'clock'),
   maelstrom('unique-ids -w unique-ids --rate 20', 'no-position'),
   test(`nats/target.ts ${REAL} --nodes 3 --time-limit 2`),
+  test(`object-store/minio.ts ${REAL} ${BUSY} --if-match-missing skip`),
   test('payments/target.yaml --time-limit 1 --rate 100'),
   test('payments/repaired/target.yaml --time-limit 1 --rate 100'),
   test(`postgres/bank.ts ${REAL} --time-limit 2 --rate 500 --concurrency 10`, '', "--isolation 'read committed'"),
@@ -118,13 +119,14 @@ export const wordsOf = (line: string): readonly string[] =>
 
 const works = (program: string, word: string): boolean => !execaSync(program, [word], { reject: false }).failed;
 
-/** Whether this machine has what a file needs. The last three are optional in CI, too. */
+/** Whether this machine has what a file needs. The last four are optional in CI, too. */
 const NEEDS: readonly (readonly [file: RegExp, name: string, isInstalled: (checkout: string) => boolean])[] = [
   [/accounts|charges|login|payments|postgres|saga/, 'PostgreSQL', () => reasonWithout('postgres') === undefined],
   [/jobs/, 'Redis', () => reasonWithout('redis-server') === undefined],
   [/nats/, 'nats-server', () => programFor('local', ['nats-server']) !== undefined],
   [/tickets|gossip|python|\.py$/, 'python3', () => programFor('local', ['python3']) !== undefined],
   [/unique-ids$/, 'Go', () => works('go', 'version')],
+  [/minio/, 'MinIO', () => works('minio', '--version')],
   [/login/, 'gunicorn', () => works('gunicorn', '--version')],
   [/liferaft/, '@markwylde/liferaft', (checkout) => existsSync(`${checkout}/node_modules/@markwylde/liferaft`)],
 ];
