@@ -21,6 +21,7 @@ export default defineTarget({
     MINIO_UPDATE: 'off',
     MINIO_CALLHOME_ENABLE: 'off',
   },
+  worksWithout: ['lsetxattr', '/proc/self/net/dev', '/proc/vmstat'],
   ready: { http: '/minio/health/cluster' },
   setup: ({ first }) => createBucket(first, access),
   open: (session) => client(session, access),
