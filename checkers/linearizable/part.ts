@@ -18,7 +18,7 @@ import {
 } from './core.ts';
 import { type Explanation, explainRefutation, explainSearch, type Part } from './explanation.ts';
 import type { ModelGuard } from './guards/index.ts';
-import { withTwinsApart } from './guards/twins.ts';
+import { divergeLater, withTwinsApart } from './guards/twins.ts';
 import { classifierOf } from './kinds/index.ts';
 import { isOutOfTime, type Limits, ModelCallTimeout, TimeIsUp, type Work } from './limits.ts';
 import { ModelError, ModelMistake, modelError, StatesExhausted } from './model-error.ts';
@@ -114,7 +114,7 @@ const MAX_EXPLAINED_OPERATIONS = 20_000;
 const LEAST_BUDGET_PER_OPERATION = 30;
 /**
  * The steps of the search with twins apart. One order is cheaper than a refutation, so it gets a share of those steps, and
- * some for each operation up to the failure. It gets `further` ones only if it has passed the failure.
+ * some for each operation up to the failure. It gets `further` ones only if it has passed the failure, or if twins diverge.
  */
 const TWINS_STEPS = { least: 500, share: 0.05, perOperation: 8, further: 400_000 };
 
@@ -287,8 +287,10 @@ export class PartChecker<V extends Vocabulary, S> {
       const { least, share, perOperation, further } = TWINS_STEPS;
       const steps = least + Math.min(guard.searched, share * guard.searched + perOperation * progress.prefix.length);
       let reached = yield* this.#searchTwinsApart(guard, steps);
-      if (reached !== Infinity && reached > blocked.return && !looksAhead)
-        reached = yield* this.#searchTwinsApart(guard, steps + further);
+      const isSuspect =
+        (reached > blocked.return && !looksAhead) ||
+        divergeLater(guard, space.twins.states, [...progress.prefix.map(at), blocked]);
+      if (reached !== Infinity && isSuspect) reached = yield* this.#searchTwinsApart(guard, steps + further);
       if (reached === Infinity) throw guard.joins(space.twins.key, 'there is a legal order if they are kept apart');
     }
     guard.assertSameAnswers(operations, blocked);

@@ -46,8 +46,8 @@ export class StateSpace<V extends Vocabulary, S> {
   readonly isTrusted: boolean;
   /** The operation of the latest call to the model, for error messages. */
   lastOperation: Operation<V> | undefined;
-  /** Set if the guard has met two states with one key and other contents; see guards/twins.ts. */
-  twins: { readonly key: string } | undefined;
+  /** The latest two states with one key and other contents that the guard has met; see guards/twins.ts. */
+  twins: { readonly key: string; readonly states: readonly S[] } | undefined;
   readonly #model: Model<V, S>;
   readonly #guard: ModelGuard<V, S> | undefined;
   readonly #operations: readonly Operation<V>[];
@@ -384,9 +384,9 @@ export class StateSpace<V extends Vocabulary, S> {
   }
 
   #compare(guard: ModelGuard<V, S>, known: S, state: S, key: string): void {
-    if (this.twins === undefined && !isAlike(known, state)) {
-      this.twins = { key };
-      guard.assertKeyHasContents(state, key);
+    if (!isAlike(known, state)) {
+      if (this.twins === undefined) guard.assertKeyHasContents(state, key);
+      this.twins = { key, states: [known, state] };
     }
     if ((this.twins === undefined && !isInstance(state)) || !guard.areTwinsDue()) return;
     const at = this.#operations.indexOf(this.lastOperation as Operation<V>);

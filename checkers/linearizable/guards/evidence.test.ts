@@ -54,6 +54,11 @@ test.each<[string, AnyModel, readonly Call[]]>([
   ],
   ['one echo', cell(0, (_, output, input) => output === input), [['get', 'a', 'a']]],
   ['one grant of three', modelOf<number>(0, (held) => (held < 3 ? [held + 1] : []), Boolean), puts(1)],
+  [
+    'one grant of a set of five',
+    modelOf(new Set<Json>(), (all, { input }) => (all.size < 5 ? [new Set(all).add(input)] : []), Boolean),
+    puts(1),
+  ],
   ['one read after many writes', cell(0), [...puts(300), ['get', null, 300]]],
   ['one read in the last part', { ...cell(0), partition: ({ input }) => String(input) }, [...puts(300), ['get', 0, 0]]],
 ])('%s is evidence', async (_name, model, calls) => {
@@ -63,6 +68,11 @@ test.each<[string, AnyModel, readonly Call[]]>([
 test.each<[string, AnyModel, readonly Call[]]>([
   ['writes', cell(0), puts(300)],
   ['validated writes', modelOf<number>(0, (_, { input }) => (input === 1 ? [1] : []), Boolean), [['put', 1, 1]]],
+  [
+    'writes with a status',
+    modelOf<Json>(0, (_, one) => (Object(one).output === 'OK' ? [one.input] : []), Boolean),
+    [['put', 1, 'OK']],
+  ],
   ['reads that are not compared', cell(0, () => true), [...puts(1), ['get', null, 7]]],
 ])('%s are no evidence', async (_name, model, calls) => {
   expect(await check(inRounds(calls), model)).toMatchObject({ valid: 'unknown', nothingToJudge: true });
@@ -96,6 +106,24 @@ test('a field that no operation has is a mistake, and one that no input has is o
       adding((one) => Object(one).who),
     ),
   ).toMatchObject({ because: expect.stringContaining('reads operation.who') });
+});
+
+test('a field with a fallback in the operation is no mistake', async () => {
+  const model = modelOf<Json>(0, (_, one) => [Object(one).value ?? one.input], Object.is);
+  expect(await check(inRounds([...puts(2), ['get', null, 1]]), model)).toMatchObject({ valid: false });
+});
+
+test('a queue whose key is sorted is not blamed for a legal history', async () => {
+  const step = (queue: Json[], one: Operation) =>
+    one.f === 'put' ? [[...queue, one.input]] : queue[0] === Object(one).output ? [queue.slice(1)] : [];
+  const model: AnyModel = { ...cell([]), step, key: (queue: Json[]) => String(queue.toSorted()) };
+  const values = Array.from({ length: 24 }, (_, at) => at);
+  const startOf = (value: number) => 2 * (value < 8 ? value : value & ~1);
+  const operations = operationsFrom([
+    ...values.map((value) => ['put', value, null, startOf(value), startOf(value) + 1] as const),
+    ...values.map((at) => ['get', null, at < 8 ? at : at ^ 1, 100 + 2 * at, 101 + 2 * at] as const),
+  ]);
+  expect(await check(operations, model)).toMatchObject({ valid: 'unknown' });
 });
 
 async function stepsOf(operations: readonly Operation[], model: AnyModel): Promise<number> {

@@ -30,6 +30,8 @@ const REPEATS = 16;
 const MAX_FIELDS = 16;
 const MAX_DEPTH = 4;
 const MAX_CHANGES = 128;
+/** The members of an invented set or map that is full. */
+const MANY = Array.from({ length: 1_024 }, (_, at) => at);
 
 export function hasEvidence<V extends Vocabulary, S>(guard: ModelGuard<V, S>, parts: readonly LegalPart<V>[]): boolean {
   const samples: Sample<V, S>[] = [];
@@ -86,8 +88,8 @@ function canBeRefused<V extends Vocabulary, S>(
   const output = outputOf(operation);
   const isEcho = isAlike(output, operation.input);
   const changesState = (state: S) => guard.probe(state, operation)?.some((next) => !isAlike(next, state));
-  // A write that returns nothing, or its own arguments, has no answer. The model may still validate these.
-  if ((isEcho || output == null) && [before, ...early].some(changesState)) return false;
+  // The model may validate the status of a write, but that says nothing about any state.
+  if ([before, ...early].some(changesState)) return false;
   const others = changed(output).flatMap((one) => [{ output: one }, ...(isEcho ? [{ input: one, output: one }] : [])]);
   return others.some((fields) => guard.refuses([before], { ...operation, ...fields } as Operation<V>));
 }
@@ -110,16 +112,24 @@ function* inventedStates<V extends Vocabulary, S>(
     for (const f of guard.model.fs)
       for (const outcome of ['ok', 'info'])
         yield* guard.probe(before, { ...operation, f, outcome, input: other } as Operation<V>) ?? [];
-  yield* changed(before);
+  for (const state of [before, ...(guard.probe(before, operation) ?? [])]) yield* changed(state);
 }
 
 /** Values that differ from this one in one place. */
 function changed(value: unknown, depth = MAX_DEPTH): readonly unknown[] {
-  if (typeof value === 'number') return [value + 1, value - 1, 2 * value + 1_000];
+  if (typeof value === 'number') return [value + 1, value - 1, 2 * value + 1_000, 0];
   if (typeof value === 'bigint') return [value + 1n, value - 1n];
   if (typeof value === 'boolean') return [!value];
   if (typeof value === 'string') return [`${value}1`, ''];
   if (!isCollection(value)) return [1, '1', [1]];
+  if (value instanceof Set) return [new Set([...value, ...MANY])];
+  if (value instanceof Map && depth > 0)
+    return [...value]
+      .slice(0, MAX_FIELDS)
+      .flatMap(([key, inner]) => [
+        new Map(MANY.map((other) => [other, inner])),
+        ...changed(inner, depth - 1).map((other) => new Map(value).set(key, other)),
+      ]);
   if (depth === 0 || !(Array.isArray(value) || value.constructor === Object)) return [];
   const places = Object.entries(value)
     .slice(0, MAX_FIELDS)

@@ -82,11 +82,21 @@ export function valuesToTry<V extends Vocabulary>(operation: Operation<V>, field
   return [meant, operation.f, operation.outcome, ...nearby];
 }
 
+/** As in `input.client ?? process`: the absent field acts as another part of the operation, and not as any value does. */
+export function hasFallback<V extends Vocabulary>(
+  operation: Operation<V>,
+  field: Field,
+  matters: (value: unknown) => boolean,
+): boolean {
+  const parts = [meantValue(operation, field), operation.f, operation.outcome, operation.input, outputOf(operation)];
+  return matters('\0') && parts.some((value) => value != null && !matters(value));
+}
+
 export function absentFieldText(method: string, { of, name }: Field): string {
   const place = PLACES.get(name);
   const advice =
     place === undefined
       ? 'an operation has f, input, output, outcome and process'
-      : `read operation.${place}, or put the value into the input under another name`;
+      : `${place === 'f' || place === 'outcome' ? `read operation.${place}, or ` : ''}put the value into the input under another name`;
   return `${method} reads ${of}.${name}, which it never gets; ${advice}`;
 }

@@ -7,7 +7,7 @@ import { hasHints } from '../../models/index.ts';
 import type { Model } from '../../models/model.ts';
 import type { Limits } from '../limits.ts';
 import { guarded, ModelMistake, named } from '../model-error.ts';
-import { AbsentFields, absentFieldText, meantValue, valuesToTry, withField } from './fields.ts';
+import { AbsentFields, absentFieldText, hasFallback, meantValue, valuesToTry, withField } from './fields.ts';
 import {
   isBareState,
   isFlag,
@@ -61,6 +61,7 @@ export class ModelGuard<V extends Vocabulary, S> implements Subject<V, S> {
   /** The forms of the lists of two whose boolean is a state. */
   readonly #pairsOfStates = new Set<string>();
   #hasMixedStates = false;
+  readonly #withFallback = new Set<string>();
 
   /** `withheld` are the names of the fields that a reader has kept out of inputs and outputs. */
   constructor(model: Model<V, S>, history: readonly Operation<V>[], limits: Limits, withheld: readonly string[] = []) {
@@ -113,7 +114,9 @@ export class ModelGuard<V extends Vocabulary, S> implements Subject<V, S> {
     for (const field of this.#absent.readBy((one) => probe(model, state, one), operation)) {
       const result = resultOf(operation);
       const matters = (value: unknown) => (resultOf(withField(operation, field, value)) ?? result) !== result;
-      if (!matters(undefined) && valuesToTry(operation, field, state).some(matters))
+      const path = `${field.of}.${field.name}`;
+      if (hasFallback(operation, field, matters)) this.#withFallback.add(path);
+      if (!this.#withFallback.has(path) && !matters(undefined) && valuesToTry(operation, field, state).some(matters))
         throw this.#mistake(absentFieldText('step', field));
     }
   }

@@ -70,6 +70,21 @@ export function tellApart<V extends Vocabulary, S>(
   return tellApart(guard, to, operations.toSpliced(operations.indexOf(by), 1), changesLeft - 1);
 }
 
+/** Whether only one twin accepts some operation, after all earlier ones that both accept. It costs two steps for each. */
+export function divergeLater<V extends Vocabulary, S>(
+  guard: Prober<V, S>,
+  twins: readonly S[],
+  operations: readonly Operation<V>[],
+): boolean {
+  let states = twins;
+  for (const operation of operations) {
+    const next = states.flatMap((state) => guard.probe(state, operation)?.slice(-1) ?? []);
+    if (next.length === 1) return true;
+    if (next.length > 0) states = next;
+  }
+  return false;
+}
+
 const MAX_COMPARED = 16;
 /** The sets of states of a nondeterministic model may double at each step. */
 const MAX_BRANCHES = 2_000;

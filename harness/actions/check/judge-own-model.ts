@@ -45,9 +45,9 @@ export async function judgeByOwnModel(file: FileToJudge, model: AnyModel): Promi
   return { source: file.name, ...judgedBy(model.name, result), notes };
 }
 
-/** An input that a mapping returns whole may have an optional `start` or `end` of its own, as that of a scan. */
+/** A mapping says what it has withheld. A table always keeps these two columns to itself. */
 const withheldIn = ({ facts }: FileToJudge): readonly string[] =>
-  facts?.withheldFields ?? (facts?.hasRows || facts?.unreadFields ? ['op', 'client'] : []);
+  facts?.withheldFields ?? (facts?.hasRows ? ['op', 'client'] : []);
 
 /** Built-in models keep keys apart by themselves, so the author may expect the same. */
 function joinsKeys(model: AnyModel, operations: ReturnType<typeof answeredOperations>): boolean {

@@ -61,7 +61,7 @@ export class Meanings {
   }
 
   get facts(): Pick<Facts, 'withheldFields'> {
-    return this.#hasWholeInputs ? {} : { withheldFields: OF_EVERY_OPERATION };
+    return { withheldFields: this.#hasWholeInputs ? [] : OF_EVERY_OPERATION };
   }
 
   of(mapped: MappedOperation): Meaning {
