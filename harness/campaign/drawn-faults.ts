@@ -250,7 +250,7 @@ function sureFaults(
     const seconds = isFixed(entry, 'nemesisIntervalSeconds')
       ? drawAmount(intervals, random)
       : Math.ceil((100 * timeLimitSeconds) / decisions) / 100;
-    return names.length === 0 ? [] : [`${random.pick(names)}@${seconds}`];
+    return names.length === 0 ? [] : [random.pick(names) + (decisions === 0 ? '' : `@${seconds}`)];
   });
 }
 

@@ -293,7 +293,7 @@ export const FOCUSED_WAYS: readonly Way[] = [
       { oneOf: ['operator'], decisions: 80 },
       { oneOf: ['operator:remove'], decisions: 30, share: 0.6 },
       { oneOf: ['partition:primaries'], decisions: 16, share: 0.75 },
-      { oneOf: ['slow:network'], decisions: 1, share: 0.7 },
+      { oneOf: ['slow:network'], decisions: 0, share: 0.7 },
     ],
   },
 ];

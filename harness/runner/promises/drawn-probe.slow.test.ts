@@ -58,7 +58,7 @@ test.each<[string, Partial<PlanOptions>]>([
   ['raft', {}],
   ['raft', { nodes: 5, failoverSeconds: 0.1, readBack: true }],
   // With fewer steps, each tryAcquire may find its lock held.
-  ['locks', { nemesis: 'adversary:kill+partition+steps=1000', concurrency: '6', settings: { 'ttl-ms': 500 } }],
+  ['locks', { nemesis: 'adversary:kill+partition+steps=1000', concurrency: '6', settings: { 'ttl-ms': 500 }, seed: 2 }],
   ['quorum', {}],
 ])('%s with %j is never whole before its probe, needs each node, and repeats', async (target, options) => {
   const played = await tinyRun(target, { ...SHORT, seed: 1, ...options });

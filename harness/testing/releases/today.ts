@@ -134,7 +134,7 @@ const JSON_COMMANDS: readonly (readonly [name: string, line: string])[] = [
   ['serve', 'serve --port 0'],
   ['list', 'list'],
   ['compare', 'compare raft multi-paxos --seed 1 --time-limit 1'],
-  ['campaign', 'campaign --target raft --runs 13 --seed 1 --time-limit 2 --jobs 1'],
+  ['campaign', 'campaign --target raft --runs 13 --seed 2 --time-limit 2 --jobs 1'],
   ['campaign merge', 'campaign merge store'],
   // The names of the ways are keys, and an interval brings the ways without the adversary.
   [
