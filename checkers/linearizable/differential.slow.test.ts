@@ -15,11 +15,11 @@ import { isRefused } from '../testing/linearizable/fuzz/examine.ts';
 import { bruteForce, type Draw, randomOperations } from '../testing/linearizable/oracle.ts';
 import { operationsFrom } from '../testing/operations.ts';
 import { ALL_RULES, RULES } from './core.ts';
+import { Frontier } from './frontier.ts';
 import { checkLinearizable } from './index.ts';
 import { Limits } from './limits.ts';
 import { StateSpace } from './states.ts';
 import { timelineOf } from './timeline.ts';
-import { Frontier } from './frontier.ts';
 
 /** Brute force for each key, because the state of the kv model belongs to one key. */
 function legal<V extends Vocabulary, S>(operations: readonly Operation<V>[], model: Model<V, S>): boolean {

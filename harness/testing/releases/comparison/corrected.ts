@@ -13,6 +13,11 @@ const NO_EFFECT = [
 
 export const CORRECTED: readonly Correction[] = [
   {
+    because: 'No thread was ever late in the release. Runs with stalls take this place among the first four.',
+    differences: ['lost totals.ways.classic: paused and isolated'],
+    rows: ['new threads: mutexes', 'new threads: spinlock'],
+  },
+  {
     because: 'The release passed an own model that could refuse no answer, or that read a field which it never got.',
     differences: ['exit 0 -> 2'],
     rows: ['register, no-read', 'input-op, stale', 'three-arguments, stale', 'lock-client, two-holders'].map(
