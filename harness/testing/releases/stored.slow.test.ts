@@ -103,7 +103,7 @@ describe.each(releasesWith('project'))('stored by %s', (release) => {
       expect(stored.messages()?.count).toBeGreaterThanOrEqual(counts.messagesSent);
       const again = await harness(`replay ${run}`);
       // Another version of the adversary aims other faults. The reproduction of such a run keeps its failure.
-      const mayMiss = !valid && hasOtherRuns && stored.plan.nemesis.includes('adversary');
+      const mayMiss = !valid && hasOtherRuns && String(stored.plan.nemesis).includes('adversary');
       expect(mayMiss ? [true, false] : [valid]).toContain(again.valid);
       expect(again).toMatchObject({ plan: { seed: stored.plan.seed, settings: stored.plan.settings } });
       expect(String(again.changed).includes('the harness was ')).toBe(isOlder);
