@@ -44,6 +44,14 @@ test('the first runs of a night show that locks expire by the wall clock', async
   expect(await isFound([plan], { target: 'locks', file: 'targets/locks/machine.ts', ...edit })).toBe(true);
 });
 
+test('the runs with a slow network show that a lease is counted from the answer', async () => {
+  const entries = entriesOf({ target: ['locks'] }, () => '');
+  const runs = Array.from({ length: 800 }, (_, number) => drawRun({ seed: 1, entries }, { lane: 'simulated', number }));
+  const plans = runs.filter(({ way }) => way?.name === 'lagging').map(({ plan }) => plan);
+  const edit = { search: 'lease.markRenewed(«sentAtMs»)', replace: 'nowMs(this.#runtime)' };
+  expect(await isFound(plans, { target: 'locks', file: 'targets/locks/locks.ts', ...edit })).toBe(true);
+});
+
 const AIMED = { nodes: 3, concurrency: '3', rate: 15, keyCount: 1, opTimeoutSeconds: 1, failFast: true };
 
 test.for([

@@ -45,7 +45,7 @@ export interface FaultDraw {
 export function drawNemeses(draw: FaultDraw, random: Random): string {
   const { entry, target, variant, way, nodes, hasZones } = draw;
   if (way.trials !== undefined) return drawnTrials(draw, random);
-  if (way.focus && focusOf(entry, variant, way).length === 0)
+  if (way.focus && !focusOf(entry, variant, way).some((name) => fitsCluster(entry, name, nodes)))
     throw new UserError(`nemesis ${way.focus.family} is not allowed`);
   const untimed = way.onlyFault?.decisions === 0 ? onlyFaultOf(draw) : undefined;
   if (untimed !== undefined) return [untimed, ...ownRequests(draw, random)].join(',');
@@ -121,7 +121,9 @@ const adversaryIn = ({ entry, way }: FaultDraw, means: readonly Means[]): string
 
 /** The faults of a variant that belong to the focus of a way. */
 export const focusOf = (entry: Entry, variant: Variant, { focus }: Way): readonly string[] =>
-  faultsOf(entry, variant).filter((name) => familyOf(name) === focus?.family);
+  faultsOf(entry, variant).filter((name) =>
+    focus?.shape ? [focus.family, `${focus.family}:${focus.shape}`].includes(name) : familyOf(name) === focus?.family,
+  );
 
 /** The family of the focus runs beside the adversary, unless that has all of it. */
 function focusedFaults(draw: FaultDraw, allowed: readonly Means[], random: Random): readonly string[] {

@@ -212,15 +212,16 @@ describe('the ways', () => {
   );
 
   test.each([
-    ['register', ['drifting', 'pausing', 'reconfiguring', 'skewing', 'stuttering']],
+    ['register', ['drifting', 'lagging', 'pausing', 'reconfiguring', 'skewing', 'stuttering']],
     ['leadership', []],
   ])('with a focus have their fault, or are left out: %s', (workload, expected) => {
     const runs = runsOf(entriesFor({ target: ['raft'], workload: [workload] }), 200).filter(({ way }) => way?.focus);
     expect([...new Set(runs.map(({ way }) => way?.name))].sort()).toEqual(expected);
-    for (const { plan, way } of runs) expect(plan.nemesis).toContain(way?.focus?.family);
+    for (const { plan, way } of runs)
+      expect(plan.nemesis).toContain(way?.name === 'lagging' ? 'slow:network' : way?.focus?.family);
   });
 
-  test.each(['pause:one,kill', 'pause:one,partition', 'clock:drift,kill'])(
+  test.each(['pause:one,kill', 'pause:one,partition', 'clock:drift,kill', 'pause,packet:loss'])(
     'have their fault also if a variant allows only %s',
     (faults) => {
       const raft = targetNamed('raft');

@@ -52,8 +52,8 @@ export interface Way {
   };
   /** Its runs have the adversary, which ends their load after so many steps, unless the user has set the time. */
   readonly adversarySteps?: number;
-  /** Only variants that allow a fault of `family` are drawn. An adversary has only the `means` of one of these lists. */
-  readonly focus?: { readonly family: string; readonly means?: readonly (readonly Means[])[] };
+  /** Only variants that allow a fault of `family`, or that shape, are drawn. An adversary has only the `means` of one of these lists. */
+  readonly focus?: { readonly family: string; readonly shape?: string; readonly means?: readonly (readonly Means[])[] };
   /** Its runs play all trials that are allowed. A frequent bug ends each run, so later ones have another order. */
   readonly trials?: 'in order' | 'shuffled';
   /** Each run plays only this part of the list. */
@@ -294,6 +294,18 @@ export const FOCUSED_WAYS: readonly Way[] = [
       { oneOf: ['operator:remove'], decisions: 30, share: 0.6 },
       { oneOf: ['partition:primaries'], decisions: 16, share: 0.75 },
       { oneOf: ['slow:network'], decisions: 0, share: 0.7 },
+    ],
+  },
+  // A late answer uses up a lease, and a partition keeps the next one from making up for that.
+  {
+    ...CONTENDED,
+    name: 'lagging',
+    share: 8,
+    amounts: { ...CONTENDED.amounts, rate: choices(30), timeLimitSeconds: choices(15) },
+    focus: { family: 'packet', shape: 'delay' },
+    sureFaults: [
+      { oneOf: ['slow:network+latency=40'], decisions: 0 },
+      { oneOf: ['partition:majority-minority+clients'], decisions: 20, share: 1 },
     ],
   },
 ];

@@ -134,6 +134,15 @@ export const lockVariants: readonly Variant[] = [
     faults: ['partition:majority-minority+clients'],
     nodes: [3],
   },
+  // The same, after the answer to their last renewal was late.
+  {
+    sinceDraws: 6,
+    weight: 3,
+    workloads: ['lock'],
+    settings: { 'ttl-ms': [300, 500, 1_000] },
+    faults: ['partition:majority-minority+clients', 'packet:delay'],
+    nodes: [3],
+  },
   // Only the fence protects the resource from holders that trust an expired lease.
   {
     workloads: ['fenced-writes'],

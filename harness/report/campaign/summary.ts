@@ -238,6 +238,7 @@ const WAY_TEXTS = new Map([
   ['drifting', 'with clock drift'],
   ['stuttering', 'with many short pauses'],
   ['reconfiguring', 'with many changes of members'],
+  ['lagging', 'with a slow network'],
   ['killing', 'with kills'],
   ['partitioning', 'with partitions'],
   ['crashing', 'with crashes at writes or answers'],
