@@ -3,6 +3,7 @@ import type { Operation, Vocabulary } from '../../histories/op.ts';
 import { isOpaque, valueSharer } from '../../histories/values.ts';
 import type { Model } from '../models/model.ts';
 import type { Part } from './explanation.ts';
+import { textsIn } from './guards/fields.ts';
 import type { ModelGuard } from './guards/index.ts';
 import { ModelMistake, modelError, named } from './model-error.ts';
 
@@ -27,7 +28,7 @@ export function partsOf<V extends Vocabulary, S>(
   const keyOf = (operation: Operation<V>): string => {
     current = operation;
     const key = partKey(operation);
-    if (key == null) withoutKey ??= operation;
+    if (isMissing(key, operation)) withoutKey ??= operation;
     else withKey ??= operation;
     return key ?? '';
   };
@@ -35,8 +36,8 @@ export function partsOf<V extends Vocabulary, S>(
     if (guard === undefined) return split(operations, keyOf);
     return guard.limits.callModel(() => {
       const parts = split(operations, keyOf);
-      if (parts.length === 1) guard.assertOnePart();
-      else if (withKey && withoutKey)
+      guard.assertParts(parts.length);
+      if (parts.length > 1 && withKey && withoutKey)
         throw new ModelMistake(
           model,
           `partition returned nothing for ${named(withoutKey)}, but a part for ${named(withKey)}; give each operation a part, or remove partition if one spans several`,
@@ -47,6 +48,10 @@ export function partsOf<V extends Vocabulary, S>(
     return modelError('partition', model, current, error);
   }
 }
+
+/** The type of `partition` asks for a text, so many models return `String(input.key)`. */
+const isMissing = (key: string | undefined, { input }: { readonly input: unknown }): boolean =>
+  key == null || (key === 'undefined' && !textsIn(input).includes(key));
 
 function split<V extends Vocabulary>(
   operations: readonly Operation<V>[],

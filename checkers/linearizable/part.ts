@@ -18,7 +18,7 @@ import {
 } from './core.ts';
 import { type Explanation, explainRefutation, explainSearch, type Part } from './explanation.ts';
 import type { ModelGuard } from './guards/index.ts';
-import { divergeLater, withTwinsApart } from './guards/twins.ts';
+import { divergeLater, isReordered, withTwinsApart } from './guards/twins.ts';
 import { classifierOf } from './kinds/index.ts';
 import { isOutOfTime, type Limits, ModelCallTimeout, TimeIsUp, type Work } from './limits.ts';
 import { ModelError, ModelMistake, modelError, StatesExhausted } from './model-error.ts';
@@ -116,7 +116,7 @@ const LEAST_BUDGET_PER_OPERATION = 30;
  * The steps of the search with twins apart. One order is cheaper than a refutation, so it gets a share of those steps, and
  * some for each operation up to the failure. It gets `further` ones only if it has passed the failure, or if twins diverge.
  */
-const TWINS_STEPS = { least: 500, share: 0.05, perOperation: 8, further: 400_000 };
+const TWINS_STEPS = { ifReordered: 500, otherwise: 10_000, share: 0.05, perOperation: 8, further: 400_000 };
 
 export class PartChecker<V extends Vocabulary, S> {
   readonly part: Part<V>;
@@ -283,8 +283,10 @@ export class PartChecker<V extends Vocabulary, S> {
     // A legal operation can block, too: if it waits for a tied one, or if a hint shows that it leads nowhere.
     const looksAhead = by === 'jit' && (guard.model.produces ?? guard.model.reach) !== undefined;
     space.assertUnchanged();
+    guard.assertSameAnswers(operations, blocked);
     if (space.twins !== undefined) {
-      const { least, share, perOperation, further } = TWINS_STEPS;
+      const { ifReordered, otherwise, share, perOperation, further } = TWINS_STEPS;
+      const least = isReordered(space.twins.states[0], space.twins.states[1]) ? ifReordered : otherwise;
       const steps = least + Math.min(guard.searched, share * guard.searched + perOperation * progress.prefix.length);
       let reached = yield* this.#searchTwinsApart(guard, steps);
       const isSuspect =
@@ -293,7 +295,6 @@ export class PartChecker<V extends Vocabulary, S> {
       if (reached !== Infinity && isSuspect) reached = yield* this.#searchTwinsApart(guard, steps + further);
       if (reached === Infinity) throw guard.joins(space.twins.key, 'there is a legal order if they are kept apart');
     }
-    guard.assertSameAnswers(operations, blocked);
     guard.assertStuck(operations[0], progress.prefix.map(at), looksAhead || this.#scratch.ties ? undefined : blocked);
   }
 

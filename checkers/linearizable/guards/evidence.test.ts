@@ -52,6 +52,11 @@ test.each<[string, AnyModel, readonly Call[]]>([
     cell(null, (state, output) => (Object(output).value ?? null) === state),
     [['get', null, {}]],
   ],
+  [
+    'one condition on a key that the state lacks',
+    modelOf({}, (all, { input }) => (Object(input).unless in all ? [] : [{ ...all, y: 1 }]), Boolean),
+    [['put', { unless: 'x' }]],
+  ],
   ['one echo', cell(0, (_, output, input) => output === input), [['get', 'a', 'a']]],
   ['one grant of three', modelOf<number>(0, (held) => (held < 3 ? [held + 1] : []), Boolean), puts(1)],
   [
@@ -72,6 +77,11 @@ test.each<[string, AnyModel, readonly Call[]]>([
     'writes with a status',
     modelOf<Json>(0, (_, one) => (Object(one).output === 'OK' ? [one.input] : []), Boolean),
     [['put', 1, 'OK']],
+  ],
+  [
+    'writes with a status that change nothing',
+    modelOf<Json>(0, (_, one) => (Object(one).output === 'OK' ? [one.input] : []), Boolean),
+    [['put', 0, 'OK']],
   ],
   ['reads that are not compared', cell(0, () => true), [...puts(1), ['get', null, 7]]],
 ])('%s are no evidence', async (_name, model, calls) => {
@@ -124,6 +134,46 @@ test('a queue whose key is sorted is not blamed for a legal history', async () =
     ...values.map((at) => ['get', null, at < 8 ? at : at ^ 1, 100 + 2 * at, 101 + 2 * at] as const),
   ]);
   expect(await check(operations, model)).toMatchObject({ valid: 'unknown' });
+});
+
+test('a log whose key is sorted is not blamed for a legal history with one read', async () => {
+  const log = modelOf<Json[]>(
+    [],
+    (all, { input }) => [[...all, input]],
+    (all, read) => String(all) === String(read),
+  );
+  const operations = inRounds([...puts(16), ['get', null, puts(16).map((_, at) => (at ^ 1) + 1)]], 2);
+  const model: AnyModel = { ...log, key: (all: Json[]) => String(all.toSorted()) };
+  expect(await check(operations, model)).toMatchObject({ because: expect.stringContaining('key joins') });
+});
+
+const ofClients = (...inputs: Json[]) =>
+  inRounds(inputs.map((input) => ['put', input])).map((one, process) => ({ ...one, process }));
+
+test.each<[string, (one: Operation) => unknown, boolean | string]>([
+  ['with a constant default', ({ input }) => Object(input).client ?? 0, 'unknown'],
+  ['from a copy', ({ input }) => ({ ...Object(input) }).client, 'unknown'],
+  ['with a fallback', ({ input, process }) => Object(input).client ?? process, false],
+  ['from a copy with a fallback', ({ input, process }) => ({ ...Object(input) }).client ?? process, false],
+])('two holders do not pass a lock that reads the withheld client %s', async (_name, who, valid) => {
+  const lock = modelOf<unknown>(
+    'free',
+    (by, one) => (by === 'free' || by === `${who(one)}` ? [`${who(one)}`] : []),
+    Boolean,
+  );
+  const model: AnyModel = { ...lock, operationClass: (one) => `${who(one)}` };
+  expect(await checkLinearizable(ofClients({}, {}), model, { withheld: ['client'] })).toMatchObject({ valid });
+});
+
+test.each<[Json, (input: { key: string; client: string }) => string, string]>([
+  [{}, ({ key }) => String(key), 'partition returned nothing'],
+  [{ key: null }, ({ key }) => key, 'partition returned nothing'],
+  [{ key: 'undefined' }, ({ key }) => key, 'Nothing was observed'],
+  [{ key: 'b' }, ({ key, client }) => `${client}/${key}`, 'partition reads input.client'],
+])('the part of %j beside others is examined', async (last, partOf, because) => {
+  const model: AnyModel = { ...cell(0), partition: ({ input }) => partOf(Object(input)) };
+  const result = await checkLinearizable(ofClients({ key: 'a' }, { key: 'a' }, last), model, { withheld: ['client'] });
+  expect(result).toMatchObject({ because: expect.stringContaining(because) });
 });
 
 async function stepsOf(operations: readonly Operation[], model: AnyModel): Promise<number> {

@@ -6,6 +6,7 @@
 import type { Operation, Vocabulary } from '../../../histories/op.ts';
 import { outOfRange } from '../../out-of-range.ts';
 import { outputOf } from '../operation-classes.ts';
+import { textsIn } from './fields.ts';
 import { type ModelGuard, Sampler } from './index.ts';
 import { isAlike } from './twins.ts';
 
@@ -83,23 +84,26 @@ function canBeRefused<V extends Vocabulary, S>(
   guard: ModelGuard<V, S>,
   { operation, before, early }: Sample<V, S>,
 ): boolean {
-  if (guard.refuses(early, operation) || guard.refuses(inventedStates(guard, before, operation), operation))
-    return true;
+  if (guard.refuses(early, operation)) return true;
+  const similar = [...afterSimilar(guard, before, operation)];
+  const keys = textsIn(operation.input).slice(0, MAX_FIELDS);
+  const copies = [before, ...(guard.probe(before, operation) ?? [])].flatMap((state) => changed(state, keys));
+  if (guard.refuses([...similar, ...copies], operation)) return true;
   const output = outputOf(operation);
   const isEcho = isAlike(output, operation.input);
   const changesState = (state: S) => guard.probe(state, operation)?.some((next) => !isAlike(next, state));
   // The model may validate the status of a write, but that says nothing about any state.
-  if ([before, ...early].some(changesState)) return false;
+  if ([before, ...early, ...similar].some(changesState)) return false;
   const others = changed(output).flatMap((one) => [{ output: one }, ...(isEcho ? [{ input: one, output: one }] : [])]);
   return others.some((fields) => guard.refuses([before], { ...operation, ...fields } as Operation<V>));
 }
 
-/** The states after repeats of the operation and after similar operations, and changed copies of the state. */
-function* inventedStates<V extends Vocabulary, S>(
+/** The states after repeats of the operation and after similar operations. */
+function* afterSimilar<V extends Vocabulary, S>(
   guard: ModelGuard<V, S>,
   before: S,
   operation: Operation<V>,
-): Generator<unknown> {
+): Generator<S> {
   let states: readonly S[] = [before];
   for (let i = 0; i < REPEATS && states.length > 0; i++) {
     states = guard.probe(states.at(-1), operation) ?? [];
@@ -112,11 +116,10 @@ function* inventedStates<V extends Vocabulary, S>(
     for (const f of guard.model.fs)
       for (const outcome of ['ok', 'info'])
         yield* guard.probe(before, { ...operation, f, outcome, input: other } as Operation<V>) ?? [];
-  for (const state of [before, ...(guard.probe(before, operation) ?? [])]) yield* changed(state);
 }
 
-/** Values that differ from this one in one place. */
-function changed(value: unknown, depth = MAX_DEPTH): readonly unknown[] {
+/** Values that differ from this one in one place, which may be a new entry with one of `keys`. */
+function changed(value: unknown, keys: readonly string[] = [], depth = MAX_DEPTH): readonly unknown[] {
   if (typeof value === 'number') return [value + 1, value - 1, 2 * value + 1_000, 0];
   if (typeof value === 'bigint') return [value + 1n, value - 1n];
   if (typeof value === 'boolean') return [!value];
@@ -124,18 +127,18 @@ function changed(value: unknown, depth = MAX_DEPTH): readonly unknown[] {
   if (!isCollection(value)) return [1, '1', [1]];
   if (value instanceof Set) return [new Set([...value, ...MANY])];
   if (value instanceof Map && depth > 0)
-    return [...value]
-      .slice(0, MAX_FIELDS)
-      .flatMap(([key, inner]) => [
-        new Map(MANY.map((other) => [other, inner])),
-        ...changed(inner, depth - 1).map((other) => new Map(value).set(key, other)),
-      ]);
+    return [...[...value].slice(0, MAX_FIELDS), ...keys.map((key) => [key, value.get(key)])].flatMap(([key, inner]) => [
+      new Map(MANY.map((other) => [other, inner])),
+      ...changed(inner, keys, depth - 1).map((other) => new Map(value).set(key, other)),
+    ]);
   if (depth === 0 || !(Array.isArray(value) || value.constructor === Object)) return [];
   const places = Object.entries(value)
     .slice(0, MAX_FIELDS)
-    .flatMap(([name, inner]) => changed(inner, depth - 1).map((other) => [name, other] as const))
+    .flatMap(([name, inner]) => changed(inner, keys, depth - 1).map((other) => [name, other] as const))
     .slice(0, MAX_CHANGES);
   if (!Array.isArray(value))
-    return places.length === 0 ? [{ 1: 1 }] : places.map(([name, other]) => ({ ...value, [name]: other }));
+    return [...(places.length === 0 ? [[1, 1] as const] : places), ...keys.map((key) => [key, '1'] as const)].map(
+      ([name, other]) => ({ ...value, [name]: other }),
+    );
   return [[...value, value[0] ?? 1], value.slice(1), ...places.map(([at, other]) => value.with(Number(at), other))];
 }

@@ -52,11 +52,19 @@ export class AbsentFields<V extends Vocabulary> {
       if (typeof value === 'object' && value !== null) given = { ...given, [of]: watched(value, of) } as Operation<V>;
     }
     call(watched(given, 'operation'));
-    return [...read].flatMap(([path, field]) => {
-      if (!this.#isAbsent.has(path))
-        this.#isAbsent.set(path, !this.#history.some((one) => field.name in holderOf(one, field)));
-      return this.#isAbsent.get(path) ? [field] : [];
-    });
+    return [...read.values()].filter((field) => this.#lacks(field));
+  }
+
+  /** A read from a copy of the input cannot be watched, so each of these has to be tried. */
+  get ofInputs(): readonly Field[] {
+    return this.#withheld.map((name): Field => ({ of: 'input', name })).filter((field) => this.#lacks(field));
+  }
+
+  #lacks(field: Field): boolean {
+    const path = `${field.of}.${field.name}`;
+    const isAbsent = this.#isAbsent.get(path) ?? !this.#history.some((one) => field.name in holderOf(one, field));
+    this.#isAbsent.set(path, isAbsent);
+    return isAbsent;
   }
 }
 
@@ -82,14 +90,16 @@ export function valuesToTry<V extends Vocabulary>(operation: Operation<V>, field
   return [meant, operation.f, operation.outcome, ...nearby];
 }
 
-/** As in `input.client ?? process`: the absent field acts as another part of the operation, and not as any value does. */
-export function hasFallback<V extends Vocabulary>(
-  operation: Operation<V>,
-  field: Field,
-  matters: (value: unknown) => boolean,
-): boolean {
-  const parts = [meantValue(operation, field), operation.f, operation.outcome, operation.input, outputOf(operation)];
-  return matters('\0') && parts.some((value) => value != null && !matters(value));
+/** The parts of an operation that a model may take in place of the field, as in `input.client ?? process`. */
+export const fallbacksOf = <V extends Vocabulary>(operation: Operation<V>, field: Field): readonly unknown[] =>
+  [meantValue(operation, field), operation.f, operation.outcome, operation.input, outputOf(operation)].filter(
+    (value) => value != null,
+  );
+
+/** The names and the plain values in an input, as texts. */
+export function textsIn(value: unknown, depth = 4): readonly string[] {
+  if (typeof value !== 'object' || value === null) return value == null ? [] : [String(value)];
+  return depth === 0 ? [] : Object.entries(value).flatMap(([name, inner]) => [name, ...textsIn(inner, depth - 1)]);
 }
 
 export function absentFieldText(method: string, { of, name }: Field): string {

@@ -7,7 +7,7 @@ import { hasHints } from '../../models/index.ts';
 import type { Model } from '../../models/model.ts';
 import type { Limits } from '../limits.ts';
 import { guarded, ModelMistake, named } from '../model-error.ts';
-import { AbsentFields, absentFieldText, hasFallback, meantValue, valuesToTry, withField } from './fields.ts';
+import { AbsentFields, absentFieldText, fallbacksOf, meantValue, valuesToTry, withField } from './fields.ts';
 import {
   isBareState,
   isFlag,
@@ -28,6 +28,8 @@ const FREE_PROBES = 1_000;
 const STEPS_PER_PROBE = 16;
 const NEARBY_OPERATIONS = 24;
 const MAX_KEY_SHOWN = 60;
+/** No model knows this name or value. */
+const MEANINGLESS = '\0';
 
 /** Chooses the `first` calls, and then about as many each time that their number has tripled. */
 export class Sampler {
@@ -56,6 +58,7 @@ export class ModelGuard<V extends Vocabulary, S> implements Subject<V, S> {
   readonly #absent: AbsentFields<V>;
   readonly #twins = new Sampler(FIRST_TWINS);
   readonly #steps = new Sampler(FIRST_STEPS);
+  readonly #replays = new Sampler(FIRST_STEPS);
   /** The functions that have been legal. The first legal step of a rare one is tested, too. */
   readonly #tested: string[] = [];
   /** The forms of the lists of two whose boolean is a state. */
@@ -79,7 +82,12 @@ export class ModelGuard<V extends Vocabulary, S> implements Subject<V, S> {
   get replayed(): Pick<Model<V, S>, 'init' | 'step' | 'key' | 'replayer'> {
     const { model } = this;
     if (model.replayer) return model;
-    return { init: (of) => model.init(of), key: (state) => model.key(state), step: this.listAfter.bind(this) };
+    const step = (state: S, operation: Operation<V>): readonly S[] => {
+      // The search takes one step for all operations of a class, although their clients differ.
+      if (this.#withFallback.size > 0 && this.#replays.isDue()) this.#assertGetsFields(state, operation);
+      return this.listAfter(state, operation);
+    };
+    return { init: (of) => model.init(of), key: (state) => model.key(state), step };
   }
 
   probe(state: unknown, operation: Operation<V>): readonly S[] | undefined {
@@ -115,17 +123,36 @@ export class ModelGuard<V extends Vocabulary, S> implements Subject<V, S> {
       const result = resultOf(operation);
       const matters = (value: unknown) => (resultOf(withField(operation, field, value)) ?? result) !== result;
       const path = `${field.of}.${field.name}`;
-      if (hasFallback(operation, field, matters)) this.#withFallback.add(path);
-      if (!this.#withFallback.has(path) && !matters(undefined) && valuesToTry(operation, field, state).some(matters))
+      // A constant default can equal a part of one operation, so the fallback has to fit each later one, too.
+      const fallsBack = !fallbacksOf(operation, field).every(matters);
+      if (fallsBack && matters(MEANINGLESS)) this.#withFallback.add(path);
+      const mayFallBack = fallsBack || meantValue(operation, field) === undefined;
+      if (mayFallBack && this.#withFallback.has(path)) continue;
+      if (!matters(undefined) && valuesToTry(operation, field, state).some(matters))
+        throw this.#mistake(absentFieldText('step', field));
+    }
+    this.#assertCopyHasFields(state, operation);
+  }
+
+  /** A copy may get into the state, so only legality counts, and a field with another name is the control. */
+  #assertCopyHasFields(state: S, operation: Operation<V>): void {
+    const input: unknown = operation.input;
+    if (typeof input !== 'object' || input === null || Array.isArray(input)) return;
+    const isRefusedWith = (name: string, value: unknown): boolean =>
+      probe(this.model, state, { ...operation, input: { ...input, [name]: value } } as Operation<V>)?.length === 0;
+    for (const field of this.#absent.ofInputs) {
+      this.limits.tick();
+      const matters = (value: unknown) => isRefusedWith(field.name, value) !== isRefusedWith(MEANINGLESS, value);
+      if (matters(MEANINGLESS) && !matters(undefined) && fallbacksOf(operation, field).every(matters))
         throw this.#mistake(absentFieldText('step', field));
     }
   }
 
-  /** For a history that `partition` has left in one part. */
-  assertOnePart(): void {
+  /** `partition` has made so many parts, and must not make more with a field that it never gets. */
+  assertParts(count: number): void {
     const partOf = (one: Operation<V>) => this.#attempt(() => JSON.stringify(this.model.partition?.(one)));
     for (const field of this.history.slice(0, 1).flatMap((first) => this.#absent.readBy(partOf, first)))
-      if (new Set(this.history.map((one) => partOf(withField(one, field, meantValue(one, field))))).size > 1)
+      if (new Set(this.history.map((one) => partOf(withField(one, field, meantValue(one, field))))).size > count)
         throw this.#mistake(absentFieldText('partition', field));
   }
 

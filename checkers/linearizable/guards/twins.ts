@@ -43,6 +43,16 @@ export function isAlike(one: unknown, other: unknown, depth = MAX_DEPTH): boolea
   return at === names.length && (isPlain || at > 0);
 }
 
+/** Whether only the order of insertion into sets, maps and objects differs, which few models read. */
+export function isReordered(one: unknown, other: unknown, depth = MAX_DEPTH): boolean {
+  if (one === other || typeof one !== 'object' || typeof other !== 'object' || !one || !other || depth === 0)
+    return Object.is(one, other);
+  const entriesOf = (value: object) =>
+    new Map<unknown, unknown>(value instanceof Map || value instanceof Set ? value.entries() : Object.entries(value));
+  const [ours, theirs] = [entriesOf(one), entriesOf(other)];
+  return ours.size === theirs.size && [...ours].every(([key, value]) => isReordered(value, theirs.get(key), depth - 1));
+}
+
 /** An instance of a class may have private fields. */
 export const isInstance = (state: unknown): boolean =>
   typeof state === 'object' && state !== null && !Array.isArray(state) && state.constructor !== Object;

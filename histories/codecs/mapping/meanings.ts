@@ -60,8 +60,9 @@ export class Meanings {
     );
   }
 
+  /** An input that a mapping returns whole may have an optional `start` or `end` of its own, as that of a scan. */
   get facts(): Pick<Facts, 'withheldFields'> {
-    return { withheldFields: this.#hasWholeInputs ? [] : OF_EVERY_OPERATION };
+    return { withheldFields: this.#hasWholeInputs ? ['op', 'client'] : OF_EVERY_OPERATION };
   }
 
   of(mapped: MappedOperation): Meaning {
