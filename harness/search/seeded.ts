@@ -129,8 +129,12 @@ class SeededSearch {
         continue;
       }
       const [aimed, passes] = [this.best, this.#passes + STALLS.controls];
-      for (let attempt = 0; attempt < 2 * STALLS.controls && this.#passes < passes; attempt++)
-        if (await failsWith([control, ...others], attempt)) return false;
+      for (let attempt = 0; attempt < 2 * STALLS.controls && this.#passes < passes; attempt++) {
+        if (!(await failsWith([control, ...others], attempt))) continue;
+        // A race can also happen by chance. A plan that hits it so rarely could never confirm a repair.
+        if (!(await failsWith([control, ...others], attempt + 1))) this.best = original;
+        return false;
+      }
       if (this.#passes < passes) {
         this.best = original;
         return false;
