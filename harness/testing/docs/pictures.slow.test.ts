@@ -54,7 +54,18 @@ test.skipIf(!hasChromium)(
       if (at === 0) await messages(page, pathOf('stale-read-messages'));
     }
 
-    expect(made.sort()).toEqual(readdirSync(PICTURES).sort());
+    // The README's picture shows the run of its first transcript. `docs.slow.test.ts` tests that run, so only an update repeats it.
+    const ofReadme = pathOf('readme');
+    if (isUpdate) {
+      const [command = ''] = /(?<=^\$ )npx harness test .+/m.exec(readFileSync(`${ROOT}README.md`, 'utf8')) ?? [];
+      await page.setViewportSize({ width: 1_366, height: 800 });
+      await page.goto(pathToFileURL(join(await failedRun(command), 'report.html')).href);
+      await firstScreen(page, ofReadme);
+    }
+
+    // The diagrams in SVG are their own sources.
+    const screenshots = readdirSync(PICTURES).filter((name) => !name.endsWith('.svg'));
+    expect(made.sort()).toEqual(screenshots.sort());
     if (isUpdate) writeFileSync(MANUAL, updated);
     else expect(manual).toBe(updated);
   },

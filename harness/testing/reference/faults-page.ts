@@ -57,11 +57,11 @@ export async function faultsPage(): Promise<string> {
 function pageOf(programs: readonly Target[], maelstrom: Target): string {
   return page(
     'Faults by environment',
-    '[What each fault means](../faults.md). A row covers all shapes of its nemesis that have no row of their own. Only [unchanged programs in the simulation](../binaries.md) have `stall`.',
+    'These tables say which faults each environment can inject, and [Choose the faults](../faults.md) explains them. A row such as `disk` applies to all shapes of that nemesis, except those with their own row, such as `disk:corrupt`.',
     '## Programs with commands and ports',
     tableFor(programs),
     [
-      '- `sim` runs [Node.js programs](../node-services.md), PostgreSQL and Redis. Power failures and disk errors leave these two servers out.',
+      '- The column `sim` is for [Node.js programs](../node-services.md) with PostgreSQL and Redis. Power failures and disk errors do not hit these two databases. [Unchanged servers in the simulation](../binaries.md) also support `disk:corrupt`, and only they support `stall`.',
       '- `upgrade` and `outside` need the field of that name in the target file. `upgrade` also works with `--upgrade-to`.',
       '- `operator` needs the field `operator`. It removes and adds members only in `local`, `docker` and `ssh`.',
       '- `clock` over SSH needs `--ssh-set-clocks`.',
