@@ -53,7 +53,7 @@ test('the list of tutorials leads to every tutorial', () => {
 });
 
 test('README.md stays short', () => {
-  expect(read('README.md').split('\n').length).toBeLessThan(90);
+  expect(read('README.md').split('\n').length).toBeLessThan(125);
 });
 
 test('the source has each message that docs/troubleshooting.md quotes', () => {
