@@ -83,6 +83,11 @@ test.each<[string, AnyModel, readonly Call[]]>([
     modelOf<Json>(0, (_, one) => (Object(one).output === 'OK' ? [one.input] : []), Boolean),
     [['put', 0, 'OK']],
   ],
+  [
+    'additions of 0 with a status',
+    modelOf<number>(0, (sum, one) => (Object(one).output === 'OK' ? [sum + Number(one.input)] : []), Boolean),
+    [['put', 0, 'OK']],
+  ],
   ['reads that are not compared', cell(0, () => true), [...puts(1), ['get', null, 7]]],
 ])('%s are no evidence', async (_name, model, calls) => {
   expect(await check(inRounds(calls), model)).toMatchObject({ valid: 'unknown', nothingToJudge: true });

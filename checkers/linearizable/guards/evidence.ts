@@ -91,9 +91,12 @@ function canBeRefused<V extends Vocabulary, S>(
   if (guard.refuses([...similar, ...copies], operation)) return true;
   const output = outputOf(operation);
   const isEcho = isAlike(output, operation.input);
-  const changesState = (state: S) => guard.probe(state, operation)?.some((next) => !isAlike(next, state));
+  const changesState = (state: S, one = operation) => guard.probe(state, one)?.some((next) => !isAlike(next, state));
   // The model may validate the status of a write, but that says nothing about any state.
-  if ([before, ...early, ...similar].some(changesState)) return false;
+  if ([before, ...early, ...similar].some((state) => changesState(state))) return false;
+  // A deposit of 0 is a write, too.
+  if (changed(operation.input).some((input) => changesState(before, { ...operation, input } as Operation<V>)))
+    return false;
   const others = changed(output).flatMap((one) => [{ output: one }, ...(isEcho ? [{ input: one, output: one }] : [])]);
   return others.some((fields) => guard.refuses([before], { ...operation, ...fields } as Operation<V>));
 }

@@ -247,7 +247,7 @@ function together(all: Judgement, [name, part]: readonly [CheckerName, Judgement
 
 export function checkReport(judgement: Judgement, canvas: Canvas): string {
   const { source, model, algorithm, operations, elapsedMs, assumed, promises = {} } = judgement;
-  const by = model === null ? '' : ` against model ${model} by ${algorithm}`;
+  const by = model === null ? '' : ` against model ${model}${algorithm === 'none' ? '' : ` by ${algorithm}`}`;
   const checked = `${count(operations, 'operations')}${by} in ${duration(elapsedMs)}`;
   const blocks = [
     paragraph(`${verdictWord(judgement.valid, canvas.style)}  ${meaning(judgement)}`, canvas.width),
