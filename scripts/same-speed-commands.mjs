@@ -51,7 +51,7 @@ export async function compareCommands(rows, { other, folder, signal, repeatsLoss
 
 const SLOWER = 'SLOWER';
 
-function problemOf(before, now) {
+export function problemOf(before, now) {
   if (before.plans !== now.plans) return 'NOT COMPARABLE: the same journal gave other plans';
   const isNear = (count) => Math.abs(now[count] - before[count]) <= MAX_WORK_DIFFERENCE * before[count];
   if (!['operations', 'faults'].every(isNear)) return 'NOT COMPARABLE: the runs did other work';
