@@ -109,6 +109,13 @@ test('the table counts only the published kind, and shows every row', () => {
     '- **A**: Monday, 0.3.0, `--seed 1`, on 2 cores, at a load of 1 to 3.',
     '- **B**: Monday, 0.4.0, `--seed 1`, on 2 cores, at a load of 2.',
   ]);
+  const unmeasured: Results = { a: { affected: lost, explained: 'not measured' }, b: { affected: clean } };
+  expect(tableOf(bugs.slice(0, 2), unmeasured).split('\n').slice(2, 6)).toEqual([
+    '| bug | affected | repaired | from promise | found | seconds | finding | measured |',
+    '| --- | --- | --- | --- | --- | --- | --- | --- |',
+    '| a | 1.0.0 | 1.0.1 | yes | yes | 2.5 | set: lost-element | A |',
+    '| b | 1.0.0 | 1.0.1 | no | no (1 of 2 runs judged) | 5.0 | | A |',
+  ]);
   expect(bugs.flatMap((one) => notesOf(one, results[one.name]))).toEqual([
     '- b, affected: It is duplicate-element.',
     '- b, repaired: It is duplicate-element.',

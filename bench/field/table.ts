@@ -4,6 +4,7 @@ import type { Seen } from './campaign.ts';
 import type { Measured, Result, Results } from './results.ts';
 
 const HEAD = ['bug', 'affected', 'repaired', 'from promise', 'found', 'seconds', 'finding', 'explained', 'false alarm'];
+const NOT_MEASURED = 'not measured';
 const END = '<!-- end of results -->';
 
 /** Replaces what stands between the markers of each table. */
@@ -26,7 +27,9 @@ export function tableOf(bugs: readonly Bug[], results: Results): string {
   const lettersOf = (bug: Bug): string => [...new Set(measuredOf(bug).map(conditionsOf))].map(letterOf).join(', ');
   const loadAt = (text: string): string => loadOf(all.filter((one) => conditionsOf(one) === text));
   const head = [...HEAD, 'measured'];
-  const rows = [head, head.map(() => '---'), ...bugs.map((bug) => [...rowOf(bug, results[bug.name]), lettersOf(bug)])];
+  const body = bugs.map((bug) => [...rowOf(bug, results[bug.name]), lettersOf(bug)]);
+  const isShown = head.map((_, at) => !isUnmeasured(body.map((row) => row[at])));
+  const rows = [head, head.map(() => '---'), ...body].map((row) => row.filter((_, at) => isShown[at]));
   return [
     totalsOf(bugs, results),
     '',
@@ -35,6 +38,10 @@ export function tableOf(bugs: readonly Bug[], results: Results): string {
     ...conditions.map((text) => `- **${letterOf(text)}**: ${text}${loadAt(text)}.`),
   ].join('\n');
 }
+
+/** A cell is empty if its row has nothing to measure. */
+const isUnmeasured = (column: readonly (string | undefined)[]): boolean =>
+  column.includes(NOT_MEASURED) && column.every((cell) => cell === NOT_MEASURED || cell === '');
 
 const conditionsOf = ({ conditions: { day, harness, options, machine } }: Measured): string =>
   `${day}, ${harness}, \`${options}\`, on ${machine}`;
@@ -68,7 +75,7 @@ function rowOf(bug: Bug, result: Result | undefined): string[] {
 }
 
 function alarmIn(repaired: Measured | undefined): string {
-  if (repaired === undefined) return 'not measured';
+  if (repaired === undefined) return NOT_MEASURED;
   const { finding, seconds, accepted } = repaired;
   const time = `, ${seconds.toFixed(0)} s`;
   const alarm = finding ? `YES, ${kindOf(finding)}` : noFindingIn(repaired, time);
