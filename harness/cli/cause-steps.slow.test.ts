@@ -140,6 +140,15 @@ test('leaves out an event that the failure does not need', async () => {
   expect((await causeOf(longer))?.steps).toEqual((await causeOf(plan))?.steps);
 });
 
+test('a needed operation that does not fit the screen has its step and its arrows', async () => {
+  const plan = regression('multi-paxos-reads-unconfirmed');
+  const { steps, picture } = (await causeOf(plan)) ?? expect.unreachable();
+  const begun = steps.flatMap(({ text }, at) => (/^Client \d+ sends/.test(text) ? at + 1 : []));
+  expect(steps.some(({ isExtra, isNeeded }) => isExtra && isNeeded)).toBe(true);
+  expect(begun).toHaveLength(plan.reproduction.operations.length);
+  expect(picture.messages.map(({ step }) => step)).toEqual(expect.arrayContaining(begun));
+});
+
 test('has no cause for a run that does not fail', async () => {
   expect(await causeOf({ ...regression('raft-stale-leader-serves-reads'), bug: null })).toBeUndefined();
 });
@@ -178,6 +187,7 @@ test.each([
   ['raft-log-cut-before-snapshot-synced', 'n1 loses 1 write to snapshot.'],
   ['raft-overwritten-entry-acknowledged', 'All faults are healed.'],
   ['locks-token-not-checked', 'Client 0 resumes.'],
+  ['quorum-versions-by-wall-clock', 'fetched (value 207, stamp [1735689600951 n2.1])'],
   ['quorum-answered-before-sync', 'n3 and n5 restart.'],
   ['raft-deposed-leader-without-timer', 'This repeats 135 times'],
 ])('a step of %s says: %s', async (name, text) => {

@@ -18,7 +18,10 @@ test.each(names)('%s', async (name) => {
   expect(falseStatements(found, await recorded(plan))).toEqual([]);
   // A fault may need a second step for its restart.
   const { messages, faults } = plan.reproduction;
-  expect(found.steps.length).toBeLessThanOrEqual(Math.max(16, 10 + messages.length + 2 * faults.length));
+  expect(found.untold).toBe(0);
+  expect(found.steps.filter(({ isExtra }) => !isExtra).length).toBeLessThanOrEqual(
+    Math.max(16, 10 + messages.length + 2 * faults.length),
+  );
   const wrong = found.steps.findIndex(({ isViolation }) => isViolation);
   const node = found.steps[wrong]?.node;
   // If a repeated message has brought the old value back, the debugger stops at that message.

@@ -89,12 +89,12 @@ export function stepParts(cause: Cause, canvas: Canvas): Parts {
 /** In characters. */
 const LONGEST_STEP = 200;
 
-/** Leaves out the background first, then steps without a star, and the violation last. Otherwise the earliest steps go first. */
+/** Leaves out extra steps and the background first, then steps without a star, and the violation last. Otherwise the earliest steps go first. */
 function stepsPart({ steps }: Cause, advice: string, canvas: Canvas): Part {
-  const background = steps.filter(({ isBackground }) => isBackground);
+  const optional = [...steps.filter(({ isExtra }) => isExtra), ...steps.filter(({ isBackground }) => isBackground)];
   const isMarked = steps.some(({ isViolation }) => isViolation);
   const others = isMarked ? steps.filter(({ isViolation }) => !isViolation) : steps.slice(0, -1);
-  const order = [...new Set([...background, ...others.filter(({ isNeeded }) => !isNeeded), ...others, ...steps])];
+  const order = [...new Set([...optional, ...others.filter(({ isNeeded }) => !isNeeded), ...others, ...steps])];
   const draw = (cut: number, length: number): string => {
     const shown = new Set(order.slice(cut));
     const rows = steps.flatMap((step, at) => (shown.has(step) ? [stepRow(step, at, cutTo(length, step.text))] : []));
@@ -103,7 +103,7 @@ function stepsPart({ steps }: Cause, advice: string, canvas: Canvas): Part {
   };
   const cuts = Array.from({ length: steps.length + 1 }, (_, cut) => cut).slice(-2 * SCREEN.rows);
   const forms = [draw(0, Number.POSITIVE_INFINITY), ...cuts.map((cut) => draw(cut, LONGEST_STEP))];
-  return { rank: RANK.story, forms, essential: draw(background.length, LONGEST_STEP) };
+  return { rank: RANK.story, forms, essential: draw(optional.length, LONGEST_STEP) };
 }
 
 /** `n1 becomes leader of term 1. (0.229 s)` */

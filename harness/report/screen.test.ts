@@ -88,3 +88,11 @@ test.each([1, 100])('the level of consistency is whole or missing beside a reaso
   const text = screenOf({ valid: false, checkers: { own, consistency } });
   expect([/^Consistency/m.test(text), /\send\./.test(text)]).toEqual([size === 1, size === 1]);
 });
+
+test('extra steps do not push other steps off the screen', () => {
+  const extra = many(20, 'write').map((text) => ({ text, timeMs: 1, isNeeded: true, isExtra: true }) as const);
+  const steps = [{ text: 'n1 leads.', timeMs: 0, isBackground: true as const }, ...extra];
+  const picture = { nodes: [], endNs: 1, states: [], faults: [], messages: [], contacts: [] };
+  const text = screenOf({}, { cause: 'n1 forgets.', symptom: 'A write is lost.', steps, picture });
+  expect(text).toMatch(/of 21 not shown.*n1 leads/s);
+});

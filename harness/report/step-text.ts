@@ -25,5 +25,5 @@ export function proofText({
     ? ' A * marks the steps whose operation, fault or message event the failure needs.'
     : '';
   const rest = untold ? ` ${untoldText(untold)}` : '';
-  return `These steps are from the smallest run found that fails in this way, so times, nodes and values may differ from the whole run.${marks}${rest}`;
+  return `These steps are from the shrunk run, so times, nodes and values may differ from the whole run.${marks}${rest}`;
 }

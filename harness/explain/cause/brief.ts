@@ -55,10 +55,14 @@ export class Briefing {
     this.#hasOneKey = new Set(told.map(({ input }) => onKey(input))).size === 1;
   }
 
-  step(brief: Brief): string {
+  /** A reader may not see an extra step, so later ones do not rely on it. */
+  step(brief: Brief, { isExtra }: { readonly isExtra?: true | undefined }): string {
+    const wasKeyTold = this.#isKeyTold;
     this.#said.clear();
     this.#client = undefined;
-    return brief(this);
+    const text = brief(this);
+    if (isExtra) this.#isKeyTold = wasKeyTold;
+    return text;
   }
 
   /** A text about the operation. If all operations have the same key, only the first text names it. */

@@ -38,7 +38,7 @@ export function momentsOf(chosen: readonly Candidate[]): readonly Moment[] {
     const { timeNs, place, isNeeded, attempt } = before;
     const both = [before, moment];
     const brief: Brief = (briefing) => both.map((one) => one.brief?.(briefing) ?? one.text).join(' ');
-    const isBackground = before.isBackground && moment.isBackground;
+    const isBackground = (before.isBackground ?? before.isExtra) && moment.isBackground;
     return [
       { ...moment, timeNs, place, isNeeded, isBackground, attempt, text: `${before.text} ${moment.text}`, brief },
     ];

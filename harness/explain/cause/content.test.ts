@@ -39,3 +39,10 @@ test('a step shows the own fields of a message before its header, and a value of
   expect(text(sync, { isWanted: ({ value }) => value === 40 })).toBe('from 0, key 3, value 40');
   expect(text({ ...header(1), taken: true }, { said: new Set(['round 1']) })).toBe('taken true');
 });
+
+test('a step prefers a field that differs within the run to one that never does', () => {
+  const store = (stamp: number) => ({ level: 3, state: { seen: {}, found: [{ stamp }] } });
+  const text = fieldsTextIn([1, 2].map((stamp) => ({ name: 'store', content: store(stamp) })));
+  expect(text(store(2), { most: 1 })).toBe('stamp 2');
+  expect(text(store(2), { most: 3 })).toBe('level 3, stamp 2');
+});

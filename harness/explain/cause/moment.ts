@@ -30,6 +30,7 @@ export interface Moment {
   readonly isViolation?: true | undefined;
   readonly isNeeded?: true | undefined;
   readonly isBackground?: true | undefined;
+  readonly isExtra?: true | undefined;
 }
 
 /** Smaller than the distance of two events, also if all entries of a history lie between them. */

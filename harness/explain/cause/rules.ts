@@ -6,7 +6,8 @@
  * 3. each fault, lost message, second copy and late message that the failure needs;
  * 4. in one step, the needed delays that only order events.
  *
- * `background` fills the room that is left.
+ * `background` fills the room that is left. A needed operation that finds no room is told as an extra step, which a
+ * terminal may leave out.
  */
 import { groupedBy } from '../../core/lists.ts';
 import { NS_PER_S } from '../../core/time.ts';
@@ -64,17 +65,18 @@ export function choose(material: Material, telling: Telling): readonly Candidate
     if (isTold(part)) continue;
     const same = 'moment' in part ? [] : (alike.get(part) ?? []);
     const step = isLoop(same) ? repeated(stepOf(part), same) : stepOf(part);
-    if (fits([...chosen, step])) chosen.push(asBackground(step));
+    if (fits([...chosen, step])) chosen.push(withMark(step, { isBackground: true }));
     else if (++misfits === MOST_MISFITS) break;
   }
-  return chosen;
+  const rest = needed.filter((event) => event.kind === 'operation' && !isTold(event));
+  return [...chosen, ...rest.map((event) => withMark(stepOf(event), { isExtra: true }))];
 }
 
 /** A long step leaves its room to shorter ones. Each try words all steps again, so they are few. */
 const MOST_MISFITS = 5;
 
-function asBackground({ moment, halves, ...step }: Candidate): Candidate {
-  const mark = (one: Moment): Moment => ({ ...one, isBackground: true });
+function withMark({ moment, halves, ...step }: Candidate, marks: Pick<Moment, 'isBackground' | 'isExtra'>): Candidate {
+  const mark = (one: Moment): Moment => ({ ...one, ...marks });
   return { ...step, moment: mark(moment), halves: halves && [mark(halves[0]), mark(halves[1])] };
 }
 

@@ -19,8 +19,8 @@ export interface Showing {
 export type FieldsText = (content: unknown, showing?: Showing) => string | undefined;
 
 /**
- * Fields that few types of message have come before a header that all have, and outer fields before inner ones. `run` has
- * some messages of each type.
+ * A field that has one value in the whole run comes last. Fields that few types of message have come before a header that
+ * all have, and outer fields before inner ones. `run` has some messages of each type.
  */
 export function fieldsTextIn(run: readonly Decoded[]): FieldsText {
   const all = run.flatMap(({ name, content }) => fieldsOf(content).map((field) => ({ ...field, type: name })));
@@ -28,6 +28,7 @@ export function fieldsTextIn(run: readonly Decoded[]): FieldsText {
   const types = new Map([...byName].map(([name, own]) => [name, new Set(own.map(({ type }) => type)).size]));
   const typesWith = (field: Field): number => types.get(nameOf(field)) ?? 1;
   const byPath = groupedBy(all, (field) => namesOf(field).join());
+  const constant = new Set([...byPath].filter(([, own]) => isConstant(own)).map(([path]) => path));
   // It is empty in the whole run, or a number in the header that never changes.
   const isUnused = (field: Field): boolean =>
     (byPath.get(namesOf(field).join()) ?? [field]).every(
@@ -37,16 +38,24 @@ export function fieldsTextIn(run: readonly Decoded[]): FieldsText {
     const fields = fieldsOf(content);
     const textOf = (field: Field): string => `${labelOf(field, fields)} ${textOfValue(field.value)}`;
     const wanted = fields.find((field) => isWanted?.(field) && !said.has(textOf(field)));
-    const others = fields
+    const ranked = fields
       .filter((field) => !isSerial(field) && !isOpaque(field.value) && !isUnused(field))
-      .sort((a, b) => typesWith(a) - typesWith(b) || a.path.length - b.path.length)
-      .slice(0, most);
+      .sort((a, b) => typesWith(a) - typesWith(b) || a.path.length - b.path.length);
+    // A boolean keeps its place, because it is a decision: `voteGranted true` matters even if no node ever refuses.
+    const preferred = ranked.filter(
+      (field, at) => !constant.has(namesOf(field).join()) || (at < most && typeof field.value === 'boolean'),
+    );
+    const others = [...new Set([...preferred, ...ranked])].slice(0, most);
     const shown = fields.filter((field) => field === wanted || others.includes(field)).map(textOf);
     return shown.filter((text) => !said.has(text) && said.add(text)).join(', ') || undefined;
   };
 }
 
-const isEmpty = ({ value }: Field): boolean => value === null || (Array.isArray(value) && value.length === 0);
+const isEmpty = ({ value }: Field): boolean => value === null || ['[]', '{}'].includes(textOfValue(value));
+
+/** A single message does not show whether its field can differ. */
+const isConstant = (own: readonly Field[]): boolean =>
+  own.length > 1 && new Set(own.map(({ value }) => textOfValue(value))).size === 1;
 
 /** Its last name, and an earlier one if the message has that name twice: `accepted.ballot` beside `ballot`. */
 function labelOf(field: Field, fields: readonly Field[]): string {

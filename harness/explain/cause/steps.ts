@@ -39,7 +39,7 @@ export interface Cause {
   readonly kind?: string | undefined;
   /** What the clients saw in the smallest run, in one sentence. */
   readonly symptom: string;
-  /** About 16 lines of text, or more if the failure needs many faults. In the order in which they begin. */
+  /** About 16 lines of text, or more if the failure needs many faults or operations. In the order in which they begin. */
   readonly steps: readonly Step[];
   /** The number of operations, faults and message events that the failure needs, and that no step tells. */
   readonly untold?: number | undefined;
@@ -221,7 +221,8 @@ async function explain(traced: Trace, { bugs }: Target, passes: Passes | undefin
 const ROOM = { lines: 16, columns: 58 } as const;
 
 export const fitsScreen = (steps: readonly Step[]): boolean =>
-  steps.reduce((sum, { text }) => sum + Math.ceil(text.length / ROOM.columns), 0) <= ROOM.lines;
+  steps.reduce((sum, { text, isExtra }) => sum + (isExtra ? 0 : Math.ceil(text.length / ROOM.columns)), 0) <=
+  ROOM.lines;
 
 /** In a run that was not shrunk, only so many events, and so many crashes and restarts, before the violation become steps. */
 const RECENT_EVENTS = 4;

@@ -116,6 +116,7 @@ const SHAPE: Shape = {
       isViolation: 'flag?',
       isNeeded: 'flag?',
       isBackground: 'flag?',
+      isExtra: 'flag?',
     },
   ],
   picture: {

@@ -35,6 +35,8 @@ export interface Step {
   readonly isNeeded?: true | undefined;
   /** It is told only because there was room. */
   readonly isBackground?: true | undefined;
+  /** An operation that does not fit one screen. The page shows it, and a terminal leaves it out first. */
+  readonly isExtra?: true | undefined;
 }
 
 /** The chosen steps, and those that complete them. `events` are all events of the run. */
@@ -98,7 +100,7 @@ export function stepsOf(moments: readonly Moment[], violation: Violation, tellin
   briefing.begin(told, carrierOf(involved.length > 0 ? involved : [...told, ...attempts.slice(-LAST_OPERATIONS)]));
   return moments.map((moment) => {
     const { timeNs, untilNs = timeNs, node, nodes, text: detail, brief, isViolation, isNeeded, isBackground } = moment;
-    const text = brief === undefined ? detail : capitalize(briefing.step(brief), plan.reproduction.nodes);
+    const text = brief === undefined ? detail : capitalize(briefing.step(brief, moment), plan.reproduction.nodes);
     return {
       timeMs: nsToMs(timeNs),
       ...(untilNs > timeNs && { untilMs: nsToMs(untilNs) }),
@@ -108,6 +110,7 @@ export function stepsOf(moments: readonly Moment[], violation: Violation, tellin
       ...(text !== detail && { detail }),
       ...(isViolation && { isViolation }),
       ...(isNeeded ? { isNeeded } : isBackground && { isBackground }),
+      ...(moment.isExtra && { isExtra: true }),
     };
   });
 }

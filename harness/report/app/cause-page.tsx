@@ -136,7 +136,7 @@ function sizeText({ smallest, isReplayed, isRecorded, isSeeded }: ReportedCause)
   const { size, whole } = smallest;
   const part = (some: number, all: number, noun: string): string => `${number(some)} of ${count(all, noun)}`;
   const faults = size.faults === undefined ? '' : `, ${part(size.faults, whole.faults, 'faults')}`;
-  return `${isReplayed ? 'One replay' : isRecorded ? 'One episode' : 'Smallest case'}: ${part(size.operations, whole.operations, 'operations')}${faults}`;
+  return `${isReplayed ? 'One replay' : isRecorded ? 'One episode' : 'Shrunk run'}: ${part(size.operations, whole.operations, 'operations')}${faults}`;
 }
 
 /** The left and right arrow keys go from step to step, also if nothing has the focus. */
