@@ -206,7 +206,7 @@ export class NightOfCampaign {
     await triage(groups, options);
     if (deadline.leftMs === 0 && groups.some(({ isAccepted }) => !isAccepted))
       options.warn(
-        'the time is over, so not all findings are shrunk, and their files may never confirm a repair: raise --extra-minutes',
+        'the time is over, so not all bugs are shrunk, and their files may never confirm a repair: raise --extra-minutes',
       );
     return trackBugs({
       ...this.#knowledge,

@@ -31,7 +31,7 @@ function storeNight(fields: object = {}, release = '9e83dc99'): void {
 }
 
 /** Returns the path of the bug's run in the store. */
-async function storeBug(): Promise<string> {
+async function storeBug(fields: object = {}): Promise<string> {
   const { result } = await sandbox.json('test --seed 1 --time-limit 1');
   const run = `${basename(dirname(result.run))}/${basename(result.run)}`;
   const bug = {
@@ -54,6 +54,7 @@ async function storeBug(): Promise<string> {
     run: `/ci/store/${run}`,
     regression: `/ci/${NIGHT}/regressions/lost.json`,
     otherRuns: Array.from({ length: 3000 }, (_, number) => ({ number, replay: MARKUP, wasShrunk: false })),
+    ...fields,
   };
   storeNight({ bugs: [bug], valid: false, passed: false });
   mkdirSync(sandbox.path(NIGHT, 'regressions'));
@@ -93,6 +94,36 @@ test.each(['inspect', 'report', 'serve'])('%s refuses a damaged or missing summa
   expectRefusal(await harness(`${command} night`), 'summary.json: expected JSON');
   rmSync(sandbox.path(NIGHT, 'summary.json'));
   expectRefusal(await harness(`${command} night`), 'still runs or was killed', '--resume');
+});
+
+test('the page and the terminal quote the shrunk run of a bug', async () => {
+  await storeBug({ headline: 'Stale read of key 7.', cause: { cause: 'n1 forgets key 0.', steps: [] } });
+  expect((await harness('inspect night')).out).toContain('lost: n1 forgets key 0.');
+  await harness('report night');
+  expect(pageIn(`${NIGHT}/report.html`).groups[0]?.findings[0]).toMatchObject({
+    headline: 'n1 forgets key 0.',
+    facts: expect.arrayContaining([['Original run', 'Stale read of key 7.']]),
+  });
+});
+
+test('the last line of a campaign has the verdict of its first line', async () => {
+  await storeBug();
+  const [bug]: readonly object[] = JSON.parse(read(`${NIGHT}/summary.json`)).bugs;
+  const [accepted, repaired] = [
+    { ...bug, accepted: 'known' },
+    { ...bug, state: 'repaired' },
+  ];
+  const interrupted = /^UNKNOWN .*\nVerdict +UNKNOWN; the campaign was interrupted\n$/s;
+  for (const [fields, screen] of [
+    [{ bugs: [accepted], validWithoutAccepted: true, interrupted: true }, interrupted],
+    [{ bugs: [], valid: true, interrupted: true }, interrupted],
+    [{ bugs: [accepted], validWithoutAccepted: 'unknown' }, /^UNKNOWN .*\nVerdict +UNKNOWN\n$/s],
+    [{ bugs: [bug, repaired] }, /^INVALID .*\nVerdict +INVALID\n$/s],
+    [{ bugs: [bug] }, /^INVALID .*\nBugs +1 new\nINVALID {2}lost: new, 3,001 runs\n$/s],
+  ] as const) {
+    storeNight({ valid: false, passed: false, ...fields });
+    expect((await harness('inspect night')).out).toMatch(screen);
+  }
 });
 
 test('a copy of the page links from its own place, and the server lists the run once', async () => {

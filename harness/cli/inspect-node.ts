@@ -39,9 +39,7 @@ export async function inspectNode(reference: string, values: Values, session: Se
     isPinned: () => isVerbose,
   };
   if (findCampaign(reference, storeOf(values)) !== undefined)
-    throw new UserError(
-      `${reference} is a campaign: remove --node, or name the run or the file of one of its findings`,
-    );
+    throw new UserError(`${reference} is a campaign: remove --node, or name the run or the file of one of its bugs`);
   const file = reference.endsWith('.json') ? openReproduction(reference) : undefined;
   const run = file === undefined ? openRun(reference, storeOf(values)) : undefined;
   const list = await (run ? nodeListOfRun(run, request) : nodeListOfFile(reference, file ?? {}, request));

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { episodeLines } from '../episodes/verdict.ts';
-import { trialRows } from './tested.ts';
+import { testedRows, trialRows } from './tested.ts';
 
 test.each([
   [0, '3, with no failover seen: kill-all'],
@@ -21,3 +21,21 @@ test('groups of requests that have no room are counted', () => {
     '3 groups of requests not listed, 2 of them fully tried',
   );
 });
+
+test.each([{}, { trials: { names: ['kill-all'], begun: 1, failovers: 0 } }])(
+  'the probe is not called a pause beside an untried nemesis pause: %j',
+  (more) => {
+    const probe = {
+      times: 2,
+      effects: { 'events held back': 3 },
+      powerFailures: 0,
+      powerFailuresWithLoss: 0,
+      writesLost: 0,
+    };
+    const rows = testedRows({ faults: { 'pause:bystanders': probe }, notTried: ['pause'], notReached: [], ...more });
+    expect(rows.slice(-2)).toEqual([
+      ['Faults', 'majority probe 2 times (3 events held back)'],
+      ['Not tried', 'nemesis pause'],
+    ]);
+  },
+);

@@ -1,5 +1,6 @@
 /** Says in a few lines how hard a run or a series tested its system, and warns if that was too little. */
 import type { Validity } from '../../checkers/checker.ts';
+import { PROBE_FAULT } from '../../nemesis/probe.ts';
 import { changedMeaningsNote } from '../core/changed-meanings.ts';
 import type { Durations } from '../core/durations.ts';
 import type { MadeWith } from '../core/versions.ts';
@@ -97,10 +98,13 @@ function notTriedRows({ notTried, notReached, unseen = [], sometimes }: Tested):
 }
 
 function loadRows(tested: Tested, mark: (text: string) => string): readonly Row[] {
-  const { faults, leaderChanges, served } = tested;
+  const { leaderChanges, served } = tested;
+  // The probe pauses nodes, but does not count as a try of the nemesis `pause`. So it has a name of its own.
+  const { [PROBE_FAULT]: probe, ...faults } = tested.faults;
   const did = Object.entries(tested.trials ? byFamily(faults) : faults).map(([name, one]) =>
     faultText(name, one, mark),
   );
+  if (probe !== undefined) did.push(faultText('majority probe', probe, mark));
   const leaders = leaderChanges === undefined ? [] : [leaderChangesText(leaderChanges)];
   const rows: readonly Row[] = [
     ...trialRows(tested.trials),

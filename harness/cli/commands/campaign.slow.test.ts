@@ -168,7 +168,9 @@ test('writes JUnit XML and a job summary for CI', async () => {
   expect(code).toBe(1);
   expect(out.replaceAll('\n', ' ')).toMatch(/^INVALID .*?4 runs, which missed a planted bug/);
   expect(readFileSync(junit, 'utf8')).toMatch(/<testcase [^>]*name="raft: votes-twice"/);
-  expect(readFileSync(summary, 'utf8')).toMatch(/^## INVALID: campaign [\s\S]*\| Bugs \| \d of \d+ planted bugs found/);
+  expect(readFileSync(summary, 'utf8')).toMatch(
+    /^## INVALID: campaign [\s\S]*\| Planted \| \d of \d+ planted bugs found/,
+  );
 });
 
 describe('bad input', () => {

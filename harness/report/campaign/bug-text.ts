@@ -25,6 +25,9 @@ export function bugCounts(bugs: readonly Bug[]): string {
 export const bugTitle = (bug: Bug): string =>
   `${bug.name}: ${bugStateText(bug)}${isFailing(bug) ? `, ${count(bug.times, 'runs')}` : ''}`;
 
+/** From the run of its steps. The `headline` is from before shrinking, and may have other nodes, keys and values. */
+export const bugSentence = ({ cause, headline }: Bug): string => cause?.cause ?? headline;
+
 export const shortCommit = (commit: string): string => commit.slice(0, 12);
 
 function nightText({ name, atMs, commit }: Night): string {

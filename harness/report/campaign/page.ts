@@ -16,7 +16,7 @@ import type { CauseFields } from '../../explain/cause/steps.ts';
 import { replayLineOf } from '../../plan/stored-plan.ts';
 import { shrunkCauseLines, stepText } from '../cause.ts';
 import { template } from '../html/template.ts';
-import { bugCommands, bugCounts, bugFacts, bugStateText, shortCommit } from './bug-text.ts';
+import { bugCommands, bugCounts, bugFacts, bugSentence, bugStateText, shortCommit } from './bug-text.ts';
 import type { CampaignPage, PageFinding, Rows, Tone } from './page-data.ts';
 import { type UnjudgedPart, unjudgedParts } from './parts.ts';
 import { openCampaign } from './stored.ts';
@@ -79,7 +79,7 @@ function pageOf(report: CampaignReport, links: Links): CampaignPage {
     warnings: warningsOf(report),
     groups: [
       { title: `Bugs: ${bugCounts(bugs)}`, findings: bugs.toSorted(byUrgency).map((bug) => ofBug(bug, links)) },
-      { title: bugs.length === 0 ? 'Findings' : 'Other findings', findings: others },
+      { title: bugs.length === 0 ? 'Problems' : 'Other problems', findings: others },
       { title: 'Not judged', findings: unjudgedParts(report).map((part) => ofPart(part, links)) },
       { title: 'Planted bugs', findings: planted.map((finding) => ofFinding(finding, links)) },
     ].filter(({ findings }) => findings.length > 0),
@@ -114,15 +114,17 @@ function toneOf(bug: Bug): Tone {
 const rowIf = (label: string, text: string | null): Rows => (text ? [[label, text]] : []);
 
 function ofBug(bug: Bug, links: Links): PageFinding {
+  const headline = bugSentence(bug);
+  const original = rowIf('Original run', headline === bug.headline ? null : bug.headline);
   return {
     name: bug.name,
     state: bugStateText(bug),
     tone: toneOf(bug),
     times: isFailing(bug) ? count(bug.times, 'runs') : '',
-    headline: bug.headline,
+    headline,
     commands: bugCommands(bug),
     otherRuns: otherRunsOf(bug),
-    ...evidenceOf(bug, [...bugFacts(bug), ['Target', `${bug.target} in ${bug.env}`]], links),
+    ...evidenceOf(bug, [...bugFacts(bug), ...original, ['Target', `${bug.target} in ${bug.env}`]], links),
   };
 }
 

@@ -130,7 +130,7 @@ export class CampaignProgress {
   }
 
   get #failuresText(): string {
-    return this.#failures === 0 ? 'none' : `${number(this.#failures)} failed, ${count(this.#causes.size, 'findings')}`;
+    return this.#failures === 0 ? 'none' : `${number(this.#failures)} failed, ${count(this.#causes.size, 'symptoms')}`;
   }
 
   get #coverageText(): string {

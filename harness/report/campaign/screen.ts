@@ -1,4 +1,4 @@
-/** Tells a campaign on one screen, which ends with one line for each finding, or else with the verdict. summary.ts has the full text. */
+/** Tells a campaign on one screen, which ends with one line for each bug. Its last line always has the verdict. summary.ts has the full text. */
 
 import { type Bug, isFailing } from '../../campaign/bugs/bug.ts';
 import type { Finding } from '../../campaign/findings.ts';
@@ -9,7 +9,7 @@ import { type Canvas, labelled, labelledCommand, labelledPath, paragraph } from 
 import { listPart, type Part, type Parts, RANK } from '../screen.ts';
 import { reminder } from '../summary.ts';
 import { episodeRows, rowLines, rowsPart, UNTESTED_LINES } from '../tested.ts';
-import { bugCommands, bugCounts, bugNeeds, bugRemarks, bugTitle, type Row } from './bug-text.ts';
+import { bugCommands, bugCounts, bugNeeds, bugRemarks, bugSentence, bugTitle, type Row } from './bug-text.ts';
 import { unjudgedParts } from './parts.ts';
 import {
   CAMPAIGN_PAGE,
@@ -45,6 +45,7 @@ export function campaignParts(report: CampaignReport, canvas: Canvas): Parts {
     ...unjudged.map(({ name }) => `${colouredWord('UNKNOWN', canvas.style)}  ${printable(name)}: not judged`),
   ];
   const hasFailure = bugs.some(isFailing) || unnamed.length + unjudged.length > 0;
+  const endsWithVerdict = hasFailure && findings.at(-1)?.startsWith(colouredWord(campaignWord(report), canvas.style));
   return [
     headline(report, canvas),
     '',
@@ -63,20 +64,22 @@ export function campaignParts(report: CampaignReport, canvas: Canvas): Parts {
     labelledPath('Report', `${directory}/${CAMPAIGN_PAGE}`, canvas),
     labelledCommand('Details', `npx harness inspect ${shellPath(directory)} --verbose`, canvas),
     interrupted ? labelledCommand('Resume', resume, canvas) : undefined,
-    bugs.length === 0 ? undefined : labelled('Findings', bugCounts(bugs), canvas),
+    bugs.length === 0 ? undefined : labelled('Bugs', bugCounts(bugs), canvas),
     ...findings,
-    hasFailure ? undefined : `\n${verdictLine(report, canvas)}`,
+    endsWithVerdict && !interrupted ? undefined : `\n${verdictLine(report, canvas)}`,
   ];
 }
 
 function verdictLine(report: CampaignReport, canvas: Canvas): string {
-  const { valid, totals, interrupted, bugs } = report;
+  const { totals, interrupted, bugs } = report;
+  const word = campaignWord(report);
   const unjudged = bugs.filter(({ isUnjudged }) => isUnjudged).length;
-  const why = unjudged > 0 ? `: ${count(unjudged, 'known bugs')} could not be judged` : '';
+  const why = word === 'UNKNOWN' && unjudged > 0 ? `: ${count(unjudged, 'known bugs')} could not be judged` : '';
   const idle = totals.idleTargets?.length ? `, but ${count(totals.idleTargets.length, 'targets')} had no run` : '';
-  const passed = valid === true ? `: no violation in ${count(totals.runs, 'runs')}${idle}` : '';
+  const result = totals.planted.length > 0 ? `${count(totals.planted.length, 'planted bugs')} found` : 'no violation';
+  const passed = word === 'VALID' ? `: ${result} in ${count(totals.runs, 'runs')}${idle}` : '';
   const end = interrupted ? '; the campaign was interrupted' : '';
-  return labelled('Verdict', `${colouredWord(campaignWord(report), canvas.style)}${passed || why}${end}`, canvas);
+  return labelled('Verdict', `${colouredWord(word, canvas.style)}${passed || why}${end}`, canvas);
 }
 
 /** What each unaccepted bug is and how to replay it, and the remarks that qualify the state of any bug. */
@@ -85,7 +88,7 @@ export function bugParts(bugs: readonly Bug[], canvas: Canvas): Parts {
   const causes = (commands: Commands): Part =>
     listPart(
       RANK.story,
-      'causes of findings',
+      'causes of bugs',
       bugs.filter(isOpen).map((bug) => openBugText(bug, commands, canvas)),
       canvas,
     );
@@ -114,7 +117,7 @@ type Commands = Parameters<typeof bugCommands>[1];
 const openBugText = (bug: Bug, commands: Commands, canvas: Canvas): string =>
   [
     '',
-    paragraph(`${canvas.style.bold(printable(bug.name))}: ${reminder(bug.cause?.cause ?? bug.headline)}`, canvas.width),
+    paragraph(`${canvas.style.bold(printable(bug.name))}: ${reminder(bugSentence(bug))}`, canvas.width),
     ...factLines([...bugRemarks(bug), ...bugNeeds(bug)], canvas),
     ...(bug.regression !== null && bug.file === null ? [labelledPath('  Commit', bug.regression, canvas)] : []),
     ...commandLines(bugCommands(bug, commands), canvas),

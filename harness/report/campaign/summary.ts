@@ -44,7 +44,7 @@ export function campaignSummary(report: CampaignReport, canvas: Canvas): string 
     headline(report, canvas),
     '',
     ...rows.map(([label, text]) => labelled(label, printable(text), canvas)),
-    ...(bugs.length === 0 ? [] : [labelled('Findings', bugCounts(bugs), canvas)]),
+    ...(bugs.length === 0 ? [] : [labelled('Bugs', bugCounts(bugs), canvas)]),
     ...bugsLines(bugs, canvas),
     ...failures(report, canvas),
     ...unjudgedParts(report).flatMap((part) => unjudgedLines(part, canvas)),
@@ -68,7 +68,7 @@ export function testedRows({ totals, campaign }: CampaignReport, { hasDetails = 
       `${number(totals.faults)} injected, ${count(totals.operations, 'operations')} by clients${totals.leaderChanges === undefined ? '' : `; ${leaderChangesText(totals.leaderChanges)}`}`,
     ],
     ['Time', hasDetails && timeText(totals)],
-    ['Bugs', entries.some(({ bugs }) => bugs.length > 0) && plantedText(totals)],
+    ['Planted', entries.some(({ bugs }) => bugs.length > 0) && plantedText(totals)],
     ['Coverage', totals.coverage.all > 0 && coverageText(totals)],
   ]);
 }
@@ -170,7 +170,8 @@ export function campaignWord({ valid, passed, validWithoutAccepted = valid }: Ve
   if (valid === false && passed) return 'ACCEPTED';
   if (valid === false && validWithoutAccepted === false) return 'INVALID';
   if (valid === 'unknown' && passed) return 'NOT SEEN';
-  return valid === true ? 'VALID' : validWithoutAccepted === 'crash' ? 'CRASHED' : 'UNKNOWN';
+  // An interrupted campaign has not passed, even if all its runs are valid.
+  return valid === true && passed ? 'VALID' : validWithoutAccepted === 'crash' ? 'CRASHED' : 'UNKNOWN';
 }
 
 export function colouredWord(word: string, { bold, green, yellow, red }: Canvas['style']): string {

@@ -28,7 +28,7 @@ function Campaign({ word, tone, title, about, warnings, groups, tested, untested
       <main>
         {groups.length === 0 && (
           <section>
-            <h2>Findings</h2>
+            <h2>Bugs</h2>
             <p class="empty">No run failed.</p>
           </section>
         )}
