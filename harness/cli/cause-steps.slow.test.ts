@@ -116,7 +116,7 @@ test('the check of stories finds a false order, a misnamed message and a wrong n
   for (const [from, to, problem] of [
     ['"timeMs":20,', '"timeMs":21.2,', /false order: c2 sends no operation/],
     [
-      /"Client 2 sends read on key 17\.[^}]*\}[^}]*/,
+      /"Client 2 sends read on key 17\.[^"]*"[^}]*/,
       '"untilMs":21.2,"text":"Client 2 sends read on key 17. n3 answers 171."',
       /false order: the next step/,
     ],

@@ -60,11 +60,13 @@ test('the verdict is printed before shrinking begins', async () => {
   expect([printed[0], printed.at(-1)?.[1]]).toEqual([[expect.stringMatching(/^INVALID/), false], true]);
 });
 
-test('a campaign ends with one line for each finding', async () => {
+test('a campaign ends with one line for each bug, and its verdict', async () => {
   const text = await shown(
     'campaign --target raft --bug answered-before-replication --runs 2 --most-kept 0 --seed 1 --jobs 1',
   );
-  expect(text).toMatch(/planted bug answered-before-replication: found in \d runs?$/);
+  expect(text).toMatch(
+    /planted bug answered-before-replication: found in \d runs? Verdict VALID: 1 planted bug found in 2 runs$/,
+  );
 });
 
 test('a campaign without a finding ends with its verdict', async () => {
