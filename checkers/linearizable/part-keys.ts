@@ -28,8 +28,8 @@ export function partsOf<V extends Vocabulary, S>(
   const keyOf = (operation: Operation<V>): string => {
     current = operation;
     const key = partKey(operation);
-    if (isMissing(key, operation)) withoutKey ??= operation;
-    else withKey ??= operation;
+    if (key == null) withoutKey ??= operation;
+    else if (key !== 'undefined') withKey ??= operation;
     return key ?? '';
   };
   try {
@@ -37,6 +37,7 @@ export function partsOf<V extends Vocabulary, S>(
     return guard.limits.callModel(() => {
       const parts = split(operations, keyOf);
       guard.assertParts(parts.length);
+      withoutKey ??= keylessKindIn(parts);
       if (parts.length > 1 && withKey && withoutKey)
         throw new ModelMistake(
           model,
@@ -49,9 +50,17 @@ export function partsOf<V extends Vocabulary, S>(
   }
 }
 
-/** The type of `partition` asks for a text, so many models return `String(input.key)`. */
-const isMissing = (key: string | undefined, { input }: { readonly input: unknown }): boolean =>
-  key == null || (key === 'undefined' && !textsIn(input).includes(key));
+/**
+ * The type of `partition` asks for a text, so many models return `String(input.key)`. That may rightly name a default
+ * object, but not for a kind of operation that never has a key, such as a listing.
+ */
+function keylessKindIn<V extends Vocabulary>(parts: readonly Part<V>[]): Operation<V> | undefined {
+  const keyless = parts.find(({ key }) => key === 'undefined');
+  if (keyless === undefined) return undefined;
+  const keyed = new Set(parts.flatMap((part) => (part === keyless ? [] : part.operations.map(({ f }) => f))));
+  const isKeyless = ({ f, input }: Operation<V>) => !keyed.has(f) && !textsIn(input).includes('undefined');
+  return keyless.operations.every(isKeyless) ? keyless.operations[0] : undefined;
+}
 
 function split<V extends Vocabulary>(
   operations: readonly Operation<V>[],

@@ -107,6 +107,7 @@ class SeededSearch {
   /**
    * Looks for one place whose stalls are enough, from the last stall backwards. It must fail with two seeds, and two runs
    * with the same kills or pauses but without stalls must pass, because a failure that needs none would blame any place.
+   * Returns whether the plan has to keep its stalls.
    */
   async findsStall(): Promise<boolean> {
     const original = this.best;
@@ -132,8 +133,9 @@ class SeededSearch {
       for (let attempt = 0; attempt < 2 * STALLS.controls && this.#passes < passes; attempt++) {
         if (!(await failsWith([control, ...others], attempt))) continue;
         // A race can also happen by chance. A plan that hits it so rarely could never confirm a repair.
-        if (!(await failsWith([control, ...others], attempt + 1))) this.best = original;
-        return false;
+        if (await failsWith([control, ...others], attempt + 1)) return false;
+        this.best = original;
+        return true;
       }
       if (this.#passes < passes) {
         this.best = original;

@@ -57,6 +57,11 @@ test.each<[string, AnyModel, readonly Call[]]>([
     modelOf({}, (all, { input }) => (Object(input).unless in all ? [] : [{ ...all, y: 1 }]), Boolean),
     [['put', { unless: 'x' }]],
   ],
+  [
+    'one read whose input says that it is no write',
+    modelOf<number>(0, (sum, one) => (one.input ? [sum + 1] : Object(one).output === sum > 1e9 ? [sum] : []), Boolean),
+    [['put', 0, false]],
+  ],
   ['one echo', cell(0, (_, output, input) => output === input), [['get', 'a', 'a']]],
   ['one grant of three', modelOf<number>(0, (held) => (held < 3 ? [held + 1] : []), Boolean), puts(1)],
   [
@@ -171,7 +176,7 @@ test.each<[string, (one: Operation) => unknown, boolean | string]>([
 });
 
 test.each<[Json, (input: { key: string; client: string }) => string, string]>([
-  [{}, ({ key }) => String(key), 'partition returned nothing'],
+  [{}, ({ key }) => String(key), 'Nothing was observed'],
   [{ key: null }, ({ key }) => key, 'partition returned nothing'],
   [{ key: 'undefined' }, ({ key }) => key, 'Nothing was observed'],
   [{ key: 'b' }, ({ key, client }) => `${client}/${key}`, 'partition reads input.client'],
@@ -179,6 +184,18 @@ test.each<[Json, (input: { key: string; client: string }) => string, string]>([
   const model: AnyModel = { ...cell(0), partition: ({ input }) => partOf(Object(input)) };
   const result = await checkLinearizable(ofClients({ key: 'a' }, { key: 'a' }, last), model, { withheld: ['client'] });
   expect(result).toMatchObject({ because: expect.stringContaining(because) });
+});
+
+test('a kind of operation whose key is always missing has no part, also as a text', async () => {
+  const model: AnyModel = { ...cell(0), partition: ({ input }) => String(Object(input).key) };
+  const result = await check(
+    inRounds([
+      ['put', { key: 'a' }],
+      ['get', {}, 0],
+    ]),
+    model,
+  );
+  expect(result).toMatchObject({ because: expect.stringContaining('partition returned nothing') });
 });
 
 async function stepsOf(operations: readonly Operation[], model: AnyModel): Promise<number> {

@@ -85,44 +85,63 @@ function canBeRefused<V extends Vocabulary, S>(
   { operation, before, early }: Sample<V, S>,
 ): boolean {
   if (guard.refuses(early, operation)) return true;
-  const similar = [...afterSimilar(guard, before, operation)];
-  const keys = textsIn(operation.input).slice(0, MAX_FIELDS);
-  const copies = [before, ...(guard.probe(before, operation) ?? [])].flatMap((state) => changed(state, keys));
-  if (guard.refuses([...similar, ...copies], operation)) return true;
+  const similar = similarTo(operation, guard.model.fs);
+  if (guard.refuses(reachableStates(guard, before, operation, similar), operation)) return true;
+  if ([before, ...(guard.probe(before, operation) ?? [])].some((state) => refusesCopy(guard, state, operation)))
+    return true;
+  const changes = (state: S, one: Operation<V>) => guard.probe(state, one)?.some((next) => !isAlike(next, state));
+  // The model may validate the status of a write, but that says nothing about any state.
+  if ([before, ...early].some((state) => changes(state, operation))) return false;
   const output = outputOf(operation);
   const isEcho = isAlike(output, operation.input);
-  const changesState = (state: S, one = operation) => guard.probe(state, one)?.some((next) => !isAlike(next, state));
-  // The model may validate the status of a write, but that says nothing about any state.
-  if ([before, ...early, ...similar].some((state) => changesState(state))) return false;
-  // A deposit of 0 is a write, too.
-  if (changed(operation.input).some((input) => changesState(before, { ...operation, input } as Operation<V>)))
-    return false;
   const others = changed(output).flatMap((one) => [{ output: one }, ...(isEcho ? [{ input: one, output: one }] : [])]);
-  return others.some((fields) => guard.refuses([before], { ...operation, ...fields } as Operation<V>));
+  // A deposit of 0 changes nothing, but the same status is demanded of other writes.
+  const writes = similar.filter((one) => changes(before, one));
+  return others.some((fields) => {
+    const isRefused = (one: Operation<V>) => guard.refuses([before], { ...one, ...fields } as Operation<V>);
+    return isRefused(operation) && !writes.some(isRefused);
+  });
 }
 
-/** The states after repeats of the operation and after similar operations. */
-function* afterSimilar<V extends Vocabulary, S>(
+function similarTo<V extends Vocabulary>(operation: Operation<V>, fs: readonly string[]): readonly Operation<V>[] {
+  // The input of a read lacks the value that a write needs.
+  const filled = new Proxy({ ...Object(operation.input) }, { get: (fields, name) => fields[name] ?? 1 });
+  return [operation.input, filled, ...changed(operation.input)].flatMap((input) =>
+    fs.flatMap((f) => ['ok', 'info'].map((outcome) => ({ ...operation, f, outcome, input }) as Operation<V>)),
+  );
+}
+
+/** The states after repeats of the operation, and after each similar one. */
+function* reachableStates<V extends Vocabulary, S>(
   guard: ModelGuard<V, S>,
   before: S,
   operation: Operation<V>,
+  similar: readonly Operation<V>[],
 ): Generator<S> {
   let states: readonly S[] = [before];
   for (let i = 0; i < REPEATS && states.length > 0; i++) {
     states = guard.probe(states.at(-1), operation) ?? [];
     yield* states;
   }
-  const { input } = operation;
-  // The input of a read lacks the value that a write needs.
-  const filled = new Proxy({ ...Object(input) }, { get: (fields, name) => fields[name] ?? 1 });
-  for (const other of [input, filled, ...changed(input)])
-    for (const f of guard.model.fs)
-      for (const outcome of ['ok', 'info'])
-        yield* guard.probe(before, { ...operation, f, outcome, input: other } as Operation<V>) ?? [];
+  for (const other of similar) yield* guard.probe(before, other) ?? [];
 }
 
-/** Values that differ from this one in one place, which may be a new entry with one of `keys`. */
-function changed(value: unknown, keys: readonly string[] = [], depth = MAX_DEPTH): readonly unknown[] {
+/** A copy may get an entry for a key of the input. Its type is not known, so a number and a text must both be refused. */
+function refusesCopy<V extends Vocabulary, S>(guard: ModelGuard<V, S>, state: S, operation: Operation<V>): boolean {
+  const keys = textsIn(operation.input).slice(0, MAX_FIELDS);
+  const copiesWith = (value: unknown) =>
+    changed(
+      state,
+      keys.map((key) => [key, value]),
+    );
+  const withTexts = copiesWith('1');
+  return copiesWith(1).some((copy, at) => [copy, withTexts[at]].every((one) => guard.refuses([one], operation)));
+}
+
+type Entry = readonly [key: string, value: unknown];
+
+/** Values that differ from this one in one place, which may be one of the `added` entries. */
+function changed(value: unknown, added: readonly Entry[] = [], depth = MAX_DEPTH): readonly unknown[] {
   if (typeof value === 'number') return [value + 1, value - 1, 2 * value + 1_000, 0];
   if (typeof value === 'bigint') return [value + 1n, value - 1n];
   if (typeof value === 'boolean') return [!value];
@@ -130,18 +149,22 @@ function changed(value: unknown, keys: readonly string[] = [], depth = MAX_DEPTH
   if (!isCollection(value)) return [1, '1', [1]];
   if (value instanceof Set) return [new Set([...value, ...MANY])];
   if (value instanceof Map && depth > 0)
-    return [...[...value].slice(0, MAX_FIELDS), ...keys.map((key) => [key, value.get(key)])].flatMap(([key, inner]) => [
-      new Map(MANY.map((other) => [other, inner])),
-      ...changed(inner, keys, depth - 1).map((other) => new Map(value).set(key, other)),
-    ]);
+    return [...value]
+      .slice(0, MAX_FIELDS)
+      .flatMap(([key, inner]) => [
+        new Map(MANY.map((other) => [other, inner])),
+        ...changed(inner, added, depth - 1).map((other) => new Map(value).set(key, other)),
+      ])
+      .concat(added.map((entry) => new Map(value).set(...entry)));
   if (depth === 0 || !(Array.isArray(value) || value.constructor === Object)) return [];
   const places = Object.entries(value)
     .slice(0, MAX_FIELDS)
-    .flatMap(([name, inner]) => changed(inner, keys, depth - 1).map((other) => [name, other] as const))
+    .flatMap(([name, inner]) => changed(inner, added, depth - 1).map((other) => [name, other] as const))
     .slice(0, MAX_CHANGES);
   if (!Array.isArray(value))
-    return [...(places.length === 0 ? [[1, 1] as const] : places), ...keys.map((key) => [key, '1'] as const)].map(
-      ([name, other]) => ({ ...value, [name]: other }),
-    );
+    return [...(places.length === 0 ? [[1, 1] as const] : places), ...added].map(([name, other]) => ({
+      ...value,
+      [name]: other,
+    }));
   return [[...value, value[0] ?? 1], value.slice(1), ...places.map(([at, other]) => value.with(Number(at), other))];
 }

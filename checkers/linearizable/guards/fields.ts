@@ -92,9 +92,14 @@ export function valuesToTry<V extends Vocabulary>(operation: Operation<V>, field
 
 /** The parts of an operation that a model may take in place of the field, as in `input.client ?? process`. */
 export const fallbacksOf = <V extends Vocabulary>(operation: Operation<V>, field: Field): readonly unknown[] =>
-  [meantValue(operation, field), operation.f, operation.outcome, operation.input, outputOf(operation)].filter(
-    (value) => value != null,
-  );
+  [
+    meantValue(operation, field),
+    operation.f,
+    operation.outcome,
+    operation.input,
+    outputOf(operation),
+    ...Object.values(Object(operation.input)).slice(0, MAX_VALUES),
+  ].filter((value) => value != null);
 
 /** The names and the plain values in an input, as texts. */
 export function textsIn(value: unknown, depth = 4): readonly string[] {

@@ -50,6 +50,7 @@ export function isReordered(one: unknown, other: unknown, depth = MAX_DEPTH): bo
   const entriesOf = (value: object) =>
     new Map<unknown, unknown>(value instanceof Map || value instanceof Set ? value.entries() : Object.entries(value));
   const [ours, theirs] = [entriesOf(one), entriesOf(other)];
+  if (ours.size === 0) return isAlike(one, other);
   return ours.size === theirs.size && [...ours].every(([key, value]) => isReordered(value, theirs.get(key), depth - 1));
 }
 

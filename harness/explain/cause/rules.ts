@@ -68,9 +68,12 @@ export function choose(material: Material, telling: Telling): readonly Candidate
     if (fits([...chosen, step])) chosen.push(withMark(step, { isBackground: true }));
     else if (++misfits === MOST_MISFITS) break;
   }
-  const rest = needed.filter((event) => event.kind === 'operation' && !isTold(event));
+  const rest = needed.filter((event) => event.kind === 'operation' && !isTold(event)).slice(-MOST_EXTRA);
   return [...chosen, ...rest.map((event) => withMark(stepOf(event), { isExtra: true }))];
 }
+
+/** A run that has hardly shrunk may need thousands of operations. */
+const MOST_EXTRA = 50;
 
 /** A long step leaves its room to shorter ones. Each try words all steps again, so they are few. */
 const MOST_MISFITS = 5;
