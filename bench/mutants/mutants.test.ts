@@ -142,7 +142,7 @@ describe('failing runs', () => {
     }
   });
 
-  test.each(['held-out.json', 'standstills-and-snapshots.json', 'recoveries.json'])(
+  test.each(['held-out.json', 'standstills-and-snapshots.json', 'recoveries.json', 'second-held-out.json'])(
     'are stored for all mistakes of %s',
     (name) => {
       expect(writtenMistakes(join(MISTAKES, name)).filter(({ id }) => !runs.has(id))).toEqual([]);
