@@ -80,7 +80,9 @@ test('names the settings and nemeses that were in hardly any run', () => {
 test('a journal of 0.4.0 keeps its plans', () => {
   const entries = entriesOf({ target: ['raft', 'locks', 'quorum'] }, () => '').map((entry) => ({
     ...entry,
-    nemeses: entry.nemeses.filter((name) => !['disk:fail-sync', 'partition:majority-minority+clients'].includes(name)),
+    nemeses: entry.nemeses.filter(
+      (name) => !['disk:fail-sync', 'partition:majority-minority+clients', 'packet:delay'].includes(name),
+    ),
     draws: { version: 4 as const, fixed: [] },
   }));
   const texts = plansOf(undefined, 200, entries).map(({ seed, nemesis, nodes, workload, settings }) =>

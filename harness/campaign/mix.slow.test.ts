@@ -34,7 +34,7 @@ const sum = (numbers: readonly number[]) => numbers.reduce((total, one) => total
 
 /** What built-in targets have got since version 0.2.0. The defaults of the settings are how they behaved then. */
 const LATER_WORKLOADS = ['exists', 'reentrant-lock'];
-const LATER_NEMESES = ['disk:fail-sync', 'partition:majority-minority+clients'];
+const LATER_NEMESES = ['disk:fail-sync', 'partition:majority-minority+clients', 'packet:delay'];
 const nemesesThen = ({ target, nemeses }: Pick<Entry, 'target' | 'nemeses'>) =>
   nemeses.filter((name) => !(['raft', 'locks', 'quorum'].includes(target) && LATER_NEMESES.includes(name)));
 const LATER_SETTINGS: TestPlan['settings'] = {
@@ -91,7 +91,13 @@ test('a journal of 0.5.0 keeps its plans, and only it has clocks that race', () 
     runsOf(some, 400)
       .map(({ plan }) => JSON.stringify(Object.entries(plan).sort()))
       .join();
-  const old = textOf(entries.map((entry) => ({ ...entry, draws: { version: 5, fixed: entry.draws?.fixed ?? [] } })));
+  const old = textOf(
+    entries.map((entry) => ({
+      ...entry,
+      nemeses: entry.nemeses.filter((name) => name !== 'packet:delay'),
+      draws: { version: 5, fixed: entry.draws?.fixed ?? [] },
+    })),
+  );
   expect(createHash('sha256').update(old).digest('hex').slice(0, 12)).toBe('360ae6a3f76f');
   expect([old, textOf(entries)].map((text) => text.includes('clock:race'))).toEqual([true, false]);
 });
