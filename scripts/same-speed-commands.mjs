@@ -16,7 +16,7 @@ export const ROWS = [
 export const SHORT_ROWS = [{ name: 'raft', runs: 30 }];
 
 const LEAST_RATIO = 0.9;
-/** A change of the simulation gives other runs for the same plans. Beyond this share, they are other work. */
+/** A change of the simulation gives other runs for the same plans. Beyond this share, the time has to fall with the work. */
 const MAX_WORK_DIFFERENCE = 0.15;
 const CAMPAIGN = 'store/campaigns/speed';
 
@@ -53,9 +53,11 @@ const SLOWER = 'SLOWER';
 
 export function problemOf(before, now) {
   if (before.plans !== now.plans) return 'NOT COMPARABLE: the same journal gave other plans';
-  const isNear = (count) => Math.abs(now[count] - before[count]) <= MAX_WORK_DIFFERENCE * before[count];
-  if (!['operations', 'faults'].every(isNear)) return 'NOT COMPARABLE: the runs did other work';
-  return before.seconds / now.seconds >= LEAST_RATIO ? undefined : SLOWER;
+  const ratio = before.seconds / now.seconds;
+  if (ratio < LEAST_RATIO) return SLOWER;
+  const share = Math.min(now.operations / before.operations, now.faults / before.faults);
+  const mayHideLoss = share < 1 - MAX_WORK_DIFFERENCE && ratio * share < LEAST_RATIO;
+  return mayHideLoss ? 'NOT COMPARABLE: the runs did less work' : undefined;
 }
 
 /** The README's command. No file fixes its short runs, but they end after a fixed amount of work. */
