@@ -362,7 +362,7 @@ export interface Deployment {
    * may also meet on each other's objects. Without the field, there is a note in each run that
    * depends on a difference. docs/stability.md lists them.
    */
-  readonly writtenFor?: '0.2.0' | '0.3.0' | '0.4.0' | '0.5.0' | undefined;
+  readonly writtenFor?: '0.2.0' | '0.3.0' | '0.4.0' | '0.5.0' | '0.6.0' | undefined;
   /** The parts of a system whose nodes have roles, by name: in place of `ports`, `local`, `docker` and `nodes`. */
   readonly services?: { readonly [name: string]: ServiceDefinition } | undefined;
   /** Stand-ins for the hosts that the system calls, such as a payment provider or a mail server, by host name. */

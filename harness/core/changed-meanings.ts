@@ -22,6 +22,6 @@ export function changedMeaningsNote(names: readonly string[] = []): string | und
   const clauses = names.map((name) => (Object.hasOwn(CLAUSES, name) ? CLAUSES[name as ChangedMeaning] : name));
   return (
     `Note: this target has different meanings in 0.2.0 and 0.3.0. In this run, ${clauses.join(', and ')}. ` +
-    "Add writtenFor: '0.2.0' to the target for the old meaning, or writtenFor: '0.5.0' for the new one."
+    "Add writtenFor: '0.2.0' to the target for the old meaning, or writtenFor: '0.6.0' for the new one."
   );
 }

@@ -527,7 +527,10 @@ export const definitionSchema = strictFields({
   decodeMessage: code<Code<'decodeMessage'>>().optional(),
   attemptOf: code<Code<'attemptOf'>>().optional(),
   writtenFor: z
-    .enum(['0.2.0', '0.3.0', '0.4.0', '0.5.0'], 'expected 0.2.0 (also for older files), 0.3.0, 0.4.0 or 0.5.0')
+    .enum(
+      ['0.2.0', '0.3.0', '0.4.0', '0.5.0', '0.6.0'],
+      'expected 0.2.0 (also for older files), 0.3.0, 0.4.0, 0.5.0 or 0.6.0',
+    )
     .optional(),
   toleratesDuplicates: flag.optional(),
   operator: operator.optional(),

@@ -57,6 +57,7 @@ describe.each(FILES)('$file', ({ file, flags, old, later, now, notes, missing })
     ['0.3.0', later],
     ['0.4.0', later],
     ['0.5.0', later],
+    ['0.6.0', later],
   ] as const) {
     if (notes !== undefined) {
       test(
