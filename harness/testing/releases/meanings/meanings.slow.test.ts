@@ -86,7 +86,7 @@ test.each(['campaign --runs 2 --jobs 1 --nemesis pause', 'test', 'test --test-co
       { env },
     );
     for (const text of [out, readFileSync(env.GITHUB_STEP_SUMMARY, 'utf8')])
-      expect(text).toMatch(/started\s+five[^#]+writtenFor:\s+'0\.5\.0'/);
+      expect(text).toMatch(/started\s+five[^#]+writtenFor:\s+'0\.6\.0'/);
   },
 );
 
