@@ -1,0 +1,45 @@
+/** What shrinking concludes from its controls. A real race gives the first run, and the test decides how the others end. */
+import { cpSync } from 'node:fs';
+import { join } from 'node:path';
+import { execa } from 'execa';
+import { assert, expect, test, vi } from 'vitest';
+import type { Op } from '../../histories/op.ts';
+import { findTarget } from '../definitions/loaded.ts';
+import { failureOf } from '../runner/bug/failure.ts';
+import { tryRun } from '../runner/run.ts';
+import { root } from '../testing/built.ts';
+import { Sandbox } from '../testing/cli.ts';
+import { reasonWithoutPython } from '../testing/unchanged/machine.ts';
+import { shrinkSeeded } from './seeded.ts';
+
+vi.mock(import('../runner/run.ts'), { spy: true });
+
+const sandbox = new Sandbox();
+const RACE = '--env sim --seed 1 --rate 40 --key-count 1 --fail-fast --time-limit 20 --mistake stale-fill';
+
+test.skipIf(reasonWithoutPython())('only a control that fails twice takes the stalls out of a plan', async () => {
+  cpSync(join(root, 'examples/threaded-server'), sandbox.path(), { recursive: true });
+  await execa('cc', ['-pthread', '-O2', '-o', 'server', 'server.c'], { cwd: sandbox.path() });
+  const file = sandbox.path('target.yaml');
+  const { plan } = (await sandbox.json(`test --target ${file} ${RACE} --nemesis stall:late`)).result;
+  const target = await findTarget(file, sandbox.path());
+  const history: Op[] = [];
+  const failed = await tryRun(plan, { target }, { onHistory: (ops) => history.push(...ops) });
+  const failure = failed && failureOf(failed.checkers);
+  assert(failed && failure);
+
+  for (const [failingControls, nemesis] of [
+    [0, /^stall:late\+place=\d+$/],
+    [1, /^stall:late$/],
+    [2, /^stall:late\+ms=0\+place=\d+$/],
+  ] as const) {
+    let controls = 0;
+    vi.mocked(tryRun).mockImplementation(async (tried, _, options) => {
+      options?.onHistory?.(history);
+      const passes = tried.nemesis.includes('ms=0') && controls++ >= failingControls;
+      return { ...failed, plan: tried, ...(passes && { valid: true, checkers: {} }) };
+    });
+    const shrunk = await shrinkSeeded({ ...failed, history }, { target, failure, budget: 0, isFresh: true });
+    expect(shrunk?.smallest.plan.nemesis).toMatch(nemesis);
+  }
+});
