@@ -48,7 +48,8 @@ export interface RunValues {
   readonly opTimeoutSeconds: number;
   /**
    * Clients leave a node that does not answer for this time, and new clients read from each node when a fault of it
-   * ends. With 0, which a plan may leave out, every client stays with its node. Default: 0.5, in the simulation 0.
+   * ends. With 0, which a plan may leave out, every client stays with its node. Default: 0.5 for real processes
+   * and unchanged servers. In other simulated runs it is 0, or 0.2 with `crash:points`.
    */
   readonly failoverSeconds?: number;
   /** Time that the cluster has to serve every client again after the faults were healed. */
@@ -321,7 +322,7 @@ export const RUN_OPTIONS = {
     flag: 'failover',
     kind: 'number',
     range: { ...QUANTITY, orZero: true },
-    fallbackText: '0.5, in the simulation 0',
+    fallbackText: '0.5 for real processes and unchanged servers; otherwise 0, or 0.2 with crash:points',
     inOldPlans: 0,
     group: 'Time',
     describe: 'Seconds without an answer after which a client switches to another node; 0 means never',

@@ -36,7 +36,7 @@ export const debug: Command = {
   },
   examples: [
     ['latest --at 2.823', 'Stop the newest run after 2.823 s'],
-    ['store/latest/reproduction.json --at 0.47 --node n1', 'Step through the smallest run that fails'],
+    ['store/latest/reproduction.json --at 0.47 --node n1', 'Step through the shrunk run'],
   ],
   async run({ positional = 'latest', values }, session) {
     const plan = await planNamed(positional, storeOf(values), session);

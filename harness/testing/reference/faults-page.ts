@@ -63,7 +63,7 @@ function pageOf(programs: readonly Target[], maelstrom: Target): string {
     [
       '- The column `sim` is for [Node.js programs](../node-services.md) with PostgreSQL and Redis. Power failures and disk errors do not hit these two databases. [Unchanged servers in the simulation](../binaries.md) also support `disk:corrupt`, and only they support `stall`.',
       '- `upgrade` and `outside` need the field of that name in the target file. `upgrade` also works with `--upgrade-to`.',
-      '- `operator` needs the field `operator`. It removes and adds members only in `local`, `docker` and `ssh`.',
+      '- `operator` needs the field `operator`. It removes and adds members in `local`, `docker` and `ssh`, and for unchanged servers in the simulation, but not for simulated Node.js programs.',
       '- `clock` over SSH needs `--ssh-set-clocks`.',
     ].join('\n'),
     '## Protocols in TypeScript',
