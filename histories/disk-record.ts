@@ -30,6 +30,8 @@ export type FileRecord = {
   readonly isLikeTextLog?: true;
   /** A failed sync has dropped some of its writes. */
   readonly hasDroppedWrites?: true;
+  /** Some bytes of its lost writes are on the disk. May be missing if `calls` lacks some of these writes. */
+  readonly isTorn?: true;
   /** Each lost change of its name came before a sync of another file, with which ext4 would have stored it. */
   readonly ext4KeepsName?: true;
   readonly lost: readonly LostChange[];

@@ -143,6 +143,13 @@ test.each([
   expect(text?.replace(/^In the power failure at \S+ s, n1 /, '')).toBe(expected);
 });
 
+test.each([
+  ['tear', 'loses a part of the write to head at byte 0 (a torn write);'],
+  ['lose', 'loses the write to head at byte 0;'],
+])('tells a torn append from a lost one: %s', (kind, expected) => {
+  expect(new Store(`print head, put 1, power ${kind}, get 0`).told()?.sentences[0]).toContain(expected);
+});
+
 const HARMLESS = 'write head, power lose';
 
 test('a write that was under way is no missing sync', () => {

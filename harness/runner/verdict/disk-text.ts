@@ -102,8 +102,9 @@ function lossText(file: FileRecord, overtaker: FileCall | undefined): string {
   // Opening a new file with O_TRUNC counts as a write, which its author would not recognize.
   const [only, second] = calls.length === times ? (writes.length > 0 ? writes : calls) : [];
   const path = first?.file ?? file.path;
-  const what =
+  const whole =
     only && !second ? `the ${callText({ file, call: only })}` : changeText({ call: 'write', file: path, times });
+  const what = file.isTorn ? `a part of ${whole} (a torn write)` : whole;
   if (file.hasDroppedWrites) return `${what}; a sync of that file had failed, and no later sync stores what it dropped`;
   const last = calls.at(-1);
   if (last && file.calls.some(({ call, order }) => call === 'sync' && order > last.order))

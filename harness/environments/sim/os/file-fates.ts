@@ -68,6 +68,7 @@ export function crashLogged({ data, log }: LoggedFile, kind: CrashKind, random: 
   for (const call of log.open) if (!call.isDropped && data.isDurable(call.number, rangeOf(call))) call.fate = 'durable';
   const loss = data.crash(kind, random);
   log.lostWrites = loss.writes;
+  log.lostBytes = loss.bytes;
   const isUnordered = kind === 'reorder' || kind === 'keep-last' || kind === 'tear-unordered';
   const kept: LoggedCall[] = [];
   let left = loss.writes;
