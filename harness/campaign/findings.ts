@@ -78,7 +78,6 @@ export async function storeBug(tracked: TrackedBug, options: FindingsOptions): P
   // One run that has not repeated is enough to doubt the others.
   const calls = group?.members.find((one) => one.calls?.isExact === false)?.calls ?? shown?.calls;
   const cause = shown?.run ? causeOfStory(failure, { path: shown.run }) : undefined;
-  const stalledThread = shown?.seeded && storedStall(shown.run, failure);
   const diskLoss = cause ? cause.diskLoss : storedDiskLoss(shown?.run ?? null, failure);
   return {
     name,
@@ -112,7 +111,7 @@ export async function storeBug(tracked: TrackedBug, options: FindingsOptions): P
     ...(calls && { calls }),
     classic: classicOf(shown?.record?.way),
     ...(cause && { cause: causeFields(cause) }),
-    ...(stalledThread && { stalledThread }),
+    ...(shown?.seeded && storedStall(shown.run, failure)),
     ...(diskLoss && { diskLoss }),
     bisect: regression && bisectLine(tracked, near(regression)),
     otherRuns: others

@@ -79,6 +79,7 @@ function conditionIn({ when = null, finding }: JsonObject, { file, identity, pla
 
 export function findingIn({ finding }: JsonObject, plan: TestPlan, file: string): StoredFinding {
   const { reproduction } = plan;
+  const name = basename(file, '.json');
   if (finding === undefined && reproduction !== undefined) {
     const { failure, hitRate } = reproduction;
     // Up to 0.4.0 no setting was tried, and an acceptance covered all of them.
@@ -89,9 +90,10 @@ export function findingIn({ finding }: JsonObject, plan: TestPlan, file: string)
       settings,
       isShrunk: false,
     };
-    return { name: basename(file, '.json'), identity, failure, firstNight: null, nightBefore: null };
+    return { name, identity, failure, firstNight: null, nightBefore: null };
   }
-  if (hasFinding(finding)) return presentFinding(findingFields(finding as unknown as StoredFinding));
+  const named = objectOf(finding).takesFileName === true ? { ...objectOf(finding), name } : finding;
+  if (hasFinding(named)) return presentFinding(findingFields(named as unknown as StoredFinding));
   throw new UserError(
     `${file}: the field finding is damaged: restore it from git, or take the file from the campaign again`,
   );

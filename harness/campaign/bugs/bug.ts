@@ -2,6 +2,7 @@
 
 import type { Item } from '../../../checkers/checker.ts';
 import type { DiskLoss } from '../../../histories/disk-record.ts';
+import type { StallFields } from '../../explain/cause/stalled-threads.ts';
 import type { CauseFields } from '../../explain/cause/steps.ts';
 import type { Calls } from '../../runner/replay/calls.ts';
 import { undecided } from '../../runner/verdict/checklist.ts';
@@ -22,7 +23,7 @@ export interface Night {
   readonly commit: string | null;
 }
 
-export interface Bug {
+export interface Bug extends StallFields {
   /** Such as `raft-stale-read-3fa2c1`. It stays the same from night to night, also if its file is renamed. */
   readonly name: string;
   /** A built-in name, or the path of a user's file. */
@@ -66,8 +67,6 @@ export interface Bug {
   /** The classic fault that this run had, such as `kill all`. */
   readonly classic?: string | undefined;
   readonly cause?: CauseFields;
-  /** Where a thread stands still, if shrinking has found that stalls at this one place cause the failure. */
-  readonly stalledThread?: string;
   /** The power failure that fits the violation best: in the run of `cause`, or else in the stored run. */
   readonly diskLoss?: DiskLoss;
   /** The command line that finds the commit which brought it. */

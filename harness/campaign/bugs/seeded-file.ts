@@ -6,7 +6,7 @@ import type { OpenedRun } from '../../../histories/index.ts';
 import { reproductionOf, reproductionPath } from '../../../histories/runs/opened-run.ts';
 import { warnIfRefused } from '../../core/errors.ts';
 import { withTimeLimit } from '../../core/time-limit.ts';
-import { neededStallText } from '../../explain/cause/stalled-threads.ts';
+import { type StallFields, stallFields } from '../../explain/cause/stalled-threads.ts';
 import { budgetOf, type CauseSearch, type SearchContext } from '../../explain/cause-search.ts';
 import { storedFailure, storedViolations } from '../../explain/stored-failure.ts';
 import { untriedSettings } from '../../plan/drawn-settings.ts';
@@ -25,12 +25,10 @@ import { findingIn } from './bug-file.ts';
 import { factsOf, type SeededFile } from './sighting.ts';
 import { findingFields } from './stored-finding.ts';
 
-export interface ShrunkFile extends SeededFile {
+export interface ShrunkFile extends SeededFile, StallFields {
   readonly file: string;
   readonly before: Size;
   readonly after: Size;
-  /** The sentence about the place whose stalls are enough for the failure. */
-  readonly stalledThread: string | undefined;
   readonly runs: number;
   readonly cutShort: boolean;
   readonly interrupted: boolean;
@@ -73,7 +71,7 @@ export async function shrinkToFile(search: CauseSearch, context: SearchContext):
     const [file, content] = [reproductionPath(run.path, 0), fileOf(smallest, failure, hitRate)];
     storeSeededFile(file, content, search);
     const sizes = { before: sizeOfRun(original), after: sizeOfRun(smallest) };
-    return { ...content, ...sizes, file, stalledThread: neededStallText(run, failure), runs, cutShort, interrupted };
+    return { ...content, ...sizes, file, ...stallFields(run, failure), runs, cutShort, interrupted };
   } finally {
     progress?.end();
   }
@@ -99,8 +97,9 @@ export function fileOf(run: SeededRun, sought: Failure, hitRate: HitRate | undef
   return { plan, name: 'reproduction', identity, failure, firstNight: null, nightBefore: null, hitRate, calls };
 }
 
+/** The bug is named after the file to which the user copies it. */
 export function storeSeededFile(file: string, content: SeededFile, { target }: Pick<Targeted, 'target'>): void {
-  const plan = { finding: findingFields(content), ...content.plan };
+  const plan = { finding: { ...findingFields(content), takesFileName: true }, ...content.plan };
   storeReproduction(file, { plan, target });
 }
 

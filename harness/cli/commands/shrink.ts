@@ -132,6 +132,7 @@ async function shrinkUnchangedPrograms(search: CauseSearch, session: Session): P
     calls,
     hitRate,
     stalledThread: shrunk.stalledThread,
+    lastStall: shrunk.lastStall,
     file,
     replay,
   } as unknown as Json);

@@ -4,7 +4,7 @@ import { basename } from 'node:path';
 import { type Fault, faultsIn } from '../../../histories/faults.ts';
 import { type OpenedRun, openRun, reproductionOf } from '../../../histories/runs/opened-run.ts';
 import { type Frame, readStalls, type Stacks } from '../../../histories/runs/stalls.ts';
-import { lastingStallIn } from '../../../nemesis/stall.ts';
+import { isLastingStall, lastingStallIn } from '../../../nemesis/stall.ts';
 import { unlessRefused } from '../../core/errors.ts';
 import { nsToMs } from '../../core/time.ts';
 import { duration, printable } from '../../core/wording.ts';
@@ -42,16 +42,28 @@ export function withStall<One extends Fault>(
   return [...new Set([...during, ...others])];
 }
 
-export const storedStall = (run: string | null, failure: Failure): string | undefined =>
-  run === null ? undefined : unlessRefused(() => neededStallText(openRun(run), failure));
+export interface StallFields {
+  /** Where a thread stands still, if shrinking has found that stalls at this one place cause the failure. */
+  readonly stalledThread?: string;
+  /** The last stall before the violation, if shrinking has kept the stalls and confirmed no place. */
+  readonly lastStall?: string;
+}
 
-export function neededStallText(run: OpenedRun, failure: Failure): string | undefined {
+export const storedStall = (run: string | null, failure: Failure): StallFields | undefined =>
+  run === null ? undefined : unlessRefused(() => stallFields(openRun(run), failure));
+
+export function stallFields(run: OpenedRun, failure: Failure): StallFields {
   const threads = stalledThreadsOf(run);
-  if (threads.stacks.length === 0) return undefined;
+  if (threads.stacks.length === 0 || !threads.needed.some(isLastingStall)) return {};
   const endNs = provenAtNs(findingOf(storedViolations(run.results), failure));
-  const earlier = faultsIn(run.history().history).filter(({ decidedNs }) => decidedNs < endNs);
-  const fault = neededStall(earlier, threads);
-  return fault && stallText(fault, threads)?.whole;
+  const stalls = faultsIn(run.history().history).filter(
+    ({ decidedNs, event }) => decidedNs < endNs && lastingStallIn(event),
+  );
+  const needed = neededStall(stalls, threads);
+  const fault = needed ?? stalls.at(-1);
+  const text = fault && stallText(fault, threads)?.whole;
+  if (text === undefined) return {};
+  return needed ? { stalledThread: text } : { lastStall: `${text} Shrinking has not confirmed this place.` };
 }
 
 /** Undefined for any other fault. */

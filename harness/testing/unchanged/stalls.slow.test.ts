@@ -3,6 +3,8 @@ import { appendFileSync, cpSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { execa, execaSync } from 'execa';
 import { describe, expect, test } from 'vitest';
+import { readBugFile } from '../../campaign/bugs/bug-file.ts';
+import { storedStall } from '../../explain/cause/stalled-threads.ts';
 import { root } from '../built.ts';
 import { Sandbox } from '../cli.ts';
 import { fewer, inGate } from '../rows.ts';
@@ -79,12 +81,27 @@ describe.skipIf(reasonWithoutPython())('stall', () => {
     expect(told).toMatch(/A thread of n1 stands still for [\d.]+ m?s after reading the wall clock\./);
   });
 
+  test('an unshrunk failure has its last stall as a hint, and the name of its file', async () => {
+    await compileExample('-g', '-O1');
+    const { result } = await sandbox.json(`${EXAMPLE} --mistake stale-fill --nemesis stall:late`, {
+      isExplained: true,
+    });
+    const copy = sandbox.path('old-value.json');
+    cpSync(join(result.run, 'reproduction.json'), copy);
+    const { name, failure } = await readBugFile(copy, sandbox.path());
+    expect(name).toBe('old-value');
+    expect(storedStall(result.run, failure)).toEqual({
+      lastStall: expect.stringMatching(/\(server\.c:\d+\).* Shrinking has not confirmed this place\.$/),
+    });
+  });
+
   test('names no place for a failure that kills alone cause', async () => {
     await compileExample('-g', '-O1');
     const source = readFileSync(sandbox.path('server.c'), 'utf8');
     sandbox.write('server.c', source.replace('  recover();', '  unlink("log"), unlink("checkpoint"), recover();'));
     await execa('cc', ['-g', '-pthread', '-o', 'server', 'server.c'], { cwd: sandbox.path() });
     const { result } = await shrink((await sandbox.json(`${EXAMPLE} --nemesis stall:kill`)).result.run);
+    expect(result).not.toHaveProperty('lastStall');
     expect([result.stalledThread, result.plan.nemesis]).toEqual([
       undefined,
       expect.stringMatching(/^stall:kill\+ms=0\+place=/),
