@@ -24,7 +24,7 @@ export interface Night {
 }
 
 export interface Bug extends StallFields {
-  /** Such as `raft-stale-read-3fa2c1`. It stays the same from night to night, also if its file is renamed. */
+  /** Such as `raft-stale-read-3fa2c1`. It stays the same from night to night. A copied reproduction has the name of its file. */
   readonly name: string;
   /** A built-in name, or the path of a user's file. */
   readonly target: string;

@@ -23,3 +23,26 @@ test.each<[part: string, options: object, campaign?: object]>([
     notReplayed: [`bug.json is for ${part}, which this campaign does not test`],
   });
 });
+
+const failureWith = ({ name = 'bug', seed = 1, because = 'It read 1.', hash = 'a' }) => ({
+  name,
+  target: 'raft',
+  identity: {},
+  failure: { because },
+  calls: { hash },
+  plan: planOf({ ...DEFAULTS, seed, target: 'raft' }),
+});
+
+test.each([
+  ['the same file keeps its repair', {}, [true]],
+  ['another seed under that name is not repaired', { seed: 2 }, [false]],
+  ['another failure under that name is not repaired', { because: 'It read 2.' }, [false]],
+  ['a renamed file is one bug', { name: 'other' }, [undefined]],
+  ['a file with other system calls is a second bug', { name: 'other', hash: 'b' }, [undefined, true]],
+])('after a repair, %s', (_, change, repaired) => {
+  const old = failureWith({});
+  const night = { failing: [], targets: [], bugs: [{ ...old, plan: JSON.stringify(old.plan), isRepaired: true }] };
+  const scope = { entries: entriesOf({ target: ['raft'] }, () => ''), store: 'store', cwd: '.' };
+  const { known } = knownBugs([failureWith(change)] as never, [night] as never, scope);
+  expect(known.map(({ latest }) => latest?.isRepaired)).toEqual(repaired);
+});

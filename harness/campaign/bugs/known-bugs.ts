@@ -53,7 +53,8 @@ export function knownBugs(files: Regressions['bugs'], earlier: readonly StoredCa
   for (const bug of files) {
     const entry = entryFor(bug.target, scope);
     const plan = entry && planFor(entry, stringifyJson(bug.plan));
-    const latest = rows.get(bug.name);
+    const row = rows.get(bug.name);
+    const latest = row && { ...row, isRepaired: row.isRepaired && isOfSameRun(row, bug) };
     rows.delete(bug.name);
     const { firstNight, nightBefore } = latest ?? bug;
     const untested = plan ? untestedPartOf(scope.entries, plan) : `the target ${bug.target}`;
@@ -72,7 +73,7 @@ export function knownBugs(files: Regressions['bugs'], earlier: readonly StoredCa
   for (const row of rows.values()) {
     try {
       const bug = knownFrom(row, scope);
-      // A file of an earlier release has no name of its own, but the same events as its row.
+      // A copied reproduction has no name of its own, but the same events or system calls as its row.
       if (
         bug !== undefined &&
         !known.some((other) => hasSameEvents(bug, other) || isSameRace(bug, other, scope.entries))
@@ -84,6 +85,12 @@ export function knownBugs(files: Regressions['bugs'], earlier: readonly StoredCa
     }
   }
   return { known, notReplayed };
+}
+
+/** A user may copy another failure to the file of a repaired bug, and that failure needs its own proof of a repair. */
+function isOfSameRun(row: BugRow, { plan, failure }: Regressions['bugs'][number]): boolean {
+  const seed = unlessRefused(() => parsed(row.plan ?? '').seed);
+  return seed === plan.seed && row.failure.because === (plan.reproduction?.failure ?? failure).because;
 }
 
 /** A bug without a file is tried for so many nights after it has last failed. */
@@ -99,12 +106,13 @@ export function isSameRace({ identity, plan }: KnownBug, other: KnownBug, entrie
   return plan !== undefined && other.plan !== undefined && systemOf(plan, entries) === systemOf(other.plan, entries);
 }
 
-function hasSameEvents({ plan: one, target }: KnownBug, { plan: other, ...rest }: KnownBug): boolean {
+function hasSameEvents({ plan: one, target, calls }: KnownBug, { plan: other, ...rest }: KnownBug): boolean {
   const eventsOf = ({ seed, settings, reproduction }: TestPlan): string =>
     stringifyJson({ seed, settings, reproduction });
   return (
     target === rest.target &&
-    one?.reproduction !== undefined &&
+    one !== undefined &&
+    (one.reproduction !== undefined || (calls !== undefined && calls.hash === rest.calls?.hash)) &&
     other !== undefined &&
     eventsOf(one) === eventsOf(other)
   );
