@@ -30,7 +30,7 @@ export type FileRecord = {
   readonly isLikeTextLog?: true;
   /** A failed sync has dropped some of its writes. */
   readonly hasDroppedWrites?: true;
-  /** Some bytes of its lost writes are on the disk. May be missing if `calls` lacks some of these writes. */
+  /** The crash has kept a part of a lost write. */
   readonly isTorn?: true;
   /** Each lost change of its name came before a sync of another file, with which ext4 would have stored it. */
   readonly ext4KeepsName?: true;

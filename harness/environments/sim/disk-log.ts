@@ -67,7 +67,7 @@ export class FileLog {
   size = 0;
   calls: LoggedCall[] = [];
   lostWrites = 0;
-  lostBytes = 0;
+  isTorn = false;
   lostNames: LoggedCall[] = [];
   hasDropped = false;
   readonly #disk: DiskLog;
@@ -130,7 +130,7 @@ export class FileLog {
   }
 
   reset(): void {
-    [this.calls, this.lostNames, this.lostWrites, this.hasDropped] = [[], [], 0, false];
+    [this.calls, this.lostNames, this.lostWrites, this.hasDropped, this.isTorn] = [[], [], 0, false, false];
   }
 }
 
@@ -140,9 +140,6 @@ const isOpen = ({ call, fate }: LoggedCall): boolean =>
 const isOfText = (byte: number): boolean => byte >= 32 || byte === 27 || (byte >= 9 && byte <= 13);
 const hasLoss = (log: FileLog): boolean => log.lostWrites + log.lostNames.length > 0;
 const wasAtRisk = (log: FileLog): boolean => hasLoss(log) || log.calls.some(({ fate }) => fate === 'kept');
-const isTorn = ({ calls, lostBytes }: FileLog): boolean =>
-  lostBytes <
-  calls.reduce((sum, { call, fate, bytes = 0 }) => sum + (call === 'write' && fate === 'lost' ? bytes : 0), 0);
 const byOrder = (a: LoggedCall, b: LoggedCall): number => a.order - b.order;
 
 function pathOf({ directory, name }: Place, depth = 0): string {
@@ -182,7 +179,7 @@ function fileRecordOf(path: string, logs: readonly FileLog[], nowMs: number): Fi
     path,
     ...(rankOf(logs) === 0 && { isLikeTextLog: true }),
     ...(logs.some(({ hasDropped }) => hasDropped) && { hasDroppedWrites: true }),
-    ...(logs.some(isTorn) && { isTorn: true }),
+    ...(logs.some(({ isTorn }) => isTorn) && { isTorn: true }),
     ...(names.length > 0 && names.every(({ ext4Keeps }) => ext4Keeps) && { ext4KeepsName: true }),
     lost: [...lostNamesOf(names), ...(writes > 0 ? [{ call: 'write', file: path, times: writes } as const] : [])],
     calls: calls.map((call) => callRecordOf(call, path, nowMs)),

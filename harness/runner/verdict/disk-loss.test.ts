@@ -144,10 +144,12 @@ test.each([
 });
 
 test.each([
-  ['tear', 'loses a part of the write to head at byte 0 (a torn write);'],
-  ['lose', 'loses the write to head at byte 0;'],
-])('tells a torn append from a lost one: %s', (kind, expected) => {
-  expect(new Store(`print head, put 1, power ${kind}, get 0`).told()?.sentences[0]).toContain(expected);
+  ['tear', 1, /loses the write to head at byte 0 only in part \(a torn write\);/],
+  ['tear', 100, /loses \d+ writes to head, at least one only in part \(a torn write\);/],
+  ['lose', 1, /loses the write to head at byte 0;/],
+])('tells a torn append from a lost one: %s of %i', (kind, length, expected) => {
+  const appends = Array.from({ length }, (_, at) => `print head ${8 * at}`).join(', ');
+  expect(new Store(`${appends}, put 1, power ${kind}, get 0`).told()?.sentences[0]).toMatch(expected);
 });
 
 const HARMLESS = 'write head, power lose';

@@ -104,7 +104,7 @@ function lossText(file: FileRecord, overtaker: FileCall | undefined): string {
   const path = first?.file ?? file.path;
   const whole =
     only && !second ? `the ${callText({ file, call: only })}` : changeText({ call: 'write', file: path, times });
-  const what = file.isTorn ? `a part of ${whole} (a torn write)` : whole;
+  const what = file.isTorn ? `${whole}${times > 1 ? ', at least one' : ''} only in part (a torn write)` : whole;
   if (file.hasDroppedWrites) return `${what}; a sync of that file had failed, and no later sync stores what it dropped`;
   const last = calls.at(-1);
   if (last && file.calls.some(({ call, order }) => call === 'sync' && order > last.order))

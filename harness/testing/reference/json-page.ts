@@ -130,7 +130,8 @@ const OUTPUTS: { readonly [output: string]: Fields } = {
     answers: 'The hashes of what the databases have answered',
     calls: CALLS,
     stalledThread: 'For these programs: a sentence about the one place whose stalls cause the failure',
-    lastStall: 'If no such place is confirmed: the last stall before the violation of the original run',
+    lastStall:
+      'If stalls remain, but no such place is confirmed: the last stall before the violation of the original run',
     hitRate: 'For these programs: the `hits` among so many `runs` with other seeds',
     file: 'The file of the reproduction',
     run: 'For real processes: the folder of the shrunk run',

@@ -6,6 +6,9 @@ import type { Random } from '../../../core/random.ts';
 import type { CrashKind, CrashLoss } from '../../disk-faults.ts';
 import { SparseBuffer } from '../sparse-buffer.ts';
 
+/** `isTorn`: the crash has kept a part of a lost write. */
+type DataLoss = CrashLoss & { readonly isTorn?: boolean };
+
 interface Write {
   readonly position: number;
   readonly bytes: Uint8Array;
@@ -126,25 +129,26 @@ export class FileData {
     return false;
   }
 
-  crash(kind: CrashKind, random: Random): CrashLoss {
+  crash(kind: CrashKind, random: Random): DataLoss {
     const unsynced = this.#keepSome(kind, random);
     const dropped = this.#missingDropped();
     this.#unsynced = [];
     this.#dropped = undefined;
     return {
+      ...unsynced,
       writes: unsynced.writes + dropped.length,
       bytes: dropped.reduce((sum, write) => sum + sizeOf(write), unsynced.bytes),
     };
   }
 
-  #keepSome(kind: CrashKind, random: Random): CrashLoss {
+  #keepSome(kind: CrashKind, random: Random): DataLoss {
     if (kind === 'reorder') return this.#keepSectors(random);
     if (kind === 'keep-last') return this.#keepLast();
     return kind === 'tear-unordered' ? this.#keepAnyPages(random) : this.#keepPrefix(kind, random);
   }
 
   /** Keeps the pages of the last change, and the appends and truncations without which they would have no place. */
-  #keepLast(): CrashLoss {
+  #keepLast(): DataLoss {
     const last = this.#unsynced.at(-1);
     if (last === undefined) return { writes: 0, bytes: 0 };
     const hadPlace = this.#unsynced.every(isWrite) && sizeAfter(0, last) <= this.#durable.length;
@@ -153,7 +157,7 @@ export class FileData {
     return this.#keepPages(sizeAt, (page, writes) => (pages.has(page) ? writes : 0));
   }
 
-  #keepAnyPages(random: Random): CrashLoss {
+  #keepAnyPages(random: Random): DataLoss {
     if (this.#unsynced.length === 0) return { writes: 0, bytes: 0 };
     // Appends end at any byte, including the last one.
     if (!this.hasOverwrites) return this.#keepPrefix('kill', random);
@@ -164,7 +168,7 @@ export class FileData {
    * Leaves the size that the file had after `sizeAt` changes. `keptOf` says how many of the writes to a page are on the
    * disk. A page is stored before the size that includes it, so an append leaves no gap.
    */
-  #keepPages(sizeAt: number, keptOf: (page: number, writes: number) => number): CrashLoss {
+  #keepPages(sizeAt: number, keptOf: (page: number, writes: number) => number): DataLoss {
     let size = this.#durable.length;
     return this.#keepBlocks(sizeAt, PAGE, (possible) => {
       const counts = new Map<number, number>();
@@ -202,13 +206,13 @@ export class FileData {
     for (const change of this.#unsynced.splice(0, count)) applyTo(this.#durable, change);
   }
 
-  #keepPrefix(kind: CrashKind, random: Random): CrashLoss {
+  #keepPrefix(kind: CrashKind, random: Random): DataLoss {
     const count = this.#unsynced.length;
     const keepsSome = kind === 'kill' || kind === 'tear' || kind === 'tear-sectors';
     if (keepsSome) this.#keep(random.int(kind === 'kill' ? count + 1 : count));
     const lost = this.#unsynced;
     const kept = keepsSome ? this.#tear(kind, lost[0], random) : 0;
-    return { writes: lost.length, bytes: lost.reduce((sum, change) => sum + sizeOf(change), -kept) };
+    return { writes: lost.length, bytes: lost.reduce((sum, change) => sum + sizeOf(change), -kept), isTorn: kept > 0 };
   }
 
   /** Keeps the beginning of a write, and returns its length. */
@@ -224,7 +228,7 @@ export class FileData {
   }
 
   /** Leaves the size and each sector as they were at some moment since the last sync, each at another one. */
-  #keepSectors(random: Random): CrashLoss {
+  #keepSectors(random: Random): DataLoss {
     const changes = this.#unsynced;
     if (changes.length === 0) return { writes: 0, bytes: 0 };
     // Half of the time the size is the newest one, because only then can all sectors show.
@@ -236,25 +240,22 @@ export class FileData {
    * `keptOf` says how many writes to each block of `unit` bytes survive. Writes behind a truncation that is lost are lost,
    * too, because they went to other blocks.
    */
-  #keepBlocks(
-    sizeAt: number,
-    unit: number,
-    keptOf: (changes: readonly DataChange[]) => Map<number, number>,
-  ): CrashLoss {
+  #keepBlocks(sizeAt: number, unit: number, keptOf: (changes: readonly DataChange[]) => Map<number, number>): DataLoss {
     const changes = this.#unsynced;
     const size = changes.slice(0, sizeAt).reduce(sizeAfter, this.#durable.length);
     const lostTruncation = changes.findIndex((change, index) => index >= sizeAt && !isWrite(change));
     const possible = lostTruncation < 0 ? changes : changes.slice(0, lostTruncation);
     const left = keptOf(possible);
-    let [writes, bytes] = [0, 0];
+    let [writes, bytes, isTorn] = [0, 0, false];
     for (const [index, change] of changes.entries()) {
       let missing = sizeOf(change);
       if (index < possible.length) missing -= this.#keepParts(change, unit, left, index < sizeAt ? Infinity : size);
       if (missing > 0 || index >= possible.length) writes++;
       bytes += missing;
+      isTorn ||= missing > 0 && missing < sizeOf(change);
     }
     this.#durable.resize(size);
-    return { writes, bytes };
+    return { writes, bytes, isTorn };
   }
 
   /** Applies the change to the blocks that have writes `left`, up to the position `end`. Returns the number of bytes. */

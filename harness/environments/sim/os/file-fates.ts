@@ -66,9 +66,9 @@ export function restorePlaces(survivors: readonly LoggedFile[]): void {
 /** Crashes the data of a file. If pages survive in any order, only the content shows which writes they have. */
 export function crashLogged({ data, log }: LoggedFile, kind: CrashKind, random: Random): CrashLoss {
   for (const call of log.open) if (!call.isDropped && data.isDurable(call.number, rangeOf(call))) call.fate = 'durable';
-  const loss = data.crash(kind, random);
+  const { isTorn = false, ...loss } = data.crash(kind, random);
   log.lostWrites = loss.writes;
-  log.lostBytes = loss.bytes;
+  log.isTorn = isTorn;
   const isUnordered = kind === 'reorder' || kind === 'keep-last' || kind === 'tear-unordered';
   const kept: LoggedCall[] = [];
   let left = loss.writes;
