@@ -24,19 +24,21 @@ test.each<[part: string, options: object, campaign?: object]>([
   });
 });
 
-const failureWith = ({ name = 'bug', seed = 1, because = 'It read 1.', hash = 'a' }) => ({
+const failureWith = ({ name = 'bug', seed = 1, because = 'It read 1.', hash = 'a', kind = 'lost' }) => ({
   name,
   target: 'raft',
-  identity: {},
+  identity: { checker: 'own', kind },
   failure: { because },
-  calls: { hash },
+  calls: hash ? { hash } : undefined,
   plan: planOf({ ...DEFAULTS, seed, target: 'raft' }),
 });
 
 test.each([
   ['the same file keeps its repair', {}, [true]],
-  ['another seed under that name is not repaired', { seed: 2 }, [false]],
-  ['another failure under that name is not repaired', { because: 'It read 2.' }, [false]],
+  ['another seed under that name is not repaired', { seed: 2, hash: '' }, [false]],
+  ['another failure under that name is not repaired', { because: 'It read 2.', hash: '' }, [false]],
+  ['other system calls under that name are not repaired', { hash: 'b' }, [false]],
+  ['another violation of the same run is a second bug', { name: 'other', kind: 'twice' }, [undefined, true]],
   ['a renamed file is one bug', { name: 'other' }, [undefined]],
   ['a file with other system calls is a second bug', { name: 'other', hash: 'b' }, [undefined, true]],
 ])('after a repair, %s', (_, change, repaired) => {

@@ -18,7 +18,7 @@ import type { BugRow, StoredCampaign } from '../database.ts';
 import { type Entry, testsCorrectSystem } from '../entry.ts';
 import { untestedPartOf, withinScope } from '../scope.ts';
 import type { Night } from './bug.ts';
-import type { Regressions } from './bug-file.ts';
+import type { ReadBugFile, Regressions } from './bug-file.ts';
 import type { Condition } from './condition.ts';
 import { type ChosenSettings, nameOf, needsIn, systemOf } from './identity.ts';
 import type { StoredFinding } from './stored-finding.ts';
@@ -54,7 +54,7 @@ export function knownBugs(files: Regressions['bugs'], earlier: readonly StoredCa
     const entry = entryFor(bug.target, scope);
     const plan = entry && planFor(entry, stringifyJson(bug.plan));
     const row = rows.get(bug.name);
-    const latest = row && { ...row, isRepaired: row.isRepaired && isOfSameRun(row, bug) };
+    const latest = row?.isRepaired && !isOfSameRun(row, bug) ? reopened(row, bug) : row;
     rows.delete(bug.name);
     const { firstNight, nightBefore } = latest ?? bug;
     const untested = plan ? untestedPartOf(scope.entries, plan) : `the target ${bug.target}`;
@@ -76,7 +76,12 @@ export function knownBugs(files: Regressions['bugs'], earlier: readonly StoredCa
       // A copied reproduction has no name of its own, but the same events or system calls as its row.
       if (
         bug !== undefined &&
-        !known.some((other) => hasSameEvents(bug, other) || isSameRace(bug, other, scope.entries))
+        !known.some(
+          (other) =>
+            hasSameEvents(bug, other) ||
+            (other.file !== null && other.target === bug.target && hasSameCalls(bug, other)) ||
+            isSameRace(bug, other, scope.entries),
+        )
       )
         known.push(bug);
     } catch (error) {
@@ -88,10 +93,22 @@ export function knownBugs(files: Regressions['bugs'], earlier: readonly StoredCa
 }
 
 /** A user may copy another failure to the file of a repaired bug, and that failure needs its own proof of a repair. */
-function isOfSameRun(row: BugRow, { plan, failure }: Regressions['bugs'][number]): boolean {
+function isOfSameRun(row: BugRow, bug: ReadBugFile): boolean {
+  if (row.calls && bug.calls) return hasSameCalls(row, bug);
+  const { plan, failure } = bug;
   const seed = unlessRefused(() => parsed(row.plan ?? '').seed);
   return seed === plan.seed && row.failure.because === (plan.reproduction?.failure ?? failure).because;
 }
+
+function reopened(row: BugRow, { firstNight, nightBefore, hitRate }: ReadBugFile): BugRow {
+  return { ...row, isRepaired: false, firstNight, nightBefore, hitRate };
+}
+
+/** One run can have several violations, so the symptom counts, too. */
+const hasSameCalls = ({ calls, identity }: StoredFinding, other: StoredFinding): boolean =>
+  calls !== undefined &&
+  calls.hash === other.calls?.hash &&
+  isSameSymptom(identity, other.identity, TOLERANCES.knownBug);
 
 /** A bug without a file is tried for so many nights after it has last failed. */
 const REMEMBERED = 10;
@@ -106,13 +123,12 @@ export function isSameRace({ identity, plan }: KnownBug, other: KnownBug, entrie
   return plan !== undefined && other.plan !== undefined && systemOf(plan, entries) === systemOf(other.plan, entries);
 }
 
-function hasSameEvents({ plan: one, target, calls }: KnownBug, { plan: other, ...rest }: KnownBug): boolean {
+function hasSameEvents({ plan: one, target }: KnownBug, { plan: other, ...rest }: KnownBug): boolean {
   const eventsOf = ({ seed, settings, reproduction }: TestPlan): string =>
     stringifyJson({ seed, settings, reproduction });
   return (
     target === rest.target &&
-    one !== undefined &&
-    (one.reproduction !== undefined || (calls !== undefined && calls.hash === rest.calls?.hash)) &&
+    one?.reproduction !== undefined &&
     other !== undefined &&
     eventsOf(one) === eventsOf(other)
   );
