@@ -125,6 +125,6 @@ function othersText({ files, moreFiles = 0 }: DiskRecord, told: FileRecord | und
 }
 
 function choiceText({ crashes, isBetween }: Choice): string | undefined {
-  if (crashes > 1) return `It fits best of ${number(crashes)} crashes, but need not be the cause.`;
-  return isBetween ? undefined : 'It need not be the cause.';
+  if (crashes > 1) return `This crash fits best of ${number(crashes)}, but need not be the cause.`;
+  return isBetween ? undefined : 'This crash need not be the cause.';
 }
