@@ -24,27 +24,42 @@ test.each<[part: string, options: object, campaign?: object]>([
   });
 });
 
-const failureWith = ({ name = 'bug', seed = 1, because = 'It read 1.', hash = 'a', kind = 'lost' }) => ({
-  name,
-  target: 'raft',
-  identity: { checker: 'own', kind },
-  failure: { because },
-  calls: hash ? { hash } : undefined,
-  plan: planOf({ ...DEFAULTS, seed, target: 'raft' }),
-});
+const failureWith = ({ name = 'bug', seed = 1, hash = 'a', kind = 'lost', atMs = 0, ...options }) => {
+  const failure = { checker: 'own', shape: kind, because: 'The orders are wrong.' };
+  const timing = { messages: 'constant', syncs: 'constant' };
+  const events = { nodes: ['n1'], operations: [{ atMs, client: 0, contact: 'n1', f: 'read', value: { key: 0 } }], faults: [] };
+  const reproduction = { version: 1, failure, timing, ...events, messages: [], untilMs: 10 };
+  const plan = planOf({ ...DEFAULTS, seed, target: 'raft', ...options });
+  return {
+    name,
+    target: 'raft',
+    identity: { checker: 'own', kind },
+    failure,
+    calls: hash ? { hash, count: 1 } : undefined,
+    plan: atMs === 0 ? plan : { ...plan, reproduction },
+  };
+};
+
+const [PLAN, EVENTS] = [{ hash: '' }, { hash: '', atMs: 5 }];
 
 test.each([
-  ['the same file keeps its repair', {}, [true]],
-  ['another seed under that name is not repaired', { seed: 2, hash: '' }, [false]],
-  ['another failure under that name is not repaired', { because: 'It read 2.', hash: '' }, [false]],
-  ['other system calls under that name are not repaired', { hash: 'b' }, [false]],
-  ['another violation of the same run is a second bug', { name: 'other', kind: 'twice' }, [undefined, true]],
-  ['a renamed file is one bug', { name: 'other' }, [undefined]],
-  ['a file with other system calls is a second bug', { name: 'other', hash: 'b' }, [undefined, true]],
-])('after a repair, %s', (_, change, repaired) => {
-  const old = failureWith({});
+  ['the same system calls keep their repair', {}, {}, [true]],
+  ['other system calls under that name are not repaired', {}, { hash: 'b' }, [false]],
+  ['another violation of the same calls is a second bug', {}, { name: 'other', kind: 'twice' }, [undefined, true]],
+  ['a renamed file keeps its repair', {}, { name: 'other' }, [true]],
+  ['a file with other system calls is a second bug', {}, { name: 'other', hash: 'b' }, [undefined, true]],
+  ['the same plan keeps its repair', PLAN, {}, [true]],
+  ['another seed under that name is not repaired', PLAN, { seed: 2 }, [false]],
+  ['another plan with that seed is not repaired', PLAN, { nodes: 7 }, [false]],
+  ['another violation of that plan is not repaired', PLAN, { kind: 'twice' }, [false]],
+  ['the same events keep their repair', EVENTS, {}, [true]],
+  ['a renamed reproduction keeps its repair', EVENTS, { name: 'other' }, [true]],
+  ['other events with the same seed and sentence are not repaired', EVENTS, { atMs: 6 }, [false]],
+  ['another violation with the same seed and sentence is not repaired', EVENTS, { kind: 'twice' }, [false]],
+])('after a repair, %s', (_, before, change, repaired) => {
+  const old = failureWith(before);
   const night = { failing: [], targets: [], bugs: [{ ...old, plan: JSON.stringify(old.plan), isRepaired: true }] };
   const scope = { entries: entriesOf({ target: ['raft'] }, () => ''), store: 'store', cwd: '.' };
-  const { known } = knownBugs([failureWith(change)] as never, [night] as never, scope);
+  const { known } = knownBugs([failureWith({ ...before, ...change })] as never, [night] as never, scope);
   expect(known.map(({ latest }) => latest?.isRepaired)).toEqual(repaired);
 });

@@ -12,6 +12,7 @@ import { repeatsOnlyBySeed, type TestPlan } from '../../plan/plan.ts';
 import { parseReproduction } from '../../plan/reproduction/read.ts';
 import { planIn } from '../../plan/stored-plan.ts';
 import { isSameSymptom, symptomOf, TOLERANCES } from '../../runner/bug/symptom.ts';
+import { areSameCalls } from '../../runner/replay/calls.ts';
 import { rarerOf } from '../../search/hit-rate.ts';
 import { openCauses } from '../cause-history.ts';
 import type { BugRow, StoredCampaign } from '../database.ts';
@@ -49,13 +50,19 @@ export interface KnownBugs {
 export function knownBugs(files: Regressions['bugs'], earlier: readonly StoredCampaign[], scope: Scope): KnownBugs {
   const all = [...rowsOfReleases(earlier, scope.store), ...earlier.flatMap(({ bugs = [] }) => bugs)];
   const rows = new Map(all.map((row) => [row.name, row]));
+  const withoutFile = [...rows.values()].filter((row) => files.every(({ name }) => name !== row.name));
   const [known, notReplayed]: [KnownBug[], string[]] = [[], []];
   for (const bug of files) {
     const entry = entryFor(bug.target, scope);
     const plan = entry && planFor(entry, stringifyJson(bug.plan));
-    const row = rows.get(bug.name);
-    const latest = row?.isRepaired && !isOfSameRun(row, bug) ? reopened(row, bug) : row;
-    rows.delete(bug.name);
+    const isOwnRun = (row: BugRow): boolean =>
+      entry !== undefined &&
+      entry === entryFor(row.target, scope) &&
+      isSameRun({ ...row, plan: unlessRefused(() => planFor(entry, row.plan ?? '')) }, { ...bug, plan });
+    // A renamed file keeps its history.
+    const row = rows.get(bug.name) ?? withoutFile.findLast(isOwnRun);
+    // A user may copy another failure to the file of a repaired bug, and that failure needs its own proof of a repair.
+    const latest = row?.isRepaired && !isOwnRun(row) ? reopened(row, bug) : row;
     const { firstNight, nightBefore } = latest ?? bug;
     const untested = plan ? untestedPartOf(scope.entries, plan) : `the target ${bug.target}`;
     if (entry && plan && untested === undefined)
@@ -70,20 +77,13 @@ export function knownBugs(files: Regressions['bugs'], earlier: readonly StoredCa
       });
     else notReplayed.push(`${bug.file} is for ${untested}, which this campaign does not test`);
   }
-  for (const row of rows.values()) {
+  for (const row of withoutFile) {
     try {
       const bug = knownFrom(row, scope);
-      // A copied reproduction has no name of its own, but the same events or system calls as its row.
-      if (
-        bug !== undefined &&
-        !known.some(
-          (other) =>
-            hasSameEvents(bug, other) ||
-            (other.file !== null && other.target === bug.target && hasSameCalls(bug, other)) ||
-            isSameRace(bug, other, scope.entries),
-        )
-      )
-        known.push(bug);
+      if (bug === undefined) continue;
+      const isCopy = (other: KnownBug): boolean =>
+        (other.target === bug.target && isSameRun(bug, other)) || isSameRace(bug, other, scope.entries);
+      if (!known.some(isCopy)) known.push(bug);
     } catch (error) {
       if (!(error instanceof UserError)) throw error;
       if (isOpen({ file: null, latest: row })) notReplayed.push(`${row.name}: ${error.message}`);
@@ -92,23 +92,24 @@ export function knownBugs(files: Regressions['bugs'], earlier: readonly StoredCa
   return { known, notReplayed };
 }
 
-/** A user may copy another failure to the file of a repaired bug, and that failure needs its own proof of a repair. */
-function isOfSameRun(row: BugRow, bug: ReadBugFile): boolean {
-  if (row.calls && bug.calls) return hasSameCalls(row, bug);
-  const { plan, failure } = bug;
-  const seed = unlessRefused(() => parsed(row.plan ?? '').seed);
-  return seed === plan.seed && row.failure.because === (plan.reproduction?.failure ?? failure).because;
+type FailedRun = Pick<KnownBug, 'plan' | 'calls' | 'identity'>;
+
+/** One run can have several violations. A reproduction names its own, and for other runs the symptom tells them apart. */
+function isSameRun(one: FailedRun, other: FailedRun): boolean {
+  const hasSameSymptom = isSameSymptom(one.identity, other.identity, TOLERANCES.knownBug);
+  if (one.calls && other.calls) return hasSameSymptom && areSameCalls(one.calls, other.calls);
+  if (one.plan === undefined || other.plan === undefined) return false;
+  return (hasSameSymptom || one.plan.reproduction !== undefined) && eventsOf(one.plan) === eventsOf(other.plan);
+}
+
+function eventsOf(plan: TestPlan): string {
+  const { seed, settings, reproduction } = plan;
+  return stringifyJson(reproduction === undefined ? plan : { seed, settings, reproduction });
 }
 
 function reopened(row: BugRow, { firstNight, nightBefore, hitRate }: ReadBugFile): BugRow {
   return { ...row, isRepaired: false, firstNight, nightBefore, hitRate };
 }
-
-/** One run can have several violations, so the symptom counts, too. */
-const hasSameCalls = ({ calls, identity }: StoredFinding, other: StoredFinding): boolean =>
-  calls !== undefined &&
-  calls.hash === other.calls?.hash &&
-  isSameSymptom(identity, other.identity, TOLERANCES.knownBug);
 
 /** A bug without a file is tried for so many nights after it has last failed. */
 const REMEMBERED = 10;
@@ -121,17 +122,6 @@ export const isOpen = ({ file, latest }: Pick<KnownBug, 'file' | 'latest'>): boo
 export function isSameRace({ identity, plan }: KnownBug, other: KnownBug, entries: ChosenSettings): boolean {
   if (identity.race === undefined || !isSameSymptom(identity, other.identity, TOLERANCES.knownBug)) return false;
   return plan !== undefined && other.plan !== undefined && systemOf(plan, entries) === systemOf(other.plan, entries);
-}
-
-function hasSameEvents({ plan: one, target }: KnownBug, { plan: other, ...rest }: KnownBug): boolean {
-  const eventsOf = ({ seed, settings, reproduction }: TestPlan): string =>
-    stringifyJson({ seed, settings, reproduction });
-  return (
-    target === rest.target &&
-    one?.reproduction !== undefined &&
-    other !== undefined &&
-    eventsOf(one) === eventsOf(other)
-  );
 }
 
 function knownFrom(row: BugRow, scope: Scope): KnownBug | undefined {
