@@ -13,7 +13,7 @@ export function acceptanceNotes(group: Group, records: readonly RunRecord[]): re
   return [...(lapse === undefined ? [] : [lapse]), ...beside.flatMap((bug) => uncovered(bug, group))];
 }
 
-function uncovered(bug: KnownBug, { members }: Group): readonly string[] {
+function uncovered(bug: KnownBug, { members, known }: Group): readonly string[] {
   const lacks = groupedBy(
     members.flatMap((one) => lacksFor(bug, one)),
     String,
@@ -21,7 +21,10 @@ function uncovered(bug: KnownBug, { members }: Group): readonly string[] {
   const clauses = [...lacks].map(
     ([part, { length }]) => `${count(length, 'runs')} ${length === 1 ? 'lacks' : 'lack'} ${part}`,
   );
-  return clauses.length === 0 ? [] : [`It breaks the rule of the accepted ${bug.name}, but ${joinNames(clauses)}.`];
+  if (clauses.length > 0) return [`It breaks the rule of the accepted ${bug.name}, but ${joinNames(clauses)}.`];
+  return known?.file
+    ? [`Accepting ${bug.name} does not cover another file. If both have one cause, accept or delete this one.`]
+    : [];
 }
 
 const NEARLY_ALL = { share: 0.8, fewestRuns: 3 };

@@ -180,3 +180,15 @@ test('a campaign says when it ends, and prints a bug when it finds it', async ()
     /^campaign \S+ ends within 15 min.*\nfound a new bug of tiny: (?:.*\n)?.*lost\n {2}npx harness test (?:.*\\\n)*.*\nshrinking/,
   );
 });
+
+test('the copy that a campaign makes of a test file accepts that file, and no other bug', async () => {
+  plant(`return 'lost'`);
+  await sandbox.run(`accept ${(await night()).file} --reason one`);
+  await stored('test --target target.mjs --time-limit 1 --rate 5 --concurrency 1 --seed 7');
+  await stored('shrink latest');
+  sandbox.write('regressions/by-hand.json', read('store/latest/reproduction.json'));
+  const red = await night('--seed 2');
+  expect(red).toMatchObject({ code: 1, notes: expect.stringContaining('does not cover another file') });
+  expect((await sandbox.run(`accept ${red.file} --reason two`)).out).toMatch(/^by-hand is accepted/);
+  expect((await night('--seed 3')).code).toBe(0);
+});
