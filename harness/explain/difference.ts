@@ -22,7 +22,7 @@ export interface RunEvent {
 export interface RunDifference {
   /** The number of events that both runs have in common before the first difference. */
   readonly same: number;
-  /** The last of them. */
+  /** The last of them. If the first difference shares its instant with more, these are included. */
   readonly before: readonly RunEvent[];
   /** The events of the two runs from the first difference on. Empty if that run has ended. */
   readonly a: readonly RunEvent[];
@@ -31,6 +31,8 @@ export interface RunDifference {
 
 /** How many events to return before and after the first difference. */
 const SHOWN = 3;
+/** A node that resumes handles all that has waited in one instant, and any of these events may be the cause. */
+const MOST_OF_INSTANT = 20;
 
 /** An event whose sentence is not finished, because the contents of its message may be added. */
 interface ComparedEvent extends RunEvent {
@@ -75,9 +77,11 @@ function compare(a: OpenedRun, b: OpenedRun): Compared | undefined {
   const same = first.findIndex((event, i) => !isSame(event, second[i]));
   if (same < 0 && first.length === second.length) return undefined;
   const at = same < 0 ? first.length : same;
+  const instantNs = Math.min(first[at]?.timeNs ?? Infinity, second[at]?.timeNs ?? Infinity);
+  const last = first.slice(Math.max(0, at - MOST_OF_INSTANT), at);
   return {
     same: at,
-    before: first.slice(Math.max(0, at - SHOWN), at),
+    before: last.filter(({ timeNs }, i) => timeNs === instantNs || i >= last.length - SHOWN),
     a: first.slice(at, at + SHOWN),
     b: second.slice(at, at + SHOWN),
   };

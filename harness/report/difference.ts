@@ -27,7 +27,14 @@ export function differenceText(difference: RunDifference | undefined, canvas: Ca
       {},
       canvas,
     ),
+    ...(hasSharedInstant(difference) ? ['', paragraph(SHARED_INSTANT, canvas.width)] : []),
   ].join('\n');
 }
+
+const SHARED_INSTANT =
+  'The events of one instant are sorted by kind, so any of them may have led to the difference. For their real order, run harness inspect RUN --node NODE.';
+
+const hasSharedInstant = ({ before, a, b }: RunDifference): boolean =>
+  before.filter(({ timeNs }) => timeNs === a[0]?.timeNs || timeNs === b[0]?.timeNs).length > 1;
 
 const secondsOf = (timeNs: number): string => (timeNs / 1e9).toFixed(6);
