@@ -52,6 +52,6 @@ test('folds the delays that only order events, and tells a message that is overt
     ],
   });
   expect(ordered.lines.filter((text) => /delay/i.test(text))).toEqual([
-    line(/^\* Delays of up to 4.* ms order 2 messages/),
+    line(/^\* From here on, 2 messages are delayed by up to 4.* ms/),
   ]);
 });

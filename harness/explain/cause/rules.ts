@@ -129,7 +129,7 @@ function folded(delays: readonly Event[]): readonly Candidate[] {
   const [first, second] = delays;
   if (first === undefined || second === undefined) return delays.map(candidateOfEvent);
   const longest = duration(Math.max(...delays.map(({ delayMs = 0 }) => delayMs)));
-  const text = `Delays of up to ${longest} order ${count(delays.length, 'messages')} from here on.`;
+  const text = `From here on, ${count(delays.length, 'messages')} are delayed by up to ${longest}.`;
   return [{ ...candidateOf({ timeNs: first.moment.timeNs, place: first.moment.place, text }), tells: new Set(delays) }];
 }
 

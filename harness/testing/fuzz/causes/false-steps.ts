@@ -120,7 +120,7 @@ function arrivalProblems({ step: { text }, untilNs, run }: Span): readonly strin
 
 /** Undefined unless the step folds delays, or tells only that nodes go down or restart. */
 function summaryProblems({ step: { text }, fromNs, run }: Span): readonly string[] | undefined {
-  const [, delays] = /^Delays of up to .+ order (\d+) messages/.exec(text) ?? [];
+  const [, delays] = /^From here on, (\d+) messages are delayed/.exec(text) ?? [];
   if (delays !== undefined) {
     const times = run.messages.map(({ sentNs, arrivals: [first = Infinity] }) => ({ sentNs, tookNs: first - sentNs }));
     const fastestNs = Math.min(...times.map(({ tookNs }) => tookNs));
