@@ -6,7 +6,7 @@
 import { createHash } from 'node:crypto';
 import { copyFileSync, mkdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { availableParallelism, cpus } from 'node:os';
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
 import type { Database } from 'node-sqlite3-wasm';
 import { storeError, temporaryFor, withStoreError } from '../../histories/runs/json-file.ts';
 import { listOf, optional } from '../../histories/shape.ts';
@@ -303,7 +303,6 @@ function writeErrorBeside(path: string, bytes: number): unknown {
 /** SQLite would create the file with the mode 600, whatever the umask. After `sudo`, the user could then not upload the store. */
 function createIfMissing(path: string): void {
   try {
-    mkdirSync(dirname(path), { recursive: true });
     writeFileSync(path, '', { flag: 'wx' });
   } catch {
     // The file exists, or `withDatabase` meets the same error and explains it.

@@ -54,11 +54,6 @@ test('a new history has the mode of other files, and an old one keeps its mode',
   expect(modeOf(HISTORY)).toBe(0o640);
 });
 
-test('creates the store, which a campaign that is resumed from another folder may lack', () => {
-  addCampaign(join(store, 'new'), campaign(1));
-  expect(readStoredCampaigns(join(store, 'new'))).toEqual([campaign(1)]);
-});
-
 test('lists campaigns by time, and replaces a campaign that is added again', () => {
   expect(readStoredCampaigns(store)).toEqual([]);
   addCampaign(store, campaign(2));

@@ -11,7 +11,7 @@ import { SUMMARY } from '../campaign/journal.ts';
 import type { DrawnRuns, NightOfCampaign, NightOptions } from '../campaign/night.ts';
 import { UserError, warnIfRefused } from '../core/errors.ts';
 import type { Json } from '../core/json.ts';
-import { duration, printable } from '../core/wording.ts';
+import { duration, printable, shellWord } from '../core/wording.ts';
 import { EFFORT, EFFORT_TIME, hasCause } from '../explain/cause-search.ts';
 import { targetNameIn } from '../plan/test.ts';
 import { LINE_EVERY_MS } from '../report/campaign/progress.ts';
@@ -163,9 +163,10 @@ type FinishedCampaign = DrawnRuns & Pick<CampaignReport, 'campaign' | 'refusals'
 export async function finishCampaign(
   night: NightOfCampaign,
   finished: FinishedCampaign,
-  { limits: { outputs }, session }: FinishOptions,
+  { limits: { outputs, regressions }, session }: FinishOptions,
 ): Promise<number> {
-  const { campaign, refusals, directory, resume } = finished;
+  const { campaign, refusals, directory } = finished;
+  const resume = finished.resume + (regressions === undefined ? '' : ` --regressions ${shellWord(regressions)}`);
   const { rest, ...result } = await withHeartbeat(
     'shrinking',
     session,

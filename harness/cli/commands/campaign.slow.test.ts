@@ -8,6 +8,7 @@ import { dirname, join } from 'node:path';
 import { execa } from 'execa';
 import { beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { reportFile } from '../../../histories/index.ts';
+import { readStoredCampaigns } from '../../campaign/database.ts';
 import type { Finding } from '../../campaign/findings.ts';
 import { JOURNAL, readJournal } from '../../campaign/journal.ts';
 import { type Totals, totalsOf } from '../../campaign/totals.ts';
@@ -143,15 +144,19 @@ describe('killed', () => {
 test('an interrupted campaign prints how to resume it', async () => {
   const controller = new AbortController();
   controller.abort('SIGINT');
-  const store = sandbox.path('store');
-  const { code, out } = await sandbox.run(`campaign ${SMALL} --runs 9 --name cut --store ${store}`, {
+  const [store, junit, regressions] = ['nights', 'cut.xml', 'bugs'].map((name) => sandbox.path(name));
+  const flags = `--store ${store} --junit ${junit} --regressions ${regressions}`;
+  const { code, out } = await sandbox.run(`campaign ${SMALL} --runs 9 --name cut ${flags}`, {
     interrupted: controller.signal,
   });
   expect(code).toBe(130);
   expect(out).toMatch(/interrupted: 0 runs/);
   const [, line = ''] = /Resume +(?:npx harness )(.+)$/m.exec(out.replaceAll(/\\\n\s+/g, '')) ?? [];
-  const went = await sandbox.run([...line.split(/\s+/), '--store', store]);
+  expect(line).toContain(`--regressions ${regressions}`);
+  expect(readFileSync(junit, 'utf8')).toMatch(/<testcase [^>]*name="interrupted"[^>]*>\s*<error /);
+  const went = await sandbox.run(line.split(/\s+/));
   expect(went).toMatchObject({ code: 0, out: expect.stringContaining('campaign cut, seed 5: 9 runs') });
+  expect(readStoredCampaigns(store)).toMatchObject([{ name: 'cut', runs: 9 }]);
 });
 
 test('writes JUnit XML and a job summary for CI', async () => {

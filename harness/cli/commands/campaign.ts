@@ -5,7 +5,7 @@
  */
 
 import { randomBytes } from 'node:crypto';
-import { join, resolve } from 'node:path';
+import { basename, dirname, join, resolve } from 'node:path';
 import { addReport } from '../../actions/test.ts';
 import type { Campaign } from '../../campaign/campaign.ts';
 import { within } from '../../campaign/deadline.ts';
@@ -37,6 +37,7 @@ import {
   STORE_FLAG,
   VERBOSE_FLAG,
 } from '../command.ts';
+import type { Values } from '../config.ts';
 import { prepareFabric } from '../fabric.ts';
 import { storeOf, writableDirectory, writableStoreOf } from '../output-file.ts';
 import { jobsOf } from '../shared-flags.ts';
@@ -150,7 +151,7 @@ export const campaign: Command = {
     const startedAt = new Date();
     const fresh = input.values.text('resume') === undefined ? await newCampaign(input, session, startedAt) : undefined;
     if (fresh !== undefined) requireAllSecrets(fresh);
-    const store = fresh === undefined ? storeOf(input.values) : writableStoreOf(input.values);
+    const store = fresh === undefined ? resumedStoreOf(input.values) : writableStoreOf(input.values);
     const finishOptions = { limits: await limitsOf(input.values, session), session, store };
     if (fresh?.minutes === null && input.values.has('extra-minutes'))
       throw new UserError('--extra-minutes adds to the time of the search, which has no limit here: add --minutes');
@@ -232,6 +233,12 @@ async function resumeJournal({ positional, values }: Input, cwd: string): Promis
   }
   const what = given === undefined ? positional : `--${given}`;
   throw new UserError(`--resume continues the campaign in ${directory} with its own settings: remove ${what}`);
+}
+
+/** A campaign continues in the store that holds it, because that store has its earlier runs and the known bugs. */
+function resumedStoreOf(values: Values): string {
+  const parent = dirname(values.text('resume') ?? '');
+  return values.text('store') === undefined && basename(parent) === CAMPAIGNS ? dirname(parent) : storeOf(values);
 }
 
 interface CampaignContext extends FinishOptions {

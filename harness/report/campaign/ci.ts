@@ -26,7 +26,8 @@ export function campaignSuite(report: CampaignReport): JUnitSuite {
     const message = refusals.find(([name]) => name === env)?.[1] ?? 'no run took place there';
     return { className, name: `${env}: no runs`, valid: 'unknown', message };
   });
-  const missing = totals.missing.map((message): JUnitCase => {
+  const stopped = report.interrupted ? [`interrupted: continue the campaign with ${report.resume}`] : [];
+  const missing = [...totals.missing, ...stopped].map((message): JUnitCase => {
     return { className, name: message.split(':')[0] ?? message, valid: 'unknown', message };
   });
   const bugs = totals.planted.map(({ target, bug, runs, found }): JUnitCase => {

@@ -40,7 +40,7 @@ export function openCampaign(folder: string): OpenedCampaign {
   const moved = <T extends WithPaths>(one: T): T => withPresentPaths(one, directory);
   const summary = {
     ...data,
-    passed: data.passed ?? data.valid === true,
+    passed: data.passed ?? (data.valid === true && !data.interrupted),
     directory,
     totals: { ...data.totals, failedReplays: data.totals.failedReplays.map(moved) },
     findings: data.findings.map(moved),

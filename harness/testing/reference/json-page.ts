@@ -72,7 +72,7 @@ const REPLAY: Fields = {
 };
 
 const BUGS: Fields = {
-  passed: 'True if nothing is unknown, and nothing but accepted bugs has failed',
+  passed: 'True if the campaign was not interrupted, nothing is unknown, and nothing but accepted bugs has failed',
   validWithoutAccepted: 'The verdict that gives the exit code',
   bugs: 'Each bug with its `name`, `state`, `identity`, `accepted`, `when`, `later`, `firstNight`, `nightBefore`, `regression`, `run`, `calls` and `otherRuns`',
   unreadable: 'A sentence for each file among the regressions that cannot be read',
