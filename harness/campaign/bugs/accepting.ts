@@ -64,11 +64,11 @@ export const statedBy = ({ when, identity, plan }: BugFile): Condition =>
 
 /** Only campaigns give names that no other bug has. Each run that has a race writes another reproduction of it. */
 function nameFor(read: ReadBugFile, files: readonly ReadBugFile[]): string {
-  const { target, plan, identity, firstNight, seed, name } = read;
+  const { target, plan, identity, firstNight, when, name } = read;
   const entries = [{ target, settings: plan.settings }];
   const system = identity.race === undefined ? stringifyJson(plan) : systemOf(plan, entries);
   const twin = files.find((bug) => isSameRace(bug, read, entries));
-  // A bug that a test has found has no first night, but the campaign that has replayed it has added its seed.
-  const isOfCampaign = firstNight !== null || seed !== undefined;
+  // A bug that a test has found has no first night, but the campaign that has replayed it has added a condition.
+  const isOfCampaign = firstNight !== null || when !== undefined;
   return twin?.name ?? (isOfCampaign ? name : nameOf(plan.target, system, identity));
 }

@@ -27,7 +27,11 @@ test.each<[part: string, options: object, campaign?: object]>([
 const failureWith = ({ name = 'bug', seed = 1, hash = 'a', kind = 'lost', atMs = 0, ...options }) => {
   const failure = { checker: 'own', shape: kind, because: 'The orders are wrong.' };
   const timing = { messages: 'constant', syncs: 'constant' };
-  const events = { nodes: ['n1'], operations: [{ atMs, client: 0, contact: 'n1', f: 'read', value: { key: 0 } }], faults: [] };
+  const events = {
+    nodes: ['n1'],
+    operations: [{ atMs, client: 0, contact: 'n1', f: 'read', value: { key: 0 } }],
+    faults: [],
+  };
   const reproduction = { version: 1, failure, timing, ...events, messages: [], untilMs: 10 };
   const plan = planOf({ ...DEFAULTS, seed, target: 'raft', ...options });
   return {
@@ -62,4 +66,17 @@ test.each([
   const scope = { entries: entriesOf({ target: ['raft'] }, () => ''), store: 'store', cwd: '.' };
   const { known } = knownBugs([failureWith({ ...before, ...change })] as never, [night] as never, scope);
   expect(known.map(({ latest }) => latest?.isRepaired)).toEqual(repaired);
+});
+
+test.each([
+  ['without a file', []],
+  ['under its first name again', [{ ...failureWith({}), file: 'bug.json' }]],
+])('a bug that came back after a rename is still open %s', (_, files) => {
+  const nightOf = (name: string, isRepaired: boolean) => {
+    const bug = failureWith({ name });
+    return { failing: [], targets: [], bugs: [{ ...bug, plan: JSON.stringify(bug.plan), isRepaired }] };
+  };
+  const scope = { entries: entriesOf({ target: ['raft'] }, () => ''), store: 'store', cwd: '.' };
+  const { known } = knownBugs(files as never, [nightOf('bug', true), nightOf('renamed', false)] as never, scope);
+  expect(known.map(({ latest }) => latest?.isRepaired)).toEqual([false]);
 });

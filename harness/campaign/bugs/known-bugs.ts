@@ -59,8 +59,8 @@ export function knownBugs(files: Regressions['bugs'], earlier: readonly StoredCa
       entry !== undefined &&
       entry === entryFor(row.target, scope) &&
       isSameRun({ ...row, plan: unlessRefused(() => planFor(entry, row.plan ?? '')) }, { ...bug, plan });
-    // A renamed file keeps its history.
-    const row = rows.get(bug.name) ?? withoutFile.findLast(isOwnRun);
+    // A renamed file has rows under both names.
+    const row = all.findLast((one) => one === rows.get(bug.name) || (withoutFile.includes(one) && isOwnRun(one)));
     // A user may copy another failure to the file of a repaired bug, and that failure needs its own proof of a repair.
     const latest = row?.isRepaired && !isOwnRun(row) ? reopened(row, bug) : row;
     const { firstNight, nightBefore } = latest ?? bug;
@@ -81,9 +81,12 @@ export function knownBugs(files: Regressions['bugs'], earlier: readonly StoredCa
     try {
       const bug = knownFrom(row, scope);
       if (bug === undefined) continue;
-      const isCopy = (other: KnownBug): boolean =>
-        (other.target === bug.target && isSameRun(bug, other)) || isSameRace(bug, other, scope.entries);
-      if (!known.some(isCopy)) known.push(bug);
+      const twin = known.find(
+        (other) => (other.target === bug.target && isSameRun(bug, other)) || isSameRace(bug, other, scope.entries),
+      );
+      if (twin === undefined) known.push(bug);
+      else if (twin.file === null && all.findLast((one) => one === row || one === twin.latest) === row)
+        known[known.indexOf(twin)] = bug;
     } catch (error) {
       if (!(error instanceof UserError)) throw error;
       if (isOpen({ file: null, latest: row })) notReplayed.push(`${row.name}: ${error.message}`);
