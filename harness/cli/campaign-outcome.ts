@@ -4,6 +4,7 @@
  */
 
 import { join, resolve } from 'node:path';
+import { DEFAULT_STORE } from '../../histories/store.ts';
 import { addReport } from '../actions/test.ts';
 import { isFolder, REGRESSIONS, type Regressions, readRegressions } from '../campaign/bugs/bug-file.ts';
 import type { Campaign } from '../campaign/campaign.ts';
@@ -163,10 +164,14 @@ type FinishedCampaign = DrawnRuns & Pick<CampaignReport, 'campaign' | 'refusals'
 export async function finishCampaign(
   night: NightOfCampaign,
   finished: FinishedCampaign,
-  { limits: { outputs, regressions }, session }: FinishOptions,
+  { limits: { outputs, regressions }, session, store }: FinishOptions,
 ): Promise<number> {
   const { campaign, refusals, directory } = finished;
-  const resume = finished.resume + (regressions === undefined ? '' : ` --regressions ${shellWord(regressions)}`);
+  const resume = [
+    finished.resume,
+    ...(store === DEFAULT_STORE ? [] : [`--store ${shellWord(resolve(store))}`]),
+    ...(regressions === undefined ? [] : [`--regressions ${shellWord(regressions)}`]),
+  ].join(' ');
   const { rest, ...result } = await withHeartbeat(
     'shrinking',
     session,

@@ -32,7 +32,7 @@ export function differenceText(difference: RunDifference | undefined, canvas: Ca
 }
 
 const SHARED_INSTANT =
-  'The events of one instant are sorted by kind, so any of them may have led to the difference. For their real order, run harness inspect RUN --node NODE.';
+  'The events of one instant are sorted by kind, so the last one need not be the cause. For all of them in their real order, run harness inspect RUN --node NODE.';
 
 const hasSharedInstant = ({ before, a, b }: RunDifference): boolean =>
   before.filter(({ timeNs }) => timeNs === a[0]?.timeNs || timeNs === b[0]?.timeNs).length > 1;

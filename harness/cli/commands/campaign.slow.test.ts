@@ -3,7 +3,7 @@
  * their own tests.
  */
 
-import { cpSync, existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { execa } from 'execa';
 import { beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
@@ -144,7 +144,7 @@ describe('killed', () => {
 test('an interrupted campaign prints how to resume it', async () => {
   const controller = new AbortController();
   controller.abort('SIGINT');
-  const [store, junit, regressions] = ['nights', 'cut.xml', 'bugs'].map((name) => sandbox.path(name));
+  const [store, junit, regressions] = [sandbox.path('nights'), sandbox.path('cut.xml'), sandbox.path('bugs')];
   const flags = `--store ${store} --junit ${junit} --regressions ${regressions}`;
   const { code, out } = await sandbox.run(`campaign ${SMALL} --runs 9 --name cut ${flags}`, {
     interrupted: controller.signal,
@@ -152,10 +152,12 @@ test('an interrupted campaign prints how to resume it', async () => {
   expect(code).toBe(130);
   expect(out).toMatch(/interrupted: 0 runs/);
   const [, line = ''] = /Resume +(?:npx harness )(.+)$/m.exec(out.replaceAll(/\\\n\s+/g, '')) ?? [];
-  expect(line).toContain(`--regressions ${regressions}`);
+  expect(line.split(/\s+/).slice(-4)).toEqual(['--store', store, '--regressions', regressions]);
   expect(readFileSync(junit, 'utf8')).toMatch(/<testcase [^>]*name="interrupted"[^>]*>\s*<error /);
-  const went = await sandbox.run(line.split(/\s+/));
-  expect(went).toMatchObject({ code: 0, out: expect.stringContaining('campaign cut, seed 5: 9 runs') });
+  mkdirSync(sandbox.path('elsewhere'));
+  const resume = [join(root, 'bin/harness.js'), 'campaign', '--resume', '../nights/campaigns/cut/.'];
+  const went = await execa('node', resume, { cwd: sandbox.path('elsewhere') });
+  expect(went.stdout).toContain('campaign cut, seed 5: 9 runs');
   expect(readStoredCampaigns(store)).toMatchObject([{ name: 'cut', runs: 9 }]);
 });
 

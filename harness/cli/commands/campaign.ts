@@ -5,6 +5,7 @@
  */
 
 import { randomBytes } from 'node:crypto';
+import { existsSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { addReport } from '../../actions/test.ts';
 import type { Campaign } from '../../campaign/campaign.ts';
@@ -164,6 +165,7 @@ export const campaign: Command = {
     if (fresh !== undefined && !session.isJson) offerSimulation(fresh, session);
     try {
       requireAllSecrets(journal.campaign);
+      writableDirectory(resolve(store));
       return await runCampaign(journal, { ...finishOptions, jobs, isFresh: fresh !== undefined });
     } finally {
       journal.close();
@@ -235,10 +237,11 @@ async function resumeJournal({ positional, values }: Input, cwd: string): Promis
   throw new UserError(`--resume continues the campaign in ${directory} with its own settings: remove ${what}`);
 }
 
-/** A campaign continues in the store that holds it, because that store has its earlier runs and the known bugs. */
+/** From another folder, a new default store would know no bugs. The store that holds the campaign does. */
 function resumedStoreOf(values: Values): string {
-  const parent = dirname(values.text('resume') ?? '');
-  return values.text('store') === undefined && basename(parent) === CAMPAIGNS ? dirname(parent) : storeOf(values);
+  const [usual, parent] = [storeOf(values), dirname(resolve(values.text('resume') ?? ''))];
+  const isUnrelated = values.text('store') === undefined && !existsSync(usual);
+  return isUnrelated && basename(parent) === CAMPAIGNS ? dirname(parent) : usual;
 }
 
 interface CampaignContext extends FinishOptions {
