@@ -5,9 +5,9 @@
  */
 
 import { randomBytes } from 'node:crypto';
-import { existsSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { addReport } from '../../actions/test.ts';
+import { isFolder } from '../../campaign/bugs/bug-file.ts';
 import type { Campaign } from '../../campaign/campaign.ts';
 import { within } from '../../campaign/deadline.ts';
 import { driveCampaign } from '../../campaign/drive.ts';
@@ -240,7 +240,7 @@ async function resumeJournal({ positional, values }: Input, cwd: string): Promis
 /** From another folder, a new default store would know no bugs. The store that holds the campaign does. */
 function resumedStoreOf(values: Values): string {
   const [usual, parent] = [storeOf(values), dirname(resolve(values.text('resume') ?? ''))];
-  const isUnrelated = values.text('store') === undefined && !existsSync(usual);
+  const isUnrelated = values.text('store') === undefined && !isFolder(usual);
   return isUnrelated && basename(parent) === CAMPAIGNS ? dirname(parent) : usual;
 }
 
