@@ -16,9 +16,13 @@ export interface Places {
 /** `location` is the absolute path of the file, and `holder` the file that will name it. */
 export function placesOf(location: string, holder: string): Places {
   const from = (folder: string): string => relative(folder, location).replaceAll(sep, '/');
-  const rootWith = (name: string) => foldersAbove(dirname(location)).find((folder) => existsSync(join(folder, name)));
-  const root = rootWith('.git') ?? rootWith('package.json');
+  const root = rootAbove(dirname(location));
   return { fromFile: from(dirname(resolve(holder))), ...(root !== undefined && { fromProject: from(root) }) };
+}
+
+function rootAbove(start: string): string | undefined {
+  const rootWith = (name: string) => foldersAbove(start).find((folder) => existsSync(join(folder, name)));
+  return rootWith('.git') ?? rootWith('package.json');
 }
 
 interface Named extends Partial<Places> {
@@ -26,7 +30,8 @@ interface Named extends Partial<Places> {
 }
 
 /** The existing files that may be meant, as absolute paths. The most likely one comes first. */
-export function filesNamed({ path, fromFile, fromProject }: Named, from: { holder: string; cwd: string }): string[] {
+export function filesNamed(named: Named, from: { holder: string; cwd: string }): string[] {
+  const { path, fromFile, fromProject } = named;
   const folder = dirname(resolve(from.holder));
   const asTyped = resolve(from.cwd, path);
   const whole = [fromProject, path].filter((one) => one !== undefined);
@@ -34,6 +39,7 @@ export function filesNamed({ path, fromFile, fromProject }: Named, from: { holde
   const above = (start: string, paths: readonly string[]) =>
     foldersAbove(start).flatMap((parent) => paths.map((one) => resolve(parent, one)));
   const candidates = [
+    ...inOwnProject(named, folder),
     // A file without places has always meant the working directory.
     ...(fromFile !== undefined ? [resolve(folder, fromFile)] : isAbsolute(path) ? [] : [asTyped]),
     ...above(
@@ -45,6 +51,18 @@ export function filesNamed({ path, fromFile, fromProject }: Named, from: { holde
   ];
   return [...new Set(candidates)].filter((candidate) => existsSync(candidate));
 }
+
+/**
+ * A copy in `regressions` lies less deep than its run, so `fromFile` leads out of the project. It may then hit the same file
+ * of another checkout, such as the repository around a worktree.
+ */
+function inOwnProject({ path, fromFile, fromProject }: Named, folder: string): string[] {
+  const root = rootAbove(folder);
+  if (root === undefined || fromFile === undefined || fromProject === undefined || leadsOut(path)) return [];
+  return leadsOut(relative(root, resolve(folder, fromFile))) ? [resolve(root, fromProject)] : [];
+}
+
+const leadsOut = (path: string): boolean => isAbsolute(path) || path.split(/[/\\]/).includes('..');
 
 /** `a/b/c` gives `a/b/c`, `b/c` and `c`. */
 function endingsOf(path: string): string[] {
