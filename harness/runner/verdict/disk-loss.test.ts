@@ -242,7 +242,9 @@ test('a lost write comes before the lost removal of an old file', () => {
 });
 
 test('the loss of a text log is not stated as the cause', () => {
-  expect(new Store('print LOG, put 1, power lose, get 0').told()?.sentences).toContain('This crash need not be the cause.');
+  expect(new Store('print LOG, put 1, power lose, get 0').told()?.sentences).toContain(
+    'This crash need not be the cause.',
+  );
 });
 
 test('a recovery that empties its log too early comes before a write that was under way', () => {
