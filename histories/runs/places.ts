@@ -53,12 +53,13 @@ export function filesNamed(named: Named, from: { holder: string; cwd: string }):
 }
 
 /**
- * A copy in `regressions` lies less deep than its run, so `fromFile` leads out of the project. It may then hit the same file
- * of another checkout, such as the repository around a worktree.
+ * `fromFile` is relative to the folder of the run. After a copy to `regressions`, it points above the project, and can
+ * match the target file of another checkout, such as the repository that contains a worktree.
  */
 function inOwnProject({ path, fromFile, fromProject }: Named, folder: string): string[] {
   const root = rootAbove(folder);
-  if (root === undefined || fromFile === undefined || fromProject === undefined || leadsOut(path)) return [];
+  if (root === undefined || fromFile === undefined || fromProject === undefined) return [];
+  if (leadsOut(isAbsolute(path) ? relative(root, path) : path)) return [];
   return leadsOut(relative(root, resolve(folder, fromFile))) ? [resolve(root, fromProject)] : [];
 }
 
