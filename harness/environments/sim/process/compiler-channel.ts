@@ -17,7 +17,7 @@ const WAKE_MS = 10;
 
 // The thread replaces these later.
 const { postMessage } = MessagePort.prototype;
-const { wait } = Atomics;
+const { load, wait } = Atomics;
 
 /** For the thread. Returns the text of the answer. */
 export const callCompiler = (channel: CompilerChannel, call: CompilerCall, wake: () => void): string =>
@@ -28,10 +28,13 @@ export const askForAddonPort = (channel: CompilerChannel, wake: () => void): Mes
   ask(channel, 'addons', wake);
 
 function ask<T>({ port, answers }: CompilerChannel, call: CompilerCall | 'addons', wake: () => void): T {
-  const before = Atomics.load(answers, 0);
+  const before = load(answers, 0);
   postMessage.call(port, call);
-  do wake();
-  while (wait(answers, 0, before, WAKE_MS) === 'timed-out');
+  // Only the count proves an answer: the notification for the call before this one can arrive late.
+  while (load(answers, 0) === before) {
+    wake();
+    wait(answers, 0, before, WAKE_MS);
+  }
   return receiveMessageOnPort(port)?.message;
 }
 

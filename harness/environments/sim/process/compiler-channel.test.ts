@@ -1,0 +1,23 @@
+import { MessageChannel, Worker } from 'node:worker_threads';
+import { expect, onTestFinished, test } from 'vitest';
+import { callCompiler } from './compiler-channel.ts';
+
+/** Wakes the caller twice without an answer, as a simulation does that was preempted after it had counted the last one. */
+const LATE_NOTIFIER = `
+  const { port, answers } = require('node:worker_threads').workerData;
+  for (let woken = 0; woken < 2; ) woken += Atomics.notify(answers, 0);
+  port.postMessage('the answer');
+  Atomics.add(answers, 0, 1);
+  Atomics.notify(answers, 0);`;
+
+test('a late notification does not count as an answer', () => {
+  const { port1, port2 } = new MessageChannel();
+  const answers = new Int32Array(new SharedArrayBuffer(4));
+  const worker = new Worker(LATE_NOTIFIER, { eval: true, workerData: { port: port2, answers }, transferList: [port2] });
+  onTestFinished(async () => {
+    port1.close();
+    await worker.terminate();
+  });
+  const call = { do: 'configure', tool: undefined, tsconfig: undefined } as const;
+  expect(callCompiler({ port: port1, answers }, call, () => undefined)).toBe('the answer');
+});
