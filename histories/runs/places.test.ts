@@ -4,20 +4,40 @@ import { dirname, join, resolve } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { filesNamed, placesOf } from './places.ts';
 
+const CHECKOUTS = ['repo', 'repo/worktrees/fix', 'old'];
+const PACKAGES = ['repo/packages/a', 'repo/packages/b'];
+const RUN = 'store/kv/1';
+
+// Each checkout and each package has a target.ts. The folders of a row are relative to its working directory.
 test.each([
-  ['a copy in a worktree finds the target of that worktree', './target.ts', 'regressions/bug.json'],
-  ['so does a copy that names it by an absolute path', 'ROOT/target.ts', 'regressions/bug.json'],
-  ['a file in its run finds the target beside the store', './target.ts', 'store/kv/1/reproduction.json'],
-  ['a target that was named outside the project stays that one', '../../target.ts', 'store/kv/1/reproduction.json'],
-])('%s', (_, typed, holder) => {
-  const outer = mkdtempSync(join(tmpdir(), 'places-'));
-  onTestFinished(() => rmSync(outer, { recursive: true }));
-  const cwd = join(outer, 'worktrees/fix');
-  const path = typed.replace('ROOT', cwd);
-  for (const file of [outer, cwd].flatMap((root) => [join(root, '.git'), join(root, 'target.ts')])) {
+  // what, working directory, typed path, where it was written, where it is now, the folder of the right target
+  ['a copy in a worktree', 'repo/worktrees/fix', './target.ts', RUN, 'regressions', '.'],
+  ['a copy with an absolute path', 'repo/worktrees/fix', 'CWD/target.ts', RUN, 'regressions', '.'],
+  ['a copy that a worktree has checked out', 'repo', './target.ts', RUN, 'worktrees/fix/regressions', 'worktrees/fix'],
+  ['a copy in a package', 'repo/packages/a', './target.ts', RUN, 'regressions', '.'],
+  ['a copy in a package, with an absolute path', 'repo/packages/a', 'CWD/target.ts', RUN, 'regressions', '.'],
+  ['a copy in another package', 'repo/packages/a', './target.ts', RUN, '../b/regressions', '../b'],
+  ['a copied package', 'repo', 'packages/a/target.ts', 'packages/a/bugs', 'packages/b/bugs', 'packages/b'],
+  ['a run', 'repo/worktrees/fix', './target.ts', RUN, RUN, '.'],
+  ['a run of the outer checkout', 'repo/worktrees/fix', '../../target.ts', RUN, RUN, '../..'],
+  ['the same with an absolute path', 'repo/worktrees/fix', 'CWD/../../target.ts', RUN, RUN, '../..'],
+  ['a run of the outer package', 'repo/packages/a', '../../target.ts', RUN, RUN, '../..'],
+  ['a run of another checkout', 'repo', '../old/target.ts', RUN, RUN, '../old'],
+  ['a run in the store of another checkout', 'old', './target.ts', `../repo/${RUN}`, `../repo/${RUN}`, '.'],
+  ['a run in the store of a package', 'repo', './target.ts', `packages/a/${RUN}`, `packages/a/${RUN}`, '.'],
+])('%s finds its target from any folder', (_, start, typed, written, now, expected) => {
+  const top = mkdtempSync(join(tmpdir(), 'places-'));
+  onTestFinished(() => rmSync(top, { recursive: true }));
+  const targets = [...CHECKOUTS, ...PACKAGES].map((folder) => join(top, folder, 'target.ts'));
+  for (const file of [...targets, ...CHECKOUTS.map((folder) => join(top, folder, '.git'))]) {
     mkdirSync(dirname(file), { recursive: true });
     writeFileSync(file, '');
   }
-  const places = placesOf(resolve(cwd, path), join(cwd, 'store/kv/1/reproduction.json'));
-  expect(filesNamed({ path, ...places }, { holder: join(cwd, holder), cwd })[0]).toBe(resolve(cwd, path));
+  const first = join(top, start);
+  const path = typed.replace('CWD', first);
+  const named = { path, ...placesOf(resolve(first, path), join(first, written, 'bug.json')) };
+  for (const cwd of targets.map(dirname)) {
+    const [found] = filesNamed(named, { holder: join(first, now, 'bug.json'), cwd });
+    expect(found).toBe(join(first, expected, 'target.ts'));
+  }
 });

@@ -39,9 +39,8 @@ export function filesNamed(named: Named, from: { holder: string; cwd: string }):
   const above = (start: string, paths: readonly string[]) =>
     foldersAbove(start).flatMap((parent) => paths.map((one) => resolve(parent, one)));
   const candidates = [
-    ...inOwnProject(named, folder),
     // A file without places has always meant the working directory.
-    ...(fromFile !== undefined ? [resolve(folder, fromFile)] : isAbsolute(path) ? [] : [asTyped]),
+    ...(fromFile !== undefined ? seenFrom(folder, named, fromFile) : isAbsolute(path) ? [] : [asTyped]),
     ...above(
       folder,
       whole.filter((one) => !isAbsolute(one)),
@@ -53,17 +52,22 @@ export function filesNamed(named: Named, from: { holder: string; cwd: string }):
 }
 
 /**
- * `fromFile` is relative to the folder of the run. After a copy to `regressions`, it points above the project, and can
- * match the target file of another checkout, such as the repository that contains a worktree.
+ * The files that `fromFile` may mean. A copy from `store/kv/1` to `regressions` makes it point two folders too high, where
+ * an outer checkout or package can have a file of the same name. So nearer files come first, unless the other two paths
+ * confirm it.
  */
-function inOwnProject({ path, fromFile, fromProject }: Named, folder: string): string[] {
+function seenFrom(folder: string, { path, fromProject }: Named, fromFile: string): string[] {
+  const exact = resolve(folder, fromFile);
   const root = rootAbove(folder);
-  if (root === undefined || fromFile === undefined || fromProject === undefined) return [];
-  if (leadsOut(isAbsolute(path) ? relative(root, path) : path)) return [];
-  return leadsOut(relative(root, resolve(folder, fromFile))) ? [resolve(root, fromProject)] : [];
+  const workingDirectories = foldersAbove(folder).filter((one) => rootAbove(one) === root);
+  const fitsPath = workingDirectories.some((one) => resolve(one, path) === exact);
+  if (fitsPath && placesOf(exact, exact).fromProject === fromProject) return [exact];
+  return withFewerParents(fromFile).map((one) => resolve(folder, one));
 }
 
-const leadsOut = (path: string): boolean => isAbsolute(path) || path.split(/[/\\]/).includes('..');
+/** `../../a` gives `a`, `../a` and `../../a`. */
+const withFewerParents = (path: string): string[] =>
+  path.startsWith('../') ? [...withFewerParents(path.slice('../'.length)), path] : [path];
 
 /** `a/b/c` gives `a/b/c`, `b/c` and `c`. */
 function endingsOf(path: string): string[] {
