@@ -17,6 +17,7 @@ test.each([
   ['a copy in a package', 'repo/packages/a', './target.ts', RUN, 'regressions', '.'],
   ['a copy in a package, with an absolute path', 'repo/packages/a', 'CWD/target.ts', RUN, 'regressions', '.'],
   ['a copy in another package', 'repo/packages/a', './target.ts', RUN, '../b/regressions', '../b'],
+  ['a copy from a package to the root', 'repo/packages/a', './target.ts', RUN, '../../regressions', '.'],
   ['a copied package', 'repo', 'packages/a/target.ts', 'packages/a/bugs', 'packages/b/bugs', 'packages/b'],
   ['a run', 'repo/worktrees/fix', './target.ts', RUN, RUN, '.'],
   ['a run of the outer checkout', 'repo/worktrees/fix', '../../target.ts', RUN, RUN, '../..'],

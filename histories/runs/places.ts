@@ -15,9 +15,15 @@ export interface Places {
 
 /** `location` is the absolute path of the file, and `holder` the file that will name it. */
 export function placesOf(location: string, holder: string): Places {
-  const from = (folder: string): string => relative(folder, location).replaceAll(sep, '/');
-  const root = rootAbove(dirname(location));
-  return { fromFile: from(dirname(resolve(holder))), ...(root !== undefined && { fromProject: from(root) }) };
+  const fromProject = pathInProject(location);
+  return { fromFile: pathFrom(dirname(resolve(holder)), location), ...(fromProject !== undefined && { fromProject }) };
+}
+
+const pathFrom = (folder: string, file: string): string => relative(folder, file).replaceAll(sep, '/');
+
+function pathInProject(file: string): string | undefined {
+  const root = rootAbove(dirname(file));
+  return root && pathFrom(root, file);
 }
 
 function rootAbove(start: string): string | undefined {
@@ -58,10 +64,11 @@ export function filesNamed(named: Named, from: { holder: string; cwd: string }):
  */
 function seenFrom(folder: string, { path, fromProject }: Named, fromFile: string): string[] {
   const exact = resolve(folder, fromFile);
+  if (!existsSync(exact)) return [];
   const root = rootAbove(folder);
   const workingDirectories = foldersAbove(folder).filter((one) => rootAbove(one) === root);
   const fitsPath = workingDirectories.some((one) => resolve(one, path) === exact);
-  if (fitsPath && placesOf(exact, exact).fromProject === fromProject) return [exact];
+  if (fitsPath && pathInProject(exact) === fromProject) return [exact];
   return withFewerParents(fromFile).map((one) => resolve(folder, one));
 }
 

@@ -19,5 +19,8 @@ test('a late notification does not count as an answer', () => {
     await worker.terminate();
   });
   const call = { do: 'configure', tool: undefined, tsconfig: undefined } as const;
-  expect(callCompiler({ port: port1, answers }, call, () => undefined)).toBe('the answer');
+  // The call blocks this thread, so Vitest could not end it if the worker did not start.
+  let wakes = 0;
+  const wake = () => expect(wakes++).toBeLessThan(10_000);
+  expect(callCompiler({ port: port1, answers }, call, wake)).toBe('the answer');
 });
