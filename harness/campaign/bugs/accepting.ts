@@ -68,7 +68,9 @@ function nameFor(read: ReadBugFile, files: readonly ReadBugFile[]): string {
   const entries = [{ target, settings: plan.settings }];
   const system = identity.race === undefined ? stringifyJson(plan) : systemOf(plan, entries);
   const twin = files.find((bug) => isSameRace(bug, read, entries));
-  // A bug that a test has found has no first night, but the campaign that has replayed it has added a condition.
-  const isOfCampaign = firstNight !== null || when !== undefined;
+  // A bug that a test has found has no first night. A campaign's copy of its file has the same name, and a condition.
+  const isOriginal = (bug: ReadBugFile): boolean =>
+    bug.name === name && isSameSymptom(bug.identity, identity, TOLERANCES.knownBug);
+  const isOfCampaign = firstNight !== null || (when !== undefined && files.some(isOriginal));
   return twin?.name ?? (isOfCampaign ? name : nameOf(plan.target, system, identity));
 }

@@ -1,6 +1,6 @@
 /** Acceptances from end to end. Each test says in one line when the node of a tiny target fails. */
 
-import { readdirSync, readFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import type { Bug } from '../../campaign/bugs/bug.ts';
 import { readBugFile } from '../../campaign/bugs/bug-file.ts';
@@ -191,4 +191,17 @@ test('the copy that a campaign makes of a test file accepts that file, and no ot
   expect(red).toMatchObject({ code: 1, notes: expect.stringContaining('does not cover another file') });
   expect((await sandbox.run(`accept ${red.file} --reason two`)).out).toMatch(/^by-hand is accepted/);
   expect((await night('--seed 3')).code).toBe(0);
+});
+
+test('an accepted file from another folder does not replace another bug of the same name', async () => {
+  for (const [folder, error] of Object.entries({ regressions: 'lost', other: 'torn' })) {
+    plant(`return '${error}'`);
+    await stored('test --target target.mjs --time-limit 1 --rate 5 --concurrency 1 --seed 7');
+    await stored('shrink latest');
+    mkdirSync(sandbox.path(folder));
+    sandbox.write(`${folder}/bug.json`, read('store/latest/reproduction.json'));
+    await sandbox.run(`accept ${folder}/bug.json --regressions ${folder} --reason ${error}`);
+  }
+  expect(await sandbox.run('accept other/bug.json')).toMatchObject({ code: 0, err: '' });
+  expect(files().map((file) => JSON.parse(read(file)).accepted)).toEqual(['lost', 'torn']);
 });
