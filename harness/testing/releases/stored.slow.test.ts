@@ -2,7 +2,7 @@
 
 import { cpSync, existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { beforeAll, beforeEach, describe, expect, test } from 'vitest';
-import { listRuns, openRun } from '../../../histories/index.ts';
+import { listRuns, type OpenedRun, openRun } from '../../../histories/index.ts';
 import { PACKAGE_VERSION, SIMULATION_VERSION } from '../../core/versions.ts';
 import { targetNamed } from '../../definitions/names.ts';
 import { storedCause } from '../../explain/cause/stored-cause.ts';
@@ -54,6 +54,8 @@ describe.each(releasesWith('project'))('stored by %s', (release) => {
   const { madeWith } = jsonIn(`${runs[0]?.path}/plan.json`);
   const isOlder = madeWith?.package !== PACKAGE_VERSION;
   const hasOtherRuns = madeWith !== undefined && madeWith.simulation !== SIMULATION_VERSION;
+  // Another version of the adversary aims other faults. The reproduction of such a run keeps its failure.
+  const mayFailOnlyByScript = ({ plan }: OpenedRun) => hasOtherRuns && String(plan.nemesis).includes('adversary');
   beforeEach(() => copyProject(release, sandbox.path()));
 
   describe.each(runs)('$test', (stored) => {
@@ -102,8 +104,7 @@ describe.each(releasesWith('project'))('stored by %s', (release) => {
     test.skipIf(obstacle)('replay says what has changed, and diff compares both runs', inGate(4), async () => {
       expect(stored.messages()?.count).toBeGreaterThanOrEqual(counts.messagesSent);
       const again = await harness(`replay ${run}`);
-      // Another version of the adversary aims other faults. The reproduction of such a run keeps its failure.
-      const mayMiss = !valid && hasOtherRuns && String(stored.plan.nemesis).includes('adversary');
+      const mayMiss = !valid && mayFailOnlyByScript(stored);
       expect(mayMiss ? [true, false] : [valid]).toContain(again.valid);
       expect(again).toMatchObject({ plan: { seed: stored.plan.seed, settings: stored.plan.settings } });
       expect(String(again.changed).includes('the harness was ')).toBe(isOlder);
@@ -124,8 +125,11 @@ describe.each(releasesWith('project'))('stored by %s', (release) => {
     expect(await printedBy('debug store/latest/reproduction.json --node n1 --port PORT', sandbox.path())).toMatchObject(
       { node: 'n1' },
     );
-    const { before, after } = await harness('shrink latest');
-    expect(after.operations).toBeLessThan(before.operations);
+    const latest = openRun('latest', sandbox.path('store'));
+    // The replay of its reproduction then becomes the latest run.
+    if (mayFailOnlyByScript(latest)) await harness(`replay ${latest.path}/reproduction.json`);
+    const { after } = await harness('shrink latest');
+    expect(after.operations).toBeLessThan(jsonIn(`${latest.path}/results.json`).operations);
   });
 
   test('clean finds all runs', async () => {
