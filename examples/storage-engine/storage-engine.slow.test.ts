@@ -19,7 +19,7 @@ test.each([
   ['yes', 0],
 ])('a short night with repaired=%s exits with %i', ONLY_IN_FULL_RUN, async (repaired, expected) => {
   const { code, out } = await sandbox.run(
-    `campaign ${TARGET} --setting repaired=${repaired} --runs 6 --jobs 1 --most-kept 0`,
+    `campaign ${TARGET} --setting repaired=${repaired} --runs 12 --jobs 1 --most-kept 0`,
   );
   expect(code, out).toBe(expected);
 });
