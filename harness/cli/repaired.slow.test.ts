@@ -30,6 +30,13 @@ const [WRITE, COMPARE, REBOOK] = [
   'await assign(seat, to);',
 ];
 
+/** Without a rate, each file would need thousands of runs. With this one, the usual 400 are enough. */
+function withHighRate(text: string): string {
+  const plan = JSON.parse(text);
+  plan.reproduction.hitRate = { of: 'schedule', hits: 6, runs: 6 };
+  return JSON.stringify(plan);
+}
+
 /** The store compares and writes in one step. */
 const REPAIR: readonly Edit[] = [
   [
@@ -52,7 +59,7 @@ describe('the regression of examples/booking', () => {
   const inSandbox = () => ({ store: sandbox.path('store'), target: sandbox.path('examples/booking/target.yaml') });
   beforeEach(() => {
     cpSync(new URL('../../examples/booking', import.meta.url), sandbox.path('examples/booking'), { recursive: true });
-    file = sandbox.write('booking.json', readFileSync(fixture('booking.json'), 'utf8'));
+    file = sandbox.write('booking.json', withHighRate(readFileSync(fixture('booking.json'), 'utf8')));
   });
 
   test.each<[string, Edit]>([
@@ -120,10 +127,7 @@ describe('the regression of examples/booking', () => {
 });
 
 test.each(outdated)('%s passes without its planted bug', inGate(1), async (name) => {
-  const plan = JSON.parse(withoutBug(name));
-  // Without a rate, each file would need thousands of runs.
-  plan.reproduction.hitRate = { of: 'schedule', hits: 6, runs: 12 };
-  const { code, result } = await sandbox.json(`replay ${sandbox.write(name, JSON.stringify(plan))}`);
+  const { code, result } = await sandbox.json(`replay ${sandbox.write(name, withHighRate(withoutBug(name)))}`);
   expect({ code, valid: result.valid }).toEqual({ code: 0, valid: true });
 });
 
