@@ -126,9 +126,25 @@ describe('the regression of examples/booking', () => {
   });
 });
 
-test.each(outdated)('%s passes without its planted bug', inGate(1), async (name) => {
-  const { code, result } = await sandbox.json(`replay ${sandbox.write(name, withHighRate(withoutBug(name)))}`);
-  expect({ code, valid: result.valid }).toEqual({ code: 0, valid: true });
+/** In 24 of 25 runs near it, no job has ended before the read, so the checker has nothing to judge. */
+const MOSTLY_UNKNOWN = 'locks-retry-runs-job-twice.json';
+
+async function replayed(text: string) {
+  const { code, result } = await sandbox.json(`replay ${sandbox.write('old.json', text)}`);
+  return { code, valid: result.valid };
+}
+
+test.each(outdated.filter((name) => name !== MOSTLY_UNKNOWN))(
+  '%s passes without its planted bug',
+  inGate(1),
+  async (name) => {
+    expect(await replayed(withHighRate(withoutBug(name)))).toEqual({ code: 0, valid: true });
+  },
+);
+
+test('unknown runs near a file count for an assumed rate, and not for a measured one', ONLY_IN_FULL_RUN, async () => {
+  expect(await replayed(withoutBug(MOSTLY_UNKNOWN))).toEqual({ code: 0, valid: true });
+  expect(await replayed(withHighRate(withoutBug(MOSTLY_UNKNOWN)))).toEqual({ code: 2, valid: 'unknown' });
 });
 
 describe('a failure of real processes', () => {

@@ -37,17 +37,22 @@ export const NEVER_HIT: HitRate = { of: 'seed', hits: 0, runs: 0 };
 /** Stands for the budget of a measurement, which makes fewer runs of a long reproduction. */
 const MEASURED_OPERATIONS = 30_000;
 
+export interface ReplayRate extends HitRate {
+  /** Its `runs` then include those that are unknown, because nobody has counted how many get a verdict. */
+  readonly isAssumed?: true;
+}
+
 /** The lowest rate that a measurement could have found, and with which a replay can show a repair. */
-function rarestRateOf({ operations }: Reproduction): HitRate {
+function rarestRateOf({ operations }: Reproduction): ReplayRate {
   const runs = Math.max(RUNS.fewest, Math.ceil(MEASURED_OPERATIONS / operations.length));
-  return { of: 'schedule', hits: HITS.fewest, runs: Math.min(RUNS.most, runs) };
+  return { of: 'schedule', hits: HITS.fewest, runs: Math.min(RUNS.most, runs), isAssumed: true };
 }
 
 /**
  * The rate that a replay goes by. A reproduction up to 0.4.0 has none, so its bug may be rare. A planted bug is never
  * repaired, so more runs would decide nothing.
  */
-export const hitRateOf = ({ reproduction, bug }: TestPlan, ofFinding: HitRate | undefined): HitRate | undefined =>
+export const hitRateOf = ({ reproduction, bug }: TestPlan, ofFinding: HitRate | undefined): ReplayRate | undefined =>
   reproduction?.hitRate ??
   ofFinding ??
   (reproduction !== undefined && bug === null ? rarestRateOf(reproduction) : undefined);

@@ -30,7 +30,14 @@ import { withAnyVictim } from '../runner/verdict/missed-leader.ts';
 import { type AllOrders, refusalDoubt, tryAllOrders } from './all-orders.ts';
 import { calmPlan, type Ending, endingsIn, suspects, tookEffect } from './calm-run.ts';
 import { outcomeOrThrow, runMany } from './engine.ts';
-import { canShowRepair, type Measuring, measureHitRate, passesForRepair, tooRareText } from './hit-rate.ts';
+import {
+  canShowRepair,
+  type Measuring,
+  measureHitRate,
+  passesForRepair,
+  type ReplayRate,
+  tooRareText,
+} from './hit-rate.ts';
 import { hasMissedCue, misfitsOf } from './misfits.ts';
 import { outcomeWith, sameThreadPool } from './run-pool.ts';
 import { checkingOnly, checkingOptions, costOf, reusesProcesses, tryCandidate } from './search.ts';
@@ -43,7 +50,7 @@ export interface NearbyOptions extends Trying {
   /** Called for each invalid run, also if it fails in another way and the search continues. */
   onInvalid?(result: TestResult): void;
   /** The search goes on until it has enough runs for this rate. Without it, the usual limits count as enough. */
-  readonly hitRate?: HitRate | undefined;
+  readonly hitRate?: ReplayRate | undefined;
   /** For unchanged programs: whether a run passes if its faults found no leader, and hit random nodes. */
   readonly allowsAnyVictim?: boolean;
   /** Whether an invalid run ends the search. Default: any other schedule does, and another seed with the same failure. */
@@ -303,6 +310,8 @@ class NearbySearch {
   readonly #runs = { schedule: 0, seed: 0 };
   /** The runs with a new seed that the rate of hits still asks for. */
   #passesLeft: number;
+  /** How many of the runs with a new seed were valid, and how many were unknown. */
+  readonly #counted = { valid: 0, unknown: 0 };
   #hasSameRule = false;
   /** A seed of unchanged programs has failed as the rate of hits counts it. The search goes on, but shows no repair. */
   #hasHit = false;
@@ -321,7 +330,9 @@ class NearbySearch {
     const { hitRate } = this.#options;
     if (hitRate && !canShowRepair(hitRate)) return tooRareText(hitRate);
     if (this.#mayBeRenamed) return MAY_BE_RENAMED;
-    const isHidden = hitRate ? this.#passesLeft > 0 || this.#hasHit : this.#hasOnlyInvalidRuns;
+    const { valid, unknown } = this.#counted;
+    const excused = hitRate?.isAssumed && valid > 0 ? unknown : 0;
+    const isHidden = hitRate ? this.#passesLeft > excused || this.#hasHit : this.#hasOnlyInvalidRuns;
     return isHidden
       ? 'Too many runs near it have failed in another way or were unknown, which may hide it.'
       : undefined;
@@ -386,7 +397,7 @@ class NearbySearch {
       const { plan } = finished.task;
       events += costOf(target, result);
       const runs = ++this.#runs[part];
-      if (isMeasured && result.valid === true && plan.seed !== recordedSeed) this.#passesLeft--;
+      if (isMeasured && plan.seed !== recordedSeed) this.#count(result);
       const isHit = isMeasured && part === 'seed' && failsAs(result.checkers, this.#failure, TOLERANCES.hit);
       if (repeatsOnlyBySeed(plan)) this.#hasHit ||= isHit;
       else this.#hasSameRule ||= isHit;
@@ -411,6 +422,13 @@ class NearbySearch {
       }
     }
     return undefined;
+  }
+
+  #count({ valid }: TestResult): void {
+    if (valid === 'unknown') this.#counted.unknown++;
+    if (valid !== true) return;
+    this.#counted.valid++;
+    this.#passesLeft--;
   }
 
   /** Such a run says nothing about the planted bug. */
