@@ -70,7 +70,7 @@ function nameFor(read: ReadBugFile, files: readonly ReadBugFile[]): string {
   const twin = files.find((bug) => isSameRace(bug, read, entries));
   // A bug that a test has found has no first night. A campaign's copy of its file has the same name, and a condition.
   const isOriginal = (bug: ReadBugFile): boolean =>
-    bug.name === name && bug.plan.target === plan.target && isSameSymptom(bug.identity, identity, TOLERANCES.knownBug);
+    bug.name === name && bug.target === target && isSameSymptom(bug.identity, identity, TOLERANCES.knownBug);
   const isOfCampaign = firstNight !== null || (when !== undefined && files.some(isOriginal));
   return twin?.name ?? (isOfCampaign ? name : nameOf(plan.target, system, identity));
 }

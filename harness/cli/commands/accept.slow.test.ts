@@ -193,15 +193,20 @@ test('the copy that a campaign makes of a test file accepts that file, and no ot
   expect((await night('--seed 3')).code).toBe(0);
 });
 
-test('an accepted file from another folder does not replace another bug of the same name', async () => {
-  for (const [folder, error] of Object.entries({ regressions: 'lost', other: 'torn' })) {
+test.each([
+  ['another error', { error: 'torn', target: 'target.mjs' }],
+  ['another target file', { error: 'lost', target: 'twin.mjs' }],
+])('an accepted file from another folder does not replace one of the same name with %s', async (_, other) => {
+  const bugs = { regressions: { error: 'lost', target: 'target.mjs' }, other };
+  sandbox.write('twin.mjs', TARGET);
+  for (const [folder, { error, target }] of Object.entries(bugs)) {
     plant(`return '${error}'`);
-    await stored('test --target target.mjs --time-limit 1 --rate 5 --concurrency 1 --seed 7');
+    await stored(`test --target ${target} --time-limit 1 --rate 5 --concurrency 1 --seed 7`);
     await stored('shrink latest');
     mkdirSync(sandbox.path(folder));
     sandbox.write(`${folder}/bug.json`, read('store/latest/reproduction.json'));
-    await sandbox.run(`accept ${folder}/bug.json --regressions ${folder} --reason ${error}`);
+    await sandbox.run(`accept ${folder}/bug.json --regressions ${folder} --reason ${folder}`);
   }
   expect(await sandbox.run('accept other/bug.json')).toMatchObject({ code: 0, err: '' });
-  expect(files().map((file) => JSON.parse(read(file)).accepted)).toEqual(['lost', 'torn']);
+  expect(files().map((file) => JSON.parse(read(file)).accepted)).toEqual(['regressions', 'other']);
 });
