@@ -45,21 +45,11 @@ function throughFile(run: Targeted): Promise<TestPlan> {
   return read(file, run.target);
 }
 
-/** After a crash point, different nodes are started and killed all at once, so these events have no order. */
-const endsCrashPoint = (op: Op | undefined): boolean =>
-  op?.process === 'nemesis' && op.f !== 'start-crash' && JSON.stringify(op.value).includes('"crash:points');
-
 /** Without the notes of those who draw, such as the waits of a scenario. `leadMs` only tells when to await a cue. */
-function eventsOf(history: readonly Op[]): readonly string[] {
-  const events = history.filter((op) => labelOf(op) !== undefined || isCallEvent(op));
-  const groups: string[][] = [];
-  for (const [at, op] of events.entries()) {
-    const before = events[at - 1];
-    if (!(endsCrashPoint(op) && endsCrashPoint(before) && op.time === before?.time)) groups.push([]);
-    groups.at(-1)?.push(JSON.stringify({ ...op, index: 0 }, (name, value) => (name === 'leadMs' ? undefined : value)));
-  }
-  return groups.flatMap((group) => group.sort());
-}
+const eventsOf = (history: readonly Op[]): readonly string[] =>
+  history
+    .filter((op) => labelOf(op) !== undefined || isCallEvent(op))
+    .map((op) => JSON.stringify({ ...op, index: 0 }, (name, value) => (name === 'leadMs' ? undefined : value)));
 
 async function expectRepeated({ plan, target }: Targeted) {
   const { history, result } = await follow(plan, target);
