@@ -162,6 +162,7 @@ export class LiveRun {
       random: random.fork('nemesis'),
       startNs: clock.now(),
       schedule: script?.faultSchedule,
+      turnToEnd: ({ f }) => script?.turns.toEnd(clock, f),
       endLoad: () => this.#endLoadEarly(),
       hasDrawnProbe,
       hasOptionalSearches: plan.linuxDisks,

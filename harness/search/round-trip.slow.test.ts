@@ -107,6 +107,17 @@ test.each<[string, Partial<PlanOptions>]>([
   await expectRepeated({ plan: planWith({ ...SHORT, ...options }), target: targetNamed('raft') });
 });
 
+test.each([
+  ['counter/target.ts', 'counter', 1888697844],
+  ['http-kv/target.yaml', 'register', 495168335],
+])('a reproduction repeats the restarts and kills after a crash point: %s', async (file, workload, seed) => {
+  const target = await load(`examples/${file}`);
+  const options = { nodes: 3, concurrency: 3, rate: 60, timeLimitSeconds: 2, keyCount: 1, opTimeoutSeconds: 1 };
+  const plan = planWith({ ...options, target, workload, seed, nemesis: 'crash:points', failoverSeconds: 0.05 });
+  const { history } = await expectRepeated({ plan, target });
+  expect(history.map(({ f }) => f)).toContain('stop-kill');
+});
+
 test('a reproduction repeats the slow messages that nodes send at their start', async () => {
   const nemesis = 'pause@1.4,clock:strobe@0.98,slow:network,late:twice';
   for (const seed of [1, 2, 3])

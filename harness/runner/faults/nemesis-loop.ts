@@ -64,6 +64,8 @@ interface NemesisLoopOptions extends RandomScheduleOptions {
   readonly hasOptionalSearches?: boolean | undefined;
   readonly isReadBack?: () => boolean;
   readonly holdLoad?: (untilNs: number) => void;
+  /** In a replay: resolves when the end of this fault has its turn. Undefined if it need not wait. */
+  readonly turnToEnd?: (op: FaultOp) => Promise<void> | undefined;
 }
 
 interface EventOptions {
@@ -246,6 +248,8 @@ export class NemesisLoop {
     if (writer !== undefined) await this.#triggered.nextWrite(writer);
     this.#recordDecision(nemesis, op);
     const outcome = await nemesis.invoke(this.#faultsFor(nemesis, op), op);
+    const turn = this.#options.turnToEnd?.(op);
+    if (turn !== undefined) await turn;
     this.#recordOutcome(nemesis, op, outcome);
     const flooded = nemesis.scenario?.victimOf?.(op, WITH_BURST);
     if (flooded !== undefined) this.#burst(flooded, BURST.writes);
@@ -280,8 +284,12 @@ export class NemesisLoop {
     const trigger = triggerOf(nemesis, op);
     if (trigger === undefined) return false;
     const faults = this.#faultsFor(nemesis, op);
-    const invoke = async (one: FaultOp): Promise<void> =>
-      this.#recordOutcome(nemesis, one, await nemesis.invoke(faults, one));
+    const invoke = async (one: FaultOp): Promise<void> => {
+      const outcome = await nemesis.invoke(faults, one);
+      const turn = this.#options.turnToEnd?.(one);
+      if (turn !== undefined) await turn;
+      this.#recordOutcome(nemesis, one, outcome);
+    };
     const begin = (decided: FaultOp): Promise<void> => {
       this.#recordDecision(nemesis, decided);
       return invoke(decided);

@@ -56,6 +56,12 @@ export class Turns {
     return isFirst && this.#underWay.size > 0 && isInvocationLabel(this.#remaining.get(timeNs)?.[1] ?? '');
   }
 
+  /** Faults that were under way together end in their recorded order. Undefined if this one need not wait. */
+  toEnd(clock: RunClock, fault: string): Promise<void> | undefined {
+    const [timeNs, label] = [clock.now(), `${fault} ends`];
+    return this.mustWait(timeNs, label) ? this.reached(clock, timeNs, label) : undefined;
+  }
+
   /** Resolves at this time, when it is the turn of the event. */
   reached(clock: RunClock, timeNs: number, label?: string): Promise<void> {
     return new Promise((resolve) => {
