@@ -112,7 +112,7 @@ test.each([
   ['http-kv/target.yaml', 'register', 495168335],
 ])('a reproduction repeats the restarts and kills after a crash point: %s', async (file, workload, seed) => {
   const target = await load(`examples/${file}`);
-  const options = { nodes: 3, concurrency: 3, rate: 60, timeLimitSeconds: 2, keyCount: 1, opTimeoutSeconds: 1 };
+  const options = { nodes: 3, concurrency: '3', rate: 60, timeLimitSeconds: 2, keyCount: 1, opTimeoutSeconds: 1 };
   const plan = planWith({ ...options, target, workload, seed, nemesis: 'crash:points', failoverSeconds: 0.05 });
   const { history } = await expectRepeated({ plan, target });
   expect(history.map(({ f }) => f)).toContain('stop-kill');
