@@ -162,7 +162,7 @@ export class LiveRun {
       random: random.fork('nemesis'),
       startNs: clock.now(),
       schedule: script?.faultSchedule,
-      turnToEnd: ({ f }) => script?.turns.toEnd(clock, f),
+      turnOf: (label) => script?.turns.of(clock, label),
       endLoad: () => this.#endLoadEarly(),
       hasDrawnProbe,
       hasOptionalSearches: plan.linuxDisks,

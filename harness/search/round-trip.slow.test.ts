@@ -118,6 +118,12 @@ test.each([
   expect(history.map(({ f }) => f)).toContain('stop-kill');
 });
 
+test('a reproduction repeats a crash during the start of a node, while others start and are killed', async () => {
+  const options = { nodes: 3, concurrency: '3', rate: 60, timeLimitSeconds: 3, keyCount: 1, opTimeoutSeconds: 1 };
+  const target = targetNamed('quorum');
+  await expectRepeated({ plan: planWith({ ...options, target, seed: 1, nemesis: 'crash:points' }), target });
+});
+
 test('a reproduction repeats the slow messages that nodes send at their start', async () => {
   const nemesis = 'pause@1.4,clock:strobe@0.98,slow:network,late:twice';
   for (const seed of [1, 2, 3])

@@ -64,8 +64,8 @@ interface NemesisLoopOptions extends RandomScheduleOptions {
   readonly hasOptionalSearches?: boolean | undefined;
   readonly isReadBack?: () => boolean;
   readonly holdLoad?: (untilNs: number) => void;
-  /** In a replay: resolves when the end of this fault has its turn. Undefined if it need not wait. */
-  readonly turnToEnd?: (op: FaultOp) => Promise<void> | undefined;
+  /** In a replay: resolves when the event with this label has its turn. Undefined if it need not wait. */
+  readonly turnOf?: (label: string) => Promise<void> | undefined;
 }
 
 interface EventOptions {
@@ -248,7 +248,7 @@ export class NemesisLoop {
     if (writer !== undefined) await this.#triggered.nextWrite(writer);
     this.#recordDecision(nemesis, op);
     const outcome = await nemesis.invoke(this.#faultsFor(nemesis, op), op);
-    const turn = this.#options.turnToEnd?.(op);
+    const turn = this.#options.turnOf?.(`${op.f} ends`);
     if (turn !== undefined) await turn;
     this.#recordOutcome(nemesis, op, outcome);
     const flooded = nemesis.scenario?.victimOf?.(op, WITH_BURST);
@@ -286,14 +286,16 @@ export class NemesisLoop {
     const faults = this.#faultsFor(nemesis, op);
     const invoke = async (one: FaultOp): Promise<void> => {
       const outcome = await nemesis.invoke(faults, one);
-      const turn = this.#options.turnToEnd?.(one);
+      const turn = this.#options.turnOf?.(`${one.f} ends`);
       if (turn !== undefined) await turn;
       this.#recordOutcome(nemesis, one, outcome);
     };
-    const begin = (decided: FaultOp): Promise<void> => {
+    const beginNow = (decided: FaultOp): Promise<void> => {
       this.#recordDecision(nemesis, decided);
       return invoke(decided);
     };
+    const begin = (decided: FaultOp): Promise<void> =>
+      this.#options.turnOf?.(decided.f)?.then(() => beginNow(decided)) ?? beginNow(decided);
     const end = (one: FaultOp): Promise<void> => {
       beforeEnd?.();
       return invoke(one);

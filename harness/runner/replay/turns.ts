@@ -56,9 +56,9 @@ export class Turns {
     return isFirst && this.#underWay.size > 0 && isInvocationLabel(this.#remaining.get(timeNs)?.[1] ?? '');
   }
 
-  /** Faults that were under way together end in their recorded order. Undefined if this one need not wait. */
-  toEnd(clock: RunClock, fault: string): Promise<void> | undefined {
-    const [timeNs, label] = [clock.now(), `${fault} ends`];
+  /** For an event that is due now, such as the end of a fault. Undefined if it need not wait. */
+  of(clock: RunClock, label: string): Promise<void> | undefined {
+    const timeNs = clock.now();
     return this.mustWait(timeNs, label) ? this.reached(clock, timeNs, label) : undefined;
   }
 
