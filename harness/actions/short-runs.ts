@@ -6,7 +6,6 @@
 import { setImmediate as afterEvents } from 'node:timers/promises';
 import { isService, type Target } from '../../targets/target.ts';
 import type { FixedOptions } from '../campaign/fixed-draws.ts';
-import { doubtIn } from '../campaign/record.ts';
 import { shortPlans } from '../campaign/short-plans.ts';
 import { ProgramMistake, UserError } from '../core/errors.ts';
 import type { TestPlan } from '../plan/plan.ts';
@@ -14,7 +13,7 @@ import type { ShortRuns, TestResult } from '../runner/result.ts';
 import { overturns } from '../runner/verdict/checklist.ts';
 import { isMadeUpFor, type Served } from '../runner/verdict/tested.ts';
 import { runMany, type Task } from '../search/engine.ts';
-import { outcomeWithAnyVictim, runPool } from '../search/run-pool.ts';
+import { doubtIn, outcomeWithAnyVictim, runPool } from '../search/run-pool.ts';
 
 export interface ShortRunOptions {
   readonly target: Target;

@@ -16,8 +16,7 @@ import type { Circumstances } from '../runner/bug/circumstances.ts';
 import { failuresByTime } from '../runner/bug/failure.ts';
 import type { Calls } from '../runner/replay/calls.ts';
 import { type TrialCounts, trialsAndWarningsIn } from '../runner/trials/trial-counts.ts';
-import { firstWith } from '../runner/verdict/decide.ts';
-import { itemsIn, type RunOutcome } from '../search/run-pool.ts';
+import { doubtIn, isIdle, itemsIn, type RunOutcome } from '../search/run-pool.ts';
 import type { DrawnRun, RunNumber } from './campaign.ts';
 import { featuresIn } from './features.ts';
 
@@ -206,14 +205,10 @@ function commonFields(
   };
 }
 
-/** The first item that makes a campaign with this run unknown, whatever its other runs show. */
-export const doubtIn = (outcome: RunOutcome): Item | undefined =>
-  firstWith('doubt', { role: 'drawn', items: itemsIn(outcome) });
-
 export function outcomeOf(outcome: RunOutcome): Outcome {
   if (outcome.valid === true) return 'valid';
   if (outcome.valid === false) return 'invalid';
-  return doubtIn(outcome) === undefined ? 'idle' : 'unknown';
+  return isIdle(outcome) ? 'idle' : 'unknown';
 }
 
 function causeOf(outcome: RunOutcome): Failure | null {

@@ -39,7 +39,7 @@ import {
   tooRareText,
 } from './hit-rate.ts';
 import { hasMissedCue, misfitsOf } from './misfits.ts';
-import { outcomeWith, sameThreadPool } from './run-pool.ts';
+import { isIdle, outcomeOf, outcomeWith, sameThreadPool } from './run-pool.ts';
 import { checkingOnly, checkingOptions, costOf, reusesProcesses, tryCandidate } from './search.ts';
 import { timedPlan } from './timed-faults.ts';
 import { type Pace, variationOf } from './variations.ts';
@@ -310,8 +310,8 @@ class NearbySearch {
   readonly #runs = { schedule: 0, seed: 0 };
   /** The runs with a new seed that the rate of hits still asks for. */
   #passesLeft: number;
-  /** How many of the runs with a new seed were valid, and how many were unknown. */
-  readonly #counted = { valid: 0, unknown: 0 };
+  /** How many of the runs with a new seed were valid, and how many had nothing to judge. */
+  readonly #counted = { valid: 0, idle: 0 };
   #hasSameRule = false;
   /** A seed of unchanged programs has failed as the rate of hits counts it. The search goes on, but shows no repair. */
   #hasHit = false;
@@ -330,8 +330,8 @@ class NearbySearch {
     const { hitRate } = this.#options;
     if (hitRate && !canShowRepair(hitRate)) return tooRareText(hitRate);
     if (this.#mayBeRenamed) return MAY_BE_RENAMED;
-    const { valid, unknown } = this.#counted;
-    const excused = hitRate?.isAssumed && valid > 0 ? unknown : 0;
+    const { valid, idle } = this.#counted;
+    const excused = hitRate?.isAssumed && valid > 0 ? idle : 0;
     const isHidden = hitRate ? this.#passesLeft > excused || this.#hasHit : this.#hasOnlyInvalidRuns;
     return isHidden
       ? 'Too many runs near it have failed in another way or were unknown, which may hide it.'
@@ -424,9 +424,9 @@ class NearbySearch {
     return undefined;
   }
 
-  #count({ valid }: TestResult): void {
-    if (valid === 'unknown') this.#counted.unknown++;
-    if (valid !== true) return;
+  #count(result: TestResult): void {
+    if (isIdle(outcomeOf(result))) this.#counted.idle++;
+    if (result.valid !== true) return;
     this.#counted.valid++;
     this.#passesLeft--;
   }

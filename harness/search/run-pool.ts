@@ -24,6 +24,7 @@ import { runTest } from '../runner/run.ts';
 import type { RunOptions } from '../runner/run-options.ts';
 import { type TrialCounts, trialsAndWarningsIn } from '../runner/trials/trial-counts.ts';
 import { checklistOf, undecided } from '../runner/verdict/checklist.ts';
+import { firstWith } from '../runner/verdict/decide.ts';
 import { measuresOf } from '../runner/verdict/limits.ts';
 import { withAnyVictim } from '../runner/verdict/missed-leader.ts';
 import { changedMeaningsIn } from '../runner/verdict/tested.ts';
@@ -262,6 +263,13 @@ export function outcomeWithAnyVictim(outcome: RunOutcome): RunOutcome {
 /** The checklist of an outcome. A pool that a program has written for an earlier release gives only the verdicts. */
 export const itemsIn = ({ checklist, valid, problems }: RunOutcome): readonly Item[] =>
   checklist ?? checklistOf({ checkers: valid === true ? { run: { valid } } : problems });
+
+/** The first item that makes a campaign with this run unknown, whatever its other runs show. */
+export const doubtIn = (outcome: RunOutcome): Item | undefined =>
+  firstWith('doubt', { role: 'drawn', items: itemsIn(outcome) });
+
+/** Whether a run is unknown only because some of its checks had nothing to judge. */
+export const isIdle = (outcome: RunOutcome): boolean => outcome.valid === 'unknown' && doubtIn(outcome) === undefined;
 
 const isAborted = (signal: AbortSignal | undefined): boolean => signal?.aborted === true;
 

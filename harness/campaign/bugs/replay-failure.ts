@@ -26,8 +26,7 @@ import {
   searchNearby,
   searchOtherSeeds,
 } from '../../search/nearby.ts';
-import { outcomeOf } from '../../search/run-pool.ts';
-import { doubtIn } from '../record.ts';
+import { isIdle, outcomeOf } from '../../search/run-pool.ts';
 import type { ReplayEvidence, ReplayRules } from './replay-verdict.ts';
 
 export interface Sought {
@@ -163,8 +162,8 @@ async function searchSeeds(sought: Sought, exact: ExactRun, options: Replaying):
   // The conditions of the known bugs decide to which of them these runs belong.
   if (hits.size > 0) return { ...searched, weakness: SAME_RULE, ...passOf(exact.result, sought) };
   // In so short a run, the faults of the recorded seed may now have no effect. Another seed stands in for it then.
-  const isIdle = exact.result.valid === 'unknown' && doubtIn(outcomeOf(exact.result)) === undefined;
-  const { result } = (isIdle && passing && !searched.doubt && (await runOnce(passing, options))) || exact;
+  const wasIdle = isIdle(outcomeOf(exact.result));
+  const { result } = (wasIdle && passing && !searched.doubt && (await runOnce(passing, options))) || exact;
   return { ...searched, ...passOf(result, sought) };
 }
 
