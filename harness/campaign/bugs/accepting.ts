@@ -62,6 +62,10 @@ const hasMarksOf = (earlier: BugFile, read: BugFile): boolean =>
 export const statedBy = ({ when, identity, plan }: BugFile): Condition =>
   when ?? proposal(identity, plan.reproduction ? [factsOf(plan, [])] : [], targetIn(plan).settings);
 
+/** The path of a target file can be written in many ways. */
+const hasSameTarget = (one: BugFile, other: BugFile): boolean =>
+  one.plan.target === other.plan.target && targetIn(one.plan).location === targetIn(other.plan).location;
+
 /** Only campaigns give names that no other bug has. Each run that has a race writes another reproduction of it. */
 function nameFor(read: ReadBugFile, files: readonly ReadBugFile[]): string {
   const { target, plan, identity, firstNight, when, name } = read;
@@ -70,7 +74,7 @@ function nameFor(read: ReadBugFile, files: readonly ReadBugFile[]): string {
   const twin = files.find((bug) => isSameRace(bug, read, entries));
   // A bug that a test has found has no first night. A campaign's copy of its file has the same name, and a condition.
   const isOriginal = (bug: ReadBugFile): boolean =>
-    bug.name === name && bug.target === target && isSameSymptom(bug.identity, identity, TOLERANCES.knownBug);
+    bug.name === name && hasSameTarget(bug, read) && isSameSymptom(bug.identity, identity, TOLERANCES.knownBug);
   const isOfCampaign = firstNight !== null || (when !== undefined && files.some(isOriginal));
   return twin?.name ?? (isOfCampaign ? name : nameOf(plan.target, system, identity));
 }

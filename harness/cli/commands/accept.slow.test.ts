@@ -184,7 +184,8 @@ test('a campaign says when it ends, and prints a bug when it finds it', async ()
 test('the copy that a campaign makes of a test file accepts that file, and no other bug', async () => {
   plant(`return 'lost'`);
   await sandbox.run(`accept ${(await night()).file} --reason one`);
-  await stored('test --target target.mjs --time-limit 1 --rate 5 --concurrency 1 --seed 7');
+  // The campaign spells this path in another way.
+  await stored('test --target ./target.mjs --time-limit 1 --rate 5 --concurrency 1 --seed 7');
   await stored('shrink latest');
   sandbox.write('regressions/by-hand.json', read('store/latest/reproduction.json'));
   const red = await night('--seed 2');
