@@ -42,6 +42,12 @@ test.for([
   expect(ended).toEqual([code, expect.stringContaining(text)]);
 });
 
+test('a workload without finalGenerator is a mistake of its target file', ONLY_IN_FULL_RUN, async () => {
+  sandbox.write('short.mjs', FAULTY_DESK.replace('export default', 'delete workload.finalGenerator;\n$&'));
+  const ended = await harness(`test --target short.mjs ${SMALL}`, { FLAW: 'none:none' });
+  expect(ended).toEqual([254, expect.stringMatching(/short\.mjs.*finalGenerator: the workload needs this function/)]);
+});
+
 test.for([
   ['check:loops', '--jobs 1', 'The checker audit of desk.mjs had not answered'],
   ['check:hangs', '--jobs 1', 'The checker audit of desk.mjs had not answered'],
