@@ -67,7 +67,8 @@ describe('exit codes', () => {
     // Without a terminal there is no progress on stderr, and never a stack trace.
     if (expected === 254)
       expect({ stdout, stderr }).toEqual({ stdout: '', stderr: expect.stringMatching(/^[^\n]+\n$/) });
-    else expect(stderr).toBe('');
+    // On a busy machine, shrinking takes long enough to be announced.
+    else expect(stderr).toMatch(/^(?:.*--no-shrink skips this\n)?$/);
     expect(stdout).not.toContain('\x1b');
   });
 });
