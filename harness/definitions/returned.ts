@@ -11,8 +11,6 @@ import { errorAt, type Source } from './problems.ts';
 interface Expected {
   readonly text: string;
   fits(value: unknown): boolean;
-  /** Its lack is a mistake only when a run needs it, so that a stored history can still be checked. */
-  readonly isRequired?: true;
 }
 
 const withMethods = (what: string, ...names: readonly string[]): Expected => ({
@@ -22,7 +20,7 @@ const withMethods = (what: string, ...names: readonly string[]): Expected => ({
 const GENERATOR = withMethods('a generator of the harness', 'op');
 const OF_WORKLOAD = {
   generator: GENERATOR,
-  finalGenerator: { ...GENERATOR, isRequired: true },
+  finalGenerator: GENERATOR,
   checkers: { text: 'a list of checkers', fits: (value) => Array.isArray(value) && value.every(Boolean) },
   readsOf: { text: 'a list of operations', fits: Array.isArray },
   companion: withMethods('an object', 'invoke', 'start', 'finish', 'stop'),
@@ -38,9 +36,7 @@ export function withCheckedResults(definition: AnyDefinition, source: Source): A
 
 /** A stored run recognizes a ready workload by its functions, so those stay as they are. */
 const ownFunctionsOf = (workload: AnyWorkload): { readonly [name: string]: Expected } =>
-  Object.fromEntries(
-    Object.entries(OF_WORKLOAD).filter(([name]) => !(name in workload && isReadyMade(workload, name))),
-  );
+  Object.fromEntries(Object.entries(OF_WORKLOAD).filter(([name]) => !isReadyMade(workload, name)));
 
 /** A copy of an instance of a class would lack its methods and private fields. */
 const isPlain = (owner: object): boolean => Object.getPrototypeOf(owner) === Object.prototype;
@@ -51,16 +47,14 @@ const withFittingKeys = (workload: AnyWorkload): AnyWorkload =>
 
 function checking<T extends object>(owner: T, all: { readonly [name: string]: Expected }, source: Source): T {
   if (!isPlain(owner)) return owner;
-  const checked = Object.entries(all).flatMap(([name, { text, fits, isRequired }]) => {
+  const checked = Object.entries(all).flatMap(([name, { text, fits }]) => {
     const own: unknown = Reflect.get(owner, name);
-    const mistake = (what: string): Error => new CodeMistake(errorAt(source, { path: [name], text: what }).message);
-    if (typeof own !== 'function' && !isRequired) return [];
+    if (typeof own !== 'function') return [];
     const call = function (this: unknown, ...values: readonly unknown[]): unknown {
-      if (typeof own !== 'function') throw mistake(`the workload needs this function: let it return ${text}`);
       const result: unknown = own.apply(this, values);
       if (fits(result)) return result;
       const got = result instanceof Promise ? 'a promise' : excerptOf(result);
-      throw mistake(`returned ${got}: return ${text}`);
+      throw new CodeMistake(errorAt(source, { path: [name], text: `returned ${got}: return ${text}` }).message);
     };
     return [[name, call] as const];
   });

@@ -71,10 +71,12 @@ function nameFor(read: ReadBugFile, files: readonly ReadBugFile[]): string {
   const { target, plan, identity, firstNight, when, name } = read;
   const entries = [{ target, settings: plan.settings }];
   const system = identity.race === undefined ? stringifyJson(plan) : systemOf(plan, entries);
-  const twin = files.find((bug) => isSameRace(bug, read, entries));
+  const ofTarget = files.filter((bug) => hasSameTarget(bug, read));
+  const spelling = plan.targetFile && { targetFile: plan.targetFile };
+  const twin = ofTarget.find((bug) => isSameRace({ ...bug, plan: { ...bug.plan, ...spelling } }, read, entries));
   // A bug that a test has found has no first night. A campaign's copy of its file has the same name, and a condition.
   const isOriginal = (bug: ReadBugFile): boolean =>
-    bug.name === name && hasSameTarget(bug, read) && isSameSymptom(bug.identity, identity, TOLERANCES.knownBug);
-  const isOfCampaign = firstNight !== null || (when !== undefined && files.some(isOriginal));
+    bug.name === name && isSameSymptom(bug.identity, identity, TOLERANCES.knownBug);
+  const isOfCampaign = firstNight !== null || (when !== undefined && ofTarget.some(isOriginal));
   return twin?.name ?? (isOfCampaign ? name : nameOf(plan.target, system, identity));
 }

@@ -2,6 +2,7 @@
 
 import { mkdirSync, readdirSync, readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
+import { acceptanceOf } from '../../campaign/bugs/accepting.ts';
 import type { Bug } from '../../campaign/bugs/bug.ts';
 import { readBugFile } from '../../campaign/bugs/bug-file.ts';
 import { targetIn } from '../../plan/test.ts';
@@ -192,6 +193,23 @@ test('the copy that a campaign makes of a test file accepts that file, and no ot
   expect(red).toMatchObject({ code: 1, notes: expect.stringContaining('does not cover another file') });
   expect((await sandbox.run(`accept ${red.file} --reason two`)).out).toMatch(/^by-hand is accepted/);
   expect((await night('--seed 3')).code).toBe(0);
+});
+
+test.each([
+  ['on', 'on', true],
+  ['on', 'off', false],
+])('a race with cache %s and one with cache %s, under another spelling of the target', async (kept, found, isTwin) => {
+  plant(`return 'lost'`);
+  async function raceOf(name: string, target: string, cache: string) {
+    await stored(`test --target ${target} --cache ${cache} --time-limit 1 --rate 5 --concurrency 1 --seed 7`);
+    await stored('shrink latest');
+    const bug = await readBugFile(sandbox.write(name, read('store/latest/reproduction.json')), sandbox.path());
+    return { ...bug, identity: { ...bug.identity, race: 'pay and pay' } };
+  }
+  const earlier = await raceOf('kept.json', './target.mjs', kept);
+  const later = await raceOf('found.json', 'target.mjs', found);
+  const acceptance = acceptanceOf(later, [earlier], { reason: 'known', reached: [], log: [] });
+  expect(acceptance.earlier === earlier).toBe(isTwin);
 });
 
 test.each([
