@@ -45,7 +45,7 @@ test.for([
 test('a workload without finalGenerator is a mistake of its target file', ONLY_IN_FULL_RUN, async () => {
   sandbox.write('short.mjs', FAULTY_DESK.replace('export default', 'delete workload.finalGenerator;\n$&'));
   const ended = await harness(`test --target short.mjs ${SMALL}`, { FLAW: 'none:none' });
-  expect(ended).toEqual([254, expect.stringMatching(/short\.mjs.*finalGenerator: the workload needs this function/)]);
+  expect(ended).toEqual([254, expect.stringMatching(/short\.mjs: the workload audited has no finalGenerator/)]);
 });
 
 test.for([

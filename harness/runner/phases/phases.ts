@@ -1,6 +1,7 @@
 import { recoveryOver } from '../../../checkers/nemesis.ts';
 import { uncheckedKeys } from '../../../checkers/unserved-keys.ts';
 import type { Invocation } from '../../../histories/op.ts';
+import { CodeMistake } from '../../core/errors.ts';
 import { kindOfRun } from '../../core/run-kind.ts';
 import { secondsToNs } from '../../core/time.ts';
 import type { RunClock } from '../../environments/environment.ts';
@@ -92,6 +93,10 @@ export async function healAndRecover(context: RunContext, outcomes: PromiseSettl
 /** Runs the end of the workload, and then checks the keys of the load. */
 async function recover(context: RunContext): Promise<void> {
   const { plan, workload, clock, interpreter, recorder, recovery } = context;
+  if (typeof workload.finalGenerator !== 'function') {
+    const lack = `the workload ${workload.name} has no finalGenerator: add a function that returns its last operations`;
+    throw new CodeMistake(`${plan.targetFile?.path ?? plan.target}: ${lack}`);
+  }
   const { history } = recorder;
   const isStopped = (): boolean => context.isInterrupted() || context.hasFailed();
   const send = async (generator: Generator<Invocation>): Promise<void> => {
