@@ -51,9 +51,14 @@ describe.skipIf(withoutPostgres)(withoutPostgres ?? 'a race', () => {
 
     // The failure of a random run may have needed a timing that is no order of statements.
     const [random, stored] = [join(folder, 'random.json'), JSON.parse(readFileSync(file, 'utf8'))];
-    writeFileSync(random, JSON.stringify({ ...stored, reproduction: { ...reproduction, episodes: undefined } }));
+    // Without a rate, the replay would assume a rare bug, and make thousands of runs.
+    const timed = { ...reproduction, episodes: undefined, hitRate: { of: 'schedule', hits: 6, runs: 6 } };
+    writeFileSync(random, JSON.stringify({ ...stored, reproduction: timed }));
     const { nearby } = (await sandbox.json(`replay ${random}`)).result;
-    expect(nearby).toMatchObject({ schedules: 20, episodes: { groups: [{ left: 0, strayed: 0 }] } });
+    expect(nearby?.episodes).toMatchObject({ groups: [{ left: 0, strayed: 0 }] });
+    // After all orders, 20 schedules and the few that the rate asks for take the place of the usual 400.
+    expect(nearby?.schedules).toBeGreaterThanOrEqual(20);
+    expect(nearby?.schedules).toBeLessThan(40);
 
     writeFileSync(api, readFileSync(api, 'utf8').replace('response.json(found.rows[0])', 'response.sendStatus(500)'));
     const broken = await sandbox.run(`replay ${file}`);

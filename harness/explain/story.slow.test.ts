@@ -23,7 +23,7 @@ const BUGS: readonly (readonly [target: string, bug: string, checker: string, he
     'raft',
     'overwritten-entry-acknowledged',
     'linearizable',
-    /^(?:Client \d+ .+(?:but|which) nobody had written|(?:Stale read: client \d+ read|Lost update: client \d+ replaced) .+ (?:earlier|just before))/,
+    /^(?:Client \d+ .+(?:but|which) nobody had written|(?:Stale read: client \d+ read|Lost update: client \d+ replaced) .+ (?:earlier|just before)|Lost update: clients \d+ and \d+ both replaced)/,
     /-> refused|╞═+╡/,
   ],
   [
