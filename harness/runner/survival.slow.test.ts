@@ -9,6 +9,8 @@ import { planWith } from '../testing/runner.ts';
 import { runTest } from './run.ts';
 
 const EVENTUAL = { consistency: 'eventual' };
+/** The node is often down. With the usual timeout, the clients could spend the whole run on a few operations. */
+const RESTLESS = { nemesisIntervalSeconds: 0.2, opTimeoutSeconds: 0.2, timeLimitSeconds: 20 };
 
 test.each<[string, Partial<PlanOptions>, seeds: number]>([
   ['three nodes under all nemeses', { nodes: 3, nemesis: 'all', timeLimitSeconds: 30 }, 5],
@@ -17,7 +19,7 @@ test.each<[string, Partial<PlanOptions>, seeds: number]>([
   ['four nodes, of which two are no majority', { nodes: 4, nemesis: 'partition:halves,kill' }, 3],
   ['two nodes, both of which are needed', { nodes: 2, nemesis: 'partition,kill,disk' }, 3],
   // A regression test: after losing unsynced data, a single node led the same term twice, with different entries.
-  ['one node that loses what it has not synced', { nodes: 1, nemesis: 'kill,disk', nemesisIntervalSeconds: 0.2 }, 8],
+  ['one node that loses what it has not synced', { nodes: 1, nemesis: 'kill,disk', ...RESTLESS }, 8],
   ['faults that never leave time to recover', { nodes: 5, nemesis: 'all', nemesisIntervalSeconds: 0.1 }, 2],
   ['quorums that overlap', { target: 'quorum', nemesis: 'all', timeLimitSeconds: 30 }, 3],
   ['quorums on seven nodes', { target: 'quorum', nodes: 7, nemesis: 'all', timeLimitSeconds: 20 }, 2],
