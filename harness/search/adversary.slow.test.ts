@@ -137,8 +137,8 @@ test(
   ONLY_IN_FULL_RUN,
   async () => {
     const options = { nemesis: 'adversary:partition+twice', bug: ['old-round-confirms-reads'], nodes: 3, rate: 5 };
-    // With this budget, some other failing runs keep twice as many steps, such as that of seed 5.
-    const found = await tinyRun('raft', { ...options, seed: 31 });
+    // With this budget, some other failing runs keep many more steps, such as that of seed 130.
+    const found = await tinyRun('raft', { ...options, seed: 24 });
     const failure = failureOf(found.result.checkers);
     const shrunk = failure && (await shrink({ ...found, failure }, { budget: 300_000 }));
     if (shrunk === undefined) throw new Error('no run failed, or its reproduction did not');

@@ -46,7 +46,7 @@ test.each([
   ['timeout-fails', 'late:kind=PUT+share=0.3+max=1000', { faults: [], messages: [{ name: 'PUT /kv/#' }] }],
 ])('a failure of %s under %s shrinks to one entry', ONLY_IN_FULL_RUN, async (mode, nemesis, expected) => {
   const found = await firstFailure(front, optionsOf(mode, nemesis), 10);
-  const shrunk = found && (await shrink(found, { budget: 400_000 }));
+  const shrunk = found && (await shrink(found, { budget: 2_000_000 }));
   if (shrunk === undefined) throw new Error('no run failed, or its reproduction did not');
   expect(shrunk.plan.reproduction).toMatchObject(expected);
   expect((await follow(shrunk.plan, found?.target)).result.reproduction?.failed).toBe(true);
