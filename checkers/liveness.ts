@@ -35,6 +35,8 @@ export interface LivenessOptions extends KindOptions {
   readonly keysOf?: KeysOf | undefined;
   /** @internal */
   readonly recoverySeconds?: number | undefined;
+  /** @internal The run ends at a fixed time, although its clients may need longer. */
+  readonly isCutShort?: boolean;
 }
 
 /**
@@ -60,7 +62,7 @@ export const liveness = ({
   concurrency,
   opTimeoutSeconds = 5,
   kindOf = functionOf,
-  ...ofKeys
+  ...internal
 }: LivenessOptions): Checker => ({
   name: 'liveness',
   summary: 'At the end, when no fault is active, every client is served.',
@@ -76,14 +78,16 @@ export const liveness = ({
     const counting = { concurrency, timeoutNsOf, kindOf };
     const ofClients = attemptsAfter(history.slice(healed + 1), counting);
     const spanNs = (history.at(-1)?.time ?? 0) - (history[healed]?.time ?? 0);
+    // Not among the parameters, because the declarations leave out internal fields.
+    const { keysOf, recoverySeconds = 0, isCutShort = false } = internal;
+    const isOver = isRecoveryOver(history) && !isCutShort;
     const onClients = verdictOf(ofClients, nsToSeconds(spanNs), {
-      isOver: isRecoveryOver(history),
+      isOver,
       ended: endedAfterDamage(history),
       healing: healingText(history),
     });
-    // Not among the parameters, because the declarations leave out internal fields.
-    const { keysOf, recoverySeconds = 0 } = ofKeys;
-    const unserved = keysOf ? unservedKeys(history, { healed, keysOf, recoveryNs: secondsToNs(recoverySeconds) }) : [];
+    const recoveryNs = secondsToNs(recoverySeconds);
+    const unserved = keysOf && isOver ? unservedKeys(history, { healed, keysOf, recoveryNs }) : [];
     const { verdict, attempts } = withKeys({ verdict: onClients, attempts: ofClients }, unserved, history, counting);
     if (verdict.valid === true) return withUnchecked(withEveryKind(verdict, history, { kindOf }), history, attempts);
     if (verdict.valid !== false) return verdict;
@@ -145,7 +149,7 @@ function withKeys(
     })
     .filter(({ f }) => ofClients.attempts.some((other) => other.f === f && other.succeeded > 0));
   const first = stuck.find(isHanging) ?? (ofClients.verdict.valid === true ? stuck[0] : undefined);
-  if (first === undefined || !isRecoveryOver(history)) return ofClients;
+  if (first === undefined) return ofClients;
   const { key, access, tried, errors } = first;
   const alike = unserved.filter((one) => one.access === access).map((one) => String(one.key));
   const others = [...new Set([...alike, ...uncheckedIn(history).writes])].filter((one) => one !== String(key));

@@ -74,6 +74,40 @@ describe('faults', () => {
   });
 });
 
+describe('the recovery', () => {
+  // No leader exists at the healing, so the only request has no answer when the run ends.
+  const duringElection = { operations: [{ ...WRITE, atMs: 2 }], healAtMs: 1, untilMs: 20 };
+  const livenessOf = async (plan) => (await scriptedRun(plan)).checkers.liveness;
+
+  test('is not judged if it is shorter than --recovery', async () => {
+    expect(await livenessOf(scriptedPlan(duringElection))).toBeUndefined();
+  });
+
+  test('is judged if it has its whole time, or if the failure is about it', async () => {
+    const failure = { checker: 'liveness', shape: 'no-recovery', because: '' };
+    expect(await livenessOf(scriptedPlan({ ...duringElection, failure }))).toMatchObject({ valid: false });
+    expect(await livenessOf({ ...scriptedPlan(duringElection), recoverySeconds: 0.01 })).toMatchObject({
+      valid: false,
+    });
+  });
+
+  test('of a whole run lets the repaired system pass', async () => {
+    const faults = { nemesis: 'partition,kill', nemesisIntervalSeconds: 1, timeLimitSeconds: 6, opTimeoutSeconds: 1 };
+    const load = { nodes: 3, concurrency: '3', rate: 30, keyCount: 1, bug: ['answered-before-replication'] };
+    const unserved = [];
+    for (let seed = 1; seed <= 10; seed++) {
+      const plan = planWith({ ...faults, ...load, seed });
+      let history: readonly Op[] = [];
+      await runTest(plan, { store: null, onHistory: (recorded) => void (history = recorded) });
+      const whole = toReproductionPlan({ plan, target: targetIn(plan) }, history, scriptedPlan().reproduction.failure);
+      const { valid, checkers } = await scriptedRun({ ...whole, bug: null });
+      expect(valid, `seed ${seed}`).toBe(true);
+      if (checkers.liveness?.valid !== true) unserved.push(seed);
+    }
+    expect(unserved).not.toEqual([]);
+  });
+});
+
 describe('messages', () => {
   const event = { afterMs: 600, from: 'c0', to: 'n1', name: 'command', fate: 'drop' } as const;
   const outcomeOf = async (messages: Reproduction['messages']) => {

@@ -290,7 +290,21 @@ function generalCheckers(test: Test): readonly AnyChecker[] {
 }
 
 const livenessOf = ({ plan, workload }: Test): AnyChecker =>
-  liveness({ ...plan, kindOf: workload.kindOf, keysOf: demandedKeys({ plan, workload })?.keysOf });
+  liveness({
+    ...plan,
+    kindOf: workload.kindOf,
+    keysOf: demandedKeys({ plan, workload })?.keysOf,
+    isCutShort: hasShortRecovery(plan),
+  });
+
+/**
+ * A reproduction ends when the clients of its run had been served, which can be at once. After an edit, a correct cluster may
+ * first need an election. If the failure is about liveness, the clients of that run have waited as long as they ever do.
+ */
+function hasShortRecovery({ reproduction, recoverySeconds }: Test['plan']): boolean {
+  if (reproduction?.healAtMs === undefined || reproduction.failure.checker === 'liveness') return false;
+  return reproduction.untilMs - reproduction.healAtMs < recoverySeconds * 1_000;
+}
 
 function availabilityOf(test: Test): AnyChecker {
   const nodes = nodeNames(test.plan);
