@@ -11,14 +11,17 @@ import { isScripted, msOf, type RecordedEnd, type Recording } from './reproducti
 export const HEALING = { begins: 'healing', ends: 'healing ends' } as const;
 
 export const invocationLabel = (client: number): string => `c${client}`;
+export const endLabel = (label: string): string => `${label} ends`;
+export const isEndLabel = (label: string): boolean => label.endsWith(endLabel(''));
 export const isInvocationLabel = (label: string): boolean => /^c\d+$/.test(label);
 
 /** `c3`, `c3 ends`, `start-kill`, `start-kill ends`. Undefined for notes, which do nothing to the system. */
 export function labelOf(op: Op): string | undefined {
-  if (isScripted(op)) return invocationLabel(op.process) + (op.type === 'invoke' ? '' : ' ends');
+  if (isScripted(op)) return op.type === 'invoke' ? invocationLabel(op.process) : endLabel(invocationLabel(op.process));
   if (isHealing(op)) return isHealing(op, 'start') ? HEALING.begins : HEALING.ends;
   const fault = faultEventOf(op);
-  return fault?.decision === undefined ? undefined : fault.f + (fault.outcome === undefined ? '' : ' ends');
+  if (fault?.decision === undefined) return undefined;
+  return fault.outcome === undefined ? fault.f : endLabel(fault.f);
 }
 
 export function recordingOf(history: readonly Op[], untilMs: number): Recording {

@@ -33,6 +33,7 @@ import type { Json } from '../../core/json.ts';
 import type { Random } from '../../core/random.ts';
 import { msToNs, nsToMs } from '../../core/time.ts';
 import type { Cluster } from '../../environments/environment.ts';
+import { endLabel } from '../../plan/reproduction/recording.ts';
 import type { Interpreter, Recorder } from '../clients/interpreter.ts';
 import type { ClusterProgress } from './progress.ts';
 import { type TriggeredFault, TriggeredFaults } from './triggered-faults.ts';
@@ -248,7 +249,7 @@ export class NemesisLoop {
     if (writer !== undefined) await this.#triggered.nextWrite(writer);
     this.#recordDecision(nemesis, op);
     const outcome = await nemesis.invoke(this.#faultsFor(nemesis, op), op);
-    const turn = this.#options.turnOf?.(`${op.f} ends`);
+    const turn = this.#options.turnOf?.(endLabel(op.f));
     if (turn !== undefined) await turn;
     this.#recordOutcome(nemesis, op, outcome);
     const flooded = nemesis.scenario?.victimOf?.(op, WITH_BURST);
@@ -286,7 +287,7 @@ export class NemesisLoop {
     const faults = this.#faultsFor(nemesis, op);
     const invoke = async (one: FaultOp): Promise<void> => {
       const outcome = await nemesis.invoke(faults, one);
-      const turn = this.#options.turnOf?.(`${one.f} ends`);
+      const turn = this.#options.turnOf?.(endLabel(one.f));
       if (turn !== undefined) await turn;
       this.#recordOutcome(nemesis, one, outcome);
     };

@@ -4,7 +4,7 @@
  */
 import type { Op } from '../../../histories/op.ts';
 import type { RunClock } from '../../environments/environment.ts';
-import { isInvocationLabel, labelOf } from '../../plan/reproduction/recording.ts';
+import { endLabel, isEndLabel, isInvocationLabel, labelOf } from '../../plan/reproduction/recording.ts';
 import { nsOf, type Recording } from '../../plan/reproduction/reproduction.ts';
 
 export class Turns {
@@ -23,8 +23,8 @@ export class Turns {
   /** Call this for each event of the history. */
   record(op: Op): void {
     const fault = op.process === 'nemesis' ? labelOf(op) : undefined;
-    if (fault?.endsWith(' ends')) this.#underWay.delete(fault);
-    else if (fault !== undefined) this.#underWay.add(`${fault} ends`);
+    if (fault !== undefined && isEndLabel(fault)) this.#underWay.delete(fault);
+    else if (fault !== undefined) this.#underWay.add(endLabel(fault));
     const events = this.#remaining.get(op.time);
     const place = events?.indexOf(labelOf(op) ?? '') ?? -1;
     if (place < 0) return;
