@@ -13,7 +13,7 @@ import { code, codes, linkTo, page, Shown, sentence, table } from '../docs/markd
 export const allCommands: readonly Command[] = commands.flatMap((one) => [one, ...(one.subcommands ?? [])]);
 
 const EXIT_CODES: { readonly [name in keyof typeof EXIT]: string } = {
-  valid: 'Valid, or the command did what was asked.',
+  valid: 'Valid, a campaign in which only accepted bugs failed, or another command that did what was asked.',
   invalid: 'Invalid: there is a violation, a planted bug was not found, or a claim is not as expected.',
   unknown: 'Unknown: it could not be decided, or too little happened.',
   badArguments: 'The command line, a file or the store is wrong.',
