@@ -134,7 +134,7 @@ test.each([
   ],
   [
     'create a\n\u001b[31m, power lose',
-    'loses the creation of "a\\n\\u001b[31m"; its directory was not synced. This crash need not be the cause.',
+    'loses the creation of "a\\n\\u001b[31m"; its directory was not synced. The cause may lie elsewhere.',
   ],
 ])('%j', (script, expected) => {
   // A sync is missing if the answer comes before it. A wrong order also harms older values.
@@ -176,7 +176,7 @@ test('a failed node is told by the crashes since it last served, as an estimate'
   const reordered = 'write data, write head, power keep-last';
   const loss = new Store(`${reordered}, put 1, ${reordered}, ${HARMLESS}`).told({ hasFailed: true });
   expect(loss?.timeNs).toBe(msToNs(7));
-  expect(loss?.sentences.at(-1)).toBe('This crash fits best of 2, but need not be the cause.');
+  expect(loss?.sentences.at(-1)).toBe('This crash fits best of 2, but the cause may lie elsewhere.');
 });
 
 test('nothing is told of a crash that the value has survived, or of a write under way on a replica', () => {
@@ -243,7 +243,7 @@ test('a lost write comes before the lost removal of an old file', () => {
 
 test('the loss of a text log is not stated as the cause', () => {
   expect(new Store('print LOG, put 1, power lose, get 0').told()?.sentences).toContain(
-    'This crash need not be the cause.',
+    'The cause may lie elsewhere.',
   );
 });
 

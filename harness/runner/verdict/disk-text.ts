@@ -89,7 +89,7 @@ export function diskSentences(record: DiskRecord, damage: Damage, choice: Choice
 
 export const killSentences = (timeNs: number, cue: string): readonly string[] => [
   `The kill at ${at(timeNs)} comes ${printable(hideSecrets(cue))}.`,
-  'It need not be the cause. Check whether the recovery can finish or undo a change that ends there.',
+  'The cause may lie elsewhere. Check whether the recovery can finish or undo a change that ends there.',
 ];
 
 function lossText(file: FileRecord, overtaker: FileCall | undefined): string {
@@ -125,6 +125,6 @@ function othersText({ files, moreFiles = 0 }: DiskRecord, told: FileRecord | und
 }
 
 function choiceText({ crashes, isBetween }: Choice): string | undefined {
-  if (crashes > 1) return `This crash fits best of ${number(crashes)}, but need not be the cause.`;
-  return isBetween ? undefined : 'This crash need not be the cause.';
+  if (crashes > 1) return `This crash fits best of ${number(crashes)}, but the cause may lie elsewhere.`;
+  return isBetween ? undefined : 'The cause may lie elsewhere.';
 }
