@@ -36,7 +36,7 @@ export interface LivenessOptions extends KindOptions {
   /** @internal */
   readonly recoverySeconds?: number | undefined;
   /** @internal The run ends at a fixed time, although its clients may need longer. */
-  readonly isCutShort?: boolean;
+  readonly endsTooSoon?: boolean;
 }
 
 /**
@@ -79,8 +79,8 @@ export const liveness = ({
     const ofClients = attemptsAfter(history.slice(healed + 1), counting);
     const spanNs = (history.at(-1)?.time ?? 0) - (history[healed]?.time ?? 0);
     // Not among the parameters, because the declarations leave out internal fields.
-    const { keysOf, recoverySeconds = 0, isCutShort = false } = internal;
-    const isOver = isRecoveryOver(history) && !isCutShort;
+    const { keysOf, recoverySeconds = 0, endsTooSoon = false } = internal;
+    const isOver = isRecoveryOver(history) && !endsTooSoon;
     const onClients = verdictOf(ofClients, nsToSeconds(spanNs), {
       isOver,
       ended: endedAfterDamage(history),

@@ -38,6 +38,7 @@ import {
   type ReplayRate,
   tooRareText,
 } from './hit-rate.ts';
+import { recoveryDoubt } from './late-recovery.ts';
 import { hasMissedCue, misfitsOf } from './misfits.ts';
 import { isIdle, outcomeOf, outcomeWith, sameThreadPool } from './run-pool.ts';
 import { checkingOnly, checkingOptions, costOf, reusesProcesses, tryCandidate } from './search.ts';
@@ -122,6 +123,7 @@ export async function searchNearby(plan: ReproductionPlan, exact: ExactRun, opti
   const doubt =
     search.gapDoubt ??
     broken ??
+    (await recoveryDoubt(plan, exact.result, options)) ??
     (search.passing === undefined ? misfitDoubt(exact.result) : undefined) ??
     interruption(options) ??
     bugDoubt(plan);

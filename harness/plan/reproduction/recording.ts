@@ -8,12 +8,12 @@ import type { Op } from '../../../histories/op.ts';
 import { groupedBy } from '../../core/lists.ts';
 import { isScripted, msOf, type RecordedEnd, type Recording } from './reproduction.ts';
 
-export const HEALING = { begins: 'healing', ends: 'healing ends' } as const;
-
 export const invocationLabel = (client: number): string => `c${client}`;
 export const endLabel = (label: string): string => `${label} ends`;
 export const isEndLabel = (label: string): boolean => label.endsWith(endLabel(''));
 export const isInvocationLabel = (label: string): boolean => /^c\d+$/.test(label);
+
+export const HEALING = { begins: 'healing', ends: endLabel('healing') } as const;
 
 /** `c3`, `c3 ends`, `start-kill`, `start-kill ends`. Undefined for notes, which do nothing to the system. */
 export function labelOf(op: Op): string | undefined {

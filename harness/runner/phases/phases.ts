@@ -9,6 +9,7 @@ import type { Generator } from '../../generators/generator.ts';
 import { clients } from '../../generators/threads.ts';
 import { stagger, timeLimit } from '../../generators/timing.ts';
 import type { TestPlan } from '../../plan/plan.ts';
+import { targetNameIn } from '../../plan/test.ts';
 import type { AnyWorkload, Companion, LoadOptions } from '../../workloads/workload.ts';
 import type { Interpreter, Recorder } from '../clients/interpreter.ts';
 import type { ReadBack } from '../clients/read-back.ts';
@@ -95,7 +96,7 @@ async function recover(context: RunContext): Promise<void> {
   const { plan, workload, clock, interpreter, recorder, recovery } = context;
   if (typeof workload.finalGenerator !== 'function') {
     const lack = `the workload ${workload.name} has no finalGenerator: add a function that returns its last operations`;
-    throw new CodeMistake(`${plan.targetFile?.path ?? plan.target}: ${lack}`);
+    throw new CodeMistake(`${targetNameIn(plan)}: ${lack}`);
   }
   const { history } = recorder;
   const isStopped = (): boolean => context.isInterrupted() || context.hasFailed();

@@ -294,12 +294,12 @@ const livenessOf = ({ plan, workload }: Test): AnyChecker =>
     ...plan,
     kindOf: workload.kindOf,
     keysOf: demandedKeys({ plan, workload })?.keysOf,
-    isCutShort: hasShortRecovery(plan),
+    endsTooSoon: hasShortRecovery(plan),
   });
 
 /**
  * A reproduction ends when the clients of its run had been served, which can be at once. After an edit, a correct cluster may
- * first need an election. If the failure is about liveness, the clients of that run have waited as long as they ever do.
+ * first need an election. search/late-recovery.ts tells it from one that hangs.
  */
 function hasShortRecovery({ reproduction, recoverySeconds }: Test['plan']): boolean {
   if (reproduction?.healAtMs === undefined || reproduction.failure.checker === 'liveness') return false;
