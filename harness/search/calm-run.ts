@@ -36,6 +36,8 @@ export interface Ending {
   readonly type: Exclude<Op['type'], 'invoke'> | 'open';
   readonly error?: string | undefined;
   readonly isUnapplied?: boolean;
+  /** Missing if it is `open`. */
+  readonly sentMs?: number;
   readonly tookMs: number;
 }
 
@@ -48,9 +50,10 @@ export function endingsIn(history: readonly Op[], reproduction: Reproduction): r
     const { process, type, time } = op;
     if (type === 'invoke') invoked.set(process, time);
     else {
-      const tookMs = nsToMs(time - (invoked.get(process) ?? time));
+      const sentNs = invoked.get(process) ?? time;
+      const times = { sentMs: nsToMs(sentNs), tookMs: nsToMs(time - sentNs) };
       const isUnapplied = op.f === 'cas' && (op.value === false || (op.value as JsonObject | null)?.applied === false);
-      ofThreads[process % threads]?.push({ type, tookMs, isUnapplied, error: 'error' in op ? op.error : undefined });
+      ofThreads[process % threads]?.push({ type, ...times, isUnapplied, error: 'error' in op ? op.error : undefined });
     }
   }
   return inOrder(reproduction).map((operation) => ({

@@ -38,7 +38,7 @@ import {
   type ReplayRate,
   tooRareText,
 } from './hit-rate.ts';
-import { recoveryDoubt } from './late-recovery.ts';
+import { tryLateRecovery } from './late-recovery.ts';
 import { hasMissedCue, misfitsOf } from './misfits.ts';
 import { isIdle, outcomeOf, outcomeWith, sameThreadPool } from './run-pool.ts';
 import { checkingOnly, checkingOptions, costOf, reusesProcesses, tryCandidate } from './search.ts';
@@ -110,12 +110,15 @@ export async function searchNearby(plan: ReproductionPlan, exact: ExactRun, opti
     return { nearby: search.nearby, ...(doubt !== undefined && { doubt }) };
   }
   const { pace, broken: ending } = await tryCalmly(plan, exact, options);
-  const broken = ending && (interruption(options) ?? brokenText(ending));
+  const late = await tryLateRecovery(plan, options);
+  const hidden = ending ? brokenText(ending) : late?.doubt;
+  const broken = hidden && (interruption(options) ?? hidden);
   const original = originalPlan(plan, target);
   const timed = hasMissedCue(exact.result) ? timedPlan({ plan, target }) : undefined;
   const near = (one: ReproductionPlan): PlanAt => variationsOf({ plan: one, target }, pace, 'nearby');
   const found =
     (timed && (await search.once(timed))) ??
+    (late && (await search.once(late.postponed))) ??
     (await search.among('schedule', near(plan), plan.seed)) ??
     (timed && search.passing === undefined ? await search.amongTimed(timed, near(timed)) : undefined) ??
     (original && search.gapDoubt === undefined ? await search.amongSeeds(original) : undefined);
@@ -123,7 +126,6 @@ export async function searchNearby(plan: ReproductionPlan, exact: ExactRun, opti
   const doubt =
     search.gapDoubt ??
     broken ??
-    (await recoveryDoubt(plan, exact.result, options)) ??
     (search.passing === undefined ? misfitDoubt(exact.result) : undefined) ??
     interruption(options) ??
     bugDoubt(plan);

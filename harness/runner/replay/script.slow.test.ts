@@ -98,7 +98,7 @@ describe('the recovery', () => {
     for (let seed = 1; seed <= 10; seed++) {
       const plan = planWith({ ...faults, ...load, seed });
       let history: readonly Op[] = [];
-      await runTest(plan, { store: null, onHistory: (recorded) => void (history = recorded) });
+      await runTest(plan, { store: null, onHistory: (recorded) => (history = recorded) });
       const whole = toReproductionPlan({ plan, target: targetIn(plan) }, history, scriptedPlan().reproduction.failure);
       const { valid, checkers } = await scriptedRun({ ...whole, bug: null });
       expect(valid, `seed ${seed}`).toBe(true);

@@ -242,9 +242,7 @@ test('a lost write comes before the lost removal of an old file', () => {
 });
 
 test('the loss of a text log is not stated as the cause', () => {
-  expect(new Store('print LOG, put 1, power lose, get 0').told()?.sentences).toContain(
-    'The cause may lie elsewhere.',
-  );
+  expect(new Store('print LOG, put 1, power lose, get 0').told()?.sentences).toContain('The cause may lie elsewhere.');
 });
 
 test('a recovery that empties its log too early comes before a write that was under way', () => {

@@ -125,4 +125,19 @@ export const CORRECTED: readonly Correction[] = [
     differences: ['exit 1 -> 2', 'lost checkers.liveness', 'lost nodes', 'lost calls.isExact', 'lost standstill'],
     rows: ['new hidden: never served, faulty'],
   },
+  {
+    because: 'The release said that a cluster did not recover if a replay ended 10 ms after the healing.',
+    differences: ['exit 1 -> 0', 'lost checkers.liveness', 'lost nodes', 'lost standstill'],
+    rows: ['new short recovery: starts slowly'],
+  },
+  {
+    because: 'The release reported that wrong violation of liveness in place of the bug.',
+    differences: ['lost checkers.liveness.because', 'lost checkers.liveness.finding', 'lost nodes', 'lost standstill'],
+    rows: ['new short recovery: starts slowly, and keeps the bug'],
+  },
+  {
+    because: 'The release blamed this cluster after 10 ms, too. A replay whose retries get no answer is unknown.',
+    differences: ['exit 1 -> 2', 'lost checkers.liveness', 'lost nodes', 'lost standstill'],
+    rows: ['new short recovery: never answers'],
+  },
 ];

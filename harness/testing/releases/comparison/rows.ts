@@ -37,6 +37,7 @@ const KINDS: readonly (readonly [kind: string, path: string, (tree: string, path
     ['built-in', 'targets', builtIn],
     ['planted', 'histories/regressions', plantedBugs],
     ['identity', 'harness/testing/releases/comparison/two-bugs.mjs', identities],
+    ['short recovery', 'harness/testing/search/short-recovery', shortRecoveries],
     ['pair', 'harness/testing/pairs', pairs],
     ['choice', 'harness/testing/choices', choices],
     ['disk error', STORE_FOLDER, diskErrors],
@@ -249,6 +250,18 @@ function identities(_tree: string, path: string): Rows {
     { name: 'both crashes repaired', ...replay, ...bugs(['full', 'empty'], []) },
     { name: 'the other crash repaired', ...replay, ...bugs(['full', 'empty'], ['full']) },
   ];
+}
+
+function shortRecoveries(tree: string, folder: string): Rows {
+  const files = Object.fromEntries(
+    filesIn(tree, folder).map((path) => [basename(path), readFileSync(join(tree, path), 'utf8')]),
+  );
+  return ['starts slowly', 'has a short lease', 'starts slowly, and keeps the bug', 'never answers'].map((name) => ({
+    name,
+    words: wordsOf('replay short.json --json --no-shrink'),
+    files: { ...files, 'recovery.json': JSON.stringify(name) },
+    mayBeUnknown: name === 'never answers',
+  }));
 }
 
 async function pairs(tree: string, folder: string): Promise<Rows> {

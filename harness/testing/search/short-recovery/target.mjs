@@ -1,0 +1,60 @@
+// Two nodes that answer pings. After a restart, they behave as recovery.json says. short.json ends 10 ms after that restart.
+import { readFileSync } from 'node:fs';
+import { DidNotHappen, defineTarget, generators as g } from 'consistency-harness';
+
+/** Each returns `ok`, `no` for a refusal, `stale` for the bug, or nothing. A node is ready 300 ms after its start. */
+const ANSWERS = {
+  'starts slowly': ({ isReady }) => isReady && 'ok',
+  'has another leader': ({ self }) => (self === 'n2' ? 'ok' : 'no'),
+  'has a short lease': ({ self, isReady }) => (self === 'n1' && !isReady ? 'ok' : 'no'),
+  'never answers': () => undefined,
+  'refuses everything': () => 'no',
+  'hangs after an early request': ({ wasEarly }) => !wasEarly && 'ok',
+  'has a silent node': ({ self }) => self === 'n2' && 'ok',
+  'starts slowly, and keeps the bug': ({ isReady }) => isReady && 'stale',
+};
+const answerOf = ANSWERS[JSON.parse(readFileSync(new URL('recovery.json', import.meta.url), 'utf8'))];
+
+const pings = g.repeat({ f: 'ping', value: null });
+const check = async (history) => ({ valid: history.every(({ value }) => value !== 'stale'), because: 'stale' });
+
+export default defineTarget({
+  name: 'restarting',
+  nodes: [2, 2],
+  workloads: [
+    {
+      name: 'pings',
+      summary: 'Pings.',
+      generator: () => pings,
+      finalGenerator: () => g.clients(g.eachThread(g.untilOk(pings))),
+      checkers: () => [{ name: 'answers', summary: 'No answer is stale.', check }],
+    },
+  ],
+  start({ self, disk, network, timers }) {
+    const isRestart = Boolean(disk.read('started'));
+    disk.write('started', Buffer.from('yes'));
+    disk.sync('started', () => {});
+    const state = { self, isReady: false, wasEarly: false };
+    timers.after(300, () => {
+      state.isReady = true;
+    });
+    network.receive((from) => {
+      state.wasEarly ||= !state.isReady;
+      const answer = isRestart ? answerOf(state) : 'ok';
+      if (answer) network.send(from, Buffer.from(answer));
+    });
+  },
+  open: ({ node, timeoutMs, runtime: { network, timers } }) => ({
+    invoke: () =>
+      new Promise((resolve, reject) => {
+        const timer = timers.after(timeoutMs, () => reject(new Error('no answer')));
+        network.receive((_, bytes) => {
+          timer.cancel();
+          const answer = Buffer.from(bytes).toString();
+          if (answer === 'no') reject(new DidNotHappen('not the leader'));
+          else resolve(answer);
+        });
+        network.send(node, Buffer.from('ping'));
+      }),
+  }),
+});
