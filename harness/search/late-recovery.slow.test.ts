@@ -17,7 +17,8 @@ async function replay(behaviour: string, parts = {}) {
     JSON.stringify({ ...plan, reproduction: { ...plan.reproduction, ...parts } }),
   );
   const { code, result } = await sandbox.json(`replay ${file}`);
-  return { code, doubt: result.checkers.replay?.because };
+  const verdict = result.checkers.replay;
+  return { code, doubt: verdict?.valid === 'unknown' ? verdict.because : undefined };
 }
 
 const REPAIRED = { code: 0, doubt: undefined };

@@ -6,6 +6,7 @@
 import { describe, expect, test } from 'vitest';
 import { openRun } from '../../../histories/index.ts';
 import type { Op } from '../../../histories/op.ts';
+import type { ReproductionPlan } from '../../plan/plan.ts';
 import type { Reproduction } from '../../plan/reproduction/reproduction.ts';
 import { targetIn } from '../../plan/test.ts';
 import { toReproductionPlan } from '../../search/shrink.ts';
@@ -77,7 +78,7 @@ describe('faults', () => {
 describe('the recovery', () => {
   // No leader exists at the healing, so the only request has no answer when the run ends.
   const duringElection = { operations: [{ ...WRITE, atMs: 2 }], healAtMs: 1, untilMs: 20 };
-  const livenessOf = async (plan) => (await scriptedRun(plan)).checkers.liveness;
+  const livenessOf = async (plan: ReproductionPlan) => (await scriptedRun(plan)).checkers.liveness;
 
   test('is not judged if it is shorter than --recovery', async () => {
     expect(await livenessOf(scriptedPlan(duringElection))).toBeUndefined();
