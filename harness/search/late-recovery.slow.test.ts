@@ -40,6 +40,16 @@ test('a cluster may serve through a node that no recorded client contacts', asyn
   expect(await replay('has another leader', { operations: [ping(30)] })).toEqual(REPAIRED);
 });
 
+test('the answer of such a node is judged', async () => {
+  const doubt = expect.stringContaining('the same checker failed');
+  expect(await replay('has another leader, and keeps the bug', { operations: [ping(30)] })).toEqual({ code: 2, doubt });
+});
+
+test('each request of a client is retried', async () => {
+  const operations = [1, 2].map((value) => ({ ...ping(30), value }));
+  expect(await replay('ignores the second key', { operations })).toEqual(HANGS);
+});
+
 test('a request counts that was due before the healing, and had to wait for its client', async () => {
   expect(await replay('never answers', { operations: [ping(15), ping(20)], untilMs: 5_100 })).toEqual(HANGS);
 });

@@ -6,10 +6,12 @@ import { DidNotHappen, defineTarget, generators as g } from 'consistency-harness
 const ANSWERS = {
   'starts slowly': ({ isReady }) => isReady && 'ok',
   'has another leader': ({ self }) => (self === 'n2' ? 'ok' : 'no'),
+  'has another leader, and keeps the bug': ({ self }) => (self === 'n2' ? 'stale' : 'no'),
   'has a short lease': ({ self, isReady }) => (self === 'n1' && !isReady ? 'ok' : 'no'),
   'never answers': () => undefined,
   'refuses everything': () => 'no',
   'hangs after an early request': ({ wasEarly }) => !wasEarly && 'ok',
+  'ignores the second key': ({ isReady, key }) => isReady && key !== '2' && 'ok',
   'has a silent node': ({ self }) => self === 'n2' && 'ok',
   'starts slowly, and keeps the bug': ({ isReady }) => isReady && 'stale',
 };
@@ -38,14 +40,14 @@ export default defineTarget({
     timers.after(300, () => {
       state.isReady = true;
     });
-    network.receive((from) => {
+    network.receive((from, bytes) => {
       state.wasEarly ||= !state.isReady;
-      const answer = isRestart ? answerOf(state) : 'ok';
+      const answer = isRestart ? answerOf({ ...state, key: Buffer.from(bytes).toString() }) : 'ok';
       if (answer) network.send(from, Buffer.from(answer));
     });
   },
   open: ({ node, timeoutMs, runtime: { network, timers } }) => ({
-    invoke: () =>
+    invoke: ({ value }) =>
       new Promise((resolve, reject) => {
         const timer = timers.after(timeoutMs, () => reject(new Error('no answer')));
         network.receive((_, bytes) => {
@@ -54,7 +56,7 @@ export default defineTarget({
           if (answer === 'no') reject(new DidNotHappen('not the leader'));
           else resolve(answer);
         });
-        network.send(node, Buffer.from('ping'));
+        network.send(node, Buffer.from(String(value)));
       }),
   }),
 });
