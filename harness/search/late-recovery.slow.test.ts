@@ -1,4 +1,4 @@
-/** A reproduction that ends 10 ms after its healing, replayed after repairs that change how the cluster recovers. */
+/** A reproduction that ends 10 ms after its restarts, with and without a healing, replayed after repairs that change how the cluster recovers. */
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { Sandbox } from '../testing/cli.ts';
@@ -8,8 +8,8 @@ const read = (name: string) =>
   readFileSync(new URL(`../testing/search/short-recovery/${name}`, import.meta.url), 'utf8');
 const ping = (atMs: number) => ({ atMs, client: 0, contact: 'n1', f: 'ping', value: null });
 
-async function replay(behaviour: string, parts = {}) {
-  const plan = JSON.parse(read('short.json'));
+async function replay(behaviour: string, parts = {}, name = 'short.json') {
+  const plan = JSON.parse(read(name));
   sandbox.write('target.mjs', read('target.mjs'));
   sandbox.write('recovery.json', JSON.stringify(behaviour));
   const file = sandbox.write(
@@ -52,4 +52,33 @@ test('each request of a client is retried', async () => {
 
 test('a request counts that was due before the healing, and had to wait for its client', async () => {
   expect(await replay('never answers', { operations: [ping(15), ping(20)], untilMs: 5_100 })).toEqual(HANGS);
+});
+
+test.each([
+  ['starts slowly', REPAIRED],
+  ['has another leader', REPAIRED],
+  ['starts slowly, and keeps the bug', { code: 1, doubt: undefined }],
+  ['never answers', HANGS],
+  ['refuses everything', HANGS],
+  ['hangs after an early request', HANGS],
+  ['has a silent node', HANGS],
+])('without a healing, a cluster that %s', async (behaviour, expected) => {
+  expect(await replay(behaviour, {}, 'unhealed.json')).toEqual(expected);
+});
+
+test.each(['taken', 'held'])(
+  'the key %s need not be served, because it is not without faults either',
+  async (value) => {
+    const operations = [ping(0), { ...ping(30), value }];
+    expect(await replay('starts slowly', { operations }, 'unhealed.json')).toEqual(REPAIRED);
+  },
+);
+
+test('a race that has become a deadlock is not repaired', async () => {
+  const racing = (secondMs: number) => ({
+    faults: [],
+    operations: [10, secondMs].map((atMs, client) => ({ ...ping(atMs), client, value: 'racy' })),
+  });
+  expect(await replay('starts slowly', racing(11), 'unhealed.json')).toEqual(HANGS);
+  expect(await replay('starts slowly', racing(38), 'unhealed.json')).toEqual(REPAIRED);
 });

@@ -2,83 +2,138 @@
  * Gives more time to a cluster that has not served its clients at the end of a reproduction. The reproduction may end before a
  * correct cluster has a leader. But a cluster that hangs looks the same, and a request without an answer cannot show the failure.
  */
+import { hadDamage } from '../../checkers/nemesis.ts';
 import type { Op } from '../../histories/op.ts';
 import type { ReproductionPlan } from '../plan/plan.ts';
-import { type Reproduction, threadCount } from '../plan/reproduction/reproduction.ts';
-import { failureOf } from '../runner/bug/failure.ts';
-import { contactsOf } from '../runner/clients/contacts.ts';
-import { tryRun } from '../runner/run.ts';
+import type { ScriptedOperation } from '../plan/reproduction/reproduction.ts';
+import { failsAs, failureOf } from '../runner/bug/failure.ts';
+import { TOLERANCES } from '../runner/bug/symptom.ts';
 import type { Trying } from '../runner/run-options.ts';
 import { hasShortRecovery } from '../runner/verdict/judge.ts';
-import { type Ending, endingsIn } from './calm-run.ts';
-import { checkingOptions } from './search.ts';
+import { calmPlan, endingsIn } from './calm-run.ts';
+import { attempt, changed, type Retries, type Retry, retry } from './retries.ts';
+import { settingsOf } from './variations.ts';
 
 export interface LateRecovery {
   /** A schedule whose last requests come later, so that they can show the failure. */
-  readonly postponed: ReproductionPlan;
+  readonly postponed: ReproductionPlan | undefined;
   /** Why the runs that pass do not show a repair. */
   readonly doubt: string | undefined;
 }
 
-/** Undefined unless `liveness` has spared the run only because its recovery is short. */
-export async function tryLateRecovery(plan: ReproductionPlan, trying: Trying): Promise<LateRecovery | undefined> {
+/** Less than half of the time for recovery, so that the recovery stays short in a reproduction of the postponed run. */
+const DELAY_SHARE = 0.45;
+/** A reproduction ends soon after its failure, so its last requests are those that show it. */
+const MOST_RETRIED = 10;
+/** Longer than a slow request. */
+const CALM_GAP_MS = 2_000;
+
+/** `history` is that of the exact schedule. Undefined if `liveness` has judged the run, or if all requests were served. */
+export async function tryLateRecovery(
+  plan: ReproductionPlan,
+  history: readonly Op[],
+  trying: Trying,
+): Promise<LateRecovery | undefined> {
+  return (await afterShortRecovery(plan, trying)) ?? withoutRecovery(plan, history, trying);
+}
+
+/** The requests after a healing must be served: each retry must get an answer, and one must succeed. */
+async function afterShortRecovery(plan: ReproductionPlan, trying: Trying): Promise<LateRecovery | undefined> {
   if (!hasShortRecovery(plan)) return undefined;
-  const { reproduction } = plan;
-  const { operations, failure, healAtMs = 0, untilMs } = reproduction;
-  const ofLiveness = { ...reproduction, failure: { ...failure, checker: 'liveness' } };
-  const exact = await attempt({ ...plan, reproduction: ofLiveness }, trying);
-  if (!exact.hasFailed) return undefined;
-  const unserved = exact.endings.filter(({ type, sentMs = healAtMs }) => type !== 'ok' && sentMs >= healAtMs);
-  // The recovery stays short, also for a reproduction that is made from this run.
-  const delayMs = Math.floor((healAtMs + plan.recoverySeconds * 1_000 - untilMs) * 0.45);
-  const later = operations.map((one) => (one.atMs < healAtMs ? one : { ...one, atMs: one.atMs + delayMs }));
-  return {
-    postponed: changed(plan, { operations: later, untilMs: untilMs + 2 * delayMs }),
-    doubt: await doubtAfterRetries(plan, unserved, trying),
-  };
-}
-
-/** Repeats the run, and retries these requests after the whole time for recovery. Each must get an answer, and one must succeed. */
-async function doubtAfterRetries(plan: ReproductionPlan, unserved: readonly Ending[], trying: Trying) {
-  const { operations, untilMs } = plan.reproduction;
-  const recoveryMs = plan.recoverySeconds * 1_000;
-  const atMs = untilMs + recoveryMs;
-  const own = unserved.map(({ operation }) => ({ ...operation, atMs }));
-  // In some systems only the leader serves, and it may now be another node.
-  const elsewhere = contactsOf({ plan, target: trying.target }).flatMap((contact, place) =>
-    own.map(({ f, value }) => ({ atMs, client: threadCount(plan.reproduction) + place, contact, f, value })),
-  );
-  const retrying = changed(plan, { operations: [...operations, ...own, ...elsewhere], untilMs: atMs + recoveryMs });
-  const { hasFailed, endings } = await attempt(retrying, trying);
+  const { failure, healAtMs = 0, untilMs } = plan.reproduction;
+  const exact = await attempt(askingLiveness(plan), trying);
+  if (failureOf(exact.checkers, 'liveness') === undefined) return undefined;
+  const unserved = endingsIn(exact.history, plan.reproduction)
+    .filter(({ type, sentMs = healAtMs }) => type !== 'ok' && sentMs >= healAtMs)
+    .map(({ operation }) => operation);
+  const delayMs = Math.floor((healAtMs + plan.recoverySeconds * 1_000 - untilMs) * DELAY_SHARE);
+  const postponed = postpone(plan, { fromMs: healAtMs, delayMs });
+  const { checkers, retries } = await retry(plan, unserved, trying);
   // A repeated write can mislead a checker, so this is no proof.
-  if (hasFailed) return MAY_STILL_FAIL;
-  const retries = endings.filter(({ operation }) => operation.atMs === atMs);
-  const hasAnswer = ({ type, tookMs }: Ending): boolean =>
-    type === 'ok' || (type === 'fail' && tookMs < plan.opTimeoutSeconds * 1_000);
-  const isServed = retries.some(({ type }) => type === 'ok');
-  return isServed && retries.every((one) => hasAnswer(one) || !own.includes(one.operation))
-    ? undefined
-    : hangText(plan);
+  if (failureOf(checkers, failure.checker) !== undefined) return { postponed, doubt: MAY_STILL_FAIL };
+  const isServed = hasSuccess(retries) && retries.every(({ own }) => own.isAnswered);
+  return { postponed, doubt: isServed ? undefined : hangText(plan) };
 }
 
-/** `hasFailed` is about the checker of the plan's failure. */
-async function attempt(plan: ReproductionPlan, trying: Trying) {
-  let history: readonly Op[] = [];
-  const onHistory = (recorded: readonly Op[]): void => {
-    history = recorded;
+/** Shrinking removes the healing and the requests after it, if the failure does not need them. */
+async function withoutRecovery(
+  plan: ReproductionPlan,
+  history: readonly Op[],
+  trying: Trying,
+): Promise<LateRecovery | undefined> {
+  const { operations, healAtMs = Number.POSITIVE_INFINITY } = plan.reproduction;
+  if (operations.some(({ atMs }) => atMs >= healAtMs)) return undefined;
+  const unserved = endingsIn(history, plan.reproduction)
+    .filter(({ type }) => type !== 'ok')
+    .slice(-MOST_RETRIED)
+    .map(({ operation }) => operation);
+  if (unserved.length === 0) return undefined;
+  return {
+    postponed: await failingAfterHealing(plan, unserved, trying),
+    doubt: (await staysUnserved(plan, unserved, trying)) ? hangText(plan) : undefined,
   };
-  const result = await tryRun(plan, trying, { isTrial: true, judging: checkingOptions(plan), onHistory });
-  const hasFailed = failureOf(result?.checkers ?? {}, plan.reproduction.failure.checker) !== undefined;
-  return { hasFailed, endings: endingsIn(history, plan.reproduction) };
 }
 
-function changed(plan: ReproductionPlan, parts: Pick<Reproduction, 'operations' | 'untilMs'>): ReproductionPlan {
-  const { recording: _, ...reproduction } = plan.reproduction;
-  return { ...plan, concurrency: threadCount(parts), reproduction: { ...reproduction, ...parts } };
+/** Moves the requests after the last fault behind a healing. It counts only with the recorded symptom, because checkers demand more there. */
+async function failingAfterHealing(
+  plan: ReproductionPlan,
+  unserved: readonly ScriptedOperation[],
+  trying: Trying,
+): Promise<ReproductionPlan | undefined> {
+  const { faults, failure, untilMs } = plan.reproduction;
+  const first = unserved.find(({ atMs }) => faults.every((fault) => fault.atMs <= atMs));
+  if (first === undefined) return undefined;
+  const delayMs = untilMs - first.atMs + Math.floor(plan.recoverySeconds * 1_000 * DELAY_SHARE);
+  const postponed = postpone(plan, { fromMs: first.atMs, delayMs });
+  const { checkers } = await attempt(postponed, trying);
+  return failsAs(checkers, failure, TOLERANCES.sameRule) ? postponed : undefined;
+}
+
+/**
+ * These requests may never have been served: a correct cluster refuses a duplicate, and lets a client wait for a lock.
+ * So the same retries after a run without faults and races show what can be expected.
+ */
+async function staysUnserved(
+  plan: ReproductionPlan,
+  unserved: readonly ScriptedOperation[],
+  trying: Trying,
+): Promise<boolean> {
+  const { checkers, history, retries } = await retry(askingLiveness(plan), unserved, trying);
+  if (retries.every(({ own }) => own.isOk)) return false;
+  const calm = calmPlan(plan, { readyMs: plan.recoverySeconds * 1_000, gapMs: CALM_GAP_MS });
+  // Only new clients are compared, because another client may own a lock after the calm run.
+  const expected = (await retry(askingLiveness(calm), unserved, trying)).retries.map(({ others }) => others);
+  const isSilent = retries.some((one, place) => lacksAnswer(one, expected[place] ?? []));
+  if (isSilent && !hadDamage(history)) return true;
+  // A refusal can be right, and so can a node that ends because of damaged files. `liveness` knows when they are.
+  const lacksSuccess = !hasSuccess(retries) && expected.flat().some(({ isOk }) => isOk);
+  return (isSilent || lacksSuccess) && failureOf(checkers, 'liveness') !== undefined;
+}
+
+/** The node of the request must answer if all nodes are expected to. Otherwise any node will do. */
+function lacksAnswer({ own, others }: Retries, expected: readonly Retry[]): boolean {
+  const isAnswered = (one: Retry): boolean => one.isAnswered;
+  const asked = expected.every(isAnswered) ? others.filter(({ contact }) => contact === own.contact) : others;
+  return expected.some(isAnswered) && ![own, ...asked].some(isAnswered);
+}
+
+const hasSuccess = (retries: readonly Retries[]): boolean =>
+  retries.some(({ own, others }) => [own, ...others].some(({ isOk }) => isOk));
+
+/** The faults are healed at the latest when the reproduction ends, so that none lasts longer than it did. */
+function postpone(plan: ReproductionPlan, { fromMs, delayMs }: { fromMs: number; delayMs: number }): ReproductionPlan {
+  const { operations, untilMs, healAtMs = untilMs } = plan.reproduction;
+  const later = operations.map((one) => (one.atMs < fromMs ? one : { ...one, atMs: one.atMs + delayMs }));
+  const parts = { operations: later, healAtMs, untilMs: untilMs + 2 * delayMs };
+  return changed({ ...plan, settings: settingsOf(plan) }, parts);
+}
+
+function askingLiveness({ reproduction, ...plan }: ReproductionPlan): ReproductionPlan {
+  return { ...plan, reproduction: { ...reproduction, failure: { ...reproduction.failure, checker: 'liveness' } } };
 }
 
 const hangText = ({ recoverySeconds }: ReproductionPlan): string =>
-  `The cluster no longer recovers from these faults: even ${recoverySeconds} s after they were healed, a client was not served. ` +
+  `The cluster no longer recovers: a client was not served even ${recoverySeconds} s after the recorded events, with all faults healed. ` +
   'So the run does not show whether the failure is repaired.';
 
 const MAY_STILL_FAIL =

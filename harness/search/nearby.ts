@@ -110,7 +110,7 @@ export async function searchNearby(plan: ReproductionPlan, exact: ExactRun, opti
     return { nearby: search.nearby, ...(doubt !== undefined && { doubt }) };
   }
   const { pace, broken: ending } = await tryCalmly(plan, exact, options);
-  const late = await tryLateRecovery(plan, options);
+  const late = await tryLateRecovery(plan, exact.history, options);
   const hidden = ending ? brokenText(ending) : late?.doubt;
   const broken = hidden && (interruption(options) ?? hidden);
   const original = originalPlan(plan, target);
@@ -118,7 +118,7 @@ export async function searchNearby(plan: ReproductionPlan, exact: ExactRun, opti
   const near = (one: ReproductionPlan): PlanAt => variationsOf({ plan: one, target }, pace, 'nearby');
   const found =
     (timed && (await search.once(timed))) ??
-    (late && (await search.once(late.postponed))) ??
+    (late?.postponed && (await search.once(late.postponed))) ??
     (await search.among('schedule', near(plan), plan.seed)) ??
     (timed && search.passing === undefined ? await search.amongTimed(timed, near(timed)) : undefined) ??
     (original && search.gapDoubt === undefined ? await search.amongSeeds(original) : undefined);

@@ -121,7 +121,7 @@ function withOtherContacts(plan: ReproductionPlan, target: Target, random: Rando
  * A trusting holder of a lock is only safe while it renews in time. A moved renewal comes late, which is no fault of the
  * lock service, so the holder has to watch its lease.
  */
-function settingsOf({ settings, reproduction }: ReproductionPlan): ReproductionPlan['settings'] {
+export function settingsOf({ settings, reproduction }: ReproductionPlan): ReproductionPlan['settings'] {
   const isTrusting = reproduction.failure.checker === 'belief' && settings.holder === 'trusting';
   return isTrusting ? { ...settings, holder: 'careful' } : settings;
 }

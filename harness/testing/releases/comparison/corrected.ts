@@ -140,4 +140,14 @@ export const CORRECTED: readonly Correction[] = [
     differences: ['exit 1 -> 2', 'lost checkers.liveness', 'lost nodes', 'lost standstill'],
     rows: ['new short recovery: never answers'],
   },
+  {
+    because: 'The release took requests without an answer for a repair, although later ones show the bug.',
+    differences: ['exit 0 -> 1'],
+    rows: ['new short recovery: starts slowly, and keeps the bug, without a healing'],
+  },
+  {
+    because: 'The release took a cluster that hangs for a repaired one.',
+    differences: ['exit 0 -> 2'],
+    rows: ['new short recovery: never answers, without a healing'],
+  },
 ];

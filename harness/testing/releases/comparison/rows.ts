@@ -256,12 +256,17 @@ function shortRecoveries(tree: string, folder: string): Rows {
   const files = Object.fromEntries(
     filesIn(tree, folder).map((path) => [basename(path), readFileSync(join(tree, path), 'utf8')]),
   );
-  return ['starts slowly', 'has a short lease', 'starts slowly, and keeps the bug', 'never answers'].map((name) => ({
+  const rowOf = (behaviour: string, file: string, name = behaviour) => ({
     name,
-    words: wordsOf('replay short.json --json --no-shrink'),
-    files: { ...files, 'recovery.json': JSON.stringify(name) },
-    mayBeUnknown: name === 'never answers',
-  }));
+    words: wordsOf(`replay ${file} --json --no-shrink`),
+    files: { ...files, 'recovery.json': JSON.stringify(behaviour) },
+    mayBeUnknown: behaviour === 'never answers',
+  });
+  const behaviours = ['starts slowly', 'starts slowly, and keeps the bug', 'never answers'];
+  return [
+    ...[...behaviours, 'has a short lease'].map((one) => rowOf(one, 'short.json')),
+    ...behaviours.map((one) => rowOf(one, 'unhealed.json', `${one}, without a healing`)),
+  ];
 }
 
 async function pairs(tree: string, folder: string): Promise<Rows> {

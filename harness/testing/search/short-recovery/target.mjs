@@ -1,4 +1,5 @@
-// Two nodes that answer pings. After a restart, they behave as recovery.json says. short.json ends 10 ms after that restart.
+// Two nodes that answer pings. After a restart, they behave as recovery.json says. short.json ends 10 ms after that restart,
+// and so does unhealed.json, which has no healing.
 import { readFileSync } from 'node:fs';
 import { DidNotHappen, defineTarget, generators as g } from 'consistency-harness';
 
@@ -15,6 +16,8 @@ const ANSWERS = {
   'has a silent node': ({ self }) => self === 'n2' && 'ok',
   'starts slowly, and keeps the bug': ({ isReady }) => isReady && 'stale',
 };
+/** Whatever has happened, a node refuses the first of these keys, and lets a client wait for the second. */
+const FIXED = { taken: 'no', held: false };
 const answerOf = ANSWERS[JSON.parse(readFileSync(new URL('recovery.json', import.meta.url), 'utf8'))];
 
 const pings = g.repeat({ f: 'ping', value: null });
@@ -36,13 +39,23 @@ export default defineTarget({
     const isRestart = Boolean(disk.read('started'));
     disk.write('started', Buffer.from('yes'));
     disk.sync('started', () => {});
-    const state = { self, isReady: false, wasEarly: false };
+    const state = { self, isReady: false, wasEarly: false, isBusy: false, isDeadlocked: false };
     timers.after(300, () => {
       state.isReady = true;
     });
     network.receive((from, bytes) => {
       state.wasEarly ||= !state.isReady;
-      const answer = isRestart ? answerOf({ ...state, key: Buffer.from(bytes).toString() }) : 'ok';
+      const key = Buffer.from(bytes).toString();
+      if (key === 'racy') {
+        state.isDeadlocked ||= state.isBusy;
+        state.isBusy = true;
+        timers.after(5, () => {
+          state.isBusy = false;
+          if (!state.isDeadlocked) network.send(from, Buffer.from('ok'));
+        });
+        return;
+      }
+      const answer = FIXED[key] ?? (isRestart ? answerOf({ ...state, key }) : 'ok');
       if (answer) network.send(from, Buffer.from(answer));
     });
   },
