@@ -74,6 +74,25 @@ test.each(['taken', 'held'])(
   },
 );
 
+test('the retries are judged, if the cluster starts too slowly for the later schedule', async () => {
+  const expected = { code: 2, doubt: expect.stringContaining('the same checker failed') };
+  expect(await replay('starts very slowly, and keeps the bug', {}, 'unhealed.json')).toEqual(expected);
+});
+
+test('a request after the healing does not count if its client never sent it', async () => {
+  expect(await replay('never answers', { operations: [ping(15), ping(31)] })).toEqual(HANGS);
+});
+
+test('a failure does not count if the delay alone causes it', async () => {
+  const operations = [ping(0), { ...ping(30), value: 'duplicate' }];
+  expect(await replay('starts slowly', { operations, untilMs: 40 }, 'unhealed.json')).toEqual(REPAIRED);
+});
+
+test('the loser of a race may be refused forever, although it wins without the race', async () => {
+  const operations = [30, 80].map((amount, client) => ({ ...ping(10 + client), client, value: `withdraw ${amount}` }));
+  expect(await replay('starts slowly', { operations, faults: [], untilMs: 200 }, 'unhealed.json')).toEqual(REPAIRED);
+});
+
 test('a race that has become a deadlock is not repaired', async () => {
   const racing = (secondMs: number) => ({
     faults: [],

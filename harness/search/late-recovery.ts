@@ -11,14 +11,20 @@ import { TOLERANCES } from '../runner/bug/symptom.ts';
 import type { Trying } from '../runner/run-options.ts';
 import { hasShortRecovery } from '../runner/verdict/judge.ts';
 import { calmPlan, endingsIn } from './calm-run.ts';
-import { attempt, changed, type Retries, type Retry, retry } from './retries.ts';
+import { type Attempt, attempt, changed, type Retried, type Retries, type Retry, retry } from './retries.ts';
 import { settingsOf } from './variations.ts';
 
 export interface LateRecovery {
-  /** A schedule whose last requests come later, so that they can show the failure. */
+  /** A schedule whose last requests come later, and show the failure. */
   readonly postponed: ReproductionPlan | undefined;
   /** Why the runs that pass do not show a repair. */
   readonly doubt: string | undefined;
+}
+
+/** The requests from `fromMs` on come later. */
+interface Delay {
+  readonly fromMs: number;
+  readonly delayMs: number;
 }
 
 /** Less than half of the time for recovery, so that the recovery stays short in a reproduction of the postponed run. */
@@ -40,18 +46,18 @@ export async function tryLateRecovery(
 /** The requests after a healing must be served: each retry must get an answer, and one must succeed. */
 async function afterShortRecovery(plan: ReproductionPlan, trying: Trying): Promise<LateRecovery | undefined> {
   if (!hasShortRecovery(plan)) return undefined;
-  const { failure, healAtMs = 0, untilMs } = plan.reproduction;
+  const { healAtMs = 0, untilMs } = plan.reproduction;
   const exact = await attempt(askingLiveness(plan), trying);
   if (failureOf(exact.checkers, 'liveness') === undefined) return undefined;
   const unserved = endingsIn(exact.history, plan.reproduction)
     .filter(({ type, sentMs = healAtMs }) => type !== 'ok' && sentMs >= healAtMs)
     .map(({ operation }) => operation);
   const delayMs = Math.floor((healAtMs + plan.recoverySeconds * 1_000 - untilMs) * DELAY_SHARE);
-  const postponed = postpone(plan, { fromMs: healAtMs, delayMs });
-  const { checkers, retries } = await retry(plan, unserved, trying);
+  const postponed = await failingLater(plan, { fromMs: healAtMs, delayMs }, trying);
+  const retried = await retry(plan, unserved, trying);
   // A repeated write can mislead a checker, so this is no proof.
-  if (failureOf(checkers, failure.checker) !== undefined) return { postponed, doubt: MAY_STILL_FAIL };
-  const isServed = hasSuccess(retries) && retries.every(({ own }) => own.isAnswered);
+  if (failsChecker(plan, retried)) return { postponed, doubt: MAY_STILL_FAIL };
+  const isServed = hasSuccess(retried.retries) && retried.retries.every(({ own }) => own.isAnswered);
   return { postponed, doubt: isServed ? undefined : hangText(plan) };
 }
 
@@ -61,54 +67,74 @@ async function withoutRecovery(
   history: readonly Op[],
   trying: Trying,
 ): Promise<LateRecovery | undefined> {
-  const { operations, healAtMs = Number.POSITIVE_INFINITY } = plan.reproduction;
-  if (operations.some(({ atMs }) => atMs >= healAtMs)) return undefined;
-  const unserved = endingsIn(history, plan.reproduction)
+  const { faults, untilMs, healAtMs = Number.POSITIVE_INFINITY } = plan.reproduction;
+  const endings = endingsIn(history, plan.reproduction);
+  if (endings.some(({ type, sentMs = 0 }) => type === 'ok' && sentMs >= healAtMs)) return undefined;
+  const unserved = endings
     .filter(({ type }) => type !== 'ok')
     .slice(-MOST_RETRIED)
     .map(({ operation }) => operation);
   if (unserved.length === 0) return undefined;
+  const fromMs = unserved.find(({ atMs }) => faults.every((fault) => fault.atMs <= atMs))?.atMs;
+  const waitMs = Math.floor(plan.recoverySeconds * 1_000 * DELAY_SHARE);
+  const delay = fromMs === undefined ? undefined : { fromMs, delayMs: untilMs - fromMs + waitMs };
   return {
-    postponed: await failingAfterHealing(plan, unserved, trying),
-    doubt: (await staysUnserved(plan, unserved, trying)) ? hangText(plan) : undefined,
+    postponed: delay && (await failingLater(plan, delay, trying)),
+    doubt: await doubtOfRetries(plan, unserved, trying),
   };
 }
 
-/** Moves the requests after the last fault behind a healing. It counts only with the recorded symptom, because checkers demand more there. */
-async function failingAfterHealing(
+/**
+ * The postponed schedule, if it shows the recorded symptom. Checkers demand more after a healing, so others do not count.
+ * Nor does a failure of the delay alone, as when a duplicate now comes after the cluster has rightly forgotten the original.
+ */
+async function failingLater(
   plan: ReproductionPlan,
-  unserved: readonly ScriptedOperation[],
+  delay: Delay,
   trying: Trying,
 ): Promise<ReproductionPlan | undefined> {
-  const { faults, failure, untilMs } = plan.reproduction;
-  const first = unserved.find(({ atMs }) => faults.every((fault) => fault.atMs <= atMs));
-  if (first === undefined) return undefined;
-  const delayMs = untilMs - first.atMs + Math.floor(plan.recoverySeconds * 1_000 * DELAY_SHARE);
-  const postponed = postpone(plan, { fromMs: first.atMs, delayMs });
-  const { checkers } = await attempt(postponed, trying);
-  return failsAs(checkers, failure, TOLERANCES.sameRule) ? postponed : undefined;
+  const postponed = postpone(plan, delay);
+  if (!showsFailure(plan, await attempt(postponed, trying))) return undefined;
+  const faultless = changed(postponed, { faults: [], messages: [] });
+  return failsChecker(plan, await attempt(faultless, trying)) ? undefined : postponed;
 }
 
 /**
  * These requests may never have been served: a correct cluster refuses a duplicate, and lets a client wait for a lock.
  * So the same retries after a run without faults and races show what can be expected.
  */
-async function staysUnserved(
+async function doubtOfRetries(
   plan: ReproductionPlan,
   unserved: readonly ScriptedOperation[],
   trying: Trying,
-): Promise<boolean> {
-  const { checkers, history, retries } = await retry(askingLiveness(plan), unserved, trying);
-  if (retries.every(({ own }) => own.isOk)) return false;
-  const calm = calmPlan(plan, { readyMs: plan.recoverySeconds * 1_000, gapMs: CALM_GAP_MS });
+): Promise<string | undefined> {
+  const retried = await retry(plan, unserved, trying);
+  const [isFailing, { history, retries }] = [showsFailure(plan, retried), retried];
+  if (!isFailing && retries.every(({ own }) => own.isOk)) return undefined;
+  const calmly = calmPlan(plan, { readyMs: plan.recoverySeconds * 1_000, gapMs: CALM_GAP_MS });
+  const calm = await retry(calmly, unserved, trying);
+  if (isFailing && !failsChecker(plan, calm)) return MAY_STILL_FAIL;
   // Only new clients are compared, because another client may own a lock after the calm run.
-  const expected = (await retry(askingLiveness(calm), unserved, trying)).retries.map(({ others }) => others);
+  const expected = calm.retries.map(({ others }) => others);
   const isSilent = retries.some((one, place) => lacksAnswer(one, expected[place] ?? []));
-  if (isSilent && !hadDamage(history)) return true;
+  if (isSilent && !hadDamage(history)) return hangText(plan);
+  const lacksSuccess =
+    !hasSuccess(retries) && expected.flat().some(({ isOk }) => isOk) && !hasOtherWinner(retried, calm);
+  if (!isSilent && !lacksSuccess) return undefined;
   // A refusal can be right, and so can a node that ends because of damaged files. `liveness` knows when they are.
-  const lacksSuccess = !hasSuccess(retries) && expected.flat().some(({ isOk }) => isOk);
-  return (isSilent || lacksSuccess) && failureOf(checkers, 'liveness') !== undefined;
+  const { checkers } = await retry(askingLiveness(plan), unserved, trying);
+  return failureOf(checkers, 'liveness') === undefined ? undefined : hangText(plan);
 }
+
+/** A request that only the calm run refuses may have used up what the retries need, such as the money in an account. */
+const hasOtherWinner = ({ recorded }: Retried, calm: Retried): boolean =>
+  calm.recorded.some(({ type }, place) => type === 'fail' && recorded[place]?.type !== 'fail');
+
+const showsFailure = ({ reproduction }: ReproductionPlan, { checkers }: Attempt): boolean =>
+  failsAs(checkers, reproduction.failure, TOLERANCES.sameRule);
+
+const failsChecker = ({ reproduction }: ReproductionPlan, { checkers }: Attempt): boolean =>
+  failureOf(checkers, reproduction.failure.checker) !== undefined;
 
 /** The node of the request must answer if all nodes are expected to. Otherwise any node will do. */
 function lacksAnswer({ own, others }: Retries, expected: readonly Retry[]): boolean {
@@ -121,7 +147,7 @@ const hasSuccess = (retries: readonly Retries[]): boolean =>
   retries.some(({ own, others }) => [own, ...others].some(({ isOk }) => isOk));
 
 /** The faults are healed at the latest when the reproduction ends, so that none lasts longer than it did. */
-function postpone(plan: ReproductionPlan, { fromMs, delayMs }: { fromMs: number; delayMs: number }): ReproductionPlan {
+function postpone(plan: ReproductionPlan, { fromMs, delayMs }: Delay): ReproductionPlan {
   const { operations, untilMs, healAtMs = untilMs } = plan.reproduction;
   const later = operations.map((one) => (one.atMs < fromMs ? one : { ...one, atMs: one.atMs + delayMs }));
   const parts = { operations: later, healAtMs, untilMs: untilMs + 2 * delayMs };

@@ -34,6 +34,8 @@ export interface Retry {
 }
 
 export interface Retried extends Attempt {
+  /** The requests of the reproduction itself, in the order of their times. */
+  readonly recorded: readonly Ending[];
   readonly retries: readonly Retries[];
 }
 
@@ -64,14 +66,16 @@ export async function retry(
   const all = [...operations, ...planned.flatMap(({ own, others }) => [own, ...others])];
   const retrying = changed(plan, { operations: all, healAtMs, untilMs: atMs + recoveryMs });
   const run = await attempt(retrying, trying);
-  const endings = new Map(endingsIn(run.history, retrying.reproduction).map((one) => [one.operation, one]));
+  const inOrder = endingsIn(run.history, retrying.reproduction);
+  const endings = new Map(inOrder.map((one) => [one.operation, one]));
   const isRefusal = (ending: Ending | undefined): boolean =>
     ending?.type === 'fail' && ending.tookMs < plan.opTimeoutSeconds * 1_000;
   const retryOf = (operation: ScriptedOperation): Retry => {
     const isOk = endings.get(operation)?.type === 'ok';
     return { contact: operation.contact, isOk, isAnswered: isOk || isRefusal(endings.get(operation)) };
   };
-  return { ...run, retries: planned.map(({ own, others }) => ({ own: retryOf(own), others: others.map(retryOf) })) };
+  const retries = planned.map(({ own, others }) => ({ own: retryOf(own), others: others.map(retryOf) }));
+  return { ...run, recorded: inOrder.slice(0, operations.length), retries };
 }
 
 export async function attempt(plan: ReproductionPlan, trying: Trying): Promise<Attempt> {
@@ -84,10 +88,7 @@ export async function attempt(plan: ReproductionPlan, trying: Trying): Promise<A
 }
 
 /** The recording fits only the unchanged reproduction. */
-export function changed(
-  plan: ReproductionPlan,
-  parts: Pick<Reproduction, 'operations' | 'healAtMs' | 'untilMs'>,
-): ReproductionPlan {
-  const { recording: _, ...reproduction } = plan.reproduction;
-  return { ...plan, concurrency: threadCount(parts), reproduction: { ...reproduction, ...parts } };
+export function changed(plan: ReproductionPlan, parts: Partial<Reproduction>): ReproductionPlan {
+  const { recording: _, ...reproduction } = { ...plan.reproduction, ...parts };
+  return { ...plan, concurrency: threadCount(reproduction), reproduction };
 }

@@ -3,7 +3,7 @@
 import { readFileSync } from 'node:fs';
 import { DidNotHappen, defineTarget, generators as g } from 'consistency-harness';
 
-/** Each returns `ok`, `no` for a refusal, `stale` for the bug, or nothing. A node is ready 300 ms after its start. */
+/** Each returns `ok`, `no` for a refusal, `stale` for the bug, or nothing. A node is ready after 300 ms, and old after 20 s. */
 const ANSWERS = {
   'starts slowly': ({ isReady }) => isReady && 'ok',
   'has another leader': ({ self }) => (self === 'n2' ? 'ok' : 'no'),
@@ -15,6 +15,7 @@ const ANSWERS = {
   'ignores the second key': ({ isReady, key }) => isReady && key !== '2' && 'ok',
   'has a silent node': ({ self }) => self === 'n2' && 'ok',
   'starts slowly, and keeps the bug': ({ isReady }) => isReady && 'stale',
+  'starts very slowly, and keeps the bug': ({ isOld }) => isOld && 'stale',
 };
 /** Whatever has happened, a node refuses the first of these keys, and lets a client wait for the second. */
 const FIXED = { taken: 'no', held: false };
@@ -39,9 +40,12 @@ export default defineTarget({
     const isRestart = Boolean(disk.read('started'));
     disk.write('started', Buffer.from('yes'));
     disk.sync('started', () => {});
-    const state = { self, isReady: false, wasEarly: false, isBusy: false, isDeadlocked: false };
+    const state = { self, isReady: false, wasEarly: false, isBusy: false, isDeadlocked: false, money: 100 };
     timers.after(300, () => {
       state.isReady = true;
+    });
+    timers.after(20_000, () => {
+      state.isOld = true;
     });
     network.receive((from, bytes) => {
       state.wasEarly ||= !state.isReady;
@@ -55,6 +59,18 @@ export default defineTarget({
         });
         return;
       }
+      if (key.startsWith('withdraw ')) {
+        const amount = Number(key.split(' ')[1]);
+        // A large amount overtakes a small one.
+        timers.after(100 - amount, () => {
+          const isCovered = amount <= state.money;
+          if (isCovered) state.money -= amount;
+          network.send(from, Buffer.from(isCovered ? 'ok' : 'no'));
+        });
+        return;
+      }
+      // The workload repeats a request only at once, so a node need not know a duplicate for long.
+      if (key === 'duplicate') return network.send(from, Buffer.from(state.isReady ? 'stale' : 'no'));
       const answer = FIXED[key] ?? (isRestart ? answerOf({ ...state, key }) : 'ok');
       if (answer) network.send(from, Buffer.from(answer));
     });
