@@ -83,6 +83,17 @@ test('a request after the healing does not count if its client never sent it', a
   expect(await replay('never answers', { operations: [ping(15), ping(31)] })).toEqual(HANGS);
 });
 
+test('the success of another client does not make up for such a request', async () => {
+  const operations = [ping(15), ping(31), { ...ping(31), client: 1, contact: 'n2' }];
+  expect(await replay('has a silent node', { operations })).toEqual(HANGS);
+});
+
+test('a race that needs no fault shows later, if the cluster refuses requests at first', async () => {
+  const operations = [0, 1].map((client) => ({ ...ping(10 + client), client, value: 'overlapping' }));
+  const result = await replay('starts slowly', { operations, faults: [] }, 'unhealed.json');
+  expect(result).toEqual({ code: 1, doubt: undefined });
+});
+
 test('a failure does not count if the delay alone causes it', async () => {
   const operations = [ping(0), { ...ping(30), value: 'duplicate' }];
   expect(await replay('starts slowly', { operations, untilMs: 40 }, 'unhealed.json')).toEqual(REPAIRED);

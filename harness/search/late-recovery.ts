@@ -69,13 +69,17 @@ async function withoutRecovery(
 ): Promise<LateRecovery | undefined> {
   const { faults, untilMs, healAtMs = Number.POSITIVE_INFINITY } = plan.reproduction;
   const endings = endingsIn(history, plan.reproduction);
-  if (endings.some(({ type, sentMs = 0 }) => type === 'ok' && sentMs >= healAtMs)) return undefined;
+  const late = endings.filter(({ operation, sentMs = operation.atMs }) => sentMs >= healAtMs).map(({ type }) => type);
+  // `liveness` has judged these requests, unless one of them has not ended.
+  if (late.includes('ok') && !late.includes('open')) return undefined;
   const unserved = endings
     .filter(({ type }) => type !== 'ok')
     .slice(-MOST_RETRIED)
     .map(({ operation }) => operation);
   if (unserved.length === 0) return undefined;
-  const fromMs = unserved.find(({ atMs }) => faults.every((fault) => fault.atMs <= atMs))?.atMs;
+  // Without faults, all requests move together, and keep their races.
+  const moved = faults.length === 0 ? endings.map(({ operation }) => operation) : unserved;
+  const fromMs = moved.find(({ atMs }) => faults.every((fault) => fault.atMs <= atMs))?.atMs;
   const waitMs = Math.floor(plan.recoverySeconds * 1_000 * DELAY_SHARE);
   const delay = fromMs === undefined ? undefined : { fromMs, delayMs: untilMs - fromMs + waitMs };
   return {
@@ -86,7 +90,7 @@ async function withoutRecovery(
 
 /**
  * The postponed schedule, if it shows the recorded symptom. Checkers demand more after a healing, so others do not count.
- * Nor does a failure of the delay alone, as when a duplicate now comes after the cluster has rightly forgotten the original.
+ * Nor does a failure of the new gap alone, as when a duplicate now comes after the cluster has rightly forgotten the original.
  */
 async function failingLater(
   plan: ReproductionPlan,
@@ -95,6 +99,7 @@ async function failingLater(
 ): Promise<ReproductionPlan | undefined> {
   const postponed = postpone(plan, delay);
   if (!showsFailure(plan, await attempt(postponed, trying))) return undefined;
+  if (plan.reproduction.operations.every(({ atMs }) => atMs >= delay.fromMs)) return postponed;
   const faultless = changed(postponed, { faults: [], messages: [] });
   return failsChecker(plan, await attempt(faultless, trying)) ? undefined : postponed;
 }

@@ -59,6 +59,16 @@ export default defineTarget({
         });
         return;
       }
+      if (key === 'overlapping') {
+        if (!state.isReady) return network.send(from, Buffer.from('no'));
+        const answer = state.isBusy ? 'stale' : 'ok';
+        state.isBusy = true;
+        timers.after(5, () => {
+          state.isBusy = false;
+          network.send(from, Buffer.from(answer));
+        });
+        return;
+      }
       if (key.startsWith('withdraw ')) {
         const amount = Number(key.split(' ')[1]);
         // A large amount overtakes a small one.
