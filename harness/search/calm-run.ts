@@ -28,7 +28,7 @@ export function calmPlan(plan: ReproductionPlan, { readyMs, gapMs }: { readyMs: 
   return { ...plan, reproduction: { ...reproduction, ...calm } } satisfies ReproductionPlan;
 }
 
-const inOrder = ({ operations }: Reproduction) => operations.toSorted((a, b) => a.atMs - b.atMs);
+export const inOrder = ({ operations }: Reproduction) => operations.toSorted((a, b) => a.atMs - b.atMs);
 
 export interface Ending {
   readonly operation: ScriptedOperation;

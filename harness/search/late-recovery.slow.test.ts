@@ -94,6 +94,38 @@ test('a race that needs no fault shows later, if the cluster refuses requests at
   expect(result).toEqual({ code: 1, doubt: undefined });
 });
 
+const overlapping = (value: string) => [0, 1].map((client) => ({ ...ping(30 + client), client, value }));
+
+test.each([
+  ['late overlapping', { code: 1, doubt: undefined }],
+  ['late locked overlapping', REPAIRED],
+])(
+  'two requests "%s" race after a very slow start, although the cluster serves a ping at once',
+  async (value, expected) => {
+    const operations = [ping(0), ...overlapping(value)];
+    expect(await replay('starts slowly', { operations, faults: [] }, 'unhealed.json')).toEqual(expected);
+  },
+);
+
+test.each([
+  ['late overlapping', { code: 2, doubt: expect.stringContaining('the same checker failed') }],
+  ['late locked overlapping', REPAIRED],
+])('two requests "%s" race after a very slow restart', async (value, expected) => {
+  const operations = [ping(0), ...overlapping(value)];
+  expect(await replay('starts slowly', { operations }, 'unhealed.json')).toEqual(expected);
+  expect(await replay('starts slowly', { operations })).toEqual(expected);
+});
+
+test('a failure that needs no fault counts if all requests move, because there is no new gap between them', async () => {
+  const operations = [{ ...ping(30), value: 'duplicate' }];
+  expect(await replay('starts slowly', { operations }, 'unhealed.json')).toEqual({ code: 1, doubt: undefined });
+});
+
+test('a fault moves with the write that it loses, if the cluster refuses that write at first', async () => {
+  const operations = [ping(0), { ...ping(3), value: 'late write' }, { ...ping(35), value: 'read' }];
+  expect(await replay('starts slowly', { operations }, 'unhealed.json')).toEqual({ code: 1, doubt: undefined });
+});
+
 test('a failure does not count if the delay alone causes it', async () => {
   const operations = [ping(0), { ...ping(30), value: 'duplicate' }];
   expect(await replay('starts slowly', { operations, untilMs: 40 }, 'unhealed.json')).toEqual(REPAIRED);

@@ -10,15 +10,15 @@ import { failsAs, failureOf } from '../runner/bug/failure.ts';
 import { TOLERANCES } from '../runner/bug/symptom.ts';
 import type { Trying } from '../runner/run-options.ts';
 import { hasShortRecovery } from '../runner/verdict/judge.ts';
-import { calmPlan, endingsIn } from './calm-run.ts';
+import { calmPlan, type Ending, endingsIn, inOrder } from './calm-run.ts';
 import { type Attempt, attempt, changed, type Retried, type Retries, type Retry, retry } from './retries.ts';
-import { settingsOf } from './variations.ts';
+import { settingsOf, startingLater } from './variations.ts';
 
 export interface LateRecovery {
-  /** A schedule whose last requests come later, and show the failure. */
-  readonly postponed: ReproductionPlan | undefined;
+  /** A schedule whose requests come later, and show the failure. */
+  readonly postponed?: ReproductionPlan;
   /** Why the runs that pass do not show a repair. */
-  readonly doubt: string | undefined;
+  readonly doubt?: string | undefined;
 }
 
 /** The requests from `fromMs` on come later. */
@@ -34,13 +34,18 @@ const MOST_RETRIED = 10;
 /** Longer than a slow request. */
 const CALM_GAP_MS = 2_000;
 
-/** `history` is that of the exact schedule. Undefined if `liveness` has judged the run, or if all requests were served. */
+/** `history` is that of the exact schedule. Undefined if nothing is left to try or to doubt. */
 export async function tryLateRecovery(
   plan: ReproductionPlan,
   history: readonly Op[],
   trying: Trying,
 ): Promise<LateRecovery | undefined> {
-  return (await afterShortRecovery(plan, trying)) ?? withoutRecovery(plan, history, trying);
+  const endings = endingsIn(history, plan.reproduction);
+  const late = (await afterShortRecovery(plan, trying)) ?? (await withoutRecovery(plan, endings, trying));
+  if (late?.postponed !== undefined || endings.every(({ type }) => type === 'ok')) return late;
+  // The cluster may only start more slowly. All events move together, so there is no new gap that needs a control run.
+  const postponed = changed(startingLater(plan, plan.recoverySeconds * 1_000), {});
+  return showsFailure(plan, await attempt(postponed, trying)) ? { ...late, postponed } : late;
 }
 
 /** The requests after a healing must be served: each retry must get an answer, and one must succeed. */
@@ -53,22 +58,22 @@ async function afterShortRecovery(plan: ReproductionPlan, trying: Trying): Promi
     .filter(({ type, sentMs = healAtMs }) => type !== 'ok' && sentMs >= healAtMs)
     .map(({ operation }) => operation);
   const delayMs = Math.floor((healAtMs + plan.recoverySeconds * 1_000 - untilMs) * DELAY_SHARE);
-  const postponed = await failingLater(plan, { fromMs: healAtMs, delayMs }, trying);
+  const later = await failingLater(plan, { fromMs: healAtMs, delayMs }, trying);
+  if (later?.doubt !== undefined) return later;
   const retried = await retry(plan, unserved, trying);
   // A repeated write can mislead a checker, so this is no proof.
-  if (failsChecker(plan, retried)) return { postponed, doubt: MAY_STILL_FAIL };
+  if (failsChecker(plan, retried)) return { ...later, doubt: MAY_STILL_FAIL };
   const isServed = hasSuccess(retried.retries) && retried.retries.every(({ own }) => own.isAnswered);
-  return { postponed, doubt: isServed ? undefined : hangText(plan) };
+  return { ...later, doubt: isServed ? undefined : hangText(plan) };
 }
 
 /** Shrinking removes the healing and the requests after it, if the failure does not need them. */
 async function withoutRecovery(
   plan: ReproductionPlan,
-  history: readonly Op[],
+  endings: readonly Ending[],
   trying: Trying,
 ): Promise<LateRecovery | undefined> {
   const { faults, untilMs, healAtMs = Number.POSITIVE_INFINITY } = plan.reproduction;
-  const endings = endingsIn(history, plan.reproduction);
   const late = endings.filter(({ operation, sentMs = operation.atMs }) => sentMs >= healAtMs).map(({ type }) => type);
   // `liveness` has judged these requests, unless one of them has not ended.
   if (late.includes('ok') && !late.includes('open')) return undefined;
@@ -77,31 +82,33 @@ async function withoutRecovery(
     .slice(-MOST_RETRIED)
     .map(({ operation }) => operation);
   if (unserved.length === 0) return undefined;
-  // Without faults, all requests move together, and keep their races.
-  const moved = faults.length === 0 ? endings.map(({ operation }) => operation) : unserved;
-  const fromMs = moved.find(({ atMs }) => faults.every((fault) => fault.atMs <= atMs))?.atMs;
+  const fromMs = unserved.find(({ atMs }) => faults.every((fault) => fault.atMs <= atMs))?.atMs;
   const waitMs = Math.floor(plan.recoverySeconds * 1_000 * DELAY_SHARE);
   const delay = fromMs === undefined ? undefined : { fromMs, delayMs: untilMs - fromMs + waitMs };
-  return {
-    postponed: delay && (await failingLater(plan, delay, trying)),
-    doubt: await doubtOfRetries(plan, unserved, trying),
-  };
+  const later = delay && (await failingLater(plan, delay, trying));
+  return { ...later, doubt: later?.doubt ?? (await doubtOfRetries(plan, unserved, trying)) };
 }
 
 /**
- * The postponed schedule, if it shows the recorded symptom. Checkers demand more after a healing, so others do not count.
- * Nor does a failure of the new gap alone, as when a duplicate now comes after the cluster has rightly forgotten the original.
+ * Sends the last requests after `soon`, and then after the whole time for recovery. Only the recorded symptom counts, because
+ * checkers demand more after a healing. Nor does a failure of the new gap alone count, as when a duplicate now comes after
+ * the cluster has rightly forgotten the original.
  */
-async function failingLater(
-  plan: ReproductionPlan,
-  delay: Delay,
-  trying: Trying,
-): Promise<ReproductionPlan | undefined> {
-  const postponed = postpone(plan, delay);
-  if (!showsFailure(plan, await attempt(postponed, trying))) return undefined;
-  if (plan.reproduction.operations.every(({ atMs }) => atMs >= delay.fromMs)) return postponed;
-  const faultless = changed(postponed, { faults: [], messages: [] });
-  return failsChecker(plan, await attempt(faultless, trying)) ? undefined : postponed;
+async function failingLater(plan: ReproductionPlan, soon: Delay, trying: Trying): Promise<LateRecovery | undefined> {
+  const { fromMs } = soon;
+  const whole = { fromMs, delayMs: plan.reproduction.untilMs - fromMs + plan.recoverySeconds * 1_000 };
+  const hasGap = plan.reproduction.operations.some(({ atMs }) => atMs < fromMs);
+  const passes = async (control: ReproductionPlan): Promise<boolean> =>
+    !failsChecker(plan, await attempt(control, trying));
+  for (const delay of [soon, whole]) {
+    const postponed = postpone(plan, delay);
+    if (!showsFailure(plan, await attempt(postponed, trying))) continue;
+    const faultless = changed(postponed, { faults: [], messages: [] });
+    if (!hasGap || (await passes(faultless))) return delay === soon ? { postponed } : { doubt: MAY_STILL_FAIL };
+    // Requests that no longer race can leave another state, so this is no proof.
+    if (await passes(withoutRaces(faultless, fromMs))) return { doubt: MAY_STILL_FAIL };
+  }
+  return undefined;
 }
 
 /**
@@ -157,6 +164,16 @@ function postpone(plan: ReproductionPlan, { fromMs, delayMs }: Delay): Reproduct
   const later = operations.map((one) => (one.atMs < fromMs ? one : { ...one, atMs: one.atMs + delayMs }));
   const parts = { operations: later, healAtMs, untilMs: untilMs + 2 * delayMs };
   return changed({ ...plan, settings: settingsOf(plan) }, parts);
+}
+
+/** The requests from `fromMs` on come one after the other. */
+function withoutRaces(plan: ReproductionPlan, fromMs: number): ReproductionPlan {
+  let addedMs = 0;
+  const operations = inOrder(plan.reproduction).map((one) => {
+    if (one.atMs >= fromMs) addedMs += CALM_GAP_MS;
+    return { ...one, atMs: one.atMs + addedMs };
+  });
+  return changed(plan, { operations, untilMs: plan.reproduction.untilMs + addedMs });
 }
 
 function askingLiveness({ reproduction, ...plan }: ReproductionPlan): ReproductionPlan {

@@ -38,6 +38,7 @@ export default defineTarget({
   ],
   start({ self, disk, network, timers }) {
     const isRestart = Boolean(disk.read('started'));
+    const hasLostWrite = isRestart && Buffer.from(disk.read('started')).toString() === 'written';
     disk.write('started', Buffer.from('yes'));
     disk.sync('started', () => {});
     const state = { self, isReady: false, wasEarly: false, isBusy: false, isDeadlocked: false, money: 100 };
@@ -59,9 +60,15 @@ export default defineTarget({
         });
         return;
       }
-      if (key === 'overlapping') {
+      if (key.startsWith('late ') && !state.isOld) return network.send(from, Buffer.from('no'));
+      if (key === 'late write') {
+        disk.write('started', Buffer.from('written'));
+        return disk.sync('started', () => network.send(from, Buffer.from('ok')));
+      }
+      if (key === 'read') return network.send(from, Buffer.from(hasLostWrite ? 'stale' : 'ok'));
+      if (key.endsWith('overlapping')) {
         if (!state.isReady) return network.send(from, Buffer.from('no'));
-        const answer = state.isBusy ? 'stale' : 'ok';
+        const answer = state.isBusy && !key.includes('locked') ? 'stale' : 'ok';
         state.isBusy = true;
         timers.after(5, () => {
           state.isBusy = false;
