@@ -18,6 +18,8 @@ import {
 const START_MS = 1_000;
 /** A reproduction that was hardly shrunk gets smaller gaps. */
 const LONGEST_MS = 30_000;
+/** Longer than a slow request. */
+export const CALM_GAP_MS = 2_000;
 
 export function calmPlan(plan: ReproductionPlan, { readyMs, gapMs }: { readyMs: number; gapMs: number }) {
   const { reproduction, opTimeoutSeconds } = plan;

@@ -116,15 +116,28 @@ test.each([
   expect(await replay('starts slowly', { operations })).toEqual(expected);
 });
 
-test('a failure that needs no fault counts if all requests move, because there is no new gap between them', async () => {
+test('a failure that needs neither a fault nor a race may be the bug, if the cluster has refused all requests before', async () => {
   const operations = [{ ...ping(30), value: 'duplicate' }];
-  expect(await replay('starts slowly', { operations }, 'unhealed.json')).toEqual({ code: 1, doubt: undefined });
+  const doubt = expect.stringContaining('the same checker failed');
+  expect(await replay('starts slowly', { operations }, 'unhealed.json')).toEqual({ code: 2, doubt });
 });
 
-test('a fault moves with the write that it loses, if the cluster refuses that write at first', async () => {
-  const operations = [ping(0), { ...ping(3), value: 'late write' }, { ...ping(35), value: 'read' }];
-  expect(await replay('starts slowly', { operations }, 'unhealed.json')).toEqual({ code: 1, doubt: undefined });
+test('it is not the bug if the cluster has only refused the loser of a race, whose deadline is now past', async () => {
+  expect(await replay('starts slowly', { operations: overlapping('seat'), faults: [] }, 'unhealed.json')).toEqual(
+    REPAIRED,
+  );
 });
+
+test.each([
+  ['read', { code: 1, doubt: undefined }],
+  ['late read', { code: 2, doubt: expect.stringContaining('the same checker failed') }],
+])(
+  'a fault moves with the write that it loses, if the cluster refuses that write at first: %s',
+  async (value, expected) => {
+    const operations = [ping(0), { ...ping(3), value: 'late write' }, { ...ping(35), value }];
+    expect(await replay('starts slowly', { operations }, 'unhealed.json')).toEqual(expected);
+  },
+);
 
 test('a failure does not count if the delay alone causes it', async () => {
   const operations = [ping(0), { ...ping(30), value: 'duplicate' }];

@@ -6,50 +6,50 @@ import { hadDamage } from '../../checkers/nemesis.ts';
 import type { Op } from '../../histories/op.ts';
 import type { ReproductionPlan } from '../plan/plan.ts';
 import type { ScriptedOperation } from '../plan/reproduction/reproduction.ts';
-import { failsAs, failureOf } from '../runner/bug/failure.ts';
-import { TOLERANCES } from '../runner/bug/symptom.ts';
+import { failureOf } from '../runner/bug/failure.ts';
 import type { Trying } from '../runner/run-options.ts';
 import { hasShortRecovery } from '../runner/verdict/judge.ts';
-import { calmPlan, type Ending, endingsIn, inOrder } from './calm-run.ts';
-import { type Attempt, attempt, changed, type Retried, type Retries, type Retry, retry } from './retries.ts';
-import { settingsOf, startingLater } from './variations.ts';
-
-export interface LateRecovery {
-  /** A schedule whose requests come later, and show the failure. */
-  readonly postponed?: ReproductionPlan;
-  /** Why the runs that pass do not show a repair. */
-  readonly doubt?: string | undefined;
-}
-
-/** The requests from `fromMs` on come later. */
-interface Delay {
-  readonly fromMs: number;
-  readonly delayMs: number;
-}
+import { CALM_GAP_MS, calmPlan, endingsIn } from './calm-run.ts';
+import { failingLater, judgeLater, MAY_STILL_FAIL, type Postponed, type Schedule, startingLater } from './postponed.ts';
+import { attempt, failsChecker, type Retried, type Retries, type Retry, retry, showsFailure } from './retries.ts';
 
 /** Less than half of the time for recovery, so that the recovery stays short in a reproduction of the postponed run. */
 const DELAY_SHARE = 0.45;
 /** A reproduction ends soon after its failure, so its last requests are those that show it. */
 const MOST_RETRIED = 10;
-/** Longer than a slow request. */
-const CALM_GAP_MS = 2_000;
 
 /** `history` is that of the exact schedule. Undefined if nothing is left to try or to doubt. */
 export async function tryLateRecovery(
   plan: ReproductionPlan,
   history: readonly Op[],
   trying: Trying,
-): Promise<LateRecovery | undefined> {
-  const endings = endingsIn(history, plan.reproduction);
-  const late = (await afterShortRecovery(plan, trying)) ?? (await withoutRecovery(plan, endings, trying));
-  if (late?.postponed !== undefined || endings.every(({ type }) => type === 'ok')) return late;
-  // The cluster may only start more slowly. All events move together, so there is no new gap that needs a control run.
-  const postponed = changed(startingLater(plan, plan.recoverySeconds * 1_000), {});
-  return showsFailure(plan, await attempt(postponed, trying)) ? { ...late, postponed } : late;
+): Promise<Postponed | undefined> {
+  const exact = { plan, endings: endingsIn(history, plan.reproduction) };
+  const late = await afterLastFault(exact, trying);
+  if (late?.postponed !== undefined) return late;
+  const slow = await afterSlowStart(exact, trying);
+  return slow === undefined ? late : { ...slow, doubt: late?.doubt ?? slow.doubt };
+}
+
+const afterLastFault = async (schedule: Schedule, trying: Trying): Promise<Postponed | undefined> =>
+  (await afterShortRecovery(schedule, trying)) ?? withoutRecovery(schedule, trying);
+
+/** The faults move with the requests, because a fault cannot lose a write that the cluster has refused. */
+async function afterSlowStart(exact: Schedule, trying: Trying): Promise<Postponed | undefined> {
+  if (exact.endings.every(({ type }) => type === 'ok')) return undefined;
+  const plan = startingLater(exact.plan);
+  const run = await attempt(plan, trying);
+  const found = await judgeLater(exact, { plan, fromMs: 0, run }, trying);
+  if (found !== undefined) return found;
+  // A cluster that starts slowly also restarts slowly.
+  const endings = endingsIn(run.history, plan.reproduction);
+  const hasHelped = endings.some(({ type }, place) => type === 'ok' && exact.endings[place]?.type !== 'ok');
+  return hasHelped ? afterLastFault({ plan, endings }, trying) : undefined;
 }
 
 /** The requests after a healing must be served: each retry must get an answer, and one must succeed. */
-async function afterShortRecovery(plan: ReproductionPlan, trying: Trying): Promise<LateRecovery | undefined> {
+async function afterShortRecovery(schedule: Schedule, trying: Trying): Promise<Postponed | undefined> {
+  const { plan } = schedule;
   if (!hasShortRecovery(plan)) return undefined;
   const { healAtMs = 0, untilMs } = plan.reproduction;
   const exact = await attempt(askingLiveness(plan), trying);
@@ -58,7 +58,7 @@ async function afterShortRecovery(plan: ReproductionPlan, trying: Trying): Promi
     .filter(({ type, sentMs = healAtMs }) => type !== 'ok' && sentMs >= healAtMs)
     .map(({ operation }) => operation);
   const delayMs = Math.floor((healAtMs + plan.recoverySeconds * 1_000 - untilMs) * DELAY_SHARE);
-  const later = await failingLater(plan, { fromMs: healAtMs, delayMs }, trying);
+  const later = await failingLater(schedule, { fromMs: healAtMs, delayMs }, trying);
   if (later?.doubt !== undefined) return later;
   const retried = await retry(plan, unserved, trying);
   // A repeated write can mislead a checker, so this is no proof.
@@ -68,11 +68,8 @@ async function afterShortRecovery(plan: ReproductionPlan, trying: Trying): Promi
 }
 
 /** Shrinking removes the healing and the requests after it, if the failure does not need them. */
-async function withoutRecovery(
-  plan: ReproductionPlan,
-  endings: readonly Ending[],
-  trying: Trying,
-): Promise<LateRecovery | undefined> {
+async function withoutRecovery(schedule: Schedule, trying: Trying): Promise<Postponed | undefined> {
+  const { plan, endings } = schedule;
   const { faults, untilMs, healAtMs = Number.POSITIVE_INFINITY } = plan.reproduction;
   const late = endings.filter(({ operation, sentMs = operation.atMs }) => sentMs >= healAtMs).map(({ type }) => type);
   // `liveness` has judged these requests, unless one of them has not ended.
@@ -85,30 +82,8 @@ async function withoutRecovery(
   const fromMs = unserved.find(({ atMs }) => faults.every((fault) => fault.atMs <= atMs))?.atMs;
   const waitMs = Math.floor(plan.recoverySeconds * 1_000 * DELAY_SHARE);
   const delay = fromMs === undefined ? undefined : { fromMs, delayMs: untilMs - fromMs + waitMs };
-  const later = delay && (await failingLater(plan, delay, trying));
+  const later = delay && (await failingLater(schedule, delay, trying));
   return { ...later, doubt: later?.doubt ?? (await doubtOfRetries(plan, unserved, trying)) };
-}
-
-/**
- * Sends the last requests after `soon`, and then after the whole time for recovery. Only the recorded symptom counts, because
- * checkers demand more after a healing. Nor does a failure of the new gap alone count, as when a duplicate now comes after
- * the cluster has rightly forgotten the original.
- */
-async function failingLater(plan: ReproductionPlan, soon: Delay, trying: Trying): Promise<LateRecovery | undefined> {
-  const { fromMs } = soon;
-  const whole = { fromMs, delayMs: plan.reproduction.untilMs - fromMs + plan.recoverySeconds * 1_000 };
-  const hasGap = plan.reproduction.operations.some(({ atMs }) => atMs < fromMs);
-  const passes = async (control: ReproductionPlan): Promise<boolean> =>
-    !failsChecker(plan, await attempt(control, trying));
-  for (const delay of [soon, whole]) {
-    const postponed = postpone(plan, delay);
-    if (!showsFailure(plan, await attempt(postponed, trying))) continue;
-    const faultless = changed(postponed, { faults: [], messages: [] });
-    if (!hasGap || (await passes(faultless))) return delay === soon ? { postponed } : { doubt: MAY_STILL_FAIL };
-    // Requests that no longer race can leave another state, so this is no proof.
-    if (await passes(withoutRaces(faultless, fromMs))) return { doubt: MAY_STILL_FAIL };
-  }
-  return undefined;
 }
 
 /**
@@ -142,12 +117,6 @@ async function doubtOfRetries(
 const hasOtherWinner = ({ recorded }: Retried, calm: Retried): boolean =>
   calm.recorded.some(({ type }, place) => type === 'fail' && recorded[place]?.type !== 'fail');
 
-const showsFailure = ({ reproduction }: ReproductionPlan, { checkers }: Attempt): boolean =>
-  failsAs(checkers, reproduction.failure, TOLERANCES.sameRule);
-
-const failsChecker = ({ reproduction }: ReproductionPlan, { checkers }: Attempt): boolean =>
-  failureOf(checkers, reproduction.failure.checker) !== undefined;
-
 /** The node of the request must answer if all nodes are expected to. Otherwise any node will do. */
 function lacksAnswer({ own, others }: Retries, expected: readonly Retry[]): boolean {
   const isAnswered = (one: Retry): boolean => one.isAnswered;
@@ -158,32 +127,10 @@ function lacksAnswer({ own, others }: Retries, expected: readonly Retry[]): bool
 const hasSuccess = (retries: readonly Retries[]): boolean =>
   retries.some(({ own, others }) => [own, ...others].some(({ isOk }) => isOk));
 
-/** The faults are healed at the latest when the reproduction ends, so that none lasts longer than it did. */
-function postpone(plan: ReproductionPlan, { fromMs, delayMs }: Delay): ReproductionPlan {
-  const { operations, untilMs, healAtMs = untilMs } = plan.reproduction;
-  const later = operations.map((one) => (one.atMs < fromMs ? one : { ...one, atMs: one.atMs + delayMs }));
-  const parts = { operations: later, healAtMs, untilMs: untilMs + 2 * delayMs };
-  return changed({ ...plan, settings: settingsOf(plan) }, parts);
-}
-
-/** The requests from `fromMs` on come one after the other. */
-function withoutRaces(plan: ReproductionPlan, fromMs: number): ReproductionPlan {
-  let addedMs = 0;
-  const operations = inOrder(plan.reproduction).map((one) => {
-    if (one.atMs >= fromMs) addedMs += CALM_GAP_MS;
-    return { ...one, atMs: one.atMs + addedMs };
-  });
-  return changed(plan, { operations, untilMs: plan.reproduction.untilMs + addedMs });
-}
-
 function askingLiveness({ reproduction, ...plan }: ReproductionPlan): ReproductionPlan {
   return { ...plan, reproduction: { ...reproduction, failure: { ...reproduction.failure, checker: 'liveness' } } };
 }
 
 const hangText = ({ recoverySeconds }: ReproductionPlan): string =>
   `The cluster no longer recovers: a client was not served even ${recoverySeconds} s after the recorded events, with all faults healed. ` +
-  'So the run does not show whether the failure is repaired.';
-
-const MAY_STILL_FAIL =
-  'The cluster did not serve the last requests at their recorded times, and the same checker failed when they were retried. ' +
   'So the run does not show whether the failure is repaired.';

@@ -28,7 +28,7 @@ import { tryRun } from '../runner/run.ts';
 import type { Trying } from '../runner/run-options.ts';
 import { withAnyVictim } from '../runner/verdict/missed-leader.ts';
 import { type AllOrders, refusalDoubt, tryAllOrders } from './all-orders.ts';
-import { calmPlan, type Ending, endingsIn, suspects, tookEffect } from './calm-run.ts';
+import { CALM_GAP_MS, calmPlan, type Ending, endingsIn, suspects, tookEffect } from './calm-run.ts';
 import { outcomeOrThrow, runMany } from './engine.ts';
 import {
   canShowRepair,
@@ -91,7 +91,7 @@ const RUNS_PER_PASS = 3;
 /** The original test is shortened to this many operations. */
 const MOST_OPERATIONS = { program: 2_000, service: 300 };
 /** The distances between the operations of calm runs: shorter than a lease, and longer than a slow request. */
-const CALM_GAPS_MS = [50, 2_000];
+const CALM_GAPS_MS = [50, CALM_GAP_MS];
 /** A correct cluster may refuse all requests until it has its first leader. */
 const FIRST_ELECTION_MS = 10_000;
 

@@ -5,6 +5,8 @@
 import type { Op } from '../../histories/op.ts';
 import type { ReproductionPlan } from '../plan/plan.ts';
 import { type Reproduction, type ScriptedOperation, threadCount } from '../plan/reproduction/reproduction.ts';
+import { failsAs, failureOf } from '../runner/bug/failure.ts';
+import { TOLERANCES } from '../runner/bug/symptom.ts';
 import { contactsOf } from '../runner/clients/contacts.ts';
 import type { Verdicts } from '../runner/result.ts';
 import { tryRun } from '../runner/run.ts';
@@ -86,6 +88,12 @@ export async function attempt(plan: ReproductionPlan, trying: Trying): Promise<A
   const result = await tryRun(plan, trying, { isTrial: true, judging: checkingOptions(plan), onHistory });
   return { checkers: result?.checkers ?? {}, history };
 }
+
+export const showsFailure = ({ reproduction }: ReproductionPlan, { checkers }: Attempt): boolean =>
+  failsAs(checkers, reproduction.failure, TOLERANCES.sameRule);
+
+export const failsChecker = ({ reproduction }: ReproductionPlan, { checkers }: Attempt): boolean =>
+  failureOf(checkers, reproduction.failure.checker) !== undefined;
 
 /** The recording fits only the unchanged reproduction. */
 export function changed(plan: ReproductionPlan, parts: Partial<Reproduction>): ReproductionPlan {

@@ -109,17 +109,6 @@ export function variationOf(
   };
 }
 
-/** The same schedule, for a cluster that first has `delayMs` to start. */
-export function startingLater(plan: ReproductionPlan, delayMs: number): ReproductionPlan {
-  const { healAtMs, untilMs } = plan.reproduction;
-  const moved = withTimes({ ...plan.reproduction, healAtMs: undefined }, { operationMs: 0 }, (times) =>
-    times.map((time) => time + delayMs),
-  );
-  const ending = { healAtMs: healAtMs === undefined ? undefined : healAtMs + delayMs, untilMs: untilMs + delayMs };
-  const timeLimitSeconds = plan.timeLimitSeconds + delayMs / 1000;
-  return { ...plan, settings: settingsOf(plan), timeLimitSeconds, reproduction: { ...moved, ...ending } };
-}
-
 /** A lock in one instance of a service hides a race between its requests, but not between those of two instances. */
 function withOtherContacts(plan: ReproductionPlan, target: Target, random: Random): Reproduction['operations'] {
   const { operations, nodes } = plan.reproduction;
@@ -145,7 +134,7 @@ const rounded = (ms: number): number => Math.max(0, Math.round(ms * 1000) / 1000
  */
 function withTimes(
   reproduction: Reproduction,
-  { operationMs }: Pick<Pace, 'operationMs'>,
+  { operationMs }: Pace,
   move: (times: readonly number[]) => readonly number[],
 ): Reproduction {
   const { operations, faults, messages, choices, healAtMs, untilMs } = reproduction;

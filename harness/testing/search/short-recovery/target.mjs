@@ -65,7 +65,7 @@ export default defineTarget({
         disk.write('started', Buffer.from('written'));
         return disk.sync('started', () => network.send(from, Buffer.from('ok')));
       }
-      if (key === 'read') return network.send(from, Buffer.from(hasLostWrite ? 'stale' : 'ok'));
+      if (key.endsWith('read')) return network.send(from, Buffer.from(hasLostWrite ? 'stale' : 'ok'));
       if (key.endsWith('overlapping')) {
         if (!state.isReady) return network.send(from, Buffer.from('no'));
         const answer = state.isBusy && !key.includes('locked') ? 'stale' : 'ok';
@@ -75,6 +75,12 @@ export default defineTarget({
           network.send(from, Buffer.from(answer));
         });
         return;
+      }
+      // A seat is held until a deadline in the request, which is past on an old node. The workload never sends such a request.
+      if (key === 'seat') {
+        const answer = state.isOld ? 'stale' : state.isHeld ? 'no' : 'ok';
+        state.isHeld = true;
+        return network.send(from, Buffer.from(answer));
       }
       if (key.startsWith('withdraw ')) {
         const amount = Number(key.split(' ')[1]);
