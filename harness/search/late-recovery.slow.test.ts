@@ -22,12 +22,13 @@ async function replay(behaviour: string, parts = {}, name = 'short.json') {
 }
 
 const REPAIRED = { code: 0, doubt: undefined };
+const MAY_FAIL = { code: 2, doubt: expect.stringContaining('the same checker failed') };
 const HANGS = { code: 2, doubt: expect.stringContaining('no longer recovers') };
 
 test.each([
   ['starts slowly', REPAIRED],
   ['has a short lease', REPAIRED],
-  ['starts slowly, and keeps the bug', { code: 1, doubt: undefined }],
+  ['starts slowly, and keeps the bug', MAY_FAIL],
   ['never answers', HANGS],
   ['refuses everything', HANGS],
   ['hangs after an early request', HANGS],
@@ -41,8 +42,7 @@ test('a cluster may serve through a node that no recorded client contacts', asyn
 });
 
 test('the answer of such a node is judged', async () => {
-  const doubt = expect.stringContaining('the same checker failed');
-  expect(await replay('has another leader, and keeps the bug', { operations: [ping(30)] })).toEqual({ code: 2, doubt });
+  expect(await replay('has another leader, and keeps the bug', { operations: [ping(30)] })).toEqual(MAY_FAIL);
 });
 
 test('each request of a client is retried', async () => {
@@ -57,7 +57,7 @@ test('a request counts that was due before the healing, and had to wait for its 
 test.each([
   ['starts slowly', REPAIRED],
   ['has another leader', REPAIRED],
-  ['starts slowly, and keeps the bug', { code: 1, doubt: undefined }],
+  ['starts slowly, and keeps the bug', MAY_FAIL],
   ['never answers', HANGS],
   ['refuses everything', HANGS],
   ['hangs after an early request', HANGS],
@@ -74,9 +74,8 @@ test.each(['taken', 'held'])(
   },
 );
 
-test('the retries are judged, if the cluster starts too slowly for the later schedule', async () => {
-  const expected = { code: 2, doubt: expect.stringContaining('the same checker failed') };
-  expect(await replay('starts very slowly, and keeps the bug', {}, 'unhealed.json')).toEqual(expected);
+test('a cluster may need most of the time for recovery before it shows the bug', async () => {
+  expect(await replay('starts very slowly, and keeps the bug', {}, 'unhealed.json')).toEqual(MAY_FAIL);
 });
 
 test('a request after the healing does not count if its client never sent it', async () => {
@@ -91,13 +90,13 @@ test('the success of another client does not make up for such a request', async 
 test('a race that needs no fault shows later, if the cluster refuses requests at first', async () => {
   const operations = [0, 1].map((client) => ({ ...ping(10 + client), client, value: 'overlapping' }));
   const result = await replay('starts slowly', { operations, faults: [] }, 'unhealed.json');
-  expect(result).toEqual({ code: 1, doubt: undefined });
+  expect(result).toEqual(MAY_FAIL);
 });
 
 const overlapping = (value: string) => [0, 1].map((client) => ({ ...ping(30 + client), client, value }));
 
 test.each([
-  ['late overlapping', { code: 1, doubt: undefined }],
+  ['late overlapping', MAY_FAIL],
   ['late locked overlapping', REPAIRED],
 ])(
   'two requests "%s" race after a very slow start, although the cluster serves a ping at once',
@@ -108,7 +107,7 @@ test.each([
 );
 
 test.each([
-  ['late overlapping', { code: 2, doubt: expect.stringContaining('the same checker failed') }],
+  ['late overlapping', MAY_FAIL],
   ['late locked overlapping', REPAIRED],
 ])('two requests "%s" race after a very slow restart', async (value, expected) => {
   const operations = [ping(0), ...overlapping(value)];
@@ -118,24 +117,22 @@ test.each([
 
 test('a failure that needs neither a fault nor a race may be the bug, if the cluster has refused all requests before', async () => {
   const operations = [{ ...ping(30), value: 'duplicate' }];
-  const doubt = expect.stringContaining('the same checker failed');
-  expect(await replay('starts slowly', { operations }, 'unhealed.json')).toEqual({ code: 2, doubt });
+  expect(await replay('starts slowly', { operations }, 'unhealed.json')).toEqual(MAY_FAIL);
 });
 
-test('it is not the bug if the cluster has only refused the loser of a race, whose deadline is now past', async () => {
-  expect(await replay('starts slowly', { operations: overlapping('seat'), faults: [] }, 'unhealed.json')).toEqual(
-    REPAIRED,
-  );
-});
+test.each([0, 1])(
+  'it is not the bug if a late request is past its deadline, and lost a race by %i ms',
+  async (gapMs) => {
+    const operations = [0, 1].map((client) => ({ ...ping(30 + client * gapMs), client, value: 'seat' }));
+    expect(await replay('starts slowly', { operations, faults: [] }, 'unhealed.json')).toEqual(REPAIRED);
+  },
+);
 
-test.each([
-  ['read', { code: 1, doubt: undefined }],
-  ['late read', { code: 2, doubt: expect.stringContaining('the same checker failed') }],
-])(
+test.each(['read', 'late read'])(
   'a fault moves with the write that it loses, if the cluster refuses that write at first: %s',
-  async (value, expected) => {
+  async (value) => {
     const operations = [ping(0), { ...ping(3), value: 'late write' }, { ...ping(35), value }];
-    expect(await replay('starts slowly', { operations }, 'unhealed.json')).toEqual(expected);
+    expect(await replay('starts slowly', { operations }, 'unhealed.json')).toEqual(MAY_FAIL);
   },
 );
 

@@ -10,37 +10,34 @@ import { failureOf } from '../runner/bug/failure.ts';
 import type { Trying } from '../runner/run-options.ts';
 import { hasShortRecovery } from '../runner/verdict/judge.ts';
 import { CALM_GAP_MS, calmPlan, endingsIn } from './calm-run.ts';
-import { failingLater, judgeLater, MAY_STILL_FAIL, type Postponed, type Schedule, startingLater } from './postponed.ts';
+import { failsLater, mayBeSlow, type Schedule, startingLater } from './postponed.ts';
 import { attempt, failsChecker, type Retried, type Retries, type Retry, retry, showsFailure } from './retries.ts';
 
-/** Less than half of the time for recovery, so that the recovery stays short in a reproduction of the postponed run. */
-const DELAY_SHARE = 0.45;
 /** A reproduction ends soon after its failure, so its last requests are those that show it. */
 const MOST_RETRIED = 10;
 
-/** `history` is that of the exact schedule. Undefined if nothing is left to try or to doubt. */
-export async function tryLateRecovery(
+/** Why the exact schedule, whose history is `history`, shows no repair. */
+export async function doubtOfUnserved(
   plan: ReproductionPlan,
   history: readonly Op[],
   trying: Trying,
-): Promise<Postponed | undefined> {
+): Promise<string | undefined> {
   const exact = { plan, endings: endingsIn(history, plan.reproduction) };
-  const late = await afterLastFault(exact, trying);
-  if (late?.postponed !== undefined) return late;
-  const slow = await afterSlowStart(exact, trying);
-  return slow === undefined ? late : { ...slow, doubt: late?.doubt ?? slow.doubt };
+  return (await afterLastFault(exact, trying)) ?? afterSlowStart(exact, trying);
 }
 
-const afterLastFault = async (schedule: Schedule, trying: Trying): Promise<Postponed | undefined> =>
-  (await afterShortRecovery(schedule, trying)) ?? withoutRecovery(schedule, trying);
+async function afterLastFault(schedule: Schedule, trying: Trying): Promise<string | undefined> {
+  const { plan } = schedule;
+  const exact = hasShortRecovery(plan) ? await attempt(askingLiveness(plan), trying) : undefined;
+  const lacksLiveness = exact !== undefined && failureOf(exact.checkers, 'liveness') !== undefined;
+  return lacksLiveness ? afterShortRecovery(schedule, trying) : withoutRecovery(schedule, trying);
+}
 
-/** The faults move with the requests, because a fault cannot lose a write that the cluster has refused. */
-async function afterSlowStart(exact: Schedule, trying: Trying): Promise<Postponed | undefined> {
-  if (exact.endings.every(({ type }) => type === 'ok')) return undefined;
+async function afterSlowStart(exact: Schedule, trying: Trying): Promise<string | undefined> {
+  if (!(await mayBeSlow(exact, trying))) return undefined;
   const plan = startingLater(exact.plan);
   const run = await attempt(plan, trying);
-  const found = await judgeLater(exact, { plan, fromMs: 0, run }, trying);
-  if (found !== undefined) return found;
+  if (showsFailure(plan, run)) return MAY_STILL_FAIL;
   // A cluster that starts slowly also restarts slowly.
   const endings = endingsIn(run.history, plan.reproduction);
   const hasHelped = endings.some(({ type }, place) => type === 'ok' && exact.endings[place]?.type !== 'ok');
@@ -48,29 +45,24 @@ async function afterSlowStart(exact: Schedule, trying: Trying): Promise<Postpone
 }
 
 /** The requests after a healing must be served: each retry must get an answer, and one must succeed. */
-async function afterShortRecovery(schedule: Schedule, trying: Trying): Promise<Postponed | undefined> {
-  const { plan } = schedule;
-  if (!hasShortRecovery(plan)) return undefined;
-  const { healAtMs = 0, untilMs } = plan.reproduction;
-  const exact = await attempt(askingLiveness(plan), trying);
-  if (failureOf(exact.checkers, 'liveness') === undefined) return undefined;
-  const unserved = endingsIn(exact.history, plan.reproduction)
+async function afterShortRecovery(schedule: Schedule, trying: Trying): Promise<string | undefined> {
+  const { plan, endings } = schedule;
+  const { healAtMs = 0 } = plan.reproduction;
+  if (await failsLater(schedule, healAtMs, trying)) return MAY_STILL_FAIL;
+  const unserved = endings
     .filter(({ type, sentMs = healAtMs }) => type !== 'ok' && sentMs >= healAtMs)
     .map(({ operation }) => operation);
-  const delayMs = Math.floor((healAtMs + plan.recoverySeconds * 1_000 - untilMs) * DELAY_SHARE);
-  const later = await failingLater(schedule, { fromMs: healAtMs, delayMs }, trying);
-  if (later?.doubt !== undefined) return later;
   const retried = await retry(plan, unserved, trying);
   // A repeated write can mislead a checker, so this is no proof.
-  if (failsChecker(plan, retried)) return { ...later, doubt: MAY_STILL_FAIL };
+  if (failsChecker(plan, retried)) return MAY_STILL_FAIL;
   const isServed = hasSuccess(retried.retries) && retried.retries.every(({ own }) => own.isAnswered);
-  return { ...later, doubt: isServed ? undefined : hangText(plan) };
+  return isServed ? undefined : hangText(plan);
 }
 
 /** Shrinking removes the healing and the requests after it, if the failure does not need them. */
-async function withoutRecovery(schedule: Schedule, trying: Trying): Promise<Postponed | undefined> {
+async function withoutRecovery(schedule: Schedule, trying: Trying): Promise<string | undefined> {
   const { plan, endings } = schedule;
-  const { faults, untilMs, healAtMs = Number.POSITIVE_INFINITY } = plan.reproduction;
+  const { faults, healAtMs = Number.POSITIVE_INFINITY } = plan.reproduction;
   const late = endings.filter(({ operation, sentMs = operation.atMs }) => sentMs >= healAtMs).map(({ type }) => type);
   // `liveness` has judged these requests, unless one of them has not ended.
   if (late.includes('ok') && !late.includes('open')) return undefined;
@@ -80,10 +72,8 @@ async function withoutRecovery(schedule: Schedule, trying: Trying): Promise<Post
     .map(({ operation }) => operation);
   if (unserved.length === 0) return undefined;
   const fromMs = unserved.find(({ atMs }) => faults.every((fault) => fault.atMs <= atMs))?.atMs;
-  const waitMs = Math.floor(plan.recoverySeconds * 1_000 * DELAY_SHARE);
-  const delay = fromMs === undefined ? undefined : { fromMs, delayMs: untilMs - fromMs + waitMs };
-  const later = delay && (await failingLater(schedule, delay, trying));
-  return { ...later, doubt: later?.doubt ?? (await doubtOfRetries(plan, unserved, trying)) };
+  if (fromMs !== undefined && (await failsLater(schedule, fromMs, trying))) return MAY_STILL_FAIL;
+  return doubtOfRetries(plan, unserved, trying);
 }
 
 /**
@@ -134,3 +124,7 @@ function askingLiveness({ reproduction, ...plan }: ReproductionPlan): Reproducti
 const hangText = ({ recoverySeconds }: ReproductionPlan): string =>
   `The cluster no longer recovers: a client was not served even ${recoverySeconds} s after the recorded events, with all faults healed. ` +
   'So the run does not show whether the failure is repaired.';
+
+const MAY_STILL_FAIL =
+  'The cluster did not serve some requests at their recorded times, and the same checker failed when they were sent later. ' +
+  'So the failure may still be there. Run a new test with the same faults.';

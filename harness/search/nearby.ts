@@ -38,7 +38,7 @@ import {
   type ReplayRate,
   tooRareText,
 } from './hit-rate.ts';
-import { tryLateRecovery } from './late-recovery.ts';
+import { doubtOfUnserved } from './late-recovery.ts';
 import { hasMissedCue, misfitsOf } from './misfits.ts';
 import { isIdle, outcomeOf, outcomeWith, sameThreadPool } from './run-pool.ts';
 import { checkingOnly, checkingOptions, costOf, reusesProcesses, tryCandidate } from './search.ts';
@@ -110,15 +110,13 @@ export async function searchNearby(plan: ReproductionPlan, exact: ExactRun, opti
     return { nearby: search.nearby, ...(doubt !== undefined && { doubt }) };
   }
   const { pace, broken: ending } = await tryCalmly(plan, exact, options);
-  const late = await tryLateRecovery(plan, exact.history, options);
-  const hidden = ending ? brokenText(ending) : late?.doubt;
+  const hidden = ending ? brokenText(ending) : await doubtOfUnserved(plan, exact.history, options);
   const broken = hidden && (interruption(options) ?? hidden);
   const original = originalPlan(plan, target);
   const timed = hasMissedCue(exact.result) ? timedPlan({ plan, target }) : undefined;
   const near = (one: ReproductionPlan): PlanAt => variationsOf({ plan: one, target }, pace, 'nearby');
   const found =
     (timed && (await search.once(timed))) ??
-    (late?.postponed && (await search.once(late.postponed))) ??
     (await search.among('schedule', near(plan), plan.seed)) ??
     (timed && search.passing === undefined ? await search.amongTimed(timed, near(timed)) : undefined) ??
     (original && search.gapDoubt === undefined ? await search.amongSeeds(original) : undefined);

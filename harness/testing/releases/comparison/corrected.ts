@@ -131,18 +131,14 @@ export const CORRECTED: readonly Correction[] = [
     rows: ['new short recovery: starts slowly'],
   },
   {
-    because: 'The release reported that wrong violation of liveness in place of the bug.',
-    differences: ['lost checkers.liveness.because', 'lost checkers.liveness.finding', 'lost nodes', 'lost standstill'],
-    rows: ['new short recovery: starts slowly, and keeps the bug'],
-  },
-  {
-    because: 'The release blamed this cluster after 10 ms, too. A replay whose retries get no answer is unknown.',
+    because:
+      'The release blamed these clusters after 10 ms, too. What only later requests show leaves a replay unknown.',
     differences: ['exit 1 -> 2', 'lost checkers.liveness', 'lost nodes', 'lost standstill'],
-    rows: ['new short recovery: never answers'],
+    rows: ['new short recovery: never answers', 'new short recovery: starts slowly, and keeps the bug'],
   },
   {
     because: 'The release took requests without an answer for a repair, although later ones show the bug.',
-    differences: ['exit 0 -> 1'],
+    differences: ['exit 0 -> 2'],
     rows: ['new short recovery: starts slowly, and keeps the bug, without a healing'],
   },
   {

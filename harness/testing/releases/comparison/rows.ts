@@ -260,7 +260,7 @@ function shortRecoveries(tree: string, folder: string): Rows {
     name,
     words: wordsOf(`replay ${file} --json --no-shrink`),
     files: { ...files, 'recovery.json': JSON.stringify(behaviour) },
-    mayBeUnknown: behaviour === 'never answers',
+    mayBeUnknown: behaviour === 'never answers' || behaviour === 'starts slowly, and keeps the bug',
   });
   const behaviours = ['starts slowly', 'starts slowly, and keeps the bug', 'never answers'];
   return [
