@@ -29,6 +29,7 @@ test.each([
   ['starts slowly', REPAIRED],
   ['has a short lease', REPAIRED],
   ['starts slowly, and keeps the bug', MAY_FAIL],
+  ['keeps the bug until it has caught up', MAY_FAIL],
   ['never answers', HANGS],
   ['refuses everything', HANGS],
   ['hangs after an early request', HANGS],
@@ -58,6 +59,7 @@ test.each([
   ['starts slowly', REPAIRED],
   ['has another leader', REPAIRED],
   ['starts slowly, and keeps the bug', MAY_FAIL],
+  ['keeps the bug until it has caught up', MAY_FAIL],
   ['never answers', HANGS],
   ['refuses everything', HANGS],
   ['hangs after an early request', HANGS],
@@ -113,6 +115,15 @@ test.each([
   const operations = [ping(0), ...overlapping(value)];
   expect(await replay('starts slowly', { operations }, 'unhealed.json')).toEqual(expected);
   expect(await replay('starts slowly', { operations })).toEqual(expected);
+});
+
+test.each([
+  ['throttled overlapping', MAY_FAIL],
+  ['throttled locked overlapping', REPAIRED],
+])('two requests "%s" race on a node that serves one request at a time while it warms up', async (value, expected) => {
+  expect(await replay('starts slowly', { operations: overlapping(value), faults: [] }, 'unhealed.json')).toEqual(
+    expected,
+  );
 });
 
 test('a failure that needs neither a fault nor a race may be the bug, if the cluster has refused all requests before', async () => {

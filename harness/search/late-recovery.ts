@@ -10,7 +10,7 @@ import { failureOf } from '../runner/bug/failure.ts';
 import type { Trying } from '../runner/run-options.ts';
 import { hasShortRecovery } from '../runner/verdict/judge.ts';
 import { CALM_GAP_MS, calmPlan, endingsIn } from './calm-run.ts';
-import { failsLater, mayBeSlow, type Schedule, startingLater } from './postponed.ts';
+import { failsLater, mayBeTheBug, type Schedule, startingLater } from './postponed.ts';
 import { attempt, failsChecker, type Retried, type Retries, type Retry, retry, showsFailure } from './retries.ts';
 
 /** A reproduction ends soon after its failure, so its last requests are those that show it. */
@@ -34,10 +34,11 @@ async function afterLastFault(schedule: Schedule, trying: Trying): Promise<strin
 }
 
 async function afterSlowStart(exact: Schedule, trying: Trying): Promise<string | undefined> {
-  if (!(await mayBeSlow(exact, trying))) return undefined;
+  if (exact.endings.every(({ type }) => type === 'ok')) return undefined;
   const plan = startingLater(exact.plan);
   const run = await attempt(plan, trying);
-  if (showsFailure(plan, run)) return MAY_STILL_FAIL;
+  if (showsFailure(plan, run))
+    return (await mayBeTheBug(exact, { later: plan, fromMs: 0 }, trying)) ? MAY_STILL_FAIL : undefined;
   // A cluster that starts slowly also restarts slowly.
   const endings = endingsIn(run.history, plan.reproduction);
   const hasHelped = endings.some(({ type }, place) => type === 'ok' && exact.endings[place]?.type !== 'ok');

@@ -1,6 +1,6 @@
 /**
- * Sends the requests of a reproduction later, by the whole time for recovery. A failure of such a run proves nothing, because
- * the delay can cause it: a cluster may rightly forget an old request, and a request may contain a deadline.
+ * Sends the requests of a reproduction later. A failure of such a run proves nothing, because the delay
+ * can cause it: a cluster may rightly forget an old request, and a request may contain a deadline.
  */
 import type { ReproductionPlan } from '../plan/plan.ts';
 import { mapTimes } from '../plan/reproduction/reproduction.ts';
@@ -15,14 +15,8 @@ export interface Schedule {
   readonly endings: readonly Ending[];
 }
 
-/** Whether a request stays unserved without the served ones, which may have been the reason for its refusal. */
-export async function mayBeSlow({ plan, endings }: Schedule, trying: Trying): Promise<boolean> {
-  const operations = endings.filter(({ type }) => type !== 'ok').map(({ operation }) => operation);
-  if (operations.length === 0) return false;
-  const alone = changed(plan, { operations });
-  const { history } = await attempt(alone, trying);
-  return endingsIn(history, alone.reproduction).some(({ type }) => type !== 'ok');
-}
+/** Shares of the time for recovery. Some bugs show only for a while after a restart. */
+const WAITS = [0.45, 1];
 
 /** The faults move with the requests, because a fault cannot lose a write that the cluster has refused. */
 export function startingLater(plan: ReproductionPlan): ReproductionPlan {
@@ -31,24 +25,44 @@ export function startingLater(plan: ReproductionPlan): ReproductionPlan {
   return changed({ ...plan, settings: settingsOf(plan), timeLimitSeconds: timeLimitSeconds + recoverySeconds }, times);
 }
 
-/**
- * Whether the requests from `fromMs` on show the recorded symptom later. Checkers demand more after a healing, so other
- * symptoms do not count. Nor does a failure that a new gap between the requests causes even without faults and races.
- */
+/** Whether the requests from `fromMs` on show the recorded symptom later. Checkers demand more after a healing, so others do not count. */
 export async function failsLater(schedule: Schedule, fromMs: number, trying: Trying): Promise<boolean> {
   const { plan } = schedule;
-  const later = postpone(plan, fromMs);
-  if (!showsFailure(plan, await attempt(later, trying))) return false;
-  if (plan.reproduction.operations.every(({ atMs }) => atMs >= fromMs)) return mayBeSlow(schedule, trying);
-  const fails = async (control: ReproductionPlan) => failsChecker(plan, await attempt(control, trying));
+  for (const share of WAITS) {
+    const later = postpone(plan, fromMs, plan.recoverySeconds * 1_000 * share);
+    if (!showsFailure(plan, await attempt(later, trying))) continue;
+    if (await mayBeTheBug(schedule, { later, fromMs }, trying)) return true;
+  }
+  return false;
+}
+
+/** False if control runs blame the delay for the failure of `later`, in which the recorded requests from `fromMs` on have moved. */
+export async function mayBeTheBug(
+  schedule: Schedule,
+  { later, fromMs }: { readonly later: ReproductionPlan; readonly fromMs: number },
+  trying: Trying,
+): Promise<boolean> {
+  const { plan } = schedule;
+  const passes = async (control: ReproductionPlan) => !failsChecker(plan, await attempt(control, trying));
   const faultless = changed(later, { faults: [], messages: [] });
-  return !(await fails(faultless)) || !(await fails(withoutRaces(faultless, fromMs)));
+  if (await passes(withoutRaces(faultless, fromMs))) return true;
+  // The gaps that replace the races can cause a failure, too.
+  const hasNewGap = plan.reproduction.operations.some(({ atMs }) => atMs < fromMs);
+  return hasNewGap ? passes(faultless) : mayBeSlow(schedule, trying);
+}
+
+/** Whether a request stays unserved without the served ones, which may have been the reason for its refusal. */
+async function mayBeSlow({ plan, endings }: Schedule, trying: Trying): Promise<boolean> {
+  const operations = endings.filter(({ type }) => type !== 'ok').map(({ operation }) => operation);
+  const alone = changed(plan, { operations });
+  const { history } = await attempt(alone, trying);
+  return endingsIn(history, alone.reproduction).some(({ type }) => type !== 'ok');
 }
 
 /** The faults are healed at the latest when the reproduction ends, so that none lasts longer than it did. */
-function postpone(plan: ReproductionPlan, fromMs: number): ReproductionPlan {
+function postpone(plan: ReproductionPlan, fromMs: number, waitMs: number): ReproductionPlan {
   const { operations, untilMs, healAtMs = untilMs } = plan.reproduction;
-  const delayMs = untilMs - fromMs + plan.recoverySeconds * 1_000;
+  const delayMs = untilMs - fromMs + Math.floor(waitMs);
   const later = operations.map((one) => (one.atMs < fromMs ? one : { ...one, atMs: one.atMs + delayMs }));
   const parts = { operations: later, healAtMs, untilMs: untilMs + 2 * delayMs };
   return changed({ ...plan, settings: settingsOf(plan) }, parts);

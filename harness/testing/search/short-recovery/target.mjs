@@ -15,6 +15,7 @@ const ANSWERS = {
   'ignores the second key': ({ isReady, key }) => isReady && key !== '2' && 'ok',
   'has a silent node': ({ self }) => self === 'n2' && 'ok',
   'starts slowly, and keeps the bug': ({ isReady }) => isReady && 'stale',
+  'keeps the bug until it has caught up': ({ isReady, isOld }) => isReady && (isOld ? 'ok' : 'stale'),
   'starts very slowly, and keeps the bug': ({ isOld }) => isOld && 'stale',
 };
 /** Whatever has happened, a node refuses the first of these keys, and lets a client wait for the second. */
@@ -67,7 +68,8 @@ export default defineTarget({
       }
       if (key.endsWith('read')) return network.send(from, Buffer.from(hasLostWrite ? 'stale' : 'ok'));
       if (key.endsWith('overlapping')) {
-        if (!state.isReady) return network.send(from, Buffer.from('no'));
+        const isThrottled = key.startsWith('throttled ') && state.isBusy && !state.isOld;
+        if (key.startsWith('throttled ') ? isThrottled : !state.isReady) return network.send(from, Buffer.from('no'));
         const answer = state.isBusy && !key.includes('locked') ? 'stale' : 'ok';
         state.isBusy = true;
         timers.after(5, () => {
