@@ -30,6 +30,9 @@ test.each([
   ['has a short lease', REPAIRED],
   ['starts slowly, and keeps the bug', MAY_FAIL],
   ['keeps the bug until it has caught up', MAY_FAIL],
+  ['keeps the bug for 2 s', MAY_FAIL],
+  ['has a slow node', REPAIRED],
+  ['has a slow node, and keeps the bug', MAY_FAIL],
   ['never answers', HANGS],
   ['refuses everything', HANGS],
   ['hangs after an early request', HANGS],
@@ -60,6 +63,9 @@ test.each([
   ['has another leader', REPAIRED],
   ['starts slowly, and keeps the bug', MAY_FAIL],
   ['keeps the bug until it has caught up', MAY_FAIL],
+  ['keeps the bug for 2 s', MAY_FAIL],
+  ['has a slow node', REPAIRED],
+  ['has a slow node, and keeps the bug', MAY_FAIL],
   ['never answers', HANGS],
   ['refuses everything', HANGS],
   ['hangs after an early request', HANGS],
@@ -121,9 +127,10 @@ test.each([
   ['throttled overlapping', MAY_FAIL],
   ['throttled locked overlapping', REPAIRED],
 ])('two requests "%s" race on a node that serves one request at a time while it warms up', async (value, expected) => {
-  expect(await replay('starts slowly', { operations: overlapping(value), faults: [] }, 'unhealed.json')).toEqual(
-    expected,
-  );
+  const operations = overlapping(value);
+  expect(await replay('starts slowly', { operations, faults: [] }, 'unhealed.json')).toEqual(expected);
+  expect(await replay('starts slowly', { operations }, 'unhealed.json')).toEqual(expected);
+  expect(await replay('starts slowly', { operations })).toEqual(expected);
 });
 
 test('a failure that needs neither a fault nor a race may be the bug, if the cluster has refused all requests before', async () => {

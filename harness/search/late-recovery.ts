@@ -63,18 +63,31 @@ async function afterShortRecovery(schedule: Schedule, trying: Trying): Promise<s
 /** Shrinking removes the healing and the requests after it, if the failure does not need them. */
 async function withoutRecovery(schedule: Schedule, trying: Trying): Promise<string | undefined> {
   const { plan, endings } = schedule;
-  const { faults, healAtMs = Number.POSITIVE_INFINITY } = plan.reproduction;
+  const { healAtMs = Number.POSITIVE_INFINITY } = plan.reproduction;
   const late = endings.filter(({ operation, sentMs = operation.atMs }) => sentMs >= healAtMs).map(({ type }) => type);
-  // `liveness` has judged these requests, unless one of them has not ended.
-  if (late.includes('ok') && !late.includes('open')) return undefined;
+  // `liveness` has judged these requests, unless one of them has not ended. But one that was refused can still hide the bug.
+  if (late.includes('ok') && !late.includes('open')) {
+    const mayHideBug = late.some((type) => type !== 'ok') && (await failsLater(schedule, healAtMs, trying));
+    return mayHideBug ? MAY_STILL_FAIL : undefined;
+  }
   const unserved = endings
     .filter(({ type }) => type !== 'ok')
     .slice(-MOST_RETRIED)
     .map(({ operation }) => operation);
   if (unserved.length === 0) return undefined;
-  const fromMs = unserved.find(({ atMs }) => faults.every((fault) => fault.atMs <= atMs))?.atMs;
-  if (fromMs !== undefined && (await failsLater(schedule, fromMs, trying))) return MAY_STILL_FAIL;
+  for (const fromMs of startsOfDelay(schedule, unserved)) {
+    if (await failsLater(schedule, fromMs, trying)) return MAY_STILL_FAIL;
+  }
   return doubtOfRetries(plan, unserved, trying);
+}
+
+/** A served request after the last fault may have started the wait, and must stay. Or it may be part of a race, and must move. */
+function startsOfDelay({ plan, endings }: Schedule, unserved: readonly ScriptedOperation[]): Set<number> {
+  const followsFaults = ({ atMs }: ScriptedOperation): boolean =>
+    plan.reproduction.faults.every((fault) => fault.atMs <= atMs);
+  const firstUnserved = unserved.find(followsFaults);
+  const first = endings.map(({ operation }) => operation).find(followsFaults);
+  return new Set(firstUnserved && first ? [firstUnserved.atMs, first.atMs] : []);
 }
 
 /**

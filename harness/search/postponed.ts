@@ -15,8 +15,8 @@ export interface Schedule {
   readonly endings: readonly Ending[];
 }
 
-/** Shares of the time for recovery. Some bugs show only for a while after a restart. */
-const WAITS = [0.45, 1];
+/** Shares of the time for recovery. They double, because some bugs show only for a while after a restart, and nobody states how long. */
+const WAITS = [64, 32, 16, 8, 4, 2, 1].map((parts) => 1 / parts);
 
 /** The faults move with the requests, because a fault cannot lose a write that the cluster has refused. */
 export function startingLater(plan: ReproductionPlan): ReproductionPlan {

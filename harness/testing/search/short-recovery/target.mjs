@@ -3,7 +3,7 @@
 import { readFileSync } from 'node:fs';
 import { DidNotHappen, defineTarget, generators as g } from 'consistency-harness';
 
-/** Each returns `ok`, `no` for a refusal, `stale` for the bug, or nothing. A node is ready after 300 ms, and old after 20 s. */
+/** Each returns `ok`, `no` for a refusal, `stale` for the bug, or nothing. A node is ready after 300 ms, warm after 2 s, and old after 20 s. */
 const ANSWERS = {
   'starts slowly': ({ isReady }) => isReady && 'ok',
   'has another leader': ({ self }) => (self === 'n2' ? 'ok' : 'no'),
@@ -16,6 +16,9 @@ const ANSWERS = {
   'has a silent node': ({ self }) => self === 'n2' && 'ok',
   'starts slowly, and keeps the bug': ({ isReady }) => isReady && 'stale',
   'keeps the bug until it has caught up': ({ isReady, isOld }) => isReady && (isOld ? 'ok' : 'stale'),
+  'keeps the bug for 2 s': ({ isReady, isWarm }) => isReady && (isWarm ? 'ok' : 'stale'),
+  'has a slow node, and keeps the bug': ({ self, isOld }) => (self === 'n2' ? 'ok' : isOld ? 'stale' : 'no'),
+  'has a slow node': ({ self, isOld }) => (self === 'n2' || isOld ? 'ok' : 'no'),
   'starts very slowly, and keeps the bug': ({ isOld }) => isOld && 'stale',
 };
 /** Whatever has happened, a node refuses the first of these keys, and lets a client wait for the second. */
@@ -45,6 +48,9 @@ export default defineTarget({
     const state = { self, isReady: false, wasEarly: false, isBusy: false, isDeadlocked: false, money: 100 };
     timers.after(300, () => {
       state.isReady = true;
+    });
+    timers.after(2_000, () => {
+      state.isWarm = true;
     });
     timers.after(20_000, () => {
       state.isOld = true;
