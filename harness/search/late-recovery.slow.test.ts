@@ -8,8 +8,8 @@ const read = (name: string) =>
   readFileSync(new URL(`../testing/search/short-recovery/${name}`, import.meta.url), 'utf8');
 const ping = (atMs: number) => ({ atMs, client: 0, contact: 'n1', f: 'ping', value: null });
 
-async function replay(behaviour: string, parts = {}, name = 'short.json') {
-  const plan = JSON.parse(read(name));
+async function replay(behaviour: string, parts = {}, name = 'short.json', fields = {}) {
+  const plan = { ...JSON.parse(read(name)), ...fields };
   sandbox.write('target.mjs', read('target.mjs'));
   sandbox.write('recovery.json', JSON.stringify(behaviour));
   const file = sandbox.write(
@@ -39,6 +39,26 @@ test.each([
   ['has a silent node', HANGS],
 ])('a cluster that %s', async (behaviour, expected) => {
   expect(await replay(behaviour)).toEqual(expected);
+});
+
+test.each([
+  ['has a slow node', REPAIRED],
+  ['has a slow node, and keeps the bug', MAY_FAIL],
+])(
+  'a refused request is delayed if it had to wait for its client until after the healing: %s',
+  async (behaviour, expected) => {
+    const operations = [{ ...ping(5), value: 'withdraw 60' }, ping(6), { ...ping(200), client: 1, contact: 'n2' }];
+    const faults = ['start-kill', 'stop-kill'].map((f, place) => ({
+      atMs: 1 + place,
+      f,
+      value: { nemesis: 'kill', nodes: ['n1', 'n2'] },
+    }));
+    expect(await replay(behaviour, { operations, faults, healAtMs: 30, untilMs: 300 })).toEqual(expected);
+  },
+);
+
+test('a longer time for recovery does not hide a bug that shows only for a while', async () => {
+  expect(await replay('keeps the bug for 2 s', {}, 'short.json', { recoverySeconds: 180 })).toEqual(MAY_FAIL);
 });
 
 test('a cluster may serve through a node that no recorded client contacts', async () => {

@@ -10,7 +10,7 @@ import { failureOf } from '../runner/bug/failure.ts';
 import type { Trying } from '../runner/run-options.ts';
 import { hasShortRecovery } from '../runner/verdict/judge.ts';
 import { CALM_GAP_MS, calmPlan, endingsIn } from './calm-run.ts';
-import { failsLater, mayBeTheBug, type Schedule, startingLater } from './postponed.ts';
+import { failsAfterHealing, failsLater, mayBeTheBug, type Schedule, startingLater } from './postponed.ts';
 import { attempt, failsChecker, type Retried, type Retries, type Retry, retry, showsFailure } from './retries.ts';
 
 /** A reproduction ends soon after its failure, so its last requests are those that show it. */
@@ -49,7 +49,7 @@ async function afterSlowStart(exact: Schedule, trying: Trying): Promise<string |
 async function afterShortRecovery(schedule: Schedule, trying: Trying): Promise<string | undefined> {
   const { plan, endings } = schedule;
   const { healAtMs = 0 } = plan.reproduction;
-  if (await failsLater(schedule, healAtMs, trying)) return MAY_STILL_FAIL;
+  if (await failsAfterHealing(schedule, trying)) return MAY_STILL_FAIL;
   const unserved = endings
     .filter(({ type, sentMs = healAtMs }) => type !== 'ok' && sentMs >= healAtMs)
     .map(({ operation }) => operation);
@@ -67,7 +67,7 @@ async function withoutRecovery(schedule: Schedule, trying: Trying): Promise<stri
   const late = endings.filter(({ operation, sentMs = operation.atMs }) => sentMs >= healAtMs).map(({ type }) => type);
   // `liveness` has judged these requests, unless one of them has not ended. But one that was refused can still hide the bug.
   if (late.includes('ok') && !late.includes('open')) {
-    const mayHideBug = late.some((type) => type !== 'ok') && (await failsLater(schedule, healAtMs, trying));
+    const mayHideBug = late.some((type) => type !== 'ok') && (await failsAfterHealing(schedule, trying));
     return mayHideBug ? MAY_STILL_FAIL : undefined;
   }
   const unserved = endings

@@ -15,8 +15,11 @@ export interface Schedule {
   readonly endings: readonly Ending[];
 }
 
-/** Shares of the time for recovery. They double, because some bugs show only for a while after a restart, and nobody states how long. */
-const WAITS = [64, 32, 16, 8, 4, 2, 1].map((parts) => 1 / parts);
+/** The time for recovery is halved until it is no longer than this. */
+const FIRST_WAIT_MS = 500;
+
+/** The waits double, because some bugs show only for a while after a restart, and nobody states how long. */
+const waitsUpTo = (ms: number): number[] => (ms > FIRST_WAIT_MS ? [...waitsUpTo(ms / 2), ms] : [ms]);
 
 /** The faults move with the requests, because a fault cannot lose a write that the cluster has refused. */
 export function startingLater(plan: ReproductionPlan): ReproductionPlan {
@@ -28,12 +31,21 @@ export function startingLater(plan: ReproductionPlan): ReproductionPlan {
 /** Whether the requests from `fromMs` on show the recorded symptom later. Checkers demand more after a healing, so others do not count. */
 export async function failsLater(schedule: Schedule, fromMs: number, trying: Trying): Promise<boolean> {
   const { plan } = schedule;
-  for (const share of WAITS) {
-    const later = postpone(plan, fromMs, plan.recoverySeconds * 1_000 * share);
+  for (const waitMs of waitsUpTo(plan.recoverySeconds * 1_000)) {
+    const later = postpone(plan, fromMs, waitMs);
     if (!showsFailure(plan, await attempt(later, trying))) continue;
     if (await mayBeTheBug(schedule, { later, fromMs }, trying)) return true;
   }
   return false;
+}
+
+/** Delays the requests that were sent after the healing. Some of them were due before it, and had to wait for their client. */
+export function failsAfterHealing({ plan, endings }: Schedule, trying: Trying): Promise<boolean> {
+  const { healAtMs = 0 } = plan.reproduction;
+  const operations = endings.map(({ operation, sentMs = operation.atMs }) =>
+    operation.atMs < healAtMs && sentMs >= healAtMs ? { ...operation, atMs: healAtMs } : operation,
+  );
+  return failsLater({ plan: changed(plan, { operations }), endings }, healAtMs, trying);
 }
 
 /** False if control runs blame the delay for the failure of `later`, in which the recorded requests from `fromMs` on have moved. */
