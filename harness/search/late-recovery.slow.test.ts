@@ -44,21 +44,23 @@ test.each([
 test.each([
   ['has a slow node', REPAIRED],
   ['has a slow node, and keeps the bug', MAY_FAIL],
-])(
-  'a refused request is delayed if it had to wait for its client until after the healing: %s',
-  async (behaviour, expected) => {
-    const operations = [{ ...ping(5), value: 'withdraw 60' }, ping(6), { ...ping(200), client: 1, contact: 'n2' }];
-    const faults = ['start-kill', 'stop-kill'].map((f, place) => ({
-      atMs: 1 + place,
-      f,
-      value: { nemesis: 'kill', nodes: ['n1', 'n2'] },
-    }));
-    expect(await replay(behaviour, { operations, faults, healAtMs: 30, untilMs: 300 })).toEqual(expected);
-  },
-);
+  ['has a silent node that keeps the bug for 2 s', MAY_FAIL],
+])('a request is delayed if it had to wait for its client until after the healing: %s', async (behaviour, expected) => {
+  const operations = [{ ...ping(5), value: 'withdraw 60' }, ping(6), { ...ping(200), client: 1, contact: 'n2' }];
+  const faults = ['start-kill', 'stop-kill'].map((f, place) => ({
+    atMs: 1 + place,
+    f,
+    value: { nemesis: 'kill', nodes: ['n1', 'n2'] },
+  }));
+  expect(await replay(behaviour, { operations, faults, healAtMs: 30, untilMs: 300 })).toEqual(expected);
+});
 
 test('a longer time for recovery does not hide a bug that shows only for a while', async () => {
   expect(await replay('keeps the bug for 2 s', {}, 'short.json', { recoverySeconds: 180 })).toEqual(MAY_FAIL);
+});
+
+test('the delays count from the healing, however long the reproduction goes on', async () => {
+  expect(await replay('keeps the bug for 2 s', { untilMs: 5_100 })).toEqual(MAY_FAIL);
 });
 
 test('a cluster may serve through a node that no recorded client contacts', async () => {

@@ -10,7 +10,7 @@ import { failureOf } from '../runner/bug/failure.ts';
 import type { Trying } from '../runner/run-options.ts';
 import { hasShortRecovery } from '../runner/verdict/judge.ts';
 import { CALM_GAP_MS, calmPlan, endingsIn } from './calm-run.ts';
-import { failsAfterHealing, failsLater, mayBeTheBug, type Schedule, startingLater } from './postponed.ts';
+import { afterHealing, failsAfterHealing, failsLater, mayBeTheBug, type Schedule, startingLater } from './postponed.ts';
 import { attempt, failsChecker, type Retried, type Retries, type Retry, retry, showsFailure } from './retries.ts';
 
 /** A reproduction ends soon after its failure, so its last requests are those that show it. */
@@ -63,13 +63,10 @@ async function afterShortRecovery(schedule: Schedule, trying: Trying): Promise<s
 /** Shrinking removes the healing and the requests after it, if the failure does not need them. */
 async function withoutRecovery(schedule: Schedule, trying: Trying): Promise<string | undefined> {
   const { plan, endings } = schedule;
-  const { healAtMs = Number.POSITIVE_INFINITY } = plan.reproduction;
-  const late = endings.filter(({ operation, sentMs = operation.atMs }) => sentMs >= healAtMs).map(({ type }) => type);
-  // `liveness` has judged these requests, unless one of them has not ended. But one that was refused can still hide the bug.
-  if (late.includes('ok') && !late.includes('open')) {
-    const mayHideBug = late.some((type) => type !== 'ok') && (await failsAfterHealing(schedule, trying));
-    return mayHideBug ? MAY_STILL_FAIL : undefined;
-  }
+  const late = afterHealing(schedule).map(({ type }) => type);
+  if (late.some((type) => type !== 'ok') && (await failsAfterHealing(schedule, trying))) return MAY_STILL_FAIL;
+  // `liveness` has judged these requests, unless one of them has not ended.
+  if (late.includes('ok') && !late.includes('open')) return undefined;
   const unserved = endings
     .filter(({ type }) => type !== 'ok')
     .slice(-MOST_RETRIED)

@@ -15,11 +15,17 @@ export interface Schedule {
   readonly endings: readonly Ending[];
 }
 
-/** The time for recovery is halved until it is no longer than this. */
-const FIRST_WAIT_MS = 500;
+const LONGEST_FIRST_WAIT_MS = 500;
+const FEWEST_WAITS = 7;
 
-/** The waits double, because some bugs show only for a while after a restart, and nobody states how long. */
-const waitsUpTo = (ms: number): number[] => (ms > FIRST_WAIT_MS ? [...waitsUpTo(ms / 2), ms] : [ms]);
+/** They double up to the time for recovery, because some bugs show only for a while after a restart, and nobody states how long. */
+export function waitsOf({ recoverySeconds }: ReproductionPlan): number[] {
+  const waits: number[] = [];
+  for (let ms = recoverySeconds * 1_000; ; ms /= 2) {
+    waits.unshift(ms);
+    if (ms <= LONGEST_FIRST_WAIT_MS && waits.length >= FEWEST_WAITS) return waits;
+  }
+}
 
 /** The faults move with the requests, because a fault cannot lose a write that the cluster has refused. */
 export function startingLater(plan: ReproductionPlan): ReproductionPlan {
@@ -31,7 +37,7 @@ export function startingLater(plan: ReproductionPlan): ReproductionPlan {
 /** Whether the requests from `fromMs` on show the recorded symptom later. Checkers demand more after a healing, so others do not count. */
 export async function failsLater(schedule: Schedule, fromMs: number, trying: Trying): Promise<boolean> {
   const { plan } = schedule;
-  for (const waitMs of waitsUpTo(plan.recoverySeconds * 1_000)) {
+  for (const waitMs of waitsOf(plan)) {
     const later = postpone(plan, fromMs, waitMs);
     if (!showsFailure(plan, await attempt(later, trying))) continue;
     if (await mayBeTheBug(schedule, { later, fromMs }, trying)) return true;
@@ -39,11 +45,25 @@ export async function failsLater(schedule: Schedule, fromMs: number, trying: Try
   return false;
 }
 
-/** Delays the requests that were sent after the healing. Some of them were due before it, and had to wait for their client. */
-export function failsAfterHealing({ plan, endings }: Schedule, trying: Trying): Promise<boolean> {
+/** The requests that could not be sent before the healing. Some were due earlier, but a client sends one request at a time. */
+export function afterHealing({ plan, endings }: Schedule): readonly Ending[] {
+  const { healAtMs } = plan.reproduction;
+  if (healAtMs === undefined) return [];
+  const busyClients = new Set<number>();
+  return endings.filter(({ operation: { atMs, client }, type, sentMs = atMs, tookMs }) => {
+    const isLate = sentMs >= healAtMs || busyClients.has(client);
+    if (type === 'open' || sentMs + tookMs >= healAtMs) busyClients.add(client);
+    return isLate;
+  });
+}
+
+/** Whether the requests after the healing show the recorded symptom later. */
+export function failsAfterHealing(schedule: Schedule, trying: Trying): Promise<boolean> {
+  const { plan, endings } = schedule;
   const { healAtMs = 0 } = plan.reproduction;
-  const operations = endings.map(({ operation, sentMs = operation.atMs }) =>
-    operation.atMs < healAtMs && sentMs >= healAtMs ? { ...operation, atMs: healAtMs } : operation,
+  const late = new Set(afterHealing(schedule).map(({ operation }) => operation));
+  const operations = endings.map(({ operation }) =>
+    late.has(operation) ? { ...operation, atMs: Math.max(operation.atMs, healAtMs) } : operation,
   );
   return failsLater({ plan: changed(plan, { operations }), endings }, healAtMs, trying);
 }
@@ -74,7 +94,7 @@ async function mayBeSlow({ plan, endings }: Schedule, trying: Trying): Promise<b
 /** The faults are healed at the latest when the reproduction ends, so that none lasts longer than it did. */
 function postpone(plan: ReproductionPlan, fromMs: number, waitMs: number): ReproductionPlan {
   const { operations, untilMs, healAtMs = untilMs } = plan.reproduction;
-  const delayMs = untilMs - fromMs + Math.floor(waitMs);
+  const delayMs = Math.max(0, healAtMs - fromMs) + Math.floor(waitMs);
   const later = operations.map((one) => (one.atMs < fromMs ? one : { ...one, atMs: one.atMs + delayMs }));
   const parts = { operations: later, healAtMs, untilMs: untilMs + 2 * delayMs };
   return changed({ ...plan, settings: settingsOf(plan) }, parts);

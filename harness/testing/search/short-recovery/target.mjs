@@ -18,6 +18,8 @@ const ANSWERS = {
   'keeps the bug until it has caught up': ({ isReady, isOld }) => isReady && (isOld ? 'ok' : 'stale'),
   'keeps the bug for 2 s': ({ isReady, isWarm }) => isReady && (isWarm ? 'ok' : 'stale'),
   'has a slow node, and keeps the bug': ({ self, isOld }) => (self === 'n2' ? 'ok' : isOld ? 'stale' : 'no'),
+  'has a silent node that keeps the bug for 2 s': ({ self, isReady, isWarm }) =>
+    self === 'n2' || isWarm ? 'ok' : isReady && 'stale',
   'has a slow node': ({ self, isOld }) => (self === 'n2' || isOld ? 'ok' : 'no'),
   'starts very slowly, and keeps the bug': ({ isOld }) => isOld && 'stale',
 };
