@@ -123,6 +123,8 @@ export interface BugRow extends StoredFinding {
   readonly outdatedReason?: string | undefined;
   /** Of the latest night whose drawn runs had it. */
   readonly drawn?: Pick<CauseRow, 'times' | 'run'> | undefined;
+  /** A run that has failed in a night in which the file of the bug did not. It stays until the repair. */
+  readonly missedRun?: Pick<BugRow, 'plan' | 'failure' | 'hitRate' | 'calls'> | undefined;
 }
 
 /** What campaigns after 0.3.0 add, as one value of JSON. */
@@ -244,10 +246,12 @@ export function readStoredCampaigns(store: string): readonly StoredCampaign[] {
   });
 }
 
+const isBugRow = (row: unknown): boolean => hasFinding(row) && hasFinding({ ...Object(row), ...Object(row).missedRun });
+
 function nightFieldsIn(text: string, path: string): Partial<NightFields> {
   try {
     const fields = JSON.parse(text);
-    if (optional(listOf(hasFinding))(fields.bugs))
+    if (optional(listOf(isBugRow))(fields.bugs))
       return fields.bugs ? { ...fields, bugs: fields.bugs.map(presentFinding) } : fields;
   } catch {
     // The same advice holds.

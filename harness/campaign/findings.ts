@@ -22,6 +22,7 @@ import { writeBugFile } from './bugs/bug-file.ts';
 import { conditionOf, conditionText, ruleOf } from './bugs/condition.ts';
 import type { Storing } from './bugs/examine.ts';
 import type { Group } from './bugs/grouping.ts';
+import { isMissedByFile } from './bugs/missed-run.ts';
 import { besides, isRace, type Sighting } from './bugs/sighting.ts';
 import type { TrackedBug } from './bugs/states.ts';
 import { bestOf, proofOf, shownOf, type TriageOptions } from './bugs/triage.ts';
@@ -250,16 +251,21 @@ function rowOf(bug: TrackedBug, store: string): BugRow {
   const { name, target, identity, firstNight, nightBefore, state, group, known } = bug;
   const [plan, { isRepaired = false, nightsUnseen = 0 } = {}] = [planOf(bug), known?.latest];
   const lastReason = known?.accepted ?? known?.latest?.lastReason;
+  const run = {
+    failure: plan?.reproduction?.failure ?? bug.failure,
+    hitRate: bug.hitRate,
+    calls: bug.calls,
+    plan: plan === undefined ? null : stringifyJson(plan),
+  };
+  const missedBefore = state === 'repaired' ? undefined : known?.missed && known.latest?.missedRun;
   return {
     name,
     target,
     identity,
-    failure: plan?.reproduction?.failure ?? bug.failure,
     firstNight,
     nightBefore,
-    hitRate: bug.hitRate,
-    calls: bug.calls,
-    plan: plan === undefined ? null : stringifyJson(plan),
+    ...run,
+    missedRun: group && isMissedByFile(group) ? run : missedBefore,
     isRepaired: state === 'repaired' || (state === 'not seen' && isRepaired),
     nightsUnseen: group === undefined ? nightsUnseen + Number(bug.tries > 0 || plan === undefined) : 0,
     lastReason,

@@ -12,7 +12,8 @@ import { type Watched, watchedBy } from './bugs/condition.ts';
 import { examine } from './bugs/examine.ts';
 import { acceptedAmong, type Group, groupsOf, type Knowledge } from './bugs/grouping.ts';
 import { isOpen, type KnownBug, type KnownBugs, knownBugs, nightOf } from './bugs/known-bugs.ts';
-import { carriedSighting, failedReplayOf, type Replayed, replayBug } from './bugs/replays.ts';
+import { replayWithMissedRun } from './bugs/missed-run.ts';
+import { carriedSighting, failedReplayOf, type Replayed } from './bugs/replays.ts';
 import { drawnSightings, type Sighting } from './bugs/sighting.ts';
 import { type TrackedBug, trackBugs } from './bugs/states.ts';
 import { type TriageOptions, triage } from './bugs/triage.ts';
@@ -128,7 +129,7 @@ export class NightOfCampaign {
       onReplay(bug);
 
       const until = within(this.deadline.replayMs(bug, bugs.slice(at + 1)), signal);
-      const replayed = await replayBug(bug, { ...this.#options, until, known: this.#known.known });
+      const replayed = await replayWithMissedRun(bug, { ...this.#options, until, known: this.#known.known });
       for (const one of replayed.sightings) {
         const all = distinctReplays([...this.#failedReplays, failedReplayOf(one, bug)]);
         if (one.run === null || all.some(({ run }) => run === one.run)) this.#sightings.push(one);

@@ -33,6 +33,8 @@ export interface KnownBug extends StoredFinding {
   readonly when?: Condition | undefined;
   /** What the latest campaign that tested it has recorded. */
   readonly latest?: BugRow | undefined;
+  /** The same bug with a failing run that its file has missed. */
+  readonly missed?: KnownBug | undefined;
 }
 
 interface Scope {
@@ -92,7 +94,17 @@ export function knownBugs(files: Regressions['bugs'], earlier: readonly StoredCa
       if (isOpen({ file: null, latest: row })) notReplayed.push(`${row.name}: ${error.message}`);
     }
   }
-  return { known, notReplayed };
+  return { known: known.map((bug) => ({ ...bug, missed: missedRunOf(bug, known, scope) })), notReplayed };
+}
+
+/** Like a file, it is replayed whichever faults the campaign has. Once it has a file of its own, that one tests it. */
+function missedRunOf(bug: KnownBug, known: readonly KnownBug[], scope: Scope): KnownBug | undefined {
+  const { latest, target } = bug;
+  const entry = entryFor(target, scope);
+  if (latest?.missedRun === undefined || entry === undefined || !isOpen({ file: null, latest })) return undefined;
+  const { plan: text, failure, hitRate, calls } = latest.missedRun;
+  const missed = { ...bug, plan: unlessRefused(() => planFor(entry, text ?? '')), failure, hitRate, calls };
+  return known.some((other) => other.target === target && isSameRun(missed, other)) ? undefined : missed;
 }
 
 type FailedRun = Pick<KnownBug, 'plan' | 'calls' | 'identity'>;

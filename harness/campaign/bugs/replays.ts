@@ -39,6 +39,8 @@ export interface Replayed {
   readonly evidence: ReplayEvidence;
   readonly sightings: readonly Sighting[];
   readonly tries: number;
+  /** Why the run that its file has missed shows no repair. */
+  readonly missedDoubt?: string | undefined;
 }
 
 export interface ReplayOptions extends Storing, Pick<Replaying, 'isExact'> {

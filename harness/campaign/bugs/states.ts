@@ -14,6 +14,7 @@ import { commonFaults, conditionOf, marksOf, proposal } from './condition.ts';
 import type { Group, Knowledge } from './grouping.ts';
 import { type Identity, nameOf, needsOf, systemOf } from './identity.ts';
 import { isOpen, type KnownBug } from './known-bugs.ts';
+import { isMissedByFile, MISSED_BY_FILE } from './missed-run.ts';
 import { judgeReplay } from './replay-verdict.ts';
 import { factsOf } from './sighting.ts';
 import type { StoredFinding } from './stored-finding.ts';
@@ -76,6 +77,7 @@ function failing(group: Group, evidence: Evidence): Omit<TrackedBug, 'name'> {
   const runs = [...members, ...(ofFile ? [ofFile] : [])];
   const stated = [known, ...beside].flatMap((bug) => bug?.when ?? []);
   const needsRate = kindOfRun(plan).hasVirtualTime && shrunk === undefined && !hasEpisodes(plan);
+  const needsOtherFile = known?.accepted === null && evidence.replays.has(known) && isMissedByFile(group);
   return {
     target,
     state,
@@ -94,7 +96,7 @@ function failing(group: Group, evidence: Evidence): Omit<TrackedBug, 'name'> {
     isSuccessor: group.lapse !== undefined,
     calls: seeded?.calls ?? calls,
     hitRate: seeded?.hitRate ?? hitRate ?? (proves ? proves.hitRate : needsRate ? NEVER_HIT : undefined),
-    notes: acceptanceNotes(group, evidence.records),
+    notes: [...acceptanceNotes(group, evidence.records), ...(needsOtherFile ? [MISSED_BY_FILE] : [])],
     tries: (known && evidence.replays.get(known)?.tries) ?? 0,
     group,
     known,
@@ -124,10 +126,10 @@ function failingState(known: KnownBug | undefined, tonight: Night | null): BugSt
 }
 
 function notFailing(known: KnownBug, { replays }: Evidence): TrackedBug {
-  const { tries = 0, evidence = { doubt: 'It was not replayed.' } } = replays.get(known) ?? {};
+  const { tries = 0, evidence = { doubt: 'It was not replayed.' }, missedDoubt } = replays.get(known) ?? {};
   // No group is this bug, so each failure of its replay has turned out to be another one.
   const verdict = judgeReplay({ ...evidence, failure: undefined }, { isAccepted: known.accepted !== null });
-  const doubt = verdict.because;
+  const doubt = verdict.because ?? missedDoubt;
   const advice = doubt === undefined ? 'set accepted to null' : 'if it is repaired, set accepted to null';
   const notes = [
     doubt ?? [],
@@ -135,7 +137,7 @@ function notFailing(known: KnownBug, { replays }: Evidence): TrackedBug {
   ].flat();
   return {
     ...known,
-    state: verdict.state === 'repaired' ? 'repaired' : 'not seen',
+    state: doubt === undefined ? 'repaired' : 'not seen',
     notes,
     tries,
     isUnjudged: known.file !== null && verdict.state === 'not judged',

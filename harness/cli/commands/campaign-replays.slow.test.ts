@@ -115,6 +115,51 @@ test('a failure survives edits of the plan and nights with the same name, until 
   expect(await next('--seed 5 --rate 20')).toMatchObject({ code: 0, states: [] });
 });
 
+/** The committed file passes after a partial fix, and a night at another rate finds the bug again. */
+async function fixInPart({ isAccepted = false } = {}) {
+  const { findings } = await failOnce();
+  await sandbox.run(`accept ${findings[0]?.regression} --reason later`);
+  const file = `regressions/${findings[0]?.name}.json`;
+  if (!isAccepted) sandbox.write(file, read(file).replace('"later"', 'null'));
+  failIf('plan.rate === 30');
+  const second = await night('--seed 2 --rate 30');
+  expect(second).toMatchObject({ code: 1, states: ['still failing'], replays: [] });
+  return second;
+}
+
+test.each([false, true])(
+  'a run that the file misses is replayed until it passes (accepted: %s)',
+  async (isAccepted) => {
+    await fixInPart({ isAccepted });
+    for (const seed of [3, 4])
+      expect(await night(`--seed ${seed} --rate 20`)).toMatchObject({ code: 1, states: ['still failing'] });
+    failIf('false');
+    expect(await night('--seed 5 --rate 20')).toMatchObject({ code: 0, bugs: [{ state: 'repaired' }] });
+    failIf('plan.rate === 30');
+    expect(await night('--seed 6 --rate 20')).toMatchObject({ code: 0, bugs: [{ state: 'repaired' }] });
+  },
+);
+
+test('a run that the file misses survives nights in which it is undecided, or the file fails', async () => {
+  await fixInPart();
+  failIf("plan.rate === 30 && 'perhaps'");
+  const notes = [expect.stringContaining('with another run than that of its file')];
+  expect(await night('--seed 3 --rate 20')).toMatchObject({ code: 0, bugs: [{ state: 'not seen', notes }] });
+  failIf('true');
+  expect(await night('--seed 4 --rate 20')).toMatchObject({ code: 1 });
+  failIf('plan.rate === 30');
+  expect(await night('--seed 5 --rate 20')).toMatchObject({ code: 1, states: ['still failing'] });
+});
+
+test('a run that the file misses can be committed beside it, and then needs no history', async () => {
+  const second = await fixInPart();
+  expect(second).toMatchObject({ bugs: [{ notes: [expect.stringContaining('the fix may be incomplete')] }] });
+  cpSync(`${second.findings[0]?.regression}`, sandbox.path('regressions/second.json'));
+  const bugs = [{ state: 'still failing', file: 'regressions/second.json' }, { state: 'repaired' }];
+  for (const store of ['store', 'empty'])
+    expect(await night('--seed 3 --rate 20', store)).toMatchObject({ code: 1, bugs });
+});
+
 test('a campaign neither replays nor closes the failures of other settings and targets', async () => {
   await failOnce('--mode weak');
   sandbox.write('other.mjs', TARGET);
