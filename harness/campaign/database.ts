@@ -9,7 +9,7 @@ import { availableParallelism, cpus } from 'node:os';
 import { join } from 'node:path';
 import type { Database } from 'node-sqlite3-wasm';
 import { storeError, temporaryFor, withStoreError } from '../../histories/runs/json-file.ts';
-import { listOf, optional } from '../../histories/shape.ts';
+import { listOf, optional, type Shape } from '../../histories/shape.ts';
 import { UserError } from '../core/errors.ts';
 import { withPackages } from '../core/optional-package.ts';
 import { temporaryFolder } from '../environments/machine-errors.ts';
@@ -123,7 +123,7 @@ export interface BugRow extends StoredFinding {
   readonly outdatedReason?: string | undefined;
   /** Of the latest night whose drawn runs had it. */
   readonly drawn?: Pick<CauseRow, 'times' | 'run'> | undefined;
-  /** A run that has failed in a night in which the file of the bug did not. It stays until the repair. */
+  /** A run that has failed in a night in which the replay of the bug did not. It stays until the repair. */
   readonly missedRun?: Pick<BugRow, 'plan' | 'failure' | 'hitRate' | 'calls'> | undefined;
 }
 
@@ -246,7 +246,7 @@ export function readStoredCampaigns(store: string): readonly StoredCampaign[] {
   });
 }
 
-const isBugRow = (row: unknown): boolean => hasFinding(row) && hasFinding({ ...Object(row), ...Object(row).missedRun });
+const isBugRow: Shape = (row) => hasFinding(row) && hasFinding({ ...Object(row), ...Object(row).missedRun });
 
 function nightFieldsIn(text: string, path: string): Partial<NightFields> {
   try {

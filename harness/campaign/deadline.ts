@@ -99,7 +99,9 @@ export class Deadline implements Overtime {
   }
 }
 
-function replayMsOf({ plan, hitRate: ofFinding }: KnownBug): number {
+const replayMsOf = (bug: KnownBug): number => runsMsOf(bug) + (bug.missed ? runsMsOf(bug.missed) : 0);
+
+function runsMsOf({ plan, hitRate: ofFinding }: KnownBug): number {
   if (plan === undefined) return RUN_MS;
   if (hasEpisodes(plan)) return 3 * MINUTE;
   const hitRate = hitRateOf(plan, ofFinding);

@@ -22,7 +22,7 @@ import { writeBugFile } from './bugs/bug-file.ts';
 import { conditionOf, conditionText, ruleOf } from './bugs/condition.ts';
 import type { Storing } from './bugs/examine.ts';
 import type { Group } from './bugs/grouping.ts';
-import { isMissedByFile } from './bugs/missed-run.ts';
+import { isMissedByReplay } from './bugs/missed-run.ts';
 import { besides, isRace, type Sighting } from './bugs/sighting.ts';
 import type { TrackedBug } from './bugs/states.ts';
 import { bestOf, proofOf, shownOf, type TriageOptions } from './bugs/triage.ts';
@@ -257,7 +257,7 @@ function rowOf(bug: TrackedBug, store: string): BugRow {
     calls: bug.calls,
     plan: plan === undefined ? null : stringifyJson(plan),
   };
-  const missedBefore = state === 'repaired' ? undefined : known?.missed && known.latest?.missedRun;
+  const missedBefore = state === 'repaired' && (known?.missed || known?.file === null) ? undefined : known?.missedRun;
   return {
     name,
     target,
@@ -265,7 +265,7 @@ function rowOf(bug: TrackedBug, store: string): BugRow {
     firstNight,
     nightBefore,
     ...run,
-    missedRun: group && isMissedByFile(group) ? run : missedBefore,
+    missedRun: group && isMissedByReplay(group) ? run : missedBefore,
     isRepaired: state === 'repaired' || (state === 'not seen' && isRepaired),
     nightsUnseen: group === undefined ? nightsUnseen + Number(bug.tries > 0 || plan === undefined) : 0,
     lastReason,

@@ -254,10 +254,22 @@ function historyOf({ campaign, isFresh, store, warn }: NightOptions): History {
     ? undefined
     : named.findLast((row) => (row.bugs ? isOneNight(row, tonight) : row.plan === tonight.plan && commit === null));
   const wholes = [tonight, ...all.filter(({ isShard }) => !isShard)];
+  const earlier = all.filter((row) => row !== own && !(row.isShard && wholes.some((whole) => isOneNight(row, whole))));
   return {
     hasRow: own !== undefined,
     id: own?.id ?? (named.length === 0 ? wanted : `${wanted}/${named.length + 1}`),
-    earlier: all.filter((row) => row !== own && !(row.isShard && wholes.some((whole) => isOneNight(row, whole)))),
+    earlier: earlier.map((row) => withoutPassesOfShard(row, earlier)),
+  };
+}
+
+/** A bug that has failed in one shard has failed in that night, whatever a later shard has seen. */
+function withoutPassesOfShard(row: StoredCampaign, all: readonly StoredCampaign[]): StoredCampaign {
+  if (!row.isShard || row.bugs === undefined) return row;
+  const shards = all.filter((other) => other.isShard && isOneNight(row, other));
+  const failed = shards.flatMap(({ bugs = [] }) => bugs).filter((bug) => !bug.isRepaired && bug.nightsUnseen === 0);
+  return {
+    ...row,
+    bugs: row.bugs.filter((bug) => failed.includes(bug) || failed.every(({ name }) => name !== bug.name)),
   };
 }
 

@@ -33,7 +33,9 @@ export interface KnownBug extends StoredFinding {
   readonly when?: Condition | undefined;
   /** What the latest campaign that tested it has recorded. */
   readonly latest?: BugRow | undefined;
-  /** The same bug with a failing run that its file has missed. */
+  /** What the history still has to keep of a failing run that its replay has missed. */
+  readonly missedRun?: BugRow['missedRun'];
+  /** The same bug with that run, if this campaign replays it. */
   readonly missed?: KnownBug | undefined;
 }
 
@@ -94,17 +96,22 @@ export function knownBugs(files: Regressions['bugs'], earlier: readonly StoredCa
       if (isOpen({ file: null, latest: row })) notReplayed.push(`${row.name}: ${error.message}`);
     }
   }
-  return { known: known.map((bug) => ({ ...bug, missed: missedRunOf(bug, known, scope) })), notReplayed };
+  return { known: known.map((bug) => withMissedRun(bug, known, scope)), notReplayed };
 }
 
-/** Like a file, it is replayed whichever faults the campaign has. Once it has a file of its own, that one tests it. */
-function missedRunOf(bug: KnownBug, known: readonly KnownBug[], scope: Scope): KnownBug | undefined {
-  const { latest, target } = bug;
-  const entry = entryFor(target, scope);
-  if (latest?.missedRun === undefined || entry === undefined || !isOpen({ file: null, latest })) return undefined;
-  const { plan: text, failure, hitRate, calls } = latest.missedRun;
-  const missed = { ...bug, plan: unlessRefused(() => planFor(entry, text ?? '')), failure, hitRate, calls };
-  return known.some((other) => other.target === target && isSameRun(missed, other)) ? undefined : missed;
+/** Like a file, the run is replayed whichever faults the campaign has. Once it has a file of its own, that one tests it. */
+function withMissedRun(bug: KnownBug, known: readonly KnownBug[], scope: Scope): KnownBug {
+  const { missedRun, nightsUnseen = 0 } = bug.latest ?? {};
+  const entry = entryFor(bug.target, scope);
+  if (missedRun === undefined || entry === undefined || nightsUnseen >= REMEMBERED)
+    return { ...bug, missedRun: undefined };
+  const { failure, hitRate, calls } = missedRun;
+  const plan = unlessRefused(() => planFor(entry, missedRun.plan ?? ''));
+  const missed = { ...bug, plan, failure, hitRate, calls, latest: undefined };
+  const twins = known.filter((other) => other.target === bug.target && isSameRun(missed, other));
+  if (twins.some(({ file }) => file !== null)) return { ...bug, missedRun: undefined };
+  const isLeftOut = twins.length > 0 || (plan !== undefined && untestedPartOf(scope.entries, plan) !== undefined);
+  return { ...bug, missedRun, missed: isLeftOut ? undefined : missed };
 }
 
 type FailedRun = Pick<KnownBug, 'plan' | 'calls' | 'identity'>;

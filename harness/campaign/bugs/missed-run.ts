@@ -1,5 +1,5 @@
 /**
- * A partial fix can make the file of a bug pass while other runs still fail. The history keeps one such run, and the bug is
+ * A partial fix can make the replay of a bug pass while other runs still fail. The history keeps one such run, and the bug is
  * not repaired until that run passes, too.
  */
 
@@ -9,16 +9,20 @@ import type { KnownBug } from './known-bugs.ts';
 import { judgeReplay } from './replay-verdict.ts';
 import { type Replayed, type ReplayOptions, replayBug } from './replays.ts';
 
-/** Whether only drawn runs have shown a bug that has a file. The replay of real processes misses bugs by chance. */
-export function isMissedByFile({ known, isAccepted, members }: Group): boolean {
+/** Whether only drawn runs have shown a known bug. The replay of real processes misses bugs by chance. */
+export function isMissedByReplay({ known, isAccepted, members }: Group): boolean {
   const canRepeat = kindOfRun(members[0].plan).hasVirtualTime || known?.plan?.reproduction?.failure.race !== undefined;
-  return Boolean(known?.file) && !isAccepted && canRepeat && members.every(({ record }) => record);
+  return known !== undefined && !isAccepted && canRepeat && members.every(({ record }) => record);
 }
 
 export async function replayWithMissedRun(bug: KnownBug, options: ReplayOptions): Promise<Replayed> {
+  const { missed } = bug;
+  if (missed === undefined) return replayBug(bug, options);
+  // This comes first, because the search near the file may use up the time.
+  const exact = await replayBug(missed, { ...options, isExact: true });
   const own = await replayBug(bug, options);
-  if (bug.missed === undefined || own.sightings.some(({ proves }) => proves === bug)) return own;
-  const { evidence, sightings, tries } = await replayBug(bug.missed, options);
+  const hasFailed = exact.sightings.length > 0 || own.sightings.some(({ proves }) => proves === bug);
+  const { evidence, sightings, tries } = hasFailed ? exact : await replayBug(missed, options);
   const { because } = judgeReplay(evidence);
   // These runs say nothing about the file and its acceptance, so they are grouped like drawn ones.
   const others = sightings.map((one) => ({ ...one, replayOf: undefined, proves: undefined }));
@@ -26,7 +30,7 @@ export async function replayWithMissedRun(bug: KnownBug, options: ReplayOptions)
     evidence: own.evidence,
     sightings: [...own.sightings, ...others],
     tries: own.tries + tries,
-    missedDoubt: because && `An earlier campaign has found it with another run than that of its file. ${because}`,
+    missedDoubt: because && `An earlier campaign has also found it in another run. ${because}`,
   };
 }
 

@@ -162,22 +162,23 @@ function provenSymptom({ identity, failure: recorded }: KnownBug, failure: Failu
 }
 
 export function failedReplayOf(sighting: Sighting, { name, failure: { checker, shape } }: KnownBug): FailedReplay {
-  const { plan, failure, run, later, proves, settings, faults, hasRestart, requests, situations } = sighting;
+  const { plan, failure, run, later, proves, replayOf, settings, faults, hasRestart, requests, situations } = sighting;
   const symptoms = [failure, ...later].map(symptomOf);
   const facts = [plan.seed, proves?.name, symptoms, settings, faults, hasRestart, requests, situations];
   const key = createHash('sha256').update(JSON.stringify(facts)).digest('hex').slice(0, 16);
-  return { target: targetNameIn(plan), ...failure, earlier: { name, checker, shape }, run, key };
+  const origin = { earlier: { name, checker, shape }, ...(replayOf === undefined && { isOfMissedRun: true }) };
+  return { target: targetNameIn(plan), ...failure, ...origin, run, key };
 }
 
 /** A failed replay of a shard, or from before an interruption. Undefined if its run is lost. */
 export function carriedSighting(
-  { target, earlier, run }: FailedReplay,
+  { target, earlier, run, isOfMissedRun }: FailedReplay,
   known: readonly KnownBug[],
 ): Sighting | undefined {
   return unlessRefused(() => {
     if (run === null) return undefined;
     const [opened, own] = [openRun(run), targetNamed(target)];
-    const bug = known.find(({ name }) => name === earlier.name);
+    const bug = isOfMissedRun ? undefined : known.find(({ name }) => name === earlier.name);
     return sightingOf({ plan: planOfRun(opened, own.file && own), checkers: {}, run }, bug);
   });
 }

@@ -14,7 +14,7 @@ import { commonFaults, conditionOf, marksOf, proposal } from './condition.ts';
 import type { Group, Knowledge } from './grouping.ts';
 import { type Identity, nameOf, needsOf, systemOf } from './identity.ts';
 import { isOpen, type KnownBug } from './known-bugs.ts';
-import { isMissedByFile, MISSED_BY_FILE } from './missed-run.ts';
+import { isMissedByReplay, MISSED_BY_FILE } from './missed-run.ts';
 import { judgeReplay } from './replay-verdict.ts';
 import { factsOf } from './sighting.ts';
 import type { StoredFinding } from './stored-finding.ts';
@@ -77,7 +77,8 @@ function failing(group: Group, evidence: Evidence): Omit<TrackedBug, 'name'> {
   const runs = [...members, ...(ofFile ? [ofFile] : [])];
   const stated = [known, ...beside].flatMap((bug) => bug?.when ?? []);
   const needsRate = kindOfRun(plan).hasVirtualTime && shrunk === undefined && !hasEpisodes(plan);
-  const needsOtherFile = known?.accepted === null && evidence.replays.has(known) && isMissedByFile(group);
+  const needsOtherFile =
+    known?.file && known.accepted === null && evidence.replays.has(known) && isMissedByReplay(group);
   return {
     target,
     state,

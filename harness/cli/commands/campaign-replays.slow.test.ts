@@ -143,7 +143,7 @@ test.each([false, true])(
 test('a run that the file misses survives nights in which it is undecided, or the file fails', async () => {
   await fixInPart();
   failIf("plan.rate === 30 && 'perhaps'");
-  const notes = [expect.stringContaining('with another run than that of its file')];
+  const notes = [expect.stringContaining('also found it in another run')];
   expect(await night('--seed 3 --rate 20')).toMatchObject({ code: 0, bugs: [{ state: 'not seen', notes }] });
   failIf('true');
   expect(await night('--seed 4 --rate 20')).toMatchObject({ code: 1 });
@@ -158,6 +158,49 @@ test('a run that the file misses can be committed beside it, and then needs no h
   const bugs = [{ state: 'still failing', file: 'regressions/second.json' }, { state: 'repaired' }];
   for (const store of ['store', 'empty'])
     expect(await night('--seed 3 --rate 20', store)).toMatchObject({ code: 1, bugs });
+});
+
+test('a run that an accepted file misses keeps a merged and a resumed campaign red', async () => {
+  await fixInPart({ isAccepted: true });
+  cpSync(sandbox.path('store/campaigns.sqlite'), sandbox.path('shards/1/campaigns.sqlite'));
+  const { directory } = await night('--seed 3 --rate 20', 'shards/1');
+  expect(await campaign(`--resume ${directory} --jobs 1`, 'shards/1')).toMatchObject({ code: 1 });
+  expect(await campaign('merge shards')).toMatchObject({ code: 1 });
+});
+
+function commit({ findings }: Summary): void {
+  cpSync(`${findings[0]?.regression}`, sandbox.path(`regressions/${findings[0]?.name}.json`));
+}
+
+test('an older file that is committed late does not replace a run that still fails', async () => {
+  const first = await failOnce();
+  failIf('plan.rate === 30');
+  for (const flags of ['--seed 2 --rate 30', '--seed 3 --rate 20']) await night(flags);
+  commit(first);
+  expect(await night('--seed 4 --rate 20')).toMatchObject({ code: 1, states: ['still failing'] });
+});
+
+test('a shard does not repair a bug that an earlier shard in the same store has found', async () => {
+  commit(await failOnce());
+  failIf('plan.rate === 30');
+  const { findings } = await night('--seed 2 --rate 30 --shard 1/2', 'probe');
+  failIf(`plan.seed === ${/--seed (\d+)/.exec(findings[0]?.replay ?? '')?.[1]}`);
+  expect(await night('--seed 2 --rate 30 --shard 1/2')).toMatchObject({ code: 1 });
+  expect(await night('--seed 2 --rate 30 --shard 2/2')).toMatchObject({ code: 0 });
+  expect(await night('--seed 3 --rate 20')).toMatchObject({ code: 1, states: ['still failing'] });
+});
+
+test('a run that the file misses waits for a campaign with its settings', async () => {
+  const variants = ['safe', 'weak'].map((mode) => ({ workloads: ['pings'], settings: { mode: [mode] } }));
+  sandbox.write('target.mjs', TARGET.replace('nodes: [1, 1],', `$& variants: ${JSON.stringify(variants)},`));
+  failIf('true');
+  commit(await night('--seed 1 --rate 20 --mode safe'));
+  failIf("plan.settings.mode === 'weak' && plan.rate === 30");
+  const both = (flags: string) =>
+    campaign(`--target ${sandbox.path('target.mjs')} --runs 10 --jobs 1 --nemesis none --time-limit 1 ${flags}`);
+  expect(await both('--seed 2 --rate 30')).toMatchObject({ code: 1, states: ['still failing'] });
+  expect(await night('--seed 3 --rate 20 --mode safe')).toMatchObject({ code: 0 });
+  expect(await both('--seed 4 --rate 20')).toMatchObject({ code: 1, states: ['back again'] });
 });
 
 test('a campaign neither replays nor closes the failures of other settings and targets', async () => {
