@@ -22,6 +22,7 @@ import { writeBugFile } from './bugs/bug-file.ts';
 import { conditionOf, conditionText, ruleOf } from './bugs/condition.ts';
 import type { Storing } from './bugs/examine.ts';
 import type { Group } from './bugs/grouping.ts';
+import { leavesOutMissedRun } from './bugs/known-bugs.ts';
 import { isMissedByReplay } from './bugs/missed-run.ts';
 import { besides, isRace, type Sighting } from './bugs/sighting.ts';
 import type { TrackedBug } from './bugs/states.ts';
@@ -257,7 +258,9 @@ function rowOf(bug: TrackedBug, store: string): BugRow {
     calls: bug.calls,
     plan: plan === undefined ? null : stringifyJson(plan),
   };
-  const missedBefore = state === 'repaired' && (known?.missed || known?.file === null) ? undefined : known?.missedRun;
+  const isPending = known !== undefined && leavesOutMissedRun(known);
+  const missedBefore = state === 'repaired' && !isPending ? undefined : known?.missedRun;
+  const wasTried = !isPending && (bug.tries > 0 || plan === undefined);
   return {
     name,
     target,
@@ -267,7 +270,7 @@ function rowOf(bug: TrackedBug, store: string): BugRow {
     ...run,
     missedRun: group && isMissedByReplay(group) ? run : missedBefore,
     isRepaired: state === 'repaired' || (state === 'not seen' && isRepaired),
-    nightsUnseen: group === undefined ? nightsUnseen + Number(bug.tries > 0 || plan === undefined) : 0,
+    nightsUnseen: group === undefined ? nightsUnseen + Number(wasTried) : 0,
     lastReason,
     outdatedReason: state === 'repaired' ? lastReason : known?.latest?.outdatedReason,
     drawn: latestDrawn(bug, store),

@@ -6,7 +6,7 @@
 import { resolve } from 'node:path';
 import { UserError, warnIfRefused } from '../core/errors.ts';
 import { discard } from '../search/kept-runs.ts';
-import type { Bug } from './bugs/bug.ts';
+import { type Bug, isFailing } from './bugs/bug.ts';
 import type { Regressions } from './bugs/bug-file.ts';
 import { type Watched, watchedBy } from './bugs/condition.ts';
 import { examine } from './bugs/examine.ts';
@@ -266,11 +266,10 @@ function historyOf({ campaign, isFresh, store, warn }: NightOptions): History {
 function withoutPassesOfShard(row: StoredCampaign, all: readonly StoredCampaign[]): StoredCampaign {
   if (!row.isShard || row.bugs === undefined) return row;
   const shards = all.filter((other) => other.isShard && isOneNight(row, other));
-  const failed = shards.flatMap(({ bugs = [] }) => bugs).filter((bug) => !bug.isRepaired && bug.nightsUnseen === 0);
-  return {
-    ...row,
-    bugs: row.bugs.filter((bug) => failed.includes(bug) || failed.every(({ name }) => name !== bug.name)),
-  };
+  const hasFailed = ({ knownCauses = [] }: StoredCampaign, name: string): boolean =>
+    knownCauses.some((one) => one.name === name && one.bugState !== undefined && isFailing({ state: one.bugState }));
+  const stands = (name: string): boolean => hasFailed(row, name) || !shards.some((other) => hasFailed(other, name));
+  return { ...row, bugs: row.bugs.filter(({ name }) => stands(name)) };
 }
 
 type NightKey = Pick<StoredCampaign, 'seed' | 'commit' | 'plan'>;

@@ -96,10 +96,13 @@ export function knownBugs(files: Regressions['bugs'], earlier: readonly StoredCa
       if (isOpen({ file: null, latest: row })) notReplayed.push(`${row.name}: ${error.message}`);
     }
   }
-  return { known: known.map((bug) => withMissedRun(bug, known, scope)), notReplayed };
+  const whole = known.map((bug) => withMissedRun(bug, known, scope));
+  for (const { name } of whole.filter(leavesOutMissedRun))
+    notReplayed.push(`${name}: another failing run of it needs something that this campaign does not test`);
+  return { known: whole, notReplayed };
 }
 
-/** Like a file, the run is replayed whichever faults the campaign has. Once it has a file of its own, that one tests it. */
+/** The run has the scope of a bug without a file. Once it has a file of its own, that one tests it. */
 function withMissedRun(bug: KnownBug, known: readonly KnownBug[], scope: Scope): KnownBug {
   const { missedRun, nightsUnseen = 0 } = bug.latest ?? {};
   const entry = entryFor(bug.target, scope);
@@ -110,9 +113,14 @@ function withMissedRun(bug: KnownBug, known: readonly KnownBug[], scope: Scope):
   const missed = { ...bug, plan, failure, hitRate, calls, latest: undefined };
   const twins = known.filter((other) => other.target === bug.target && isSameRun(missed, other));
   if (twins.some(({ file }) => file !== null)) return { ...bug, missedRun: undefined };
-  const isLeftOut = twins.length > 0 || (plan !== undefined && untestedPartOf(scope.entries, plan) !== undefined);
-  return { ...bug, missedRun, missed: isLeftOut ? undefined : missed };
+  const tested = plan && withinScope(scope.entries, plan);
+  const isLeftOut = twins.length > 0 || (plan !== undefined && tested === undefined);
+  return { ...bug, missedRun, missed: isLeftOut ? undefined : { ...missed, plan: tested } };
 }
+
+/** Whether the history keeps a run that its file has missed, and this campaign does not replay it. */
+export const leavesOutMissedRun = ({ file, missedRun, missed }: KnownBug): boolean =>
+  file !== null && missedRun !== undefined && missed === undefined;
 
 type FailedRun = Pick<KnownBug, 'plan' | 'calls' | 'identity'>;
 

@@ -199,7 +199,9 @@ test('a run that the file misses waits for a campaign with its settings', async 
   const both = (flags: string) =>
     campaign(`--target ${sandbox.path('target.mjs')} --runs 10 --jobs 1 --nemesis none --time-limit 1 ${flags}`);
   expect(await both('--seed 2 --rate 30')).toMatchObject({ code: 1, states: ['still failing'] });
-  expect(await night('--seed 3 --rate 20 --mode safe')).toMatchObject({ code: 0 });
+  const notReplayed = [expect.stringContaining('another failing run of it')];
+  for (let seed = 10; seed <= 20; seed++)
+    expect(await night(`--seed ${seed} --rate 20 --mode safe`)).toMatchObject({ code: 0, notReplayed });
   expect(await both('--seed 4 --rate 20')).toMatchObject({ code: 1, states: ['back again'] });
 });
 
