@@ -55,13 +55,24 @@ test.for([
   ['check:loops-later', '--jobs 2', 'desk.mjs:5: the checker audit'],
   ['check:spins', '--jobs 1', 'desk.mjs:6: the checker audit'],
   ['start:loops', '--jobs 1', 'desk.mjs:4: your code'],
+  ['start:loops', '--jobs 2', 'desk.mjs:4: your code was still in a loop'],
   ['nemesis:hangs', '--jobs 1', 'a function of the target that never returns'],
   ['monitor-step:throws', '--jobs 2', 'desk.mjs:3: your code threw'],
 ] as const)('a campaign with %s and %s ends as unknown', inGate(1), async ([FLAW, jobs, text]) => {
   // A worker must have started, and a run with the nemesis must have begun.
   const minutes = jobs === '--jobs 1' && FLAW !== 'nemesis:hangs' ? 0.02 : 0.1;
-  const time = `--minutes ${minutes} --extra-minutes ${minutes}`;
+  // A worker needs a moment to name its loop before the campaign closes it, and that moment grows with the extra time.
+  const extra = jobs === '--jobs 2' && FLAW.includes('loops') ? 0.75 : minutes;
+  const time = `--minutes ${minutes} --extra-minutes ${extra}`;
   const ended = await harness(`campaign --target desk.mjs ${SMALL} --nemesis knock ${time} ${jobs}`, { FLAW });
+  expect(ended).toEqual([2, expect.stringContaining(text)]);
+});
+
+test.for([
+  ['check:loops-later', 'desk.mjs:5: the checker audit is in an endless loop'],
+  ['open:loops', 'desk.mjs:4: your code is in an endless loop'],
+] as const)('%s names its owner long before the end of a campaign', ONLY_IN_FULL_RUN, async ([FLAW, text]) => {
+  const ended = await harness(`campaign --target desk.mjs ${SMALL} --nemesis knock --minutes 10 --jobs 1`, { FLAW });
   expect(ended).toEqual([2, expect.stringContaining(text)]);
 });
 

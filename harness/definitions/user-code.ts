@@ -71,7 +71,7 @@ export class UserCode {
       const error: ClientError = { kind: 'uncaught', where: `${join(file)}:${line}`, text: 'an endless loop' };
       listener(error);
       process.stderr.write(
-        `${error.where}: ${error.text} in your client blocks the harness, which stops now. ` +
+        `${error.where}: ${ownerOfLoop()} is in ${error.text} and blocks the harness, which stops now. ` +
           'To judge the operations so far, run: harness check latest\n',
       );
       calls.exit(() => process.exit(ENDED_IN_LOOP));
@@ -258,12 +258,22 @@ interface LoopLimits {
 
 const IN_RUN: LoopLimits = { atMs: 0, blockedMs: 10_000 };
 
+/** Filled only in a campaign with a time limit. */
+export const checkersAtWork = new Set<{ readonly name: string }>();
+
+/** The watch of a run and that of a campaign name the same owner, because either can see a loop first. */
+function ownerOfLoop(): string {
+  // Real clients and nemeses go on while a checker waits.
+  const checker = calls.getStore() === undefined ? [...checkersAtWork].at(-1) : undefined;
+  return checker ? `the checker ${checker.name}` : 'your code';
+}
+
 /** Ends this process if it hangs in users' code, with the line and the sentence. Returns a function that ends the watch. */
-export function endLoopsAfter(limits: LoopLimits, sentence: () => string): () => void {
+export function endLoopsAfter(limits: LoopLimits, sentence: (owner: string) => string): () => void {
   return detectEndlessLoops(limits, (frames) => {
     const place = placeAmong(frames);
     if (place === undefined) return;
-    process.stderr.write(`${place}: ${sentence()}\n`);
+    process.stderr.write(`${place}: ${sentence(ownerOfLoop())}\n`);
     calls.exit(() => process.exit(ENDED_IN_LOOP));
   });
 }

@@ -8,7 +8,7 @@ import { createContext, runInContext } from 'node:vm';
 import type { AnyChecker, Verdict } from '../../../checkers/checker.ts';
 import { unknown } from '../../../checkers/unknown.ts';
 import { kindOfRun } from '../../core/run-kind.ts';
-import { endLoopsAfter, hasUserCode } from '../../definitions/user-code.ts';
+import { checkersAtWork, endLoopsAfter, hasUserCode } from '../../definitions/user-code.ts';
 import type { TestPlan } from '../../plan/plan.ts';
 
 const VARIABLE = 'HARNESS_OVERTIME';
@@ -43,8 +43,6 @@ function limits(): { readonly atMs: number; readonly graceMs: number } | undefin
   return atMs && graceMs ? { atMs, graceMs } : undefined;
 }
 
-/** The checkers that are at work. */
-const asked = new Set<AnyChecker>();
 /** With --fail-fast, a run asks each checker several times. One that has used up the time is not asked again. */
 const overdue = new WeakMap<TestPlan, string>();
 
@@ -54,10 +52,7 @@ export function withoutEndlessLoops<T>(work: () => Promise<T>): Promise<T> {
   if (limit === undefined) return work();
   const release = endLoopsAfter(
     { atMs: limit.atMs + LOOP_MARGIN_MS, blockedMs: limit.graceMs + LOOP_MARGIN_MS },
-    () => {
-      const checker = [...asked].at(-1);
-      return `${checker ? `the checker ${checker.name}` : 'your code'} was still in a loop when the time of the campaign was over: ${ADVICE}`;
-    },
+    (owner) => `${owner} was still in a loop when the time of the campaign was over: ${ADVICE}`,
   );
   return work().finally(release);
 }
@@ -74,11 +69,11 @@ export function punctual(checker: AnyChecker, plan: TestPlan): AnyChecker {
     summary,
     async check(history, signal) {
       if (overdue.get(plan) === name) return silence;
-      asked.add(checker);
+      checkersAtWork.add(checker);
       const waitMs = Math.max(limit.graceMs, limit.atMs - nowMs());
       const answer = () => answerOf(() => checker.check(history, signal), waitMs, silence);
       const wait = { waitMs, signal, graceMs: limit.graceMs };
-      const verdict = await firstOf(answer, silence, wait).finally(() => asked.delete(checker));
+      const verdict = await firstOf(answer, silence, wait).finally(() => checkersAtWork.delete(checker));
       if (verdict === silence && nowMs() + limit.graceMs > limit.atMs) overdue.set(plan, name);
       return verdict;
     },
