@@ -11,6 +11,8 @@ export interface Pair {
   readonly mistake: string;
   /** A file in `services`, and its arguments. */
   readonly service: string;
+  /** For real processes, if `service` fails there only when the kernel happens to schedule its threads in a rare order. */
+  readonly realService?: string;
   readonly options: TestOptions;
   readonly hasCas?: boolean;
   /** The nodes that clients use, if not all. */
@@ -56,7 +58,12 @@ export const pairs: readonly Pair[] = [
   { mistake: 'syncs from a timer', service: 'synced-log.mjs timer', options: powerFailures },
   { mistake: 'opens its log without O_SYNC', service: 'synced-log.mjs o-sync', options: powerFailures },
   { mistake: 'opens its log without O_DSYNC', service: 'synced-log.mjs o-dsync', options: powerFailures },
-  { mistake: 'syncs while it still appends', service: 'sync-overtakes.mjs', options: powerFailures },
+  {
+    mistake: 'syncs while it still appends',
+    service: 'sync-overtakes.mjs',
+    realService: 'sync-overtakes.mjs by-path',
+    options: powerFailures,
+  },
   { mistake: 'renames a file that is not synced', service: 'snapshot.mjs file', options: powerFailures },
   { mistake: 'does not sync the directory', service: 'snapshot.mjs directory', options: under('disk:lose-names') },
   { mistake: 'repeats a failed fsync', service: 'retry-fsync.mjs', options: under('disk:lost-fsync') },
@@ -101,7 +108,9 @@ export const pairs: readonly Pair[] = [
 
 /** Runs seeds from `options.seed` on, until a run is not valid. */
 export function runPair(pair: Pair, version: 'correct' | 'faulty', options: TestOptions): Promise<TestResult> {
-  const target = defineTarget(definitionOf(pair, version, fileURLToPath(new URL('services', import.meta.url))));
+  const service = (options.env === 'local' && pair.realService) || pair.service;
+  const folder = fileURLToPath(new URL('services', import.meta.url));
+  const target = defineTarget(definitionOf({ ...pair, service }, version, folder));
   return run(target, { ...optionsOf(pair), ...options });
 }
 

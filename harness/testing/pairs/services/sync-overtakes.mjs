@@ -4,13 +4,15 @@ import { isFaulty, lineOf, mutex, openLog, recover, serve } from './kit.mjs';
 
 openLog();
 const log = await fs.open('log', 'a');
+// An append by path has to open the file first, which gives the sync a head start.
+const file = process.argv[2] === 'by-path' ? 'log' : log;
 const values = recover();
 const inTurn = mutex();
 serve({
   read: ({ key }) => values.get(key),
   write: ({ key, value }) =>
     inTurn(async () => {
-      const appended = log.appendFile(lineOf(key, value));
+      const appended = fs.appendFile(file, lineOf(key, value));
       if (!isFaulty) await appended;
       await Promise.all([log.sync(), appended]);
       values.set(key, value);
