@@ -136,16 +136,22 @@ function commandsFor({
   postgres,
   hasMessages,
   isUnknown,
+  fails,
   flags,
 }: System): Record<string, readonly string[]> {
   const [file, time] = ['target.mjs', `--time-limit ${seconds}`];
   if (flags !== undefined) return { test: [...test(file, time), ...flags] };
   const pauses = `${time} --nemesis pause --nemesis-interval 0.5 --rate 50`;
+  // A node that crashes after some requests has to live through a few pauses, or the timing decides if they have an effect.
+  const [realSeconds, realRate] = fails === 'nodes' ? [8, 15] : [3, 100];
   return {
     test: test(file, time),
     ...((hasMessages ?? isUnknown) && { campaign: campaign(file, `${pauses} --runs 6`) }),
     ...(data.local !== undefined && {
-      real: test(file, `--time-limit ${Math.max(seconds, 3)} --env local --rate 100 --nemesis pause:n1@0.2`),
+      real: test(
+        file,
+        `--time-limit ${Math.max(seconds, realSeconds)} --env local --rate ${realRate} --nemesis pause:n1@0.2`,
+      ),
     }),
     ...(postgres && data.requests !== undefined && { episodes: test(file, '--episodes 20') }),
   };
