@@ -222,6 +222,40 @@ console.log('up');`;
   },
 );
 
+describe.skipIf(methods[0]?.missing !== undefined)('the vDSO method and exec', () => {
+  test('a process in the middle of an exec is not refused', async () => {
+    // The last argument changes its length, so each exec moves the stack, even without random addresses.
+    const again = `[ \${#1} -lt 16000 ] || set --; exec sh -c "$0" "$0" "$1${'x'.repeat(16)}"`;
+    const restless = spawn('sh', ['-c', again, again], { stdio: 'ignore' });
+    onTestFinished(() => void restless.kill('SIGKILL'));
+    for (let i = 0; i < 2_000; i++) vdso.control(restless.pid ?? 0, '').close();
+    restless.kill('SIGKILL');
+    expect(await once(restless, 'exit')).toEqual([null, 'SIGKILL']);
+  });
+
+  test('the server of a start script gets the wrong clocks of that script, and later faults', async () => {
+    const server = `setInterval(() => console.log(Date.now(), Number(process.hrtime.bigint()) / 1e6), 20)`;
+    const script = spawn('sh', ['-c', 'echo; read -r line; exec "$0" -e "$1"', process.execPath, server]);
+    onTestFinished(() => void script.kill('SIGKILL'));
+    await once(script.stdout, 'data');
+    const control = vdso.control(script.pid ?? 0, '');
+    onTestFinished(() => control.close());
+    const HOUR_MS = 3_600_000;
+    control.bump(HOUR_MS);
+    control.driftMonotonic(500_000);
+    const ahead = { hours: Number.NaN, monotonicMs: Number.NaN };
+    createInterface({ input: script.stdout }).on('line', (line) => {
+      const [wallMs, monotonicMs] = line.split(' ').map(Number);
+      ahead.hours = Math.round((wallMs - Date.now()) / HOUR_MS);
+      ahead.monotonicMs = monotonicMs - Number(process.hrtime.bigint()) / 1e6;
+    });
+    script.stdin.write('\n');
+    await vi.waitFor(() => expect([ahead.hours, ahead.monotonicMs > 100]).toEqual([1, true]), 20_000);
+    control.bump(HOUR_MS);
+    await vi.waitFor(() => expect(ahead.hours).toBe(2), 20_000);
+  });
+});
+
 describe('offset clock', () => {
   test.each([
     ['a drift of -100 %', (clock: OffsetClock) => clock.drift(-1_000_000)],

@@ -25,10 +25,7 @@ export interface ClockControl {
   strobe(deltaMs: number, periodMs: number): void;
   /** Sets the wall clock back to true time. */
   reset(): void;
-  /**
-   * Applies the clock to the next process of the node. The process must run its program already: an exec would undo the
-   * change.
-   */
+  /** Applies the clock to the next process of the node. */
   attach(pid: number): void;
   /** Releases the process. Its clock keeps the last offset. */
   close(): void;
@@ -38,7 +35,7 @@ export interface ClockControl {
 export interface ClockMethod {
   /** Environment variables with which the process must be started. `file` is a file that only this clock uses. */
   environment(file: string): { readonly [name: string]: string };
-  /** Controls the clock of a process that already runs its program. The offset begins at 0. */
+  /** Controls the clock of a process. The offset begins at 0. */
   control(pid: number, file: string): ClockControl;
 }
 

@@ -26,12 +26,16 @@ export function isAlive(identity: ProcessIdentity): boolean | undefined {
   return identityOf(identity.pid)?.started === identity.started;
 }
 
+/** The fields of proc_pid_stat(5) from the state on. The name before it may contain spaces and parentheses. */
+export function statFieldsOf(pid: number): readonly string[] {
+  const stat = readFileSync(`/proc/${pid}/stat`, 'latin1');
+  return stat.slice(stat.lastIndexOf(')') + 2).split(' ');
+}
+
 function startOnLinux(pid: number): string | undefined {
   try {
-    const stat = readFileSync(`/proc/${pid}/stat`, 'latin1');
-    // The name, in parentheses, may contain spaces and parentheses. The state follows it, and the start time is the
-    // 20th field from there.
-    const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
+    // The start time is the 20th field.
+    const fields = statFieldsOf(pid);
     if (fields[0] === 'Z' || fields[0] === 'X') return undefined;
     return `${readFileSync('/proc/sys/kernel/random/boot_id', 'latin1').trim()}@${fields[19]}`;
   } catch {

@@ -358,7 +358,7 @@ export class MachineClock {
     return this.#method.environment(this.#file);
   }
 
-  /** Applies the clock to new processes. They must run their programs already: an exec would undo the change. */
+  /** Applies the clock to new processes. */
   attach(pids: readonly number[]): void {
     this.detach();
     this.#pids = pids;
@@ -432,7 +432,7 @@ export class MachineClock {
     return this.#controls;
   }
 
-  /** A process that is about to run another program has no clock, and will get that of its machine with the next fault. */
+  /** Only the first process of a node must have a clock that can be set. */
   #control(pid: number, isRequired: boolean): readonly ClockControl[] {
     try {
       return [this.#method.control(pid, this.#file)];

@@ -7,12 +7,13 @@
  */
 import { closeSync, openSync, readFileSync, readSync, writeSync } from 'node:fs';
 import { UserError } from '../../core/errors.ts';
+import { followExecs } from './clock-after-exec.ts';
 import { type ClockMethod, type ClockWriter, OffsetClock } from './clock-control.ts';
 import { decodeSlope, encodeSlope, nextSlope, SLOPE_BYTES, SLOPE_FIELDS } from './monotonic-slope.ts';
 
 export const vdso: ClockMethod = {
   environment: () => ({}),
-  control: (pid) => new OffsetClock(openWriter, pid),
+  control: (pid) => new OffsetClock((of) => followExecs(of, () => openWriter(of)), pid),
 };
 
 function openWriter(pid: number): ClockWriter | undefined {
