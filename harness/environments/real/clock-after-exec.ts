@@ -20,24 +20,27 @@ export function followExecs(pid: number, open: () => ClockWriter | undefined): C
     writer?.release();
     writer = undefined;
   };
-  const apply = (): boolean => {
-    if (writer?.write(offsetNs)) return true;
+  const apply = (nextNs: number): boolean => {
+    if (writer?.write(nextNs)) return true;
     release();
     if (identityOf(pid)?.started !== started) return false;
+    if (nextNs === 0 && ppm === 0) return true;
     try {
       writer = open();
     } catch {
       // The exec may not be over, so the next poll tries again.
     }
     if (ppm !== 0) writer?.driftMonotonic?.(ppm);
-    writer?.write(offsetNs);
+    writer?.write(nextNs);
     return true;
   };
-  const poll = setInterval(() => apply() || clearInterval(poll), POLL_MS).unref();
+  const poll = setInterval(() => apply(offsetNs) || clearInterval(poll), POLL_MS).unref();
   return {
-    write(next) {
-      offsetNs = next;
-      return apply();
+    write(nextNs) {
+      const isRunning = apply(nextNs);
+      // An offset that cannot be written has thrown by now, and never reaches the poll.
+      offsetNs = nextNs;
+      return isRunning;
     },
     driftMonotonic(next) {
       ppm = next;
