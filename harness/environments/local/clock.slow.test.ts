@@ -245,7 +245,7 @@ describe.skipIf(methods[0]?.missing !== undefined)('the vDSO method and exec', (
     control.driftMonotonic(500_000);
     const ahead = { hours: Number.NaN, monotonicMs: Number.NaN };
     createInterface({ input: script.stdout }).on('line', (line) => {
-      const [wallMs, monotonicMs] = line.split(' ').map(Number);
+      const [wallMs = Number.NaN, monotonicMs = Number.NaN] = line.split(' ').map(Number);
       ahead.hours = Math.round((wallMs - Date.now()) / HOUR_MS);
       ahead.monotonicMs = monotonicMs - Number(process.hrtime.bigint()) / 1e6;
     });
