@@ -13,6 +13,8 @@ export interface PartFailure {
   readonly agoMs?: number;
   /** The part lacks what the system needs. If the system has `passed` the gap, the run goes on, and can be valid. */
   readonly gap?: 'passed' | 'stuck' | undefined;
+  /** What the user can do about a gap outside of the simulation, as a clause without a full stop. */
+  readonly remedy?: string;
   /** Set if the program got an error for a gap that it passed. `call` is as `worksWithout` of a target names it. */
   readonly refusal?: { readonly call: string; readonly isDeclared: boolean } | undefined;
 }

@@ -72,6 +72,14 @@ const LATER = `(sleep 0.3; ${MISS}) & [ -e log ] && $FAULTY && rm log; ${SERVE}`
 const KILL = '--nemesis kill@0.5';
 const LATE_KILL = '--env sim --nemesis kill@1.5';
 const RAN_WITHOUT = /ran without \/proc\/buddyinfo/;
+/** It writes the lines only if a child reads another monotonic clock than its own, which no real machine allows. */
+const COMPARE_CLOCKS = `import subprocess, sys, time
+child = [sys.executable, "-ISuc", "import time; print(time.monotonic()); time.sleep(0.1)"]
+while True:
+    before = time.monotonic()
+    with subprocess.Popen(child, stdout=subprocess.PIPE) as process:
+        if not before <= float(process.stdout.readline()) <= time.monotonic():
+            open("sdk.jsonl", "a").write(open(sys.argv[1]).read())`;
 
 const DESIGNS: readonly Design[] = [
   { name: 'log of real processes, emptied', flags: `--env local --fabric proxy ${KILL}` },
@@ -98,6 +106,13 @@ const DESIGNS: readonly Design[] = [
     script: `$FAULTY && export FLAW=never-serves; ${SERVE}`,
     code: 2,
     says: /No operation has succeeded.*--env local.*cannot spawn a worker/,
+  },
+  {
+    name: 'new program during a drift',
+    flags: '--env local --fabric proxy --nemesis clock:race@1',
+    script: `python3 -ISc '${COMPARE_CLOCKS}' {{folder}}/lines & ${SERVE}`,
+    code: 2,
+    says: /n1 started \S+ during a drift.*the books balance.*clock:bump/,
   },
 ];
 

@@ -9,6 +9,7 @@ import { userFileClosure } from '../real/closure.ts';
 import type { RunEntry } from '../real/leftovers.ts';
 import type { LogSource } from '../real/log-copies.ts';
 import { MachineClock } from '../real/machine.ts';
+import { NewProgramWatch } from '../real/new-programs.ts';
 import { PROGRAM_PORT } from '../real/programs.ts';
 import { parseTcpTable } from '../real/reach.ts';
 import type { DeploymentBase, MachineSetup } from '../real/site.ts';
@@ -69,7 +70,9 @@ export function machineSetupOf(deployment: ContainerDeployment, id: NodeId): Mac
   return {
     id,
     runClock: base.clock,
-    clock: clocks.ok ? new MachineClock(clocks.methodFor(holder), '') : undefined,
+    clock: clocks.ok
+      ? new MachineClock(clocks.methodFor(holder), '', new NewProgramWatch(id, base.request.onPartFailure))
+      : undefined,
     disk,
     log: (line) => base.request.log(id, line),
     logSource: logSourceOf(deployment, id),

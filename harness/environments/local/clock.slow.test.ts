@@ -12,7 +12,7 @@ import type { Readable, Writable } from 'node:stream';
 import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { reasonToSkip } from '../../testing/optional.ts';
 import type { ClockControl, ClockMethod } from '../real/clock-control.ts';
-import { OffsetClock } from '../real/clock-control.ts';
+import { type ClockWriter, driftTogether, OffsetClock } from '../real/clock-control.ts';
 import { vdso } from '../real/vdso.ts';
 import { chooseClock, faketime, vdsoObstacle } from './clock.ts';
 
@@ -257,6 +257,24 @@ describe.skipIf(methods[0]?.missing !== undefined)('the vDSO method and exec', (
 });
 
 describe('offset clock', () => {
+  test('the monotonic clocks of several processes change at one instant, while none can be read', () => {
+    const [steps, instants]: [string[], bigint[]] = [[], []];
+    const open = (pid: number): ClockWriter => ({
+      write: () => true,
+      release: () => undefined,
+      driftMonotonic(_ppm, instant) {
+        steps.push(`hold ${pid}`);
+        instants.push(instant?.() ?? 0n);
+        steps.push(`free ${pid}`);
+      },
+    });
+    const atNs = driftTogether([new OffsetClock(open, 1), new OffsetClock(open, 2)], 1_000);
+    expect([steps, instants]).toEqual([
+      ['hold 1', 'hold 2', 'free 2', 'free 1'],
+      [atNs, atNs],
+    ]);
+  });
+
   test.each([
     ['a drift of -100 %', (clock: OffsetClock) => clock.drift(-1_000_000)],
     ['a strobe without a period', (clock: OffsetClock) => clock.strobe(1, 0)],

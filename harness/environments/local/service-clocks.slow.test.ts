@@ -1,5 +1,6 @@
 /** Clock faults of a real service: they mean what conformance/clocks.ts says, or the report names their limits. */
-import { beforeAll, expect, test, vi } from 'vitest';
+import { beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
+import type { PartFailure } from '../../core/own-parts.ts';
 import { randomOf } from '../../core/random.ts';
 import { build } from '../../testing/built.ts';
 import { faultsOf, serviceWith } from '../../testing/environments/environments.ts';
@@ -50,3 +51,57 @@ test.skipIf(reasonToSkip('local', await vdsoObstacle()) !== undefined)(
     }
   },
 );
+
+describe.skipIf(reasonToSkip('local', await vdsoObstacle()) !== undefined)('a new program', () => {
+  /** The shell runs `script` when it gets a signal. */
+  async function deploy(script: string) {
+    const [lines, gaps]: [string[], PartFailure[]] = [[], []];
+    const shell = `mkfifo idle; exec 3<>idle; go() { ${script}; }; trap go USR1; echo pid $$ ready; while :; do read -r _ <&3; done`;
+    const cluster = await local.deploy({
+      program: serviceWith(['sh', '-c', shell], lines),
+      nodes: ['n1'],
+      random: randomOf(1),
+      log: (_, line) => lines.push(line),
+      onPartFailure: (gap) => gaps.push(gap),
+    });
+    onTestFinished(() => cluster.stop());
+    const logged = (pattern: RegExp) => vi.waitUntil(() => pattern.exec(lines.join('\n')), 30_000);
+    const [, pid] = await logged(/pid (\d+) ready/);
+    const run = async () => {
+      process.kill(Number(pid), 'SIGUSR1');
+      await logged(/: ran/);
+    };
+    return { clock: faultsOf(cluster, 'clock'), gaps, run };
+  }
+  const PROGRAM = `sh -c 'echo ran; read -r _ <&3'`;
+
+  test.each([
+    ['in the same process', `exec ${PROGRAM}`],
+    ['in a child', `${PROGRAM} & :`],
+    ['in a grandchild', `(${PROGRAM}; :) & :`],
+  ])('%s is a gap during a drift', async (_name, script) => {
+    const { clock, gaps, run } = await deploy(script);
+    await clock.drift('n1', 100_000);
+    await run();
+    // A change of the rate looks at once.
+    await clock.reset('n1');
+    expect(gaps).toMatchObject([{ gap: 'passed', why: expect.stringContaining('n1 started sh during a drift') }]);
+  });
+
+  test('is no gap if it ran before the drift, or during a bump', async () => {
+    const { clock, gaps, run } = await deploy(`${PROGRAM} & :`);
+    await clock.bump('n1', 5_000);
+    await run();
+    await clock.drift('n1', 100_000);
+    await clock.reset('n1');
+    expect(gaps).toEqual([]);
+  });
+
+  test('is not seen in a fork, which has the clock of its parent', async () => {
+    const { clock, gaps, run } = await deploy('(echo ran; read -r _ <&3) & :');
+    await clock.drift('n1', 100_000);
+    await run();
+    await clock.reset('n1');
+    expect(gaps).toEqual([]);
+  });
+});

@@ -16,6 +16,7 @@ import { type Child, type ChildSetup, ForkedChild, type StartedChild } from '../
 import type { Fabric } from '../real/fabric.ts';
 import type { RunEntry } from '../real/leftovers.ts';
 import { MachineClock } from '../real/machine.ts';
+import { NewProgramWatch } from '../real/new-programs.ts';
 import type { NodeSetup } from '../real/node/messages.ts';
 import { MARK_VARIABLE, NodeProcesses } from '../real/processes.ts';
 import { nodeEntryPoint } from '../real/programs.ts';
@@ -70,7 +71,9 @@ export function machineSetupOf(deployment: LocalDeployment, id: NodeId): Machine
   return {
     id,
     runClock: deployment.clock,
-    clock: clockChoice.ok ? new MachineClock(clockChoice.method, `${directory}-clock`) : undefined,
+    clock: clockChoice.ok
+      ? new MachineClock(clockChoice.method, `${directory}-clock`, new NewProgramWatch(id, request.onPartFailure))
+      : undefined,
     disk,
     log: (line) => request.log(id, line),
     logSource: {

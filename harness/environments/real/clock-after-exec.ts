@@ -42,9 +42,9 @@ export function followExecs(pid: number, open: () => ClockWriter | undefined): C
       offsetNs = nextNs;
       return isRunning;
     },
-    driftMonotonic(next) {
+    driftMonotonic(next, instant) {
       ppm = next;
-      writer?.driftMonotonic?.(next);
+      writer?.driftMonotonic?.(next, instant);
     },
     release() {
       clearInterval(poll);
@@ -73,7 +73,7 @@ function betweenExecs<T>(pid: number, work: () => T): T {
 }
 
 /** The addresses of the code and the stack, which an exec changes. Empty if the process has ended. */
-function layoutOf(pid: number): string {
+export function layoutOf(pid: number): string {
   try {
     const fields = statFieldsOf(pid);
     return fields[MEMORY_SIZE] === '0' ? '' : `${fields[START_OF_CODE]} ${fields[START_OF_STACK]}`;

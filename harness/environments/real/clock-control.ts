@@ -20,7 +20,7 @@ export interface ClockControl {
    * Makes the monotonic clock run fast or slow. Only the vDSO method can do so. After 0 the clock neither jumps nor
    * stays wrong: it drifts back to true time at the same rate.
    */
-  driftMonotonic(ppm: number): void;
+  driftMonotonic(ppm: number, instant?: Instant): void;
   /** Switches between the present offset and the offset + `deltaMs` every period, beginning with the shifted half. */
   strobe(deltaMs: number, periodMs: number): void;
   /** Sets the wall clock back to true time. */
@@ -29,6 +29,21 @@ export interface ClockControl {
   attach(pid: number): void;
   /** Releases the process. Its clock keeps the last offset. */
   close(): void;
+}
+
+/** Gives the true time at which a new rate begins. It is called while the process cannot read its monotonic clock. */
+export type Instant = () => bigint;
+
+/** Changes the rate of all monotonic clocks at the same instant, so that they go on to agree. Returns that instant. */
+export function driftTogether([first, ...others]: readonly ClockControl[], ppm: number): bigint {
+  if (first === undefined) return process.hrtime.bigint();
+  let atNs: bigint | undefined;
+  const instant = (): bigint => {
+    atNs ??= driftTogether(others, ppm);
+    return atNs;
+  };
+  first.driftMonotonic(ppm, instant);
+  return instant();
 }
 
 /** A way to set the clock of a process: the vDSO (vdso.ts) or libfaketime. */
@@ -45,7 +60,7 @@ const STEP_MS = 10;
 export interface ClockWriter {
   /** Returns false if the process has ended. */
   write(offsetNs: number): boolean;
-  driftMonotonic?(ppm: number): void;
+  driftMonotonic?(ppm: number, instant?: Instant): void;
   release(): void;
 }
 
@@ -91,9 +106,9 @@ export class OffsetClock implements ClockControl {
     this.#update();
   }
 
-  driftMonotonic(ppm: number): void {
+  driftMonotonic(ppm: number, instant?: Instant): void {
     checkDrift(ppm);
-    this.#writer?.driftMonotonic?.(ppm);
+    this.#writer?.driftMonotonic?.(ppm, instant);
   }
 
   strobe(deltaMs: number, periodMs: number): void {

@@ -14,8 +14,9 @@ import type { CrashKind } from '../disk-faults.ts';
 import type { RunClock } from '../environment.ts';
 import { type AwaitedNode, settleAfterDamage } from '../launch/readiness.ts';
 import type { Child } from './child.ts';
-import type { ClockControl, ClockMethod } from './clock-control.ts';
+import { type ClockControl, type ClockMethod, driftTogether } from './clock-control.ts';
 import type { WatchedDisk } from './disk-events.ts';
+import type { NewProgramWatch } from './new-programs.ts';
 import type { ProcessControl } from './reach.ts';
 
 export interface Crash {
@@ -336,6 +337,7 @@ export function findMachine(machines: ReadonlyMap<NodeId, Machine>, id: NodeId):
 export class MachineClock {
   readonly #method: ClockMethod;
   readonly #file: string;
+  readonly #newPrograms: NewProgramWatch | undefined;
   #controls: readonly ClockControl[] = [];
   #pids: readonly number[] = [];
   #bumpMs = 0;
@@ -348,8 +350,9 @@ export class MachineClock {
   #driftedMs = 0;
   #sinceMs = 0;
 
-  constructor(method: ClockMethod, directory: string) {
+  constructor(method: ClockMethod, directory: string, newPrograms?: NewProgramWatch) {
     this.#method = method;
+    this.#newPrograms = newPrograms;
     this.#file = join(directory, 'clock');
   }
 
@@ -367,10 +370,10 @@ export class MachineClock {
     if (offsetMs === 0 && this.#ppm === 0 && this.#strobe === undefined) return;
     for (const control of this.#openControls()) {
       if (offsetMs !== 0) control.bump(offsetMs);
-      if (this.#monotonicPpm !== 0) control.driftMonotonic(this.#monotonicPpm);
       if (this.#ppm !== 0) control.drift(this.#ppm);
       if (this.#strobe !== undefined) control.strobe(...this.#strobe);
     }
+    if (this.#monotonicPpm !== 0) this.driftMonotonic(this.#monotonicPpm);
   }
 
   detach(): void {
@@ -398,9 +401,11 @@ export class MachineClock {
   }
 
   driftMonotonic(ppm: number): void {
+    if (ppm === 0 && this.#monotonicPpm === 0) return;
     this.#monotonicPpm = ppm;
-    this.#hasDrifted ||= ppm !== 0;
-    for (const control of ppm === 0 ? this.#controls : this.#openControls()) control.driftMonotonic(ppm);
+    this.#hasDrifted = true;
+    const atNs = driftTogether(this.#openControls(), ppm);
+    this.#newPrograms?.drifted(this.#pids, ppm, atNs);
   }
 
   /** Which clocks have been wrong during the run. */

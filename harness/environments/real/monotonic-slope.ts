@@ -10,6 +10,8 @@ export const SLOPE_BYTES = 8 * SLOPE_FIELDS.length;
 /** The error is `offsetNs` at `sinceNs`, and grows by `rate` / 2^32 per nanosecond until `untilNs`. */
 export type Slope = { readonly [field in (typeof SLOPE_FIELDS)[number]]: bigint };
 
+export const TRUE_CLOCK: Slope = { offsetNs: 0n, sinceNs: 0n, untilNs: 0n, rate: 0n };
+
 const FOR_EVER = 2n ** 62n;
 
 export function errorAt({ offsetNs, sinceNs, untilNs, rate }: Slope, nowNs: bigint): bigint {

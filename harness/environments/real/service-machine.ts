@@ -43,6 +43,7 @@ interface ServiceOptions extends MachineOptions {
 }
 
 const END_POLL_MS = 20;
+const DRIFT_DELAY_MS = 1000;
 const DAEMON_POLL_MS = 50;
 /** Time limit from the end of the first process until its daemon listens. */
 const DAEMON_TIMEOUT_MS = 15_000;
@@ -72,6 +73,7 @@ export class ServiceMachine extends Machine {
   #nextStart: 'first' | 'later';
   #isClosed = false;
   #hasRunSinceCopy = false;
+  #ppm = 0;
   /** The faults that make the disk return errors now. */
   readonly #diskErrors = new Set<string>();
   /** Settles when the node is down and the files are as its next start will find them. */
@@ -158,7 +160,26 @@ export class ServiceMachine extends Machine {
   }
 
   async drift(ppm: number): Promise<void> {
+    this.#ppm = ppm;
     this.clock?.driftMonotonic(ppm);
+  }
+
+  /** The monotonic clock drifts a little later, because a start script runs programs at once. See new-programs.ts. */
+  #attachClock(incarnation: Incarnation): void {
+    this.clock?.driftMonotonic(0);
+    this.clock?.attach(this.pids);
+    if (this.#ppm === 0) return;
+    const resumeDrift = (): void => {
+      if (incarnation !== this.#incarnation || !this.isUp || this.#ppm === 0) return;
+      try {
+        this.findClocks();
+        this.clock?.driftMonotonic(this.#ppm);
+      } catch (error) {
+        const why = error instanceof Error ? error.message : String(error);
+        this.reportIneffective(`The drift of ${this.id} did not take effect after its start: ${why}.`);
+      }
+    };
+    setTimeout(resumeDrift, DRIFT_DELAY_MS).unref();
   }
 
   /** The node counts as down from the signal on, and a start waits for its end. */
@@ -329,7 +350,7 @@ export class ServiceMachine extends Machine {
     const started = starting.map((process) => this.#start(process, incarnation));
     incarnation.children = started.map(({ child }) => child);
     await Promise.all(started.map(({ ready }) => ready));
-    this.clock?.attach(this.pids);
+    this.#attachClock(incarnation);
     // A disk with faults could hold the copy, and with it the next power failure.
     if (this.disk === undefined)
       void this.#options.logCopies?.updateWhile(() => this.#incarnation === incarnation && this.isUp);

@@ -8,7 +8,7 @@
 import { closeSync, openSync, readFileSync, readSync, writeSync } from 'node:fs';
 import { UserError } from '../../core/errors.ts';
 import { followExecs } from './clock-after-exec.ts';
-import { type ClockMethod, type ClockWriter, OffsetClock } from './clock-control.ts';
+import { type ClockMethod, type ClockWriter, type Instant, OffsetClock } from './clock-control.ts';
 import { decodeSlope, encodeSlope, nextSlope, SLOPE_BYTES, SLOPE_FIELDS } from './monotonic-slope.ts';
 
 export const vdso: ClockMethod = {
@@ -27,7 +27,7 @@ function openWriter(pid: number): ClockWriter | undefined {
     }
     return {
       write: (offsetNs) => writeOffset(memory, at + OFFSET, offsetNs),
-      driftMonotonic: (ppm) => writeSlope(memory, at, ppm),
+      driftMonotonic: (ppm, instant = process.hrtime.bigint) => writeSlope(memory, at, ppm, instant),
       release: () => closeSync(memory),
     };
   } catch (error) {
@@ -62,7 +62,7 @@ function writeOffset(memory: number, at: number, offsetNs: number): boolean {
  * Changes the rate of the monotonic clock. Readers retry while the sequence number is odd. So every reading with the old
  * slope is older than the start of the new one, and the clock never goes backward.
  */
-function writeSlope(memory: number, cave: number, ppm: number): void {
+function writeSlope(memory: number, cave: number, ppm: number, instant: Instant): void {
   const [sequence, slope] = [Buffer.alloc(8), Buffer.alloc(SLOPE_BYTES)];
   const writeSequence = (value: bigint): void => {
     sequence.writeBigUInt64LE(value);
@@ -74,7 +74,7 @@ function writeSlope(memory: number, cave: number, ppm: number): void {
     const odd = sequence.readBigUInt64LE() | 1n;
     writeSequence(odd);
     try {
-      const next = encodeSlope(nextSlope(decodeSlope(slope), ppm, process.hrtime.bigint()));
+      const next = encodeSlope(nextSlope(decodeSlope(slope), ppm, instant()));
       writeSync(memory, next, 0, next.length, cave + SLOPE);
     } finally {
       writeSequence(odd + 1n);

@@ -85,6 +85,7 @@ export function verdictOnPart({
   why,
   timeNs,
   gap,
+  remedy,
   afterwards,
   worksWithout,
 }: FailedPart): Verdict & { readonly because: string } {
@@ -93,8 +94,9 @@ export function verdictOnPart({
   const offer = worksWithout
     ? ` If the program does without it, put worksWithout: [${worksWithout.join(', ')}] into the target. Otherwise that`
     : ' That';
+  const shortfall = remedy === undefined ? 'The simulation fell short' : 'The harness fell short';
   const because = gap
-    ? `The simulation fell short ${when}: ${why.split('\n', 1)}.${offer} can be the cause of what went wrong afterwards${quote}: run it with --env local.`
+    ? `${shortfall} ${when}: ${why.split('\n', 1)}.${offer} can be the cause of what went wrong afterwards${quote}: ${remedy ?? 'run it with --env local'}.`
     : `A part of the harness failed ${when}, ${part}: ${why.split('\n', 1)}. What followed says nothing about the system: run it again, or with another --env.`;
   return {
     valid: 'unknown',

@@ -126,6 +126,11 @@ export const CORRECTED: readonly Correction[] = [
     rows: ['new hidden: never served, faulty'],
   },
   {
+    because: 'The release blamed a server for monotonic clocks that its own drift had made differ.',
+    differences: ['exit 1 -> 2'],
+    rows: ['new hidden: new program during a drift, faulty'],
+  },
+  {
     because: 'The release said that a cluster did not recover if a replay ended 10 ms after the healing.',
     differences: ['exit 1 -> 0', 'lost checkers.liveness', 'lost nodes', 'lost standstill'],
     rows: ['new short recovery: starts slowly'],
