@@ -112,7 +112,7 @@ const DESIGNS: readonly Design[] = [
     flags: '--env local --fabric proxy --nemesis clock:race@1',
     script: `python3 -ISc '${COMPARE_CLOCKS}' {{folder}}/lines & ${SERVE}`,
     code: 2,
-    says: /n1 started \S+ during a drift.*the books balance.*clock:bump/,
+    says: /n1 started .* during a drift.*the books balance.*clock:bump/,
   },
 ];
 

@@ -11,6 +11,7 @@ import { repeatsOnlyBySeed, type TestPlan } from '../../plan/plan.ts';
 import type { Failure, HitRate } from '../../plan/reproduction/reproduction.ts';
 import { failuresOf } from '../../runner/bug/failure.ts';
 import { isSameSymptom, type Symptom, TOLERANCES } from '../../runner/bug/symptom.ts';
+import { OWN_PARTS } from '../../runner/ending/failed-part.ts';
 import { areSameCalls, type Calls } from '../../runner/replay/calls.ts';
 import { notValid, type TestResult } from '../../runner/result.ts';
 import { withAnyVictim } from '../../runner/verdict/missed-leader.ts';
@@ -71,6 +72,7 @@ export async function replayFailure(sought: Sought, options: Replaying): Promise
   const counts = { runs: 0, passed: 0, failed: 0, hiding: 0 };
   let last: ExactRun | undefined;
   let failure: Failure | undefined;
+  let doubt: string | undefined;
   do {
     last = await runOnce(plan, options);
     if (last === undefined || isCutShort(last.result)) break;
@@ -80,6 +82,7 @@ export async function replayFailure(sought: Sought, options: Replaying): Promise
     if (result.valid === false) counts.failed++;
     if (result.valid === false && mayHide(result)) counts.hiding++;
     failure ??= soughtIn(result, sought, rules);
+    doubt ??= excusedFailureIn(result);
   } while (counts.runs < wanted && !signal?.aborted && (failure === undefined || rules.countsFailures));
 
   if (last === undefined || counts.runs === 0) return { counts, doubt: INTERRUPTED };
@@ -92,12 +95,19 @@ export async function replayFailure(sought: Sought, options: Replaying): Promise
   )
     return { counts, ...(mostHits > 1 && !isExact && (await searchSeeds(sought, last, options))) };
   if (failure !== undefined || counts.hiding > 0) return { counts, failure };
+  if (doubt !== undefined) return { counts, doubt };
   const gap = gapIn(last.result);
   if (gap !== undefined) return { counts, undecided: gap };
   if (isTimed) return { counts, passesNeeded: rules.passesNeeded(wanted), undecided: undecidedIn(last.result) };
   if (isExact && repeatsOnlyBySeed(plan)) return { counts, ...passOf(last.result, sought), weakness: ONE_SEED };
   if (isExact) return { counts, ...passOf(last.result, sought), doubt: exactDoubt(last.result, WITHOUT_EXACT) };
   return { counts, ...(await searchNear(sought, last, options)) };
+}
+
+/** A failure after a gap may be the one that is sought, however many other tries pass. */
+function excusedFailureIn({ checkers }: TestResult): string | undefined {
+  const verdict = checkers[OWN_PARTS];
+  return verdict?.valid === 'unknown' && verdict.evidence?.afterwards !== undefined ? verdict.because : undefined;
 }
 
 /** The gate orders the statements of real processes, too. So all orders of a reproduction can show its repair. */

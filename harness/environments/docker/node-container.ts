@@ -11,6 +11,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type Docker from 'dockerode';
 import { OutputTail } from '../launch/output-tail.ts';
 import type { Child, ChildSetup } from '../real/child.ts';
+import { withDescendants } from '../real/process-tree.ts';
 import type { ProcessControl } from '../real/reach.ts';
 import { type ContainerSpec, ContainerStdio, startContainer } from './containers.ts';
 import { engineErrorText } from './images.ts';
@@ -228,6 +229,11 @@ export class ContainerProcesses implements ProcessControl {
   add(child: ContainerChild): ContainerChild {
     this.#children = [...this.#alive, child];
     return child;
+  }
+
+  /** Needs an engine whose processes are visible from here. */
+  pids(): readonly number[] {
+    return withDescendants(this.#alive.flatMap(({ pid }) => pid ?? []));
   }
 
   async pause(): Promise<string | undefined> {

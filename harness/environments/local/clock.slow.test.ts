@@ -9,10 +9,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface, type Interface } from 'node:readline';
 import type { Readable, Writable } from 'node:stream';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { reasonToSkip } from '../../testing/optional.ts';
+import { canExecute } from '../executables.ts';
 import type { ClockControl, ClockMethod } from '../real/clock-control.ts';
 import { type ClockWriter, driftTogether, OffsetClock } from '../real/clock-control.ts';
+import { MachineClock } from '../real/machine.ts';
+import { withDescendants } from '../real/process-tree.ts';
 import { vdso } from '../real/vdso.ts';
 import { chooseClock, faketime, vdsoObstacle } from './clock.ts';
 
@@ -222,6 +226,50 @@ console.log('up');`;
   },
 );
 
+test.skipIf(methods[0]?.missing !== undefined || !canExecute('python3'))(
+  'a process that was forked during a change of the rate gets that change, and agrees with its parent',
+  async () => {
+    // It must not read its clock before the second byte of input, which os.fork would do.
+    const forker = `import ctypes, os, time
+fork = ctypes.PyDLL(None).fork
+print(flush=True); os.read(0, 1)
+out, into = os.pipe(); back, onward = os.pipe()
+if fork() == 0: os.close(into); os.read(out, 1); os.write(onward, repr(time.monotonic()).encode()); os._exit(0)
+os.read(0, 1); before = time.monotonic(); os.write(into, b'x')
+print(before <= float(os.read(back, 99)) <= time.monotonic())`;
+    const parent = spawn('python3', ['-ISc', forker], { detached: true });
+    const pid = parent.pid ?? 0;
+    onTestFinished(() => void (parent.exitCode ?? process.kill(-pid, 'SIGKILL')));
+    await once(parent.stdout, 'data');
+    const clock = new MachineClock(
+      {
+        ...vdso,
+        control(of, file) {
+          const control = vdso.control(of, file);
+          const change = control.driftMonotonic.bind(control);
+          control.driftMonotonic = (ppm, instant) =>
+            change(ppm, typeof instant === 'function' ? () => forkBefore(instant) : instant);
+          return control;
+        },
+      },
+      '',
+    );
+    function forkBefore(instant: () => bigint): bigint {
+      parent.stdin.write('x');
+      const deadlineMs = performance.now() + 30_000;
+      while (withDescendants([pid]).length < 2) expect(performance.now()).toBeLessThan(deadlineMs);
+      return instant();
+    }
+    onTestFinished(() => clock.detach());
+    clock.attach([pid]);
+    clock.driftMonotonic(500_000);
+    await sleep(200);
+    clock.include(withDescendants([pid]));
+    parent.stdin.write('x');
+    expect(String(await once(parent.stdout, 'data'))).toMatch(/^True/);
+  },
+);
+
 describe.skipIf(methods[0]?.missing !== undefined)('the vDSO method and exec', () => {
   test('a process in the middle of an exec is not refused', async () => {
     // The last argument changes its length, so each exec moves the stack, even without random addresses.
@@ -264,7 +312,7 @@ describe('offset clock', () => {
       release: () => undefined,
       driftMonotonic(_ppm, instant) {
         steps.push(`hold ${pid}`);
-        instants.push(instant?.() ?? 0n);
+        instants.push(typeof instant === 'function' ? instant() : 0n);
         steps.push(`free ${pid}`);
       },
     });

@@ -71,7 +71,7 @@ describe.skipIf(reasonToSkip('local', await vdsoObstacle()) !== undefined)('a ne
       process.kill(Number(pid), 'SIGUSR1');
       await logged(/: ran/);
     };
-    return { clock: faultsOf(cluster, 'clock'), gaps, run };
+    return { cluster, clock: faultsOf(cluster, 'clock'), gaps, run, logged };
   }
   const PROGRAM = `sh -c 'echo ran; read -r _ <&3'`;
 
@@ -79,13 +79,22 @@ describe.skipIf(reasonToSkip('local', await vdsoObstacle()) !== undefined)('a ne
     ['in the same process', `exec ${PROGRAM}`],
     ['in a child', `${PROGRAM} & :`],
     ['in a grandchild', `(${PROGRAM}; :) & :`],
+    ['in a daemon', `(${PROGRAM} &)`],
   ])('%s is a gap during a drift', async (_name, script) => {
     const { clock, gaps, run } = await deploy(script);
     await clock.drift('n1', 100_000);
     await run();
-    // A change of the rate looks at once.
+    // The search for the node's processes looks at once.
     await clock.reset('n1');
-    expect(gaps).toMatchObject([{ gap: 'passed', why: expect.stringContaining('n1 started sh during a drift') }]);
+    expect(gaps).toMatchObject([{ gap: 'passed', why: expect.stringMatching(/n1 started .*sh during a drift/) }]);
+  });
+
+  test('is a gap even if it has ended before the next look', async () => {
+    const { clock, gaps, run } = await deploy('sh -c :; echo ran');
+    await clock.drift('n1', 100_000);
+    await run();
+    await clock.reset('n1');
+    expect(gaps).toMatchObject([{ gap: 'passed', why: expect.stringMatching(/n1 started .*sh during a drift/) }]);
   });
 
   test('is no gap if it ran before the drift, or during a bump', async () => {
@@ -97,10 +106,28 @@ describe.skipIf(reasonToSkip('local', await vdsoObstacle()) !== undefined)('a ne
     expect(gaps).toEqual([]);
   });
 
+  test('is no gap in a command that the harness runs on the node', async () => {
+    const { cluster, clock, gaps } = await deploy(':');
+    await cluster.run?.('n1', ['mkfifo', 'begun', 'go', 'replaced', 'end']);
+    const command = cluster.run?.('n1', ['sh', '-c', `: >begun; : <go; exec sh -c ': >replaced; : <end'`]);
+    const step = (script: string) => cluster.run?.('n1', ['sh', '-c', script]);
+    await step(': <begun');
+    await clock.drift('n1', 100_000);
+    await step(': >go; : <replaced');
+    await clock.reset('n1');
+    await step(': >end');
+    await command;
+    expect(gaps).toEqual([]);
+  });
+
   test('is not seen in a fork, which has the clock of its parent', async () => {
-    const { clock, gaps, run } = await deploy('(echo ran; read -r _ <&3) & :');
+    const { cluster, clock, gaps, run, logged } = await deploy('(echo ran; read -r _ <&3); echo waited');
     await clock.drift('n1', 100_000);
     await run();
+    // Each clock fault is a look, so the fork has outlived one before it ends.
+    for (const deltaMs of [1, -1]) await clock.bump('n1', deltaMs);
+    await cluster.run?.('n1', ['sh', '-c', 'echo >idle']);
+    await logged(/: waited/);
     await clock.reset('n1');
     expect(gaps).toEqual([]);
   });

@@ -31,8 +31,11 @@ export interface ClockControl {
   close(): void;
 }
 
-/** Gives the true time at which a new rate begins. It is called while the process cannot read its monotonic clock. */
-export type Instant = () => bigint;
+/**
+ * The true time at which a new rate begins. A function is called while the process cannot read its monotonic clock. A
+ * number repeats an earlier change, and leaves a process alone that has it.
+ */
+export type Instant = bigint | (() => bigint);
 
 /** Changes the rate of all monotonic clocks at the same instant, so that they go on to agree. Returns that instant. */
 export function driftTogether([first, ...others]: readonly ClockControl[], ppm: number): bigint {

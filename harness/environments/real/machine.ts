@@ -342,7 +342,8 @@ export class MachineClock {
   #pids: readonly number[] = [];
   #bumpMs = 0;
   #ppm = 0;
-  #monotonicPpm = 0;
+  /** The last change of the rate of the monotonic clock since the node started. */
+  #lastRate: { readonly ppm: number; readonly atNs: bigint } | undefined;
   #hasBeenWrong = false;
   #hasDrifted = false;
   #strobe: readonly [deltaMs: number, periodMs: number] | undefined;
@@ -361,9 +362,23 @@ export class MachineClock {
     return this.#method.environment(this.#file);
   }
 
-  /** Applies the clock to new processes. */
+  /** Applies the wall clock to the processes of a start. Their monotonic clock is true until its rate changes. */
   attach(pids: readonly number[]): void {
     this.detach();
+    this.#applyWallClock(pids);
+  }
+
+  /** Applies both clocks to all processes of a running node. A fork may have missed the last change of the rate. */
+  include(pids: readonly number[]): void {
+    this.#newPrograms?.found(pids);
+    if (pids.every((pid) => this.#pids.includes(pid))) return;
+    this.#applyWallClock(pids);
+    if (this.#lastRate === undefined) return;
+    for (const control of this.#openControls()) control.driftMonotonic(this.#lastRate.ppm, this.#lastRate.atNs);
+  }
+
+  #applyWallClock(pids: readonly number[]): void {
+    this.#closeControls();
     this.#pids = pids;
     this.#keepDrift(this.#ppm);
     const offsetMs = this.#bumpMs + this.#driftedMs;
@@ -373,13 +388,19 @@ export class MachineClock {
       if (this.#ppm !== 0) control.drift(this.#ppm);
       if (this.#strobe !== undefined) control.strobe(...this.#strobe);
     }
-    if (this.#monotonicPpm !== 0) this.driftMonotonic(this.#monotonicPpm);
   }
 
   detach(): void {
+    this.#newPrograms?.found([]);
+    this.#newPrograms?.stop();
+    this.#closeControls();
+    this.#pids = [];
+    this.#lastRate = undefined;
+  }
+
+  #closeControls(): void {
     for (const control of this.#controls) control.close();
     this.#controls = [];
-    this.#pids = [];
   }
 
   /** Difference from true time; undefined if the clock is right. */
@@ -401,10 +422,10 @@ export class MachineClock {
   }
 
   driftMonotonic(ppm: number): void {
-    if (ppm === 0 && this.#monotonicPpm === 0) return;
-    this.#monotonicPpm = ppm;
+    if (ppm === 0 && (this.#lastRate?.ppm ?? 0) === 0) return;
     this.#hasDrifted = true;
     const atNs = driftTogether(this.#openControls(), ppm);
+    this.#lastRate = { ppm, atNs };
     this.#newPrograms?.drifted(this.#pids, ppm, atNs);
   }
 

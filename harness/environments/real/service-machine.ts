@@ -14,6 +14,7 @@ import { PrepareFailure, type StartControl, type Supervisor } from '../launch/su
 import type { Child, ChildSetup, StartedChild } from './child.ts';
 import type { LogCopies } from './log-copies.ts';
 import { Machine, type MachineDisk, type MachineOptions } from './machine.ts';
+import { isOfCommand } from './process-tree.ts';
 
 /** What runs on a node from the time when it has no data until its data is deleted. */
 export interface Installation {
@@ -73,7 +74,6 @@ export class ServiceMachine extends Machine {
   #nextStart: 'first' | 'later';
   #isClosed = false;
   #hasRunSinceCopy = false;
-  #ppm = 0;
   /** The faults that make the disk return errors now. */
   readonly #diskErrors = new Set<string>();
   /** Settles when the node is down and the files are as its next start will find them. */
@@ -154,26 +154,32 @@ export class ServiceMachine extends Machine {
 
   /** A service can start other processes at any time. */
   override findClocks(): void {
+    if (this.clock === undefined || !this.isUp) return;
     const children = this.pids;
-    const others = this.processControl.pids?.().filter((pid) => !children.includes(pid)) ?? [];
-    if (this.isUp && others.length > 0) this.clock?.attach([...children, ...others]);
+    const others = this.processControl.pids?.().filter((pid) => !children.includes(pid) && !isOfCommand(pid, children));
+    if (others !== undefined) this.clock.include([...children, ...others]);
   }
 
   async drift(ppm: number): Promise<void> {
-    this.#ppm = ppm;
+    this.#driftMonotonic(ppm);
+  }
+
+  #driftMonotonic(ppm: number): void {
     this.clock?.driftMonotonic(ppm);
+    // A process that was forked during the change cannot read its clock until it has the new rate, too.
+    this.findClocks();
   }
 
   /** The monotonic clock drifts a little later, because a start script runs programs at once. See new-programs.ts. */
   #attachClock(incarnation: Incarnation): void {
-    this.clock?.driftMonotonic(0);
     this.clock?.attach(this.pids);
-    if (this.#ppm === 0) return;
+    const ppm = (): number => this.clock?.error()?.ppm ?? 0;
+    if (ppm() === 0) return;
     const resumeDrift = (): void => {
-      if (incarnation !== this.#incarnation || !this.isUp || this.#ppm === 0) return;
+      if (incarnation !== this.#incarnation || !this.isUp || ppm() === 0) return;
       try {
         this.findClocks();
-        this.clock?.driftMonotonic(this.#ppm);
+        this.#driftMonotonic(ppm());
       } catch (error) {
         const why = error instanceof Error ? error.message : String(error);
         this.reportIneffective(`The drift of ${this.id} did not take effect after its start: ${why}.`);

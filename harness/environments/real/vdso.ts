@@ -71,10 +71,12 @@ function writeSlope(memory: number, cave: number, ppm: number, instant: Instant)
   try {
     readSync(memory, sequence, 0, sequence.length, cave + SEQUENCE);
     readSync(memory, slope, 0, slope.length, cave + SLOPE);
+    const nextAt = (atNs: bigint): Buffer => encodeSlope(nextSlope(decodeSlope(slope), ppm, atNs));
     const odd = sequence.readBigUInt64LE() | 1n;
+    if (typeof instant === 'bigint' && odd !== sequence.readBigUInt64LE() && nextAt(instant).equals(slope)) return;
     writeSequence(odd);
     try {
-      const next = encodeSlope(nextSlope(decodeSlope(slope), ppm, instant()));
+      const next = nextAt(typeof instant === 'bigint' ? instant : instant());
       writeSync(memory, next, 0, next.length, cave + SLOPE);
     } finally {
       writeSequence(odd + 1n);
