@@ -14,8 +14,8 @@ test.each([
   let runs = 0;
   const run = async () =>
     ++runs === 1
-      ? ({ ...result, plan, valid: 'unknown', checkers: { [OWN_PARTS]: verdict } } as const)
-      : { ...result, plan, valid: true, checkers: {} };
+      ? ({ ...result, plan, interrupted: false, valid: 'unknown', checkers: { [OWN_PARTS]: verdict } } as const)
+      : { ...result, plan, interrupted: false, valid: true, checkers: {} };
   const replay = await replayFailure({ plan, failure }, { rules: REPLAY_RULES.bisect, run } as never);
   expect(judgeReplay(replay).state).toBe(state);
 });

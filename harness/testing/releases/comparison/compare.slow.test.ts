@@ -46,10 +46,14 @@ const VALID: Answer = [0, {}];
 const INVALID: Answer = [1, {}];
 const listed = 'exit 0 -> 1';
 
+const withNemesis = (nemesis: object) => ({ checkers: { nemesis } });
+
 test.each<[string, number, Answer, Answer, Choices]>([
   ['1 same', 0, [0, { a: [{ b: 1 }] }], [0, { a: [], c: 1 }], {}],
   ['lost a[].level', 1, [0, { a: [{}, { level: 1 }] }], [0, { a: [{}] }], {}],
   ['1 same', 0, [1, { steps: [{ untilMs: 1 }] }], [1, { steps: [{}] }], { words: ['local'] }],
+  ['1 same', 0, [1, withNemesis({ nothingToJudge: true })], [1, withNemesis({})], { words: ['local'] }],
+  ['lost checkers.nemesis.nothingToJudge', 1, [1, withNemesis({ nothingToJudge: true })], [1, withNemesis({})], {}],
   ['lost steps', 1, [1, { steps: [] }], INVALID, { words: ['local'] }],
   ['lost steps[].untilMs', 1, [1, { steps: [{ untilMs: 1 }] }], [1, { steps: [{}] }], {}],
   ['1 same', 0, [0, { totals: { ways: { a: {} } } }], [0, { totals: { ways: { b: {} } } }], {}],

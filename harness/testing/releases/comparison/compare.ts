@@ -24,6 +24,14 @@ type State = 'same' | 'corrected' | 'not run' | 'to do' | 'FAILED';
 /** In real time, the timing decides which warnings a run has, and which violation it shows. Simulated rows compare these fields. */
 const BY_TIMING = /^lost (?:tested\.|steps\[\]\.|checkers\.[^.]+\.(?:finding|witness)[.[])/;
 
+/** The fields that say why a nemesis had no effect. */
+export const NO_EFFECT = [
+  'lost checkers.nemesis.because',
+  'lost checkers.nemesis.nothingToJudge',
+  'lost checklist[].because',
+  'lost checklist[].attempts',
+];
+
 /** A seed draws other ways in another version. The first runs, whose names have a colon, are not drawn. */
 const BY_DRAW = /^lost totals\.ways\.[^.:]+$/;
 
@@ -61,9 +69,12 @@ async function compareRow(row: Row, comparison: Comparison): Promise<[State, ...
     if (isRefused) return ['not run', `both versions refuse it: ${now.error}`];
     if (now.code !== REFUSED) return ['FAILED', `no result today, exit ${now.code}: ${now.error}`];
   }
-  const found = differencesOf(before, now).filter(
-    (one) => !BY_DRAW.test(one) && !(row.words.includes('local') && BY_TIMING.test(one)),
-  );
+  const differences = differencesOf(before, now);
+  // A real node can fail before or after the first fault that has an effect.
+  const isFaultByTiming =
+    before.code === 1 && now.code === 1 && differences.includes('lost checkers.nemesis.nothingToJudge');
+  const isByTiming = (one: string): boolean => BY_TIMING.test(one) || (isFaultByTiming && NO_EFFECT.includes(one));
+  const found = differences.filter((one) => !BY_DRAW.test(one) && !(row.words.includes('local') && isByTiming(one)));
   const listed = comparison.corrected.flatMap(({ rows, differences }) => (rows.includes(row.name) ? differences : []));
   const wrong = [
     ...found.filter((one) => !listed.includes(one)),

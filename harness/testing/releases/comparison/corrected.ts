@@ -1,15 +1,7 @@
 /** The results that differ from those of the last release, because that release was wrong. The changelog has each reason, too. */
-import type { Correction } from './compare.ts';
+import { type Correction, NO_EFFECT } from './compare.ts';
 
 export const LAST_RELEASE = '33039851';
-
-/** The fields that say why a nemesis had no effect. */
-const NO_EFFECT = [
-  'lost checkers.nemesis.because',
-  'lost checkers.nemesis.nothingToJudge',
-  'lost checklist[].because',
-  'lost checklist[].attempts',
-];
 
 export const CORRECTED: readonly Correction[] = [
   {
