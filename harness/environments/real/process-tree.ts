@@ -24,7 +24,8 @@ export function withDescendants(pids: readonly number[]): readonly number[] {
 export function isOfCommand(pid: number, servers: readonly number[]): boolean {
   const session = numberAt(pid, SESSION);
   if (session === undefined || servers.some((server) => numberAt(server, SESSION) === session)) return false;
-  return parentOf(session) === process.pid;
+  // Process 1 also adopts daemons, so it cannot tell them from its commands.
+  return process.pid !== 1 && parentOf(session) === process.pid;
 }
 
 function numberAt(pid: number, position: number): number | undefined {
