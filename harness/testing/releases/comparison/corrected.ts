@@ -119,7 +119,11 @@ export const CORRECTED: readonly Correction[] = [
   },
   {
     because: 'The release blamed a server for monotonic clocks that its own drift had made differ.',
-    differences: ['exit 1 -> 2'],
+    differences: [
+      'exit 1 -> 2',
+      'lost checkers.liveness',
+      ...['because', 'finding', 'witness'].map((field) => `lost checkers.assertions.${field}`),
+    ],
     rows: ['new hidden: new program during a drift, faulty'],
   },
   {
