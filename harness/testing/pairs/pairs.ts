@@ -51,7 +51,12 @@ export const pairs: readonly Pair[] = [
   })),
   { mistake: 'writes a file in place', service: 'replace-file.mjs in-place', options: busy },
   // On a busy machine most of its renames fail, and an unknown run would end the series.
-  { mistake: 'shares one temporary file', service: 'replace-file.mjs shared-name', options: { ...busy, minOkRate: 0 } },
+  {
+    mistake: 'shares one temporary file',
+    service: 'replace-file.mjs shared-name',
+    realService: 'replace-file.mjs shared-name slowly',
+    options: { ...busy, minOkRate: 0 },
+  },
   { mistake: 'fills its cache with an old value', service: 'cache-fill.mjs', options: busy },
   { mistake: 'buffers its log in memory', service: 'write-behind.mjs', options: under('kill') },
   { mistake: 'recovers only the top folder', service: 'nested-files.mjs', options: under('kill') },
