@@ -3,11 +3,23 @@
  *
  *     npx harness test --target examples/nats/target.ts --env local --nodes 3 --nemesis kill
  */
+import { setTimeout as sleep } from 'node:timers/promises';
 import { defineTarget, type Endpoint, hostAndPort, workloads } from 'consistency-harness';
 import { AckPolicy, connect, RetentionPolicy } from 'nats';
 
 const connectTo = (server: Endpoint, timeout: number) =>
   connect({ servers: hostAndPort(server), timeout, reconnect: false });
+
+/** A server can be healthy before it has a route to each peer. Until then, a request may be refused or lose its answer. */
+async function repeat(request: () => Promise<unknown>, tries = 10): Promise<void> {
+  try {
+    await request();
+  } catch (error) {
+    if (tries === 1) throw error;
+    await sleep(500);
+    await repeat(request, tries - 1);
+  }
+}
 
 export default defineTarget({
   name: 'nats',
@@ -26,14 +38,17 @@ export default defineTarget({
 
   async setup({ first, timeoutMs }) {
     const connection = await connectTo(first, timeoutMs);
-    const manager = await connection.jetstreamManager({ timeout: timeoutMs });
-    await manager.streams.add({
-      name: 'jobs',
-      subjects: ['jobs'],
-      num_replicas: 3,
-      retention: RetentionPolicy.Workqueue,
+    const manager = await connection.jetstreamManager({ timeout: 4000, checkAPI: false });
+    // NATS accepts both requests again, as long as their options are the same.
+    await repeat(async () => {
+      await manager.streams.add({
+        name: 'jobs',
+        subjects: ['jobs'],
+        num_replicas: 3,
+        retention: RetentionPolicy.Workqueue,
+      });
+      await manager.consumers.add('jobs', { durable_name: 'workers', ack_policy: AckPolicy.Explicit, ack_wait: 2e9 });
     });
-    await manager.consumers.add('jobs', { durable_name: 'workers', ack_policy: AckPolicy.Explicit, ack_wait: 2e9 });
     await connection.close();
   },
 

@@ -6,6 +6,7 @@ import { execa } from 'execa';
 import type { Validity } from '../../../checkers/checker.ts';
 import type { TestResult } from '../../runner/result.ts';
 import { root } from '../built.ts';
+import { withErrata } from './errata.ts';
 import { fileIn, wordsOf } from './example-lines.ts';
 import { fixtureOf } from './releases.ts';
 
@@ -29,7 +30,12 @@ export const examplesOf = (release: string): Examples =>
 /** Fills an empty folder. The manuals name programs that the reader has to write, which are in manual-programs. */
 export function makeProject({ files }: Pick<Examples, 'files'>, folder: string): void {
   cpSync(new URL('manual-programs', import.meta.url), join(folder, 'examples'), { recursive: true });
-  for (const [path, holder] of Object.entries(files)) cpSync(fixtureOf(holder, path), join(folder, path));
+  for (const [path, holder] of Object.entries(files)) {
+    const file = join(folder, path);
+    cpSync(fixtureOf(holder, path), file);
+    const corrected = withErrata(readFileSync(file, 'utf8'));
+    if (corrected !== undefined) writeFileSync(file, corrected);
+  }
   writeFileSync(join(folder, 'package.json'), '{"type":"module"}');
   symlinkSync(`${root}node_modules`, join(folder, 'node_modules'));
 }
