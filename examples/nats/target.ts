@@ -38,8 +38,9 @@ export default defineTarget({
 
   async setup({ first, timeoutMs }) {
     const connection = await connectTo(first, timeoutMs);
-    const manager = await connection.jetstreamManager({ timeout: 4000, checkAPI: false });
-    // NATS accepts both requests again, as long as their options are the same.
+    // A shorter timeout leaves time for further tries. The check of the API would be a request that is not repeated.
+    const manager = await connection.jetstreamManager({ timeout: timeoutMs / 5, checkAPI: false });
+    // Both requests are idempotent if their options are the same.
     await repeat(async () => {
       await manager.streams.add({
         name: 'jobs',

@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import { beforeEach, expect, test, vi } from 'vitest';
+import { beforeEach, describe, expect, test, vi } from 'vitest';
 import { root } from '../built.ts';
 import { Sandbox } from '../cli.ts';
 import { withErrata } from './errata.ts';
@@ -35,13 +35,21 @@ test('the released example for NATS fails if its first request loses the answer'
   await expect(setUp(fixtureOf('094d887', NATS))).rejects.toThrow('TIMEOUT');
 });
 
-test.each([
+describe.each([
   ["today's", () => root + NATS],
   ['the corrected', correctedRelease],
-])('%s example for NATS asks again, and then creates its consumer', async (_, fileOf) => {
-  await setUp(fileOf());
-  expect(streams.add).toHaveBeenCalledTimes(2);
-  expect(consumers.add).toHaveBeenCalledOnce();
+])('%s example for NATS', (_, fileOf) => {
+  test('asks again, and then creates its consumer', async () => {
+    await setUp(fileOf());
+    expect(streams.add).toHaveBeenCalledTimes(2);
+    expect(consumers.add).toHaveBeenCalledOnce();
+  });
+
+  test('gives up after ten tries', async () => {
+    streams.add.mockRejectedValue(new Error('TIMEOUT'));
+    await expect(setUp(fileOf())).rejects.toThrow('TIMEOUT');
+    expect(streams.add).toHaveBeenCalledTimes(10);
+  });
 });
 
 test("today's example needs no correction", () => {
