@@ -47,6 +47,7 @@ const INVALID: Answer = [1, {}];
 const listed = 'exit 0 -> 1';
 
 const withNemesis = (nemesis: object) => ({ checkers: { nemesis } });
+const NO_CHECKERS = { checkers: {} };
 
 test.each<[string, number, Answer, Answer, Choices]>([
   ['1 same', 0, [0, { a: [{ b: 1 }] }], [0, { a: [], c: 1 }], {}],
@@ -54,6 +55,9 @@ test.each<[string, number, Answer, Answer, Choices]>([
   ['1 same', 0, [1, { steps: [{ untilMs: 1 }] }], [1, { steps: [{}] }], { words: ['local'] }],
   ['1 same', 0, [1, withNemesis({ nothingToJudge: true })], [1, withNemesis({})], { words: ['local'] }],
   ['lost checkers.nemesis.nothingToJudge', 1, [1, withNemesis({ nothingToJudge: true })], [1, withNemesis({})], {}],
+  ['1 corrected', 0, [1, withNemesis({})], [2, NO_CHECKERS], { words: ['local'], listed: 'exit 1 -> 2' }],
+  ['lost checkers.nemesis', 1, [1, withNemesis({})], [2, NO_CHECKERS], { listed: 'exit 1 -> 2' }],
+  ['lost checkers.nemesis', 1, [0, withNemesis({})], [0, NO_CHECKERS], { words: ['local'] }],
   ['lost steps', 1, [1, { steps: [] }], INVALID, { words: ['local'] }],
   ['lost steps[].untilMs', 1, [1, { steps: [{ untilMs: 1 }] }], [1, { steps: [{}] }], {}],
   ['1 same', 0, [0, { totals: { ways: { a: {} } } }], [0, { totals: { ways: { b: {} } } }], {}],

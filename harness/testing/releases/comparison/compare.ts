@@ -24,6 +24,9 @@ type State = 'same' | 'corrected' | 'not run' | 'to do' | 'FAILED';
 /** In real time, the timing decides which warnings a run has, and which violation it shows. Simulated rows compare these fields. */
 const BY_TIMING = /^lost (?:tested\.|steps\[\]\.|checkers\.[^.]+\.(?:finding|witness)[.[])/;
 
+/** The check that the faults had an effect. A run that ends before its first fault does not have it. */
+const OF_FAULTS = /^lost checkers\.nemesis(?:\.|$)/;
+
 /** The fields that say why a nemesis had no effect. */
 export const NO_EFFECT = [
   'lost checkers.nemesis.because',
@@ -70,10 +73,10 @@ async function compareRow(row: Row, comparison: Comparison): Promise<[State, ...
     if (now.code !== REFUSED) return ['FAILED', `no result today, exit ${now.code}: ${now.error}`];
   }
   const differences = differencesOf(before, now);
-  // A real node can fail before or after the first fault that has an effect.
-  const isFaultByTiming =
-    before.code === 1 && now.code === 1 && differences.includes('lost checkers.nemesis.nothingToJudge');
-  const isByTiming = (one: string): boolean => BY_TIMING.test(one) || (isFaultByTiming && NO_EFFECT.includes(one));
+  // A failure, or the gap that excuses it, ends a real run before or after the first fault that has an effect.
+  const isFaultByTiming = before.code === 1 && now.code !== 0 && differences.some((one) => OF_FAULTS.test(one));
+  const isByTiming = (one: string): boolean =>
+    BY_TIMING.test(one) || (isFaultByTiming && (OF_FAULTS.test(one) || NO_EFFECT.includes(one)));
   const found = differences.filter((one) => !BY_DRAW.test(one) && !(row.words.includes('local') && isByTiming(one)));
   const listed = comparison.corrected.flatMap(({ rows, differences }) => (rows.includes(row.name) ? differences : []));
   const wrong = [
