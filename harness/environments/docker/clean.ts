@@ -7,6 +7,7 @@ import { spawn } from 'node:child_process';
 import { Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type Docker from 'dockerode';
+import { UserError } from '../../core/errors.ts';
 import { compiledFile } from '../real/closure.ts';
 import type { Leftover } from '../real/leftovers.ts';
 import { type Engine, type EngineRun, findEngine, isAbandoned, type Labels, labelFilter, runOf } from './engine.ts';
@@ -21,6 +22,27 @@ interface EngineResource {
 
 export const MAX_ATTEMPTS = 20;
 export const RETRY_DELAY_MS = 100;
+/** Far more than a busy engine needs to remove a large volume. */
+const ANSWER_WITHIN_MS = 120_000;
+
+class SilentEngine extends UserError {
+  constructor() {
+    super(`the container engine did not answer for ${ANSWER_WITHIN_MS / 1000} s: restart it, and run harness clean`);
+  }
+}
+
+/** Aborts a request that gets no answer, because its open connection would keep this process alive. */
+async function ask<T>(request: (options: { abortSignal: AbortSignal }) => Promise<T>): Promise<T> {
+  const late = new AbortController();
+  const timer = setTimeout(() => late.abort(), ANSWER_WITHIN_MS);
+  try {
+    return await request({ abortSignal: late.signal });
+  } catch (error) {
+    throw late.signal.aborted ? new SilentEngine() : error;
+  } finally {
+    clearTimeout(timer);
+  }
+}
 
 /**
  * Removes everything of one run. Tries again, because a resource may just be created or removed. Rejects if the engine
@@ -47,14 +69,15 @@ export async function removeAbandoned(docker: Docker): Promise<readonly EngineRe
   return resources;
 }
 
+/** One at a time: Docker 20.10 can deadlock if two containers leave a network at once (moby/moby#42545). */
 async function removeAll(resources: readonly EngineResource[]): Promise<readonly unknown[]> {
   const refusals: unknown[] = [];
-  for (const kind of ['container', 'network', 'volume'] as const) {
-    const results = await Promise.allSettled(
-      resources.filter((resource) => resource.kind === kind).map((one) => one.remove()),
-    );
-    for (const result of results) {
-      if (result.status === 'rejected' && !isGone(result.reason)) refusals.push(result.reason);
+  for (const resource of resources) {
+    try {
+      await resource.remove();
+    } catch (error) {
+      if (error instanceof SilentEngine) throw error;
+      if (!isGone(error)) refusals.push(error);
     }
   }
   return refusals;
@@ -64,20 +87,22 @@ async function removeAll(resources: readonly EngineResource[]): Promise<readonly
 export async function findResources(docker: Docker, run?: string): Promise<readonly EngineResource[]> {
   const filters = { label: [labelFilter(run)] };
   const [containers, networks, { Volumes: volumes }] = await Promise.all([
-    docker.listContainers({ all: true, filters }),
-    docker.listNetworks({ filters }),
-    docker.listVolumes({ filters }),
+    ask((options) => docker.listContainers({ ...options, all: true, filters })),
+    ask((options) => docker.listNetworks({ ...options, filters })),
+    ask((options) => docker.listVolumes({ ...options, filters })),
   ]);
   return [
     ...containers.map(({ Id, Names: [name = Id], Labels: labels }): EngineResource => {
-      const remove = () => docker.getContainer(Id).remove({ force: true, v: true });
+      const remove = () => ask((options) => docker.getContainer(Id).remove({ ...options, force: true, v: true }));
       return { run: runOf(labels) ?? '', kind: 'container', name: name.replace(/^\//, ''), labels, remove };
     }),
     ...networks.map(({ Id, Name: name, Labels: labels = {} }): EngineResource => {
-      return { run: runOf(labels) ?? '', kind: 'network', name, labels, remove: () => docker.getNetwork(Id).remove() };
+      const remove = () => ask((options) => docker.getNetwork(Id).remove(options));
+      return { run: runOf(labels) ?? '', kind: 'network', name, labels, remove };
     }),
     ...(volumes ?? []).map(({ Name: name, Labels: labels }): EngineResource => {
-      return { run: runOf(labels) ?? '', kind: 'volume', name, labels, remove: () => docker.getVolume(name).remove() };
+      const remove = () => ask((options) => docker.getVolume(name).remove(options));
+      return { run: runOf(labels) ?? '', kind: 'volume', name, labels, remove };
     }),
   ];
 }

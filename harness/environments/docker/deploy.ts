@@ -158,6 +158,7 @@ async function removeFromEngine({ docker }: Engine, { name }: EngineRun): Promis
   try {
     await removeRun(docker, name);
   } catch (error) {
+    if (error instanceof UserError) throw error;
     throw new UserError(
       `cannot remove the containers of run ${name} (${engineErrorText(error)}): run harness clean to try again`,
     );
