@@ -25,7 +25,7 @@ export const RETRY_DELAY_MS = 100;
 /** Far more than a busy engine needs to remove a large volume. */
 const ANSWER_WITHIN_MS = 120_000;
 
-class SilentEngine extends UserError {
+export class SilentEngine extends UserError {
   constructor() {
     super(`the container engine did not answer for ${ANSWER_WITHIN_MS / 1000} s: restart it, and run harness clean`);
   }

@@ -19,7 +19,7 @@ import { programSoftware } from '../real/programs.ts';
 import { RealClock } from '../real/run-clock.ts';
 import { serviceSoftware } from '../real/services.ts';
 import type { DeploymentBase, NodeSoftware } from '../real/site.ts';
-import { removeAbandoned, removeRun, startWatchdog } from './clean.ts';
+import { removeAbandoned, removeRun, SilentEngine, startWatchdog } from './clean.ts';
 import { chooseContainerClock } from './clock.ts';
 import { useEngine } from './containers.ts';
 import { openDisks } from './disks.ts';
@@ -35,7 +35,8 @@ export async function deploy(request: DeployRequest): Promise<RealCluster> {
   const engine = await requireEngine();
   useEngine(engine);
   // Removes what is left of runs that were killed together with their watchdogs.
-  await Promise.allSettled([removeLeftovers(), removeAbandoned(engine.docker)]);
+  const [, removal] = await Promise.allSettled([removeLeftovers(), removeAbandoned(engine.docker)]);
+  if (removal.status === 'rejected' && removal.reason instanceof SilentEngine) throw removal.reason;
   const image = await prepareImages(engine, request, step);
   const run = new EngineRun();
   const entry = new RunEntry(randomUUID());
@@ -158,7 +159,7 @@ async function removeFromEngine({ docker }: Engine, { name }: EngineRun): Promis
   try {
     await removeRun(docker, name);
   } catch (error) {
-    if (error instanceof UserError) throw error;
+    if (error instanceof SilentEngine) throw error;
     throw new UserError(
       `cannot remove the containers of run ${name} (${engineErrorText(error)}): run harness clean to try again`,
     );

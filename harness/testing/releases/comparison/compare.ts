@@ -24,8 +24,8 @@ type State = 'same' | 'corrected' | 'not run' | 'to do' | 'FAILED';
 /** In real time, the timing decides which warnings a run has, and which violation it shows. Simulated rows compare these fields. */
 const BY_TIMING = /^lost (?:tested\.|steps\[\]\.|checkers\.[^.]+\.(?:finding|witness)[.[])/;
 
-/** The check that the faults had an effect. A run that ends before its first fault does not have it. */
-const OF_FAULTS = /^lost checkers\.nemesis(?:\.|$)/;
+/** One version has ended before its first fault, or only one has had a fault with an effect. */
+const OF_FAULTS = /^lost checkers\.nemesis(?:\.nothingToJudge)?$/;
 
 /** The fields that say why a nemesis had no effect. */
 export const NO_EFFECT = [
