@@ -68,7 +68,7 @@ describe('harness debug', () => {
   test.each([
     ['a program', '--nodes 3', 'dist/targets/', 'RaftNode'],
     ['a service', `--nodes 3 --target ${join(root, 'examples/http-kv/target.yaml')}`, 'http-kv/server.mjs', 'replica'],
-  ])('stops in the code of %s, and shows the state of all nodes', inGate(1), async (_, options, file, state) => {
+  ])('stops in the code of %s, shows all nodes, and takes a step', inGate(1), async (_, options, file, state) => {
     const { result } = await sandbox.json(`test --time-limit 2 --seed 1 ${options}`);
     const { harness, port, text } = await stopAt(String(result.run), '--at 1.25 --node n2');
     expect(text).toMatch(/^n2 has stopped at 1\.2[5-9]\d* s, in its own code/m);
@@ -77,7 +77,13 @@ describe('harness debug', () => {
     expect(await inspector.until('debug> ')).toContain(file);
     inspector.type('exec harness.nodes.n3.constructor.name + harness.nodes.n3.role + Object.keys(harness.nodes)');
     expect(await inspector.until('n1,n2,n3')).toContain(state);
-    inspector.type('cont');
+    // Under load, the thread can answer the debugger before it has left `waitForDebugger`, where a step has no effect.
+    do inspector.type("exec new Error().stack.includes('waitForDebugger') + '?'");
+    while ((await inspector.until("?'")).includes('true?'));
+    inspector.type('next');
+    await inspector.until('break in ');
+    expect(await inspector.until('debug> ')).toContain(file);
+    // The debugger leaves while nothing is sent to it, because Node.js can crash otherwise (nodejs/node#34833).
     inspector.type('.exit');
     expect(await harness.ended).toBe(0);
   });

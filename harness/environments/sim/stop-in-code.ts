@@ -40,6 +40,9 @@ export function stopInCode({ node, port, timeNs, nodes }: Stop): void {
     const channel = new BroadcastChannel(STOPS);
     channel.postMessage({ node, timeNs } satisfies StopMessage);
     channel.close();
+    // After the steps above, Node.js still waits for a resume, and would take the user's first step for it. The thread
+    // stays paused nonetheless, because V8 begins its own wait only when this listener returns.
+    session.post('Debugger.resume');
     open(port, '127.0.0.1');
     waitForDebugger();
   });
