@@ -35,11 +35,16 @@ interface Context {
   warn(text: string): void;
 }
 
+const HISTORY_ALONE =
+  'ended before it was judged, so this verdict is about its history alone. A history does not show whether a node ' +
+  'crashed, an invariant broke, or the harness caused a failure. Repeat the test for a verdict on the run.';
+
 export async function rejudgeRun(run: OpenedRun, options: LinearizableOptions, context: Context): Promise<Judgement> {
   const startedAt = performance.now();
   const { test, isGuess } = await testOfRun(run, context);
   const { history, warnings } = run.history();
   for (const warning of warnings) context.warn(warning);
+  if (run.results === undefined) context.warn(`${run.path} ${HISTORY_ALONE}`);
   const stored = verdictsIn(run.results, history);
   const part = beforeLostNode(test.plan, stored.nodes, history);
   const judged = await judgeRun(test, part, undefined, context.signal, options);

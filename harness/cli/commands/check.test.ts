@@ -198,6 +198,13 @@ describe('harness check', () => {
     expect(again.result).toMatchObject({ valid: false, because: 'two leaders' });
   });
 
+  test('warns that it checks only the history of a run that was not judged', async () => {
+    const { result } = await sandbox.json('test --time-limit 2 --seed 1');
+    expect(await sandbox.run('check latest')).toMatchObject({ code: 0, err: '' });
+    rmSync(`${result.run}/results.json`);
+    expect(await sandbox.run('check latest')).toMatchObject({ code: 0, err: expect.stringContaining('history alone') });
+  });
+
   test('checks a run that was killed', async () => {
     const { result } = await sandbox.json('test --time-limit 2 --seed 1');
     rmSync(`${result.run}/results.json`);
