@@ -38,9 +38,11 @@ class Dialog {
   /** Waits for this text, and returns everything up to its end. */
   async until(text: string): Promise<string> {
     while (!this.#output.includes(text)) {
-      await new Promise<void>((resolve) => {
+      const more = new Promise<void>((resolve) => {
         this.#wake = resolve;
       });
+      const end = await Promise.race([more, this.ended]);
+      if (end !== undefined) throw new Error(`it ended with ${end} before it printed "${text}":\n${this.#output}`);
     }
     const end = this.#output.indexOf(text) + text.length;
     const answer = this.#output.slice(0, end);
@@ -81,7 +83,8 @@ describe('harness debug', () => {
     do inspector.type("exec new Error().stack.includes('waitForDebugger') + '?'");
     while ((await inspector.until("?'")).includes('true?'));
     inspector.type('next');
-    await inspector.until('break in ');
+    // Node.js 20 prints "break in", and later versions print "step in".
+    await inspector.until(' in ');
     expect(await inspector.until('debug> ')).toContain(file);
     // The debugger leaves while nothing is sent to it, because Node.js can crash otherwise (nodejs/node#34833).
     inspector.type('.exit');
