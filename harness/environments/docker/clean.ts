@@ -20,8 +20,8 @@ interface EngineResource {
   remove(): Promise<unknown>;
 }
 
-export const MAX_ATTEMPTS = 20;
-export const RETRY_DELAY_MS = 100;
+const MAX_ATTEMPTS = 20;
+const RETRY_DELAY_MS = 100;
 /** Far more than a busy engine needs to remove a large volume. */
 const ANSWER_WITHIN_MS = 120_000;
 

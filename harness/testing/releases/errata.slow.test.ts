@@ -52,6 +52,12 @@ describe.each([
   });
 });
 
+test('the correction does not hide a refused connection', async () => {
+  streams.add.mockReset().mockRejectedValue(Object.assign(new Error('refused'), { code: 'CONNECTION_REFUSED' }));
+  await expect(setUp(correctedRelease())).rejects.toThrow('refused');
+  expect(streams.add).toHaveBeenCalledOnce();
+});
+
 test("today's example needs no correction", () => {
   expect(withErrata(readFileSync(root + NATS, 'utf8'))).toBeUndefined();
 });
