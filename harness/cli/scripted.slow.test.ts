@@ -8,7 +8,7 @@ import type { Op } from '../../histories/op.ts';
 import { operationsOf } from '../../histories/operations.ts';
 import { objectOf } from '../core/json.ts';
 import { build } from '../testing/built.ts';
-import { realRun } from '../testing/cli/real-run.ts';
+import { hasSurvived, realRun } from '../testing/cli/real-run.ts';
 import { whyNoContainers } from '../testing/environments/docker.ts';
 import { fixtureOf } from '../testing/releases/releases.ts';
 
@@ -16,19 +16,6 @@ const UNTIL_STOPPED = '--time-limit 280 --rate 30 --key-count 1 --seed 1';
 const FAULTS = ['partition', 'pause', 'kill'];
 
 beforeAll(build);
-
-/** Whether a write succeeded, the fault came and went with an effect, and then a read succeeded. */
-function hasSurvived(history: readonly Op[], fault: string): boolean {
-  const steps = [
-    ({ type, f }: Op) => type === 'ok' && f === 'write',
-    ({ f }: Op) => f === `start-${fault}`,
-    ({ f, value }: Op) => f.endsWith(`-${fault}`) && Number(objectOf(value).bites) > 0,
-    ({ f }: Op) => f === `stop-${fault}`,
-    ({ type, f }: Op) => type === 'ok' && f === 'read',
-  ];
-  for (const op of history) while (steps[0]?.(op)) steps.shift();
-  return steps.length === 0;
-}
 
 test.for(['local', 'docker'])(
   '%s: Raft stays linearizable through a partition, a pause and a kill',

@@ -5,8 +5,10 @@
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { beforeAll, describe, expect, test } from 'vitest';
+import type { Op } from '../../histories/op.ts';
 import { whyNoDisks } from '../environments/docker/disks.ts';
 import { build, root } from '../testing/built.ts';
+import { hasSurvived, realRun } from '../testing/cli/real-run.ts';
 import { Sandbox } from '../testing/cli.ts';
 import { whyNoContainers } from '../testing/environments/docker.ts';
 import { reasonToSkip } from '../testing/optional.ts';
@@ -23,14 +25,17 @@ describe.skipIf(reason !== undefined)(`in containers${reason === undefined ? '' 
   beforeAll(build, 300_000);
 
   test.each([
-    ['PostgreSQL', `${POSTGRES} --replication sync --nemesis kill:primaries@4`, ['kill:primaries']],
-    // Often enough that every kind hits a running node.
-    ['ZooKeeper', `${ZOOKEEPER} --nemesis partition@3,pause@1,kill@4,clock@1`, ['partition', 'pause', 'kill', 'clock']],
-  ])('%s keeps acknowledged writes', inGate(1), async (_, typed, nemeses) => {
-    const { code, result } = await sandbox.json(`test ${typed} --nodes 3 --seed 1 --time-limit 10`);
-    expect(result.checkers).toMatchObject({ linearizable: { valid: true }, nemesis: { valid: true } });
-    expect(code).toBe(0);
-    for (const name of nemeses) expect(result.nemesis[name]?.bites, name).toBeGreaterThan(0);
+    ['PostgreSQL', `${POSTGRES} --replication sync --nemesis kill:primaries@4`, ['kill']],
+    ['ZooKeeper', `${ZOOKEEPER} --nemesis partition@3,pause@3,kill@4,clock@1`, ['partition', 'pause', 'kill', 'clock']],
+  ])('%s keeps acknowledged writes', inGate(1), async (_, typed, faults) => {
+    // The run goes on until each fault has had an effect, which takes longer on a busy machine.
+    const isDone = (history: readonly Op[]) => faults.every((fault) => hasSurvived(history, fault));
+    const line = `test ${typed} --nodes 3 --seed 1 --key-count 1 --time-limit 240`;
+    const { history, results, output } = await realRun(line, isDone);
+    expect(isDone(history), output).toBe(true);
+    const valid = { valid: true };
+    expect(results.checkers, output).toMatchObject({ linearizable: valid, nemesis: valid, exceptions: valid });
+    expect(results.valid, output).not.toBe(false);
   });
 
   test.skipIf(noDisks !== undefined)('disk faults are refused if the engine does not see the disks', async () => {

@@ -1,6 +1,6 @@
 /**
- * Runs a test with real processes in a temporary folder, and checks that it leaves nothing behind. Also finds the times
- * in a history when the only node was down.
+ * Runs a test with real processes in a temporary folder, and checks that it leaves nothing behind. Also finds in a
+ * history the faults that the cluster survived, and the times when the only node was down.
  */
 import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, realpathSync, rmSync } from 'node:fs';
@@ -10,7 +10,7 @@ import { execa } from 'execa';
 import { expect } from 'vitest';
 import { openRun } from '../../../histories/index.ts';
 import type { Op } from '../../../histories/op.ts';
-import type { Json } from '../../core/json.ts';
+import { type Json, objectOf } from '../../core/json.ts';
 import { root } from '../built.ts';
 
 export interface RealRun {
@@ -58,6 +58,19 @@ export async function realRun(
   } finally {
     rmSync(folder, { recursive: true, force: true });
   }
+}
+
+/** Whether a write succeeded, the fault came and went with an effect, and then a read succeeded. */
+export function hasSurvived(history: readonly Op[], fault: string): boolean {
+  const steps = [
+    ({ type, f }: Op) => type === 'ok' && f === 'write',
+    ({ f }: Op) => f === `start-${fault}`,
+    ({ f, value }: Op) => f.endsWith(`-${fault}`) && Number(objectOf(value).bites) > 0,
+    ({ f }: Op) => f === `stop-${fault}`,
+    ({ type, f }: Op) => type === 'ok' && f === 'read',
+  ];
+  for (const op of history) while (steps[0]?.(op)) steps.shift();
+  return steps.length === 0;
 }
 
 type Down = 'kill' | 'pause';
