@@ -4,7 +4,8 @@
 import fs from 'node:fs';
 import { call, isFaulty, isFirst, lineOf, mutex, recover, serve, sleep } from './kit.mjs';
 
-const LEASE_MS = 1000;
+// The mistake shows only if the lease outlasts a restart, which can take seconds on a busy machine.
+const LEASE_MS = 60_000;
 
 if (isFirst) {
   const values = recover();
@@ -14,11 +15,12 @@ if (isFirst) {
     leasedUntil = performance.now() + LEASE_MS;
     return Object.fromEntries(values);
   };
+  const revoke = async () => {
+    await call('revoke', {}, { address: process.env.PEERS });
+    leasedUntil = 0;
+  };
   const write = async ({ key, value }) => {
-    if (performance.now() < leasedUntil) {
-      await call('revoke', {}, { address: process.env.PEERS }).catch(() => sleep(LEASE_MS));
-      leasedUntil = 0;
-    }
+    while (performance.now() < leasedUntil) await revoke().catch(() => sleep(50));
     fs.appendFileSync('log', lineOf(key, value));
     values.set(key, value);
   };
