@@ -7,12 +7,13 @@ import { execa } from 'execa';
 import { beforeAll, describe, expect, test } from 'vitest';
 import type { Op } from '../../histories/op.ts';
 import { whyNoDisks } from '../environments/docker/disks.ts';
+import { notValid } from '../runner/result.ts';
 import { build, root } from '../testing/built.ts';
 import { hasSurvived, realRun } from '../testing/cli/real-run.ts';
 import { Sandbox } from '../testing/cli.ts';
 import { whyNoContainers } from '../testing/environments/docker.ts';
 import { reasonToSkip } from '../testing/optional.ts';
-import { inGate } from '../testing/rows.ts';
+import { inGate, ONLY_IN_FULL_RUN } from '../testing/rows.ts';
 
 const POSTGRES = '--env docker --target postgres --image harness/postgres:local';
 const ZOOKEEPER = '--env docker --target zookeeper --image harness/zookeeper:local';
@@ -36,6 +37,18 @@ describe.skipIf(reason !== undefined)(`in containers${reason === undefined ? '' 
     const valid = { valid: true };
     expect(results.checkers, output).toMatchObject({ linearizable: valid, nemesis: valid, exceptions: valid });
     expect(results.valid, output).not.toBe(false);
+  });
+
+  // The runs above are interrupted, so they do not wait for the recovery of the nodes.
+  test.each([
+    ['PostgreSQL', `${POSTGRES} --replication sync --nemesis kill:primaries@2`],
+    ['ZooKeeper', `${ZOOKEEPER} --nemesis partition@3,pause@1,kill@2,clock@1`],
+  ])('%s recovers after the faults', ONLY_IN_FULL_RUN, async (_, typed) => {
+    const { result } = await sandbox.json(`test ${typed} --nodes 3 --seed 1 --time-limit 10 --recovery 120`);
+    const valid = { valid: true };
+    const verdicts = JSON.stringify(notValid(result.checkers));
+    expect(result.checkers, verdicts).toMatchObject({ linearizable: valid, nodes: valid, liveness: valid });
+    expect(result.valid, verdicts).not.toBe(false);
   });
 
   test.skipIf(noDisks !== undefined)('disk faults are refused if the engine does not see the disks', async () => {
