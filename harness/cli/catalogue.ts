@@ -61,6 +61,7 @@ export const RUN_CHECKERS: readonly CatalogueItem[] = Object.entries({
   worker: 'Unknown: the worker that made the run has died.',
   start: 'Replicas can start at the same time. Unknown if a run of a campaign could not start.',
   search: 'Unknown: a search ended without a run that it could judge.',
+  results: 'Unknown: harness check found no stored verdicts, for example because the run was killed.',
 }).map(([name, summary]) => ({ name, summary }));
 
 const targetItem = (target: Target): CatalogueItem => {

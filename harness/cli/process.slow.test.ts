@@ -168,10 +168,7 @@ test('after SIGKILL the history is complete up to the last event', async () => {
   expect(warnings.length).toBeLessThanOrEqual(1);
   expect(existsSync(join(run, 'results.json'))).toBe(false);
   const { exitCode, stdout, stderr } = await harness('check latest --json');
-  expect(stderr.split('\n').filter((line) => line !== '')).toEqual([
-    ...warnings,
-    expect.stringContaining('history alone'),
-  ]);
+  expect(stderr.split('\n').filter((line) => line !== '')).toEqual(warnings);
   // The run ended before the heal, so it is linearizable, but its liveness is unknown.
   expect({ exitCode, valid: JSON.parse(stdout).valid }).toEqual({ exitCode: 2, valid: 'unknown' });
   const linearizable = await harness('check latest --model cas-register --json');

@@ -22,7 +22,7 @@ import { resolve, type Test } from '../../plan/test.ts';
 import { OWN_PARTS } from '../../runner/ending/failed-part.ts';
 import { PROMISE_CHECKERS } from '../../runner/promises/verdict.ts';
 import { notValid, type Verdicts } from '../../runner/result.ts';
-import { checklistOf, validityOf } from '../../runner/verdict/checklist.ts';
+import { checklistOf, validityOf, withDoubt } from '../../runner/verdict/checklist.ts';
 import { beforeLostNode } from '../../runner/verdict/cluster-verdicts.ts';
 import { judgeRun } from '../../runner/verdict/judge.ts';
 import { withLostWrite } from '../../runner/verdict/lost-write.ts';
@@ -35,16 +35,16 @@ interface Context {
   warn(text: string): void;
 }
 
-const HISTORY_ALONE =
-  'ended before it was judged, so this verdict is about its history alone. A history does not show whether a node ' +
-  'crashed, an invariant broke, or the harness caused a failure. Repeat the test for a verdict on the run.';
+const NO_RESULTS =
+  'The run has no stored verdicts, so nothing says whether a node crashed, an invariant or an assertion broke, a log ' +
+  'had a forbidden line, or the harness itself failed. Repeat the test, or check only the history with --model, ' +
+  '--level or --checker.';
 
 export async function rejudgeRun(run: OpenedRun, options: LinearizableOptions, context: Context): Promise<Judgement> {
   const startedAt = performance.now();
   const { test, isGuess } = await testOfRun(run, context);
   const { history, warnings } = run.history();
   for (const warning of warnings) context.warn(warning);
-  if (run.results === undefined) context.warn(`${run.path} ${HISTORY_ALONE}`);
   const stored = verdictsIn(run.results, history);
   const part = beforeLostNode(test.plan, stored.nodes, history);
   const judged = await judgeRun(test, part, undefined, context.signal, options);
@@ -54,7 +54,11 @@ export async function rejudgeRun(run: OpenedRun, options: LinearizableOptions, c
     : judged.checkers;
   // Hiding a secret has changed what these checkers compare, so their stored verdicts count.
   const again = without(named, [...listOf(objectOf(run.results).judgedWithSecrets), ...sharedNames(run.results)]);
-  const checkers = merged(stored, isGuess ? withoutGuesses(again, stored, test) : again);
+  const known = {
+    valid: judged.valid,
+    checkers: merged(stored, isGuess ? withoutGuesses(again, stored, test) : again),
+  };
+  const { checkers } = Object.keys(stored).length > 0 ? known : withDoubt(known, 'results', NO_RESULTS);
   const [, problem] = notValid(checkers)[0] ?? [];
   const { finding, witness } = problem?.valid === false ? problem : {};
   const { algorithm } = judged.checkers.linearizable?.evidence ?? {};

@@ -1,5 +1,5 @@
 /** `harness check`: checks files and stored runs. */
-import { copyFileSync, existsSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
+import { copyFileSync, existsSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
@@ -198,11 +198,25 @@ describe('harness check', () => {
     expect(again.result).toMatchObject({ valid: false, because: 'two leaders' });
   });
 
-  test('warns that it checks only the history of a run that was not judged', async () => {
+  test('is unknown for a run without results, whose history does not show a broken invariant', async () => {
     const { result } = await sandbox.json('test --time-limit 2 --seed 1');
-    expect(await sandbox.run('check latest')).toMatchObject({ code: 0, err: '' });
+    expect((await sandbox.run('check latest')).code).toBe(0);
     rmSync(`${result.run}/results.json`);
-    expect(await sandbox.run('check latest')).toMatchObject({ code: 0, err: expect.stringContaining('history alone') });
+    expect(await sandbox.json('check latest --junit check.xml')).toMatchObject({
+      code: 2,
+      result: { valid: 'unknown', checkers: { results: { valid: 'unknown' }, linearizable: { valid: true } } },
+    });
+    expect(readFileSync(sandbox.path('check.xml'), 'utf8')).toContain('The run has no stored verdicts');
+    expect((await sandbox.run('check latest --model cas-register')).code).toBe(0);
+  });
+
+  test('finds a violation in the history of a run without results', async () => {
+    const { result } = await sandbox.json(elusive.typed);
+    rmSync(`${result.run}/results.json`);
+    expect(await sandbox.json('check latest')).toMatchObject({
+      code: 1,
+      result: { checkers: { results: { valid: 'unknown' }, linearizable: { valid: false } } },
+    });
   });
 
   test('checks a run that was killed', async () => {

@@ -10,6 +10,11 @@ export const CORRECTED: readonly Correction[] = [
     rows: ['new threads: mutexes', 'new threads: spinlock'],
   },
   {
+    because: 'The release passed a run without results, although only they show whether a node crashed.',
+    differences: ['exit 0 -> 2'],
+    rows: ['killed run: etcd-register'],
+  },
+  {
     because: 'The release passed an own model that could refuse no answer, or that read a field which it never got.',
     differences: ['exit 0 -> 2'],
     rows: ['register, no-read', 'input-op, stale', 'three-arguments, stale', 'lock-client, two-holders'].map(

@@ -4,7 +4,7 @@
  */
 
 import { existsSync, readFileSync } from 'node:fs';
-import { basename, join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import type { ChoicePair } from '../../choices/table.ts';
 import { FOUND_BY, STORE_FOLDER, storeWith } from '../../disk-errors/target.ts';
 import { backendTarget, type Case } from '../../episodes/backend-target.ts';
@@ -30,6 +30,7 @@ const KINDS: readonly (readonly [kind: string, path: string, (tree: string, path
   [
     ['history', 'histories/fixtures/answers', knownAnswers],
     ['format', 'histories/fixtures/good', formats],
+    ['killed run', 'harness/testing/releases/fixtures/8b5718e9/project/store', killedRuns],
     ['own model', OWN_MODELS, ownModels],
     ['system', 'harness/testing/equal-verdicts', systems],
     ['readiness', 'harness/runner/trials', readiness],
@@ -95,6 +96,16 @@ function formats(tree: string, folder: string): Rows {
     words: ['check', path, '--json'],
     copies: [path],
     mayBeRefused: true,
+    mayBeUnknown: true,
+  }));
+}
+
+/** A valid and an invalid stored run, without their results. */
+function killedRuns(_tree: string, store: string): Rows {
+  return ['etcd-register/2026-12-31T06-15-40.856Z-1', 'raft-register/2026-12-31T06-17-00.714Z-4'].map((run) => ({
+    name: dirname(run),
+    words: ['check', join(store, run), '--json'],
+    copies: ['plan.json', 'history.jsonl'].map((file) => join(store, run, file)),
     mayBeUnknown: true,
   }));
 }
