@@ -39,7 +39,8 @@ describe.skipIf(reason !== undefined)(`in containers${reason === undefined ? '' 
     expect(results.valid, output).not.toBe(false);
   });
 
-  // The runs above are interrupted, so they do not wait for the recovery of the nodes.
+  // The runs above are interrupted, so they do not wait for the recovery of the nodes. These runs have a fixed time,
+  // in which a fault may have no effect on a busy machine, so their verdict may be unknown.
   test.each([
     ['PostgreSQL', `${POSTGRES} --replication sync --nemesis kill:primaries@2`],
     ['ZooKeeper', `${ZOOKEEPER} --nemesis partition@3,pause@1,kill@2,clock@1`],

@@ -59,7 +59,8 @@ export async function rejudgeRun(run: OpenedRun, options: LinearizableOptions, c
     checkers: merged(stored, isGuess ? withoutGuesses(again, stored, test) : again),
   };
   const { checkers } = Object.keys(stored).length > 0 ? known : withDoubt(known, 'results', NO_RESULTS);
-  const [, problem] = notValid(checkers)[0] ?? [];
+  // What the history shows, such as the place of an endless loop, says more than that the results are missing.
+  const [, problem] = notValid(known.checkers)[0] ?? notValid(checkers)[0] ?? [];
   const { finding, witness } = problem?.valid === false ? problem : {};
   const { algorithm } = judged.checkers.linearizable?.evidence ?? {};
   return {

@@ -227,6 +227,7 @@ describe('harness check', () => {
     const { code, out, err } = await sandbox.run('check latest --json');
     // The history ends before the recovery, so liveness is unknown.
     expect({ code, valid: JSON.parse(out).valid }).toEqual({ code: 2, valid: 'unknown' });
+    expect(JSON.parse(out).because).not.toContain('no stored verdicts');
     expect(err).toMatch(/history\.jsonl:\d+: ignored the incomplete last line/);
     expect((await sandbox.run(`check ${history}`)).code).toBe(0);
   });
