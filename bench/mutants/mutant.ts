@@ -5,6 +5,7 @@ import { join, relative } from 'node:path';
 import { transformSync } from 'rolldown/utils';
 import { BUILT } from '../../harness/campaign/blind/results.ts';
 import { UserError } from '../../harness/core/errors.ts';
+import { copyBuild } from '../../harness/testing/copy-build.ts';
 
 export const SUBJECTS = ['liveness', 'snapshots', 'members', 'other'] as const;
 
@@ -74,7 +75,7 @@ export class MutantBuilds {
   build(slot: number, change?: { readonly file: string; readonly text: string }): string {
     const [built, copy] = [join(this.#root, 'dist'), join(this.#folder, `dist-${slot}`)];
     if (!existsSync(copy)) {
-      cpSync(built, copy, { recursive: true, filter: (path) => !NOT_COPIED.test(relative(built, path)) });
+      copyBuild(built, copy, (path) => !NOT_COPIED.test(relative(built, path)));
       cpSync(join(BUILT, STOPWATCH), join(copy, STOPWATCH));
     }
     const earlier = this.#changed.get(slot);

@@ -1,11 +1,12 @@
 /** bin/harness.js checks a small file with a bundle of its own, and in another context. No output may depend on that. */
-import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { execa } from 'execa';
 import { beforeAll, expect, test } from 'vitest';
 import { build, root } from '../testing/built.ts';
 import { Sandbox } from '../testing/cli.ts';
+import { copyBuild } from '../testing/copy-build.ts';
 import { inGate } from '../testing/rows.ts';
 
 const sandbox = new Sandbox();
@@ -41,9 +42,8 @@ test('an attempt that would take too long does not abort a process with a tracin
 
 test('damaged compiled code is replaced', async () => {
   // A copy, because other tests use the compiled code of the build.
-  const filter = (source: string): boolean => !/\.map$|compiled$/.test(source);
   for (const name of ['package.json', 'bin', 'dist/bundles', 'dist/checkers/linearizable/core.wasm'])
-    cpSync(join(root, name), sandbox.path(join('copy', name)), { recursive: true, filter });
+    copyBuild(join(root, name), sandbox.path('copy', name), (path) => !path.endsWith('.map'));
   sandbox.write('short.txt', WRITE + READ);
   // Several files are never given up, so each command uses the same cache.
   const check = () =>

@@ -2,11 +2,12 @@
  * The command of a checkout runs its present sources. Most tests use a tiny product with the real launcher and compiler,
  * because a build of the whole one takes seconds.
  */
-import { cpSync, mkdirSync, readFileSync, rmSync, symlinkSync, utimesSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, rmSync, symlinkSync, utimesSync, writeFileSync } from 'node:fs';
 import { execa } from 'execa';
 import { beforeEach, describe, expect, test } from 'vitest';
 import { root } from '../built.ts';
 import { Sandbox } from '../cli.ts';
+import { copyBuild } from '../copy-build.ts';
 import { inGate, ONLY_IN_FULL_RUN } from '../rows.ts';
 
 const sandbox = new Sandbox();
@@ -25,8 +26,7 @@ function write(name: string, text: string): void {
 }
 
 function copy(...paths: string[]): void {
-  for (const path of ['bin', 'scripts', 'package.json', ...paths])
-    cpSync(root + path, sandbox.path(path), { recursive: true });
+  for (const path of ['bin', 'scripts', 'package.json', ...paths]) copyBuild(root + path, sandbox.path(path));
   symlinkSync(`${root}node_modules`, sandbox.path('node_modules'));
 }
 

@@ -2,11 +2,12 @@
  * A user's project with one system of the table, in a temporary folder. Commands run as processes of the built package:
  * this one, or the one in the folder that HARNESS_UNDER_TEST names.
  */
-import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, symlinkSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { execa } from 'execa';
 import { stringify } from 'yaml';
 import { root } from '../built.ts';
+import { copyBuild } from '../copy-build.ts';
 import { FILES, type System } from './systems.ts';
 
 export const clone = resolve(process.env.HARNESS_UNDER_TEST || root);
@@ -95,7 +96,7 @@ export function installedCopy(parent: string): string {
   const copy = join(parent, 'installed/node_modules/consistency-harness');
   if (existsSync(copy)) return copy;
   for (const part of ['package.json', 'bin', 'dist', 'harness/environments/sim/server/native'])
-    cpSync(join(clone, part), join(copy, part), { recursive: true, filter: (path) => !/\.(?:map|d\.ts)$/.test(path) });
+    copyBuild(join(clone, part), join(copy, part), (path) => !/\.(?:map|d\.ts)$/.test(path));
   symlinkSync(join(clone, 'node_modules'), join(copy, 'node_modules'));
   return copy;
 }
