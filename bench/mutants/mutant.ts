@@ -56,7 +56,7 @@ export function refuseOldBuild(files: readonly string[], root = ROOT): void {
   }
 }
 
-const NOT_COPIED = /^(?:bundles|bench)\b|\.(?:map|d\.ts)$/;
+const NOT_COPIED = /^(?:bundles|bench)\b|\.map$/;
 const STOPWATCH = 'harness/campaign/blind/search-main.js';
 
 /** Copies of the built harness of a checkout, one for each search that runs at the same time. */

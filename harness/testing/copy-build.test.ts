@@ -5,7 +5,7 @@ import { copyBuild } from './copy-build.ts';
 
 const sandbox = new Sandbox();
 
-test.each(['.lock', '.built.7.tmp', 'bundles/compiled'])('a build is copied while dist/%s vanishes', (name) => {
+test.each(['.lock', '.built.7.tmp', 'a.d.ts', 'bundles/compiled'])('copies while dist/%s vanishes', (name) => {
   mkdirSync(sandbox.path('dist/bundles'), { recursive: true });
   const transient = sandbox.write(`dist/${name}`, '');
   sandbox.write('dist/a.js', 'a');

@@ -96,7 +96,7 @@ export function installedCopy(parent: string): string {
   const copy = join(parent, 'installed/node_modules/consistency-harness');
   if (existsSync(copy)) return copy;
   for (const part of ['package.json', 'bin', 'dist', 'harness/environments/sim/server/native'])
-    copyBuild(join(clone, part), join(copy, part), (path) => !/\.(?:map|d\.ts)$/.test(path));
+    copyBuild(join(clone, part), join(copy, part), (path) => !path.endsWith('.map'));
   symlinkSync(join(clone, 'node_modules'), join(copy, 'node_modules'));
   return copy;
 }
