@@ -28,7 +28,8 @@ async function json(words: string): Promise<StoredResult & Partial<CauseFields>>
 const withoutServers = reasonWithout('postgres', 'redis-server');
 const images = ['base', 'postgres', 'redis'].map((name) => `harness/${name}:local`);
 const IN_POSTGRES = [/^select from seats .*0 rows|^select from seats .*no rows/i, /^insert into seats/i] as const;
-const IN_REDIS = [/^LLEN .* 0$/, /^MULTI.* RPUSH /] as const;
+/** On a busy machine a result has a note, such as `(takes 25 ms)`. */
+const IN_REDIS = [/^LLEN \S+ 0(?: \(|$)/, /^MULTI.* RPUSH /] as const;
 
 describe.for([
   { where: 'local --fabric proxy', place: 'postgres', shown: IN_POSTGRES, reason: withoutServers },
@@ -52,11 +53,13 @@ describe.for([
     expect(found.checkers[RULE]?.valid).toBe(false);
 
     const actions = found.interleaving?.actions ?? [];
+    // A statement that overlaps another one has two rows, and the second has its result.
+    const answered = actions.filter(({ statement }) => statement?.state !== 'waiting');
     const clientsOf = (pattern: RegExp) =>
-      actions.flatMap(({ statement, client }) =>
+      answered.flatMap(({ statement, client }) =>
         pattern.test(`${statement?.text} ${statement?.result}`) ? client : [],
       );
-    expect([clientsOf(read).toSorted(), clientsOf(write).toSorted()]).toEqual([
+    expect([clientsOf(read).toSorted(), clientsOf(write).toSorted()], JSON.stringify(actions)).toEqual([
       ['c0', 'c1'],
       ['c0', 'c1'],
     ]);
