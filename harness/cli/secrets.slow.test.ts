@@ -1,6 +1,6 @@
 /** The value of a secret changes no verdict, and neither a secret nor a token reaches a file or the terminal. */
 import { once } from 'node:events';
-import { readFileSync } from 'node:fs';
+import { readFileSync, rmSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
@@ -25,6 +25,13 @@ async function harness(typed: string, secret?: string) {
 
 const TEST = 'test --seed 1 --target ./target.mjs --time-limit 0.3';
 const stored = (file: string) => readFileSync(sandbox.path('store', 'latest', file), 'utf8');
+
+/** Checks the latest run as if it had been killed before it could store its results. */
+async function checkWithoutResults() {
+  rmSync(sandbox.path('store', 'latest', 'results.json'));
+  const { code, output } = await harness('check latest --json');
+  return { code, ...JSON.parse(output) };
+}
 
 /** All its tokens begin with `Tk9`. It logs each one before the answer, and gives the role that it is asked for. */
 const SERVER = `
@@ -97,6 +104,8 @@ test.each(['sim', 'local'])('in %s, no secret and no token is in any file or out
     expect(filesWith(sandbox.path(), mark)).toEqual(mark === 'Tk9' ? [sandbox.path('server.mjs')] : []);
     expect([run, ...later].map(({ output }) => output).join()).not.toContain(mark);
   }
+  // The rule has seen the real values.
+  expect(await checkWithoutResults()).toMatchObject({ code: 1, finding: { kind: 'nobody-gets-more-rights' } });
 });
 
 test('a token that only a rule sends is hidden, also if no answer follows', async () => {
@@ -149,14 +158,12 @@ test.each([
   expect(filesWith(sandbox.path('store', 'latest', 'nodes'), 'admin')).toEqual([]);
 });
 
-test('`check` keeps a verdict for which the stored history lacks the real values', async () => {
-  // These ids differ only in their case, so all are hidden as the same secret.
-  const secret = 'abcdefghijklmnop';
+const SECRET_ID = 'abcdefghijklmnop';
+
+/** Tests a server of unique ids, whose target has `SECRET_ID` as its secret. */
+async function testIds(idOf: (count: number) => string) {
   let count = 0;
-  const server = createServer((_, response) => {
-    count++;
-    response.end([...secret].map((letter, at) => ((count >> at) & 1 ? letter.toUpperCase() : letter)).join(''));
-  });
+  const server = createServer((_, response) => response.end(idOf(++count)));
   await once(server.listen(0, '127.0.0.1'), 'listening');
   onTestFinished(() => void server.close());
   sandbox.write(
@@ -168,10 +175,27 @@ test('`check` keeps a verdict for which the stored history lacks the real values
     };`,
   );
   const { port } = server.address() as AddressInfo;
-  expect((await harness(`${TEST} --env existing --addresses 127.0.0.1:${port}`, secret)).output).toMatch(/^VALID/m);
+  return await harness(`${TEST} --no-shrink --env existing --addresses 127.0.0.1:${port}`, SECRET_ID);
+}
+
+test('`check` blames no system for answers that only look wrong because they are hidden', async () => {
+  // These ids differ only in their case, so all are hidden as the same secret.
+  const run = await testIds((count) =>
+    [...SECRET_ID].map((letter, at) => ((count >> at) & 1 ? letter.toUpperCase() : letter)).join(''),
+  );
+  expect(run.output).toMatch(/^VALID/m);
   expect(JSON.parse(stored('results.json')).judgedWithSecrets).toEqual(['linearizable']);
   expect((await harness('check latest')).code).toBe(0);
   expect(filesWith(sandbox.path('store'), 'klmnop')).toEqual([]);
+  expect(await checkWithoutResults()).toMatchObject({
+    code: 2,
+    checkers: { linearizable: { valid: 'unknown', because: expect.stringMatching(/hiding them.*handed out twice/) } },
+  });
+});
+
+test('`check` finds a violation without results if no answer has the secret', async () => {
+  expect((await testIds(() => 'always the same')).code).toBe(1);
+  expect(await checkWithoutResults()).toMatchObject({ code: 1, checkers: { linearizable: { valid: false } } });
 });
 
 describe.skipIf(reasonWithout('postgres') !== undefined)('with PostgreSQL', () => {

@@ -8,6 +8,7 @@ import { tokens } from './tokens.ts';
 
 export const SECRET = /\{\{\s*secret\.([A-Za-z_]\w*)\s*\}\}/g;
 
+const PLACEHOLDER = /\{\{(?:secret|token)\.\w+\}\}/;
 const HTML_NAMES: { readonly [character: string]: string } = { '&': 'amp', '<': 'lt', '>': 'gt', '"': 'quot' };
 /** Shorter values occur in any text, so they are hidden only as whole words. */
 const MIN_SECRET_LENGTH = 4;
@@ -32,7 +33,7 @@ class Secrets {
       const group = `(${[...text].map(spellingsOf).join('')})`;
       return text.length < MIN_SECRET_LENGTH ? `(?<![a-z\\d])${group}(?![a-z\\d])` : group;
     });
-    this.#pattern = new RegExp([String.raw`\{\{(?:secret|token)\.\w+\}\}`, ...groups].join('|'), 'gi');
+    this.#pattern = new RegExp([PLACEHOLDER.source, ...groups].join('|'), 'gi');
   }
 
   hide(text: string, minLength = 0): string {
@@ -53,6 +54,9 @@ export const addSecret = (variable: string, value: string): void => secrets.add(
 export const knownSecrets = (): { readonly [variable: string]: string } => Object.fromEntries(secrets.values);
 
 export const hasSecrets = (): boolean => secrets.values.size > 0 || !tokens.isEmpty;
+
+/** Whether a secret or a token is hidden in this text. */
+export const hasPlaceholder = (text: string): boolean => PLACEHOLDER.test(text);
 
 /** Call this before a text is shortened. Tokens come first, because a secret may be a word in them. */
 export const hideSecrets = (text: string): string => secrets.hide(tokens.hide(text));

@@ -24,8 +24,9 @@ import { PROMISE_CHECKERS } from '../../runner/promises/verdict.ts';
 import { notValid, type Verdicts } from '../../runner/result.ts';
 import { checklistOf, validityOf, withDoubt } from '../../runner/verdict/checklist.ts';
 import { beforeLostNode } from '../../runner/verdict/cluster-verdicts.ts';
-import { judgeRun } from '../../runner/verdict/judge.ts';
+import { judgeRun, levelOf } from '../../runner/verdict/judge.ts';
 import { withLostWrite } from '../../runner/verdict/lost-write.ts';
+import { withHiddenAnswers } from './hidden-answers.ts';
 import type { Judgement } from './judgement.ts';
 
 interface Context {
@@ -36,9 +37,9 @@ interface Context {
 }
 
 const NO_RESULTS =
-  'The run has no stored verdicts, so nothing says whether a node crashed, an invariant or an assertion broke, a log ' +
-  'had a forbidden line, or the harness itself failed. Repeat the test, or check only the history with --model, ' +
-  '--level or --checker.';
+  'The run has no stored verdicts, and its history does not show whether a node crashed, an invariant or an assertion ' +
+  'broke, a log had a forbidden line, or the harness itself failed. Repeat the test, or check only the history with ' +
+  '--model, --level or --checker.';
 
 export async function rejudgeRun(run: OpenedRun, options: LinearizableOptions, context: Context): Promise<Judgement> {
   const startedAt = performance.now();
@@ -54,12 +55,11 @@ export async function rejudgeRun(run: OpenedRun, options: LinearizableOptions, c
     : judged.checkers;
   // Hiding a secret has changed what these checkers compare, so their stored verdicts count.
   const again = without(named, [...listOf(objectOf(run.results).judgedWithSecrets), ...sharedNames(run.results)]);
-  const known = {
-    valid: judged.valid,
-    checkers: merged(stored, isGuess ? withoutGuesses(again, stored, test) : again),
-  };
-  const { checkers } = Object.keys(stored).length > 0 ? known : withDoubt(known, 'results', NO_RESULTS);
-  // What the history shows, such as the place of an endless loop, says more than that the results are missing.
+  const all = merged(stored, isGuess ? withoutGuesses(again, stored, test) : again);
+  const hasResults = Object.keys(stored).length > 0;
+  const known = { valid: judged.valid, checkers: hasResults ? all : withHiddenAnswers(all, ofWorkload(test), history) };
+  const { checkers } = hasResults ? known : withDoubt(known, 'results', NO_RESULTS);
+  // A reason from the history, such as the place of an endless loop, comes before the missing results.
   const [, problem] = notValid(known.checkers)[0] ?? notValid(checkers)[0] ?? [];
   const { finding, witness } = problem?.valid === false ? problem : {};
   const { algorithm } = judged.checkers.linearizable?.evidence ?? {};
@@ -116,10 +116,12 @@ async function targetOfRun({ plan, path }: OpenedRun, { cwd, warn }: Context): P
   return own;
 }
 
+const ofWorkload = (test: Test): readonly string[] =>
+  test.workload.checkers({ ...test.plan, ...levelOf(test), bounds: {} }).map(({ name }) => name);
+
 /** The default checkers of a workload may be stricter than those of the run, or more lenient. */
-function withoutGuesses(judged: Verdicts, stored: Verdicts, { plan, workload }: Test): Verdicts {
-  const guessed = workload.checkers({ ...plan, bounds: {} }).map(({ name }) => name);
-  const others = without(judged, guessed);
+function withoutGuesses(judged: Verdicts, stored: Verdicts, test: Test): Verdicts {
+  const others = without(judged, ofWorkload(test));
   if (Object.keys(stored).length > 0) return others;
   const because =
     'The run was not judged, and does not say what its target promised: choose --model, --level or --checker.';

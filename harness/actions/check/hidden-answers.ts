@@ -1,0 +1,30 @@
+/**
+ * A stored history lacks the real values of secrets and tokens, and hiding them can make a correct answer look wrong.
+ * The results of a run name the checkers to which that has happened. This module is for a run without results.
+ */
+
+import { mayBeNamed } from '../../../checkers/checker.ts';
+import { unknown } from '../../../checkers/unknown.ts';
+import type { Op } from '../../../histories/op.ts';
+import { objectOf } from '../../core/json.ts';
+import { hasPlaceholder } from '../../core/secrets.ts';
+import type { Verdicts } from '../../runner/result.ts';
+import { checkerOfRule, isRuleEvent } from '../../workloads/api/rule-event.ts';
+
+const HIDDEN =
+  'Secrets or tokens are hidden in the stored answers, and the run has no stored verdict on their real values. ' +
+  'Repeat the test, because hiding them may have caused this violation:';
+
+/** Makes the violations of the checkers in `ofWorkload` unknown if an answer is hidden. */
+export function withHiddenAnswers(judged: Verdicts, ofWorkload: readonly string[], history: readonly Op[]): Verdicts {
+  if (!history.some(({ type, value }) => type === 'ok' && hasPlaceholder(JSON.stringify(value)))) return judged;
+  // A rule is evaluated during the run, on the real values, and the history has its result.
+  const ofRules = history.filter(isRuleEvent).map(({ value }) => checkerOfRule(String(objectOf(value).rule)));
+  const doubtful = ofWorkload.filter((name) => !ofRules.includes(name));
+  return Object.fromEntries(
+    Object.entries(judged).map(([name, verdict]) => {
+      const isDoubtful = verdict.valid === false && doubtful.some((one) => mayBeNamed(one, name));
+      return [name, isDoubtful ? unknown(`${HIDDEN} ${verdict.because.split('\n', 1)[0]}`) : verdict];
+    }),
+  );
+}
