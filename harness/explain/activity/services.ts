@@ -8,7 +8,7 @@ import type { Content, Sent } from './arrivals.ts';
 import { contentIn, plainText } from './contents.ts';
 
 export const SERVICE_NOTE =
-  'Not listed: HTTP headers, the acknowledgements of TCP, encrypted data, the contents of files, and file calls outside of requests.';
+  'Not listed: HTTP headers, the acknowledgements of TCP, encrypted data, the contents of files, and file calls outside of requests. File calls after the first await of a request may be missing, too.';
 
 export function serviceActivity(records: readonly ServiceRecord[]) {
   const statements = exchangesOf(records).filter(({ statement }) => statement !== undefined);
