@@ -92,7 +92,7 @@ export async function judgeAndHide(
   const judgedWithSecrets: string[] = [];
   const checkers = Object.entries(judged.checkers).map(([name, verdict]) => {
     const other = worded[name];
-    if (other?.valid === verdict.valid && kindOf(other) === kindOf(verdict)) return [name, other];
+    if (other?.valid === verdict.valid && violationOf(other) === violationOf(verdict)) return [name, other];
     judgedWithSecrets.push(name);
     return [name, hiddenVerdict(verdict, nodes)];
   });
@@ -119,7 +119,11 @@ export function hiddenHistory(history: readonly Op[], nodes: readonly NodeId[]):
   return hidden.every((op, index) => op === history[index]) ? history : hidden;
 }
 
-const kindOf = (verdict: Verdict): string | undefined => (verdict.valid === false ? verdict.finding?.kind : undefined);
+/** Hiding can make correct operations look wrong, so a violation of the same kind may still be another one. */
+function violationOf(verdict: Verdict): string | undefined {
+  const finding = verdict.valid === false ? verdict.finding : undefined;
+  return finding && [finding.kind, ...finding.operations.map(({ id }) => id)].join();
+}
 
 function hiddenVerdict(verdict: Verdict, nodes: readonly NodeId[]): Verdict {
   const finding = verdict.valid === false ? verdict.finding : undefined;
