@@ -6,9 +6,10 @@ import { levelNames } from '../../checkers/isolation/levels.ts';
 import type { LinearizableOptions } from '../../checkers/linearizable/index.ts';
 import { checkerNames } from '../../checkers/table.ts';
 import { assertFits, historyFormats } from '../../histories/index.ts';
-import { judgeFile } from '../actions/check/judge-history.ts';
+import { judgeFile, withNotes } from '../actions/check/judge-history.ts';
 import type { Choices, FileToJudge, Judgement, RunFacts } from '../actions/check/judgement.ts';
 import { UserError } from '../core/errors.ts';
+import { hasPlaceholder } from '../core/secrets.ts';
 import { number } from '../core/wording.ts';
 import { judgeHistory } from '../runner/verdict/judge.ts';
 import {
@@ -159,13 +160,8 @@ async function judgeSource(
     // A mapping states how objects begin, so no other start is tried.
     const beside: RunFacts = choices.isMapped ? { beginsEmpty: true } : await factsBeside(source.name);
     const notes = [...(source.facts?.notes ?? []), ...(beside.notes ?? [])];
-    return judgeFile({
-      ...source,
-      ...choices,
-      fitting: source.model,
-      facts: { ...source.facts, ...beside, notes },
-      judging,
-    });
+    const facts = { ...source.facts, ...beside, notes };
+    return withHiddenValues(await judgeFile({ ...source, ...choices, fitting: source.model, facts, judging }));
   }
   const { model, nil, levels, first, checkers, options = {} } = choices;
   if (nil !== undefined)
@@ -186,8 +182,19 @@ async function judgeSource(
   const { history, warnings } = source.run.history();
   for (const warning of warnings) session.warn(warning);
   const name = source.run.historyPath;
-  if (model === undefined || isAsFile) return judgeFile({ ...choices, name, history, isNilSeen: true, judging });
+  if (model === undefined || isAsFile)
+    return withHiddenValues(await judgeFile({ ...choices, name, history, isNilSeen: true, judging }));
   // The start state of the objects is that of the model.
   assertFits(history, model, name);
-  return { source: name, ...(await judgeHistory(history, { ...judging, model })) };
+  return withHiddenValues({ source: name, ...(await judgeHistory(history, { ...judging, model })) });
+}
+
+const HIDDEN_VALUES =
+  'This check compares the placeholders of secrets and tokens, so the violation may not exist in the real values. ' +
+  'The verdict of the test itself rests on the real values.';
+
+/** For a check of the history alone. */
+function withHiddenValues(judged: Judgement): Judgement {
+  const { valid, because, finding } = judged;
+  return valid === false && hasPlaceholder({ because, finding }) ? withNotes(judged, [HIDDEN_VALUES]) : judged;
 }

@@ -19,8 +19,8 @@ beforeAll(build);
 async function harness(typed: string, secret?: string) {
   const env = { PASSWORD: secret, GITHUB_STEP_SUMMARY: sandbox.path('summary.md') };
   const options = { cwd: sandbox.path(), env, reject: false, all: true } as const;
-  const { exitCode, all } = await execa('node', [join(root, 'bin/harness.js'), ...typed.trim().split(' ')], options);
-  return { code: exitCode, output: all };
+  const ended = await execa('node', [join(root, 'bin/harness.js'), ...typed.trim().split(' ')], options);
+  return { code: ended.exitCode, output: ended.all, stdout: ended.stdout };
 }
 
 const TEST = 'test --seed 1 --target ./target.mjs --time-limit 0.3';
@@ -29,8 +29,8 @@ const stored = (file: string) => readFileSync(sandbox.path('store', 'latest', fi
 /** Checks the latest run as if it had been killed before it could store its results. */
 async function checkWithoutResults() {
   rmSync(sandbox.path('store', 'latest', 'results.json'));
-  const { code, output } = await harness('check latest --json');
-  return { code, ...JSON.parse(output) };
+  const { code, stdout } = await harness('check latest --json');
+  return { code, ...JSON.parse(stdout) };
 }
 
 /** All its tokens begin with `Tk9`. It logs each one before the answer, and gives the role that it is asked for. */
@@ -104,7 +104,12 @@ test.each(['sim', 'local'])('in %s, no secret and no token is in any file or out
     expect(filesWith(sandbox.path(), mark)).toEqual(mark === 'Tk9' ? [sandbox.path('server.mjs')] : []);
     expect([run, ...later].map(({ output }) => output).join()).not.toContain(mark);
   }
-  // The rule has seen the real values.
+});
+
+test('a broken rule stays a violation without results, because it has seen the real values', async () => {
+  writeTarget(FAULTY);
+  expect((await harness(`${TEST} --no-shrink`, 'Qx7Zw-long-random-value')).code).toBe(1);
+  expect(stored('history.jsonl')).toContain('{{secret.PASSWORD}}');
   expect(await checkWithoutResults()).toMatchObject({ code: 1, finding: { kind: 'nobody-gets-more-rights' } });
 });
 
@@ -160,8 +165,12 @@ test.each([
 
 const SECRET_ID = 'abcdefghijklmnop';
 
+/** These ids differ only in their case, so all are hidden as the same secret. */
+const inAnotherCase = (count: number) =>
+  [...SECRET_ID].map((letter, at) => ((count >> at) & 1 ? letter.toUpperCase() : letter)).join('');
+
 /** Tests a server of unique ids, whose target has `SECRET_ID` as its secret. */
-async function testIds(idOf: (count: number) => string) {
+async function testIds(idOf: (count: number) => string, parse = 'String') {
   let count = 0;
   const server = createServer((_, response) => response.end(idOf(++count)));
   await once(server.listen(0, '127.0.0.1'), 'listening');
@@ -171,31 +180,40 @@ async function testIds(idOf: (count: number) => string) {
     `import { uniqueIds } from ${JSON.stringify(join(root, 'dist/harness/workloads/unique-ids.js'))};
     export default {
       name: 'ids', ports: 1, workloads: [uniqueIds()], setup() {}, settings: { password: ['{{secret.PASSWORD}}'] },
-      open: ({ address: { host, port } }) => ({ invoke: async () => ({ id: await (await fetch('http://' + host + ':' + port)).text() }) }),
+      open: ({ address: { host, port } }) => ({ invoke: async () => ({ id: ${parse}(await (await fetch('http://' + host + ':' + port)).text()) }) }),
     };`,
   );
   const { port } = server.address() as AddressInfo;
-  return await harness(`${TEST} --no-shrink --env existing --addresses 127.0.0.1:${port}`, SECRET_ID);
+  // Each client asks for an id at the end, so there are at least four on a busy machine, too.
+  const load = '--concurrency 4 --op-timeout 20';
+  return await harness(`${TEST} ${load} --no-shrink --env existing --addresses 127.0.0.1:${port}`, SECRET_ID);
 }
 
 test('`check` blames no system for answers that only look wrong because they are hidden', async () => {
-  // These ids differ only in their case, so all are hidden as the same secret.
-  const run = await testIds((count) =>
-    [...SECRET_ID].map((letter, at) => ((count >> at) & 1 ? letter.toUpperCase() : letter)).join(''),
-  );
-  expect(run.output).toMatch(/^VALID/m);
+  expect((await testIds(inAnotherCase)).output).toMatch(/^VALID/m);
   expect(JSON.parse(stored('results.json')).judgedWithSecrets).toEqual(['linearizable']);
   expect((await harness('check latest')).code).toBe(0);
   expect(filesWith(sandbox.path('store'), 'klmnop')).toEqual([]);
   expect(await checkWithoutResults()).toMatchObject({
     code: 2,
-    checkers: { linearizable: { valid: 'unknown', because: expect.stringMatching(/hiding them.*handed out twice/) } },
+    checkers: { linearizable: { valid: 'unknown', because: expect.stringMatching(/handed out twice.*may not exist/) } },
   });
+  for (const typed of ['latest --model unique-ids', 'latest --checker linearizable', 'store/latest/history.jsonl']) {
+    const { notes } = JSON.parse((await harness(`check ${typed} --json`)).stdout);
+    expect(notes.join()).toContain('compares the placeholders');
+  }
 });
 
 test('`check` finds a violation without results if no answer has the secret', async () => {
-  expect((await testIds(() => 'always the same')).code).toBe(1);
+  // JSON.stringify refuses such a number.
+  expect((await testIds(() => '9007199254740993', 'BigInt')).code).toBe(1);
   expect(await checkWithoutResults()).toMatchObject({ code: 1, checkers: { linearizable: { valid: false } } });
+});
+
+test('a violation is shown by its own operations, and not by those that only look wrong', async () => {
+  expect((await testIds((count) => (count <= 2 ? inAnotherCase(count) : 'twice'))).code).toBe(1);
+  expect(JSON.parse(stored('results.json')).checkers.linearizable.because).toContain('"twice" was handed out twice');
+  expect((await harness('check latest')).output).toContain('"twice" was handed out twice');
 });
 
 describe.skipIf(reasonWithout('postgres') !== undefined)('with PostgreSQL', () => {

@@ -4,6 +4,7 @@
  * back; nothing is hidden before it is judged. Values are remembered for the whole thread, as the variables are, so
  * that any error can hide them.
  */
+import { stringifyJson } from './json.ts';
 import { tokens } from './tokens.ts';
 
 export const SECRET = /\{\{\s*secret\.([A-Za-z_]\w*)\s*\}\}/g;
@@ -55,8 +56,8 @@ export const knownSecrets = (): { readonly [variable: string]: string } => Objec
 
 export const hasSecrets = (): boolean => secrets.values.size > 0 || !tokens.isEmpty;
 
-/** Whether a secret or a token is hidden in this text. */
-export const hasPlaceholder = (text: string): boolean => PLACEHOLDER.test(text);
+/** Whether a secret or a token is hidden in this plain data. */
+export const hasPlaceholder = (data: object): boolean => PLACEHOLDER.test(stringifyJson(data));
 
 /** Call this before a text is shortened. Tokens come first, because a secret may be a word in them. */
 export const hideSecrets = (text: string): string => secrets.hide(tokens.hide(text));

@@ -12,19 +12,18 @@ import type { Verdicts } from '../../runner/result.ts';
 import { checkerOfRule, isRuleEvent } from '../../workloads/api/rule-event.ts';
 
 const HIDDEN =
-  'Secrets or tokens are hidden in the stored answers, and the run has no stored verdict on their real values. ' +
-  'Repeat the test, because hiding them may have caused this violation:';
+  'The stored history hides secrets or tokens, so this violation may not exist in the real values. Repeat the test.';
 
-/** Makes the violations of the checkers in `ofWorkload` unknown if an answer is hidden. */
+/** Makes the violations of the checkers in `ofWorkload` unknown if a part of an operation is hidden. */
 export function withHiddenAnswers(judged: Verdicts, ofWorkload: readonly string[], history: readonly Op[]): Verdicts {
-  if (!history.some(({ type, value }) => type === 'ok' && hasPlaceholder(JSON.stringify(value)))) return judged;
+  if (!history.some((op) => op.process !== 'nemesis' && hasPlaceholder(op))) return judged;
   // A rule is evaluated during the run, on the real values, and the history has its result.
   const ofRules = history.filter(isRuleEvent).map(({ value }) => checkerOfRule(String(objectOf(value).rule)));
   const doubtful = ofWorkload.filter((name) => !ofRules.includes(name));
   return Object.fromEntries(
     Object.entries(judged).map(([name, verdict]) => {
       const isDoubtful = verdict.valid === false && doubtful.some((one) => mayBeNamed(one, name));
-      return [name, isDoubtful ? unknown(`${HIDDEN} ${verdict.because.split('\n', 1)[0]}`) : verdict];
+      return [name, isDoubtful ? unknown(`${verdict.because.split('\n', 1)[0]} ${HIDDEN}`) : verdict];
     }),
   );
 }

@@ -53,7 +53,7 @@ function ignoredReads({ history }: FileToJudge): readonly string[] {
   return ignored === 0 ? [] : [`Ignored ${count(ignored, 'reads')} of nil: their values are not known.`];
 }
 
-function withNotes(judged: Judgement, notes: readonly string[]): Judgement {
+export function withNotes(judged: Judgement, notes: readonly string[]): Judgement {
   return notes.length === 0 ? judged : { ...judged, notes: [...(judged.notes ?? []), ...notes] };
 }
 

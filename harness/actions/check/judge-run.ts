@@ -55,8 +55,8 @@ export async function rejudgeRun(run: OpenedRun, options: LinearizableOptions, c
     : judged.checkers;
   // Hiding a secret has changed what these checkers compare, so their stored verdicts count.
   const again = without(named, [...listOf(objectOf(run.results).judgedWithSecrets), ...sharedNames(run.results)]);
-  const all = merged(stored, isGuess ? withoutGuesses(again, stored, test) : again);
   const hasResults = Object.keys(stored).length > 0;
+  const all = merged(stored, isGuess ? withoutGuesses(again, test, hasResults) : again);
   const known = { valid: judged.valid, checkers: hasResults ? all : withHiddenAnswers(all, ofWorkload(test), history) };
   const { checkers } = hasResults ? known : withDoubt(known, 'results', NO_RESULTS);
   // A reason from the history, such as the place of an endless loop, comes before the missing results.
@@ -117,12 +117,12 @@ async function targetOfRun({ plan, path }: OpenedRun, { cwd, warn }: Context): P
 }
 
 const ofWorkload = (test: Test): readonly string[] =>
-  test.workload.checkers({ ...test.plan, ...levelOf(test), bounds: {} }).map(({ name }) => name);
+  test.workload.checkers({ ...test.plan, ...levelOf(test), bounds: {} }).map(({ name }) => String(name));
 
 /** The default checkers of a workload may be stricter than those of the run, or more lenient. */
-function withoutGuesses(judged: Verdicts, stored: Verdicts, test: Test): Verdicts {
+function withoutGuesses(judged: Verdicts, test: Test, hasResults: boolean): Verdicts {
   const others = without(judged, ofWorkload(test));
-  if (Object.keys(stored).length > 0) return others;
+  if (hasResults) return others;
   const because =
     'The run was not judged, and does not say what its target promised: choose --model, --level or --checker.';
   return { workload: { valid: 'unknown', because }, ...others };
