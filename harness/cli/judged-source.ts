@@ -191,7 +191,7 @@ async function judgeSource(
 
 const HIDDEN_VALUES =
   'This check compares the placeholders of secrets and tokens, so the violation may not exist in the real values. ' +
-  'The verdict of the test itself rests on the real values.';
+  'Only harness test checks those.';
 
 /** For a check of the history alone. */
 function withHiddenValues(judged: Judgement): Judgement {

@@ -122,11 +122,12 @@ export function hiddenHistory(history: readonly Op[], nodes: readonly NodeId[]):
 /** Hiding can make correct operations look wrong, so a violation of the same kind may still be another one. */
 function violationOf(verdict: Verdict): string | undefined {
   const finding = verdict.valid === false ? verdict.finding : undefined;
-  return finding && [finding.kind, ...finding.operations.map(({ id }) => id)].join();
+  return finding && JSON.stringify([finding.kind, finding.operations.map(({ id }) => id), finding.affected?.ids]);
 }
 
 function hiddenVerdict(verdict: Verdict, nodes: readonly NodeId[]): Verdict {
   const finding = verdict.valid === false ? verdict.finding : undefined;
-  const names = finding === undefined ? [] : [finding.kind, ...finding.operations.map(({ role }) => role)];
+  const roles = finding?.operations.map(({ role }) => role) ?? [];
+  const names = [finding?.kind, finding?.affected?.how, ...roles].filter((name) => name !== undefined);
   return hideSecretsIn(verdict, new Set(['unknown', ...nodes, ...names]));
 }
