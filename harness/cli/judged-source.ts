@@ -161,7 +161,7 @@ async function judgeSource(
     const beside: RunFacts = choices.isMapped ? { beginsEmpty: true } : await factsBeside(source.name);
     const notes = [...(source.facts?.notes ?? []), ...(beside.notes ?? [])];
     const facts = { ...source.facts, ...beside, notes };
-    return withHiddenValues(await judgeFile({ ...source, ...choices, fitting: source.model, facts, judging }));
+    return withPlaceholderNote(await judgeFile({ ...source, ...choices, fitting: source.model, facts, judging }));
   }
   const { model, nil, levels, first, checkers, options = {} } = choices;
   if (nil !== undefined)
@@ -183,18 +183,18 @@ async function judgeSource(
   for (const warning of warnings) session.warn(warning);
   const name = source.run.historyPath;
   if (model === undefined || isAsFile)
-    return withHiddenValues(await judgeFile({ ...choices, name, history, isNilSeen: true, judging }));
+    return withPlaceholderNote(await judgeFile({ ...choices, name, history, isNilSeen: true, judging }));
   // The start state of the objects is that of the model.
   assertFits(history, model, name);
-  return withHiddenValues({ source: name, ...(await judgeHistory(history, { ...judging, model })) });
+  return withPlaceholderNote({ source: name, ...(await judgeHistory(history, { ...judging, model })) });
 }
 
 const HIDDEN_VALUES =
   'This check compares the placeholders of secrets and tokens, so the violation may not exist in the real values. ' +
-  'Only harness test checks those.';
+  'The verdict of harness test is based on the real values.';
 
 /** For a check of the history alone. */
-function withHiddenValues(judged: Judgement): Judgement {
+function withPlaceholderNote(judged: Judgement): Judgement {
   const { valid, because, finding } = judged;
   return valid === false && hasPlaceholder({ because, finding }) ? withNotes(judged, [HIDDEN_VALUES]) : judged;
 }

@@ -170,7 +170,7 @@ const inAnotherCase = (count: number) =>
   [...SECRET_ID].map((letter, at) => ((count >> at) & 1 ? letter.toUpperCase() : letter)).join('');
 
 /** Tests a server of unique ids, whose target has `SECRET_ID` as its secret. */
-async function testIds(idOf: (count: number) => string, parse = 'String') {
+async function testIds(idOf: (count: number) => string, { parse = 'String', workload = 'uniqueIds()' } = {}) {
   let count = 0;
   const server = createServer((_, response) => response.end(idOf(++count)));
   await once(server.listen(0, '127.0.0.1'), 'listening');
@@ -179,7 +179,7 @@ async function testIds(idOf: (count: number) => string, parse = 'String') {
     'target.mjs',
     `import { uniqueIds } from ${JSON.stringify(join(root, 'dist/harness/workloads/unique-ids.js'))};
     export default {
-      name: 'ids', ports: 1, workloads: [uniqueIds()], setup() {}, settings: { password: ['{{secret.PASSWORD}}'] },
+      name: 'ids', ports: 1, workloads: [${workload}], setup() {}, settings: { password: ['{{secret.PASSWORD}}'] },
       open: ({ address: { host, port } }) => ({ invoke: async () => ({ id: ${parse}(await (await fetch('http://' + host + ':' + port)).text()) }) }),
     };`,
   );
@@ -206,8 +206,32 @@ test('`check` blames no system for answers that only look wrong because they are
 
 test('`check` finds a violation without results if no answer has the secret', async () => {
   // JSON.stringify refuses such a number.
-  expect((await testIds(() => '9007199254740993', 'BigInt')).code).toBe(1);
+  expect((await testIds(() => '9007199254740993', { parse: 'BigInt' })).code).toBe(1);
   expect(await checkWithoutResults()).toMatchObject({ code: 1, checkers: { linearizable: { valid: false } } });
+});
+
+/** A workload whose checker reaches its limit in the test, and decides if `harness check` gives it more time. */
+const withLimit = (isValid: string) => `{ ...uniqueIds(), checkers: ({ bounds }) => [{
+  name: 'slow', summary: 'It needs more time than a test gives.',
+  async check(history) {
+    if (bounds.timeLimitMs === undefined) return { valid: 'unknown', because: 'The time is over.' };
+    const ids = history.filter(({ type, f }) => type === 'ok' && f === 'generate').map(({ value }) => value.id);
+    return ${isValid} ? { valid: true } : { valid: false, because: 'An id is wrong.' };
+  },
+}] }`;
+const DISTINCT = 'new Set(ids).size === ids.length';
+const NO_LEAK = `ids.every((id) => !id.toLowerCase().includes('klmnop'))`;
+
+test.each([
+  ['does not blame a correct system', inAnotherCase, DISTINCT, 2, /^An id is wrong.*may not exist in the real values/],
+  ['does not pass a faulty system', inAnotherCase, NO_LEAK, 2, /the real values may have one/],
+  ['passes a correct system if nothing is hidden', String, DISTINCT, 0, /^$/],
+  ['blames a faulty system if nothing is hidden', () => 'twice', DISTINCT, 1, /^An id is wrong\.$/],
+])('`check` with more time than the run had %s', async (_, idOf, isValid, code, because) => {
+  expect((await testIds(idOf, { workload: withLimit(isValid) })).code).toBe(2);
+  const checked = await harness('check latest --time-limit 600 --json');
+  expect(checked.code).toBe(code);
+  expect(JSON.parse(checked.stdout).checkers.slow.because ?? '').toMatch(because);
 });
 
 test('a violation is shown by its own operations, and not by those that only look wrong', async () => {

@@ -26,7 +26,7 @@ import { checklistOf, validityOf, withDoubt } from '../../runner/verdict/checkli
 import { beforeLostNode } from '../../runner/verdict/cluster-verdicts.ts';
 import { judgeRun, levelOf } from '../../runner/verdict/judge.ts';
 import { withLostWrite } from '../../runner/verdict/lost-write.ts';
-import { withHiddenAnswers } from './hidden-answers.ts';
+import { withDoubtOnHiddenValues } from './hidden-values.ts';
 import type { Judgement } from './judgement.ts';
 
 interface Context {
@@ -57,7 +57,8 @@ export async function rejudgeRun(run: OpenedRun, options: LinearizableOptions, c
   const again = without(named, [...listOf(objectOf(run.results).judgedWithSecrets), ...sharedNames(run.results)]);
   const hasResults = Object.keys(stored).length > 0;
   const all = merged(stored, isGuess ? withoutGuesses(again, test, hasResults) : again);
-  const known = { valid: judged.valid, checkers: hasResults ? all : withHiddenAnswers(all, ofWorkload(test), history) };
+  const certain = withDoubtOnHiddenValues(all, { history, stored, ofWorkload: ofWorkload(test) });
+  const known = { valid: judged.valid, checkers: certain };
   const { checkers } = hasResults ? known : withDoubt(known, 'results', NO_RESULTS);
   // A reason from the history, such as the place of an endless loop, comes before the missing results.
   const [, problem] = notValid(known.checkers)[0] ?? notValid(checkers)[0] ?? [];

@@ -1,0 +1,44 @@
+/**
+ * A stored history lacks the real values of secrets and tokens. Hiding them can make a correct operation look wrong,
+ * and a wrong one look correct. So a check of such a history can repeat a verdict of its run, but cannot give a new one.
+ */
+
+import { mayBeNamed, type Verdict } from '../../../checkers/checker.ts';
+import { unknown } from '../../../checkers/unknown.ts';
+import type { Op } from '../../../histories/op.ts';
+import { objectOf } from '../../core/json.ts';
+import { hasPlaceholder } from '../../core/secrets.ts';
+import type { Verdicts } from '../../runner/result.ts';
+import { checkerOfRule, isRuleEvent } from '../../workloads/api/rule-event.ts';
+
+const MAY_NOT_EXIST =
+  'The stored history hides secrets or tokens, so this violation may not exist in the real values. Repeat the test.';
+const MAY_BE_MISSED =
+  'The stored history has no violation, but it hides secrets or tokens, so the real values may have one. Repeat the test.';
+
+interface StoredRun {
+  readonly history: readonly Op[];
+  /** The verdicts on the real values. There are none if the run has no results. */
+  readonly stored: Verdicts;
+  /** The names of the checkers of its workload. */
+  readonly ofWorkload: readonly string[];
+}
+
+const hasHiddenValues = (history: readonly Op[]): boolean =>
+  history.some((op) => op.process !== 'nemesis' && hasPlaceholder(op));
+
+/** If the history has hidden values, each verdict of the workload that differs from the stored one becomes unknown. */
+export function withDoubtOnHiddenValues(judged: Verdicts, { history, stored, ofWorkload }: StoredRun): Verdicts {
+  // A rule is evaluated during the run, on the real values, and the history has its result.
+  const ofRules = history.filter(isRuleEvent).map(({ value }) => checkerOfRule(String(objectOf(value).rule)));
+  const ofValues = ofWorkload.filter((name) => !ofRules.includes(name));
+  const changed = Object.entries(judged).filter(
+    ([name, { valid }]) =>
+      valid !== 'unknown' && valid !== stored[name]?.valid && ofValues.some((one) => mayBeNamed(one, name)),
+  );
+  if (changed.length === 0 || !hasHiddenValues(history)) return judged;
+  return { ...judged, ...Object.fromEntries(changed.map(([name, verdict]) => [name, doubted(verdict)])) };
+}
+
+const doubted = (verdict: Verdict): Verdict =>
+  unknown(verdict.valid === false ? `${verdict.because.split('\n', 1)[0]} ${MAY_NOT_EXIST}` : MAY_BE_MISSED);
