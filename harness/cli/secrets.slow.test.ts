@@ -204,6 +204,13 @@ test('`check` blames no system for answers that only look wrong because they are
   }
 });
 
+test('`check` names the missing results if a history with hidden values has no violation', async () => {
+  expect((await testIds((count) => `${SECRET_ID}-${count}`)).code).toBe(0);
+  expect(stored('history.jsonl')).toContain('{{secret.PASSWORD}}-1');
+  expect((await harness('check latest')).code).toBe(0);
+  expect(await checkWithoutResults()).toMatchObject({ code: 2, because: expect.stringMatching(/no stored verdicts/) });
+});
+
 test('`check` finds a violation without results if no answer has the secret', async () => {
   // JSON.stringify refuses such a number.
   expect((await testIds(() => '9007199254740993', { parse: 'BigInt' })).code).toBe(1);

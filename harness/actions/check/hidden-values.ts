@@ -1,9 +1,10 @@
 /**
  * A stored history lacks the real values of secrets and tokens. Hiding them can make a correct operation look wrong,
  * and a wrong one look correct. So a check of such a history can repeat a verdict of its run, but cannot give a new one.
+ * The checkers that a run lists in `judgedWithSecrets` arrive here with their stored verdicts.
  */
 
-import { mayBeNamed, type Verdict } from '../../../checkers/checker.ts';
+import { mayBeNamed, type Validity, type Verdict } from '../../../checkers/checker.ts';
 import { unknown } from '../../../checkers/unknown.ts';
 import type { Op } from '../../../histories/op.ts';
 import { objectOf } from '../../core/json.ts';
@@ -14,7 +15,8 @@ import { checkerOfRule, isRuleEvent } from '../../workloads/api/rule-event.ts';
 const MAY_NOT_EXIST =
   'The stored history hides secrets or tokens, so this violation may not exist in the real values. Repeat the test.';
 const MAY_BE_MISSED =
-  'The stored history has no violation, but it hides secrets or tokens, so the real values may have one. Repeat the test.';
+  'This checker found no violation, but the stored history hides secrets or tokens, so the real values may have one. ' +
+  'Repeat the test.';
 
 interface StoredRun {
   readonly history: readonly Op[];
@@ -24,19 +26,18 @@ interface StoredRun {
   readonly ofWorkload: readonly string[];
 }
 
-const hasHiddenValues = (history: readonly Op[]): boolean =>
-  history.some((op) => op.process !== 'nemesis' && hasPlaceholder(op));
-
 /** If the history has hidden values, each verdict of the workload that differs from the stored one becomes unknown. */
 export function withDoubtOnHiddenValues(judged: Verdicts, { history, stored, ofWorkload }: StoredRun): Verdicts {
   // A rule is evaluated during the run, on the real values, and the history has its result.
   const ofRules = history.filter(isRuleEvent).map(({ value }) => checkerOfRule(String(objectOf(value).rule)));
-  const ofValues = ofWorkload.filter((name) => !ofRules.includes(name));
+  const withoutRules = ofWorkload.filter((name) => !ofRules.includes(name));
+  // A run without results cannot pass anyway, and its reason should name the missing results.
+  const deciding: readonly Validity[] = Object.keys(stored).length > 0 ? [true, false] : [false];
   const changed = Object.entries(judged).filter(
     ([name, { valid }]) =>
-      valid !== 'unknown' && valid !== stored[name]?.valid && ofValues.some((one) => mayBeNamed(one, name)),
+      deciding.includes(valid) && valid !== stored[name]?.valid && withoutRules.some((one) => mayBeNamed(one, name)),
   );
-  if (changed.length === 0 || !hasHiddenValues(history)) return judged;
+  if (changed.length === 0 || !history.some(hasPlaceholder)) return judged;
   return { ...judged, ...Object.fromEntries(changed.map(([name, verdict]) => [name, doubted(verdict)])) };
 }
 

@@ -57,8 +57,8 @@ export async function rejudgeRun(run: OpenedRun, options: LinearizableOptions, c
   const again = without(named, [...listOf(objectOf(run.results).judgedWithSecrets), ...sharedNames(run.results)]);
   const hasResults = Object.keys(stored).length > 0;
   const all = merged(stored, isGuess ? withoutGuesses(again, test, hasResults) : again);
-  const certain = withDoubtOnHiddenValues(all, { history, stored, ofWorkload: ofWorkload(test) });
-  const known = { valid: judged.valid, checkers: certain };
+  const withDoubts = withDoubtOnHiddenValues(all, { history, stored, ofWorkload: ofWorkload(test) });
+  const known = { valid: judged.valid, checkers: withDoubts };
   const { checkers } = hasResults ? known : withDoubt(known, 'results', NO_RESULTS);
   // A reason from the history, such as the place of an endless loop, comes before the missing results.
   const [, problem] = notValid(known.checkers)[0] ?? notValid(checkers)[0] ?? [];
