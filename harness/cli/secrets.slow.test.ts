@@ -113,6 +113,18 @@ test('a broken rule stays a violation without results, because it has seen the r
   expect(await checkWithoutResults()).toMatchObject({ code: 1, finding: { kind: 'nobody-gets-more-rights' } });
 });
 
+test('`check` says that an edited rule keeps its verdict from the run', async () => {
+  writeTarget(CORRECT);
+  expect((await harness(TEST, 'Qx7Zw-long-random-value')).code).toBe(0);
+  expect((await harness('check latest')).output).not.toContain('keep their verdicts');
+  writeTarget(FAULTY);
+  const { code, output } = await harness('check latest');
+  expect(code).toBe(0);
+  expect(output.replaceAll(/\s+/g, ' ')).toMatch(
+    /has changed since that run.*Rules.* keep their verdicts from the run/,
+  );
+});
+
 test('a token that only a rule sends is hidden, also if no answer follows', async () => {
   sandbox.write('server.mjs', SERVER.replace(/, refresh_token: [^}]*/, ''));
   sandbox.write(

@@ -41,6 +41,10 @@ const NO_RESULTS =
   'broke, a log had a forbidden line, or the harness itself failed. Repeat the test, or check only the history with ' +
   '--model, --level or --checker.';
 
+const KEPT =
+  'Rules, invariants and checkers that need the values of secrets keep their verdicts from the run, so repeat the ' +
+  'test if you have changed one.';
+
 export async function rejudgeRun(run: OpenedRun, options: LinearizableOptions, context: Context): Promise<Judgement> {
   const startedAt = performance.now();
   const { test, isGuess } = await testOfRun(run, context);
@@ -113,7 +117,7 @@ async function targetOfRun({ plan, path }: OpenedRun, { cwd, warn }: Context): P
   const { own, remark } = await loadTargetOfPlan(plan, file, cwd);
   if (own === undefined || own.name !== plan.target)
     throw new UserError(`${file}: ${own?.file?.path} is not the target ${plan.target}: check the run in its project`);
-  if (remark !== undefined) warn(remark);
+  if (remark !== undefined) warn(`${remark}. ${KEPT}`);
   return own;
 }
 
