@@ -253,6 +253,17 @@ test.each([
   expect(JSON.parse(checked.stdout).checkers.slow.because ?? '').toMatch(because);
 });
 
+test('`check` has the same doubt about a general checker that the workload has replaced', async () => {
+  const workload = `{ ...uniqueIds(), checkers: () => [], adjust: (general) =>
+    general.name === 'stats' ? { ...uniqueIds().checkers({ bounds: {} })[0], name: 'stats' } : general }`;
+  await testIds(inAnotherCase, { workload });
+  expect(JSON.parse(stored('results.json')).checkers.stats.valid).toBe(true);
+  expect(await checkWithoutResults()).toMatchObject({
+    code: 2,
+    checkers: { stats: { valid: 'unknown', because: expect.stringMatching(/handed out twice.*may not exist/) } },
+  });
+});
+
 test('a violation is shown by its own operations, and not by those that only look wrong', async () => {
   expect((await testIds((count) => (count <= 2 ? inAnotherCase(count) : 'twice'))).code).toBe(1);
   expect(JSON.parse(stored('results.json')).checkers.linearizable.because).toContain('"twice" was handed out twice');

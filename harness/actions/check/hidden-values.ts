@@ -22,11 +22,11 @@ interface StoredRun {
   readonly history: readonly Op[];
   /** The verdicts on the real values. There are none if the run has no results. */
   readonly stored: Verdicts;
-  /** The names of the checkers of its workload. */
+  /** The names of the checkers that its workload brings or adjusts. */
   readonly ofWorkload: readonly string[];
 }
 
-/** If the history has hidden values, each verdict of the workload that differs from the stored one becomes unknown. */
+/** If the history has hidden values, a checker of the workload is unknown where it would change the verdict of the run. */
 export function withDoubtOnHiddenValues(judged: Verdicts, { history, stored, ofWorkload }: StoredRun): Verdicts {
   // A rule is evaluated during the run, on the real values, and the history has its result.
   const ofRules = history.filter(isRuleEvent).map(({ value }) => checkerOfRule(String(objectOf(value).rule)));

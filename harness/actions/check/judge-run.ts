@@ -24,7 +24,7 @@ import { PROMISE_CHECKERS } from '../../runner/promises/verdict.ts';
 import { notValid, type Verdicts } from '../../runner/result.ts';
 import { checklistOf, validityOf, withDoubt } from '../../runner/verdict/checklist.ts';
 import { beforeLostNode } from '../../runner/verdict/cluster-verdicts.ts';
-import { judgeRun, levelOf } from '../../runner/verdict/judge.ts';
+import { addedCheckers, judgeRun, levelOf } from '../../runner/verdict/judge.ts';
 import { withLostWrite } from '../../runner/verdict/lost-write.ts';
 import { withDoubtOnHiddenValues } from './hidden-values.ts';
 import type { Judgement } from './judgement.ts';
@@ -42,8 +42,8 @@ const NO_RESULTS =
   '--model, --level or --checker.';
 
 const KEPT =
-  'Rules, invariants and checkers that need the values of secrets keep their verdicts from the run, so repeat the ' +
-  'test if you have changed one.';
+  'Rules and invariants keep their verdicts from the run, as do checkers that need the values of secrets. If you have ' +
+  'changed one of these, repeat the test.';
 
 export async function rejudgeRun(run: OpenedRun, options: LinearizableOptions, context: Context): Promise<Judgement> {
   const startedAt = performance.now();
@@ -61,7 +61,11 @@ export async function rejudgeRun(run: OpenedRun, options: LinearizableOptions, c
   const again = without(named, [...listOf(objectOf(run.results).judgedWithSecrets), ...sharedNames(run.results)]);
   const hasResults = Object.keys(stored).length > 0;
   const all = merged(stored, isGuess ? withoutGuesses(again, test, hasResults) : again);
-  const withDoubts = withDoubtOnHiddenValues(all, { history, stored, ofWorkload: ofWorkload(test) });
+  const withDoubts = withDoubtOnHiddenValues(all, {
+    history,
+    stored,
+    ofWorkload: [...ofWorkload(test), ...adjusted(test)],
+  });
   const known = { valid: judged.valid, checkers: withDoubts };
   const { checkers } = hasResults ? known : withDoubt(known, 'results', NO_RESULTS);
   // A reason from the history, such as the place of an endless loop, comes before the missing results.
@@ -123,6 +127,9 @@ async function targetOfRun({ plan, path }: OpenedRun, { cwd, warn }: Context): P
 
 const ofWorkload = (test: Test): readonly string[] =>
   test.workload.checkers({ ...test.plan, ...levelOf(test), bounds: {} }).map(({ name }) => String(name));
+
+const adjusted = (test: Test): readonly string[] =>
+  addedCheckers(test).flatMap(({ checker, isAdjusted }) => (isAdjusted ? String(checker.name) : []));
 
 /** The default checkers of a workload may be stricter than those of the run, or more lenient. */
 function withoutGuesses(judged: Verdicts, test: Test, hasResults: boolean): Verdicts {

@@ -182,7 +182,6 @@ type Planned = Pick<NamedVerdict, 'kind' | 'attempts'> & { readonly checker: Any
 
 function checkersOf(test: Test, bounds: Omit<CheckingOptions, 'only'>): readonly Planned[] {
   const { plan, workload } = test;
-  const general = plan.reproduction === undefined ? generalCheckers(test) : reproductionCheckers(test);
   const isSerial = workload.serial?.decides || plan.reproduction?.failure.checker === SERIAL;
   const serial: Planned = { kind: 'check', checker: serialChecker, ...(!hasEpisodes(plan) && { attempts: 0 }) };
   return [
@@ -190,11 +189,22 @@ function checkersOf(test: Test, bounds: Omit<CheckingOptions, 'only'>): readonly
       .checkers({ ...plan, ...levelOf(test), bounds })
       .map((checker): Planned => ({ kind: 'checker', checker: punctual(checker, plan) })),
     ...(isSerial ? [serial] : []),
-    ...general.map((checker): Planned => {
-      const own = workload.adjust?.(checker, plan) ?? checker;
-      return { kind: 'check', checker: own === checker ? own : punctual(own, plan) };
-    }),
+    ...addedCheckers(test).map(
+      ({ checker, isAdjusted }): Planned => ({
+        kind: 'check',
+        checker: isAdjusted ? punctual(checker, plan) : checker,
+      }),
+    ),
   ];
+}
+
+/** The checkers that the runner adds to each workload. `isAdjusted`: the workload has changed or replaced this one. */
+export function addedCheckers(test: Test): readonly { readonly checker: AnyChecker; readonly isAdjusted: boolean }[] {
+  const { plan, workload } = test;
+  return (plan.reproduction === undefined ? generalCheckers(test) : reproductionCheckers(test)).map((general) => {
+    const checker = workload.adjust?.(general, plan) ?? general;
+    return { checker, isAdjusted: checker !== general };
+  });
 }
 
 /** A cluster that does not recover after the probe either has one bug, which must be one finding with and without a probe. */
