@@ -62,6 +62,15 @@ test.each([
   expect(await sandbox.run('check latest')).toMatchObject({ code: 2, out: expect.stringContaining('--level') });
 });
 
+test('a general checker that the workload has replaced keeps its verdict if the target is gone', async () => {
+  const stricter = `{ ...workloads.listAppend(), adjust: (general) => general.name !== 'stats' ? general
+    : { ...general, check: async () => ({ valid: false, because: 'Too few appends.' }) } }`;
+  const { file, result } = await storedRun(target('serializable').replace('workloads.listAppend()', stricter));
+  expect(result.checkers.stats.valid).toBe(false);
+  rmSync(file);
+  expect(await sandbox.run('check latest')).toMatchObject({ code: 1, out: expect.stringContaining('Too few appends') });
+});
+
 test('a run with a nemesis of the target is checked', async () => {
   const text = target('serializable', 'nemeses: { poke: { invoke: () => 1 } },');
   const { result } = await storedRun(text, '--nemesis poke@0.1');

@@ -60,7 +60,7 @@ export async function rejudgeRun(run: OpenedRun, options: LinearizableOptions, c
   // Hiding a secret has changed what these checkers compare, so their stored verdicts count.
   const again = without(named, [...listOf(objectOf(run.results).judgedWithSecrets), ...sharedNames(run.results)]);
   const hasResults = Object.keys(stored).length > 0;
-  const all = merged(stored, isGuess ? withoutGuesses(again, test, hasResults) : again);
+  const all = merged(stored, isGuess ? withoutGuesses(again, test, stored) : again);
   const withDoubts = withDoubtOnHiddenValues(all, {
     history,
     stored,
@@ -105,7 +105,7 @@ async function testOfRun(run: OpenedRun, context: Context): Promise<{ test: Test
   if (!(withFile instanceof UserError)) return { test: withFile, isGuess: false };
   if (withoutFile instanceof UserError) throw withFile;
   context.warn(
-    `the checkers of the workload keep their stored verdicts, because only the target knows its promise: ${withFile.message}`,
+    `the checkers keep their stored verdicts, because only the target knows its promise: ${withFile.message}`,
   );
   return { test: withoutFile, isGuess: true };
 }
@@ -131,10 +131,13 @@ const ofWorkload = (test: Test): readonly string[] =>
 const adjusted = (test: Test): readonly string[] =>
   addedCheckers(test).flatMap(({ checker, isAdjusted }) => (isAdjusted ? String(checker.name) : []));
 
-/** The default checkers of a workload may be stricter than those of the run, or more lenient. */
-function withoutGuesses(judged: Verdicts, test: Test, hasResults: boolean): Verdicts {
-  const others = without(judged, ofWorkload(test));
-  if (hasResults) return others;
+/**
+ * The default checkers may be stricter than those of the run, or more lenient. That also holds for the general ones,
+ * which the workload of the target may have replaced.
+ */
+function withoutGuesses(judged: Verdicts, test: Test, stored: Verdicts): Verdicts {
+  const others = without(judged, [...ofWorkload(test), ...Object.keys(stored)]);
+  if (Object.keys(stored).length > 0) return others;
   const because =
     'The run was not judged, and does not say what its target promised: choose --model, --level or --checker.';
   return { workload: { valid: 'unknown', because }, ...others };
