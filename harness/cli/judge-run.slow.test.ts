@@ -66,9 +66,23 @@ test('a general checker that the workload has replaced keeps its verdict if the 
   const stricter = `{ ...workloads.listAppend(), adjust: (general) => general.name !== 'stats' ? general
     : { ...general, check: async () => ({ valid: false, because: 'Too few appends.' }) } }`;
   const { file, result } = await storedRun(target('serializable').replace('workloads.listAppend()', stricter));
-  expect(result.checkers.stats.valid).toBe(false);
+  expect(result.checkers.stats?.valid).toBe(false);
   rmSync(file);
   expect(await sandbox.run('check latest')).toMatchObject({ code: 1, out: expect.stringContaining('Too few appends') });
+});
+
+test('a general checker that the workload has relaxed blames no run if the target is gone', async () => {
+  const lenient = `{ ...workloads.listAppend(), adjust: (general) => general.name !== 'exceptions' ? general
+    : { name: 'tolerance', summary: 'Clients may crash.', check: async () => ({ valid: true }) } }`;
+  const text = target('serializable')
+    .replace('workloads.listAppend()', lenient)
+    .replace('const seen =', 'if (count === 5) { count++; null.crash(); } const seen =');
+  const { file, result } = await storedRun(text);
+  expect([result.valid, readFileSync(`${result.run}/history.jsonl`, 'utf8').includes('crash: ')]).toEqual([true, true]);
+  rmSync(file);
+  expect((await sandbox.run('check latest')).code).toBe(0);
+  rmSync(`${result.run}/results.json`);
+  expect(await sandbox.run('check latest')).toMatchObject({ code: 2, out: expect.not.stringContaining('exceptions') });
 });
 
 test('a run with a nemesis of the target is checked', async () => {

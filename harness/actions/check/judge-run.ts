@@ -41,6 +41,13 @@ const NO_RESULTS =
   'broke, a log had a forbidden line, or the harness itself failed. Repeat the test, or check only the history with ' +
   '--model, --level or --checker.';
 
+const NO_PROMISE: Verdicts = {
+  workload: {
+    valid: 'unknown',
+    because: 'The run was not judged, and does not say what its target promised: choose --model, --level or --checker.',
+  },
+};
+
 const KEPT =
   'Rules and invariants keep their verdicts from the run, as do checkers that need the values of secrets. If you have ' +
   'changed one of these, repeat the test.';
@@ -60,12 +67,10 @@ export async function rejudgeRun(run: OpenedRun, options: LinearizableOptions, c
   // Hiding a secret has changed what these checkers compare, so their stored verdicts count.
   const again = without(named, [...listOf(objectOf(run.results).judgedWithSecrets), ...sharedNames(run.results)]);
   const hasResults = Object.keys(stored).length > 0;
-  const all = merged(stored, isGuess ? withoutGuesses(again, test, stored) : again);
-  const withDoubts = withDoubtOnHiddenValues(all, {
-    history,
-    stored,
-    ofWorkload: [...ofWorkload(test), ...adjusted(test)],
-  });
+  const kept = hasResults ? stored : NO_PROMISE;
+  // The default checkers may be stricter than those of the run, or more lenient, so a guess decides nothing.
+  const all = isGuess ? kept : merged(stored, again);
+  const withDoubts = withDoubtOnHiddenValues(all, { history, stored, ofWorkload: ofWorkload(test) });
   const known = { valid: judged.valid, checkers: withDoubts };
   const { checkers } = hasResults ? known : withDoubt(known, 'results', NO_RESULTS);
   // A reason from the history, such as the place of an endless loop, comes before the missing results.
@@ -105,7 +110,7 @@ async function testOfRun(run: OpenedRun, context: Context): Promise<{ test: Test
   if (!(withFile instanceof UserError)) return { test: withFile, isGuess: false };
   if (withoutFile instanceof UserError) throw withFile;
   context.warn(
-    `the checkers keep their stored verdicts, because only the target knows its promise: ${withFile.message}`,
+    `the checkers keep their stored verdicts, because only the target file says what the run promised: ${withFile.message}`,
   );
   return { test: withoutFile, isGuess: true };
 }
@@ -125,23 +130,12 @@ async function targetOfRun({ plan, path }: OpenedRun, { cwd, warn }: Context): P
   return own;
 }
 
+/** The names of the checkers that the workload brings, and of the general ones that it adjusts. */
 const ofWorkload = (test: Test): readonly string[] =>
-  test.workload.checkers({ ...test.plan, ...levelOf(test), bounds: {} }).map(({ name }) => String(name));
-
-const adjusted = (test: Test): readonly string[] =>
-  addedCheckers(test).flatMap(({ checker, isAdjusted }) => (isAdjusted ? String(checker.name) : []));
-
-/**
- * The default checkers may be stricter than those of the run, or more lenient. That also holds for the general ones,
- * which the workload of the target may have replaced.
- */
-function withoutGuesses(judged: Verdicts, test: Test, stored: Verdicts): Verdicts {
-  const others = without(judged, [...ofWorkload(test), ...Object.keys(stored)]);
-  if (Object.keys(stored).length > 0) return others;
-  const because =
-    'The run was not judged, and does not say what its target promised: choose --model, --level or --checker.';
-  return { workload: { valid: 'unknown', because }, ...others };
-}
+  [
+    ...test.workload.checkers({ ...test.plan, ...levelOf(test), bounds: {} }),
+    ...addedCheckers(test).flatMap(({ checker, isAdjusted }) => (isAdjusted ? [checker] : [])),
+  ].map(({ name }) => String(name));
 
 /** A checker of the user may have the name of a verdict that only the run could give, and must not replace it. */
 function sharedNames(results: Json | undefined): readonly string[] {
