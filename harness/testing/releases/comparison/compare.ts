@@ -1,5 +1,5 @@
 /** Compares the results of two builds row by row, and their differences with the list of corrected results. */
-import type { Json } from '../../../core/json.ts';
+import { type Json, objectOf } from '../../../core/json.ts';
 import { hasAnswer, isUnjudged, REFUSED, type Result, type Row, type Side } from './side.ts';
 
 export interface Correction {
@@ -35,8 +35,17 @@ export const NO_EFFECT = [
   'lost checklist[].attempts',
 ];
 
-/** A seed draws other ways in another version. The first runs, whose names have a colon, are not drawn. */
-const BY_DRAW = /^lost totals\.ways\.[^.:]+$/;
+/** These keys are values of one run, and another run has others. The object that holds them must stay. */
+const KEYS_OF_ONE_RUN = [
+  // A seed draws other ways in another version. The first runs, whose names have a colon, are not drawn.
+  /^lost totals\.ways\.[^.:]+$/,
+  // The ids that a system gave out twice.
+  /^lost checkers\.linearizable\.evidence\.duplicated\./,
+];
+
+/** A target can choose real processes without a flag, and only a single run prints its plan. */
+const isInRealTime = (row: Row, { json }: Result): boolean =>
+  row.words.includes('local') || objectOf(objectOf(json).plan).env === 'local';
 
 /** Returns the exit code. */
 export async function compareRows(rows: readonly Row[], comparison: Comparison): Promise<number> {
@@ -77,7 +86,9 @@ async function compareRow(row: Row, comparison: Comparison): Promise<[State, ...
   const isFaultByTiming = before.code === 1 && now.code !== 0 && differences.some((one) => OF_FAULTS.test(one));
   const isByTiming = (one: string): boolean =>
     BY_TIMING.test(one) || (isFaultByTiming && (OF_FAULTS.test(one) || NO_EFFECT.includes(one)));
-  const found = differences.filter((one) => !BY_DRAW.test(one) && !(row.words.includes('local') && isByTiming(one)));
+  const isByChance = (one: string): boolean =>
+    KEYS_OF_ONE_RUN.some((key) => key.test(one)) || (isInRealTime(row, before) && isByTiming(one));
+  const found = differences.filter((one) => !isByChance(one));
   const listed = comparison.corrected.flatMap(({ rows, differences }) => (rows.includes(row.name) ? differences : []));
   const wrong = [
     ...found.filter((one) => !listed.includes(one)),
