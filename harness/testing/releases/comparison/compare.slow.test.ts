@@ -49,7 +49,7 @@ const listed = 'exit 0 -> 1';
 const withNemesis = (nemesis: object) => ({ checkers: { nemesis } });
 const NO_CHECKERS = { checkers: {} };
 const withEvidence = (evidence: object): Answer => [1, { checkers: { linearizable: { evidence } } }];
-const withStep = (env: string, step: object): Answer => [1, { plan: { env }, steps: [step] }];
+const withLatency = (latencyMs: object): Answer => [1, { checkers: { availability: { evidence: { latencyMs } } } }];
 
 test.each<[string, number, Answer, Answer, Choices]>([
   ['1 same', 0, [0, { a: [{ b: 1 }] }], [0, { a: [], c: 1 }], {}],
@@ -66,8 +66,8 @@ test.each<[string, number, Answer, Answer, Choices]>([
   ['lost totals.ways', 1, [0, { totals: { ways: { a: {} } } }], [0, { totals: {} }], {}],
   ['1 same', 0, withEvidence({ duplicated: { 7: 2, '"a.b"': 2 } }), withEvidence({ duplicated: { 8: 2 } }), {}],
   ['lost checkers.linearizable.evidence.duplicated', 1, withEvidence({ duplicated: { 7: 2 } }), withEvidence({}), {}],
-  ['1 same', 0, withStep('local', { untilMs: 1 }), withStep('local', {}), {}],
-  ['lost steps[].untilMs', 1, withStep('sim', { untilMs: 1 }), withStep('sim', {}), {}],
+  ['1 same', 0, withLatency({ write: {} }), withLatency({}), { words: ['local'] }],
+  ['lost checkers.availability.evidence.latencyMs.write', 1, withLatency({ write: {} }), withLatency({}), {}],
   ['exit 0 -> 1', 1, VALID, INVALID, {}],
   ['exit 0 -> 254', 1, VALID, [254], {}],
   ['no result today', 1, INVALID, [1], {}],

@@ -1,5 +1,5 @@
 /** Compares the results of two builds row by row, and their differences with the list of corrected results. */
-import { type Json, objectOf } from '../../../core/json.ts';
+import type { Json } from '../../../core/json.ts';
 import { hasAnswer, isUnjudged, REFUSED, type Result, type Row, type Side } from './side.ts';
 
 export interface Correction {
@@ -21,8 +21,11 @@ interface Comparison {
 
 type State = 'same' | 'corrected' | 'not run' | 'to do' | 'FAILED';
 
-/** In real time, the timing decides which warnings a run has, and which violation it shows. Simulated rows compare these fields. */
-const BY_TIMING = /^lost (?:tested\.|steps\[\]\.|checkers\.[^.]+\.(?:finding|witness)[.[])/;
+/**
+ * In real time, the timing decides which warnings a run has, which violation it shows, and which kinds of operations
+ * succeed and so have a latency. Other rows compare these fields.
+ */
+const BY_TIMING = /^lost (?:tested\.|steps\[\]\.|checkers\.[^.]+\.(?:finding|witness|evidence\.latencyMs)[.[])/;
 
 /** One version has ended before its first fault, or only one has had a fault with an effect. */
 const OF_FAULTS = /^lost checkers\.nemesis(?:\.nothingToJudge)?$/;
@@ -42,10 +45,6 @@ const KEYS_OF_ONE_RUN = [
   // The ids that a system gave out twice.
   /^lost checkers\.linearizable\.evidence\.duplicated\./,
 ];
-
-/** A target can choose real processes without a flag, and only a single run prints its plan. */
-const isInRealTime = (row: Row, { json }: Result): boolean =>
-  row.words.includes('local') || objectOf(objectOf(json).plan).env === 'local';
 
 /** Returns the exit code. */
 export async function compareRows(rows: readonly Row[], comparison: Comparison): Promise<number> {
@@ -87,7 +86,7 @@ async function compareRow(row: Row, comparison: Comparison): Promise<[State, ...
   const isByTiming = (one: string): boolean =>
     BY_TIMING.test(one) || (isFaultByTiming && (OF_FAULTS.test(one) || NO_EFFECT.includes(one)));
   const isByChance = (one: string): boolean =>
-    KEYS_OF_ONE_RUN.some((key) => key.test(one)) || (isInRealTime(row, before) && isByTiming(one));
+    KEYS_OF_ONE_RUN.some((key) => key.test(one)) || (row.words.includes('local') && isByTiming(one));
   const found = differences.filter((one) => !isByChance(one));
   const listed = comparison.corrected.flatMap(({ rows, differences }) => (rows.includes(row.name) ? differences : []));
   const wrong = [
