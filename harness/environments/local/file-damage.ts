@@ -1,7 +1,8 @@
 /** Damages a file that a real node has written. The node must be down. */
-import { open, readdir, stat } from 'node:fs/promises';
+import { open, stat } from 'node:fs/promises';
 import { join, relative } from 'node:path';
 import type { FileDamage } from '../../../nemesis/faults.ts';
+import { filesBelow } from '../../core/files-below.ts';
 import type { Random } from '../../core/random.ts';
 import { drawDamage, drawFiles, type WrittenFile } from '../damage.ts';
 
@@ -23,13 +24,11 @@ export async function damageFile(files: Files, damage: FileDamage, random: Rando
   return undefined;
 }
 
-async function filesIn(directory: string): Promise<readonly WrittenFile[]> {
-  const entries = await readdir(directory, { recursive: true, withFileTypes: true });
-  const paths = entries.filter((entry) => entry.isFile()).map((entry) => join(entry.parentPath, entry.name));
+function filesIn(directory: string): Promise<readonly WrittenFile[]> {
   return Promise.all(
-    paths.map(async (path) => {
-      const { size, mtimeMs } = await stat(path);
-      return { path: relative(directory, path), size, modifiedMs: mtimeMs };
+    filesBelow(directory).map(async (path) => {
+      const { size, mtimeMs } = await stat(join(directory, path));
+      return { path, size, modifiedMs: mtimeMs };
     }),
   );
 }

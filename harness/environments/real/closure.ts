@@ -4,10 +4,11 @@
  * them changes.
  */
 
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join, relative, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { REBUILD, UserError } from '../../core/errors.ts';
+import { filesBelow } from '../../core/files-below.ts';
 import { findPackage, IMPORT_STATEMENT, importedBy, importsOf } from '../launch/imports.ts';
 
 export interface NeededFile {
@@ -88,9 +89,7 @@ function packageLocations(root: string, packages: ReadonlySet<string>): Readonly
 }
 
 function packageFiles(path: string, folder: string): readonly NeededFile[] {
-  return readdirSync(folder, { recursive: true, withFileTypes: true })
-    .filter((entry) => entry.isFile())
-    .map((entry) => join(entry.parentPath, entry.name).slice(folder.length + 1))
+  return filesBelow(folder)
     .filter((file) => !file.startsWith('node_modules') && !UNNEEDED.test(file))
     .map((file) => ({ path: join(path, file), source: join(folder, file) }));
 }

@@ -3,10 +3,11 @@
  * stored run has each line that a copy has seen. It judges nothing: runner/watchers/node-logs.ts reads what is stored.
  */
 import { createReadStream, createWriteStream, existsSync } from 'node:fs';
-import { cp, mkdir, open, readdir, rename, rm, stat } from 'node:fs/promises';
-import { dirname, join, relative } from 'node:path';
+import { cp, mkdir, open, rename, rm, stat } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { filesBelow } from '../../core/files-below.ts';
 
 export interface LogSource {
   /** A temporary folder of this node on this machine. The store must not get the copies early, because they may have secrets. */
@@ -66,7 +67,7 @@ export class LogCopies {
     return this.#enqueue(async () => {
       await this.#copy(log);
       for (const folder of [this.#latest, this.#lost])
-        if ((await filesIn(folder)).length > 0) await cp(folder, stored, { recursive: true, verbatimSymlinks: true });
+        if (filesIn(folder).length > 0) await cp(folder, stored, { recursive: true, verbatimSymlinks: true });
       await rm(scratch, { recursive: true, force: true });
     });
   }
@@ -90,8 +91,8 @@ export class LogCopies {
   }
 
   async #setAsideWhatLacksIn(next: string): Promise<void> {
-    const [names, aside] = [await filesIn(next), join(this.#lost, `lost-lines-${this.#losses + 1}`)];
-    for (const name of await filesIn(this.#latest)) {
+    const [names, aside] = [filesIn(next), join(this.#lost, `lost-lines-${this.#losses + 1}`)];
+    for (const name of filesIn(this.#latest)) {
       const file = join(this.#latest, name);
       const { size } = await stat(file);
       let start = names.includes(name) ? await bytesKept(file, join(next, name)) : 0;
@@ -107,10 +108,7 @@ export class LogCopies {
 
 const textOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));
 
-async function filesIn(folder: string): Promise<readonly string[]> {
-  const entries = existsSync(folder) ? await readdir(folder, { recursive: true, withFileTypes: true }) : [];
-  return entries.filter((one) => one.isFile()).map(({ parentPath, name }) => relative(folder, join(parentPath, name)));
-}
+const filesIn = (folder: string): readonly string[] => (existsSync(folder) ? filesBelow(folder) : []);
 
 /** The size of the earlier file if the later one begins with it, and otherwise that of the whole lines with which both begin. */
 async function bytesKept(earlier: string, later: string): Promise<number> {

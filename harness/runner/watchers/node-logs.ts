@@ -3,7 +3,7 @@
  * that the system reports about itself and that were false; those that hold count as reached situations. Assertions are
  * JSON lines in the format of the Antithesis SDKs, which write it outside of Antithesis, too.
  */
-import { createReadStream, createWriteStream, existsSync, mkdtempSync, readdirSync, renameSync, rmSync } from 'node:fs';
+import { createReadStream, createWriteStream, existsSync, mkdtempSync, renameSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, relative } from 'node:path';
 import { createInterface } from 'node:readline';
@@ -14,6 +14,7 @@ import { invalid } from '../../../checkers/violation.ts';
 import { kindNamed } from '../../../histories/finding.ts';
 import type { NodeId } from '../../../targets/runtime.ts';
 import type { LogRules, Program, Service } from '../../../targets/target.ts';
+import { filesBelow } from '../../core/files-below.ts';
 import type { Json } from '../../core/json.ts';
 import { hasSecrets, hideReversibly, hideSecrets } from '../../core/secrets.ts';
 import type { Cluster, LoggedError } from '../../environments/environment.ts';
@@ -186,10 +187,7 @@ export class NodeLogs implements Watcher {
   #files(nodes: readonly NodeId[]): readonly { readonly node: NodeId; readonly path: string }[] {
     return nodes.flatMap((node) => {
       const folder = this.#folder && join(this.#folder, node);
-      const entries = folder && existsSync(folder) ? readdirSync(folder, { recursive: true, withFileTypes: true }) : [];
-      return entries
-        .filter((one) => one.isFile())
-        .map(({ parentPath, name }) => ({ node, path: join(parentPath, name) }));
+      return folder && existsSync(folder) ? filesBelow(folder).map((file) => ({ node, path: join(folder, file) })) : [];
     });
   }
 

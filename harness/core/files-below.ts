@@ -1,0 +1,18 @@
+/**
+ * Lists the regular files below a folder, and follows no link. The option `recursive` of `readdir` follows links to
+ * folders in Node.js 26, so a caller could change files that do not belong to the run.
+ */
+import { readdirSync } from 'node:fs';
+import { join } from 'node:path';
+
+/** The paths are relative to `root`, and those of higher folders come first. */
+export function filesBelow(root: string): readonly string[] {
+  const files: string[] = [];
+  const folders = [''];
+  for (const folder of folders)
+    for (const entry of readdirSync(join(root, folder), { withFileTypes: true })) {
+      if (entry.isDirectory()) folders.push(join(folder, entry.name));
+      else if (entry.isFile()) files.push(join(folder, entry.name));
+    }
+  return files;
+}
