@@ -222,6 +222,8 @@ const ALLOWED_FILES: readonly RegExp[] = [
   /^harness\/search\/(?:workers|run-worker)\.ts$/,
   // Reads the sources of a service and their maps, to name its lines.
   /^harness\/explain\/cause\/services\/source-lines\.ts$/,
+  // Lists the files of a node or a package.
+  /^harness\/core\/files-below\.ts$/,
   // Reads the log files of the nodes.
   /^harness\/runner\/watchers\/node-logs\.ts$/,
   // The compiled checker, also in worker threads.
