@@ -19,6 +19,7 @@ import { isCallName } from '../environments/sim/binaries/call-names.ts';
 import { apiFields } from './api-schema.ts';
 import { outsideField } from './outside-schema.ts';
 import type { FieldPath, Problem } from './problems.ts';
+import { typeGuard } from './type-guard.ts';
 import { workloadEntry } from './workload-schema.ts';
 
 const text = z.string('expected text');
@@ -32,7 +33,7 @@ const whole = (low: number, high: number) => {
 /** An object with any names and with values of one type. */
 const byName = <T extends z.ZodType>(value: T, expected: string) => z.record(z.string(), value, expected);
 /** A function, which only files in TypeScript or JavaScript can have. Its parameters cannot be checked. */
-const code = <T>() => z.custom<T>((value) => typeof value === 'function', 'expected a function');
+const code = <T>() => typeGuard<T>((value) => typeof value === 'function', 'expected a function');
 type CodeOf<T> = Extract<T, (...parameters: never[]) => unknown>;
 type Code<F extends keyof AnyDefinition> = CodeOf<AnyDefinition[F]>;
 

@@ -5,6 +5,7 @@ import { strictFields } from '../core/strict-fields.ts';
 import { workloads } from '../workloads/index.ts';
 import type { AnyWorkload } from '../workloads/workload.ts';
 import { READY_BY_NAME, type ReadyName } from './chosen-workloads.ts';
+import { typeGuard } from './type-guard.ts';
 
 const KNOWN = [...new Set([...Object.keys(workloads), ...Object.keys(READY_BY_NAME)])];
 
@@ -71,9 +72,10 @@ const withOptions = z.discriminatedUnion(
 const isWorkload = (value: unknown): value is AnyWorkload =>
   typeof value === 'object' && value !== null && 'generator' in value && 'checkers' in value && 'name' in value;
 
-const named = z
-  .custom<string | AnyWorkload>((value) => (typeof value === 'string' ? KNOWN.includes(value) : isWorkload(value)))
-  .meta({ type: 'string', enum: KNOWN });
+const named = typeGuard<string | AnyWorkload>(
+  (value) => (typeof value === 'string' ? KNOWN.includes(value) : isWorkload(value)),
+  'expected a workload',
+).meta({ type: 'string', enum: KNOWN });
 
 export const workloadEntry = z.union([named, withOptions], {
   error: ({ input }) =>
