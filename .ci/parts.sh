@@ -208,7 +208,7 @@ part_simulation() {
   done
 }
 
-other_node() { if [[ $(node --version) == v20.* ]]; then echo 24; else echo 20.19; fi; }
+other_node() { if [[ $(node --version) == v20.* ]]; then echo 26; else echo 20.19; fi; }
 
 # The version of this machine stops its searches in the part `suites`.
 part_versions() {

@@ -4,7 +4,7 @@
 set -eu
 cd "$(dirname "$0")/.."
 layer=harness/environments/sim/binaries/native
-flags='-std=gnu11 -D_GNU_SOURCE -U_FORTIFY_SOURCE -ffreestanding -fno-strict-aliasing -Wall -Wextra -Wshadow -Werror'
+flags='-std=gnu2x -D_GNU_SOURCE -U_FORTIFY_SOURCE -ffreestanding -fno-strict-aliasing -Wall -Wextra -Wshadow -Werror'
 if [ "${1-}" != tidy ]; then
   clang-format-14 --dry-run --Werror $layer/*.[ch] harness/testing/binaries/*.c harness/testing/binaries/calls/*.[ch]
   for file in $layer/*.c; do cc $flags -O2 -S -o /dev/null "$file"; done

@@ -24,10 +24,10 @@ jobs:
       fail-fast: false
       matrix:
         os: [ubuntu-latest]
-        node: ['24', '26', '22', '20.19']
+        node: ['26', '24', '22', '20.19']
         include:
           - os: macos-latest
-            node: '24'
+            node: '26'
     steps:
       - uses: actions/checkout@v7
       - uses: actions/setup-node@v7
@@ -54,7 +54,7 @@ jobs:
           fetch-depth: 0
       - uses: actions/setup-node@v7
         with:
-          node-version: '24'
+          node-version: '26'
           cache: npm
       # Packages are installed and namespaces made: both take root. sudo would replace the PATH, which has our Node.js.
       - run: sudo env "PATH=$PATH" .ci/run --shard ${{ matrix.shard }} --since "$BASE"

@@ -7,7 +7,7 @@
 # For {{secret.TOKEN}} in a target or an address, add the masked variable TOKEN under Settings > CI/CD > Variables. Each
 # job gets it from there. If you protect the variable, the schedule must run on a protected branch.
 hunt:
-  image: node:24
+  image: node:26
   stage: test
   rules:
     - if: $CI_PIPELINE_SOURCE == "schedule"
@@ -30,7 +30,7 @@ hunt:
     paths: [shards]
 
 result:
-  image: node:24
+  image: node:26
   stage: deploy
   rules:
     - if: $CI_PIPELINE_SOURCE == "schedule"

@@ -1,4 +1,4 @@
-# Build it in this folder, with Go 1.26 or newer: go build -o node .
+# Build it in this folder, with Go 1.27 or newer: go build -o node .
 name: etcd-raft
 nodes: [3, 5]
 workloads: [register]

@@ -1,4 +1,4 @@
-# Build with Java 17 or newer: mvn -q dependency:copy-dependencies -DoutputDirectory=lib && javac -cp 'lib/*' -d lib *.java
+# Build with Java 25 or newer: mvn -q dependency:copy-dependencies -DoutputDirectory=lib && javac -cp 'lib/*' -d lib *.java
 name: microraft
 summary: Registers on MicroRaft, in lockstep
 nodes: [3, 5]

@@ -22,7 +22,7 @@ export const NODE_MAIN = 'harness/environments/docker/node/main.js';
  * exists.
  */
 export const LOCAL_BASE = 'harness/base:local';
-const PUBLIC_BASE = 'node:22-bookworm-slim';
+const PUBLIC_BASE = 'node:26-bookworm-slim';
 const BASE_VARIABLE = 'HARNESS_BASE_IMAGE';
 const REPOSITORY = 'harness/node';
 const LABEL = 'harness.image';

@@ -1,6 +1,6 @@
 module bbolt
 
-go 1.23
+go 1.27
 
 require go.etcd.io/bbolt v1.4.3
 

@@ -17,7 +17,7 @@ export const sourcesOf = (folder: 'server' | 'binaries'): string =>
   );
 
 /** With _FORTIFY_SOURCE, headers define some of the functions that the library replaces. */
-const FLAGS = ['-std=gnu11', '-O1', '-U_FORTIFY_SOURCE'];
+const FLAGS = ['-std=gnu2x', '-O1', '-U_FORTIFY_SOURCE'];
 const LIBRARY = ['processes.c', 'waits.c', 'sockets.c', 'machine.c', 'random.c', 'commits.c', '-ldl', '-pthread'];
 const OUTPUTS = {
   keeper: [...FLAGS, 'keeper.c'],
