@@ -21,7 +21,7 @@ export function direntOf(entry: fs.Dirent, directory: string): fs.Dirent {
   return Reflect.construct(fs.Dirent, [entry.name, type, directory]) as fs.Dirent;
 }
 
-/** Lists one directory at each step, breadth first. Names lead through symlinks, and entries with types do not. */
+/** Lists one directory at each step, breadth first. As in Node.js 20, names lead through symlinks, and entries with types do not. */
 function* walk(calls: Calls, [root, { withFileTypes }]: Listing): Generator<readonly Entry[], void> {
   const top = nameOf(root) ?? (root as string);
   const directories = [top];

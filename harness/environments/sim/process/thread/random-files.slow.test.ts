@@ -91,6 +91,9 @@ async function resultsOf(files: Files, directory: string, sequence: [Form, [stri
       return name === undefined ? (buffer === undefined ? value : Buffer.alloc(buffer)) : path.join(directory, name);
     });
     if (values[0] === undefined) continue;
+    // Node.js 26 follows symlinks in such a listing, and the simulation does so on no version.
+    const { recursive, withFileTypes } = Object(values[1]);
+    if (recursive && withFileTypes && sequence.some(([, [other]]) => other === 'symlink')) continue;
     // Below a broken symlink, the real mkdir can fail with either code.
     const codeOf = (code: string) => (name === 'mkdir' && code === 'ENOTDIR' ? 'ENOENT' : code);
     const result = await perform(files, form, name, values).catch((error) => ({ error: codeOf(error.code) }));
