@@ -1,6 +1,6 @@
 /**
  * Lists the regular files below a folder, and follows no link. The option `recursive` of `readdir` follows links to
- * folders in Node.js 26, so a caller could change files that do not belong to the run.
+ * folders, in Node.js 26 also with `withFileTypes`, so a caller could change files that do not belong to the run.
  */
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';

@@ -12,6 +12,7 @@ import { randomOf } from '../../core/random.ts';
 import type { DeployRequest } from '../environment.ts';
 import { pathWith } from '../executables.ts';
 import { withPrimaryGroup } from '../launch/as-user.ts';
+import { behindLink } from '../log-path.ts';
 import { type Child, type ChildSetup, ForkedChild, type StartedChild } from '../real/child.ts';
 import type { Fabric } from '../real/fabric.ts';
 import type { RunEntry } from '../real/leftovers.ts';
@@ -78,7 +79,7 @@ export function machineSetupOf(deployment: LocalDeployment, id: NodeId): Machine
     log: (line) => request.log(id, line),
     logSource: {
       scratch: entry.logFolderOf(id),
-      copy: (path, folder) => cp(join(directory, path), join(folder, path), { recursive: true }),
+      copy: async (path, folder) => cp(behindLink(join(directory, path)), join(folder, path), { recursive: true }),
     },
     onCrash: (crash) => crashes.push(crash),
     processControl: processes,
