@@ -4,6 +4,7 @@
  */
 
 import { addTo } from '../core/lists.ts';
+import { timerDelayMs } from '../core/time-limit.ts';
 import { runKeepingEpisodes } from '../explain/episode-traffic.ts';
 import type { TestPlan } from '../plan/plan.ts';
 import { failsAs, failuresOf } from '../runner/bug/failure.ts';
@@ -30,7 +31,6 @@ const RUNS_PER_JOB = 8;
 /** Near the end of the time, this many runs in a row are passed over in search of one that is short enough. */
 const MOST_PASSED_OVER = 8;
 const SHORTEST_REPETITION_MS = 5_000;
-const MAX_TIMER_MS = 2 ** 31 - 1;
 
 export interface RealTask extends Task, Pick<Entry, 'draws'>, Pick<RunOptions, 'endsTrialsAt'> {
   readonly drawn: Pick<DrawnRun, 'entry' | 'way'>;
@@ -153,7 +153,7 @@ export class RealLane {
       failuresOf(outcome.problems).every((failure) => failsAs(other, failure, TOLERANCES.sameRule));
     const key = JSON.stringify([task.drawn.entry, failedIn]);
     if ((this.#confirmed.get(key)?.some(failsAlike) && !isNeeded) || !this.#hasTimeFor(task)) return whole;
-    const leftMs = Math.min(MAX_TIMER_MS, Math.ceil((task.endsTrialsAt ?? Infinity) - Date.now()));
+    const leftMs = timerDelayMs((task.endsTrialsAt ?? Infinity) - Date.now());
     const alone = await this.#runOnce(
       { ...task, plan, signal: isNeeded ? undefined : AbortSignal.timeout(leftMs) },
       runner,

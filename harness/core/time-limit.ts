@@ -1,6 +1,9 @@
 /** Limits in real time for long computations. They decide when work ends or pauses, and never what it computes. */
 
-const LONGEST_TIMER_MS = 2 ** 31 - 1;
+export const LONGEST_TIMER_MS = 2 ** 31 - 1;
+
+/** A delay for `setTimeout`, which prints a warning if the time has passed or is too far away. */
+export const timerDelayMs = (ms: number): number => Math.min(Math.max(0, Math.ceil(ms)), LONGEST_TIMER_MS);
 
 /**
  * A signal that aborts with `signal`, or when the time is over. It uses a timer of its own, because Node.js 20 collects
@@ -9,7 +12,7 @@ const LONGEST_TIMER_MS = 2 ** 31 - 1;
 export function withTimeLimit(timeMs: number, signal?: AbortSignal): AbortSignal {
   const limit = new AbortController();
   const end = (): void => limit.abort(new DOMException('The time limit was reached', 'TimeoutError'));
-  setTimeout(end, Math.min(Math.ceil(timeMs), LONGEST_TIMER_MS)).unref();
+  setTimeout(end, timerDelayMs(timeMs)).unref();
   return signal === undefined ? limit.signal : AbortSignal.any([signal, limit.signal]);
 }
 

@@ -1,5 +1,6 @@
 /** The event queue of the simulation on the clock of the machine, so that real processes can use the simulated network. */
 import { NS_PER_MS } from '../../core/time.ts';
+import { timerDelayMs } from '../../core/time-limit.ts';
 import { RealClock } from '../real/run-clock.ts';
 import { Scheduler, type SimEvent } from '../sim/scheduler.ts';
 
@@ -56,7 +57,7 @@ export class RealTimeScheduler extends Scheduler {
       const immediate = setImmediate(run);
       this.#cancelWake = () => clearImmediate(immediate);
     } else {
-      const timeout = setTimeout(run, Math.min(Math.ceil((timeNs - this.now) / NS_PER_MS), MAX_SLEEP_MS));
+      const timeout = setTimeout(run, timerDelayMs(Math.min((timeNs - this.now) / NS_PER_MS, MAX_SLEEP_MS)));
       this.#cancelWake = () => clearTimeout(timeout);
     }
   }

@@ -1,6 +1,7 @@
 /** The clock of a run in real time. It uses the monotonic clock of the machine, which clock faults do not change. */
 import type { Timer } from '../../../targets/runtime.ts';
 import { NS_PER_MS } from '../../core/time.ts';
+import { timerDelayMs } from '../../core/time-limit.ts';
 import type { RunClock } from '../environment.ts';
 import { machineNs } from './node/clock.ts';
 
@@ -18,12 +19,9 @@ export class RealClock implements RunClock {
       const ms = (timeNs - this.now()) / NS_PER_MS;
       // The event loop rounds, and may fire up to 1 ms early.
       if (ms <= 0 && timeout !== undefined) fire();
-      else timeout = setTimeout(wait, Math.min(Math.ceil(ms), MAX_TIMEOUT_MS));
+      else timeout = setTimeout(wait, timerDelayMs(ms));
     };
     wait();
     return { cancel: () => clearTimeout(timeout) };
   }
 }
-
-/** Longest delay that `setTimeout` supports. */
-const MAX_TIMEOUT_MS = 2 ** 31 - 1;

@@ -8,11 +8,11 @@ import { createContext, runInContext } from 'node:vm';
 import type { AnyChecker, Verdict } from '../../../checkers/checker.ts';
 import { unknown } from '../../../checkers/unknown.ts';
 import { kindOfRun } from '../../core/run-kind.ts';
+import { LONGEST_TIMER_MS, timerDelayMs } from '../../core/time-limit.ts';
 import { checkersAtWork, endLoopsAfter, hasUserCode } from '../../definitions/user-code.ts';
 import type { TestPlan } from '../../plan/plan.ts';
 
 const VARIABLE = 'HARNESS_OVERTIME';
-const LONGEST_TIMER_MS = 2 ** 31 - 1;
 /** A loop that `answerOf` can leave must not end the process. */
 const LOOP_MARGIN_MS = 700;
 /** A real cluster must not keep its faults only because the extra time is short. */
@@ -86,7 +86,7 @@ export function endsInTime(phases: Promise<void>, plan: TestPlan): Promise<boole
   // A run that begins later repeats one that has ended, to store it.
   if (limit === undefined || plan.targetFile === undefined || nowMs() > limit.atMs) return ended;
   const graceMs = kindOfRun(plan).hasRealPrograms ? REAL_HEALING_MS : limit.graceMs;
-  return firstOf(() => ended, false, { waitMs: Math.min(LONGEST_TIMER_MS, limit.atMs + graceMs - nowMs()) });
+  return firstOf(() => ended, false, { waitMs: timerDelayMs(limit.atMs + graceMs - nowMs()) });
 }
 
 interface Wait {

@@ -5,6 +5,7 @@
  */
 import type { Clock, Timer, Timers } from '../../../../targets/runtime.ts';
 import { NS_PER_MS } from '../../../core/time.ts';
+import { timerDelayMs } from '../../../core/time-limit.ts';
 import type { NodeCounters } from './messages.ts';
 
 const MILLION = 1_000_000;
@@ -67,9 +68,6 @@ interface TimerOwner {
   end(): void;
 }
 
-/** Longest delay that `setTimeout` supports. */
-const MAX_TIMEOUT_MS = 2 ** 31 - 1;
-
 class ProcessTimer implements Timer {
   readonly #owner: TimerOwner;
   readonly #fire: () => void;
@@ -82,8 +80,7 @@ class ProcessTimer implements Timer {
 
   arm(): void {
     clearTimeout(this.#timeout);
-    const ms = Math.ceil(this.#owner.untilMs(this.#owner.dueNs));
-    this.#timeout = setTimeout(() => this.#onTimeout(), Math.min(ms, MAX_TIMEOUT_MS));
+    this.#timeout = setTimeout(() => this.#onTimeout(), timerDelayMs(this.#owner.untilMs(this.#owner.dueNs)));
   }
 
   cancel(): void {
