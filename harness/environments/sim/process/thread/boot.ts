@@ -31,6 +31,9 @@ import { simulateStandardInput, simulateStandardOutput } from './standard-stream
 import { installTimers } from './timers.ts';
 import { refuseUnsupported } from './unsupported.ts';
 
+/** Below the ids of simulated processes, and not 1, from which a program would conclude that its parent has ended. */
+const PARENT_ID = 999;
+
 /** Returns the kernel. `start` is called with the options of the process, when its host is ready. */
 export function boot(start: (options: StartOptions) => unknown): ProcessKernel {
   Atomics.store((workerData as ThreadData).turns, THREAD_ID, ownThreadId());
@@ -67,7 +70,9 @@ function install(kernel: ProcessKernel, start: (options: StartOptions) => unknow
     kernel.tickOffsetNs = seed % NS_PER_MS;
     kernel.startedNs = kernel.now.monotonicNs;
     Object.assign(process.env, environment);
-    replace(process, { pid: processId, ppid: 1 });
+    // Node.js 20 ignores a new value for as long as its own property exists.
+    Reflect.deleteProperty(process, 'ppid');
+    replace(process, { pid: processId, ppid: PARENT_ID });
     simulateSignals(kernel, processIds);
     hideMachine(hostName, hosts[hostName] ?? '');
     const sharedBy = { index: processIds.indexOf(processId), count: processIds.length };

@@ -28,6 +28,7 @@ createServer(async (request, response) => {
   if (method === 'GET') return response.writeHead(values.has(url) ? 200 : 404).end(values.get(url));
   const other = Number(readFileSync('other.pid', 'utf8'));
   if (!isRunning(other) || isRunning(1)) throw new Error('only the processes of this node can receive signals');
+  if (process.ppid !== 999 || !isRunning(process.ppid)) throw new Error('the parent is not the simulated one');
   process.kill(other, signal);
   while (!existsSync('received')) await new Promise((resolve) => setTimeout(resolve, 1));
   values.set(url, body);
