@@ -1,5 +1,5 @@
 /** The stored run has each line of a real node's log files once, whatever became of them between two copies. */
-import { mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, relative } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
@@ -37,19 +37,4 @@ test.each<[string, Files[], Files]>([
     .flatMap((one) => (one.isFile() ? join(one.parentPath, one.name) : []))
     .map((path) => [relative(stored, path), readFileSync(path, 'utf8')]);
   expect(Object.fromEntries(found)).toEqual({ ...states.at(-1), ...lost });
-});
-
-test('says so if the copy of an entry is only a link', async () => {
-  const root = mkdtempSync(join(tmpdir(), 'log-copies-'));
-  onTestFinished(() => rmSync(root, { recursive: true }));
-  const lines: string[] = [];
-  await new LogCopies({
-    paths: ['log'],
-    scratch: join(root, 'scratch'),
-    stored: join(root, 'stored'),
-    copy: async (path, folder) => symlinkSync('elsewhere', join(folder, path)),
-    log: (line) => lines.push(line),
-    onFailure: expect.unreachable,
-  }).store();
-  expect(lines).toEqual(['log was not read, because it is a link: name the file or folder itself in logs']);
 });

@@ -17,6 +17,7 @@ import type { LogRules, Program, Service } from '../../../targets/target.ts';
 import { filesBelow } from '../../core/files-below.ts';
 import type { Json } from '../../core/json.ts';
 import { hasSecrets, hideReversibly, hideSecrets } from '../../core/secrets.ts';
+import { printable } from '../../core/wording.ts';
 import type { Cluster, LoggedError } from '../../environments/environment.ts';
 import { errorIn, reasonIn } from '../../environments/launch/failure-reason.ts';
 import { ofHarness } from '../verdict/checklist.ts';
@@ -80,6 +81,7 @@ export class NodeLogs implements Watcher {
   readonly #allowed: readonly RegExp[];
   readonly #reached: (situation: string) => void;
   readonly #watchedLogs: readonly string[];
+  readonly #entries: readonly string[];
   readonly #folder: string | undefined;
   readonly #temporary: string | undefined;
   readonly #defects = new Findings();
@@ -103,7 +105,8 @@ export class NodeLogs implements Watcher {
     this.#lastLines = keepsLastLines ? new Map() : undefined;
     this.#watchedLogs = watchedLogs;
     this.#folder = stored;
-    if (stored === undefined && program.kind === 'service' && (program.logs ?? []).length > 0) {
+    this.#entries = program.kind === 'service' ? (program.logs ?? []) : [];
+    if (stored === undefined && this.#entries.length > 0) {
       this.#temporary = mkdtempSync(join(tmpdir(), 'harness-logs-'));
       this.#folder = this.#temporary;
     }
@@ -154,6 +157,9 @@ export class NodeLogs implements Watcher {
     const sometimes = [...this.#sometimes].map(([name, times]) => [hideSecrets(name), times] as const);
     return {
       loggedErrors: this.errors(),
+      notReached: this.#entriesWithoutFiles(cluster.nodes).map(
+        (entry) => `the entry ${printable(entry)} of logs, because no node has left a regular file there`,
+      ),
       ...(this.#lastLines && { lastLines: Object.fromEntries(printed.map(([node, lines]) => [node, shownOf(lines)])) }),
       ...(sometimes.length > 0 && { sometimes: Object.fromEntries(sometimes) }),
     };
@@ -182,6 +188,15 @@ export class NodeLogs implements Watcher {
       await pipeline(createReadStream(path, 'latin1'), withoutSecrets, createWriteStream(hidden, 'latin1'));
       renameSync(hidden, path);
     }
+  }
+
+  /** The copy of an entry can be in a further folder, such as that of lost lines. */
+  #entriesWithoutFiles(nodes: readonly NodeId[]): readonly string[] {
+    if (this.#entries.length === 0) return [];
+    const copies = this.#files(nodes).map(({ node, path }) =>
+      join('/', relative(join(this.#folder ?? '', node), path), '/'),
+    );
+    return this.#entries.filter((entry) => !copies.some((copy) => copy.includes(join('/', entry, '/'))));
   }
 
   #files(nodes: readonly NodeId[]): readonly { readonly node: NodeId; readonly path: string }[] {
