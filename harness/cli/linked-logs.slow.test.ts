@@ -22,7 +22,7 @@ test.each([
 export default {
   ...primary,
   local: { command: 'node {{folder}}/server.mjs', prepare: ${JSON.stringify(prepare)} },
-  logs: ['log'],
+  logs: ['log', 'lgo'],
   forbiddenLogs: ['is corrupt'],
 };`,
   );
@@ -30,7 +30,10 @@ export default {
     'test --target ./kv/linked.ts --env local --fabric proxy --nodes 2 --time-limit 2 --seed 4 --no-shrink --json',
   );
   const result = JSON.parse(out);
-  expect(result.valid).toBe(valid);
+  expect(result.checkers.logs?.valid ?? true).toBe(valid);
+  expect(result.tested.notReached.filter((text) => text.includes('of logs'))).toEqual([
+    'the entry lgo of logs, because no node has left a regular file there',
+  ]);
   expect(lstatSync(join(result.run, 'nodes/n1/log')).isSymbolicLink()).toBe(false);
   expect(readFileSync(join(result.run, 'nodes/n1', stored), 'utf8')).toBe(`${line}\n`);
 });

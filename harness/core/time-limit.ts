@@ -2,7 +2,7 @@
 
 export const LONGEST_TIMER_MS = 2 ** 31 - 1;
 
-/** A delay for `setTimeout`, which prints a warning if the time has passed or is too far away. */
+/** Bounds a delay, because `setTimeout` prints a warning if it is negative or too long. */
 export const timerDelayMs = (ms: number): number => Math.min(Math.max(0, Math.ceil(ms)), LONGEST_TIMER_MS);
 
 /**

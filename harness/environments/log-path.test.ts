@@ -1,14 +1,34 @@
-import { mkdtempSync, realpathSync, rmSync, symlinkSync } from 'node:fs';
+import {
+  cpSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  realpathSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { behindLink } from './log-path.ts';
+import { behindLink, WITHOUT_LINKS } from './log-path.ts';
 
 test('follows a link, unless it leads to the output of the process that reads it', () => {
   const root = realpathSync(mkdtempSync(join(tmpdir(), 'log-path-')));
   onTestFinished(() => rmSync(root, { recursive: true }));
-  const links = { folder: '.', output: '/dev/stdout', descriptor: '/proc/self/fd/2' };
+  const links = { folder: '.', output: '/dev/stdout', descriptor: '/proc/self/fd/2', chain: 'output', loop: 'loop' };
   for (const [name, target] of Object.entries(links)) symlinkSync(target, join(root, name));
   const found = Object.keys(links).map((name) => behindLink(join(root, name)));
-  expect(found).toEqual([root, join(root, 'output'), join(root, 'descriptor')]);
+  expect(found).toEqual([root, ...['output', 'descriptor', 'chain', 'loop'].map((name) => join(root, name))]);
+});
+
+test.each([[['logs/current', 'logs']], [['logs', 'logs/current']]])('the entries %j may overlap', (entries) => {
+  const root = mkdtempSync(join(tmpdir(), 'log-path-'));
+  onTestFinished(() => rmSync(root, { recursive: true }));
+  mkdirSync(join(root, 'logs'));
+  for (const name of ['a', 'z']) writeFileSync(join(root, 'logs', name), name);
+  symlinkSync('a', join(root, 'logs/current'));
+  for (const entry of entries) cpSync(behindLink(join(root, entry)), join(root, 'copy', entry), WITHOUT_LINKS);
+  const copied = ['a', 'current', 'z'].map((name) => readFileSync(join(root, 'copy/logs', name), 'utf8'));
+  expect(copied).toEqual(['a', 'a', 'z']);
 });

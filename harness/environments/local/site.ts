@@ -12,7 +12,7 @@ import { randomOf } from '../../core/random.ts';
 import type { DeployRequest } from '../environment.ts';
 import { pathWith } from '../executables.ts';
 import { withPrimaryGroup } from '../launch/as-user.ts';
-import { behindLink } from '../log-path.ts';
+import { behindLink, WITHOUT_LINKS } from '../log-path.ts';
 import { type Child, type ChildSetup, ForkedChild, type StartedChild } from '../real/child.ts';
 import type { Fabric } from '../real/fabric.ts';
 import type { RunEntry } from '../real/leftovers.ts';
@@ -79,14 +79,14 @@ export function machineSetupOf(deployment: LocalDeployment, id: NodeId): Machine
     log: (line) => request.log(id, line),
     logSource: {
       scratch: entry.logFolderOf(id),
-      copy: async (path, folder) => cp(behindLink(join(directory, path)), join(folder, path), { recursive: true }),
+      copy: async (path, folder) => cp(behindLink(join(directory, path)), join(folder, path), WITHOUT_LINKS),
     },
     onCrash: (crash) => crashes.push(crash),
     processControl: processes,
     async damageFile(damage, seed, pattern) {
       const { program } = request;
       const logs = program.kind === 'service' ? (program.logs ?? []) : [];
-      const except = [...services.writtenFiles, ...logs.map((path) => join(directory, path))];
+      const except = [...services.writtenFiles, ...logs.map((path) => behindLink(join(directory, path)))];
       const what = await damageFile({ directory, except, pattern }, damage, randomOf(seed).fork(id));
       // Otherwise a power failure would repair the file.
       await disk?.syncAll();

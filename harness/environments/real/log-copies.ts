@@ -3,7 +3,7 @@
  * stored run has each line that a copy has seen. It judges nothing: runner/watchers/node-logs.ts reads what is stored.
  */
 import { createReadStream, createWriteStream, existsSync } from 'node:fs';
-import { cp, lstat, mkdir, open, rename, rm, stat } from 'node:fs/promises';
+import { cp, mkdir, open, rename, rm, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -83,12 +83,8 @@ export class LogCopies {
     const next = join(scratch, 'next');
     await mkdir(scratch, { recursive: true, mode: 0o700 });
     await mkdir(next, { recursive: true });
-    for (const path of paths) {
+    for (const path of paths)
       await copy(path, next).catch((error: unknown) => complain(`${path} was not kept: ${textOf(error)}`));
-      const copied = await lstat(join(next, path)).catch(() => undefined);
-      if (copied?.isSymbolicLink())
-        complain(`${path} was not read, because it is a link: name the file or folder itself in logs`);
-    }
     await this.#setAsideWhatLacksIn(next);
     await rm(this.#latest, { recursive: true, force: true });
     await rename(next, this.#latest);

@@ -309,14 +309,15 @@ while True: data, peer = udp.recvfrom(99); print("got", data.decode())'`;
       process: { command: ['sh', `${folder}/run.sh`] },
       service: {
         folder,
-        logs: ['logs', 'absent'],
-        prepare: () => ({ ...prepare, command: ['cp', `${folder}/link`, 'copied'] }),
+        logs: ['logs', 'linked', 'absent'],
+        prepare: () => ({ ...prepare, command: ['sh', '-c', 'cp "$0" copied && ln -s logs linked', `${folder}/link`] }),
       },
       logFolder,
     });
     await stop();
     expect(readFileSync(join(logFolder, 'n1/logs/a b')).equals(bytes)).toBe(true);
     expect(readFileSync(join(logFolder, 'n1/logs/empty'), 'utf8')).toBe('');
+    expect(readFileSync(join(logFolder, 'n1/linked/a b')).equals(bytes)).toBe(true);
     expect(lines.at(-1)).toMatch(/^n1 absent was not kept: .*No such file/);
   });
 

@@ -104,7 +104,7 @@ export async function download(
 ): Promise<void> {
   const inDirectory = (script: string) => channel.run(`cd ${quoted(from)} && ${script}`);
   const start = quoted(`./${path}`);
-  const list = await inDirectory(`ls -d ${start} >/dev/null && find ${start} -type f -print0 | base64`);
+  const list = await inDirectory(`ls -d ${start} >/dev/null && find -H ${start} -type f -print0 | base64`);
   for (const name of Buffer.from(list, 'base64').toString().split('\0').slice(0, -1)) {
     const file = join(to, name);
     if (!isWithin(file, to)) throw new Error(`${name} is outside of the directory of the node`);
