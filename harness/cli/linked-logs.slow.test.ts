@@ -22,7 +22,7 @@ test.each([
 export default {
   ...primary,
   local: { command: 'node {{folder}}/server.mjs', prepare: ${JSON.stringify(prepare)} },
-  logs: ['log', 'lgo'],
+  logs: ['log', 'app.log'],
   forbiddenLogs: ['is corrupt'],
 };`,
   );
@@ -31,8 +31,8 @@ export default {
   );
   const result = JSON.parse(out);
   expect(result.checkers.logs?.valid ?? true).toBe(valid);
-  expect(result.tested.notReached.filter((text) => text.includes('of logs'))).toEqual([
-    'the entry lgo of logs, because no node has left a regular file there',
+  expect(result.tested.notReached.filter((text: string) => text.includes('of logs'))).toEqual([
+    'the entry app.log of logs, because no node has left a regular file there',
   ]);
   expect(lstatSync(join(result.run, 'nodes/n1/log')).isSymbolicLink()).toBe(false);
   expect(readFileSync(join(result.run, 'nodes/n1', stored), 'utf8')).toBe(`${line}\n`);

@@ -1,3 +1,4 @@
+import { execFileSync } from 'node:child_process';
 import {
   cpSync,
   mkdirSync,
@@ -11,7 +12,7 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { behindLink, WITHOUT_LINKS } from './log-path.ts';
+import { behindLink, FILES_AND_FOLDERS } from './log-path.ts';
 
 test('follows a link, unless it leads to the output of the process that reads it', () => {
   const root = realpathSync(mkdtempSync(join(tmpdir(), 'log-path-')));
@@ -22,13 +23,27 @@ test('follows a link, unless it leads to the output of the process that reads it
   expect(found).toEqual([root, ...['output', 'descriptor', 'chain', 'loop'].map((name) => join(root, name))]);
 });
 
-test.each([[['logs/current', 'logs']], [['logs', 'logs/current']]])('the entries %j may overlap', (entries) => {
-  const root = mkdtempSync(join(tmpdir(), 'log-path-'));
+test.each([[['logs/current', 'logs']], [['logs', 'logs/current']]])(
+  'the entries %j may overlap, and have a pipe',
+  (entries) => {
+    const root = mkdtempSync(join(tmpdir(), 'log-path-'));
+    onTestFinished(() => rmSync(root, { recursive: true }));
+    mkdirSync(join(root, 'logs'));
+    for (const name of ['a', 'z']) writeFileSync(join(root, 'logs', name), name);
+    symlinkSync('a', join(root, 'logs/current'));
+    execFileSync('mkfifo', [join(root, 'logs/pipe')]);
+    for (const entry of entries) cpSync(behindLink(join(root, entry)), join(root, 'copy', entry), FILES_AND_FOLDERS);
+    const copied = ['a', 'current', 'z'].map((name) => readFileSync(join(root, 'copy/logs', name), 'utf8'));
+    expect(copied).toEqual(['a', 'a', 'z']);
+  },
+);
+
+test('two dots after a link lead to the parent of its target', () => {
+  const root = realpathSync(mkdtempSync(join(tmpdir(), 'log-path-')));
   onTestFinished(() => rmSync(root, { recursive: true }));
-  mkdirSync(join(root, 'logs'));
-  for (const name of ['a', 'z']) writeFileSync(join(root, 'logs', name), name);
-  symlinkSync('a', join(root, 'logs/current'));
-  for (const entry of entries) cpSync(behindLink(join(root, entry)), join(root, 'copy', entry), WITHOUT_LINKS);
-  const copied = ['a', 'current', 'z'].map((name) => readFileSync(join(root, 'copy/logs', name), 'utf8'));
-  expect(copied).toEqual(['a', 'a', 'z']);
+  mkdirSync(join(root, 'a/b'), { recursive: true });
+  writeFileSync(join(root, 'a/log'), '');
+  symlinkSync('a/b', join(root, 'x'));
+  symlinkSync('x/../log', join(root, 'log'));
+  expect(behindLink(join(root, 'log'))).toBe(join(root, 'a/log'));
 });

@@ -1,22 +1,27 @@
 /** Decides what an entry of `logs` stands for on this machine. */
 import { existsSync, lstatSync, readlinkSync, realpathSync } from 'node:fs';
-import { dirname, resolve } from 'node:path';
+import { dirname, isAbsolute } from 'node:path';
 
 /** `/dev/stdout` would be the output of the harness, and not that of the node. */
 const OF_THE_READER = /^\/(?:dev\/(?:std|fd\/|null|tty)|proc\/)/;
 
-const isLink = (path: string): boolean => lstatSync(path, { throwIfNoEntry: false })?.isSymbolicLink() === true;
-
-/** Follows the path if it is a link to a file or folder of the node, so that a copy has the lines and not the link. */
-export function behindLink(path: string): string {
-  if (!existsSync(path)) return path;
-  let behind = path;
-  while (isLink(behind)) {
-    behind = resolve(realpathSync(dirname(behind)), readlinkSync(behind));
-    if (OF_THE_READER.test(behind)) return path;
-  }
-  return behind;
+/** The path must exist, so that its links end. They are joined as text, because `x/..` is not `.` if `x` is a link. */
+function leadsToReader(path: string): boolean {
+  if (OF_THE_READER.test(path)) return true;
+  if (!lstatSync(path).isSymbolicLink()) return false;
+  const target = readlinkSync(path);
+  return leadsToReader(isAbsolute(target) ? target : `${dirname(path)}/${target}`);
 }
 
-/** Options of `cp`. Nothing reads a copied link, and it could collide with the copy of another entry. */
-export const WITHOUT_LINKS = { recursive: true, filter: (path: string): boolean => !isLink(path) } as const;
+/** Follows the links of a path to a file or folder of the node, so that a copy has the lines and not a link. */
+export const behindLink = (path: string): string =>
+  existsSync(path) && !leadsToReader(path) ? realpathSync.native(path) : path;
+
+function canHaveLines(path: string): boolean {
+  const stats = lstatSync(path, { throwIfNoEntry: false });
+  // `cp` says best what is missing.
+  return stats === undefined || stats.isFile() || stats.isDirectory();
+}
+
+/** Options of `cp`, which fails at a socket or a pipe, and at a link where another entry has left its copy. */
+export const FILES_AND_FOLDERS = { recursive: true, filter: canHaveLines } as const;

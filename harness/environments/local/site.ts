@@ -2,9 +2,9 @@
  * Starts the processes of a node on this machine, on the network of that node. The files of a node are in its own
  * folder.
  */
-import { mkdirSync, readdirSync, readlinkSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, readlinkSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
 import { cp } from 'node:fs/promises';
-import { basename, dirname, join } from 'node:path';
+import { basename, dirname, join, relative } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { NodeId } from '../../../targets/runtime.ts';
 import type { ServiceProcess } from '../../../targets/target.ts';
@@ -12,7 +12,7 @@ import { randomOf } from '../../core/random.ts';
 import type { DeployRequest } from '../environment.ts';
 import { pathWith } from '../executables.ts';
 import { withPrimaryGroup } from '../launch/as-user.ts';
-import { behindLink, WITHOUT_LINKS } from '../log-path.ts';
+import { behindLink, FILES_AND_FOLDERS } from '../log-path.ts';
 import { type Child, type ChildSetup, ForkedChild, type StartedChild } from '../real/child.ts';
 import type { Fabric } from '../real/fabric.ts';
 import type { RunEntry } from '../real/leftovers.ts';
@@ -79,14 +79,15 @@ export function machineSetupOf(deployment: LocalDeployment, id: NodeId): Machine
     log: (line) => request.log(id, line),
     logSource: {
       scratch: entry.logFolderOf(id),
-      copy: async (path, folder) => cp(behindLink(join(directory, path)), join(folder, path), WITHOUT_LINKS),
+      copy: async (path, folder) => cp(behindLink(join(directory, path)), join(folder, path), FILES_AND_FOLDERS),
     },
     onCrash: (crash) => crashes.push(crash),
     processControl: processes,
     async damageFile(damage, seed, pattern) {
       const { program } = request;
       const logs = program.kind === 'service' ? (program.logs ?? []) : [];
-      const except = [...services.writtenFiles, ...logs.map((path) => behindLink(join(directory, path)))];
+      const read = logs.map((path) => relative(realpathSync.native(directory), behindLink(join(directory, path))));
+      const except = [...services.writtenFiles, ...read.map((path) => join(directory, path))];
       const what = await damageFile({ directory, except, pattern }, damage, randomOf(seed).fork(id));
       // Otherwise a power failure would repair the file.
       await disk?.syncAll();

@@ -31,6 +31,9 @@ const POLL_MS = 1_000;
 /** Large logs are copied less often, so that this takes at most a twentieth of the time. */
 const PAUSE_FACTOR = 20;
 const CHUNK_BYTES = 2 ** 16;
+const LOST = 'lost-lines-';
+
+export const pathBeforeLoss = (path: string): string => path.replace(new RegExp(`^${LOST}\\d+/`), '');
 
 export class LogCopies {
   readonly #options: Options;
@@ -91,7 +94,7 @@ export class LogCopies {
   }
 
   async #setAsideWhatLacksIn(next: string): Promise<void> {
-    const [names, aside] = [filesIn(next), join(this.#lost, `lost-lines-${this.#losses + 1}`)];
+    const [names, aside] = [filesIn(next), join(this.#lost, `${LOST}${this.#losses + 1}`)];
     for (const name of filesIn(this.#latest)) {
       const file = join(this.#latest, name);
       const { size } = await stat(file);

@@ -19,7 +19,9 @@ import type { Json } from '../../core/json.ts';
 import { hasSecrets, hideReversibly, hideSecrets } from '../../core/secrets.ts';
 import { printable } from '../../core/wording.ts';
 import type { Cluster, LoggedError } from '../../environments/environment.ts';
+import { pathBeforeSetAside } from '../../environments/launch/earlier-logs.ts';
 import { errorIn, reasonIn } from '../../environments/launch/failure-reason.ts';
+import { pathBeforeLoss } from '../../environments/real/log-copies.ts';
 import { ofHarness } from '../verdict/checklist.ts';
 import type { Notes, Watcher } from './watcher.ts';
 
@@ -190,13 +192,12 @@ export class NodeLogs implements Watcher {
     }
   }
 
-  /** The copy of an entry can be in a further folder, such as that of lost lines. */
   #entriesWithoutFiles(nodes: readonly NodeId[]): readonly string[] {
     if (this.#entries.length === 0) return [];
-    const copies = this.#files(nodes).map(({ node, path }) =>
-      join('/', relative(join(this.#folder ?? '', node), path), '/'),
+    const written = this.#files(nodes).map(({ node, path }) =>
+      join('/', pathBeforeLoss(pathBeforeSetAside(relative(join(this.#folder ?? '', node), path))), '/'),
     );
-    return this.#entries.filter((entry) => !copies.some((copy) => copy.includes(join('/', entry, '/'))));
+    return this.#entries.filter((entry) => !written.some((path) => path.startsWith(join('/', entry, '/'))));
   }
 
   #files(nodes: readonly NodeId[]): readonly { readonly node: NodeId; readonly path: string }[] {

@@ -7,7 +7,7 @@ import { StartFailure } from '../../../core/errors.ts';
 import type { Random } from '../../../core/random.ts';
 import type { Gate } from '../../gate/gate.ts';
 import type { ServerStep } from '../../launch/server-command.ts';
-import { behindLink, WITHOUT_LINKS } from '../../log-path.ts';
+import { behindLink, FILES_AND_FOLDERS } from '../../log-path.ts';
 import type { HostEnvironment, SystemEvent } from '../os/process-host.ts';
 import { type NodeFiles, RealDirectory, type SavedDirectory, templateOf, userFor } from './folders.ts';
 import { Keeper } from './keeper.ts';
@@ -181,7 +181,7 @@ export class RunServers {
   copyLogs(paths: readonly string[], folder: string): void {
     for (const { node, directory } of this.#homes.values()) {
       for (const path of paths.filter((one) => existsSync(join(directory.path, one)))) {
-        cpSync(behindLink(join(directory.path, path)), join(folder, node, path), WITHOUT_LINKS);
+        cpSync(behindLink(join(directory.path, path)), join(folder, node, path), FILES_AND_FOLDERS);
       }
     }
   }
