@@ -4,7 +4,7 @@
  */
 
 import { mkdirSync, writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { dirname, join, posix } from 'node:path';
 import type { OutsideCall } from '../../../../histories/outside-calls.ts';
 import { offered, type SimulatedAccess } from '../../../../nemesis/faults.ts';
 import type { ClusterView } from '../../../../nemesis/nemesis.ts';
@@ -479,7 +479,7 @@ export class ServiceCluster extends SimCluster {
     for (const node of program.logs === undefined ? [] : nodes) {
       const image = this.#migrated?.files.get(node) ?? this.#systems.filesOf(node)?.image() ?? [];
       for (const path of program.logs ?? []) {
-        for (const [file, content] of filesBelow(image, `${DIRECTORY}/${path}`)) {
+        for (const [file, content] of filesBelow(image, posix.join(DIRECTORY, path))) {
           const copy = join(logFolder, node, file.slice(DIRECTORY.length));
           mkdirSync(dirname(copy), { recursive: true });
           writeFileSync(copy, content);

@@ -6,7 +6,7 @@ export default defineTarget({
   nodes: [1, 1],
   ports: 8080,
   local: { command: 'node {{folder}}/main.mjs' },
-  logs: ['seen.json'],
+  logs: ['./seen.json'],
   operations: {
     read: { request: 'GET /kv/{{key}}', absent: 404 },
     write: { request: 'PUT /kv/{{key}}', body: '{{value}}' },
