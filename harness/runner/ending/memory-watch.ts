@@ -6,13 +6,19 @@ import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 
 const MEBIBYTE = 2 ** 20;
-/** The part of the heap's limit that is reserved for new objects. */
+/** The part of the heap's limit that is reserved for new objects in Node.js 20. Later versions reserve more. */
 const YOUNG_BYTES = 48 * MEBIBYTE;
 /** The share of the free heap that a run may fill. The checkers need the rest. */
 const SHARE = 0.4;
 
+const LIMIT_OPTION = /--max[-_]old[-_]space[-_]size=(\d+)/g;
+
+/** V8 reports only the sum for old and new objects, so the option is more exact. Its last value counts. */
 const limitBytes = (): number => {
   const limit = getHeapStatistics().heap_size_limit;
+  const options = [process.env.NODE_OPTIONS, ...process.execArgv].join(' ');
+  const given = Number([...options.matchAll(LIMIT_OPTION)].at(-1)?.[1]) * MEBIBYTE;
+  if (given > 0 && given < limit) return given;
   return Math.max(limit - YOUNG_BYTES, limit / 4);
 };
 
