@@ -1,14 +1,16 @@
-import { execFileSync } from 'node:child_process';
+import { once } from 'node:events';
 import {
   cpSync,
   mkdirSync,
   mkdtempSync,
+  readdirSync,
   readFileSync,
   realpathSync,
   rmSync,
   symlinkSync,
   writeFileSync,
 } from 'node:fs';
+import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
@@ -24,17 +26,20 @@ test('follows a link, unless it leads to the output of the process that reads it
 });
 
 test.each([[['logs/current', 'logs']], [['logs', 'logs/current']]])(
-  'the entries %j may overlap, and have a pipe',
-  (entries) => {
+  'the entries %j may overlap, and have a socket',
+  async (entries) => {
     const root = mkdtempSync(join(tmpdir(), 'log-path-'));
     onTestFinished(() => rmSync(root, { recursive: true }));
     mkdirSync(join(root, 'logs'));
     for (const name of ['a', 'z']) writeFileSync(join(root, 'logs', name), name);
     symlinkSync('a', join(root, 'logs/current'));
-    execFileSync('mkfifo', [join(root, 'logs/pipe')]);
+    const server = createServer().listen(join(root, 'logs/socket'));
+    onTestFinished(() => server[Symbol.asyncDispose]());
+    await once(server, 'listening');
     for (const entry of entries) cpSync(behindLink(join(root, entry)), join(root, 'copy', entry), FILES_AND_FOLDERS);
     const copied = ['a', 'current', 'z'].map((name) => readFileSync(join(root, 'copy/logs', name), 'utf8'));
     expect(copied).toEqual(['a', 'a', 'z']);
+    expect(readdirSync(join(root, 'copy/logs')).sort()).toEqual(['a', 'current', 'z']);
   },
 );
 
