@@ -12,17 +12,28 @@ import {
 } from 'node:fs';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { join, relative } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { behindLink, FILES_AND_FOLDERS } from './log-path.ts';
 
 test('follows a link, unless it leads to the output of the process that reads it', () => {
   const root = realpathSync(mkdtempSync(join(tmpdir(), 'log-path-')));
   onTestFinished(() => rmSync(root, { recursive: true }));
-  const links = { folder: '.', output: '/dev/stdout', descriptor: '/proc/self/fd/2', chain: 'output', loop: 'loop' };
+  const links = {
+    folder: '.',
+    output: '/dev/stdout',
+    descriptor: '/proc/self/fd/2',
+    relative: relative(root, '/proc/self/fd/2'),
+    own: '/proc/self/cwd/package.json',
+    chain: 'output',
+    loop: 'loop',
+  };
   for (const [name, target] of Object.entries(links)) symlinkSync(target, join(root, name));
   const found = Object.keys(links).map((name) => behindLink(join(root, name)));
-  expect(found).toEqual([root, ...['output', 'descriptor', 'chain', 'loop'].map((name) => join(root, name))]);
+  expect(found).toEqual([
+    root,
+    ...['output', 'descriptor', 'relative', 'own', 'chain', 'loop'].map((name) => join(root, name)),
+  ]);
 });
 
 test.each([[['logs/current', 'logs']], [['logs', 'logs/current']]])(

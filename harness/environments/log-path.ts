@@ -1,13 +1,14 @@
 /** Decides what an entry of `logs` stands for on this machine. */
 import { existsSync, lstatSync, readlinkSync, realpathSync } from 'node:fs';
-import { dirname, isAbsolute } from 'node:path';
+import { basename, dirname, isAbsolute, join } from 'node:path';
 
 /** `/dev/stdout` would be the output of the harness, and not that of the node. */
 const OF_THE_READER = /^\/(?:dev\/(?:std|fd\/|null|tty)|proc\/)/;
 
 /** The path must exist, so that its links end. They are joined as text, because `x/..` is not `.` if `x` is a link. */
 function leadsToReader(path: string): boolean {
-  if (OF_THE_READER.test(path)) return true;
+  const inRealFolder = join(realpathSync.native(dirname(path)), basename(path));
+  if (OF_THE_READER.test(path) || OF_THE_READER.test(inRealFolder)) return true;
   if (!lstatSync(path).isSymbolicLink()) return false;
   const target = readlinkSync(path);
   return leadsToReader(isAbsolute(target) ? target : `${dirname(path)}/${target}`);
