@@ -1,6 +1,7 @@
 /** With a heap that is too small, `check` and `test` answer unknown in one sentence, where Node.js would abort. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
 import { gzipSync } from 'node:zlib';
 import { execa } from 'execa';
 import { beforeAll, expect, test } from 'vitest';
@@ -67,3 +68,13 @@ test('a run ends in time, and its history can be checked', ONLY_IN_FULL_RUN, asy
   expect(checkers.linearizable.valid).toBe(true);
   expect((await sandbox.run('check latest')).code).toBe(2);
 });
+
+test.each(['--max-semi-space-size=8', '--max-semi-space-size=100'])(
+  'the advice has the given limit with %s',
+  async (flag) => {
+    const watch = pathToFileURL(join(root, 'dist/harness/runner/ending/memory-watch.js'));
+    const program = 'import(process.argv[1]).then((watch) => console.log(watch.moreMemoryAdvice()))';
+    const { stdout } = await execa('node', ['--max-old-space-size=96', flag, '-e', program, watch.href]);
+    expect(`${stdout}.`).toBe(ADVICE);
+  },
+);

@@ -8,17 +8,25 @@ import { runInNewContext } from 'node:vm';
 const MEBIBYTE = 2 ** 20;
 /** The part of the heap's limit that is reserved for new objects in Node.js 20. Later versions reserve more. */
 const YOUNG_BYTES = 48 * MEBIBYTE;
+/** No version reserves more, unless `--max-semi-space-size` sets the size of each of the three parts. */
+const MAX_YOUNG_BYTES = 256 * MEBIBYTE;
 /** The share of the free heap that a run may fill. The checkers need the rest. */
 const SHARE = 0.4;
 
-const LIMIT_OPTION = /--max[-_]old[-_]space[-_]size=(\d+)/g;
+/** The last value of `--max-old-space-size` or `--max-semi-space-size`, or 0. */
+function optionBytes(space: 'old' | 'semi'): number {
+  const options = [process.env.NODE_OPTIONS, ...process.execArgv].join(' ');
+  const values = options.matchAll(new RegExp(`--max[-_]${space}[-_]space[-_]size=(\\d+)`, 'g'));
+  return Number([...values].at(-1)?.[1] ?? 0) * MEBIBYTE;
+}
 
-/** V8 reports only the sum for old and new objects, so the option is more exact. Its last value counts. */
+/** V8 reports only the sum for old and new objects, so the option is more exact. One that does not fit that sum is not in force. */
 const limitBytes = (): number => {
   const limit = getHeapStatistics().heap_size_limit;
-  const options = [process.env.NODE_OPTIONS, ...process.execArgv].join(' ');
-  const given = Number([...options.matchAll(LIMIT_OPTION)].at(-1)?.[1]) * MEBIBYTE;
-  if (given > 0 && given < limit) return given;
+  const given = optionBytes('old');
+  // V8 rounds the size of these parts up to a power of two.
+  const mostYoung = Math.max(MAX_YOUNG_BYTES, 3 * 2 * optionBytes('semi'));
+  if (given > 0 && given < limit && limit - given <= mostYoung) return given;
   return Math.max(limit - YOUNG_BYTES, limit / 4);
 };
 
