@@ -19,7 +19,6 @@ const TARGET = {
   name: 'registers',
   nodes: 1,
   ports: 8080,
-  logs: ['sdk.jsonl'],
   operations: {
     read: { request: 'GET /{{key}}', absent: 404, value: 'body.value' },
     write: { request: 'PUT /{{key}}', body: { value: '{{value}}' } },
@@ -60,6 +59,7 @@ interface Design {
   /** Without a script of the shell, the system is `SERVER`. */
   readonly script?: string;
   readonly fate?: 'kept' | 'deleted';
+  readonly logs?: readonly string[];
   readonly worksWithout?: readonly string[];
   /** What the faulty twin gives. */
   readonly says?: RegExp;
@@ -90,6 +90,7 @@ const DESIGNS: readonly Design[] = [
   },
   { name: 'log of Node.js, kept', flags: `--env sim ${KILL}`, fate: 'kept' },
   { name: 'log of Node.js, deleted', flags: '--env sim --nemesis none', fate: 'deleted' },
+  { name: 'log of Node.js, two dots', flags: '--env sim --nemesis none', fate: 'kept', logs: ['old/../sdk.jsonl'] },
   { name: 'log of Node.js, power failure', flags: '--env sim --nemesis disk:lose-unsynced@0.5', fate: 'kept' },
   { name: 'log of real processes, kept', flags: `--env local --fabric proxy ${KILL}`, fate: 'kept' },
   {
@@ -118,10 +119,11 @@ const DESIGNS: readonly Design[] = [
 
 export const HIDDEN_FAILURES: readonly HiddenFailure[] = DESIGNS.flatMap((design) =>
   [true, false].map((isFaulty) => {
-    const { name, flags, script, fate = 'emptied', worksWithout, code = 1, says } = design;
+    const { name, flags, script, fate = 'emptied', logs = ['sdk.jsonl'], worksWithout, code = 1, says } = design;
     const lines = `${assertion('always', 'the books balance', !isFaulty)}\n${assertion('sometimes', 'it rains', false)}\n`;
     const target = {
       ...TARGET,
+      logs,
       worksWithout,
       local: { command: script === undefined ? 'node {{folder}}/server.mjs {{folder}}/lines' : ['sh', '-c', script] },
       environment: { HOST: '{{host}}', PORT: '{{port}}', DATA: '{{directory}}', FATE: fate, FAULTY: String(isFaulty) },

@@ -26,7 +26,7 @@ test.each<[string, (FileChange | 'power')[], string[]]>([
   ['another file', [write(0, 'a\n', OTHER)], []],
 ])('%s', (_, changes, expected) => {
   const lines: string[] = [];
-  const logs = new LogFiles(['/./log'], (line) => lines.push(line));
+  const logs = new LogFiles(['/log'], (line) => lines.push(line));
   const files = new HostFiles('/', undefined, logs);
   files.write('/log', '');
   files.write('/other', '');

@@ -14,7 +14,7 @@ export class LogFiles {
 
   /** `paths` are those of files and directories, from the root on. */
   constructor(paths: readonly string[], onLine: (line: string) => void) {
-    this.#paths = paths.map((path) => path.split('/').filter((name) => name !== '' && name !== '.'));
+    this.#paths = paths.map((path) => path.split('/').filter((name) => name !== ''));
     this.#onLine = onLine;
   }
 

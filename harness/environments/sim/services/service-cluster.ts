@@ -4,7 +4,7 @@
  */
 
 import { mkdirSync, writeFileSync } from 'node:fs';
-import { dirname, join, posix } from 'node:path';
+import { dirname, join } from 'node:path';
 import type { OutsideCall } from '../../../../histories/outside-calls.ts';
 import { offered, type SimulatedAccess } from '../../../../nemesis/faults.ts';
 import type { ClusterView } from '../../../../nemesis/nemesis.ts';
@@ -43,7 +43,7 @@ import { FirstStarts } from './first-starts.ts';
 import { HostSystems } from './host-systems.ts';
 import { type Migrated, migratedFor } from './migrations.ts';
 import { serveStandIns } from './outside-hosts.ts';
-import { commandsOn, DIRECTORY, isServiceNode, SimulatedService } from './service.ts';
+import { commandsOn, DIRECTORY, isServiceNode, logPathsOf, SimulatedService } from './service.ts';
 import { NodeRecords, ServiceNodes } from './service-nodes.ts';
 
 const POLL_MS = { ready: 20, status: 500 };
@@ -155,10 +155,11 @@ export class ServiceCluster extends SimCluster {
     const [program, { nodes }] = [serviceIn(request), request];
     const undecided = [...(migrated?.undecided ?? [])];
     const unknownHosts = new Set(migrated?.unknownHosts);
+    const logPaths = logPathsOf(program);
     const systems = new HostSystems(
       [...nodes, ...Object.keys(program.outside ?? {})],
       request.diskRules ?? { killLosesWrites: request.killLosesWrites },
-      program.logs && request.onFileLine && { paths: program.logs, onLine: request.onFileLine },
+      logPaths && request.onFileLine && { paths: logPaths, onLine: request.onFileLine },
       binaries && program.checksOverHttp ? new SegmentPool() : undefined,
     );
     const threads = new RunThreads(request.onThreadReuse, request.abandon, realFiles);
@@ -245,7 +246,7 @@ export class ServiceCluster extends SimCluster {
     this.#standIns = this.#openStandIns();
     systems.addresses.add(OBSERVER);
     const { clock, hosts } = this;
-    const logs = program.kind === 'service' ? program.logs : undefined;
+    const logs = program.kind === 'service' ? logPathsOf(program) : undefined;
     const own = { clock, hosts, logs, systems, service, clients: () => this.#clientThread, checks: () => this.#checks };
     const serviceNodes = binaries && records && new ServiceNodes({ ...own, binaries, records });
     const observer = { nodes, addresses: systems.addresses, host: systems.of(this.addObserver(OBSERVER)) };
@@ -475,11 +476,13 @@ export class ServiceCluster extends SimCluster {
     const { program, logFolder, nodes, abandon } = this.#request;
     this.#systems.flushLogs();
     if (program.kind !== 'service' || logFolder === undefined || abandon?.aborted === true) return;
-    this.#servers.copyLogs(program.logs ?? [], logFolder);
-    for (const node of program.logs === undefined ? [] : nodes) {
+    const paths = logPathsOf(program);
+    if (paths === undefined) return;
+    this.#servers.copyLogs(paths, logFolder);
+    for (const node of nodes) {
       const image = this.#migrated?.files.get(node) ?? this.#systems.filesOf(node)?.image() ?? [];
-      for (const path of program.logs ?? []) {
-        for (const [file, content] of filesBelow(image, posix.join(DIRECTORY, path))) {
+      for (const path of paths) {
+        for (const [file, content] of filesBelow(image, `${DIRECTORY}/${path}`)) {
           const copy = join(logFolder, node, file.slice(DIRECTORY.length));
           mkdirSync(dirname(copy), { recursive: true });
           writeFileSync(copy, content);

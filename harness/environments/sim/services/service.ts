@@ -3,6 +3,7 @@
  * disk. The clients, and the requests of the harness for readiness and status, have a thread of their own.
  */
 
+import { posix } from 'node:path';
 import type { NodeId } from '../../../../targets/runtime.ts';
 import type { NodeStatus, RunningNode, Service, ServiceContext, ServiceProcess } from '../../../../targets/target.ts';
 import { StartFailure } from '../../../core/errors.ts';
@@ -24,6 +25,10 @@ import { Installation } from './installation.ts';
 
 /** The working directory of every node. Each node has its own, because each has its own disk. */
 export const DIRECTORY = '/data';
+
+/** The entries of `logs` as the simulated disk names them: `./app.log` is `app.log`, and `logs/` is `logs`. */
+export const logPathsOf = ({ logs }: Pick<Service, 'logs'>): readonly string[] | undefined =>
+  logs?.map((entry) => posix.relative(DIRECTORY, posix.join(DIRECTORY, entry)));
 
 export interface ServiceOptions {
   readonly service: Service;

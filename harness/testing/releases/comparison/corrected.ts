@@ -107,6 +107,11 @@ export const CORRECTED: readonly Correction[] = [
     ),
   },
   {
+    because: 'The release did not read a simulated log whose entry has two dots.',
+    differences: ['exit 0 -> 1'],
+    rows: ['new hidden: log of Node.js, two dots, faulty'],
+  },
+  {
     because: 'The release let a call that a server did without from its start excuse a lost write.',
     differences: [
       'exit 2 -> 1',
