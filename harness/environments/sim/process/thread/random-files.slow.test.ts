@@ -58,6 +58,11 @@ const steps = fc.array(fc.tuple(one<Form[]>('sync', 'callback', 'promise'), call
 const [a, b, first] = [{ path: 'a' }, { path: 'b' }, { slot: 0 }];
 const examples = [
   [['rm', { path: 'd/a' }, { force: true }]],
+  [['rm', { path: 'n'.repeat(256) }, { recursive: true, force: true }]],
+  [
+    ['writeFile', { path: 'd' }, 'x'],
+    ['rm', { path: 'd/a' }, { recursive: true, force: true }],
+  ],
   [
     ['open', a, 'a+'],
     ['write', first, 'x', 9],
@@ -74,6 +79,9 @@ const examples = [
 ];
 
 async function perform(files: Files, form: Form, name: string, values: unknown[]): Promise<unknown> {
+  // In Node.js 26, a forced rmSync ignores ENOTDIR and has no code for ENAMETOOLONG. The simulated one fails as rm does.
+  if (files === real && name === 'rm' && form === 'sync' && Object(values[1]).force)
+    return perform(files, 'promise', name, values);
   if (form === 'sync') return (Reflect.get(files, `${name}Sync`) as AnyFunction)(...values);
   if (form === 'promise' && name !== 'open' && typeof values[0] !== 'number')
     return (Reflect.get(files.promises, name) as AnyFunction)(...values);
