@@ -90,6 +90,33 @@ describe.skipIf(reason !== undefined)(`in containers${reason === undefined ? '' 
     expect(readFileSync(join(result.run, 'history.jsonl'), 'utf8')).toContain('"result":"version 1');
   });
 
+  test('reads the file or folder behind an entry of logs that is a link', ONLY_IN_FULL_RUN, async () => {
+    const script = `cd {{directory}}; mkdir real; echo one is corrupt >real/a; ln real/a real/b; echo two >/tmp/c
+      ln -s real folder; ln -s /tmp/c file; ln -s /dev/stdout output; exec node /app/server.mjs`;
+    const target = {
+      name: 'links',
+      nodes: 1,
+      ports: 8080,
+      docker: { image: IMAGE, entrypoint: ['sh', '-c', script] },
+      environment: { LISTEN: '{{address}}' },
+      logs: ['folder', 'file', 'output'],
+      forbiddenLogs: ['is corrupt'],
+      operations: {
+        read: { request: 'GET /kv/{{key}}', absent: 404 },
+        write: { request: 'PUT /kv/{{key}}', body: '{{value}}' },
+      },
+    };
+    sandbox.write('links.json', JSON.stringify(target));
+    const { result } = await sandbox.json(
+      'test --target ./links.json --env docker --seed 1 --time-limit 2 --no-shrink',
+    );
+    expect(result.checkers.logs?.valid).toBe(false);
+    const stored = ['folder/a', 'folder/b', 'file'].map((name) =>
+      readFileSync(join(result.run, 'nodes/n1', name), 'utf8'),
+    );
+    expect(stored).toEqual(['one is corrupt\n', 'one is corrupt\n', 'two\n']);
+  });
+
   test("runs a user's program in the image of the harness", ONLY_IN_FULL_RUN, async () => {
     cpSync(join(root, 'examples', 'counter'), sandbox.path('counter'), { recursive: true });
     const { code } = await sandbox.run('test --target ./counter/target.ts --env docker --nodes 1 --time-limit 2');

@@ -3,7 +3,7 @@ import { existsSync, lstatSync, readlinkSync, realpathSync } from 'node:fs';
 import { basename, dirname, isAbsolute, join } from 'node:path';
 
 /** `/dev/stdout` would be the output of the harness, and not that of the node. */
-const OF_THE_READER = /^\/(?:dev\/(?:std|fd\/|null|tty)|proc\/)/;
+export const OF_THE_READER = /^\/(?:dev\/(?:std|fd\/|null|tty)|proc\/)/;
 
 /** The path must exist, so that its links end. They are joined as text, because `x/..` is not `.` if `x` is a link. */
 function leadsToReader(path: string): boolean {

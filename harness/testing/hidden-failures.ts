@@ -38,6 +38,7 @@ const [isFirst, sdk] = [!fs.existsSync(DATA + '/log'), DATA + '/sdk.jsonl'];
 const file = fs.openSync(DATA + '/log', 'a');
 fs.fsyncSync(fs.openSync(DATA, 'r'));
 const values = new Map(fs.readFileSync(DATA + '/log', 'utf8').split(';').map((entry) => entry.split(' ')));
+if (FATE === 'linked' && isFirst) fs.symlinkSync('behind.jsonl', sdk);
 fs.writeFileSync(sdk, '', { flag: FATE === 'kept' ? 'a' : 'w' });
 let requests = 0;
 http.createServer(async (request, response) => {
@@ -58,7 +59,7 @@ interface Design {
   readonly flags: string;
   /** Without a script of the shell, the system is `SERVER`. */
   readonly script?: string;
-  readonly fate?: 'kept' | 'deleted';
+  readonly fate?: 'kept' | 'deleted' | 'linked';
   readonly logs?: readonly string[];
   readonly worksWithout?: readonly string[];
   /** What the faulty twin gives. */
@@ -91,6 +92,12 @@ const DESIGNS: readonly Design[] = [
   { name: 'log of Node.js, kept', flags: `--env sim ${KILL}`, fate: 'kept' },
   { name: 'log of Node.js, deleted', flags: '--env sim --nemesis none', fate: 'deleted' },
   { name: 'log of Node.js, two dots', flags: '--env sim --nemesis none', fate: 'kept', logs: ['old/../sdk.jsonl'] },
+  { name: 'log of Node.js, linked', flags: '--env sim --nemesis none', fate: 'linked' },
+  {
+    name: 'log of a binary, linked',
+    flags: '--env sim --nemesis none',
+    script: `ln -s $DATA/behind.jsonl sdk.jsonl; cat {{folder}}/lines >>sdk.jsonl; ${SERVE}`,
+  },
   { name: 'log of Node.js, power failure', flags: '--env sim --nemesis disk:lose-unsynced@0.5', fate: 'kept' },
   { name: 'log of real processes, kept', flags: `--env local --fabric proxy ${KILL}`, fate: 'kept' },
   {

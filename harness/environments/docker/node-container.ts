@@ -4,6 +4,7 @@
  * interfaces as local processes.
  */
 
+import type { IncomingMessage } from 'node:http';
 import { constants } from 'node:os';
 import { PassThrough } from 'node:stream';
 import { text } from 'node:stream/consumers';
@@ -68,6 +69,16 @@ export class NodeContainer {
   /** A folder or file of the container as a tar stream. The container need not run. */
   archive(path: string): Promise<NodeJS.ReadableStream> {
     return this.#options.docker.getContainer(this.#id ?? '').getArchive({ path });
+  }
+
+  /** The path behind all links, if this one is a link. `archive` says best why there is no such file. */
+  async linkTargetOf(path: string): Promise<string | undefined> {
+    const container = this.#options.docker.getContainer(this.#id ?? '');
+    const answer: IncomingMessage | undefined = await container.infoArchive({ path }).catch(() => undefined);
+    const encoded = answer?.resume().headers['x-docker-container-path-stat'];
+    if (typeof encoded !== 'string') return undefined;
+    const stat: { readonly linkTarget?: string } = JSON.parse(Buffer.from(encoded, 'base64').toString());
+    return stat.linkTarget || undefined;
   }
 
   async #begin(child: ContainerChild, { environment }: ChildSetup, input: string): Promise<void> {

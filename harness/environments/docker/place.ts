@@ -1,10 +1,12 @@
 /** Starts the processes of nodes in containers, and sets their clocks. */
-import { dirname, join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
+import type { Headers } from 'tar-fs';
 import type { NodeId } from '../../../targets/runtime.ts';
 import type { ServiceContainer, ServiceProcess } from '../../../targets/target.ts';
 import type { ProgramOrigin } from '../environment.ts';
 import type { NodeDisk } from '../local/disk/node-disk.ts';
+import { OF_THE_READER } from '../log-path.ts';
 import { userFileClosure } from '../real/closure.ts';
 import type { RunEntry } from '../real/leftovers.ts';
 import type { LogSource } from '../real/log-copies.ts';
@@ -38,14 +40,31 @@ export interface ContainerDeployment {
 }
 
 /** The container may have ended. */
+/** Gives the file or folder at the top of an archive another name. */
+function renamedTo(name: string): (header: Headers) => Headers {
+  const rename = (path: string): string => path.replace(/^[^/]+/, () => name);
+  return (header) => {
+    const { linkname } = header as { readonly linkname?: string };
+    return {
+      ...header,
+      name: rename(header.name),
+      ...(header.type === 'link' && linkname && { linkname: rename(linkname) }),
+    };
+  };
+}
+
 const logSourceOf = ({ base, entry, logContainers }: ContainerDeployment, id: NodeId): LogSource => ({
   scratch: entry.logFolderOf(id),
   isReachable: () => logContainers.has(id),
   async copy(path, folder) {
     const { extract } = await import('tar-fs');
     try {
-      const archive = await logContainers.get(id)?.archive(`${base.directory(id)}/${path}`);
-      if (archive !== undefined) await pipeline(archive, extract(join(folder, dirname(path))));
+      const [container, named] = [logContainers.get(id), `${base.directory(id)}/${path}`];
+      if (container === undefined) return;
+      const linked = await container.linkTargetOf(named);
+      if (linked !== undefined && OF_THE_READER.test(linked)) return;
+      const options = linked === undefined ? {} : { map: renamedTo(basename(path)) };
+      await pipeline(await container.archive(linked ?? named), extract(join(folder, dirname(path)), options));
     } catch (error) {
       throw new Error(engineErrorText(error));
     }

@@ -1,5 +1,20 @@
 /** Reads the image of the files of a host. */
 import type { FileEntry, FileImage } from './file-changes.ts';
+import { resolveIn, type Tree } from './real-path.ts';
+
+/** The path behind all links. Undefined if it leads to no file. */
+export function realPathIn<Content>(image: readonly FileEntry<Content>[], path: string): string | undefined {
+  const inodes = new Map(image.map((entry) => [entry.inode, entry]));
+  const tree: Tree<FileEntry<Content> | undefined> = {
+    root: image[0],
+    childOf(directory, name) {
+      const child = directory?.type === 'directory' ? directory.entries.find(([entry]) => entry === name) : undefined;
+      return child && inodes.get(child[1]);
+    },
+    targetOf: (file) => (file?.type === 'symlink' ? file.target : undefined),
+  };
+  return resolveIn(tree, path)?.path;
+}
 
 /** The file at this path, or all files in the directory at this path. */
 export function filesBelow(image: FileImage, path: string): readonly (readonly [path: string, content: Uint8Array])[] {

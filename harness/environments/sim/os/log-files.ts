@@ -1,28 +1,36 @@
 /** Turns the writes to the log files of a host into lines, so that no later fate of a file takes a line back. */
 import type { SparseBuffer } from '../sparse-buffer.ts';
 import type { DataChange, FileData } from './file-data.ts';
+import { resolveIn, type Tree } from './real-path.ts';
 
 interface File {
+  readonly type: string;
+  readonly target: string;
   readonly data: FileData;
   readonly names: { readonly current: ReadonlyMap<string, File> };
 }
 
 export class LogFiles {
-  readonly #paths: readonly (readonly string[])[];
+  readonly #paths: readonly string[];
   readonly #onLine: (line: string) => void;
   readonly #followed = new Map<File, Lines>();
 
-  /** `paths` are those of files and directories, from the root on. */
+  /** `paths` are those of files and directories, from the root on. They may lead through links. */
   constructor(paths: readonly string[], onLine: (line: string) => void) {
-    this.#paths = paths.map((path) => path.split('/').filter((name) => name !== ''));
+    this.#paths = paths;
     this.#onLine = onLine;
   }
 
   /** Reads the files that have come to one of the paths. They stay log files if they are renamed or deleted. */
   findIn(root: File): void {
+    const tree: Tree<File> = {
+      root,
+      childOf: (directory, name) => directory.names.current.get(name),
+      targetOf: ({ type, target }) => (type === 'symlink' ? target : undefined),
+    };
     for (const path of this.#paths) {
-      const file = path.reduce<File | undefined>((directory, name) => directory?.names.current.get(name), root);
-      if (file !== undefined) this.#follow(file);
+      const found = resolveIn(tree, path);
+      if (found !== undefined) this.#follow(found.file);
     }
   }
 

@@ -1,8 +1,9 @@
 /** Damages a file of a simulated node, which must be down. damage.ts chooses the file and the place. */
+import { posix } from 'node:path';
 import type { FileDamage } from '../../../../nemesis/faults.ts';
 import type { Random } from '../../../core/random.ts';
 import { drawDamage, drawFiles, type FileChoice } from '../../damage.ts';
-import { entriesBelow } from '../os/file-image.ts';
+import { entriesBelow, realPathIn } from '../os/file-image.ts';
 import type { HostFiles } from '../os/file-system.ts';
 import { DIRECTORY } from './service.ts';
 
@@ -13,14 +14,18 @@ export function damageFile(
   damage: FileDamage,
   random: Random,
 ): string | undefined {
-  const all = entriesBelow(files.sparseImage(), DIRECTORY).map(([path, { inode, content, modifiedMs = 0 }]) => ({
+  const image = files.sparseImage();
+  const all = entriesBelow(image, DIRECTORY).map(([path, { inode, content, modifiedMs = 0 }]) => ({
     path: path.slice(DIRECTORY.length + 1),
     size: content.length,
     modifiedMs,
     inode,
     content,
   }));
-  for (const { path, inode, content } of drawFiles(all, choice, random)) {
+  const except = choice.except
+    .flatMap((path) => realPathIn(image, `${DIRECTORY}/${path}`) ?? [])
+    .map((real) => posix.relative(DIRECTORY, real));
+  for (const { path, inode, content } of drawFiles(all, { ...choice, except }, random)) {
     const change = drawDamage(content.copy(), damage, random);
     if (change === undefined) continue;
     const { position, bytes, description } = change;

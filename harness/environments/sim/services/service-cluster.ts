@@ -30,7 +30,7 @@ import { StandIns } from '../../outside/stand-ins.ts';
 import type { RunBinaries } from '../binaries/run-binaries.ts';
 import { OBSERVER, SimCluster } from '../cluster.ts';
 import { isLoopback } from '../os/bindings.ts';
-import { filesBelow } from '../os/file-image.ts';
+import { filesBelow, realPathIn } from '../os/file-image.ts';
 import { SegmentPool } from '../os/tcp.ts';
 import type { RealFiles } from '../process/real-files.ts';
 import { RefusedAddons } from '../process/refused-addons.ts';
@@ -482,11 +482,14 @@ export class ServiceCluster extends SimCluster {
     for (const node of nodes) {
       const image = this.#migrated?.files.get(node) ?? this.#systems.filesOf(node)?.image() ?? [];
       for (const path of paths) {
-        for (const [file, content] of filesBelow(image, `${DIRECTORY}/${path}`)) {
-          const copy = join(logFolder, node, file.slice(DIRECTORY.length));
+        const real = realPathIn(image, `${DIRECTORY}/${path}`);
+        if (real === undefined) continue;
+        for (const [file, content] of filesBelow(image, real)) {
+          const name = join(node, path, file.slice(real.length));
+          const copy = join(logFolder, name);
           mkdirSync(dirname(copy), { recursive: true });
           writeFileSync(copy, content);
-          this.#simulatedLogs.add(join(node, file.slice(DIRECTORY.length)));
+          this.#simulatedLogs.add(name);
         }
       }
     }

@@ -7,8 +7,11 @@ test.each([
   ['logs/', 'logs'],
   ['old/../logs//a', 'logs/a'],
   ['../data/app.log', 'app.log'],
-  ['../log', '../log'],
   ['.', ''],
 ])('the entry %s of logs is the path "%s"', (entry, path) => {
   expect(logPathsOf({ logs: [entry] })).toEqual([path]);
+});
+
+test('an entry outside of the directory has no path', () => {
+  expect(logPathsOf({ logs: ['../log', '..', '..log'] })).toEqual(['..log']);
 });

@@ -26,9 +26,11 @@ import { Installation } from './installation.ts';
 /** The working directory of every node. Each node has its own, because each has its own disk. */
 export const DIRECTORY = '/data';
 
-/** The entries of `logs` as the simulated disk names them: `./app.log` is `app.log`, and `logs/` is `logs`. */
+/** The entries of `logs` as the simulated disk names them: `./app.log` is `app.log`, and `logs/` is `logs`. Those outside of the directory are left out. */
 export const logPathsOf = ({ logs }: Pick<Service, 'logs'>): readonly string[] | undefined =>
-  logs?.map((entry) => posix.relative(DIRECTORY, posix.join(DIRECTORY, entry)));
+  logs
+    ?.map((entry) => posix.relative(DIRECTORY, posix.join(DIRECTORY, entry)))
+    .filter((path) => !/^\.\.(?:\/|$)/.test(path));
 
 export interface ServiceOptions {
   readonly service: Service;

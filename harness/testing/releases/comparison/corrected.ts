@@ -107,9 +107,11 @@ export const CORRECTED: readonly Correction[] = [
     ),
   },
   {
-    because: 'The release did not read a simulated log whose entry has two dots.',
+    because: 'The release did not read a simulated log whose entry is a link, or has a part `.` or `..`.',
     differences: ['exit 0 -> 1'],
-    rows: ['new hidden: log of Node.js, two dots, faulty'],
+    rows: ['Node.js, two dots', 'Node.js, linked', 'a binary, linked'].map(
+      (log) => `new hidden: log of ${log}, faulty`,
+    ),
   },
   {
     because: 'The release let a call that a server did without from its start excuse a lost write.',
