@@ -92,6 +92,7 @@ describe.skipIf(reason !== undefined)(`in containers${reason === undefined ? '' 
 
   test('reads the file or folder behind an entry of logs that is a link', ONLY_IN_FULL_RUN, async () => {
     const script = `cd {{directory}}; mkdir real; echo one is corrupt >real/a; ln real/a real/b; echo two >/tmp/c
+      ln -s /dev/stdout real/0; mkfifo real/1; ln -s /tmp/c real/current
       ln -s real folder; ln -s /tmp/c file; ln -s /dev/stdout output; exec node /app/server.mjs`;
     const target = {
       name: 'links',
@@ -99,7 +100,7 @@ describe.skipIf(reason !== undefined)(`in containers${reason === undefined ? '' 
       ports: 8080,
       docker: { image: IMAGE, entrypoint: ['sh', '-c', script] },
       environment: { LISTEN: '{{address}}' },
-      logs: ['folder', 'file', 'output'],
+      logs: ['folder/current', 'folder', 'file', 'output'],
       forbiddenLogs: ['is corrupt'],
       operations: {
         read: { request: 'GET /kv/{{key}}', absent: 404 },
@@ -111,10 +112,10 @@ describe.skipIf(reason !== undefined)(`in containers${reason === undefined ? '' 
       'test --target ./links.json --env docker --seed 1 --time-limit 2 --no-shrink',
     );
     expect(result.checkers.logs?.valid).toBe(false);
-    const stored = ['folder/a', 'folder/b', 'file'].map((name) =>
+    const stored = ['folder/a', 'folder/b', 'folder/current', 'file'].map((name) =>
       readFileSync(join(result.run, 'nodes/n1', name), 'utf8'),
     );
-    expect(stored).toEqual(['one is corrupt\n', 'one is corrupt\n', 'two\n']);
+    expect(stored).toEqual(['one is corrupt\n', 'one is corrupt\n', 'two\n', 'two\n']);
   });
 
   test("runs a user's program in the image of the harness", ONLY_IN_FULL_RUN, async () => {

@@ -39,7 +39,6 @@ export interface ContainerDeployment {
   readonly logContainers: Map<NodeId, NodeContainer>;
 }
 
-/** The container may have ended. */
 /** Gives the file or folder at the top of an archive another name. */
 function renamedTo(name: string): (header: Headers) => Headers {
   const rename = (path: string): string => path.replace(/^[^/]+/, () => name);
@@ -53,6 +52,11 @@ function renamedTo(name: string): (header: Headers) => Headers {
   };
 }
 
+/** A link or a pipe has no lines. It would end the extraction, or replace the copy of another entry. */
+const hasNoLines = (_: string, header?: Headers): boolean =>
+  !['file', 'directory', 'link'].includes(header?.type ?? '');
+
+/** The container may have ended. */
 const logSourceOf = ({ base, entry, logContainers }: ContainerDeployment, id: NodeId): LogSource => ({
   scratch: entry.logFolderOf(id),
   isReachable: () => logContainers.has(id),
@@ -63,7 +67,7 @@ const logSourceOf = ({ base, entry, logContainers }: ContainerDeployment, id: No
       if (container === undefined) return;
       const linked = await container.linkTargetOf(named);
       if (linked !== undefined && OF_THE_READER.test(linked)) return;
-      const options = linked === undefined ? {} : { map: renamedTo(basename(path)) };
+      const options = { ignore: hasNoLines, ...(linked !== undefined && { map: renamedTo(basename(path)) }) };
       await pipeline(await container.archive(linked ?? named), extract(join(folder, dirname(path)), options));
     } catch (error) {
       throw new Error(engineErrorText(error));
