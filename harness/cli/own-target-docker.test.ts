@@ -92,7 +92,7 @@ describe.skipIf(reason !== undefined)(`in containers${reason === undefined ? '' 
 
   test('reads the file or folder behind an entry of logs that is a link', ONLY_IN_FULL_RUN, async () => {
     const script = `cd {{directory}}; mkdir real; echo one is corrupt >real/a; ln real/a real/b; echo two >/tmp/c
-      ln -s /dev/stdout real/0; mkfifo real/1; ln -s /tmp/c real/current
+      ln -s /dev/stdout real/0; mkfifo real/1; ln -s /tmp/c real/current; ln -s /tmp/c real/out; ln -s a real/in
       ln -s real folder; ln -s /tmp/c file; ln -s /dev/stdout output; exec node /app/server.mjs`;
     const target = {
       name: 'links',
@@ -116,6 +116,10 @@ describe.skipIf(reason !== undefined)(`in containers${reason === undefined ? '' 
       readFileSync(join(result.run, 'nodes/n1', name), 'utf8'),
     );
     expect(stored).toEqual(['one is corrupt\n', 'one is corrupt\n', 'two\n', 'two\n']);
+    expect(result.tested?.notReached.join().match(/the (entry|link) [^ ,]+/g)).toEqual([
+      'the entry output',
+      'the link folder/out',
+    ]);
   });
 
   test("runs a user's program in the image of the harness", ONLY_IN_FULL_RUN, async () => {

@@ -33,6 +33,7 @@ import type { Choice, MadeChoice } from './choice.ts';
 import type { DiskRules } from './disk-faults.ts';
 import type { Gate } from './gate/gate.ts';
 import type { Traffic } from './gate/traffic.ts';
+import type { OnInnerLink } from './log-path.ts';
 import type { EnvironmentOptions, GivenOptions } from './options.ts';
 import type { ServiceRecord } from './service-records.ts';
 
@@ -109,6 +110,8 @@ export interface DeployRequest extends GivenOptions {
   readonly logFolder?: string | undefined;
   /** @internal Receives each line of these files when it is written, if the environment sees that. */
   readonly onFileLine?: ((node: NodeId, line: string) => void) | undefined;
+  /** @internal Receives the links that a copy of these files has skipped. */
+  readonly onInnerLink?: OnInnerLink | undefined;
   /** Wraps each slow part of the deployment, so that the caller can show progress. */
   readonly step?: RunStep | undefined;
   /** Receives the version of each program that the service requires, or the id of each of its images. */

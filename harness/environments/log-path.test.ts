@@ -14,7 +14,7 @@ import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join, relative } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { behindLink, FILES_AND_FOLDERS } from './log-path.ts';
+import { behindLink, copyOf, type InnerLink, leadsOut } from './log-path.ts';
 
 test('follows a link, unless it leads to the output of the process that reads it', () => {
   const root = realpathSync(mkdtempSync(join(tmpdir(), 'log-path-')));
@@ -47,7 +47,12 @@ test.each([[['logs/current', 'logs']], [['logs', 'logs/current']]])(
     const server = createServer().listen(join(root, 'logs/socket'));
     onTestFinished(() => server[Symbol.asyncDispose]());
     await once(server, 'listening');
-    for (const entry of entries) cpSync(behindLink(join(root, entry)), join(root, 'copy', entry), FILES_AND_FOLDERS);
+    const links: InnerLink[] = [];
+    for (const entry of entries) {
+      const { source, options } = copyOf(root, entry, (link) => links.push(link));
+      cpSync(source, join(root, 'copy', entry), options);
+    }
+    expect(links).toMatchObject([{ entry: 'logs', name: 'current', target: 'a' }]);
     const copied = ['a', 'current', 'z'].map((name) => readFileSync(join(root, 'copy/logs', name), 'utf8'));
     expect(copied).toEqual(['a', 'a', 'z']);
     expect(readdirSync(join(root, 'copy/logs')).sort()).toEqual(['a', 'current', 'z']);
@@ -62,4 +67,21 @@ test('two dots after a link lead to the parent of its target', () => {
   symlinkSync('a/b', join(root, 'x'));
   symlinkSync('x/../log', join(root, 'log'));
   expect(behindLink(join(root, 'log'))).toBe(join(root, 'a/log'));
+});
+
+test.each([
+  ['current', 'app.1', false],
+  ['old/current', '../app.1', false],
+  ['current', '..log', false],
+  ['self', '.', false],
+  ['current', '/data/logs/app.1', false],
+  ['current', '/data/real/app.1', false],
+  ['output', '/dev/stdout', false],
+  ['current', '../app.1', true],
+  ['current', 'old/../../app.1', true],
+  ['up', '..', true],
+  ['current', '/data/logs2/app.1', true],
+  ['current', '/var/log/app.1', true],
+])('whether the link %s to %s leads out of its folder: %s', (name, target, expected) => {
+  expect(leadsOut({ entry: 'logs', folders: ['/data/logs', '/data/real'], name, target })).toBe(expected);
 });

@@ -52,9 +52,8 @@ function renamedTo(name: string): (header: Headers) => Headers {
   };
 }
 
-/** A link or a pipe has no lines. It would end the extraction, or replace the copy of another entry. */
-const hasNoLines = (_: string, header?: Headers): boolean =>
-  !['file', 'directory', 'link'].includes(header?.type ?? '');
+/** `link` is a hard link. A symbolic link or a pipe would end the extraction, or replace the copy of another entry. */
+const COPIED_TYPES: readonly string[] = ['file', 'directory', 'link'];
 
 /** The container may have ended. */
 const logSourceOf = ({ base, entry, logContainers }: ContainerDeployment, id: NodeId): LogSource => ({
@@ -67,7 +66,13 @@ const logSourceOf = ({ base, entry, logContainers }: ContainerDeployment, id: No
       if (container === undefined) return;
       const linked = await container.linkTargetOf(named);
       if (linked !== undefined && OF_THE_READER.test(linked)) return;
-      const options = { ignore: hasNoLines, ...(linked !== undefined && { map: renamedTo(basename(path)) }) };
+      const ignore = (_: string, header?: Headers & { readonly linkname?: string }): boolean => {
+        const name = header?.name.split('/').slice(1).join('/') ?? '';
+        if (header?.type === 'symlink' && header.linkname)
+          base.request.onInnerLink?.({ entry: path, folders: [named, linked ?? named], name, target: header.linkname });
+        return !COPIED_TYPES.includes(header?.type ?? '');
+      };
+      const options = { ignore, ...(linked !== undefined && { map: renamedTo(basename(path)) }) };
       await pipeline(await container.archive(linked ?? named), extract(join(folder, dirname(path)), options));
     } catch (error) {
       throw new Error(engineErrorText(error));

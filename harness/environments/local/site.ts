@@ -12,7 +12,7 @@ import { randomOf } from '../../core/random.ts';
 import type { DeployRequest } from '../environment.ts';
 import { pathWith } from '../executables.ts';
 import { withPrimaryGroup } from '../launch/as-user.ts';
-import { behindLink, FILES_AND_FOLDERS } from '../log-path.ts';
+import { behindLink, copyOf } from '../log-path.ts';
 import { type Child, type ChildSetup, ForkedChild, type StartedChild } from '../real/child.ts';
 import type { Fabric } from '../real/fabric.ts';
 import type { RunEntry } from '../real/leftovers.ts';
@@ -79,7 +79,10 @@ export function machineSetupOf(deployment: LocalDeployment, id: NodeId): Machine
     log: (line) => request.log(id, line),
     logSource: {
       scratch: entry.logFolderOf(id),
-      copy: async (path, folder) => cp(behindLink(join(directory, path)), join(folder, path), FILES_AND_FOLDERS),
+      async copy(path, folder) {
+        const { source, options } = copyOf(directory, path, request.onInnerLink);
+        await cp(source, join(folder, path), options);
+      },
     },
     onCrash: (crash) => crashes.push(crash),
     processControl: processes,

@@ -300,7 +300,8 @@ while True: data, peer = udp.recvfrom(99); print("got", data.decode())'`;
   test('the project is copied, prepare runs first, and logs come back', async () => {
     const bytes = Buffer.concat(Array.from({ length: 35_000 }, (_, i) => createHash('sha256').update(`${i}`).digest()));
     const folder = join(lab.work, "it's $a project");
-    lab.write({ "it's $a project/data": bytes, "it's $a project/run.sh": `mv copied 'logs/a b'; ${IDLE}` });
+    const [link, links] = ["ln -s '../$c d' 'logs/e f'", new Set<string>()];
+    lab.write({ "it's $a project/data": bytes, "it's $a project/run.sh": `mv copied 'logs/a b'; ${link}; ${IDLE}` });
     symlinkSync('data', join(folder, 'link'));
     expect(await lab.on('a', `ls -A ${lab.work}`)).toBe('');
     const prepare = { name: 'prepare', environment: {}, files: [{ path: 'logs/empty', text: '' }] };
@@ -313,8 +314,10 @@ while True: data, peer = udp.recvfrom(99); print("got", data.decode())'`;
         prepare: () => ({ ...prepare, command: ['sh', '-c', 'cp "$0" copied && ln -s logs linked', `${folder}/link`] }),
       },
       logFolder,
+      onInnerLink: ({ entry, name, target }) => links.add(`${entry}/${name} -> ${target}`),
     });
     await stop();
+    expect([...links]).toEqual(['logs/e f -> ../$c d', 'linked/e f -> ../$c d']);
     expect(readFileSync(join(logFolder, 'n1/logs/a b')).equals(bytes)).toBe(true);
     expect(readFileSync(join(logFolder, 'n1/logs/empty'), 'utf8')).toBe('');
     expect(readFileSync(join(logFolder, 'n1/linked/a b')).equals(bytes)).toBe(true);

@@ -53,7 +53,10 @@ export function machineSetupOf(
     runClock: deployment.clock,
     clock: setsClock ? new HostClock(channel, reportIneffective) : undefined,
     log: (line) => deployment.request.log(id, line),
-    logSource: { scratch: entry.logFolderOf(id), copy: (path, to) => download(channel, path, { from: directory, to }) },
+    logSource: {
+      scratch: entry.logFolderOf(id),
+      copy: (path, to) => download(channel, path, { from: directory, to, onLink: deployment.request.onInnerLink }),
+    },
     onCrash(crash) {
       // Nobody knows what has become of the processes of a lost machine.
       if (channel.loss === undefined) deployment.crashes.push(crash);

@@ -1,8 +1,9 @@
 /** Copies files through the channel: the project to a machine, and the logs of its node back. */
 import { appendFileSync, mkdirSync, writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { dirname, join, posix } from 'node:path';
 import { execa } from 'execa';
 import { UserError } from '../../core/errors.ts';
+import type { OnInnerLink } from '../log-path.ts';
 import { quoted } from './agent.ts';
 import { type Channel, ScriptFailed } from './channel.ts';
 import { entriesOf, isWithin, neededPaths, type PathUser, withCopiedPaths } from './project-files.ts';
@@ -96,11 +97,14 @@ async function* chunksOf(stream: AsyncIterable<Buffer>): AsyncGenerator<Buffer> 
 /** Each part of a file has to arrive within the deadline of a command. */
 const PART_BYTES = 2 ** 20;
 
-/** Copies the regular files at `path` in a remote directory to the same path in a local one. */
+/** Prints the name and the target of each link. Only the `find` of GNU has `-printf`. */
+const PRINT_LINKS = `sh -c 'for link; do printf "%s\\0%s\\0" "$link" "$(readlink "$link")"; done' sh`;
+
+/** Copies the regular files at `path` in a remote directory to the same path in a local one, and reports the links there. */
 export async function download(
   channel: Channel,
   path: string,
-  { from, to }: { from: string; to: string },
+  { from, to, onLink }: { from: string; to: string; onLink: OnInnerLink | undefined },
 ): Promise<void> {
   const inDirectory = (script: string) => channel.run(`cd ${quoted(from)} && ${script}`);
   const start = quoted(`./${path}`);
@@ -117,4 +121,10 @@ export async function download(
       length = bytes.length;
     }
   }
+  const links = await inDirectory(`find -H ${start} -type l -exec ${PRINT_LINKS} {} + | base64`);
+  const folder = posix.join(from, path);
+  for (const [, name = '', target = ''] of Buffer.from(links, 'base64')
+    .toString()
+    .matchAll(/(.*?)\0(.*?)\0/gs))
+    onLink?.({ entry: path, folders: [folder], name: posix.relative(folder, posix.join(from, name)), target });
 }

@@ -21,6 +21,7 @@ import { printable } from '../../core/wording.ts';
 import type { Cluster, LoggedError } from '../../environments/environment.ts';
 import { pathBeforeSetAside } from '../../environments/launch/earlier-logs.ts';
 import { errorIn, reasonIn } from '../../environments/launch/failure-reason.ts';
+import { type InnerLink, leadsOut } from '../../environments/log-path.ts';
 import { pathBeforeLoss } from '../../environments/real/log-copies.ts';
 import { ofHarness } from '../verdict/checklist.ts';
 import type { Notes, Watcher } from './watcher.ts';
@@ -44,6 +45,7 @@ const DEFECTS: readonly RegExp[] = [
 /** Patterns and assertions beyond this number are counted and not kept. */
 const MAX_FINDINGS = 20;
 const MAX_ERRORS = 200;
+const MAX_NAMED_LINKS = 5;
 const LAST_LINES = { kept: 20, shown: 3, length: 200 };
 const MARK = '{"antithesis_assert":';
 
@@ -95,6 +97,8 @@ export class NodeLogs implements Watcher {
   readonly #lastLines: Map<NodeId, string[]> | undefined;
   /** By their text without its numbers. */
   readonly #errors = new Map<string, LoggedError>();
+  /** Their paths in the directory of a node. */
+  readonly #unreadLinks = new Set<string>();
 
   constructor({
     rules: { forbidden, allowed },
@@ -143,6 +147,12 @@ export class NodeLogs implements Watcher {
     else if (this.#errors.size < MAX_ERRORS) this.#errors.set(key, { node, text, count: 1 });
   }
 
+  noteLink(link: InnerLink): void {
+    const path = join(link.entry, link.name);
+    const isEntry = this.#entries.some((entry) => join('/', entry, '/') === join('/', path, '/'));
+    if (!isEntry && leadsOut(link)) this.#unreadLinks.add(path);
+  }
+
   /** The most frequent one first. They decide no verdict. */
   errors(): readonly LoggedError[] {
     return [...this.#errors.values()].sort((a, b) => b.count - a.count);
@@ -157,11 +167,18 @@ export class NodeLogs implements Watcher {
     await this.readFiles(cluster.nodes, cluster.hasReportedLines?.bind(cluster));
     const printed = [...(this.#lastLines ?? [])].filter(([node]) => cluster.nodes.includes(node));
     const sometimes = [...this.#sometimes].map(([name, times]) => [hideSecrets(name), times] as const);
+    const links = [...this.#unreadLinks]
+      .sort()
+      .slice(0, MAX_NAMED_LINKS)
+      .map((path) => printable(hideSecrets(path)));
     return {
       loggedErrors: this.errors(),
-      notReached: this.#entriesWithoutFiles(cluster.nodes).map(
-        (entry) => `the entry ${printable(entry)} of logs, because no node has left a regular file there`,
-      ),
+      notReached: [
+        ...this.#entriesWithoutFiles(cluster.nodes).map(
+          (entry) => `the entry ${printable(entry)} of logs, because no node has left a regular file there`,
+        ),
+        ...links.map((path) => `the link ${path}, because it leads out of its folder (add it to logs to read it)`),
+      ],
       ...(this.#lastLines && { lastLines: Object.fromEntries(printed.map(([node, lines]) => [node, shownOf(lines)])) }),
       ...(sometimes.length > 0 && { sometimes: Object.fromEntries(sometimes) }),
     };

@@ -7,7 +7,7 @@ export interface Tree<File> {
   targetOf(file: File): string | undefined;
 }
 
-/** Linux follows as many in one path. */
+/** Linux follows at most this many links in one path. */
 const MAX_LINKS = 40;
 
 /** Undefined if the path leads to no file. The path that it returns has no link. */

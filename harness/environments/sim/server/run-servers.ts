@@ -7,7 +7,7 @@ import { StartFailure } from '../../../core/errors.ts';
 import type { Random } from '../../../core/random.ts';
 import type { Gate } from '../../gate/gate.ts';
 import type { ServerStep } from '../../launch/server-command.ts';
-import { behindLink, FILES_AND_FOLDERS } from '../../log-path.ts';
+import { copyOf, type OnInnerLink } from '../../log-path.ts';
 import type { HostEnvironment, SystemEvent } from '../os/process-host.ts';
 import { type NodeFiles, RealDirectory, type SavedDirectory, templateOf, userFor } from './folders.ts';
 import { Keeper } from './keeper.ts';
@@ -178,10 +178,11 @@ export class RunServers {
   }
 
   /** Copies these paths of each server's directory to the folder of its node. */
-  copyLogs(paths: readonly string[], folder: string): void {
+  copyLogs(paths: readonly string[], folder: string, onLink: OnInnerLink | undefined): void {
     for (const { node, directory } of this.#homes.values()) {
       for (const path of paths.filter((one) => existsSync(join(directory.path, one)))) {
-        cpSync(behindLink(join(directory.path, path)), join(folder, node, path), FILES_AND_FOLDERS);
+        const { source, options } = copyOf(directory.path, path, onLink);
+        cpSync(source, join(folder, node, path), options);
       }
     }
   }

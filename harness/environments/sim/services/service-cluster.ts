@@ -30,7 +30,7 @@ import { StandIns } from '../../outside/stand-ins.ts';
 import type { RunBinaries } from '../binaries/run-binaries.ts';
 import { OBSERVER, SimCluster } from '../cluster.ts';
 import { isLoopback } from '../os/bindings.ts';
-import { filesBelow, realPathIn } from '../os/file-image.ts';
+import { filesBelow, linksBelow, realPathIn } from '../os/file-image.ts';
 import { SegmentPool } from '../os/tcp.ts';
 import type { RealFiles } from '../process/real-files.ts';
 import { RefusedAddons } from '../process/refused-addons.ts';
@@ -473,17 +473,19 @@ export class ServiceCluster extends SimCluster {
 
   /** Copies the log files of the service to the stored run. */
   #keepLogs(): void {
-    const { program, logFolder, nodes, abandon } = this.#request;
+    const { program, logFolder, nodes, abandon, onInnerLink } = this.#request;
     this.#systems.flushLogs();
     if (program.kind !== 'service' || logFolder === undefined || abandon?.aborted === true) return;
     const paths = logPathsOf(program);
     if (paths === undefined) return;
-    this.#servers.copyLogs(paths, logFolder);
+    this.#servers.copyLogs(paths, logFolder, onInnerLink);
     for (const node of nodes) {
       const image = this.#migrated?.files.get(node) ?? this.#systems.filesOf(node)?.image() ?? [];
       for (const path of paths) {
-        const real = realPathIn(image, `${DIRECTORY}/${path}`);
+        const named = `${DIRECTORY}/${path}`;
+        const real = realPathIn(image, named);
         if (real === undefined) continue;
+        for (const link of linksBelow(image, real)) onInnerLink?.({ entry: path, folders: [named, real], ...link });
         for (const [file, content] of filesBelow(image, real)) {
           const name = join(node, path, file.slice(real.length));
           const copy = join(logFolder, name);
