@@ -92,7 +92,7 @@ describe.skipIf(reason !== undefined)(`in containers${reason === undefined ? '' 
 
   test('reads the file or folder behind an entry of logs that is a link', ONLY_IN_FULL_RUN, async () => {
     const script = `cd {{directory}}; mkdir real; echo one is corrupt >real/a; ln real/a real/b; echo two >/tmp/c
-      ln -s /dev/stdout real/0; mkfifo real/1; ln -s /tmp/c real/current; ln -s /tmp/c real/out; ln -s a real/in
+      ln -s /dev/stdout real/0; mkfifo real/1; ln real/1 real/2; ln -s /tmp/c real/current; ln -s /tmp/c real/out; ln -s a real/in
       ln -s real folder; ln -s /tmp/c file; ln -s /dev/stdout output; exec node /app/server.mjs`;
     const target = {
       name: 'links',

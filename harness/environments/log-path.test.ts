@@ -14,7 +14,7 @@ import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join, relative } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { behindLink, copyOf, type InnerLink, leadsOut } from './log-path.ts';
+import { behindLink, copyOf, type InnerLink, isUnread } from './log-path.ts';
 
 test('follows a link, unless it leads to the output of the process that reads it', () => {
   const root = realpathSync(mkdtempSync(join(tmpdir(), 'log-path-')));
@@ -75,13 +75,17 @@ test.each([
   ['current', '..log', false],
   ['self', '.', false],
   ['current', '/data/logs/app.1', false],
-  ['current', '/data/real/app.1', false],
+  ['current', '/data/var/real/app.1', false],
   ['output', '/dev/stdout', false],
-  ['current', '../app.1', true],
+  ['current', '../real/app.1', false],
+  ['current', '../../app.log', false],
+  ['listed', '/var/log/app.1', false],
+  ['current', '../app.log', true],
   ['current', 'old/../../app.1', true],
   ['up', '..', true],
   ['current', '/data/logs2/app.1', true],
   ['current', '/var/log/app.1', true],
-])('whether the link %s to %s leads out of its folder: %s', (name, target, expected) => {
-  expect(leadsOut({ entry: 'logs', folders: ['/data/logs', '/data/real'], name, target })).toBe(expected);
+])('whether the link %s to %s is unread: %s', (name, target, expected) => {
+  const link = { directory: '/data', entry: 'logs', folder: '/data/var/real', name, target };
+  expect(isUnread(link, ['logs', 'app.log', './logs/listed'])).toBe(expected);
 });

@@ -1,6 +1,6 @@
 /** Decides which files an entry of `logs` stands for. */
 import { existsSync, lstatSync, readlinkSync, realpathSync } from 'node:fs';
-import { basename, dirname, isAbsolute, join, relative, sep } from 'node:path';
+import { basename, dirname, isAbsolute, join, relative, resolve, sep } from 'node:path';
 
 /** `/dev/stdout` would be the output of the harness, and not that of the node. */
 export const OF_THE_READER = /^\/(?:dev\/(?:std|fd\/|null|tty)|proc\/)/;
@@ -20,32 +20,45 @@ export const behindLink = (path: string): string =>
 
 /** A symbolic link inside a folder of logs. No copy follows it, because only the user knows whether it leads to a log. */
 export interface InnerLink {
+  /** The directory of the node, and the entry of `logs` in it that names the folder. */
+  readonly directory: string;
   readonly entry: string;
-  /** The absolute paths by which the node may name the folder of that entry. */
-  readonly folders: readonly string[];
-  /** Its path from that folder on. */
+  /** The absolute path of that folder, without links. */
+  readonly folder: string;
+  /** The path of the link from that folder on. */
   readonly name: string;
   readonly target: string;
 }
 
 export type OnInnerLink = (link: InnerLink) => void;
 
-/** Whether the copy of its folder may lack the lines behind a link. */
-export function leadsOut({ folders, name, target }: InnerLink): boolean {
-  if (OF_THE_READER.test(target)) return false;
-  const paths = isAbsolute(target) ? folders.map((folder) => relative(folder, target)) : [join(dirname(name), target)];
-  return paths.every((path) => path.split(sep)[0] === '..');
+/** Whether the copies of all entries may lack the lines behind a link. */
+export function isUnread({ directory, entry, folder, name, target }: InnerLink, entries: readonly string[]): boolean {
+  const listed = entries.map((one) => join(directory, one));
+  if (listed.some((path) => relative(path, join(directory, entry, name)) === '')) return false;
+  const behind = resolve(folder, dirname(name), target);
+  return (
+    !OF_THE_READER.test(behind) && [folder, ...listed].every((path) => relative(path, behind).split(sep)[0] === '..')
+  );
+}
+
+/** Undefined if the node has removed the link in the meantime. */
+function targetOf(link: string): string | undefined {
+  try {
+    return readlinkSync(link);
+  } catch {
+    return undefined;
+  }
 }
 
 /** The source and the options of the `cp` that copies an entry. */
 export function copyOf(directory: string, entry: string, onLink: OnInnerLink | undefined): LogCopy {
-  const named = join(directory, entry);
-  const source = behindLink(named);
+  const source = behindLink(join(directory, entry));
   // `cp` fails at a socket or a pipe, and at a link where another entry has left its copy.
   const filter = (path: string): boolean => {
     const stats = lstatSync(path, { throwIfNoEntry: false });
-    if (stats?.isSymbolicLink())
-      onLink?.({ entry, folders: [named, source], name: relative(source, path), target: readlinkSync(path) });
+    const target = stats?.isSymbolicLink() ? targetOf(path) : undefined;
+    if (target !== undefined) onLink?.({ directory, entry, folder: source, name: relative(source, path), target });
     // `cp` says best what is missing.
     return stats === undefined || stats.isFile() || stats.isDirectory();
   };

@@ -43,7 +43,7 @@ export interface ContainerDeployment {
 function renamedTo(name: string): (header: Headers) => Headers {
   const rename = (path: string): string => path.replace(/^[^/]+/, () => name);
   return (header) => {
-    const { linkname } = header as { readonly linkname?: string };
+    const { linkname } = header as Member;
     return {
       ...header,
       name: rename(header.name),
@@ -52,8 +52,21 @@ function renamedTo(name: string): (header: Headers) => Headers {
   };
 }
 
-/** `link` is a hard link. A symbolic link or a pipe would end the extraction, or replace the copy of another entry. */
-const COPIED_TYPES: readonly string[] = ['file', 'directory', 'link'];
+type Member = Headers & { readonly linkname?: string };
+
+/** Skips symbolic links and pipes, which would end the extraction or replace the copy of another entry. */
+function skipper(onLink: (name: string, target: string) => void): (path: string, member?: Member) => boolean {
+  const skipped = new Map<string, Member>();
+  return (_, member) => {
+    if (member === undefined) return true;
+    // A hard link is another name of an earlier member.
+    const { type, linkname = '' } = (member.type === 'link' && skipped.get(member.linkname ?? '')) || member;
+    if (type === 'file' || type === 'directory' || type === 'link') return false;
+    if (type === 'symlink') onLink(member.name.split('/').slice(1).join('/'), linkname);
+    skipped.set(member.name, member);
+    return true;
+  };
+}
 
 /** The container may have ended. */
 const logSourceOf = ({ base, entry, logContainers }: ContainerDeployment, id: NodeId): LogSource => ({
@@ -66,12 +79,8 @@ const logSourceOf = ({ base, entry, logContainers }: ContainerDeployment, id: No
       if (container === undefined) return;
       const linked = await container.linkTargetOf(named);
       if (linked !== undefined && OF_THE_READER.test(linked)) return;
-      const ignore = (_: string, header?: Headers & { readonly linkname?: string }): boolean => {
-        const name = header?.name.split('/').slice(1).join('/') ?? '';
-        if (header?.type === 'symlink' && header.linkname)
-          base.request.onInnerLink?.({ entry: path, folders: [named, linked ?? named], name, target: header.linkname });
-        return !COPIED_TYPES.includes(header?.type ?? '');
-      };
+      const where = { directory: base.directory(id), entry: path, folder: linked ?? named };
+      const ignore = skipper((name, target) => base.request.onInnerLink?.({ ...where, name, target }));
       const options = { ignore, ...(linked !== undefined && { map: renamedTo(basename(path)) }) };
       await pipeline(await container.archive(linked ?? named), extract(join(folder, dirname(path)), options));
     } catch (error) {

@@ -1,7 +1,7 @@
 /** The environment on machines with real sshd: what reaches them, what each fault does there, and what stays behind. */
 import { createHash } from 'node:crypto';
 import { readFileSync, symlinkSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import type { Service, ServiceProcess } from '../../../targets/target.ts';
 import { randomOf } from '../../core/random.ts';
@@ -314,10 +314,11 @@ while True: data, peer = udp.recvfrom(99); print("got", data.decode())'`;
         prepare: () => ({ ...prepare, command: ['sh', '-c', 'cp "$0" copied && ln -s logs linked', `${folder}/link`] }),
       },
       logFolder,
-      onInnerLink: ({ entry, name, target }) => links.add(`${entry}/${name} -> ${target}`),
+      onInnerLink: ({ entry, folder, name, target }) =>
+        links.add(`${entry}/${name} in ${basename(folder)} -> ${target}`),
     });
     await stop();
-    expect([...links]).toEqual(['logs/e f -> ../$c d', 'linked/e f -> ../$c d']);
+    expect([...links]).toEqual(['logs/e f in logs -> ../$c d', 'linked/e f in logs -> ../$c d']);
     expect(readFileSync(join(logFolder, 'n1/logs/a b')).equals(bytes)).toBe(true);
     expect(readFileSync(join(logFolder, 'n1/logs/empty'), 'utf8')).toBe('');
     expect(readFileSync(join(logFolder, 'n1/linked/a b')).equals(bytes)).toBe(true);

@@ -108,8 +108,20 @@ export async function download(
 ): Promise<void> {
   const inDirectory = (script: string) => channel.run(`cd ${quoted(from)} && ${script}`);
   const start = quoted(`./${path}`);
-  const list = await inDirectory(`ls -d ${start} >/dev/null && find -H ${start} -type f -print0 | base64`);
-  for (const name of Buffer.from(list, 'base64').toString().split('\0').slice(0, -1)) {
+  const lists = [
+    `find -H ${start} -type f -print0`,
+    `readlink -f ${start}`,
+    `find -H ${start} -type l -exec ${PRINT_LINKS} {} +`,
+  ];
+  const output = await inDirectory(
+    `ls -d ${start} >/dev/null && ${lists.map((list) => `${list} | base64`).join(' && echo , && ')}`,
+  );
+  const [files = '', real = '', links = ''] = output.split(',').map((list) => Buffer.from(list, 'base64').toString());
+  const named = posix.join(from, path);
+  const where = { directory: from, entry: path, folder: real.slice(0, -1) || named };
+  for (const [, name = '', target = ''] of links.matchAll(/(.*?)\0(.*?)\0/gs))
+    onLink?.({ ...where, name: posix.relative(named, posix.join(from, name)), target });
+  for (const name of files.split('\0').slice(0, -1)) {
     const file = join(to, name);
     if (!isWithin(file, to)) throw new Error(`${name} is outside of the directory of the node`);
     mkdirSync(dirname(file), { recursive: true });
@@ -121,10 +133,4 @@ export async function download(
       length = bytes.length;
     }
   }
-  const links = await inDirectory(`find -H ${start} -type l -exec ${PRINT_LINKS} {} + | base64`);
-  const folder = posix.join(from, path);
-  for (const [, name = '', target = ''] of Buffer.from(links, 'base64')
-    .toString()
-    .matchAll(/(.*?)\0(.*?)\0/gs))
-    onLink?.({ entry: path, folders: [folder], name: posix.relative(folder, posix.join(from, name)), target });
 }

@@ -21,7 +21,7 @@ import { printable } from '../../core/wording.ts';
 import type { Cluster, LoggedError } from '../../environments/environment.ts';
 import { pathBeforeSetAside } from '../../environments/launch/earlier-logs.ts';
 import { errorIn, reasonIn } from '../../environments/launch/failure-reason.ts';
-import { type InnerLink, leadsOut } from '../../environments/log-path.ts';
+import { type InnerLink, isUnread } from '../../environments/log-path.ts';
 import { pathBeforeLoss } from '../../environments/real/log-copies.ts';
 import { ofHarness } from '../verdict/checklist.ts';
 import type { Notes, Watcher } from './watcher.ts';
@@ -97,7 +97,7 @@ export class NodeLogs implements Watcher {
   readonly #lastLines: Map<NodeId, string[]> | undefined;
   /** By their text without its numbers. */
   readonly #errors = new Map<string, LoggedError>();
-  /** Their paths in the directory of a node. */
+  /** Each is a path in the directory of a node. */
   readonly #unreadLinks = new Set<string>();
 
   constructor({
@@ -148,9 +148,7 @@ export class NodeLogs implements Watcher {
   }
 
   noteLink(link: InnerLink): void {
-    const path = join(link.entry, link.name);
-    const isEntry = this.#entries.some((entry) => join('/', entry, '/') === join('/', path, '/'));
-    if (!isEntry && leadsOut(link)) this.#unreadLinks.add(path);
+    if (isUnread(link, this.#entries)) this.#unreadLinks.add(join(link.entry, link.name));
   }
 
   /** The most frequent one first. They decide no verdict. */
@@ -167,17 +165,13 @@ export class NodeLogs implements Watcher {
     await this.readFiles(cluster.nodes, cluster.hasReportedLines?.bind(cluster));
     const printed = [...(this.#lastLines ?? [])].filter(([node]) => cluster.nodes.includes(node));
     const sometimes = [...this.#sometimes].map(([name, times]) => [hideSecrets(name), times] as const);
-    const links = [...this.#unreadLinks]
-      .sort()
-      .slice(0, MAX_NAMED_LINKS)
-      .map((path) => printable(hideSecrets(path)));
     return {
       loggedErrors: this.errors(),
       notReached: [
         ...this.#entriesWithoutFiles(cluster.nodes).map(
           (entry) => `the entry ${printable(entry)} of logs, because no node has left a regular file there`,
         ),
-        ...links.map((path) => `the link ${path}, because it leads out of its folder (add it to logs to read it)`),
+        ...this.#linkClauses(),
       ],
       ...(this.#lastLines && { lastLines: Object.fromEntries(printed.map(([node, lines]) => [node, shownOf(lines)])) }),
       ...(sometimes.length > 0 && { sometimes: Object.fromEntries(sometimes) }),
@@ -207,6 +201,18 @@ export class NodeLogs implements Watcher {
       await pipeline(createReadStream(path, 'latin1'), withoutSecrets, createWriteStream(hidden, 'latin1'));
       renameSync(hidden, path);
     }
+  }
+
+  /** A campaign compares the clauses of its runs, so the last one has no number. */
+  #linkClauses(): readonly string[] {
+    const paths = [...this.#unreadLinks].sort();
+    const clauses = paths
+      .slice(0, MAX_NAMED_LINKS)
+      .map(
+        (path) =>
+          `the link ${printable(hideSecrets(path))}, because it leads out of its folder (add it to logs to read it)`,
+      );
+    return paths.length > clauses.length ? [...clauses, 'more such links'] : clauses;
   }
 
   #entriesWithoutFiles(nodes: readonly NodeId[]): readonly string[] {

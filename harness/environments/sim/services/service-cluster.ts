@@ -482,10 +482,10 @@ export class ServiceCluster extends SimCluster {
     for (const node of nodes) {
       const image = this.#migrated?.files.get(node) ?? this.#systems.filesOf(node)?.image() ?? [];
       for (const path of paths) {
-        const named = `${DIRECTORY}/${path}`;
-        const real = realPathIn(image, named);
+        const real = realPathIn(image, `${DIRECTORY}/${path}`);
         if (real === undefined) continue;
-        for (const link of linksBelow(image, real)) onInnerLink?.({ entry: path, folders: [named, real], ...link });
+        for (const link of linksBelow(image, real))
+          onInnerLink?.({ directory: DIRECTORY, entry: path, folder: real, ...link });
         for (const [file, content] of filesBelow(image, real)) {
           const name = join(node, path, file.slice(real.length));
           const copy = join(logFolder, name);
