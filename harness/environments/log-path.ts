@@ -23,7 +23,7 @@ export interface InnerLink {
   /** The directory of the node, and the entry of `logs` in it that names the folder. */
   readonly directory: string;
   readonly entry: string;
-  /** The absolute path of that folder, without links. */
+  /** The absolute path of that folder. If the entry is a link, it is the path behind it. */
   readonly folder: string;
   /** The path of the link from that folder on. */
   readonly name: string;

@@ -38,3 +38,23 @@ test.each<[string, Files[], Files]>([
     .map((path) => [relative(stored, path), readFileSync(path, 'utf8')]);
   expect(Object.fromEntries(found)).toEqual({ ...states.at(-1), ...lost });
 });
+
+test('the last copy reports an entry that it has copied in part, and no absent one', async () => {
+  const root = mkdtempSync(join(tmpdir(), 'log-copies-'));
+  onTestFinished(() => rmSync(root, { recursive: true }));
+  const partial: string[] = [];
+  const copies = new LogCopies({
+    paths: ['absent', 'begun', 'whole'],
+    scratch: join(root, 'scratch'),
+    stored: join(root, 'stored'),
+    async copy(path, folder) {
+      if (path !== 'absent') writeFileSync(join(folder, path), 'a\n');
+      if (path !== 'whole') throw new Error('refused');
+    },
+    log() {},
+    onPartialCopy: (path) => partial.push(path),
+    onFailure: expect.unreachable,
+  });
+  await Promise.all([copies.update(), copies.store()]);
+  expect(partial).toEqual(['begun']);
+});

@@ -23,6 +23,8 @@ interface Options extends LogSource {
   /** The folder of the node in the stored run. */
   readonly stored: string;
   log(line: string): void;
+  /** The last copy of this path has begun, and failed. */
+  readonly onPartialCopy?: ((path: string) => void) | undefined;
   /** The copies could not be kept on this machine. */
   onFailure(why: string): void;
 }
@@ -66,9 +68,12 @@ export class LogCopies {
 
   /** Moves all lines to the stored run. The node must be down, and never start on these files again. */
   store(): Promise<void> {
-    const { stored, scratch, log } = this.#options;
+    const { stored, scratch, log, onPartialCopy } = this.#options;
     return this.#enqueue(async () => {
-      await this.#copy(log);
+      await this.#copy((path, why, hasBegun) => {
+        log(`${path} was not kept: ${why}`);
+        if (hasBegun) onPartialCopy?.(path);
+      });
       for (const folder of [this.#latest, this.#lost])
         if (filesIn(folder).length > 0) await cp(folder, stored, { recursive: true, verbatimSymlinks: true });
       await rm(scratch, { recursive: true, force: true });
@@ -80,14 +85,14 @@ export class LogCopies {
     return this.#last;
   }
 
-  async #copy(complain: (line: string) => void): Promise<void> {
+  async #copy(complain: (path: string, why: string, hasBegun: boolean) => void): Promise<void> {
     const { scratch, paths, copy, isReachable } = this.#options;
     if (isReachable?.() === false) return;
     const next = join(scratch, 'next');
     await mkdir(scratch, { recursive: true, mode: 0o700 });
     await mkdir(next, { recursive: true });
     for (const path of paths)
-      await copy(path, next).catch((error: unknown) => complain(`${path} was not kept: ${textOf(error)}`));
+      await copy(path, next).catch((error: unknown) => complain(path, textOf(error), existsSync(join(next, path))));
     await this.#setAsideWhatLacksIn(next);
     await rm(this.#latest, { recursive: true, force: true });
     await rename(next, this.#latest);

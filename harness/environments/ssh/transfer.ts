@@ -112,11 +112,14 @@ export async function download(
     `find -H ${start} -type f -print0`,
     `readlink -f ${start}`,
     `find -H ${start} -type l -exec ${PRINT_LINKS} {} +`,
+    `find -H ${start} 2>&1 >/dev/null`,
   ];
-  const output = await inDirectory(
-    `ls -d ${start} >/dev/null && ${lists.map((list) => `${list} | base64`).join(' && echo , && ')}`,
-  );
-  const [files = '', real = '', links = ''] = output.split(',').map((list) => Buffer.from(list, 'base64').toString());
+  // The channel merges stderr into the output, where a warning would garble a list.
+  const script = lists.map((list) => `{ ${list}; } 2>/dev/null | base64`).join(' && echo , && ');
+  const output = await inDirectory(`ls -d ${start} >/dev/null && ${script}`);
+  const [files = '', real = '', links = '', warnings = ''] = output
+    .split(',')
+    .map((list) => Buffer.from(list, 'base64').toString());
   const named = posix.join(from, path);
   const where = { directory: from, entry: path, folder: real.slice(0, -1) || named };
   for (const [, name = '', target = ''] of links.matchAll(/(.*?)\0(.*?)\0/gs))
@@ -133,4 +136,5 @@ export async function download(
       length = bytes.length;
     }
   }
+  if (warnings !== '') throw new Error(warnings.split('\n')[0]);
 }

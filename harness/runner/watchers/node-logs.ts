@@ -99,6 +99,7 @@ export class NodeLogs implements Watcher {
   readonly #errors = new Map<string, LoggedError>();
   /** Each is a path in the directory of a node. */
   readonly #unreadLinks = new Set<string>();
+  readonly #partialEntries = new Set<string>();
 
   constructor({
     rules: { forbidden, allowed },
@@ -151,6 +152,10 @@ export class NodeLogs implements Watcher {
     if (isUnread(link, this.#entries)) this.#unreadLinks.add(join(link.entry, link.name));
   }
 
+  notePartialCopy(entry: string): void {
+    this.#partialEntries.add(entry);
+  }
+
   /** The most frequent one first. They decide no verdict. */
   errors(): readonly LoggedError[] {
     return [...this.#errors.values()].sort((a, b) => b.count - a.count);
@@ -170,6 +175,10 @@ export class NodeLogs implements Watcher {
       notReached: [
         ...this.#entriesWithoutFiles(cluster.nodes).map(
           (entry) => `the entry ${printable(entry)} of logs, because no node has left a regular file there`,
+        ),
+        ...[...this.#partialEntries].map(
+          (entry) =>
+            `a part of the entry ${printable(entry)} of logs, because its copy failed (the log of the node says why)`,
         ),
         ...this.#linkClauses(),
       ],
@@ -210,7 +219,7 @@ export class NodeLogs implements Watcher {
       .slice(0, MAX_NAMED_LINKS)
       .map(
         (path) =>
-          `the link ${printable(hideSecrets(path))}, because it leads out of its folder (add it to logs to read it)`,
+          `the link ${printable(hideSecrets(path))}, because it leads out of its folder (list the link as an entry of logs)`,
       );
     return paths.length > clauses.length ? [...clauses, 'more such links'] : clauses;
   }
