@@ -100,7 +100,7 @@ describe.skipIf(reason !== undefined)(`in containers${reason === undefined ? '' 
       ports: 8080,
       docker: { image: IMAGE, entrypoint: ['sh', '-c', script] },
       environment: { LISTEN: '{{address}}' },
-      logs: ['folder/current', 'folder', 'file', 'output'],
+      logs: ['folder/current', 'folder', 'file', 'output', 'absent'],
       forbiddenLogs: ['is corrupt'],
       operations: {
         read: { request: 'GET /kv/{{key}}', absent: 404 },
@@ -116,9 +116,10 @@ describe.skipIf(reason !== undefined)(`in containers${reason === undefined ? '' 
       readFileSync(join(result.run, 'nodes/n1', name), 'utf8'),
     );
     expect(stored).toEqual(['one is corrupt\n', 'one is corrupt\n', 'two\n', 'two\n']);
-    expect(result.tested?.notReached.join().match(/the (entry|link) [^ ,]+/g)).toEqual([
-      'the entry output',
-      'the link folder/out',
+    expect(result.tested?.notReached.filter((clause) => clause.includes(' of logs'))).toEqual([
+      expect.stringMatching(/^the entry output .*no node has left/),
+      expect.stringMatching(/^the entry absent .*no node has left/),
+      expect.stringMatching(/^the link folder\/out,/),
     ]);
   });
 

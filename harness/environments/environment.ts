@@ -112,8 +112,8 @@ export interface DeployRequest extends GivenOptions {
   readonly onFileLine?: ((node: NodeId, line: string) => void) | undefined;
   /** @internal Receives the links that a copy of these files has skipped. */
   readonly onInnerLink?: OnInnerLink | undefined;
-  /** @internal Receives an entry of `logs` of which the stored run may have only some files. */
-  readonly onPartialCopy?: ((entry: string) => void) | undefined;
+  /** @internal Receives an entry of `logs` whose files the stored run may lack, because their copy has failed. */
+  readonly onFailedCopy?: ((entry: string) => void) | undefined;
   /** Wraps each slow part of the deployment, so that the caller can show progress. */
   readonly step?: RunStep | undefined;
   /** Receives the version of each program that the service requires, or the id of each of its images. */

@@ -56,7 +56,9 @@ for (const [name, to] of Object.entries(${JSON.stringify(links)})) fs.symlinkSyn
         { ...files, 'server.mjs': server, 'target.json': JSON.stringify({ ...target, logs }) },
         `test ${env} --nemesis none --time-limit 2 --rate 30 --no-shrink`,
       );
-    expect((await withLogs(['logs'])).text.match(/the link [^ ,]+/g)).toEqual(['the link logs/out']);
+    const { text } = await withLogs(['logs', 'absent']);
+    expect(text.match(/the link [^ ,]+,/g)).toEqual(['the link logs/out,']);
+    expect(text).toContain('the entry absent of logs, because no node has left');
     const listed = await withLogs(['logs', './logs/out']);
     expect(listed).toEqual({ code: 1, text: expect.stringContaining('false assertion: the books balance') });
   },

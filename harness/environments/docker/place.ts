@@ -9,7 +9,7 @@ import type { NodeDisk } from '../local/disk/node-disk.ts';
 import { OF_THE_READER } from '../log-path.ts';
 import { userFileClosure } from '../real/closure.ts';
 import type { RunEntry } from '../real/leftovers.ts';
-import type { LogSource } from '../real/log-copies.ts';
+import { AbsentEntry, type LogSource } from '../real/log-copies.ts';
 import { MachineClock } from '../real/machine.ts';
 import { NewProgramWatch } from '../real/new-programs.ts';
 import { PROGRAM_PORT } from '../real/programs.ts';
@@ -84,7 +84,8 @@ const logSourceOf = ({ base, entry, logContainers }: ContainerDeployment, id: No
       const options = { ignore, ...(linked !== undefined && { map: renamedTo(basename(path)) }) };
       await pipeline(await container.archive(linked ?? named), extract(join(folder, dirname(path)), options));
     } catch (error) {
-      throw new Error(engineErrorText(error));
+      const isAbsent = (error as { readonly statusCode?: number }).statusCode === 404;
+      throw new (isAbsent ? AbsentEntry : Error)(engineErrorText(error));
     }
   },
 });

@@ -16,6 +16,7 @@ import { behindLink, copyOf } from '../log-path.ts';
 import { type Child, type ChildSetup, ForkedChild, type StartedChild } from '../real/child.ts';
 import type { Fabric } from '../real/fabric.ts';
 import type { RunEntry } from '../real/leftovers.ts';
+import { AbsentEntry } from '../real/log-copies.ts';
 import { MachineClock } from '../real/machine.ts';
 import { NewProgramWatch } from '../real/new-programs.ts';
 import type { NodeSetup } from '../real/node/messages.ts';
@@ -81,7 +82,9 @@ export function machineSetupOf(deployment: LocalDeployment, id: NodeId): Machine
       scratch: entry.logFolderOf(id),
       async copy(path, folder) {
         const { source, options } = copyOf(directory, path, request.onInnerLink);
-        await cp(source, join(folder, path), options);
+        await cp(source, join(folder, path), options).catch((error: NodeJS.ErrnoException) => {
+          throw error.code === 'ENOENT' && error.path === source ? new AbsentEntry(error.message) : error;
+        });
       },
     },
     onCrash: (crash) => crashes.push(crash),

@@ -3,7 +3,7 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'n
 import { tmpdir } from 'node:os';
 import { join, relative } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { LogCopies } from './log-copies.ts';
+import { AbsentEntry, LogCopies } from './log-copies.ts';
 
 type Files = { readonly [path: string]: string };
 const LONG = 'a line\n'.repeat(20_000);
@@ -39,22 +39,21 @@ test.each<[string, Files[], Files]>([
   expect(Object.fromEntries(found)).toEqual({ ...states.at(-1), ...lost });
 });
 
-test('the last copy reports an entry that it has copied in part, and no absent one', async () => {
+test('the last copy reports an entry that it cannot read, and no absent one', async () => {
   const root = mkdtempSync(join(tmpdir(), 'log-copies-'));
   onTestFinished(() => rmSync(root, { recursive: true }));
-  const partial: string[] = [];
+  const failed: string[] = [];
   const copies = new LogCopies({
-    paths: ['absent', 'begun', 'whole'],
+    paths: ['absent', 'unreadable', 'whole'],
     scratch: join(root, 'scratch'),
     stored: join(root, 'stored'),
-    async copy(path, folder) {
-      if (path !== 'absent') writeFileSync(join(folder, path), 'a\n');
-      if (path !== 'whole') throw new Error('refused');
+    async copy(path) {
+      if (path !== 'whole') throw new (path === 'absent' ? AbsentEntry : Error)('refused');
     },
     log() {},
-    onPartialCopy: (path) => partial.push(path),
+    onFailedCopy: (path) => failed.push(path),
     onFailure: expect.unreachable,
   });
   await Promise.all([copies.update(), copies.store()]);
-  expect(partial).toEqual(['begun']);
+  expect(failed).toEqual(['unreadable']);
 });

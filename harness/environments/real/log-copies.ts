@@ -14,17 +14,19 @@ export interface LogSource {
   readonly scratch: string;
   /** False while the files exist but cannot be read. */
   isReachable?(): boolean;
-  /** Copies a file or folder of the node's directory to the same path in `folder`. */
+  /** Copies a file or folder of the node's directory to the same path in `folder`. Rejects with `AbsentEntry` if there is none. */
   copy(path: string, folder: string): Promise<void>;
 }
+
+export class AbsentEntry extends Error {}
 
 interface Options extends LogSource {
   readonly paths: readonly string[];
   /** The folder of the node in the stored run. */
   readonly stored: string;
   log(line: string): void;
-  /** The last copy of this path has begun, and failed. */
-  readonly onPartialCopy?: ((path: string) => void) | undefined;
+  /** The last copy of this path has failed, although the node may have files there. */
+  readonly onFailedCopy?: ((path: string) => void) | undefined;
   /** The copies could not be kept on this machine. */
   onFailure(why: string): void;
 }
@@ -68,11 +70,11 @@ export class LogCopies {
 
   /** Moves all lines to the stored run. The node must be down, and never start on these files again. */
   store(): Promise<void> {
-    const { stored, scratch, log, onPartialCopy } = this.#options;
+    const { stored, scratch, log, onFailedCopy } = this.#options;
     return this.#enqueue(async () => {
-      await this.#copy((path, why, hasBegun) => {
-        log(`${path} was not kept: ${why}`);
-        if (hasBegun) onPartialCopy?.(path);
+      await this.#copy((path, error) => {
+        log(`${path} was not kept: ${textOf(error)}`);
+        if (!(error instanceof AbsentEntry)) onFailedCopy?.(path);
       });
       for (const folder of [this.#latest, this.#lost])
         if (filesIn(folder).length > 0) await cp(folder, stored, { recursive: true, verbatimSymlinks: true });
@@ -85,14 +87,13 @@ export class LogCopies {
     return this.#last;
   }
 
-  async #copy(complain: (path: string, why: string, hasBegun: boolean) => void): Promise<void> {
+  async #copy(complain: (path: string, error: unknown) => void): Promise<void> {
     const { scratch, paths, copy, isReachable } = this.#options;
     if (isReachable?.() === false) return;
     const next = join(scratch, 'next');
     await mkdir(scratch, { recursive: true, mode: 0o700 });
     await mkdir(next, { recursive: true });
-    for (const path of paths)
-      await copy(path, next).catch((error: unknown) => complain(path, textOf(error), existsSync(join(next, path))));
+    for (const path of paths) await copy(path, next).catch((error: unknown) => complain(path, error));
     await this.#setAsideWhatLacksIn(next);
     await rm(this.#latest, { recursive: true, force: true });
     await rename(next, this.#latest);

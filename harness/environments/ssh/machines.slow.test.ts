@@ -314,6 +314,7 @@ while True: data, peer = udp.recvfrom(99); print("got", data.decode())'`;
         prepare: () => ({ ...prepare, command: ['sh', '-c', 'cp "$0" copied && ln -s logs linked', `${folder}/link`] }),
       },
       logFolder,
+      onFailedCopy: (entry) => lines.push(`the copy of ${entry} failed`),
       onInnerLink: ({ entry, folder, name, target }) =>
         links.add(`${entry}/${name} in ${basename(folder)} -> ${target}`),
     });

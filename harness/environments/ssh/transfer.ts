@@ -4,6 +4,7 @@ import { dirname, join, posix } from 'node:path';
 import { execa } from 'execa';
 import { UserError } from '../../core/errors.ts';
 import type { OnInnerLink } from '../log-path.ts';
+import { AbsentEntry } from '../real/log-copies.ts';
 import { quoted } from './agent.ts';
 import { type Channel, ScriptFailed } from './channel.ts';
 import { entriesOf, isWithin, neededPaths, type PathUser, withCopiedPaths } from './project-files.ts';
@@ -116,7 +117,9 @@ export async function download(
   ];
   // The channel merges stderr into the output, where a warning would garble a list.
   const script = lists.map((list) => `{ ${list}; } 2>/dev/null | base64`).join(' && echo , && ');
-  const output = await inDirectory(`ls -d ${start} >/dev/null && ${script}`);
+  const output = await inDirectory(`ls -d ${start} >/dev/null && ${script}`).catch((error: unknown) => {
+    throw error instanceof ScriptFailed ? new AbsentEntry(error.message) : error;
+  });
   const [files = '', real = '', links = '', warnings = ''] = output
     .split(',')
     .map((list) => Buffer.from(list, 'base64').toString());

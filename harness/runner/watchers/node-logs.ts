@@ -99,7 +99,7 @@ export class NodeLogs implements Watcher {
   readonly #errors = new Map<string, LoggedError>();
   /** Each is a path in the directory of a node. */
   readonly #unreadLinks = new Set<string>();
-  readonly #partialEntries = new Set<string>();
+  readonly #failedEntries = new Set<string>();
 
   constructor({
     rules: { forbidden, allowed },
@@ -152,8 +152,8 @@ export class NodeLogs implements Watcher {
     if (isUnread(link, this.#entries)) this.#unreadLinks.add(join(link.entry, link.name));
   }
 
-  notePartialCopy(entry: string): void {
-    this.#partialEntries.add(entry);
+  noteFailedCopy(entry: string): void {
+    this.#failedEntries.add(entry);
   }
 
   /** The most frequent one first. They decide no verdict. */
@@ -176,9 +176,9 @@ export class NodeLogs implements Watcher {
         ...this.#entriesWithoutFiles(cluster.nodes).map(
           (entry) => `the entry ${printable(entry)} of logs, because no node has left a regular file there`,
         ),
-        ...[...this.#partialEntries].map(
+        ...[...this.#failedEntries].map(
           (entry) =>
-            `a part of the entry ${printable(entry)} of logs, because its copy failed (the log of the node says why)`,
+            `the entry ${printable(entry)} of logs, because its copy failed on a node (the log of that node says why)`,
         ),
         ...this.#linkClauses(),
       ],
@@ -229,7 +229,9 @@ export class NodeLogs implements Watcher {
     const written = this.#files(nodes).map(({ node, path }) =>
       join('/', pathBeforeLoss(pathBeforeSetAside(relative(join(this.#folder ?? '', node), path))), '/'),
     );
-    return this.#entries.filter((entry) => !written.some((path) => path.startsWith(join('/', entry, '/'))));
+    return this.#entries.filter(
+      (entry) => !this.#failedEntries.has(entry) && !written.some((path) => path.startsWith(join('/', entry, '/'))),
+    );
   }
 
   #files(nodes: readonly NodeId[]): readonly { readonly node: NodeId; readonly path: string }[] {
