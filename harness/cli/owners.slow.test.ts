@@ -57,15 +57,20 @@ test.for([
   ['start:loops', '--jobs 1', 'desk.mjs:4: your code'],
   ['start:loops', '--jobs 2', 'desk.mjs:4: your code was still in a loop'],
   ['nemesis:hangs', '--jobs 1', 'a function of the target that never returns'],
-  ['monitor-step:throws', '--jobs 2', 'desk.mjs:3: your code threw'],
 ] as const)('a campaign with %s and %s ends as unknown', inGate(1), async ([FLAW, jobs, text]) => {
-  // A worker must have started, and a run with the nemesis must have begun.
+  // A worker must have got its first run, and a run with the nemesis must have begun.
   const minutes = jobs === '--jobs 1' && FLAW !== 'nemesis:hangs' ? 0.02 : 0.1;
-  // A worker needs a moment to name its loop before the campaign closes it, and that moment grows with the extra time.
-  const extra = jobs === '--jobs 2' && FLAW.includes('loops') ? 0.75 : minutes;
+  // On a busy machine, a worker can take over 10 s to start. Its time to name a loop also grows with the extra time.
+  const extra = jobs === '--jobs 2' ? 0.75 : minutes;
   const time = `--minutes ${minutes} --extra-minutes ${extra}`;
   const ended = await harness(`campaign --target desk.mjs ${SMALL} --nemesis knock ${time} ${jobs}`, { FLAW });
   expect(ended).toEqual([2, expect.stringContaining(text)]);
+});
+
+test('a campaign whose monitor throws in a worker ends as unknown', ONLY_IN_FULL_RUN, async () => {
+  const line = `campaign --target desk.mjs ${SMALL} --nemesis knock --runs 4 --jobs 2`;
+  const ended = await harness(line, { FLAW: 'monitor-step:throws' });
+  expect(ended).toEqual([2, expect.stringContaining('desk.mjs:3: your code threw')]);
 });
 
 test.for([
