@@ -107,6 +107,24 @@ test('an acceptance does not cover the replay of a committed file with its rule'
   expect(groups([seen([], { proves }), seen([])], accepted, proves)).toBe('1 red, 1 accepted');
 });
 
+test.each([
+  ['both conditions fit', [DELAY], [DELAY], 'second'],
+  ['neither condition fits', [POWER], [POWER], 'second'],
+  ['only its own condition fits', [POWER], [DELAY], 'second'],
+  ['only the other condition fits', [DELAY], [POWER], 'first'],
+])('the owner of a seed that fails in the replay of the second file, if %s', (_, ofFirst, ofSecond, expected) => {
+  const open = (name: string, faults: string[]) => ({ ...fileOf(seen([]), faults, { faults }), name, accepted: null });
+  const [first, second] = [open('first', ofFirst), open('second', ofSecond)];
+  const sightings = [seen([DELAY], { replayOf: second })];
+  for (const known of [
+    [first, second],
+    [second, first],
+  ]) {
+    const owners = groupsOf(sightings, { known, replays: new Map(), entries: [] }).map((group) => group.known?.name);
+    expect(owners).toEqual([expected]);
+  }
+});
+
 test('a file of 0.4.0 keeps its needs, and covers no later violation', () => {
   const real = [seen([RESTART], { env }), seen([POWER], { env })];
   expect(groups(real, fileOf(seen([], { env }), [RESTART]))).toBe('1 accepted, 1 red');

@@ -85,12 +85,10 @@ function ownerOf(sighting: Sighting, alike: readonly Candidate[]): Candidate | u
   const accepted = fitting.find(
     ({ isAccepted, bug }) => isAccepted && (bug.when !== undefined || proven === undefined),
   );
-  // A team can have several files with one rule. Each of them makes the night red, so this only chooses a name.
+  // Several files can have one rule. A file that gets no run can count as repaired, so it keeps the runs of its own replay.
   const open = [...fitting, ...alike].filter(({ isAccepted }) => !isAccepted);
   const likely = open.filter((one) => fitting.includes(one));
-  const replayed = (likely.length > 0 ? likely : open).find(
-    ({ bug }) => repeatsOnlyBySeed(sighting.plan) && bug === sighting.replayOf,
-  );
+  const replayed = (likely.length > 0 ? likely : open).find(({ bug }) => bug === sighting.replayOf);
   return accepted ?? proven ?? replayed ?? open.find(({ proof }) => proof) ?? open[0];
 }
 
