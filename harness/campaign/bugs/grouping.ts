@@ -85,7 +85,8 @@ function ownerOf(sighting: Sighting, alike: readonly Candidate[]): Candidate | u
   const accepted = fitting.find(
     ({ isAccepted, bug }) => isAccepted && (bug.when !== undefined || proven === undefined),
   );
-  // Several files can have one rule. A file that gets no run can count as repaired, so it keeps the runs of its own replay.
+  // Several files can have one rule, and a file that gets no run can count as repaired. So a file keeps the runs of its own
+  // replay, unless their conditions point to another file.
   const open = [...fitting, ...alike].filter(({ isAccepted }) => !isAccepted);
   const likely = open.filter((one) => fitting.includes(one));
   const replayed = (likely.length > 0 ? likely : open).find(({ bug }) => bug === sighting.replayOf);
