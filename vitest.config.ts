@@ -54,7 +54,7 @@ const sharing = [
 /** Quick tests that need their own worker, because a process remembers its secrets and the code of users. */
 const alone = [
   'harness/{core/secrets,runner/storing/hidden-run,runner/verdict/outside-calls,workloads/api/answer-tokens}',
-  'harness/{campaign/minutes,cli/mappings,definitions/api,definitions/load,definitions/user-code}',
+  'harness/{campaign/minutes,cli/mappings,definitions/clients/api,definitions/loading/load,definitions/user-code/user-code}',
   // Otherwise their tests with containers are skipped.
   ...(process.env.HARNESS_REQUIRE?.includes('docker') ? ['harness/**/*-docker', 'harness/environments/docker/*'] : []),
 ].map((name) => `${name}.test.ts`);

@@ -143,7 +143,8 @@ async function secondsToStart(project: string, program: string): Promise<number>
     });
     const listening = async (): Promise<void> => {
       while (!(await accepts(port))) {
-        if (service.exitCode !== null) throw new Error(`${program} has ended: ${(await service).stderr}`);
+        if (service.nodeChildProcess.exitCode !== null)
+          throw new Error(`${program} has ended: ${(await service).stderr}`);
         await sleep(10);
       }
     };

@@ -11,7 +11,7 @@ import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { Totals } from '../harness/campaign/totals.ts';
 import { number } from '../harness/core/wording.ts';
-import { findTarget } from '../harness/definitions/loaded.ts';
+import { findTarget } from '../harness/definitions/loading/loaded.ts';
 import { DEFAULTS, type PlanOptions } from '../harness/plan/plan.ts';
 import { planOf } from '../harness/plan/plan-of.ts';
 import { runTest } from '../harness/runner/run.ts';

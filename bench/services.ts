@@ -14,7 +14,7 @@ import { join, resolve } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { parseArgs } from 'node:util';
 import Table from 'cli-table3';
-import { findTarget } from '../harness/definitions/loaded.ts';
+import { findTarget } from '../harness/definitions/loading/loaded.ts';
 import { totalProcessorMs } from '../harness/environments/sim/process/thread-time.ts';
 import { run } from '../harness/library/library.ts';
 import { DEFAULTS, defaultsFor, type PlanOptions } from '../harness/plan/plan.ts';
@@ -98,7 +98,7 @@ async function starts(): Promise<void> {
   for (const file of positionals) {
     for (const copy of copies) {
       const built = (path: string) => import(pathToFileURL(resolve(copy, 'dist/harness', path)).href);
-      const loaded: { findTarget: typeof findTarget } = await built('definitions/loaded.js');
+      const loaded: { findTarget: typeof findTarget } = await built('definitions/loading/loaded.js');
       const runner: { runTest: typeof runTest } = await built('runner/run.js');
       const target = await loaded.findTarget(file, process.cwd());
       const times: string[] = [];

@@ -1,9 +1,9 @@
 #!/usr/bin/env node
 // Uses only syntax that old versions of Node can parse, so that they can print the message below.
 const [major, minor] = process.versions.node.split('.').map(Number);
-if (major < 20 || (major === 20 && minor < 19) || major === 21 || (major === 22 && minor < 12)) {
+if (major < 26 || (major === 26 && minor < 15)) {
   process.stderr.write(
-    `harness needs Node 20.19 or newer (of Node 22, at least 22.12; not Node 21), but this is Node ${process.versions.node}. Please update Node.\n`,
+    `harness needs Node.js 26.15 or newer, but this is Node.js ${process.versions.node}. Please update Node.js.\n`,
   );
   process.exit(254);
 }

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { assertWellFormed, HistoryBuilder } from './history.ts';
 import type { Op, Process } from './op.ts';
@@ -40,7 +40,7 @@ describe('HistoryBuilder', () => {
     expect(builder.length).toBe(2);
   });
 
-  it('accepts every well-formed history', () => {
-    fc.assert(fc.property(arbitraryHistory(registerCall), (ops) => assertWellFormed(ops)));
+  it('accepts every well-formed history', async () => {
+    await fc.assert(fc.property(arbitraryHistory(registerCall), (ops) => assertWellFormed(ops)));
   });
 });

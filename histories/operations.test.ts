@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Op } from './op.ts';
 import { operationsOf, precedes } from './operations.ts';
@@ -91,8 +91,8 @@ describe('equal times', () => {
 });
 
 describe('precedes', () => {
-  it('orders operations only by time and by process', () => {
-    fc.assert(
+  it('orders operations only by time and by process', async () => {
+    await fc.assert(
       fc.property(arbitraryHistory(registerCall), (ops) => {
         const operations = operationsOf(ops);
         const hasClock = ops.some(({ time }) => time !== ops[0]?.time);

@@ -125,7 +125,7 @@ export function ranksOf<V extends Vocabulary>(history: readonly Op<V>[]): Float6
 function fillRanks<V extends Vocabulary, R extends Int32Array | Float64Array>(history: readonly Op<V>[], ranks: R): R {
   const withoutClock = history.every((op) => op.time === history[0]?.time);
   let next = 0;
-  for (let from = 0; from < history.length; ) {
+  for (let from = 0; from < history.length;) {
     let to = from + 1;
     while (!withoutClock && to < history.length && history[to]?.time === history[from]?.time) to++;
     if (to === from + 1) ranks[from] = next++;

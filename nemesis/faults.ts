@@ -6,11 +6,17 @@
 import type { Json } from '../harness/core/json.ts';
 import type { DiskRecord } from '../histories/disk-record.ts';
 import type { Endpoints, NodeId, Runtime } from '../targets/runtime.ts';
-import type { EventFilter, Interceptor, NodeEvent } from './node-event.ts';
-import type { MessageAim, Steps } from './steps.ts';
-import type { ThreadFaults } from './threads.ts';
+import type { EventFilter, Interceptor, NodeEvent } from './aiming/node-event.ts';
+import type { MessageAim, Steps } from './aiming/steps.ts';
+import type { ThreadFaults } from './stalls/threads.ts';
 
-export { type EventFilter, type EventKind, NODE_ACTIONS, type NodeAction, type NodeEvent } from './node-event.ts';
+export {
+  type EventFilter,
+  type EventKind,
+  NODE_ACTIONS,
+  type NodeAction,
+  type NodeEvent,
+} from './aiming/node-event.ts';
 
 /** The faults that an environment can offer, by kind. */
 export interface Faults {
@@ -73,16 +79,7 @@ export interface Link {
  * `clients`: a fault can affect some clients and leave the others alone.
  */
 export type LinkEffect =
-  | 'cut'
-  | 'one-way'
-  | 'loss'
-  | 'delay'
-  | 'jitter'
-  | 'duplicate'
-  | 'reorder'
-  | 'bandwidth'
-  | 'duel'
-  | 'clients';
+  'cut' | 'one-way' | 'loss' | 'delay' | 'jitter' | 'duplicate' | 'reorder' | 'bandwidth' | 'duel' | 'clients';
 
 /** Cuts and heals the links between nodes. */
 export interface NetworkFaults {

@@ -1,7 +1,7 @@
 /** Tests the contract of Nemesis for every nemesis in every shape, with a fake cluster of one to five nodes. */
 import { describe, expect, test } from 'vitest';
 import { randomOf } from '../harness/core/random.ts';
-import { textOf } from './decision.ts';
+import { textOf } from './decisions/decision.ts';
 import { nemeses, nemesisNames, parseNemeses, resolveNemesis } from './index.ts';
 import type { FaultOp, Nemesis } from './nemesis.ts';
 import { FakeCluster } from './testing/fake-faults.ts';

@@ -8,6 +8,9 @@
 import type { Random } from '../harness/core/random.ts';
 import type { NamedService } from '../targets/named-service.ts';
 import type { NodeId, Zone } from '../targets/runtime.ts';
+import type { FirstStartFault, Unsynced } from './aiming/node-event.ts';
+import type { Roles } from './aiming/roles.ts';
+import type { Steps } from './aiming/steps.ts';
 import type {
   EventFilter,
   EventKind,
@@ -18,12 +21,9 @@ import type {
   LinkEffect,
   NodeEvent,
 } from './faults.ts';
-import type { FirstStartFault, Unsynced } from './node-event.ts';
-import type { Roles } from './roles.ts';
-import type { Steps } from './steps.ts';
-import type { ThreadFaults } from './threads.ts';
-import type { Manner } from './trial-list.ts';
-import type { Progress, Wait } from './waits.ts';
+import type { Manner } from './scenarios/trial-list.ts';
+import type { Progress, Wait } from './scenarios/waits.ts';
+import type { ThreadFaults } from './stalls/threads.ts';
 
 export type { FaultOp, FaultOutcome } from './faults.ts';
 

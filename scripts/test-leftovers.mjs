@@ -1,7 +1,7 @@
 /** Fails the quick test file that leaves something in the product, which the next files of its worker would see. */
 import { afterAll } from 'vitest';
 import { hasSecrets } from '../harness/core/secrets.ts';
-import { hasUserCode } from '../harness/definitions/user-code.ts';
+import { hasUserCode } from '../harness/definitions/user-code/user-code.ts';
 
 const leftovers = () => [hasSecrets() && 'a secret', hasUserCode() && 'the code of a user'].filter(Boolean);
 const before = leftovers();

@@ -1,5 +1,5 @@
 /** Runs before each test file: gives fast-check the seed of this test run, and shortens tables for the gate. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { beforeAll } from 'vitest';
 import { compileForRuns, compileForSmallChecks } from '../harness/core/compiler.ts';
 import { skipOtherRows } from '../harness/testing/rows.ts';

@@ -89,12 +89,7 @@ export interface HttpRequest {
 
 /** The body of a request: a text, or a structure that is sent as JSON. */
 export type BodyTemplate =
-  | string
-  | number
-  | boolean
-  | null
-  | readonly BodyTemplate[]
-  | { readonly [name: string]: BodyTemplate };
+  string | number | boolean | null | readonly BodyTemplate[] | { readonly [name: string]: BodyTemplate };
 
 /**
  * Its placeholders are its inputs, and values of an earlier request that succeeded: `{{pay.body.id}}`,

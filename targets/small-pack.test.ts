@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { pack, unpack } from 'msgpackr';
 import { expect, test } from 'vitest';
 import { packSmall, unpackSmall } from './small-pack.ts';
@@ -7,8 +7,8 @@ const edges = [7, 8, 16, 31, 32, 53].flatMap((bits) => [2 ** bits - 1, 2 ** bits
 const small = fc.oneof(fc.constantFrom(0, 0.5, null, true, false, ...edges), fc.nat(), fc.string({ maxLength: 12 }));
 const lists = fc.array(fc.oneof(small, fc.array(small, { maxLength: 3 })), { maxLength: 6 });
 
-test('a short list has the bytes of msgpackr, and is refused if it is cut off or continues', () => {
-  fc.assert(
+test('a short list has the bytes of msgpackr, and is refused if it is cut off or continues', async () => {
+  await fc.assert(
     fc.property(lists, fc.nat(), (list, cut) => {
       const bytes = pack(list);
       expect([...(packSmall(list) ?? [])]).toEqual([...bytes]);

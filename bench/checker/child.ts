@@ -82,7 +82,7 @@ function load({ source }: Task): readonly [Loaded, ...Loaded[]] {
   const { model, shape, copies = 1 } = source;
   const first = generate(model, shape);
   const histories: [Loaded, ...Loaded[]] = [first];
-  for (let seed = first.seed + 1; histories.length < copies; ) {
+  for (let seed = first.seed + 1; histories.length < copies;) {
     const next = generate(model, { ...shape, seed });
     histories.push(next);
     seed = next.seed + 1;

@@ -36,7 +36,7 @@ export class MinHeap {
     this.#swap(0, last);
     this.#keys.pop();
     this.#values.pop();
-    for (let at = 0; ; ) {
+    for (let at = 0; ;) {
       let child = 2 * at + 1;
       if (child >= last) return;
       if (child + 1 < last && (this.#keys[child + 1] ?? 0) < (this.#keys[child] ?? 0)) child++;

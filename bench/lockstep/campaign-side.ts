@@ -21,7 +21,7 @@ interface Modules {
   'campaign/drive': typeof import('../../harness/campaign/drive.ts');
   'campaign/journal': typeof import('../../harness/campaign/journal.ts');
   'core/compiler': typeof import('../../harness/core/compiler.ts');
-  'definitions/loaded': typeof import('../../harness/definitions/loaded.ts');
+  'definitions/loading/loaded': typeof import('../../harness/definitions/loading/loaded.ts');
   'environments/lockstep/transcripts': typeof import('../../harness/environments/lockstep/transcripts.ts');
   'environments/sim/process/thread-time': typeof import('../../harness/environments/sim/process/thread-time.ts');
   'search/run-pool': typeof import('../../harness/search/run-pool.ts');
@@ -38,7 +38,7 @@ const { Transcript } = await load('environments/lockstep/transcripts');
 const { totalProcessorMs } = await load('environments/sim/process/thread-time');
 const { sameThreadPool } = await load('search/run-pool');
 (await load('core/compiler')).compileForRuns();
-await (await load('definitions/loaded')).findTarget(target, process.cwd());
+await (await load('definitions/loading/loaded')).findTarget(target, process.cwd());
 
 // Results do not count the steps of nodes, but a campaign records each one. Its comparisons only cost time.
 let [runs, steps] = [0, 0];

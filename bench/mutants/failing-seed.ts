@@ -4,7 +4,7 @@
  */
 import { BUILT } from '../../harness/campaign/blind/results.ts';
 import { UserError } from '../../harness/core/errors.ts';
-import { findTarget } from '../../harness/definitions/loaded.ts';
+import { findTarget } from '../../harness/definitions/loading/loaded.ts';
 import { defaultsFor } from '../../harness/plan/plan.ts';
 import { planOf } from '../../harness/plan/plan-of.ts';
 import type { FailingRun } from './data.ts';

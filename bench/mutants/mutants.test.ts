@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
-import { findTarget } from '../../harness/definitions/loaded.ts';
+import { findTarget } from '../../harness/definitions/loading/loaded.ts';
 import { defaultsFor } from '../../harness/plan/plan.ts';
 import { planOf } from '../../harness/plan/plan-of.ts';
 import { groupsOf } from './comparison.ts';

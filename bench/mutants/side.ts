@@ -102,11 +102,12 @@ export async function withKnownPromises(file: string, load: (path: string) => Pr
   return readable;
 }
 
-type Modules = typeof import('../../harness/definitions/loaded.ts') & typeof import('../../harness/runner/run.ts');
+type Modules = typeof import('../../harness/definitions/loading/loaded.ts') &
+  typeof import('../../harness/runner/run.ts');
 
 async function modulesOf(built: string): Promise<Modules> {
   const load = (name: string) => import(pathToFileURL(join(built, `harness/${name}.js`)).href);
-  return Object.assign({}, ...(await Promise.all(['definitions/loaded', 'runner/run'].map(load))));
+  return Object.assign({}, ...(await Promise.all(['definitions/loading/loaded', 'runner/run'].map(load))));
 }
 
 /** Runs a plan with this built harness. If the plan names a target file, `target` takes its place. */

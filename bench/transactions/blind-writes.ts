@@ -68,7 +68,7 @@ function eventsOf({ store, size, keys }: BlindSource): readonly Event[] {
     open.set(process, { snapshot, steps });
     events.push(['invoke', process, steps]);
   };
-  for (let made = 0; made < size || open.size > 0; ) {
+  for (let made = 0; made < size || open.size > 0;) {
     const process = random.int(SESSIONS);
     const { snapshot, steps } = open.get(process) ?? {};
     if (snapshot === undefined || steps === undefined) {

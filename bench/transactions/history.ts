@@ -92,7 +92,7 @@ export function transactionHistory({ kind, store, size }: Source): readonly Op[]
     add('ok', process, steps);
   };
 
-  for (let made = 0; made < size; ) {
+  for (let made = 0; made < size;) {
     const process = random.int(CLIENTS);
     const answer = open.get(process);
     if (answer !== undefined) {

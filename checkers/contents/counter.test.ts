@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { Op } from '../../histories/op.ts';
 import type { CounterOps } from '../../histories/vocabularies.ts';
@@ -25,7 +25,7 @@ test('a final read is valid exactly if some subset of the unknown adds explains 
   const { signal } = new AbortController();
   const deltas = fc.array(fc.integer({ min: -9, max: 9 }), { maxLength: 6 });
   await fc.assert(
-    fc.asyncProperty(deltas, fc.integer({ min: -15, max: 15 }), async (open, found) => {
+    fc.property(deltas, fc.integer({ min: -15, max: 15 }), async (open, found) => {
       const adds = open.map((delta, at): Line => [5, 2 + at, 'add', { delta }, 'info']);
       const history = historyOf([add, ...adds, read(10, 1, found)]) as Op<CounterOps>[];
       const sums = open.reduce((some, delta) => some.flatMap((sum) => [sum, sum + delta]), [2]);

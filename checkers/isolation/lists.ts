@@ -394,7 +394,7 @@ class ListInference {
 
   /** A transaction that sees one append of another one must see all of them. */
   #findFracturedReads(budget: Budget): void {
-    for (let first = 0; first < this.#reads.length; ) {
+    for (let first = 0; first < this.#reads.length;) {
       const { txn } = this.#reads[first] as Read;
       let end = first + 1;
       while (this.#reads[end]?.txn === txn) end++;

@@ -288,7 +288,7 @@ class RegisterInference {
    */
   #findFracturedReads(last: readonly ReadonlyMap<number, number>[], budget: Budget): void {
     const writes = this.#writes;
-    for (let at = 0; at < this.#reads.length; ) {
+    for (let at = 0; at < this.#reads.length;) {
       const { txn } = this.#reads[at] ?? outOfRange();
       const byKey = new Map<number, Read>();
       const seen = new Map<number, number>();

@@ -1,5 +1,5 @@
 /** A history that is paired key by key has the result of its operations. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { Op } from '../../histories/op.ts';
 import { operationsOf } from '../../histories/operations.ts';
@@ -26,7 +26,7 @@ test.each([
 ])('for %s', async (name, verdicts) => {
   const seen = new Set<unknown>();
   await fc.assert(
-    fc.asyncProperty(arbitraryHistory(call), async (history) => {
+    fc.property(arbitraryHistory(call), async (history) => {
       const paired = await checkLinearizable(operationsOf(history), modelFor(name));
       // Operations leave out what failed, so only the history can name such a write.
       const expected = paired.valid === false ? withOrigin(paired, history) : paired;

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { Operation } from '../../histories/op.ts';
 import type { Element, PriorityQueueOps, QueueOps, StackOps } from '../../histories/vocabularies.ts';
@@ -86,9 +86,9 @@ function replayed(operations: readonly Operation<QueueOps>[]): boolean {
   return operations.every((operation) => replayer.apply(operation));
 }
 
-test('the replayer of unordered queues agrees with step, with dequeues of unknown outcome', () => {
+test('the replayer of unordered queues agrees with step, with dequeues of unknown outcome', async () => {
   const seen = { illegal: 0, behindClaims: 0 };
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(line, { minLength: 3, maxLength: 14 }), (lines) => {
       const initial = unorderedQueue.init();
       let states = new Map([[unorderedQueue.key(initial), initial]]);

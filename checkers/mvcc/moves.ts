@@ -51,7 +51,7 @@ export class Moves {
   /** Places all requests that fit now and that cannot be of more use later. */
   settle(): void {
     const execution = this.#execution;
-    for (let waiting = -1; waiting !== execution.schedule.waiting; ) {
+    for (let waiting = -1; waiting !== execution.schedule.waiting;) {
       waiting = execution.schedule.waiting;
       const window = execution.window();
       for (const request of window.ready) {

@@ -1,6 +1,6 @@
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
-import { findTarget } from '../definitions/loaded.ts';
+import { findTarget } from '../definitions/loading/loaded.ts';
 import { defaultsFor } from '../plan/plan.ts';
 import { planOf } from '../plan/plan-of.ts';
 import { styleOf } from '../report/layout.ts';

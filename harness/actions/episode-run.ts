@@ -2,7 +2,7 @@
  * The run with episodes that `harness test` makes after the random load of a target with rules. A target without rules
  * has its episodes in the first run, so without this one a first rule would end the search for narrow races.
  */
-import { KILL } from '../../nemesis/kill.ts';
+import { KILL } from '../../nemesis/processes/kill.ts';
 import type { FixedOptions } from '../campaign/fixed-draws.ts';
 import { environmentOf } from '../definitions/names.ts';
 import { optionsIn } from '../environments/options.ts';

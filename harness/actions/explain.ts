@@ -8,7 +8,7 @@ import type { Target } from '../../targets/target.ts';
 import { storeUnshrunk } from '../campaign/bugs/seeded-file.ts';
 import { UserError, warnIfRefused } from '../core/errors.ts';
 import { kindOfRun } from '../core/run-kind.ts';
-import { targetOfPlan } from '../definitions/loaded.ts';
+import { targetOfPlan } from '../definitions/loading/loaded.ts';
 import { keepActivity } from '../explain/activity/keeping.ts';
 import type { Cause } from '../explain/cause/steps.ts';
 import { causeOfStory, storedCause } from '../explain/cause/stored-cause.ts';

@@ -3,7 +3,7 @@
  * Once a finding is frequent or accepted, a third of the runs leaves out something that it needs. A shard uses only its own runs.
  */
 
-import { strongest } from '../../nemesis/fault-class.ts';
+import { strongest } from '../../nemesis/decisions/fault-class.ts';
 import type { Settings } from '../../targets/settings.ts';
 import { groupedBy } from '../core/lists.ts';
 import { randomOf } from '../core/random.ts';

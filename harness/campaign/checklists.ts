@@ -3,7 +3,7 @@
 import type { Item } from '../../checkers/checker.ts';
 import { isAdversary, meansFor } from '../../nemesis/adversary/index.ts';
 import { nemesesFor } from '../../nemesis/adversary/means.ts';
-import { familyOf } from '../../nemesis/decision.ts';
+import { familyOf } from '../../nemesis/decisions/decision.ts';
 import { traitsOf } from '../../nemesis/index.ts';
 import { kindOfRun } from '../core/run-kind.ts';
 import { crashed, undecided } from '../runner/verdict/checklist.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { pointsWithin } from '../../nemesis/crash-points.ts';
+import { pointsWithin } from '../../nemesis/storage/crash-points.ts';
 import { survives } from '../plan/survived-faults.ts';
 import { fitsCluster } from './drawn-faults.ts';
 import { DRAWS_VERSION, type Entry } from './entry.ts';

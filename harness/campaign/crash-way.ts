@@ -3,7 +3,7 @@
  * of the others. As in ways.ts, a change after a release needs a new `DRAWS_VERSION`.
  */
 
-import { POINTS } from '../../nemesis/crash-points.ts';
+import { POINTS } from '../../nemesis/storage/crash-points.ts';
 import { isService, type Target } from '../../targets/target.ts';
 import { kindOfRun } from '../core/run-kind.ts';
 import { speaksMaelstrom } from '../environments/maelstrom/protocol.ts';

@@ -1,5 +1,5 @@
 /** Decides whether an overloaded machine may be to blame for a run that has failed beside others. */
-import { pausesNodes } from '../../nemesis/pause.ts';
+import { pausesNodes } from '../../nemesis/processes/pause.ts';
 import type { Target } from '../../targets/target.ts';
 import { StartFailure } from '../core/errors.ts';
 import { resolve } from '../plan/test.ts';

@@ -5,13 +5,13 @@
 
 import { ADVERSARY, isAdversary, meansFor, stepsIn } from '../../nemesis/adversary/index.ts';
 import { type Means, PARTLY_AIMED } from '../../nemesis/adversary/means.ts';
-import { POINTS, pointsWithin } from '../../nemesis/crash-points.ts';
-import { familyOf } from '../../nemesis/decision.ts';
-import { FAILED_SYNC } from '../../nemesis/disk.ts';
+import { familyOf } from '../../nemesis/decisions/decision.ts';
 import { aimsAtLeader, nemeses as builtIn, type NemesisFamilies, shapesOf, traitsOf } from '../../nemesis/index.ts';
-import { OPERATOR } from '../../nemesis/operator.ts';
-import { includesStalls, isStall } from '../../nemesis/stall.ts';
-import { TRIALS, trialsWith, withRepeats, wordsOfTrials } from '../../nemesis/trials.ts';
+import { OPERATOR } from '../../nemesis/operations/operator.ts';
+import { TRIALS, trialsWith, withRepeats, wordsOfTrials } from '../../nemesis/scenarios/trials.ts';
+import { includesStalls, isStall } from '../../nemesis/stalls/stall.ts';
+import { POINTS, pointsWithin } from '../../nemesis/storage/crash-points.ts';
+import { FAILED_SYNC } from '../../nemesis/storage/disk.ts';
 import { isService, type Target, type Variant } from '../../targets/target.ts';
 import { UserError } from '../core/errors.ts';
 import type { Random } from '../core/random.ts';

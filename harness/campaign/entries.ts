@@ -4,9 +4,9 @@
  */
 
 import { isAdversary } from '../../nemesis/adversary/index.ts';
-import { FAILED_SYNC } from '../../nemesis/disk.ts';
 import { parseNemeses } from '../../nemesis/index.ts';
-import { withForms } from '../../nemesis/stall.ts';
+import { withForms } from '../../nemesis/stalls/stall.ts';
+import { FAILED_SYNC } from '../../nemesis/storage/disk.ts';
 import { isService, type Target } from '../../targets/target.ts';
 import { UserError } from '../core/errors.ts';
 import { CAMPAIGN_ROWS, checkOption, valuesOf } from '../core/options.ts';

@@ -2,8 +2,8 @@
  * The features that a target offers: the values of its settings, its own nemeses, and failed syncs. This file gives rare
  * settings their share of the runs, and tells which features have hardly run. drawn-faults.ts draws the nemeses.
  */
-import { familyOf } from '../../nemesis/decision.ts';
-import { FAILED_SYNC } from '../../nemesis/disk.ts';
+import { familyOf } from '../../nemesis/decisions/decision.ts';
+import { FAILED_SYNC } from '../../nemesis/storage/disk.ts';
 import type { Settings } from '../../targets/settings.ts';
 import type { Target, Variant } from '../../targets/target.ts';
 import type { Random } from '../core/random.ts';

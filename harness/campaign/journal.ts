@@ -24,7 +24,7 @@ import { AppendFile } from '../../histories/store.ts';
 import { excerptOf, UserError } from '../core/errors.ts';
 import type { Json } from '../core/json.ts';
 import { isMadeWith } from '../core/versions.ts';
-import { isTargetFile } from '../definitions/target-files.ts';
+import { isTargetFile } from '../definitions/loading/target-files.ts';
 import { presentFailure } from '../plan/reproduction/old-shapes.ts';
 import type { Failure } from '../plan/reproduction/reproduction.ts';
 import { areCalls } from '../runner/replay/calls.ts';

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { faultsIn } from '../../histories/faults.ts';
 import type { Op } from '../../histories/op.ts';
-import { classOf, DUPLICATE, POWER, RESTART, withRestart } from '../../nemesis/fault-class.ts';
+import { classOf, DUPLICATE, POWER, RESTART, withRestart } from '../../nemesis/decisions/fault-class.ts';
 import { runTest } from '../runner/run.ts';
 import { drawRun } from './campaign.ts';
 import { entriesOf } from './entries.ts';

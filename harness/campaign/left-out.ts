@@ -1,7 +1,7 @@
 /** Draws a run without one class of faults, or one value of a setting. `around.ts` decides which runs are drawn so. */
-import { classesOfNemesis } from '../../nemesis/fault-class.ts';
+import { classesOfNemesis } from '../../nemesis/decisions/fault-class.ts';
 import { traitsOf } from '../../nemesis/index.ts';
-import { isTrials, trialsWith, wordsOfTrials } from '../../nemesis/trials.ts';
+import { isTrials, trialsWith, wordsOfTrials } from '../../nemesis/scenarios/trials.ts';
 import type { Target } from '../../targets/target.ts';
 import type { MixedPlan } from './mix.ts';
 

@@ -1,6 +1,6 @@
 /** Tests that merging shards is a union of sets: order, grouping and repetition do not change the result. */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { Campaign } from './campaign.ts';
 import { entriesOf } from './entries.ts';
@@ -116,7 +116,7 @@ const resultOf = (merged: MergedCampaign) => {
 };
 
 describe('the result does not depend on', () => {
-  test('the order of the shards, or on repeated shards', () => {
+  test('the order of the shards, or on repeated shards', async () => {
     const shuffled = fc
       .array(anyShard, { minLength: 1, maxLength: 6 })
       .chain((given) =>
@@ -125,16 +125,16 @@ describe('the result does not depend on', () => {
           fc.shuffledSubarray([...given, ...given], { minLength: 2 * given.length, maxLength: 2 * given.length }),
         ),
       );
-    fc.assert(
+    await fc.assert(
       fc.property(shuffled, ([given, again]) => {
         expect(resultOf(mergeShards(again))).toEqual(resultOf(mergeShards(given)));
       }),
     );
   });
 
-  test('the steps in which the shards are merged', () => {
+  test('the steps in which the shards are merged', async () => {
     const groups = fc.array(fc.array(anyShard, { minLength: 1, maxLength: 4 }), { minLength: 1, maxLength: 4 });
-    fc.assert(
+    await fc.assert(
       fc.property(groups, (given) => {
         const inSteps = mergeShards(given.flatMap((group) => mergeShards(group).shards));
         expect(resultOf(inSteps)).toEqual(resultOf(mergeShards(given.flat())));

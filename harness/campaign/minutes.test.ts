@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { StartFailure } from '../core/errors.ts';
-import { loadTargetFile } from '../definitions/loaded.ts';
+import { loadTargetFile } from '../definitions/loading/loaded.ts';
 import type { TestResult } from '../runner/result.ts';
 import { type RunPool, unjudgedOutcome } from '../search/run-pool.ts';
 import { SideBySide } from '../search/side-by-side.ts';

@@ -1,8 +1,8 @@
 /** Unchanged programs get the plans of real clusters in the simulation, too. Nothing runs here. */
 
 import { test as anyTest, expect, vi } from 'vitest';
-import { classOf, DELAY } from '../../nemesis/fault-class.ts';
-import { wordsOfTrials } from '../../nemesis/trials.ts';
+import { classOf, DELAY } from '../../nemesis/decisions/fault-class.ts';
+import { wordsOfTrials } from '../../nemesis/scenarios/trials.ts';
 import { etcd } from '../../targets/etcd/index.ts';
 import { targetOf } from '../definitions/target.ts';
 import { binariesObstacle } from '../environments/launch/server-command.ts';

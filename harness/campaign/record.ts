@@ -5,8 +5,8 @@
  */
 
 import type { Item } from '../../checkers/checker.ts';
-import { familyOf } from '../../nemesis/decision.ts';
-import { wordsOfTrials } from '../../nemesis/trials.ts';
+import { familyOf } from '../../nemesis/decisions/decision.ts';
+import { wordsOfTrials } from '../../nemesis/scenarios/trials.ts';
 import { targetNamed } from '../definitions/names.ts';
 import { storedCircumstances } from '../explain/stored-failure.ts';
 import type { TestPlan } from '../plan/plan.ts';

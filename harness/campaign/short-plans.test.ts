@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { nemeses } from '../../nemesis/index.ts';
-import { scenarioFamily } from '../../nemesis/scenario.ts';
+import { scenarioFamily } from '../../nemesis/scenarios/scenario.ts';
 import { targetNamed } from '../definitions/names.ts';
 import { DEFAULTS, defaultsFor, type TestPlan } from '../plan/plan.ts';
 import { planOf } from '../plan/plan-of.ts';

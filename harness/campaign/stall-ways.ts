@@ -4,7 +4,7 @@
  * new `DRAWS_VERSION`.
  */
 import { resolveNemesis } from '../../nemesis/index.ts';
-import { STALL } from '../../nemesis/stall.ts';
+import { STALL } from '../../nemesis/stalls/stall.ts';
 import type { Target } from '../../targets/target.ts';
 import { kindOfRun } from '../core/run-kind.ts';
 import { nemesesOf } from '../definitions/names.ts';

@@ -5,10 +5,10 @@
  * replay line repeats the run.
  */
 
-import { familyOf } from '../../nemesis/decision.ts';
+import { needsZones } from '../../nemesis/aiming/victims.ts';
+import { familyOf } from '../../nemesis/decisions/decision.ts';
 import { resolveNemesis } from '../../nemesis/index.ts';
-import { KILL } from '../../nemesis/kill.ts';
-import { needsZones } from '../../nemesis/victims.ts';
+import { KILL } from '../../nemesis/processes/kill.ts';
 import type { Target, Variant } from '../../targets/target.ts';
 import { UserError } from '../core/errors.ts';
 import { CAMPAIGN_ROWS, missingInOldPlan } from '../core/options.ts';

@@ -3,9 +3,9 @@
  * totals of all shards together are those of one campaign.
  */
 
-import { familyOf } from '../../nemesis/decision.ts';
+import { familyOf } from '../../nemesis/decisions/decision.ts';
 import { traitsOf } from '../../nemesis/index.ts';
-import { STALL } from '../../nemesis/stall.ts';
+import { STALL } from '../../nemesis/stalls/stall.ts';
 import { isService } from '../../targets/target.ts';
 import { groupedBy } from '../core/lists.ts';
 import { kindOfRun } from '../core/run-kind.ts';

@@ -1,6 +1,6 @@
 /** Sees to it that a campaign plays all trials, although a run may end after a few, and tells what it has missed. */
 
-import { trialsWith, wordsOfTrials } from '../../nemesis/trials.ts';
+import { trialsWith, wordsOfTrials } from '../../nemesis/scenarios/trials.ts';
 import { kindOfRun } from '../core/run-kind.ts';
 import { count } from '../core/wording.ts';
 import type { Campaign } from './campaign.ts';

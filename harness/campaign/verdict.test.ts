@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { Item } from '../../checkers/checker.ts';
 import { unjudgedOutcome } from '../search/run-pool.ts';
@@ -65,13 +65,13 @@ test.each<[what: string, verdict: unknown, campaign: Campaign, ends: End[], miss
   expect([records, old].map((some) => nightOf(campaign, some, missing).valid)).toEqual([verdict, verdict]);
 });
 
-test('the verdict and its parts do not change with the division into shards', () => {
+test('the verdict and its parts do not change with the division into shards', async () => {
   const two = campaignOf({ target: ['raft', 'locks'] });
   const ends = fc.array(fc.constantFrom<End>('held', 'nothing to judge', 'nothing to judge'), {
     minLength: 5,
     maxLength: 20,
   });
-  fc.assert(
+  await fc.assert(
     fc.property(ends, fc.integer({ min: 2, max: 5 }), (some, of) => {
       const [campaign, records] = [{ ...two, runs: some.length }, recordsOf(two, some)];
       const shards = Array.from({ length: of }, (_, at) => ({

@@ -9,7 +9,7 @@ import {
   searchBlind,
 } from '../campaign/blind/search.ts';
 import { drawRun } from '../campaign/campaign.ts';
-import { loadTargetFile } from '../definitions/loaded.ts';
+import { loadTargetFile } from '../definitions/loading/loaded.ts';
 import { targets } from '../definitions/names.ts';
 import { falseAlarms, foundDefects } from '../report/campaign/blind.ts';
 import { styleOf } from '../report/layout.ts';

@@ -1,6 +1,6 @@
 /** A bug stays itself through nights, shrinking and edits. Each test writes what its tiny target does into `code.json`. */
 import { readdirSync, readFileSync, rmSync } from 'node:fs';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { Bug } from '../campaign/bugs/bug.ts';
 import { failureOf } from '../runner/bug/failure.ts';
@@ -116,7 +116,7 @@ test.each([
       timers.after(600, () => ${helper}(seen < code.room, 'the buffer is full'));
       return () => seen++;`,
   });
-  const property = fc.asyncProperty(fc.nat(1_000), fc.integer({ min: 1, max: 5 }), async (seed, room) => {
+  const property = fc.property(fc.nat(1_000), fc.integer({ min: 1, max: 5 }), async (seed, room) => {
     edit({ room });
     const { file, original, stored } = await shrunk(`--rate 50 --nemesis none --seed ${seed}`);
     expect(stored.reproduction.failure.site).toEqual(original?.site);

@@ -7,7 +7,7 @@ import { checkers } from '../../checkers/index.ts';
 import { initialStates } from '../../checkers/models/beginnings.ts';
 import { models } from '../../checkers/models/index.ts';
 import { type NemesisFamilies, nemeses } from '../../nemesis/index.ts';
-import { stall } from '../../nemesis/stall.ts';
+import { stall } from '../../nemesis/stalls/stall.ts';
 import type { Setting } from '../../targets/settings.ts';
 import type { Target } from '../../targets/target.ts';
 import { targets, workloadNames, workloadOf } from '../definitions/names.ts';

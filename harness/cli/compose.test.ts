@@ -5,7 +5,7 @@ import { dirname } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { Variables } from '../definitions/compose/variables.ts';
-import { loadTarget } from '../definitions/load.ts';
+import { loadTarget } from '../definitions/loading/load.ts';
 import { expectRefusal, Sandbox } from '../testing/cli.ts';
 
 const box = new Sandbox();

@@ -10,7 +10,7 @@ import { readInputText } from '../../histories/runs/input-file.ts';
 import { excerptOf, UserError } from '../core/errors.ts';
 import { didYouMean, parseDecimal } from '../core/input.ts';
 import { importedPaths, mergedOption } from '../definitions/deprecated.ts';
-import { errorAt, type Source } from '../definitions/problems.ts';
+import { errorAt, type Source } from '../definitions/fields/problems.ts';
 
 export interface Config {
   /** The path for messages, relative to the working directory. */
@@ -95,10 +95,10 @@ export function findConfig(folder: string): string | undefined {
 async function sourceOf(of: { file: string; path: string; text: string }): Promise<Source & { value: unknown }> {
   const { file, path, text } = of;
   if (!CODE.includes(extname(path).slice(1))) {
-    const { dataFile } = await import('../definitions/data-file.ts');
+    const { dataFile } = await import('../definitions/loading/data-file.ts');
     return dataFile(file, text);
   }
-  const { codeFile } = await import('../definitions/code-file.ts');
+  const { codeFile } = await import('../definitions/loading/code-file.ts');
   const source = await codeFile({ file, path, text, harness: await import('../index.ts') });
   // Without a default export, each named export is an option.
   return Object.hasOwn(source.exported, 'default') ? source : { ...source, value: source.exported };

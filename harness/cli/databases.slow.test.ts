@@ -9,7 +9,7 @@ import { fileURLToPath } from 'node:url';
 import { execaNode } from 'execa';
 import { beforeAll, describe, expect, test } from 'vitest';
 import type { Op } from '../../histories/op.ts';
-import { findTarget } from '../definitions/loaded.ts';
+import { findTarget } from '../definitions/loading/loaded.ts';
 import { defaultsFor, type PlanOptions } from '../plan/plan.ts';
 import { planOf } from '../plan/plan-of.ts';
 import { runTest } from '../runner/run.ts';

@@ -250,7 +250,7 @@ for (const example of examples) {
     let printed = '';
     command.stdout.on('data', (chunk) => {
       printed += chunk;
-      if (waits && !command.killed && prints.test(printed)) command.kill('SIGINT');
+      if (waits && !command.nodeChildProcess.killed && prints.test(printed)) command.kill('SIGINT');
     });
     const { exitCode, all } = await command;
     expect(waits ? [130] : exits, all).toContain(exitCode);

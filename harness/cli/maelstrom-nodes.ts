@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { UserError } from '../core/errors.ts';
-import { nodeNamesProblem } from '../definitions/maelstrom-file.ts';
+import { nodeNamesProblem } from '../definitions/maelstrom/maelstrom-file.ts';
 import type { Values } from './config.ts';
 
 /** As in Jepsen, the names of three flags add up in this order. Undefined if none of them is given. */

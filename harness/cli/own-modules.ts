@@ -8,7 +8,7 @@ import { readInputText } from '../../histories/runs/input-file.ts';
 import type { Choices } from '../actions/check/judgement.ts';
 import { excerptOf, UserError } from '../core/errors.ts';
 import { stringifyJson } from '../core/json.ts';
-import { codeFile, problemIn } from '../definitions/code-file.ts';
+import { codeFile, problemIn } from '../definitions/loading/code-file.ts';
 import { isSelfContained } from '../environments/launch/imports.ts';
 import { type ModuleFiles, modelOf } from './check-flags.ts';
 

@@ -67,7 +67,7 @@ function runThread(setup: Setup, io: Io): Promise<number> {
       else if (!io.interrupted.aborted) io.bar?.write(request.text);
     });
     let failure: NodeJS.ErrnoException | undefined;
-    thread.on('error', (error) => {
+    thread.on('error', (error: Error) => {
       failure = error;
     });
     // All messages have arrived by now. The code of a user may call process.exit, which ends only the thread.

@@ -1,5 +1,5 @@
 /** A history gets the same verdict in every format of Jepsen and related tools. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { decodeHistory } from '../../histories/codecs/index.ts';
 import type { Op } from '../../histories/op.ts';
@@ -25,7 +25,7 @@ test.each<[string, fc.Arbitrary<Call>]>([
   ['mutex', lockCall],
 ])('%s', inGate(2), async (model, call) => {
   const verdicts = new Set<unknown>();
-  const property = fc.asyncProperty(arbitraryHistory(call).map(inOrder), async (history) => {
+  const property = fc.property(arbitraryHistory(call).map(inOrder), async (history) => {
     fc.pre(history.some(({ process, type }) => process !== 'nemesis' && type === 'ok'));
     const judged = Object.entries(forms).map(async ([name, write]) => {
       const { valid } = await judgeHistory(decodeHistory(write(history), name).history, { model });

@@ -1,9 +1,9 @@
 /** Target and configuration files as people really save them read like clean ones. */
 import { writeFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
-import { dataFile } from '../definitions/data-file.ts';
-import { loadTarget } from '../definitions/load.ts';
-import { isTargetFile } from '../definitions/target-files.ts';
+import { dataFile } from '../definitions/loading/data-file.ts';
+import { loadTarget } from '../definitions/loading/load.ts';
+import { isTargetFile } from '../definitions/loading/target-files.ts';
 import { Sandbox } from '../testing/cli.ts';
 import { loadConfig } from './config.ts';
 

@@ -59,7 +59,9 @@ describe.skipIf(noPostgres).each(rounds)(noPostgres ?? 'after $ms ms', ({ ms, si
     ['a campaign', [...campaign, '--minutes', '60'], 'store/campaigns/night/journal.jsonl'],
   ])(`${signal} ends %s`, { ...PATIENCE, ...inGate(1) }, async (_name, words, firstFile) => {
     const command = start(HARNESS, ...words, '--seed', '1');
-    await expect.poll(() => existsSync(sandbox.path(firstFile)) || command.exitCode !== null, PATIENCE).toBe(true);
+    await expect
+      .poll(() => existsSync(sandbox.path(firstFile)) || command.nodeChildProcess.exitCode !== null, PATIENCE)
+      .toBe(true);
     await sleep(ms);
     command.kill(signal);
     await expectEnd(command, [EXIT.valid, EXIT.invalid, EXIT.unknown, INTERRUPTED[signal]]);

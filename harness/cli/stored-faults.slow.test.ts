@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import type { JsonObject } from '../../histories/index.ts';
 import { randomOf } from '../core/random.ts';
-import { findTarget } from '../definitions/loaded.ts';
+import { findTarget } from '../definitions/loading/loaded.ts';
 import { DEFAULTS, type TestPlan } from '../plan/plan.ts';
 import { planOf } from '../plan/plan-of.ts';
 import { planIn } from '../plan/stored-plan.ts';

@@ -5,13 +5,7 @@
  * so this module imports no package.
  */
 export type Json =
-  | null
-  | boolean
-  | number
-  | bigint
-  | string
-  | readonly Json[]
-  | { readonly [key: string]: Json | undefined };
+  null | boolean | number | bigint | string | readonly Json[] | { readonly [key: string]: Json | undefined };
 
 /** Like JSON.stringify, but writes bigints as numbers with all their digits. */
 export function stringifyJson(value: unknown, space = 0): string {

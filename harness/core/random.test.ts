@@ -1,5 +1,5 @@
 /** Random numbers from a seed: reproducible, independent for each label, and within their limits. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { freshSeed, type Random, randomOf } from './random.ts';
 
@@ -37,8 +37,8 @@ describe('forks', () => {
 describe('draws', () => {
   const seeds = fc.maxSafeNat();
 
-  test('stay within their limits', () => {
-    fc.assert(
+  test('stay within their limits', async () => {
+    await fc.assert(
       fc.property(seeds, fc.integer({ min: 1, max: 2 ** 31 }), fc.integer({ min: -1e9, max: 1e9 }), (seed, n, low) => {
         const random = randomOf(seed);
         expect(random.float()).toBeLessThan(1);
@@ -52,8 +52,8 @@ describe('draws', () => {
     );
   });
 
-  test('from a list return its elements, each at most once', () => {
-    fc.assert(
+  test('from a list return its elements, each at most once', async () => {
+    await fc.assert(
       fc.property(seeds, fc.uniqueArray(fc.nat(), { minLength: 1, maxLength: 20 }), fc.nat(25), (seed, list, count) => {
         const random = randomOf(seed);
         const before = [...list];

@@ -1,7 +1,7 @@
 /** Turns fields that users' files had in release 85fa564 into today's: `openService` of targets, `$import` of configurations. */
 import type { AnyDefinition } from '../../targets/definition.ts';
 import { excerptOf } from '../core/errors.ts';
-import { errorAt, type Source } from './problems.ts';
+import { errorAt, type Source } from './fields/problems.ts';
 
 export function withoutOpenService({ openService, ...definition }: AnyDefinition, source: Source): AnyDefinition {
   if (openService === undefined) return definition;

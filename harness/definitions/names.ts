@@ -5,7 +5,7 @@
 
 import { nemeses as builtInNemeses } from '../../nemesis/index.ts';
 import type { NemesisFamily } from '../../nemesis/nemesis.ts';
-import { STALL, stall } from '../../nemesis/stall.ts';
+import { STALL, stall } from '../../nemesis/stalls/stall.ts';
 import type { AnyDefinition } from '../../targets/definition.ts';
 import { targets as definitions } from '../../targets/index.ts';
 import type { Target, TargetFile } from '../../targets/target.ts';
@@ -17,8 +17,8 @@ import { speaksMaelstrom } from '../environments/maelstrom/protocol.ts';
 import { type GivenOptions, optionsIn } from '../environments/options.ts';
 import { workloads } from '../workloads/index.ts';
 import type { AnyWorkload } from '../workloads/workload.ts';
+import { isTargetFile } from './loading/target-files.ts';
 import { targetOf } from './target.ts';
-import { isTargetFile } from './target-files.ts';
 
 /** The built-in targets. */
 export const targets = Object.fromEntries(
@@ -26,7 +26,7 @@ export const targets = Object.fromEntries(
 ) as { readonly [name in keyof typeof definitions]: Target };
 
 /**
- * Targets of users, by the path of their file as it was typed. `definitions/loaded.ts` loads each file once, before its
+ * Targets of users, by the path of their file as it was typed. `definitions/loading/loaded.ts` loads each file once, before its
  * target is looked up.
  */
 const targetFiles = new Map<string, Target>();

@@ -8,7 +8,7 @@ import type { Target } from '../../targets/target.ts';
 import { UserError } from '../core/errors.ts';
 import { didYouMean, parseDecimal } from '../core/input.ts';
 import { secretsIn } from '../core/secret-variables.ts';
-import { maelstromTarget } from './maelstrom-target.ts';
+import { maelstromTarget } from './maelstrom/maelstrom-target.ts';
 import { targetNamed, targets } from './names.ts';
 
 export interface OwnedSetting {

@@ -1,6 +1,6 @@
 /** Loads the program from a user's definition file, in the process of a node. */
-import { loadTargetFile } from '../definitions/loaded.ts';
-import { leaveProcessUnguarded } from '../definitions/user-code.ts';
+import { loadTargetFile } from '../definitions/loading/loaded.ts';
+import { leaveProcessUnguarded } from '../definitions/user-code/user-code.ts';
 import type { FindProgram } from '../environments/real/node/node.ts';
 
 export const findInUserFile: FindProgram = async (origin) => {

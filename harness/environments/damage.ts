@@ -1,6 +1,6 @@
 /** Draws how a file is damaged: as a bad disk would do it, without telling anybody. Changes nothing itself. */
 import type { FileDamage } from '../../nemesis/faults.ts';
-import { matchesPattern } from '../../nemesis/file-pattern.ts';
+import { matchesPattern } from '../../nemesis/storage/file-pattern.ts';
 import type { Random } from '../core/random.ts';
 
 export interface Damage {

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { type Footprint, type Touched, together } from './footprint.ts';
 import { Orders, stepOf, type Walk } from './orders.ts';
@@ -119,7 +119,7 @@ const NONE = new Set<string>();
 /** The oracle: every order, by plain backtracking. */
 function allOutcomes(handlers: Handlers) {
   const outcomes = new Set();
-  for (let plan: number[] | undefined = []; plan !== undefined; ) {
+  for (let plan: number[] | undefined = []; plan !== undefined;) {
     const [planned, taken]: [number[], { at: number; of: number }[]] = [plan, []];
     outcomes.add(
       play(handlers, (offered) => {
@@ -135,14 +135,14 @@ function allOutcomes(handlers: Handlers) {
 }
 
 // A wrong sleep set or a missing race loses an outcome of two or three handlers with three statements each.
-test('with reduction, random handlers have the same outcomes as in all orders', () => {
+test('with reduction, random handlers have the same outcomes as in all orders', async () => {
   const statement = fc.record({
     kind: fc.constantFrom('read', 'read', 'write', 'write', 'lock', 'commit'),
     table: fc.constantFrom('x', 'y', 'z'),
   });
   const some = (count: number, maxLength: number) =>
     fc.array(fc.array(statement, { minLength: 1, maxLength }), { minLength: count, maxLength: count });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(some(2, 5), some(3, 3)), (handlers) => {
       const { outcomes, strayed } = enumerate((choose) => play(handlers, choose));
       expect(strayed).toBe(0);

@@ -1,5 +1,5 @@
 /** Races of real drivers at the gate, against a real PostgreSQL and Redis. The oracle of the reduction is the same race without it. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { Redis } from 'ioredis';
 import type { Pool } from 'pg';
 import { expect, test } from 'vitest';
@@ -230,7 +230,7 @@ test.skipIf(noPostgres)(noPostgres ?? 'random handlers of PostgreSQL have the sa
     const handler = fc
       .tuple(level, fc.array(statement, { minLength: 1, maxLength: 2 }))
       .map(([one, list]) => (one === '' ? list : [`begin isolation level ${one}`, ...list, 'commit']));
-    const property = fc.asyncProperty(twoOf(handler), async ([a = [], b = []]) => {
+    const property = fc.property(twoOf(handler), async ([a = [], b = []]) => {
       const { orders } = await compare(world, sqlContest(admin, pool, [a, b]));
       if (![...a, ...b].includes('commit')) expect(orders[0]).toBe(binomial(a.length + b.length, a.length));
     });
@@ -277,10 +277,7 @@ test.skipIf(noPostgres)(noPostgres ?? 'telling rows apart loses no outcome, with
     });
     const apart = [1, 2].map((row) => [READ, WRITE].map((sql) => `${sql.replace('x', 'p')} where id = @${row}`));
     expect((await compare(world, contestOf(apart))).orders).toEqual([6, 1]);
-    const property = fc.asyncProperty(
-      twoOf(handler),
-      async (handlers) => void (await compare(world, contestOf(handlers))),
-    );
+    const property = fc.property(twoOf(handler), async (handlers) => void (await compare(world, contestOf(handlers))));
     await fc.assert(property, { numRuns: RUNS, endOnFailure: true });
   }),
 );
@@ -319,7 +316,7 @@ test.skipIf(noRedis)(noRedis ?? 'random handlers of Redis have the same outcomes
   WorldStage.withRedis(async (world, admin) => {
     const clients = [await world.redis(), await world.redis()];
     const handler = fc.array(fc.constantFrom(...REDIS_STEPS), { minLength: 1, maxLength: 2 });
-    const property = fc.asyncProperty(twoOf(handler), async (handlers) => {
+    const property = fc.property(twoOf(handler), async (handlers) => {
       const [a = 0, b = 0] = handlers.map((steps) => steps.reduce((sum, [count]) => sum + count, 0));
       const contest = redisContest(
         admin,

@@ -8,7 +8,7 @@ import { reproductionPath, withTemporaryStore } from '../../histories/runs/opene
 import type { Target } from '../../targets/target.ts';
 import { warnIfRefused } from '../core/errors.ts';
 import { kindOfRun } from '../core/run-kind.ts';
-import { targetOfPlan } from '../definitions/loaded.ts';
+import { targetOfPlan } from '../definitions/loading/loaded.ts';
 import { ANY_FABRIC } from '../environments/environment.ts';
 import type { Traffic } from '../environments/gate/traffic.ts';
 import { blamedIn } from '../episodes/reproduction.ts';

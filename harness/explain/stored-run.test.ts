@@ -1,7 +1,7 @@
 /** Stories of runs with missing, truncated or nonsensical files: they use what can be read, and never crash. */
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { Json } from '../core/json.ts';
 import { styleOf } from '../report/layout.ts';
@@ -65,7 +65,7 @@ describe('the story of a run', () => {
   });
 });
 
-test('explains and draws stored verdicts of any shape', () => {
+test('explains and draws stored verdicts of any shape', async () => {
   // results.json can come from an older version or be edited, so any JSON is possible.
   const json = fc.jsonValue({ maxDepth: 3 }) as fc.Arbitrary<Json>;
   const operation = fc.record(
@@ -103,7 +103,7 @@ test('explains and draws stored verdicts of any shape', () => {
   );
   const checker = fc.constantFrom('linearizable', 'invariants', 'another', '__proto__', 'constructor');
   const plan = { version: 1, target: 'x', workload: 'register' };
-  fc.assert(
+  await fc.assert(
     fc.property(
       checker,
       witness,

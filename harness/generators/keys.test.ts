@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { countEach, invoked, run } from '../testing/generators.ts';
 import { type Generator, limit, map, onThreads, ops, repeat, rotatingKeys, sequence, sleep, unfold } from './index.ts';
@@ -15,8 +15,8 @@ function keys(keyCount: number, opsPerKey: number, generatorOf: (key: number) =>
 const plain = (key: number) => repeat<Keyed>({ key });
 
 describe('rotatingKeys', () => {
-  test('replaces each key after exactly opsPerKey operations', () => {
-    fc.assert(
+  test('replaces each key after exactly opsPerKey operations', async () => {
+    await fc.assert(
       fc.property(
         fc.integer({ min: 1, max: 6 }),
         fc.integer({ min: 1, max: 9 }),

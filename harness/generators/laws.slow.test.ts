@@ -1,5 +1,5 @@
 /** Checks the contract of generators on every generator: determinism, valid threads and times, and a final end. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { Vocabulary } from '../../histories/op.ts';
 import { randomOf } from '../core/random.ts';
@@ -117,8 +117,8 @@ function cluster(generator: Generator<unknown>, seed: number): SimulationOptions
 const anySeed = fc.integer({ min: 0, max: 1_000_000 });
 
 describe.each(Object.entries(generators))('%s', (_name, generator) => {
-  test('gives the same events for the same seed, because calls do not change the generator', inGate(10), () => {
-    fc.assert(
+  test('gives the same events for the same seed, because calls do not change the generator', inGate(10), async () => {
+    await fc.assert(
       fc.property(anySeed, (seed) => {
         expect(simulate(cluster(generator, seed))).toEqual(simulate(cluster(generator, seed)));
       }),
@@ -136,8 +136,8 @@ describe.each(Object.entries(generators))('%s', (_name, generator) => {
     simulate({ ...cluster(generator, 1), onAsk });
   });
 
-  test('uses only free threads, and never returns a time in the past', inGate(3), () => {
-    fc.assert(
+  test('uses only free threads, and never returns a time in the past', inGate(3), async () => {
+    await fc.assert(
       fc.property(anySeed, (seed) => {
         const onAsk: SimulationOptions<unknown>['onAsk'] = (context, _asked, next) => {
           if (next === null) return;

@@ -70,7 +70,7 @@ class Simulation<O> {
 
   run(): readonly SimulatedEvent<O>[] {
     const maxOps = this.#options.maxOps ?? Number.POSITIVE_INFINITY;
-    for (let count = 0; count < maxOps; ) {
+    for (let count = 0; count < maxOps;) {
       if (this.#completeBefore(this.#workers.time)) continue;
       const next = this.#generator.op(this.#workers);
       this.#options.onAsk?.(this.#workers, this.#generator, next);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { msToNs } from '../core/time.ts';
 import { countEach, invocations, invoked, run, timetable } from '../testing/generators.ts';
@@ -72,8 +72,8 @@ describe('onThreads, clients, nemesis', () => {
 });
 
 describe('reserve', () => {
-  test('gives every thread to exactly one generator', () => {
-    fc.assert(
+  test('gives every thread to exactly one generator', async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: 1, max: 4 }), fc.integer({ min: 1, max: 4 }), fc.nat(4), (a, b, others) => {
         const concurrency = a + b + others;
         const generator = limit(

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { randomOf } from '../core/random.ts';
 import { msToNs } from '../core/time.ts';
@@ -117,8 +117,8 @@ describe('sleep', () => {
 const oneThread = { concurrency: 1 };
 
 describe('limit', () => {
-  test('ends after the given number of operations, or earlier with its generator', () => {
-    fc.assert(
+  test('ends after the given number of operations, or earlier with its generator', async () => {
+    await fc.assert(
       fc.property(fc.nat(50), fc.nat(50), fc.integer({ min: 1, max: 6 }), (count, available, concurrency) => {
         const generator = limit(count, ops(Array.from({ length: available }, (_, n) => n)));
         expect(invoked(generator, { concurrency })).toHaveLength(Math.min(count, available));

@@ -15,7 +15,7 @@ import { UserError } from '../core/errors.ts';
 import { didYouMean } from '../core/input.ts';
 import { type Field, RUN_OPTIONS } from '../core/options.ts';
 import { kindOfRun } from '../core/run-kind.ts';
-import { findTarget } from '../definitions/loaded.ts';
+import { findTarget } from '../definitions/loading/loaded.ts';
 import { isBuiltIn } from '../definitions/names.ts';
 import { ENVIRONMENT_OPTIONS } from '../environments/options.ts';
 import type { Cause } from '../explain/cause/steps.ts';
@@ -179,7 +179,7 @@ export function refuseUnknownOptions(
 
 /** Applies the checks of target files to a definition that was passed as an object. */
 async function checkedDefinition(definition: AnyDefinition): Promise<Target> {
-  const { checkedTarget } = await import('../definitions/load.ts');
+  const { checkedTarget } = await import('../definitions/loading/load.ts');
   const file = `target ${String(definition.name)}`;
   // Without a file, a plan could not tell this target from the built-in one.
   if (isBuiltIn(definition.name)) {

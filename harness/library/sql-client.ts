@@ -16,8 +16,7 @@ import { sleep } from '../core/sleep.ts';
 
 /** The module `pg`, `mysql2` or `mysql2/promise`, as you import it. */
 export type SqlDriver =
-  | { readonly Client: new (options: never) => unknown }
-  | { readonly createConnection: (options: never) => unknown };
+  { readonly Client: new (options: never) => unknown } | { readonly createConnection: (options: never) => unknown };
 
 /** An isolation level, as SQL names it. */
 export type SqlIsolation = 'serializable' | 'repeatable read' | 'read committed' | 'read uncommitted';

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { changesSince } from '../core/versions.ts';
-import { findTarget } from '../definitions/loaded.ts';
+import { findTarget } from '../definitions/loading/loaded.ts';
 import { madeWith } from './made-with.ts';
 import { DEFAULTS } from './plan.ts';
 import { planOf } from './plan-of.ts';

@@ -3,7 +3,7 @@ import { basename } from 'node:path';
 import type { Target } from '../../targets/target.ts';
 import { kindOfRun } from '../core/run-kind.ts';
 import { harnessVersions, type MadeWith } from '../core/versions.ts';
-import { codeHash } from '../definitions/code-hash.ts';
+import { codeHash } from '../definitions/loading/code-hash.ts';
 import type { TestPlan } from './plan.ts';
 
 export function madeWith(plan: Pick<TestPlan, 'env' | 'settings'>, target: Target): MadeWith {

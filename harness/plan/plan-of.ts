@@ -3,10 +3,10 @@
 import { resolve } from 'node:path';
 import { levelNames } from '../../checkers/isolation/levels.ts';
 import { RUN_VERSION } from '../../histories/store.ts';
+import { needsZones } from '../../nemesis/aiming/victims.ts';
 import { entriesOf, nodesNamedBy, parseNemeses } from '../../nemesis/index.ts';
-import { KILL } from '../../nemesis/kill.ts';
 import type { Nemesis } from '../../nemesis/nemesis.ts';
-import { needsZones } from '../../nemesis/victims.ts';
+import { KILL } from '../../nemesis/processes/kill.ts';
 import type { NamedService } from '../../targets/named-service.ts';
 import { isService, type PlantedBug, type Target } from '../../targets/target.ts';
 import { UserError } from '../core/errors.ts';

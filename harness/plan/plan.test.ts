@@ -1,6 +1,6 @@
 /** Tests of plans: which options are refused with which message, and that the replay line repeats the plan. */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { nemesisNames, shapesOf } from '../../nemesis/index.ts';
 import type { Setting } from '../../targets/settings.ts';
@@ -221,8 +221,8 @@ describe('the replay line', () => {
   );
 
   /** Parses the replay line like the command line, and compares the plans. */
-  test('gives the same plan when it is parsed again', () => {
-    fc.assert(
+  test('gives the same plan when it is parsed again', async () => {
+    await fc.assert(
       fc.property(mixed, (drawn) => {
         const plan = plannedOr(drawn, fc.pre);
         expect(planOf(parse(replayLine(plan)))).toEqual(plan);

@@ -1,12 +1,12 @@
 /** Tells which faults a target promises to survive, and keeps the adversary and the trials within them. */
 import { ADVERSARY, isAdversary, meansFor } from '../../nemesis/adversary/index.ts';
 import { MEANS, type Means, nemesesFor, ORDINARY_FAULTS } from '../../nemesis/adversary/means.ts';
-import { familyOf } from '../../nemesis/decision.ts';
-import { classesOfNemesis, RESTART } from '../../nemesis/fault-class.ts';
+import { familyOf } from '../../nemesis/decisions/decision.ts';
+import { classesOfNemesis, RESTART } from '../../nemesis/decisions/fault-class.ts';
 import { traitsOf } from '../../nemesis/index.ts';
-import { KILL } from '../../nemesis/kill.ts';
-import { PROBE_FAULT } from '../../nemesis/probe.ts';
-import { isTrials, NO_PROBE, TRIALS, trialsWith, wordsOfTrials } from '../../nemesis/trials.ts';
+import { KILL } from '../../nemesis/processes/kill.ts';
+import { PROBE_FAULT } from '../../nemesis/scenarios/probe.ts';
+import { isTrials, NO_PROBE, TRIALS, trialsWith, wordsOfTrials } from '../../nemesis/scenarios/trials.ts';
 import { isService, type Target, type Variant } from '../../targets/target.ts';
 import { UserError } from '../core/errors.ts';
 import { kindOfRun } from '../core/run-kind.ts';

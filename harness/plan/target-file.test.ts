@@ -3,8 +3,8 @@ import { cpSync, mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync, wri
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { loadTargetFile } from '../definitions/loaded.ts';
-import { storedTarget } from '../definitions/maelstrom-program.ts';
+import { loadTargetFile } from '../definitions/loading/loaded.ts';
+import { storedTarget } from '../definitions/maelstrom/maelstrom-program.ts';
 import { scriptedPlan } from '../testing/reproduction.ts';
 import { loadTargetOfPlan, storeReproduction } from './target-file.ts';
 

@@ -8,8 +8,8 @@ import { filesNamed, type Places, placesOf } from '../../histories/runs/places.t
 import type { Target } from '../../targets/target.ts';
 import { UserError } from '../core/errors.ts';
 import type { Versions } from '../core/versions.ts';
-import { loadTargetFile } from '../definitions/loaded.ts';
-import type { MaelstromFile } from '../definitions/maelstrom-file.ts';
+import { loadTargetFile } from '../definitions/loading/loaded.ts';
+import type { MaelstromFile } from '../definitions/maelstrom/maelstrom-file.ts';
 import { withVersions } from './made-with.ts';
 import { formatReproduction } from './reproduction/reproduction.ts';
 import { targetFileIn } from './stored-plan.ts';
@@ -92,7 +92,7 @@ async function load(plan: JsonObject, origin: Origin): Promise<OwnTarget> {
   };
   const { program } = plan.targetFile as JsonObject;
   if (program !== undefined && files.length === 0 && !origin.prefersCwd) {
-    const { restoredTarget } = await import('../definitions/maelstrom-program.ts');
+    const { restoredTarget } = await import('../definitions/maelstrom/maelstrom-program.ts');
     return { own: await restoredTarget(program, DEFAULT_STORE, cwd).catch(refuse) };
   }
   const loadAt = (file: string): Promise<Target> =>

@@ -4,14 +4,14 @@
  * nemeses.
  */
 
-import { diskOfServices } from '../../nemesis/disk.ts';
 import { parseNemeses } from '../../nemesis/index.ts';
 import type { Nemesis } from '../../nemesis/nemesis.ts';
+import { diskOfServices } from '../../nemesis/storage/disk.ts';
 import type { Promises, Target } from '../../targets/target.ts';
 import type { ChangedMeaning } from '../core/changed-meanings.ts';
+import { targetOfStoredRun } from '../definitions/loading/target-files.ts';
 import { environmentOf, isBuiltIn, isLoaded, nemesesOf, targetNamed, workloadOf } from '../definitions/names.ts';
-import { promiseIn } from '../definitions/promise.ts';
-import { targetOfStoredRun } from '../definitions/target-files.ts';
+import { promiseIn } from '../definitions/promises/promise.ts';
 import { bound } from '../definitions/wrapper/binding.ts';
 import type { Environment } from '../environments/environment.ts';
 import type { AnyWorkload } from '../workloads/workload.ts';

@@ -1,6 +1,6 @@
 /** Says in a few lines how hard a run or a series tested its system, and warns if that was too little. */
 import type { Validity } from '../../checkers/checker.ts';
-import { PROBE_FAULT } from '../../nemesis/probe.ts';
+import { PROBE_FAULT } from '../../nemesis/scenarios/probe.ts';
 import { changedMeaningsNote } from '../core/changed-meanings.ts';
 import type { Durations } from '../core/durations.ts';
 import type { MadeWith } from '../core/versions.ts';

@@ -10,7 +10,7 @@ import { ProgramMistake, StartFailure, UserError } from '../core/errors.ts';
 import { kindOfRun } from '../core/run-kind.ts';
 import { hideSecretsIn } from '../core/secrets.ts';
 import { tokens } from '../core/tokens.ts';
-import { targetOfPlan } from '../definitions/loaded.ts';
+import { targetOfPlan } from '../definitions/loading/loaded.ts';
 import { InterruptedStart } from '../environments/launch/interrupted-start.ts';
 import type { LockstepRun } from '../environments/lockstep/run.ts';
 import { netOf } from '../environments/maelstrom/net.ts';

@@ -10,7 +10,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import type { Op } from '../../histories/op.ts';
 import { defineTarget } from '../../targets/definition.ts';
 import { withTimeLimit } from '../core/time-limit.ts';
-import { checkedTarget } from '../definitions/load.ts';
+import { checkedTarget } from '../definitions/loading/load.ts';
 import { DEFAULTS } from '../plan/plan.ts';
 import { planOf } from '../plan/plan-of.ts';
 import { targetIn } from '../plan/test.ts';

@@ -5,7 +5,7 @@ import { loadOverNs } from '../../checkers/nemesis.ts';
 import { decisionsIn, isHealing } from '../../histories/faults.ts';
 import type { Op } from '../../histories/op.ts';
 import { MEANS } from '../../nemesis/adversary/means.ts';
-import { isProbeStep } from '../../nemesis/probe.ts';
+import { isProbeStep } from '../../nemesis/scenarios/probe.ts';
 import { drawRun } from '../campaign/campaign.ts';
 import { entriesOf } from '../campaign/entries.ts';
 import { causeOf } from '../explain/cause/steps.ts';

@@ -3,8 +3,8 @@
  * demand, with zod.
  */
 
-import { triggerOf } from '../../nemesis/cue.ts';
-import { nodesOf as affectedNodes } from '../../nemesis/decision.ts';
+import { triggerOf } from '../../nemesis/aiming/cue.ts';
+import { nodesOf as affectedNodes } from '../../nemesis/decisions/decision.ts';
 import type { Faults } from '../../nemesis/faults.ts';
 import { type NemesisFamilies, resolveNemesis } from '../../nemesis/index.ts';
 import type { NodeId } from '../../targets/runtime.ts';

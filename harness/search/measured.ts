@@ -1,6 +1,6 @@
 /** Adds to a new reproduction what the runs near it show: how often they fail, and which settings they really need. */
 
-import { awaitedBy } from '../../nemesis/cue.ts';
+import { awaitedBy } from '../../nemesis/aiming/cue.ts';
 import type { ReproductionPlan } from '../plan/plan.ts';
 import { canShowRepair, type Measuring } from './hit-rate.ts';
 import { historyOf, hitRateNear } from './nearby.ts';

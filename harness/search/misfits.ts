@@ -5,7 +5,7 @@
  */
 
 import { fieldsIn } from '../../histories/faults.ts';
-import { isStop } from '../../nemesis/decision.ts';
+import { isStop } from '../../nemesis/decisions/decision.ts';
 import type { Json } from '../core/json.ts';
 import {
   type MessageEvent,

@@ -5,7 +5,7 @@
  */
 
 import type { Op } from '../../histories/op.ts';
-import { withAnyPlace } from '../../nemesis/stall.ts';
+import { withAnyPlace } from '../../nemesis/stalls/stall.ts';
 import type { Target } from '../../targets/target.ts';
 import { isService } from '../../targets/target.ts';
 import { randomOf } from '../core/random.ts';

@@ -3,7 +3,7 @@
  * and a run that passes proves little. The caller stores the runs.
  */
 
-import { NO_PROBE, trialsWith } from '../../nemesis/trials.ts';
+import { NO_PROBE, trialsWith } from '../../nemesis/scenarios/trials.ts';
 import type { Target } from '../../targets/target.ts';
 import type { TestPlan } from '../plan/plan.ts';
 import type { Failure } from '../plan/reproduction/reproduction.ts';

@@ -9,7 +9,7 @@ import { drawRun } from '../campaign/campaign.ts';
 import { costOf } from '../campaign/cost.ts';
 import { entriesOf } from '../campaign/entries.ts';
 import type { EntryRequest } from '../campaign/plan-file.ts';
-import { loadTargetFile } from '../definitions/loaded.ts';
+import { loadTargetFile } from '../definitions/loading/loaded.ts';
 import { targetNamed } from '../definitions/names.ts';
 import type { PlanOptions, TestPlan } from '../plan/plan.ts';
 import { labelOf } from '../plan/reproduction/recording.ts';
@@ -84,7 +84,7 @@ test.each<[string, string | undefined, number, EntryRequest]>([
 
 test('the shrunk file of a drawn run is accepted, and fails', ONLY_IN_FULL_RUN, async () => {
   const runs = drawn({ target: ['raft', 'locks', 'quorum'], bug: ['random'] });
-  for (let found = 0; found < 20; ) {
+  for (let found = 0; found < 20;) {
     const { plan, target } = runs.next().value;
     const { history, failure } = await expectRepeated({ plan, target });
     if (failure === undefined) continue;

@@ -1,5 +1,5 @@
 /** Tests of delta debugging. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { ddmin } from './search.ts';
 
@@ -9,7 +9,7 @@ const numbers = Array.from({ length: 40 }, (_, index) => index);
 test('finds exactly the needed items', async () => {
   const needs = fc.uniqueArray(fc.integer({ min: 0, max: 39 }), { maxLength: 6 });
   await fc.assert(
-    fc.asyncProperty(needs, async (needed) => {
+    fc.property(needs, async (needed) => {
       let calls = 0;
       const left = await ddmin(numbers, async (rest) => {
         calls++;

@@ -6,7 +6,7 @@
  */
 
 import { createHash } from 'node:crypto';
-import { isReaction } from '../../nemesis/cue.ts';
+import { isReaction } from '../../nemesis/aiming/cue.ts';
 import type { Target } from '../../targets/target.ts';
 import { isService } from '../../targets/target.ts';
 import { ProgramMistake, UserError } from '../core/errors.ts';
@@ -393,7 +393,7 @@ const FEW_ITEMS = 16;
 async function sweep<T>(items: readonly T[], holds: Predicate<T>, isOver: () => boolean): Promise<readonly T[]> {
   if (items.length > 0 && (await holds([]))) return [];
   let kept = items;
-  for (let size = Math.ceil(kept.length / 2); size > 2 && kept.length > FEW_ITEMS; ) {
+  for (let size = Math.ceil(kept.length / 2); size > 2 && kept.length > FEW_ITEMS;) {
     kept = await removeChunks(kept, size, { holds, isOver });
     size = Math.ceil(Math.min(size, kept.length) / 2);
   }

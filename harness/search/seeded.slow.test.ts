@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { execa } from 'execa';
 import { assert, expect, test, vi } from 'vitest';
 import type { Op } from '../../histories/op.ts';
-import { findTarget } from '../definitions/loaded.ts';
+import { findTarget } from '../definitions/loading/loaded.ts';
 import { failureOf } from '../runner/bug/failure.ts';
 import { tryRun } from '../runner/run.ts';
 import { root } from '../testing/built.ts';

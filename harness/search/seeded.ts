@@ -5,8 +5,8 @@
  */
 import { faultsIn, isHealing } from '../../histories/faults.ts';
 import type { Op } from '../../histories/op.ts';
-import { withSteps } from '../../nemesis/scenario.ts';
-import { isStall, lastingStallIn, withAnyPlace } from '../../nemesis/stall.ts';
+import { withSteps } from '../../nemesis/scenarios/scenario.ts';
+import { isStall, lastingStallIn, withAnyPlace } from '../../nemesis/stalls/stall.ts';
 import { StartFailure, unlessRefused } from '../core/errors.ts';
 import type { JsonObject } from '../core/json.ts';
 import { randomOf } from '../core/random.ts';

@@ -5,9 +5,9 @@
 import { isDeepStrictEqual } from 'node:util';
 import { decisionsIn } from '../../histories/faults.ts';
 import type { Op } from '../../histories/op.ts';
-import { crashByClock } from '../../nemesis/crash.ts';
-import { awaitedBy, hasCue, lagMsOf } from '../../nemesis/cue.ts';
-import { fieldsOf } from '../../nemesis/decision.ts';
+import { awaitedBy, hasCue, lagMsOf } from '../../nemesis/aiming/cue.ts';
+import { fieldsOf } from '../../nemesis/decisions/decision.ts';
+import { crashByClock } from '../../nemesis/storage/crash.ts';
 import type { ReproductionPlan } from '../plan/plan.ts';
 import { msOf, nsOf, type ScriptedFault } from '../plan/reproduction/reproduction.ts';
 import type { Targeted } from '../plan/test.ts';

@@ -198,7 +198,7 @@ async function* contentOf(path: string, { size, ino }: Stats): AsyncGenerator<Ui
   try {
     // An error aborts the response, so the browser never gets parts of two different files.
     if ((await file.stat()).ino !== ino) throw new Error(`${path} was replaced while it was sent`);
-    for (let position = 0; position < size; ) {
+    for (let position = 0; position < size;) {
       const chunk = new Uint8Array(Math.min(CHUNK_BYTES, size - position));
       const { bytesRead } = await file.read(chunk, 0, chunk.length, position);
       if (bytesRead === 0) throw new Error(`${path} became shorter while it was sent`);

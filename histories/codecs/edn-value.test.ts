@@ -1,6 +1,6 @@
 /** Compares the fast EDN parser with the library on the kinds of values that histories have. */
 import { parseEDNString } from 'edn-data';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { EdnReader } from './edn-reader.ts';
 
@@ -23,8 +23,8 @@ const { value } = fc.letrec<{ value: string }>((tie) => ({
   ),
 }));
 
-test('returns the same values as the library', () => {
-  fc.assert(
+test('returns the same values as the library', async () => {
+  await fc.assert(
     fc.property(value, (text) => {
       const options = { mapAs: 'map', setAs: 'array', listAs: 'array', keywordAs: 'string', charAs: 'string' } as const;
       expect(parseSimpleEdn(text)).toEqual(parseEDNString(text, options));

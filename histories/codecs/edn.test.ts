@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Op } from '../op.ts';
 import {
@@ -42,8 +42,8 @@ describe('edn', () => {
     ['counters and locks', fc.oneof(counterCall, lockCall)],
     ['sets and queues', setCall],
     ['operations without a Jepsen format', plainCall],
-  ])('decodes the same %s that it encoded', (_what, call) => {
-    fc.assert(
+  ])('decodes the same %s that it encoded', async (_what, call) => {
+    await fc.assert(
       fc.property(arbitraryHistory(call).map(withUniformKeys), (history) => {
         // Without an add, the reads could belong to a register.
         fc.pre(call !== setCall || history.some(({ f }) => f === 'add'));

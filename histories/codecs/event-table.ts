@@ -103,7 +103,7 @@ export class EventTable {
     this.#line = this.#time = this.#objectAt = 0;
     for (const block of this.#blocks) {
       this.#block = block;
-      for (this.#at = 0; this.#at < block.length; ) {
+      for (this.#at = 0; this.#at < block.length;) {
         const event = this.#event(functions);
         this.#follow(event);
         onEvent(event);

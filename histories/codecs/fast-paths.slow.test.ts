@@ -1,5 +1,5 @@
 /** Each shortcut of the readers is compared with the plain way. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { Decoded } from './decoded.ts';
 import { recogniseBySample } from './dialects/index.ts';
@@ -9,7 +9,7 @@ import { EventImporter, importEvents } from './importer.ts';
 import { UsualLines } from './jsonl-line.ts';
 import { RepeatedValues } from './repeated-values.ts';
 
-test('a usual line is what JSON.parse makes of it, also with one character changed', () => {
+test('a usual line is what JSON.parse makes of it, also with one character changed', async () => {
   const lines = new UsualLines(new RepeatedValues());
   const whole = fc.oneof(
     fc.nat(3),
@@ -22,7 +22,7 @@ test('a usual line is what JSON.parse makes of it, also with one character chang
   const event = fc.record({ index: fc.nat(), time: whole, process: fc.nat(), type, f, value });
   const change = fc.option(fc.tuple(fc.nat(120), fc.constantFrom(...'0 ",:{}\\-.en', '')), { freq: 2 });
   let usual = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(event, fc.boolean(), change, (event, hasSpaces, change) => {
       const json = JSON.stringify(event).replaceAll(/[,:]/g, (mark) => (hasSpaces ? `${mark} ` : mark));
       const line = change === null ? json : json.slice(0, change[0]) + change[1] + json.slice(change[0] + 1);
@@ -110,9 +110,9 @@ function resultOf(read: () => Decoded) {
   }
 }
 
-test('a table returns its events, and its sample gives the history that all events give', () => {
+test('a table returns its events, and its sample gives the history that all events give', async () => {
   let sampled = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(histories, (events) => {
       const [table, importer] = [new EventTable(), new EventImporter('h', undefined)];
       for (const event of events) {

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { inGate } from '../../harness/testing/rows.ts';
 import type { Op } from '../op.ts';
@@ -48,8 +48,8 @@ describe.each([
   ['sets', setCall],
   ['transactions', txnCall],
 ])('%s', (_name, call) => {
-  it('decode to the same operations in every format', inGate(3), () => {
-    fc.assert(
+  it('decode to the same operations in every format', inGate(3), async () => {
+    await fc.assert(
       fc.property(arbitraryHistory(call).map(withoutTimes), (history) => {
         fc.pre(history.some(({ process, type }) => process !== 'nemesis' && type === 'invoke'));
         const [first, ...others] = Object.entries(forms).map(([name, write]) => ({

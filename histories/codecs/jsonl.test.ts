@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { arbitraryHistory, kvCall, registerCall, txnCall } from '../testing/arbitrary.ts';
 import { decodeJsonl, encodeJsonl, encodeOp } from './jsonl.ts';
@@ -22,16 +22,16 @@ describe('jsonl', () => {
     expect(() => decodeJsonl(`${invoked.replace('}\n', ',"node":"n2"}\n')}`, 'x')).toThrow(/only in ok events/);
   });
 
-  it('decodes what it encoded', () => {
-    fc.assert(
+  it('decodes what it encoded', async () => {
+    await fc.assert(
       fc.property(anyHistory, (history) => {
         expect(decodeJsonl(encodeJsonl(history), 'x')).toEqual({ history, lineOf: expect.any(Function), warnings: [] });
       }),
     );
   });
 
-  it('decodes the complete lines of an incomplete file', () => {
-    fc.assert(
+  it('decodes the complete lines of an incomplete file', async () => {
+    await fc.assert(
       fc.property(anyHistory, fc.double({ min: 0, max: 1, noNaN: true }), (history, part) => {
         const text = encodeJsonl(history);
         const cut = text.slice(0, Math.floor(part * text.length));

@@ -1,5 +1,5 @@
 /** Tests that messages survive encoding, and that damaged files are refused. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { UserError } from '../../harness/core/errors.ts';
 import { messageAt } from '../testing/messages.ts';
@@ -36,8 +36,8 @@ const logs = fc.array(message, { maxLength: 50 }).map((all): MessageLog => {
   };
 });
 
-test('decodes what it encoded', () => {
-  fc.assert(
+test('decodes what it encoded', async () => {
+  await fc.assert(
     fc.property(logs, (log) => {
       expect(decodeMessages(encodeMessages(log), 'messages.bin')).toEqual(log);
     }),
@@ -72,8 +72,9 @@ test('reads the sender, receiver, name and fate of a message', () => {
   expect(() => messageAt(log, 2)).toThrow(RangeError);
 });
 
-describe('refuses', () => {
-  const whole = encodeMessages(fc.sample(logs, { seed: 1, numRuns: 20 }).find(({ count }) => count > 5) as MessageLog);
+describe('refuses', async () => {
+  const samples = await fc.sample(logs, { seed: 1, numRuns: 20 });
+  const whole = encodeMessages(samples.find(({ count }) => count > 5) as MessageLog);
   test.each([
     ['an empty file', new Uint8Array()],
     ['another file', new TextEncoder().encode('{"index":0}\n{"index":1}\n')],

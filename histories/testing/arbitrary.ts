@@ -2,7 +2,7 @@
  * Random well-formed histories for property tests. Processes invoke and complete operations in any order, several
  * events can have the same time, and nemesis events occur in between.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { Json } from '../../harness/core/json.ts';
 import type { Op } from '../op.ts';
 

@@ -7,12 +7,12 @@
  * shrinking replaces them by single events. So messages.ts must depend on nothing but what the nodes do.
  */
 import { joinNames } from '../../harness/core/wording.ts';
-import { familyOf, fieldsOf, isStop, numberOf } from '../decision.ts';
+import { familyOf, fieldsOf, isStop, numberOf } from '../decisions/decision.ts';
+import { namedOrAll, parseShape } from '../decisions/parameters.ts';
+import { endLoadAfter } from '../decisions/step-limit.ts';
 import { offered } from '../faults.ts';
-import { outcomeOf } from '../late.ts';
 import type { Nemesis } from '../nemesis.ts';
-import { namedOrAll, parseShape } from '../parameters.ts';
-import { endLoadAfter } from '../step-limit.ts';
+import { outcomeOf } from '../network/late.ts';
 import type { BuiltInFamily } from '../traits.ts';
 import { BEYOND_NODES, MEANS, type Means, nemesesFor, ORDINARY_FAULTS } from './means.ts';
 import { AimedMessages, MESSAGE_RATES, messageStrategyOf, repeatsMessages } from './messages.ts';

@@ -1,11 +1,12 @@
 /** What the adversary may use. Each means is a word of its shape, and does what an ordinary fault does at other moments. */
-import { clock } from '../clock.ts';
-import { crash } from '../crash.ts';
-import { disk } from '../disk.ts';
+
 import type { Nemesis } from '../nemesis.ts';
-import { partition } from '../partition.ts';
-import { pause } from '../pause.ts';
-import { slow } from '../slow.ts';
+import { partition } from '../network/partition.ts';
+import { slow } from '../network/slow.ts';
+import { clock } from '../processes/clock.ts';
+import { pause } from '../processes/pause.ts';
+import { crash } from '../storage/crash.ts';
+import { disk } from '../storage/disk.ts';
 
 /** A target must promise to survive the ordinary fault. */
 export const ORDINARY_FAULTS = {

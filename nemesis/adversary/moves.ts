@@ -1,10 +1,10 @@
 /** The adversary's view of the cluster, and the partitions and restarts that all its motifs use. It does not choose moments. */
 import type { Random } from '../../harness/core/random.ts';
 import type { NodeId } from '../../targets/runtime.ts';
+import type { NodeStep } from '../aiming/steps.ts';
+import { minorityOf, randomSign } from '../aiming/victims.ts';
 import type { ReactionContext } from '../nemesis.ts';
-import { type Grudge, grudgeWhere } from '../partition-shapes.ts';
-import type { NodeStep } from '../steps.ts';
-import { minorityOf, randomSign } from '../victims.ts';
+import { type Grudge, grudgeWhere } from '../network/partition-shapes.ts';
 import type { Means } from './means.ts';
 import { Probes } from './probes.ts';
 import { RESTARTS, type Strategy, strategyOf } from './strategy.ts';

@@ -4,7 +4,7 @@
  */
 import type { Random } from '../../harness/core/random.ts';
 import type { NodeId } from '../../targets/runtime.ts';
-import type { Repeat } from '../steps.ts';
+import type { Repeat } from '../aiming/steps.ts';
 
 const LIMITS = { exchanges: 8, answersPerPeer: 2 };
 

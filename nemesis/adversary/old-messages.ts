@@ -6,7 +6,7 @@
  */
 import type { Random } from '../../harness/core/random.ts';
 import type { NodeId } from '../../targets/runtime.ts';
-import type { Repeat } from '../steps.ts';
+import type { Repeat } from '../aiming/steps.ts';
 
 /** At most 1,000 × 6 × 6 messages are kept. */
 const LIMITS = { streams: 1_000, periods: 6, first: 3, last: 3 };

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { NodeStep } from '../steps.ts';
+import type { NodeStep } from '../aiming/steps.ts';
 import { RareSteps, Rarities } from './rare-steps.ts';
 
 const NODES = ['n1', 'n2', 'n3'];

@@ -5,11 +5,11 @@
 
 import type { Random } from '../../harness/core/random.ts';
 import type { NodeId } from '../../targets/runtime.ts';
+import type { NodeEvent } from '../aiming/node-event.ts';
+import type { NodeStep } from '../aiming/steps.ts';
+import { minorityOf } from '../aiming/victims.ts';
+import type { StepLimit } from '../decisions/step-limit.ts';
 import type { ReactionContext } from '../nemesis.ts';
-import type { NodeEvent } from '../node-event.ts';
-import type { StepLimit } from '../step-limit.ts';
-import type { NodeStep } from '../steps.ts';
-import { minorityOf } from '../victims.ts';
 import type { Moves } from './moves.ts';
 import { RareSteps } from './rare-steps.ts';
 import { RESTARTS } from './strategy.ts';

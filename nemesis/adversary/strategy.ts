@@ -3,7 +3,7 @@
  * because each of them can prevent the progress that another one needs.
  */
 import { type Random, randomOf } from '../../harness/core/random.ts';
-import type { NodeStep } from '../steps.ts';
+import type { NodeStep } from '../aiming/steps.ts';
 import type { Means } from './means.ts';
 import { spread } from './time-scale.ts';
 

@@ -3,10 +3,10 @@
  */
 import type { Fields } from '../../histories/faults.ts';
 import type { NodeId } from '../../targets/runtime.ts';
-import { cueOf } from '../cue.ts';
-import { familyOf } from '../decision.ts';
+import { cueOf } from '../aiming/cue.ts';
+import type { NodeEvent } from '../aiming/node-event.ts';
+import { familyOf } from '../decisions/decision.ts';
 import type { ReactionContext } from '../nemesis.ts';
-import type { NodeEvent } from '../node-event.ts';
 
 /** A fault comes `lagMs` after this event. */
 export interface Moment {

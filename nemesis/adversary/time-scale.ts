@@ -1,7 +1,7 @@
 /** Takes durations from the timers that nodes have set, so that faults fit a timeout of 50 ms as well as one of 5 s. */
 import type { Random } from '../../harness/core/random.ts';
 import type { NodeId } from '../../targets/runtime.ts';
-import type { PendingTimer, Steps } from '../steps.ts';
+import type { PendingTimer, Steps } from '../aiming/steps.ts';
 
 /** Shorter timers only put work off, and longer ones hardly ever fire in a run. */
 const TIMEOUT_MS = { min: 5, max: 10_000, withoutTimers: 100 };

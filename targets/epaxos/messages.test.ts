@@ -1,5 +1,5 @@
 /** Encoding and decoding: every message survives a round trip, and malformed bytes are refused. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { Malformed } from '../replication/fields.ts';
 import type { OrderedRequest } from '../replication/messages.ts';
@@ -56,8 +56,8 @@ const messages: { readonly [T in Message['type']]: fc.Arbitrary<Extract<Message,
 };
 
 /** Each field gets random values in 100 runs, so swapped fields are found. */
-test.each(Object.entries(messages))('%s survives encoding and decoding', (type, arbitrary) => {
-  fc.assert(
+test.each(Object.entries(messages))('%s survives encoding and decoding', async (type, arbitrary) => {
+  await fc.assert(
     fc.property<[Message]>(arbitrary, (drawn) => {
       const bytes = codec.encode(drawn);
       expect(codec.decode(bytes)).toEqual(drawn);
@@ -67,7 +67,7 @@ test.each(Object.entries(messages))('%s survives encoding and decoding', (type, 
   );
 });
 
-test('the state of a command survives encoding and decoding', () => {
+test('the state of a command survives encoding and decoding', async () => {
   const state: fc.Arbitrary<CommandState<Command>> = fc.record({
     ballot: number,
     acceptedBallot: number,
@@ -75,18 +75,17 @@ test('the state of a command survives encoding and decoding', () => {
     decision: fc.oneof(decision, fc.constant(undefined)),
     initial: fc.oneof(proposal, fc.constant(undefined)),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(state, (drawn) => {
       expect(codec.stateOf(codec.stateFields(drawn))).toEqual(drawn);
     }),
   );
 });
 
-test('damaged messages are refused, or decoded to messages that can be encoded', () => {
-  const samples = Object.values(messages).flatMap((arbitrary) =>
-    fc.sample<Message>(arbitrary, { numRuns: 5, seed: 1 }).map((message) => codec.encode(message)),
-  );
-  fc.assert(
+test('damaged messages are refused, or decoded to messages that can be encoded', async () => {
+  const drawn = Object.values(messages).map((arbitrary) => fc.sample<Message>(arbitrary, { numRuns: 5, seed: 1 }));
+  const samples = (await Promise.all(drawn)).flat().map((message) => codec.encode(message));
+  await fc.assert(
     fc.property(damaged(samples), (bytes) => {
       try {
         expect(codec.encode(codec.decode(bytes))).toBeInstanceOf(Uint8Array);

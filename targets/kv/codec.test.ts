@@ -1,5 +1,5 @@
 /** Encoding and decoding of requests to the key-value store, and requests that are refused before they reach the log. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { Comparison, KeyVersion, TxnAction } from '../../histories/vocabularies.ts';
 import { kvService } from './codec.ts';
@@ -54,13 +54,13 @@ const results: fc.Arbitrary<Result> = fc.oneof(
 );
 
 /** Each kind gets about 50 random values, so swapped fields are found. */
-test('every command, query and result survives encoding and decoding', () => {
+test('every command, query and result survives encoding and decoding', async () => {
   const survive = fc.property(commands, queries, results, (command, query, result) => {
     expect(codec.commandOf(codec.commandFields(command))).toEqual(command);
     expect(codec.queryOf(codec.queryFields(query))).toEqual(query);
     expect(codec.resultOf(codec.resultFields(result))).toEqual(result);
   });
-  fc.assert(survive, { numRuns: 300 });
+  await fc.assert(survive, { numRuns: 300 });
 });
 
 describe('refuses', () => {

@@ -1,5 +1,5 @@
 /** Encoding and decoding of lock requests, and requests that are refused before they reach the log. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { pack } from 'msgpackr';
 import { describe, expect, test } from 'vitest';
 import { Codec } from '../raft/codec.ts';
@@ -60,9 +60,9 @@ const messages: readonly fc.Arbitrary<Message<LockTypes>>[] = [
 ];
 
 /** Each field gets random values in 100 runs, so swapped fields are found. */
-test('every command, query and result survives encoding and decoding', () => {
+test('every command, query and result survives encoding and decoding', async () => {
   for (const message of messages) {
-    fc.assert(
+    await fc.assert(
       fc.property(message, (drawn) => {
         expect(codec.decode(codec.encode(drawn))).toEqual(drawn);
       }),

@@ -1,5 +1,5 @@
 /** A node of the lock service: lease expiry by its clock, and malformed requests from clients. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { Codec } from '../raft/codec.ts';
 import type { Message } from '../raft/messages.ts';
@@ -156,10 +156,10 @@ describe('an invalid request is answered with an error, and the node keeps runni
     { type: 'notLeader', sequence: 1, leader: 'n9' },
   ];
 
-  test('random bytes and damaged messages', () => {
+  test('random bytes and damaged messages', async () => {
     const { runtime, request, node, advance, settle, changeSession } = start();
     const counts: { [type: string]: number } = {};
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.oneof(fc.uint8Array({ maxLength: 40 }), damaged(messages.map((message) => codec.encode(message)))),
         (bytes) => {

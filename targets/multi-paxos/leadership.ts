@@ -250,7 +250,7 @@ export class Leadership<O extends ServiceTypes> {
     this.#promises = undefined;
     if (!this.#hasLed) this.#node.becameLeader(this.#ballot);
     this.#hasLed = true;
-    for (let known = this.#reports.get(log.chosenUpTo + 1); known?.ballot === null; ) {
+    for (let known = this.#reports.get(log.chosenUpTo + 1); known?.ballot === null;) {
       learn(known.value);
       known = this.#reports.get(log.chosenUpTo + 1);
     }

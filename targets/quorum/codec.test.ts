@@ -1,5 +1,5 @@
 /** Encoding and decoding: every message survives a round trip, and malformed bytes are refused. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { Packr } from 'msgpackr/pack';
 import { describe, expect, test } from 'vitest';
 import { levels } from '../../histories/vocabularies.ts';
@@ -67,8 +67,8 @@ const messages: { readonly [type in Message['type']]: fc.Arbitrary<Message> } = 
   }),
 };
 
-test.each(Object.entries(messages))('%s survives encoding and decoding', (_type, message) => {
-  fc.assert(
+test.each(Object.entries(messages))('%s survives encoding and decoding', async (_type, message) => {
+  await fc.assert(
     fc.property(message, (sent) => {
       expect(decode(encode(sent))).toEqual(sent);
     }),
@@ -76,8 +76,8 @@ test.each(Object.entries(messages))('%s survives encoding and decoding', (_type,
 });
 
 describe('malformed bytes', () => {
-  test('are refused, unless they are a valid message by accident', () => {
-    fc.assert(
+  test('are refused, unless they are a valid message by accident', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 40 }), (bytes) => {
         // Random bytes can be a valid message. Then encoding it again must give the same message.
         try {

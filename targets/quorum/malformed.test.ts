@@ -2,7 +2,7 @@
  * A node answers or ignores every input, from clients, unknown senders and other nodes: it never throws or hangs, and
  * the store keeps working.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { ManualCluster } from '../testing/quorum-cluster.ts';
 import { damaged } from '../testing/spoilt.ts';
@@ -54,7 +54,7 @@ describe('the store keeps working after', () => {
   test('random bytes, which it answers with an error', async () => {
     const cluster = new ManualCluster();
     let refused = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(fc.constantFrom(...SENDERS), anyBytes, (from, bytes) => {
         cluster.client('n1', from === 'n2' ? 'c1' : from);
         const before = cluster.seen.length;
@@ -85,7 +85,7 @@ describe('the store keeps working after', () => {
       to: fc.constantFrom('n1', 'n3'),
     });
     let [invalid, valid] = [0, 0];
-    fc.assert(
+    await fc.assert(
       fc.property(packets, ({ bytes, from, to }) => {
         if (isMessage(bytes)) valid++;
         else invalid++;

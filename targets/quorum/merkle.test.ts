@@ -1,5 +1,5 @@
 /** Merkle trees: equal contents have equal roots, whatever their history, and a difference is found in its leaf. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { childrenOf, isLeaf, MerkleTree, ROOT } from './merkle-tree.ts';
 import { hashOf, xor } from './ring.ts';
@@ -24,8 +24,8 @@ function differing(one: MerkleTree, other: MerkleTree, position = ROOT): number[
 }
 
 describe('two trees', () => {
-  test('have the same root if and only if their contents are equal', () => {
-    fc.assert(
+  test('have the same root if and only if their contents are equal', async () => {
+    await fc.assert(
       fc.property(contents, contents, (a, b) => {
         const same = a.size === b.size && [...a].every(([key, digest]) => b.get(key) === digest);
         expect(treeOf(a).hashAt(ROOT) === treeOf(b).hashAt(ROOT)).toBe(same);
@@ -34,8 +34,8 @@ describe('two trees', () => {
     );
   });
 
-  test('have the same root even if one had other contents before', () => {
-    fc.assert(
+  test('have the same root even if one had other contents before', async () => {
+    await fc.assert(
       fc.property(contents, contents, (a, b) => {
         const tree = treeOf(b);
         expect(tree.hashAt(ROOT)).toBe(treeOf(b).hashAt(ROOT));
@@ -46,8 +46,8 @@ describe('two trees', () => {
     );
   });
 
-  test('find every key that differs', () => {
-    fc.assert(
+  test('find every key that differs', async () => {
+    await fc.assert(
       fc.property(contents, contents, (a, b) => {
         const found = new Set(differing(treeOf(a), treeOf(b)));
         for (const key of new Set([...a.keys(), ...b.keys()]))
@@ -84,9 +84,9 @@ describe('hashes', () => {
     expect(Math.abs(hashes.filter((hash) => hash > 2 ** 52).length - 10_000)).toBeLessThan(354);
   });
 
-  test('can be combined with xor and separated again', () => {
+  test('can be combined with xor and separated again', async () => {
     const hash = fc.string().map(hashOf);
-    fc.assert(
+    await fc.assert(
       fc.property(hash, hash, (a, b) => {
         expect([xor(xor(a, b), b), xor(a, b)]).toEqual([a, xor(b, a)]);
         expect(Number.isSafeInteger(xor(a, b))).toBe(true);

@@ -1,5 +1,5 @@
 /** Which replicas requests wait for in zones, and when a later read meets a value without a write-back. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { Zone } from '../runtime.ts';
 import { areMetByReads, groupsFor, isEnough, type Need, ZONE_LEVELS } from './quorums.ts';
@@ -30,8 +30,8 @@ test.each<[Need, string, string, boolean]>([
   expect(isEnough(groupsFor(need, coordinator, placement), answered.split(' '))).toBe(enough);
 });
 
-test('a value is met by reads if and only if no read can avoid the nodes that have it', () => {
-  fc.assert(
+test('a value is met by reads if and only if no read can avoid the nodes that have it', async () => {
+  await fc.assert(
     fc.property(fc.constantFrom(...ZONE_LEVELS), fc.subarray(replicas), (reads, nodes) => {
       const others = replicas.filter((node) => !nodes.includes(node));
       const canAvoid = ['n1', 'n5'].some((coordinator) => isEnough(groupsFor(reads, coordinator, placement), others));

@@ -1,5 +1,5 @@
 /** The ring: all nodes compute the same one, each key has N replicas, and a new node moves few keys. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { Ring, VIRTUAL_NODES } from './ring.ts';
 
@@ -14,8 +14,8 @@ const cluster = fc
 const anyKey = fc.oneof(fc.integer({ min: 0 }), fc.string());
 
 describe('a key', () => {
-  test('has N different replicas, and a preference list with all nodes', () => {
-    fc.assert(
+  test('has N different replicas, and a preference list with all nodes', async () => {
+    await fc.assert(
       fc.property(cluster, anyKey, ({ nodes, replication }, key) => {
         const ring = ringOf(nodes, replication);
         const preferenceList = ring.preferenceList(key);
@@ -25,8 +25,8 @@ describe('a key', () => {
     );
   });
 
-  test('has the same replicas, whatever the order of the node names', () => {
-    fc.assert(
+  test('has the same replicas, whatever the order of the node names', async () => {
+    await fc.assert(
       fc.property(cluster, anyKey, fc.integer(), ({ nodes, replication }, key, turn) => {
         const at = Math.abs(turn) % nodes.length;
         const others = [...nodes.slice(at), ...nodes.slice(0, at)].reverse();
@@ -48,8 +48,8 @@ describe('a key', () => {
     }
   });
 
-  test('has the replicas of its arc', () => {
-    fc.assert(
+  test('has the replicas of its arc', async () => {
+    await fc.assert(
       fc.property(cluster, anyKey, ({ nodes, replication }, key) => {
         const ring = ringOf(nodes, replication);
         expect(ring.replicasOfArc(ring.arcOf(key))).toEqual(ring.replicas(key));
@@ -92,8 +92,8 @@ test('every node is a replica of at least a third of its fair share of keys', ()
 });
 
 /** Monotonicity (consistent hashing, Karger et al. 1997): keys move only to the new node. */
-test('a new node takes keys from others, and no key moves between the others', () => {
-  fc.assert(
+test('a new node takes keys from others, and no key moves between the others', async () => {
+  await fc.assert(
     fc.property(fc.integer({ min: 1, max: 11 }), anyKey, (nodes, key) => {
       const before = ringOf(namesOf(nodes), 1).replicas(key);
       const after = ringOf(namesOf(nodes + 1), 1).replicas(key);

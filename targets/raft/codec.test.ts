@@ -1,5 +1,5 @@
 /** Encoding and decoding: every message survives a round trip, and malformed bytes are refused. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { pack } from 'msgpackr';
 import { describe, expect, test } from 'vitest';
 import type { OperatorRequest } from '../replication/messages.ts';
@@ -100,8 +100,8 @@ const messages: { readonly [T in Message['type']]: fc.Arbitrary<Extract<Message,
 const message: fc.Arbitrary<Message> = fc.oneof(...Object.values(messages));
 
 /** Each field gets random values in 200 runs, so swapped fields are found. */
-test.each(Object.entries(messages))('%s survives encoding and decoding', (_type, arbitrary) => {
-  fc.assert(
+test.each(Object.entries(messages))('%s survives encoding and decoding', async (_type, arbitrary) => {
+  await fc.assert(
     fc.property<[Message]>(arbitrary, (drawn) => {
       expect(codec.decode(codec.encode(drawn))).toEqual(drawn);
     }),
@@ -143,10 +143,10 @@ describe('malformed bytes', () => {
   });
 
   /** If damaged bytes are accepted, encoding the decoded message again gives the same message. */
-  test('never decodes damaged bytes to an inconsistent message', () => {
+  test('never decodes damaged bytes to an inconsistent message', async () => {
     const noise = fc.oneof(fc.uint8Array({ maxLength: 40 }), truncated(), withChangedByte());
     let accepted = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(noise, (bytes) => {
         const read = tryDecode(bytes);
         if (read === undefined) return;
@@ -161,8 +161,8 @@ describe('malformed bytes', () => {
     expect(accepted).toBeLessThan(1500);
   });
 
-  test('refuses truncated messages', () => {
-    fc.assert(
+  test('refuses truncated messages', async () => {
+    await fc.assert(
       fc.property(message, fc.nat(), (whole, at) => {
         const bytes = codec.encode(whole);
         expect(() => codec.decode(bytes.subarray(0, at % bytes.length))).toThrow();

@@ -1,5 +1,5 @@
 /** Registers as replicated state: what commands do, and that each one takes effect once. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { Request as AnyRequest } from './messages.ts';
 import { type Command, Registers, registers } from './registers.ts';
@@ -135,12 +135,12 @@ describe('sessions', () => {
    * For random commands, each repeated up to three times at once or later, the state equals that of applying each one
    * once.
    */
-  test('repeated commands do not change the state', () => {
+  test('repeated commands do not change the state', async () => {
     const command = fc.oneof(
       fc.tuple(fc.nat(2), fc.nat(3)).map(([key, value]) => write(key, value)),
       fc.tuple(fc.nat(2), fc.option(fc.nat(3)), fc.nat(3)).map(([key, from, to]) => cas(key, from, to)),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.tuple(command, fc.nat(2)), { maxLength: 30 }), (commands) => {
         const once = machineAfter(commands.map(([one]) => one));
         const repeated = machineOf();

@@ -1,5 +1,5 @@
 /** Encoding and decoding of the requests to a group. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { type Command, type Query, type Result, shardService } from './messages.ts';
 import type { Step } from './transaction.ts';
@@ -35,13 +35,13 @@ const queries: fc.Arbitrary<Query> = fc.oneof(
 );
 
 /** Each kind gets about 50 random values, so swapped fields are found. */
-test('every command, query and result survives encoding and decoding', () => {
+test('every command, query and result survives encoding and decoding', async () => {
   const survive = fc.property(commands, queries, results, (command, query, result) => {
     expect(codec.commandOf(codec.commandFields(command))).toEqual(command);
     expect(codec.queryOf(codec.queryFields(query))).toEqual(query);
     expect(codec.resultOf(codec.resultFields(result))).toEqual(result);
   });
-  fc.assert(survive, { numRuns: 250 });
+  await fc.assert(survive, { numRuns: 250 });
 });
 
 describe('refuses', () => {

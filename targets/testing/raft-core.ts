@@ -131,7 +131,7 @@ export class TestNetwork {
 
   /** Runs effects until none are left. */
   settle(now: number): void {
-    for (let quiet = false; !quiet; ) {
+    for (let quiet = false; !quiet;) {
       quiet = true;
       for (const core of this.cores.values()) {
         for (const effect of core.takeEffects()) {

@@ -1,5 +1,5 @@
 /** Generates damaged messages, for tests that decoders and nodes survive them. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 /** Draws one of the messages, unchanged, truncated, or with one or two changed bytes. */
 export function damaged(messages: readonly Uint8Array[]): fc.Arbitrary<Uint8Array> {

@@ -51,7 +51,7 @@ export class Connection {
   private constructor(endpoint: Endpoint, options: ConnectionOptions) {
     this.#options = options;
     this.#socket = connectTo(endpoint).setNoDelay();
-    this.#socket.on('data', (bytes) => this.#receive(bytes));
+    this.#socket.on('data', (bytes: Buffer) => this.#receive(bytes));
     this.#socket.on('error', (error) => this.end(error.message));
     this.#socket.on('close', () => this.end('the server closed the connection'));
   }

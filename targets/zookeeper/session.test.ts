@@ -44,7 +44,7 @@ async function sessionWith(answer: (asked: Asked) => void, greet: (socket: Socke
     let hasGreeted = false;
     socket.on('error', () => undefined);
     // The client waits for each answer, so each chunk is one message.
-    socket.on('data', (bytes) => {
+    socket.on('data', (bytes: Buffer) => {
       const message = new JuteReader(bytes.subarray(4));
       if (hasGreeted) return answer({ id: message.int(), type: message.int(), socket });
       hasGreeted = true;

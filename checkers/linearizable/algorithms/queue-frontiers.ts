@@ -150,7 +150,7 @@ class Search {
       this.#dequeues.deadline(configuration.dequeued),
     );
     if (from >= to) return empties;
-    for (let fits = true; fits; ) {
+    for (let fits = true; fits;) {
       fits = false;
       for (const empty of this.#empties.next(empties)) {
         if (intAt(call, empty) >= to || intAt(end, empty) <= from) continue;

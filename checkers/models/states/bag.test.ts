@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { Element } from '../../../histories/vocabularies.ts';
 import { Bag, hashOf } from './bag.ts';
@@ -15,8 +15,8 @@ function sorted(elements: readonly Element[]): Element[] {
 test.each([
   ['good', hashOf],
   ['zero', () => 0],
-])('with a %s hash, bags have the same id if and only if they are equal', (_name, hash) => {
-  fc.assert(
+])('with a %s hash, bags have the same id if and only if they are equal', async (_name, hash) => {
+  await fc.assert(
     fc.property(fc.array(steps, { minLength: 2, maxLength: 6 }), (runs) => {
       const empty = Bag.empty(hash);
       const idOf = new Map([['[]', empty.id]]);
@@ -44,8 +44,8 @@ test.each([
   );
 });
 
-test('a bag is within another one if it contains no element more often', () => {
-  fc.assert(
+test('a bag is within another one if it contains no element more often', async () => {
+  await fc.assert(
     fc.property(fc.array(element, { maxLength: 12 }), fc.array(element, { maxLength: 12 }), (one, other) => {
       const empty = Bag.empty();
       const times = (list: readonly Element[], what: Element): number => list.filter((it) => it === what).length;

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { Element } from '../../../histories/vocabularies.ts';
 import { hashOf } from './bag.ts';
@@ -14,8 +14,8 @@ const hashes: readonly (readonly [string, (element: Element) => number])[] = [
   ['few', (element) => (element === 1 ? 1 : 0)],
 ];
 
-test.each(hashes)('with a %s hash, queues are the same object if and only if they are equal', (_name, hash) => {
-  fc.assert(
+test.each(hashes)('with a %s hash, queues are the same object if and only if they are equal', async (_name, hash) => {
+  await fc.assert(
     fc.property(fc.array(steps, { minLength: 2, maxLength: 6 }), (runs) => {
       const empty = Fifo.empty(hash);
       const byContent = new Map([['[]', empty]]);

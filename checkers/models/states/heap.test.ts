@@ -1,9 +1,9 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { Heap } from './heap.ts';
 
-test('returns the smallest number first', () => {
-  fc.assert(
+test('returns the smallest number first', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.option(fc.integer({ min: -3, max: 9 }), { freq: 2 }), { maxLength: 60 }), (steps) => {
       const heap = new Heap();
       const sorted: number[] = [];

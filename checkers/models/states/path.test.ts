@@ -1,11 +1,11 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { Path } from './path.ts';
 
 const elements = fc.array(fc.constantFrom(1, 2, '1'), { maxLength: 12 });
 
-test('sequences of one trie are the same node if and only if they are equal', () => {
-  fc.assert(
+test('sequences of one trie are the same node if and only if they are equal', async () => {
+  await fc.assert(
     fc.property(elements, elements, (one, other) => {
       const empty = Path.empty();
       const [a, b] = [one, other].map((list) => list.reduce<Path>((path, element) => path.push(element), empty));

@@ -12,7 +12,7 @@ import type { Target } from '../../../targets/target.ts';
 import { UserError } from '../../core/errors.ts';
 import { type Json, objectOf } from '../../core/json.ts';
 import { kindOfRun } from '../../core/run-kind.ts';
-import { promiseIn } from '../../definitions/promise.ts';
+import { promiseIn } from '../../definitions/promises/promise.ts';
 import { foundIn } from '../../explain/old-verdicts.ts';
 import { readRecords } from '../../explain/stored-run.ts';
 import { listOf, storedVerdicts } from '../../explain/stored-verdicts.ts';

@@ -10,7 +10,7 @@ import { availableParallelism, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { UserError } from '../../core/errors.ts';
 import { INTERRUPTIONS } from '../../core/interruptions.ts';
-import { isTargetFile } from '../../definitions/target-files.ts';
+import { isTargetFile } from '../../definitions/loading/target-files.ts';
 import type { TestPlan } from '../../plan/plan.ts';
 import type { TestResult } from '../../runner/result.ts';
 import { runTest } from '../../runner/run.ts';

@@ -82,7 +82,7 @@ function supervise(order: SearchOrder): void {
 }
 
 async function search(port: MessagePort, { order, cells }: { order: SearchOrder; cells: Int32Array }): Promise<void> {
-  const { findTarget } = await import('../../definitions/loaded.ts');
+  const { findTarget } = await import('../../definitions/loading/loaded.ts');
   const { searchBlind } = await import('./search.ts');
   const { totalProcessorMs } = await import('../../environments/sim/process/thread-time.ts');
   await findTarget(order.target, order.cwd);

@@ -3,7 +3,7 @@
  * proposes and widens conditions, and runs nothing.
  */
 
-import { POWER, RESTART, withRestart } from '../../../nemesis/fault-class.ts';
+import { POWER, RESTART, withRestart } from '../../../nemesis/decisions/fault-class.ts';
 import type { Settings } from '../../../targets/settings.ts';
 import type { Target } from '../../../targets/target.ts';
 import { joinNames } from '../../core/wording.ts';

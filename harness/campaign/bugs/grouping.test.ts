@@ -1,6 +1,6 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { DELAY, POWER, RESTART, withRestart } from '../../../nemesis/fault-class.ts';
+import { DELAY, POWER, RESTART, withRestart } from '../../../nemesis/decisions/fault-class.ts';
 import { targetNamed } from '../../definitions/names.ts';
 import { symptomOf } from '../../runner/bug/symptom.ts';
 import { type Condition, type Facts, lacksOf, proposal, widened } from './condition.ts';
@@ -137,7 +137,7 @@ test('a file of 0.4.0 keeps its needs, and covers no later violation', () => {
 });
 
 /** The parts of a condition are independent, so a few values of each give all cases. */
-test('a proposal covers all its runs, and a widened condition those of both', () => {
+test('a proposal covers all its runs, and a widened condition those of both', async () => {
   const run = fc.record({
     faults: fc.subarray([DELAY, POWER, RESTART]).map(withRestart),
     settings: fc.record({ pipeline: fc.constantFrom(1, 8) }),
@@ -157,7 +157,7 @@ test('a proposal covers all its runs, and a widened condition those of both', ()
       };
     });
   const lacks = (when: Condition, runs: Facts[]) => runs.flatMap((one) => lacksOf(when, one));
-  fc.assert(
+  await fc.assert(
     fc.property(finding, finding, (one, other) => {
       expect(lacks(one.when, one.runs)).toEqual([]);
       expect(lacks(widened(one.when, other.when), [...one.runs, ...other.runs])).toEqual([]);

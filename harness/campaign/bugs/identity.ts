@@ -5,7 +5,7 @@
 
 import { createHash } from 'node:crypto';
 import { kindNamed } from '../../../histories/finding.ts';
-import { classOf, DELAY, DUPLICATE, RESTART, strongest } from '../../../nemesis/fault-class.ts';
+import { classOf, DELAY, DUPLICATE, RESTART, strongest } from '../../../nemesis/decisions/fault-class.ts';
 import type { Settings } from '../../../targets/settings.ts';
 import { kindOfRun } from '../../core/run-kind.ts';
 import { originalSettings } from '../../plan/drawn-settings.ts';

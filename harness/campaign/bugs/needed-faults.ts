@@ -1,4 +1,4 @@
-import { classOf, DELAY, WEAKENINGS } from '../../../nemesis/fault-class.ts';
+import { classOf, DELAY, WEAKENINGS } from '../../../nemesis/decisions/fault-class.ts';
 import type { ReproductionPlan } from '../../plan/plan.ts';
 import { countsAsFault, type Reproduction } from '../../plan/reproduction/reproduction.ts';
 import { failsAs } from '../../runner/bug/failure.ts';

@@ -1,4 +1,4 @@
-import { classesOfFamilies } from '../../../nemesis/fault-class.ts';
+import { classesOfFamilies } from '../../../nemesis/decisions/fault-class.ts';
 import type { Target } from '../../../targets/target.ts';
 import { isObject, type Json, objectOf } from '../../core/json.ts';
 import { nemesesOf } from '../../definitions/names.ts';

@@ -1,6 +1,6 @@
 /** A sighting is the first violation of one run of a night: a drawn run, or the replay of a known bug. */
 
-import { withRestart } from '../../../nemesis/fault-class.ts';
+import { withRestart } from '../../../nemesis/decisions/fault-class.ts';
 import { kindOfRun } from '../../core/run-kind.ts';
 import type { Versions } from '../../core/versions.ts';
 import { originalSettings } from '../../plan/drawn-settings.ts';

@@ -9,7 +9,7 @@ import { unknownName } from '../../core/input.ts';
 import type { Json } from '../../core/json.ts';
 import { kindOfRun } from '../../core/run-kind.ts';
 import { duration, number, seconds } from '../../core/wording.ts';
-import { findTarget } from '../../definitions/loaded.ts';
+import { findTarget } from '../../definitions/loading/loaded.ts';
 import { environmentNamed, lookupName, targets } from '../../definitions/names.ts';
 import { ANY_FABRIC } from '../../environments/environment.ts';
 import { environments } from '../../environments/index.ts';

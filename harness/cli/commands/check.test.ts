@@ -1,7 +1,7 @@
 /** `harness check`: checks files and stored runs. */
 import { copyFileSync, existsSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { Judgement } from '../../actions/check/judgement.ts';
 import { elusiveBug } from '../../testing/cli/elusive.ts';
@@ -267,7 +267,10 @@ test('a command line that is read without yargs means the same to yargs', async 
   const io = { cwd: sandbox.path(), env: {}, stdout: {} } as Io;
   const shown = (values: Values) =>
     Object.entries(check.flags).map(([flag, { isSwitch }]) => (isSwitch ? values.isOn(flag) : values.list(flag)));
-  const lines = fc.sample(fc.array(fc.constantFrom(...flags, ...others), { maxLength: 4 }), { numRuns: 400, seed: 1 });
+  const lines = await fc.sample(fc.array(fc.constantFrom(...flags, ...others), { maxLength: 4 }), {
+    numRuns: 400,
+    seed: 1,
+  });
   let compared = 0;
   for (const words of lines.map((line) => ['check', ...line])) {
     const plain = plainInput(words);

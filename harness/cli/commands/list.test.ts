@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { models } from '../../../checkers/models/index.ts';
 import { nemeses } from '../../../nemesis/index.ts';
 import type { Target } from '../../../targets/target.ts';
-import { maelstromTarget } from '../../definitions/maelstrom-target.ts';
+import { maelstromTarget } from '../../definitions/maelstrom/maelstrom-target.ts';
 import { targetNamed, targets, workloadNames, workloadOf } from '../../definitions/names.ts';
 import { DEFAULTS } from '../../plan/plan.ts';
 import { planOf } from '../../plan/plan-of.ts';

@@ -3,7 +3,7 @@ import { ALIASES } from '../../../nemesis/index.ts';
 import { UserError } from '../../core/errors.ts';
 import { didYouMean, lookUp } from '../../core/input.ts';
 import type { Json } from '../../core/json.ts';
-import { findTarget } from '../../definitions/loaded.ts';
+import { findTarget } from '../../definitions/loading/loaded.ts';
 import { targets } from '../../definitions/names.ts';
 import { paragraph } from '../../report/layout.ts';
 import {

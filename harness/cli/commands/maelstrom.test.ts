@@ -4,7 +4,7 @@ import { entriesOf } from '../../campaign/entries.ts';
 import { drawPlan } from '../../campaign/swarm.ts';
 import { SIMULATED_WAYS } from '../../campaign/ways.ts';
 import { randomOf } from '../../core/random.ts';
-import { loadTargetFile } from '../../definitions/loaded.ts';
+import { loadTargetFile } from '../../definitions/loading/loaded.ts';
 import { expectRefusal, Sandbox } from '../../testing/cli.ts';
 
 const sandbox = new Sandbox();

@@ -9,7 +9,7 @@ import { lookUp } from '../../core/input.ts';
 import { ROWS } from '../../core/options.ts';
 import { kindOfRun } from '../../core/run-kind.ts';
 import { printable, shellWord } from '../../core/wording.ts';
-import { maelstromTarget } from '../../definitions/maelstrom-target.ts';
+import { maelstromTarget } from '../../definitions/maelstrom/maelstrom-target.ts';
 import type { ConsoleLog } from '../../environments/environment.ts';
 import { DEFAULTS, defaultEnvironment, type TestPlan } from '../../plan/plan.ts';
 import { planOf } from '../../plan/plan-of.ts';
@@ -183,7 +183,7 @@ async function targetFrom({ values, positionals }: Input, store: string, cwd: st
   const bin = values.text('bin');
   if (bin === undefined) throw new UserError('--bin is missing: name the program that each node runs');
   const { namedNodes } = await import('../maelstrom-nodes.ts');
-  const { storedTarget } = await import('../../definitions/maelstrom-program.ts');
+  const { storedTarget } = await import('../../definitions/maelstrom/maelstrom-program.ts');
   const hasCount = nodeCountOf(values) !== undefined;
   const nodeNames = namedNodes(values, cwd) ?? (hasCount ? undefined : MAELSTROM_DEFAULTS.nodeNames);
   return storedTarget({ bin, parameters: positionals, workload: workloadFrom(values).name, nodeNames }, store, cwd);

@@ -5,7 +5,7 @@ import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { afterEach, beforeAll, describe, expect, test, vi } from 'vitest';
-import { findTarget } from '../../definitions/loaded.ts';
+import { findTarget } from '../../definitions/loading/loaded.ts';
 import type { Job } from '../../serve/api.ts';
 import { startOptions } from '../../serve/start-options.ts';
 import { build, root } from '../../testing/built.ts';

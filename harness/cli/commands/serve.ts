@@ -4,7 +4,7 @@ import { basename } from 'node:path';
 import { UserError } from '../../core/errors.ts';
 import { withPackages } from '../../core/optional-package.ts';
 import { shellWord } from '../../core/wording.ts';
-import { findTarget } from '../../definitions/loaded.ts';
+import { findTarget } from '../../definitions/loading/loaded.ts';
 import { findCampaign, storeOfCampaign } from '../../report/campaign/folder.ts';
 import { labelledPath, paragraph } from '../../report/layout.ts';
 import { campaignAddress } from '../../serve/api.ts';

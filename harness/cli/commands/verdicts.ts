@@ -10,7 +10,7 @@ import { unknownName } from '../../core/input.ts';
 import type { Json } from '../../core/json.ts';
 import { kindOfRun } from '../../core/run-kind.ts';
 import { count, duration, number } from '../../core/wording.ts';
-import { findTarget } from '../../definitions/loaded.ts';
+import { findTarget } from '../../definitions/loading/loaded.ts';
 import { lookupName, targetNamed, targets } from '../../definitions/names.ts';
 import { ANY_FABRIC } from '../../environments/environment.ts';
 import { defaultEnvironment } from '../../plan/plan.ts';

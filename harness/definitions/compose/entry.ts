@@ -4,7 +4,7 @@
  */
 import { isAlias, isMap, isNode, isScalar, isSeq } from 'yaml';
 import { UserError } from '../../core/errors.ts';
-import { yamlDocument } from '../data-file.ts';
+import { yamlDocument } from '../loading/data-file.ts';
 
 export interface Entry {
   /** `compose.yaml:12` */

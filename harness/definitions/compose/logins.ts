@@ -1,6 +1,6 @@
 /** The databases and users of one PostgreSQL container: those that it creates, and those that the services ask for. */
 import type { DatabaseService } from '../../../targets/definition.ts';
-import { isPostgresName } from '../service-checks.ts';
+import { isPostgresName } from '../fields/service-checks.ts';
 
 interface Created {
   readonly user: string | undefined;

@@ -5,7 +5,7 @@
 import { join } from 'node:path';
 import type { DatabaseService, OwnService } from '../../../targets/definition.ts';
 import { isFile } from '../../environments/executables.ts';
-import { sqlFilesAt } from '../schema-files.ts';
+import { sqlFilesAt } from '../databases/schema-files.ts';
 import type { Peer } from './addresses.ts';
 import { isFolder, scriptNameIn, scriptsIn } from './command.ts';
 import { type Container, filesOf, imageNameOf } from './container.ts';

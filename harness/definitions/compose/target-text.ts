@@ -2,7 +2,7 @@
 import { Document, isScalar, visit } from 'yaml';
 import type { OwnService } from '../../../targets/definition.ts';
 import { printable } from '../../core/wording.ts';
-import { databasesOf } from '../inspector.ts';
+import { databasesOf } from '../databases/inspector.ts';
 import type { Translation } from './translation.ts';
 
 /** The notes below their titles. What the user has to do comes last, where it is seen. */

@@ -91,7 +91,7 @@ export class Variables {
     const pattern = new RegExp(
       isRaw ? /[^\S\n]*([\w.-]+)(?:=([^\n]*))?(?:\n|$)|[^\S\n]*(?:#[^\n]*)?(?:\n|$)/y : ENV_LINE,
     );
-    for (let line = 1; pattern.lastIndex < text.length; ) {
+    for (let line = 1; pattern.lastIndex < text.length;) {
       const place = `${file}:${line}`;
       const [all, name, single, double, plain] = pattern.exec(text) ?? [];
       if (all === undefined) throw refusal({ place }, 'expected NAME=value: correct the line, or close its quote');

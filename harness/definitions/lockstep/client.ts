@@ -43,7 +43,7 @@ class Requests {
     const deadlineMs = nsToMs(clock.monotonic()) + timeoutMs;
     const leftMs = (): number => deadlineMs - nsToMs(clock.monotonic());
     const asked = new Set<NodeId>();
-    for (let backoffMs = BACKOFF_MS.first; leftMs() > 0; ) {
+    for (let backoffMs = BACKOFF_MS.first; leftMs() > 0;) {
       const { node } = route;
       const reply = await this.#send(node, invocation, leftMs());
       if (reply?.type === 'ok') return reply.value;

@@ -14,7 +14,7 @@ import { callOf } from '../../workloads/described.ts';
 import { builtInWorkload, type WorkloadName } from '../../workloads/index.ts';
 import type * as ready from '../../workloads/ready.ts';
 import type { AnyWorkload } from '../../workloads/workload.ts';
-import { chosenWorkload, nameOfEntry } from '../chosen-workloads.ts';
+import { chosenWorkload, nameOfEntry } from '../promises/chosen-workloads.ts';
 
 type Rule = readonly [fits: shape.Shape, expected: string];
 

@@ -1,7 +1,7 @@
 /** Checks of the field `wrapper` against the other fields. ../checks.ts checks its request. */
 import type { AnyDefinition, Wrapper } from '../../../targets/definition.ts';
-import { chosenWorkload, nameOfEntry } from '../chosen-workloads.ts';
-import type { Problem } from '../problems.ts';
+import type { Problem } from '../fields/problems.ts';
+import { chosenWorkload, nameOfEntry } from '../promises/chosen-workloads.ts';
 import { rulesOf } from './answers.ts';
 
 export function* wrapperProblems(definition: AnyDefinition, wrapper: Wrapper): Generator<Problem> {

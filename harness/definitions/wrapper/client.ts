@@ -12,8 +12,8 @@ import { type Addresses, type AnyClient, DidNotHappen } from '../../../targets/t
 import { headOfAnswer } from '../../core/answer-errors.ts';
 import { ClientMistake, excerptOf, UNEXPLAINED } from '../../core/errors.ts';
 import type { Json } from '../../core/json.ts';
-import { type HttpAnswer, meaningOfAnswer, throwUnlessOk, unexplained } from '../http-answers.ts';
-import { HttpSender, type SenderOptions } from '../http-sender.ts';
+import { type HttpAnswer, meaningOfAnswer, throwUnlessOk, unexplained } from '../clients/http-answers.ts';
+import { HttpSender, type SenderOptions } from '../clients/http-sender.ts';
 import { LEASES, outputOf, type ServedWorkload, servedWorkload } from './answers.ts';
 
 /** The placeholders of the path and the headers. */

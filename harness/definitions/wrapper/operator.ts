@@ -11,9 +11,9 @@ import type { NodeId } from '../../../targets/runtime.ts';
 import { DidNotHappen, hostAndPort } from '../../../targets/target.ts';
 import type { Json } from '../../core/json.ts';
 import { portsOf } from '../../placeholders/placeholders.ts';
-import { unexplained } from '../http-answers.ts';
-import { HttpSender } from '../http-sender.ts';
-import { textOf } from '../user-code.ts';
+import { unexplained } from '../clients/http-answers.ts';
+import { HttpSender } from '../clients/http-sender.ts';
+import { textOf } from '../user-code/user-code.ts';
 import { callWrapper } from './client.ts';
 
 /** The field `operator`, with the actions that `wrapper.operator` names. */

@@ -9,8 +9,8 @@ import type { Endpoints } from '../../../targets/runtime.ts';
 import { DidNotHappen } from '../../../targets/target.ts';
 import { ClientMistake } from '../../core/errors.ts';
 import type { Json } from '../../core/json.ts';
-import { dataFile } from '../data-file.ts';
-import { checkedTarget } from '../load.ts';
+import { dataFile } from '../loading/data-file.ts';
+import { checkedTarget } from '../loading/load.ts';
 import { operatorIn } from './operator.ts';
 
 const WRAPPER = 'wrapper: { request: "POST /{{node}}", fail: 503 }';

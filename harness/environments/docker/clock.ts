@@ -13,8 +13,7 @@ import { IN_IMAGE } from './images.ts';
 import type { Holder } from './network.ts';
 
 export type ContainerClocks =
-  | { readonly ok: true; methodFor(holder: Holder): ClockMethod }
-  | { readonly ok: false; readonly reason: string };
+  { readonly ok: true; methodFor(holder: Holder): ClockMethod } | { readonly ok: false; readonly reason: string };
 
 /** `program` says whether the nodes are processes of Node.js. */
 export function chooseContainerClock(holder: Holder, program: 'node' | 'other'): ContainerClocks {

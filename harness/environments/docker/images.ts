@@ -36,8 +36,8 @@ const USER_FILE_ENTRIES = [
   'harness/entry/container-node.js',
   'harness/index.js',
   'checkers/index.js',
-  'harness/definitions/load.js',
-  'harness/definitions/code-file.js',
+  'harness/definitions/loading/load.js',
+  'harness/definitions/loading/code-file.js',
 ];
 export const [USER_FILE_MAIN = ''] = USER_FILE_ENTRIES;
 

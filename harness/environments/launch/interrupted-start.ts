@@ -1,5 +1,5 @@
 import type { LostChange } from '../../../histories/disk-record.ts';
-import type { FirstStartFault } from '../../../nemesis/node-event.ts';
+import type { FirstStartFault } from '../../../nemesis/aiming/node-event.ts';
 import type { NodeId } from '../../../targets/runtime.ts';
 import { StartFailure } from '../../core/errors.ts';
 

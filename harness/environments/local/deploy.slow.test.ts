@@ -6,7 +6,7 @@ import { afterEach, beforeAll, beforeEach, describe, expect, test, vi } from 'vi
 import type { Service } from '../../../targets/target.ts';
 import { UserError } from '../../core/errors.ts';
 import { randomOf } from '../../core/random.ts';
-import { serviceOf } from '../../definitions/service.ts';
+import { serviceOf } from '../../definitions/services/service.ts';
 import { build } from '../../testing/built.ts';
 import { exercise, exerciseOrigin } from '../../testing/environments/exercise.ts';
 import { reasonToSkip } from '../../testing/optional.ts';

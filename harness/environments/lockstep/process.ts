@@ -132,7 +132,7 @@ export class LockstepProcess {
     const text = `${line}\n`;
     // A character has at most three bytes.
     const bytes = 3 * text.length > ATOMIC_BYTES ? Buffer.from(text) : undefined;
-    for (let written = 0; ; ) {
+    for (let written = 0; ;) {
       try {
         written += bytes === undefined ? writeSync(input, text) : writeSync(input, bytes, written);
         if (bytes === undefined || written === bytes.length) return;
@@ -191,7 +191,7 @@ export class LockstepProcess {
   #readErrors(): void {
     const { errors } = this.#files;
     const parts: Buffer[] = [];
-    for (let total = 0; this.#errorOutput.length + total <= MAX_BYTES; ) {
+    for (let total = 0; this.#errorOutput.length + total <= MAX_BYTES;) {
       const size = readSync(errors, buffer, 0, buffer.length, total);
       if (size === 0 && total === 0) return;
       if (size === 0) {

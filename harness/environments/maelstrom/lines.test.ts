@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { bytesOf, LineReader, lineOf, parseLine, typeOf } from './lines.ts';
 
@@ -9,8 +9,8 @@ test('a body is passed on as the node wrote it', () => {
   expect(lineOf(3, { src: 'n0', dest: 'n1', body })).toBe(`{"id":3,"src":"n0","dest":"n1","body":${body}}\n`);
 });
 
-test('every body is found in its line', () => {
-  fc.assert(
+test('every body is found in its line', async () => {
+  await fc.assert(
     fc.property(fc.dictionary(fc.string(), fc.jsonValue()), fc.string(), fc.string(), (body, src, dest) => {
       expect(parseLine(JSON.stringify({ src, body, dest }))).toEqual({ src, dest, body: JSON.stringify(body) });
     }),

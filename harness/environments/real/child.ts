@@ -45,7 +45,7 @@ export class ForkedChild implements Child {
   constructor(options: ChildOptions) {
     this.#options = options;
     this.#process = start(options);
-    const child = this.#process;
+    const child = this.#process.nodeChildProcess;
     child.on('message', (message) => options.onMessage?.(message));
     this.ended = this.#end();
   }
@@ -59,7 +59,7 @@ export class ForkedChild implements Child {
   }
 
   send(message: object): void {
-    const child = this.#process;
+    const child = this.#process.nodeChildProcess;
     // The process may end at this moment. Then the message is lost, and `ended` reports the end.
     if (this.#isAlive && child.connected) child.send(message, () => undefined);
   }

@@ -2,8 +2,9 @@
  * Lets faults wait for the writes and syncs of real services. Each disk looks for the events itself, so no other call
  * waits for the runner. This file gives a fault to the first disk that reports its event.
  */
+
+import { type Interceptor, replaces, type Unsynced, unawaited } from '../../../nemesis/aiming/node-event.ts';
 import type { EventFaults, EventFilter, EventKind, NodeEvent } from '../../../nemesis/faults.ts';
-import { type Interceptor, replaces, type Unsynced, unawaited } from '../../../nemesis/node-event.ts';
 import type { NodeId } from '../../../targets/runtime.ts';
 
 export interface DiskWait {

@@ -59,7 +59,7 @@ export class LogCopies {
 
   /** For programs that rotate their logs while they run. */
   async updateWhile(isRunning: () => boolean): Promise<void> {
-    for (let tookMs = 0; ; ) {
+    for (let tookMs = 0; ;) {
       await sleep(Math.max(POLL_MS, tookMs * PAUSE_FACTOR), undefined, { ref: false });
       if (!isRunning()) return;
       const beganMs = performance.now();

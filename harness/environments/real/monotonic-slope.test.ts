@@ -1,5 +1,5 @@
 /** The error of a monotonic clock under changes of its rate. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { decodeSlope, encodeSlope, errorAt, nextSlope, SLOPE_BYTES } from './monotonic-slope.ts';
 
@@ -13,9 +13,9 @@ test.each([250_000, -250_000])('a drift of %i ppm is undone as fast as it grew',
   expect(errors).toEqual([1e9, 0.5e9, 0, 0]);
 });
 
-test('no change of the rate makes the clock jump or go backward, and the error ends after the last one', () => {
+test('no change of the rate makes the clock jump or go backward, and the error ends after the last one', async () => {
   const ppm = fc.oneof(fc.constant(0), fc.integer({ min: -999_999, max: 3_000_000 }));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.tuple(ppm, fc.bigInt(1n, 100n * SECOND))), (changes) => {
       let [slope, nowNs] = [CORRECT, 10n ** 15n];
       for (const [rate, lastsNs] of changes) {

@@ -155,7 +155,7 @@ export class NodeProcesses implements ProcessControl {
    */
   async #signalUntilNone(name: NodeJS.Signals, isWanted: (row: ProcessRow) => boolean): Promise<readonly ProcessRow[]> {
     const deadline = performance.now() + TIMEOUT_MS;
-    for (let clean = 0; clean < 2; ) {
+    for (let clean = 0; clean < 2;) {
       const left = this.find().filter(isWanted);
       if (left.length > 0 && performance.now() > deadline) return left;
       clean = left.length === 0 ? clean + 1 : 0;
@@ -191,7 +191,7 @@ export class NodeProcesses implements ProcessControl {
 /** Adds child processes and members of the same sessions, repeatedly until none is left. */
 function addRelatives(found: Set<ProcessRow>, rows: readonly ProcessRow[]): void {
   const ownSession = rowOf(process.pid)?.session;
-  for (let before = -1; before !== found.size; ) {
+  for (let before = -1; before !== found.size;) {
     before = found.size;
     const parents = new Set([...found].map(({ pid }) => pid));
     const sessions = new Set([...found].map(({ session }) => session).filter((session) => session !== ownSession));

@@ -1,7 +1,7 @@
 /** Tests of the message protocol over TCP on loopback. */
 
 import { connect, createServer, type Server, type Socket } from 'node:net';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterEach, describe, expect, test, vi } from 'vitest';
 import type { Endpoint } from './fabric.ts';
 import { encodeFrame, FrameReader, MAX_MESSAGE_BYTES, MessageServer, PeerConnection } from './wire.ts';
@@ -10,10 +10,10 @@ const bytesOf = (text: string): Uint8Array => new TextEncoder().encode(text);
 const textOf = (bytes: Uint8Array): string => new TextDecoder().decode(bytes);
 
 describe('frames', () => {
-  test('are restored from any pieces of the stream', () => {
+  test('are restored from any pieces of the stream', async () => {
     const messages = fc.array(fc.uint8Array({ maxLength: 40 }), { maxLength: 8 });
     const cuts = fc.array(fc.nat(), { maxLength: 20 });
-    fc.assert(
+    await fc.assert(
       fc.property(messages, cuts, (sent, at) => {
         const stream = Buffer.concat(sent.map(encodeFrame));
         const places = [0, ...at.map((n) => n % (stream.length + 1)), stream.length].sort((a, b) => a - b);

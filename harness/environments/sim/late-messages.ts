@@ -1,8 +1,9 @@
 /** Chooses and counts the late messages of one nemesis: at random for `late`, or as the adversary aims them. */
+
+import type { MessageAim, SentMessage, Steps } from '../../../nemesis/aiming/steps.ts';
+import { logUniform } from '../../../nemesis/aiming/victims.ts';
+import { selectsKind } from '../../../nemesis/decisions/parameters.ts';
 import type { LateCounts, Lateness } from '../../../nemesis/faults.ts';
-import { selectsKind } from '../../../nemesis/parameters.ts';
-import type { MessageAim, SentMessage, Steps } from '../../../nemesis/steps.ts';
-import { logUniform } from '../../../nemesis/victims.ts';
 import { type Random, randomOf } from '../../core/random.ts';
 import { msToNs } from '../../core/time.ts';
 import type { MessageFate } from '../environment.ts';

@@ -2,7 +2,7 @@
  * Watches what nodes send, receive, write and sync, learns the kinds of these events, and tells faults when their event
  * has happened. It does nothing until the first fault waits.
  */
-import type { EventFaults, EventFilter, EventKind, NodeAction, NodeEvent } from '../../../nemesis/faults.ts';
+
 import {
   type Interceptor,
   MAX_KINDS,
@@ -10,7 +10,8 @@ import {
   replaces,
   type Unsynced,
   unawaited,
-} from '../../../nemesis/node-event.ts';
+} from '../../../nemesis/aiming/node-event.ts';
+import type { EventFaults, EventFilter, EventKind, NodeAction, NodeEvent } from '../../../nemesis/faults.ts';
 import type { NodeId } from '../../../targets/runtime.ts';
 import { NS_PER_MS } from '../../core/time.ts';
 import { fileKind, type MessageKindOf } from './message-kind.ts';

@@ -1,6 +1,6 @@
 /** Gathers the events of a node into steps, for nemeses that react to them. It does nothing until one watches. */
-import type { NodeEvent } from '../../../nemesis/node-event.ts';
-import type { NodeStep, PendingTimer, Steps } from '../../../nemesis/steps.ts';
+import type { NodeEvent } from '../../../nemesis/aiming/node-event.ts';
+import type { NodeStep, PendingTimer, Steps } from '../../../nemesis/aiming/steps.ts';
 import type { NodeId } from '../../../targets/runtime.ts';
 import type { NodeStatus } from '../../../targets/target.ts';
 import { nsToMs } from '../../core/time.ts';

@@ -1,5 +1,5 @@
 /** Lets faults look at the timers, messages and syncs that hosts have scheduled, and move them. */
-import type { PendingTimer } from '../../../nemesis/steps.ts';
+import type { PendingTimer } from '../../../nemesis/aiming/steps.ts';
 import { nsToMs } from '../../core/time.ts';
 import { type Host, type HostEvent, HostTimer, MessageDelivery, SyncCompletion } from './host.ts';
 import type { Scheduler } from './scheduler.ts';

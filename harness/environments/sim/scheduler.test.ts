@@ -1,5 +1,5 @@
 /** Compares the heap with a simple model: a list sorted by (time, order of insertion). */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { Scheduler, SimEvent, scheduleAt, scheduleForHarness } from './scheduler.ts';
 
@@ -30,9 +30,9 @@ const action = fc.oneof(
 );
 
 describe('scheduler', () => {
-  it('is quiet until the first event that is neither cancelled nor a timer of the harness', () => {
+  it('is quiet until the first event that is neither cancelled nor a timer of the harness', async () => {
     const timer = fc.record({ aheadNs: fc.nat(50), kind: fc.constantFrom('system', 'harness', 'cancelled') });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(timer, { maxLength: 40, size: 'max' }), fc.nat(50), (timers, limitNs) => {
         const scheduler = new Scheduler();
         scheduler.now = 100;
@@ -46,8 +46,8 @@ describe('scheduler', () => {
     );
   });
 
-  it('returns events in the order of (time, sequence) after cancels and moves', () => {
-    fc.assert(
+  it('returns events in the order of (time, sequence) after cancels and moves', async () => {
+    await fc.assert(
       fc.property(fc.array(action, { maxLength: 400 }), (actions) => {
         const scheduler = new Scheduler();
         const pushed: Numbered[] = [];

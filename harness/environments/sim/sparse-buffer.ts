@@ -9,7 +9,7 @@ export class SparseBuffer {
   readonly #pages = new Map<number, Uint8Array>();
 
   write(position: number, bytes: Uint8Array): void {
-    for (let done = 0; done < bytes.length; ) {
+    for (let done = 0; done < bytes.length;) {
       const [number, offset] = [Math.floor((position + done) / PAGE), (position + done) % PAGE];
       const part = bytes.subarray(done, done + PAGE - offset);
       if (part.length === PAGE && Buffer.compare(part, ZEROS) === 0) this.#pages.delete(number);

@@ -62,8 +62,8 @@ describe.skipIf(reason !== undefined)(titled('what a run leaves open', reason), 
     const runner = lab.harness('test', `--target ${target} --time-limit 280 --rate 5 --seed 1 --no-shrink`, hosts);
     const hasWorked = () => lab.stored('history.jsonl') !== before && lab.stored('history.jsonl').includes('"ok"');
     try {
-      await eventually(() => runner.exitCode !== null || hasWorked());
-      if (runner.exitCode !== null) expect.fail((await runner).all);
+      await eventually(() => runner.nodeChildProcess.exitCode !== null || hasWorked());
+      if (runner.nodeChildProcess.exitCode !== null) expect.fail((await runner).all);
       await look();
     } finally {
       runner.kill('SIGINT');

@@ -137,7 +137,7 @@ operations:
     for (let seed = 1; seed <= 20; seed++) {
       const runner = lab.harness('test', `${BUSY} --seed ${seed}`);
       const hasReached = stages[seed % stages.length] ?? expect.unreachable();
-      await eventually(async () => runner.exitCode !== null || (await hasReached()), 200);
+      await eventually(async () => runner.nodeChildProcess.exitCode !== null || (await hasReached()), 200);
       await sleep(random.int(500));
       runner.kill('SIGKILL');
       const { signal, all } = await runner;
@@ -148,7 +148,7 @@ operations:
 
   test('a dead link makes the run unknown, and the machine heals itself without it', ONLY_IN_FULL_RUN, async () => {
     const runner = lab.harness('test', `${BUSY} --seed 1`);
-    await eventually(async () => runner.exitCode !== null || (await hasRule('b')), 200);
+    await eventually(async () => runner.nodeChildProcess.exitCode !== null || (await hasRule('b')), 200);
     await lab.setLink('b', 'down');
     const { all, exitCode } = await runner;
     expect(exitCode, all).toBe(2);

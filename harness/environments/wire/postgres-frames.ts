@@ -29,7 +29,7 @@ export function isStartup(bytes: Buffer, start = 0): boolean {
 /** The complete messages from this offset on. */
 export function framesOf(bytes: Buffer, from = 0): readonly Frame[] {
   const frames: Frame[] = [];
-  for (let start = from; start + 5 <= bytes.length; ) {
+  for (let start = from; start + 5 <= bytes.length;) {
     const head = isStartup(bytes, start) ? start : start + 1;
     const end = head + bytes.readUInt32BE(head);
     if (end < head + 4 || end > bytes.length) break;

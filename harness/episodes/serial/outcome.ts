@@ -5,7 +5,7 @@
 import type { Ignored, SentRequest } from '../../../targets/api-definition.ts';
 import { isOutage, TOO_MANY_REQUESTS } from '../../core/answer-errors.ts';
 import type { JsonObject } from '../../core/json.ts';
-import { patternsOf as listedIn, meaningOf } from '../../definitions/questions.ts';
+import { patternsOf as listedIn, meaningOf } from '../../definitions/services/questions.ts';
 import { type RequestShape, shapeNamed } from '../../workloads/api/shapes.ts';
 import type { RacedStep } from '../race.ts';
 import type { Change } from './changes.ts';

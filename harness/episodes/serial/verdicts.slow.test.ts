@@ -2,7 +2,7 @@
 import { cpSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { parse, stringify } from 'yaml';
 import { type TriedEpisodes, triedIn } from '../../../histories/episodes.ts';
@@ -205,7 +205,7 @@ describe.skipIf(obstacle)(obstacle ?? 'without rules', () => {
     for (const { name, words, ...rest } of [
       ...examples.slice(fewer(0, 5)),
       { name: 'a pending state', words: suggestive, spelling: 'plain', method: 'GET' },
-      ...fc.sample(fc.noBias(variants), fewer(25, 0)),
+      ...(await fc.sample(fc.noBias(variants), { numRuns: 25 })),
     ]) {
       const names = Object.fromEntries(old.map((word, at) => [word, words[at]]));
       const { code, kinds, why } = await run(name, { names, ...rest });

@@ -6,7 +6,7 @@
 import { isSentOnce } from '../../../histories/api-requests.ts';
 import type { EpisodeKill } from '../../../histories/episodes.ts';
 import { faultKey, fieldsIn, outcomesIn } from '../../../histories/faults.ts';
-import { isKind } from '../../../nemesis/parameters.ts';
+import { isKind } from '../../../nemesis/decisions/parameters.ts';
 import type { NodeId } from '../../../targets/runtime.ts';
 import type { Json } from '../../core/json.ts';
 import { duration } from '../../core/wording.ts';

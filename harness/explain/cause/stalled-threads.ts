@@ -4,7 +4,7 @@ import { basename } from 'node:path';
 import { type Fault, faultsIn } from '../../../histories/faults.ts';
 import { type OpenedRun, openRun, reproductionOf } from '../../../histories/runs/opened-run.ts';
 import { type Frame, readStalls, type Stacks } from '../../../histories/runs/stalls.ts';
-import { isLastingStall, lastingStallIn } from '../../../nemesis/stall.ts';
+import { isLastingStall, lastingStallIn } from '../../../nemesis/stalls/stall.ts';
 import { unlessRefused } from '../../core/errors.ts';
 import { nsToMs } from '../../core/time.ts';
 import { duration, printable } from '../../core/wording.ts';

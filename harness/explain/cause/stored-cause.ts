@@ -86,14 +86,7 @@ export const isOfShrunkRun = (cause: Pick<Cause, 'isRecorded' | 'isReplayed' | '
   !cause.isRecorded && (!cause.isReplayed || cause.isShrunk === true);
 
 type Shape =
-  | 'text'
-  | 'text?'
-  | 'number'
-  | 'number?'
-  | 'flag'
-  | 'flag?'
-  | readonly [Shape]
-  | { readonly [field: string]: Shape };
+  'text' | 'text?' | 'number' | 'number?' | 'flag' | 'flag?' | readonly [Shape] | { readonly [field: string]: Shape };
 
 const SHAPE: Shape = {
   checker: 'text',

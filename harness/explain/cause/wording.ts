@@ -3,7 +3,7 @@
  * has ended, and what the workers did while their work was left undone. Then it words each step briefly.
  */
 import { isHealing } from '../../../histories/faults.ts';
-import { isProbeStep } from '../../../nemesis/probe.ts';
+import { isProbeStep } from '../../../nemesis/scenarios/probe.ts';
 import type { NodeId } from '../../../targets/runtime.ts';
 import { NS_PER_S, nsToMs } from '../../core/time.ts';
 import { attemptsOf } from '../attempts.ts';

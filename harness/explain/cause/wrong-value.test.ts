@@ -1,7 +1,7 @@
 /** Stories of a target that the choice of steps was not tuned on: a chain whose tail applies a retransmitted old write. */
 import { expect, test } from 'vitest';
 import { defineTarget } from '../../../targets/definition.ts';
-import { checkedTarget } from '../../definitions/load.ts';
+import { checkedTarget } from '../../definitions/loading/load.ts';
 import { DEFAULTS } from '../../plan/plan.ts';
 import { planOf } from '../../plan/plan-of.ts';
 import { REPRODUCTION_VERSION, type Reproduction } from '../../plan/reproduction/reproduction.ts';

@@ -10,7 +10,7 @@ import type { Endpoints, NodeId, Runtime } from '../../../targets/runtime.ts';
 import type { AnyClient, ClientOptions, Opening, Target, TargetFile } from '../../../targets/target.ts';
 import { runAndReport } from '../../actions/test.ts';
 import { type LaterField, missingInOldPlan } from '../../core/options.ts';
-import type { LoadOptions } from '../../definitions/load.ts';
+import type { LoadOptions } from '../../definitions/loading/load.ts';
 import * as names from '../../definitions/names.ts';
 import { targetOf } from '../../definitions/target.ts';
 import type { ClusterReport } from '../../environments/environment.ts';
@@ -37,7 +37,7 @@ export const targets = Object.fromEntries(
  * receives when it imports `consistency-harness`: `() => import('consistency-harness')`.
  */
 export async function loadTarget(options: LoadOptions): Promise<Target & OwnTarget> {
-  const loaded = await (await import('../../definitions/load.ts')).loadTarget(options);
+  const loaded = await (await import('../../definitions/loading/load.ts')).loadTarget(options);
   return { ...loaded, target: inBothForms(loaded) };
 }
 

@@ -1,10 +1,10 @@
 /** Words for the parts that a campaign has not judged. The summary, the page and JUnit share them. */
-import { familyOf } from '../../../nemesis/decision.ts';
+import { familyOf } from '../../../nemesis/decisions/decision.ts';
 import type { Campaign } from '../../campaign/campaign.ts';
 import type { CampaignPart, Totals } from '../../campaign/totals.ts';
 import { groupedBy } from '../../core/lists.ts';
 import { count } from '../../core/wording.ts';
-import { isTargetFile } from '../../definitions/target-files.ts';
+import { isTargetFile } from '../../definitions/loading/target-files.ts';
 import type { Part } from '../../runner/verdict/parts.ts';
 
 interface Night {

@@ -3,7 +3,7 @@
  * repeats it.
  */
 
-import { familyOf } from '../../../nemesis/decision.ts';
+import { familyOf } from '../../../nemesis/decisions/decision.ts';
 import { type Bug, isFailing } from '../../campaign/bugs/bug.ts';
 import type { Campaign } from '../../campaign/campaign.ts';
 import { classicOf } from '../../campaign/classics.ts';

@@ -1,6 +1,6 @@
 /** The export formats: well-formed for any content of a run, and EDN is read back as the same history. */
 import { inflateSync } from 'node:zlib';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { SaxesParser, type SaxesTagPlain } from 'saxes';
 import { describe, expect, test } from 'vitest';
 import { decodeHistory } from '../../../histories/index.ts';
@@ -52,7 +52,7 @@ describe('JUnit XML', () => {
     const one = { name: 'raft', properties: {}, seconds: 1 };
     const failed = { name: 'linearizable', className: 'raft', valid: false, message: 'it is not' } as const;
     await fc.assert(
-      fc.asyncProperty(fc.array(suite, { maxLength: 2 }), async (suites) => {
+      fc.property(fc.array(suite, { maxLength: 2 }), async (suites) => {
         const elements = elementsIn(await junitXml(suites));
         const named = (name: string) => elements.filter((element) => element.name === name);
         const cases = suites.flatMap((one) => one.cases);

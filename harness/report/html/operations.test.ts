@@ -1,5 +1,5 @@
 /** Encoding and decoding operations: the page reads the recorded history, in the order that the checkers use. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { Reader, Writer } from '../../../histories/codecs/messages.ts';
 import type { Op } from '../../../histories/op.ts';
@@ -27,8 +27,8 @@ const oneInstant: Op[] = [
   { index: 6, time: 5, process: 5, type: 'invoke', f: 'read', value: {} },
 ];
 
-test('decoding returns the operations that were encoded', () => {
-  fc.assert(
+test('decoding returns the operations that were encoded', async () => {
+  await fc.assert(
     fc.property(histories, fc.constantFrom(1, 1_000, 100_000), (history, unitNs) => {
       const { head, operations, values } = packOperations(history, unitNs, CONCURRENCY);
       const endNs = history.at(-1)?.time ?? 0;
@@ -51,8 +51,8 @@ test('decoding returns the operations that were encoded', () => {
 });
 
 // Linearizability depends only on which operations precede which others.
-test('every pair of operations keeps its order, even if times are rounded to seconds', () => {
-  fc.assert(
+test('every pair of operations keeps its order, even if times are rounded to seconds', async () => {
+  await fc.assert(
     fc.property(histories, (history) => {
       const { head, operations } = packOperations(history, 1_000_000_000, CONCURRENCY);
       const read = readOperations(operations, head, 0);

@@ -1,5 +1,5 @@
 /** The text pictures of witnesses: the order of instants is kept in every width, and nothing overlaps. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { WitnessOperation } from '../../explain/story-data.ts';
 import { styleOf } from '../layout.ts';
@@ -7,8 +7,8 @@ import { lineOf, picture, rowsOf, scaleOf } from './picture.ts';
 
 const same = (text: string): string => text;
 
-test('keeps the order of instants, and gives different instants different columns if there is space', () => {
-  fc.assert(
+test('keeps the order of instants, and gives different instants different columns if there is space', async () => {
+  await fc.assert(
     fc.property(
       fc.array(fc.nat(), { minLength: 1, maxLength: 30 }),
       fc.integer({ min: 20, max: 160 }),
@@ -28,11 +28,11 @@ test('keeps the order of instants, and gives different instants different column
   );
 });
 
-test('draws every bar and every label completely within the width', () => {
+test('draws every bar and every label completely within the width', async () => {
   const bar = fc
     .record({ from: fc.nat(39), length: fc.nat(39), label: fc.stringMatching(/^[a-z]{0,12}( [a-z]{1,30}){0,3}$/) })
     .map(({ from, length, label }) => ({ from, to: Math.min(39, from + length), label }));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(bar, { maxLength: 8 }), (bars) => {
       const rows = rowsOf(
         bars.map((one) => ({ ...one, glyphs: '='.repeat(one.to - one.from + 1), paint: same })),

@@ -156,7 +156,7 @@ function labelledBar({ from, to, glyphs, label, paint }: Bar, columns: number): 
 /** The label, wrapped into the columns of the picture. */
 function labelBelow({ from, label, paint }: Bar, columns: number): readonly Piece[] {
   const lines: Piece[] = [];
-  for (let rest = label; rest !== ''; ) {
+  for (let rest = label; rest !== '';) {
     const cut =
       rest.length <= columns
         ? rest.length

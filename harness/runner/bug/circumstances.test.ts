@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { restartEvent } from '../../../histories/faults.ts';
 import type { Op } from '../../../histories/op.ts';
-import { RESTART } from '../../../nemesis/fault-class.ts';
+import { RESTART } from '../../../nemesis/decisions/fault-class.ts';
 import { proposal } from '../../campaign/bugs/condition.ts';
 import { lacksFor } from '../../campaign/bugs/grouping.ts';
 import type { KnownBug } from '../../campaign/bugs/known-bugs.ts';

@@ -4,7 +4,7 @@ import { comparedIn, failedIn } from '../../../histories/episodes.ts';
 import { type Fault, faultsIn, fieldsIn } from '../../../histories/faults.ts';
 import { isFinding } from '../../../histories/finding.ts';
 import type { Op } from '../../../histories/op.ts';
-import { classOf, restartsNode, withRestart } from '../../../nemesis/fault-class.ts';
+import { classOf, restartsNode, withRestart } from '../../../nemesis/decisions/fault-class.ts';
 import type { Failure } from '../../plan/reproduction/reproduction.ts';
 import type { Verdicts } from '../result.ts';
 import { faultsOfTrial, suspectedTrials } from '../trials/blame.ts';

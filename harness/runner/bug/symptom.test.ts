@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { invalid } from '../../../checkers/violation.ts';
 import { hasRuleAndPlace, proposal } from '../../campaign/bugs/condition.ts';
@@ -57,14 +57,14 @@ function judged({ checker, kind, error }: { checker: string; kind: string; error
 
 const MANY = { numRuns: 500 };
 
-test('rewording never changes the symptom', () => {
+test('rewording never changes the symptom', async () => {
   const property = fc.property(violations, sentences, (violation, sentence) => {
     expect(symptomOf(judged(violation, sentence))).toEqual(symptomOf(judged(violation, 'It is wrong.')));
   });
-  fc.assert(property, MANY);
+  await fc.assert(property, MANY);
 });
 
-test('storing and reading never change a failure or its identity', () => {
+test('storing and reading never change a failure or its identity', async () => {
   const property = fc.property(violations, sentences, (violation, sentence) => {
     const failure = judged(violation, sentence);
     const stored = { ...scriptedPlan({ failure }), madeWith: harnessVersions() };
@@ -75,7 +75,7 @@ test('storing and reading never change a failure or its identity', () => {
     const converted = presentFailure({ ...failure, shape: sentence }, undefined);
     expect(presentFailure(converted, harnessVersions())).toEqual(converted);
   });
-  fc.assert(property, MANY);
+  await fc.assert(property, MANY);
 });
 
 test.each([
@@ -95,7 +95,7 @@ test.each([
   expect(symptomKey(read.identity)).toBe(symptomKey(identity));
 });
 
-test('the key of a night, the comparison and a proposed condition agree', () => {
+test('the key of a night, the comparison and a proposed condition agree', async () => {
   const property = fc.property(violations, violations, (a, b) => {
     const one = symptomOf(judged(a, ''));
     const other = symptomOf(judged({ ...b, checker: a.checker }, ''));
@@ -103,7 +103,7 @@ test('the key of a night, the comparison and a proposed condition agree', () => 
     expect(isSameSymptom(one, other, TOLERANCES.sameCode)).toBe(isSame);
     expect(hasRuleAndPlace(proposal({ ...one, isShrunk: true }, []), other)).toBe(isSame);
   });
-  fc.assert(property, MANY);
+  await fc.assert(property, MANY);
 });
 
 test.each([

@@ -1,7 +1,7 @@
 /** Tells which node a client contacts first. Clients are spread over the nodes. */
 
 import { isAdversary } from '../../../nemesis/adversary/index.ts';
-import { isTrials } from '../../../nemesis/trials.ts';
+import { isTrials } from '../../../nemesis/scenarios/trials.ts';
 import type { NodeId } from '../../../targets/runtime.ts';
 import { isService, type Target } from '../../../targets/target.ts';
 import { isBuiltIn } from '../../definitions/names.ts';

@@ -10,8 +10,8 @@
 import { faultEventOf } from '../../../histories/faults.ts';
 import type { Invocation, Op } from '../../../histories/op.ts';
 import { traitsOf } from '../../../nemesis/index.ts';
-import { isProbeStep } from '../../../nemesis/probe.ts';
-import { stallIn } from '../../../nemesis/stall.ts';
+import { isProbeStep } from '../../../nemesis/scenarios/probe.ts';
+import { stallIn } from '../../../nemesis/stalls/stall.ts';
 import type { NodeId } from '../../../targets/runtime.ts';
 import { stringifyJson } from '../../core/json.ts';
 import { msToNs } from '../../core/time.ts';

@@ -12,7 +12,7 @@ import { recoveryTimeoutSeconds } from '../../../checkers/liveness.ts';
 import { faultEventOf, isRestartEvent } from '../../../histories/faults.ts';
 import type { Invocation, Op } from '../../../histories/op.ts';
 import { isCallEvent } from '../../../histories/outside-calls.ts';
-import { isProbeStep } from '../../../nemesis/probe.ts';
+import { isProbeStep } from '../../../nemesis/scenarios/probe.ts';
 import type { NodeId } from '../../../targets/runtime.ts';
 import { secondsToNs } from '../../core/time.ts';
 

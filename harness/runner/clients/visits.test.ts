@@ -1,6 +1,6 @@
 /** Tests when nodes are visited, for faults of all nemeses: while a fault begins, and around its end. */
 import { expect, test } from 'vitest';
-import { isolate, linksOf } from '../../../nemesis/partition-shapes.ts';
+import { isolate, linksOf } from '../../../nemesis/network/partition-shapes.ts';
 import { FakeCluster } from '../../../nemesis/testing/fake-faults.ts';
 import { idleCluster, sleep } from '../../testing/runner.ts';
 import { type VisitOptions, withVisits } from './visits.ts';

@@ -9,8 +9,9 @@
  * Other clients avoid a node that is paused while it is isolated. Otherwise it would first answer their requests from
  * before the fault, which may see the old state, and the visitors only after it has heard of the new leader.
  */
+
+import { isolatedNodes } from '../../../nemesis/aiming/outage.ts';
 import type { Faults, Link } from '../../../nemesis/faults.ts';
-import { isolatedNodes } from '../../../nemesis/outage.ts';
 import type { NodeId } from '../../../targets/runtime.ts';
 import { msToNs } from '../../core/time.ts';
 import type { RunClock } from '../../environments/environment.ts';

@@ -4,7 +4,7 @@
  */
 import { CodeMistake, excerptOf, UserError } from '../../core/errors.ts';
 import { INTERRUPTIONS } from '../../core/interruptions.ts';
-import { latestUserFile, placeInUserCode } from '../../definitions/user-code.ts';
+import { latestUserFile, placeInUserCode } from '../../definitions/user-code/user-code.ts';
 import { problemOfMachine } from '../../environments/machine-errors.ts';
 
 /** Returns a UserError, or else the same error, which is a bug of the harness. */

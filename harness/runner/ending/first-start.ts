@@ -1,7 +1,7 @@
 /** Tells the environment which crashes `crash:first-start` wants, and words the violation if a cluster does not survive one. */
 import { invalid, type Violation } from '../../../checkers/violation.ts';
+import type { FirstStartFault } from '../../../nemesis/aiming/node-event.ts';
 import type { Nemesis } from '../../../nemesis/nemesis.ts';
-import type { FirstStartFault } from '../../../nemesis/node-event.ts';
 import { hideSecretsIn } from '../../core/secrets.ts';
 import { printable } from '../../core/wording.ts';
 import type { InterruptedStart } from '../../environments/launch/interrupted-start.ts';

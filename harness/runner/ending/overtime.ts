@@ -9,7 +9,7 @@ import type { AnyChecker, Verdict } from '../../../checkers/checker.ts';
 import { unknown } from '../../../checkers/unknown.ts';
 import { kindOfRun } from '../../core/run-kind.ts';
 import { LONGEST_TIMER_MS, timerDelayMs } from '../../core/time-limit.ts';
-import { checkersAtWork, endLoopsAfter, hasUserCode } from '../../definitions/user-code.ts';
+import { checkersAtWork, endLoopsAfter, hasUserCode } from '../../definitions/user-code/user-code.ts';
 import type { TestPlan } from '../../plan/plan.ts';
 
 const VARIABLE = 'HARNESS_OVERTIME';

@@ -5,8 +5,16 @@
  */
 
 import { fieldsIn, HEAL_ALL, LOAD_OVER } from '../../../histories/faults.ts';
-import { isReaction, triggerOf } from '../../../nemesis/cue.ts';
-import { textOf } from '../../../nemesis/decision.ts';
+import { isReaction, triggerOf } from '../../../nemesis/aiming/cue.ts';
+import type { Halt } from '../../../nemesis/aiming/node-event.ts';
+import { textOf } from '../../../nemesis/decisions/decision.ts';
+import {
+  type FaultSchedule,
+  RandomFaultSchedule,
+  type RandomScheduleOptions,
+  type ScheduledFault,
+} from '../../../nemesis/decisions/schedule.ts';
+import { endLoadAfter, type LoadContext } from '../../../nemesis/decisions/step-limit.ts';
 import { type Faults, type NodeEvent, offered } from '../../../nemesis/faults.ts';
 import type {
   ChosenCrash,
@@ -17,17 +25,9 @@ import type {
   NodeTask,
   RoundCounter,
 } from '../../../nemesis/nemesis.ts';
-import type { Halt } from '../../../nemesis/node-event.ts';
-import { isProbeStep } from '../../../nemesis/probe.ts';
-import { withSteps } from '../../../nemesis/scenario.ts';
-import {
-  type FaultSchedule,
-  RandomFaultSchedule,
-  type RandomScheduleOptions,
-  type ScheduledFault,
-} from '../../../nemesis/schedule.ts';
-import { endLoadAfter, type LoadContext } from '../../../nemesis/step-limit.ts';
-import { AT_WRITE, WITH_BURST } from '../../../nemesis/trial-list.ts';
+import { isProbeStep } from '../../../nemesis/scenarios/probe.ts';
+import { withSteps } from '../../../nemesis/scenarios/scenario.ts';
+import { AT_WRITE, WITH_BURST } from '../../../nemesis/scenarios/trial-list.ts';
 import type { NodeId, Zone } from '../../../targets/runtime.ts';
 import type { Json } from '../../core/json.ts';
 import type { Random } from '../../core/random.ts';

@@ -3,7 +3,7 @@
 import { recoveryTimeoutSeconds } from '../../../checkers/liveness.ts';
 import type { Op } from '../../../histories/op.ts';
 import type { Check } from '../../../histories/trials.ts';
-import type { CheckResult, Progress } from '../../../nemesis/waits.ts';
+import type { CheckResult, Progress } from '../../../nemesis/scenarios/waits.ts';
 import type { NodeId } from '../../../targets/runtime.ts';
 import { nsToMs } from '../../core/time.ts';
 import type { Cluster } from '../../environments/environment.ts';

@@ -3,10 +3,10 @@
  * The history gets a fault at the instant of its event, and nothing if the event never happens.
  */
 
-import { type CueTrigger, lagMsOf } from '../../../nemesis/cue.ts';
+import { type CueTrigger, lagMsOf } from '../../../nemesis/aiming/cue.ts';
+import type { Interceptor } from '../../../nemesis/aiming/node-event.ts';
 import { type NodeEvent, offered } from '../../../nemesis/faults.ts';
 import type { FaultOp } from '../../../nemesis/nemesis.ts';
-import type { Interceptor } from '../../../nemesis/node-event.ts';
 import type { NodeId } from '../../../targets/runtime.ts';
 import { msToNs } from '../../core/time.ts';
 import type { Cluster } from '../../environments/environment.ts';

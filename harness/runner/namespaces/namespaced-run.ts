@@ -12,7 +12,7 @@ import type { Target } from '../../../targets/target.ts';
 import { CodeMistake, REBUILD, UserError } from '../../core/errors.ts';
 import { kindOfRun } from '../../core/run-kind.ts';
 import { tokens } from '../../core/tokens.ts';
-import { ENDED_IN_LOOP } from '../../definitions/user-code.ts';
+import { ENDED_IN_LOOP } from '../../definitions/user-code/user-code.ts';
 import { ANY_FABRIC } from '../../environments/environment.ts';
 import type { Traffic } from '../../environments/gate/traffic.ts';
 import type { FabricName } from '../../environments/real/fabric.ts';

@@ -1,7 +1,7 @@
 /** The phases of a run with episodes. It gives harness/episodes the parts of the run that it needs. */
 
 import { FRESH_START_EVENT } from '../../../histories/episodes.ts';
-import { KILL, killOf } from '../../../nemesis/kill.ts';
+import { KILL, killOf } from '../../../nemesis/processes/kill.ts';
 import type { Inspector } from '../../../targets/api-definition.ts';
 import type { NodeId } from '../../../targets/runtime.ts';
 import { StartFailure } from '../../core/errors.ts';

@@ -4,7 +4,7 @@ import { describe, expect, test } from 'vitest';
 import type { Invocation, Op } from '../../../histories/op.ts';
 import { DidNotHappen, type Target } from '../../../targets/target.ts';
 import type { Json } from '../../core/json.ts';
-import { checkedTarget } from '../../definitions/load.ts';
+import { checkedTarget } from '../../definitions/loading/load.ts';
 import { workloadOf } from '../../definitions/names.ts';
 import { targetOf } from '../../definitions/target.ts';
 import { workloads } from '../../library/deprecated/workloads.ts';
@@ -24,14 +24,7 @@ import { runTest } from '../run.ts';
 import { demandedKeys } from './final-check.ts';
 
 type Habit =
-  | 'none'
-  | 'forgets-old'
-  | 'locks-old'
-  | 'hides-first'
-  | 'refuses-odd'
-  | 'unlocks-late'
-  | 'cold'
-  | 'fails-cas';
+  'none' | 'forgets-old' | 'locks-old' | 'hides-first' | 'refuses-odd' | 'unlocks-late' | 'cold' | 'fails-cas';
 
 /** Registers of one node. The habit begins with its first restart. */
 function desk(habit: Habit, workload: AnyWorkload = registers()): Target {

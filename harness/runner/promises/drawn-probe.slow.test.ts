@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { decisionsIn, isHealing } from '../../../histories/faults.ts';
 import type { Op } from '../../../histories/op.ts';
-import { isProbeStep } from '../../../nemesis/probe.ts';
+import { isProbeStep } from '../../../nemesis/scenarios/probe.ts';
 import { raft } from '../../../targets/raft/index.ts';
 import type { Runtime } from '../../../targets/runtime.ts';
 import type { RunOptions } from '../../../targets/target.ts';

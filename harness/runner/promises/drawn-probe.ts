@@ -3,7 +3,7 @@
  * until each member was needed. It only pauses nodes and sends writes; majority.ts judges them from the history.
  */
 import { isAdversary } from '../../../nemesis/adversary/index.ts';
-import { probePause, probeStep } from '../../../nemesis/probe.ts';
+import { probePause, probeStep } from '../../../nemesis/scenarios/probe.ts';
 import type { NodeId } from '../../../targets/runtime.ts';
 import { randomOf } from '../../core/random.ts';
 import { kindOfRun } from '../../core/run-kind.ts';
@@ -118,7 +118,7 @@ export class DrawnProbe {
     const [{ plan, clock, interpreter, recovery }, { majority }] = [this.#context, this.#probing];
     const [beganNs, limitMs] = [clock.now(), plan.recoverySeconds * 1_000];
     const [patienceMs, nextMs] = [limitMs * PATIENCE, new Map<NodeId, number>()];
-    for (let ms = 0; ms < 1.5 * limitMs + 2_000 * recovery.timeoutSeconds; ) {
+    for (let ms = 0; ms < 1.5 * limitMs + 2_000 * recovery.timeoutSeconds;) {
       await this.#sleep(LOOK_MS + Math.min(ms, patienceMs) / 8);
       ms = nsToMs(clock.now() - beganNs);
       if (majority.isServed || !this.#goesOn) return;

@@ -1,9 +1,10 @@
 /**
  * Chooses the former victims that are probed at the end of a run, and resumes the load meanwhile. The probe is a scenario
- * (nemesis/probe.ts), which is recorded and judged like any other.
+ * (nemesis/scenarios/probe.ts), which is recorded and judged like any other.
  */
-import { probeOf } from '../../../nemesis/probe.ts';
-import { minorityOf } from '../../../nemesis/victims.ts';
+
+import { minorityOf } from '../../../nemesis/aiming/victims.ts';
+import { probeOf } from '../../../nemesis/scenarios/probe.ts';
 import type { NodeId } from '../../../targets/runtime.ts';
 import type { Cluster } from '../../environments/environment.ts';
 import type { RunContext } from '../phases/phases.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { NodeStep, Steps } from '../../../nemesis/steps.ts';
+import type { NodeStep, Steps } from '../../../nemesis/aiming/steps.ts';
 import type { NodeStatus } from '../../../targets/target.ts';
 import { Quorums, UNFINISHED_CHANGE } from './quorums.ts';
 

@@ -5,10 +5,10 @@
 
 import { faultEventOf } from '../../../histories/faults.ts';
 import type { Op } from '../../../histories/op.ts';
-import { nodesOf } from '../../../nemesis/decision.ts';
-import { isChangeOfMembers } from '../../../nemesis/operator.ts';
-import type { Steps } from '../../../nemesis/steps.ts';
-import { majorityOf } from '../../../nemesis/victims.ts';
+import type { Steps } from '../../../nemesis/aiming/steps.ts';
+import { majorityOf } from '../../../nemesis/aiming/victims.ts';
+import { nodesOf } from '../../../nemesis/decisions/decision.ts';
+import { isChangeOfMembers } from '../../../nemesis/operations/operator.ts';
 import type { NodeId } from '../../../targets/runtime.ts';
 import { membersIn } from '../../../targets/target.ts';
 import { isSameList } from '../../core/lists.ts';

@@ -5,10 +5,10 @@
 
 import { type FaultTimeline, faultEventOf, isHealing } from '../../../histories/faults.ts';
 import type { Op } from '../../../histories/op.ts';
+import { outageOf, sparesOthers } from '../../../nemesis/aiming/outage.ts';
 import type { FaultOp } from '../../../nemesis/faults.ts';
-import { isOperatorRequest } from '../../../nemesis/operator.ts';
-import { outageOf, sparesOthers } from '../../../nemesis/outage.ts';
-import { isProbeStep, PROBE_FAULT } from '../../../nemesis/probe.ts';
+import { isOperatorRequest } from '../../../nemesis/operations/operator.ts';
+import { isProbeStep, PROBE_FAULT } from '../../../nemesis/scenarios/probe.ts';
 import type { NodeId } from '../../../targets/runtime.ts';
 import { isSameList } from '../../core/lists.ts';
 import { nsToMs } from '../../core/time.ts';

@@ -1,5 +1,5 @@
 /** Follows the events of a reproduction in which the copy of one message arrives right after another one was sent. */
-import { isKind } from '../../../nemesis/parameters.ts';
+import { isKind } from '../../../nemesis/decisions/parameters.ts';
 import type { NodeId } from '../../../targets/runtime.ts';
 import type { MessageFate } from '../../environments/environment.ts';
 import { type MessageAddress, type MessageEvent, nsOf } from '../../plan/reproduction/reproduction.ts';

@@ -3,7 +3,7 @@
  * adversary did not, and the healing begins and ends as it did. `runScript` follows all other reproductions.
  */
 
-import { isProbeStep } from '../../../nemesis/probe.ts';
+import { isProbeStep } from '../../../nemesis/scenarios/probe.ts';
 import { HEALING } from '../../plan/reproduction/recording.ts';
 import { nsOf, type RecordedEnd } from '../../plan/reproduction/reproduction.ts';
 import { finishCompanion, type RunContext, recordRecoveryOver, runScript, waitUntil } from '../phases/phases.ts';

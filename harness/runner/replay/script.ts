@@ -7,12 +7,12 @@
 import { isCrash } from '../../../checkers/exceptions.ts';
 import { fieldsIn } from '../../../histories/faults.ts';
 import type { Invocation, Op } from '../../../histories/op.ts';
-import { awaitedBy } from '../../../nemesis/cue.ts';
-import { namesFirstStart } from '../../../nemesis/first-start.ts';
+import { awaitedBy } from '../../../nemesis/aiming/cue.ts';
+import { isKind } from '../../../nemesis/decisions/parameters.ts';
+import type { FaultSchedule, ScheduledFault } from '../../../nemesis/decisions/schedule.ts';
 import { type NemesisFamilies, resolveNemesis } from '../../../nemesis/index.ts';
 import type { Nemesis } from '../../../nemesis/nemesis.ts';
-import { isKind } from '../../../nemesis/parameters.ts';
-import type { FaultSchedule, ScheduledFault } from '../../../nemesis/schedule.ts';
+import { namesFirstStart } from '../../../nemesis/storage/first-start.ts';
 import type { NodeId } from '../../../targets/runtime.ts';
 import { MissingHost } from '../../core/errors.ts';
 import { addTo, groupedBy } from '../../core/lists.ts';

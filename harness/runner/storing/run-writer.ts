@@ -37,7 +37,7 @@ import { hasSecrets, hideSecrets, hideSecretsIn } from '../../core/secrets.ts';
 import { tokens } from '../../core/tokens.ts';
 import type { MadeWith } from '../../core/versions.ts';
 import { AS_REQUESTED } from '../../core/wording.ts';
-import { promiseOf } from '../../definitions/promise.ts';
+import { promiseOf } from '../../definitions/promises/promise.ts';
 import type { ClusterObserver, CodeAddress, DropReason, RunClock } from '../../environments/environment.ts';
 import { symbolized } from '../../environments/sim/binaries/stack/symbols.ts';
 import { longestRttMs } from '../../environments/zones.ts';

@@ -3,7 +3,7 @@ import { type Fault, faultsIn, isHealing } from '../../../histories/faults.ts';
 import { isFinding } from '../../../histories/finding.ts';
 import type { Op } from '../../../histories/op.ts';
 import { haveReadBack, type RecordedTrial, trialAt, trialsIn } from '../../../histories/trials.ts';
-import { PROBE_FAULT } from '../../../nemesis/probe.ts';
+import { PROBE_FAULT } from '../../../nemesis/scenarios/probe.ts';
 import { failuresByTime, findingOf, provenAtNs } from '../bug/failure.ts';
 import type { Verdicts } from '../result.ts';
 

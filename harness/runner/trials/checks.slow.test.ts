@@ -5,7 +5,7 @@ import { expect, test } from 'vitest';
 import { decisionsIn } from '../../../histories/faults.ts';
 import type { Op } from '../../../histories/op.ts';
 import { trialsIn } from '../../../histories/trials.ts';
-import { DELAY, POWER, RESTART } from '../../../nemesis/fault-class.ts';
+import { DELAY, POWER, RESTART } from '../../../nemesis/decisions/fault-class.ts';
 import { Sandbox } from '../../testing/cli.ts';
 import { PLANTED_NODES, PLANTED_SERVICES, PLANTED_STORE } from '../../testing/planted-store.ts';
 import { inGate, ONLY_IN_FULL_RUN } from '../../testing/rows.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { promisesOf } from '../../definitions/cluster-promises.ts';
+import { promisesOf } from '../../definitions/promises/cluster-promises.ts';
 import { NodeReadiness } from './readiness.ts';
 
 type Failing = (seconds: number) => string;

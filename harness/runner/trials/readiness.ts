@@ -10,7 +10,7 @@
 import type { Verdict } from '../../../checkers/checker.ts';
 import { unknown } from '../../../checkers/unknown.ts';
 import { invalid, withMore } from '../../../checkers/violation.ts';
-import type { CheckResult } from '../../../nemesis/waits.ts';
+import type { CheckResult } from '../../../nemesis/scenarios/waits.ts';
 import type { Promises } from '../../../targets/target.ts';
 import { nsToMs, secondsToNs } from '../../core/time.ts';
 import { duration } from '../../core/wording.ts';

@@ -3,7 +3,7 @@
  * checkers give the verdict. This file only decides whether the next trial may begin.
  */
 import type { Invocation } from '../../../histories/op.ts';
-import type { CheckResult } from '../../../nemesis/waits.ts';
+import type { CheckResult } from '../../../nemesis/scenarios/waits.ts';
 import type { NodeId } from '../../../targets/runtime.ts';
 import type { Json } from '../../core/json.ts';
 import { REREAD_DELAY_MS, RETRY_DELAY_MS } from '../../workloads/ending.ts';
@@ -37,7 +37,7 @@ export async function reread(readings: readonly Reading[], readers: Readers): Pr
       if (isOver() || (isComplete === undefined && nowNs() - askedNs > SLOW_NS)) return;
     }
   };
-  for (const beganNs = nowNs(); !isOver(); ) {
+  for (const beganNs = nowNs(); !isOver();) {
     const isLast = nowNs() - beganNs >= limitNs;
     await Promise.all(contacts.map(readAt));
     open = open.filter((one) => !isDone(one));

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { Item } from '../../../checkers/checker.ts';
 import { type Checklist, decide } from './decide.ts';
@@ -44,17 +44,17 @@ const nights = fc.tuple(runsOf(0, 'a', 1), runsOf(0, 'b'), runsOf(1, 'a')).map((
 
 describe('the verdict of random nights', () => {
   // Otherwise the properties would hold for a function that always gives one answer.
-  test('is often each of the three', () => {
-    const verdicts = fc.sample(nights, { numRuns: 300, seed: 1 }).map((night) => valid(night));
+  test('is often each of the three', async () => {
+    const verdicts = (await fc.sample(nights, { numRuns: 300, seed: 1 })).map((night) => valid(night));
     for (const one of [true, false, 'unknown'])
       expect(verdicts.filter((other) => other === one).length).toBeGreaterThan(20);
   });
 
-  test('does not change with names or wording', () => {
+  test('does not change with names or wording', async () => {
     const names = fc.shuffledSubarray(['stats', 'nemesis', 'invariants', 'expiry', '__proto__', 'a b', ''], {
       minLength: 7,
     });
-    fc.assert(
+    await fc.assert(
       fc.property(nights, names, fc.string(), (night, others, because) => {
         const to = (name = '') => String(others[['a', 'b', 'c', 'seats', 'cas', 'risingTerms', 'kill'].indexOf(name)]);
         const renamed = night.map(({ role, items, drawn }) => ({
@@ -72,11 +72,11 @@ describe('the verdict of random nights', () => {
     );
   });
 
-  test('does not change with the order of runs and items', () => {
+  test('does not change with the order of runs and items', async () => {
     const shuffled = nights.chain((night) =>
       fc.tuple(fc.constant(night), fc.shuffledSubarray(night, { minLength: night.length })),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(shuffled, ([night, other]) => {
         const renumbered = other.map(({ role, items, drawn }, number) => ({
           role,
@@ -88,8 +88,8 @@ describe('the verdict of random nights', () => {
     );
   });
 
-  test('never becomes valid through another entry', () => {
-    fc.assert(
+  test('never becomes valid through another entry', async () => {
+    await fc.assert(
       fc.property(nights, runsOf(2, 'a'), (night, more) => {
         fc.pre(valid(night) !== true);
         expect(valid([...night, ...more], [...ENTRIES, DEMANDS])).not.toBe(true);
@@ -97,8 +97,8 @@ describe('the verdict of random nights', () => {
     );
   });
 
-  test('never becomes valid through another workload, unless the first one was hardly drawn', () => {
-    fc.assert(
+  test('never becomes valid through another workload, unless the first one was hardly drawn', async () => {
+    await fc.assert(
       fc.property(runsOf(0, 'a', 1), runsOf(0, 'c'), (night, more) => {
         fc.pre(valid(night) !== true && (night.length >= 5 || night.some(({ items }) => isComplete(items))));
         expect(valid([...night, ...more])).not.toBe(true);
@@ -106,8 +106,8 @@ describe('the verdict of random nights', () => {
     );
   });
 
-  test('is invalid with any violation, also beside a crash', () => {
-    fc.assert(
+  test('is invalid with any violation, also beside a crash', async () => {
+    await fc.assert(
       fc.property(
         nights,
         fc.constantFrom('requested', 'extra', 'drawn'),

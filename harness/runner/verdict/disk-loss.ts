@@ -13,8 +13,8 @@ import {
 import { type FaultEvent, faultEventsIn, fieldsIn } from '../../../histories/faults.ts';
 import { type Finding, isFinding } from '../../../histories/finding.ts';
 import type { Op } from '../../../histories/op.ts';
-import { cueText } from '../../../nemesis/cue.ts';
-import { classOf, RESTART } from '../../../nemesis/fault-class.ts';
+import { cueText } from '../../../nemesis/aiming/cue.ts';
+import { classOf, RESTART } from '../../../nemesis/decisions/fault-class.ts';
 import { msToNs } from '../../core/time.ts';
 import type { Verdicts } from '../result.ts';
 import { type Damage, diskSentences, type FileCall, killSentences } from './disk-text.ts';

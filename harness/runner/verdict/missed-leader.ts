@@ -4,7 +4,7 @@ import type { Item } from '../../../checkers/checker.ts';
 import { nothingToJudge } from '../../../checkers/unknown.ts';
 import type { NamedVerdict } from '../../../checkers/verdict.ts';
 import { aimsAtLeader } from '../../../nemesis/index.ts';
-import { withSteps } from '../../../nemesis/scenario.ts';
+import { withSteps } from '../../../nemesis/scenarios/scenario.ts';
 import type { Test } from '../../plan/test.ts';
 import { type Checked, validityOf } from './checklist.ts';
 import { isMissing } from './parts.ts';

@@ -1,6 +1,6 @@
 /** The watchers of a run. To add a check, write a `Watcher` in this folder, and add it to `all`. */
 
-import { namesPoints } from '../../../nemesis/crash-points.ts';
+import { namesPoints } from '../../../nemesis/storage/crash-points.ts';
 import { kindOfRun } from '../../core/run-kind.ts';
 import type { Cluster } from '../../environments/environment.ts';
 import type { Test } from '../../plan/test.ts';

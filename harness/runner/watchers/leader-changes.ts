@@ -9,8 +9,8 @@
 import { FaultTimeline, faultEventOf, LOAD_OVER } from '../../../histories/faults.ts';
 import type { Op } from '../../../histories/op.ts';
 import { SERVICE, waitOf } from '../../../histories/trials.ts';
-import { outageOf } from '../../../nemesis/outage.ts';
-import { NEW_LEADER } from '../../../nemesis/waits.ts';
+import { outageOf } from '../../../nemesis/aiming/outage.ts';
+import { NEW_LEADER } from '../../../nemesis/scenarios/waits.ts';
 import type { NodeId } from '../../../targets/runtime.ts';
 import type { NodeStatus } from '../../../targets/target.ts';
 import type { Notes, Watcher } from './watcher.ts';

@@ -5,7 +5,7 @@
 
 import { stepOf } from '../../../histories/faults.ts';
 import { traitsOf } from '../../../nemesis/index.ts';
-import { isProbeStep } from '../../../nemesis/probe.ts';
+import { isProbeStep } from '../../../nemesis/scenarios/probe.ts';
 import type { MessageFate } from '../../environments/environment.ts';
 import { messageKindOf } from '../../environments/sim/message-kind.ts';
 import {

@@ -4,8 +4,8 @@
  */
 
 import { fieldsIn, stepOf } from '../../../histories/faults.ts';
-import { cueNodeOf } from '../../../nemesis/cue.ts';
-import { isStop } from '../../../nemesis/decision.ts';
+import { cueNodeOf } from '../../../nemesis/aiming/cue.ts';
+import { isStop } from '../../../nemesis/decisions/decision.ts';
 import { traitsOf } from '../../../nemesis/index.ts';
 import type { NodeId } from '../../../targets/runtime.ts';
 import type { Json } from '../../core/json.ts';

@@ -4,7 +4,7 @@
  */
 
 import { stepOf } from '../../../histories/faults.ts';
-import { isStop } from '../../../nemesis/decision.ts';
+import { isStop } from '../../../nemesis/decisions/decision.ts';
 import { traitsOf } from '../../../nemesis/index.ts';
 import type { NodeId } from '../../../targets/runtime.ts';
 import { isService } from '../../../targets/target.ts';

@@ -1,6 +1,6 @@
 /** Keeps the lists of CI complete: a forgotten part or shard would silently check nothing. */
 import { readFileSync } from 'node:fs';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { ROOT } from '../tidy/source.ts';
@@ -38,6 +38,6 @@ test.each(['ci', 'nightly'])('each job of the workflow %s has a time limit', (na
   for (const job of Object.values(jobs)) expect(job).toHaveProperty('timeout-minutes');
 });
 
-test('property tests draw the same values each time', () => {
-  expect(fc.sample(fc.integer(), 20)).toEqual(fc.sample(fc.integer(), 20));
+test('property tests draw the same values each time', async () => {
+  expect(await fc.sample(fc.integer(), { numRuns: 20 })).toEqual(await fc.sample(fc.integer(), { numRuns: 20 }));
 });

@@ -6,7 +6,7 @@ import type { NodeId } from '../../../targets/runtime.ts';
 import type { Json } from '../../core/json.ts';
 import { randomOf } from '../../core/random.ts';
 import { msToNs } from '../../core/time.ts';
-import { findTarget } from '../../definitions/loaded.ts';
+import { findTarget } from '../../definitions/loading/loaded.ts';
 import type { Cluster, Environment } from '../../environments/environment.ts';
 import { DEFAULTS } from '../../plan/plan.ts';
 import { planOf } from '../../plan/plan-of.ts';

@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url';
 import { expect } from 'vitest';
 import { defineTarget } from '../../../targets/definition.ts';
 import { stringifyJson } from '../../core/json.ts';
-import { checkedTarget } from '../../definitions/load.ts';
+import { checkedTarget } from '../../definitions/loading/load.ts';
 import type { ServiceRecord } from '../../environments/service-records.ts';
 import { Attribution, isClient } from '../../explain/cause/services/attribution.ts';
 import { exchangesOf } from '../../explain/cause/services/exchanges.ts';

@@ -3,11 +3,11 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { needsZones } from '../../../nemesis/aiming/victims.ts';
 import { nemesisNames, resolveNemesis, shapesOf } from '../../../nemesis/index.ts';
-import { needsZones } from '../../../nemesis/victims.ts';
 import { isService, type Target } from '../../../targets/target.ts';
 import { UserError } from '../../core/errors.ts';
-import { loadTargetFile } from '../../definitions/loaded.ts';
+import { loadTargetFile } from '../../definitions/loading/loaded.ts';
 import { nemesesOf, targets } from '../../definitions/names.ts';
 import { environments } from '../../environments/index.ts';
 import { NEVER_FOR_SERVICES } from '../../environments/sim/services/service-cluster.ts';

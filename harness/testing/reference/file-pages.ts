@@ -3,8 +3,8 @@
  * has the description of its schema, or else the comment of its type.
  */
 import { z } from 'zod';
-import { maelstromSchema } from '../../definitions/maelstrom-file.ts';
-import { definitionSchema } from '../../definitions/schema.ts';
+import { definitionSchema } from '../../definitions/fields/schema.ts';
+import { maelstromSchema } from '../../definitions/maelstrom/maelstrom-file.ts';
 import { code, codes, linkTo, page, Shown, sentence, table } from '../docs/markdown.ts';
 import {
   addFields,

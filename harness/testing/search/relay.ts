@@ -4,7 +4,7 @@
  */
 import type { Op } from '../../../histories/op.ts';
 import { defineTarget } from '../../../targets/definition.ts';
-import { checkedTarget } from '../../definitions/load.ts';
+import { checkedTarget } from '../../definitions/loading/load.ts';
 import { DEFAULTS } from '../../plan/plan.ts';
 import { planOf } from '../../plan/plan-of.ts';
 import { REPRODUCTION_VERSION, type Reproduction } from '../../plan/reproduction/reproduction.ts';

@@ -54,7 +54,7 @@ describe.skipIf(reason !== false)(`redis${reason === false ? '' : `: ${reason}`}
         await thePrimaryIsKilled(running, two);
         await aReplicaIsMissed(three);
       } finally {
-        for (const client of clients) client.close();
+        for (const client of clients) await client.close();
       }
     });
   });

@@ -230,13 +230,13 @@ const ALLOWED_FILES: readonly RegExp[] = [
   /^checkers\/linearizable\/(?:platform|worker-pool)\.ts$/,
   // Reads target files and scripts, asks a user's service whether it is ready, and runs the thread that detects endless loops in
   // user code.
-  /^harness\/definitions\/(?:load|code-hash|user-code|questions)\.ts$/,
+  /^harness\/definitions\/(?:loading\/(?:load|code-hash)|user-code\/user-code|services\/questions)\.ts$/,
   // Reads the schema file of the built-in service postgres.
-  /^harness\/definitions\/schema-files\.ts$/,
+  /^harness\/definitions\/databases\/schema-files\.ts$/,
   // Looks at the project of a service: its scripts, tools, packages and working directory.
-  /^harness\/definitions\/(?:blind-spots|maelstrom-file|target)\.ts$/,
+  /^harness\/definitions\/(?:services\/blind-spots|maelstrom\/maelstrom-file|target)\.ts$/,
   // Checks the program of `harness maelstrom test`, and writes its target file.
-  /^harness\/definitions\/maelstrom-program\.ts$/,
+  /^harness\/definitions\/maelstrom\/maelstrom-program\.ts$/,
   // Reads the file of `--nodes-file`.
   /^harness\/cli\/maelstrom-nodes\.ts$/,
   // Examples find the programs of their service themselves, as users do.

@@ -12,7 +12,7 @@ import { DidNotHappen } from '../../../targets/client.ts';
 import type { Json } from '../../core/json.ts';
 import { randomOf } from '../../core/random.ts';
 import { msToNs, nsToMs, secondsToNs } from '../../core/time.ts';
-import { throwUnlessOk } from '../../definitions/http-answers.ts';
+import { throwUnlessOk } from '../../definitions/clients/http-answers.ts';
 import { Counts, Driver, Scheduler, scheduleAt } from '../../environments/sim/scheduler.ts';
 import { from } from '../../generators/basic.ts';
 import type { Generator } from '../../generators/generator.ts';

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { Op } from '../../../histories/op.ts';
 import { CALL_EVENT } from '../../../histories/outside-calls.ts';
-import { apiProblems } from '../../definitions/api-checks.ts';
+import { apiProblems } from '../../definitions/fields/api-checks.ts';
 import { mailOf } from '../../environments/outside/contents.ts';
 import { guessesOf } from './guessed-values.ts';
 import { shapeOf } from './shapes.ts';

@@ -14,8 +14,7 @@ import { type Edn, type RawEvent, toJson, toNumber } from '../edn.ts';
 import { Tuple, untagged } from './independent-keys.ts';
 
 export type Completion =
-  | { readonly type: 'ok'; readonly value: Json }
-  | { readonly type: 'fail' | 'info'; readonly error?: string };
+  { readonly type: 'ok'; readonly value: Json } | { readonly type: 'fail' | 'info'; readonly error?: string };
 
 export interface Dialect {
   /** The functions of the dialect. */

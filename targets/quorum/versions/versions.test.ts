@@ -2,7 +2,7 @@
  * Merging states is commutative, associative and idempotent, so replicas that have received the same writes reach the
  * same state, in any order and with duplicates. The tests use only states that coordinators can produce.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import {
   add,
@@ -58,8 +58,8 @@ describe.each([
     ['repeatedly, without a change', (a, b) => [merge(merge(a, b), b), merge(a, b)]],
     ['with the empty state, without a change', (a) => [merge(a, EMPTY_STATE), a]],
   ];
-  test.each(laws)('%s', (_law, sides) => {
-    fc.assert(
+  test.each(laws)('%s', async (_law, sides) => {
+    await fc.assert(
       fc.property(states, ([a, b, c]) => {
         const [one, other] = sides(a, b, c);
         expect(digestOf(one)).toBe(digestOf(other));
@@ -86,9 +86,9 @@ describe('totally ordered versions', () => {
     expect(digestOf(totalOrder.merge(a, b))).toBe(digestOf(totalOrder.merge(b, a)));
   });
 
-  test('have a total order', () => {
+  test('have a total order', async () => {
     const stamp = fc.tuple(fc.integer({ min: 0, max: 3 }), actor);
-    fc.assert(
+    await fc.assert(
       fc.property(stamp, stamp, stamp, (a, b, c) => {
         expect(Math.sign(compareStamps(a, b)) + Math.sign(compareStamps(b, a))).toBe(0);
         if (compareStamps(a, b) <= 0 && compareStamps(b, c) <= 0) expect(compareStamps(a, c)).toBeLessThanOrEqual(0);
@@ -124,8 +124,8 @@ describe('dotted version vectors', () => {
   });
 
   /** The checker of the workload siblings tests the same property for a whole cluster. */
-  test('lose no value that no writer has read', () => {
-    fc.assert(
+  test('lose no value that no writer has read', async () => {
+    await fc.assert(
       fc.property(dottedStates, (states) => {
         const merged = states.reduce(dottedVersionVectors.merge, EMPTY_STATE);
         for (const { value, stamp } of states.flatMap(({ found }) => found)) {
@@ -139,9 +139,9 @@ describe('dotted version vectors', () => {
     );
   });
 
-  test('a merged vector covers the writes of both vectors', () => {
+  test('a merged vector covers the writes of both vectors', async () => {
     const vector = fc.dictionary(actor, fc.integer({ min: 1, max: 5 }));
-    fc.assert(
+    await fc.assert(
       fc.property(vector, vector, actor, fc.integer({ min: 1, max: 6 }), (one, other, by, counter) => {
         expect(covers(join(one, other), [counter, by])).toBe(
           covers(one, [counter, by]) || covers(other, [counter, by]),

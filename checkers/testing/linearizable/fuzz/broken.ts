@@ -131,11 +131,17 @@ export async function mutations(): Promise<readonly Mutation[]> {
   });
 }
 
+/** Imported without its types, because they declare a global `console` that hides the one of Node.js. */
+const COMPILER: string = 'assemblyscript/asc';
+interface Compiler {
+  main(words: readonly string[], files: object): Promise<{ error: Error | null; stderr: { toString(): string } }>;
+}
+
 /** Compiling quickly matters more here than fast code. */
 const FLAGS = ['-O1', '--runtime', 'stub', '--noAssert', '--use', 'abort='];
 
 export async function compileMutant({ value }: Mutation): Promise<Core> {
-  const { default: asc } = await import('assemblyscript/asc');
+  const { default: asc }: { default: Compiler } = await import(COMPILER);
   const folder = await sources();
   let binary: Uint8Array | undefined;
   let switched = false;

@@ -36,7 +36,7 @@ export async function shrink(found: Difference, cores: Cores): Promise<Differenc
   const removeOperations = async (): Promise<boolean> => {
     const before = best.operations.length;
     for (let size = before >> 1; size >= 1; size >>= 1) {
-      for (let from = 0; from < best.operations.length; ) {
+      for (let from = 0; from < best.operations.length;) {
         const rest = [...best.operations.slice(0, from), ...best.operations.slice(from + size)];
         if (!(await stillWrong(best.strategy, rest))) from += size;
       }
@@ -44,7 +44,7 @@ export async function shrink(found: Difference, cores: Cores): Promise<Differenc
     return best.operations.length < before;
   };
 
-  for (let smaller = true; smaller; ) {
+  for (let smaller = true; smaller;) {
     smaller = await removeOperations();
     for (const step of STEPS) while (await tryCandidates(step(best.operations))) smaller = true;
   }

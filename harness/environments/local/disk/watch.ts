@@ -2,7 +2,7 @@
  * Finds the write or sync for which a fault waits, and holds the node there until the fault comes. No sync ends meanwhile.
  * Kinds have the same names as in the simulation.
  */
-import { MAX_KINDS, matchesKind, type Unsynced } from '../../../../nemesis/node-event.ts';
+import { MAX_KINDS, matchesKind, type Unsynced } from '../../../../nemesis/aiming/node-event.ts';
 import type { DiskEvent, DiskWait } from '../../real/disk-events.ts';
 import { fileKind } from '../../sim/message-kind.ts';
 

@@ -274,7 +274,7 @@ function sizeOf(path: string): number | undefined {
 
 async function writeAndSync(handle: FileHandle, bytes: Buffer, position: number): Promise<void> {
   try {
-    for (let at = 0; at < bytes.length; ) {
+    for (let at = 0; at < bytes.length;) {
       at += (await handle.write(bytes, at, bytes.length - at, position + at)).bytesWritten;
     }
     await handle.datasync();

@@ -91,7 +91,7 @@ export class Channel {
 
   #flush(): void {
     try {
-      for (let sent = 0; sent < this.#outEnd; ) sent += writeSync(this.#commands, this.#out, sent, this.#outEnd - sent);
+      for (let sent = 0; sent < this.#outEnd;) sent += writeSync(this.#commands, this.#out, sent, this.#outEnd - sent);
     } catch {
       // The layer has ended. Its last note may say why.
     }

@@ -50,7 +50,7 @@ export function mountMachineFiles(system: System, options: MachineOptions): void
   for (const [path, text] of Object.entries(fixedTexts(system, options))) put(path, textFile(text));
   folderAt('/proc').generated = listed((call) => changingFiles({ system, ...options }, call)).generated;
   folderAt('/proc/sys/kernel/random').generated = listed(() => ({ uuid: () => uuid(system) })).generated;
-  for (let [shown, real] = [PROJECT, paths.project]; real !== undefined && shown !== '/'; ) {
+  for (let [shown, real] = [PROJECT, paths.project]; real !== undefined && shown !== '/';) {
     folderAt(shown).realPath = real;
     [shown, real] = [dirname(shown), dirname(real)];
   }

@@ -58,7 +58,7 @@ const realRegions = (system: System): readonly Region[] =>
 function realMap(system: System): string {
   const file = new OpenFile(system, new Inode(S.REG | 0o444, { realPath: '/proc/self/maps' }), O.RDONLY);
   const parts: Buffer[] = [];
-  for (let size = 0; parts.at(-1)?.length !== 0; ) {
+  for (let size = 0; parts.at(-1)?.length !== 0;) {
     const part = Buffer.from(file.fetch(size, LIMITS.chunk));
     parts.push(part);
     size += part.length;

@@ -1,5 +1,5 @@
 /** Checks syncs of ranges. file-system.test.ts has the kinds of crashes. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { randomOf } from '../../../core/random.ts';
 import { FileData } from './file-data.ts';
@@ -11,8 +11,8 @@ const change = fc.oneof(
 );
 
 // A few overlapping writes and truncations have each order that matters, and no byte is 0, so a hole shows.
-test('a sync of a range keeps its bytes and no others, and changes nothing for a reader', () => {
-  fc.assert(
+test('a sync of a range keeps its bytes and no others, and changes nothing for a reader', async () => {
+  await fc.assert(
     fc.property(fc.array(change), small, small, (changes, start, size) => {
       const data = new FileData();
       for (const [number, one] of changes.entries()) data.write(number, one);

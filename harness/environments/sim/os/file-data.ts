@@ -290,7 +290,7 @@ const drawKept = (count: number, random: Random): number => (random.chance(0.5) 
 function* blocksOf(change: DataChange, unit: number): Generator<readonly [block: number, part: Write]> {
   if (!isWrite(change)) return;
   const end = change.position + change.bytes.length;
-  for (let position = change.position; position < end; ) {
+  for (let position = change.position; position < end;) {
     const block = Math.floor(position / unit);
     const next = Math.min(end, (block + 1) * unit);
     yield [block, { position, bytes: change.bytes.subarray(position - change.position, next - change.position) }];

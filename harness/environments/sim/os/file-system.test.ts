@@ -1,5 +1,5 @@
 /** Checks which changes of files survive a crash, with examples and against a simple model. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { randomOf } from '../../../core/random.ts';
 import type { LostChange } from '../../causality.ts';
@@ -295,9 +295,9 @@ const step = fc.oneof(
 );
 
 // Sequences of 12 steps with 3 names cover each pair of operations on one file, with and without a sync between them.
-test('a crash leaves a state that the model allows', () => {
+test('a crash leaves a state that the model allows', async () => {
   const kinds = fc.constantFrom<CrashKind>('lose', 'kill', 'tear');
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 12 }), kinds, fc.nat(1000), (steps, kind, seed) => {
       const [host, model, inodes] = [new HostFiles(), new Model(), new Map<ModelFile, number>()];
       const sync = (inode: number) => host.file(inode).makeDurable(host.file(inode).lastWrite);

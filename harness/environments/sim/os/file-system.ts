@@ -6,7 +6,7 @@
  * but a service must not rely on them. The simulation and the FUSE disks of real processes both use this model.
  */
 
-import type { Unsynced } from '../../../../nemesis/node-event.ts';
+import type { Unsynced } from '../../../../nemesis/aiming/node-event.ts';
 import type { Random } from '../../../core/random.ts';
 import type { LostChange } from '../../causality.ts';
 import { type CrashKind, type CrashLoss, drawOrder, type SyncedFile } from '../../disk-faults.ts';

@@ -1,7 +1,7 @@
 /** The names of the segments between a service and its database. The messages are those of the package pg. */
 import { createRequire } from 'node:module';
 import { expect, test } from 'vitest';
-import { isKind, selectsKind } from '../../../../nemesis/parameters.ts';
+import { isKind, selectsKind } from '../../../../nemesis/decisions/parameters.ts';
 import { SqlCodes, statementName } from './statement-names.ts';
 
 const { serialize } = createRequire(import.meta.resolve('pg'))('pg-protocol');

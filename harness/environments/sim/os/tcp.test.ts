@@ -1,5 +1,5 @@
 /** Tests of the simulated TCP: two hosts and a network that loses, duplicates and reorders segments. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { randomOf } from '../../../core/random.ts';
 import { msToNs, secondsToNs } from '../../../core/time.ts';
@@ -110,14 +110,14 @@ function connected(net = new Net()) {
   return { net, client, server, connection, serverSide };
 }
 
-test('every byte arrives once and in order, whatever the network does', () => {
+test('every byte arrives once and in order, whatever the network does', async () => {
   const faults = fc.record({
     loss: fc.double({ min: 0, max: 0.4, noNaN: true }),
     duplicate: fc.double({ min: 0, max: 0.4, noNaN: true }),
     reorder: fc.double({ min: 0, max: 0.5, noNaN: true }),
   });
   const writes = fc.array(fc.uint8Array({ minLength: 1, maxLength: 50 }), { maxLength: 20 });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.nat(), faults, writes, writes, (seed, given, requests, answers) => {
       const { net, client, server, connection, serverSide } = connected(new Net(seed));
       net.faults = given;

@@ -1,5 +1,5 @@
 /** Checks the power failures that keep later writes without earlier ones. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { randomOf } from '../../../core/random.ts';
 import type { CrashKind } from '../../disk-faults.ts';
@@ -32,13 +32,13 @@ test.for([
   expect(bySeeds(stateOf)).toEqual(states);
 });
 
-test('appends get no gaps, and each page is as it was at one moment', () => {
+test('appends get no gaps, and each page is as it was at one moment', async () => {
   const write = fc.record({
     back: fc.oneof(fc.constant(0), fc.nat(3 * PAGE)),
     size: fc.integer({ min: 1, max: 6000 }),
   });
   const kinds = fc.constantFrom<CrashKind>('tear-unordered', 'keep-last');
-  fc.assert(
+  await fc.assert(
     fc.property(fc.nat(2 * PAGE), fc.array(write, { maxLength: 6 }), kinds, fc.nat(), (synced, writes, kind, seed) => {
       let content = Buffer.alloc(synced, 1);
       const moments = [content];

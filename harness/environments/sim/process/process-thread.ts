@@ -92,7 +92,9 @@ export class ProcessThread {
       stderr: true,
     });
     // The thread reports errors of its program itself. This is an error of the thread's own code.
-    this.#worker.on('error', (error) => process.stderr.write(`simulated process: ${error.stack ?? error.message}\n`));
+    this.#worker.on('error', (error: Error) =>
+      process.stderr.write(`simulated process: ${error.stack ?? error.message}\n`),
+    );
     this.#worker.unref();
     const running = ProcessThread.#running;
     if (running.size === 0) process.on('exit', ProcessThread.#markAllEnded);

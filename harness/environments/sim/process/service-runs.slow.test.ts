@@ -4,7 +4,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { findTarget } from '../../../definitions/loaded.ts';
+import { findTarget } from '../../../definitions/loading/loaded.ts';
 import { run } from '../../../library/library.ts';
 import { DEFAULTS } from '../../../plan/plan.ts';
 import { planOf } from '../../../plan/plan-of.ts';

@@ -1,6 +1,6 @@
 /** A run must not depend on what its threads have run before. packages.slow.test.ts shows that for real packages. */
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { findTarget } from '../../../definitions/loaded.ts';
+import { findTarget } from '../../../definitions/loading/loaded.ts';
 import { DEFAULTS } from '../../../plan/plan.ts';
 import { planOf } from '../../../plan/plan-of.ts';
 import { runTest } from '../../../runner/run.ts';

@@ -150,7 +150,7 @@ export class Keeper {
     this.send({ kind: 'turn', id, number: limitMs, first: now.wallUs, second: now.monotonicNs });
     if (!this.#flush()) throw new KeeperLost();
     const notes: Message[] = [];
-    for (let unread = EMPTY; ; ) {
+    for (let unread = EMPTY; ;) {
       const size = readSync(this.#notes, this.#chunk);
       if (size === 0) throw new KeeperLost();
       unread = Buffer.concat([unread, this.#chunk.subarray(0, size)]);
@@ -185,7 +185,7 @@ export class Keeper {
     const bytes = Buffer.concat(this.#unsent);
     this.#unsent = [];
     try {
-      for (let sent = 0; sent < bytes.length; ) sent += writeSync(this.#commands, bytes, sent);
+      for (let sent = 0; sent < bytes.length;) sent += writeSync(this.#commands, bytes, sent);
       return true;
     } catch {
       return false;

@@ -3,9 +3,10 @@
  * no crash, so that a wrong target file is not blamed on one. Neither has the last one, which alone is set up and gets the
  * load. Steps that the harness does not repeat are never interrupted: `local.prepare`, `founding` and `setup`.
  */
-import { FIRST_START_STATES, isFirstStartFault } from '../../../../nemesis/first-start.ts';
-import type { FirstStartFault, Halt, Interceptor, NodeEvent, Unsynced } from '../../../../nemesis/node-event.ts';
-import { PointOrder } from '../../../../nemesis/point-order.ts';
+
+import type { FirstStartFault, Halt, Interceptor, NodeEvent, Unsynced } from '../../../../nemesis/aiming/node-event.ts';
+import { FIRST_START_STATES, isFirstStartFault } from '../../../../nemesis/storage/first-start.ts';
+import { PointOrder } from '../../../../nemesis/storage/point-order.ts';
 import type { NodeId } from '../../../../targets/runtime.ts';
 import { StartFailure } from '../../../core/errors.ts';
 import type { Random } from '../../../core/random.ts';

@@ -6,9 +6,9 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { OutsideCall } from '../../../../histories/outside-calls.ts';
+import { viewOfNodes } from '../../../../nemesis/aiming/services.ts';
 import { offered, type SimulatedAccess } from '../../../../nemesis/faults.ts';
 import type { ClusterView } from '../../../../nemesis/nemesis.ts';
-import { viewOfNodes } from '../../../../nemesis/services.ts';
 import type { Inspector } from '../../../../targets/api-definition.ts';
 import type { NodeId } from '../../../../targets/runtime.ts';
 import {

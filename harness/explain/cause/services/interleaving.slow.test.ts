@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url';
 import { execaNode } from 'execa';
 import { afterAll, expect, test } from 'vitest';
 import { defineTarget } from '../../../../targets/definition.ts';
-import { checkedTarget } from '../../../definitions/load.ts';
+import { checkedTarget } from '../../../definitions/loading/load.ts';
 import { expectValid, run } from '../../../library/library.ts';
 import { DEFAULTS } from '../../../plan/plan.ts';
 import { planOf } from '../../../plan/plan-of.ts';

@@ -1,7 +1,7 @@
 /** Runs a service briefly under faults, and returns hashes of the run. For tests, and for `npm run same-versions`. */
 import { createHash } from 'node:crypto';
 import { stringifyJson } from '../../../core/json.ts';
-import { findTarget } from '../../../definitions/loaded.ts';
+import { findTarget } from '../../../definitions/loading/loaded.ts';
 import { DEFAULTS, type PlanOptions } from '../../../plan/plan.ts';
 import { planOf } from '../../../plan/plan-of.ts';
 import { runTest } from '../../../runner/run.ts';

@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { execaNode } from 'execa';
-import { findTarget } from '../../../definitions/loaded.ts';
+import { findTarget } from '../../../definitions/loading/loaded.ts';
 import { DEFAULTS } from '../../../plan/plan.ts';
 import { planOf } from '../../../plan/plan-of.ts';
 import { runTest } from '../../../runner/run.ts';

@@ -22,7 +22,7 @@ export function callersOf(system: System, innermost: Registers): readonly CodeAd
   const [regions, peek] = [mappedFiles(system), peekIn(system)];
   const callers: CodeAddress[] = [];
   try {
-    for (let registers = innermost; callers.length < MAX_CALLERS; ) {
+    for (let registers = innermost; callers.length < MAX_CALLERS;) {
       const code = registers.code - 1;
       const region = regions.find(({ start, end, access }) => code >= start && code < end && access.includes('x'));
       const first = regions.findLast(({ path, start, offset }) => path === region?.path && start <= code && !offset);

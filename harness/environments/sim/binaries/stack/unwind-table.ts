@@ -43,7 +43,7 @@ function entryBefore(code: number, index: number, peek: Peek): { start: number; 
   const header = peek(index, INDEX.headerSize);
   if (header.readUInt32LE(0) !== INDEX.usualStart) return undefined;
   let found: ReturnType<typeof entryBefore>;
-  for (let [low, high] = [0, header.readUInt32LE(INDEX.countAt)]; low < high; ) {
+  for (let [low, high] = [0, header.readUInt32LE(INDEX.countAt)]; low < high;) {
     const middle = (low + high) >>> 1;
     const pair = peek(index + INDEX.headerSize + middle * INDEX.entrySize, INDEX.entrySize);
     const start = index + pair.readInt32LE(0);

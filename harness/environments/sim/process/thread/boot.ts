@@ -149,7 +149,7 @@ function endWithProcess(kernel: ProcessKernel): void {
     // The types of Node.js do not know the second value of this event.
     const emit = process.emit.bind(process) as (name: string, ...values: unknown[]) => boolean;
     if (kernel.isEnded) return;
-    if (capture !== null) capture(error);
+    if (capture !== null) capture(error as Error);
     else if (!emit('uncaughtException', error, origin)) {
       const addon = refusedAddonIn(inspect(error, { depth: 8 }));
       if (addon !== undefined) kernel.emit('unsupported', addon);

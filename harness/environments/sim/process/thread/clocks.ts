@@ -2,7 +2,7 @@
  * Replaces the clocks of the thread by those of the simulated host. Time does not pass during a turn, except for code
  * that waits for it.
  */
-import type { MarkOptions, MeasureOptions } from 'node:perf_hooks';
+import type { PerformanceMarkOptions, PerformanceMeasureOptions } from 'node:perf_hooks';
 import type { ProcessKernel } from './process-kernel.ts';
 import { replace } from './replace.ts';
 
@@ -84,9 +84,9 @@ function replacePerformance(elapsedMs: () => number, wallMs: () => number): void
   Object.defineProperty(performance, 'timeOrigin', { get: () => wallMs() - elapsedMs(), configurable: true });
   replace(performance, {
     now: elapsedMs,
-    mark: (name: string, options?: MarkOptions) =>
+    mark: (name: string, options?: PerformanceMarkOptions) =>
       mark(name, { ...options, startTime: options?.startTime ?? elapsedMs() }),
-    measure(name: string, from?: string | MeasureOptions, to?: string) {
+    measure(name: string, from?: string | PerformanceMeasureOptions, to?: string) {
       const options = typeof from === 'string' ? { start: from } : { ...from };
       return measure(name, options.duration === undefined ? { end: to ?? elapsedMs(), ...options } : options);
     },

@@ -70,7 +70,7 @@ export function defineAsynchronousForms(names: readonly string[], steps: FileSte
     };
   }
   functions.openAsBlob = async (file, options) =>
-    new Blob([(await steps.readFile(file)) as Buffer], options as { type?: string });
+    new Blob([(await steps.readFile(file)) as Buffer<ArrayBuffer>], options as { type?: string });
 }
 
 /** `read`, `write` and their forms with several buffers pass the buffer to the callback, too. */

@@ -36,7 +36,7 @@ export class FileSteps {
       // What is appended after this step is not read. Files of the kernel have the size 0.
       const { size } = await this.call<fs.Stats>('fstat', fd);
       const parts: Buffer[] = [];
-      for (let left = size || Number.POSITIVE_INFINITY; left > 0; ) {
+      for (let left = size || Number.POSITIVE_INFINITY; left > 0;) {
         checkSignal(signal);
         const part = Buffer.allocUnsafe(Math.min(left, size === 0 ? 65_536 : PART_BYTES));
         const count = await this.call<number>('read', fd, part, 0, part.length, null);
@@ -60,7 +60,7 @@ export class FileSteps {
     await this.#withFile(file, [flag, mode], async (fd) => {
       for await (const chunk of chunks) {
         const bytes = bytesOf(chunk, encoding);
-        for (let written = 0; written < bytes.length; ) {
+        for (let written = 0; written < bytes.length;) {
           checkSignal(signal);
           written += await this.call<number>('write', fd, bytes, written, Math.min(partBytes, bytes.length - written));
         }

@@ -338,7 +338,7 @@ class Files {
         const { encoding, mode, flag = defaultFlag, flush } = optionsOf(options);
         const bytes = bytesOf(data as string | ArrayBufferView, encoding);
         withFile(file, [flag, mode], (fd) => {
-          for (let written = 0; written < bytes.length; )
+          for (let written = 0; written < bytes.length;)
             written += sync.writeSync?.(fd, bytes, written, bytes.length - written) as number;
           if (flush) sync.fsyncSync?.(fd);
         });
@@ -369,7 +369,7 @@ class Files {
       const watcher = this.#simulate('watch', values) as fs.FSWatcher;
       const emit = AsyncResource.bind(watcher.emit.bind(watcher));
       watcher.once('close', () => watcher.removeAllListeners('change'));
-      watcher.emit = (event, ...details) => {
+      watcher.emit = (event: string, ...details: unknown[]) => {
         if (event !== 'change') return emit(event, ...details);
         this.#kernel.setImmediate(() => emit(event, ...details));
         return true;

@@ -3,7 +3,7 @@ import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import { promisify } from 'node:util';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, expect, test } from 'vitest';
 import {
   type AnyFunction,
@@ -116,7 +116,7 @@ async function resultsOf(files: Files, directory: string, sequence: [Form, [stri
 // Other systems have other error codes.
 test.runIf(process.platform === 'linux')('random calls have the results of the real disk', async () => {
   await fc.assert(
-    fc.asyncProperty(steps, async (sequence) => {
+    fc.property(steps, async (sequence) => {
       const directory = fs.mkdtempSync(path.join(parent, 'run-'));
       const host = new HostFiles(directory);
       const simulated = await resultsOf(startProcess(host, directory).fs, directory, sequence);

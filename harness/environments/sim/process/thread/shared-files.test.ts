@@ -2,7 +2,7 @@
 import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, expect, test } from 'vitest';
 import {
   type AnyFunction,
@@ -38,7 +38,7 @@ const call: fc.Arbitrary<Call> = fc.oneof(
 test.runIf(process.platform === 'linux')('two processes get the same results as one real process', async () => {
   const steps = fc.array(fc.tuple(fc.nat(1), call), { maxLength: 15 });
   await fc.assert(
-    fc.asyncProperty(steps, async (given) => {
+    fc.property(steps, async (given) => {
       const directory = fs.mkdtempSync(path.join(parent, 'run-'));
       const processes = startTogether(2, directory);
       const run = (files: Files, [form, ...values]: Call) => {

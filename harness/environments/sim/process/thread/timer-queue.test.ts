@@ -1,5 +1,5 @@
 /** Checks the timers of a process against a list of the times at which each must fire. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { NS_PER_MS } from '../../../../core/time.ts';
 import { type QueuedTimer, TimerQueue } from './timer-queue.ts';
@@ -34,8 +34,8 @@ const step = fc.oneof(
 );
 
 // Eight timers with six durations contain each order of two timers, with and without a cancelled one before them.
-test('each timer fires once, at its time, in the order of times, unless it was cancelled', () => {
-  fc.assert(
+test('each timer fires once, at its time, in the order of times, unless it was cancelled', async () => {
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 24 }), (steps) => {
       const { queue, advance, nowMs } = startQueue();
       const timers: QueuedTimer[] = [];

@@ -11,7 +11,7 @@ import { execa } from 'execa';
 import { afterAll, expect, test } from 'vitest';
 import { defineTarget } from '../../../../../targets/definition.ts';
 import { stringifyJson } from '../../../../core/json.ts';
-import { checkedTarget } from '../../../../definitions/load.ts';
+import { checkedTarget } from '../../../../definitions/loading/load.ts';
 import type { ServiceRecord } from '../../../../environments/service-records.ts';
 import { DEFAULTS } from '../../../../plan/plan.ts';
 import { planOf } from '../../../../plan/plan-of.ts';

@@ -1,0 +1,43 @@
+/** Decides which parts of a real system the simulation runs as unchanged programs, and why it cannot run the others. */
+import type { AnyDefinition } from '../../../targets/definition.ts';
+import { nodeStepsOf } from '../../environments/launch/node-steps.ts';
+import { binariesObstacle, hasReplication, serverOf } from '../../environments/launch/server-command.ts';
+import { serviceNamed } from '../../placeholders/named-services.ts';
+import { wordsOf } from '../../placeholders/placeholders.ts';
+import { localCommands, simulationObstacle, writtenLaunch } from './service.ts';
+
+interface BinaryParts {
+  readonly names: readonly string[];
+  /** Why the simulation cannot run the system, even with them. */
+  readonly obstacle: string | undefined;
+}
+
+/**
+ * Node.js programs run in threads, and a database that stands alone runs behind the gate. All other commands, and the
+ * servers of a cluster, run unchanged. `folder` is undefined for a built-in target, which is such a cluster.
+ */
+export function binaryParts(parts: readonly AnyDefinition[], folder: string | undefined): BinaryParts {
+  const isNeeded = (part: AnyDefinition): boolean =>
+    commandsIn(part).some(
+      (words) => folder === undefined || 'isBinary' in nodeStepsOf(writtenLaunch(part, words, folder)),
+    ) ||
+    (isOwnServer(part) && replicates(part));
+  const needed = parts.filter(isNeeded);
+  const chosen = parts.filter((part) => needed.includes(part) || (needed.length > 0 && isOwnServer(part)));
+  const obstacles = parts.map((part) =>
+    chosen.includes(part) ? binariesObstacle() : simulationObstacle(part, folder ?? ''),
+  );
+  return { names: chosen.map(({ name }) => name), obstacle: obstacles.find((text) => text !== undefined) };
+}
+
+const commandsIn = (part: AnyDefinition) =>
+  localCommands(part)
+    .map((command) => wordsOf(command))
+    .filter(({ length }) => length > 0);
+
+const isOwnServer = (part: AnyDefinition): boolean =>
+  part.local !== undefined &&
+  serviceNamed(part, part.name)?.[1].use === undefined &&
+  commandsIn(part).every(([program = '']) => serverOf(program) !== undefined);
+
+const replicates = ({ files = {} }: AnyDefinition): boolean => Object.values(files).map(String).some(hasReplication);
