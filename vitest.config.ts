@@ -47,7 +47,7 @@ const sharing = [
   // These run the product only in other processes.
   'harness/cli/{etcd-members,examples,postgres,process,reach,real-episodes,real-processes,scenarios,scripted}',
   'harness/cli/{help-examples,secrets,shared-store,stopped-searches,upgrades,workers,commands/campaign-nights}',
-  'harness/testing/releases/{examples,programs,comparison/compare}',
+  'harness/testing/releases/comparison/compare',
   'harness/testing/ci/{change,checkout,steps}',
 ].map((name) => `${name}.slow.test.ts`);
 

@@ -9,15 +9,9 @@ export const root = fileURLToPath(new URL('../../', import.meta.url));
 
 /** The global set-up of Vitest has built already. */
 export async function build(): Promise<void> {
-  if (process.env.HARNESS_IS_BUILT !== '1') await runBuild([]);
-}
-
-/** For tests that compile a program against the package. */
-export const buildWithDeclarations = (): Promise<void> => runBuild(['--declarations']);
-
-async function runBuild(flags: readonly string[]): Promise<void> {
+  if (process.env.HARNESS_IS_BUILT === '1') return;
   // The build script skips its work if it is started through npx; this variable makes it run.
   const options = { cwd: root, env: { npm_command: 'test' }, reject: false, all: true } as const;
-  const { exitCode, all } = await execa('node', ['scripts/build.mjs', ...flags], options);
+  const { exitCode, all } = await execa('node', ['scripts/build.mjs'], options);
   if (exitCode !== 0) throw new Error(`the sources do not compile:\n${all}`);
 }

@@ -1,4 +1,4 @@
-/** Finds what the releases have left in the folder fixtures: their surface, programs written for them, files that they stored. */
+/** Finds what the releases have left in the folder fixtures: the files that they stored, and the surface of the last one. */
 
 import { cpSync, existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
@@ -6,15 +6,14 @@ import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
 import { root } from '../built.ts';
+import { freePort } from '../cli.ts';
 
 const FIXTURES = fileURLToPath(new URL('fixtures', import.meta.url));
-
-export const RELEASES: readonly string[] = readdirSync(FIXTURES);
 
 export const fixtureOf = (release: string, ...names: readonly string[]): string => join(FIXTURES, release, ...names);
 
 export const releasesWith = (name: string): readonly string[] =>
-  RELEASES.filter((release) => existsSync(fixtureOf(release, name)));
+  readdirSync(FIXTURES).filter((release) => existsSync(fixtureOf(release, name)));
 
 /** Copies the project of a release into an empty folder. */
 export function copyProject(release: string, folder: string): void {
@@ -26,8 +25,6 @@ const WAITING = /^(?:serve|debug) /;
 
 /** Runs the built command with --json. The word PORT stands for a free port. */
 export async function printedBy(line: string, cwd: string): Promise<object> {
-  // That module needs Vitest, and record-examples.ts runs without it.
-  const { freePort } = await import('../cli.ts');
   const words = [`${root}bin/harness.js`, ...line.replace('PORT', String(await freePort())).split(' '), '--json'];
   const command = execa(process.execPath, words, { cwd, reject: false });
   if (WAITING.test(line)) createInterface(command.stdout).once('line', () => command.kill('SIGKILL'));

@@ -1,4 +1,4 @@
-/** Keeps surface.txt up to date. surface.test.ts compares that file with the releases. */
+/** Keeps surface.txt up to date. surface.test.ts compares that file with the last release. */
 import { expect, test } from 'vitest';
 import { build } from '../built.ts';
 import { Sandbox } from '../cli.ts';

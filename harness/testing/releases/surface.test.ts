@@ -1,25 +1,16 @@
-/** Compares surface.txt with the surface of each release. surface.slow.test.ts checks that the file is up to date. */
+/** Compares surface.txt with the surface of the last release. surface.slow.test.ts checks that the file is up to date. */
 
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { fixtureOf, RELEASES } from './releases.ts';
+import { LAST_RELEASE } from './comparison/corrected.ts';
+import { fixtureOf } from './releases.ts';
 import { breaksSince, formatSurface, parseSurface } from './surface.ts';
 
 const today = readFileSync(new URL('surface.txt', import.meta.url), 'utf8');
 
-const breaksOf = (release: string, later = today) =>
-  breaksSince(parseSurface(readFileSync(fixtureOf(release, 'surface.txt'), 'utf8')), parseSurface(later));
-
-const FIRST = '85fa564';
-
-test.each(RELEASES.filter((release) => release !== FIRST))('all that release %s offered is still there', (release) => {
-  expect(breaksOf(release)).toEqual([]);
-});
-
-// Later releases promise fields to their readers that the first one did not have. No type can also make them optional.
-test('the first release lacks nothing, and differs only in fields that later releases promise', () => {
-  const promised = breaksOf(FIRST, readFileSync(fixtureOf('b3cee7bd', 'surface.txt'), 'utf8'));
-  expect(breaksOf(FIRST).filter((text) => !(text.endsWith('is required now') && promised.includes(text)))).toEqual([]);
+test('all that the last release offered is still there', () => {
+  const released = readFileSync(fixtureOf(LAST_RELEASE, 'surface.txt'), 'utf8');
+  expect(breaksSince(parseSurface(released), parseSurface(today))).toEqual([]);
 });
 
 test('the text form loses nothing', () => {

@@ -31,7 +31,7 @@ const BY_TIMING = /^lost (?:tested\.|steps\[\]\.|checkers\.[^.]+\.(?:finding|wit
 const OF_FAULTS = /^lost checkers\.nemesis(?:\.nothingToJudge)?$/;
 
 /** The fields that say why a nemesis had no effect. */
-export const NO_EFFECT = [
+const NO_EFFECT = [
   'lost checkers.nemesis.because',
   'lost checkers.nemesis.nothingToJudge',
   'lost checklist[].because',

@@ -16,8 +16,7 @@ import { filesOfCase, OWN_MODEL_CASES, OWN_MODEL_FLAGS, OWN_MODELS } from '../..
 import { definitionOf, optionsOf, type Pair } from '../../pairs/pairs.ts';
 import { reasonWithout } from '../../sim/server/servers.ts';
 import { UNREADY_SYSTEMS } from '../../unready-nodes.ts';
-import { withErrata } from '../errata.ts';
-import { EXAMPLE_LINES, fileIn, missingFor, wordsOf } from '../example-lines.ts';
+import { EXAMPLE_LINES, fileIn, missingFor, wordsOf } from './example-lines.ts';
 import { filesIn, inputsOf, type Row } from './side.ts';
 
 type Rows = readonly Omit<Row, 'tree'>[];
@@ -111,8 +110,7 @@ function killedRuns(_tree: string, store: string): Rows {
 }
 
 function ownModels(_tree: string, path: string): Rows {
-  // 0.5.0 has no verdict in time if a model returns both states after each timeout.
-  return OWN_MODEL_CASES.filter(([model]) => model !== 'sum-both').map((one) => ({
+  return OWN_MODEL_CASES.map((one) => ({
     name: `${one[0]}, ${one[1]}`,
     words: ['check', 'history.jsonl', '--json', ...OWN_MODEL_FLAGS],
     files: filesOfCase(one, `./${path}`),
@@ -347,18 +345,15 @@ function diskErrors(_tree: string, folder: string): Rows {
   );
 }
 
-/** The targets in the manual have no file here: examples.slow.test.ts runs them. */
 function examples(tree: string, folder: string): Rows {
   const files = filesIn(tree, folder);
   const isGo = (line: string) => files.includes(`${fileIn(line)}.go`);
   const rows: Rows = EXAMPLE_LINES.filter((line) => files.includes(fileIn(line)) || isGo(line)).map((line) => {
     const [file, missing] = [fileIn(line), missingFor(line, tree)];
-    const corrected = isGo(line) ? undefined : withErrata(readFileSync(join(tree, file), 'utf8'));
     return {
       name: line.slice(line.indexOf(file) + folder.length + 1),
       words: wordsOf(line.replace('test', TEST)),
       copies: [/^examples\/(?:lockstep\/)?[^/]+/.exec(file)?.[0] ?? file],
-      ...(corrected !== undefined && { files: { [file]: corrected } }),
       ...(isGo(line) && { build: ['go', 'build', '-o', file, `${file}.go`] as const }),
       obstacle: missing && `${missing} is not installed`,
     };

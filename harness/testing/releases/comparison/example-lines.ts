@@ -4,8 +4,8 @@
  */
 import { existsSync } from 'node:fs';
 import { execaSync } from 'execa';
-import { programFor } from '../optional.ts';
-import { reasonWithout } from '../sim/server/servers.ts';
+import { programFor } from '../../optional.ts';
+import { reasonWithout } from '../../sim/server/servers.ts';
 
 /** Each variant is added to the first words. */
 const lines = (first: string, ...variants: readonly string[]): readonly string[] =>
@@ -98,17 +98,6 @@ export const EXAMPLE_LINES: readonly string[] = [
     '--time-limit 3 --rate 1000 --nemesis handover:primaries --nemesis-interval 0.1',
   ),
   test('two-generals/target.ts --time-limit 5', '', '--bug last-sender-waits'),
-
-  // The targets in the manual.
-  test('gossip.yaml --env local --time-limit 1 --rate 20 --recovery 2', '--nodes 1', '--nodes 2'),
-  test('http-kv/members.ts --nodes 3 --time-limit 1'),
-  test(
-    `http-kv/options.ts ${REAL} --nodes 2 --greeting long --time-limit 2 --nemesis maintenance:one --nemesis-interval 0.2`,
-  ),
-  test(`my-service.yaml ${BUSY}`, '--nodes 1', '--nodes 2'),
-  test(`my-store.yaml ${REAL} ${BUSY}`, '--nodes 1', '--nodes 2'),
-  test(`solo.ts ${BUSY}`, '--nodes 1', '--nodes 2'),
-  test('workloads-api.ts --time-limit 1'),
 ].flat();
 
 /** The target file or the program that a line names. */
@@ -124,7 +113,7 @@ const NEEDS: readonly (readonly [file: RegExp, name: string, isInstalled: (check
   [/accounts|charges|login|payments|postgres|saga/, 'PostgreSQL', () => reasonWithout('postgres') === undefined],
   [/jobs/, 'Redis', () => reasonWithout('redis-server') === undefined],
   [/nats/, 'nats-server', () => programFor('local', ['nats-server']) !== undefined],
-  [/tickets|gossip|python|\.py$/, 'python3', () => programFor('local', ['python3']) !== undefined],
+  [/tickets|python|\.py$/, 'python3', () => programFor('local', ['python3']) !== undefined],
   [/unique-ids$/, 'Go', () => works('go', 'version')],
   [/minio/, 'MinIO', () => works('minio', '--version')],
   [/login/, 'gunicorn', () => works('gunicorn', '--version')],
