@@ -63,7 +63,7 @@ async function compile(source, output) {
   const { transformSync } = await import('rolldown/utils');
   const { code, map, errors } = transformSync(source, readFileSync(source, 'utf8'), {
     tsconfig: false,
-    target: 'es2023',
+    target: 'esnext',
     sourcemap: true,
     typescript: { onlyRemoveTypeImports: true, rewriteImportExtensions: 'rewrite' },
   });

@@ -59,7 +59,7 @@ async function bundle(root, from, options) {
     plugins: [...(options.plugins ?? []), listingSources(root, from)],
     logLevel: 'warn',
     oxc: { jsx: { runtime: 'automatic', importSource: 'preact' } },
-    build: { write: false, target: 'es2022', modulePreload: false, ...options.build },
+    build: { write: false, modulePreload: false, ...options.build },
   });
   return (Array.isArray(result) ? result[0] : result).output;
 }

@@ -1,5 +1,4 @@
 /** Prints results as Markdown: a line for each violation or campaign without one, and the sums of each row and side. */
-import { groupedBy } from '../../harness/core/lists.ts';
 import type { Progress } from './measure.ts';
 
 export interface Cell {
@@ -12,7 +11,7 @@ export interface Cell {
 const HEAD = ['row', 'side', 'seed', 'verdict', 'runs', 'with stalls', 'seconds', 'failing run', 'names', 'headline'];
 
 export function tableOf(cells: readonly Cell[]): string {
-  const groups = [...groupedBy(cells, ({ name, side }) => `${name}, ${side}`)];
+  const groups = [...Map.groupBy(cells, ({ name, side }) => `${name}, ${side}`)];
   const lines = [HEAD, HEAD.map(() => '---'), ...groups.flatMap(([, group]) => group.flatMap(linesOf))];
   const sums = groups.map(([title, group]) => {
     const ended = group.map(({ result }) => result).filter(({ isOpen }) => !isOpen);

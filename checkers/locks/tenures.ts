@@ -4,7 +4,6 @@
  * lock to another client earlier.
  */
 
-import { groupedBy } from '../../harness/core/lists.ts';
 import { msToNs } from '../../harness/core/time.ts';
 import type { FindingOperation } from '../../histories/finding.ts';
 import { type LockServiceOps, SAFE_LEASE_SHARE } from '../../histories/vocabularies.ts';
@@ -88,7 +87,7 @@ export function tenuresOf(attempts: readonly Attempt[]): readonly Tenure[] {
 export function byResource<T extends { readonly resource: string }>(
   all: readonly T[],
 ): ReadonlyMap<string, readonly T[]> {
-  return groupedBy(all, ({ resource }) => resource);
+  return Map.groupBy(all, ({ resource }) => resource);
 }
 
 /** What a grant or a renewal guarantees, whatever the clocks do: its TTL from the time it was sent, less a margin. */

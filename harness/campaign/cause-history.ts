@@ -3,7 +3,6 @@
  * their causes are compared here as those releases did.
  */
 
-import { groupedBy } from '../core/lists.ts';
 import { isSameSymptom, TOLERANCES } from '../runner/bug/symptom.ts';
 import type { CauseKey, KnownCause, OldCause, StoredCampaign } from './database.ts';
 
@@ -73,7 +72,7 @@ const outcomeIn = ({ retried }: StoredCampaign, { row }: OldCause) =>
 /** `2 new, 1 known, 0 gone`, and the causes that were not seen, if there are any. */
 export function causeCounts(causes: readonly KnownCause[]): string {
   if (causes.some(({ bugState }) => bugState !== undefined))
-    return [...groupedBy(causes, stateText)].map(([state, { length }]) => `${length} ${state}`).join(', ');
+    return [...Map.groupBy(causes, stateText)].map(([state, { length }]) => `${length} ${state}`).join(', ');
   const failing = causes.filter(({ stillFails }) => stillFails).length;
   return STATES.flatMap((state) => {
     const count = causes.filter((one) => one.state === state).length;

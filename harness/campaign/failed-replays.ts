@@ -7,7 +7,6 @@ import { join } from 'node:path';
 import { readJsonIfExists, writeFileAtomically } from '../../histories/runs/json-file.ts';
 import { boolean, listOf, object, optional, orNull, text } from '../../histories/shape.ts';
 import { UserError } from '../core/errors.ts';
-import { groupedBy } from '../core/lists.ts';
 import { harnessVersions } from '../core/versions.ts';
 import { presentFailure } from '../plan/reproduction/old-shapes.ts';
 import type { Failure } from '../plan/reproduction/reproduction.ts';
@@ -62,6 +61,6 @@ export function writeFailedReplays(directory: string, replays: readonly FailedRe
 
 /** Shards with the same history make the same replays. */
 export function distinctReplays(replays: readonly FailedReplay[]): readonly FailedReplay[] {
-  const groups = groupedBy(replays, ({ target, earlier, key }) => JSON.stringify([target, earlier.name, key]));
+  const groups = Map.groupBy(replays, ({ target, earlier, key }) => JSON.stringify([target, earlier.name, key]));
   return [...groups.values()].flatMap((same) => same.find(({ run }) => run !== null) ?? same.slice(0, 1));
 }

@@ -1,6 +1,5 @@
 /** The help that fits on one screen: the list of commands, and the common flags of one. yargs prints all flags. */
 
-import { groupedBy } from '../core/lists.ts';
 import { count } from '../core/wording.ts';
 import { commandLine, paragraph } from '../report/layout.ts';
 import { firstOf, fit } from '../report/screen.ts';
@@ -14,7 +13,7 @@ export const COMPLETION = {
 /** Describes the first group of commands, and only names the others. */
 export function generalHelp(commands: readonly Command[], width: number, isVerbose: boolean): string {
   const all = [...commands, { ...COMPLETION, group: commands.at(-1)?.group }];
-  const groups = [...groupedBy(all, ({ group = '' }) => group)];
+  const groups = [...Map.groupBy(all, ({ group = '' }) => group)];
   const described = isVerbose ? groups : groups.slice(0, 1);
   const others = groups
     .slice(described.length)

@@ -1,6 +1,5 @@
 /** Tells the connections of unchanged programs: all of them in the list of a node, and a few among the steps of a failure. */
 import type { ConnectionEvent } from '../../histories/runs/connections.ts';
-import { groupedBy } from '../core/lists.ts';
 import { number } from '../core/wording.ts';
 import type { ActivityStep } from './activity/activity.ts';
 import type { Window } from './faults.ts';
@@ -47,7 +46,7 @@ export function connectionSteps(events: readonly ConnectionEvent[], { fromNs, to
     if (kind !== 'opened' && kind !== 'closed') troubled.add(link);
     return troubled.has(link);
   });
-  const byKind = groupedBy(news, ({ kind }) => kind);
+  const byKind = Map.groupBy(news, ({ kind }) => kind);
   return TOLD.flatMap((kind) => {
     const all = byKind.get(kind) ?? [];
     const first = all.find(({ to }) => to === suspect) ?? all.find(({ from }) => from === suspect) ?? all[0];

@@ -5,7 +5,6 @@
 import { stripVTControlCharacters } from 'node:util';
 import type { LogLine } from '../../histories/runs/merged-log.ts';
 import { shortened } from '../core/errors.ts';
-import { groupedBy } from '../core/lists.ts';
 import { AS_REQUESTED, joinNames, number, printable } from '../core/wording.ts';
 import { errorIn, reasonIn } from '../environments/launch/failure-reason.ts';
 import { withoutPasswords } from './cause/services/passwords.ts';
@@ -59,7 +58,7 @@ export function logSteps(
   { fromNs, toNs, calmUntilNs, nodes, answeredBy, outage }: Near,
 ): readonly LogLine[] {
   const known = lines.filter(({ timeNs, isUntimed, text }) => !isUntimed && timeNs <= toNs && !SAYS_NOTHING.test(text));
-  const kinds = [...groupedBy(known, kindOfLine).values()].flatMap((all) => {
+  const kinds = [...Map.groupBy(known, kindOfLine).values()].flatMap((all) => {
     const near = all.filter(({ timeNs }) => timeNs >= fromNs);
     const first = near.find(({ node }) => node === answeredBy) ?? near[0];
     if (first === undefined) return [];

@@ -1,5 +1,4 @@
 /** What a night says about its acceptances: why one does not cover a finding, and what it may hide. */
-import { groupedBy } from '../../core/lists.ts';
 import { count, joinNames, number } from '../../core/wording.ts';
 import { type RunRecord, situationsOf } from '../record.ts';
 import { conditionOf, marksOf } from './condition.ts';
@@ -14,7 +13,7 @@ export function acceptanceNotes(group: Group, records: readonly RunRecord[]): re
 }
 
 function uncovered(bug: KnownBug, { members, known }: Group): readonly string[] {
-  const lacks = groupedBy(
+  const lacks = Map.groupBy(
     members.flatMap((one) => lacksFor(bug, one)),
     String,
   );

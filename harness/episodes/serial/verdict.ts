@@ -12,7 +12,6 @@ import {
 } from '../../../histories/episodes.ts';
 import type { FindingOperation } from '../../../histories/finding.ts';
 import type { Op } from '../../../histories/op.ts';
-import { groupedBy } from '../../core/lists.ts';
 import { count, joinNames, printable } from '../../core/wording.ts';
 import { shownRequest } from '../../workloads/api/verdicts.ts';
 import { listsOf, withEntries } from './ignore.ts';
@@ -192,7 +191,7 @@ function gapLines({ varying, records, tooLarge, leftOut = [] }: ComparedEpisodes
   const whole = Object.entries({ 'varies by itself': varying, 'log, session or lock': records, 'too large': tooLarge })
     .flatMap(([why, places]) => places.map((place) => ({ place, why })))
     .filter(({ place }) => !leftOut.some((one) => one.place === place));
-  return [...groupedBy([...whole, ...leftOut], ({ why }) => why)].flatMap(([why, some]) => {
+  return [...Map.groupBy([...whole, ...leftOut], ({ why }) => why)].flatMap(([why, some]) => {
     const places = [...new Set(some.map(({ place }) => place))];
     return places.flatMap((_, at) =>
       at % PLACES_IN_LINE === 0 ? `not compared: ${joinNames(places.slice(at, at + PLACES_IN_LINE))} (${why})` : [],

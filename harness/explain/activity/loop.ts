@@ -4,7 +4,6 @@
  */
 import { hasFinished, type StateChange } from '../../../histories/states.ts';
 import { isObject, type Json, type JsonObject, objectOf, stringifyJson } from '../../core/json.ts';
-import { groupedBy } from '../../core/lists.ts';
 import { NS_PER_S, nsToMs } from '../../core/time.ts';
 import { PROGRESS_CHECKERS } from '../../runner/watchers/last-statuses.ts';
 import type { Activity, Entry, Loop, LoopMessage, Standstill } from './activity.ts';
@@ -71,7 +70,7 @@ export function loopIn(activity: Activity): Loop {
           return entry.kind === 'in' && peer === CLIENTS ? [{ timeNs, from: peer, to: node, entry }] : [];
         }),
   );
-  const kinds = [...groupedBy(seen, kindOf).values()].filter((all) => goesOn(all, toNs));
+  const kinds = [...Map.groupBy(seen, kindOf).values()].filter((all) => goesOn(all, toNs));
   const startNs = periodStart(kinds, seen);
   return {
     source: activity.source,
@@ -121,7 +120,7 @@ function messageOf(all: readonly Seen[], startNs: number): readonly LoopMessage[
   const { timeNs, from, to, entry } = shown;
   const leaves = all.flatMap((one) => leavesOf(one.entry.fields ?? one.entry.text, ''));
   const [growing, varying]: [string[], string[]] = [[], []];
-  for (const [path, ofPath] of groupedBy(leaves, ([path]) => path)) {
+  for (const [path, ofPath] of Map.groupBy(leaves, ([path]) => path)) {
     const values = ofPath.map(([, value]) => value);
     if (values.length === all.length && new Set(values.map((value) => stringifyJson(value))).size === 1) continue;
     const grows = values.every((value, at) => typeof value === 'number' && value >= Number(values[at - 1] ?? value));

@@ -3,7 +3,6 @@
 import type { Op } from '../../../histories/op.ts';
 import { nodesIn, type StateChange, sinceFirstStart } from '../../../histories/states.ts';
 import { type JsonObject, stringifyJson } from '../../core/json.ts';
-import { groupedBy } from '../../core/lists.ts';
 import { endText, toldFaults } from '../faults.ts';
 import type { Story } from '../story-data.ts';
 import { type Activity, type ActivityStep, type Entry, inOrder } from './activity.ts';
@@ -30,7 +29,7 @@ export function withFaults(
   nodes: readonly string[],
 ): readonly ActivityStep[] {
   const faults = toldFaults(history, nodes).filter(({ isVoid }) => !isVoid);
-  const byStart = groupedBy(faults, ({ fromNs }) => fromNs);
+  const byStart = Map.groupBy(faults, ({ fromNs }) => fromNs);
   const step = (timeNs: number, text: string | undefined): ActivityStep[] =>
     text === undefined || !Number.isFinite(timeNs) ? [] : [{ timeNs, entries: [{ kind: 'fault', text }] }];
   const lastDowns = new Map(own.filter(({ entries }) => entries[0]?.kind === 'down').map((one) => [one.timeNs, one]));

@@ -1,7 +1,6 @@
 /** Turns the events that a replay has recorded into steps, and decodes their messages. */
 import type { Program, Service } from '../../../targets/target.ts';
 import type { JsonObject } from '../../core/json.ts';
-import { groupedBy } from '../../core/lists.ts';
 import { count } from '../../core/wording.ts';
 import type { CausalEvent } from '../../environments/causality.ts';
 import { messageKindOf } from '../../environments/sim/message-kind.ts';
@@ -95,7 +94,7 @@ const effectsOf = ({ logs, writes, syncs = [], statements = [] }: CausalEvent): 
   ),
   ...writes.map(({ file, bytes }): Entry => ({ kind: 'write', ...contentIn(bytes, file) })),
   ...syncs.map((name): Entry => ({ kind: 'sync', name })),
-  ...[...groupedBy(statements, ({ name }) => name)].map(([name, all]): Entry => {
+  ...[...Map.groupBy(statements, ({ name }) => name)].map(([name, all]): Entry => {
     const stated = all.map(({ key, value }) => ({ key, value }));
     return { kind: 'states', name, fields: plainData(stated.length === 1 ? stated[0] : stated) };
   }),

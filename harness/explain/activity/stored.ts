@@ -7,7 +7,7 @@ import { nodesWithEvents, readNodeEvents } from '../../../histories/runs/node-ev
 import { nodesIn } from '../../../histories/states.ts';
 import { unlessRefused, warnIfRefused } from '../../core/errors.ts';
 import { objectOf } from '../../core/json.ts';
-import { countWhile, groupedBy } from '../../core/lists.ts';
+import { countWhile } from '../../core/lists.ts';
 import { kindOfRun } from '../../core/run-kind.ts';
 import { connectionActivity } from '../connections.ts';
 import type { RunRecords } from '../stored-run.ts';
@@ -121,7 +121,7 @@ function lockstepBodies({ path }: OpenedRun, log: MessageLog): readonly (string 
   const bodies = new Array<string | undefined>(log.count);
   for (const node of nodesWithEvents(path)) {
     const arrived = trafficIn(log, [node]).deliveries.filter(({ sent }) => sent.to === node);
-    const waiting = groupedBy(arrived.reverse(), ({ sent }) => `${sent.from} ${log.checksums?.[sent.message]}`);
+    const waiting = Map.groupBy(arrived.reverse(), ({ sent }) => `${sent.from} ${log.checksums?.[sent.message]}`);
     for (const line of unlessRefused(() => readNodeEvents(path, node))?.split('\n') ?? []) {
       const [, from, body = ''] = MESSAGE_EVENT.exec(line) ?? [];
       const delivery = waiting.get(`${from} ${checksumOf(Buffer.from(body))}`)?.pop();

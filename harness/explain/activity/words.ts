@@ -1,6 +1,5 @@
 /** The texts of a node's list and of a standstill, for the terminal and the page. None has a control character. */
 import { isObject, type Json, type JsonObject } from '../../core/json.ts';
-import { groupedBy } from '../../core/lists.ts';
 import { nsToMs, nsToSeconds } from '../../core/time.ts';
 import { count, duration, joinNames, number, printable } from '../../core/wording.ts';
 import { instant } from '../telling.ts';
@@ -121,7 +120,7 @@ export function standstillSections(standstill: Standstill, isShort = false): [Se
   const { of, isReproduction, atNs, nodes, loop } = standstill;
   const placeOf = (node: string): number => placeIn(standstill, [node]);
   const sorted = nodes.toSorted((a, b) => placeOf(a.node) - placeOf(b.node));
-  const alike = groupedBy(sorted, ({ node, status }) => (isShort ? statusText(status) : node));
+  const alike = Map.groupBy(sorted, ({ node, status }) => (isShort ? statusText(status) : node));
   const statuses = [...alike.values()].map(
     (all) => `${oneLine(all.map(({ node }) => node).join())}: ${statusText(all[0]?.status ?? {})}`,
   );
@@ -157,7 +156,7 @@ function loopLines(
   if (messages.length + others === 0) return [`Nothing is sent for ${duration(nsToMs(toNs - fromNs))}.`, ...before];
   const placeOf = ({ from, to, lost }: LoopMessage): number =>
     lost === 'cut' ? PLACE.outside : placeIn(standstill, [from, to]);
-  const groups = groupedBy(messages, (one) =>
+  const groups = Map.groupBy(messages, (one) =>
     isShort ? `${placeOf(one)} ${one.name}` : `${one.from} ${one.lost} ${entryText(one, true)}`,
   );
   const lines = [...groups.values()].map((all) => ({ text: loopLine(all), place: Math.min(...all.map(placeOf)) }));

@@ -1,6 +1,5 @@
 /** The steps for the crashes, failures and restarts of nodes. */
 import { hasFinished } from '../../../histories/states.ts';
-import { groupedBy } from '../../core/lists.ts';
 import { joinNames } from '../../core/wording.ts';
 import { crashesIn } from '../../runner/bug/failure.ts';
 import { type Candidate, candidateOf, candidateOfEvent, candidateOfTurn, repeated } from './candidates.ts';
@@ -23,7 +22,7 @@ export function crashesAmong(turns: readonly Turn[], events: readonly Event[], t
   const faultOf = (turn: Turn) =>
     errorOf(turn) ? undefined : events.find(({ crashes }) => crashes?.includes(turn.id));
   const faults = [...new Set(crashes.flatMap((turn) => faultOf(turn) ?? []))];
-  const unforced = groupedBy(
+  const unforced = Map.groupBy(
     crashes.filter((turn) => faultOf(turn) === undefined),
     (turn) => {
       const error = errorOf(turn);
@@ -47,7 +46,7 @@ export function crashesAmong(turns: readonly Turn[], events: readonly Event[], t
         .slice(0, 1)
         .map(({ host, timeNs, id }) => repeated(candidateOf({ node: host, timeNs, place: id, text }), same)),
     ),
-    ...[...groupedBy([...new Set(restarts)], ({ timeNs }) => timeNs).values()].flatMap((group) =>
+    ...[...Map.groupBy([...new Set(restarts)], ({ timeNs }) => timeNs).values()].flatMap((group) =>
       restartOf(group, ends, telling),
     ),
   ].sort((a, b) => a.moment.place - b.moment.place);

@@ -1,6 +1,5 @@
 /** Puts the chosen messages of real nodes into steps: a message with its copies to other nodes, and the answers. */
 import { type JsonObject, stringifyJson } from '../../core/json.ts';
-import { groupedBy } from '../../core/lists.ts';
 import { msToNs, NS_PER_S } from '../../core/time.ts';
 import { joinNames, printable } from '../../core/wording.ts';
 import { contentText } from './content.ts';
@@ -45,7 +44,7 @@ export class Exchanges {
   /** What is sent after `endNs` is left out. */
   constructor(messages: Messages, trail: Trail, endNs: number) {
     this.#messages = messages;
-    this.#named = groupedBy(messages.inner, ({ name }) => name);
+    this.#named = Map.groupBy(messages.inner, ({ name }) => name);
     this.#trail = trail;
     const exchanges: Exchange[] = [];
     const told = new Set<Message>();
@@ -119,7 +118,7 @@ export class Exchanges {
       return fate === undefined ? name : `${name} (${fate})`;
     };
     const start = `${first.from} sends ${this.#words(first)} to ${joinNames(sent.map((one) => withFate(one, one.to)))}`;
-    const kinds = groupedBy(
+    const kinds = Map.groupBy(
       returned,
       (one) => `${one.name} ${this.#excerpt(one)} ${this.#fateOf(one, first.sentNs, acts)}`,
     );

@@ -5,7 +5,7 @@
 import { FATES, type MessageLog } from '../../../histories/codecs/messages.ts';
 import { parseJson } from '../../core/input.ts';
 import { type Json, type JsonObject, objectOf } from '../../core/json.ts';
-import { countWhile, groupedBy } from '../../core/lists.ts';
+import { countWhile } from '../../core/lists.ts';
 import { nodeThatAnswered } from '../answers.ts';
 import type { Attempt } from '../attempts.ts';
 
@@ -170,7 +170,7 @@ const sentBetween = (messages: readonly Message[], fromNs: number, toNs: number)
   );
 
 function messagesIn(log: MessageLog): readonly Message[] {
-  const duplicates = groupedBy(log.duplicates, ({ message }) => message);
+  const duplicates = Map.groupBy(log.duplicates, ({ message }) => message);
   return Array.from({ length: log.count }, (_, number): Message => {
     const fate = FATES[log.fate[number] ?? 0];
     return {

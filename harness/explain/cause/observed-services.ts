@@ -4,7 +4,6 @@
  */
 import { canonical } from '../../../histories/values.ts';
 import type { Json } from '../../core/json.ts';
-import { groupedBy } from '../../core/lists.ts';
 import type { Attempt } from '../attempts.ts';
 import type { Message, Messages } from './observed-messages.ts';
 import { type Mark, shows } from './observed-values.ts';
@@ -43,7 +42,7 @@ export class Services {
       const place = `${from} ${canonical(key)}`;
       return [{ request, answer, place, isWrite, value: isWrite ? values[name] : messages.bodyOf(answer).value }];
     });
-    this.#ofPlace = groupedBy(this.#all, ({ place }) => place);
+    this.#ofPlace = Map.groupBy(this.#all, ({ place }) => place);
   }
 
   #around(request: Message): { own?: Access | undefined; before: readonly Access[]; after: readonly Access[] } {
@@ -93,7 +92,7 @@ export class Services {
     const confirmed = counted.filter(({ outcome }) => outcome === 'ok');
     const total = sumOf(changes.map(({ by }) => by));
     if (changes.length === 0 || total === sumOf(confirmed.map(({ input }) => input.delta ?? 0))) return undefined;
-    const open = groupedBy(counted, ({ input }) => input.delta);
+    const open = Map.groupBy(counted, ({ input }) => input.delta);
     const left = changes.filter(({ write: { request }, by }) => {
       const same = open.get(by) ?? [];
       const at = same.findIndex((add) => isDuring(request, add));

@@ -4,7 +4,6 @@
  */
 import { MAX_BODIES_MEGABYTES } from '../../../histories/codecs/messages.ts';
 import { objectOf, stringifyJson } from '../../core/json.ts';
-import { groupedBy } from '../../core/lists.ts';
 import { nsToMs } from '../../core/time.ts';
 import { count, duration, joinNames, number } from '../../core/wording.ts';
 import type { Attempt } from '../attempts.ts';
@@ -178,7 +177,7 @@ class Search {
     const open = sent.filter(({ answer }) => answer !== undefined && attempt.input.key !== undefined);
     const likely = [withKey, answered, open].find(({ length }) => length > 0) ?? [];
     // Of a request that is repeated, or sent to several nodes, the last one.
-    const kinds = groupedBy(likely, (one) =>
+    const kinds = Map.groupBy(likely, (one) =>
       this.#messages.isService(one.to)
         ? `${one.to} ${one.name} ${one.answer?.name} ${this.#messages.bodyOf(one).key}`
         : one.name,
@@ -247,7 +246,7 @@ class Search {
 
   /** Whether a kind of message in which no value was recognized has this one somewhere, such as in a text. */
   #mayHide(write: Write, receiver: string | undefined, untilNs: number): boolean {
-    const kinds = groupedBy(this.#messages.between(write.attempt.fromNs, untilNs), ({ name }) => name);
+    const kinds = Map.groupBy(this.#messages.between(write.attempt.fromNs, untilNs), ({ name }) => name);
     return [...kinds.values()].some(
       (same) =>
         !same.some((one) => this.#subject.writes.some((mark) => this.#shows(one, mark))) &&
@@ -280,7 +279,7 @@ class Search {
     const [{ node, fromNs, toNs }] = this.#evidence.witness;
     if (node === undefined || !tellsSums || toNs >= this.#messages.knownUntilNs) return;
     const confirmed = adds.filter(({ outcome }) => outcome === 'ok').map(this.#withNode);
-    const sums = [...groupedBy(confirmed, (one) => one.node ?? 'other nodes')]
+    const sums = [...Map.groupBy(confirmed, (one) => one.node ?? 'other nodes')]
       .map(([name, own]) => `${number(own.reduce((sum, { input }) => sum + Number(input.delta), 0))} on ${name}`)
       .sort((a, b) => (a.split(' on ')[1] ?? '').localeCompare(b.split(' on ')[1] ?? ''));
     const lastNs = confirmed.reduce((ns, one) => Math.max(ns, one.toNs), 0);
@@ -291,7 +290,7 @@ class Search {
       .filter(({ to, from }) => to === node && !this.#messages.isService(from));
     const [lost, twice] = [news.filter(({ isLost }) => isLost), news.filter(({ againNs }) => againNs !== undefined)];
     const arrived = arrivalsAt(node, toNs, news).filter((one) => Object.keys(this.#messages.bodyOf(one)).length > 0);
-    const latest = [...groupedBy(arrived, ({ from }) => from).values()].map((own) => own.at(-1));
+    const latest = [...Map.groupBy(arrived, ({ from }) => from).values()].map((own) => own.at(-1));
     this.#choose(lost.at(-1), twice[0], ...latest.slice(-MAX_NAMES));
     const last = lost.at(-1) ?? twice.at(-1);
     if (last === undefined) return;
@@ -315,7 +314,7 @@ class Search {
     this.#choose(arrivals.findLast(this.#hasKey));
     if (!['read', 'write', 'cas'].includes(culprit.f)) return;
     const told = new Set([...this.#chosen].flatMap(({ name, answer }) => [name, answer?.name]));
-    const kinds = groupedBy(ofNodes, ({ name }) => name);
+    const kinds = Map.groupBy(ofNodes, ({ name }) => name);
     const rare = [...kinds]
       .filter(([name, [first]]) => !told.has(name) && first?.request === undefined)
       .sort(([, a], [, b]) => a.length - b.length);

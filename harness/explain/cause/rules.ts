@@ -9,7 +9,6 @@
  * `background` fills the room that is left. A needed operation that finds no room is told as an extra step, which a
  * terminal may leave out.
  */
-import { groupedBy } from '../../core/lists.ts';
 import { NS_PER_S } from '../../core/time.ts';
 import { count, duration } from '../../core/wording.ts';
 import { type Candidate, candidateOf, candidateOfEvent, candidateOfTurn, repeated } from './candidates.ts';
@@ -143,7 +142,7 @@ function alikeTurns(turns: readonly Turn[], { traced }: Telling): ReadonlyMap<Tu
     const shapes = fields.map(({ path, value }) => `${path.at(-1)} ${isFlag(value) ? value : ''}`);
     return `${message.name} ${[...new Set(shapes)]}`;
   };
-  const groups = groupedBy(
+  const groups = Map.groupBy(
     turns.filter(
       (turn) => turn.trigger.kind !== 'start' && (turn.received !== undefined || turn.sent.length > 0 || turn.became),
     ),

@@ -1,5 +1,4 @@
 /** The few fields of a message that a step shows. It knows no protocol, and compares the messages of the run instead. */
-import { groupedBy } from '../../core/lists.ts';
 import { type Field, fieldsOf, isOpaque, isSerial, nameOf, namesOf, textOfValue } from './content.ts';
 
 interface Decoded {
@@ -24,10 +23,10 @@ export type FieldsText = (content: unknown, showing?: Showing) => string | undef
  */
 export function fieldsTextIn(run: readonly Decoded[]): FieldsText {
   const all = run.flatMap(({ name, content }) => fieldsOf(content).map((field) => ({ ...field, type: name })));
-  const byName = groupedBy(all, nameOf);
+  const byName = Map.groupBy(all, nameOf);
   const types = new Map([...byName].map(([name, own]) => [name, new Set(own.map(({ type }) => type)).size]));
   const typesWith = (field: Field): number => types.get(nameOf(field)) ?? 1;
-  const byPath = groupedBy(all, (field) => namesOf(field).join());
+  const byPath = Map.groupBy(all, (field) => namesOf(field).join());
   const constant = new Set([...byPath].filter(([, own]) => isConstant(own)).map(([path]) => path));
   // It is empty in the whole run, or a number in the header that never changes.
   const isUnused = (field: Field): boolean =>

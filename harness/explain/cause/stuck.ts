@@ -2,7 +2,6 @@
  * Says what the nodes of a standstill do in place of progress. The finding has named the nodes already, so this reads
  * only their turns. activity/loop.ts has the whole loop, with its fields.
  */
-import { groupedBy } from '../../core/lists.ts';
 import { NS_PER_S } from '../../core/time.ts';
 import { joinNames, printable } from '../../core/wording.ts';
 import { instant } from '../telling.ts';
@@ -36,7 +35,9 @@ export function stuckIn({ traced, turns }: Telling): Stuck | undefined {
     const names = messages.flatMap(({ from, to, name }) =>
       name && nodes.includes(from) && nodes.includes(to) ? name : [],
     );
-    const repeated = [...groupedBy(names, String)].flatMap(([name, all]) => (all.length < MIN_REPETITIONS ? [] : name));
+    const repeated = [...Map.groupBy(names, String)].flatMap(([name, all]) =>
+      all.length < MIN_REPETITIONS ? [] : name,
+    );
     return repeated.length === 0 ? '' : joinNames(repeated.sort().slice(0, MAX_NAMES).map(printable));
   };
   const sent = repeatedIn(late.flatMap((turn) => turn.sent));

@@ -5,7 +5,6 @@
 import { RECOVERY_OVER } from '../../../checkers/nemesis.ts';
 import { faultEventOf, faultEventsIn, isHealing } from '../../../histories/faults.ts';
 import type { Op } from '../../../histories/op.ts';
-import { groupedBy } from '../../core/lists.ts';
 import { isScripted, msOf, type RecordedEnd, type Recording } from './reproduction.ts';
 
 export const invocationLabel = (client: number): string => `c${client}`;
@@ -26,7 +25,7 @@ export function labelOf(op: Op): string | undefined {
 
 export function recordingOf(history: readonly Op[], untilMs: number): Recording {
   const end = endOf(history, untilMs);
-  const instants = [...groupedBy(history, ({ time }) => time)]
+  const instants = [...Map.groupBy(history, ({ time }) => time)]
     .map(([timeNs, ops]) => ({ atMs: msOf(timeNs), events: ops.flatMap((op) => labelOf(op) ?? []) }))
     .filter(({ atMs, events }) => events.length > (atMs === end?.atMs ? 0 : 1));
   const closed = history.flatMap(({ closes, process }) =>

@@ -2,7 +2,6 @@
 import { familyOf } from '../../../nemesis/decisions/decision.ts';
 import type { Campaign } from '../../campaign/campaign.ts';
 import type { CampaignPart, Totals } from '../../campaign/totals.ts';
-import { groupedBy } from '../../core/lists.ts';
 import { count } from '../../core/wording.ts';
 import { isTargetFile } from '../../definitions/loading/target-files.ts';
 import type { Part } from '../../runner/verdict/parts.ts';
@@ -52,7 +51,7 @@ export function untriedParts(
   const untried = night.totals.parts.filter(
     ({ state, kind, name }) => state === 'not tried' && !(kind === 'nemesis' && listed.includes(familyOf(name))),
   );
-  return [...groupedBy(untried, ({ entry }) => entry)].map(([entry, own]) => [entryName(night, entry), own]);
+  return [...Map.groupBy(untried, ({ entry }) => entry)].map(([entry, own]) => [entryName(night, entry), own]);
 }
 
 /** A user's checker may give up for any reason, and the night can still be valid. So the user should read these. */

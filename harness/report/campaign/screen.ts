@@ -2,7 +2,6 @@
 
 import { type Bug, isFailing } from '../../campaign/bugs/bug.ts';
 import type { Finding } from '../../campaign/findings.ts';
-import { groupedBy } from '../../core/lists.ts';
 import { count, printable } from '../../core/wording.ts';
 import { shellPath } from '../../explain/story.ts';
 import { type Canvas, labelled, labelledCommand, labelledPath, paragraph } from '../layout.ts';
@@ -148,7 +147,7 @@ const reasonText = ({ failing: { target, checker, because }, replay }: Finding, 
 /** A planted bug has one line, however many checkers found it. */
 function findingLines(findings: readonly Finding[], { style }: Canvas): readonly string[] {
   const failures = findings.map(({ failing }) => failing);
-  const planted = groupedBy(
+  const planted = Map.groupBy(
     failures.filter(({ bug }) => bug !== null),
     ({ target, bug }) => `${target}, planted bug ${bug}`,
   );

@@ -13,7 +13,6 @@ import { type LogLine, readMergedLog } from '../../../histories/runs/merged-log.
 import { type NodeState, nodesIn, type StateChange, sameState, sinceFirstStart } from '../../../histories/states.ts';
 import { unlessRefused, warnIfRefused } from '../../core/errors.ts';
 import { objectOf } from '../../core/json.ts';
-import { groupedBy } from '../../core/lists.ts';
 import { otherOptions } from '../../core/options.ts';
 import { kindOfRun } from '../../core/run-kind.ts';
 import { NS_PER_US } from '../../core/time.ts';
@@ -186,7 +185,7 @@ const MAX_INTERVALS = 4_000;
 
 /** The states of each node as intervals, from the changes in states.jsonl. */
 export function nodeLanes(changes: readonly StateChange[], endNs: number): readonly NodeLane[] {
-  const byNode = groupedBy(changes, ({ node }) => node);
+  const byNode = Map.groupBy(changes, ({ node }) => node);
   return [...byNode]
     .sort(([a], [b]) => a.localeCompare(b, 'en', { numeric: true }))
     .map(([node, ofNode]) => ({ node, intervals: intervalsOf(sinceFirstStart(ofNode), endNs) }));

@@ -1,6 +1,5 @@
 /** Chooses the lines of the nodes' logs that fit into a report. */
 import type { LogLine, MergedLog } from '../../../histories/runs/merged-log.ts';
-import { groupedBy } from '../../core/lists.ts';
 import { number } from '../../core/wording.ts';
 import { kindOfLine, shownLine } from '../../explain/log-lines.ts';
 import type { ReportedLog } from './data.ts';
@@ -25,7 +24,7 @@ export function reportedLog({ lines, gaps }: MergedLog, focusNs: number): Report
 
 /** A node that repeats one line all the time must not displace a rare one. */
 function chosen(lines: readonly LogLine[], focusNs: number): readonly LogLine[] {
-  const rare = [...groupedBy(lines, kindOfLine).values()].sort((a, b) => a.length - b.length).slice(0, MAX_KINDS);
+  const rare = [...Map.groupBy(lines, kindOfLine).values()].sort((a, b) => a.length - b.length).slice(0, MAX_KINDS);
   const nearest = lines.toSorted((a, b) => Math.abs(a.timeNs - focusNs) - Math.abs(b.timeNs - focusNs));
   const kept = fitting([...rare.flatMap((same) => same.slice(0, 1)), ...nearest]);
   return lines.filter((line) => kept.has(line));

@@ -3,7 +3,6 @@
 import type { Verdict } from '../../../checkers/checker.ts';
 import { type Finding, isFinding, kindNamed, UNNAMED_KIND, withOthers } from '../../../histories/finding.ts';
 import { objectOf } from '../../core/json.ts';
-import { groupedBy } from '../../core/lists.ts';
 import { printable } from '../../core/wording.ts';
 import type { Failure } from '../../plan/reproduction/reproduction.ts';
 import { notValid, type Verdicts } from '../result.ts';
@@ -58,7 +57,7 @@ export const racesIn = (checkers: Verdicts): readonly Failure[] =>
 export function failuresOf(checkers: Verdicts): readonly Failure[] {
   const first = Object.keys(checkers).flatMap((checker) => failureOf(checkers, checker) ?? []);
   const later = first.flatMap((failure) => laterFailures(failure, checkers[failure.checker]));
-  const alike = groupedBy([...first, ...later], (one) => symptomKey(symptomOf(one)));
+  const alike = Map.groupBy([...first, ...later], (one) => symptomKey(symptomOf(one)));
   return [...alike.values()].flatMap((same) => same.slice(0, 1));
 }
 

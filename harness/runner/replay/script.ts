@@ -15,7 +15,7 @@ import type { Nemesis } from '../../../nemesis/nemesis.ts';
 import { namesFirstStart } from '../../../nemesis/storage/first-start.ts';
 import type { NodeId } from '../../../targets/runtime.ts';
 import { MissingHost } from '../../core/errors.ts';
-import { addTo, groupedBy } from '../../core/lists.ts';
+import { addTo } from '../../core/lists.ts';
 import { revealSecretsIn } from '../../core/secrets.ts';
 import { NS_PER_US, nsToSeconds } from '../../core/time.ts';
 import type { MessageFate, MessageOverrides } from '../../environments/environment.ts';
@@ -92,7 +92,7 @@ export class Script {
 
 /** A client with operations to come stays open, because the name of an endpoint cannot be used twice. */
 function recordedClients(operations: readonly ScriptedOperation[], { closed }: Recording): RecordedClients {
-  const open = groupedBy(operations, ({ client }): Thread => client);
+  const open = Map.groupBy(operations, ({ client }): Thread => client);
   const atEnd = new Set(closed.flatMap(({ client, before }) => (before === undefined ? [client] : [])));
   const former = new Map(closed.map(({ client, before }) => [before, client]));
   return {
@@ -223,7 +223,7 @@ class ScriptedFaultSchedule implements FaultSchedule {
     const nemesis = name === undefined ? undefined : resolveNemesis(name, this.#families);
     const mismatch = (error: unknown) => {
       const ofHosts: readonly unknown[] = error instanceof AggregateError ? error.errors : [];
-      for (const [why, [one]] of groupedBy(ofHosts.length > 0 ? ofHosts : [error], messageOf)) {
+      for (const [why, [one]] of Map.groupBy(ofHosts.length > 0 ? ofHosts : [error], messageOf)) {
         const host = one instanceof MissingHost && { missingHost: one.host };
         this.mismatches.push({ event: faultLabel(fault, 'at'), why, ...host });
       }

@@ -3,7 +3,6 @@
 import { freeName, type Item, type Validity, type Verdict } from '../../../checkers/checker.ts';
 import { unknown } from '../../../checkers/unknown.ts';
 import type { NamedVerdict } from '../../../checkers/verdict.ts';
-import { groupedBy } from '../../core/lists.ts';
 import type { Verdicts } from '../result.ts';
 import { decide } from './decide.ts';
 import { isMissing } from './parts.ts';
@@ -96,7 +95,7 @@ const severityOf = ({ valid }: Verdict): number => [true, 'unknown', false].inde
  */
 function byName(verdicts: readonly Pick<NamedVerdict, 'name' | 'key' | 'verdict'>[]): Verdicts {
   const all = new Map<string, Verdict>();
-  for (const [shared, same] of groupedBy(verdicts, ({ name, key = name }) => key)) {
+  for (const [shared, same] of Map.groupBy(verdicts, ({ name, key = name }) => key)) {
     for (const { verdict } of same.toReversed().sort((a, b) => severityOf(b.verdict) - severityOf(a.verdict)))
       all.set(freeName(shared, all), verdict);
   }

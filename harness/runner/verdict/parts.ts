@@ -5,7 +5,7 @@
 
 import type { Item } from '../../../checkers/checker.ts';
 import { outOfRange } from '../../../checkers/out-of-range.ts';
-import { addTo, groupedBy } from '../../core/lists.ts';
+import { addTo } from '../../core/lists.ts';
 
 export interface Drawn {
   readonly entry: number;
@@ -73,7 +73,7 @@ export function partsOf(
       return drawn === undefined ? [] : { items, hasFaults, ...drawn };
     })
     .sort((a, b) => a.number - b.number);
-  const byEntry = groupedBy(all, ({ entry }) => entry);
+  const byEntry = Map.groupBy(all, ({ entry }) => entry);
   return entries.flatMap((demands, entry) => {
     const runs = byEntry.get(entry) ?? [];
     const ofItems = [...itemParts(runs, demands), ...undrawnNemeses(runs, demands)];
@@ -176,7 +176,7 @@ function workloadParts(ofEntry: readonly Run[], all: readonly Run[], demands: De
 function reasonOf(all: readonly Miss[]): Pick<Part, 'runs' | 'hasAttempts' | 'because' | 'run'> {
   const tries = triesIn(all);
   const misses = tries.length > 0 ? tries : all;
-  const alike = groupedBy(misses, ({ item }) => item.because?.replaceAll(/\d+/g, ''));
+  const alike = Map.groupBy(misses, ({ item }) => item.because?.replaceAll(/\d+/g, ''));
   const { item, run } = firstOf(firstOf([...alike.values()].sort((a, b) => b.length - a.length)));
   return { runs: runsOf(misses), hasAttempts: tries.length > 0, because: item.because ?? '', run: run.number };
 }

@@ -9,7 +9,6 @@ import { isStop } from '../../../nemesis/decisions/decision.ts';
 import { traitsOf } from '../../../nemesis/index.ts';
 import type { NodeId } from '../../../targets/runtime.ts';
 import type { Json } from '../../core/json.ts';
-import { groupedBy } from '../../core/lists.ts';
 import { nodeNames } from '../../plan/plan.ts';
 import {
   addressesOf,
@@ -110,7 +109,7 @@ async function removeGroups<T>(
   if (groups.length > 1) await search.minimize(groups, (rest) => holds(rest.flat()));
 }
 
-const groupsOf = <T>(items: readonly T[], label: (item: T) => string): T[][] => [...groupedBy(items, label).values()];
+const groupsOf = <T>(items: readonly T[], label: (item: T) => string): T[][] => [...Map.groupBy(items, label).values()];
 
 const byNemesis = (faults: readonly ScriptedFault[]) => groupsOf(faults, (fault) => nemesisNameOf(fault) ?? '');
 

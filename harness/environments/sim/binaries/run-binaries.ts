@@ -1,7 +1,6 @@
 /** What the nodes with unchanged programs share in one run: the compiled layer, the trace of calls, and the gaps. */
 import type { NodeId } from '../../../../targets/runtime.ts';
 import type { Service } from '../../../../targets/target.ts';
-import { groupedBy } from '../../../core/lists.ts';
 import type { DeployRequest } from '../../environment.ts';
 import { BinaryNode, type NodeOptions } from './binary-node.ts';
 import { compiledLayer } from './compiled-layer.ts';
@@ -89,7 +88,7 @@ export class RunBinaries {
   /** The gaps in clauses. The first form of each call comes first, because one call may have many. */
   get notReached(): readonly string[] {
     const all = [...this.gaps.keys()];
-    const first = [...groupedBy(all, (what) => this.gaps.get(what) ?? what).values()].flatMap((forms) =>
+    const first = [...Map.groupBy(all, (what) => this.gaps.get(what) ?? what).values()].flatMap((forms) =>
       forms.slice(0, 1),
     );
     const shown = [...new Set([...first, ...all])].slice(0, SHOWN_GAPS).map((what) => `${what} is not simulated`);

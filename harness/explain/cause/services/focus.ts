@@ -4,7 +4,6 @@
  */
 
 import type { NodeId } from '../../../../targets/runtime.ts';
-import { groupedBy } from '../../../core/lists.ts';
 import { isDistinct } from '../../../workloads/api/witness.ts';
 import { type Access, accessOf } from './databases/access.ts';
 import { namesOf, wordsOf } from './databases/noise.ts';
@@ -69,7 +68,7 @@ export function focusOf(
   const inTables = writes.filter(({ access }) => access.written.some((table) => asked?.tables.includes(table)));
   const isFew = witnessed.needsAll || requests.length <= MAX_REQUESTS;
   const chosen = isFew ? requests : requestsOf(witnessed, { writers, inTables }, requests);
-  const ofRequests = groupedBy(used, ({ request }) => request);
+  const ofRequests = Map.groupBy(used, ({ request }) => request);
   const lists = chosen.map((request) => ofRequests.get(request) ?? []);
   const row = rule?.row.map(([, value]) => value) ?? [];
   const suspects = [...(witnessed.episode?.places ?? []), ...(asked?.tables ?? [])];

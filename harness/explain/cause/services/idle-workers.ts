@@ -3,7 +3,6 @@
  * tell a worker that has stopped asking from one that waits, and from one that has not connected again.
  */
 import type { NodeId } from '../../../../targets/runtime.ts';
-import { groupedBy } from '../../../core/lists.ts';
 import { count, joinNames } from '../../../core/wording.ts';
 import type { ServiceRecord } from '../../../environments/service-records.ts';
 import { instant } from '../../telling.ts';
@@ -32,7 +31,7 @@ export function lastWorkIn({ records, plan, states }: Pick<Trace, 'records' | 'p
     ({ isBackground, statement, exchange }) =>
       isBackground && statement.role === 'work' && !statement.isPush && exchange.sent !== undefined,
   );
-  const byNode = groupedBy(work, ({ exchange }) => exchange.from);
+  const byNode = Map.groupBy(work, ({ exchange }) => exchange.from);
   const named = (plan.services ?? []).filter(({ role }) => role === 'worker').flatMap(({ nodes }) => nodes);
   const workers = plan.reproduction.nodes.filter((node) =>
     named.length > 0 ? named.includes(node) : byNode.has(node),
@@ -90,7 +89,7 @@ function connectionsText(node: NodeId, records: readonly ServiceRecord[]): strin
     if (record.kind === 'connected' && !record.isAccepted) open.set(record.socket, peer);
     if (record.kind === 'closed') open.delete(record.socket);
   }
-  const texts = [...groupedBy([...open.values()], (peer) => peer ?? 'another host')].map(
+  const texts = [...Map.groupBy([...open.values()], (peer) => peer ?? 'another host')].map(
     ([peer, { length }]) => `${count(length, 'connections')} open to ${peer}`,
   );
   return joinNames(texts) || 'no connection open';

@@ -2,7 +2,6 @@
 import { spawnSync } from 'node:child_process';
 import { basename } from 'node:path';
 import type { Frame } from '../../../../../histories/runs/stalls.ts';
-import { groupedBy } from '../../../../core/lists.ts';
 import type { CodeAddress } from '../../../environment.ts';
 
 type Source = Pick<Frame, 'function' | 'file' | 'line'>;
@@ -16,7 +15,7 @@ const OFFLINE = { DEBUGINFOD_URLS: '', GOTOOLCHAIN: 'local' };
 
 export function symbolized(stacks: readonly (readonly CodeAddress[])[]): readonly (readonly Frame[])[] {
   const known = new Map<string, readonly Source[] | undefined>();
-  for (const [file, all] of groupedBy(stacks.flat(), (one) => one.file)) {
+  for (const [file, all] of Map.groupBy(stacks.flat(), (one) => one.file)) {
     const addresses = [...new Set(all.map(hexOf))];
     const sources = sourcesIn(file, `${addresses.join('\n')}\n`);
     for (const [at, address] of addresses.entries()) known.set(file + address, sources[at]);
