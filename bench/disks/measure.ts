@@ -4,8 +4,8 @@ import { z } from 'zod';
 import type { RunRecord } from '../../harness/campaign/record.ts';
 import type { TestResult } from '../../harness/runner/result.ts';
 import { trialsAndWarningsIn } from '../../harness/runner/trials/trial-counts.ts';
-import { measured } from '../episodes/processor-time.ts';
 import { failingFlags, harness, NAME, type Place, recordsIn } from '../field/campaign.ts';
+import { measured } from '../measuring/processor-time.ts';
 import type { Row } from './rows.ts';
 
 export interface Outcome {

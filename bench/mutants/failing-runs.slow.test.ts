@@ -4,7 +4,6 @@ import { execa } from 'execa';
 import { beforeAll, expect, test } from 'vitest';
 import { build } from '../../harness/testing/built.ts';
 import { Sandbox } from '../../harness/testing/cli.ts';
-import { ONLY_IN_FULL_RUN } from '../../harness/testing/rows.ts';
 import { mutantOf } from './data.ts';
 import { checkRuns } from './failing-runs.ts';
 import { ROOT, sourceOf } from './mutant.ts';
@@ -42,7 +41,7 @@ test('confirms the run of a mistake in lockstep, and refuses one that does not b
   await expect(check('(')).rejects.toThrow('SyntaxError');
 });
 
-test('finds a mistake of liveness in lockstep on both sides', ONLY_IN_FULL_RUN, async () => {
+test('finds a mistake of liveness in lockstep on both sides', async () => {
   sandbox.write('a.json', JSON.stringify([NO_LEADER]));
   const flags = ['--mistakes', sandbox.path('a.json'), '--against', ROOT, '--max-runs', '5', '--seconds', '600'];
   const { stderr } = await execa('node', ['dist/bench/mutants.js', ...flags], { cwd: ROOT });

@@ -7,7 +7,6 @@ import { targetNamed } from '../../harness/definitions/names.ts';
 import { DEFAULTS, defaultsFor, type TestPlan } from '../../harness/plan/plan.ts';
 import { planOf } from '../../harness/plan/plan-of.ts';
 import { build } from '../../harness/testing/built.ts';
-import { inGate } from '../../harness/testing/rows.ts';
 import { MISTAKES, mutantOf, writtenMistakes } from './data.ts';
 import { runWith, Side } from './side.ts';
 
@@ -58,7 +57,7 @@ test.for([
   ['append-before-snapshot-refused', ',operator:snapshot@1', { 'check-quorum': 'off' }],
   ['snapshot-offset-never-goes-back', ',operator:snapshot@1', { 'check-quorum': 'off', 'chunk-bytes': 32 }],
   ['repeated-store-answered-at-once', '', {}],
-] as const)('the adversary finds %s', inGate(/append/), async ([name, requests, settings]) => {
+] as const)('the adversary finds %s', async ([name, requests, settings]) => {
   const mistakes = writtenMistakes(`${MISTAKES}/standstills-and-snapshots.json`);
   const mistake = mistakes.find(({ id }) => id === name) ?? expect.unreachable();
   const [{ target }, nemesis] = [mistake, `adversary:steps=1200@30${requests}`];

@@ -5,8 +5,8 @@ import type { Bug } from '../../harness/campaign/bugs/bug.ts';
 import type { Finding } from '../../harness/campaign/findings.ts';
 import type { RunRecord } from '../../harness/campaign/record.ts';
 import { type Outcome, outcomeOf, type Run } from '../disks/measure.ts';
-import { measured } from '../episodes/processor-time.ts';
 import { flagsIn, folderIn, harness, NAME, type Place, recordsIn } from '../field/campaign.ts';
+import { measured } from '../measuring/processor-time.ts';
 
 export interface Failure {
   readonly seconds: number;

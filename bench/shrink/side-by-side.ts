@@ -15,7 +15,7 @@ import type { failureOf } from '../../harness/runner/bug/failure.ts';
 import type { TestResult } from '../../harness/runner/result.ts';
 import type { toReproductionPlan } from '../../harness/search/shrink.ts';
 import { openRun } from '../../histories/index.ts';
-import { measured } from '../episodes/processor-time.ts';
+import { measured } from '../measuring/processor-time.ts';
 
 const ROOT = fileURLToPath(new URL('../../..', import.meta.url));
 

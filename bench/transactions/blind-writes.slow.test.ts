@@ -1,7 +1,6 @@
 /** The search decides long histories with blind writes, and reduces a violation in them to a few transactions. */
 import { expect, test } from 'vitest';
 import { checkTransactions } from '../../checkers/isolation/index.ts';
-import { inGate } from '../../harness/testing/rows.ts';
 import { type BlindSource, blindHistory } from './blind-writes.ts';
 
 const cases: readonly (readonly [store: BlindSource['store'], serializable: boolean, snapshot: boolean])[] = [
@@ -11,7 +10,7 @@ const cases: readonly (readonly [store: BlindSource['store'], serializable: bool
   ['forked', false, false],
 ];
 
-test.each(cases)('decides a %s store without times', inGate(1), (store, serializable, snapshot) => {
+test.each(cases)('decides a %s store without times', (store, serializable, snapshot) => {
   const history = blindHistory({ kind: 'blind', store, size: 2_000, keys: 300, hasTimes: false });
   const { levels, anomalies } = checkTransactions(history, { level: 'snapshot-isolation' });
   expect(levels).toMatchObject({ serializable, 'snapshot-isolation': snapshot });

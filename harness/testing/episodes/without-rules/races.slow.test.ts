@@ -2,11 +2,10 @@
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, test } from 'vitest';
-import type { Shrunk } from '../../harness/search/shrink.ts';
-import { Sandbox } from '../../harness/testing/cli.ts';
-import { ONLY_IN_FULL_RUN } from '../../harness/testing/rows.ts';
-import { reasonWithout } from '../../harness/testing/sim/server/servers.ts';
-import type { AnyDefinition } from '../../targets/definition.ts';
+import type { AnyDefinition } from '../../../../targets/definition.ts';
+import type { Shrunk } from '../../../search/shrink.ts';
+import { Sandbox } from '../../cli.ts';
+import { reasonWithout } from '../../sim/server/servers.ts';
 import { targetOf } from './races.ts';
 
 const sandbox = new Sandbox();
@@ -19,26 +18,22 @@ function testOf(race: string, isRepaired: boolean, fields: Partial<AnyDefinition
 
 const obstacle = reasonWithout('postgres') ?? reasonWithout('redis-server');
 describe.skipIf(obstacle)(obstacle ?? 'without rules', () => {
-  test(
-    'a lost update is found by default, and its reproduction fails until it is repaired',
-    ONLY_IN_FULL_RUN,
-    async () => {
-      const { code, result } = await sandbox.json(testOf('lost-update', false));
-      const differences = [{ place: 'change of totals.n', raced: '+1', serial: '+2' }];
-      const failed = { valid: false, finding: { kind: 'no-serial-order', facts: { differences } } };
-      expect([code, result.checkers.serial]).toMatchObject([1, failed]);
-      expect((await sandbox.json(`check ${result.run}`)).result.checkers.serial).toEqual(result.checkers.serial);
+  test('a lost update is found by default, and its reproduction fails until it is repaired', async () => {
+    const { code, result } = await sandbox.json(testOf('lost-update', false));
+    const differences = [{ place: 'change of totals.n', raced: '+1', serial: '+2' }];
+    const failed = { valid: false, finding: { kind: 'no-serial-order', facts: { differences } } };
+    expect([code, result.checkers.serial]).toMatchObject([1, failed]);
+    expect((await sandbox.json(`check ${result.run}`)).result.checkers.serial).toEqual(result.checkers.serial);
 
-      const { result: shrunk } = await sandbox.json<Shrunk>(`shrink ${result.run}`);
-      expect(shrunk.plan.reproduction.operations).toHaveLength(2);
-      const replay = `replay ${join(result.run ?? '', 'reproduction.json')}`;
-      expect((await sandbox.json(replay)).result.checkers.serial).toMatchObject(failed);
-      testOf('lost-update', true);
-      expect((await sandbox.json(replay)).code).toBe(0);
-    },
-  );
+    const { result: shrunk } = await sandbox.json<Shrunk>(`shrink ${result.run}`);
+    expect(shrunk.plan.reproduction.operations).toHaveLength(2);
+    const replay = `replay ${join(result.run ?? '', 'reproduction.json')}`;
+    expect((await sandbox.json(replay)).result.checkers.serial).toMatchObject(failed);
+    testOf('lost-update', true);
+    expect((await sandbox.json(replay)).code).toBe(0);
+  });
 
-  test('a lost element in Redis is a warning beside a rule, unless its key is ignored', ONLY_IN_FULL_RUN, async () => {
+  test('a lost element in Redis is a warning beside a rule, unless its key is ignored', async () => {
     const race = 'redis-read-modify-write';
     const rules = { 'no users': { never: 'select from users' } };
     const { code, result } = await sandbox.json(`${testOf(race, false, { rules })} --episodes 20`);

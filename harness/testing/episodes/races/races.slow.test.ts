@@ -1,12 +1,11 @@
-/** The races of the benchmark break their own rule, and their repairs hold in all orders. */
+/** The races of this folder break their own rule, and their repairs hold in all orders. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, onTestFinished, test } from 'vitest';
-import { run } from '../../harness/library/library.ts';
-import { inGate } from '../../harness/testing/rows.ts';
-import { reasonWithout } from '../../harness/testing/sim/server/servers.ts';
+import { run } from '../../../library/library.ts';
+import { reasonWithout } from '../../sim/server/servers.ts';
 
 const reason = reasonWithout('postgres', 'redis-server');
 
@@ -15,7 +14,7 @@ test.skipIf(reason).each([
   ['ship.yaml', 'ship and cancel'],
   ['publish.yaml', 'publish and edit'],
   ['price.mjs', 'quote and reprice'],
-])(reason ?? '%s has a race of %s', inGate(1), async (name, pair) => {
+])(reason ?? '%s has a race of %s', async (name, pair) => {
   const store = mkdtempSync(join(tmpdir(), 'harness-races-'));
   onTestFinished(() => rmSync(store, { recursive: true, force: true }));
   const runWith = (repaired: string) =>

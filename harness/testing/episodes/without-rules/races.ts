@@ -1,6 +1,6 @@
 /** The requests for each race of service.mjs. None has a rule. */
-import type { ApiRequest, ApiRequests } from '../../targets/api-definition.ts';
-import type { AnyDefinition } from '../../targets/definition.ts';
+import type { ApiRequest, ApiRequests } from '../../../../targets/api-definition.ts';
+import type { AnyDefinition } from '../../../../targets/definition.ts';
 
 const post = (action: string, body: ApiRequest['body'] = {}, rest: Partial<ApiRequest> = {}): ApiRequest => ({
   request: `POST /${action}`,
