@@ -3,7 +3,6 @@ import { availableParallelism } from 'node:os';
 import { fileURLToPath } from 'node:url';
 import { defineConfig } from 'vitest/config';
 import { builtProduct } from './scripts/test-built.mjs';
-import { LongestFirst } from './scripts/test-order.mjs';
 
 const pure = '{targets,checkers,nemesis,histories}';
 const others = '{harness,bench,examples}';
@@ -48,7 +47,7 @@ const sharing = [
   'harness/cli/{etcd-members,examples,postgres,process,reach,real-episodes,real-processes,scenarios,scripted}',
   'harness/cli/{help-examples,secrets,shared-store,stopped-searches,upgrades,workers,commands/campaign-nights}',
   'harness/testing/releases/comparison/compare',
-  'harness/testing/ci/{change,checkout,steps}',
+  'harness/testing/ci/checkout',
 ].map((name) => `${name}.slow.test.ts`);
 
 /** Quick tests that need their own worker, because a process remembers its secrets and the code of users. */
@@ -108,7 +107,6 @@ export default defineConfig({
       // Node.js 20 parses these certificates at each start, which then takes four times as long. Only npm needs them.
       ...(certificates && { NODE_EXTRA_CA_CERTS: '', HARNESS_REGISTRY_CERTS: certificates }),
     },
-    sequence: { sequencer: LongestFirst },
     unstubEnvs: true,
     setupFiles: [seed],
     globalSetup: './scripts/test-built.mjs',

@@ -4,7 +4,6 @@
  */
 import { isDeepStrictEqual as equal } from 'node:util';
 import { expect, test } from 'vitest';
-import { inGate, ONLY_IN_FULL_RUN } from '../harness/testing/rows.ts';
 import type { Finding } from '../histories/finding.ts';
 import type { Operation } from '../histories/op.ts';
 import { checkLinearizable } from './linearizable/index.ts';
@@ -223,7 +222,7 @@ const CASES = 3_000;
 const CASES_OF_QUEUES = 600;
 const SEEDS = 240;
 
-test('the headline of a history that is not linearizable is true', ONLY_IN_FULL_RUN, async () => {
+test('the headline of a history that is not linearizable is true', async () => {
   const kinds = new Set<string>();
   // Only a queue that keeps an order can show `out-of-order`, so it gets more cases.
   const queues = subjects.filter(({ model }) => model.name === fifoQueue.name);
@@ -246,7 +245,7 @@ test('the headline of a history that is not linearizable is true', ONLY_IN_FULL_
   expect(Object.keys(CLAIMS).filter((kind) => !kinds.has(kind) && !/token|lost-decision/.test(kind))).toEqual([]);
 });
 
-test.each(Object.entries(oracles))('the findings of %s are true', inGate(10), async (_name, compareOn) => {
+test.each(Object.entries(oracles))('the findings of %s are true', async (_name, compareOn) => {
   let findings = 0;
   for (let seed = 0; seed < SEEDS; seed++) {
     const { history, valid, finding } = await compareOn(seed);

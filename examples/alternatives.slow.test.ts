@@ -3,7 +3,6 @@ import { fileURLToPath } from 'node:url';
 import { type AnyWorkload, type HuntedBug, loadTarget, type Op, type TriedClaim } from 'consistency-harness';
 import { describe, expect, test } from 'vitest';
 import { Sandbox } from '../harness/testing/cli.ts';
-import { inGate } from '../harness/testing/rows.ts';
 import { reasonWithout } from '../harness/testing/sim/server/servers.ts';
 
 interface Example {
@@ -31,14 +30,14 @@ for (const { file, seeds, obstacle } of EXAMPLES) {
   const path = fileURLToPath(new URL(file, import.meta.url));
 
   describe.skipIf(obstacle)(obstacle ?? file, () => {
-    test('some claims hold, the others are violated, and each as expected', inGate(1), async () => {
+    test('some claims hold, the others are violated, and each as expected', async () => {
       const { result } = await sandbox.json<{ claims: TriedClaim[] }>(`verdicts ${path} --seeds ${seeds} --fail-fast`);
       const verdicts = (field: 'observed' | 'expected') => result.claims.map((claim) => [claim.name, claim[field]]);
       expect(verdicts('observed')).toEqual(verdicts('expected'));
       expect(new Set(result.claims.map(({ observed }) => observed))).toEqual(new Set(['holds', 'violated']));
     });
 
-    test('each planted bug is found', inGate(4), async () => {
+    test('each planted bug is found', async () => {
       const { result } = await sandbox.json<{ bugs: HuntedBug[] }>(`bugs ${path} --seed 1`);
       expect(result.bugs).not.toEqual([]);
       expect(result.bugs.filter(({ found }) => !found)).toEqual([]);

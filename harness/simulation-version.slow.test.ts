@@ -14,7 +14,6 @@ import { planOf } from './plan/plan-of.ts';
 import { runTest } from './runner/run.ts';
 import { Sandbox } from './testing/cli.ts';
 import { pathOf } from './testing/glomers/exercises.ts';
-import { inGate } from './testing/rows.ts';
 import { fingerprint } from './testing/sim/process/fingerprint.ts';
 import { reasonWithout } from './testing/sim/server/servers.ts';
 
@@ -51,7 +50,7 @@ test.each<readonly [string, Partial<PlanOptions>]>([
   expectSameRun(subject, recorded);
 });
 
-test.each(['express', 'hono-ws', 'ioredis'])('a service with %s', inGate(1), async (name) => {
+test.each(['express', 'hono-ws', 'ioredis'])('a service with %s', async (name) => {
   const run = await fingerprint('./harness/testing/sim/process/services/packages.mjs', {
     settings: { package: name },
     threads: 'new',

@@ -13,7 +13,6 @@ export const ROWS = [
   { name: 'go', runs: 60, example: 'examples/lockstep/go/target.yaml' },
   { name: 'rust', runs: 60, example: 'examples/lockstep/rust/target.yaml' },
 ];
-export const SHORT_ROWS = [{ name: 'raft', runs: 30 }];
 
 const LEAST_RATIO = 0.9;
 /** A change of the simulation gives other runs for the same plans. Beyond this share, the time has to fall with the work. */
@@ -21,7 +20,7 @@ const MAX_WORK_DIFFERENCE = 0.15;
 const CAMPAIGN = 'store/campaigns/speed';
 
 /** Prints a line for each measurement. Returns whether every row did the same work, and none has become slower. */
-export async function compareCommands(rows, { other, folder, signal, repeatsLoss }) {
+export async function compareCommands(rows, { other, folder, signal }) {
   const sideOf = (checkout, { example }) => {
     const cwd = mkdtempSync(path.join(folder, 'side-'));
     // Each version runs its own wrapper, under the same name.
@@ -43,7 +42,7 @@ export async function compareCommands(rows, { other, folder, signal, repeatsLoss
   let isKept = true;
   for (const row of rows) {
     let problem = await compare(row);
-    if (problem === SLOWER && repeatsLoss) problem = await compare(row);
+    if (problem === SLOWER) problem = await compare(row);
     isKept &&= problem === undefined;
   }
   return isKept;

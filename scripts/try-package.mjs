@@ -14,7 +14,6 @@ const [VALID, INVALID, BAD_ARGUMENTS] = [0, 1, 254];
 /** Time limit per step. Normal steps need less than a tenth of it. */
 const STEP_TIMEOUT_MS = 900_000;
 const MAX_OUTPUT_CHARS = 4_000;
-const IS_GATE = process.env.HARNESS_ROWS === 'few';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const tsc = createRequire(import.meta.url).resolve('typescript/bin/tsc');
@@ -155,7 +154,7 @@ function types(cwd = project) {
     ['esnext', 'bundler'],
     ['nodenext', 'nodenext'],
   ];
-  for (const [module, moduleResolution] of resolutions.slice(IS_GATE ? 1 : 0)) {
+  for (const [module, moduleResolution] of resolutions) {
     const compilerOptions = {
       module,
       moduleResolution,
@@ -193,9 +192,8 @@ function commands() {
       '2',
     ]);
   }
-  const seconds = IS_GATE ? '1' : '3';
   const booking = ['--target', `${INSTALLED}/examples/booking/target.yaml`, '--key-count', '1'];
-  run(['npx', '--no-install', 'harness', 'test', ...booking, '--time-limit', seconds, '--seed', '1'], {
+  run(['npx', '--no-install', 'harness', 'test', ...booking, '--time-limit', '3', '--seed', '1'], {
     code: INVALID,
   });
   run(['npx', '--no-install', 'harness', 'inspect']);

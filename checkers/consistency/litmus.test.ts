@@ -1,6 +1,5 @@
 /** Tests the consistency levels of the classic examples. */
 import { expect, test } from 'vitest';
-import { inGate } from '../../harness/testing/rows.ts';
 import { operationsOf } from '../../histories/operations.ts';
 import { classics, litmus } from '../testing/consistency/litmus.ts';
 import { byDefinition } from '../testing/consistency/oracle.ts';
@@ -39,7 +38,7 @@ test('for each level there is an example that has it, but not a level that it do
   expect(missing).toEqual([]);
 });
 
-test.each(cases)('$name, with each level required', inGate(9), async ({ history, strongest }) => {
+test.each(cases)('$name, with each level required', async ({ history, strongest }) => {
   for (const atLeast of levelNames) {
     const verdict = await consistency({ atLeast }).check(litmus(history), signal);
     expect(verdict.valid, atLeast).toBe(holds(strongest, atLeast));

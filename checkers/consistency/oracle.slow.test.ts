@@ -1,7 +1,7 @@
 /** Compares each level with its definition on many small random histories, and checks which levels imply others. */
 import { expect, test } from 'vitest';
 import { type Random, randomOf } from '../../harness/core/random.ts';
-import { SEED } from '../../harness/testing/rows.ts';
+import { SEED } from '../../harness/testing/seed.ts';
 import type { Operation } from '../../histories/op.ts';
 import type { RegisterOps } from '../../histories/vocabularies.ts';
 import { Limits } from '../linearizable/limits.ts';

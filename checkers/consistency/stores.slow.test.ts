@@ -1,6 +1,5 @@
 /** Tests that the levels of long histories are decided within the default limits. */
 import { expect, test } from 'vitest';
-import { inGate } from '../../harness/testing/rows.ts';
 import { Limits } from '../linearizable/limits.ts';
 import { historyOf, type Store } from '../testing/consistency/stores.ts';
 import { judge } from './judge.ts';
@@ -19,7 +18,6 @@ const shapes = [
 
 test.each(kinds.flatMap(([kind, strongest]) => shapes.map((shape) => ({ kind, strongest, ...shape }))))(
   '$kind: $operations operations, $sessions sessions, $keys keys, $open open',
-  inGate(4),
   async ({ strongest, ...store }) => {
     const notLinearizable = { valid: 'unknown', because: 'it was not checked' } as const;
     const { answers } = await judge(historyOf(store, 7), notLinearizable, new Limits({}));

@@ -4,7 +4,7 @@
  */
 import { describe, expect, test } from 'vitest';
 import { randomOf } from '../../harness/core/random.ts';
-import { fewer, SEED } from '../../harness/testing/rows.ts';
+import { SEED } from '../../harness/testing/seed.ts';
 import type { Invocation, Vocabulary } from '../../histories/op.ts';
 import type { BankOps, Element, GrowOnlySetOps, LogOps, LogRecord, QueueOps } from '../../histories/vocabularies.ts';
 import type { Checker } from '../checker.ts';
@@ -17,7 +17,7 @@ import { setElements } from './set.ts';
 /** The kind of the planted bug, and the number of the request that it affects; undefined for a correct store. */
 type PlantedBug<Kind extends string> = { readonly kind: Kind; readonly at: number } | undefined;
 
-const HISTORIES = fewer(400, 100);
+const HISTORIES = 400;
 const withUnknownOutcomes: Clients = { count: 4, requests: 40, open: 0.15, failed: 0.1 };
 /** For planted bugs, because a loss can look like an operation of unknown outcome. */
 const withoutUnknownOutcomes: Clients = { ...withUnknownOutcomes, open: 0 };

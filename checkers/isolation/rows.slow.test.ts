@@ -5,7 +5,7 @@
 import { expect, test } from 'vitest';
 import { UserError } from '../../harness/core/errors.ts';
 import { type Random, randomOf } from '../../harness/core/random.ts';
-import { SEED } from '../../harness/testing/rows.ts';
+import { SEED } from '../../harness/testing/seed.ts';
 import { decodeHistory } from '../../histories/codecs/index.ts';
 import { checkTransactions } from './check.ts';
 import type { LevelName } from './levels.ts';

@@ -5,7 +5,7 @@
  */
 import { describe, expect, test } from 'vitest';
 import { randomOf } from '../../harness/core/random.ts';
-import { fewer, inGate, SEED } from '../../harness/testing/rows.ts';
+import { SEED } from '../../harness/testing/seed.ts';
 import type { Operation, Vocabulary } from '../../histories/op.ts';
 import type { Model } from '../models/model.ts';
 import { casRegister } from '../models/registers.ts';
@@ -96,7 +96,7 @@ const CASES: { readonly [model: string]: number } = { 'cas-register': 2_000, kv:
 const CASES_OTHERWISE = 300;
 
 describe('agrees with brute force', () => {
-  test.each(allDrawnModels)('on $model.name', inGate(7), ({ model, draw }) =>
+  test.each(allDrawnModels)('on $model.name', ({ model, draw }) =>
     agreesWithBruteForce(model, draw, CASES[model.name] ?? CASES_OTHERWISE),
   );
 });
@@ -104,8 +104,8 @@ describe('agrees with brute force', () => {
 describe('the lazy search, on models that are random tables', () => {
   // Only the longer histories have so many unknown outcomes that the search leaves out some at first.
   test.each([
-    { reference: 'brute force', length: 8, cases: fewer(100_000, 1_500) },
-    { reference: 'jit', length: 30, cases: fewer(20_000, 400) },
+    { reference: 'brute force', length: 8, cases: 100_000 },
+    { reference: 'jit', length: 30, cases: 20_000 },
   ])('agrees with $reference', async ({ reference, length, cases }) => {
     const random = randomOf(SEED).fork(reference);
     let valid = 0;

@@ -2,7 +2,6 @@
 import { describe, expect, test } from 'vitest';
 import { UserError } from '../../harness/core/errors.ts';
 import { randomOf } from '../../harness/core/random.ts';
-import { inGate } from '../../harness/testing/rows.ts';
 import type { Operation } from '../../histories/op.ts';
 import { checkLinearizable } from '../linearizable/index.ts';
 import { randomHistory } from '../testing/linearizable/algorithms/agreement.ts';
@@ -37,7 +36,7 @@ const CASES = 120;
 describe.each(Object.entries(states).flatMap(([model, all]) => all.map((state) => [model, state] as const)))(
   '%s:%s',
   (name, state) => {
-    test('algorithms and searches agree with brute force', inGate(13), async () => {
+    test('algorithms and searches agree with brute force', async () => {
       const model = modelFor(`${name}:${state}`);
       const drawn = allDrawnModels.find((one) => one.model.name === name);
       if (drawn === undefined) throw new Error(`nothing is drawn for ${name}`);

@@ -4,7 +4,6 @@
  */
 import { describe, expect, test } from 'vitest';
 import { type Random, randomOf } from '../../harness/core/random.ts';
-import { inGate } from '../../harness/testing/rows.ts';
 import { assertFits } from '../../histories/index.ts';
 import type { Op, Operation } from '../../histories/op.ts';
 import { allDrawnModels, type DrawnModel } from '../testing/linearizable/draws.ts';
@@ -148,7 +147,7 @@ describe.each(allDrawnModels)('$model.name', (drawn) => {
     expect(seen.illegal).toBeGreaterThan(5);
   });
 
-  test('uses its vocabulary, and describes every operation and state', inGate(10), () => {
+  test('uses its vocabulary, and describes every operation and state', () => {
     const functions = new Set<string>();
     for (const operations of walks) {
       for (const operation of operations) {

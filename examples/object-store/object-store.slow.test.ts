@@ -9,7 +9,6 @@ import { beforeAll, expect, onTestFinished, test } from 'vitest';
 import { build, root } from '../../harness/testing/built.ts';
 import { filesWith } from '../../harness/testing/cli/existing.ts';
 import { Sandbox } from '../../harness/testing/cli.ts';
-import { ONLY_IN_FULL_RUN } from '../../harness/testing/rows.ts';
 import { client } from './client.ts';
 
 const sandbox = new Sandbox();
@@ -31,7 +30,7 @@ test.each([
   ['creates-with-if-match', 'forwards', false],
   ['lacks-if-match', 'forwards', 'unknown'],
   ['lacks-if-none-match', 'forwards', 'unknown'],
-])('the store %s behind a proxy that %s: %s', ONLY_IN_FULL_RUN, expectVerdict);
+])('the store %s behind a proxy that %s: %s', expectVerdict);
 
 async function expectVerdict(mock: string, proxy: string, valid: boolean | string): Promise<void> {
   const target = join(root, 'harness/testing/object-store/target.mjs');
@@ -114,7 +113,7 @@ test('a run writes only under its prefix, and keeps no secret even if the store 
   expect([...new Set(runs)]).toEqual([expect.any(String)]);
 });
 
-test('the endpoint and the bucket have no default, and wrong keys end the run', ONLY_IN_FULL_RUN, async () => {
+test('the endpoint and the bucket have no default, and wrong keys end the run', async () => {
   const port = await listen((_request, response) => response.writeHead(403).end('<Code>InvalidAccessKeyId</Code>'));
   for (const [flags, bucket, message] of [
     ['--verbose', 'mine', '--addresses'],

@@ -2,7 +2,6 @@
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
 import { Sandbox } from '../../harness/testing/cli.ts';
-import { ONLY_IN_FULL_RUN } from '../../harness/testing/rows.ts';
 
 const TARGET = `--target ${fileURLToPath(new URL('target.yaml', import.meta.url))} --seed 1`;
 const sandbox = new Sandbox();
@@ -17,7 +16,7 @@ test('the report names the snapshot that was renamed before its sync', async () 
 test.each([
   ['no', 1],
   ['yes', 0],
-])('a short night with repaired=%s exits with %i', ONLY_IN_FULL_RUN, async (repaired, expected) => {
+])('a short night with repaired=%s exits with %i', async (repaired, expected) => {
   const { code, out } = await sandbox.run(
     `campaign ${TARGET} --setting repaired=${repaired} --runs 12 --jobs 1 --most-kept 0`,
   );

@@ -3,7 +3,6 @@ import { readFileSync, realpathSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { listRuns } from '../../histories/store.ts';
 import { Sandbox } from '../testing/cli.ts';
-import { ONLY_IN_FULL_RUN } from '../testing/rows.ts';
 
 const sandbox = new Sandbox();
 const historyOf = (run: string): string => readFileSync(`${run}/history.jsonl`, 'utf8');
@@ -20,7 +19,7 @@ test('a short run finds what the first one misses, and is the one that is stored
   expect(historyOf(again.result.run)).toBe(historyOf(result.run));
 });
 
-test('unknown short runs leave the first run and its verdict as they are', ONLY_IN_FULL_RUN, async () => {
+test('unknown short runs leave the first run and its verdict as they are', async () => {
   // Most short runs end before their first fault.
   const line = 'test --target quorum --nodes 3 --nemesis partition --nemesis-interval 15 --seed 1';
   const { code, result } = await sandbox.json(line);
@@ -38,7 +37,7 @@ test('a load in the configuration file leaves one run', async () => {
   expect((await sandbox.json('test')).result.shortRuns).toBeUndefined();
 });
 
-test('an error of a client that only short runs reach is named, with its replay line', ONLY_IN_FULL_RUN, async () => {
+test('an error of a client that only short runs reach is named, with its replay line', async () => {
   // The first run has two clients.
   sandbox.write(
     'few.mjs',

@@ -11,7 +11,6 @@ import { type CampaignReport, campaignSummary, testedRows } from '../report/camp
 import { styleOf } from '../report/layout.ts';
 import { symptomKey, symptomOf } from '../runner/bug/symptom.ts';
 import type { RunOutcome, RunPool } from '../search/run-pool.ts';
-import { fewer } from '../testing/rows.ts';
 import type { Campaign } from './campaign.ts';
 import { toStoredCampaign } from './database.ts';
 import { driveCampaign } from './drive.ts';
@@ -131,7 +130,7 @@ test('continues from a journal that was cut off anywhere', async () => {
   const expected = totalsOf(campaign(), records);
   const text = readFileSync(join(folder, JOURNAL));
   const firstLine = text.indexOf(10) + 1;
-  for (let cut = firstLine; cut < text.length; cut += fewer(997, 3_989)) {
+  for (let cut = firstLine; cut < text.length; cut += 997) {
     writeFileSync(join(folder, JOURNAL), text.subarray(0, cut));
     const journal = Journal.open(folder);
     await drivenBy(journal, new FakePool());

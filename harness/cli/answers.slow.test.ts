@@ -1,7 +1,6 @@
 /** Whole runs of a correct and a forgetful server, with target files that explain their answers or do not. */
 import { expect, test } from 'vitest';
 import { expectRefusal, Sandbox } from '../testing/cli.ts';
-import { inGate } from '../testing/rows.ts';
 import { fileOf } from '../testing/sim/process/services.ts';
 
 const sandbox = new Sandbox();
@@ -35,7 +34,7 @@ test.each([
   ['gzip', false, {}, true, /^$/],
   ['brotli', false, {}, true, /^$/],
   ['other', false, {}, 'unknown', /cannot be decoded as compress/],
-])('form %s, forgets %s, read %j: valid is %s', inGate(5), async (FORM, FORGETS, read, valid, because) => {
+])('form %s, forgets %s, read %j: valid is %s', async (FORM, FORGETS, read, valid, because) => {
   const { result } = await sandbox.json(targetWith({ environment: { FORM, FORGETS } }, read));
   expect(result.valid).toBe(valid);
   expect({ because: '', ...result.checkers.exceptions }.because).toMatch(because);

@@ -5,7 +5,6 @@ import { describe, expect, test } from 'vitest';
 import type { Cause } from '../explain/cause/steps.ts';
 import type { Shrunk } from '../search/shrink.ts';
 import { Sandbox } from '../testing/cli.ts';
-import { ONLY_IN_FULL_RUN } from '../testing/rows.ts';
 import { reasonWithout } from '../testing/sim/server/servers.ts';
 
 const sandbox = new Sandbox();
@@ -33,46 +32,40 @@ test('both versions of the payments have the same target file, of at most 30 lin
 
 const withoutPostgres = reasonWithout('postgres');
 describe.skipIf(withoutPostgres)(withoutPostgres ?? 'payments', () => {
-  test(
-    'the double charge shrinks to at most 3 requests, and its explanation names the two lines',
-    ONLY_IN_FULL_RUN,
-    async () => {
-      const { code, result } = await sandbox.json(testOf('payments/target.yaml', '--seed 1 --time-limit 1'));
-      expect([code, result.checkers['rule:one-charge-for-each-key']?.valid]).toEqual([1, false]);
-      type Explained = Shrunk & Pick<Cause, 'interleaving' | 'isReplayed'>;
-      // Without faults, one replay explains it.
-      const { result: first } = await sandbox.json<Explained>(`inspect ${result.run}`);
-      const verbs = first.interleaving?.actions.flatMap(({ statement }) => statement?.text.slice(0, 6) ?? []);
-      expect([first.isReplayed, verbs]).toEqual([true, ['select', 'select', 'insert', 'insert']]);
-      const { result: shrunk } = await sandbox.json<Explained>(`shrink ${result.run} --effort 1`);
-      expect(shrunk.plan.reproduction.operations.length).toBeLessThanOrEqual(3);
+  test('the double charge shrinks to at most 3 requests, and its explanation names the two lines', async () => {
+    const { code, result } = await sandbox.json(testOf('payments/target.yaml', '--seed 1 --time-limit 1'));
+    expect([code, result.checkers['rule:one-charge-for-each-key']?.valid]).toEqual([1, false]);
+    type Explained = Shrunk & Pick<Cause, 'interleaving' | 'isReplayed'>;
+    // Without faults, one replay explains it.
+    const { result: first } = await sandbox.json<Explained>(`inspect ${result.run}`);
+    const verbs = first.interleaving?.actions.flatMap(({ statement }) => statement?.text.slice(0, 6) ?? []);
+    expect([first.isReplayed, verbs]).toEqual([true, ['select', 'select', 'insert', 'insert']]);
+    const { result: shrunk } = await sandbox.json<Explained>(`shrink ${result.run} --effort 1`);
+    expect(shrunk.plan.reproduction.operations.length).toBeLessThanOrEqual(3);
 
-      const statements = (shrunk.interleaving?.actions ?? []).filter(({ statement }) => statement !== undefined);
-      const lines = read('examples/payments/api.mjs').split('\n');
-      const [select, insert] = ['select id', 'insert into'].map(
-        (sql) => lines.findIndex((one) => one.includes(sql)) + 1,
-      );
-      expect(statements.slice(0, 3).map(({ source }) => source[0]?.line)).toEqual([select, select, insert]);
-      expect(
-        new Set(statements.filter(({ source }) => source[0]?.line === insert).map(({ client }) => client)).size,
-      ).toBe(2);
-      for (const line of [select, insert]) expect(read('docs/node-services.md')).toContain(`api.mjs:${line}`);
-    },
-  );
+    const statements = (shrunk.interleaving?.actions ?? []).filter(({ statement }) => statement !== undefined);
+    const lines = read('examples/payments/api.mjs').split('\n');
+    const [select, insert] = ['select id', 'insert into'].map((sql) => lines.findIndex((one) => one.includes(sql)) + 1);
+    expect(statements.slice(0, 3).map(({ source }) => source[0]?.line)).toEqual([select, select, insert]);
+    expect(
+      new Set(statements.filter(({ source }) => source[0]?.line === insert).map(({ client }) => client)).size,
+    ).toBe(2);
+    for (const line of [select, insert]) expect(read('docs/node-services.md')).toContain(`api.mjs:${line}`);
+  });
 
-  test('the repaired API passes', ONLY_IN_FULL_RUN, () => expectSeedsToPass('payments/repaired/target.yaml'));
+  test('the repaired API passes', () => expectSeedsToPass('payments/repaired/target.yaml'));
 });
 
 const withoutRedis = reasonWithout('redis-server');
 describe.skipIf(withoutRedis)(withoutRedis ?? 'jobs', () => {
   const KILLS = '--seed 1 --nemesis kill:worker --nemesis-interval 1 --time-limit 4';
 
-  test('a killed worker loses an order', ONLY_IN_FULL_RUN, async () => {
+  test('a killed worker loses an order', async () => {
     const { code, result } = await sandbox.json(testOf('jobs/target.ts', KILLS));
     expect([code, result.checkers['rule:every-accepted-order-is-shipped']?.valid]).toEqual([1, false]);
   });
 
-  test('the repaired worker passes', ONLY_IN_FULL_RUN, async () => {
+  test('the repaired worker passes', async () => {
     expect((await sandbox.run(testOf('jobs/target.ts', `${KILLS} --program repaired.mjs`))).code).toBe(0);
     await expectSeedsToPass('jobs/target.ts', '--program repaired.mjs');
   });

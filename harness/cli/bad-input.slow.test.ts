@@ -4,7 +4,6 @@ import { chmodSync, cpSync, existsSync, mkdirSync, readdirSync, readFileSync, wr
 import { fileURLToPath } from 'node:url';
 import { describe, expect, test } from 'vitest';
 import { expectRefusal, Sandbox } from '../testing/cli.ts';
-import { inGate } from '../testing/rows.ts';
 import type { Flags } from './command.ts';
 import { commands } from './main.ts';
 
@@ -137,7 +136,6 @@ test.each<[typed: string, ...parts: (string | RegExp)[]]>([
 describe('an empty argument, as from an unset shell variable,', () => {
   test.each(commands.flatMap(({ name, positional }) => (positional === undefined ? [] : [[name, positional.name]])))(
     'is refused as harness %s <%s>',
-    inGate(6),
     async (command, positional) => {
       await sandbox.run('test --time-limit 0.2');
       for (const word of ['', ' ', '\t']) {
@@ -151,7 +149,7 @@ describe('an empty argument, as from an unset shell variable,', () => {
       .filter((flag) => (flags as Flags)[flag]?.isSwitch !== true)
       .map((flag) => [name, flag]),
   );
-  test.each(valued)('is refused as harness %s --%s', inGate(120), async (command, flag) => {
+  test.each(valued)('is refused as harness %s --%s', async (command, flag) => {
     const positional = commands.find(({ name }) => name === command)?.positional?.ifMissing === undefined ? [] : ['x'];
     const others = command === 'campaign' ? ['--runs', '1'] : command === 'export' ? ['--format', 'edn'] : [];
     const rest = others.includes(`--${flag}`) ? [] : others;

@@ -5,7 +5,6 @@ import { beforeAll, expect, test } from 'vitest';
 import { build, root } from '../testing/built.ts';
 import { IDS_TARGET } from '../testing/cli/ids.ts';
 import { expectRefusal, Sandbox } from '../testing/cli.ts';
-import { ONLY_IN_FULL_RUN } from '../testing/rows.ts';
 
 const sandbox = new Sandbox();
 beforeAll(build);
@@ -39,7 +38,7 @@ test('ends a search at its time limit, and keeps no result of an interrupted one
   expect(result).toMatchObject({ bugs: [{ searches: [{ ending: 'missed', byHistory: null }] }] });
 });
 
-test('plants each written mistake alone, and ends one that hangs', ONLY_IN_FULL_RUN, async () => {
+test('plants each written mistake alone, and ends one that hangs', async () => {
   const mistake = (name: string, file: string, search: string, replace: string) => {
     return { name, target: 'raft', file, search, replace, unsafe: 'a', model: 'a', shownBy: 'a' };
   };
@@ -56,7 +55,7 @@ test('plants each written mistake alone, and ends one that hangs', ONLY_IN_FULL_
   expect(Object.fromEntries(endings)).toEqual({ spins: 'hung', 'never-starts': 'found' });
 });
 
-test('counts a mutant apart that fails without faults', ONLY_IN_FULL_RUN, async () => {
+test('counts a mutant apart that fails without faults', async () => {
   const { apart, shares } = await bench('raft/elections:campaign:update:074ad6', '--max-runs', '1');
   expect(apart).toContainEqual(expect.objectContaining({ ending: 'obvious', searches: 1 }));
   expect(shares).toMatchObject([{ searches: 0 }]);

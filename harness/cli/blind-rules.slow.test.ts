@@ -2,7 +2,6 @@
 import { fileURLToPath } from 'node:url';
 import { describe, expect, test } from 'vitest';
 import { expectRefusal, Sandbox } from '../testing/cli.ts';
-import { inGate } from '../testing/rows.ts';
 import { reasonWithout } from '../testing/sim/server/servers.ts';
 
 const sandbox = new Sandbox();
@@ -64,7 +63,7 @@ const missing = reasonWithout('postgres', 'redis-server');
 describe.skipIf(missing)(missing ?? 'rules', () => {
   const HIDDEN = /^unknown: .* row-level security policy for table "hidden": .*BYPASSRLS/;
 
-  test.each(['sim', 'local'])('never miss rows that a policy hides, in %s', inGate(1), async (env) => {
+  test.each(['sim', 'local'])('never miss rows that a policy hides, in %s', async (env) => {
     const cases: readonly Case[] = [
       [`({ sql }) => sql('select * from hidden')`, HIDDEN],
       [`({ sql }) => sql('select * from hidden').catch(() => [])`, /^an error that it catches .*row-level security/],
@@ -79,7 +78,7 @@ describe.skipIf(missing)(missing ?? 'rules', () => {
     ['select * from hidden', 'app', 'BYPASSRLS'],
     ['select * from shown', 'postgres', 'read no view whose owner is neither'],
     ['select key from {{pay}} where key not in (select key from receipts)', 'app', 'have no column key, so'],
-  ])('%s is refused for %s', inGate(1), async (query, user, message) => {
+  ])('%s is refused for %s', async (query, user, message) => {
     expectRefusal(await sandbox.run(commandFor([JSON.stringify(query)], { user })), 'shop.mjs:', 'rule "r0"', message);
   });
 
@@ -158,7 +157,7 @@ describe.skipIf(missing)(missing ?? 'rules', () => {
     ]);
   });
 
-  test.each(['sim', 'local'])('write only scratch keys of Redis, in %s', inGate(1), async (env) => {
+  test.each(['sim', 'local'])('write only scratch keys of Redis, in %s', async (env) => {
     const call = (...words: readonly unknown[]) => `({ redis }) => redis(...${JSON.stringify(words)}).then(() => [])`;
     const refused = /^unknown: .*: use commands that only read/;
     const cases: readonly Case[] = [

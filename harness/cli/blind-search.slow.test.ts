@@ -16,7 +16,6 @@ import { styleOf } from '../report/layout.ts';
 import { runTest } from '../runner/run.ts';
 import { IDS_TARGET } from '../testing/cli/ids.ts';
 import { expectRefusal, Sandbox } from '../testing/cli.ts';
-import { inGate } from '../testing/rows.ts';
 import { isSuccess } from './blind-bugs.ts';
 import { campaignFrom } from './campaign-flags.ts';
 import { Values } from './config.ts';
@@ -59,7 +58,6 @@ describe('a blind search', () => {
 
   test.each(Object.values(targets).filter(({ bugs }) => bugs.length > 1))(
     'draws the same plans for all bugs of $name',
-    inGate(5),
     ({ name: target, bugs }) => {
       const plans = bugs.map(({ name: bug }) => {
         const campaign = blindCampaign({ target, bug, seed: 1, maxRuns: null });

@@ -14,7 +14,6 @@ import type { CampaignReport } from '../report/campaign/summary.ts';
 import { build, root } from '../testing/built.ts';
 import { Sandbox } from '../testing/cli.ts';
 import { whyNoContainers } from '../testing/environments/docker.ts';
-import { ONLY_IN_FULL_RUN } from '../testing/rows.ts';
 
 const sandbox = new Sandbox();
 const reason = await whyNoContainers();
@@ -26,7 +25,7 @@ describe.skipIf(reason !== undefined)(`in containers${reason === undefined ? '' 
   /** Number of containers, networks and volumes of the harness in the engine. */
   const resourcesLeft = async (): Promise<number> => (await findResources((await requireEngine()).docker)).length;
 
-  test('continues after kill -9, stores failing runs, and leaves no containers', ONLY_IN_FULL_RUN, async () => {
+  test('continues after kill -9, stores failing runs, and leaves no containers', async () => {
     const store = sandbox.path('store');
     const directory = join(store, 'campaigns', 'night');
     const bug = '--bug answered-before-replication --nemesis partition,kill --rate 60';

@@ -15,7 +15,6 @@ import { storeCause } from '../explain/cause/stored-cause.ts';
 import { reportHtml } from '../report/html/index.ts';
 import { axeFindings, hasChromium, launchChromium, openReport } from '../testing/browser.ts';
 import { regression } from '../testing/cli/regressions.ts';
-import { inGate } from '../testing/rows.ts';
 
 const SIZES = [
   { width: 1440, height: 900 },
@@ -105,7 +104,6 @@ describe.skipIf(!hasChromium)('the cause of a failure in report.html', () => {
 
   test.each(SIZES.flatMap((size) => SCHEMES.map((scheme) => [size.width, scheme, size] as const)))(
     'tells the cause accessibly at %i pixels in the %s scheme',
-    inGate(1),
     async (width, scheme, size) => {
       const page = await open(size, scheme);
       expect(await axeFindings(page)).toEqual([]);

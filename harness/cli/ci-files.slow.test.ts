@@ -12,7 +12,6 @@ import type { CampaignReport } from '../report/campaign/summary.ts';
 import { build, root } from '../testing/built.ts';
 import { action, container, pipeline, podVariables, type Variables, workflow } from '../testing/ci/manifests.ts';
 import { Sandbox } from '../testing/cli.ts';
-import { inGate, ONLY_IN_FULL_RUN } from '../testing/rows.ts';
 
 const sandbox = new Sandbox();
 beforeAll(build, 300_000);
@@ -59,62 +58,54 @@ describe('Kubernetes', () => {
     return JSON.parse(readFileSync(join(folder, readdirSync(folder)[0] ?? '', 'summary.json'), 'utf8'));
   };
 
-  test(
-    'four shards, one killed and started again, give the result of one machine; fewer are never a pass',
-    ONLY_IN_FULL_RUN,
-    async () => {
-      writePlan(120);
-      for (const index of [0, 1, 3]) expect(await pod(index)).toMatchObject({ exitCode: 0 });
-      expect(await pod(MERGE)).toMatchObject({ exitCode: 2, all: expect.stringMatching(/shard 3 of 4 was not given/) });
+  test('four shards, one killed and started again, give the result of one machine; fewer are never a pass', async () => {
+    writePlan(120);
+    for (const index of [0, 1, 3]) expect(await pod(index)).toMatchObject({ exitCode: 0 });
+    expect(await pod(MERGE)).toMatchObject({ exitCode: 2, all: expect.stringMatching(/shard 3 of 4 was not given/) });
 
-      const killed = pod(2);
-      const journal = () =>
-        readFileSync(join(campaignsIn(sandbox.path('volume/nights/monday/3'))[0] ?? '', JOURNAL), 'utf8');
-      await vi.waitFor(() => expect(journal().split('\n').length).toBeGreaterThan(2), {
-        timeout: 120_000,
-        interval: 2,
-      });
-      process.kill(-Number(killed.pid), 'SIGKILL');
-      await killed;
-      const before = journal();
-      expect(await pod(MERGE)).toMatchObject({
-        exitCode: 2,
-        all: expect.stringMatching(/shard 3 of 4 is not finished/),
-      });
+    const killed = pod(2);
+    const journal = () =>
+      readFileSync(join(campaignsIn(sandbox.path('volume/nights/monday/3'))[0] ?? '', JOURNAL), 'utf8');
+    await vi.waitFor(() => expect(journal().split('\n').length).toBeGreaterThan(2), {
+      timeout: 120_000,
+      interval: 2,
+    });
+    process.kill(-Number(killed.pid), 'SIGKILL');
+    await killed;
+    const before = journal();
+    expect(await pod(MERGE)).toMatchObject({
+      exitCode: 2,
+      all: expect.stringMatching(/shard 3 of 4 is not finished/),
+    });
 
-      expect(await pod(2)).toMatchObject({ exitCode: 0 });
-      expect(journal().startsWith(before)).toBe(true);
-      expect(await pod(MERGE)).toMatchObject({ exitCode: 0 });
-      const { campaign, totals } = merged();
-      const alone = await sandbox.json<CampaignReport>(
-        `campaign campaign.yaml --seed ${campaign.seed} --store ${sandbox.path('alone')}`,
-      );
-      expect(totals.runs).toBe(120);
-      expect(untimed(totals)).toEqual(untimed(alone.result.totals));
-    },
-  );
+    expect(await pod(2)).toMatchObject({ exitCode: 0 });
+    expect(journal().startsWith(before)).toBe(true);
+    expect(await pod(MERGE)).toMatchObject({ exitCode: 0 });
+    const { campaign, totals } = merged();
+    const alone = await sandbox.json<CampaignReport>(
+      `campaign campaign.yaml --seed ${campaign.seed} --store ${sandbox.path('alone')}`,
+    );
+    expect(totals.runs).toBe(120);
+    expect(untimed(totals)).toEqual(untimed(alone.result.totals));
+  });
 
-  test(
-    'only the merge judges, the next night has another seed, and old nights are removed',
-    ONLY_IN_FULL_RUN,
-    async () => {
-      writePlan(8, ', bug: answered-before-replication, nemesis: [partition, kill]');
-      const old = sandbox.path('volume', 'nights', 'long-ago');
-      mkdirSync(old, { recursive: true });
-      utimesSync(old, 0, 0);
-      const seeds = new Set<number>();
-      for (const night of ['monday', 'tuesday']) {
-        expect(await pod(0, night)).toMatchObject({ exitCode: 0 });
-        const [folder = ''] = campaignsIn(sandbox.path('volume', 'nights', night));
-        seeds.add(JSON.parse(readFileSync(join(folder, 'summary.json'), 'utf8')).campaign.seed);
-      }
-      expect(seeds.size).toBe(2);
-      expect((await pod(MERGE, 'tuesday')).exitCode).toBeOneOf([1, 2]);
-      expect(readdirSync(dirname(old))).toEqual(['monday', 'tuesday']);
-      sandbox.write('campaign.yaml', 'entries: []');
-      expect(await pod(0, 'wednesday')).toMatchObject({ exitCode: 254 });
-    },
-  );
+  test('only the merge judges, the next night has another seed, and old nights are removed', async () => {
+    writePlan(8, ', bug: answered-before-replication, nemesis: [partition, kill]');
+    const old = sandbox.path('volume', 'nights', 'long-ago');
+    mkdirSync(old, { recursive: true });
+    utimesSync(old, 0, 0);
+    const seeds = new Set<number>();
+    for (const night of ['monday', 'tuesday']) {
+      expect(await pod(0, night)).toMatchObject({ exitCode: 0 });
+      const [folder = ''] = campaignsIn(sandbox.path('volume', 'nights', night));
+      seeds.add(JSON.parse(readFileSync(join(folder, 'summary.json'), 'utf8')).campaign.seed);
+    }
+    expect(seeds.size).toBe(2);
+    expect((await pod(MERGE, 'tuesday')).exitCode).toBeOneOf([1, 2]);
+    expect(readdirSync(dirname(old))).toEqual(['monday', 'tuesday']);
+    sandbox.write('campaign.yaml', 'entries: []');
+    expect(await pod(0, 'wednesday')).toMatchObject({ exitCode: 254 });
+  });
 });
 
 /** Leaves out what depends on the speed of the machines. */
@@ -149,7 +140,7 @@ test.each([
         CI_NODE_TOTAL: '2',
       }),
   },
-])('$system: the merge passes only with all shards', { ...inGate(1), timeout: 600_000 }, async ({ shard, merge }) => {
+])('$system: the merge passes only with all shards', { timeout: 600_000 }, async ({ shard, merge }) => {
   writePlan(4);
   expect(await shard(1)).toMatchObject({ exitCode: 0 });
   expect(await shard(2)).toMatchObject({ exitCode: 0 });
@@ -196,7 +187,7 @@ operations:
     ['invalid', 1, 2],
   ])(
     'says %s for a target whose path looks like shell code',
-    { ...inGate(1), timeout: 600_000 },
+    { timeout: 600_000 },
     async (verdict, exitCode, nodes) => {
       const name = 'my "own" $(touch ran) `touch ran`; *.yaml';
       sandbox.write('server.cjs', SERVER);

@@ -3,7 +3,6 @@ import { appendFileSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { describe, expect, test } from 'vitest';
 import { Sandbox } from '../testing/cli.ts';
-import { inGate } from '../testing/rows.ts';
 import { reasonWithout } from '../testing/sim/server/servers.ts';
 
 const box = new Sandbox();
@@ -48,7 +47,7 @@ describe.skipIf(missing).each(['sim', 'local --fabric proxy'])(missing ?? 'with 
     return box.run(`test --target ${TARGET} --env ${environment} --seed 1 --time-limit 0.5 --rate 20`);
   }
 
-  test('services and rules get their databases and roles', inGate(1), async () => {
+  test('services and rules get their databases and roles', async () => {
     const { code, out, err } = await run();
     expect(code, out + err).toBe(0);
     expect(out).not.toContain('never had a row');

@@ -5,7 +5,6 @@ import { describe, expect, test } from 'vitest';
 import type { Judgement } from '../actions/check/judgement.ts';
 import { elusiveBug } from '../testing/cli/elusive.ts';
 import { expectRefusal, type Hunt, Sandbox } from '../testing/cli.ts';
-import { inGate } from '../testing/rows.ts';
 import { loadConfig } from './config.ts';
 
 const sandbox = new Sandbox();
@@ -30,7 +29,7 @@ describe.each(formats)('%s', (file, text) => {
     expect(result.plan).toMatchObject({ nodes: 3, timeLimitSeconds: 1, seed: 8 });
   });
 
-  test('can be named with --config', inGate(2), async () => {
+  test('can be named with --config', async () => {
     mkdirSync(sandbox.path('elsewhere'));
     const path = sandbox.write(`elsewhere/${file}`, text);
     const { result } = await sandbox.json(`test --config ${path}`);

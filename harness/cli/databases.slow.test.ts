@@ -15,7 +15,6 @@ import { planOf } from '../plan/plan-of.ts';
 import { runTest } from '../runner/run.ts';
 import { build, root } from '../testing/built.ts';
 import { Sandbox, type StoredResult } from '../testing/cli.ts';
-import { inGate, ONLY_IN_FULL_RUN } from '../testing/rows.ts';
 import { processesIn, reasonWithout, SEEDS } from '../testing/sim/server/servers.ts';
 
 const fileOf = (name: string): string =>
@@ -69,32 +68,24 @@ const missing = reasonWithout('postgres', 'redis-server');
 describe.skipIf(missing)(missing ?? 'with PostgreSQL and Redis', () => {
   beforeAll(build);
 
-  test.each(SEEDS)(
-    'seed %i gives the same history twice, with kills of both and one at a commit',
-    inGate(1),
-    async (seed) => {
-      const options = { seed, nemesis: 'kill:db@0.3,kill:cache@0.2,crash:kill+sync+one+kind=wal+down=5@0.3' };
-      const [first, second] = [await runOf(options), await runOf(options)];
-      expect(first.result.checkers.linearizable).toMatchObject({ valid: true });
-      // With a few seeds, no commit comes while the fault waits.
-      const atCommit = expect.objectContaining({ fault: 'kill', node: 'db', after: 'sync', kind: 'wal' });
-      if (seed === 1) expect(decisionsIn(first.history)).toContainEqual(atCommit);
-      expect(second.history).toEqual(first.history);
-      expect(Object.keys(first.result.answers ?? {}).toSorted()).toEqual(['cache', 'db']);
-      expect(second.result.answers).toEqual(first.result.answers);
-    },
-  );
+  test.each(SEEDS)('seed %i gives the same history twice, with kills of both and one at a commit', async (seed) => {
+    const options = { seed, nemesis: 'kill:db@0.3,kill:cache@0.2,crash:kill+sync+one+kind=wal+down=5@0.3' };
+    const [first, second] = [await runOf(options), await runOf(options)];
+    expect(first.result.checkers.linearizable).toMatchObject({ valid: true });
+    // With a few seeds, no commit comes while the fault waits.
+    const atCommit = expect.objectContaining({ fault: 'kill', node: 'db', after: 'sync', kind: 'wal' });
+    if (seed === 1) expect(decisionsIn(first.history)).toContainEqual(atCommit);
+    expect(second.history).toEqual(first.history);
+    expect(Object.keys(first.result.answers ?? {}).toSorted()).toEqual(['cache', 'db']);
+    expect(second.result.answers).toEqual(first.result.answers);
+  });
 
-  test.each(['pause', 'partition', 'crash', 'slow', 'late', 'clock'])(
-    '%s hits, and repeats',
-    inGate(1),
-    async (name) => {
-      const options = { seed: 1, nemesis: name, nemesisIntervalSeconds: 0.15, timeLimitSeconds: 1.5 };
-      const [first, second] = [await runOf(options), await runOf(options)];
-      expect([first.result.valid, first.result.checkers]).toEqual([true, expect.anything()]);
-      expect([second.history, second.result.answers]).toEqual([first.history, first.result.answers]);
-    },
-  );
+  test.each(['pause', 'partition', 'crash', 'slow', 'late', 'clock'])('%s hits, and repeats', async (name) => {
+    const options = { seed: 1, nemesis: name, nemesisIntervalSeconds: 0.15, timeLimitSeconds: 1.5 };
+    const [first, second] = [await runOf(options), await runOf(options)];
+    expect([first.result.valid, first.result.checkers]).toEqual([true, expect.anything()]);
+    expect([second.history, second.result.answers]).toEqual([first.history, first.result.answers]);
+  });
 
   test('power failures leave the servers out, and the result says so', async () => {
     const options = { seed: 1, nemesisIntervalSeconds: 0.1 };
@@ -106,28 +97,24 @@ describe.skipIf(missing)(missing ?? 'with PostgreSQL and Redis', () => {
     expect(Object.values(tested?.faults ?? {})[0]?.times).toBeGreaterThan(0);
   });
 
-  test(
-    'a race between transactions is found, shrunk and replayed; other answers are noticed',
-    ONLY_IN_FULL_RUN,
-    async () => {
-      const words = `--target ${TARGET} --mistake yes --place postgres --key-count 1 --rate 1000 --time-limit 0.3`;
-      const { result } = await sandbox.json(`test ${words} --test-count 10 --seed 4`);
-      const run = sandbox.path('store', 'latest');
-      expect(result.valid).toBe(false);
-      const stored: StoredResult = JSON.parse(readFileSync(join(run, 'results.json'), 'utf8'));
-      expect(stored.madeWith?.servers).toEqual({ postgres: expect.any(String), 'redis-server': expect.any(String) });
-      expect((await sandbox.run(`shrink ${stored.run} --effort 1 --store ${sandbox.path('store')}`)).err).toBe('');
-      for (const [name, file] of [
-        [stored.run, join(stored.run, 'results.json')],
-        [join(stored.run, 'reproduction.json'), join(stored.run, 'reproduction.json')],
-      ] as const) {
-        const same = await sandbox.json(`replay ${name}`);
-        expect([same.code, 'changed' in same.result]).toEqual([1, false]);
-        writeFileSync(file, readFileSync(file, 'utf8').replace(/("db": ?")\w{16}/, '$1other'));
-        expect((await sandbox.run(`replay ${name}`)).out).toMatch(/Changed +the database on db answered differently/);
-      }
-    },
-  );
+  test('a race between transactions is found, shrunk and replayed; other answers are noticed', async () => {
+    const words = `--target ${TARGET} --mistake yes --place postgres --key-count 1 --rate 1000 --time-limit 0.3`;
+    const { result } = await sandbox.json(`test ${words} --test-count 10 --seed 4`);
+    const run = sandbox.path('store', 'latest');
+    expect(result.valid).toBe(false);
+    const stored: StoredResult = JSON.parse(readFileSync(join(run, 'results.json'), 'utf8'));
+    expect(stored.madeWith?.servers).toEqual({ postgres: expect.any(String), 'redis-server': expect.any(String) });
+    expect((await sandbox.run(`shrink ${stored.run} --effort 1 --store ${sandbox.path('store')}`)).err).toBe('');
+    for (const [name, file] of [
+      [stored.run, join(stored.run, 'results.json')],
+      [join(stored.run, 'reproduction.json'), join(stored.run, 'reproduction.json')],
+    ] as const) {
+      const same = await sandbox.json(`replay ${name}`);
+      expect([same.code, 'changed' in same.result]).toEqual([1, false]);
+      writeFileSync(file, readFileSync(file, 'utf8').replace(/("db": ?")\w{16}/, '$1other'));
+      expect((await sandbox.run(`replay ${name}`)).out).toMatch(/Changed +the database on db answered differently/);
+    }
+  });
 
   test('numbered nodes with prepare, files and logs run in the simulation by default', async () => {
     const { result } = await sandbox.json(`test --target ${numbered({})} --time-limit 0.5`);
@@ -141,7 +128,7 @@ describe.skipIf(missing)(missing ?? 'with PostgreSQL and Redis', () => {
     [{ prepare: 'initdb -D data --wrong' }, /initdb failed with exit code 1: .*unrecognized option/],
     [{ n2: './missing/redis-server' }, /which is not installed .*: choose --env local or --env docker/],
     [{ n2: './redis-server' }, /redis-server is a script: name the program that it starts/],
-  ])('%j is refused with the reason', inGate(1), async (commands, reason) => {
+  ])('%j is refused with the reason', async (commands, reason) => {
     chmodSync(sandbox.write('redis-server', '#!/bin/sh\nexit 1\n'), 0o755);
     const { code, err } = await sandbox.run(`test --target ${numbered(commands)} --env sim`);
     expect([code, err.replaceAll(/\s+/g, ' ')]).toEqual([254, expect.stringMatching(reason)]);
@@ -150,7 +137,7 @@ describe.skipIf(missing)(missing ?? 'with PostgreSQL and Redis', () => {
   test.each([
     ['in the middle of a run', 1, 2],
     ['with worker processes', 4, 2],
-  ])('SIGKILL of the harness %s leaves no process and no folder', inGate(1), async (_when, count, servers) => {
+  ])('SIGKILL of the harness %s leaves no process and no folder', async (_when, count, servers) => {
     const scratch = sandbox.path('tmp');
     mkdirSync(scratch);
     chmodSync(sandbox.path(), 0o755);

@@ -6,7 +6,6 @@ import { isService } from '../../targets/target.ts';
 import type { Judgement } from '../actions/check/judgement.ts';
 import { targets, workloadNames } from '../definitions/names.ts';
 import { Sandbox } from '../testing/cli.ts';
-import { inGate } from '../testing/rows.ts';
 
 const sandbox = new Sandbox();
 
@@ -15,7 +14,7 @@ const pairs = simulated.flatMap((target) => workloadNames(target).map((workload)
 /** These need the plan: the model, the level, the nemeses, or what the target promises about leaders. */
 const WITH_PLAN = ['linearizable', 'isolation', 'nemesis', 'one-leader'];
 
-test.each([...new Map(pairs.toReversed())])('workload %s of %s', inGate(2), async (workload, target) => {
+test.each([...new Map(pairs.toReversed())])('workload %s of %s', async (workload, target) => {
   const settings = workload === 'siblings' ? ' --versions vector' : '';
   const { result } = await sandbox.json(
     `test --target ${target} --workload ${workload} --time-limit 3 --seed 1${settings}`,

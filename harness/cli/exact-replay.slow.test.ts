@@ -19,7 +19,6 @@ import { replay } from '../library/replay.ts';
 import { gatherReport } from '../report/html/gather.ts';
 import { expectRefusal, Sandbox, type StoredResult, terminal } from '../testing/cli.ts';
 import { reasonToSkip } from '../testing/optional.ts';
-import { inGate, ONLY_IN_FULL_RUN } from '../testing/rows.ts';
 
 const sandbox = new Sandbox();
 const sourceOf = (name: string): string => fileURLToPath(new URL(`../testing/relay/${name}`, import.meta.url));
@@ -110,7 +109,7 @@ describe.skipIf(!canRun)('a failure of an unchanged program', () => {
   test.each([
     ['local', true],
     ['sim', false],
-  ])('a campaign with --env %s offers the simulation: %s', inGate(1), async (env, offers) => {
+  ])('a campaign with --env %s offers the simulation: %s', async (env, offers) => {
     const { err } = await sandbox.run(
       `campaign --target target.yaml --env ${env} --nodes 2 --nemesis none --time-limit 0.3 --runs 1 --jobs 1 --seed 1${env === 'local' ? ' --fabric proxy' : ''}`,
     );
@@ -120,7 +119,7 @@ describe.skipIf(!canRun)('a failure of an unchanged program', () => {
   test.each([
     ['pause', 'paused', 0],
     ['kill', 'down', 2],
-  ])('has a signal during a %s', inGate(1), async (nemesis, state, code) => {
+  ])('has a signal during a %s', async (nemesis, state, code) => {
     const { result } = await sandbox.json(`test ${PLAN} --nemesis ${nemesis}:all --nemesis-interval 1`);
     const states =
       openRun(result.run)
@@ -146,7 +145,7 @@ describe.skipIf(!canRun)('a failure of an unchanged program', () => {
     expect(after.seconds).toBeLessThan(before.seconds / 2);
   });
 
-  test('has a smaller file, which only many seeds can call repaired', ONLY_IN_FULL_RUN, async () => {
+  test('has a smaller file, which only many seeds can call repaired', async () => {
     const { file, before, after, plan, calls } = await shrunk();
     expect(after.seconds).toBeLessThan(before.seconds / 2);
     expect({ plan, calls }).toMatchObject({ plan: { failFast: true }, calls: { isExact: true } });
@@ -164,7 +163,7 @@ describe.skipIf(!canRun)('a failure of an unchanged program', () => {
     expect(nearby?.seeds).toBeGreaterThanOrEqual(14);
   });
 
-  test('is not repaired while other seeds fail after a gap', ONLY_IN_FULL_RUN, async () => {
+  test('is not repaired while other seeds fail after a gap', async () => {
     const { file } = await shrunk();
     build('-DGAP');
     expect((await sandbox.json(`replay ${await withPassingSeed(file)}`)).result).toMatchObject({
@@ -173,7 +172,7 @@ describe.skipIf(!canRun)('a failure of an unchanged program', () => {
     });
   });
 
-  test('does not pass its rate of hits on to the file of another seed', ONLY_IN_FULL_RUN, async () => {
+  test('does not pass its rate of hits on to the file of another seed', async () => {
     const { nearby } = (await sandbox.json(`replay ${await withPassingSeed((await shrunk()).file)}`)).result;
     const { finding } = JSON.parse(readFileSync(nearby?.file ?? '', 'utf8'));
     expect(finding.hitRate).toEqual({ of: 'seed', hits: 1, runs: nearby?.seeds });
@@ -190,20 +189,16 @@ describe.skipIf(!canRun)('a failure of an unchanged program', () => {
     });
   });
 
-  test.each(['-DGAP', '-DFATAL_GAP'])(
-    'gets no other seeds after a gap of the build with %s',
-    inGate(1),
-    async (flag) => {
-      const { file } = await shrunk(`${FAULTS} --fail-fast`);
-      build(flag);
-      const { code, result } = await sandbox.json(`replay ${file}`);
-      expect([code, result.nearby]).toEqual([2, undefined]);
-      expect((await sandbox.run(`replay ${file}`)).out).not.toContain('first violation');
-      expect(await sandbox.json(`replay ${file} ${file}`)).toMatchObject({ code: 2, result: { bugs: [{ tries: 1 }] } });
-    },
-  );
+  test.each(['-DGAP', '-DFATAL_GAP'])('gets no other seeds after a gap of the build with %s', async (flag) => {
+    const { file } = await shrunk(`${FAULTS} --fail-fast`);
+    build(flag);
+    const { code, result } = await sandbox.json(`replay ${file}`);
+    expect([code, result.nearby]).toEqual([2, undefined]);
+    expect((await sandbox.run(`replay ${file}`)).out).not.toContain('first violation');
+    expect(await sandbox.json(`replay ${file} ${file}`)).toMatchObject({ code: 2, result: { bugs: [{ tries: 1 }] } });
+  });
 
-  test('does not grow by shrinking', ONLY_IN_FULL_RUN, async () => {
+  test('does not grow by shrinking', async () => {
     const { file, before } = await shrunk(`${FAULTS} --fail-fast`);
     // Shrinking first tries the plan of the earlier file.
     writeFileSync(file, JSON.stringify({ ...JSON.parse(readFileSync(file, 'utf8')), rate: 300 }));
@@ -212,7 +207,7 @@ describe.skipIf(!canRun)('a failure of an unchanged program', () => {
     expect(after.faults).toBeLessThanOrEqual(before.faults);
   });
 
-  test('is proven only by the same calls, and is sought beyond an accepted bug', ONLY_IN_FULL_RUN, async () => {
+  test('is proven only by the same calls, and is sought beyond an accepted bug', async () => {
     const { file } = await shrunk();
     const bug = await readBugFile(file, sandbox.path('.'));
     const options = { store: sandbox.path('store'), signal: new AbortController().signal, warn: expect.unreachable };
@@ -225,7 +220,7 @@ describe.skipIf(!canRun)('a failure of an unchanged program', () => {
     expect((await sandbox.run(`replay ${file} --bisect`)).code).toBe(1);
   });
 
-  test('is a lost write also in the runs of shrinking, which are not stored', ONLY_IN_FULL_RUN, async () => {
+  test('is a lost write also in the runs of shrinking, which are not stored', async () => {
     build('-DREPAIRED');
     const { file } = await shrunk('--nemesis kill:all --nemesis-interval 1 --workload rw-register');
     expect(readFileSync(file, 'utf8')).toMatch(/Lost write.*n1 and n2 were down/);
@@ -238,7 +233,7 @@ describe.skipIf(!canRun)('a failure of an unchanged program', () => {
     expect([result.checkers.nemesis?.valid, result.checkers.simulation]).toEqual(['unknown', undefined]);
   });
 
-  test('loses load although only the recovery shows it', ONLY_IN_FULL_RUN, async () => {
+  test('loses load although only the recovery shows it', async () => {
     build('-DSTUCK');
     const { file, plan } = await shrunk(`${FAULTS} --recovery 5 --op-timeout 1`);
     expect(plan.timeLimitSeconds).toBeLessThanOrEqual(4);
@@ -247,7 +242,7 @@ describe.skipIf(!canRun)('a failure of an unchanged program', () => {
     expect((await sandbox.run('replay latest --signal QUIT')).out).toMatch(/n2 +printed.*stack of main/s);
   });
 
-  test('has the same history in ten replays of the file of a trial', ONLY_IN_FULL_RUN, async () => {
+  test('has the same history in ten replays of the file of a trial', async () => {
     const { file, plan, calls } = await shrunk('--nemesis trials');
     expect(plan.nemesis).toMatch(/^trials:/);
     const histories = new Set<string>();
@@ -259,7 +254,7 @@ describe.skipIf(!canRun)('a failure of an unchanged program', () => {
     expect(histories.size).toBe(1);
   });
 
-  test('goes through nights: new, accepted, built again, repaired', ONLY_IN_FULL_RUN, async () => {
+  test('goes through nights: new, accepted, built again, repaired', async () => {
     const first = await night();
     expect(first).toMatchObject({ code: 1, bugs: [{ state: 'new', calls: { isExact: true } }] });
     expect((await sandbox.run(`accept ${first.bugs[0]?.regression} --reason known`)).code).toBe(0);

@@ -9,7 +9,6 @@ import { beforeAll, expect, test } from 'vitest';
 import { build, root } from '../testing/built.ts';
 import { realRun } from '../testing/cli/real-run.ts';
 import { programFor, reasonToSkip } from '../testing/optional.ts';
-import { inGate } from '../testing/rows.ts';
 
 const SEEDS = 5;
 const LOAD = ['--env', 'local', '--time-limit', '5', '--recovery', '120'];
@@ -57,26 +56,22 @@ beforeAll(build);
 
 for (const { file, flags, valid, missing } of examples) {
   const name = `${[file, ...flags].join(' ')} is ${valid ? 'valid' : 'invalid'}`;
-  test.skipIf(missing !== undefined)(
-    missing === undefined ? name : `${name} (skipped: ${missing})`,
-    inGate(1),
-    async () => {
-      const outputs: string[] = [];
-      for (let seed = 1; seed <= SEEDS; seed++) {
-        const run = await realRun([
-          'test',
-          '--target',
-          join(root, 'examples', file),
-          ...LOAD,
-          ...flags,
-          '--seed',
-          `${seed}`,
-        ]);
-        if (run.results.valid === valid) return;
-        if (valid) expect(run.results.valid, run.output).toBe('unknown');
-        outputs.push(run.output);
-      }
-      expect.fail(outputs.join('\n'));
-    },
-  );
+  test.skipIf(missing !== undefined)(missing === undefined ? name : `${name} (skipped: ${missing})`, async () => {
+    const outputs: string[] = [];
+    for (let seed = 1; seed <= SEEDS; seed++) {
+      const run = await realRun([
+        'test',
+        '--target',
+        join(root, 'examples', file),
+        ...LOAD,
+        ...flags,
+        '--seed',
+        `${seed}`,
+      ]);
+      if (run.results.valid === valid) return;
+      if (valid) expect(run.results.valid, run.output).toBe('unknown');
+      outputs.push(run.output);
+    }
+    expect.fail(outputs.join('\n'));
+  });
 }

@@ -17,7 +17,6 @@ import type { CampaignReport } from '../report/campaign/summary.ts';
 import { build, root } from '../testing/built.ts';
 import { Certificates, filesWith } from '../testing/cli/existing.ts';
 import { expectRefusal, freePort, Sandbox } from '../testing/cli.ts';
-import { ONLY_IN_FULL_RUN } from '../testing/rows.ts';
 
 const sandbox = new Sandbox();
 /** Every spelling of the secret contains its beginning, except for base64. */
@@ -263,7 +262,7 @@ describe('a service that the harness starts', () => {
 
   test.each(['sim', 'local'])(
     'in %s, its secret is in no log, explanation or reproduction',
-    { ...ONLY_IN_FULL_RUN, timeout: 300_000 },
+    { timeout: 300_000 },
     async (env) => {
       sandbox.write(
         'server.cjs',

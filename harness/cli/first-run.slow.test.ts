@@ -4,7 +4,6 @@ import { fileURLToPath } from 'node:url';
 import { describe, expect, test } from 'vitest';
 import { listRuns } from '../../histories/store.ts';
 import { Sandbox } from '../testing/cli.ts';
-import { inGate, ONLY_IN_FULL_RUN } from '../testing/rows.ts';
 import { reasonWithout } from '../testing/sim/server/servers.ts';
 
 const sandbox = new Sandbox();
@@ -31,14 +30,14 @@ const step = (route: string, fields = {}) => ({ it: { request: `POST /${route}/{
 
 const missing = reasonWithout('postgres');
 describe.skipIf(missing)(missing ?? 'with PostgreSQL', () => {
-  test('a dump brings its rows, owners and sequences', ONLY_IN_FULL_RUN, async () => {
+  test('a dump brings its rows, owners and sequences', async () => {
     const never = String.raw`values (1, E'it''s\tGrüße; --\n\\.'), (2, null), (3, '$$ /*'), (4, null), (0, 'Shop Owner')
       except (select id, note from wallets union select 0, tableowner from pg_tables where tablename = 'wallets')`;
     const more = { rules: { it: { never, when: 'in the end' } } };
     expect((await sandbox.json(`${lineOf({}, { more })} ${BRIEF}`)).result.valid).toBe(true);
   });
 
-  test('a wrong row of a dump has its line', ONLY_IN_FULL_RUN, async () => {
+  test('a wrong row of a dump has its line', async () => {
     const lines = readFileSync(DUMP, 'utf8').split('\n');
     const at = lines.indexOf('2\t\\N');
     const schema = sandbox.write('dump.sql', lines.with(at, 'two\t\\N').join('\n'));
@@ -54,7 +53,7 @@ describe.skipIf(missing)(missing ?? 'with PostgreSQL', () => {
     ['note', '/login', BRIEF, HOLDS, 'unknown'],
     ['refuse', '/wallets/7', '--episodes 5', STORED, 'unknown'],
     ['signup', '/error', '--episodes 5', 'select from {{it}}', false],
-  ])('%s that leads to %s, with %s and the rule %s, is %s', inGate(2), async (route, PAGE, flags, never, valid) => {
+  ])('%s that leads to %s, with %s and the rule %s, is %s', async (route, PAGE, flags, never, valid) => {
     const { result } = await sandbox.json(`${lineOf(step(route), { never, variables: { PAGE } })} ${flags}`);
     expect(result.valid).toBe(valid);
     expect(JSON.stringify(result.checkers.requests).includes('wrote nothing')).toBe(valid === 'unknown');
@@ -63,37 +62,33 @@ describe.skipIf(missing)(missing ?? 'with PostgreSQL', () => {
   test.each([
     ['local', ['nice', ...NODE], '--fabric proxy --op-timeout 30'],
     ['sim', NODE, ''],
-  ])(
-    'it chooses %s, where both replicas reach the stand-in of a request, and a proxy',
-    inGate(1),
-    async (env, command, flags) => {
-      const requests = {
-        feed: { request: 'POST /feed', body: { url: '{{feed.test.url}}/feed/{{key}}' } },
-        proxied: { request: 'POST /proxied' },
-      };
-      const never = `values ('feed.test', 'api-1'), ('feed.test', 'api-2'), ('news.test', 'api-1'), ('news.test', 'api-2')
+  ])('it chooses %s, where both replicas reach the stand-in of a request, and a proxy', async (env, command, flags) => {
+    const requests = {
+      feed: { request: 'POST /feed', body: { url: '{{feed.test.url}}/feed/{{key}}' } },
+      proxied: { request: 'POST /proxied' },
+    };
+    const never = `values ('feed.test', 'api-1'), ('feed.test', 'api-2'), ('news.test', 'api-1'), ('news.test', 'api-2')
       except (select host, node from {{fetch}} union select host, node from {{news}})`;
-      const more = {
-        outside: { 'feed.test': { fetch: 'GET /feed/:id' }, 'news.test': { news: 'GET /feed/1' } },
-        rules: { it: { never, when: 'in the end' } },
-      };
-      const line = lineOf(requests, { command, more, variables: { HTTP_PROXY: '{{feed.test.url}}' } });
-      const { result } = await sandbox.json(`${line} --time-limit 2 --rate 30 ${flags}`);
-      expect([result.plan.env, result.valid]).toEqual([env, true]);
-    },
-  );
+    const more = {
+      outside: { 'feed.test': { fetch: 'GET /feed/:id' }, 'news.test': { news: 'GET /feed/1' } },
+      rules: { it: { never, when: 'in the end' } },
+    };
+    const line = lineOf(requests, { command, more, variables: { HTTP_PROXY: '{{feed.test.url}}' } });
+    const { result } = await sandbox.json(`${line} --time-limit 2 --rate 30 ${flags}`);
+    expect([result.plan.env, result.valid]).toEqual([env, true]);
+  });
 
   // Random load seldom sends it twice for one wallet.
   const RARE = { ...step('pay', { weight: 0.001 }), idle: { request: 'GET /idle', weight: 50 } };
 
-  test('episodes follow the load, and their failure is the stored result', ONLY_IN_FULL_RUN, async () => {
+  test('episodes follow the load, and their failure is the stored result', async () => {
     const never = 'select wallet from payments group by 1 having count(*) > 1';
     const { code, result } = await sandbox.json(lineOf(RARE, { never }));
     expect([code, result.episodeRun?.valid, result.replay]).toEqual([1, false, expect.stringContaining('--episodes')]);
     expect(listRuns(sandbox.path('store')).map(({ path }) => path)).toEqual([result.run]);
   });
 
-  test('episodes without a violation leave the first run as the result', ONLY_IN_FULL_RUN, async () => {
+  test('episodes without a violation leave the first run as the result', async () => {
     const { code, result } = await sandbox.json(lineOf(RARE));
     expect([code, result.plan.episodes, result.episodeRun?.valid]).toEqual([0, undefined, true]);
     expect(result.episodeRun?.episodes?.groups.map(({ name }) => name)).toContain('it and it');

@@ -5,7 +5,6 @@
 import { afterEach, describe, expect, test, vi } from 'vitest';
 import { openRun } from '../../histories/index.ts';
 import { Sandbox } from '../testing/cli.ts';
-import { fewer, inGate } from '../testing/rows.ts';
 
 const disk = vi.hoisted(() => ({ freeBytes: Number.POSITIVE_INFINITY, code: 'ENOSPC' }));
 
@@ -29,9 +28,9 @@ describe.each([
   ['ENOSPC', 'the disk is full; free some space or choose another store with --store'],
   ['EDQUOT', 'the disk quota is used up; free some space or choose another store with --store'],
 ])('%s', (code, sentence) => {
-  test('during a run is a warning', inGate(1), async () => {
+  test('during a run is a warning', async () => {
     Object.assign(disk, { code, freeBytes: 20_000 });
-    const typed = `test --nemesis kill --nemesis-interval 1 --time-limit ${fewer(60, 15)} --seed 1`;
+    const typed = `test --nemesis kill --nemesis-interval 1 --time-limit ${60} --seed 1`;
     const { code: exitCode, out, err } = await sandbox.run(typed);
     expect(exitCode).toBe(0);
     expect(out).toMatch(/^VALID /);

@@ -19,7 +19,6 @@ import { judgeHistory } from '../runner/verdict/judge.ts';
 import { rowOf } from '../serve/store-index.ts';
 import { regression, regressionNames } from '../testing/cli/regressions.ts';
 import { historyOf, RunStore } from '../testing/explain/inspect.ts';
-import { inGate } from '../testing/rows.ts';
 
 const canvas = { style: styleOf(false), width: 10_000 };
 const signal = new AbortController().signal;
@@ -29,7 +28,7 @@ const store = new RunStore();
 
 const planted = regressionNames().filter((name) => regression(name).bug !== null);
 
-test.each(planted)('%s has one headline', inGate(33), async (name) => {
+test.each(planted)('%s has one headline', async (name) => {
   const plan = regression(name);
   const result = await runTest(plan, { store: null });
   const { checker } = plan.reproduction.failure;

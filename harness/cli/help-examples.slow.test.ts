@@ -19,7 +19,6 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { canExecute } from '../environments/executables.ts';
 import { build, root } from '../testing/built.ts';
 import { freePort, Sandbox } from '../testing/cli.ts';
-import { inGate } from '../testing/rows.ts';
 import { commands } from './main.ts';
 
 interface Setup {
@@ -233,7 +232,7 @@ for (const example of examples) {
   const isMissing = needs !== undefined && !canExecute(needs);
   const title = `harness ${example}${flags && ` (with ${flags})`}${isMissing ? `: skipped, ${needs} is not installed` : ''}`;
 
-  test.skipIf(isMissing)(title, inGate(/^harness (?:compare \(|check logs)/), async () => {
+  test.skipIf(isMissing)(title, async () => {
     if (setup.runs) {
       storing ??= storeRuns();
       await storing;

@@ -3,7 +3,6 @@ import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { nemesisNames, shapesOf } from '../../nemesis/index.ts';
 import { rowsOnScreen, Sandbox } from '../testing/cli.ts';
-import { inGate } from '../testing/rows.ts';
 import { commands } from './main.ts';
 
 const sandbox = new Sandbox();
@@ -88,7 +87,7 @@ describe.each(all.map((command) => [command.name, command] as const))('harness %
     [60, 60],
     [80, 80],
     [200, 80],
-  ])('in a terminal of %i columns no line is longer than %i', inGate(23), async (columns, widest) => {
+  ])('in a terminal of %i columns no line is longer than %i', async (columns, widest) => {
     for (const typed of [`${name} --help`, `${name} --help --verbose`, '--help']) {
       const { out } = await sandbox.run(typed, { columns });
       const tooLong = out.split('\n').filter((line) => line.length > widest);

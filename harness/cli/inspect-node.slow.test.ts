@@ -12,7 +12,6 @@ import { runTest } from '../runner/run.ts';
 import { axeFindings, hasChromium, launchChromium, openReport } from '../testing/browser.ts';
 import { expectRefusal, Sandbox } from '../testing/cli.ts';
 import { PING_TARGET } from '../testing/ping-target.ts';
-import { ONLY_IN_FULL_RUN } from '../testing/rows.ts';
 import { tinyRun } from '../testing/search/event-faults.ts';
 
 const sandbox = new Sandbox();
@@ -151,7 +150,7 @@ test('nodes in lockstep have their bodies also without their program', async () 
   expect((await inspect('--node n1')).out).toMatch(/Not stored[\s\S]+from n1 +own big=18446744073709551615/);
 });
 
-test('a simulated service has its requests and answers', ONLY_IN_FULL_RUN, async () => {
+test('a simulated service has its requests and answers', async () => {
   await sandbox.run(
     `test --seed 1 --time-limit 1 --rate 10 --test-count 1 --target ${join(ROOT, 'examples/http-kv/target.yaml')}`,
   );

@@ -7,7 +7,6 @@ import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
 import { Sandbox } from '../testing/cli.ts';
-import { inGate } from '../testing/rows.ts';
 
 const sandbox = new Sandbox();
 const folder = fileURLToPath(new URL('../../histories/fixtures/answers/', import.meta.url));
@@ -27,7 +26,7 @@ const [, ...rows] = readFileSync(`${folder}EXPECTED.tsv`, 'utf8')
   .split('\n')
   .map((line) => line.split('\t'));
 
-test.each(rows)('%s is %s with the flags %s', inGate(40), async (file, verdict, flags, untrue, said) => {
+test.each(rows)('%s is %s with the flags %s', async (file, verdict, flags, untrue, said) => {
   const { code, out, err } = await sandbox.run([
     'check',
     `${folder}${file}`,

@@ -6,7 +6,6 @@ import { expect, test, vi } from 'vitest';
 import { storedCause } from '../explain/cause/stored-cause.ts';
 import type { Story } from '../explain/story.ts';
 import { Sandbox } from '../testing/cli.ts';
-import { inGate, ONLY_IN_FULL_RUN } from '../testing/rows.ts';
 
 const sandbox = new Sandbox();
 const ROOT = join(import.meta.dirname, '../..');
@@ -55,7 +54,7 @@ test('inspect offers the events of the node that gave the wrong answer', async (
 test.each([
   ['64-bit-falls', 1, /n1 reports a lower term than before/],
   ['64-bit', 2, /n\d leads in term \d+, as n\d did/],
-])('the steps of a broken promise about terms end with it: %s', inGate(1), async (flaw, nodes, text) => {
+])('the steps of a broken promise about terms end with it: %s', async (flaw, nodes, text) => {
   const line = targetWith(flaw, {}, { nodes: [nodes, nodes], promises: { risingTerms: true, oneLeaderPerTerm: true } });
   const { run } = (await sandbox.json(`${line} --fail-fast`)).result;
   await sandbox.run(`shrink ${run}`, { isExplained: true });
@@ -92,7 +91,7 @@ test.each([
   ['noisy', 'to its standard error'],
   ['hang', 'no answer within 10 s'],
   ['spin', '100,000 steps'],
-])('the mistake %s gets one sentence with the event', inGate(/mistake (?!spin|noisy)/), async (flaw, text) => {
+])('the mistake %s gets one sentence with the event', async (flaw, text) => {
   const { code, err } = await sandbox.run(targetWith(flaw));
   expect(err).toMatch(/^[^\n]*at the event \{"event":[^\n]*\n$/);
   expect([code, err]).toEqual([254, expect.stringContaining(text)]);
@@ -126,7 +125,7 @@ test('a violation before a mistake stays one, and is shrunk', async () => {
   expect(readFileSync(`${result.run}/reproduction.json`, 'utf8')).toContain('stale-read');
 });
 
-test('a reproduction does not rest on state that leaks between candidates', ONLY_IN_FULL_RUN, async () => {
+test('a reproduction does not rest on state that leaks between candidates', async () => {
   const { result } = await sandbox.json(targetWith('tires'));
   await sandbox.run(`shrink ${result.run}`);
   expect((await sandbox.run(`replay ${result.run}/reproduction.json --exact --no-shrink`)).code).toBe(1);
@@ -170,7 +169,7 @@ test.each([
   ['random-and-leak', 'unknown', ['does-not-repeat']],
   ['leak', 'unknown', ['leaked-state']],
   ['no-disk', false, ['leaked-state']],
-])('a program with the flaw %s has the verdict %s', inGate(/flaw (?!random-and-leak)/), async (flaw, valid, kinds) => {
+])('a program with the flaw %s has the verdict %s', async (flaw, valid, kinds) => {
   const { result } = await sandbox.json(`${targetWith(flaw)} --nemesis kill@0.3`);
   const warnings = result.tested?.warnings ?? {};
   expect([result.valid, Object.keys(warnings)]).toEqual([valid, kinds]);
@@ -207,7 +206,7 @@ test.for([
   ['java', "mvn -q dependency:copy-dependencies -DoutputDirectory=lib && javac -cp 'lib/*' -d lib *.java"],
 ])(
   'the example in %s is valid, and its bug is found',
-  { ...inGate(/in go /), timeout: 900_000 },
+  { timeout: 900_000 },
   async ([language = '', build = ''], { skip }) => {
     const [tool] = build.split(' ');
     const isMissing = execaSync('sh', ['-c', `command -v ${tool}`], { reject: false }).failed;

@@ -7,7 +7,6 @@ import { execa } from 'execa';
 import { beforeAll, expect, test } from 'vitest';
 import { build, root } from '../testing/built.ts';
 import { Sandbox } from '../testing/cli.ts';
-import { ONLY_IN_FULL_RUN } from '../testing/rows.ts';
 
 const sandbox = new Sandbox();
 beforeAll(build);
@@ -30,7 +29,7 @@ test('check decides what fits into the heap', async () => {
   expect(await harness('check -', writes(200_000))).toMatchObject({ exitCode: 0, stderr: '' });
 });
 
-test('check is unknown beyond it', ONLY_IN_FULL_RUN, async () => {
+test('check is unknown beyond it', async () => {
   sandbox.write('history.txt', writes(700_000));
   const because = `The check ran out of memory: check a shorter history, or ${ADVICE}`;
   expect(await harness('check history.txt')).toMatchObject({ exitCode: 2, stdout: `UNKNOWN  ${because}`, stderr: '' });
@@ -45,7 +44,7 @@ test('the check of one small file, which begins in the main thread, is unknown b
   expect(readFileSync(sandbox.path('out.xml'), 'utf8')).toContain('<error message="The check ran out of memory');
 });
 
-test('check goes on with the next file', ONLY_IN_FULL_RUN, async () => {
+test('check goes on with the next file', async () => {
   sandbox.write('long.txt', writes(700_000));
   sandbox.write('short.txt', writes(1));
   const { exitCode, stdout } = await harness('check short.txt long.txt short.txt');
@@ -59,7 +58,7 @@ test('check goes on with the next file', ONLY_IN_FULL_RUN, async () => {
   });
 });
 
-test('a run ends in time, and its history can be checked', ONLY_IN_FULL_RUN, async () => {
+test('a run ends in time, and its history can be checked', async () => {
   const { exitCode, stdout, stderr } = await harness('test --seed 1 --time-limit 3000 --json');
   expect({ exitCode, stderr }).toEqual({ exitCode: 2, stderr: '' });
   const { valid, checkers } = JSON.parse(stdout);

@@ -6,7 +6,6 @@ import { build } from '../testing/built.ts';
 import { inShop, runThroughKill, SHOP } from '../testing/cli/shop.ts';
 import { Sandbox } from '../testing/cli.ts';
 import { whyNoContainers } from '../testing/environments/docker.ts';
-import { inGate, ONLY_IN_FULL_RUN } from '../testing/rows.ts';
 
 const BASE = 'harness/base:local';
 const reason = await whyNoContainers([BASE, 'harness/postgres:local', 'harness/redis:local']);
@@ -30,7 +29,7 @@ describe.skipIf(reason !== undefined)(`in containers${reason === undefined ? '' 
     expect(results.checkers, output).toMatchObject({ linearizable: { valid: true }, nodes: { valid: true } });
   }, 300_000);
 
-  test('PostgreSQL and Redis keep what they have acknowledged', ONLY_IN_FULL_RUN, async () => {
+  test('PostgreSQL and Redis keep what they have acknowledged', async () => {
     const { results, output } = await runThroughKill(
       `--target ${inShop('databases.mjs')} --env docker --nemesis kill:all@4`,
     );
@@ -40,7 +39,7 @@ describe.skipIf(reason !== undefined)(`in containers${reason === undefined ? '' 
   test.each([
     ['with', true],
     ['without', false],
-  ])('a charge whose answer is lost is retried %s an idempotency key: valid is %s', inGate(1), async (way, valid) => {
+  ])('a charge whose answer is lost is retried %s an idempotency key: valid is %s', async (way, valid) => {
     const api = `import { createServer } from 'node:http';
       createServer(async ({ url }, response) => {
         const headers = process.env.WAY === 'with' ? { key: url } : {};

@@ -4,24 +4,19 @@ import { targets } from '../definitions/names.ts';
 import { build } from '../testing/built.ts';
 import { inShop, runThroughKill, SHOP } from '../testing/cli/shop.ts';
 import { Sandbox } from '../testing/cli.ts';
-import { inGate } from '../testing/rows.ts';
 import { missing, serviceOf } from '../testing/servers/running.ts';
 
 const sandbox = new Sandbox();
 beforeAll(build, 300_000);
 
-test.each(['auto', 'proxy'])(
-  'services start in order and again after kills, with fabric %s',
-  inGate(1),
-  async (fabric) => {
-    const faults = '--nemesis kill:store@3,partition:worker-store@2';
-    const { results, output } = await runThroughKill(
-      `--target ${SHOP} --env local --fabric ${fabric} ${faults} --verbose`,
-    );
-    expect(results.checkers, output).toMatchObject({ linearizable: { valid: true }, nodes: { valid: true } });
-    expect(output).toMatch(/\d+ restarts?/);
-  },
-);
+test.each(['auto', 'proxy'])('services start in order and again after kills, with fabric %s', async (fabric) => {
+  const faults = '--nemesis kill:store@3,partition:worker-store@2';
+  const { results, output } = await runThroughKill(
+    `--target ${SHOP} --env local --fabric ${fabric} ${faults} --verbose`,
+  );
+  expect(results.checkers, output).toMatchObject({ linearizable: { valid: true }, nodes: { valid: true } });
+  expect(output).toMatch(/\d+ restarts?/);
+});
 
 const reason = missing(serviceOf(targets.postgres)) || missing(serviceOf(targets.redis));
 
@@ -29,7 +24,7 @@ describe.skipIf(reason)(`the built-in services${reason ? ` (skipped: ${reason})`
   test.each([
     ['keep what they have acknowledged', 'yes', true],
     ['lose it if an option says so', 'no', false],
-  ])('%s', inGate(1), async (_, appendonly, valid) => {
+  ])('%s', async (_, appendonly, valid) => {
     const target = `--target ${inShop('databases.mjs')} --appendonly ${appendonly}`;
     const { results, output } = await runThroughKill(`${target} --env local --nemesis kill:all@3`);
     expect(results.checkers, output).toMatchObject({ linearizable: { valid } });

@@ -3,28 +3,23 @@ import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { SHOP, shopFile } from '../testing/cli/shop.ts';
 import { Sandbox } from '../testing/cli.ts';
-import { ONLY_IN_FULL_RUN } from '../testing/rows.ts';
 
 const sandbox = new Sandbox();
 const TEST = `test --target ${SHOP} --seed 1 --rate 20 --time-limit 3`;
 const store = (): string => `--store ${sandbox.path('store')}`;
 
-test(
-  'the migration runs once, a worker with a restart rule is no violation, and the seed repeats the run',
-  ONLY_IN_FULL_RUN,
-  async () => {
-    const typed = `${TEST} --nemesis kill:all@2,kill:store@1,partition:api-1-to-store@1`;
-    const [{ code, result }, again] = [await sandbox.json(typed), await sandbox.json(typed)];
-    expect(code).toBe(0);
-    expect(result.counts.restarts).toBeGreaterThan(0);
-    expect(result.replay).not.toContain('--nodes');
-    const stored = (run: string, file: string): string => readFileSync(`${run}/${file}`, 'utf8');
-    expect(stored(result.run, 'nodes/migrate.log').match(/ended/g)).toHaveLength(1);
-    expect(stored(result.run, 'nodes/worker.log')).toContain('waiting for jobs, port undefined');
-    expect(stored(again.result.run, 'history.jsonl')).toBe(stored(result.run, 'history.jsonl'));
-    expect((await sandbox.run(`check ${result.run}`)).code).toBe(0);
-  },
-);
+test('the migration runs once, a worker with a restart rule is no violation, and the seed repeats the run', async () => {
+  const typed = `${TEST} --nemesis kill:all@2,kill:store@1,partition:api-1-to-store@1`;
+  const [{ code, result }, again] = [await sandbox.json(typed), await sandbox.json(typed)];
+  expect(code).toBe(0);
+  expect(result.counts.restarts).toBeGreaterThan(0);
+  expect(result.replay).not.toContain('--nodes');
+  const stored = (run: string, file: string): string => readFileSync(`${run}/${file}`, 'utf8');
+  expect(stored(result.run, 'nodes/migrate.log').match(/ended/g)).toHaveLength(1);
+  expect(stored(result.run, 'nodes/worker.log')).toContain('waiting for jobs, port undefined');
+  expect(stored(again.result.run, 'history.jsonl')).toBe(stored(result.run, 'history.jsonl'));
+  expect((await sandbox.run(`check ${result.run}`)).code).toBe(0);
+});
 
 test('without the rule, the end of the worker is a violation', async () => {
   const file = sandbox.write('t.yaml', shopFile().replace(', restart: on-failure', ''));
@@ -55,7 +50,7 @@ test('an outage of most of the time gives a warning with the names of services',
   expect(out.replaceAll(/\s+/g, ' ')).toMatch(/Warning: nothing succeeded .* such as kill:api or partition:api-1\./);
 });
 
-test('a failure shrinks, and its reproduction fails again', ONLY_IN_FULL_RUN, async () => {
+test('a failure shrinks, and its reproduction fails again', async () => {
   expect((await sandbox.run(`${TEST} --mistake cache --nemesis pause:api@2,clock:store@1`)).code).toBe(1);
   const { result } = await sandbox.json<{ readonly file: string }>(`shrink latest --effort 1 ${store()}`);
   const { reproduction } = JSON.parse(readFileSync(result.file, 'utf8'));

@@ -4,7 +4,6 @@ import { expect, test } from 'vitest';
 import type { NodeList } from '../explain/activity/list.ts';
 import { storedCause } from '../explain/cause/stored-cause.ts';
 import { rowsOnScreen, Sandbox } from '../testing/cli.ts';
-import { inGate } from '../testing/rows.ts';
 import { main } from './main.ts';
 
 const sandbox = new Sandbox();
@@ -22,7 +21,7 @@ test.each([
   ['test --target locks', /Not tried .*report\.html .* Verdict VALID: no violation in 1 run$/],
   ['test --nemesis kill:none', /^UNKNOWN .* What to do .* Verdict UNKNOWN \(nemesis\)/],
   ['test --nemesis kill:none --test-count 8 --jobs 1', /further runs not shown.* UNKNOWN 8 runs/],
-])('%s', inGate(2), async (line, text) => {
+])('%s', async (line, text) => {
   for (const columns of [0, 80])
     expect(await shown(`${line} --time-limit 1 --nodes 3 --seed 1`, { columns })).toMatch(text);
 });

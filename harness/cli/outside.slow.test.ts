@@ -7,7 +7,6 @@ import type { Cause } from '../explain/cause/steps.ts';
 import { search } from '../library/search.ts';
 import type { Shrunk } from '../search/shrink.ts';
 import { Sandbox } from '../testing/cli.ts';
-import { inGate, ONLY_IN_FULL_RUN } from '../testing/rows.ts';
 import { reasonWithout } from '../testing/sim/server/servers.ts';
 
 const sandbox = new Sandbox();
@@ -46,27 +45,23 @@ function callers(requests: object, environment = {}): string {
 const fetch = { request: 'POST /fetch/charges' };
 
 describe('callers', () => {
-  test(
-    'unchanged clients reach the stand-ins, each user gets the own mail, and a seed repeats the run',
-    ONLY_IN_FULL_RUN,
-    async () => {
-      const requests = {
-        fetch,
-        https: { request: 'POST /https/charges' },
-        ...mailSteps('starttls'),
-        ...mailSteps('implicit'),
-      };
-      const [first, second] = [await sandbox.json(callers(requests)), await sandbox.json(callers(requests))];
-      expect([first.code, Object.keys(first.result.tested?.calls ?? {}).sort()]).toEqual([0, ['charge', 'mail']]);
-      const [one = '', other = ''] = [first, second].map(({ result }) => String(result.run));
-      const history = readFileSync(join(one, 'history.jsonl'), 'utf8');
-      expect(readFileSync(join(other, 'history.jsonl'), 'utf8')).toBe(history);
-      expect(history).toMatch(/"link":"https:\/\/shop.test\/\?a=1&t=\{\{token\.\w+\}\}"/);
-      for (const entry of readdirSync(one, { recursive: true, withFileTypes: true }).filter((file) => file.isFile())) {
-        expect(readFileSync(join(entry.parentPath, entry.name), 'utf8')).not.toContain(API_KEY);
-      }
-    },
-  );
+  test('unchanged clients reach the stand-ins, each user gets the own mail, and a seed repeats the run', async () => {
+    const requests = {
+      fetch,
+      https: { request: 'POST /https/charges' },
+      ...mailSteps('starttls'),
+      ...mailSteps('implicit'),
+    };
+    const [first, second] = [await sandbox.json(callers(requests)), await sandbox.json(callers(requests))];
+    expect([first.code, Object.keys(first.result.tested?.calls ?? {}).sort()]).toEqual([0, ['charge', 'mail']]);
+    const [one = '', other = ''] = [first, second].map(({ result }) => String(result.run));
+    const history = readFileSync(join(one, 'history.jsonl'), 'utf8');
+    expect(readFileSync(join(other, 'history.jsonl'), 'utf8')).toBe(history);
+    expect(history).toMatch(/"link":"https:\/\/shop.test\/\?a=1&t=\{\{token\.\w+\}\}"/);
+    for (const entry of readdirSync(one, { recursive: true, withFileTypes: true }).filter((file) => file.isFile())) {
+      expect(readFileSync(join(entry.parentPath, entry.name), 'utf8')).not.toContain(API_KEY);
+    }
+  });
 
   test('a call without an answer makes the run unknown, and the line to add is shown', async () => {
     const { code, out } = await sandbox.run(callers({ fetch: { request: 'POST /fetch/refunds' } }));
@@ -91,24 +86,20 @@ describe.skipIf(withoutPostgres)(withoutPostgres ?? 'examples/charges', () => {
   const RULE = 'rule:an-order-is-charged-once';
   const LOSE = `test --target ${target} --seed 1 --nemesis outside:lose --nemesis-interval 0.3 --time-limit 2 --rate 20`;
 
-  test('a search tries lost answers without being told', ONLY_IN_FULL_RUN, async () => {
+  test('a search tries lost answers without being told', async () => {
     const found = await search(target, { seed: 1, runs: 5, jobs: 1, store: sandbox.path('store') });
     expect(found.valid).toBe(false);
   });
 
-  test(
-    'the failure shrinks to one order and its fault, and the explanation has the calls among the statements',
-    ONLY_IN_FULL_RUN,
-    async () => {
-      const { result } = await sandbox.json(LOSE);
-      expect(result.checkers[RULE]?.valid).toBe(false);
-      const { result: shrunk } = await sandbox.json<Shrunk & Cause>(`shrink ${result.run} --effort 1`);
-      expect(shrunk.plan.reproduction).toMatchObject({ operations: [{ f: 'order' }] });
-      expect(shrunk.plan.reproduction.faults[0]).toMatchObject({ f: 'start-outside' });
-      const rows = shrunk.interleaving?.actions.map(({ text }) => text).join('\n');
-      expect(rows).toMatch(/insert into orders.*\n.*POST \/v1\/charges.*never reads it.*\n.*POST \/v1\/charges/);
-    },
-  );
+  test('the failure shrinks to one order and its fault, and the explanation has the calls among the statements', async () => {
+    const { result } = await sandbox.json(LOSE);
+    expect(result.checkers[RULE]?.valid).toBe(false);
+    const { result: shrunk } = await sandbox.json<Shrunk & Cause>(`shrink ${result.run} --effort 1`);
+    expect(shrunk.plan.reproduction).toMatchObject({ operations: [{ f: 'order' }] });
+    expect(shrunk.plan.reproduction.faults[0]).toMatchObject({ f: 'start-outside' });
+    const rows = shrunk.interleaving?.actions.map(({ text }) => text).join('\n');
+    expect(rows).toMatch(/insert into orders.*\n.*POST \/v1\/charges.*never reads it.*\n.*POST \/v1\/charges/);
+  });
 
   test('a call is a step of an order, and a place for a kill', async () => {
     const { result } = await sandbox.json(`test --target ${target} --seed 1 --episodes 60 --nemesis kill`);
@@ -121,7 +112,7 @@ describe.skipIf(withoutPostgres)(withoutPostgres ?? 'examples/charges', () => {
     ['first', 'local', false],
     ['repaired', 'local', true],
     ['repaired', 'sim', true],
-  ])('the %s shop in %s is valid: %s', inGate(1), async (shop, env, valid) => {
+  ])('the %s shop in %s is valid: %s', async (shop, env, valid) => {
     const { result } = await sandbox.json(
       `${LOSE} --shop ${shop} --env ${env}${env === 'sim' ? '' : ' --fabric proxy'}`,
     );

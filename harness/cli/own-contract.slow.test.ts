@@ -6,7 +6,6 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { openRun } from '../../histories/index.ts';
 import { root } from '../testing/built.ts';
 import { expectRefusal, freePort, Sandbox } from '../testing/cli.ts';
-import { inGate, ONLY_IN_FULL_RUN } from '../testing/rows.ts';
 
 const sandbox = new Sandbox();
 beforeEach(() => cpSync(join(root, 'examples', 'http-kv'), sandbox.path('kv'), { recursive: true }));
@@ -89,7 +88,7 @@ describe('a target file', () => {
       'nodes',
       /^\.\/kv\/whole\.ts: settings\.nodes: --nodes is already a flag of the harness/,
     ],
-  ])('is refused for %s', inGate(1), async (_, from, to, sentence) => {
+  ])('is refused for %s', async (_, from, to, sentence) => {
     sandbox.write('kv/whole.ts', TARGET.replaceAll(from, to));
     const result = await sandbox.run('test --target ./kv/whole.ts --env local --fabric proxy --nodes 2 --time-limit 1');
     expect({ code: result.code, out: result.out }).toEqual({ code: 254, out: '' });
@@ -143,7 +142,7 @@ describe('an existing cluster', () => {
   let server: ChildProcess | undefined;
   afterEach(() => server?.kill('SIGKILL'));
 
-  test('can be tested repeatedly, and no run reads values of an earlier one', ONLY_IN_FULL_RUN, async () => {
+  test('can be tested repeatedly, and no run reads values of an earlier one', async () => {
     const port = await freePort();
     const environment = { ...process.env, LISTEN: `127.0.0.1:${port}` };
     server = spawn(process.execPath, [sandbox.path('kv/server.mjs')], { env: environment, stdio: 'ignore' });

@@ -10,7 +10,6 @@ import { baseImage, waitForProgress } from '../environments/docker/images.ts';
 import { build, root } from '../testing/built.ts';
 import { Sandbox } from '../testing/cli.ts';
 import { whyNoContainers } from '../testing/environments/docker.ts';
-import { ONLY_IN_FULL_RUN } from '../testing/rows.ts';
 
 const IMAGE = 'harness/example-http-kv:test';
 const EXAMPLE = join(root, 'examples', 'http-kv');
@@ -61,7 +60,7 @@ describe.skipIf(reason !== undefined)(`in containers${reason === undefined ? '' 
 
   const LOAD = `--env docker --image ${IMAGE} --nodes 3 --seed 1 --time-limit 2`;
 
-  test('finds that the example is not linearizable, and removes its containers', ONLY_IN_FULL_RUN, async () => {
+  test('finds that the example is not linearizable, and removes its containers', async () => {
     cpSync(EXAMPLE, sandbox.path('kv'), { recursive: true });
     const typed = `test --target ./kv/target.yaml ${LOAD} --rate 300 --nemesis kill:primaries,partition --nemesis-interval 0.5`;
     const { result } = await sandbox.json(typed);
@@ -76,7 +75,7 @@ describe.skipIf(reason !== undefined)(`in containers${reason === undefined ? '' 
     expect(code).toBe(0);
   });
 
-  test('runs commands in a node, stores its logs, and upgrades it', ONLY_IN_FULL_RUN, async () => {
+  test('runs commands in a node, stores its logs, and upgrades it', async () => {
     sandbox.write('versions.ts', VERSIONS);
     const { code, result } = await sandbox.json(
       'test --target ./versions.ts --env docker --nemesis upgrade@1,peek@0.3 --seed 1 --time-limit 4',
@@ -90,7 +89,7 @@ describe.skipIf(reason !== undefined)(`in containers${reason === undefined ? '' 
     expect(readFileSync(join(result.run, 'history.jsonl'), 'utf8')).toContain('"result":"version 1');
   });
 
-  test('reads the file or folder behind an entry of logs that is a link', ONLY_IN_FULL_RUN, async () => {
+  test('reads the file or folder behind an entry of logs that is a link', async () => {
     const script = `cd {{directory}}; mkdir real; echo one is corrupt >real/a; ln real/a real/b; echo two >/tmp/c
       ln -s /dev/stdout real/0; mkfifo real/1; ln real/1 real/2; ln -s /tmp/c real/current; ln -s /tmp/c real/out; ln -s a real/in
       ln -s real folder; ln -s /tmp/c file; ln -s /dev/stdout output; exec node /app/server.mjs`;
@@ -123,7 +122,7 @@ describe.skipIf(reason !== undefined)(`in containers${reason === undefined ? '' 
     ]);
   });
 
-  test("runs a user's program in the image of the harness", ONLY_IN_FULL_RUN, async () => {
+  test("runs a user's program in the image of the harness", async () => {
     cpSync(join(root, 'examples', 'counter'), sandbox.path('counter'), { recursive: true });
     const { code } = await sandbox.run('test --target ./counter/target.ts --env docker --nodes 1 --time-limit 2');
     expect(code).toBe(0);

@@ -6,7 +6,6 @@ import { build, root } from '../testing/built.ts';
 import { Sandbox } from '../testing/cli.ts';
 import { FAULTY_DESK } from '../testing/faulty-desk.ts';
 import { fixtureOf } from '../testing/releases/releases.ts';
-import { inGate, ONLY_IN_FULL_RUN } from '../testing/rows.ts';
 import { reasonWithout } from '../testing/sim/server/servers.ts';
 
 const sandbox = new Sandbox();
@@ -37,12 +36,12 @@ test.for([
   ['refuse:throws-text', 254, 'desk.mjs: your code threw "broken"'],
   ['checkers:returns-nothing', 254, 'return a list of checkers'],
   ['monitor:hangs', 254, 'returned a promise'],
-] as const)('a test with %s exits with %i', inGate(2), async ([FLAW, code, text]) => {
+] as const)('a test with %s exits with %i', async ([FLAW, code, text]) => {
   const ended = await harness(`test --target desk.mjs ${SMALL} --nemesis kill --no-shrink`, { FLAW });
   expect(ended).toEqual([code, expect.stringContaining(text)]);
 });
 
-test('a workload without finalGenerator is a mistake of its target file', ONLY_IN_FULL_RUN, async () => {
+test('a workload without finalGenerator is a mistake of its target file', async () => {
   sandbox.write('short.mjs', FAULTY_DESK.replace('export default', 'delete workload.finalGenerator;\n$&'));
   const ended = await harness(`test --target short.mjs ${SMALL}`, { FLAW: 'none:none' });
   expect(ended).toEqual([254, expect.stringMatching(/short\.mjs: the workload audited has no finalGenerator/)]);
@@ -57,7 +56,7 @@ test.for([
   ['start:loops', '--jobs 1', 'desk.mjs:4: your code'],
   ['start:loops', '--jobs 2', 'desk.mjs:4: your code was still in a loop'],
   ['nemesis:hangs', '--jobs 1', 'a function of the target that never returns'],
-] as const)('a campaign with %s and %s ends as unknown', inGate(1), async ([FLAW, jobs, text]) => {
+] as const)('a campaign with %s and %s ends as unknown', async ([FLAW, jobs, text]) => {
   // A worker must have got its first run, and a run with the nemesis must have begun.
   const minutes = jobs === '--jobs 1' && FLAW !== 'nemesis:hangs' ? 0.02 : 0.1;
   // On a busy machine, a worker can take over 10 s to start. Its time to name a loop also grows with the extra time.
@@ -67,7 +66,7 @@ test.for([
   expect(ended).toEqual([2, expect.stringContaining(text)]);
 });
 
-test('a campaign whose monitor throws in a worker ends as unknown', ONLY_IN_FULL_RUN, async () => {
+test('a campaign whose monitor throws in a worker ends as unknown', async () => {
   const line = `campaign --target desk.mjs ${SMALL} --nemesis knock --runs 4 --jobs 2`;
   const ended = await harness(line, { FLAW: 'monitor-step:throws' });
   expect(ended).toEqual([2, expect.stringContaining('desk.mjs:3: your code threw')]);
@@ -76,12 +75,12 @@ test('a campaign whose monitor throws in a worker ends as unknown', ONLY_IN_FULL
 test.for([
   ['check:loops-later', 'desk.mjs:5: the checker audit is in an endless loop'],
   ['open:loops', 'desk.mjs:4: your code is in an endless loop'],
-] as const)('%s names its owner long before the end of a campaign', ONLY_IN_FULL_RUN, async ([FLAW, text]) => {
+] as const)('%s names its owner long before the end of a campaign', async ([FLAW, text]) => {
   const ended = await harness(`campaign --target desk.mjs ${SMALL} --nemesis knock --minutes 10 --jobs 1`, { FLAW });
   expect(ended).toEqual([2, expect.stringContaining(text)]);
 });
 
-test('a TMPDIR that cannot be used is named', ONLY_IN_FULL_RUN, async () => {
+test('a TMPDIR that cannot be used is named', async () => {
   const ended = await harness(`test --env local ${SMALL}`, { TMPDIR: sandbox.write('file', '') });
   expect(ended).toEqual([254, expect.stringContaining('set TMPDIR')]);
 });
@@ -89,7 +88,7 @@ test('a TMPDIR that cannot be used is named', ONLY_IN_FULL_RUN, async () => {
 test.for([
   ['postgres --nodes 1', 'postgres'],
   ['redis --nodes 3', 'redis-server'],
-] as const)('%s runs in a TMPDIR with quotes', ONLY_IN_FULL_RUN, async ([target, program], { skip }) => {
+] as const)('%s runs in a TMPDIR with quotes', async ([target, program], { skip }) => {
   skip(reasonWithout(program) !== undefined, `${program} is not installed`);
   const TMPDIR = sandbox.path(`it's "$HOME"`);
   chmodSync(sandbox.path(), 0o755);
@@ -97,7 +96,7 @@ test.for([
   expect(await harness(`test --target ${target} --env local ${SMALL}`, { TMPDIR })).toEqual([0, expect.any(String)]);
 });
 
-test('--bisect finds the bug of a file without a rate that has become rare', ONLY_IN_FULL_RUN, async () => {
+test('--bisect finds the bug of a file without a rate that has become rare', async () => {
   cpSync(fixtureOf('8b5718e9', 'accepted'), sandbox.path(), { recursive: true, verbatimSymlinks: true });
   const rare = readFileSync(sandbox.path('target.mjs'), 'utf8')
     .replace('start() {}', 'start() { runs++; values.clear(); }')

@@ -13,7 +13,6 @@ import { DEFAULTS, defaultEnvironment } from '../plan/plan.ts';
 import { planOf } from '../plan/plan-of.ts';
 import { root } from '../testing/built.ts';
 import { expectRefusal, Sandbox } from '../testing/cli.ts';
-import { inGate, ONLY_IN_FULL_RUN } from '../testing/rows.ts';
 import { commands } from './main.ts';
 
 // The commands that judge files take no settings, and give a checker's option the name of the setting that means the same.
@@ -72,7 +71,7 @@ function commandLine(pid: string): string {
 }
 
 describe('the example', () => {
-  test('is not linearizable, and its run can be checked and repeated', ONLY_IN_FULL_RUN, async () => {
+  test('is not linearizable, and its run can be checked and repeated', async () => {
     const { code, result } = await sandbox.json(
       `test --target ./kv/target.yaml ${LOCAL} --time-limit 30 --fail-fast --rate 400`,
     );
@@ -161,7 +160,7 @@ describe('refuses', () => {
       /^the cluster was not ready within 1 s .*: n1 answers GET http:.*\/nowhere with 404$/m,
     ],
     ['an unknown field', /^ports:/m, 'prots:', /^\.\/kv\/target\.yaml:5: unknown field prots \(did you mean ports\?\)/],
-  ])('%s', inGate(1), async (_, line, by, sentence) => {
+  ])('%s', async (_, line, by, sentence) => {
     changed(/ready:\n/, 'ready:\n  within: 1\n');
     changed(line, by);
     sandbox.write(
@@ -220,7 +219,7 @@ describe('a client in TypeScript', () => {
       '{ invoke: async () => undefined as never }',
       /^\.\/kv\/mine\.ts: its client answered (?:read|write|cas) of \{.*\} with nothing, which is no answer to it: it has to be \{ key/,
     ],
-  ])('%s', inGate(1), async (_, client, sentence) => {
+  ])('%s', async (_, client, sentence) => {
     withClient(client);
     expectRefusal(await sandbox.run(`test --target ./kv/mine.ts ${LOCAL} --time-limit 2`), new RegExp(sentence, 'm'));
     expectNothingLeft();
@@ -236,7 +235,7 @@ describe('a client in TypeScript', () => {
       "setImmediate(() => new EventEmitter().emit('error', new Error('no luck')));",
     ],
     ['that ends the process', /async invoke\(.*\{/, 'process.exit(0);'],
-  ])('%s gives an unknown verdict that names the line', inGate(1), async (_, place, line) => {
+  ])('%s gives an unknown verdict that names the line', async (_, place, line) => {
     const text = readFileSync(sandbox.path('kv/primary.ts'), 'utf8').replace(place, `$& ${line}`);
     expect(text).toContain(line);
     sandbox.write('kv/mine.ts', `import { EventEmitter } from 'node:events';${text}`);

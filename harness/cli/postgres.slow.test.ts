@@ -10,7 +10,6 @@ import { fabrics } from '../environments/local/fabrics.ts';
 import { build } from '../testing/built.ts';
 import { downtimes, realRun } from '../testing/cli/real-run.ts';
 import { reasonToSkip } from '../testing/optional.ts';
-import { inGate, ONLY_IN_FULL_RUN } from '../testing/rows.ts';
 import { missing as missingBinary, serviceOf } from '../testing/servers/running.ts';
 
 const missing = missingBinary(serviceOf(targets.postgres)) || undefined;
@@ -29,20 +28,16 @@ describe('no operation completes while PostgreSQL is down, and some succeed befo
   concurrent: true,
 }, () => {
   for (const { name, reason } of probes) {
-    test.skipIf(reason !== undefined)(
-      `${name}${reason === undefined ? '' : ` (skipped: ${reason})`}`,
-      inGate(1),
-      async () => {
-        const { history, output } = await realRun(
-          `test --target postgres --env local --fabric ${name} --nodes 1 --seed 1 --time-limit 120 --recovery 60 ` +
-            '--rate 20 --op-timeout 2 --nemesis kill@4,pause@1.5',
-          (soFar) => downtimes(soFar).survived.size === 2,
-        );
-        const { survived, completed } = downtimes(history);
-        expect(completed).toEqual([]);
-        expect([...survived].sort(), output).toEqual(['kill', 'pause']);
-      },
-    );
+    test.skipIf(reason !== undefined)(`${name}${reason === undefined ? '' : ` (skipped: ${reason})`}`, async () => {
+      const { history, output } = await realRun(
+        `test --target postgres --env local --fabric ${name} --nodes 1 --seed 1 --time-limit 120 --recovery 60 ` +
+          '--rate 20 --op-timeout 2 --nemesis kill@4,pause@1.5',
+        (soFar) => downtimes(soFar).survived.size === 2,
+      );
+      const { survived, completed } = downtimes(history);
+      expect(completed).toEqual([]);
+      expect([...survived].sort(), output).toEqual(['kill', 'pause']);
+    });
   }
 });
 
@@ -60,16 +55,12 @@ function replaced(history: readonly Op[]): ReadonlySet<string> {
 }
 
 const reason = reasonToSkip('local', missing);
-test.skipIf(reason !== undefined)(
-  `a replica takes over from a killed primary, twice${reason ?? ''}`,
-  ONLY_IN_FULL_RUN,
-  async () => {
-    const { history, results, output } = await realRun(
-      'test --target postgres --env local --nodes 3 --replication sync --seed 1 --time-limit 200 --recovery 60 --rate 20 ' +
-        '--op-timeout 2 --nemesis kill:primaries@8',
-      (soFar) => replaced(soFar).size > 1,
-    );
-    expect(replaced(history).size, output).toBeGreaterThan(1);
-    expect(results.checkers, output).toMatchObject({ linearizable: { valid: true }, nodes: { valid: true } });
-  },
-);
+test.skipIf(reason !== undefined)(`a replica takes over from a killed primary, twice${reason ?? ''}`, async () => {
+  const { history, results, output } = await realRun(
+    'test --target postgres --env local --nodes 3 --replication sync --seed 1 --time-limit 200 --recovery 60 --rate 20 ' +
+      '--op-timeout 2 --nemesis kill:primaries@8',
+    (soFar) => replaced(soFar).size > 1,
+  );
+  expect(replaced(history).size, output).toBeGreaterThan(1);
+  expect(results.checkers, output).toMatchObject({ linearizable: { valid: true }, nodes: { valid: true } });
+});

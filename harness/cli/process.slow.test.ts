@@ -9,7 +9,6 @@ import { execa } from 'execa';
 import { afterEach, beforeAll, beforeEach, describe, expect, test, vi } from 'vitest';
 import { openRun } from '../../histories/index.ts';
 import { build, root } from '../testing/built.ts';
-import { inGate, ONLY_IN_FULL_RUN } from '../testing/rows.ts';
 
 const bin = join(root, 'bin', 'harness.js');
 
@@ -61,7 +60,7 @@ describe('exit codes', () => {
     ['test --nemesis kill:none --time-limit 1', 2],
     ['test --nodes 0', 254],
     ['tset', 254],
-  ])('%s: %i', inGate(1), async (typed, expected) => {
+  ])('%s: %i', async (typed, expected) => {
     const { exitCode, stdout, stderr } = await harness(typed);
     expect(exitCode).toBe(expected);
     // Without a terminal there is no progress on stderr, and never a stack trace.
@@ -98,7 +97,7 @@ describe.each([
   ['SIGTERM', 143],
   ['SIGHUP', 129],
 ] as const)('%s', (signal, expected) => {
-  test('heals faults, stores the run and prints its results', inGate(1), async () => {
+  test('heals faults, stores the run and prints its results', async () => {
     const child = harness(LONG);
     const run = await underWay(child);
     child.kill(signal);
@@ -124,7 +123,7 @@ describe.each([
   });
 });
 
-test('harness bugs finds the same with several threads as with one', ONLY_IN_FULL_RUN, async () => {
+test('harness bugs finds the same with several threads as with one', async () => {
   const hunt = async (jobs: number) => {
     const typed = `bugs raft --bug votes-twice --bug retry-applied-twice --bug log-not-synced --jobs ${jobs} --json`;
     const { exitCode, stdout, stderr } = await harness(typed);
@@ -194,7 +193,7 @@ describe.runIf(process.platform === 'linux')('a full disk', () => {
     expect(stderr).toMatch(/^cannot write to the standard output: ENOSPC[^\n]*$/);
   });
 
-  test('on standard output does not hide a violation', ONLY_IN_FULL_RUN, async () => {
+  test('on standard output does not hide a violation', async () => {
     const typed =
       'test --bug log-not-synced --seed 1 --nemesis disk:lose-unsynced --nemesis-interval 1 --time-limit 30';
     expect((await shell(`harness ${typed} > /dev/full`)).exitCode).toBe(1);

@@ -9,7 +9,6 @@ import type { ReproductionPlan } from '../plan/plan.ts';
 import { racesIn } from '../runner/bug/failure.ts';
 import { build, root } from '../testing/built.ts';
 import { Sandbox, type StoredResult } from '../testing/cli.ts';
-import { inGate, ONLY_IN_FULL_RUN } from '../testing/rows.ts';
 import { reasonWithout } from '../testing/sim/server/servers.ts';
 
 const FOLDER = join(root, 'harness/testing/servers/races');
@@ -69,7 +68,7 @@ describe.skipIf(reason).for([
   const target = `--target target.json --env ${env}`;
   const run = `test ${target} --seed 1 --episodes 40 --time-limit 300`;
 
-  test('each race has its headline, reproduction and episode', { ...inGate(1), timeout }, async () => {
+  test('each race has its headline, reproduction and episode', { timeout }, async () => {
     writeTarget('none');
     const { stdout, exitCode } = await harness(`${run} --verbose`);
     expect(exitCode).toBe(1);
@@ -90,7 +89,7 @@ describe.skipIf(reason).for([
     }
   });
 
-  test('each race is replayed, accepted and repaired alone', { ...ONLY_IN_FULL_RUN, timeout }, async () => {
+  test('each race is replayed, accepted and repaired alone', { timeout }, async () => {
     writeTarget('none');
     const found = await json<StoredResult>(`${run} --no-shrink`);
     const [keys, second] = [racesIn(found.checkers).map(({ race }) => race), join(found.run, 'reproduction-2.json')];
@@ -111,7 +110,7 @@ describe.skipIf(reason).for([
     expect((await harness(`replay ${join(found.run, 'reproduction.json')}`)).exitCode).toBe(0);
   });
 
-  test('a merge has each race of its shards', { ...ONLY_IN_FULL_RUN, timeout }, async () => {
+  test('a merge has each race of its shards', { timeout }, async () => {
     writeTarget('none');
     for (const shard of [1, 2])
       await harness(`campaign ${target} ${runs} --seed 1 --name night --shard ${shard}/2 --store shard-${shard}`);
@@ -120,12 +119,12 @@ describe.skipIf(reason).for([
     expect(bugs.map(({ cause }) => marksIn(cause))).toEqual(['update', 'insert'].map(marksWith));
   });
 
-  test('a campaign on the repaired target is valid', { ...ONLY_IN_FULL_RUN, timeout }, async () => {
+  test('a campaign on the repaired target is valid', { timeout }, async () => {
     writeTarget('deposit tag');
     expect((await night(`${target} ${runs} --seed 1`)).told).toEqual([0]);
   });
 
-  test('a valid run says how many groups it has tried', { ...ONLY_IN_FULL_RUN, timeout }, async () => {
+  test('a valid run says how many groups it has tried', { timeout }, async () => {
     writeTarget('deposit tag');
     expect((await harness(run)).stdout).toMatch(/^VALID .*; \d+ of \d+ groups of requests tried/m);
   });

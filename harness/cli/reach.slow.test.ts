@@ -10,7 +10,6 @@ import { fabrics } from '../environments/local/fabrics.ts';
 import { build } from '../testing/built.ts';
 import { downtimes, realRun } from '../testing/cli/real-run.ts';
 import { reasonToSkip } from '../testing/optional.ts';
-import { ONLY_IN_FULL_RUN } from '../testing/rows.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'harness-reach-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
@@ -100,7 +99,7 @@ for (const { name, probe } of Object.values(fabrics)) {
   const probed = await probe();
   const reason = reasonToSkip('local', probed.ok ? undefined : `${name}: ${probed.reason}`);
   describe.skipIf(reason !== undefined)(`${name}${reason === undefined ? '' : ` (skipped: ${reason})`}`, () => {
-    test('a kill and a pause hit a server that runs as a daemon', ONLY_IN_FULL_RUN, async () => {
+    test('a kill and a pause hit a server that runs as a daemon', async () => {
       const file = target('daemon', '  FORKS: "2"');
       const { history, output } = await realRun(
         `test --target ${file} --workload rw-register --env local --fabric ${name} --nodes 1 --seed 1 --time-limit 120 ` +

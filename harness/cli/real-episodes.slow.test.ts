@@ -8,7 +8,6 @@ import { build, root } from '../testing/built.ts';
 import { Sandbox, type StoredResult } from '../testing/cli.ts';
 import { whyNoContainers } from '../testing/environments/docker.ts';
 import { missing } from '../testing/environments/namespaces.ts';
-import { inGate, ONLY_IN_FULL_RUN } from '../testing/rows.ts';
 import { reasonWithout } from '../testing/sim/server/servers.ts';
 
 const TARGET = join(root, 'harness/testing/servers/gated/target.mjs');
@@ -45,7 +44,6 @@ describe.for([
   const run = `test --target ${TARGET} --env ${where} --place ${place} --seed 1 --time-limit 300 --op-timeout 30`;
 
   test('a race is found, shown and replayed, and its repair passes', {
-    ...ONLY_IN_FULL_RUN,
     timeout: TIMEOUT_MS,
   }, async ({ skip }) => {
     skip(reason !== undefined, reason);
@@ -78,9 +76,7 @@ describe.for([
     expect(repaired.nearby?.episodes?.groups[0]?.tried).toBeGreaterThan(1);
   });
 
-  test('a node is killed after its write, and connects again', { ...inGate(1), timeout: TIMEOUT_MS }, async ({
-    skip,
-  }) => {
+  test('a node is killed after its write, and connects again', { timeout: TIMEOUT_MS }, async ({ skip }) => {
     skip(reason !== undefined, reason);
     const { valid, tested } = await json(`${run} --repaired yes --episodes 60 --nemesis kill`);
     expect([valid, tested?.episodes?.obstacles]).toEqual([true, []]);

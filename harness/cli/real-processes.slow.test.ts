@@ -11,7 +11,6 @@ import { listRuns, openRun, reportFile } from '../../histories/index.ts';
 import { fabrics } from '../environments/local/fabrics.ts';
 import { build, root } from '../testing/built.ts';
 import { reasonToSkip } from '../testing/optional.ts';
-import { inGate } from '../testing/rows.ts';
 
 beforeAll(build, 300_000);
 
@@ -96,7 +95,6 @@ for (const { name, probe } of Object.values(fabrics)) {
     () => {
       test(
         'stores the fabric of the run, and the logs of its nodes',
-        inGate(1),
         inPlace(async (place) => {
           const typed = 'test --env local --nodes 3 --nemesis kill --nemesis-interval 0.3 --time-limit 1';
           const { stdout, exitCode, stderr } = await place.harness(`${typed} --fabric ${name}`);
@@ -119,7 +117,7 @@ for (const { name, probe } of Object.values(fabrics)) {
               ['SIGINT', 130],
               ['SIGTERM', 143],
             ] as const),
-      )('%s heals faults, stores the run and leaves nothing behind', inGate(1), (signal, expected) =>
+      )('%s heals faults, stores the run and leaves nothing behind', (signal, expected) =>
         inPlace(async (place) => {
           const child = place.harness(`${LONG} --fabric ${name}`);
           await place.underWay();
@@ -137,7 +135,6 @@ for (const { name, probe } of Object.values(fabrics)) {
 
       test(
         'a crash of the harness leaves nothing behind',
-        inGate(1),
         inPlace(async (place) => {
           // Crashes the process that runs the nodes, not the outer process that waits for it.
           const runsNodes = name === 'proxy' ? 'true' : "'HARNESS_INSIDE' in process.env";
@@ -164,7 +161,6 @@ for (const { name, probe } of Object.values(fabrics)) {
 
       test(
         'after SIGKILL no process is left, and harness clean removes the files',
-        inGate(1),
         inPlace(async (place) => {
           const child = place.harness(`${LONG} --fabric ${name}`);
           await place.underWay();

@@ -6,7 +6,6 @@ import { type KnownCause, stateText } from '../campaign/cause-history.ts';
 import { expectValid } from '../library/library.ts';
 import { replay } from '../library/replay.ts';
 import { Sandbox } from '../testing/cli.ts';
-import { inGate, ONLY_IN_FULL_RUN } from '../testing/rows.ts';
 import { fixture, outdated, withoutBug } from '../testing/search/nearby.ts';
 
 const sandbox = new Sandbox();
@@ -74,7 +73,7 @@ describe('the regression of examples/booking', () => {
         `while (globalThis.isBusy) ${sleep('5')}\nglobalThis.isBusy = true; setTimeout(() => { globalThis.isBusy = false; }, 30);`,
       ),
     ],
-  ])('stays red with %s', inGate(1), async (_, edit) => {
+  ])('stays red with %s', async (_, edit) => {
     apply(edit);
     const { code, result } = await sandbox.json(`replay ${file} --no-shrink`);
     expect({ code, ...result }).toMatchObject({ code: 1, valid: false, nearby: { foundBy: expect.any(String) } });
@@ -84,41 +83,37 @@ describe('the regression of examples/booking', () => {
   test.each<[string, Edit]>([
     ['answers 404', before(COMPARE, 'return [404];')],
     ['throws before it writes', before(REBOOK, "throw new Error('no');")],
-  ])('is unknown if rebook %s', ONLY_IN_FULL_RUN, async (_, edit) => {
+  ])('is unknown if rebook %s', async (_, edit) => {
     apply(edit);
     const { code, result } = await sandbox.json(`replay ${file}`);
     expect({ code, valid: result.valid }).toEqual({ code: 2, valid: 'unknown' });
     expect(result.checkers.replay).toMatchObject({ because: expect.stringMatching(/^The cas .* no longer completes/) });
   });
 
-  test('turns green with the repair, which refuses one of the two requests', ONLY_IN_FULL_RUN, async () => {
+  test('turns green with the repair, which refuses one of the two requests', async () => {
     apply(...REPAIR);
     const result = await expectValid(replay(pathToFileURL(file), inSandbox()));
     expect(result.run).toBeNull();
     expect(result.nearby?.schedules).toBeGreaterThan(50);
   });
 
-  test(
-    'is gone for a campaign only after the repair, even if the store keeps only its history',
-    ONLY_IN_FULL_RUN,
-    async () => {
-      const night = async (flags: string) => {
-        const fixed = '--nemesis none --time-limit 0.5 --rate 300 --key-count 1 --effort 1';
-        const typed = `campaign --target ./examples/booking/target.yaml ${fixed} --store ${sandbox.path('store')} ${flags}`;
-        const { result } = await sandbox.json<{ causes: readonly KnownCause[] }>(typed);
-        for (const name of readdirSync(sandbox.path('store')))
-          if (!name.startsWith('campaigns.sqlite')) rmSync(sandbox.path('store', name), { recursive: true });
-        return result.causes.map(stateText);
-      };
-      expect(await night('--runs 4 --seed 1')).toContain('new');
-      apply(before(COMPARE, 'return [404];'));
-      expect(new Set(await night('--runs 1 --seed 2'))).toEqual(new Set(['not seen']));
-      apply(['api', 'return [404];\nif', 'if'], ...REPAIR);
-      expect(new Set(await night('--runs 1 --seed 3'))).toEqual(new Set(['repaired']));
-    },
-  );
+  test('is gone for a campaign only after the repair, even if the store keeps only its history', async () => {
+    const night = async (flags: string) => {
+      const fixed = '--nemesis none --time-limit 0.5 --rate 300 --key-count 1 --effort 1';
+      const typed = `campaign --target ./examples/booking/target.yaml ${fixed} --store ${sandbox.path('store')} ${flags}`;
+      const { result } = await sandbox.json<{ causes: readonly KnownCause[] }>(typed);
+      for (const name of readdirSync(sandbox.path('store')))
+        if (!name.startsWith('campaigns.sqlite')) rmSync(sandbox.path('store', name), { recursive: true });
+      return result.causes.map(stateText);
+    };
+    expect(await night('--runs 4 --seed 1')).toContain('new');
+    apply(before(COMPARE, 'return [404];'));
+    expect(new Set(await night('--runs 1 --seed 2'))).toEqual(new Set(['not seen']));
+    apply(['api', 'return [404];\nif', 'if'], ...REPAIR);
+    expect(new Set(await night('--runs 1 --seed 3'))).toEqual(new Set(['repaired']));
+  });
 
-  test('explains in a test runner what it has found', ONLY_IN_FULL_RUN, async () => {
+  test('explains in a test runner what it has found', async () => {
     apply(before(WRITE, 'await passengerOf(seat);'));
     await expect(expectValid(replay(file, inSandbox()), { shrinkSeconds: 600 })).rejects.toThrow(
       /Lost update.*Why it happened.*schedules? near it.*reproduction\.json/s,
@@ -134,15 +129,11 @@ async function replayed(text: string) {
   return { code, valid: result.valid };
 }
 
-test.each(outdated.filter((name) => name !== MOSTLY_UNKNOWN))(
-  '%s passes without its planted bug',
-  inGate(1),
-  async (name) => {
-    expect(await replayed(withHighRate(withoutBug(name)))).toEqual({ code: 0, valid: true });
-  },
-);
+test.each(outdated.filter((name) => name !== MOSTLY_UNKNOWN))('%s passes without its planted bug', async (name) => {
+  expect(await replayed(withHighRate(withoutBug(name)))).toEqual({ code: 0, valid: true });
+});
 
-test('unknown runs near a file count for an assumed rate, and not for a measured one', ONLY_IN_FULL_RUN, async () => {
+test('unknown runs near a file count for an assumed rate, and not for a measured one', async () => {
   expect(await replayed(withoutBug(MOSTLY_UNKNOWN))).toEqual({ code: 0, valid: true });
   expect(await replayed(withHighRate(withoutBug(MOSTLY_UNKNOWN)))).toEqual({ code: 2, valid: 'unknown' });
 });
@@ -179,7 +170,7 @@ describe('a failure of real processes', () => {
     return result.run;
   }
 
-  test('is repeated, and a few valid runs are no repair', ONLY_IN_FULL_RUN, async () => {
+  test('is repeated, and a few valid runs are no repair', async () => {
     const run = await failedRun('--time-limit 0.5');
     const again = await sandbox.json(`replay ${run} --runs 2`);
     expect(again).toMatchObject({ code: 1, result: { repeats: { runs: 2, failed: 2 } } });
@@ -191,7 +182,7 @@ describe('a failure of real processes', () => {
     }
   });
 
-  test('loses its nemeses and time by shrinking', ONLY_IN_FULL_RUN, async () => {
+  test('loses its nemeses and time by shrinking', async () => {
     const run = await failedRun('--time-limit 2 --nemesis pause --nemesis-interval 0.5');
     const { code, result } = await sandbox.json(`shrink ${run} --store ${sandbox.path('store')}`);
     expect({ code, ...result }).toMatchObject({ code: 0, runs: 2, plan: { nemesis: 'none', timeLimitSeconds: 1 } });

@@ -7,7 +7,6 @@ import { openRun } from '../../histories/store.ts';
 import { reportedTested } from '../report/html/tested.ts';
 import { addTested } from '../runner/verdict/tested.ts';
 import { Sandbox } from '../testing/cli.ts';
-import { inGate } from '../testing/rows.ts';
 import { reasonWithout } from '../testing/sim/server/servers.ts';
 
 const sandbox = new Sandbox();
@@ -72,7 +71,7 @@ test.each<readonly [string, object, number, RegExp]>([
     2,
     /The request register never succeeded.*looked up mail\.example in vain.*add outside: \{ mail\.example: mail \}/,
   ],
-])('%s', inGate(3), async (_what, requests, expected, text) => {
+])('%s', async (_what, requests, expected, text) => {
   const { code, out } = await sandbox.run(testOf(requests));
   expect([code, out.replace(/\s+/g, ' ')]).toEqual([expected, expect.stringMatching(text)]);
 });
@@ -126,7 +125,7 @@ rules:
     ['right', true, undefined],
     ['single', false, '(refund)'],
     ['logout', 'unknown', 'pay and refund had succeeded before'],
-  ])('the mode %s is %s', inGate(1), async (mode, valid, because) => {
+  ])('the mode %s is %s', async (mode, valid, because) => {
     sandbox.write('api.mjs', PAYMENTS);
     sandbox.write('schema.sql', 'create table payments (id serial primary key, refunded int default 0);');
     const flags = `--mode ${mode} --seed 1 --time-limit 3 --rate 30 --recovery 5 --nemesis kill:db@1`;

@@ -14,7 +14,6 @@ import { failureOf } from '../runner/bug/failure.ts';
 import { runTest } from '../runner/run.ts';
 import { type Shrunk, shrink } from '../search/shrink.ts';
 import { expectRefusal, Sandbox } from '../testing/cli.ts';
-import { inGate, ONLY_IN_FULL_RUN } from '../testing/rows.ts';
 import { reasonWithout } from '../testing/sim/server/servers.ts';
 
 const sandbox = new Sandbox();
@@ -64,7 +63,7 @@ describe('an API that makes its ids', () => {
     ['double-charge', 'rule:one-charge', ['pay', 'pay']],
     ['over-refund', 'rule:one-refund', ['pay', 'refund', 'refund']],
     ['lost-update', 'rule:one-edit-of-a-version', ['pay', 'edit', 'edit']],
-  ])('%s is found, judged again, shrunk and replayed', inGate(1), async (mistake, checker, requests) => {
+  ])('%s is found, judged again, shrunk and replayed', async (mistake, checker, requests) => {
     const { code, result } = await sandbox.json(testOf(`--mistake ${mistake}`));
     expect([code, result.checkers[checker]?.valid]).toEqual([1, false]);
     expect((await sandbox.json(`check ${result.run}`)).result.checkers[checker]).toEqual(result.checkers[checker]);
@@ -145,7 +144,7 @@ describe.runIf(hasServers).each(['sim', 'local'])('rules on PostgreSQL and Redis
     return `test --target ${sandbox.write('shop.ts', withDatabases(rules))} --env ${env}${env === 'local' ? ' --fabric proxy' : ''} --time-limit 1 --rate 40 ${flags}`;
   };
 
-  test('tables that never had a row are not tried, and a finished service is no crash', inGate(1), async () => {
+  test('tables that never had a row are not tried, and a finished service is no crash', async () => {
     const rules = `
       query: { never: 'select id from audited union select id from outbox union select id from parts where id < 0' },
       code: { never: ({ sql }) => sql('select id from audits where id = $1', [1]) },`;
@@ -160,27 +159,23 @@ describe.runIf(hasServers).each(['sim', 'local'])('rules on PostgreSQL and Redis
     expect(clusterEventsIn({ fromNs: 0, toNs: Number.POSITIVE_INFINITY }, [], starts, 0)).toEqual([]);
   });
 
-  test.runIf(env === 'sim')(
-    'shrinking begins with the witness, and its hashes are those of a replay',
-    ONLY_IN_FULL_RUN,
-    async () => {
-      // The budget allows one try. With some seeds the race needs more than the requests of the witness.
-      const { result } = await sandbox.json(testOf(RULES, '--mistake double-charge --seed 1'));
-      const failure = failureOf(result.checkers);
-      if (failure === undefined) throw new Error('the run fails');
-      const { history } = openRun(String(result.run)).history();
-      const passes: string[] = [];
-      const shrunk = await shrink(
-        { plan: result.plan, target: targetIn(result.plan), history, failure },
-        { budget: 1, onProgress: ({ pass }) => passes.push(pass) },
-      );
-      if (shrunk === undefined) throw new Error('the run fails again');
-      expect(passes.filter((pass) => pass !== 'settings')).toEqual(['other requests']);
-      expect(shrunk.after.operations).toBeLessThan(shrunk.before.operations / 2);
-      expect(shrunk.answers).toHaveProperty('db');
-      expect(shrunk.answers).toEqual((await runTest(shrunk.plan, { store: sandbox.path('store') })).answers);
-    },
-  );
+  test.runIf(env === 'sim')('shrinking begins with the witness, and its hashes are those of a replay', async () => {
+    // The budget allows one try. With some seeds the race needs more than the requests of the witness.
+    const { result } = await sandbox.json(testOf(RULES, '--mistake double-charge --seed 1'));
+    const failure = failureOf(result.checkers);
+    if (failure === undefined) throw new Error('the run fails');
+    const { history } = openRun(String(result.run)).history();
+    const passes: string[] = [];
+    const shrunk = await shrink(
+      { plan: result.plan, target: targetIn(result.plan), history, failure },
+      { budget: 1, onProgress: ({ pass }) => passes.push(pass) },
+    );
+    if (shrunk === undefined) throw new Error('the run fails again');
+    expect(passes.filter((pass) => pass !== 'settings')).toEqual(['other requests']);
+    expect(shrunk.after.operations).toBeLessThan(shrunk.before.operations / 2);
+    expect(shrunk.answers).toHaveProperty('db');
+    expect(shrunk.answers).toEqual((await runTest(shrunk.plan, { store: sandbox.path('store') })).answers);
+  });
 
   test.runIf(env === 'sim')('crash hits only the service that it names', async () => {
     const { result } = await sandbox.json(testOf(RULES, '--nemesis crash:pause+cache+down=5@0.1 --seed 1'));
@@ -193,7 +188,7 @@ describe.runIf(hasServers).each(['sim', 'local'])('rules on PostgreSQL and Redis
     ['none', []],
     ['double-charge', ['rule:one-charge']],
     ['forgets', ['rule:mailed']],
-  ])('%s breaks %j', inGate(1), async (mistake, broken) => {
+  ])('%s breaks %j', async (mistake, broken) => {
     const { result } = await sandbox.json(testOf(RULES, `--mistake ${mistake}`));
     const problems = Object.entries(result.checkers).filter(([, { valid }]) => valid !== true);
     expect(problems.map(([name]) => name)).toEqual(broken);
@@ -208,7 +203,7 @@ describe.runIf(hasServers).each(['sim', 'local'])('rules on PostgreSQL and Redis
   test.runIf(env === 'sim').each([
     ['select kee from payments', 'column "kee" does not exist'],
     ['select id from payments for update', 'FOR UPDATE'],
-  ])('refuses %s', inGate(1), async (query, message) => {
+  ])('refuses %s', async (query, message) => {
     expectRefusal(await sandbox.run(testOf(`wrong: { never: '${query}' }`)), 'shop.ts:', 'rule "wrong"', message);
   });
 });

@@ -6,7 +6,6 @@ import type { Op } from '../../histories/op.ts';
 import { arbitraryHistory, type Call, lockCall } from '../../histories/testing/arbitrary.ts';
 import { forms } from '../../histories/testing/forms.ts';
 import { judgeHistory } from '../runner/verdict/judge.ts';
-import { inGate } from '../testing/rows.ts';
 
 /** Only two values, so that many random histories are valid. */
 const few = fc.nat({ max: 1 });
@@ -23,7 +22,7 @@ test.each<[string, fc.Arbitrary<Call>]>([
   ['counter', fc.oneof(change('add', 'delta'), look('read', 'value'))],
   ['unordered-queue', fc.oneof(change('enqueue', 'value'), look('dequeue', 'value'))],
   ['mutex', lockCall],
-])('%s', inGate(2), async (model, call) => {
+])('%s', async (model, call) => {
   const verdicts = new Set<unknown>();
   const property = fc.property(arbitraryHistory(call).map(inOrder), async (history) => {
     fc.pre(history.some(({ process, type }) => process !== 'nemesis' && type === 'ok'));

@@ -5,7 +5,6 @@ import { findDiskObstacle } from '../environments/local/disk/node-disk.ts';
 import { build, root } from '../testing/built.ts';
 import { realRun } from '../testing/cli/real-run.ts';
 import { reasonToSkip } from '../testing/optional.ts';
-import { inGate } from '../testing/rows.ts';
 
 beforeAll(build, 300_000);
 
@@ -21,21 +20,11 @@ for (const [env, seconds, skipped] of [
       ['careless', 'alone', 1],
       ['careful', 'alone', 0],
       ['careless', 'in-turn', 0],
-    ])(
-      'the %s service under the scenario %s exits with %i',
-      { ...inGate(1), timeout: 300_000 },
-      async (mode, scenario, expected) => {
-        const flags = `--env ${env} --mode ${mode} --nemesis ${scenario}@1 --time-limit ${seconds} --rate 20 --seed 1`;
-        const { code, output, results } = await realRun([
-          'test',
-          '--target',
-          TARGET,
-          '--no-shrink',
-          ...flags.split(' '),
-        ]);
-        expect(code, output).toBe(expected);
-        expect(results.checkers.nemesis, output).toMatchObject({ valid: true });
-      },
-    );
+    ])('the %s service under the scenario %s exits with %i', { timeout: 300_000 }, async (mode, scenario, expected) => {
+      const flags = `--env ${env} --mode ${mode} --nemesis ${scenario}@1 --time-limit ${seconds} --rate 20 --seed 1`;
+      const { code, output, results } = await realRun(['test', '--target', TARGET, '--no-shrink', ...flags.split(' ')]);
+      expect(code, output).toBe(expected);
+      expect(results.checkers.nemesis, output).toMatchObject({ valid: true });
+    });
   });
 }

@@ -9,7 +9,6 @@ import { beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { build, root } from '../testing/built.ts';
 import { filesWith } from '../testing/cli/existing.ts';
 import { Sandbox } from '../testing/cli.ts';
-import { inGate, ONLY_IN_FULL_RUN } from '../testing/rows.ts';
 import { reasonWithout } from '../testing/sim/server/servers.ts';
 
 const sandbox = new Sandbox();
@@ -88,7 +87,7 @@ const FAULTY = `({ body }) => body.role === 'admin'`;
 const CORRECT = `({ body, inputs, earlier }) =>
   body.role !== inputs.role || body.authorization !== 'Bearer ' + earlier.login.body.data.token || /[{]/.test(body.password + body.cookie)`;
 
-test.each(['sim', 'local'])('in %s, no secret and no token is in any file or output', inGate(1), async (env) => {
+test.each(['sim', 'local'])('in %s, no secret and no token is in any file or output', async (env) => {
   writeTarget(FAULTY);
   const secret = 'Qx7Zw-long-random-value';
   const run = await harness(`${TEST} --env ${env} --junit junit.xml ${env === 'sim' ? '' : '--no-shrink'}`, secret);
@@ -149,7 +148,6 @@ test('a token that only a rule sends is hidden, also if no answer follows', asyn
 
 test.each(['admin', 'nobody gets more rights', 'broken', 'n1', 'ok', 'promote', 'Bearer', '1000'])(
   'the secret "%s" changes no verdict',
-  ONLY_IN_FULL_RUN,
   async (secret) => {
     writeTarget(CORRECT);
     expect((await harness(TEST, secret)).output).toMatch(/^VALID/m);
@@ -168,7 +166,7 @@ test.each(['admin', 'nobody gets more rights', 'broken', 'n1', 'ok', 'promote', 
 test.each([
   ['forbiddenLogs: ["admin"]', 1],
   ['forbiddenLogs: ["/promote"], allowedLogs: ["admin"]', 0],
-])('the log rules { %s } see the real lines', inGate(1), async (rules, code) => {
+])('the log rules { %s } see the real lines', async (rules, code) => {
   writeTarget(CORRECT, rules);
   expect((await harness(`${TEST} --no-shrink`, 'admin')).code).toBe(code);
   expect((await harness('check latest')).code).toBe(code);
@@ -304,15 +302,11 @@ describe.skipIf(reasonWithout('postgres') !== undefined)('with PostgreSQL', () =
     expect((await harness(TEST, 'admin')).output).toMatch(/^VALID/m);
   });
 
-  test(
-    'a rule finds a secret, and neither its rows nor the statements of the cause show a token',
-    ONLY_IN_FULL_RUN,
-    async () => {
-      writeUsers("select request, body->>'token' as token from {{me}} where body->>'role' = 'admin'");
-      const { code, output } = await harness(TEST, 'admin');
-      expect([code, output.includes('Tk9')]).toEqual([1, false]);
-      expect(stored('cause.json')).toMatch(/where token = .*\{\{token\./);
-      expect(filesWith(sandbox.path('store'), 'Tk9')).toEqual([]);
-    },
-  );
+  test('a rule finds a secret, and neither its rows nor the statements of the cause show a token', async () => {
+    writeUsers("select request, body->>'token' as token from {{me}} where body->>'role' = 'admin'");
+    const { code, output } = await harness(TEST, 'admin');
+    expect([code, output.includes('Tk9')]).toEqual([1, false]);
+    expect(stored('cause.json')).toMatch(/where token = .*\{\{token\./);
+    expect(filesWith(sandbox.path('store'), 'Tk9')).toEqual([]);
+  });
 });

@@ -10,7 +10,6 @@ import type { RunRef } from '../serve/api.ts';
 import { serve } from '../serve/server.ts';
 import { axeFindings, hasChromium } from '../testing/browser.ts';
 import { root } from '../testing/built.ts';
-import { inGate } from '../testing/rows.ts';
 import { DESK, PHONE, ServedPage } from '../testing/serve/page.ts';
 import { TestStore } from '../testing/serve/serve.ts';
 import { STALE_READ, STALE_READ_HEADLINE } from '../testing/stale-read.ts';
@@ -164,24 +163,20 @@ describe.skipIf(!hasChromium)('the page of harness serve in Chromium', () => {
   test.each([
     ['a desk, light', DESK, 'light'],
     ['a phone, dark', PHONE, 'dark'],
-  ] as const)(
-    'has no accessibility problems and no horizontal scrolling on %s',
-    inGate(1),
-    async (_where, size, colorScheme) => {
-      const views: readonly (readonly [path: string, shown: string])[] = [
-        ['/', '.runs'],
-        ['/?seed=9', '.runs'],
-        [`/run/${nameOf(bad)}`, 'tr.culprit'],
-        [`/compare?a=${nameOf(good)}&b=${nameOf(bad)}`, '.differences'],
-        [`/start?target=quorum#token=${served.server.token}`, '.grid'],
-      ];
-      await open('/', { size, colorScheme });
-      for (const [path, shown] of views) {
-        await page.goto(`${served.server.origin}${path}`);
-        await page.waitForSelector(shown);
-        expect([path, await axeFindings(page)]).toEqual([path, []]);
-        expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(size.width);
-      }
-    },
-  );
+  ] as const)('has no accessibility problems and no horizontal scrolling on %s', async (_where, size, colorScheme) => {
+    const views: readonly (readonly [path: string, shown: string])[] = [
+      ['/', '.runs'],
+      ['/?seed=9', '.runs'],
+      [`/run/${nameOf(bad)}`, 'tr.culprit'],
+      [`/compare?a=${nameOf(good)}&b=${nameOf(bad)}`, '.differences'],
+      [`/start?target=quorum#token=${served.server.token}`, '.grid'],
+    ];
+    await open('/', { size, colorScheme });
+    for (const [path, shown] of views) {
+      await page.goto(`${served.server.origin}${path}`);
+      await page.waitForSelector(shown);
+      expect([path, await axeFindings(page)]).toEqual([path, []]);
+      expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(size.width);
+    }
+  });
 });

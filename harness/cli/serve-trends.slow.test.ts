@@ -10,7 +10,6 @@ import { beforeEach, describe, expect, test } from 'vitest';
 import { addCampaign, HISTORY } from '../campaign/database.ts';
 import { serve } from '../serve/server.ts';
 import { axeFindings, hasChromium } from '../testing/browser.ts';
-import { inGate } from '../testing/rows.ts';
 import { DESK, PHONE, ServedPage } from '../testing/serve/page.ts';
 import { FakeStarter, storedNight, TestStore } from '../testing/serve/serve.ts';
 
@@ -108,17 +107,13 @@ describe.skipIf(!hasChromium)('trends in Chromium', () => {
     ['a desk, dark', DESK, 'dark'],
     ['a phone, light', PHONE, 'light'],
     ['a phone, dark', PHONE, 'dark'],
-  ] as const)(
-    'has no accessibility problems and no horizontal scrolling on %s',
-    inGate(1),
-    async (_where, size, colorScheme) => {
-      await open('/trends', { size, colorScheme });
-      await page.getByText('Show as a table').click();
-      await expect.poll(() => page.evaluate(DRAWN)).toBe(7);
-      expect(await axeFindings(page)).toEqual([]);
-      expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(size.width);
-    },
-  );
+  ] as const)('has no accessibility problems and no horizontal scrolling on %s', async (_where, size, colorScheme) => {
+    await open('/trends', { size, colorScheme });
+    await page.getByText('Show as a table').click();
+    await expect.poll(() => page.evaluate(DRAWN)).toBe(7);
+    expect(await axeFindings(page)).toEqual([]);
+    expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(size.width);
+  });
 });
 
 /**

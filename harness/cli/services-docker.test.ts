@@ -13,7 +13,6 @@ import { hasSurvived, realRun } from '../testing/cli/real-run.ts';
 import { Sandbox } from '../testing/cli.ts';
 import { whyNoContainers } from '../testing/environments/docker.ts';
 import { reasonToSkip } from '../testing/optional.ts';
-import { inGate, ONLY_IN_FULL_RUN } from '../testing/rows.ts';
 
 const POSTGRES = '--env docker --target postgres --image harness/postgres:local';
 const ZOOKEEPER = '--env docker --target zookeeper --image harness/zookeeper:local';
@@ -28,7 +27,7 @@ describe.skipIf(reason !== undefined)(`in containers${reason === undefined ? '' 
   test.each([
     ['PostgreSQL', `${POSTGRES} --replication sync --nemesis kill:primaries@4`, ['kill']],
     ['ZooKeeper', `${ZOOKEEPER} --nemesis partition@3,pause@3,kill@4,clock@1`, ['partition', 'pause', 'kill', 'clock']],
-  ])('%s keeps acknowledged writes', inGate(1), async (_, typed, faults) => {
+  ])('%s keeps acknowledged writes', async (_, typed, faults) => {
     // The run goes on until each fault has had an effect, which takes longer on a busy machine.
     const isDone = (history: readonly Op[]) => faults.every((fault) => hasSurvived(history, fault));
     const line = `test ${typed} --nodes 3 --seed 1 --key-count 1 --time-limit 240`;
@@ -44,7 +43,7 @@ describe.skipIf(reason !== undefined)(`in containers${reason === undefined ? '' 
   test.each([
     ['PostgreSQL', `${POSTGRES} --replication sync --nemesis kill:primaries@2`],
     ['ZooKeeper', `${ZOOKEEPER} --nemesis partition@3,pause@1,kill@2,clock@1`],
-  ])('%s recovers after the faults', ONLY_IN_FULL_RUN, async (_, typed) => {
+  ])('%s recovers after the faults', async (_, typed) => {
     const { result } = await sandbox.json(`test ${typed} --nodes 3 --seed 1 --time-limit 10 --recovery 120`);
     const valid = { valid: true };
     const verdicts = JSON.stringify(notValid(result.checkers));

@@ -7,7 +7,6 @@ import { describe, expect, test, vi } from 'vitest';
 import type { AnyDefinition } from '../../targets/definition.ts';
 import type { Settings } from '../../targets/settings.ts';
 import { expectRefusal, Sandbox } from '../testing/cli.ts';
-import { inGate } from '../testing/rows.ts';
 import type { CatalogueItem } from './catalogue.ts';
 
 const received = vi.hoisted((): { run: Settings[]; open: Settings[] } => ({ run: [], open: [] }));
@@ -55,7 +54,7 @@ describe('settings', () => {
     ['--grip firm --ttl-ms 5e3', { grip: 'firm', 'ttl-ms': 5_000 }, ''],
     ['--ttl-ms=3000', { grip: 'firm', 'ttl-ms': 3_000 }, ' --ttl-ms 3000'],
     ['--ttl-ms 1 --grip loose', { grip: 'loose', 'ttl-ms': 1 }, ' --grip loose --ttl-ms 1'],
-  ])('%s: reach the plan, the nodes, the clients and the replay line', inGate(2), async (typed, settings, replay) => {
+  ])('%s: reach the plan, the nodes, the clients and the replay line', async (typed, settings, replay) => {
     received.run.length = 0;
     received.open.length = 0;
     const { code, result } = await sandbox.json(`test --target tuned ${SHORT} ${typed}`);

@@ -10,7 +10,6 @@ import { afterEach, beforeAll, beforeEach, expect, test } from 'vitest';
 import { listRuns, openRun } from '../../histories/store.ts';
 import { readJournal } from '../campaign/journal.ts';
 import { build, root } from '../testing/built.ts';
-import { fewer, ONLY_IN_FULL_RUN } from '../testing/rows.ts';
 
 const bin = join(root, 'bin', 'harness.js');
 
@@ -24,7 +23,7 @@ afterEach(() => rmSync(store, { recursive: true, force: true }));
 const harness = (typed: string) =>
   execa('node', [bin, ...typed.split(' '), '--store', store, '--json'], { reject: false });
 
-test('four processes create and remove runs, and latest always names a complete run', ONLY_IN_FULL_RUN, async () => {
+test('four processes create and remove runs, and latest always names a complete run', async () => {
   // Each process creates a run, makes it the latest one, and removes its previous run. All runs have the same seed and
   // time, so that a name is used again as soon as it is free.
   const script = `
@@ -65,7 +64,7 @@ test('two tests and a series run at the same time', async () => {
 test('two processes that resume the same campaign count every run once', async () => {
   const directory = join(store, 'campaigns', 'night');
   const begun = await harness(
-    `campaign --runs 2 --seed 5 --target raft --time-limit ${fewer(5, 1)} --nemesis none --name night --jobs 1`,
+    `campaign --runs 2 --seed 5 --target raft --time-limit ${5} --nemesis none --name night --jobs 1`,
   );
   expect(begun.stderr).toBe('');
   // Changes the journal to look like a killed campaign: 2 of 20 runs are done.

@@ -12,7 +12,6 @@ import { type Model, type Op, visualize } from '../index.ts';
 import { hasChromium, launchChromium, openReport } from '../testing/browser.ts';
 import { build, root } from '../testing/built.ts';
 import { expectRefusal, Sandbox } from '../testing/cli.ts';
-import { inGate } from '../testing/rows.ts';
 
 const sandbox = new Sandbox();
 beforeAll(build);
@@ -24,7 +23,7 @@ const fixtures = ['good', 'answers', '../codecs/etcd/fixtures'].flatMap((folder)
   readdirSync(join(root, 'histories/fixtures', folder)).map((name) => `${folder}/${name}`),
 );
 
-test.each(fixtures)('%s has one verdict in all commands', inGate(12), async (name) => {
+test.each(fixtures)('%s has one verdict in all commands', async (name) => {
   const printed = async (...words: string[]) =>
     JSON.parse((await sandbox.run([...words, join(root, 'histories/fixtures', name), '--json'])).out);
   const { valid, error, reading } = await printed('check');

@@ -7,7 +7,6 @@ import { beforeAll, expect, test } from 'vitest';
 import { build, root } from '../testing/built.ts';
 import { Sandbox } from '../testing/cli.ts';
 import { copyBuild } from '../testing/copy-build.ts';
-import { inGate } from '../testing/rows.ts';
 
 const sandbox = new Sandbox();
 beforeAll(build);
@@ -26,7 +25,7 @@ async function expectSame(words: readonly string[]): Promise<void> {
   expect([exitCode, withoutTimes(stdout), stderr]).toEqual([code, withoutTimes(out), err]);
 }
 
-test.each(files)('%s alone', inGate(4), (file) => expectSame(['check', file, '--json']));
+test.each(files)('%s alone', (file) => expectSame(['check', file, '--json']));
 
 test('all files together', () => expectSame(['check', ...files]));
 

@@ -11,7 +11,6 @@ import { INTERRUPTIONS } from '../core/interruptions.ts';
 import { randomOf } from '../core/random.ts';
 import { build, root } from '../testing/built.ts';
 import { Sandbox } from '../testing/cli.ts';
-import { inGate, ONLY_IN_FULL_RUN } from '../testing/rows.ts';
 import { writeProject } from '../testing/sim/process/projects.ts';
 import { processesIn, reasonWithout } from '../testing/sim/server/servers.ts';
 import { EXIT, INTERRUPTED } from './io.ts';
@@ -57,7 +56,7 @@ describe.skipIf(noPostgres).each(rounds)(noPostgres ?? 'after $ms ms', ({ ms, si
   test.each([
     ['the search for a cause', ['test', '--target', PAYMENTS, '--time-limit', '1'], 'store/latest/results.json'],
     ['a campaign', [...campaign, '--minutes', '60'], 'store/campaigns/night/journal.jsonl'],
-  ])(`${signal} ends %s`, { ...PATIENCE, ...inGate(1) }, async (_name, words, firstFile) => {
+  ])(`${signal} ends %s`, { ...PATIENCE }, async (_name, words, firstFile) => {
     const command = start(HARNESS, ...words, '--seed', '1');
     await expect
       .poll(() => existsSync(sandbox.path(firstFile)) || command.nodeChildProcess.exitCode !== null, PATIENCE)
@@ -67,14 +66,13 @@ describe.skipIf(noPostgres).each(rounds)(noPostgres ?? 'after $ms ms', ({ ms, si
     await expectEnd(command, [EXIT.valid, EXIT.invalid, EXIT.unknown, INTERRUPTED[signal]]);
   });
 
-  test('a campaign ends at its limit', { ...PATIENCE, ...ONLY_IN_FULL_RUN }, async () => {
+  test('a campaign ends at its limit', { ...PATIENCE }, async () => {
     const command = start(HARNESS, ...campaign, '--minutes', (ms / 60_000).toFixed(4), '--most-kept', '0');
     await expectEnd(command, [EXIT.valid, EXIT.invalid, EXIT.unknown]);
   });
 
   test('the search for a cause ends at its limit, and then the program ends by itself', {
     ...PATIENCE,
-    ...ONLY_IN_FULL_RUN,
   }, async () => {
     const program = `import { expectValid, NotValid, run } from '${pathToFileURL(`${root}dist/harness/index.js`)}';
       await expectValid(run(process.argv[2], { timeLimitSeconds: 1 }), { shrinkSeconds: ${ms / 1000} })
@@ -104,7 +102,7 @@ describe('a service that is stopped while it imports CommonJS', () => {
 
   test.each(['throw new Error();', `${CAUGHT} process.exit();`])(
     'lets the process exit at a second signal, although it goes on with `%s`',
-    { ...PATIENCE, ...inGate(1) },
+    { ...PATIENCE },
     async (later) => {
       const { command } = await loading(later);
       const signals = setInterval(() => command.kill('SIGTERM'), 600);
@@ -115,7 +113,6 @@ describe('a service that is stopped while it imports CommonJS', () => {
 
   test('ends after the limit of its turn, although it goes on with an endless loop', {
     ...PATIENCE,
-    ...ONLY_IN_FULL_RUN,
   }, async () => {
     const { command } = await loading(`${CAUGHT} for (;;);`);
     await expectEnd(command, [EXIT.badArguments]);

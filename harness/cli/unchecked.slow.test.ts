@@ -10,7 +10,6 @@ import type { CampaignReport } from '../report/campaign/summary.ts';
 import { root } from '../testing/built.ts';
 import { storeTarget } from '../testing/cli/store-target.ts';
 import { Sandbox } from '../testing/cli.ts';
-import { inGate, ONLY_IN_FULL_RUN } from '../testing/rows.ts';
 
 const sandbox = new Sandbox();
 const target = (fields: string, name = 'target.mjs') => sandbox.write(name, storeTarget(fields));
@@ -45,7 +44,7 @@ test('a second entry does not make up for an operation that never succeeds, and 
   expect(xml).toContain('errors="1"');
 });
 
-test('a second workload does not either, in a campaign or a search', ONLY_IN_FULL_RUN, async () => {
+test('a second workload does not either, in a campaign or a search', async () => {
   const file = target(REFUSES_CAS);
   expect(await campaign(`--target ${file} --runs 30`)).toMatchObject({ code: 2, unjudged: [{ name: 'cas' }] });
   const { valid, plan } = await search(file, { runs: 30, jobs: 1, store: sandbox.path('store') });
@@ -56,7 +55,7 @@ test.each([
   [`--runs 10 ${SMALL}`, 2, 'not judged'],
   ['--runs 30', 2, 'not judged'],
   ['--runs 2', 0, 'not tried'],
-])('with %s, partitions without an effect give exit code %i', inGate(1), async (flags, exitCode, state) => {
+])('with %s, partitions without an effect give exit code %i', async (flags, exitCode, state) => {
   const { code, result } = await campaign(`--target ${target('nodes: [3, 3]')} --nemesis partition ${flags}`);
   expect(code).toBe(exitCode);
   expect(result.totals.parts).toContainEqual(expect.objectContaining({ name: 'partition', state }));
@@ -64,7 +63,6 @@ test.each([
 
 test.each(['invariants', 'availability', 'audit', 'nodes', 'linearizable', '__proto__'])(
   'a checker named %s hides no violation, loses none of its own, and lets a correct store pass',
-  inGate(1),
   async (name) => {
     const falls =
       "onRequest: (runtime, count) => runtime.invariant?.({ name: 'term', kind: 'never-falls', value: count % 20 })";
@@ -83,7 +81,6 @@ test.each(['invariants', 'availability', 'audit', 'nodes', 'linearizable', '__pr
 
 test.each(['false', 'true', 'undefined', "{ valid: 'invalid', because: 'Bad.' }"])(
   'the result %s never passes',
-  inGate(1),
   async (result) => {
     const file = target(checker('audit', result));
     for (const command of ['test', 'test --test-count 3', 'campaign --runs 2']) {
@@ -96,13 +93,13 @@ test.each(['false', 'true', 'undefined', "{ valid: 'invalid', because: 'Bad.' }"
   },
 );
 
-test('a result that is no verdict also counts in a short run', ONLY_IN_FULL_RUN, async () => {
+test('a result that is no verdict also counts in a short run', async () => {
   const file = target(checker('audit', 'history.at(-1).time > 59e9 && { valid: true }'));
   const { code, result } = await sandbox.json(`test --target ${file} --seed 1`);
   expect([code, result.shortRuns?.isLast]).toEqual([2, true]);
 });
 
-test('a checker that never answers does not end the process with 0', ONLY_IN_FULL_RUN, async () => {
+test('a checker that never answers does not end the process with 0', async () => {
   const words = ['test', '--target', target(checker('audit', 'new Promise(() => {})')), '--time-limit', '1'];
   const ended = await execa(process.execPath, [`${root}/bin/harness.js`, ...words], {
     cwd: sandbox.path(),
@@ -111,7 +108,7 @@ test('a checker that never answers does not end the process with 0', ONLY_IN_FUL
   expect(ended).toMatchObject({ exitCode: 2, stderr: expect.stringContaining('never settles') });
 });
 
-test('a reproduction is not repaired by removing its checker', ONLY_IN_FULL_RUN, async () => {
+test('a reproduction is not repaired by removing its checker', async () => {
   const file = target(checker('audit', "{ valid: !history.some(({ f }) => f === 'write') }"));
   const { result } = await sandbox.json(`test --target ${file} --time-limit 1 --seed 1`, { isExplained: true });
   target(checker('other', '{ valid: true }'), 'after.mjs');
@@ -130,7 +127,7 @@ test.each([
   [SOMETIMES, "'No memory was left for the solver.'", 0],
   [SOMETIMES, "'Out of memory.'", 0],
   [SOMETIMES, "'No memory.', nothingToJudge: false", 2],
-])('a checker that gives up if %s, because %s, gives exit code %i', inGate(2), async (condition, because, exitCode) => {
+])('a checker that gives up if %s, because %s, gives exit code %i', async (condition, because, exitCode) => {
   const file = target(checker('solver', `${condition} ? { valid: 'unknown', because: ${because} } : { valid: true }`));
   const { code, result } = await campaign(`--target ${file} --nemesis kill --runs 14 ${SMALL}`);
   expect(code).toBe(exitCode);

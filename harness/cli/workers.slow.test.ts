@@ -6,7 +6,6 @@ import { beforeAll, expect, test } from 'vitest';
 import type { Totals } from '../campaign/totals.ts';
 import { build, root } from '../testing/built.ts';
 import { Sandbox } from '../testing/cli.ts';
-import { fewer, inGate, ONLY_IN_FULL_RUN } from '../testing/rows.ts';
 import type { Series } from './ci-outputs.ts';
 
 const sandbox = new Sandbox();
@@ -59,10 +58,10 @@ async function harness<Result>(typed: string): Promise<Result> {
 const TINY = '--target ./target.ts --nodes 1 --time-limit 1 --rate 30 --seed 1';
 const series = (more: string) => harness<Series>(`test ${TINY} --no-shrink ${more}`);
 
-test.each(['', ' --fail-fast'])('a series%s has the same result with any number of jobs', inGate(1), async (flag) => {
+test.each(['', ' --fail-fast'])('a series%s has the same result with any number of jobs', async (flag) => {
   targetWith('factor = 2;');
   const resultWith = async (jobs: number) => {
-    const { wallMs: _, failures, ...rest } = await series(`--test-count ${fewer(40, 20)} --jobs ${jobs}${flag}`);
+    const { wallMs: _, failures, ...rest } = await series(`--test-count ${40} --jobs ${jobs}${flag}`);
     return { ...rest, failures: failures.map((failure) => ({ ...failure, run: failure.run !== null })) };
   };
   const alone = await resultWith(1);
@@ -73,7 +72,7 @@ test.each(['', ' --fail-fast'])('a series%s has the same result with any number 
 test.each([
   ["process.kill(process.pid, 'SIGKILL');", /was killed by SIGKILL/],
   ['for (const all = []; ; ) all.push(new Array(100_000).fill(1.5));', /filled the heap .*--max-old-space-size=256/],
-])('after %s only that run is lost', inGate(1), async (trouble, because) => {
+])('after %s only that run is lost', async (trouble, because) => {
   targetWith('factor = 2;');
   const seeds = (await series('--test-count 20 --jobs 1')).failures.map(({ seed }) => seed);
   expect(seeds.length).toBeGreaterThan(0);
@@ -85,28 +84,24 @@ test.each([
   );
 });
 
-test('a campaign records the runs that ended their workers, and all others', ONLY_IN_FULL_RUN, async () => {
+test('a campaign records the runs that ended their workers, and all others', async () => {
   targetWith("process.kill(process.pid, 'SIGKILL');");
   const { totals } = await harness<{ totals: Totals }>(`campaign ${TINY} --nemesis none --runs 30 --jobs 2`);
   expect(totals).toMatchObject({ runs: 30, failures: [{ checker: 'worker', outcome: 'unknown' }] });
   expect(totals.outcomes.valid).toBeGreaterThan(15);
 });
 
-test(
-  'a search finds the same first failure with any number of jobs, and its program ends',
-  ONLY_IN_FULL_RUN,
-  async () => {
-    targetWith('factor = 2;');
-    const program = `import { search } from '${pathToFileURL(join(root, 'dist/harness/index.js'))}';
+test('a search finds the same first failure with any number of jobs, and its program ends', async () => {
+  targetWith('factor = 2;');
+  const program = `import { search } from '${pathToFileURL(join(root, 'dist/harness/index.js'))}';
     for (const jobs of [1, 3]) {
       const options = { nodes: 1, nemesis: 'pause', timeLimitSeconds: 1, seconds: 600, jobs };
       const { valid, replay, searched } = await search('./target.ts', options);
       console.log(JSON.stringify({ valid, replay, searched }));
     }`;
-    const { stdout, stderr, exitCode } = await node(['--input-type=module', '--eval', program]);
-    expect({ stderr, exitCode }).toEqual({ stderr: '', exitCode: 0 });
-    const [alone = '', parallel] = stdout.split('\n');
-    expect(JSON.parse(alone)).toMatchObject({ valid: false, replay: expect.stringContaining('--target ./target.ts') });
-    expect(parallel).toBe(alone);
-  },
-);
+  const { stdout, stderr, exitCode } = await node(['--input-type=module', '--eval', program]);
+  expect({ stderr, exitCode }).toEqual({ stderr: '', exitCode: 0 });
+  const [alone = '', parallel] = stdout.split('\n');
+  expect(JSON.parse(alone)).toMatchObject({ valid: false, replay: expect.stringContaining('--target ./target.ts') });
+  expect(parallel).toBe(alone);
+});

@@ -6,7 +6,6 @@ import { isRestartEvent } from '../../histories/faults.ts';
 import { Sandbox } from '../testing/cli.ts';
 import { Project } from '../testing/equal-verdicts/project.ts';
 import { SYSTEMS } from '../testing/equal-verdicts/systems.ts';
-import { inGate } from '../testing/rows.ts';
 import { tinyRun } from '../testing/search/event-faults.ts';
 import { DiskErrors } from './disk-faults.ts';
 
@@ -33,7 +32,7 @@ test.each([
   ['stops at an error', 'local', []],
   ['throws without an error', 'local', ['nodes']],
   ['rejects once', 'local', ['nodes']],
-] as const)('a protocol that %s, in %s, breaks %j', inGate(/in sim|throws/), async (habit, env, violated) => {
+] as const)('a protocol that %s, in %s, breaks %j', async (habit, env, violated) => {
   const code = String(correct.code).replace('disk.sync', `(${SYNCS[habit]})`);
   const target = new Project(sandbox.path(), { ...correct, code }, { file: 'target.mjs' }).path('target.mjs');
   const longer = env === 'sim' ? '--time-limit 20' : '--time-limit 12 --fabric proxy --recovery 10 --fail-fast';
@@ -62,7 +61,6 @@ test.each([
   ['local', 5_000, { timeLimitSeconds: 4, rate: 100, fabric: 'proxy' }],
 ] as const)(
   'in %s, a stop %i ms after the errors is no crash, and the restart is recorded',
-  inGate(1),
   async (env, ms, options) => {
     const code = String(correct.code)
       .replace('invariant }) {', 'invariant, timers }) { let isStopping = false;')

@@ -15,7 +15,6 @@ import { processCases } from '../testing/conformance/processes.ts';
 import { runServiceCase, serviceCases } from '../testing/conformance/services.ts';
 import { whyNoContainers } from '../testing/environments/docker.ts';
 import { withCluster } from '../testing/environments/environments.ts';
-import { inGate } from '../testing/rows.ts';
 import type { Environment } from './environment.ts';
 import { environments } from './index.ts';
 
@@ -35,7 +34,7 @@ for (const environment of Object.values(environments)) {
     () => {
       if (environment.name !== 'sim') beforeAll(build, 300_000);
       for (const { name, needs, effect, run } of cases) {
-        it.skipIf(!needs.every((kind) => environment.offers.has(kind)))(name, inGate(4), (context) =>
+        it.skipIf(!needs.every((kind) => environment.offers.has(kind)))(name, (context) =>
           withCluster(environment, (exercised) => {
             const { effects } = exercised.cluster;
             context.skip(
@@ -48,7 +47,7 @@ for (const environment of Object.values(environments)) {
       }
       // The simulation has these cases in a suite of its own, and containers would need an image of the service.
       for (const one of environment.name === 'local' ? serviceCases : []) {
-        it(`service: ${one.name}`, inGate(4), async (context) => {
+        it(`service: ${one.name}`, async (context) => {
           const obstacle = await runServiceCase(environment, one);
           context.skip(obstacle !== undefined, obstacle);
         });

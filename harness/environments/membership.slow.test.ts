@@ -3,7 +3,6 @@ import { describe, expect, test, vi } from 'vitest';
 import { DidNotHappen, type Service, type ServiceContext } from '../../targets/target.ts';
 import { randomOf } from '../core/random.ts';
 import { whyNoContainers } from '../testing/environments/docker.ts';
-import { inGate } from '../testing/rows.ts';
 import { LOCAL_BASE } from './docker/images.ts';
 import { docker } from './docker/index.ts';
 import type { Environment } from './environment.ts';
@@ -98,26 +97,23 @@ describe.each([
     }),
   );
 
-  test.skipIf(skipped !== undefined)(
-    'a node may end by itself while it leaves, but not after a refusal',
-    inGate(1),
-    () =>
-      withCluster(environment, async ({ cluster, membership, end }) => {
-        const leaveWith = (node: string, error: Error) => membership.leave(node, () => Promise.reject(error));
-        await expect(leaveWith('n1', new Error('no answer'))).rejects.toThrow('no answer');
-        expect(membership.leaving).toEqual(['n1']);
-        await expect(leaveWith('n1', new DidNotHappen('refused'))).rejects.toThrow('refused');
-        expect(membership.leaving).toEqual(['n1']);
-        await end('n1');
-        expect(cluster.report().crashes).toEqual([]);
-        await membership.leave('n1', () => undefined);
-        expect(membership.leaving).toEqual([]);
+  test.skipIf(skipped !== undefined)('a node may end by itself while it leaves, but not after a refusal', () =>
+    withCluster(environment, async ({ cluster, membership, end }) => {
+      const leaveWith = (node: string, error: Error) => membership.leave(node, () => Promise.reject(error));
+      await expect(leaveWith('n1', new Error('no answer'))).rejects.toThrow('no answer');
+      expect(membership.leaving).toEqual(['n1']);
+      await expect(leaveWith('n1', new DidNotHappen('refused'))).rejects.toThrow('refused');
+      expect(membership.leaving).toEqual(['n1']);
+      await end('n1');
+      expect(cluster.report().crashes).toEqual([]);
+      await membership.leave('n1', () => undefined);
+      expect(membership.leaving).toEqual([]);
 
-        await expect(leaveWith('n2', new DidNotHappen('refused'))).rejects.toThrow('refused');
-        expect(membership.leaving).toEqual([]);
-        await end('n2');
-        expect(cluster.report().crashes).toMatchObject([{ node: 'n2' }]);
-      }),
+      await expect(leaveWith('n2', new DidNotHappen('refused'))).rejects.toThrow('refused');
+      expect(membership.leaving).toEqual([]);
+      await end('n2');
+      expect(cluster.report().crashes).toMatchObject([{ node: 'n2' }]);
+    }),
   );
 
   test.skipIf(skipped !== undefined)('a node that cannot join is started again with the members of the next call', () =>

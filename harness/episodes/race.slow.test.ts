@@ -4,7 +4,6 @@ import type { Redis } from 'ioredis';
 import type { Pool } from 'pg';
 import { expect, test } from 'vitest';
 import { type Contest, WITHOUT_REDUCTION, WorldStage } from '../testing/episodes/world-stage.ts';
-import { fewer } from '../testing/rows.ts';
 import type { Session } from '../testing/sim/server/postgres-scenarios.ts';
 import { reasonWithout } from '../testing/sim/server/servers.ts';
 import { Following } from './following.ts';
@@ -212,7 +211,7 @@ test.skipIf(noPostgres)(noPostgres ?? 'orders and kills of 0.3.0 keep their mean
 );
 
 const binomial = (n: number, k: number): number => (k === 0 ? 1 : (binomial(n - 1, k - 1) * n) / k);
-const RUNS = Number(process.env.HARNESS_SEEDS ?? fewer(2, 1)) * 5;
+const RUNS = Number(process.env.HARNESS_SEEDS ?? 2) * 5;
 const twoOf = <T>(handler: fc.Arbitrary<T>) => fc.array(handler, { minLength: 2, maxLength: 2 });
 
 // Each kind of conflict shows between two handlers of two statements and a commit.

@@ -6,7 +6,6 @@ import { describe, expect, test } from 'vitest';
 import type { Cause } from '../explain/cause/steps.ts';
 import type { ReproductionPlan } from '../plan/plan.ts';
 import { Sandbox, type StoredResult } from '../testing/cli.ts';
-import { ONLY_IN_FULL_RUN } from '../testing/rows.ts';
 import { reasonWithout } from '../testing/sim/server/servers.ts';
 
 const sandbox = new Sandbox();
@@ -30,7 +29,7 @@ async function failureOf(example: string, target: string, flags = '--seed 1 --ep
 
 const withoutPostgres = reasonWithout('postgres');
 describe.skipIf(withoutPostgres)(withoutPostgres ?? 'a race', () => {
-  test('is told, fails again, and passes only after a real repair', ONLY_IN_FULL_RUN, async () => {
+  test('is told, fails again, and passes only after a real repair', async () => {
     const { folder, file, reproduction, result } = await failureOf('payments', 'target.yaml');
     const verbs = reproduction.episodes?.flatMap(({ order }) => order.map(({ statement }) => statement.slice(0, 6)));
     expect([reproduction.operations.length, verbs]).toEqual([2, ['select', 'select', 'insert', 'insert']]);
@@ -79,7 +78,6 @@ describe.skipIf(withoutPostgres)(withoutPostgres ?? 'a race', () => {
   // With this seed, the witness also has a refund of one of the two payments.
   test.each([0, 3])(
     'of a random run is stored as an order of statements, after %i requests with once',
-    ONLY_IN_FULL_RUN,
     async (length) => {
       const once = (at: number) =>
         `  first${at}: { request: POST /payments, headers: { idempotency-key: s${at} }, body: { amount: 1 }, once: true }\n`;
@@ -121,20 +119,16 @@ describe.skipIf(withoutPostgres)(withoutPostgres ?? 'a race', () => {
 
 const withoutRedis = reasonWithout('redis-server');
 describe.skipIf(withoutRedis)(withoutRedis ?? 'a kill', () => {
-  test(
-    'of a worker is the only episode of its reproduction, and passes after the repair',
-    ONLY_IN_FULL_RUN,
-    async () => {
-      const { folder, file, reproduction, result } = await failureOf('jobs', 'target.ts');
-      expect(result.steps.map(({ text }) => text).join('\n')).toMatch(
-        /^worker-\d is killed when the database has run its BLPOP[\s\S]+last statement to queue: BLPOP .+ it has 1 connection open to queue\.$/m,
-      );
-      expect(reproduction.episodes?.map(({ kill }) => kill?.service)).toEqual(['worker']);
-      expect((await sandbox.run(`replay ${file} --exact`)).code).toBe(1);
-      cpSync(join(folder, 'repaired.mjs'), join(folder, 'worker.mjs'));
-      const repaired = await sandbox.run(`replay ${file}`);
-      expect(repaired.out).toMatch(/all \d+ kills in order/);
-      expect(repaired.code).toBe(0);
-    },
-  );
+  test('of a worker is the only episode of its reproduction, and passes after the repair', async () => {
+    const { folder, file, reproduction, result } = await failureOf('jobs', 'target.ts');
+    expect(result.steps.map(({ text }) => text).join('\n')).toMatch(
+      /^worker-\d is killed when the database has run its BLPOP[\s\S]+last statement to queue: BLPOP .+ it has 1 connection open to queue\.$/m,
+    );
+    expect(reproduction.episodes?.map(({ kill }) => kill?.service)).toEqual(['worker']);
+    expect((await sandbox.run(`replay ${file} --exact`)).code).toBe(1);
+    cpSync(join(folder, 'repaired.mjs'), join(folder, 'worker.mjs'));
+    const repaired = await sandbox.run(`replay ${file}`);
+    expect(repaired.out).toMatch(/all \d+ kills in order/);
+    expect(repaired.code).toBe(0);
+  });
 });

@@ -6,7 +6,6 @@ import { describe, expect, test } from 'vitest';
 import { styleOf } from '../report/layout.ts';
 import { page } from '../report/terminal/page.ts';
 import { RunStore } from '../testing/explain/inspect.ts';
-import { inGate } from '../testing/rows.ts';
 import { planLine, type Story, storyOf } from './story.ts';
 
 const store = new RunStore();
@@ -114,30 +113,26 @@ const BUGS: readonly (readonly [target: string, bug: string, checker: string, he
 ];
 
 describe.each(BUGS)('%s: %s', (target, bug, checker, headline, drawn) => {
-  test(
-    'has a story that names the violation and fits into narrow terminals',
-    inGate(/answered-before|leader-not-counted/),
-    async () => {
-      const run = await store.runThatFinds(target, bug);
-      const story = storyOf(run);
-      expect(story.verdict).toBe(false);
-      expect(story.checker).toBe(checker);
-      expect(story.headline).toMatch(headline);
-      expect(story.sentences.length).toBeGreaterThan(0);
-      expect(story.missing).toEqual([]);
-      expect(story.next.map(({ command }) => command.split(' ')[2])).toEqual(
-        expect.arrayContaining(['replay', 'shrink', 'report']),
-      );
-      if (checker !== 'liveness')
-        expect(story.witness.some(({ isCulprit }) => isCulprit) || checker === 'convergence').toBe(true);
-      if (checker === 'linearizable') expect(story.tried.length).toBeGreaterThan(0);
-      // A story is plain data, as --json prints it.
-      expect(JSON.parse(JSON.stringify(story))).toEqual(withoutUndefined(story));
-      expect(pageOf(story, 80, 80)).toMatch(drawn);
-      for (const width of [40, 60, 80]) expectToFit(story, width);
-      expect(planLine(run)).toContain(`planted bug ${bug}`);
-    },
-  );
+  test('has a story that names the violation and fits into narrow terminals', async () => {
+    const run = await store.runThatFinds(target, bug);
+    const story = storyOf(run);
+    expect(story.verdict).toBe(false);
+    expect(story.checker).toBe(checker);
+    expect(story.headline).toMatch(headline);
+    expect(story.sentences.length).toBeGreaterThan(0);
+    expect(story.missing).toEqual([]);
+    expect(story.next.map(({ command }) => command.split(' ')[2])).toEqual(
+      expect.arrayContaining(['replay', 'shrink', 'report']),
+    );
+    if (checker !== 'liveness')
+      expect(story.witness.some(({ isCulprit }) => isCulprit) || checker === 'convergence').toBe(true);
+    if (checker === 'linearizable') expect(story.tried.length).toBeGreaterThan(0);
+    // A story is plain data, as --json prints it.
+    expect(JSON.parse(JSON.stringify(story))).toEqual(withoutUndefined(story));
+    expect(pageOf(story, 80, 80)).toMatch(drawn);
+    for (const width of [40, 60, 80]) expectToFit(story, width);
+    expect(planLine(run)).toContain(`planted bug ${bug}`);
+  });
 });
 
 test('explains the verdict of a requested checker, and refuses an unknown checker', async () => {

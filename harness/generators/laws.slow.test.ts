@@ -4,7 +4,6 @@ import { describe, expect, test } from 'vitest';
 import type { Vocabulary } from '../../histories/op.ts';
 import { randomOf } from '../core/random.ts';
 import { msToNs } from '../core/time.ts';
-import { inGate } from '../testing/rows.ts';
 import type { Generator } from './generator.ts';
 import {
   andThen,
@@ -117,7 +116,7 @@ function cluster(generator: Generator<unknown>, seed: number): SimulationOptions
 const anySeed = fc.integer({ min: 0, max: 1_000_000 });
 
 describe.each(Object.entries(generators))('%s', (_name, generator) => {
-  test('gives the same events for the same seed, because calls do not change the generator', inGate(10), async () => {
+  test('gives the same events for the same seed, because calls do not change the generator', async () => {
     await fc.assert(
       fc.property(anySeed, (seed) => {
         expect(simulate(cluster(generator, seed))).toEqual(simulate(cluster(generator, seed)));
@@ -136,7 +135,7 @@ describe.each(Object.entries(generators))('%s', (_name, generator) => {
     simulate({ ...cluster(generator, 1), onAsk });
   });
 
-  test('uses only free threads, and never returns a time in the past', inGate(3), async () => {
+  test('uses only free threads, and never returns a time in the past', async () => {
     await fc.assert(
       fc.property(anySeed, (seed) => {
         const onAsk: SimulationOptions<unknown>['onAsk'] = (context, _asked, next) => {

@@ -8,8 +8,8 @@ import { describe, expect, test } from 'vitest';
 import { isService } from '../../targets/target.ts';
 import { targetNamed, targets, workloadNames } from '../definitions/names.ts';
 import type { TestPlan } from '../plan/plan.ts';
-import { inGate, SEED } from '../testing/rows.ts';
 import { planWith, repeatable, withStore } from '../testing/runner.ts';
+import { SEED } from '../testing/seed.ts';
 import { runTest } from './run.ts';
 
 /** Returns the stored files of a run, and its result. */
@@ -45,16 +45,12 @@ describe.each(programs)('%s', (name) => {
   test.each<[string, TestPlan]>([
     ['without a bug', planOfSeed(SEED)],
     ...target.bugs.slice(0, 1).map((bug): [string, TestPlan] => [`with ${bug.name}`, planOfSeed(SEED + 2, [bug.name])]),
-  ])(
-    '%s: repeating a plan gives the same files, and another seed gives others',
-    inGate(/^(raft|quorum) .*without/),
-    async (_what, plan) => {
-      const first = await tracesOf(plan);
-      // Another run in the same process must not change the result.
-      expect((await tracesOf({ ...plan, seed: plan.seed + 1 })).history).not.toBe(first.history);
-      expect(await tracesOf(plan)).toEqual(first);
-      expect(first.history.split('\n').length).toBeGreaterThan(100);
-      for (const what of ['logs', 'states', 'messages'] as const) expect(first[what]).not.toBe('');
-    },
-  );
+  ])('%s: repeating a plan gives the same files, and another seed gives others', async (_what, plan) => {
+    const first = await tracesOf(plan);
+    // Another run in the same process must not change the result.
+    expect((await tracesOf({ ...plan, seed: plan.seed + 1 })).history).not.toBe(first.history);
+    expect(await tracesOf(plan)).toEqual(first);
+    expect(first.history.split('\n').length).toBeGreaterThan(100);
+    for (const what of ['logs', 'states', 'messages'] as const) expect(first[what]).not.toBe('');
+  });
 });

@@ -14,7 +14,6 @@ import { targets } from '../definitions/names.ts';
 import type { TestPlan } from '../plan/plan.ts';
 import { replayLine } from '../plan/replay-line.ts';
 import { huntPlan } from '../search/hunt.ts';
-import { fewer, ONLY_IN_FULL_RUN } from '../testing/rows.ts';
 import { clientOf, planWith, repeatable, withStore } from '../testing/runner.ts';
 import { workloads } from '../workloads/index.ts';
 import { runTest } from './run.ts';
@@ -169,12 +168,12 @@ describe('ending early:', () => {
     expect(fast.checkers.invariants).toMatchObject({ valid: false });
   });
 
-  test('fail-fast ends a run soon after a violation that only the history shows', ONLY_IN_FULL_RUN, async () => {
+  test('fail-fast ends a run soon after a violation that only the history shows', async () => {
     const bug = targets.raft.bugs.find(({ name }) => name === 'answered-before-replication');
     if (bug === undefined) throw new Error('the target no longer has this bug');
     const plan = {
       ...huntPlan({ target: 'raft', bug }, { seed: 1 }),
-      timeLimitSeconds: fewer(120, 30),
+      timeLimitSeconds: 120,
       failFast: false,
     };
     const whole = await runTest(plan, { store: null });

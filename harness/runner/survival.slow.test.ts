@@ -4,8 +4,8 @@
  */
 import { expect, test } from 'vitest';
 import type { PlanOptions } from '../plan/plan.ts';
-import { fewer, inGate, SEED } from '../testing/rows.ts';
 import { planWith } from '../testing/runner.ts';
+import { SEED } from '../testing/seed.ts';
 import { runTest } from './run.ts';
 
 const EVENTUAL = { consistency: 'eventual' };
@@ -24,8 +24,8 @@ test.each<[string, Partial<PlanOptions>, seeds: number]>([
   ['quorums that overlap', { target: 'quorum', nemesis: 'all', timeLimitSeconds: 30 }, 3],
   ['quorums on seven nodes', { target: 'quorum', nodes: 7, nemesis: 'all', timeLimitSeconds: 20 }, 2],
   ['replicas that converge', { target: 'quorum', workload: 'convergence', nemesis: 'all', settings: EVENTUAL }, 3],
-])('%s', inGate(/three nodes|one node|quorums on seven/), async (_name, options, seeds) => {
-  for (let seed = SEED; seed < SEED + fewer(seeds, 2); seed++) {
+])('%s', async (_name, options, seeds) => {
+  for (let seed = SEED; seed < SEED + seeds; seed++) {
     const { valid, checkers } = await runTest(planWith({ ...options, seed }), { store: null });
     const notValid = Object.entries(checkers).filter(([, verdict]) => verdict.valid !== true);
     expect([seed, valid, notValid]).toEqual([seed, true, []]);

@@ -11,8 +11,8 @@ import { entriesOf } from '../campaign/entries.ts';
 import { causeOf } from '../explain/cause/steps.ts';
 import { parseReproduction } from '../plan/reproduction/read.ts';
 import { failureOf } from '../runner/bug/failure.ts';
-import { fewer, inGate, ONLY_IN_FULL_RUN, SEED } from '../testing/rows.ts';
 import { firstFailure, follow, notebook, tinyRun } from '../testing/search/event-faults.ts';
+import { SEED } from '../testing/seed.ts';
 import { fileOf } from '../testing/sim/process/services.ts';
 import { shrink, toReproductionPlan } from './shrink.ts';
 
@@ -30,19 +30,15 @@ const USED = {
   disk: ['disk:slow-sync', 'slow'],
 };
 
-test.each(MEANS.filter((means) => means !== 'client-links'))(
-  'adversary:%s uses nothing else',
-  inGate(6),
-  async (means) => {
-    const name = `adversary:${means}`;
-    const { history, result } = await tinyRun('raft', { nemesis: `${name}@0.5`, nodes: 3, timeLimitSeconds: 4 });
-    const decisions = decisionsIn(history).filter(({ decision }) => !isProbeStep(decision));
-    expect([...new Set(decisions.map(({ nemesis }) => nemesis))].sort()).toEqual([name, ...USED[means]]);
-    expect(Boolean(result.counts.messagesDuplicated)).toBe(means === 'twice');
-    expect(Boolean(result.nemesis[name]?.bites)).toBe(means === 'twice' || means === 'once');
-    expect(result.checkers.nemesis?.valid).toBe(true);
-  },
-);
+test.each(MEANS.filter((means) => means !== 'client-links'))('adversary:%s uses nothing else', async (means) => {
+  const name = `adversary:${means}`;
+  const { history, result } = await tinyRun('raft', { nemesis: `${name}@0.5`, nodes: 3, timeLimitSeconds: 4 });
+  const decisions = decisionsIn(history).filter(({ decision }) => !isProbeStep(decision));
+  expect([...new Set(decisions.map(({ nemesis }) => nemesis))].sort()).toEqual([name, ...USED[means]]);
+  expect(Boolean(result.counts.messagesDuplicated)).toBe(means === 'twice');
+  expect(Boolean(result.nemesis[name]?.bites)).toBe(means === 'twice' || means === 'once');
+  expect(result.checkers.nemesis?.valid).toBe(true);
+});
 
 test('it keeps to what the target promises', async () => {
   expect((await tinyRun('raft', { nemesis: 'adversary', workload: 'leadership' })).plan.nemesis).toBe('adversary:kill');
@@ -124,34 +120,30 @@ test.each([
   ['quorum', { zones: '3', rttMs: '5', failoverSeconds: 0.1 }],
   ['locks', {}],
   ['paxos', {}],
-])('the reproduction of a run of %s is the same run', inGate(2), async (name, options) => {
-  for (let seed = 1; seed <= fewer(20, 4); seed++) {
+])('the reproduction of a run of %s is the same run', async (name, options) => {
+  for (let seed = 1; seed <= 20; seed++) {
     const run = await tinyRun(name, { nemesis: 'adversary@1', nodes: 3, ...options, seed });
     const plan = toReproductionPlan(run, run.history, { checker: 'linearizable', shape: '', because: '' });
     expect(underLoad((await follow(plan)).history), `seed ${seed}`).toEqual(underLoad(run.history));
   }
 });
 
-test(
-  'a stale read after an old heartbeat shrinks to ordinary events, and is told in a few steps',
-  ONLY_IN_FULL_RUN,
-  async () => {
-    const options = { nemesis: 'adversary:partition+twice', bug: ['old-round-confirms-reads'], nodes: 3, rate: 5 };
-    // With this budget, some other failing runs keep many more steps, such as that of seed 130.
-    const found = await tinyRun('raft', { ...options, seed: 24 });
-    const failure = failureOf(found.result.checkers);
-    const shrunk = failure && (await shrink({ ...found, failure }, { budget: 300_000 }));
-    if (shrunk === undefined) throw new Error('no run failed, or its reproduction did not');
-    const { reproduction } = shrunk.plan;
-    expect([shrunk.plan.nemesis, shrunk.passesWithoutBug]).toEqual(['partition', true]);
-    expect(parseReproduction(JSON.parse(JSON.stringify(reproduction)), 'a test')).toEqual(reproduction);
-    const steps = (await causeOf(shrunk.plan))?.steps.map(({ text }) => text);
-    expect(steps?.length).toBeLessThanOrEqual(12);
-    expect(steps).toContainEqual(
-      expect.stringMatching(/gets (?:a second copy of )?the appendEntries.* that n\d sent in term \d/),
-    );
-  },
-);
+test('a stale read after an old heartbeat shrinks to ordinary events, and is told in a few steps', async () => {
+  const options = { nemesis: 'adversary:partition+twice', bug: ['old-round-confirms-reads'], nodes: 3, rate: 5 };
+  // With this budget, some other failing runs keep many more steps, such as that of seed 130.
+  const found = await tinyRun('raft', { ...options, seed: 24 });
+  const failure = failureOf(found.result.checkers);
+  const shrunk = failure && (await shrink({ ...found, failure }, { budget: 300_000 }));
+  if (shrunk === undefined) throw new Error('no run failed, or its reproduction did not');
+  const { reproduction } = shrunk.plan;
+  expect([shrunk.plan.nemesis, shrunk.passesWithoutBug]).toEqual(['partition', true]);
+  expect(parseReproduction(JSON.parse(JSON.stringify(reproduction)), 'a test')).toEqual(reproduction);
+  const steps = (await causeOf(shrunk.plan))?.steps.map(({ text }) => text);
+  expect(steps?.length).toBeLessThanOrEqual(12);
+  expect(steps).toContainEqual(
+    expect.stringMatching(/gets (?:a second copy of )?the appendEntries.* that n\d sent in term \d/),
+  );
+});
 
 test('no campaign has more clients than sessions, which would push each other out', () => {
   const entries = entriesOf({ target: ['raft', 'locks'] }, () => '');

@@ -5,7 +5,6 @@ import { loadTargetFile } from '../definitions/loading/loaded.ts';
 import { runTest } from '../runner/run.ts';
 import { Sandbox } from '../testing/cli.ts';
 import { operation, scriptedPlan } from '../testing/reproduction.ts';
-import { inGate } from '../testing/rows.ts';
 import { planWith } from '../testing/runner.ts';
 import { searchNearby } from './nearby.ts';
 
@@ -44,7 +43,7 @@ test.each([
   ['runs with nothing to judge make up for missing passes', 0.03, IDLE, true],
   ['they do not if no new seed is valid', 0, IDLE, false],
   ['runs in which the checker throws do not', 0.03, `throw new Error('no balance')`, false],
-])('%s', inGate(/throws/), async (_, share, otherwise, isRepaired) => {
+])('%s', async (_, share, otherwise, isRepaired) => {
   sandbox.write('dice.mjs', targetWith(share, otherwise));
   const target = await loadTargetFile(sandbox.path('dice.mjs'), sandbox.path());
   const failure = { checker: 'dice', shape: '', because: '' };

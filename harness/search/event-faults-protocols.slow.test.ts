@@ -8,7 +8,6 @@ import { objectOf } from '../core/json.ts';
 import { nemesesOf, targetNamed } from '../definitions/names.ts';
 import { sim } from '../environments/sim/index.ts';
 import { toldFaults } from '../explain/faults.ts';
-import { inGate } from '../testing/rows.ts';
 import { planWith } from '../testing/runner.ts';
 import { firstFailure, follow, notebook, tinyRun } from '../testing/search/event-faults.ts';
 import { assertApplicable } from './applicable.ts';
@@ -27,7 +26,7 @@ describe.each([
   ['trusts-fast-disk', 'slow:sync=40,crash:power@0.2', 'crash:power@0.2', ['start-slow', 'start-crash'], []],
   ['no-sessions', 'late:twice', 'late:once', [], ['duplicate']],
 ] as const)('the mistake %s', (mode, nemesis, milder, faults, fates) => {
-  test(`is found by ${nemesis}, and shrinks to its cause`, inGate(1), async () => {
+  test(`is found by ${nemesis}, and shrinks to its cause`, async () => {
     const found = await firstFailure(notebook(mode), { nemesis }, 10);
     const shrunk = found && (await shrink(found, { budget: 60_000 }));
     if (found === undefined || shrunk === undefined) throw new Error('no run failed, or its reproduction did not');

@@ -1,7 +1,6 @@
 /** The nemeses `crash`, `slow` and `late` with a Node.js service. */
 import { expect, test } from 'vitest';
 import { toldFaults } from '../explain/faults.ts';
-import { fewer, inGate, ONLY_IN_FULL_RUN } from '../testing/rows.ts';
 import { firstFailure, follow, tinyRun } from '../testing/search/event-faults.ts';
 import { fileOf } from '../testing/sim/process/services.ts';
 import { shrink } from './shrink.ts';
@@ -18,10 +17,10 @@ test.each([
   ['in-place', 'crash:kill+write@0.3', 'kill@0.3'],
   ['timeout-fails', 'slow:latency=60+sync=20', 'crash:kill@0.5'],
   ['timeout-fails', 'late:kind=PUT+share=0.3+max=1000', 'packet:duplicate@0.3'],
-])('the mistake %s is found by %s, and not by %s', inGate(1), async (mode, nemesis, milder) => {
+])('the mistake %s is found by %s, and not by %s', async (mode, nemesis, milder) => {
   expect(await firstFailure(front, optionsOf(mode, nemesis), 10)).toBeDefined();
-  expect(await firstFailure(front, optionsOf(mode, milder), fewer(2, 1))).toBeUndefined();
-  expect(await firstFailure(front, optionsOf('correct', nemesis), fewer(2, 1))).toBeUndefined();
+  expect(await firstFailure(front, optionsOf(mode, milder), 2)).toBeUndefined();
+  expect(await firstFailure(front, optionsOf('correct', nemesis), 2)).toBeUndefined();
 });
 
 test('TCP repeats nothing, and crashes name requests, answers and files', async () => {
@@ -44,7 +43,7 @@ test.each([
     },
   ],
   ['timeout-fails', 'late:kind=PUT+share=0.3+max=1000', { faults: [], messages: [{ name: 'PUT /kv/#' }] }],
-])('a failure of %s under %s shrinks to one entry', ONLY_IN_FULL_RUN, async (mode, nemesis, expected) => {
+])('a failure of %s under %s shrinks to one entry', async (mode, nemesis, expected) => {
   const found = await firstFailure(front, optionsOf(mode, nemesis), 10);
   const shrunk = found && (await shrink(found, { budget: 2_000_000 }));
   if (shrunk === undefined) throw new Error('no run failed, or its reproduction did not');

@@ -5,14 +5,14 @@ import { describe, expect, test } from 'vitest';
 import type { PlantedBug } from '../../targets/target.ts';
 import { targets } from '../definitions/names.ts';
 import { runTest } from '../runner/run.ts';
-import { fewer, inGate, SEED } from '../testing/rows.ts';
+import { SEED } from '../testing/seed.ts';
 import { huntBug, huntPlan } from './hunt.ts';
 
 /**
  * If a bug needs more seeds, its options no longer fit, or a checker has become worse. The full run begins at a new seed,
  * and misses a bug that 1 % of the runs show once in 20,000 nights.
  */
-const MAX_RUNS = fewer(1_000, 100);
+const MAX_RUNS = 1_000;
 /** The checker for liveness bugs. All other checkers find safety bugs. */
 const LIVENESS = 'liveness';
 
@@ -21,7 +21,7 @@ const planted = Object.values(targets).flatMap(({ name, bugs }) =>
 );
 
 describe.each(planted)('%s with %s', (target, name, bug) => {
-  test(`is found, as a ${bug.kind} bug`, inGate(/ungranted-vote|locks with expiry-ignores/), async () => {
+  test(`is found, as a ${bug.kind} bug`, async () => {
     const huntFrom = (seed: number) => huntBug(target, bug, { seed, maxRuns: SEED + MAX_RUNS - seed });
     let found = await huntFrom(SEED);
     // With some seeds, a safety bug only stops the cluster.

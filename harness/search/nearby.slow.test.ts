@@ -9,7 +9,6 @@ import { planIn } from '../plan/stored-plan.ts';
 import { targetIn } from '../plan/test.ts';
 import { runTest } from '../runner/run.ts';
 import { operation, scriptedPlan } from '../testing/reproduction.ts';
-import { inGate } from '../testing/rows.ts';
 import { fixture, outdated } from '../testing/search/nearby.ts';
 import { endingsIn } from './calm-run.ts';
 import { type NearbyOptions, searchNearby } from './nearby.ts';
@@ -43,7 +42,7 @@ test('requests that each run sends once do not count as the operations of a repr
   expect(endingsIn(history, reproduction).map(({ type }) => type)).toEqual(['info']);
 });
 
-test.each(outdated)('%s does not pass with its planted bug', inGate(2), async (name) => {
+test.each(outdated)('%s does not pass with its planted bug', async (name) => {
   const { found, doubt } = await search(stored(name));
   if (found === undefined) return expect(doubt).toMatch(/^The planted bug expiry-ignores-renewal did not show/);
   expect((await runTest(found.plan, { store: null })).valid).toBe(false);

@@ -6,7 +6,6 @@ import { isCallEvent } from '../../histories/outside-calls.ts';
 import { openReproduction, openRun } from '../../histories/runs/opened-run.ts';
 import type { Target } from '../../targets/target.ts';
 import { drawRun } from '../campaign/campaign.ts';
-import { costOf } from '../campaign/cost.ts';
 import { entriesOf } from '../campaign/entries.ts';
 import type { EntryRequest } from '../campaign/plan-file.ts';
 import { loadTargetFile } from '../definitions/loading/loaded.ts';
@@ -21,9 +20,9 @@ import { failureOf } from '../runner/bug/failure.ts';
 import { runTest } from '../runner/run.ts';
 import { Sandbox } from '../testing/cli.ts';
 import { scriptedPlan } from '../testing/reproduction.ts';
-import { fewer, inGate, ONLY_IN_FULL_RUN, SEED } from '../testing/rows.ts';
 import { planWith } from '../testing/runner.ts';
 import { follow } from '../testing/search/event-faults.ts';
+import { SEED } from '../testing/seed.ts';
 import { isRuleEvent } from '../workloads/api/rule-event.ts';
 import { assertApplicable } from './applicable.ts';
 import { shrink, toReproductionPlan } from './shrink.ts';
@@ -64,9 +63,9 @@ async function expectRepeated({ plan, target }: Targeted) {
 
 function* drawn(request: EntryRequest, own?: Target): Generator<Targeted, never> {
   const entries = entriesOf({ env: ['sim'], ...request }, () => '', own);
-  for (let number = fewer(0, 200); ; number++) {
+  for (let number = 0; ; number++) {
     const { plan } = drawRun({ seed: SEED, entries }, { lane: 'simulated', number }, own);
-    if (costOf(plan) <= fewer(Number.POSITIVE_INFINITY, 2_000)) yield { plan, target: own ?? targetNamed(plan.target) };
+    yield { plan, target: own ?? targetNamed(plan.target) };
   }
 }
 
@@ -77,12 +76,12 @@ test.each<[string, string | undefined, number, EntryRequest]>([
   ['scenarios', 'harness/testing/scenarios/pair.yaml', 10, { nemesis: ['alone', 'in-turn'] }],
   ['stand-ins and episodes', CHARGES, 12, {}],
   ['lockstep', 'examples/lockstep/python/target.yaml', 30, {}],
-])('a reproduction has the history of its drawn run: %s', inGate(/protocol/), async (_, file, count, request) => {
+])('a reproduction has the history of its drawn run: %s', async (_, file, count, request) => {
   const runs = drawn(request, file === undefined ? undefined : await load(file));
-  for (let run = 0; run < fewer(count, 3); run++) await expectRepeated(runs.next().value);
+  for (let run = 0; run < count; run++) await expectRepeated(runs.next().value);
 });
 
-test('the shrunk file of a drawn run is accepted, and fails', ONLY_IN_FULL_RUN, async () => {
+test('the shrunk file of a drawn run is accepted, and fails', async () => {
   const runs = drawn({ target: ['raft', 'locks', 'quorum'], bug: ['random'] });
   for (let found = 0; found < 20;) {
     const { plan, target } = runs.next().value;

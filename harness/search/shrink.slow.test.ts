@@ -14,7 +14,6 @@ import type { TestPlan } from '../plan/plan.ts';
 import { targetIn } from '../plan/test.ts';
 import { failureOf } from '../runner/bug/failure.ts';
 import { runTest } from '../runner/run.ts';
-import { inGate, ONLY_IN_FULL_RUN } from '../testing/rows.ts';
 import { planWith, withStore } from '../testing/runner.ts';
 import { huntPlan } from './hunt.ts';
 import { checkingOnly } from './search.ts';
@@ -37,7 +36,7 @@ function hunted(target: string, name: string, seed: number): TestPlan {
 test.each([
   ['raft', 'answered-before-replication', { operations: 1, faults: 0 }],
   ['locks', 'held-lock-granted-again', { operations: 2, faults: 0 }],
-])('shrinks %s with %s', inGate(1), async (target, name, most) => {
+])('shrinks %s with %s', async (target, name, most) => {
   const plan = hunted(target, name, 1);
   const result = await shrunk(plan);
   expect(result).toMatchObject({ cutShort: false, passesWithoutBug: true });
@@ -64,7 +63,7 @@ test('returns undefined if the run does not fail', async () => {
   expect(await shrunk(planWith({ timeLimitSeconds: 1 }))).toBeUndefined();
 });
 
-test('a candidate that is too hard to check is given up after a counted amount of work', ONLY_IN_FULL_RUN, async () => {
+test('a candidate that is too hard to check is given up after a counted amount of work', async () => {
   const hard = operationsFrom<RegisterOps>([
     ...Array.from({ length: 30 }, (_, i): Line<RegisterOps> => ['write', { value: i }, { value: i }, 0, 10]),
     ['read', {}, { value: -1 }, 11, 12],

@@ -10,7 +10,6 @@ import { entriesOf } from '../campaign/entries.ts';
 import { RealLane, RealRuns, type RealTask } from '../campaign/real-lane.ts';
 import { explanationOf } from '../explain/violation.ts';
 import { Sandbox } from '../testing/cli.ts';
-import { ONLY_IN_FULL_RUN } from '../testing/rows.ts';
 import { follow, tinyRun } from '../testing/search/event-faults.ts';
 import { toReproductionPlan } from './shrink.ts';
 import { SideBySide } from './side-by-side.ts';
@@ -71,7 +70,7 @@ test.each([
 test.each([
   [[], 'unknown'],
   [['write'], false],
-])('a storm of messages, with a client that drops %j, gives %s', ONLY_IN_FULL_RUN, async (dropped: string[], valid) => {
+])('a storm of messages, with a client that drops %j, gives %s', async (dropped: string[], valid) => {
   const start = (runtime: Runtime, options: RunOptions) => {
     runtime.timers.after(3_000, () => {
       if (runtime.self === 'n1') for (let sent = 0; sent < 210_000; sent++) runtime.network.send('n3', Uint8Array.of());

@@ -7,7 +7,6 @@ import { binariesObstacle } from '../environments/launch/server-command.ts';
 import { Sandbox } from './cli.ts';
 import { HIDDEN_FAILURES, REGISTERS } from './hidden-failures.ts';
 import { reasonToSkip } from './optional.ts';
-import { inGate, ONLY_IN_FULL_RUN } from './rows.ts';
 
 const sandbox = new Sandbox();
 const obstacle = reasonToSkip(
@@ -22,49 +21,41 @@ async function run(files: { readonly [name: string]: string }, command: string) 
   return { code, text: (out + err).replaceAll(/\s+/g, ' ') };
 }
 
-test.for(HIDDEN_FAILURES)(
-  '$name',
-  inGate(/emptied|served, f|declared refusal, f/),
-  async ({ files, flags, code, says, needsPython }, { skip }) => {
-    skip(needsPython && obstacle !== undefined, obstacle);
-    expect(await run(files, `test ${flags} --no-shrink`)).toEqual({ code, text: expect.stringMatching(says) });
-  },
-);
+test.for(HIDDEN_FAILURES)('$name', async ({ files, flags, code, says, needsPython }, { skip }) => {
+  skip(needsPython && obstacle !== undefined, obstacle);
+  expect(await run(files, `test ${flags} --no-shrink`)).toEqual({ code, text: expect.stringMatching(says) });
+});
 
 test.for([
   ['Node.js', '--env sim'],
   ['a binary', '--env sim'],
   ['Node.js', '--env local --fabric proxy'],
-])(
-  'a link that leads out of a folder of logs is named or read: %s, %s',
-  ONLY_IN_FULL_RUN,
-  async ([kind, env], { skip }) => {
-    const { files = {}, needsPython } =
-      HIDDEN_FAILURES.find(({ name }) => name === `log of ${kind}, linked, faulty`) ?? {};
-    skip(needsPython === true && obstacle !== undefined, obstacle);
-    const target = JSON.parse(files['target.json'] ?? '');
-    const links = { out: '../sdk.jsonl', in: 'other', absolute: '$DATA/logs/other' };
-    const script = Object.entries(links).map(([name, to]) => `ln -s ${to} logs/${name};`);
-    if (needsPython)
-      target.local.command[2] = `mkdir logs; : >logs/other; ${script.join(' ')} ${target.local.command[2]}`;
-    const server = `${files['server.mjs']}
+])('a link that leads out of a folder of logs is named or read: %s, %s', async ([kind, env], { skip }) => {
+  const { files = {}, needsPython } =
+    HIDDEN_FAILURES.find(({ name }) => name === `log of ${kind}, linked, faulty`) ?? {};
+  skip(needsPython === true && obstacle !== undefined, obstacle);
+  const target = JSON.parse(files['target.json'] ?? '');
+  const links = { out: '../sdk.jsonl', in: 'other', absolute: '$DATA/logs/other' };
+  const script = Object.entries(links).map(([name, to]) => `ln -s ${to} logs/${name};`);
+  if (needsPython)
+    target.local.command[2] = `mkdir logs; : >logs/other; ${script.join(' ')} ${target.local.command[2]}`;
+  const server = `${files['server.mjs']}
 fs.mkdirSync(DATA + '/logs');
 fs.writeFileSync(DATA + '/logs/other', '');
 for (const [name, to] of Object.entries(${JSON.stringify(links)})) fs.symlinkSync(to.replace('$DATA', DATA), DATA + '/logs/' + name);`;
-    const withLogs = (logs: string[]) =>
-      run(
-        { ...files, 'server.mjs': server, 'target.json': JSON.stringify({ ...target, logs }) },
-        `test ${env} --nemesis none --time-limit 2 --rate 30 --no-shrink`,
-      );
-    const { text } = await withLogs(['logs', 'absent']);
-    expect(text.match(/the link [^ ,]+,/g)).toEqual(['the link logs/out,']);
-    expect(text).toContain('the entry absent of logs, because no node has left');
-    const listed = await withLogs(['logs', './logs/out']);
-    expect(listed).toEqual({ code: 1, text: expect.stringContaining('false assertion: the books balance') });
-  },
-);
+  const withLogs = (logs: string[]) =>
+    run(
+      { ...files, 'server.mjs': server, 'target.json': JSON.stringify({ ...target, logs }) },
+      `test ${env} --nemesis none --time-limit 2 --rate 30 --no-shrink`,
+    );
+  const { text } = await withLogs(['logs', 'absent']);
+  expect(text.match(/the link [^ ,]+,/g)).toEqual(['the link logs/out,']);
+  expect(text).toContain('the entry absent of logs, because no node has left');
+  const listed = await withLogs(['logs', './logs/out']);
+  expect(listed).toEqual({ code: 1, text: expect.stringContaining('false assertion: the books balance') });
+});
 
-test('a campaign names the assertion that held in no run', ONLY_IN_FULL_RUN, async () => {
+test('a campaign names the assertion that held in no run', async () => {
   const { files = {} } = HIDDEN_FAILURES.find(({ name }) => name === 'log of Node.js, kept, correct') ?? {};
   const { text } = await run(files, 'campaign --env sim --nemesis none --time-limit 1 --rate 30 --runs 2 --jobs 1');
   expect(text).toContain('"it rains", which never held');

@@ -1,6 +1,5 @@
 /** The rest of the table of saboteurs: all isolation levels, and the workloads of the built-in targets. */
 
-import { inGate } from '../testing/rows.ts';
 import { builtInRows, testRows, transactionRows } from '../testing/workloads/saboteur-table.ts';
 
-testRows([...transactionRows.rest, ...builtInRows], inGate(25));
+testRows([...transactionRows.rest, ...builtInRows]);

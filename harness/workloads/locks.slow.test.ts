@@ -11,7 +11,6 @@ import { targets, workloadNames } from '../definitions/names.ts';
 import { stagger, timeLimit } from '../generators/index.ts';
 import { type SimulatedEvent, simulate } from '../generators/simulate.ts';
 import { runTest } from '../runner/run.ts';
-import { inGate } from '../testing/rows.ts';
 import { planWith } from '../testing/runner.ts';
 import { lockWorkload } from './lock.ts';
 import { schedulerWorkload } from './scheduler.ts';
@@ -148,7 +147,6 @@ describe('the scheduler generator', () => {
 describe('the lock service is valid', () => {
   test.each(workloadNames(targets.locks).flatMap((workload) => [1, 2].map((seed) => [workload, seed] as const)))(
     'for workload %s under all nemeses, seed %i',
-    inGate(2),
     async (workload, seed) => {
       const settings = { reentrant: workload === 'reentrant-lock' ? 'on' : 'off' };
       const plan = planWith({ target: 'locks', workload, settings, nemesis: 'all', timeLimitSeconds: 15, seed });
@@ -162,7 +160,6 @@ describe('the lock service is valid', () => {
 /** One entry in a round trip of 20 ms: with many clients at once, a lease of 200 ms is over before its write. */
 test.each(['fenced-counter', 'scheduler', 'fenced-writes', 'lock'])(
   'a healthy cluster that is too slow for its leases has recovered: %s',
-  inGate(1),
   async (workload) => {
     const settings = { 'ttl-ms': 200, renewal: 'off', 'batch-entries': 1 };
     const load = { concurrency: '12', rate: 5, timeLimitSeconds: 2 };

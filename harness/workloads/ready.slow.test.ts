@@ -5,7 +5,6 @@
 import { describe, expect, test } from 'vitest';
 import type { Vocabulary } from '../../histories/op.ts';
 import { UserError } from '../core/errors.ts';
-import { inGate } from '../testing/rows.ts';
 import {
   bank,
   counter,
@@ -99,7 +98,7 @@ describe.each(cases)('$name', ({ run, finds, isPaused }) => {
     if (isPaused) expect(unknown).toBeGreaterThan(0);
   });
 
-  test('finds the planted bug', inGate(8), async () => {
+  test('finds the planted bug', async () => {
     const result = await run(true, { seed: 1, isPaused: false });
     expect([result.valid, messagesOf(result)]).toEqual([false, expect.arrayContaining([expect.stringMatching(finds)])]);
   });

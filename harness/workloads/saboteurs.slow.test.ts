@@ -1,7 +1,6 @@
-/** The short form of the table of saboteurs, for the gate: the ready workloads, and lists at three isolation levels. */
+/** The first part of the table of saboteurs: the ready workloads, and lists at three isolation levels. */
 import { expect, test } from 'vitest';
 import { targetNamed } from '../definitions/names.ts';
-import { fewer, inGate } from '../testing/rows.ts';
 import {
   builtInRows,
   readyRows,
@@ -14,8 +13,8 @@ import { type Saboteur, saboteurs } from '../testing/workloads/saboteurs.ts';
 import { workloads } from './index.ts';
 import * as ready from './ready.ts';
 
-testRows([...readyRows, ...transactionRows.short], inGate(55));
-testHolders(builtInRows, inGate(1));
+testRows([...readyRows, ...transactionRows.short]);
+testHolders(builtInRows);
 
 test('the adversary hides no saboteur, and is none itself', async () => {
   const target = targetNamed('raft');
@@ -23,8 +22,7 @@ test('the adversary hides no saboteur, and is none itself', async () => {
   const verdictWith = async (saboteur: Saboteur) => (await runCell(row, saboteur, 'adversary')).result.valid;
   expect(await verdictWith(() => (operation, send) => send(operation))).toBe(true);
   const chosen = Object.entries(saboteurs).filter(([name]) => /^answers|write$/.test(name));
-  for (const [name, saboteur] of chosen.slice(0, fewer(chosen.length, 1)))
-    expect(await verdictWith(saboteur), name).not.toBe(true);
+  for (const [name, saboteur] of chosen) expect(await verdictWith(saboteur), name).not.toBe(true);
 });
 
 /** They have the generators and checkers of a workload with a row. */

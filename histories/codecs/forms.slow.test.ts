@@ -1,6 +1,5 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { inGate } from '../../harness/testing/rows.ts';
 import type { Op } from '../op.ts';
 import { operationsOf } from '../operations.ts';
 import { arbitraryHistory, type Call, counterCall, queueCall, txnCall } from '../testing/arbitrary.ts';
@@ -48,7 +47,7 @@ describe.each([
   ['sets', setCall],
   ['transactions', txnCall],
 ])('%s', (_name, call) => {
-  it('decode to the same operations in every format', inGate(3), async () => {
+  it('decode to the same operations in every format', async () => {
     await fc.assert(
       fc.property(arbitraryHistory(call).map(withoutTimes), (history) => {
         fc.pre(history.some(({ process, type }) => process !== 'nemesis' && type === 'invoke'));

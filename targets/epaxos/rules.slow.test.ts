@@ -1,6 +1,5 @@
 /** The rules of EPaxos: in random runs without a network, and single decisions of a recovery. */
 import { describe, expect, test } from 'vitest';
-import { inGate } from '../../harness/testing/rows.ts';
 import { type SearchOptions, search } from '../testing/epaxos-search.ts';
 import { epaxosBugs } from './bugs.ts';
 import { idOf } from './ids.ts';
@@ -29,7 +28,7 @@ test.each([
   expect([slowQuorum(cluster), EPAXOS_RULES.fastQuorum(cluster)]).toEqual([slow, fast]);
 });
 
-test.each([2, 3, 5, 7])('%i nodes agree, whatever happens to messages and nodes', inGate(2), (nodes) => {
+test.each([2, 3, 5, 7])('%i nodes agree, whatever happens to messages and nodes', (nodes) => {
   expect(search({ nodes }, 750)).toBeUndefined();
 });
 

@@ -1,7 +1,7 @@
 /** Tests that the orders of first fit are legal, how many legal histories it decides, and each of its rules. */
 import { describe, expect, test } from 'vitest';
 import { randomOf } from '../../../harness/core/random.ts';
-import { inGate, SEED } from '../../../harness/testing/rows.ts';
+import { SEED } from '../../../harness/testing/seed.ts';
 import type { Operation, Vocabulary } from '../../../histories/op.ts';
 import type { KvOps } from '../../../histories/vocabularies.ts';
 import { kv } from '../../models/kv.ts';
@@ -25,7 +25,7 @@ describe.each([
   ['kv', 0, 0.9],
   ['kv', 1, 0.95],
 ] as const)('%s, %d backtracks by operation', (name, backtracks, share) => {
-  test(`decides ${100 * share} % of the legal histories, and all its orders are legal`, inGate(3), () => {
+  test(`decides ${100 * share} % of the legal histories, and all its orders are legal`, () => {
     const { legal, found } =
       name === 'register'
         ? counted(register, drawReadWrite, { backtracks })

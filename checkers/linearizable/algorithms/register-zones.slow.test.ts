@@ -1,7 +1,7 @@
 /** Compares the algorithm for registers with brute force, and tests its explanations and the omitted operations. */
 import { expect, test } from 'vitest';
 import { randomOf } from '../../../harness/core/random.ts';
-import { SEED } from '../../../harness/testing/rows.ts';
+import { SEED } from '../../../harness/testing/seed.ts';
 import type { Operation } from '../../../histories/op.ts';
 import type { RegisterOps } from '../../../histories/vocabularies.ts';
 import { casRegister } from '../../models/registers.ts';

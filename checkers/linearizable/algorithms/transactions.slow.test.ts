@@ -4,7 +4,7 @@
  */
 import { describe, expect, test } from 'vitest';
 import { randomOf } from '../../../harness/core/random.ts';
-import { SEED } from '../../../harness/testing/rows.ts';
+import { SEED } from '../../../harness/testing/seed.ts';
 import type {
   ListAppendOps,
   ListMicroOp,

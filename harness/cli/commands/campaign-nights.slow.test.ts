@@ -7,7 +7,6 @@ import type { Bug } from '../../campaign/bugs/bug.ts';
 import { bugStateText } from '../../report/campaign/bug-text.ts';
 import { build, root } from '../../testing/built.ts';
 import { Sandbox } from '../../testing/cli.ts';
-import { fewer } from '../../testing/rows.ts';
 
 const sandbox = new Sandbox();
 beforeAll(build);
@@ -70,14 +69,12 @@ const FLAGS =
   '--target ./target.mjs --nemesis kill,pause --nemesis-interval 0.4 --time-limit 2 --rate 20 --concurrency 2 --key-count 3 --op-timeout 0.2 --jobs 1 --effort 1';
 
 async function night(number: number) {
-  const shards = fewer(2, 1);
   const [clone, history] = [`night-${number}`, 'store/campaigns.sqlite'];
   await run('.', `git clone -q origin ${clone}`);
   if (number > 1) cpSync(sandbox.path(`night-${number - 1}`, history), sandbox.path(clone, history));
   const campaign = `npx harness campaign ${FLAGS} --runs ${number === 1 || number === 3 ? 16 : 4} --name nightly --seed ${number}`;
-  for (const shard of shards === 1 ? [] : [1, 2])
-    await run(clone, `${campaign} --shard ${shard}/2 --store shards/${shard}`);
-  const last = shards === 1 ? campaign : 'npx harness campaign merge shards';
+  for (const shard of [1, 2]) await run(clone, `${campaign} --shard ${shard}/2 --store shards/${shard}`);
+  const last = 'npx harness campaign merge shards';
   const { exitCode, stdout, stderr } = await run(clone, `rm -f job.md; ${last} --junit junit.xml --json`);
   expect(exitCode, stderr).toBeLessThan(2);
   const summary: { bugs: Bug[]; valid: unknown; directory: string } = JSON.parse(stdout);

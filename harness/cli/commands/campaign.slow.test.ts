@@ -18,7 +18,6 @@ import { targetNamed } from '../../definitions/names.ts';
 import type { CampaignReport } from '../../report/campaign/summary.ts';
 import { build, root } from '../../testing/built.ts';
 import { expectRefusal, Sandbox } from '../../testing/cli.ts';
-import { inGate, ONLY_IN_FULL_RUN } from '../../testing/rows.ts';
 
 const sandbox = new Sandbox();
 const SMALL = '--target raft --nodes 3 --time-limit 3 --rate 30 --seed 5';
@@ -55,14 +54,10 @@ test('a campaign of correct code is valid, fits on a screen, and appears in harn
 test.each([
   ['kill', false],
   ['kill:primaries', true],
-])(
-  'a campaign with %s on a target without a leader has left kills untried: %s',
-  inGate(1),
-  async (nemesis, isUntried) => {
-    const { out } = await campaign(`--target epaxos --nemesis ${nemesis} --time-limit 4 --runs 3 --seed 1`);
-    expect(/^Not tried .*kill/m.test(out)).toBe(isUntried);
-  },
-);
+])('a campaign with %s on a target without a leader has left kills untried: %s', async (nemesis, isUntried) => {
+  const { out } = await campaign(`--target epaxos --nemesis ${nemesis} --time-limit 4 --runs 3 --seed 1`);
+  expect(/^Not tried .*kill/m.test(out)).toBe(isUntried);
+});
 
 test('a failure is reported once, can be replayed, and is shrunk to a regression', async () => {
   const typed =
@@ -110,7 +105,7 @@ test('the shards of a campaign do the same runs as the whole campaign', async ()
 describe('killed', () => {
   beforeAll(build, 300_000);
 
-  test('with kill -9, it can be resumed with correct totals', ONLY_IN_FULL_RUN, async () => {
+  test('with kill -9, it can be resumed with correct totals', async () => {
     const bin = join(root, 'bin', 'harness.js');
     const store = sandbox.path('store');
     const directory = sandbox.path('store', 'campaigns', 'night');
@@ -233,7 +228,7 @@ async function runShards(of: number, options = SHARDED): Promise<string[]> {
 const untimed = (totals: Totals): unknown =>
   JSON.parse(JSON.stringify(totals, (key, value) => (/^(?:wall|at|cpu|elapsed)Ms$/.test(key) ? undefined : value)));
 
-test('merged shards give the same result as one campaign, with their failing runs', ONLY_IN_FULL_RUN, async () => {
+test('merged shards give the same result as one campaign, with their failing runs', async () => {
   const options =
     '--target raft --bug answered-before-replication --nemesis partition,kill --nodes 3 --time-limit 5 --seed 3 ' +
     '--runs 9 --name night --most-kept 1 --effort 1';
@@ -353,7 +348,7 @@ describe('bad input', () => {
   });
 });
 
-test('a campaign shrinks a failure to the same reproduction as its replay line', ONLY_IN_FULL_RUN, async () => {
+test('a campaign shrinks a failure to the same reproduction as its replay line', async () => {
   // A busy machine would reach the time limit of `harness test`.
   const unlimited = vi
     .spyOn(timeLimit, 'withTimeLimit')

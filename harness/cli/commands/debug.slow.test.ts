@@ -6,7 +6,6 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { build, root } from '../../testing/built.ts';
 import { expectRefusal, freePort, Sandbox } from '../../testing/cli.ts';
-import { inGate } from '../../testing/rows.ts';
 
 const sandbox = new Sandbox();
 const started: ChildProcess[] = [];
@@ -70,7 +69,7 @@ describe('harness debug', () => {
   test.each([
     ['a program', '--nodes 3', 'dist/targets/', 'RaftNode'],
     ['a service', `--nodes 3 --target ${join(root, 'examples/http-kv/target.yaml')}`, 'http-kv/server.mjs', 'replica'],
-  ])('stops in the code of %s, shows all nodes, and takes a step', inGate(1), async (_, options, file, state) => {
+  ])('stops in the code of %s, shows all nodes, and takes a step', async (_, options, file, state) => {
     const { result } = await sandbox.json(`test --time-limit 2 --seed 1 ${options}`);
     const { harness, port, text } = await stopAt(String(result.run), '--at 1.25 --node n2');
     expect(text).toMatch(/^n2 has stopped at 1\.2[5-9]\d* s, in its own code/m);

@@ -2,7 +2,6 @@
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { expectRefusal, Sandbox } from '../../testing/cli.ts';
-import { inGate } from '../../testing/rows.ts';
 
 const sandbox = new Sandbox();
 const BUG =
@@ -100,7 +99,7 @@ describe('harness export', () => {
       '--out nowhere/run.edn',
       /cannot write .+nowhere\/run\.edn: its directory does not exist; name another file with --out/,
     ],
-  ])('refuses %s', inGate(4), async (flags, sentence) => {
+  ])('refuses %s', async (flags, sentence) => {
     await sandbox.run('test --time-limit 1 --seed 1');
     expectRefusal(await sandbox.run(`export ${flags} --store ${sandbox.path('store')}`), sentence);
   });

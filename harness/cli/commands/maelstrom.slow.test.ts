@@ -9,7 +9,6 @@ import { openRun } from '../../../histories/index.ts';
 import { notValid } from '../../runner/result.ts';
 import { build, root } from '../../testing/built.ts';
 import { Sandbox } from '../../testing/cli.ts';
-import { inGate, ONLY_IN_FULL_RUN } from '../../testing/rows.ts';
 
 const NODE = fileURLToPath(new URL('../../testing/environments/maelstrom-node.mjs', import.meta.url));
 /** A run that only the failure of its node ends in time. */
@@ -57,27 +56,23 @@ describe.each(['sim', 'local'])('--env %s', (env) => {
     ['throw', /exit code 1.*TypeError: no such thing/s],
     ['endless-line', /is longer than 16 MB/],
     ['flood --latency 1000000', /more than 256 MB of messages are under way/],
-  ])(
-    'a node that does %s ends the run with one message',
-    inGate(/sim .* does (?:print Hello|exit|endless)|local .* does throw/),
-    async (words, message) => {
-      const { code, result } = await sandbox.json(command(`--env ${env} --no-shrink ${LONG} ${words}`));
-      expect(code).toBe(1);
-      // A flood may take so long that requests time out before it ends the run.
-      const problems = notValid(result.checkers).slice(0, words.startsWith('flood') ? 1 : undefined);
-      expect(problems).toEqual([['nodes', expect.objectContaining({ because: expect.stringMatching(message) })]]);
-      expect(result.virtualMs).toBeLessThan(500_000);
-    },
-  );
+  ])('a node that does %s ends the run with one message', async (words, message) => {
+    const { code, result } = await sandbox.json(command(`--env ${env} --no-shrink ${LONG} ${words}`));
+    expect(code).toBe(1);
+    // A flood may take so long that requests time out before it ends the run.
+    const problems = notValid(result.checkers).slice(0, words.startsWith('flood') ? 1 : undefined);
+    expect(problems).toEqual([['nodes', expect.objectContaining({ because: expect.stringMatching(message) })]]);
+    expect(result.virtualMs).toBeLessThan(500_000);
+  });
 
-  test('the history before the end of a node is judged too, also by check', inGate(1), async () => {
+  test('the history before the end of a node is judged too, also by check', async () => {
     const { result } = await sandbox.json(command(`--env ${env} --no-shrink ${LONG} --concurrency 1 lie-and-exit`));
     const checked = await sandbox.json(`check ${result.run}`);
     for (const { checkers } of [result, checked.result])
       expect(checkers).toMatchObject({ nodes: { valid: false }, echo: { valid: false } });
   });
 
-  test('a wrong line after init_ok is invalid, also during topology', inGate(1), async () => {
+  test('a wrong line after init_ok is invalid, also during topology', async () => {
     const { code, result } = await run('-w broadcast --node-count 2 print Hello');
     expect(code).toBe(1);
     expect(notValid(result.checkers)).toEqual([
@@ -87,7 +82,7 @@ describe.each(['sim', 'local'])('--env %s', (env) => {
 });
 
 describe('the simulation', () => {
-  test('the steps tell an answer of lin-kv that the node has not waited for', ONLY_IN_FULL_RUN, async () => {
+  test('the steps tell an answer of lin-kv that the node has not waited for', async () => {
     const node = NODE.replace('maelstrom-node', 'maelstrom-careless-log');
     const words = '-w kafka --node-count 2 --concurrency 2n --time-limit 1 --rate 200 --latency 3 --seed 2 --verbose';
     const { out } = await sandbox.run(command(words).replace(NODE, node), { isExplained: true });
@@ -135,20 +130,16 @@ describe('the simulation', () => {
     expect(out).not.toMatch(/sends nothing|error\.[.;]/);
   });
 
-  test(
-    'the steps of a lost element show its lost messages, and the timer that the program has set',
-    ONLY_IN_FULL_RUN,
-    async () => {
-      const out = await explained(
-        '-w broadcast --node-count 2 --time-limit 0.5 --nemesis partition@1000 --seed 1 repeat',
-      );
-      const [, element] = /(?:sends broadcast element|gets broadcast \(message) (\d+)/.exec(out) ?? [];
-      expect(out).toMatch(
-        new RegExp(`runs a timer of 500 ms, and sends gossip \\(message ${element}\\) to n\\d \\(lost\\)`),
-      );
-      expect(out).not.toMatch(/a timer of (?!500 ms|100 ms)/);
-    },
-  );
+  test('the steps of a lost element show its lost messages, and the timer that the program has set', async () => {
+    const out = await explained(
+      '-w broadcast --node-count 2 --time-limit 0.5 --nemesis partition@1000 --seed 1 repeat',
+    );
+    const [, element] = /(?:sends broadcast element|gets broadcast \(message) (\d+)/.exec(out) ?? [];
+    expect(out).toMatch(
+      new RegExp(`runs a timer of 500 ms, and sends gossip \\(message ${element}\\) to n\\d \\(lost\\)`),
+    );
+    expect(out).not.toMatch(/a timer of (?!500 ms|100 ms)/);
+  });
 
   test("Jepsen's flags for the names of nodes add up in Jepsen's order", async () => {
     const file = sandbox.write('names', '\uFEFFa \r\n\r\n  b\n');
@@ -165,23 +156,19 @@ describe('the simulation', () => {
     expect(result.checkers.nodes?.valid).toBe(true);
   });
 
-  test(
-    'lin-kv is linearizable; a stale read of seq-kv is shrunk, explained and replayed',
-    ONLY_IN_FULL_RUN,
-    async () => {
-      const words = '-w lin-kv --node-count 2 --concurrency 2n --time-limit 5 --rate 30 ask';
-      expect((await sandbox.run(command(`${words} lin-kv`))).code).toBe(0);
-      const { code, out } = await sandbox.run(command(`--verbose ${words} seq-kv`));
-      expect(code).toBe(1);
-      // The old value shows in a read or in a refused compare-and-set, depending on the seed.
-      expect(out).toMatch(/sends (read|cas) to seq-kv/);
-      const store = sandbox.path('store');
-      expect((await sandbox.run(`shrink latest --store ${store}`)).out).toContain('reproduction.json');
-      expect((await sandbox.run(`replay ${store}/latest/reproduction.json --exact`)).code).toBe(1);
-    },
-  );
+  test('lin-kv is linearizable; a stale read of seq-kv is shrunk, explained and replayed', async () => {
+    const words = '-w lin-kv --node-count 2 --concurrency 2n --time-limit 5 --rate 30 ask';
+    expect((await sandbox.run(command(`${words} lin-kv`))).code).toBe(0);
+    const { code, out } = await sandbox.run(command(`--verbose ${words} seq-kv`));
+    expect(code).toBe(1);
+    // The old value shows in a read or in a refused compare-and-set, depending on the seed.
+    expect(out).toMatch(/sends (read|cas) to seq-kv/);
+    const store = sandbox.path('store');
+    expect((await sandbox.run(`shrink latest --store ${store}`)).out).toContain('reproduction.json');
+    expect((await sandbox.run(`replay ${store}/latest/reproduction.json --exact`)).code).toBe(1);
+  });
 
-  test('a campaign finds that a node repeats its ids after a kill', ONLY_IN_FULL_RUN, async () => {
+  test('a campaign finds that a node repeats its ids after a kill', async () => {
     const lines = ['name: mine', 'protocol: maelstrom', `command: node ${NODE}`, 'workloads: [unique-ids]'];
     const file = sandbox.write('mine.yaml', lines.join('\n'));
     const campaign = `campaign --target ${file} --nodes 2 --time-limit 2 --jobs 1 --runs 3 --store ${sandbox.path('store')}`;
@@ -218,20 +205,14 @@ describe('the simulation', () => {
 });
 
 describe('real processes', () => {
-  test(
-    'the steps of a failure name the messages, and the run keeps them for its diagram',
-    ONLY_IN_FULL_RUN,
-    async () => {
-      const words = '-w broadcast --node-count 2 --time-limit 2 --rate 20 --op-timeout 60 --nemesis partition@1000';
-      const { code, out } = await sandbox.run(command(`--verbose --env local ${words}`));
-      expect(code).toBe(1);
-      const text = out.replaceAll(/\s+/g, ' ');
-      expect(text).toMatch(
-        /n\d sends gossip \(message (\d+)\) to (n\d) \(lost\).* Nobody sends element \1 to \2 again/,
-      );
-      expect(openRun('latest', sandbox.path('store')).messages()?.names).toContain('gossip');
-    },
-  );
+  test('the steps of a failure name the messages, and the run keeps them for its diagram', async () => {
+    const words = '-w broadcast --node-count 2 --time-limit 2 --rate 20 --op-timeout 60 --nemesis partition@1000';
+    const { code, out } = await sandbox.run(command(`--verbose --env local ${words}`));
+    expect(code).toBe(1);
+    const text = out.replaceAll(/\s+/g, ' ');
+    expect(text).toMatch(/n\d sends gossip \(message (\d+)\) to (n\d) \(lost\).* Nobody sends element \1 to \2 again/);
+    expect(openRun('latest', sandbox.path('store')).messages()?.names).toContain('gossip');
+  });
 
   test('the output and the log of a node keep their order through many pauses', async () => {
     const load = '-w echo --node-count 2 --rate 1000 --concurrency 4n --op-timeout 600 --time-limit 4';
@@ -242,7 +223,7 @@ describe('real processes', () => {
     expect(numbers).toEqual(numbers.map((_, i) => i + 1));
   });
 
-  test('a node that does not read cannot fill the memory', ONLY_IN_FULL_RUN, async () => {
+  test('a node that does not read cannot fill the memory', async () => {
     const { result } = await sandbox.json(command(`--env local ${LONG} deaf`));
     expect(result.checkers.nodes).toMatchObject({ because: expect.stringContaining('read standard input') });
   });

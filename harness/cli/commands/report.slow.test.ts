@@ -5,7 +5,6 @@ import { inflateRawSync } from 'node:zlib';
 import { beforeEach, describe, expect, test } from 'vitest';
 import { elementOf, type Report } from '../../report/html/data.ts';
 import { expectRefusal, Sandbox } from '../../testing/cli.ts';
-import { inGate } from '../../testing/rows.ts';
 
 const sandbox = new Sandbox();
 const made = /"run":"([^"]+)"/;
@@ -56,7 +55,7 @@ describe('harness report', () => {
     ['damaged states', (path) => writeFileSync(join(path, 'states.jsonl'), '{}\n\n'), /states\.jsonl:1: expected/],
     ['another version', (path) => writeFileSync(join(path, 'plan.json'), '{"version":99}'), /has format version 99/],
     ['results of another harness', (path) => writeFileSync(join(path, 'results.json'), '[1]'), /^$/],
-  ])('explains %s', inGate(4), async (_name, harm, note) => {
+  ])('explains %s', async (_name, harm, note) => {
     harm(run);
     const out = sandbox.path('harmed.html');
     expect(await sandbox.run(`report ${run} --out ${out}`)).toMatchObject({ code: 0, err: '' });

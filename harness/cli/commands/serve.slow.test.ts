@@ -10,7 +10,6 @@ import type { Job } from '../../serve/api.ts';
 import { startOptions } from '../../serve/start-options.ts';
 import { build, root } from '../../testing/built.ts';
 import { expectRefusal, Sandbox } from '../../testing/cli.ts';
-import { inGate } from '../../testing/rows.ts';
 import { TestStore } from '../../testing/serve/serve.ts';
 import { createStarter } from '../starting.ts';
 
@@ -154,7 +153,7 @@ describe('as a process', () => {
     ['Ctrl-C stops the started run cleanly, and then the server', 'SIGINT', 130],
     // The run notices that the server is gone, and stops.
     ['after SIGKILL the started run stops, too', 'SIGKILL', undefined],
-  ])('%s', inGate(1), async (_what, signal, exitCode) => {
+  ])('%s', async (_what, signal, exitCode) => {
     const store = sandbox.path('store');
     mkdirSync(store);
     const server = started(store);

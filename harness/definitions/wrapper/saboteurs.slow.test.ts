@@ -6,7 +6,6 @@ import type { WorkloadRef } from '../../../targets/definition.ts';
 import type { Network } from '../../../targets/runtime.ts';
 import { type AnyClient, DidNotHappen, type ExchangeRequest } from '../../../targets/target.ts';
 import { decode, encode, type Request } from '../../environments/lockstep/messages.ts';
-import { inGate } from '../../testing/rows.ts';
 import {
   builtInRows,
   type Row,
@@ -83,19 +82,19 @@ const strict = [...transactionRows.short, ...transactionRows.rest].filter(
 );
 const rows = [...readyRows, ...strict, ...builtInRows].map(wrapped);
 
-testRows([...readyRows, ...strict].map(wrapped), inGate(6));
-describe('in lockstep', () => testRows([...readyRows, ...strict].map(inLockstep), inGate(3)));
-testHolders(builtInRows.map(wrapped), inGate(1));
-describe('in lockstep', () => testHolders(builtInRows.map(inLockstep), inGate(1)));
+testRows([...readyRows, ...strict].map(wrapped));
+describe('in lockstep', () => testRows([...readyRows, ...strict].map(inLockstep)));
+testHolders(builtInRows.map(wrapped));
+describe('in lockstep', () => testHolders(builtInRows.map(inLockstep)));
 
-test.each(builtInRows.map(wrapped))('$name is valid through a wrapper', inGate(1), async (row) => {
+test.each(builtInRows.map(wrapped))('$name is valid through a wrapper', async (row) => {
   const { result } = await runCell(row, () => (operation, send) => send(operation));
   expect(Object.values(result.checkers).filter(({ valid }) => valid !== true)).toEqual([]);
 });
 
 describe.each(['writes', 'observes'] as const)('malformed answers to what %s', (role) => {
   const isRecipe = ({ workload }: Row) => builtInWorkload(workload)?.recipe !== undefined;
-  test.each(rows.filter((row) => row[role].length > 0))('leave $name unknown', inGate(/'exists'/), async (row) => {
+  test.each(rows.filter((row) => row[role].length > 0))('leave $name unknown', async (row) => {
     const garbles: Saboteur = (scene) => async (operation, send) => {
       const answer = await send(operation);
       return scene.isAfterFault() && (isRecipe(row) || scene[role](operation)) ? { result: answer } : answer;

@@ -11,7 +11,6 @@ import { losesWhatWasNotSynced, mountedDisks } from '../../testing/environments/
 import { whyNoContainers } from '../../testing/environments/docker.ts';
 import { exercise, exerciseOrigin } from '../../testing/environments/exercise.ts';
 import { reasonToSkip } from '../../testing/optional.ts';
-import { ONLY_IN_FULL_RUN } from '../../testing/rows.ts';
 import type { DeployRequest } from '../environment.ts';
 import { findResources } from './clean.ts';
 import { whyNoDisks } from './disks.ts';
@@ -146,7 +145,7 @@ describe.skipIf(reason !== undefined)(`containers${reason === undefined ? '' : `
     }
   }, 60_000);
 
-  test('are removed when the runner is killed', ONLY_IN_FULL_RUN, async () => {
+  test('are removed when the runner is killed', async () => {
     const runner = execa(
       process.execPath,
       [fileURLToPath(new URL('../../testing/environments/abandoned.mjs', import.meta.url))],

@@ -10,7 +10,6 @@ import { serviceOf } from '../../definitions/services/service.ts';
 import { build } from '../../testing/built.ts';
 import { exercise, exerciseOrigin } from '../../testing/environments/exercise.ts';
 import { reasonToSkip } from '../../testing/optional.ts';
-import { inGate } from '../../testing/rows.ts';
 import type { DeployRequest } from '../environment.ts';
 import { vdsoObstacle } from './clock.ts';
 import { local } from './index.ts';
@@ -94,7 +93,7 @@ describe('refuses', () => {
       { program: service({ processes: () => [{ name: 'x', command: ['no-such'], environment: {}, files: [] }] }) },
       /^node n[12] crashed .*no-such/s,
     ],
-  ])('%s', inGate(1), async (_, changed, message) => {
+  ])('%s', async (_, changed, message) => {
     const refusal = local.deploy(request(changed));
     await expect(refusal).rejects.toThrow(message);
     await expect(refusal).rejects.toBeInstanceOf(UserError);

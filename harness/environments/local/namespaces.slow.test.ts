@@ -9,7 +9,6 @@ import { beforeAll, describe, expect, test } from 'vitest';
 import { build, root } from '../../testing/built.ts';
 import { missing } from '../../testing/environments/namespaces.ts';
 import { isRequired } from '../../testing/optional.ts';
-import { fewer, inGate } from '../../testing/rows.ts';
 import { type NamespaceName, namespaceEnvironment, UNSHARE } from '../real/inside.ts';
 
 const SUITE = 'harness/environments/environments.slow.test.ts';
@@ -20,7 +19,7 @@ for (const name of ['netns', 'rootless'] as const satisfies readonly NamespaceNa
   describe.skipIf(reason !== undefined)(`${name}${reason === undefined ? '' : ` (skipped: ${reason})`}`, () => {
     beforeAll(build, 300_000);
 
-    test('passes the conformance suite', inGate(1), async () => {
+    test('passes the conformance suite', async () => {
       const command = [process.execPath, vitest, 'run', SUITE, '-t', 'local', '--maxWorkers=1', '--reporter=json'];
       const env = { ...namespaceEnvironment(name), VITEST_POOL_ID: undefined, VITEST_WORKER_ID: undefined };
       const [program, ...words] = [...UNSHARE[name], ...command] as const;
@@ -36,7 +35,7 @@ for (const name of ['netns', 'rootless'] as const satisfies readonly NamespaceNa
       const { testResults } = JSON.parse(text) as { testResults: { assertionResults: Result[] }[] };
       const results = testResults.flatMap(({ assertionResults }) => assertionResults);
       expect(results.filter(({ status }) => status === 'failed')).toEqual([]);
-      expect(results.filter(({ status }) => status === 'passed').length).toBeGreaterThan(fewer(18, 3));
+      expect(results.filter(({ status }) => status === 'passed').length).toBeGreaterThan(18);
     });
   });
 }

@@ -5,7 +5,6 @@
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import type { Link } from '../../../nemesis/faults.ts';
 import { Counter, makePlace, missing, type Place } from '../../testing/environments/namespaces.ts';
-import { inGate } from '../../testing/rows.ts';
 import type { Fabric } from '../real/fabric.ts';
 import { collectSlowLinks, tcCommands } from '../real/packet-rules.ts';
 import { buildNamespaces, runCommand, tryCommand } from './netns.ts';
@@ -109,7 +108,7 @@ for (const name of ['netns', 'rootless'] as const) {
     }
 
     // `rootless` uses the same rules, so a few cases are enough to test the permissions.
-    test.each(name === 'netns' ? cases : cases.slice(1, 5))('$name', inGate(4), async (example) => {
+    test.each(name === 'netns' ? cases : cases.slice(1, 5))('$name', async (example) => {
       for (const [layer, links] of Object.entries(example.layers)) await fabric.setLinks(layer, links);
       // Setting the same links again changes nothing and returns the count.
       const touched = async (): Promise<number> => {

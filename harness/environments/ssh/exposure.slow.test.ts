@@ -4,7 +4,6 @@ import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { targetNamed } from '../../definitions/names.ts';
 import { build, root } from '../../testing/built.ts';
 import { ADDRESSES, eventually, HOSTS, Lab, titled, whyNoLab } from '../../testing/environments/lab.ts';
-import { ONLY_IN_FULL_RUN } from '../../testing/rows.ts';
 import { missing, serviceOf } from '../../testing/servers/running.ts';
 import { quotedAll } from './agent.ts';
 
@@ -90,42 +89,34 @@ describe.skipIf(reason !== undefined)(titled('what a run leaves open', reason), 
     expect(warnings).not.toMatch(/anyone|as root/);
   });
 
-  test(
-    'without root PostgreSQL refuses strangers itself, and the run says what stays open',
-    ONLY_IN_FULL_RUN,
-    async () => {
-      lab.write(shop('environment: { DEBUG: 1 }'));
-      const warnings = await during('shop/target.yaml', ['tester@a', 'tester@b', 'c'], async () => {
-        expect(await lab.from('other', QUERY)).toContain('no pg_hba.conf entry for host "192.0.2.66"');
-        expect(await lab.from('runner', QUERY)).toBe('1');
-      });
-      expect(warnings.split('\n').filter((line) => /^anyone|as root/.test(line))).toEqual([
-        'anyone who reaches tester@b can connect to cache on port 6379, because the user on tester@b is not root: add --ssh-sudo, or log in as root',
-        'api runs as root on c, because the target file names no user: set user, for example to nobody',
-        'anyone who reaches c can connect to api on port 9229, because only the ports in the target file are restricted',
-      ]);
-      expect(lab.stored('nodes/cache.log')).toContain('anyone who reaches');
-    },
-  );
+  test('without root PostgreSQL refuses strangers itself, and the run says what stays open', async () => {
+    lab.write(shop('environment: { DEBUG: 1 }'));
+    const warnings = await during('shop/target.yaml', ['tester@a', 'tester@b', 'c'], async () => {
+      expect(await lab.from('other', QUERY)).toContain('no pg_hba.conf entry for host "192.0.2.66"');
+      expect(await lab.from('runner', QUERY)).toBe('1');
+    });
+    expect(warnings.split('\n').filter((line) => /^anyone|as root/.test(line))).toEqual([
+      'anyone who reaches tester@b can connect to cache on port 6379, because the user on tester@b is not root: add --ssh-sudo, or log in as root',
+      'api runs as root on c, because the target file names no user: set user, for example to nobody',
+      'anyone who reaches c can connect to api on port 9229, because only the ports in the target file are restricted',
+    ]);
+    expect(lab.stored('nodes/cache.log')).toContain('anyone who reaches');
+  });
 
   test.each([
     ['etcd', 'etcd', [2379, 2380]],
     ['redis', 'redis-server', [6379, 26379]],
     ['postgres', 'postgres', [5432]],
-  ])(
-    'the target %s admits only the run, and does not run as root',
-    ONLY_IN_FULL_RUN,
-    async (target, program, ports) => {
-      const warnings = await during(target, HOSTS, async () => {
-        for (const port of ports) {
-          const script = connects(ADDRESSES.b, port);
-          expect([await lab.from('other', script), await lab.on('a', script)]).toEqual(['no', 'yes']);
-        }
-        expect(await usersOf(program, 'b')).toEqual(new Set(['65534']));
-      });
-      expect(warnings).not.toMatch(/anyone|as root/);
-    },
-  );
+  ])('the target %s admits only the run, and does not run as root', async (target, program, ports) => {
+    const warnings = await during(target, HOSTS, async () => {
+      for (const port of ports) {
+        const script = connects(ADDRESSES.b, port);
+        expect([await lab.from('other', script), await lab.on('a', script)]).toEqual(['no', 'yes']);
+      }
+      expect(await usersOf(program, 'b')).toEqual(new Set(['65534']));
+    });
+    expect(warnings).not.toMatch(/anyone|as root/);
+  });
 
   test('a runner behind NAT is admitted, although SSH comes from another address', async (context) => {
     const nat = `ip address add 192.0.2.67/24 dev eth0 &&

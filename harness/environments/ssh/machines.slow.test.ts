@@ -7,7 +7,6 @@ import type { Service, ServiceProcess } from '../../../targets/target.ts';
 import { randomOf } from '../../core/random.ts';
 import { faultsOf } from '../../testing/environments/environments.ts';
 import { ADDRESSES, eventually, HOSTS, Lab, titled, whyNoLab } from '../../testing/environments/lab.ts';
-import { inGate, ONLY_IN_FULL_RUN } from '../../testing/rows.ts';
 import type { Cluster, DeployRequest } from '../environment.ts';
 import { ssh } from './index.ts';
 import { ownBootId } from './machines.ts';
@@ -68,7 +67,7 @@ describe.skipIf(reason !== undefined)(titled('machines behind SSH', reason), { t
   const statesOf = async (name: string, host = 'a') => lab.on(host, `ps -C ${name} -o state= | tr -d '\\n'`);
   const run = (cluster: Cluster, node: string, ...command: string[]) => cluster.run?.(node, command);
 
-  test.each(['a', 'c'])('words, variables and files arrive as they are on %s', inGate(1), async (host) => {
+  test.each(['a', 'c'])('words, variables and files arrive as they are on %s', async (host) => {
     const words = [
       'a b',
       '',
@@ -100,31 +99,23 @@ describe.skipIf(reason !== undefined)(titled('machines behind SSH', reason), { t
     expect(JSON.parse(lines[0]?.replace('n1 x: ', '') ?? '')).toEqual([words, text, text]);
   });
 
-  test.each(['a', 'c'])(
-    'a node on %s has only its own variables, and no file of the agent',
-    inGate(1),
-    async (host) => {
-      const cluster = await deploy(IDLE, { hosts: [host] });
-      expect(await run(cluster, 'n1', 'env')).toMatch(
-        /^PATH=.*\nHARNESS_NODE=n1\nTMPDIR=\/var\/tmp\/harness-ssh-[\w-]+\.tmp$/,
-      );
-      expect(await run(cluster, 'n1', 'ls', '/proc/self/fd')).toBe('0\n1\n2\n3');
-      await expect(run(cluster, 'n1', 'no-such-program')).rejects.toThrow(/^exit code 127: .*no-such-program/);
-    },
-  );
+  test.each(['a', 'c'])('a node on %s has only its own variables, and no file of the agent', async (host) => {
+    const cluster = await deploy(IDLE, { hosts: [host] });
+    expect(await run(cluster, 'n1', 'env')).toMatch(
+      /^PATH=.*\nHARNESS_NODE=n1\nTMPDIR=\/var\/tmp\/harness-ssh-[\w-]+\.tmp$/,
+    );
+    expect(await run(cluster, 'n1', 'ls', '/proc/self/fd')).toBe('0\n1\n2\n3');
+    await expect(run(cluster, 'n1', 'no-such-program')).rejects.toThrow(/^exit code 127: .*no-such-program/);
+  });
 
-  test.each(['a', 'c'])(
-    'long lines of commands that run at the same time stay whole on %s',
-    inGate(1),
-    async (host) => {
-      const cluster = await deploy(IDLE, { hosts: [host] });
-      const letters = ['a', '€', 'c'];
-      const outputs = letters.map((one) =>
-        run(cluster, 'n1', 'python3', '-c', `print(("${one}" * 5000 + "\\n") * 9, end="!")`),
-      );
-      expect(await Promise.all(outputs)).toEqual(letters.map((one) => `${`${one.repeat(5000)}\n`.repeat(9)}!`));
-    },
-  );
+  test.each(['a', 'c'])('long lines of commands that run at the same time stay whole on %s', async (host) => {
+    const cluster = await deploy(IDLE, { hosts: [host] });
+    const letters = ['a', '€', 'c'];
+    const outputs = letters.map((one) =>
+      run(cluster, 'n1', 'python3', '-c', `print(("${one}" * 5000 + "\\n") * 9, end="!")`),
+    );
+    expect(await Promise.all(outputs)).toEqual(letters.map((one) => `${`${one.repeat(5000)}\n`.repeat(9)}!`));
+  });
 
   test.each([
     ['exit 255', 'exit code 255'],
@@ -254,33 +245,29 @@ while True: data, peer = udp.recvfrom(99); print("got", data.decode())'`;
     expect([first.lostMachines, await faultsOf(first, 'process').kill('n1')]).toEqual([[], true]);
   });
 
-  test(
-    'hosts that share /var/tmp have their own locks and folders, and a refusal names the holder',
-    ONLY_IN_FULL_RUN,
-    async () => {
-      const shared = join(lab.folder, 'shared');
-      await lab.on('a', `mkdir -p -m 1777 ${shared}`);
-      for (const host of ['a', 'b']) await lab.on(host, `mount --bind ${shared} /var/tmp`);
-      try {
-        // What a run had on `a` before a reboot, and what one has on a host with another kernel.
-        const folderOf = (boot: string, machine: string): string =>
-          `mkdir /var/tmp/harness-ssh-${boot}-1-0; cd /var/tmp/harness-ssh-${boot}-1-0; echo ${boot} >boot; echo ${machine} >machine`;
-        await lab.on('a', `${folderOf('old', `a ${ADDRESSES.a}`)}; ${folderOf('other', 'd 192.0.2.4')}`);
-        const cluster = await deploy(IDLE, { hosts: ['a', 'b'] });
-        expect((await lab.on('a', 'ls -d /var/tmp/harness-ssh-boot-*/nodes/*')).match(/n\d$/gm)?.sort()).toEqual([
-          'n1',
-          'n2',
-        ]);
-        const held = `the lock /var/tmp/harness-ssh-boot-\\d+\\.lock is held by process ${process.pid} on \\S+, which calls it`;
-        await expect(deploy(IDLE, { hosts: ['c', 'tester@b'] })).rejects.toThrow(new RegExp(`${held} b\\)`));
-        await cluster.stop();
-        await expect(deploy(IDLE, { hosts: ['a', 'root@a'] })).rejects.toThrow(new RegExp(`names it twice \\(${held}`));
-        expect(await lab.on('a', 'ls /var/tmp')).toBe('harness-ssh-other-1-0');
-      } finally {
-        for (const host of ['a', 'b']) await lab.on(host, 'umount -l /var/tmp');
-      }
-    },
-  );
+  test('hosts that share /var/tmp have their own locks and folders, and a refusal names the holder', async () => {
+    const shared = join(lab.folder, 'shared');
+    await lab.on('a', `mkdir -p -m 1777 ${shared}`);
+    for (const host of ['a', 'b']) await lab.on(host, `mount --bind ${shared} /var/tmp`);
+    try {
+      // What a run had on `a` before a reboot, and what one has on a host with another kernel.
+      const folderOf = (boot: string, machine: string): string =>
+        `mkdir /var/tmp/harness-ssh-${boot}-1-0; cd /var/tmp/harness-ssh-${boot}-1-0; echo ${boot} >boot; echo ${machine} >machine`;
+      await lab.on('a', `${folderOf('old', `a ${ADDRESSES.a}`)}; ${folderOf('other', 'd 192.0.2.4')}`);
+      const cluster = await deploy(IDLE, { hosts: ['a', 'b'] });
+      expect((await lab.on('a', 'ls -d /var/tmp/harness-ssh-boot-*/nodes/*')).match(/n\d$/gm)?.sort()).toEqual([
+        'n1',
+        'n2',
+      ]);
+      const held = `the lock /var/tmp/harness-ssh-boot-\\d+\\.lock is held by process ${process.pid} on \\S+, which calls it`;
+      await expect(deploy(IDLE, { hosts: ['c', 'tester@b'] })).rejects.toThrow(new RegExp(`${held} b\\)`));
+      await cluster.stop();
+      await expect(deploy(IDLE, { hosts: ['a', 'root@a'] })).rejects.toThrow(new RegExp(`names it twice \\(${held}`));
+      expect(await lab.on('a', 'ls /var/tmp')).toBe('harness-ssh-other-1-0');
+    } finally {
+      for (const host of ['a', 'b']) await lab.on(host, 'umount -l /var/tmp');
+    }
+  });
 
   test('what cannot work is refused before a node starts', async () => {
     const install = { debian: 'p', brew: 'p' };
@@ -326,7 +313,7 @@ while True: data, peer = udp.recvfrom(99); print("got", data.decode())'`;
     expect(lines.at(-1)).toMatch(/^n1 absent was not kept: .*No such file/);
   });
 
-  test('a log keeps the lines that a restart has erased', ONLY_IN_FULL_RUN, async () => {
+  test('a log keeps the lines that a restart has erased', async () => {
     const logFolder = join(lab.work, 'erased-logs');
     const script = `if [ -e log ]; then echo second >log; echo again; else echo first >log; fi; ${IDLE}`;
     const processes = faultsOf(await deploy(script, { service: { logs: ['log'] }, logFolder }), 'process');

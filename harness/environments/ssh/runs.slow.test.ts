@@ -7,7 +7,7 @@ import { randomOf } from '../../core/random.ts';
 import { targetNamed } from '../../definitions/names.ts';
 import { build, root } from '../../testing/built.ts';
 import { eventually, HOSTS, Lab, titled, whyNoLab } from '../../testing/environments/lab.ts';
-import { ONLY_IN_FULL_RUN, SEED } from '../../testing/rows.ts';
+import { SEED } from '../../testing/seed.ts';
 import { missing, serviceOf } from '../../testing/servers/running.ts';
 
 /** Registers in Redis, behind HTTP. */
@@ -38,7 +38,7 @@ describe.skipIf(reason !== undefined)(titled('runs over SSH', reason), { timeout
   const hasRule = async (host: string) =>
     (await lab.on(host, 'nft list table inet harness_ssh || true')).includes('drop');
 
-  test('etcd is valid under partitions and kills, for a user with sudo', ONLY_IN_FULL_RUN, async () => {
+  test('etcd is valid under partitions and kills, for a user with sudo', async () => {
     // Debian's etcd has a bug that clients rarely notice if they stay with their nodes (docs/found.md).
     const flags = '--target etcd --nemesis partition,kill --nemesis-interval 3 --time-limit 20 --rate 30 --failover 0';
     const { all, exitCode } = await lab.harness(
@@ -50,41 +50,34 @@ describe.skipIf(reason !== undefined)(titled('runs over SSH', reason), { timeout
     expect(lab.stored('nodes/n1.log')).toContain('etcd: ');
   });
 
-  test('Redis with sentinels loses acknowledged writes', ONLY_IN_FULL_RUN, async () => {
+  test('Redis with sentinels loses acknowledged writes', async () => {
     const flags = '--target redis --nemesis partition:primaries --time-limit 15 --rate 50 --test-count 5 --fail-fast';
     const { all, exitCode } = await lab.harness('test', `${flags} --seed 1`);
     expect(exitCode, all).toBe(1);
     expect(results().checkers.linearizable.valid, all).toBe(false);
   });
 
-  test(
-    'the library runs a target file whose folder the machines cannot see, and replay repeats it',
-    ONLY_IN_FULL_RUN,
-    async () => {
-      const example = (name: string) => readFileSync(join(root, 'examples/http-kv', name));
-      const options = { env: 'ssh', hosts: HOSTS, sshConfig: lab.config, timeLimitSeconds: 3, seeds: 5 };
-      lab.write({
-        'my kv/target.yaml': example('target.yaml'),
-        'my kv/server.mjs': example('server.mjs'),
-        'test.mjs': `import { run } from ${JSON.stringify(join(root, 'dist/harness/index.js'))};
+  test('the library runs a target file whose folder the machines cannot see, and replay repeats it', async () => {
+    const example = (name: string) => readFileSync(join(root, 'examples/http-kv', name));
+    const options = { env: 'ssh', hosts: HOSTS, sshConfig: lab.config, timeLimitSeconds: 3, seeds: 5 };
+    lab.write({
+      'my kv/target.yaml': example('target.yaml'),
+      'my kv/server.mjs': example('server.mjs'),
+      'test.mjs': `import { run } from ${JSON.stringify(join(root, 'dist/harness/index.js'))};
         console.log((await run('./my kv/target.yaml', ${JSON.stringify(options)})).checkers.linearizable.valid);`,
-      });
-      expect((await lab.node(['test.mjs'])).stdout).toBe('false');
-      const { all } = await lab.node([join(root, 'bin/harness.js'), 'replay', 'store/latest', '--verbose']);
-      expect(all).toContain('--hosts a,b,c');
-      expect(all?.match(/n1 runs as root/g)).toHaveLength(1);
-      expect(results().operations, all).toBeGreaterThan(0);
-    },
-  );
+    });
+    expect((await lab.node(['test.mjs'])).stdout).toBe('false');
+    const { all } = await lab.node([join(root, 'bin/harness.js'), 'replay', 'store/latest', '--verbose']);
+    expect(all).toContain('--hosts a,b,c');
+    expect(all?.match(/n1 runs as root/g)).toHaveLength(1);
+    expect(results().operations, all).toBeGreaterThan(0);
+  });
 
-  test(
-    'named services start in order, each on its host, also PostgreSQL for a user without root',
-    ONLY_IN_FULL_RUN,
-    async (context) => {
-      context.skip(missing(serviceOf(targetNamed('postgres'))) !== false, 'PostgreSQL is not installed');
-      lab.write({
-        'shop/api.py': API,
-        'shop/target.yaml': `name: shop
+  test('named services start in order, each on its host, also PostgreSQL for a user without root', async (context) => {
+    context.skip(missing(serviceOf(targetNamed('postgres'))) !== false, 'PostgreSQL is not installed');
+    lab.write({
+      'shop/api.py': API,
+      'shop/target.yaml': `name: shop
 services:
   db: postgres
   cache: redis
@@ -94,18 +87,17 @@ operations:
   read: { request: 'GET /{{key}}', absent: 404 }
   write: { request: 'PUT /{{key}}', body: '{{value}}' }
 `,
-      });
-      for (const first of ['a', 'tester@a']) {
-        const flags = '--target shop/target.yaml --nemesis kill:db@2,pause:cache@1 --time-limit 6 --rate 20 --seed 1';
-        const { all, exitCode } = await lab.harness('test', flags, [first, 'b', 'c']);
-        expect(exitCode, all).toBe(0);
-        expect(lab.stored('nodes/db.log')).toContain('ready to accept connections');
-        expect(lab.stored('nodes/api.log')).toContain('postgres://postgres@192.0.2.1:5432');
-      }
-    },
-  );
+    });
+    for (const first of ['a', 'tester@a']) {
+      const flags = '--target shop/target.yaml --nemesis kill:db@2,pause:cache@1 --time-limit 6 --rate 20 --seed 1';
+      const { all, exitCode } = await lab.harness('test', flags, [first, 'b', 'c']);
+      expect(exitCode, all).toBe(0);
+      expect(lab.stored('nodes/db.log')).toContain('ready to accept connections');
+      expect(lab.stored('nodes/api.log')).toContain('postgres://postgres@192.0.2.1:5432');
+    }
+  });
 
-  test('a campaign uses the hosts for one run after the other', ONLY_IN_FULL_RUN, async () => {
+  test('a campaign uses the hosts for one run after the other', async () => {
     const { all, exitCode } = await lab.harness(
       'campaign',
       '--target etcd --real-runs 2 --time-limit 4 --rate 20 --nemesis kill --seed 1',
@@ -126,7 +118,7 @@ operations:
 
   const BUSY = '--target redis --nemesis partition@0.3,pause@0.5,kill@1,packet@0.5 --rate 10 --time-limit 200';
 
-  test('20 runners that are killed at random moments leave no rule and no process', ONLY_IN_FULL_RUN, async () => {
+  test('20 runners that are killed at random moments leave no rule and no process', async () => {
     const random = randomOf(SEED);
     const stages = [
       async () => (await lab.leftoversOn('a')).length > 0,
@@ -146,7 +138,7 @@ operations:
     }
   });
 
-  test('a dead link makes the run unknown, and the machine heals itself without it', ONLY_IN_FULL_RUN, async () => {
+  test('a dead link makes the run unknown, and the machine heals itself without it', async () => {
     const runner = lab.harness('test', `${BUSY} --seed 1`);
     await eventually(async () => runner.nodeChildProcess.exitCode !== null || (await hasRule('b')), 200);
     await lab.setLink('b', 'down');

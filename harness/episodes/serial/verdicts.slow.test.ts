@@ -8,7 +8,6 @@ import { parse, stringify } from 'yaml';
 import { type TriedEpisodes, triedIn } from '../../../histories/episodes.ts';
 import { Sandbox } from '../../testing/cli.ts';
 import { backendTarget, type Case } from '../../testing/episodes/backend-target.ts';
-import { fewer, inGate, ONLY_IN_FULL_RUN } from '../../testing/rows.ts';
 import { reasonWithout } from '../../testing/sim/server/servers.ts';
 
 const FOLDER = fileURLToPath(new URL('../../testing/episodes/backends', import.meta.url));
@@ -61,24 +60,20 @@ describe.skipIf(obstacle)(obstacle ?? 'without rules', () => {
     ([, { safeAt, isWide, fields = {} }]) => !safeAt && !isWide && !('rules' in fields),
   );
 
-  test.each(plain.filter(([, { needs }]) => !needs))(
-    '%s',
-    inGate(/behind a harmless race|(?<!before )a 503/),
-    async (name, expected) => {
-      const { code, kinds, races, why } = await run(name);
-      expect([code, kinds], why).toEqual([Math.min(1, expected.races.length), expected.races]);
-      if (expected.group) expect(races[0]?.group).toBe(expected.group);
-      if (expected.error) expect(races[0]?.errors?.join()).toContain(expected.error);
-    },
-  );
+  test.each(plain.filter(([, { needs }]) => !needs))('%s', async (name, expected) => {
+    const { code, kinds, races, why } = await run(name);
+    expect([code, kinds], why).toEqual([Math.min(1, expected.races.length), expected.races]);
+    if (expected.group) expect(races[0]?.group).toBe(expected.group);
+    if (expected.error) expect(races[0]?.errors?.join()).toContain(expected.error);
+  });
 
   const harmless = plain.filter(([, { needs }]) => needs);
   const formats = Object.entries(FORMATS);
   for (const [at, [name, { needs }]] of harmless.entries()) {
     const [ending, textOf] = formats[at % formats.length] as (typeof formats)[number];
-    test(`${name} is valid with the printed lines in a ${ending} file`, inGate(/declined/), async () => {
+    test(`${name} is valid with the printed lines in a ${ending} file`, async () => {
       const testOf = (target: object, lines: string) =>
-        `test --target ${sandbox.write(`${lines ? 'pasted' : 'first'}.${ending}`, textOf(target, lines))} --episodes ${fewer(100, 30)}`;
+        `test --target ${sandbox.write(`${lines ? 'pasted' : 'first'}.${ending}`, textOf(target, lines))} --episodes ${100}`;
       const first = await sandbox.run(`${testOf({ ...targetOf(name), ignore: { tables: ['stock'] } }, '')} --verbose`);
       const [lines = ''] = /^"?ignore"?:.*(?:\n.+)+/m.exec(first.out) ?? [];
       const { code, result } = await sandbox.json(testOf(targetOf(name), lines));
@@ -92,7 +87,7 @@ describe.skipIf(obstacle)(obstacle ?? 'without rules', () => {
     ['kept/void.json', {}, 1],
     ['kept', {}, 1],
     ['kept/void.json', { fields: ['payments.state'] }, 0],
-  ])('the reproduction %s of 0.3.0, with ignore %j, exits with %i', inGate(1), async (path, ignore, expected) => {
+  ])('the reproduction %s of 0.3.0, with ignore %j, exits with %i', async (path, ignore, expected) => {
     const target = { ...targetOf('a loser that voids the payment of the winner'), name: 'f-void', ignore };
     cpSync(join(FOLDER, 'void-0.3.0.json'), sandbox.path('kept', 'void.json'));
     sandbox.write('made-f-void.json', JSON.stringify(target));
@@ -103,35 +98,30 @@ describe.skipIf(obstacle)(obstacle ?? 'without rules', () => {
   const isolated = Object.entries(CASES).flatMap(([name, one]) =>
     one.safeAt ? LEVELS.map((level) => [name, level, one] as const) : [],
   );
-  test.each(isolated)('isolation: %s at %s', ONLY_IN_FULL_RUN, async (name, level, { races, safeAt = '', hasMore }) => {
+  test.each(isolated)('isolation: %s at %s', async (name, level, { races, safeAt = '', hasMore }) => {
     const { code, kinds, why } = await run(name, { level, episodes: 60 });
     const isSafe = LEVELS.indexOf(level) >= LEVELS.indexOf(safeAt);
     expect([code, hasMore ? kinds.slice(0, 1) : kinds], why).toEqual(isSafe ? [0, []] : [1, races]);
   });
 
   const edges = plain.filter(([, { group, races }]) => group || races.includes('intermediate')).map(([name]) => name);
-  test.each(edges)('replay: %s comes again in a new cluster', ONLY_IN_FULL_RUN, async (name) => {
+  test.each(edges)('replay: %s comes again in a new cluster', async (name) => {
     const { folder = '' } = await run(name, { episodes: 60 });
     await sandbox.json(`shrink ${folder}`);
     const { result } = await sandbox.json(`replay ${join(folder, 'reproduction.json')} --exact`);
     expect(result.checkers.serial?.valid).toBe(false);
   });
 
-  test(
-    'a rule that only the first requests can break is found after a fresh start, and replayed',
-    ONLY_IN_FULL_RUN,
-    async () => {
-      const { code, tried, folder = '' } = await run('two leaders against a rule', { episodes: 80 });
-      const recorded = readFileSync(join(folder, 'history.jsonl'), 'utf8').split('"f":"fresh-start"').length - 1;
-      expect([code, recorded]).toEqual([1, tried.freshStarts]);
-      await sandbox.json(`shrink ${folder}`);
-      expect((await sandbox.json(`replay ${join(folder, 'reproduction.json')} --exact`)).code).toBe(1);
-    },
-  );
+  test('a rule that only the first requests can break is found after a fresh start, and replayed', async () => {
+    const { code, tried, folder = '' } = await run('two leaders against a rule', { episodes: 80 });
+    const recorded = readFileSync(join(folder, 'history.jsonl'), 'utf8').split('"f":"fresh-start"').length - 1;
+    expect([code, recorded]).toEqual([1, tried.freshStarts]);
+    await sandbox.json(`shrink ${folder}`);
+    expect((await sandbox.json(`replay ${join(folder, 'reproduction.json')} --exact`)).code).toBe(1);
+  });
 
   test.each(['sim', LOCAL])(
     'in %s, a fresh start repeats the set-up, and rules forget the old requests',
-    ONLY_IN_FULL_RUN,
     async (env) => {
       const target = targetOf('one leader, with a rule about all requests and a wallet from the set-up');
       const file = sandbox.write('leader.json', JSON.stringify(target));
@@ -144,7 +134,7 @@ describe.skipIf(obstacle)(obstacle ?? 'without rules', () => {
   test.each([
     ['two first users', 2, []],
     ['two first users beside a duplicate mark', 1, ['serial']],
-  ])('after a fresh start that fails, %s exits with %i', ONLY_IN_FULL_RUN, async (name, expected, broken) => {
+  ])('after a fresh start that fails, %s exits with %i', async (name, expected, broken) => {
     const target = { ...targetOf(name), forbiddenLogs: ['mkdir'] };
     const command = ['sh', '-c', 'mkdir "$0" && exec node "$1"', sandbox.path('lock'), join(FOLDER, 'server.mjs')];
     const services = { ...target.services, api: { command, port: 8080 } };
@@ -154,7 +144,7 @@ describe.skipIf(obstacle)(obstacle ?? 'without rules', () => {
     expect(Object.keys(result.checkers).filter((one) => result.checkers[one]?.valid === false)).toEqual(broken);
   });
 
-  test('the replay of a repaired race pays for its fresh starts after the first turn', ONLY_IN_FULL_RUN, async () => {
+  test('the replay of a repaired race pays for its fresh starts after the first turn', async () => {
     const kept = JSON.parse(readFileSync(join(FOLDER, 'first-users-0.4.0.json'), 'utf8'));
     sandbox.write('kept.json', JSON.stringify({ ...kept, episodes: 20 }));
     sandbox.write(
@@ -165,7 +155,7 @@ describe.skipIf(obstacle)(obstacle ?? 'without rules', () => {
     expect(result.tested?.episodes?.episodes).toBe(5);
   });
 
-  test('promises and a database at {{first}} do not prevent a fresh start', ONLY_IN_FULL_RUN, async () => {
+  test('promises and a database at {{first}} do not prevent a fresh start', async () => {
     const target = targetOf('one founder in Redis');
     const services = { kv: 'redis', db: target.services.db, api: { ...target.services.api, port: 6379 } };
     const fields = { services, promises: { majorityServes: false }, databases: { kv: 'redis://{{first}}' } };
@@ -174,7 +164,7 @@ describe.skipIf(obstacle)(obstacle ?? 'without rules', () => {
     expect([code, result.tested?.episodes?.freshStarts]).toEqual([0, expect.any(Number)]);
   });
 
-  test('a race on the first data that 0.4.0 has stored comes again', ONLY_IN_FULL_RUN, async () => {
+  test('a race on the first data that 0.4.0 has stored comes again', async () => {
     cpSync(join(FOLDER, 'first-users-0.4.0.json'), sandbox.path('kept.json'));
     sandbox.write('two-first.json', JSON.stringify({ ...targetOf('two first users'), name: 'two-first' }));
     const { result } = await sandbox.json(`replay ${sandbox.path('kept.json')} --exact`);
@@ -203,7 +193,7 @@ describe.skipIf(obstacle)(obstacle ?? 'without rules', () => {
       method: 'POST',
     }));
     for (const { name, words, ...rest } of [
-      ...examples.slice(fewer(0, 5)),
+      ...examples.slice(0),
       { name: 'a pending state', words: suggestive, spelling: 'plain', method: 'GET' },
       ...(await fc.sample(fc.noBias(variants), { numRuns: 25 })),
     ]) {
@@ -214,7 +204,7 @@ describe.skipIf(obstacle)(obstacle ?? 'without rules', () => {
     }
   });
 
-  test('the default budget begins each pair of 15 requests', ONLY_IN_FULL_RUN, async () => {
+  test('the default budget begins each pair of 15 requests', async () => {
     const { code, tried } = await run('fifteen requests', { episodes: 500 });
     const pairs = tried.groups
       .filter((group) => group.tried > 0)

@@ -15,7 +15,6 @@ import { DEFAULTS } from '../../plan/plan.ts';
 import { planOf } from '../../plan/plan-of.ts';
 import { axeFindings, hasChromium, launchChromium, openReport } from '../../testing/browser.ts';
 import { FAILED_RUNS, storeFailedRun } from '../../testing/failed-runs.ts';
-import { inGate } from '../../testing/rows.ts';
 import { STALE_READ, STALE_READ_HEADLINE, staleReadIn } from '../../testing/stale-read.ts';
 import { unreadableTexts } from '../../testing/unreadable-texts.ts';
 import { reportHtml } from '../html/index.ts';
@@ -222,7 +221,6 @@ describe.skipIf(!hasChromium)('report.html in Chromium', () => {
 
   test.each(SIZES.flatMap((size) => SCHEMES.map((scheme) => [size.width, scheme, size] as const)))(
     'is accessible at %i pixels in the %s scheme',
-    inGate(1),
     async (width, scheme, size) => {
       const page = await open(size, scheme);
       await page.getByRole('button', { name: 'Show on the timeline' }).first().click();
@@ -251,25 +249,21 @@ describe.skipIf(!hasChromium)('report.html in Chromium', () => {
       ['lost write', '.row.affected', /acknowledged, then lost/],
       ['cycle of transactions', '.dependency', /T\d+ before T\d+, because T\d+ read key/],
       ['race of statements', '.statement', /select id/],
-    ] as const)(
-      'shows the finding (%s), and no text is covered or cut off',
-      inGate(/broken invariant/),
-      async (name, part, text) => {
-        const file = join(folder, `${name}.html`);
-        writeFileSync(file, reportHtml(openRun(await storeFailedRun(FAILED_RUNS[name], folder))));
-        await page.goto(pathToFileURL(file).href);
-        await page.waitForSelector('#page[data-ready]');
-        for (const size of SIZES) {
-          await page.setViewportSize(size);
-          await drawn();
-          expect.soft(await unreadableTexts(page), `${size.width} pixels`).toEqual([]);
-          expect(await page.locator(part).allTextContents()).toContainEqual(expect.stringMatching(text));
-          const box = await page.locator(part).first().boundingBox();
-          expect(box && box.y + box.height).toBeLessThan(size.height);
-        }
-        expect(complaints).toEqual([]);
-      },
-    );
+    ] as const)('shows the finding (%s), and no text is covered or cut off', async (name, part, text) => {
+      const file = join(folder, `${name}.html`);
+      writeFileSync(file, reportHtml(openRun(await storeFailedRun(FAILED_RUNS[name], folder))));
+      await page.goto(pathToFileURL(file).href);
+      await page.waitForSelector('#page[data-ready]');
+      for (const size of SIZES) {
+        await page.setViewportSize(size);
+        await drawn();
+        expect.soft(await unreadableTexts(page), `${size.width} pixels`).toEqual([]);
+        expect(await page.locator(part).allTextContents()).toContainEqual(expect.stringMatching(text));
+        const box = await page.locator(part).first().boundingBox();
+        expect(box && box.y + box.height).toBeLessThan(size.height);
+      }
+      expect(complaints).toEqual([]);
+    });
 
     test('would be refused with labels that touch, or that leave their picture', async () => {
       const labels =

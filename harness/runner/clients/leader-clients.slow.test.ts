@@ -5,7 +5,6 @@ import type { Op } from '../../../histories/op.ts';
 import { DidNotHappen } from '../../../targets/target.ts';
 import { sessionOf } from '../../environments/launch/contexts.ts';
 import { expectRefusal, Sandbox } from '../../testing/cli.ts';
-import { inGate } from '../../testing/rows.ts';
 import { clientOf, idleCluster } from '../../testing/runner.ts';
 import { LeaderClients, type ProcessClient } from './leader-clients.ts';
 
@@ -105,7 +104,7 @@ export default defineTarget({ ${SERVICES},
 test.for([
   ['functions.mjs', FUNCTIONS, ['db-2', 'db-3']],
   ['wrapper.yaml', `{ ${NODES}, ${WRAPPER} }`, ['n2', 'n3']],
-] as const)('the clients of %s follow a failover', inGate(1), async ([file, text, leaders]) => {
+] as const)('the clients of %s follow a failover', async ([file, text, leaders]) => {
   sandbox.write('server.mjs', SERVER);
   const { code, result } = await sandbox.json(
     `test --target ${sandbox.write(file, text)} --time-limit 3 --rate 30 --seed 1`,

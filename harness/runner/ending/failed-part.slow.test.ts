@@ -9,7 +9,6 @@ import { Keeper, KeeperLost } from '../../environments/sim/server/keeper.ts';
 import { Sandbox } from '../../testing/cli.ts';
 import { Project } from '../../testing/equal-verdicts/project.ts';
 import { SYSTEMS } from '../../testing/equal-verdicts/systems.ts';
-import { ONLY_IN_FULL_RUN } from '../../testing/rows.ts';
 import { reasonWithout } from '../../testing/sim/server/servers.ts';
 import { Recorder } from '../clients/interpreter.ts';
 
@@ -62,7 +61,7 @@ test.each([
   });
 });
 
-test('a proxy that fails is named', ONLY_IN_FULL_RUN, async () => {
+test('a proxy that fails is named', async () => {
   const dialled = vi.spyOn(Socket.prototype, 'connect');
   const events = vi.spyOn(Recorder.prototype, 'record');
   const outcome = outcomeOf(`test ${STORING} --env local --fabric proxy --time-limit 300`);
@@ -88,7 +87,7 @@ test.skipIf(reasonWithout('postgres')).each([
     'api',
     () => breakAt(6, Keeper.prototype, 'turn', new KeeperLost()),
   ],
-])('%s fails with --env %s', ONLY_IN_FULL_RUN, async (part, env, name, breakIt) => {
+])('%s fails with --env %s', async (part, env, name, breakIt) => {
   const system = SYSTEMS.find((one) => one.name === name) ?? expect.unreachable();
   const target = new Project(sandbox.path(), system, { file: 'target.yaml' }).path('target.yaml');
   vi.stubEnv('PASSWORD', 'c5e1f0a7d39b48e6');

@@ -1,7 +1,6 @@
 /** Simulated Node.js replicas that end at their start: which ones collide, and which starts are the user's mistake. */
 import { expect, test } from 'vitest';
 import { Sandbox } from '../../testing/cli.ts';
-import { inGate } from '../../testing/rows.ts';
 
 const sandbox = new Sandbox();
 
@@ -61,7 +60,7 @@ test.each([
   ['ends', {}, /^node api-\d ended during its start .*: it has to keep running; .* once: true/],
   ['gives up', { api: { founding: '--first' } }, /the migration is refused/],
   ['starts too early', { locks: { replicas: 2, environment: { LATE: 'yes' } } }, /the migration is refused/],
-])('a service that %s, with %j, is a mistake of the user', inGate(1), async (flaw, fields, message) => {
+])('a service that %s, with %j, is a mistake of the user', async (flaw, fields, message) => {
   const { code, err } = await sandbox.run(commandFor(flaw, fields));
   expect(err).toMatch(message);
   expect(code).toBe(254);

@@ -1,7 +1,6 @@
 import { expect, test } from 'vitest';
 import { isRestartEvent } from '../../../histories/faults.ts';
 import { Sandbox } from '../../testing/cli.ts';
-import { inGate } from '../../testing/rows.ts';
 import { tinyRun } from '../../testing/search/event-faults.ts';
 
 /** It ends at its first request. The recovery of the run waits until it is back. */
@@ -16,7 +15,7 @@ createServer((_request, response) => {
 
 const sandbox = new Sandbox();
 
-test.for(['sim', 'local'])('a restart by a rule is in the history, in %s', inGate(1), async (env) => {
+test.for(['sim', 'local'])('a restart by a rule is in the history, in %s', async (env) => {
   const api = { command: ['node', sandbox.write('server.mjs', SERVER)], port: 8080, restart: 'always' as const };
   const definition = {
     name: 'ending',

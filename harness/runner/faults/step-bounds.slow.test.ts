@@ -9,7 +9,6 @@ import { FixedDraws, type FixedOptions } from '../../campaign/fixed-draws.ts';
 import { targetNamed } from '../../definitions/names.ts';
 import { DEFAULTS } from '../../plan/plan.ts';
 import { planOf } from '../../plan/plan-of.ts';
-import { inGate } from '../../testing/rows.ts';
 import { tinyRun } from '../../testing/search/event-faults.ts';
 
 test.each(['none', 'partition@0.2'])('--step-limit ends the load with nemesis %s', async (nemesis) => {
@@ -54,7 +53,7 @@ test.each<[string, number, (runtime: Runtime) => void]>([
   ['a timer without a delay', 1_000, (runtime) => spin(runtime, 0)],
   ['a timer of a microsecond', 0, (runtime) => spin(runtime, 0.001)],
   ['messages that circulate in the recovery', 3_000, circulate],
-])('a storm by %s ends the run as unknown', inGate(/without a delay/), async (_, atMs, begin) => {
+])('a storm by %s ends the run as unknown', async (_, atMs, begin) => {
   const { claims, variants, monitor, bugs, ...plain } = raft;
   const start = (runtime: Runtime, options: RunOptions) => {
     runtime.timers.after(atMs, () => begin(runtime));

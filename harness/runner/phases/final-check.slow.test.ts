@@ -11,7 +11,6 @@ import { workloads } from '../../library/deprecated/workloads.ts';
 import type { PlanOptions, TestPlan } from '../../plan/plan.ts';
 import { planIn } from '../../plan/stored-plan.ts';
 import { shrink } from '../../search/shrink.ts';
-import { inGate } from '../../testing/rows.ts';
 import { planWith } from '../../testing/runner.ts';
 import { notebook } from '../../testing/search/event-faults.ts';
 import { builtInRows, readyRows, runCell, transactionRows } from '../../testing/workloads/saboteur-table.ts';
@@ -100,7 +99,7 @@ test.each<[Habit, boolean | 'unknown', RegExp]>([
 test.each<[string, Habit, Partial<PlanOptions>]>([
   ['a slow store', 'cold', {}],
   ['a huge run', 'none', { rate: 3_000, opsPerKey: 1 }],
-])('%s stays valid, and names what was left out', inGate(1), async (_, habit, options) => {
+])('%s stays valid, and names what was left out', async (_, habit, options) => {
   const target = desk(habit);
   const { because, checkers } = await runOn(target, planFor(target, options));
   expect(because).toBe('');
@@ -167,17 +166,13 @@ const ROWS = [...readyRows, ...builtInRows, ...transactionRows.short, ...transac
 );
 
 describe.each(ROWS)('$name', (row) => {
-  test(
-    'fails if one key stays blocked, and passes if it is freed',
-    inGate(/mutex|bank|log|convergence|list-append/),
-    async () => {
-      const { result } = await runCell(row, blocksOneKey());
-      expect(result.checkers.liveness).toMatchObject({ finding: { kind: 'keys-not-served' } });
-      const twin = await runCell(row, blocksOneKey(12));
-      const others = [...Object.values(result.checkers), ...Object.values(twin.result.checkers)];
-      expect(others.filter(({ valid }) => valid !== true)).toEqual([result.checkers.liveness]);
-    },
-  );
+  test('fails if one key stays blocked, and passes if it is freed', async () => {
+    const { result } = await runCell(row, blocksOneKey());
+    expect(result.checkers.liveness).toMatchObject({ finding: { kind: 'keys-not-served' } });
+    const twin = await runCell(row, blocksOneKey(12));
+    const others = [...Object.values(result.checkers), ...Object.values(twin.result.checkers)];
+    expect(others.filter(({ valid }) => valid !== true)).toEqual([result.checkers.liveness]);
+  });
 });
 
 const { generator } = registers();

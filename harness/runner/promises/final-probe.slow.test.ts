@@ -1,6 +1,5 @@
 import { expect, test } from 'vitest';
 import { targetOf } from '../../definitions/target.ts';
-import { inGate } from '../../testing/rows.ts';
 import { planWith } from '../../testing/runner.ts';
 import { runTest } from '../run.ts';
 
@@ -19,7 +18,7 @@ http.createServer(async ({ url }, answer) => {
   answer.writeHead(data.has(key) ? 200 : 404).end(data.get(key));
 }).listen(port, host);`;
 
-test.for([false, true])('the probe at the end of a run, with a victim that returns: %s', inGate(1), async (returns) => {
+test.for([false, true])('the probe at the end of a run, with a victim that returns: %s', async (returns) => {
   const target = targetOf({
     name: 'two-copies',
     ports: 8080,

@@ -11,7 +11,6 @@ import type { Reproduction } from '../../plan/reproduction/reproduction.ts';
 import { targetIn } from '../../plan/test.ts';
 import { toReproductionPlan } from '../../search/shrink.ts';
 import { operation, scriptedPlan, scriptedRun } from '../../testing/reproduction.ts';
-import { inGate } from '../../testing/rows.ts';
 import { brief, planWith, repeatable, withStore } from '../../testing/runner.ts';
 import { runTest } from '../run.ts';
 
@@ -170,7 +169,7 @@ test.each([
   ['raft', 'all'],
   ['locks', 'pause:clients'],
   ['quorum', 'packet,disk'],
-])('a run of %s under %s is repeated by its reproduction', inGate(1), async (target, nemesis) => {
+])('a run of %s under %s is repeated by its reproduction', async (target, nemesis) => {
   const plan = planWith({ target, nemesis, timeLimitSeconds: 4, opTimeoutSeconds: 1 });
   const recorded = (one: typeof plan): Promise<readonly Op[]> =>
     withStore(async (store) => openRun((await runTest(one, { store })).run ?? '', store).history().history);

@@ -8,7 +8,6 @@ import { trialsIn } from '../../../histories/trials.ts';
 import { DELAY, POWER, RESTART } from '../../../nemesis/decisions/fault-class.ts';
 import { Sandbox } from '../../testing/cli.ts';
 import { PLANTED_NODES, PLANTED_SERVICES, PLANTED_STORE } from '../../testing/planted-store.ts';
-import { inGate, ONLY_IN_FULL_RUN } from '../../testing/rows.ts';
 import { UNREADY_SYSTEMS } from '../../testing/unready-nodes.ts';
 import { circumstancesOf } from '../bug/circumstances.ts';
 import type { TestResult } from '../result.ts';
@@ -36,7 +35,6 @@ const WORKLOADS = ['set', 'log', 'rw-register', 'list-append'];
 
 test.for(MISTAKES.flatMap((row) => WORKLOADS.map((workload) => [workload, ...row] as const)))(
   'a loss of the workload %s by the mistake %s is blamed on its trial',
-  inGate(/set by the mistake restart|log by the mistake power/),
   async ([workload, mistake, trials, faultClass]) => {
     const { result, history } = await play(trials, `--workload ${workload} --mistake ${mistake}`);
     expect([result.valid, result.tested?.trials?.failedIn]).toEqual([false, trials.split('+')[1]]);
@@ -48,7 +46,7 @@ test.for(MISTAKES.flatMap((row) => WORKLOADS.map((workload) => [workload, ...row
   },
 );
 
-test.for(WORKLOADS)('a correct store passes the checks of the workload %s', inGate(/list-append/), async (workload) => {
+test.for(WORKLOADS)('a correct store passes the checks of the workload %s', async (workload) => {
   const { result, history } = await play('kill-then-power+isolate-leader+pause-leader', `--workload ${workload}`);
   expect(result).toMatchObject({ valid: true, tested: { leaderChanges: 0, trials: { begun: 3, failovers: 0 } } });
   const waits = trialsIn(history).flatMap((trial) => trial.waits);
@@ -60,7 +58,7 @@ test.for(WORKLOADS)('a correct store passes the checks of the workload %s', inGa
 test.for([
   ['kill-then-power', '--mistake restart'],
   ['power-failure+stop-leader', '--mistake signal --read-back off'],
-] as const)('a loss at a restart in %s is no loss at a power failure', inGate(1), async ([trials, flags]) => {
+] as const)('a loss at a restart in %s is no loss at a power failure', async ([trials, flags]) => {
   const { result, history } = await play(trials, flags);
   expect(result.tested?.trials?.failedIn).toBe(trials.split('+').at(-1));
   expect(circumstancesOf(result.checkers, history).near).toEqual([RESTART]);
@@ -81,7 +79,7 @@ test('roles mean the contacted service, and its coordinator has trials', async (
   ]);
 });
 
-test('a real node that lives but never listens is quoted, and its trial is blamed', ONLY_IN_FULL_RUN, async () => {
+test('a real node that lives but never listens is quoted, and its trial is blamed', async () => {
   const file = `${PLANTED_NODES}\nready: { http: /status, within: 20 }`;
   const { result } = await play('kill-all+kill-leader', '--mistake start --env local --fabric proxy --fail-fast', file);
   expect(result.checkers.readiness).toMatchObject({
@@ -91,7 +89,7 @@ test('a real node that lives but never listens is quoted, and its trial is blame
   expect(result.tested?.trials).toMatchObject({ begun: 1, failedIn: 'kill-all' });
 });
 
-test.for(UNREADY_SYSTEMS)('$name exits with $code', ONLY_IN_FULL_RUN, async ({ files, flags, code }) => {
+test.for(UNREADY_SYSTEMS)('$name exits with $code', async ({ files, flags, code }) => {
   for (const [name, text] of Object.entries(files)) sandbox.write(name, text);
   const ended = await sandbox.run(`test --target ${sandbox.path('target.json')} ${flags} --fabric proxy --seed 1`);
   expect(ended).toMatchObject({ code, out: expect.stringContaining('nodesReturn') });

@@ -4,7 +4,6 @@ import { causeOf } from '../../explain/cause/steps.ts';
 import { formatReproduction } from '../../plan/reproduction/reproduction.ts';
 import { planIn } from '../../plan/stored-plan.ts';
 import { shrink } from '../../search/shrink.ts';
-import { fewer } from '../rows.ts';
 import { firstFailure, follow, tinyRun } from '../search/event-faults.ts';
 import { reasonWithoutPython } from '../unchanged/machine.ts';
 import { CHOICE_PAIRS, type ChoicePair } from './table.ts';
@@ -27,7 +26,7 @@ async function failingRun(pair: ChoicePair | undefined) {
 for (const pair of CHOICE_PAIRS) {
   describe.skipIf(pair.design === 'ticker' && reasonWithoutPython())(pair.choice, () => {
     test('the correct twin passes', async () => {
-      for (let seed = 1; seed <= fewer(5, 1); seed++) {
+      for (let seed = 1; seed <= 5; seed++) {
         const { result } = await tinyRun(fileOf(pair), { ...optionsOf(pair, 'correct'), seed });
         expect(Object.values(result.checkers).filter(({ valid }) => valid !== true)).toEqual([]);
       }

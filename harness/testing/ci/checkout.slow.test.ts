@@ -8,7 +8,6 @@ import { beforeEach, describe, expect, test } from 'vitest';
 import { root } from '../built.ts';
 import { Sandbox } from '../cli.ts';
 import { copyBuild } from '../copy-build.ts';
-import { inGate, ONLY_IN_FULL_RUN } from '../rows.ts';
 
 const sandbox = new Sandbox();
 const FOLDERS = ['harness', 'targets', 'checkers', 'nemesis', 'histories', 'bench'];
@@ -65,7 +64,7 @@ describe('a tiny product', () => {
     ['an edited', () => say('other'), 'other'],
     ['an added', () => say('more', 'b'), 'first,more'],
     ['a deleted', () => rmSync(sandbox.path('targets/a.ts')), ''],
-  ])('runs with %s source', inGate(1), async (_, change, expected) => {
+  ])('runs with %s source', async (_, change, expected) => {
     await harness();
     // From then on, the command looks only at times.
     await expect.poll(() => harness().then(() => read('dist/.seen')), { interval: 1000 }).toContain('targets/a.ts');
@@ -120,7 +119,7 @@ describe('a tiny product', () => {
     expect(await harness()).toMatchObject(unbuilt);
   });
 
-  test('is refused while it cannot be built, and keeps nothing of that build', ONLY_IN_FULL_RUN, async () => {
+  test('is refused while it cannot be built, and keeps nothing of that build', async () => {
     await harness();
     say('other');
     say("'", 'b');
@@ -143,7 +142,7 @@ describe('a tiny product', () => {
   });
 });
 
-test('the whole product gets an edit into its bundles, and misses a deleted source', ONLY_IN_FULL_RUN, async () => {
+test('the whole product gets an edit into its bundles, and misses a deleted source', async () => {
   copy(...FOLDERS, 'package-lock.json', 'tsconfig.json', 'dist');
   write('targets/raft/index.ts', read('targets/raft/index.ts').replace('Raft consensus:', 'Edited consensus:'));
   expect(JSON.parse((await harness('list', 'targets', '--json')).stdout).targets[0].summary).toMatch(/^Edited/);

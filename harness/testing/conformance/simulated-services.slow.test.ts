@@ -1,11 +1,10 @@
 /** The cases for services in the simulation. environments.slow.test.ts runs them with real processes. */
 import { expect, test } from 'vitest';
 import { environments } from '../../environments/index.ts';
-import { inGate } from '../rows.ts';
 import { runServiceCase, serviceCases } from './services.ts';
 
 for (const one of serviceCases) {
-  test(one.name, inGate(4), async () => expect(await runServiceCase(environments.sim, one)).toBeUndefined());
+  test(one.name, async () => expect(await runServiceCase(environments.sim, one)).toBeUndefined());
 }
 
 // Only in virtual time. The tests of the FUSE disk check the same with a fake clock.

@@ -2,18 +2,16 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { expect, type TestOptions, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { ROOT } from '../tidy/source.ts';
 import { generated, masked } from './generated.ts';
 
 /** Each document comes with texts that its generated parts must contain, so that the test cannot pass on empty parts. */
 export function testGeneratedParts(
   withGeneratedParts: readonly (readonly [name: string, parts: readonly string[]])[],
-  options: TestOptions = {},
 ): void {
   test.each(withGeneratedParts)(
     'generated parts of %s are current (UPDATE_DOCS=1 regenerates them)',
-    options,
     async (name, parts) => {
       const store = mkdtempSync(join(tmpdir(), 'harness-docs-'));
       try {

@@ -5,7 +5,6 @@ import { describe, expect, test } from 'vitest';
 import { binariesObstacle } from '../../environments/launch/server-command.ts';
 import { Sandbox } from '../cli.ts';
 import { reasonToSkip } from '../optional.ts';
-import { inGate, ONLY_IN_FULL_RUN } from '../rows.ts';
 import { reasonWithout } from '../sim/server/servers.ts';
 import { ROOT, repository } from '../tidy/source.ts';
 import { blocksOf } from './blocks.ts';
@@ -34,7 +33,7 @@ describe.skipIf(withoutCompiler)(withoutCompiler ?? 'with a C compiler', () => {
   /** Another compiler gives other times and values, but the same lines of source, such as `server.c:47`. */
   const wordsOf = (text: string): string => text.replaceAll(/\s+/g, ' ').replaceAll(/ [\d.]+(?: [mµ]?s\b)?/g, ' #');
 
-  test('the race in README.md has the function and the verdict that it quotes', ONLY_IN_FULL_RUN, async () => {
+  test('the race in README.md has the function and the verdict that it quotes', async () => {
     const block = blocksOf(readFileSync(`${ROOT}README.md`, 'utf8')).find(({ text }) => text.startsWith('$ cc '));
     const [typed = '', ...quotes] = block?.text.split('\n...\n').filter(Boolean) ?? [];
     const [build = '', command = ''] = typed.replaceAll(/[\s\\]+/g, ' ').split(' && npx harness ');
@@ -48,13 +47,10 @@ describe.skipIf(withoutCompiler)(withoutCompiler ?? 'with a C compiler', () => {
 
 const withoutPostgres = reasonWithout('postgres');
 describe.skipIf(withoutPostgres)(withoutPostgres ?? 'with PostgreSQL', () => {
-  testGeneratedParts(
-    [
-      ['docs/node-services.md', ['select id from payments', 'api.mjs:13']],
-      ['docs/races.md', ['race 1 of 2', 'accounts.balance', 'close and close']],
-    ],
-    inGate(1),
-  );
+  testGeneratedParts([
+    ['docs/node-services.md', ['select id from payments', 'api.mjs:13']],
+    ['docs/races.md', ['race 1 of 2', 'accounts.balance', 'close and close']],
+  ]);
 });
 
 testGeneratedParts([
@@ -69,17 +65,10 @@ testGeneratedParts([
   ['docs/check-a-history.md', ['anna,write', 'Stale read', '(line 6)']],
   ['docs/histories.md', ['"type":"invoke"']],
   ['docs/transactions.md', ['Write skew (G2-item)', 'fit into no order']],
+  ['docs/reading-a-failure.md', ['read -> null', '7*', 'n1 answers null']],
+  ['docs/runs.md', ['After         2 operations', 'Not tried']],
+  ['docs/faults.md', ['Faults        partition', 'isolate-leader, kill-leader']],
+  ['docs/test-a-storage-engine.md', ['engine.put(key, value)', 'crash points seen', 'snapshot.tmp']],
+  ['docs/zones.md', ['Zone p50']],
+  ['docs/write-a-client.md', ['open: (', 'VALID  all']],
 ]);
-
-// These pages have the same kinds of output as those above, which the merge check compares.
-testGeneratedParts(
-  [
-    ['docs/reading-a-failure.md', ['read -> null', '7*', 'n1 answers null']],
-    ['docs/runs.md', ['After         2 operations', 'Not tried']],
-    ['docs/faults.md', ['Faults        partition', 'isolate-leader, kill-leader']],
-    ['docs/test-a-storage-engine.md', ['engine.put(key, value)', 'crash points seen', 'snapshot.tmp']],
-    ['docs/zones.md', ['Zone p50']],
-    ['docs/write-a-client.md', ['open: (', 'VALID  all']],
-  ],
-  ONLY_IN_FULL_RUN,
-);

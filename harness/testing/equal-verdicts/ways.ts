@@ -1,4 +1,4 @@
-/** The columns of the table of equal verdicts: ways to test a system. To add one, add an entry to `WAYS`. */
+/** The columns of the table of equal verdicts: ways to test a system. Each list has a suite, so that shards can divide the table. */
 import { copyFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { installedCopy, type Outcome, Project, type Setting, type Verdict } from './project.ts';
@@ -158,7 +158,7 @@ const VISUALIZE = `import { readFileSync } from 'node:fs';
   const { valid } = await visualize(history, { ...models['cas-register'], name: 'own' });
   console.log({ true: 'VALID', false: 'INVALID' }[valid]);`;
 
-export const WAYS: readonly Way[] = [
+export const LOADING: readonly Way[] = [
   way('TypeScript', { run: testWithReason }),
   way('YAML', { setting: { file: 'target.yaml' }, fits: ({ code }) => code === undefined }),
   way('.mjs', { setting: JAVASCRIPT }),
@@ -169,6 +169,9 @@ export const WAYS: readonly Way[] = [
     setting: (parent) => ({ ...JAVASCRIPT, imported: installedCopy(parent), running: installedCopy(parent) }),
   }),
   way('second installed copy', { setting: (parent) => ({ ...JAVASCRIPT, imported: installedCopy(parent) }) }),
+];
+
+export const LIBRARY: readonly Way[] = [
   way('library with a file', { run: library("run('./target.ts', options)") }),
   way('library with an object', {
     // The simulation loads the functions of a service only from a file.
@@ -181,6 +184,9 @@ export const WAYS: readonly Way[] = [
       "search('./target.ts', { ...options, runs: 2, nemesis: 'none', rate: 100, concurrency: '4', opTimeoutSeconds: 5, keyCount: 5, opsPerKey: 200 })",
     ),
   }),
+];
+
+export const MANY_RUNS: readonly Way[] = [
   way('series', { setting: JAVASCRIPT, run: (project) => test(project, '--test-count', '2', '--jobs', '2') }),
   way('short runs', {
     // Without a time limit, the first run lasts a minute, which takes too long with a database.
@@ -188,6 +194,9 @@ export const WAYS: readonly Way[] = [
     run: (project) => project.harness(['test', '--target', project.file, '--seed', '1', '--no-shrink']),
   }),
   way('--fail-fast', { run: (project) => test(project, '--fail-fast') }),
+];
+
+export const CAMPAIGNS: readonly Way[] = [
   way('campaign', { setting: JAVASCRIPT, run: campaign }),
   way('campaign with faults and two entries', { fits: takesPauses, setting: JAVASCRIPT, run: night }),
   way('merged shards with faults and two entries', {
@@ -206,6 +215,9 @@ export const WAYS: readonly Way[] = [
       return project.harness(['replay', 'regressions']);
     },
   }),
+];
+
+export const PROGRAMS: readonly Way[] = [
   way('real runs side by side', {
     fits: isServer,
     setting: JAVASCRIPT,
@@ -232,6 +244,9 @@ export const WAYS: readonly Way[] = [
     setting: IN_PYTHON,
     run: checkElsewhere((project) => test(project, '--env', 'sim'), removeTarget),
   }),
+];
+
+export const CONDITIONS: readonly Way[] = [
   way('episodes', {
     fits: (system) => hasPostgres(system) && system.data.requests !== undefined,
     // Only rules can judge a kill.
@@ -252,11 +267,19 @@ export const WAYS: readonly Way[] = [
     setting: { fields: { scenarios: { hiccup: ['pause:n1', 'wait 0.1', 'heal all', 'wait for 1 write'] } } },
     run: (project) => test(project, '--nemesis', 'hiccup@0.1'),
   }),
+  way('secret that is a common word', { setting: { secret: COMMON_WORD }, fits: hasPostgres }),
+  way('without fsync', { setting: { postgres: { fsync: 'off' } }, fits: hasPostgres }),
+];
+
+export const STORED_RUNS: readonly Way[] = [
   way('check', { run: checkElsewhere(test) }),
   way('check without the target file', { run: checkElsewhere(test, removeTarget), fits: (one) => !one.hasOwnCheckers }),
   way('check of an old plan', { run: checkElsewhere(test, makeOld) }),
   // A campaign stores only runs that fail.
   way("check of a campaign's run", { run: checkElsewhere(campaign), fits: ({ fails }) => fails !== undefined }),
+];
+
+export const FILES: readonly Way[] = [
   ofFile('check of a file', ['check'], firstWord),
   ofFile('check --junit', ['check', '--junit', 'a.xml'], (_, project) =>
     inJunit(readFileSync(project.path('a.xml'), 'utf8')),
@@ -268,6 +291,4 @@ export const WAYS: readonly Way[] = [
   ofFile('Markdown of a file', ['export', '--format', 'github'], firstWord),
   ofFile('JUnit of a file', ['export', '--format', 'junit'], inJunit),
   ofFile('visualize', ['--input-type=module', '--eval', VISUALIZE], firstWord),
-  way('secret that is a common word', { setting: { secret: COMMON_WORD }, fits: hasPostgres }),
-  way('without fsync', { setting: { postgres: { fsync: 'off' } }, fits: hasPostgres }),
 ];

@@ -3,7 +3,6 @@ import { execa } from 'execa';
 import { describe, expect, test } from 'vitest';
 import { Sandbox } from '../cli.ts';
 import { programFor } from '../optional.ts';
-import { fewer, inGate, ONLY_IN_FULL_RUN } from '../rows.ts';
 import { exercises, IDS, pathOf } from './exercises.ts';
 
 const sandbox = new Sandbox();
@@ -18,9 +17,9 @@ async function problemsOf(bin: string, words: string): Promise<readonly string[]
   );
 }
 
-test.each(exercises)('exercise $name is valid', inGate(1), async ({ bin, flags, seconds, rate }) => {
+test.each(exercises)('exercise $name is valid', async ({ bin, flags, seconds, rate }) => {
   // The goals for latencies would measure this machine.
-  const words = `${flags.replace(/ --at-most \S+/, '')} --time-limit ${fewer(seconds, 2)} --rate ${rate}`;
+  const words = `${flags.replace(/ --at-most \S+/, '')} --time-limit ${seconds} --rate ${rate}`;
   expect(await problemsOf(bin, words)).toEqual([]);
 });
 
@@ -31,7 +30,7 @@ describe('other languages', () => {
     expect(await problemsOf(pathOf('echo.py'), `${words} previous`)).toEqual(['wrong-echo']);
   });
 
-  test('exercise 2 in Go, with ids that differ only in their last digits', ONLY_IN_FULL_RUN, async ({ skip }) => {
+  test('exercise 2 in Go, with ids that differ only in their last digits', async ({ skip }) => {
     const bin = sandbox.path('unique-ids');
     skip((await execa('go', ['version'], { reject: false })).failed, 'go is not on the PATH');
     await execa('go', ['build', '-o', bin, pathOf('unique-ids.go')]);

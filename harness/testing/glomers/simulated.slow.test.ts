@@ -1,7 +1,6 @@
 /** Each exercise in the simulation, with its flags and rate, but cut to a few hundred operations. */
 import { describe, expect, test } from 'vitest';
 import { Sandbox } from '../cli.ts';
-import { inGate, ONLY_IN_FULL_RUN } from '../rows.ts';
 import { exercises, pathOf } from './exercises.ts';
 
 const OPERATIONS = 300;
@@ -21,25 +20,21 @@ describe.each(exercises)('exercise $name', ({ name, bin, flags, seconds, rate, f
       `maelstrom test --bin ${bin} ${flags} ${load} --seed 1 --no-shrink --store ${sandbox.path('store')} ${fault}`,
     );
 
-  test('the correct node is valid', inGate(3), async () => {
+  test('the correct node is valid', async () => {
     const { code, result } = await run('');
     expect(Object.entries(result.checkers).filter(([, { valid }]) => valid !== true)).toEqual([]);
     expect({ code, env: result.plan.env }).toEqual({ code: 0, env: 'sim' });
   });
 
-  test.each(Object.entries(faults))(
-    'the fault %s is found as %s',
-    inGate(/lower-case|central|no-relay|off-by-one|no-owner/),
-    async (fault, kind) => {
-      const { code, result } = await run(fault);
-      const kinds = Object.values(result.checkers).map((verdict) => verdict.valid === false && verdict.finding?.kind);
-      expect(kinds).toContain(kind);
-      expect(code).toBe(1);
-    },
-  );
+  test.each(Object.entries(faults))('the fault %s is found as %s', async (fault, kind) => {
+    const { code, result } = await run(fault);
+    const kinds = Object.values(result.checkers).map((verdict) => verdict.valid === false && verdict.finding?.kind);
+    expect(kinds).toContain(kind);
+    expect(code).toBe(1);
+  });
 });
 
-test('a lost broadcast shrinks to two operations, which the correct node passes', ONLY_IN_FULL_RUN, async () => {
+test('a lost broadcast shrinks to two operations, which the correct node passes', async () => {
   const store = sandbox.path('store');
   const flags = '-w broadcast --node-count 3 --time-limit 1 --rate 10 --nemesis partition --seed 1 --no-shrink';
   // The fault is in a file of its own, so that the test can repair it.

@@ -10,7 +10,6 @@ import { findDiskObstacle } from '../../environments/local/disk/node-disk.ts';
 import { notValid } from '../../runner/result.ts';
 import { build } from '../built.ts';
 import { reasonToSkip } from '../optional.ts';
-import { inGate } from '../rows.ts';
 import { pairs, runPair } from './pairs.ts';
 import { reportedPairs } from './reported.ts';
 
@@ -33,17 +32,13 @@ afterAll(() => {
 });
 
 describe.each(Object.entries(ENVIRONMENTS))('%s', (env, { stretch }) => {
-  test.for(all.map((pair) => [pair.mistake, pair] as const))(
-    '%s',
-    inGate(/^sim .*awaits a timer/),
-    async ([mistake, pair], { skip }) => {
-      skip(env === 'local' && noDisks !== undefined && String(pair.options.nemesis).includes('disk'), noDisks);
-      const options = { env, seed, store, timeLimitSeconds: stretch * (pair.options.timeLimitSeconds ?? 1) };
-      const correct = await runPair(pair, 'correct', options);
-      expect(notValid(correct.checkers)).toEqual([]);
-      const faulty = await runPair(pair, 'faulty', { ...options, seeds: MAX_SEEDS });
-      expect(faulty.checkers.linearizable?.valid, JSON.stringify(notValid(faulty.checkers))).toBe(false);
-      seedsNeeded[mistake] = { ...seedsNeeded[mistake], [env]: faulty.seed - seed + 1 };
-    },
-  );
+  test.for(all.map((pair) => [pair.mistake, pair] as const))('%s', async ([mistake, pair], { skip }) => {
+    skip(env === 'local' && noDisks !== undefined && String(pair.options.nemesis).includes('disk'), noDisks);
+    const options = { env, seed, store, timeLimitSeconds: stretch * (pair.options.timeLimitSeconds ?? 1) };
+    const correct = await runPair(pair, 'correct', options);
+    expect(notValid(correct.checkers)).toEqual([]);
+    const faulty = await runPair(pair, 'faulty', { ...options, seeds: MAX_SEEDS });
+    expect(faulty.checkers.linearizable?.valid, JSON.stringify(notValid(faulty.checkers))).toBe(false);
+    seedsNeeded[mistake] = { ...seedsNeeded[mistake], [env]: faulty.seed - seed + 1 };
+  });
 });

@@ -9,7 +9,6 @@ import { storedCause } from '../../explain/cause/stored-cause.ts';
 import { formats } from '../../report/formats/index.ts';
 import { build } from '../built.ts';
 import { Sandbox } from '../cli.ts';
-import { inGate } from '../rows.ts';
 import { fromPage, serverOf } from '../serve/serve.ts';
 import { reasonWithout } from '../sim/server/servers.ts';
 import { copyProject, fixtureOf, printedBy, releasesWith } from './releases.ts';
@@ -73,14 +72,14 @@ describe.each(releasesWith('project'))('stored by %s', (release) => {
         expect(storedCause(stored)).toEqual(jsonIn(`${stored.path}/cause.json`));
     });
 
-    test('inspect lists a node, and says what it does not know', inGate(4), async () => {
+    test('inspect lists a node, and says what it does not know', async () => {
       const node = stored.states()?.[0]?.node;
       const { activity } = await harness(`inspect ${run} --node ${node}`);
       expect(activity.steps).toContainEqual(expect.objectContaining({ node }));
       expect(activity.notes.join()).toContain(isSimulated ? 'Since the run' : 'Not recorded');
     });
 
-    test('export, report and serve show it', inGate(4), async () => {
+    test('export, report and serve show it', async () => {
       // Only runs in lockstep have events, and they are exported for one node.
       for (const format of Object.keys(formats).filter((name) => name !== 'events')) {
         const { file } = await harness(`export ${run} --format ${format} --out ${sandbox.path(`out.${format}`)}`);
@@ -101,7 +100,7 @@ describe.each(releasesWith('project'))('stored by %s', (release) => {
     if (!isSimulated) return;
     const obstacle = stored.plan.episodes === undefined ? undefined : reasonWithout('redis-server');
 
-    test.skipIf(obstacle)('replay says what has changed, and diff compares both runs', inGate(4), async () => {
+    test.skipIf(obstacle)('replay says what has changed, and diff compares both runs', async () => {
       expect(stored.messages()?.count).toBeGreaterThanOrEqual(counts.messagesSent);
       const again = await harness(`replay ${run}`);
       const mayMiss = !valid && mayFailOnlyByScript(stored);
@@ -115,13 +114,13 @@ describe.each(releasesWith('project'))('stored by %s', (release) => {
 
     if (valid) return;
 
-    test.skipIf(obstacle)('its reproduction still fails in the same way', inGate(4), async () => {
+    test.skipIf(obstacle)('its reproduction still fails in the same way', async () => {
       const again = await harness(`replay ${sandbox.path('store', run, 'reproduction.json')}`);
       expect(again).toMatchObject({ code: 1, reproduction: { failed: true, misfits: [] } });
     });
   });
 
-  test('shrink and debug repeat the latest run', inGate(1), async () => {
+  test('shrink and debug repeat the latest run', async () => {
     expect(await printedBy('debug store/latest/reproduction.json --node n1 --port PORT', sandbox.path())).toMatchObject(
       { node: 'n1' },
     );

@@ -4,7 +4,6 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import type { TestResult } from '../../runner/result.ts';
 import { Sandbox } from '../cli.ts';
-import { inGate, ONLY_IN_FULL_RUN } from '../rows.ts';
 import { saboteurs } from '../workloads/saboteurs.ts';
 import { reasonWithoutPython } from './machine.ts';
 
@@ -33,7 +32,7 @@ describe.skipIf(reasonWithoutPython())('an unchanged program in the simulation',
   test.for([
     ['never-syncs', 'power-failure', 'linearizable', /read/],
     ['stays-away', 'kill-all', 'readiness', /^Node n2 runs, but is not ready.*found a gap between logs/],
-  ] as const)('that %s fails the trial %s', inGate(/stays-away/), async ([flaw, trial, checker, text]) => {
+  ] as const)('that %s fails the trial %s', async ([flaw, trial, checker, text]) => {
     const { result, problems } = await run(`--nodes 2 --flaw ${flaw} --nemesis trials:${trial}+rounds=1`);
     expect(problems[checker]).toMatchObject({ valid: false, because: expect.stringMatching(text) });
     expect(result.tested?.trials?.failedIn).toBe(trial);
@@ -44,14 +43,10 @@ describe.skipIf(reasonWithoutPython())('an unchanged program in the simulation',
     expect([problems, startsOf('n3')]).toEqual([{}, ['founder without data', 'newcomer without data']]);
   });
 
-  test(
-    'that is no founder runs only after it was added, and then restarts as it has joined',
-    ONLY_IN_FULL_RUN,
-    async () => {
-      const { problems, startsOf } = await run('--founders 2 --nemesis operator:add@1,kill:n3@1 --time-limit 7');
-      expect([problems, [...new Set(startsOf('n3'))]]).toEqual([{}, ['newcomer without data', 'newcomer with data']]);
-    },
-  );
+  test('that is no founder runs only after it was added, and then restarts as it has joined', async () => {
+    const { problems, startsOf } = await run('--founders 2 --nemesis operator:add@1,kill:n3@1 --time-limit 7');
+    expect([problems, [...new Set(startsOf('n3'))]]).toEqual([{}, ['newcomer without data', 'newcomer with data']]);
+  });
 
   test('gives a nemesis the output of a command, or its exit code', async () => {
     const { problems, history } = await run('--nodes 1 --nemesis look@0.5 --time-limit 2');
@@ -60,12 +55,12 @@ describe.skipIf(reasonWithoutPython())('an unchanged program in the simulation',
     expect(history).toContain('exit code 3: no luck');
   });
 
-  test('says so if a command cannot run, because its node is down', ONLY_IN_FULL_RUN, async () => {
+  test('says so if a command cannot run, because its node is down', async () => {
     const { result } = await run('--nodes 2 --nemesis look:n2@1,kill:n2@0.7 --time-limit 8');
     expect(result.tested?.notReached).toContain('a command on a node that is down is not simulated');
   });
 
-  test('may end when it notices damage, which spares its configuration', ONLY_IN_FULL_RUN, async () => {
+  test('may end when it notices damage, which spares its configuration', async () => {
     const { result, history } = await run('--nodes 1 --nemesis disk:corrupt+all+flipped-bit@1 --time-limit 3');
     expect(history).toMatch(/"n1":"log: bit \d of byte \d+ is flipped".*"ended":\["n1"\]/s);
     expect(result.valid).not.toBe(false);
@@ -73,7 +68,7 @@ describe.skipIf(reasonWithoutPython())('an unchanged program in the simulation',
     expect([spared.result.valid, spared.history]).toEqual(['unknown', expect.stringContaining('matches no file')]);
   });
 
-  test.for(['none', ...Object.keys(saboteurs)])('behind the saboteur: %s', inGate(2), async (name) => {
+  test.for(['none', ...Object.keys(saboteurs)])('behind the saboteur: %s', async (name) => {
     const { result } = await run('--nodes 1 --nemesis look@2 --time-limit 8 --key-count 2', '--saboteur', name);
     expect(result.valid === true).toBe(name === 'none');
   });

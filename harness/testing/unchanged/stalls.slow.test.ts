@@ -7,7 +7,6 @@ import { readBugFile } from '../../campaign/bugs/bug-file.ts';
 import { storedStall } from '../../explain/cause/stalled-threads.ts';
 import { root } from '../built.ts';
 import { Sandbox } from '../cli.ts';
-import { fewer, inGate } from '../rows.ts';
 import { reasonWithoutPython } from './machine.ts';
 
 const sandbox = new Sandbox();
@@ -27,23 +26,19 @@ describe.skipIf(reasonWithoutPython())('stall', () => {
   test.for([
     ['stale-fill', 'late', 'pause@0.3', /in get \(server\.c:47\), after reading the wall clock\. Callers: serve /],
     ['early-index', 'kill', 'kill@0.3', /in apply \(server\.c:63\).* Callers: put \(server\.c:75\), serve /],
-  ] as const)(
-    'finds %s as stall:%s, which %s misses, and names its line',
-    inGate(/early-index/),
-    async ([mistake, form, control, place]) => {
-      await compileExample('-g', '-O2');
-      expect((await sandbox.json(`${EXAMPLE} --mistake ${mistake} --nemesis ${control}`)).code).toBe(0);
-      const { code, result } = await sandbox.json(`${EXAMPLE} --mistake ${mistake} --nemesis stall:${form}`);
-      expect([code, result.checkers.linearizable?.valid, result.calls?.isExact]).toEqual([1, false, true]);
-      const shrunk = (await shrink(result.run)).result;
-      expect(shrunk.stalledThread).toMatch(place);
-      expect(shrunk.plan.nemesis).toMatch(new RegExp(`^stall:${form}\\+place=\\d+$`));
-      expect(inOneLine(await sandbox.run(`inspect ${result.run}`))).toMatch(place);
-      // The place has another number in this build, which must not look like a repair.
-      await compileExample('-g', '-O0');
-      expect((await sandbox.run(`replay ${shrunk.file}`)).code).toBe(1);
-    },
-  );
+  ] as const)('finds %s as stall:%s, which %s misses, and names its line', async ([mistake, form, control, place]) => {
+    await compileExample('-g', '-O2');
+    expect((await sandbox.json(`${EXAMPLE} --mistake ${mistake} --nemesis ${control}`)).code).toBe(0);
+    const { code, result } = await sandbox.json(`${EXAMPLE} --mistake ${mistake} --nemesis stall:${form}`);
+    expect([code, result.checkers.linearizable?.valid, result.calls?.isExact]).toEqual([1, false, true]);
+    const shrunk = (await shrink(result.run)).result;
+    expect(shrunk.stalledThread).toMatch(place);
+    expect(shrunk.plan.nemesis).toMatch(new RegExp(`^stall:${form}\\+place=\\d+$`));
+    expect(inOneLine(await sandbox.run(`inspect ${result.run}`))).toMatch(place);
+    // The place has another number in this build, which must not look like a repair.
+    await compileExample('-g', '-O0');
+    expect((await sandbox.run(`replay ${shrunk.file}`)).code).toBe(1);
+  });
 
   test.for(['stall', 'stall:late+ms=40000', 'stall,kill@3,pause@2'])('%s blames no correct server', async (nemesis) => {
     await compileExample('-O1');
@@ -55,17 +50,11 @@ describe.skipIf(reasonWithoutPython())('stall', () => {
   test.for([
     ['stale-fill', 1],
     ['none', 0],
-  ] as const)(
-    'judges the mistake %s in a server with a spinlock',
-    inGate(/stale-fill/),
-    async ([mistake, expected]) => {
-      await compileExample('-O1', join(root, 'harness/testing/unchanged/threads/spinning-clock.c'));
-      const { code, result } = await sandbox.json(
-        `${EXAMPLE} --mistake ${mistake} --nemesis stall:late --concurrency 4`,
-      );
-      expect([code, result.calls?.isExact]).toEqual([expected, expected === 1 || undefined]);
-    },
-  );
+  ] as const)('judges the mistake %s in a server with a spinlock', async ([mistake, expected]) => {
+    await compileExample('-O1', join(root, 'harness/testing/unchanged/threads/spinning-clock.c'));
+    const { code, result } = await sandbox.json(`${EXAMPLE} --mistake ${mistake} --nemesis stall:late --concurrency 4`);
+    expect([code, result.calls?.isExact]).toEqual([expected, expected === 1 || undefined]);
+  });
 
   test('kills no server that need not survive a restart', async () => {
     await compileExample('-O1');
@@ -124,7 +113,7 @@ describe.skipIf(reasonWithoutPython())('stall', () => {
     ['go', 'go', 'build -o in-go registers.go'],
     ['rust', 'rustc', '-g -o in-rust registers.rs'],
     ['java', 'javac', 'Registers.java'],
-  ] as const)('repeats in %s', inGate(/python/), async ([language, compiler, words], { skip }) => {
+  ] as const)('repeats in %s', async ([language, compiler, words], { skip }) => {
     skip(execaSync(compiler, ['--help'], { reject: false }).exitCode === undefined, `${compiler} is not on the PATH`);
     const folder = language === 'c' ? 'examples/threaded-server' : 'harness/testing/unchanged/threads';
     cpSync(join(root, folder), sandbox.path(), { recursive: true });
@@ -132,7 +121,7 @@ describe.skipIf(reasonWithoutPython())('stall', () => {
     const line = `${TEST} --target ${language === 'c' ? 'target' : language}.yaml --nemesis stall --time-limit 6`;
     const { result } = await sandbox.json(line);
     expect([result.valid, Number(result.nemesis.stall?.bites) > 1]).toEqual([true, true]);
-    for (let run = 1; run < fewer(10, 2); run++) expect((await sandbox.json(line)).result.calls).toEqual(result.calls);
+    for (let run = 1; run < 10; run++) expect((await sandbox.json(line)).result.calls).toEqual(result.calls);
   });
 });
 

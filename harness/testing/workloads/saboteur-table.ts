@@ -3,7 +3,7 @@
  * valid, unless docs/limits.md says why the promise of the workload allows it.
  */
 import { readFileSync } from 'node:fs';
-import { describe, expect, type TestOptions, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { implies, type LevelName, levelNames } from '../../../checkers/isolation/levels.ts';
 import { nemesisValue } from '../../../histories/faults.ts';
 import type { Invocation, Op, Vocabulary } from '../../../histories/op.ts';
@@ -224,16 +224,16 @@ function cellsOf(row: Row): readonly (readonly [string, Saboteur])[] {
   return [...Object.entries(saboteurs).filter(([name]) => isPossible(name) && name !== row.without), ...ofKinds];
 }
 
-export function testRows(rows: readonly Row[], options: TestOptions = {}): void {
+export function testRows(rows: readonly Row[]): void {
   describe.each(rows.map((row) => [[row.name, row.level].filter(Boolean).join(' at '), row] as const))(
     '%s',
     (_, row) => {
-      test('is valid without a saboteur', options, async () => {
+      test('is valid without a saboteur', async () => {
         const { result } = await runCell(row, () => (operation, send) => send(operation));
         expect(Object.values(result.checkers).filter(({ valid }) => valid !== true)).toEqual([]);
       });
 
-      test.each(cellsOf(row))('%s', options, async (name, saboteur) => {
+      test.each(cellsOf(row))('%s', async (name, saboteur) => {
         const { result, strikes } = await runCell(row, saboteur, name.includes('without a fault') ? 'none' : undefined);
         expect(strikes).toBeGreaterThan(0);
         if (!isAllowed(row, name)) expect(result.valid).not.toBe(true);
@@ -243,9 +243,9 @@ export function testRows(rows: readonly Row[], options: TestOptions = {}): void 
 }
 
 /** The cells of the saboteurs of holders, for those rows that renew leases. */
-export function testHolders(rows: readonly Row[], options: TestOptions = {}): void {
+export function testHolders(rows: readonly Row[]): void {
   describe.each(rows.filter(({ writes }) => writes.includes('renew')))('a holder in $name', (row) => {
-    test.each(Object.entries(saboteursOfHolders))('%s', options, async (_name, saboteur) => {
+    test.each(Object.entries(saboteursOfHolders))('%s', async (_name, saboteur) => {
       const { result } = await runCell(row, saboteur);
       expect(result.checkers.belief?.valid).toBe(false);
       expect(JSON.stringify(result.checkers.belief)).toContain('but its lease was safe only until');

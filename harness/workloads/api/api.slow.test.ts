@@ -19,7 +19,6 @@ import type { Generator } from '../../generators/generator.ts';
 import { clients, eachThread } from '../../generators/threads.ts';
 import { limit, stagger, timeLimit } from '../../generators/timing.ts';
 import { Interpreter, Recorder } from '../../runner/clients/interpreter.ts';
-import { inGate } from '../../testing/rows.ts';
 import { apiWorkload, type ClientAnswer, type FilledRequest } from './index.ts';
 import { Ledger } from './ledger.ts';
 import { ruleQuery } from './rule-query.ts';
@@ -466,7 +465,7 @@ describe('after healing', () => {
       false,
       '(ship)',
     ],
-  ])('%s', inGate(15), async (_what, statusOf, valid, because) => {
+  ])('%s', async (_what, statusOf, valid, because) => {
     const recoverySeconds = valid === true ? 30 : 6;
     const { verdicts } = await run({ requests: SHOP, serve: shop(statusOf), faultsMs: [FAULT_MS], recoverySeconds });
     expect(verdicts.liveness).toMatchObject({ valid, ...(because && { because: expect.stringContaining(because) }) });

@@ -18,7 +18,7 @@ import { drawHistory, type Subject, type System, statesOf } from '../../../check
 import type { Invocation, Op, Vocabulary } from '../../../histories/op.ts';
 import type { GrowOnlySetOps, LogRecord, TransactionOps } from '../../../histories/vocabularies.ts';
 import { type Random, randomOf } from '../../core/random.ts';
-import { inGate, SEED } from '../../testing/rows.ts';
+import { SEED } from '../../testing/seed.ts';
 import { kafkaLogs } from './kafka-anomalies.ts';
 
 const SEEDS = Array.from({ length: 3_000 }, (_, seed) => seed);
@@ -184,7 +184,7 @@ test.each([
     ],
   ],
   ['committed offsets', commits, ['lost-commit', 'uncommitted-offset']],
-])('%s', inGate(1), async (_name, subject, kinds) => {
+])('%s', async (_name, subject, kinds) => {
   const outcomes = new Set<unknown>();
   for (const seed of SEEDS) {
     const { valid, finding, difference } = await compare(subject, seed);

@@ -11,7 +11,6 @@ import { DEFAULTS, type PlanOptions } from '../../plan/plan.ts';
 import { planOf } from '../../plan/plan-of.ts';
 import { notValid } from '../../runner/result.ts';
 import { runTest } from '../../runner/run.ts';
-import { inGate } from '../../testing/rows.ts';
 
 import { type Body, maelstromSettings, maelstromWorkloads } from './index.ts';
 
@@ -92,7 +91,7 @@ describe.each(NAMES)('%s', (name) => {
     ).toEqual({});
   });
 
-  test('is never invalid, whatever the plan', inGate(4), async () => {
+  test('is never invalid, whatever the plan', async () => {
     for (let seed = 0; seed < 12; seed++) {
       const random = randomOf(seed);
       const { problems } = await run(name, {

@@ -4,7 +4,6 @@
  * searches for all of them.
  */
 import { describe, expect, test } from 'vitest';
-import { inGate } from '../../../../harness/testing/rows.ts';
 import type { Vocabulary } from '../../../../histories/op.ts';
 import type { RegisterOps } from '../../../../histories/vocabularies.ts';
 import type { Validity } from '../../../checker.ts';
@@ -52,7 +51,7 @@ const rare: { readonly [mutation: string]: (core: Core) => Promise<Validity> } =
 const MAX_HISTORIES = 50_000;
 
 describe('detects a broken rule', async () => {
-  test.each(await mutations())('$name', inGate(1), async (mutation: Mutation) => {
+  test.each(await mutations())('$name', async (mutation: Mutation) => {
     const mutant = await compileMutant(mutation);
     const referenceCore = await coreFromFile();
     const verdict = rare[mutation.name];

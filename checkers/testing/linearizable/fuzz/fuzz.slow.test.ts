@@ -1,6 +1,6 @@
 /** A short run of `npm run fuzz checker`, and tests of the fuzzer itself. */
 import { expect, test } from 'vitest';
-import { SEED } from '../../../../harness/testing/rows.ts';
+import { SEED } from '../../../../harness/testing/seed.ts';
 import { algorithms } from '../../../linearizable/algorithms/index.ts';
 import { coreFromFile } from '../../../linearizable/platform.ts';
 import { modelsWithWrongHints } from './broken.ts';

@@ -15,7 +15,7 @@ import { Sandbox } from '../../../testing/cli.ts';
 import { type DiskTest, losesWhatWasNotSynced, withNode } from '../../../testing/environments/disk.ts';
 import { faultsOf } from '../../../testing/environments/environments.ts';
 import { programFor, reasonToSkip } from '../../../testing/optional.ts';
-import { fewer, inGate, ONLY_IN_FULL_RUN, SEED } from '../../../testing/rows.ts';
+import { SEED } from '../../../testing/seed.ts';
 import { local } from '../index.ts';
 import { findDiskObstacle, NodeDisk } from './node-disk.ts';
 
@@ -128,7 +128,7 @@ with open('file', 'a+b') as file:
     });
   });
 
-  test.skipIf(python === undefined).each(Array.from({ length: fewer(12, 1) }, (_, i) => SEED + i))(
+  test.skipIf(python === undefined).each(Array.from({ length: 12 }, (_, i) => SEED + i))(
     'random calls give the same as in an ordinary folder, also after a power failure: seed %i',
     (seed) =>
       withLocalNode(IDLE, async (cluster) => {
@@ -171,7 +171,7 @@ describe.skipIf(reason !== undefined)('runs with a disk', () => {
     ['none', 2, []],
     ['lies', 1, ['linearizable']],
     ['logs', 1, ['logs']],
-  ])('if it fails, the habit %s gives exit code %i', inGate(1), async (habit, exitCode, violated) => {
+  ])('if it fails, the habit %s gives exit code %i', async (habit, exitCode, violated) => {
     const [starts, events] = [vi.spyOn(NodeDisk.prototype, 'forgetErrors'), vi.spyOn(Recorder.prototype, 'record')];
     const run = sandbox.json(`${line} --habit ${habit} --time-limit 300 --nemesis disk:slow-sync@200`);
     await expect.poll(() => events.mock.calls.length).toBeGreaterThan(60);
@@ -193,7 +193,7 @@ describe.skipIf(reason !== undefined)('runs with a disk', () => {
     expect([code, out.replaceAll(/\s+/g, ' ')]).toEqual([2, expect.stringContaining('the disk of n1')]);
   });
 
-  test('a sparse file of 8 GiB is no bug', ONLY_IN_FULL_RUN, async () => {
+  test('a sparse file of 8 GiB is no bug', async () => {
     const { result } = await sandbox.json(`${line} --habit sparse --time-limit 5 --nemesis disk:lose-unsynced@2`);
     expect([result.checkers.nodes, result.checkers['own-parts']]).toEqual([{ valid: true }, undefined]);
   });

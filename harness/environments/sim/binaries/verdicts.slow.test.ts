@@ -5,7 +5,6 @@ import { describe, expect, test } from 'vitest';
 import { compileInto } from '../../../testing/binaries/alone.ts';
 import { Sandbox } from '../../../testing/cli.ts';
 import { reasonToSkip } from '../../../testing/optional.ts';
-import { inGate, ONLY_IN_FULL_RUN } from '../../../testing/rows.ts';
 import { canExecute } from '../../executables.ts';
 import { binariesObstacle } from '../../launch/server-command.ts';
 
@@ -30,7 +29,7 @@ describe.skipIf(without('python3'))('a gap of the simulation', () => {
     ['exec $LIMITS io_uring', 'unknown', /io_uring_setup.*then node n1 crashed during its start/],
     ['$SERVE & sleep 1; $LIMITS stop', 'unknown', /limits was to be stopped/],
     ['$SERVE & sleep 1; exit 3', false, /exit code 3/],
-  ])('"%s" gives the verdict %s', inGate(4), async (script, valid, text) => {
+  ])('"%s" gives the verdict %s', async (script, valid, text) => {
     const LIMITS = compileInto(join(sandbox.write('keep', ''), '..'), join(TESTING, 'binaries/limits.c'), '-mrdrnd');
     sandbox.write('registers.py', readFileSync(join(TESTING, 'unchanged/registers.py'), 'utf8'));
     const target = {
@@ -57,7 +56,7 @@ describe.skipIf(without('nginx'))('real nginx with two workers, which never sync
   test.each([
     ['kill:one', true],
     ['disk:lose-unsynced', false],
-  ])('with %s gets the verdict %s', inGate(1), async (nemesis, valid) => {
+  ])('with %s gets the verdict %s', async (nemesis, valid) => {
     sandbox.write('nginx.yaml', readFileSync(join(TESTING, 'binaries/nginx.yaml'), 'utf8'));
     const { result } = await sandbox.json(
       `test --target nginx.yaml --env sim --nemesis ${nemesis} --nemesis-interval 1 --time-limit 6 --rate 20 --seed 1 --no-shrink`,
@@ -84,13 +83,13 @@ describe.skipIf(without('etcd'))('real etcd in the simulation', () => {
     );
   });
 
-  test.each(['watch', 'lock'])('passes the workload %s, twice with the same calls', ONLY_IN_FULL_RUN, async (name) => {
+  test.each(['watch', 'lock'])('passes the workload %s, twice with the same calls', async (name) => {
     const flags = `--workload ${name} --nemesis operator:transfer`;
     const [first, again] = [await run(flags), await run(flags)];
     expect([first.valid, again.calls?.hash]).toEqual([true, first.calls?.hash ?? 'missing']);
   });
 
-  test('shows the published stale read with the command of the README', ONLY_IN_FULL_RUN, async ({ skip }) => {
+  test('shows the published stale read with the command of the README', async ({ skip }) => {
     skip(!String(execFileSync('etcd', ['--version'])).includes(' 3.4.23'), 'the seed is that of etcd 3.4.23');
     const readme = readFileSync(join(TESTING, '../../README.md'), 'utf8');
     const { result } = await sandbox.json(`${/test --target etcd .*/.exec(readme)} --no-shrink`);
@@ -100,7 +99,7 @@ describe.skipIf(without('etcd'))('real etcd in the simulation', () => {
     });
   });
 
-  test('shows the stale reads of its weak setting', ONLY_IN_FULL_RUN, async () => {
+  test('shows the stale reads of its weak setting', async () => {
     const { checkers } = await run('--nemesis partition --reads serializable --key-count 1 --failover 1 --fail-fast');
     expect(checkers.linearizable?.valid).toBe(false);
   });

@@ -7,7 +7,6 @@ import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
 import { run, type TestOptions } from '../../../library/library.ts';
 import { build } from '../../../testing/built.ts';
 import { REGISTRY_ENV, reasonToSkip } from '../../../testing/optional.ts';
-import { inGate, ONLY_IN_FULL_RUN } from '../../../testing/rows.ts';
 import { fingerprint } from '../../../testing/sim/process/fingerprint.ts';
 import { fileOf } from '../../../testing/sim/process/services.ts';
 
@@ -43,7 +42,7 @@ afterAll(() => rmSync(folder, { recursive: true, force: true }));
 const brief: TestOptions = { seed: 1, timeLimitSeconds: 0.5, recoverySeconds: 1, nemesis: 'none', store };
 const log = (): string => readFileSync(join(store, 'latest/nodes/api.log'), 'utf8');
 
-test('hashes, errors and aborts are those of a real process', ONLY_IN_FULL_RUN, async () => {
+test('hashes, errors and aborts are those of a real process', async () => {
   const seen = (text: string): unknown => JSON.parse(/seen (.*)/.exec(text)?.[1] ?? '');
   const real = seen((await execaNode(join(folder, 'signup.mjs'), { env: { HASH: 'observe' } })).stdout);
   expect(real).toMatchObject({ 'bcrypt 3': { resolved: [true, false, false] } });
@@ -53,7 +52,6 @@ test('hashes, errors and aborts are those of a real process', ONLY_IN_FULL_RUN, 
 
 test.each(['bcrypt', 'bcryptjs', 'bcryptjs-required', 'argon2', 'rust-argon2', 'rust-bcrypt'])(
   'a race in the window of a hash shows: %s',
-  inGate(1),
   async (hash) => {
     const { valid, checkers } = await run(file, { ...brief, settings: { hash } });
     expect([valid, JSON.stringify(checkers)]).toEqual([false, expect.stringContaining('a name is given once')]);
@@ -75,20 +73,16 @@ test('a service that reserves the name is valid', async () => {
   expect([valid, checkers]).toEqual([true, expect.anything()]);
 });
 
-test(
-  'a seed gives the same salts with replicas and kills, in used threads and in new ones',
-  ONLY_IN_FULL_RUN,
-  async () => {
-    const replicas = join(folder, 'replicas.mjs');
-    const options = { nemesis: 'kill,pause', nemesisIntervalSeconds: 0.3 };
-    const other = await fingerprint(replicas, { ...options, seed: 2, threads: 'used' });
-    const used = await fingerprint(replicas, { ...options, threads: 'used' });
-    const fresh = await fingerprint(replicas, { ...options, threads: 'new' });
-    expect(used.newThreads).toBeLessThan(fresh.newThreads);
-    expect(used.hashes).toEqual(fresh.hashes);
-    expect(other.hashes.bytes).not.toBe(fresh.hashes.bytes);
-  },
-);
+test('a seed gives the same salts with replicas and kills, in used threads and in new ones', async () => {
+  const replicas = join(folder, 'replicas.mjs');
+  const options = { nemesis: 'kill,pause', nemesisIntervalSeconds: 0.3 };
+  const other = await fingerprint(replicas, { ...options, seed: 2, threads: 'used' });
+  const used = await fingerprint(replicas, { ...options, threads: 'used' });
+  const fresh = await fingerprint(replicas, { ...options, threads: 'new' });
+  expect(used.newThreads).toBeLessThan(fresh.newThreads);
+  expect(used.hashes).toEqual(fresh.hashes);
+  expect(other.hashes.bytes).not.toBe(fresh.hashes.bytes);
+});
 
 test('an addon that aborts ends its process, and not the harness', async () => {
   const { checkers } = await run(file, { ...brief, settings: { hash: 'panic' } });

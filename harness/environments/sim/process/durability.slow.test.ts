@@ -4,7 +4,6 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { run, type TestOptions } from '../../../library/library.ts';
-import { fewer, inGate } from '../../../testing/rows.ts';
 import { fileOf } from '../../../testing/sim/process/services.ts';
 
 const store = mkdtempSync(join(tmpdir(), 'harness-durability-'));
@@ -24,12 +23,9 @@ test.each([
   ['retry-fsync', 'disk:lost-fsync@0.5', 'disk:fail-sync@0.5,disk:lose-unsynced@1'],
   ['no-directory-sync', 'disk:lose-names@0.5', 'disk:lose-unsynced@0.5'],
   ['trusts-last-byte', 'disk:reorder@0.5,disk:slow-sync@0.5', 'disk:torn-write@0.5,disk:slow-sync@0.5'],
-])('the mistake %s is found by %s, and not by %s', inGate(1), async (mode, nemesis, milder) => {
+])('the mistake %s is found by %s, and not by %s', async (mode, nemesis, milder) => {
   expect((await runMode(mode, { nemesis, seeds: 20 })).valid).toBe(false);
-  for (const result of [
-    await runMode('fsync', { nemesis, seeds: fewer(3, 1) }),
-    await runMode(mode, { nemesis: milder }),
-  ]) {
+  for (const result of [await runMode('fsync', { nemesis, seeds: 3 }), await runMode(mode, { nemesis: milder })]) {
     expect([result.valid, result.checkers]).toEqual([true, expect.anything()]);
   }
 });

@@ -11,7 +11,6 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { PlanOptions } from '../../../plan/plan.ts';
 import { build } from '../../../testing/built.ts';
 import { REGISTRY_ENV, reasonToSkip } from '../../../testing/optional.ts';
-import { inGate, ONLY_IN_FULL_RUN } from '../../../testing/rows.ts';
 import { fingerprint } from '../../../testing/sim/process/fingerprint.ts';
 
 beforeAll(build);
@@ -38,7 +37,7 @@ test.each([
   ...registers,
   // The first node remembers in memory which requests it has answered.
   ['gossip', 'partition,pause,packet'] as const,
-])('%s is valid under faults, and the same seed gives the same history', inGate(1), async (service, nemesis) => {
+])('%s is valid under faults, and the same seed gives the same history', async (service, nemesis) => {
   const options = { settings: { package: service }, nemesis };
   const { valid, checkers } = await recordTwice(join(services, 'packages.mjs'), options);
   expect([valid, checkers]).toEqual([true, expect.anything()]);
@@ -47,25 +46,21 @@ test.each([
 /** The documents are only in memory, so nodes must not be killed. */
 const documents = { nemesis: 'partition,pause', recoverySeconds: 10 };
 
-test('a document of Hocuspocus has all changes on all nodes after partitions', ONLY_IN_FULL_RUN, async () => {
+test('a document of Hocuspocus has all changes on all nodes after partitions', async () => {
   const options = { ...documents, settings: { package: 'hocuspocus' } };
   const { valid, checkers } = await recordTwice(join(services, 'sets.mjs'), options);
   expect([valid, checkers]).toEqual([true, expect.anything()]);
 });
 
-test(
-  's3rver is valid if clients seldom use the same object, and returns unfinished objects otherwise',
-  ONLY_IN_FULL_RUN,
-  async () => {
-    const file = join(services, 's3rver-target.mjs');
-    const seldom = await recordTwice(file, { nodes: 1, nemesis: 'pause' });
-    expect([seldom.valid, seldom.checkers]).toEqual([true, expect.anything()]);
-    const often = { nodes: 1, nemesis: 'none', keyCount: 1, rate: 400, concurrency: '20', timeLimitSeconds: 3 };
-    const { checkers } = await recordTwice(file, often);
-    // A write empties the file first, and a read can get a part of the new number.
-    expect(checkers.linearizable).toMatchObject({ valid: false, because: expect.stringMatching(/ read \d+ from key/) });
-  },
-);
+test('s3rver is valid if clients seldom use the same object, and returns unfinished objects otherwise', async () => {
+  const file = join(services, 's3rver-target.mjs');
+  const seldom = await recordTwice(file, { nodes: 1, nemesis: 'pause' });
+  expect([seldom.valid, seldom.checkers]).toEqual([true, expect.anything()]);
+  const often = { nodes: 1, nemesis: 'none', keyCount: 1, rate: 400, concurrency: '20', timeLimitSeconds: 3 };
+  const { checkers } = await recordTwice(file, often);
+  // A write empties the file first, and a read can get a part of the new number.
+  expect(checkers.linearizable).toMatchObject({ valid: false, because: expect.stringMatching(/ read \d+ from key/) });
+});
 
 /** Packages that are too large for every developer of the harness: 85 MB. */
 const LARGE = [
@@ -92,7 +87,6 @@ test.for([
   ['PostgreSQL (PGlite)', 'pglite-target.mjs', { nodes: 1, nemesis: 'pause' }],
 ] as const)(
   '%s is valid under faults, and the same seed gives the same history',
-  ONLY_IN_FULL_RUN,
   async ([, file, options], { skip }) => {
     installation ??= install();
     const reason = reasonToSkip('registry', await installation);

@@ -4,7 +4,6 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { run } from '../../../library/library.ts';
-import { inGate } from '../../../testing/rows.ts';
 import { fingerprint } from '../../../testing/sim/process/fingerprint.ts';
 import { type Project, projects, runProject, withTsNode, writeProject } from '../../../testing/sim/process/projects.ts';
 
@@ -14,13 +13,9 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(folder, { recursive: true, force: true }));
 
-test.each(Object.entries({ ...projects, 'the metadata of ts-node': withTsNode }))(
-  '%s',
-  inGate(5),
-  async (_name, project) => {
-    expect(await runProject(folder, project, 'sim')).toEqual({ valid: true, seen: project.seen });
-  },
-);
+test.each(Object.entries({ ...projects, 'the metadata of ts-node': withTsNode }))('%s', async (_name, project) => {
+  expect(await runProject(folder, project, 'sim')).toEqual({ valid: true, seen: project.seen });
+});
 
 test('TypeScript with a transport of pino gives the same run in new and in used threads', async () => {
   const main = `import pino from 'pino'; import './serve.cjs';

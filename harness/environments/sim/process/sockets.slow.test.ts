@@ -6,10 +6,9 @@ import { afterEach, beforeAll, beforeEach, expect, test } from 'vitest';
 import { run } from '../../../library/library.ts';
 import { build } from '../../../testing/built.ts';
 import { missing } from '../../../testing/environments/namespaces.ts';
-import { fewer, ONLY_IN_FULL_RUN } from '../../../testing/rows.ts';
 import { compareSockets, socketService } from '../../../testing/sim/process/sockets.ts';
 
-const SEQUENCES = fewer(1_000, 100);
+const SEQUENCES = 1_000;
 
 let store = '';
 beforeAll(build);
@@ -23,12 +22,8 @@ test.runIf(process.platform === 'linux')('random calls of net have the results o
   expect(await compareSockets(store, firstSeed, SEQUENCES)).toBe(`${SEQUENCES} sequences, 0 differ`);
 });
 
-test.skipIf((await missing('rootless')) !== undefined)(
-  'a real server on the loopback address is named',
-  ONLY_IN_FULL_RUN,
-  async () => {
-    await expect(
-      run(socketService(store, 'loopback', { within: 15 }), { env: 'local', fabric: 'rootless', store }),
-    ).rejects.toThrow('n1 listens on 127.0.0.1:8080, which other hosts cannot reach');
-  },
-);
+test.skipIf((await missing('rootless')) !== undefined)('a real server on the loopback address is named', async () => {
+  await expect(
+    run(socketService(store, 'loopback', { within: 15 }), { env: 'local', fabric: 'rootless', store }),
+  ).rejects.toThrow('n1 listens on 127.0.0.1:8080, which other hosts cannot reach');
+});

@@ -4,7 +4,6 @@ import { findTarget } from '../../../definitions/loading/loaded.ts';
 import { DEFAULTS } from '../../../plan/plan.ts';
 import { planOf } from '../../../plan/plan-of.ts';
 import { runTest } from '../../../runner/run.ts';
-import { inGate } from '../../../testing/rows.ts';
 import { fingerprint } from '../../../testing/sim/process/fingerprint.ts';
 import { fileOf } from '../../../testing/sim/process/services.ts';
 import { fakeLongTimers } from '../../../testing/timers.ts';
@@ -27,7 +26,7 @@ test.each([
   ['freeze', 1],
   ['subscribe', 1],
   ['dispatcher', 1],
-])('after the lasting change %s, the same run needs %d new threads', inGate(1), async (change, newThreads) => {
+])('after the lasting change %s, the same run needs %d new threads', async (change, newThreads) => {
   const record = () => fingerprint(file, { ...optionsFor(change), threads: 'used' });
   const first = await record();
   expect(first).toMatchObject({ valid: true, newThreads: 2 });

@@ -1,6 +1,5 @@
 /** Servers in turns give the answers that they give when they run freely, and the same bytes for the same seed. */
 import { describe, expect, test } from 'vitest';
-import { inGate } from '../../../testing/rows.ts';
 import { FreeWorld } from '../../../testing/servers/free-server.ts';
 import * as postgres from '../../../testing/sim/server/postgres-scenarios.ts';
 import * as redis from '../../../testing/sim/server/redis-scenarios.ts';
@@ -26,7 +25,7 @@ function suite<Scenario extends readonly [string, unknown, unknown]>(
       expect(await playAll(world).finally(() => world.stop())).toEqual(expected);
     });
 
-    test.each(SEEDS.slice(0, Math.ceil(SEEDS.length / 10)))('in turns, twice with seed %i', inGate(1), async (seed) => {
+    test.each(SEEDS.slice(0, Math.ceil(SEEDS.length / 10)))('in turns, twice with seed %i', async (seed) => {
       const runs = [];
       for (let i = 0; i < 2; i++) {
         const world = new SimulatedWorld(commands, seed);

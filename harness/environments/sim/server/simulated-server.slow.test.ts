@@ -4,7 +4,6 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { inGate } from '../../../testing/rows.ts';
 import { postgresCommands, Session } from '../../../testing/sim/server/postgres-scenarios.ts';
 import { Caller, redisCommands } from '../../../testing/sim/server/redis-scenarios.ts';
 import { reasonWithout } from '../../../testing/sim/server/servers.ts';
@@ -141,7 +140,7 @@ describe.skipIf(noPostgres)(noPostgres ?? 'postgres', () => {
   test.each([
     ['loop', 'do $$ begin loop end loop; end $$'],
     ['program', "copy (select 1) to program 'sleep 1000'"],
-  ])('a turn that does not end is reported with the log: %s', inGate(1), async (_name, statement) => {
+  ])('a turn that does not end is reported with the log: %s', async (_name, statement) => {
     const world = new SimulatedWorld(postgresCommands(), 1, 1_500);
     await world.run(async () => (await Session.open(world)).ask(statement));
     expect(world.undecided).toEqual([

@@ -5,7 +5,6 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { run } from '../../../library/library.ts';
 import { Sandbox } from '../../../testing/cli.ts';
-import { inGate, ONLY_IN_FULL_RUN } from '../../../testing/rows.ts';
 import { fingerprint } from '../../../testing/sim/process/fingerprint.ts';
 import { reasonWithout } from '../../../testing/sim/server/servers.ts';
 
@@ -64,7 +63,7 @@ const BRIEF = { nodes: 3, nemesis: 'none', timeLimitSeconds: 0.1, recoverySecond
 const brief = (file: string, options: object = {}) => fingerprint(file, { ...BRIEF, threads: 'new', ...options });
 
 describe.skipIf(reasonWithout('postgres', 'redis-server'))('kept migrations', () => {
-  test('give the same bytes as new ones, and are made again after each change', ONLY_IN_FULL_RUN, async () => {
+  test('give the same bytes as new ones, and are made again after each change', async () => {
     const file = project();
     const first = await brief(file);
     const later = await brief(file, { seed: 2 });
@@ -92,7 +91,7 @@ describe.skipIf(reasonWithout('postgres', 'redis-server'))('kept migrations', ()
     return drawn;
   }
 
-  test('leave their logs in each run', ONLY_IN_FULL_RUN, async () => {
+  test('leave their logs in each run', async () => {
     expect(new Set(await draws(project({ more: 'cache: redis' }))).size).toBe(1);
   });
 
@@ -100,7 +99,7 @@ describe.skipIf(reasonWithout('postgres', 'redis-server'))('kept migrations', ()
     ['calls Redis', { migrate: 'environment: { CACHE: "{{cache.url}}" }', more: 'cache: redis' }],
     ['alters the settings of the server', { sql: "alter system set work_mem = '8MB'" }],
     ['runs beside another service', { more: 'worker: { command: node api.cjs }' }],
-  ])('are not used if the service %s', inGate(1), async (_, options) => {
+  ])('are not used if the service %s', async (_, options) => {
     expect(new Set(await draws(project(options))).size).toBe(2);
   });
 

@@ -14,7 +14,6 @@ import { REPRODUCTION_VERSION, type Reproduction } from '../../../plan/reproduct
 import type { TestResult } from '../../../runner/result.ts';
 import { codeAt } from '../../../testing/explain/services.ts';
 import { pairs, runPair } from '../../../testing/pairs/pairs.ts';
-import { inGate, ONLY_IN_FULL_RUN } from '../../../testing/rows.ts';
 import { type Cause, causeOf } from '../steps.ts';
 import { storedCause } from '../stored-cause.ts';
 
@@ -39,7 +38,6 @@ function checked(cause: Cause | undefined) {
 }
 
 test('booking: both requests read the seat before one of them writes it', {
-  ...ONLY_IN_FULL_RUN,
   timeout: TIMEOUT_MS,
 }, async () => {
   const options = { keyCount: 1, timeLimitSeconds: 1, store };
@@ -83,41 +81,32 @@ test.each([
   ['tsx', ['tsx', registers]],
   ['type stripping', ['node', registers]],
   ['a minified bundle with a source map', ['node', compiled]],
-])(
-  'three requests race in Express and TypeScript, run by %s',
-  { ...inGate(1), timeout: TIMEOUT_MS },
-  async (_name, command) => {
-    if (command.includes(compiled))
-      await execaNode(fileOf('../../../../node_modules/rolldown/bin/cli.mjs'), [
-        registers,
-        '-o',
-        compiled,
-        ...BUNDLING,
-      ]);
-    const value = defineTarget({
-      name: 'registers',
-      ports: 8080,
-      local: { command },
-      environment: { ADDRESS: '{{address}}', FIRST: '{{first}}' },
-      contacts: ['n2'],
-      operations: {
-        read: { request: 'GET /keys/{{key}}', absent: 404 },
-        write: { request: 'PUT /keys/{{key}}', body: { value: '{{value}}' } },
-        cas: { request: 'POST /keys/{{key}}', body: { from: '{{from}}', to: '{{to}}' }, refused: 409 },
-      },
-    });
-    const target = await checkedTarget({ file: 'registers', value, lineOf: () => undefined }, process.cwd());
-    const plan = planOf({ ...DEFAULTS, target, nodes: 2, nemesis: 'none', seed: 1 });
-    const { actions, calls, codeOf } = checked(await causeOf({ ...plan, reproduction: threeAtOnce }, { target }));
-    expect(new Set(calls.map(({ client }) => client)).size).toBe(6);
-    expect(calls.filter(({ client }) => client === undefined)).toEqual([]);
-    expect(codeOf(0).filter((code) => !code?.includes('http.request('))).toEqual([]);
-    expect(codeOf(1).map((code) => /call\('(\w+)'/.exec(code ?? '')?.[1])).toEqual(
-      calls.map(({ text }) => text.slice(10, 13)),
-    );
-    expect(actions.flatMap(({ source }) => source).filter(({ file }) => !/registers\/\w+\.ts$/.test(file))).toEqual([]);
-  },
-);
+])('three requests race in Express and TypeScript, run by %s', { timeout: TIMEOUT_MS }, async (_name, command) => {
+  if (command.includes(compiled))
+    await execaNode(fileOf('../../../../node_modules/rolldown/bin/cli.mjs'), [registers, '-o', compiled, ...BUNDLING]);
+  const value = defineTarget({
+    name: 'registers',
+    ports: 8080,
+    local: { command },
+    environment: { ADDRESS: '{{address}}', FIRST: '{{first}}' },
+    contacts: ['n2'],
+    operations: {
+      read: { request: 'GET /keys/{{key}}', absent: 404 },
+      write: { request: 'PUT /keys/{{key}}', body: { value: '{{value}}' } },
+      cas: { request: 'POST /keys/{{key}}', body: { from: '{{from}}', to: '{{to}}' }, refused: 409 },
+    },
+  });
+  const target = await checkedTarget({ file: 'registers', value, lineOf: () => undefined }, process.cwd());
+  const plan = planOf({ ...DEFAULTS, target, nodes: 2, nemesis: 'none', seed: 1 });
+  const { actions, calls, codeOf } = checked(await causeOf({ ...plan, reproduction: threeAtOnce }, { target }));
+  expect(new Set(calls.map(({ client }) => client)).size).toBe(6);
+  expect(calls.filter(({ client }) => client === undefined)).toEqual([]);
+  expect(codeOf(0).filter((code) => !code?.includes('http.request('))).toEqual([]);
+  expect(codeOf(1).map((code) => /call\('(\w+)'/.exec(code ?? '')?.[1])).toEqual(
+    calls.map(({ text }) => text.slice(10, 13)),
+  );
+  expect(actions.flatMap(({ source }) => source).filter(({ file }) => !/registers\/\w+\.ts$/.test(file))).toEqual([]);
+});
 
 test('each call of a file and each wait of two racing requests has one row', { timeout: TIMEOUT_MS }, async () => {
   const value = defineTarget({
@@ -159,7 +148,7 @@ test('each call of a file and each wait of two racing requests has one row', { t
 test.each([
   ['await-race.mjs timer', 'wait', /setTimeout\(/],
   ['cache-fill.mjs', 'file', /(?:readFile|writeFileSync|renameSync)\(/],
-])('the faulty %s', { ...ONLY_IN_FULL_RUN, timeout: TIMEOUT_MS }, async (service, kind, code) => {
+])('the faulty %s', { timeout: TIMEOUT_MS }, async (service, kind, code) => {
   const [pair] = pairs.filter((one) => one.service === service);
   if (pair === undefined) throw new Error(`no pair ${service}`);
   const { actions } = await explained(runPair(pair, 'faulty', { seeds: 10, store }));

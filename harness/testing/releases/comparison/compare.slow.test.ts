@@ -4,7 +4,6 @@ import { resolve } from 'node:path';
 import { expect, test } from 'vitest';
 import { root } from '../../built.ts';
 import { Sandbox } from '../../cli.ts';
-import { inGate } from '../../rows.ts';
 import { compareRows } from './compare.ts';
 import { rowsOfBoth } from './rows.ts';
 import { type Row, Side } from './side.ts';
@@ -80,7 +79,7 @@ test.each<[string, number, Answer, Answer, Choices]>([
   ['both versions call it unknown', 2, [2, {}], [2, {}], {}],
   ['cannot read it', 2, [254], VALID, { isNew: true }],
   ['1 to do', 2, VALID, VALID, { isLate: true }],
-])('prints "%s", and exits with %i', inGate(/lost a|corrected|Redis/), async (text, code, before, now, choices) => {
+])('prints "%s", and exits with %i', async (text, code, before, now, choices) => {
   expect(await compare(before, now, choices)).toEqual({ code, out: expect.stringContaining(text) });
 });
 

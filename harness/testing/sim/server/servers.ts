@@ -3,9 +3,9 @@ import { readdirSync, readlinkSync } from 'node:fs';
 import { delimiter } from 'node:path';
 import { machineObstacle, serverOf } from '../../../environments/launch/server-command.ts';
 import { reasonToSkip } from '../../optional.ts';
-import { fewer, SEED } from '../../rows.ts';
+import { SEED } from '../../seed.ts';
 
-const { HARNESS_SERVERS, HARNESS_SEEDS = fewer(2, 1) } = process.env;
+const { HARNESS_SERVERS, HARNESS_SEEDS = 2 } = process.env;
 if (HARNESS_SERVERS) process.env.PATH = [HARNESS_SERVERS, process.env.PATH].join(delimiter);
 
 export const SEEDS = Array.from({ length: Number(HARNESS_SEEDS) }, (_, index) => SEED + index);

@@ -17,7 +17,6 @@ import { DEFAULTS } from '../../../../plan/plan.ts';
 import { planOf } from '../../../../plan/plan-of.ts';
 import { runTest } from '../../../../runner/run.ts';
 import { REGISTRY_ENV, reasonToSkip } from '../../../../testing/optional.ts';
-import { inGate, ONLY_IN_FULL_RUN } from '../../../../testing/rows.ts';
 import { reasonWithout } from '../../../../testing/sim/server/servers.ts';
 import { Attribution } from '../attribution.ts';
 import type { Exchange } from '../exchange.ts';
@@ -107,7 +106,7 @@ const OPTIONS = { timeout: 300_000, skip: reasonWithout('postgres', 'redis-serve
 
 test.each(['pg pool', 'pg client', 'ioredis', 'ioredis with automatic pipelines'])(
   '%s',
-  { ...OPTIONS, ...inGate(1) },
+  { ...OPTIONS },
   async (way) => {
     expect(await check(FIXTURE, way)).toBe(1);
   },
@@ -144,7 +143,7 @@ test.for([
   ['node-redis', 'new'],
   ['node-redis', 'old'],
   ['ioredis', 'new'],
-] as const)('%s, among the %s packages', { ...OPTIONS, ...ONLY_IN_FULL_RUN }, async ([way, name], { skip }) => {
+] as const)('%s, among the %s packages', { ...OPTIONS }, async ([way, name], { skip }) => {
   if (!installed.has(name)) installed.set(name, install(name));
   const reason = reasonToSkip('registry', await installed.get(name));
   skip(reason !== undefined, reason);
