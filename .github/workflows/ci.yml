@@ -13,7 +13,7 @@ concurrency:
   cancel-in-progress: true
 
 env:
-  HARNESS_SEED: "1"
+  HARNESS_SEED: '1'
 
 jobs:
   newcomer:
@@ -24,10 +24,10 @@ jobs:
       fail-fast: false
       matrix:
         os: [ubuntu-latest]
-        node: ["26", "24", "22", "20.19"]
+        node: ['26', '24', '22', '20.19']
         include:
           - os: macos-latest
-            node: "26"
+            node: '26'
     steps:
       - uses: actions/checkout@v7
       - uses: actions/setup-node@v7
@@ -46,7 +46,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        shard: ["1/4", "2/4", "3/4", "4/4"]
+        shard: ['1/4', '2/4', '3/4', '4/4']
     steps:
       - uses: actions/checkout@v7
         with:
@@ -54,7 +54,7 @@ jobs:
           fetch-depth: 0
       - uses: actions/setup-node@v7
         with:
-          node-version: "26"
+          node-version: '26'
           cache: npm
       # Packages are installed and namespaces made: both take root. sudo would replace the PATH, which has our Node.js.
       - run: sudo env "PATH=$PATH" .ci/run --shard ${{ matrix.shard }} --since "$BASE"

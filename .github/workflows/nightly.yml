@@ -2,13 +2,13 @@
 name: nightly
 on:
   schedule:
-    - cron: "17 2 * * *"
+    - cron: '17 2 * * *'
   workflow_dispatch:
     inputs:
       minutes:
         description: How long each part hunts, at most 320
         type: string
-        default: "60"
+        default: '60'
 
 permissions:
   contents: read
@@ -41,7 +41,7 @@ jobs:
           fetch-depth: 0
       - uses: actions/setup-node@v7
         with:
-          node-version: "26"
+          node-version: '26'
           cache: npm
       # The last step may begin just before the limit, so the job has more time.
       - run: sudo env "PATH=$PATH" .ci/run --all --minutes 150 ${{ matrix.part }}
@@ -63,12 +63,12 @@ jobs:
       fail-fast: false
       matrix:
         env: [sim]
-        shard: ["1/4", "2/4", "3/4", "4/4"]
+        shard: ['1/4', '2/4', '3/4', '4/4']
         include:
           - env: local
-            shard: "1/1"
+            shard: '1/1'
           - env: docker
-            shard: "1/1"
+            shard: '1/1'
     env:
       MINUTES: ${{ inputs.minutes || '60' }}
       PART: ${{ matrix.env }}-${{ strategy.job-index }}
@@ -76,7 +76,7 @@ jobs:
       - uses: actions/checkout@v7
       - uses: actions/setup-node@v7
         with:
-          node-version: "26"
+          node-version: '26'
           cache: npm
       - run: npm ci
       - name: What real processes need
@@ -129,7 +129,7 @@ jobs:
       - uses: actions/checkout@v7
       - uses: actions/setup-node@v7
         with:
-          node-version: "26"
+          node-version: '26'
           cache: npm
       - run: npm ci
       - uses: actions/download-artifact@v8

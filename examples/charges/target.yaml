@@ -10,7 +10,7 @@ environment:
   DATABASE_URL: "{{db.url}}"
   PORT: "{{port}}"
   VERSION: "{{settings.shop}}"
-  PROVIDER_URL: "{{api.pay.example.url}}" # for --env local; in the simulation, the real name works too
+  PROVIDER_URL: "{{api.pay.example.url}}"  # for --env local; in the simulation, the real name works too
 
 requests:
   order:

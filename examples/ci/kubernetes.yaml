@@ -31,7 +31,7 @@ kind: CronJob
 metadata:
   name: harness
 spec:
-  schedule: "17 2 * * *"
+  schedule: '17 2 * * *'
   timeZone: Etc/UTC
   concurrencyPolicy: Forbid
   startingDeadlineSeconds: 3600
@@ -52,7 +52,7 @@ spec:
           - action: Ignore
             onPodConditions:
               - type: DisruptionTarget
-                status: "True"
+                status: 'True'
           # Another attempt would end in the same way.
           - action: FailJob
             onExitCodes:
@@ -73,7 +73,7 @@ spec:
             - name: harness
               image: registry.example.com/my-project
               resources:
-                requests: { cpu: "2", memory: 4Gi }
+                requests: { cpu: '2', memory: 4Gi }
                 limits: { memory: 4Gi }
               volumeMounts:
                 - name: store
@@ -83,13 +83,13 @@ spec:
                 - secretRef: { name: harness, optional: true }
               env:
                 - { name: STORE, value: /store }
-                - { name: SHARDS, value: "4" }
-                - { name: MINUTES, value: "60" }
+                - { name: SHARDS, value: '4' }
+                - { name: MINUTES, value: '60' }
                 # For replays, shrinking and reports, in each shard and in the merge.
-                - { name: EXTRA_MINUTES, value: "20" }
+                - { name: EXTRA_MINUTES, value: '20' }
                 # As many as the processors above: a container sees all those of its machine.
-                - { name: JOBS, value: "2" }
-                - { name: WAIT_SECONDS, value: "3600" }
+                - { name: JOBS, value: '2' }
+                - { name: WAIT_SECONDS, value: '3600' }
                 - name: JOB_ID
                   valueFrom:
                     fieldRef:

@@ -13,19 +13,19 @@ inputs:
     required: true
   minutes:
     description: How long to search; replays, shrinking and reports get up to 20 more, unless the arguments have --extra-minutes
-    default: "5"
+    default: '5'
   env:
     description: Where the cluster runs, such as local; by default in the simulation, if the target can run there
-    default: ""
+    default: ''
   nemesis:
     description: Faults to choose from, such as partition,kill; by default all
-    default: ""
+    default: ''
   seed:
     description: Seed of the campaign
     default: ${{ github.run_number }}
   arguments:
     description: More arguments of harness campaign, one on each line, such as --nodes=3
-    default: ""
+    default: ''
   working-directory:
     description: Folder of the project
     default: .

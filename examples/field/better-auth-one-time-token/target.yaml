@@ -11,7 +11,7 @@ requests:
   generate:
     request: GET /api/auth/one-time-token/generate
     headers: { authorization: "Bearer {{login.body.token}}" }
-    fail: 401 # also if the session cannot be read
+    fail: 401  # also if the session cannot be read
   verify:
     request: POST /api/auth/one-time-token/verify
     body: { token: "{{generate.body.token}}" }

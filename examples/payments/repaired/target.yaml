@@ -9,12 +9,12 @@ requests:
     request: POST /payments
     headers: { idempotency-key: "{{key}}" }
     body: { amount: 100 }
-    twice: 0.3 # 30% also go to the other replica, at the same time
-    retry: 2 # after a timeout or another unknown outcome
+    twice: 0.3  # 30% also go to the other replica, at the same time
+    retry: 2    # after a timeout or another unknown outcome
   refund:
     request: POST /payments/{{pay.body.id}}/refunds
     body: { amount: 60 }
-    fail: 409 # refused, so it certainly did not happen
+    fail: 409   # refused, so it certainly did not happen
 
 rules:
   one charge for each key:

@@ -5,8 +5,8 @@ ports: 8080
 contacts: [n1]
 local:
   command: node {{folder}}/service.mjs
-environment: { LISTEN: "{{address}}", PEERS: "{{peers}}" }
+environment: { LISTEN: '{{address}}', PEERS: '{{peers}}' }
 ready: { http: / }
 operations:
-  read: { request: "POST /", body: { steps: "{{key}}" }, absent: 404 }
-  write: { request: "PUT /", body: { value: "{{value}}" } }
+  read: { request: 'POST /', body: { steps: '{{key}}' }, absent: 404 }
+  write: { request: 'PUT /', body: { value: '{{value}}' } }

@@ -5,11 +5,11 @@ contacts: [n1]
 settings: { mode: [careful, careless] }
 local:
   command: node {{folder}}/pair.mjs
-environment: { LISTEN: "{{address}}", PEERS: "{{peers}}", NODE: "{{node}}", MODE: "{{settings.mode}}" }
+environment: { LISTEN: '{{address}}', PEERS: '{{peers}}', NODE: '{{node}}', MODE: '{{settings.mode}}' }
 ready: { http: /ready }
 operations:
-  read: { request: "GET /kv/{{key}}", absent: 404 }
-  write: { request: "PUT /kv/{{key}}", body: "{{value}}" }
+  read: { request: 'GET /kv/{{key}}', absent: 404 }
+  write: { request: 'PUT /kv/{{key}}', body: '{{value}}' }
 scenarios:
   alone:
     - kill:n2

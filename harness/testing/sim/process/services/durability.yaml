@@ -5,7 +5,7 @@ settings:
   mode: [fsync, no-sync, retry-fsync, no-directory-sync, trusts-last-byte]
 local:
   command: node {{folder}}/durability.mjs
-environment: { HOST: "{{host}}", PORT: "{{port}}", MODE: "{{settings.mode}}" }
+environment: { HOST: '{{host}}', PORT: '{{port}}', MODE: '{{settings.mode}}' }
 operations:
-  read: { request: "GET /kv/{{key}}", absent: 404 }
-  write: { request: "PUT /kv/{{key}}", body: "{{value}}" }
+  read: { request: 'GET /kv/{{key}}', absent: 404 }
+  write: { request: 'PUT /kv/{{key}}', body: '{{value}}' }

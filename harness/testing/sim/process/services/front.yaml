@@ -5,7 +5,7 @@ settings:
   mode: [correct, in-place, timeout-fails]
 local:
   command: node {{folder}}/front.mjs
-environment: { LISTEN: "{{address}}", FIRST: "{{first}}", MODE: "{{settings.mode}}" }
+environment: { LISTEN: '{{address}}', FIRST: '{{first}}', MODE: '{{settings.mode}}' }
 operations:
-  read: { request: "GET /kv/{{key}}", absent: 404, fail: 503 }
-  write: { request: "PUT /kv/{{key}}", body: "{{value}}", fail: 503 }
+  read: { request: 'GET /kv/{{key}}', absent: 404, fail: 503 }
+  write: { request: 'PUT /kv/{{key}}', body: '{{value}}', fail: 503 }
