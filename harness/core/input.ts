@@ -3,7 +3,6 @@
  * one.
  */
 import { closest, distance } from 'fastest-levenshtein';
-import { parse } from 'lossless-json';
 import { UserError } from './errors.ts';
 import type { Json } from './json.ts';
 
@@ -19,9 +18,11 @@ export function parseDecimal(text: string): number | undefined {
  * invalid JSON and for numbers that are too large.
  */
 export function parseJson(text: string): Json {
-  // JSON.parse is faster. It can only round numbers that have at least 16 digits or an exponent.
+  // A reviver is slow. Only numbers that have at least 16 digits or an exponent need it.
   if (!/(?:^|[-\s:,[])(?:\d{16}|\d[\d.]*[eE])/.test(text)) return JSON.parse(text) as Json;
-  return parse(text, undefined, { parseNumber: exactNumber, onDuplicateKey: ({ newValue }) => newValue }) as Json;
+  return JSON.parse(text, (_name, value, { source }) =>
+    typeof value === 'number' && source !== undefined ? exactNumber(source) : value,
+  ) as Json;
 }
 
 /** Parses a number; returns a bigint for a whole number beyond 2^53. */

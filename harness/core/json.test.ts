@@ -10,6 +10,8 @@ it.each([
     { value: 1541815603606036481n, text: '1541815603606036481' },
   ],
   ['9007199254740991', 9007199254740991],
+  ['["€",9007199254740993,"😀"]', ['€', 9007199254740993n, '😀']],
+  ['{"__proto__":9007199254740993}', { ['__proto__']: 9007199254740993n }],
 ])('keeps every digit of %s', (text, value) => {
   expect(parseJson(text)).toEqual(value);
   expect(stringifyJson(value as Json)).toBe(text);

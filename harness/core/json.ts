@@ -13,25 +13,10 @@ export function stringifyJson(value: unknown, space = 0): string {
     return JSON.stringify(value, undefined, space);
   } catch (error) {
     if (!(error instanceof TypeError)) throw error;
-    // exactText returns undefined only for undefined, as JSON.stringify does.
-    return exactText(value, space, '\n') as string;
+    // A replacer makes JSON.stringify several times slower, so only values with a bigint get one.
+    return JSON.stringify(value, (_name, one) => (typeof one === 'bigint' ? JSON.rawJSON(String(one)) : one), space);
   }
 }
-
-/** `line` is a line break followed by the indentation of the value. */
-function exactText(value: unknown, space: number, line: string): string | undefined {
-  if (typeof value === 'bigint') return String(value);
-  if (typeof value !== 'object' || value === null || 'toJSON' in value) return JSON.stringify(value);
-  const inner = line + ' '.repeat(space);
-  const [open, close, parts] = Array.isArray(value)
-    ? ['[', ']', value.map((one) => exactText(one, space, inner) ?? 'null')]
-    : ['{', '}', Object.entries(value).flatMap(([name, of]) => field(name, exactText(of, space, inner), space))];
-  if (parts.length === 0) return open + close;
-  return space === 0 ? `${open}${parts.join()}${close}` : `${open}${inner}${parts.join(`,${inner}`)}${line}${close}`;
-}
-
-const field = (name: string, text: string | undefined, space: number): readonly string[] =>
-  text === undefined ? [] : [`${JSON.stringify(name)}:${space === 0 ? '' : ' '}${text}`];
 
 /**
  * Returns the first number in a value that JSON cannot store exactly; undefined if there is none. JSON writes Infinity

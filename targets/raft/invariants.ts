@@ -2,7 +2,7 @@
  * The invariants that a Raft node states (`Runtime.invariant`). Most break long before a client sees damage: a node
  * votes twice in many runs in which only one candidate wins. monitor.ts checks the properties of leaders.
  */
-import crc32 from 'crc-32';
+import { crc32 } from 'node:zlib';
 import type { Digest } from '../replication/digest.ts';
 import type { InvariantStatement, NodeId } from '../runtime.ts';
 import type { CoreState } from './core-state.ts';
@@ -85,7 +85,7 @@ export class RaftInvariants {
   snapshotSaved({ lastIndex, lastTerm, members: { voters, outgoing }, state }: Snapshot): void {
     if (!this.#hasData) return;
     const members = outgoing === null ? voters.join(' ') : `${outgoing.join(' ')} to ${voters.join(' ')}`;
-    const value = `checksum ${crc32.buf(state) >>> 0}, term ${lastTerm}, members ${members}`;
+    const value = `checksum ${crc32(state)}, term ${lastTerm}, members ${members}`;
     this.#state({ name: 'replicas agree', kind: 'agreed', key: { index: lastIndex, kind: 'snapshot' }, value });
   }
 

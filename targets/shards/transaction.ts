@@ -3,7 +3,7 @@
  * transaction has a part for each group whose keys it uses.
  */
 
-import crc32 from 'crc-32';
+import { crc32 } from 'node:zlib';
 import { addTo } from '../../harness/core/lists.ts';
 import type { RegisterKey as Key, RegisterValue as Value } from '../../histories/vocabularies.ts';
 
@@ -56,7 +56,7 @@ export function effectOf(steps: readonly Step[], held: (key: Key) => Value): Eff
   return { reads, writes, found };
 }
 
-export const groupOf = (key: Key, groups: number): number => (crc32.str(String(key)) >>> 0) % groups;
+export const groupOf = (key: Key, groups: number): number => crc32(String(key)) % groups;
 
 /** Returns the steps for each group. The group of the first step comes first. */
 export function partsOf(steps: readonly Step[], groups: number): ReadonlyMap<number, readonly Step[]> {
