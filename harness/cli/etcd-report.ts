@@ -72,7 +72,7 @@ function refusePart(path: string, names: readonly string[]): undefined {
 const reportFile = (name: string): ReportFile => ({
   name,
   async *text() {
-    const decoder = new FileTextDecoder();
+    const decoder = new FileTextDecoder(name);
     const input = { file: name, path: name, kind: 'file of a report', maxBytes: MAX_HISTORY_BYTES };
     for await (const piece of readInputPieces(input)) yield decoder.decode(piece);
     yield decoder.decode();

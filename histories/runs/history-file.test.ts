@@ -47,6 +47,8 @@ const SAVED: { readonly [how: string]: (text: string) => Buffer } = {
   CR: (text) => Buffer.from(text.replaceAll('\n', '\r')),
   'UTF-16 with a mark': (text) => Buffer.from(`\uFEFF${text.replaceAll('\n', '\r\n')}`, 'utf16le'),
   'UTF-16, big-endian': (text) => Buffer.from(text, 'utf16le').swap16(),
+  'UTF-16 without a mark': (text) => Buffer.from(text, 'utf16le'),
+  'UTF-16, big-endian, with a mark': (text) => Buffer.from(`\uFEFF${text}`, 'utf16le').swap16(),
   gzip: (text) => gzipSync(text),
   'gzip of UTF-16': (text) => gzipSync(Buffer.from(`\uFEFF${text}`, 'utf16le')),
 };
@@ -67,17 +69,40 @@ describe('bytes that are not UTF-8', () => {
     return { values: history.map(({ value }) => (value as { value: string }).value), warnings };
   };
 
-  test.each([1, 1_000])('are Latin-1 if they come first (pieces of %i)', async (size) => {
-    expect(await valuesOf(size, '\xe9', '\xc3\xa9')).toEqual({
-      values: ['é', 'Ã©'],
+  const LONG = 'x'.repeat(40_000);
+
+  test.each([1, 1_000])('are Latin-1 if they come first, also late in the file (pieces of %i)', async (size) => {
+    expect(await valuesOf(size, LONG, '\xe9', '\xc3\xa9')).toEqual({
+      values: [LONG, 'é', 'Ã©'],
       warnings: [expect.stringContaining('read as Latin-1')],
     });
   });
 
-  test.each([1, 1_000])('keep equal values equal and others apart after UTF-8 (pieces of %i)', async (size) => {
-    expect(await valuesOf(size, '\xc3\xa9', '\xe9', '\xe8', '\xc3\xa9')).toEqual({
-      values: ['é', '\udce9', '\udce8', 'é'],
-      warnings: [expect.stringContaining('some bytes are not UTF-8')],
+  test('stay different from each other in Latin-1', async () => {
+    const all = Array.from({ length: 128 }, (_, at) => String.fromCharCode(128 + at));
+    expect(new Set((await valuesOf(1_000, ...all)).values).size).toBe(128);
+  });
+
+  test.each([1, 1_000])('are refused with their line after UTF-8 (pieces of %i)', async (size) => {
+    await expect(valuesOf(size, '\xc3\xa9', LONG, 'a', '\xe9', '\xe8')).rejects.toThrow(
+      'h:4: expected UTF-8 like the text before, got other bytes: save the whole file as UTF-8',
+    );
+  });
+
+  test('are refused in UTF-16, where half a pair would equal any other half', async () => {
+    const bytes = Buffer.from(`\uFEFF${TEXTS.jsonl}`.replace(/😀(?=.*\n$)/, '\ud83d'), 'utf16le');
+    await expect(read(bytes, 1_000)).rejects.toThrow('h:2: expected UTF-16LE like the text before');
+  });
+
+  test('end a last line that a kill has cut within a character', async () => {
+    const { history, warnings } = await read(Buffer.from(TEXTS.jsonl).subarray(0, -6), 1_000);
+    expect([history.length, warnings]).toEqual([1, [expect.stringMatching(/^h:2: /)]]);
+  });
+
+  test('do not include a byte order mark or a replacement character inside a value', async () => {
+    expect(await valuesOf(1_000, '\xef\xbb\xbf', '\xef\xbf\xbd', '')).toEqual({
+      values: ['\uFEFF', '\uFFFD', ''],
+      warnings: [],
     });
   });
 });

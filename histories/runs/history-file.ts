@@ -5,7 +5,6 @@
 import { closeSync, openSync, readSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { pipeline, Readable } from 'node:stream';
-import { StringDecoder } from 'node:string_decoder';
 import { createGunzip } from 'node:zlib';
 import { UserError } from '../../harness/core/errors.ts';
 import type { Decoded } from '../codecs/decoded.ts';
@@ -14,7 +13,7 @@ import { jsonlDecoder } from '../codecs/jsonl.ts';
 import { LineEnds, type TextSink } from '../codecs/pieces.ts';
 import { PIECE_BYTES } from './input-file.ts';
 import { codeOf } from './json-file.ts';
-import { FileTextDecoder, utf16Of } from './text-decoder.ts';
+import { FileTextDecoder } from './text-decoder.ts';
 
 type Pieces = AsyncIterable<Uint8Array>;
 
@@ -31,34 +30,38 @@ export async function readHistory(pieces: Pieces, name: string, options: DecodeO
 
 /** Gives all text to the decoder, and does not end it. Returns warnings about the encoding. */
 export async function pushText(pieces: Pieces, name: string, decoder: TextSink): Promise<readonly string[]> {
-  const text = new FileTextDecoder();
+  const text = new FileTextDecoder(name);
   let size = 0;
-  let start: Buffer | undefined;
+  const push = (decoded: string): void => {
+    if (size < BINARY_BYTES && decoded.includes('\0')) throw binaryFile(name);
+    decoder.push(decoded);
+  };
   for await (const piece of withWholeStart(unpacked(pieces, name))) {
-    start ??= Buffer.from(piece.subarray(0, START_BYTES));
-    if (size < BINARY_BYTES) refuseBinary(start, piece.subarray(0, BINARY_BYTES - size), name);
-    size += piece.length;
+    if (size === 0) refuseCompressed(piece, name);
+    for (let at = 0; at < piece.length; at += TEXT_BYTES) {
+      const part = piece.subarray(at, at + TEXT_BYTES);
+      push(text.decode(part));
+      size += part.length;
+    }
     if (size > MAX_HISTORY_BYTES)
       throw new UserError(`${name}: too large: the limit is 4 GiB; split the history by key, or check a shorter run`);
-    for (let at = 0; at < piece.length; at += TEXT_BYTES)
-      decoder.push(text.decode(piece.subarray(at, at + TEXT_BYTES)));
   }
-  decoder.push(text.decode());
+  push(text.decode());
   return text.warning === undefined ? [] : [`${name}: ${text.warning}`];
 }
 
 /** Reads the history.jsonl of a run. Throws the errors of the file system. */
 export function readStoredHistory(path: string): Decoded {
-  const [text, lineEnds, decoder] = [new StringDecoder(), new LineEnds(), jsonlDecoder(path)];
+  const [text, lineEnds, decoder] = [new FileTextDecoder(path), new LineEnds(), jsonlDecoder(path)];
   const piece = Buffer.allocUnsafe(TEXT_BYTES);
   const fd = openSync(path, 'r');
   try {
     for (let length = readSync(fd, piece); length > 0; length = readSync(fd, piece))
-      decoder.push(lineEnds.convert(text.write(piece.subarray(0, length)), false));
+      decoder.push(lineEnds.convert(text.decode(piece.subarray(0, length)), false));
   } finally {
     closeSync(fd);
   }
-  decoder.push(lineEnds.convert(text.end(), true));
+  decoder.push(lineEnds.convert(text.decode(), true));
   return decoder.end();
 }
 
@@ -66,7 +69,7 @@ export function readStoredHistory(path: string): Decoded {
 const TEXT_BYTES = 32 * 1_024;
 /** The bytes that show the kind of a file. */
 const START_BYTES = 6;
-/** A zero byte among this many is the mark of a binary file. */
+/** A zero character among this many bytes is the mark of a binary file. */
 const BINARY_BYTES = 65_536;
 
 /** Joins the first pieces until they show the kind of the file. */
@@ -112,12 +115,15 @@ const COMPRESSED: readonly (readonly [magic: string, program: string])[] = [
   ['28b52ffd', 'unzstd'],
 ];
 
-function refuseBinary(start: Buffer, piece: Uint8Array, name: string): void {
-  const compressed = COMPRESSED.find(([magic]) => start.toString('hex').startsWith(magic));
+function refuseCompressed(piece: Uint8Array, name: string): void {
+  const start = Buffer.from(piece.subarray(0, START_BYTES)).toString('hex');
+  const compressed = COMPRESSED.find(([magic]) => start.startsWith(magic));
   if (compressed !== undefined)
     throw new UserError(`${name}: this file is compressed: unpack it with ${compressed[1]} first`);
-  if (utf16Of(start) !== undefined || !piece.includes(0)) return;
+}
+
+function binaryFile(name: string): UserError {
   const isJepsen = /\.(?:jepsen|fressian)$/.test(name);
   const advice = isJepsen ? `use ${join(dirname(name), 'history.edn')} instead` : 'name a history file';
-  throw new UserError(`${name}: a binary file, not a history in text: ${advice}`);
+  return new UserError(`${name}: a binary file, not a history in text: ${advice}`);
 }

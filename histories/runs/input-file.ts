@@ -29,7 +29,7 @@ const POLL_MS = 10;
 export const PIECE_BYTES = 256 * 1_024;
 
 export async function readInputText(input: InputFile): Promise<string> {
-  const decoder = new FileTextDecoder();
+  const decoder = new FileTextDecoder(input.file);
   let text = '';
   for await (const piece of readInputPieces(input)) text += decoder.decode(piece);
   return text + decoder.decode();

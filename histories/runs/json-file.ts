@@ -10,7 +10,7 @@ import { basename, dirname, join } from 'node:path';
 import { UserError } from '../../harness/core/errors.ts';
 import { parseJson } from '../../harness/core/input.ts';
 import type { Json } from '../../harness/core/json.ts';
-import { FileTextDecoder } from './text-decoder.ts';
+import { textOf } from './text-decoder.ts';
 
 /**
  * Returns a temporary path in the same folder. It is random, because processes on other machines may write there too.
@@ -47,9 +47,7 @@ function sync(fd: number): void {
 export function readTextIfExists(path: string): string | undefined {
   try {
     // People edit reproductions, and some editors save them with a byte order mark or as UTF-16.
-    const bytes = readFileSync(path);
-    const decoder = new FileTextDecoder();
-    return decoder.decode(bytes) + decoder.decode();
+    return textOf(readFileSync(path), path);
   } catch (cause) {
     if (codeOf(cause) === 'ENOENT') return undefined;
     throw storeError(cause, 'read', path);

@@ -23,7 +23,7 @@ export function sqlFilesAt(path: string): readonly string[] {
 
 /** Throws if it is a dump whose letters would be misread. */
 export function readSchemaFile(file: string): string {
-  const decoder = new FileTextDecoder();
+  const decoder = new FileTextDecoder(file);
   const text = decoder.decode(readFileSync(file)) + decoder.decode();
   if (!isDump(text)) return withoutUndoing(text);
   const [, encoding = 'UTF8'] = /^SET client_encoding = '(\w+)';/m.exec(text) ?? [];

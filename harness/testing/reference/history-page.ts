@@ -47,7 +47,7 @@ const EVENTS = [
   '`check` and `checkTransactions` of the library follow these rules if times go backwards. Where a file would need `--assume order`, their result is unknown.',
   'A valid verdict has a note if most operations begin and end in an instant that they share with others.',
   'Whole numbers above 2^53 keep all their digits.',
-  'UTF-8, UTF-16 and Latin-1 are recognised. LF, CR LF and CR all end a line.',
+  'UTF-8, UTF-16 and Latin-1 are recognised. A file that goes on in another encoding is refused. LF, CR LF and CR all end a line.',
 ];
 
 const COLUMNS: { readonly [role in Role]: string } = {
