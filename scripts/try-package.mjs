@@ -221,19 +221,8 @@ function inRealTime() {
 function withoutOptionalPackages() {
   run([process.execPath, 'built/checkers.js']);
   run(['npx', '--no-install', 'harness', 'test', '--time-limit', '2']);
-  const campaign = run([
-    'npx',
-    '--no-install',
-    'harness',
-    'campaign',
-    '--runs',
-    '2',
-    '--target',
-    'raft',
-    '--seed',
-    '1',
-  ]);
-  if (!campaign.includes('npm install node-sqlite3-wasm')) throw new Error(`no warning about the trends: ${campaign}`);
+  run(['npx', '--no-install', 'harness', 'campaign', '--runs', '2', '--target', 'raft', '--seed', '1']);
+  run(['npx', '--no-install', 'harness', 'trends']);
   const early = run(['npx', '--no-install', 'harness', 'test', '--junit', 'junit.xml'], { code: BAD_ARGUMENTS });
   if (early.includes('VALID')) throw new Error(`--junit was refused only after the run: ${early}`);
   const refused = run(['npx', '--no-install', 'harness', 'export', '--format', 'svg'], { code: BAD_ARGUMENTS });

@@ -2,7 +2,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import sqlite from 'node-sqlite3-wasm';
+import { DatabaseSync } from 'node:sqlite';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { causeCounts, causesOf, stateText } from './cause-history.ts';
 import { addCampaign, HISTORY, type OldCause, readStoredCampaigns, type StoredCampaign } from './database.ts';
@@ -27,7 +27,7 @@ function night(number: number, failing: readonly OldCause[], plan = 'p'): Stored
 /** Writes the tables as 0.3.0 did. */
 function addAsRelease(campaign: StoredCampaign): void {
   addCampaign(store, campaign);
-  const database = new sqlite.Database(join(store, HISTORY));
+  const database = new DatabaseSync(join(store, HISTORY));
   const { id, failing, retried = [] } = campaign;
   const causes = failing.map(({ row }) => row);
   const plans = failing.flatMap(({ row: { target, checker, shape }, plan }) =>
@@ -35,10 +35,9 @@ function addAsRelease(campaign: StoredCampaign): void {
   );
   for (const [table, rows] of Object.entries({ cause: causes, failing_plan: plans, retry: retried }))
     for (const row of rows)
-      database.run(
-        `insert into ${table} (id, ${Object.keys(row)}) values (?${', ?'.repeat(Object.keys(row).length)})`,
-        [id, ...Object.values(row)],
-      );
+      database
+        .prepare(`insert into ${table} (id, ${Object.keys(row)}) values (?${', ?'.repeat(Object.keys(row).length)})`)
+        .run(id, ...Object.values(row));
   database.exec('drop table night');
   database.close();
 }
@@ -96,7 +95,7 @@ test('an old shape is compared as its kind, and shown as it was stored', () => {
 
 test('reads a history that was written before causes were stored', () => {
   addAsRelease(night(1, [cause('stale-read')]));
-  const database = new sqlite.Database(join(store, HISTORY));
+  const database = new DatabaseSync(join(store, HISTORY));
   database.exec('drop table cause; drop table failing_plan; drop table retry');
   database.close();
   const old = { ...night(1, []), causes: 1 };

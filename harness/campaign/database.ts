@@ -1,18 +1,19 @@
 /**
  * The history of campaigns, from which `harness trends` reads. It is one SQLite file in the store. Each campaign adds
  * its totals, and replaces them if it is resumed later. A file that cannot be read is reported and not changed.
+ *
+ * It keeps SQLite's rollback journal. With a write-ahead log, a read-only store could not be read, and a CI cache of
+ * this one file could miss campaigns.
  */
 
 import { createHash } from 'node:crypto';
-import { copyFileSync, mkdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { accessSync, constants, existsSync, statSync, writeFileSync } from 'node:fs';
 import { availableParallelism, cpus } from 'node:os';
 import { join } from 'node:path';
-import type { Database } from 'node-sqlite3-wasm';
-import { storeError, temporaryFor, withStoreError } from '../../histories/runs/json-file.ts';
+import { DatabaseSync, type SQLInputValue } from 'node:sqlite';
+import { codeOf, storeError, withStoreError } from '../../histories/runs/json-file.ts';
 import { listOf, optional, type Shape } from '../../histories/shape.ts';
 import { UserError } from '../core/errors.ts';
-import { withPackages } from '../core/optional-package.ts';
-import { temporaryFolder } from '../environments/machine-errors.ts';
 import { presentFailure } from '../plan/reproduction/old-shapes.ts';
 import type { Failure } from '../plan/reproduction/reproduction.ts';
 import type { BugState } from './bugs/bug.ts';
@@ -21,17 +22,6 @@ import type { Campaign } from './campaign.ts';
 import { testsCorrectSystem } from './entry.ts';
 import type { RunRecord } from './record.ts';
 import type { Totals } from './totals.ts';
-
-// Only commands that need the history import this module, so it can load the database at once. If the optional package
-// is missing, the error waits for the first use, because campaigns also run without their history.
-const loaded = await withPackages(
-  'trends of campaigns',
-  ['node-sqlite3-wasm'],
-  () => import('node-sqlite3-wasm'),
-).catch((error: unknown) => {
-  if (error instanceof UserError) return error;
-  throw error;
-});
 
 interface CampaignRow {
   /** Name and shard of the campaign, which stay the same when it is resumed. */
@@ -148,7 +138,6 @@ export interface StoredCampaign extends CampaignRow, Partial<NightFields> {
 }
 
 const CAMPAIGN_COLUMNS = [
-  'id',
   'name',
   'endedAtMs',
   'plan',
@@ -175,7 +164,7 @@ const SAMPLE_COLUMNS = ['atMs', 'runs', 'failures', 'reached'] as const;
 /** Increase this version when a table changes; new tables need none. Files with another version are refused. */
 const USER_VERSION = 1;
 const TABLES = `
-  create table if not exists campaign (${CAMPAIGN_COLUMNS.join(', ')}, primary key (id));
+  create table if not exists campaign (id, ${CAMPAIGN_COLUMNS.join(', ')}, primary key (id));
   create table if not exists target (id, ${TARGET_COLUMNS.join(', ')}, primary key (id, target));
   create table if not exists cause (id, ${CAUSE_COLUMNS.join(', ')}, primary key (id, target, checker, shape));
   create table if not exists failing_plan (id, ${PLAN_COLUMNS.join(', ')});
@@ -187,63 +176,76 @@ const TABLES = `
 
 export function addCampaign(store: string, campaign: StoredCampaign): void {
   const path = join(store, HISTORY);
-  createIfMissing(path);
-  withDatabase(path, (database) => {
-    database.exec('begin immediate');
-    try {
-      database.exec(TABLES);
-      for (const table of ['campaign', 'target', 'cause', 'failing_plan', 'retry', 'night', 'sample']) {
-        database.run(`delete from ${table} where id = ?`, [campaign.id]);
-      }
-      insert(database, 'campaign', CAMPAIGN_COLUMNS, { ...campaign });
-      for (const row of campaign.targets)
-        insert(database, 'target', ['id', ...TARGET_COLUMNS], { id: campaign.id, ...row });
-      const { id, seed, commit, isShard, testedTargets, failedReplays, bugs, knownCauses } = campaign;
-      const fields = JSON.stringify({ seed, commit, isShard, testedTargets, failedReplays, bugs, knownCauses });
-      insert(database, 'night', ['id', 'fields'], { id, fields });
-      for (const row of campaign.samples)
-        insert(database, 'sample', ['id', ...SAMPLE_COLUMNS], { id: campaign.id, ...row });
-      database.exec('commit');
-    } catch (error) {
-      if (database.inTransaction) database.exec('rollback');
-      throw error;
-    }
+  withStoreError('write', path, () => {
+    // SQLite would create the file without the right of the group to write, whatever the umask.
+    if (!existsSync(path)) writeFileSync(path, '', { flag: 'a' });
+    for (const needed of [store, path]) accessSync(needed, constants.W_OK);
+  });
+  const { id, seed, commit, isShard, testedTargets, failedReplays, bugs, knownCauses } = campaign;
+  const fields = JSON.stringify({ seed, commit, isShard, testedTargets, failedReplays, bugs, knownCauses });
+  inTransaction(path, 'write', (database) => {
+    const insert = <Row>(table: string, columns: readonly (keyof Row & string)[], rows: readonly Row[]): void => {
+      const statement = database.prepare(
+        `insert into ${table} (id, ${columns.join(', ')}) values (?${', ?'.repeat(columns.length)})`,
+      );
+      for (const row of rows) statement.run(id, ...columns.map((column) => row[column] as SQLInputValue));
+    };
+    database.exec(TABLES);
+    for (const table of ['campaign', 'target', 'cause', 'failing_plan', 'retry', 'night', 'sample'])
+      database.prepare(`delete from ${table} where id = ?`).run(id);
+    insert('campaign', CAMPAIGN_COLUMNS, [campaign]);
+    insert('target', TARGET_COLUMNS, campaign.targets);
+    insert('night', ['fields'], [{ fields }]);
+    insert('sample', SAMPLE_COLUMNS, campaign.samples);
   });
 }
 
 /** Returns all campaigns, the oldest first; an empty list if there is no history yet. */
 export function readStoredCampaigns(store: string): readonly StoredCampaign[] {
-  if (loaded instanceof UserError) throw loaded;
   const path = join(store, HISTORY);
   if (withStoreError('read', path, () => statSync(path, { throwIfNoEntry: false })) === undefined) return [];
-  return withReadableDatabase(path, (database) => {
-    const campaigns = database.all('select * from campaign order by endedAtMs') as unknown as CampaignRow[];
-    // Files of older versions lack some tables.
-    const tables = new Set(database.all('select name from sqlite_master').map(({ name }) => name));
-    const of = <T>(table: string, columns: readonly string[], id: string): T[] =>
-      tables.has(table)
-        ? (database.all(`select ${columns.join(', ')} from ${table} where id = ? order by rowid`, [
-            id,
-          ]) as unknown as T[])
-        : [];
-    return campaigns.map((campaign) => {
-      const plans = of<CauseKey & Pick<OldCause, 'plan'>>('failing_plan', PLAN_COLUMNS, campaign.id);
-      const retried = of<RetryRow>('retry', RETRY_COLUMNS, campaign.id);
-      const [night] = of<{ readonly fields: string }>('night', ['fields'], campaign.id);
+  const { campaigns, targets, causes, plans, retries, nights, samples } = inTransaction(path, 'read', (database) => ({
+    campaigns: rowsById<Omit<CampaignRow, 'id'>>(database, 'campaign', CAMPAIGN_COLUMNS),
+    targets: rowsById<TargetRow>(database, 'target', TARGET_COLUMNS),
+    causes: rowsById<CauseRow>(database, 'cause', CAUSE_COLUMNS),
+    plans: rowsById<CauseKey & Pick<OldCause, 'plan'>>(database, 'failing_plan', PLAN_COLUMNS),
+    retries: rowsById<RetryRow>(database, 'retry', RETRY_COLUMNS),
+    nights: rowsById<{ readonly fields: string }>(database, 'night', ['fields']),
+    samples: rowsById<SampleRow>(database, 'sample', SAMPLE_COLUMNS),
+  }));
+  return [...campaigns]
+    .flatMap(([id, rows]) => rows.map((row) => ({ id, ...row })))
+    .sort((a, b) => a.endedAtMs - b.endedAtMs)
+    .map((campaign) => {
+      const { id } = campaign;
+      const retried = retries.get(id);
+      const night = nights.get(id)?.[0];
       return {
         ...campaign,
-        targets: of<TargetRow>('target', TARGET_COLUMNS, campaign.id),
-        failing: of<CauseRow>('cause', CAUSE_COLUMNS, campaign.id).map((row) => ({
+        targets: targets.get(id) ?? [],
+        failing: (causes.get(id) ?? []).map((row) => ({
           row,
           failure: presentFailure({ checker: row.checker, shape: row.shape, because: row.because }, undefined),
-          plan: plans.find((one) => CAUSE_KEY.every((column) => one[column] === row[column]))?.plan,
+          plan: plans.get(id)?.find((one) => CAUSE_KEY.every((column) => one[column] === row[column]))?.plan,
         })),
-        ...(retried.length > 0 && { retried }),
+        ...(retried && { retried }),
         ...(night && nightFieldsIn(night.fields, path)),
-        samples: of<SampleRow>('sample', SAMPLE_COLUMNS, campaign.id),
+        samples: samples.get(id) ?? [],
       };
     });
-  });
+}
+
+/** The rows of a table for each campaign. A table that the file lacks has none, so an empty file is an empty history. */
+function rowsById<Row>(
+  database: DatabaseSync,
+  table: string,
+  columns: readonly (keyof Row & string)[],
+): ReadonlyMap<string, readonly Row[]> {
+  const byId = new Map<string, Row[]>();
+  if (database.prepare('select 1 from sqlite_schema where name = ?').get(table) === undefined) return byId;
+  for (const { id, ...row } of database.prepare(`select id, ${columns.join(', ')} from ${table} order by rowid`).all())
+    byId.getOrInsert(String(id), []).push(row as Row);
+  return byId;
 }
 
 const isBugRow: Shape = (row) => hasFinding(row) && hasFinding({ ...Object(row), ...Object(row).missedRun });
@@ -256,118 +258,64 @@ function nightFieldsIn(text: string, path: string): Partial<NightFields> {
   } catch {
     // The same advice holds.
   }
-  throw explained(path, new Error('the bugs of a campaign are damaged'));
+  throw damaged(path, 'the bugs of a campaign are damaged');
 }
 
-function insert(
-  database: Database,
-  table: string,
-  columns: readonly string[],
-  row: { readonly [column: string]: unknown },
-) {
-  const values = columns.map((column) => row[column] as string | number | null);
-  database.run(`insert into ${table} (${columns.join(', ')}) values (${columns.map(() => '?').join(', ')})`, values);
-}
+/** Another campaign holds the lock for less than a second, and the lock of a killed process ends with it. */
+const LOCK_TIMEOUT_MS = 30_000;
 
-const LOCK_TIMEOUT_MS = 5_000;
-const RETRY_MS = 50;
-/** A write takes milliseconds, so an older lock was left by a killed process. */
-const STALE_LOCK_MS = 60_000;
-
-/** The SQLite library makes its lock beside the file, even to read. Where the store refuses that, a copy is read. */
-function withReadableDatabase<T>(path: string, work: (database: Database) => T): T {
-  if (writeErrorBeside(path, 0) === undefined) return withDatabase(path, work);
-  const folder = temporaryFolder('trends');
+/** A reader also opens the file for writing if it may, so that SQLite can undo the write of a killed process. */
+function inTransaction<T>(path: string, doing: 'read' | 'write', work: (database: DatabaseSync) => T): T {
   try {
-    withStoreError('copy', path, () => copyFileSync(path, join(folder, HISTORY)));
-    return withDatabase(path, work, join(folder, HISTORY));
-  } finally {
-    rmSync(folder, { recursive: true, force: true });
-  }
-}
-
-/** Tries to write a folder with a file of this size beside the database. Returns the error of the file system. */
-function writeErrorBeside(path: string, bytes: number): unknown {
-  const probe = temporaryFor(path);
-  try {
-    mkdirSync(probe);
+    // Closing rolls back a transaction that has failed.
+    using database = new DatabaseSync(path, { timeout: LOCK_TIMEOUT_MS });
+    database.exec(doing === 'write' ? 'begin immediate' : 'begin');
+    refuseOtherVersion(database, path);
+    const result = work(database);
+    database.exec('commit');
+    return result;
   } catch (error) {
-    return error;
-  }
-  try {
-    writeFileSync(join(probe, 'probe'), new Uint8Array(bytes));
-    return undefined;
-  } catch (error) {
-    return error;
-  } finally {
-    rmSync(probe, { recursive: true, force: true });
+    throw codeOf(error) === 'ERR_SQLITE_ERROR' ? explained(error as SqliteError, doing, path) : error;
   }
 }
 
-/** SQLite would create the file with the mode 600, whatever the umask. After `sudo`, the user could then not upload the store. */
-function createIfMissing(path: string): void {
-  try {
-    writeFileSync(path, '', { flag: 'wx' });
-  } catch {
-    // The file exists, or `withDatabase` meets the same error and explains it.
-  }
-}
-
-/** `opened` is the file at `path`, or a copy of it. */
-function withDatabase<T>(path: string, work: (database: Database) => T, opened = path): T {
-  if (loaded instanceof UserError) throw loaded;
-  const { default: sqlite } = loaded;
-  for (let waitedMs = 0; ; waitedMs += RETRY_MS) {
-    let database: Database | undefined;
-    try {
-      database = new sqlite.Database(opened);
-      refuseOtherVersion(database, path);
-      return work(database);
-    } catch (error) {
-      if (!(error instanceof sqlite.SQLite3Error)) throw error;
-      if (!/locked|busy/i.test(error.message)) throw explained(path, error);
-      if (!removeStaleLock(path) && waitedMs >= LOCK_TIMEOUT_MS) {
-        throw new UserError(`${path} is in use by another process: try again when that is over`);
-      }
-      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, RETRY_MS);
-    } finally {
-      database?.close();
-    }
-  }
-}
-
-function refuseOtherVersion(database: Database, path: string): void {
-  const row = database.get('pragma user_version') as { readonly user_version?: number } | null;
-  const version = row?.user_version ?? 0;
+function refuseOtherVersion(database: DatabaseSync, path: string): void {
+  const version = database.prepare('pragma user_version').get()?.user_version;
   if (version === 0 || version === USER_VERSION) return;
   throw new UserError(
     `${path} is of version ${version}, and this harness knows version ${USER_VERSION}: use a newer one`,
   );
 }
 
-/** More than SQLite writes for one campaign, with its journal. */
-const PROBE_BYTES = 2 ** 20;
+interface SqliteError extends Error {
+  /** Its lowest byte is the primary result code. */
+  readonly errcode: number;
+}
 
-/** SQLite reports all errors of the file system alike, so the cause is found by writing a file. */
-function explained(path: string, { message }: Error): UserError {
-  if (!/disk I\/O|disk is full|readonly|(?:unable to|could not) open/i.test(message)) {
-    return new UserError(
-      `cannot read the history of campaigns in ${path}: ${message}; move the file away, and the next campaign begins a new one`,
-    );
+const SQLITE = { ERROR: 1, BUSY: 5, CORRUPT: 11, FULL: 13, NOTADB: 26 };
+
+/** Only a file whose content is wrong gets the advice to move it away, because that loses the history. */
+function explained({ errcode, message }: SqliteError, doing: string, path: string): unknown {
+  switch (errcode & 0xff) {
+    case SQLITE.ERROR:
+    case SQLITE.CORRUPT:
+    case SQLITE.NOTADB:
+      return damaged(path, message);
+    case SQLITE.BUSY:
+      return new UserError(`${path} is in use by another process: try again when that is over`);
+    case SQLITE.FULL:
+      return storeError(Object.assign(new Error(message), { code: 'ENOSPC' }), doing, path);
+    default:
+      return new UserError(
+        `cannot ${doing} ${path}: ${message}; check that you may read and write this file and its folder, and that the disk has space`,
+      );
   }
-  const cause = storeError(writeErrorBeside(path, PROBE_BYTES), 'write', path);
-  if (cause instanceof UserError) return cause;
-  return new UserError(`cannot use ${path}: ${message}; check that it is a file that you may read and write`);
 }
 
-/** Removes the lock of a killed process. The SQLite library uses a folder beside the file as its lock. */
-function removeStaleLock(path: string): boolean {
-  const lock = `${path}.lock`;
-  const stat = statSync(lock, { throwIfNoEntry: false });
-  if (stat === undefined || Date.now() - stat.mtimeMs < STALE_LOCK_MS) return false;
-  rmSync(lock, { recursive: true, force: true });
-  return true;
-}
+const damaged = (path: string, problem: string): UserError =>
+  new UserError(
+    `cannot read the history of campaigns in ${path}: ${problem}; move the file away, and the next campaign begins a new one`,
+  );
 
 /** The name of the file in the store. */
 export const HISTORY = 'campaigns.sqlite';

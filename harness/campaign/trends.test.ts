@@ -2,11 +2,22 @@
  * Tests of the history of campaigns: each campaign is listed once, slower targets are reported, and damaged files are
  * not changed.
  */
-import fs, { mkdirSync, mkdtempSync, readFileSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
-import { syncBuiltinESMExports } from 'node:module';
+import {
+  chmodSync,
+  cpSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
+import { DatabaseSync } from 'node:sqlite';
+import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { storedCampaign as campaign } from '../testing/stored-campaign.ts';
 import { addCampaign, HISTORY, readStoredCampaigns, type StoredCampaign } from './database.ts';
 import { trendsOf } from './trends.ts';
 
@@ -16,40 +27,12 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(store, { recursive: true, force: true }));
 
-function campaign(night: number, over: Partial<StoredCampaign> = {}): StoredCampaign {
-  return {
-    id: `night-${night}/1of1`,
-    name: `night-${night}`,
-    endedAtMs: night * 86_400_000,
-    plan: 'p',
-    machine: 'm',
-    jobs: 2,
-    runs: 500,
-    failures: night % 2,
-    crashes: 0,
-    faults: 900,
-    virtualMs: 3_600_000,
-    elapsedMs: 60_000,
-    reached: 30,
-    situations: 60,
-    pairs: 90,
-    causes: night % 2,
-    targets: [{ target: 'raft', runs: 500, virtualMs: 3_600_000, wallMs: 36_000 }],
-    failing: [],
-    samples: [
-      { atMs: 30_000, runs: 250, failures: 0, reached: 28 },
-      { atMs: 60_000, runs: 500, failures: night % 2, reached: 30 },
-    ],
-    ...over,
-  };
-}
-
 test('a new history has the mode of other files, and an old one keeps its mode', () => {
-  const modeOf = (name: string): number => fs.statSync(join(store, name)).mode & 0o777;
+  const modeOf = (name: string): number => statSync(join(store, name)).mode & 0o777;
   writeFileSync(join(store, 'other'), '');
   addCampaign(store, campaign(1));
   expect(modeOf(HISTORY)).toBe(modeOf('other'));
-  fs.chmodSync(join(store, HISTORY), 0o640);
+  chmodSync(join(store, HISTORY), 0o640);
   addCampaign(store, campaign(2));
   expect(modeOf(HISTORY)).toBe(0o640);
 });
@@ -104,45 +87,43 @@ describe('a damaged database', () => {
   });
 });
 
-test('removes the lock of a killed process', () => {
+test('an empty file is an empty history, and takes the next campaign', () => {
+  writeFileSync(join(store, HISTORY), '');
+  expect(readStoredCampaigns(store)).toEqual([]);
   addCampaign(store, campaign(1));
-  const lock = join(store, `${HISTORY}.lock`);
-  mkdirSync(lock);
-  utimesSync(lock, 0, 0);
-  addCampaign(store, campaign(2));
-  expect(readStoredCampaigns(store).length).toBe(2);
+  expect(readStoredCampaigns(store)).toEqual([campaign(1)]);
 });
 
-describe('a sound database', () => {
-  const refusal = (code: string) => (): never => {
-    throw Object.assign(new Error(code), { code });
-  };
-  afterEach(() => {
-    vi.restoreAllMocks();
-    syncBuiltinESMExports();
-  });
+test('the lock folder that a killed campaign of 0.6.0 has just left does no harm', () => {
+  addCampaign(store, campaign(1));
+  mkdirSync(join(store, `${HISTORY}.lock`));
+  addCampaign(store, campaign(2));
+  expect(readStoredCampaigns(store)).toEqual([campaign(1), campaign(2)]);
+});
 
-  test.each([
-    ['EROFS', 'the file system is read-only'],
-    ['EACCES', 'permission denied'],
-    ['ENOSPC', 'the disk is full'],
-  ])('in a store that refuses new folders with %s is read, and a campaign names the cause', (code, cause) => {
-    addCampaign(store, campaign(1));
-    const mkdir = fs.mkdirSync;
-    vi.spyOn(fs, 'mkdirSync').mockImplementation((path) =>
-      `${path}`.startsWith(store) ? refusal(code)() : mkdir(path, { recursive: true }),
-    );
-    syncBuiltinESMExports();
-    expect(readStoredCampaigns(store)).toEqual([campaign(1)]);
-    expect(() => addCampaign(store, campaign(2))).toThrow(`cannot write ${join(store, HISTORY)}: ${cause};`);
-  });
+test('a copy of the one file has all campaigns, also while another reader has it open', () => {
+  addCampaign(store, campaign(1));
+  using reader = new DatabaseSync(join(store, HISTORY));
+  reader.exec('select * from campaign');
+  addCampaign(store, campaign(2));
+  expect(readdirSync(store)).toEqual([HISTORY]);
+  cpSync(join(store, HISTORY), join(store, 'cache', HISTORY));
+  expect(readStoredCampaigns(join(store, 'cache'))).toEqual([campaign(1), campaign(2)]);
+});
 
-  test('on a full disk keeps its campaigns, and the next one names the disk', () => {
-    addCampaign(store, campaign(1));
-    vi.spyOn(fs, 'writeSync').mockImplementation(refusal('ENOSPC'));
-    vi.spyOn(fs, 'writeFileSync').mockImplementation(refusal('ENOSPC'));
-    syncBuiltinESMExports();
-    expect(() => addCampaign(store, campaign(2))).toThrow(/: the disk is full; free some space or choose [^;]+$/);
-    expect(readStoredCampaigns(store)).toEqual([campaign(1)]);
-  });
+test('readers do not exclude each other', () => {
+  addCampaign(store, campaign(1));
+  using reader = new DatabaseSync(join(store, HISTORY));
+  reader.exec('begin; select * from campaign');
+  expect(readStoredCampaigns(store)).toEqual([campaign(1)]);
+});
+
+test('a file of a later version is refused and not changed', () => {
+  addCampaign(store, campaign(1));
+  using database = new DatabaseSync(join(store, HISTORY));
+  database.exec('pragma user_version = 2');
+  const before = readFileSync(join(store, HISTORY));
+  expect(() => readStoredCampaigns(store)).toThrow(/is of version 2, .* use a newer one$/);
+  expect(() => addCampaign(store, campaign(2))).toThrow(/is of version 2, .* use a newer one$/);
+  expect(readFileSync(join(store, HISTORY))).toEqual(before);
 });

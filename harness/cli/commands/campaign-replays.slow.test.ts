@@ -1,6 +1,6 @@
 /** Nights that share a history. The checker of the target fails the runs that each test chooses, so no seed needs luck. */
 import { cpSync, existsSync, readFileSync, rmSync } from 'node:fs';
-import sqlite from 'node-sqlite3-wasm';
+import { DatabaseSync } from 'node:sqlite';
 import { expect, test } from 'vitest';
 import { type KnownCause, stateText } from '../../campaign/cause-history.ts';
 import type { Finding } from '../../campaign/findings.ts';
@@ -231,7 +231,7 @@ test('the failed replay of a shard counts without the history, when it is resume
 
 test('a merge replays failures, and keeps its verdict if the history cannot be written', async () => {
   await failOnce();
-  const database = new sqlite.Database(sandbox.path('store/campaigns.sqlite'));
+  const database = new DatabaseSync(sandbox.path('store/campaigns.sqlite'));
   database.exec("create trigger refuse before insert on campaign begin select raise(abort, 'disk is full'); end");
   database.close();
   expect(await night('--seed 2 --rate 20', 'shards')).toMatchObject({ code: 0 });
