@@ -1,6 +1,9 @@
 # Runs the two commands of the README as a newcomer does: not as root, with no server or compiler, and in folders with a space.
 # The newcomer owns copies of the checkout and of Node.js, because the originals may be readable only for root.
 
+# The checkout may belong to another user than root.
+sources() { git -c safe.directory="$PWD" ls-files --cached --others --exclude-standard "$@"; }
+
 as_nobody() { setpriv --reuid 65534 --regid 65534 --clear-groups "$@"; }
 
 # copy_to FOLDER OPTION...: the options of tar select the files.
@@ -33,7 +36,7 @@ without_servers() {
 
 as_newcomer() {
   without_servers as_nobody env -i -C "$home/the clone" HOME="$home" TMPDIR="$home/tmp" PATH="$home/bin" \
-    NO_COLOR=1 CI=true HARNESS_SEED="$HARNESS_SEED" HARNESS_ROWS="$HARNESS_ROWS" npm_config_offline=true "$@"
+    NO_COLOR=1 CI=true HARNESS_SEED="$HARNESS_SEED" npm_config_offline=true "$@"
 }
 
 files_with_skipped_tests() {
@@ -53,11 +56,9 @@ readme_commands() (
   as_newcomer npm run build
   code=0
   as_newcomer npx --no-install harness test --nemesis partition || code=1
-  STEP_REPORT=$home/report.json counted as_newcomer npm test -- || code=1
-  cp "$home/report.json" "$STEP_REPORT"
-  cp "$home/report.json.times" "$STEP_REPORT.times"
+  as_newcomer npm test -- --reporter=default --reporter=json --outputFile.json="$home/report.json" || code=1
   # Tests that need root or a program run in the checkout, where HARNESS_REQUIRE holds.
-  skipped=$(files_with_skipped_tests "$STEP_REPORT" "$home/the clone")
+  skipped=$(files_with_skipped_tests "$home/report.json" "$home/the clone")
   [[ -z $skipped ]] || npm test -- $skipped || code=1
   return "$code"
 )

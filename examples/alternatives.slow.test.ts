@@ -6,7 +6,7 @@ import { Sandbox } from '../harness/testing/cli.ts';
 import { reasonWithout } from '../harness/testing/sim/server/servers.ts';
 
 interface Example {
-  /** From this folder. Add it to `ALTERNATIVES` in .ci/parts.sh, too. */
+  /** From this folder. Add it to `ALTERNATIVES` in .ci/full-run.sh, too. */
   readonly file: string;
   /** Enough to violate each claim that is expected to be violated. */
   readonly seeds: number;

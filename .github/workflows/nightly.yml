@@ -16,18 +16,18 @@ permissions:
 jobs:
   full:
     name: full run, ${{ matrix.part }}
-    # A later Ubuntu may lack the version of clang that scripts/check-native.sh names.
-    runs-on: ubuntu-24.04
+    # Earlier versions of Ubuntu lack the version of clang that scripts/check-native.sh names.
+    runs-on: ubuntu-26.04
     timeout-minutes: 180
     strategy:
       fail-fast: false
       matrix:
         part:
-          - readme package browser
+          - package fuzz
           - processes
           - containers
           - simulation
-          - versions soak fuzz
+          - release
           - suites --shard 1/6
           - suites --shard 2/6
           - suites --shard 3/6
@@ -43,16 +43,8 @@ jobs:
         with:
           node-version: '26'
           cache: npm
-      # The last step may begin just before the limit, so the job has more time.
-      - run: sudo env "PATH=$PATH" .ci/run --all --minutes 150 ${{ matrix.part }}
-      - uses: actions/upload-artifact@v7
-        if: always()
-        with:
-          name: full-${{ strategy.job-index }}
-          path: .ci/results
-          include-hidden-files: true
-          retention-days: 30
-          overwrite: true
+      # All shards get the same seed.
+      - run: sudo env "PATH=$PATH" .ci/run --all --seed ${{ github.run_number }} ${{ matrix.part }}
 
   hunt:
     name: ${{ matrix.env }} ${{ matrix.shard }}

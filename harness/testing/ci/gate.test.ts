@@ -1,5 +1,5 @@
 /** Keeps the lists of CI complete: a forgotten part or shard would silently check nothing. */
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { parse } from 'yaml';
@@ -8,7 +8,7 @@ import { ROOT } from '../tidy/source.ts';
 const read = (file: string) => readFileSync(`${ROOT}${file}`, 'utf8');
 
 test('the list of parts and the nightly workflow have every part, and every shard', () => {
-  const script = read('.ci/parts.sh');
+  const script = read('.ci/full-run.sh');
   const parts = script.match(/(?<=^part_)\w+/gm)?.sort();
   expect(
     script
@@ -24,13 +24,11 @@ test('the list of parts and the nightly workflow have every part, and every shar
   );
 });
 
-test('the workflow of a change has every shard', () => {
-  expect(parse(read('.github/workflows/ci.yml')).jobs.shard.strategy.matrix.shard).toEqual([
-    '1/4',
-    '2/4',
-    '3/4',
-    '4/4',
-  ]);
+// Vitest takes these names for filters, and ignores one that matches no file.
+test('each suite of the merge check exists', () => {
+  const suites = read('.ci/merge-suites').match(/^[a-z].*/gm) ?? [];
+  expect(suites.length).toBeGreaterThan(0);
+  expect(suites.filter((file) => !file.endsWith('.slow.test.ts') || !existsSync(ROOT + file))).toEqual([]);
 });
 
 test.each(['ci', 'nightly'])('each job of the workflow %s has a time limit', (name) => {

@@ -12,10 +12,10 @@ const lint = await createLinter();
 
 test.each(readdirSync(FOLDER))('%s is valid, and a mistake in it is found', (name) => {
   // This version of actionlint is older than that runner.
-  const text = readFileSync(join(FOLDER, name), 'utf8').replaceAll('ubuntu-24.04', 'ubuntu-22.04');
+  const text = readFileSync(join(FOLDER, name), 'utf8').replaceAll('ubuntu-26.04', 'ubuntu-22.04');
   expect(lint(text, name)).toEqual([]);
   expect(lint(text.replace('runs-on:', 'run-on:'), name)).not.toEqual([]);
   expect(
-    lint(text.replace('matrix.env', 'matrix.environment').replace('matrix.node', 'matrix.nodes'), name),
+    lint(text.replace('matrix.env', 'matrix.environment').replace('matrix.os', 'matrix.system'), name),
   ).not.toEqual([]);
 });
