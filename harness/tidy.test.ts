@@ -72,12 +72,20 @@ const rules: readonly Rule[] = [
       [{ 'harness/environments/sim/a.ts': `import '../../definitions/a.ts';` }, 'environments must not import defin'],
       [{ 'harness/environments/real/a.ts': `import '../local/a.ts';` }, 'real must not import local'],
       [{ 'harness/environments/a.ts': `import './sim/a.ts';` }, '*.ts must not import sim'],
+      [
+        {
+          'harness/plan/a.ts': `import '../old-formats/a.ts';`,
+          'harness/old-formats/a.ts': `import '../runner/a.ts';`,
+        },
+        'plan must not import runner',
+      ],
       [{ 'harness/a.ts': '' }, 'belongs to no part of harness/'],
       [{ 'harness/environments/new/a.ts': '' }, 'belongs to no part of harness/environments/'],
     ],
     allows: [
       { 'harness/report/a.ts': `import '../campaign/a.ts'; import '../explain/a.ts'; import '../core/a.ts';` },
       { 'harness/runner/a.test.ts': `import '../report/a.ts';` },
+      { 'harness/runner/a.ts': `import '../old-formats/a.ts';`, 'harness/old-formats/a.ts': `import '../plan/a.ts';` },
       { 'harness/environments/index.ts': `import './sim/a.ts'; import './options.ts';` },
     ],
   },

@@ -4,7 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { causeCounts, causesOf, stateText } from './cause-history.ts';
+import { causesOf } from '../old-formats/causes.ts';
+import { causeCounts, stateText } from './cause-history.ts';
 import { addCampaign, HISTORY, type OldCause, readStoredCampaigns, type StoredCampaign } from './database.ts';
 
 let store = '';

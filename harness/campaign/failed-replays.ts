@@ -8,7 +8,7 @@ import { readJsonIfExists, writeFileAtomically } from '../../histories/runs/json
 import { boolean, listOf, object, optional, orNull, text } from '../../histories/shape.ts';
 import { UserError } from '../core/errors.ts';
 import { harnessVersions } from '../core/versions.ts';
-import { presentFailure } from '../plan/reproduction/old-shapes.ts';
+import { presentFailure } from '../old-formats/failures.ts';
 import type { Failure } from '../plan/reproduction/reproduction.ts';
 import { CAUSE_FIELDS, DamagedJournal } from './journal.ts';
 

@@ -25,7 +25,7 @@ import { excerptOf, UserError } from '../core/errors.ts';
 import type { Json } from '../core/json.ts';
 import { isMadeWith } from '../core/versions.ts';
 import { isTargetFile } from '../definitions/loading/target-files.ts';
-import { presentFailure } from '../plan/reproduction/old-shapes.ts';
+import { presentFailure } from '../old-formats/failures.ts';
 import type { Failure } from '../plan/reproduction/reproduction.ts';
 import { areCalls } from '../runner/replay/calls.ts';
 import { CAMPAIGN_VERSION, type Campaign, type RunNumber } from './campaign.ts';

@@ -4,7 +4,8 @@
  * the machine had to do.
  */
 import { median } from '../core/lists.ts';
-import { causesOf, type KnownCause } from './cause-history.ts';
+import { causesOf } from '../old-formats/causes.ts';
+import type { KnownCause } from './cause-history.ts';
 import { readStoredCampaigns, type StoredCampaign, type TargetRow } from './database.ts';
 
 export interface Trends {

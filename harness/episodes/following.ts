@@ -1,10 +1,10 @@
 /** Chooses the steps of a race as an earlier one did. */
 import type { EpisodeStep } from '../../histories/episodes.ts';
 import { onlyStatementIn } from '../environments/wire/sql-text.ts';
+import { hadCommitStep, STORED_COMMIT } from '../old-formats/commit-steps.ts';
 import { hasLabel, IMPLICIT_COMMIT } from './labels.ts';
 import { stepOf } from './orders.ts';
 import type { Chooser, Offer } from './race.ts';
-import { hadCommitStep, STORED_COMMIT } from './stored-commits.ts';
 
 export class Following implements Chooser {
   readonly #left: EpisodeStep[];

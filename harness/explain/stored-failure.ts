@@ -5,7 +5,7 @@ import { findingName } from '../../histories/finding.ts';
 import { openRun } from '../../histories/index.ts';
 import { unlessRefused } from '../core/errors.ts';
 import { type Json, objectOf } from '../core/json.ts';
-import { presentFailure } from '../plan/reproduction/old-shapes.ts';
+import { presentFailure } from '../old-formats/failures.ts';
 import type { Failure } from '../plan/reproduction/reproduction.ts';
 import { type Circumstances, circumstancesOf } from '../runner/bug/circumstances.ts';
 import { failureOf, findingOf, placeOfFailure, racesIn } from '../runner/bug/failure.ts';

@@ -11,6 +11,7 @@ import { openReproduction } from '../../../histories/runs/opened-run.ts';
 import { excerptOf, UserError, unlessRefused } from '../../core/errors.ts';
 import { objectOf } from '../../core/json.ts';
 import type { Versions } from '../../core/versions.ts';
+import { presentFinding } from '../../old-formats/findings.ts';
 import { neededSettings, untriedSettings } from '../../plan/drawn-settings.ts';
 import type { TestPlan } from '../../plan/plan.ts';
 import { planIn } from '../../plan/stored-plan.ts';
@@ -21,7 +22,7 @@ import { SUMMARY } from '../journal.ts';
 import { type Condition, ruleOf } from './condition.ts';
 import { needsIn } from './identity.ts';
 import { readCondition } from './read-condition.ts';
-import { findingFields, hasFinding, presentFinding, type StoredFinding } from './stored-finding.ts';
+import { findingFields, hasFinding, type StoredFinding } from './stored-finding.ts';
 
 export const REGRESSIONS = 'regressions';
 

@@ -12,10 +12,7 @@ import {
   whole,
 } from '../../../histories/shape.ts';
 import { isObject } from '../../core/json.ts';
-import { harnessVersions } from '../../core/versions.ts';
-import { beginsWithShape, presentFailure } from '../../plan/reproduction/old-shapes.ts';
 import type { Failure, HitRate } from '../../plan/reproduction/reproduction.ts';
-import { symptomOf, unnamedKindOf } from '../../runner/bug/symptom.ts';
 import { areCalls, type Calls } from '../../runner/replay/calls.ts';
 import { CAUSE_FIELDS } from '../journal.ts';
 import { isCommit } from '../tested-code.ts';
@@ -84,22 +81,5 @@ export const findingFields = ({
   ...(hitRate !== undefined && { hitRate }),
   ...(calls !== undefined && { calls }),
 });
-
-/**
- * Converts a finding where it is read. Up to 0.5.0, its identity lost the kind if the sentence began with it, as
- * `lost: order 1` does. Its failure still has that kind, and the functions of a crash.
- */
-export function presentFinding<T extends StoredFinding>(stored: T): T {
-  // Each release that has stored findings had kinds.
-  const failure = presentFailure(stored.failure, harnessVersions());
-  const hasLostKind = stored.identity.kind === unnamedKindOf(failure) && beginsWithShape(failure);
-  const { kind, site, functions } = symptomOf(failure);
-  const hasItsSite = site === stored.identity.site;
-  return {
-    ...stored,
-    failure,
-    identity: { ...stored.identity, ...(hasLostKind && { kind }), ...(hasItsSite && functions && { functions }) },
-  };
-}
 
 export const hasFinding: Shape = (value) => isFinding(Object(findingFields(Object(value))));

@@ -8,7 +8,7 @@ import { excerptOf, UserError } from '../../core/errors.ts';
 import { didYouMean } from '../../core/input.ts';
 import { isObject, type Json } from '../../core/json.ts';
 import { CHOICE_KINDS, type Choice } from '../../environments/choice.ts';
-import { presentFailure } from './old-shapes.ts';
+import { presentFailure } from '../../old-formats/failures.ts';
 import {
   DURATIONS,
   type ErrorSite,

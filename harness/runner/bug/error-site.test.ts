@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { presentFailure } from '../../plan/reproduction/old-shapes.ts';
+import { presentFailure } from '../../old-formats/failures.ts';
 import { siteIn } from '../../plan/reproduction/printed-error.ts';
 import { failedNodes } from '../verdict/cluster-verdicts.ts';
 import { failuresOf } from './failure.ts';

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { checkAll, type Verdict } from '../../../checkers/checker.ts';
 import { invalid } from '../../../checkers/violation.ts';
-import { presentFailure } from '../../plan/reproduction/old-shapes.ts';
+import { presentFailure } from '../../old-formats/failures.ts';
 import { failsAs, failureOf } from './failure.ts';
 import { TOLERANCES } from './symptom.ts';
 

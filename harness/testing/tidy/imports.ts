@@ -63,14 +63,19 @@ const ORDERS = {
   'harness/environments/': partsIn('harness/environments/'),
 };
 
-/** Tests may use every part to arrange their case. */
+/** The readers of what older releases have stored. */
+export const OLD_FORMATS = 'harness/old-formats/';
+
+/** Tests may use every part to arrange their case. A reader of an old format is as high as all that it imports. */
 export function upwardImports(sources: readonly Source[]): Violation[] {
+  const readers = sources.filter(({ path }) => path.startsWith(OLD_FORMATS));
+  const ofReaders = new Map(readers.map(({ path, imports }) => [path, imports.map(({ to }) => to)]));
   return Object.entries(ORDERS).flatMap(([folder, order]) => {
     const partOf = (path: string): string => {
       const [name = '', ...below] = path.slice(folder.length).split('/');
       return below.length === 0 && !order.includes(name) ? OTHER_FILES : name;
     };
-    const isPart = (path: string): boolean => path.startsWith(folder) && !isTest(path);
+    const isPart = (path: string): boolean => path.startsWith(folder) && !isTest(path) && !path.startsWith(OLD_FORMATS);
     return sources
       .filter(({ path }) => isPart(path))
       .flatMap(({ path, imports }) => {
@@ -78,6 +83,7 @@ export function upwardImports(sources: readonly Source[]): Violation[] {
         if (height === -1)
           return [{ path, line: 1, message: `belongs to no part of ${folder}: add it to the table on its page` }];
         return imports
+          .flatMap(({ to, line }) => [to, ...reachable(to, ofReaders)].map((one) => ({ to: one, line })))
           .filter(({ to }) => isPart(to) && order.indexOf(partOf(to)) > height)
           .map(({ to, line }) => ({ path, line, message: `${partOf(path)} must not import ${partOf(to)} (${to})` }));
       });

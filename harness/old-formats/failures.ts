@@ -5,11 +5,11 @@
  * - Up to 0.4, only the sentence had the error of a node.
  * - Up to 0.5, only the sentence had the names of its functions.
  */
-import type { Kind } from '../../../checkers/kinds.ts';
-import { kindNamed, UNNAMED_KIND } from '../../../histories/finding.ts';
-import { isMadeWith } from '../../core/versions.ts';
-import { siteIn } from './printed-error.ts';
-import type { Failure } from './reproduction.ts';
+import type { Kind } from '../../checkers/kinds.ts';
+import { kindNamed, UNNAMED_KIND } from '../../histories/finding.ts';
+import { isMadeWith } from '../core/versions.ts';
+import { siteIn } from '../plan/reproduction/printed-error.ts';
+import type { Failure } from '../plan/reproduction/reproduction.ts';
 
 /** `madeWith` is that of its file. The result stays the same if it is stored and read again. */
 export function presentFailure(stored: Failure, madeWith: unknown): Failure {

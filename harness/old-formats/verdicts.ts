@@ -14,9 +14,9 @@ import type { Op } from '../../histories/op.ts';
 import { operationsOf } from '../../histories/operations.ts';
 import { withSharedValues } from '../../histories/values.ts';
 import { objectOf } from '../core/json.ts';
+import { numberOf, objectsOf, type StoredVerdict, textOf } from '../explain/stored-verdicts.ts';
+import type { Found } from '../explain/violation.ts';
 import { brokenInvariants, failedNodes } from '../runner/verdict/cluster-verdicts.ts';
-import { numberOf, objectsOf, type StoredVerdict, textOf } from './stored-verdicts.ts';
-import type { Found } from './violation.ts';
 
 export function foundIn(verdict: StoredVerdict, history: readonly Op[]): Found {
   const { finding, because = finding?.headline ?? '' } = verdict;

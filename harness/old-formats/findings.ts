@@ -1,0 +1,22 @@
+/** Converts the findings in the files of bugs and in the history of campaigns. */
+import type { StoredFinding } from '../campaign/bugs/stored-finding.ts';
+import { harnessVersions } from '../core/versions.ts';
+import { symptomOf, unnamedKindOf } from '../runner/bug/symptom.ts';
+import { beginsWithShape, presentFailure } from './failures.ts';
+
+/**
+ * Up to 0.5.0, the identity of a finding lost the kind if the sentence began with it, as
+ * `lost: order 1` does. Its failure still has that kind, and the functions of a crash.
+ */
+export function presentFinding<T extends StoredFinding>(stored: T): T {
+  // Each release that has stored findings had kinds.
+  const failure = presentFailure(stored.failure, harnessVersions());
+  const hasLostKind = stored.identity.kind === unnamedKindOf(failure) && beginsWithShape(failure);
+  const { kind, site, functions } = symptomOf(failure);
+  const hasItsSite = site === stored.identity.site;
+  return {
+    ...stored,
+    failure,
+    identity: { ...stored.identity, ...(hasLostKind && { kind }), ...(hasItsSite && functions && { functions }) },
+  };
+}
