@@ -19,8 +19,8 @@ import { withOrigin } from './kinds/index.ts';
 import { callWithTimeout, coreFromFile } from './platform.ts';
 import { workerPoolOf } from './worker-pool.ts';
 
-export type { CheckReport, LinearizabilityResult, Linearization, PartProgress } from './check.ts';
-export type { Witness, WitnessOperation } from './explanation.ts';
+export type { LinearizabilityResult } from './check.ts';
+export type { Witness } from './explanation.ts';
 
 /** The algorithm of the linearizability checker, and the limits of its search. */
 export interface LinearizableOptions {

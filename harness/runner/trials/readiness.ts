@@ -18,7 +18,8 @@ import type { Cluster, Readiness } from '../../environments/environment.ts';
 import type { Verdicts } from '../result.ts';
 import type { Patience } from './patience.ts';
 
-export const [READINESS, NOT_READY] = ['readiness', 'node-not-ready'];
+const READINESS = 'readiness';
+export const NOT_READY = 'node-not-ready';
 
 /** Each service has its own. */
 interface Question extends Pick<Readiness, 'service'> {
