@@ -63,7 +63,6 @@ export default defineConfig({
     alias: {
       // Examples import the package by its name, which stands for the sources here.
       'consistency-harness': fileURLToPath(new URL('harness/index.ts', import.meta.url)),
-      typescript: fileURLToPath(new URL('scripts/test-typescript.mjs', import.meta.url)),
     },
   },
   test: {

@@ -33,7 +33,7 @@ export async function buildModules(root, changed) {
 export async function buildDeclarations(root) {
   const stamp = path.join(root, 'dist/.declared');
   if (isNewerThan(stamp, inputsOf(root))) return;
-  const tsc = path.join(createRequire(import.meta.url).resolve('typescript-native/package.json'), '../bin/tsc');
+  const tsc = path.join(createRequire(import.meta.url).resolve('typescript/package.json'), '../bin/tsc');
   // Each further thread would infer the shared types again.
   const words = [tsc, '--checkers', '1', '-p', 'tsconfig.build.json'];
   const compiler = spawn(process.execPath, words, { cwd: root, stdio: 'inherit' });

@@ -16,7 +16,7 @@ const STEP_TIMEOUT_MS = 900_000;
 const MAX_OUTPUT_CHARS = 4_000;
 
 const root = fileURLToPath(new URL('..', import.meta.url));
-const tsc = createRequire(import.meta.url).resolve('typescript/bin/tsc');
+const tsc = path.join(createRequire(import.meta.url).resolve('typescript/package.json'), '../bin/tsc');
 const folder = mkdtempSync(path.join(tmpdir(), 'harness-package-'));
 const project = path.join(folder, 'project');
 const INSTALLED = 'node_modules/consistency-harness';

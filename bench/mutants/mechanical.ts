@@ -2,8 +2,9 @@
  * Lists the mechanical mutants of Raft, locks and the quorum store. Only the protocol is changed: not monitors, codecs
  * and clients, not what only reports or asserts, and not the switches of planted bugs or the code behind them.
  */
-import ts from 'typescript';
+import * as ts from 'typescript/ast';
 import { hashOf } from '../../harness/campaign/blind/figures.ts';
+import { syntaxTreeOf } from '../../harness/core/typescript.ts';
 import { targetNamed } from '../../harness/definitions/names.ts';
 import { type Mutant, sourceOf } from './mutant.ts';
 import { type Change, changesOf, isLogical } from './operators.ts';
@@ -55,7 +56,7 @@ export function mutantsIn(
   { target, file, source }: { readonly target: string; readonly file: string; readonly source: string },
   switches: Switches,
 ): readonly MechanicalMutant[] {
-  const tree = ts.createSourceFile(file, source, ts.ScriptTarget.ES2023, true);
+  const tree = syntaxTreeOf(file, source);
   const place = file.replace(/^targets\/|\.ts$/g, '');
   const seen = new Map<string, number>();
   return changesIn(tree, switches).flatMap(({ operator, node, replacement }) => {
@@ -136,7 +137,7 @@ const REPORT =
 const OTHER_FIELD = /^[\w.]+\.(?:#leaderTokens =|latestSeenMembers =|digest\.value =)/;
 
 function isOutsideProtocol(node: ts.Node): boolean {
-  if (ts.isFunctionLike(node)) return OTHER_FUNCTIONS.test(node.name?.getText() ?? '');
+  if (ts.isFunctionLike(node)) return 'name' in node && OTHER_FUNCTIONS.test(node.name?.getText() ?? '');
   if (ts.isExpressionStatement(node)) return REPORT.test(node.getText()) || OTHER_FIELD.test(node.getText());
   if (ts.isBlock(node)) return node.statements.every(isOutsideProtocol);
   if (!ts.isIfStatement(node)) return ts.isThrowStatement(node);

@@ -1,10 +1,10 @@
 /**
  * The mechanical changes of one piece of syntax. They are the slips that make a protocol unsafe and leave it running.
  *
- * Stryker's instrumenter does not fit. It needs Node.js 22, and its general operators (negated conditions, empty
+ * Stryker's instrumenter does not fit. Its general operators (negated conditions, empty
  * blocks, other strings) know nothing of syncs and answers, and mostly give code that fails at once.
  */
-import ts from 'typescript';
+import * as ts from 'typescript/ast';
 
 export type Operator = 'sync' | 'answer' | 'condition' | 'comparison' | 'reset' | 'update';
 

@@ -91,7 +91,7 @@ describe('refuses', () => {
     ['harness.config.json', '{ "nodes": 3', /^harness\.config\.json:1: .*end/],
     ['harness.config.json', '{ "nodes": 3 "seed": 1 }', /^harness\.config\.json:1: /],
     ['harness.config.yaml', 'nodes: [3\nseed: 1', /^harness\.config\.yaml:2: /],
-    ['harness.config.js', 'export default {', /^harness\.config\.js:1: Unexpected token$/m],
+    ['harness.config.js', 'export default {', /^harness\.config\.js:1: '}' expected$/m],
     ['harness.config.js', 'throw new Error("not today");', 'harness.config.js:1: not today'],
     ['harness.config.ts', 'import "./nowhere.ts";', /^harness\.config\.ts:?.*: .*nowhere/],
     // Values that are not an object of options.

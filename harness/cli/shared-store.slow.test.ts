@@ -27,9 +27,7 @@ test('four processes create and remove runs, and latest always names a complete 
   // Each process creates a run, makes it the latest one, and removes its previous run. All runs have the same seed and
   // time, so that a name is used again as soon as it is free.
   const script = `
-    import { createJiti } from 'jiti';
-    const sources = createJiti(${JSON.stringify(join(root, 'histories', 'x.ts'))}, { fsCache: false });
-    const { createRun, openRun, removeRun } = await sources.import('./store.ts');
+    import { createRun, openRun, removeRun } from './histories/store.ts';
     const store = ${JSON.stringify(store)};
     let before;
     for (let count = 0; count < 150; count++) {

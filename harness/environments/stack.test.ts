@@ -3,8 +3,9 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import ts from 'typescript';
+import { ModuleKind } from 'typescript/sync';
 import { afterEach, beforeEach, expect, test } from 'vitest';
+import { compiler } from '../core/typescript.ts';
 import { stackOf } from './stack.ts';
 
 let folder: string;
@@ -25,9 +26,9 @@ export function fail(gone?: Gone): never {
 
 /** Writes the compiled file with its source map, and returns its path. */
 function compiled(): string {
-  const { outputText, sourceMapText = '' } = ts.transpileModule(SOURCE, {
+  const { outputText, sourceMapText = '' } = compiler().transpileModule(SOURCE, {
     fileName: join(folder, 'fail.ts'),
-    compilerOptions: { module: ts.ModuleKind.ESNext, target: ts.ScriptTarget.ES2023, sourceMap: true },
+    compilerOptions: { module: ModuleKind.ESNext, sourceMap: true },
   });
   const file = join(folder, 'fail.js');
   writeFileSync(file, outputText);

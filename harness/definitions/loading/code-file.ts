@@ -7,7 +7,8 @@ import { pathToFileURL } from 'node:url';
 import { UserError } from '../../core/errors.ts';
 import { OWN_PACKAGES } from '../../environments/launch/imports.ts';
 import type { FieldPath, Source } from '../fields/problems.ts';
-import { UserCode } from '../user-code/user-code.ts';
+import { framesOf, UserCode } from '../user-code/user-code.ts';
+import { installUserModules } from './user-modules.ts';
 
 interface CodeFile extends Source {
   /** The default export. */
@@ -40,32 +41,19 @@ export async function codeFile({ file, path, text, harness }: CodeOptions): Prom
 type Exported = { readonly default?: unknown };
 
 async function importFile(path: string, harness: object | undefined): Promise<Exported> {
-  try {
-    if (harness === undefined && path.endsWith('.mjs')) return await import(pathToFileURL(path).href);
-  } catch {
-    // jiti accepts more, such as an import without its extension, and knows the line of a syntax error.
-  }
-  const { createJiti } = await import('jiti');
   const entries = harness && {
     '': harness,
     '/checkers': await import('../../../checkers/index.ts'),
     '/histories': await import('../../../histories/index.ts'),
   };
-  // No cache of compiled files: it would be next to the file, or in a folder that nobody cleans up.
-  const jiti = createJiti(pathToFileURL(path).href, {
-    fsCache: false,
-    virtualModules: Object.fromEntries(
-      OWN_PACKAGES.flatMap((name) =>
-        Object.entries(entries ?? {}).map(([entry, module]) => [`${name}${entry}`, module]),
-      ),
-    ),
-  });
-  return jiti.import<Exported>(path);
+  const given = OWN_PACKAGES.flatMap((name) =>
+    Object.entries(entries ?? {}).map(([entry, module]) => [`${name}${entry}`, module] as const),
+  );
+  return installUserModules().import(path, new Map(given));
 }
 
 async function exportedBy(path: string, harness: object | undefined): Promise<Pick<CodeFile, 'value' | 'exported'>> {
   const exported = await importFile(path, harness);
-  // The option `default` of jiti returns all exports if there is no default export, so it cannot be used here.
   if (Object.hasOwn(exported, 'default')) return { value: await exported.default, exported };
   // `module.exports = ...` is the default export of CommonJS.
   const isModule = Object.hasOwn(exported, '__esModule') || Symbol.toStringTag in exported;
@@ -74,29 +62,23 @@ async function exportedBy(path: string, harness: object | undefined): Promise<Pi
 
 /** Where and why the code of a file threw. */
 export const problemIn = (error: unknown, file: string, path: string): string =>
-  `${locationOf(error, file, path)}: ${reasonOf(error)}`;
+  `${locationOf(error, file, path)}: ${reasonOf(error, path)}`;
 
 /** `my.ts:3`: the line that threw or could not be parsed. Only the file if the line is unknown. */
 function locationOf(error: unknown, file: string, path: string): string {
-  const report = error instanceof Error ? `${error.message}\n${error.stack ?? ''}` : '';
-  const lines = [path, pathToFileURL(path).href].flatMap((name) => {
-    const at = report.indexOf(`${name}:`);
-    const [line] = at === -1 ? [] : (/^\d+/.exec(report.slice(at + name.length + 1)) ?? []);
-    return line ?? [];
-  });
-  // Syntax errors have the location in their message: (3:14).
-  const [, parsed] = /\((\d+):\d+\)/.exec(report) ?? [];
-  const line = lines[0] ?? parsed;
+  // The compiler names the place in the message, and Node.js that of a wrong import above it.
+  const head = error instanceof Error ? `${error.message}\n${error.stack?.split('\n', 1)[0]}` : '';
+  const names = [path, pathToFileURL(path).href].map(RegExp.escape).join('|');
+  const line =
+    new RegExp(`^(?:${names})(?:\\?.*)?:(\\d+)`, 'm').exec(head)?.[1] ??
+    framesOf(error).find((frame) => frame.path === path)?.line;
   return line === undefined ? file : `${file}:${line}`;
 }
 
-function reasonOf(error: unknown): string {
+function reasonOf(error: unknown, path: string): string {
   if (!(error instanceof Error)) return `threw ${String(error)}`;
   const [first = ''] = error.message.split('\n');
-  const text = first
-    .replace(/^ParseError: /, '')
-    .replace(/\s*\(\d+:\d+\)$/, '')
-    .replace(/[.\s]+$/, '');
+  const text = first.replace(new RegExp(`^${RegExp.escape(path)}:\\d+: `), '').replace(/[.\s]+$/, '');
   return text === '' ? `threw ${error.name}` : text;
 }
 

@@ -296,7 +296,7 @@ describe('a TypeScript file', () => {
   test.each<[string, string, string]>([
     ['throws an error', "const a: number = 1;\n\nthrow new Error('the moon is full');", 'my.ts:3: the moon is full'],
     ['throws a text', "throw 'a stone';", 'my.ts: threw a stone'],
-    ['has a syntax error', 'const a = 1;\nconst b = ;', 'my.ts:2: Unexpected token'],
+    ['has a syntax error', 'const a = 1;\nconst b = ;', 'my.ts:2: Expression expected'],
     [
       'imports a missing package',
       "\nimport { Pool } from 'no-such-client';\nexport default Pool;",

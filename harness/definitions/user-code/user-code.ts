@@ -5,6 +5,7 @@
  */
 import { AsyncLocalStorage } from 'node:async_hooks';
 import type { EventEmitter } from 'node:events';
+import { findSourceMap } from 'node:module';
 import { dirname, join, relative, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { Worker } from 'node:worker_threads';
@@ -146,15 +147,21 @@ function isOfHarness(path: string): boolean {
   return folders.some((folder) => path.startsWith(join(root, folder) + sep));
 }
 
-const framesOf = (error: unknown): readonly Frame[] => framesIn(error instanceof Error ? (error.stack ?? '') : '');
+export const framesOf = (error: unknown): readonly Frame[] =>
+  framesIn(error instanceof Error ? (error.stack ?? '') : '');
 
 function framesIn(stack: string): readonly Frame[] {
-  return [...stack.matchAll(/^\s+at (?:async |.*? \()??((?:file:\/\/)?\/.*?):(\d+):\d+\)?$/gm)].map(
-    ([, at = '', line]) => ({
-      path: at.startsWith('file:') ? fileURLToPath(at) : at,
-      line: Number(line),
-    }),
+  return [...stack.matchAll(/^\s+at (?:async |.*? \()??((?:file:\/\/)?\/.*?):(\d+):(\d+)\)?$/gm)].map(
+    ([, at = '', line, column]) =>
+      at.startsWith('file:') ? frameInSource(at, Number(line), Number(column)) : { path: at, line: Number(line) },
   );
+}
+
+/** Node.js writes a path where it has applied a source map. A debugger and a test runner apply none to a compiled file. */
+function frameInSource(url: string, line: number, column: number): Frame {
+  const path = fileURLToPath(url);
+  const origin = findSourceMap(url)?.findOrigin(line, column) ?? {};
+  return { path, line: 'lineNumber' in origin && !path.endsWith('js') ? Number(origin.lineNumber) : line };
 }
 
 /** Whether a path is in a folder, but not in its node_modules. */
@@ -362,7 +369,8 @@ function watchMainThread(): void {
     session.on('Debugger.paused', ({ params }) => {
       const [frame] = params.callFrames;
       const stack = params.callFrames.map(
-        ({ location }) => ` at ${files.get(location.scriptId)}:${location.lineNumber + 1}:1`,
+        ({ location }) =>
+          ` at ${files.get(location.scriptId)}:${location.lineNumber + 1}:${(location.columnNumber ?? 0) + 1}`,
       );
       if (frame !== undefined) {
         const expression = `globalThis.process.emit(${JSON.stringify(event)}, ${JSON.stringify(stack.join('\n'))})`;

@@ -4,7 +4,7 @@
  * pulled if they are missing.
  */
 import { createHash } from 'node:crypto';
-import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join, relative } from 'node:path';
 import type Docker from 'dockerode';
@@ -12,7 +12,9 @@ import type { AnyDefinition } from '../../../targets/definition.ts';
 import { targets } from '../../../targets/index.ts';
 import { UserError } from '../../core/errors.ts';
 import type { DeployRequest, RunStep } from '../environment.ts';
-import { closureOf, compiledFile, type NeededFile, packageRoot, userFileClosure } from '../real/closure.ts';
+import { isCompiled, javaScriptOf } from '../launch/javascript.ts';
+import { answerCompilerCall } from '../launch/typescript-compiler.ts';
+import { closureOf, compiledFile, packageRoot, userFileClosure } from '../real/closure.ts';
 import type { Engine } from './engine.ts';
 
 export const NODE_MAIN = 'harness/environments/docker/node/main.js';
@@ -61,13 +63,14 @@ async function nodeImage(docker: Docker, modules: readonly string[], userFile?: 
     ...(userFile === undefined ? [] : USER_FILE_ENTRIES),
   ];
   const entries = needed.map((file) => join('dist', file));
-  const files =
-    userFile === undefined
-      ? closureOf(root, entries)
-      : [...closureOf(root, entries, ['jiti']), ...userFileClosure(userFile)];
-  const contents = files.map(({ path, source }) => [path, readFileSync(source)] as const);
+  const files = [
+    ...closureOf(root, entries).map(({ path, source }) => [path, readFileSync(source)] as const),
+    ...(userFile === undefined ? [] : userFileClosure(userFile)).map(
+      ({ path, source }) => [path, runnable(source)] as const,
+    ),
+  ];
   const hash = createHash('sha256').update(dockerfile).update(baseId);
-  for (const [path, bytes] of contents) hash.update(`\0${path}\0${bytes.length}\0`).update(bytes);
+  for (const [path, bytes] of files) hash.update(`\0${path}\0${bytes.length}\0`).update(bytes);
   const name = `${REPOSITORY}:${hash.digest('hex').slice(0, 16)}`;
   if ((await imageId(docker, name)) !== undefined) return name;
   await build(docker, { name, base, files });
@@ -75,19 +78,26 @@ async function nodeImage(docker: Docker, modules: readonly string[], userFile?: 
   return name;
 }
 
+/** The image has no compiler, because that of this machine may be for another system. */
+function runnable(file: string): Buffer {
+  const isOwnCode = /\.[cm]?[jt]sx?$/.test(file) && !file.includes('/node_modules/');
+  const code = isOwnCode ? javaScriptOf(file, answerCompilerCall).source : '';
+  return isCompiled(code) ? Buffer.from(code) : readFileSync(file);
+}
+
 interface Recipe {
   readonly name: string;
   readonly base: string;
-  readonly files: readonly NeededFile[];
+  readonly files: readonly (readonly [path: string, bytes: Buffer])[];
 }
 
 async function build(docker: Docker, { name, base, files }: Recipe): Promise<void> {
   const folder = mkdtempSync(join(tmpdir(), 'harness-image-'));
   try {
-    for (const { path, source } of files) {
+    for (const [path, bytes] of files) {
       const copy = join(folder, 'app', path);
       mkdirSync(dirname(copy), { recursive: true });
-      cpSync(source, copy);
+      writeFileSync(copy, bytes);
     }
     writeFileSync(join(folder, 'app/package.json'), '{"type":"module"}\n');
     writeFileSync(join(folder, 'Dockerfile'), dockerfile);

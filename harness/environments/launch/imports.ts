@@ -74,13 +74,45 @@ const packageOf = (imported: string): string =>
     .slice(0, imported.startsWith('@') ? 2 : 1)
     .join('/');
 
-const EXTENSIONS = ['', '.ts', '.mts', '.tsx', '.js', '.mjs', '.json', '/index.ts', '/index.js'];
+const ENDINGS = ['.ts', '.mts', '.cts', '.tsx', '.js', '.mjs', '.cjs', '.jsx', '.json'];
+const EXTENSIONS = ['', ...ENDINGS, ...ENDINGS.map((ending) => `/index${ending}`)];
 
 /** Import paths in TypeScript may have no extension, or the extension of the compiled file. */
 export function sourceOf(path: string): string | undefined {
-  const bases = [path, path.replace(/\.([cm]?)js$/, '.$1ts')];
+  const bases = [path, path.replace(/\.([cm]?)js$/, '.$1ts'), path.replace(/\.jsx?$/, '.tsx')];
   const candidates = bases.flatMap((base) => EXTENSIONS.map((extension) => `${base}${extension}`));
   return candidates.find((candidate) => existsSync(candidate) && statSync(candidate).isFile());
+}
+
+/** The field `paths` of tsconfig.json, with absolute paths. `baseUrl` is the pattern `*`. */
+export type Aliases = readonly (readonly [pattern: string, paths: readonly string[]])[];
+
+/** As in TypeScript, an exact pattern wins, and then the longest text before the star. */
+export function aliasedPaths(aliases: Aliases, request: string): readonly string[] {
+  const matches = aliases.flatMap(([pattern, paths]) => {
+    const [before = '', after] = pattern.split('*');
+    if (after === undefined) return pattern === request ? [{ rank: Number.MAX_VALUE, paths }] : [];
+    if (!request.startsWith(before) || !request.slice(before.length).endsWith(after)) return [];
+    const star = request.slice(before.length, request.length - after.length);
+    return [{ rank: before.length, paths: paths.map((path) => path.replace('*', () => star)) }];
+  });
+  return matches.sort((a, b) => b.rank - a.rank)[0]?.paths ?? [];
+}
+
+export const parsedJson = (text: string): unknown => JSON.parse(text.replace(/^\uFEFF/, ''));
+
+/** Code that exports these members of the variable `all`. */
+export const exportsOfAll = (names: readonly string[]): string =>
+  names
+    .map((name) => JSON.stringify(name))
+    .map((name, i) => `const value${i} = all[${name}]; export { value${i} as ${name} };`)
+    .join('\n');
+
+/** Tools for TypeScript import JSON without `with { type: 'json' }`, and also its fields by name. */
+export function jsonModule(text: string): string {
+  const value = parsedJson(text);
+  const names = Array.isArray(value) ? [] : Object.keys(Object(value)).filter((name) => name !== 'default');
+  return `const all = JSON.parse(${JSON.stringify(JSON.stringify(value))}); export default all;\n${exportsOfAll(names)}`;
 }
 
 /**

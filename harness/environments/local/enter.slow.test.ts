@@ -5,7 +5,7 @@
  */
 import { type ChildProcessByStdio, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { chmodSync, existsSync, mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { chmodSync, cpSync, existsSync, mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, relative } from 'node:path';
 import { createInterface } from 'node:readline';
@@ -13,13 +13,16 @@ import type { Readable } from 'node:stream';
 import { fileURLToPath } from 'node:url';
 import { afterAll, afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { missing } from '../../testing/environments/namespaces.ts';
-import { transpile } from '../../testing/environments/transpiled.ts';
+import { IMPORT_STATEMENT, importedBy } from '../launch/imports.ts';
 
 const NOBODY = 65_534;
 const SLOW = { timeout: 20_000, interval: 20 };
 
+// The user nobody may have no access to the checkout.
 const built = mkdtempSync(join(tmpdir(), 'harness-enter-'));
-const program = transpile(fileURLToPath(new URL('../../testing/environments/enter.ts', import.meta.url)), built);
+const source = fileURLToPath(new URL('../../testing/environments/enter.ts', import.meta.url));
+for (const file of importedBy(source, IMPORT_STATEMENT).files) cpSync(file, join(built, file));
+const program = join(built, source);
 chmodSync(built, 0o755);
 afterAll(() => rmSync(built, { recursive: true, force: true }));
 

@@ -22,15 +22,10 @@ const UNNEEDED = /\.(?:map|md|d\.[cm]?ts|ts)$|(?:^|\/)(?:test|tests|docs|benchma
 
 /**
  * Returns the files, sorted by path. `entries` are compiled modules, relative to `root`, the folder of this package.
- * `more` are packages that are only loaded on demand.
  */
-export function closureOf(
-  root: string,
-  entries: readonly string[],
-  more: readonly string[] = [],
-): readonly NeededFile[] {
+export function closureOf(root: string, entries: readonly string[]): readonly NeededFile[] {
   const modules = new Set<string>();
-  const packages = new Set<string>(more);
+  const packages = new Set<string>();
   const open = [...entries];
   for (let file = open.pop(); file !== undefined; file = open.pop()) {
     if (modules.has(file)) continue;

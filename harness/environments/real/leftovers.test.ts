@@ -17,15 +17,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
-import { afterAll, afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
+import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { UserError } from '../../core/errors.ts';
-import { transpile } from '../../testing/environments/transpiled.ts';
 import { identityOf, isAlive } from './identity.ts';
 import { type RegistryEntry, RunEntry, registryFolder, removeLeftovers } from './leftovers.ts';
 
-const built = mkdtempSync(join(tmpdir(), 'harness-owner-'));
-const program = transpile(fileURLToPath(new URL('../../testing/environments/owner.ts', import.meta.url)), built);
-afterAll(() => rmSync(built, { recursive: true, force: true }));
+const program = fileURLToPath(new URL('../../testing/environments/owner.ts', import.meta.url));
 
 let registry: string;
 let children: ChildProcess[];
@@ -120,7 +117,7 @@ test.each(['lstatSync', 'chmodSync', 'readdirSync', 'writeFileSync'])(
     const entry = new RunEntry('run');
     console.log(fs.readdirSync(folder).join());
     entry.close();`;
-    const module = transpile(fileURLToPath(new URL('leftovers.ts', import.meta.url)), built);
+    const module = fileURLToPath(new URL('leftovers.ts', import.meta.url));
     const words = ['--input-type=module', '-e', script, module, call];
     const { stdout } = await execa(process.execPath, words, { env: { TMPDIR: registry } });
     expect([stdout, readdirSync(registry)]).toEqual(['removed\nrun,run.json', []]);

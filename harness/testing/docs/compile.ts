@@ -3,7 +3,9 @@
  * name. Nothing is written to disk. Examples can import each other, also from other documents.
  */
 import { posix } from 'node:path';
-import ts from 'typescript';
+import { createFileSystemLayer } from 'typescript/fs';
+import { type CompilerOptions, flattenDiagnosticMessage } from 'typescript/sync';
+import { compiler } from '../../core/typescript.ts';
 import { ROOT, type TextFile } from '../tidy/source.ts';
 import { type Block, blocksOf } from './blocks.ts';
 
@@ -16,16 +18,16 @@ export function compileExamples(documents: readonly TextFile[]): string[] {
       if (path !== undefined && block.language !== 'yaml') examples.set(posix.join(ROOT, path), { ...block, document });
     }
   }
-  const program = ts.createProgram([...examples.keys()], options(), hostOf(examples));
+  using snapshot = compiler().createSnapshot({
+    fileSystem: createFileSystemLayer([...examples].map(([path, { text }]) => [path, text])),
+    createPrograms: [{ rootFiles: [...examples.keys()], compilerOptions: options() }],
+  });
+  const [program] = snapshot.operation.createdPrograms;
   return [...examples].flatMap(([path, { document, line }]) => {
-    const source = program.getSourceFile(path);
-    // Without a file, the compiler would check all sources.
-    if (source === undefined) return [`${document}:${line}: check= must name a TypeScript file`];
-    const found = [...program.getSyntacticDiagnostics(source), ...program.getSemanticDiagnostics(source)];
-    return found.map(({ messageText, start = 0 }) => {
-      const at = line + source.getLineAndCharacterOfPosition(start).line;
-      return `${document}:${at}: ${ts.flattenDiagnosticMessageText(messageText, ' ')}`;
-    });
+    if (program.getSourceFile(path) === undefined) return [`${document}:${line}: check= must name a TypeScript file`];
+    return [...program.getSyntacticDiagnostics(path), ...program.getSemanticDiagnostics(path)].map(
+      (found) => `${document}:${line + (found.startPosition?.line ?? 0)}: ${flattenDiagnosticMessage(found, ' ')}`,
+    );
   });
 }
 
@@ -34,10 +36,9 @@ interface Example extends Block {
 }
 
 /** The compiler options of the project. */
-function options(): ts.CompilerOptions {
-  const { config } = ts.readConfigFile(`${ROOT}tsconfig.json`, ts.sys.readFile);
+function options(): CompilerOptions {
   return {
-    ...ts.parseJsonConfigFileContent({ ...config, include: [], files: [] }, ts.sys, ROOT).options,
+    ...compiler().parseConfigFile(`${ROOT}tsconfig.json`).options,
     noEmit: true,
     // Examples import the package by its name, which stands for the sources here.
     paths: {
@@ -46,22 +47,4 @@ function options(): ts.CompilerOptions {
       'consistency-harness/histories': [`${ROOT}histories/index.ts`],
     },
   };
-}
-
-function hostOf(examples: ReadonlyMap<string, Block>): ts.CompilerHost {
-  const host = ts.createCompilerHost(options());
-  const { fileExists, readFile } = host;
-  host.fileExists = (path) => examples.has(path) || fileExists(path);
-  host.readFile = (path) => examples.get(path)?.text ?? readFile(path);
-  const { getSourceFile } = host;
-  host.getSourceFile = (path, languageVersion, ...rest) => {
-    const example = examples.get(path);
-    return example === undefined
-      ? getSourceFile(path, languageVersion, ...rest)
-      : ts.createSourceFile(path, example.text, languageVersion);
-  };
-  // The folder of an example may not exist on disk.
-  host.directoryExists = (path) =>
-    ts.sys.directoryExists(path) || [...examples.keys()].some((of) => of.startsWith(path));
-  return host;
 }

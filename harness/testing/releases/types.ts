@@ -2,7 +2,9 @@
  * Lists exports with their members, arguments and results, as the TypeScript compiler resolves them. So a member counts
  * whether it is declared, inherited or picked from another type. Types of Node.js and of other packages are only named.
  */
-import ts from 'typescript';
+import * as syntax from 'typescript/ast';
+import * as ts from 'typescript/sync';
+import { compiler } from '../../core/typescript.ts';
 import type { Item } from './surface.ts';
 
 export interface Module {
@@ -15,13 +17,12 @@ export interface Module {
 }
 
 export function addExports(root: string, modules: readonly Module[]): void {
-  const { config } = ts.readConfigFile(`${root}tsconfig.json`, ts.sys.readFile);
-  const { options } = ts.convertCompilerOptionsFromJson(config.compilerOptions, root);
-  const program = ts.createProgram(
+  const { options } = compiler().parseConfigFile(`${root}tsconfig.json`);
+  using program = compiler().createProgram(
     modules.map(({ file }) => `${root}${file}`),
     options,
   );
-  const checker = program.getTypeChecker();
+  const { checker } = program.getProject();
   const walk = new TypeWalk(checker);
   for (const { file, item, names } of modules) {
     const source = program.getSourceFile(`${root}${file}`);
@@ -37,12 +38,11 @@ const MAX_TYPE_CHARS = 120;
 
 /** Visits types breadth first, so that each is listed under its shortest path. */
 class TypeWalk {
-  readonly #checker: ts.TypeChecker;
+  readonly #checker: ts.Checker;
   readonly #open: (readonly [Item, readonly ts.Type[]])[] = [];
   readonly #listed = new Map<string, Item>();
-  readonly #numbers = new Map<ts.Type, number>();
 
-  constructor(checker: ts.TypeChecker) {
+  constructor(checker: ts.Checker) {
     this.#checker = checker;
   }
 
@@ -71,9 +71,9 @@ class TypeWalk {
       for (const [name, type] of parts.flatMap((part) => [...this.#membersOf(part)])) {
         members.set(name, [...(members.get(name) ?? []), type]);
       }
-      const choices = parts.length > 1 ? parts.filter((part) => part.isStringLiteral()) : [];
+      const choices = parts.length > 1 ? parts.filter((part) => part.isStringLiteralType()) : [];
       if (members.size + choices.length === 0) continue;
-      const key = this.#keyOf(parts);
+      const key = String(parts.map(({ id }) => id).sort());
       item.sameAs = this.#listed.get(key);
       if (item.sameAs !== undefined) continue;
       this.#listed.set(key, item);
@@ -94,8 +94,8 @@ class TypeWalk {
     const checker = this.#checker;
     const comments = symbols.map((symbol) => {
       const deprecated = symbol.getJsDocTags(checker).filter(({ name }) => name === 'deprecated');
-      const notes = deprecated.map(({ text }) => `Deprecated. ${ts.displayPartsToString(text)}`);
-      return [ts.displayPartsToString(symbol.getDocumentationComment(checker)), ...notes].join(' ').trim();
+      const notes = deprecated.map(({ text }) => `Deprecated. ${text ?? ''}`);
+      return [symbol.getDocumentationComment(checker), ...notes].join(' ').trim();
     });
     item.about = comments.find((comment) => comment !== '') ?? '';
     item.signature = [...new Set(symbols.map((symbol) => signatureOf(symbol, checker)))].join(' | ');
@@ -103,31 +103,32 @@ class TypeWalk {
 
   /** The members of a union. A generic interface stands for all its uses, of which there can be infinitely many. */
   #alternativesOf(type: ts.Type): readonly ts.Type[] {
-    if (type.isUnion()) return type.types.flatMap((one) => this.#alternativesOf(one));
-    if (type.flags & ts.TypeFlags.Conditional && !(type as ts.ConditionalType).root.isDistributive) {
-      const { trueType, falseType } = (type as ts.ConditionalType).root.node;
-      return [trueType, falseType].flatMap((node) => this.#alternativesOf(this.#checker.getTypeFromTypeNode(node)));
+    if (type.isUnionType()) return type.getTypes().flatMap((one) => this.#alternativesOf(one));
+    const written = type.isConditionalType() && !type.getRoot().isDistributive && type.getRoot().node.resolve();
+    if (written) {
+      const branches = [written.trueType, written.falseType];
+      return branches.flatMap((node) => this.#alternativesOf(this.#checker.getTypeFromTypeNode(node)));
     }
     const constraint = type.isTypeParameter() ? type.getConstraint() : undefined;
     if (constraint !== undefined) return this.#alternativesOf(constraint);
     if (type.flags & (ts.TypeFlags.Undefined | ts.TypeFlags.Null)) return [];
-    return [isReference(type) && isOurs(type.getSymbol()) ? type.target : type];
+    return [type.isTypeReference() && isOurs(type.getSymbol()) ? type.getTarget() : type];
   }
 
   *#membersOf(type: ts.Type): Generator<readonly [name: string, type: ts.Type]> {
     if (!(type.flags & (ts.TypeFlags.Object | ts.TypeFlags.Intersection))) return;
     const checker = this.#checker;
-    if (isReference(type) && !isOurs(type.getSymbol())) {
+    if (type.isTypeReference() && !isOurs(type.getSymbol())) {
       const name = type.getSymbol()?.name === 'Promise' ? '(awaited)' : '[]';
       for (const argument of checker.getTypeArguments(type)) yield [name, argument];
       return;
     }
-    for (const property of type.getProperties().filter(isPublic)) {
+    for (const property of type.getProperties().filter((one) => isPublic(one, checker))) {
       yield [property.name, checker.getTypeOfSymbol(property)];
     }
-    for (const index of checker.getIndexInfosOfType(type)) yield ['[]', index.type];
+    for (const index of checker.getIndexInfosOfType(type)) yield ['[]', index.valueType];
     for (const signature of [...type.getCallSignatures(), ...type.getConstructSignatures()]) {
-      for (const [i, one] of signature.parameters.entries()) yield [`(${i + 1})`, checker.getTypeOfSymbol(one)];
+      for (const [i, one] of signature.getParameters().entries()) yield [`(${i + 1})`, checker.getTypeOfSymbol(one)];
       yield ['(result)', signature.getReturnType()];
     }
   }
@@ -136,17 +137,15 @@ class TypeWalk {
     const [, position] = /^\((\d+)\)$/.exec(name) ?? [];
     if (position === undefined)
       return ((type.getProperty(name)?.flags ?? ts.SymbolFlags.Optional) & ts.SymbolFlags.Optional) === 0;
-    return [...type.getCallSignatures(), ...type.getConstructSignatures()].every(({ parameters }) => {
-      const node = parameters[Number(position) - 1]?.valueDeclaration;
+    return [...type.getCallSignatures(), ...type.getConstructSignatures()].every((signature) => {
+      const node = signature.getParameters()[Number(position) - 1]?.valueDeclaration?.resolve();
       return (
-        node !== undefined && ts.isParameter(node) && !node.dotDotDotToken && !this.#checker.isOptionalParameter(node)
+        node !== undefined &&
+        syntax.isParameterDeclaration(node) &&
+        !node.dotDotDotToken &&
+        !this.#checker.isOptionalParameter(node)
       );
     });
-  }
-
-  #keyOf(types: readonly ts.Type[]): string {
-    for (const type of types) if (!this.#numbers.has(type)) this.#numbers.set(type, this.#numbers.size);
-    return String(types.map((type) => this.#numbers.get(type)).sort());
   }
 
   #textOf(types: readonly ts.Type[]): string {
@@ -161,15 +160,16 @@ class TypeWalk {
 const MAX_INFERRED_CHARS = 50;
 
 /** A signature as it is written in the source, where types have the names that readers can look up. */
-function signatureOf(symbol: ts.Symbol, checker: ts.TypeChecker): string {
-  const [node] = symbol.declarations ?? [];
-  if (node === undefined || ts.isSourceFile(node)) return '';
-  if (ts.isTypeAliasDeclaration(node)) return node.type.getText();
-  if (ts.isInterfaceDeclaration(node) || ts.isClassDeclaration(node)) {
+function signatureOf(symbol: ts.Symbol, checker: ts.Checker): string {
+  const node = symbol.declarations[0]?.resolve();
+  if (node === undefined || syntax.isSourceFile(node)) return '';
+  if (syntax.isTypeAliasDeclaration(node)) return node.type.getText();
+  if (syntax.isInterfaceDeclaration(node) || syntax.isClassDeclaration(node)) {
     const heritage = node.heritageClauses?.map((clause) => clause.getText()) ?? [];
-    return [ts.isClassDeclaration(node) ? 'class' : 'interface', ...heritage].join(' ');
+    return [syntax.isClassDeclaration(node) ? 'class' : 'interface', ...heritage].join(' ');
   }
-  if ((ts.isPropertySignature(node) || ts.isVariableDeclaration(node)) && node.type) return node.type.getText();
+  if ((syntax.isPropertySignatureDeclaration(node) || syntax.isVariableDeclaration(node)) && node.type)
+    return node.type.getText();
   const type = checker.getNonNullableType(checker.getTypeOfSymbol(symbol));
   const signature = type.getCallSignatures().at(-1);
   if (signature === undefined) {
@@ -177,26 +177,24 @@ function signatureOf(symbol: ts.Symbol, checker: ts.TypeChecker): string {
     const text = checker.typeToString(type);
     return text.length <= MAX_INFERRED_CHARS ? text : checker.isArrayLikeType(type) ? 'Array' : 'object';
   }
-  const parameters = signature.parameters.map((parameter) => {
-    const declared = parameter.valueDeclaration;
-    if (declared === undefined || !ts.isParameter(declared)) return parameter.name;
-    const name = `${declared.dotDotDotToken ? '...' : ''}${ts.isIdentifier(declared.name) ? parameter.name : 'options'}`;
+  const parameters = signature.getParameters().map((parameter) => {
+    const declared = parameter.valueDeclaration?.resolve();
+    if (declared === undefined || !syntax.isParameterDeclaration(declared)) return parameter.name;
+    const name = `${declared.dotDotDotToken ? '...' : ''}${syntax.isIdentifier(declared.name) ? parameter.name : 'options'}`;
     const text = declared.type?.getText() ?? checker.typeToString(checker.getTypeOfSymbol(parameter));
     return `${name}${checker.isOptionalParameter(declared) ? '?' : ''}: ${text}`;
   });
-  const result = signature.getDeclaration()?.type?.getText() ?? checker.typeToString(signature.getReturnType());
+  const declared = signature.declaration?.resolve();
+  const written = declared && syntax.isFunctionLike(declared) ? declared.type : undefined;
+  const result = written?.getText() ?? checker.typeToString(signature.getReturnType());
   return `(${parameters.join(', ')}) => ${result}`;
 }
 
-const isReference = (type: ts.Type): type is ts.TypeReference =>
-  (type.flags & ts.TypeFlags.Object) !== 0 && ((type as ts.ObjectType).objectFlags & ts.ObjectFlags.Reference) !== 0;
-
 const isOurs = (symbol: ts.Symbol | undefined): boolean =>
-  symbol !== undefined &&
-  (symbol.declarations ?? []).every((one) => !one.getSourceFile().fileName.includes('/node_modules/'));
+  symbol?.declarations.every(({ path }) => !path.includes('/node_modules/')) === true;
 
 /** The built declarations leave out what is marked `@internal`. */
-const isPublic = (property: ts.Symbol): boolean =>
+const isPublic = (property: ts.Symbol, checker: ts.Checker): boolean =>
   isOurs(property) &&
   !/^(?:#|__[#@]|prototype$)/.test(property.name) &&
-  !property.getJsDocTags().some(({ name }) => name === 'internal');
+  !property.getJsDocTags(checker).some(({ name }) => name === 'internal');

@@ -3,9 +3,10 @@
  * get both from a Runtime or a Random, because otherwise a seed would not repeat a run. The check uses the syntax tree,
  * so comments may name forbidden functions.
  */
-import ts from 'typescript';
+import * as ts from 'typescript/ast';
+import { syntaxTreeOf } from '../../core/typescript.ts';
 import type { Violation } from './imports.ts';
-import { lineOf, type Source, treeOf } from './source.ts';
+import { lineOf, type Source } from './source.ts';
 
 const DETERMINISTIC = ['targets/', 'nemesis/', 'checkers/models/', 'harness/environments/sim/'];
 
@@ -48,12 +49,12 @@ export function determinism(sources: readonly Source[]): Violation[] {
 
 function calls({ path, text }: Source): Violation[] {
   if (!SUSPECT.test(text)) return [];
-  const tree = treeOf({ path, text });
+  const tree = syntaxTreeOf(path, text);
   const found: Violation[] = [];
   const visit = (node: ts.Node, parent: ts.Node): void => {
     const name = forbiddenName(node, parent);
     if (name !== undefined) found.push({ path, line: lineOf(node, tree), message: `must not use ${name}` });
-    ts.forEachChild(node, (child) => visit(child, node));
+    node.forEachChild((child) => visit(child, node));
   };
   visit(tree, tree);
   return found;

@@ -5,7 +5,8 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { posix } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import ts from 'typescript';
+import * as ts from 'typescript/ast';
+import { syntaxTreeOf } from '../../core/typescript.ts';
 
 export const ROOT = fileURLToPath(new URL('../../../', import.meta.url));
 
@@ -60,17 +61,10 @@ const parsed = new Map<string, Source>();
 export function parse({ path, text }: TextFile): Source {
   const known = parsed.get(path);
   if (known?.text === text) return known;
-  const source = { path, text, imports: importsOf(treeOf({ path, text: untilLastImport(text) })) };
+  const source = { path, text, imports: importsOf(path, syntaxTreeOf(path, untilLastImport(text))) };
   parsed.set(path, source);
   return source;
 }
-
-/** Its nodes do not know their parents. */
-export const treeOf = ({ path, text }: TextFile): ts.SourceFile =>
-  ts.createSourceFile(path, text, {
-    languageVersion: ts.ScriptTarget.Latest,
-    jsDocParsingMode: ts.JSDocParsingMode.ParseNone,
-  });
 
 const MAYBE_IMPORT = /\b(?:import|require|from)(?:[\s(]|\/\*[\s\S]*?\*\/|\/\/.*\n)*['"`]/g;
 
@@ -82,12 +76,12 @@ function untilLastImport(text: string): string {
   return end === -1 ? text : text.slice(0, end);
 }
 
-function importsOf(tree: ts.SourceFile): Import[] {
+function importsOf(path: string, tree: ts.SourceFile): Import[] {
   const imports: Import[] = [];
   const add = (specifier: ts.Node | undefined, isTypeOnly: boolean, isLazy = false) => {
-    if (specifier === undefined || !ts.isStringLiteralLike(specifier)) return;
+    if (specifier === undefined || !ts.isStringLiteralLikeNode(specifier)) return;
     const to = specifier.text;
-    const from = posix.dirname(tree.fileName);
+    const from = posix.dirname(path);
     imports.push({
       to: to.startsWith('.') ? posix.join(from, to) : to,
       isTypeOnly,
@@ -96,12 +90,13 @@ function importsOf(tree: ts.SourceFile): Import[] {
     });
   };
   const visit = (node: ts.Node): void => {
-    if (ts.isImportDeclaration(node)) add(node.moduleSpecifier, node.importClause?.isTypeOnly === true);
+    if (ts.isImportDeclaration(node))
+      add(node.moduleSpecifier, node.importClause?.phaseModifier === ts.SyntaxKind.TypeKeyword);
     else if (ts.isExportDeclaration(node)) add(node.moduleSpecifier, node.isTypeOnly);
     else if (ts.isImportTypeNode(node) && ts.isLiteralTypeNode(node.argument)) add(node.argument.literal, true);
     else if (ts.isExternalModuleReference(node)) add(node.expression, false);
     else if (ts.isCallExpression(node) && isLoad(node.expression)) add(node.arguments[0], false, true);
-    ts.forEachChild(node, visit);
+    node.forEachChild(visit);
   };
   visit(tree);
   return imports;

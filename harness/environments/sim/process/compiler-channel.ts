@@ -3,8 +3,8 @@
  * it waits for the end of that turn, so a call takes no virtual time. The thread also gets its port for addons here.
  */
 import { MessagePort, receiveMessageOnPort } from 'node:worker_threads';
+import { answerCompilerCall, type CompilerCall } from '../../launch/typescript-compiler.ts';
 import { openAddonPort } from './addon-calls.ts';
-import { answerCompilerCall, type CompilerCall } from './typescript-compiler.ts';
 
 export interface CompilerChannel {
   readonly port: MessagePort;

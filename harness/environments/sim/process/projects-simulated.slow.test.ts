@@ -5,7 +5,14 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { run } from '../../../library/library.ts';
 import { fingerprint } from '../../../testing/sim/process/fingerprint.ts';
-import { type Project, projects, runProject, withTsNode, writeProject } from '../../../testing/sim/process/projects.ts';
+import {
+  type Project,
+  projects,
+  runProject,
+  withOldTsconfig,
+  withTsNode,
+  writeProject,
+} from '../../../testing/sim/process/projects.ts';
 
 let folder = '';
 beforeEach(() => {
@@ -13,7 +20,9 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(folder, { recursive: true, force: true }));
 
-test.each(Object.entries({ ...projects, 'the metadata of ts-node': withTsNode }))('%s', async (_name, project) => {
+test.each(
+  Object.entries({ ...projects, 'the metadata of ts-node': withTsNode, 'an old tsconfig.json': withOldTsconfig }),
+)('%s', async (_name, project) => {
   expect(await runProject(folder, project, 'sim')).toEqual({ valid: true, seen: project.seen });
 });
 

@@ -2,8 +2,9 @@
  * Finds the line of `return db.insert(…)` in an async function. A lazy query begins after its function has returned, so
  * the stack shows only where the function was entered.
  */
-import { createRequire } from 'node:module';
-import type TypeScript from 'typescript';
+import type * as TypeScript from 'typescript/ast';
+import { UserError } from '../../../core/errors.ts';
+import { syntax, syntaxTreeOf } from '../../../core/typescript.ts';
 
 interface Place {
   readonly file: string;
@@ -16,13 +17,14 @@ export function returningLine(text: string, { file, line, column }: Place): numb
   const before = text.split(/\r\n|[\r\n\u2028\u2029]/)[line - 1]?.slice(0, column + 'async'.length) ?? '';
   // The compiler takes long to load.
   if (!/\basync\b/.test(before)) return line;
-  const ts = createRequire(import.meta.url)('typescript') as typeof TypeScript;
-  const source = ts.createSourceFile(file, text, ts.ScriptTarget.Latest, true);
+  const ts = syntax();
+  const source = parsed(file, text);
+  if (source === undefined) return undefined;
   const position = (source.getLineStarts()[line - 1] ?? 0) + column - 1;
   const bodyAt = (node: TypeScript.Node): TypeScript.Node | undefined => {
     if (position < node.pos || position >= node.end) return undefined;
     const body = ts.isFunctionLike(node) && 'body' in node ? node.body : undefined;
-    return body && position >= node.getStart() && position < body.getStart() ? body : ts.forEachChild(node, bodyAt);
+    return body && position >= node.getStart() && position < body.getStart() ? body : node.forEachChild(bodyAt);
   };
   const body = bodyAt(source);
   if (body === undefined) return line;
@@ -35,9 +37,19 @@ export function returningLine(text: string, { file, line, column }: Place): numb
     /^(?:null|undefined|true|false)$/.test(value.getText());
   const collect = (node: TypeScript.Node): void => {
     if (ts.isReturnStatement(node) && node.expression && !isPlain(node.expression)) returned.push(node);
-    if (!ts.isFunctionLike(node)) ts.forEachChild(node, collect);
+    if (!ts.isFunctionLike(node)) node.forEachChild(collect);
   };
   collect(body);
   const [only, another] = returned;
   return only && !another ? source.getLineAndCharacterOfPosition(only.getStart()).line + 1 : undefined;
+}
+
+/** Undefined in an installation without the compiler, where the explanation names no line. */
+function parsed(file: string, text: string): TypeScript.SourceFile | undefined {
+  try {
+    return syntaxTreeOf(file, text);
+  } catch (error) {
+    if (error instanceof UserError) return undefined;
+    throw error;
+  }
 }

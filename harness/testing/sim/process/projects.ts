@@ -58,15 +58,35 @@ export const withTsNode: Project = {
   ],
 };
 
+/** With values that TypeScript 7 has removed. */
+export const withOldTsconfig: Project = {
+  local: { command: 'ts-node -T src/main.ts', workingDirectory: '.' },
+  files: {
+    'tsconfig.json': {
+      compilerOptions: {
+        target: 'ES5',
+        moduleResolution: 'node',
+        importsNotUsedAsValues: 'remove',
+        experimentalDecorators: true,
+        emitDecoratorMetadata: true,
+      },
+    },
+    'src/parser.js': "module.exports = () => 'called';",
+    'src/main.ts': `import '../serve.cjs';
+      import * as parser from './parser';
+      Object.assign(Reflect, { metadata: (_key: string, type: any) => () => see(type.name) });
+      const Column = (): any => () => {};
+      class User { @Column() name: string | null; }
+      see(parser(), Object.keys(new User()));`,
+  },
+  seen: ['String', 'called []'],
+};
+
 const MAIN_MODULE = `import './serve.cjs';
 import { fileURLToPath } from 'node:url';
 import isCommonMain from './other.cjs';
 import isMain from './other.mjs';
 see(import.meta.main, isMain, isCommonMain, fileURLToPath(import.meta.url).startsWith(process.argv[1]));`;
-
-/** Node.js has `import.meta.main` from versions 22.18 and 24.2 on. */
-const [major = 0, minor = 0] = process.versions.node.split('.').map(Number);
-const hasMain = major > 24 || (major === 24 && minor >= 2) || (major === 22 && minor >= 18);
 
 const mainModule = (command: string, type: string | undefined): Project => ({
   local: { command, workingDirectory: '.' },
@@ -76,7 +96,7 @@ const mainModule = (command: string, type: string | undefined): Project => ({
     'other.mjs': 'export default import.meta.main;',
     ...Object.fromEntries(['mjs', 'mts', 'ts'].map((ending) => [`main.${ending}`, MAIN_MODULE])),
   },
-  seen: [`${hasMain ? 'true false' : 'undefined undefined'} false true`],
+  seen: ['true false false true'],
 });
 
 export const projects: { readonly [name: string]: Project } = {
@@ -105,6 +125,17 @@ export const projects: { readonly [name: string]: Project } = {
         see(/main.ts:\\d+/.exec(new Error().stack)[0]);`,
     },
     seen: ["[ 'limit', 42 ] 1.2.3 object undefined n1", 'main.ts:8'],
+  },
+  'baseUrl, a namespace, and import.meta in CommonJS': {
+    local: { command: 'tsx src/main.ts', workingDirectory: '.' },
+    files: {
+      'tsconfig.json': { compilerOptions: { baseUrl: 'src', moduleResolution: 'node10', esModuleInterop: false } },
+      'src/limits.ts': 'export namespace Limits { export const high = 3; }',
+      'src/main.ts': `import '../serve.cjs';
+        import { Limits } from 'limits';
+        see('é import.meta', Limits.high, import.meta.url.endsWith('/src/main.ts'), typeof module);`,
+    },
+    seen: ['é import.meta 3 true object'],
   },
   'npm start with a script before it, variables and compiled code': {
     local: { command: 'npm start --prefix {{folder}}/app -- "last word"' },
@@ -154,7 +185,7 @@ export const projects: { readonly [name: string]: Project } = {
       { command: 'node -r ./other.cjs --import ./other.mjs .', type: 'module' },
       { command: 'tsx main.mts', type: undefined },
       { command: 'node --import tsx main.ts', type: 'module' },
-      ...(Reflect.get(process.features, 'typescript') ? ['module', undefined] : []).map((type) => ({
+      ...['module', undefined].map((type) => ({
         command: 'node main.ts',
         type,
       })),

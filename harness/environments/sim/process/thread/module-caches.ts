@@ -57,8 +57,8 @@ export const moduleCount = (): number => Object.keys(loader._cache).length + imp
 
 function forgetImports(): void {
   const loadCache = importCache();
-  // These stay loaded: Node.js and the harness. The clients also need its compiler for TypeScript.
-  const kept = ['node:', new URL('../../../../../bundles/', import.meta.url).href, import.meta.resolve('jiti')];
+  // These stay loaded: Node.js and the harness.
+  const kept = ['node:', new URL('../../../../../bundles/', import.meta.url).href];
   for (const url of [...loadCache.keys()]) {
     if (!kept.some((start) => url.startsWith(start))) Map.prototype.delete.call(loadCache, url);
   }

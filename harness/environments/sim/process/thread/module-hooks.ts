@@ -3,11 +3,10 @@
  * they would miss those that the service has written. They also get TypeScript here, if the process has a compiler.
  */
 import fs from 'node:fs';
-import Module from 'node:module';
+import Module, { type LoadFnOutput, type LoadHookContext, type ResolveFnOutput } from 'node:module';
 import { dirname, isAbsolute, resolve } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { isOfBcryptJs, withHashTime } from './native-work.ts';
-import { internalModule, replace } from './replace.ts';
 
 export interface Source {
   readonly format: string;
@@ -22,18 +21,8 @@ export interface Language {
   load(file: string, hasAttributes: boolean): Source | undefined;
 }
 
-interface Context {
-  readonly parentURL?: string | undefined;
-  readonly conditions?: Iterable<string> | undefined;
-  readonly importAttributes?: { readonly type?: string } | undefined;
-  readonly format?: string | null | undefined;
-  readonly source?: string | undefined;
-}
-
-interface Loaded {
-  readonly format: string;
-  readonly source?: unknown;
-}
+/** Node.js takes this source in place of the file. */
+type Load = (url: string, context: LoadHookContext & { readonly source?: string }) => LoadFnOutput;
 
 interface Parent {
   readonly filename?: string | null;
@@ -60,42 +49,17 @@ export class ModuleHooks {
   install(): void {
     const loader = Module as unknown as {
       _resolveFilename(request: string, parent: Parent | null | undefined, ...more: unknown[]): string;
-      registerHooks?(hooks: object): void;
     };
     const { _resolveFilename: resolveFilename } = loader;
     loader._resolveFilename = (request, parent, ...more) =>
       this.#resolveRequire(request, parent?.filename ?? '/', (name) =>
         resolveFilename.call(loader, name, parent, ...more),
       );
-    if (loader.registerHooks === undefined) {
-      this.#patchLoader();
-      return;
-    }
-    const isRequire = ({ conditions = [] }: Context): boolean => [...conditions].includes('require');
-    loader.registerHooks({
-      resolve: (request: string, context: Context, next: (request: string) => object) =>
-        isRequire(context) ? next(request) : this.#resolveImport(request, context.parentURL, next),
-      load: (url: string, context: Context, next: (url: string, context: Context) => Loaded) =>
-        (isRequire(context) ? undefined : this.#load(url, context, next)) ?? next(url, context),
-    });
-  }
-
-  /** Before version 22.15, the only public hooks of Node.js run in another thread. */
-  #patchLoader(): void {
-    const loader = internalModule<{
-      getOrInitializeCascadedLoader(): {
-        defaultResolve(request: string, parentUrl: string | undefined, attributes: object): object;
-        load(url: string, context: Context): Promise<Loaded>;
-      };
-    }>('modules/esm/loader').getOrInitializeCascadedLoader();
-    const loading = internalModule<{ defaultLoadSync(url: string, context: Context): Loaded }>('modules/esm/load');
-    const [{ defaultResolve, load }, { defaultLoadSync }] = [loader, loading];
-    loader.defaultResolve = (request, parentUrl, attributes) =>
-      this.#resolveImport(request, parentUrl, (name) => defaultResolve.call(loader, name, parentUrl, attributes));
-    loader.load = async (url, context) => this.#load(url, context, defaultLoadSync) ?? load.call(loader, url, context);
-    replace(loading, {
-      defaultLoadSync: (url: string, context: Context) =>
-        this.#load(url, context, defaultLoadSync) ?? defaultLoadSync(url, context),
+    Module.registerHooks({
+      resolve: (request, { conditions, parentURL }, next) =>
+        conditions.includes('require') ? next(request) : this.#resolveImport(request, parentURL, next),
+      load: (url, context, next) =>
+        (context.conditions.includes('require') ? undefined : this.#load(url, context, next)) ?? next(url, context),
     });
   }
 
@@ -112,7 +76,11 @@ export class ModuleHooks {
     }
   }
 
-  #resolveImport(request: string, parentUrl: string | undefined, next: (request: string) => object): object {
+  #resolveImport(
+    request: string,
+    parentUrl: string | undefined,
+    next: (request: string) => ResolveFnOutput,
+  ): ResolveFnOutput {
     const base = parentUrl?.startsWith('file:') ? parentUrl : 'file:///';
     const asUrl = (name: string) => (isPath(name) || name.startsWith('file:') ? new URL(name, base) : undefined);
     let name = request;
@@ -131,10 +99,10 @@ export class ModuleHooks {
   }
 
   /** Returns undefined for what Node.js can load without help. */
-  #load(url: string, context: Context, next: (url: string, context: Context) => Loaded): Loaded | undefined {
+  #load(url: string, context: LoadHookContext, next: Load): LoadFnOutput | undefined {
     if (!url.startsWith('file:')) return undefined;
     const file = fileURLToPath(url);
-    const loaded = (format: string, source: string) => ({ format, source, responseURL: url, shortCircuit: true });
+    const loaded = (format: LoadFnOutput['format'], source: string) => ({ format, source, shortCircuit: true });
     const compiled = this.language?.load(file, context.importAttributes?.type !== undefined);
     if (compiled !== undefined) {
       return loaded(compiled.format, compiled.format === 'commonjs' ? required(compiled.source) : compiled.source);

@@ -3,7 +3,7 @@
  * again, and finds the objects of Node.js as they were, but their code is already compiled. A thread in which the
  * process has done something that cannot be undone does not report that it is clean, and is ended.
  */
-import asyncHooks, { AsyncLocalStorage } from 'node:async_hooks';
+import asyncHooks from 'node:async_hooks';
 import diagnostics from 'node:diagnostics_channel';
 import http from 'node:http';
 import Module from 'node:module';
@@ -57,7 +57,6 @@ async function prepareCleaning(parts: ThreadParts): Promise<() => Promise<boolea
     hasLastingChange = true;
   };
   watchLastingChanges(onLastingChange);
-  disableContextsOnReset(kernel);
   const forgetModules = watchModules();
   const settings = new NodeSettings();
   const snapshot = snapshotOfNode(settings, onLastingChange);
@@ -149,23 +148,11 @@ function watchLastingChanges(onChange: () => void): void {
   Module.syncBuiltinESMExports();
 }
 
-/** Before Node.js 24, each `AsyncLocalStorage` that was ever used makes all promises slower. */
-function disableContextsOnReset(kernel: ProcessKernel): void {
-  const used = new Set<AsyncLocalStorage<unknown>>();
-  beforeCall(AsyncLocalStorage.prototype, '_enable', (storage) => used.add(storage));
-  kernel.onReset(() => {
-    for (const storage of used) storage.disable();
-    used.clear();
-  });
-}
-
-/** Does nothing if this version of Node.js has no such function. */
-function beforeCall<T extends object>(owner: T, name: string, listener: (self: T) => unknown): void {
-  const real: unknown = Reflect.get(owner, name);
-  if (typeof real !== 'function') return;
+function beforeCall(owner: object, name: string, listener: () => void): void {
+  const real = Reflect.get(owner, name);
   replace(owner, {
-    [name](this: T, ...parameters: unknown[]) {
-      listener(this);
+    [name](this: unknown, ...parameters: unknown[]) {
+      listener();
       return Reflect.apply(real, this, parameters);
     },
   });

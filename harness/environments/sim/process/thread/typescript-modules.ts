@@ -1,17 +1,15 @@
 /**
  * Loads TypeScript in a simulated process, with the loaders of Node.js: finds the file that an import means, and gets
- * its code from the compiler of the simulation. Node.js 20 does not run TypeScript, and tsx needs a child process.
+ * its code from the compiler of the simulation. tsx and ts-node do not run there, because they need child processes or threads.
  */
 import fs from 'node:fs';
 import Module from 'node:module';
 import { dirname, join, resolve } from 'node:path';
-import { workerData } from 'node:worker_threads';
+import { aliasedPaths, jsonModule, parsedJson } from '../../../launch/imports.ts';
 import type { TypeScriptTool } from '../../../launch/node-command.ts';
-import { callCompiler } from '../compiler-channel.ts';
-import { FINISHED, type ThreadData } from '../process-thread.ts';
-import type { Compiled, CompilerAnswer, CompilerCall, ModuleFormat, Project } from '../typescript-compiler.ts';
+import { askCompiler, type Compiled, type ModuleFormat, type Project } from '../../../launch/typescript-compiler.ts';
+import { toSimulation } from './compiler-route.ts';
 import { isFile, isPath, type Language, type Source } from './module-hooks.ts';
-import { endIfTold } from './process-kernel.ts';
 
 export const isTypeScript = (file: string): boolean => /\.(?:[cm]?ts|tsx)$/.test(file);
 
@@ -29,7 +27,11 @@ export class TypeScriptModules implements Language {
   /** Without a tool, the command has given TypeScript to Node.js itself. */
   constructor(tool: TypeScriptTool | undefined) {
     this.#tool = tool;
-    this.#project = ask({ do: 'configure', tool: tool?.name, tsconfig: tool?.tsconfig && resolve(tool.tsconfig) });
+    this.#project = askCompiler(toSimulation, {
+      do: 'configure',
+      tool: tool?.name,
+      tsconfig: tool?.tsconfig && resolve(tool.tsconfig),
+    });
     this.#included = this.#project.files && new Set(this.#project.files);
     const { _extensions: extensions } = Module as unknown as { _extensions: { [extension: string]: unknown } };
     for (const extension of ['.ts', '.tsx', '.cts', '.mts']) {
@@ -46,7 +48,7 @@ export class TypeScriptModules implements Language {
     if (parent.includes('/node_modules/') && !isTypeScript(parent)) return undefined;
     if (isPath(request)) return fileAt(resolve(dirname(parent), request), request.endsWith('/'));
     if (Module.isBuiltin(request)) return undefined;
-    for (const path of this.#aliasesOf(request)) {
+    for (const path of aliasedPaths(this.#project.aliases, request)) {
       const file = fileAt(resolve(path), false);
       if (file !== undefined) return file;
     }
@@ -55,7 +57,8 @@ export class TypeScriptModules implements Language {
 
   load(file: string, hasAttributes: boolean): Source | undefined {
     if (isTypeScript(file)) return this.compiled(file);
-    return file.endsWith('.json') && !hasAttributes ? jsonModule(fs.readFileSync(file, 'utf8')) : undefined;
+    if (!file.endsWith('.json') || hasAttributes) return undefined;
+    return { format: 'module', source: jsonModule(fs.readFileSync(file, 'utf8')) };
   }
 
   /** In the format that its extension and its package give the file. */
@@ -63,37 +66,18 @@ export class TypeScriptModules implements Language {
     return this.#compile(file, declaredFormat(file) ?? (this.#tool === undefined ? undefined : 'commonjs'));
   }
 
-  /** As in TypeScript, an exact pattern wins, and then the longest text before the star. */
-  #aliasesOf(request: string): readonly string[] {
-    const matches = this.#project.aliases.flatMap(([pattern, paths]) => {
-      const [before = '', after] = pattern.split('*');
-      if (after === undefined) return pattern === request ? [{ rank: Number.MAX_VALUE, paths }] : [];
-      if (!request.startsWith(before) || !request.slice(before.length).endsWith(after)) return [];
-      const star = request.slice(before.length, request.length - after.length);
-      return [{ rank: before.length, paths: paths.map((path) => path.replace('*', () => star)) }];
-    });
-    return matches.sort((a, b) => b.rank - a.rank)[0]?.paths ?? [];
-  }
-
   #compile(file: string, format: ModuleFormat | undefined): Compiled {
     const { options, otherOptions } = this.#project;
     const source = fs.readFileSync(file, 'utf8');
     const isIncluded = this.#included?.has(file) ?? true;
-    return ask({ do: 'compile', file, source, format, options: isIncluded ? options : otherOptions });
+    return askCompiler(toSimulation, {
+      do: 'compile',
+      file,
+      source,
+      format,
+      options: isIncluded ? options : otherOptions,
+    });
   }
-}
-
-// The service gets another `workerData`.
-const { compiler, turns } = workerData as ThreadData;
-
-function ask<T>(call: CompilerCall): T {
-  const wake = (): void => {
-    endIfTold(turns);
-    Atomics.notify(turns, FINISHED);
-  };
-  const answer: CompilerAnswer<T> = JSON.parse(callCompiler(compiler, call, wake));
-  if ('error' in answer) throw new SyntaxError(answer.error);
-  return answer.value;
 }
 
 /** An import may have no extension, or that of the compiled file, or name a directory. */
@@ -123,18 +107,5 @@ export function declaredFormat(file: string): ModuleFormat | undefined {
   return type === 'module' || type === 'commonjs' ? type : undefined;
 }
 
-const parsed = (text: string): unknown => JSON.parse(text.replace(/^\uFEFF/, ''));
-
 const packageIn = (directory: string): { readonly type?: unknown; readonly main?: unknown } =>
-  Object(parsed(fs.readFileSync(join(directory, 'package.json'), 'utf8')));
-
-/** Tools for TypeScript import JSON without `with { type: 'json' }`, and also its fields by name. */
-function jsonModule(text: string): Source {
-  const value = parsed(text);
-  const names = Array.isArray(value) ? [] : Object.keys(Object(value)).filter((name) => name !== 'default');
-  const fields = names
-    .map((name) => JSON.stringify(name))
-    .map((name, i) => `const field${i} = value[${name}]; export { field${i} as ${name} };`);
-  const whole = `const value = JSON.parse(${JSON.stringify(JSON.stringify(value))}); export default value;`;
-  return { format: 'module', source: [whole, ...fields].join('\n') };
-}
+  Object(parsedJson(fs.readFileSync(join(directory, 'package.json'), 'utf8')));

@@ -1,0 +1,75 @@
+/**
+ * Turns a target file, or a file that it imports, into JavaScript. Node.js removes the types where that is enough,
+ * which is faster than the compiler and keeps every position. The syntax of a file decides its format.
+ */
+import { readFileSync } from 'node:fs';
+import { stripTypeScriptTypes } from 'node:module';
+import { compileFunction } from 'node:vm';
+import { askCompiler, type Compiled, type CompilerRoute } from './typescript-compiler.ts';
+
+export const isJavaScript = (file: string): boolean => /\.(?:[cm]?js|jsx)$/.test(file);
+
+/** Whether the compiler has written this code. Containers have no compiler, and get such code in place of the source. */
+export const isCompiled = (code: string): boolean => /^\/\/# sourceMappingURL=data:/m.test(code);
+
+export const COMMON_JS_NAMES = ['exports', 'require', 'module', '__filename', '__dirname'];
+
+const OPTIONS = { experimentalDecorators: true, emitDecoratorMetadata: true, strict: false };
+
+export function javaScriptOf(file: string, route: CompilerRoute): Compiled {
+  const text = readFileSync(file, 'utf8').replace(/^\uFEFF/, '');
+  const source =
+    isJavaScript(file) || isCompiled(text)
+      ? text
+      : (withoutTypes(text) ?? askCompiler(route, { do: 'emit', file, options: OPTIONS }));
+  if (isCommonJs(source)) return { format: 'commonjs', source };
+  const setsExports = /^(?:module\.exports|exports\.\w+)\s*=/m.test(source) && !/^export (?!\{\})/m.test(source);
+  if (!setsExports) return { format: 'module', source };
+  return askCompiler(route, { do: 'compile', file, source: text, format: 'commonjs', options: OPTIONS });
+}
+
+function isCommonJs(source: string): boolean {
+  try {
+    compileFunction(source, COMMON_JS_NAMES);
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+/** Undefined if the result may not run. In doubt the compiler decides, and it also explains a syntax error. */
+function withoutTypes(text: string): string | undefined {
+  const { emitWarning } = process;
+  // Node.js calls the function experimental, which users cannot change.
+  process.emitWarning = () => undefined;
+  try {
+    const source = stripTypeScriptTypes(text);
+    const code = withoutTexts(source);
+    return DECORATOR_OR_EXPORT_LIST.test(code) || mayImportType(code) ? undefined : source;
+  } catch {
+    return undefined;
+  } finally {
+    process.emitWarning = emitWarning;
+  }
+}
+
+/** Node.js leaves these as they are, but it runs no decorators, and a list can name a type. */
+const DECORATOR_OR_EXPORT_LIST = /@|\baccessor\s|\bexport\s*\{\s*[^\s}]/;
+
+const IMPORT = /\bimport\b([^'();]*?)\bfrom\s*''/g;
+
+/** An import needs no `type` before the name of a type. Nothing else in the code has such a name. */
+function mayImportType(code: string): boolean {
+  const used = new Set(code.replaceAll(IMPORT, '').match(/(?<![\w$]|[^.]\.)[\w$]+/g));
+  const names = [...code.matchAll(IMPORT)].flatMap(([, clause = '']) => clause.match(/[\w$]+(?=\s*(?:[,}]|$))/g) ?? []);
+  return names.some((name) => !used.has(name));
+}
+
+const COMMENT_OR_STRING = /\/\/.*|\/\*[\s\S]*?\*\/|(['"])(?:\\.|(?!\1)[^\\\n])*\1|`(?:\\[\s\S]|[^\\`])*`|\\./g;
+
+/** Removes comments and empties strings. Of a template, only the expressions stay. */
+export const withoutTexts = (source: string): string =>
+  source.replaceAll(COMMENT_OR_STRING, (found) => {
+    if (found.startsWith('`')) return ` ${found.match(/(?<=\$)\{[^}]*/g)?.join(' ') ?? ''} `;
+    return /^['"]/.test(found) ? "''" : ' ';
+  });
