@@ -73,14 +73,28 @@ export function zoneGuard(file: string): (date: string, line: number) => void {
 function parseDate(text: string): bigint | undefined {
   const found = DATE.exec(text) ?? DATE.exec(withIsoDay(text));
   if (found === null) return undefined;
-  const part = (at: number): number => Number(found[at] ?? 0);
-  const [year, month, day, hour, minute, second] = [part(1), part(2), part(3), part(4), part(5), part(6)];
-  const midnight = Date.UTC(year, month - 1, day);
-  const isDay = month >= 1 && month <= 12 && day >= 1 && midnight < Date.UTC(year, month, 1);
-  if (!isDay || hour > 23 || minute > 59 || second > 60) return undefined;
-  const offset = (found[8] === '-' ? -1 : 1) * (60 * part(9) + part(10));
-  const seconds = midnight / 1_000 + 3_600 * hour + 60 * (minute - offset) + second;
-  return BigInt(seconds) * 1_000_000_000n + BigInt((found[7] ?? '').slice(0, 9).padEnd(9, '0'));
+  const [
+    ,
+    year,
+    month,
+    day,
+    hour = '',
+    minute,
+    second = '00',
+    fraction = '0',
+    sign = '+',
+    hours = '00',
+    minutes = '00',
+  ] = found;
+  const time = `${hour.padStart(2, '0')}:${minute}:${second}.${fraction.slice(0, 9)}`;
+  try {
+    const { epochNanoseconds } = Temporal.Instant.from(`${year}-${month}-${day}T${time}${sign}${hours}:${minutes}`);
+    // Temporal reads a leap second as the second before it, which would put 23:59:60.1 before 23:59:59.9.
+    return second === '60' ? epochNanoseconds + 1_000_000_000n : epochNanoseconds;
+  } catch {
+    // The calendar has no such day or hour.
+    return undefined;
+  }
 }
 
 const UNITS: readonly (readonly [name: RegExp, nanoseconds: number])[] = [
