@@ -3,7 +3,7 @@ import { excerptOf } from '../../../harness/core/errors.ts';
 import type { JsonObject } from '../../../harness/core/json.ts';
 import { malformed } from '../decoded.ts';
 import type { TextSink } from '../pieces.ts';
-import { BLANKS, CsvSplitter, DELIMITERS, type Layout, rowsIn } from '../tables/csv-splitter.ts';
+import { BLANKS, CsvSplitter, delimiterOf, type Layout, rowsIn } from '../tables/csv-splitter.ts';
 import { parseTime } from '../times.ts';
 
 export interface RecordOptions {
@@ -21,7 +21,7 @@ const SAMPLE_LINES = 200;
 /** An empty row, or a line of dashes. */
 const isBlank = (cell: string): boolean => /^[\s:=+-]*$/.test(cell);
 
-/** The delimiter splits most lines into the most cells. A title fills at most half as many. */
+/** A usual row shows the delimiter, because a title may have another. A title fills at most half as many cells. */
 function layoutOf(start: string, hasHeader: boolean): Layout {
   // A tab beside another delimiter only aligns the cells.
   const lines = start.split('\n', SAMPLE_LINES).map((line) =>
@@ -32,13 +32,19 @@ function layoutOf(start: string, hasHeader: boolean): Layout {
           .map((part) => part.trim())
           .join(''),
   );
-  const splitBy = (delimiter: string) => {
-    const widths = lines.map((line) => rowsIn(line, delimiter)[0]?.filter((cell) => !isBlank(cell)).length ?? 0);
-    const sorted = widths.filter((width) => width > 0).sort((a, b) => b - a);
-    return { delimiter, widths, usual: sorted[sorted.length >> 2] ?? 0 };
+  const widthOf = (line: string, delimiter: string): number =>
+    rowsIn(line, delimiter)[0]?.filter((cell) => !isBlank(cell)).length ?? 0;
+  const usualRow = (delimiterIn: (line: string) => string) => {
+    const rows = lines.map((line) => {
+      const delimiter = delimiterIn(line);
+      return { delimiter, width: widthOf(line, delimiter) };
+    });
+    const sorted = rows.filter(({ width }) => width > 0).sort((a, b) => b.width - a.width);
+    return sorted[sorted.length >> 2] ?? { delimiter: BLANKS, width: 0 };
   };
-  const best = DELIMITERS.map(splitBy).reduce((one, other) => (other.usual > one.usual ? other : one));
-  const { delimiter, widths, usual } = best.usual > 2 ? best : splitBy(BLANKS);
+  const marked = usualRow((line) => delimiterOf(line) ?? ',');
+  const { delimiter, width: usual } = marked.width > 2 ? marked : usualRow(() => BLANKS);
+  const widths = lines.map((line) => widthOf(line, delimiter));
   return { delimiter, trimsCells: true, line: hasHeader ? widths.findIndex((width) => 2 * width > usual) + 1 : 0 };
 }
 

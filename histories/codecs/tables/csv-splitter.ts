@@ -1,4 +1,7 @@
-/** Splits pieces of text into rows of cells, and counts their lines. Papa Parse does the splitting, and is loaded only here. */
+/**
+ * Splits pieces of text into rows of cells, and counts their lines. Papa Parse finds the delimiter and does the
+ * splitting, and is loaded only here.
+ */
 import { createRequire } from 'node:module';
 import { malformed } from '../decoded.ts';
 import { HeldText } from '../pieces.ts';
@@ -12,14 +15,33 @@ interface Parser {
   ): { data: string[][]; errors: { row: number }[]; meta: { cursor: number } };
 }
 
-function parserFor(delimiter: string): Parser {
-  const papa = createRequire(import.meta.url)('papaparse') as { Parser: new (options: object) => Parser };
-  // The fast mode splits each row twice, and is slower.
-  return new papa.Parser({ delimiter, newline: '\n', fastMode: false });
+interface Papa {
+  readonly Parser: new (options: object) => Parser;
+  parse(text: string, options: object): { errors: { type: string }[]; meta: { delimiter: string } };
 }
 
+let loaded: Papa | undefined;
+
+function papa(): Papa {
+  loaded ??= createRequire(import.meta.url)('papaparse') as Papa;
+  return loaded;
+}
+
+// The fast mode splits each row twice, and is slower.
+const parserFor = (delimiter: string): Parser => new (papa().Parser)({ delimiter, newline: '\n', fastMode: false });
+
+/** Stands for runs of blanks, which Papa Parse does not know. */
 export const BLANKS = ' ';
-export const DELIMITERS = ['\t', ';', ',', '|'];
+
+/** The delimiter that gives these rows the same number of cells, and the most. Undefined if none splits them. */
+export function delimiterOf(rows: string): string | undefined {
+  const { errors, meta } = papa().parse(rows, {
+    delimitersToGuess: ['\t', ';', ',', '|'],
+    newline: '\n',
+    skipEmptyLines: true,
+  });
+  return errors.some(({ type }) => type === 'Delimiter') ? undefined : meta.delimiter;
+}
 
 const withoutGaps = (cells: string[], delimiter: string): string[] =>
   delimiter === BLANKS ? cells.filter((cell) => cell !== '') : cells;

@@ -8,7 +8,7 @@ import { type Decoded, malformed } from '../decoded.ts';
 import type { PieceDecoder } from '../pieces.ts';
 import { parseTime } from '../times.ts';
 import { type Columns, hasTimes, isHarmlessColumn, isHeader, positionsOf } from './columns.ts';
-import { BLANKS, CsvSplitter, DELIMITERS, type Layout, rowsIn } from './csv-splitter.ts';
+import { BLANKS, CsvSplitter, delimiterOf, type Layout, rowsIn } from './csv-splitter.ts';
 import { eventColumn } from './events.ts';
 import { historyOf } from './history.ts';
 import type { LastCell } from './last-row.ts';
@@ -26,26 +26,28 @@ interface Header extends Layout {
 function findHeader(text: string, columns: Columns | undefined): Header {
   const lines = text.slice(0, 2 ** 17).split('\n', MAX_TITLE_ROWS);
   if (isHeader(columns)) {
-    const first = lines.find((line) => !/^\s*(?:#|$)/.test(line)) ?? '';
-    const delimiter = DELIMITERS.find((one) => first.split(one).length >= columns.length) ?? BLANKS;
+    const rows = lines.filter((line) => !/^\s*(?:#|$)/.test(line));
+    const found = delimiterOf(rows.join('\n')) ?? BLANKS;
+    // Between blanks, a list such as [1,2] has commas, too.
+    const delimiter = (rows[0] ?? '').split(found).length >= columns.length ? found : BLANKS;
     return { line: 0, delimiter, known: columns.length, isComplete: true };
   }
   let nearest: Header = { line: 1, delimiter: ',', known: 0, isComplete: false };
-  for (const delimiters of [DELIMITERS, [BLANKS]]) {
+  for (const splitsAtBlanks of [false, true]) {
     for (const [at, line] of lines.entries()) {
-      for (const delimiter of delimiters.filter((one) => line.includes(one))) {
-        const names = line.replaceAll('"', '').split(delimiter, 1_000);
-        const positions = positionsOf(names, columns);
-        const ofLog = positionsOf(names, columns, true);
-        const isLog = ofLog.event !== undefined && ofLog.op !== undefined && (ofLog.client ?? ofLog.id) !== undefined;
-        const known = Object.keys(ofLog.event === undefined || hasTimes(positions) ? positions : ofLog).length;
-        // A sentence may have these words, too.
-        const isProse = delimiter === BLANKS && 2 * known <= names.filter((name) => name !== '').length;
-        const isComplete = (isLog || (hasTimes(positions) && positions.op !== undefined)) && !isProse;
-        const header = { line: at + 1, delimiter, known, isComplete };
-        if (isComplete) return header;
-        if (header.known > nearest.known && delimiter !== BLANKS) nearest = header;
-      }
+      const delimiter = splitsAtBlanks ? BLANKS : delimiterOf(line);
+      if (delimiter === undefined || !line.includes(delimiter)) continue;
+      const names = line.replaceAll('"', '').split(delimiter, 1_000);
+      const positions = positionsOf(names, columns);
+      const ofLog = positionsOf(names, columns, true);
+      const isLog = ofLog.event !== undefined && ofLog.op !== undefined && (ofLog.client ?? ofLog.id) !== undefined;
+      const known = Object.keys(ofLog.event === undefined || hasTimes(positions) ? positions : ofLog).length;
+      // A sentence may have these words, too.
+      const isProse = splitsAtBlanks && 2 * known <= names.filter((name) => name !== '').length;
+      const isComplete = (isLog || (hasTimes(positions) && positions.op !== undefined)) && !isProse;
+      const header = { line: at + 1, delimiter, known, isComplete };
+      if (isComplete) return header;
+      if (header.known > nearest.known && !splitsAtBlanks) nearest = header;
     }
   }
   return nearest;
