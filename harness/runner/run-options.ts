@@ -57,6 +57,9 @@ export interface RunOptions {
   readonly onStep?: OnStep;
 }
 
+/** The default of `warn`. */
+export const warnByNode = (text: string): void => process.emitWarning(text);
+
 export interface LiveOptions extends RunOptions, Pick<DeployRequest, 'onThreadReuse' | 'inTurn'> {
   /** @internal Called when the cluster has stopped. */
   onCalls?(calls: CallTrace): void;

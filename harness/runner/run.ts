@@ -1,50 +1,20 @@
 /**
- * Runs one test, from plan to result. An operation travels this way: the generator proposes it, `interpreter.ts` gives
- * it to a client, its recorder adds both events to the history, `run-writer.ts` stores them, and `judge.ts` checks the
- * whole history. `deployment.ts` starts the cluster, and `live-run.ts` takes it through the phases of `phases.ts`.
+ * The entry of the runner. It chooses the process in which a plan runs. There `repeats.ts` decides how many runs the plan
+ * needs, and `one-run.ts` makes each.
  */
 
 import { setImmediate as afterEvents } from 'node:timers/promises';
-import type { Verdict } from '../../checkers/checker.ts';
-import { ProgramMistake, StartFailure, UserError } from '../core/errors.ts';
 import { kindOfRun } from '../core/run-kind.ts';
-import { hideSecretsIn } from '../core/secrets.ts';
 import { tokens } from '../core/tokens.ts';
-import { targetOfPlan } from '../definitions/loading/loaded.ts';
-import { InterruptedStart } from '../environments/launch/interrupted-start.ts';
-import type { LockstepRun } from '../environments/lockstep/run.ts';
-import { netOf } from '../environments/maelstrom/net.ts';
-import { madeWith } from '../plan/made-with.ts';
-import { nodeNames, type TestPlan } from '../plan/plan.ts';
-import { replayLine } from '../plan/replay-line.ts';
-import { resolve, type Test } from '../plan/test.ts';
-import { failsAs } from './bug/failure.ts';
-import { TOLERANCES } from './bug/symptom.ts';
-import { type Probe, withMixedUsers } from './clients/mixed-users.ts';
-import { type Deployment, deploy } from './deployment.ts';
+import type { TestPlan } from '../plan/plan.ts';
 import { withOwner } from './ending/error-owner.ts';
-import { PartFailedAtStart } from './ending/failed-part.ts';
-import { violationOfFirstStart } from './ending/first-start.ts';
-import { moreMemoryAdvice } from './ending/memory-watch.ts';
 import { withoutEndlessLoops } from './ending/overtime.ts';
-import { collisionIn } from './ending/start-collision.ts';
-import { LiveRun } from './live-run.ts';
 import { delegateRun } from './namespaces/namespaced-run.ts';
-import { runAndCompare } from './replay/exact-run.ts';
-import { optionsOfRepeat, withLockstep, withLockstepDoubt } from './replay/lockstep-run.ts';
-import { START, type TestResult } from './result.ts';
-import type { Trying } from './run-options.ts';
-import { DeploymentSteps, type LiveOptions, type RunOptions } from './run-options.ts';
-import { hiddenHistory, judgeAndHide } from './storing/hidden-run.ts';
-import { RunWriter } from './storing/run-writer.ts';
-import { suspectedTrials } from './trials/blame.ts';
-import { checkedBy, checklistOf, ofHarness, withDoubt } from './verdict/checklist.ts';
-import { type JudgedRun, judgeRun } from './verdict/judge.ts';
-import { withLostWrite } from './verdict/lost-write.ts';
-import { testedBy } from './verdict/tested.ts';
-import { isStalled } from './watchers/last-statuses.ts';
+import { runWithRepeats } from './repeats.ts';
+import type { TestResult } from './result.ts';
+import type { RunOptions, Trying } from './run-options.ts';
 
-export const warnByNode = (text: string): void => process.emitWarning(text);
+export { warnByNode } from './run-options.ts';
 
 /**
  * Runs a plan and judges its history. The run takes place in a separate process if its network needs one; the plan in
@@ -53,7 +23,7 @@ export const warnByNode = (text: string): void => process.emitWarning(text);
 export async function runTest(plan: TestPlan, options: RunOptions): Promise<TestResult> {
   try {
     const delegated = await delegateRun(plan, options);
-    const run = (own: TestPlan) => withoutEndlessLoops(() => runConfirmed(own, options));
+    const run = (own: TestPlan) => withoutEndlessLoops(() => runWithRepeats(own, options));
     return 'result' in delegated ? delegated.result : await tokens.keepDuring(() => run(delegated.plan));
   } catch (error) {
     throw options.abandon?.aborted ? error : withOwner(error);
@@ -80,225 +50,4 @@ export async function tryRun(
     if (signal?.aborted === true) return undefined;
     throw error;
   }
-}
-
-/**
- * A simulated service runs much faster in threads that it has used before, but a process might leave something in its
- * thread that the cleaning misses. So only new threads decide that a run has failed, and only their runs are stored.
- */
-async function runConfirmed(plan: TestPlan, options: RunOptions): Promise<TestResult> {
-  const { store, observer, breakpoint, isTrial = false, warn = warnByNode } = options;
-  // These always get new threads, because a second run must not take back their violation.
-  if (kindOfRun(plan).replaysBy === 'seed') return runAndCompare((live) => runInThisProcess(plan, live), options, warn);
-  const mayReuse = isTrial || (store === null && observer === undefined && breakpoint === undefined);
-  if (!mayReuse) return runInThisProcess(plan, options);
-  let hasReused = false;
-  const onThreadReuse = (): void => {
-    hasReused = true;
-  };
-  try {
-    const result = await runInThisProcess(plan, { ...options, onThreadReuse });
-    if (result.valid === true || !hasReused || isTrial) return result;
-  } catch (error) {
-    if (!hasReused) throw error;
-  }
-  return runInThisProcess(plan, options);
-}
-
-async function runInThisProcess(plan: TestPlan, options: LiveOptions): Promise<TestResult> {
-  options.abandon?.throwIfAborted();
-  const startedAt = performance.now();
-  const test = await withMixedUsers(resolve(plan, options.target ?? (await targetOfPlan(plan))), probeOf(options));
-  return withLockstep(test, options, (bound, lockstep) => runAndJudge(bound, options, { plan, startedAt, lockstep }));
-}
-
-async function runAndJudge(
-  test: Test,
-  options: LiveOptions,
-  { plan, startedAt, lockstep }: { plan: TestPlan; startedAt: number; lockstep: LockstepRun | undefined },
-): Promise<TestResult> {
-  const { warn = warnByNode } = options;
-  // Searches make thousands of runs that are not stored, and would hash the same files for each.
-  const versions = options.store === null ? undefined : madeWith(plan, test.target);
-  const writer = RunWriter.create(plan, options.store, warn, versions, test);
-  try {
-    const recorded = await recordRun(
-      test,
-      lockstep ? { ...options, signal: lockstep.interruption.signal } : options,
-      writer,
-    );
-    if ('start' in recorded) return resultOfStart(recorded.start, { plan, options, writer, startedAt });
-    const { history, report, elapsedMs, mismatches, coverage, takeovers, steps, isOutOfMemory } = recorded;
-    options.onHistory?.(hiddenHistory(history, nodeNames(plan)));
-    // An interrupted run is judged too, so the judge does not get its signal.
-    const signal = options.abandon ?? new AbortController().signal;
-    const shown = await judgeAndHide(recorded, nodeNames(plan), (run) =>
-      judgeRun(test, run.history, run.report, signal, options.judging),
-    );
-    const { judged: part, judgedWithSecrets } = shown;
-    options.abandon?.throwIfAborted();
-    if (recorded.isStoppedByChecker && part.valid !== false) {
-      // The end of the run has cleared the system. A user's checker may take the last read so far for a final one.
-      writer.discard();
-      return await runInThisProcess(plan, { ...options, runsToEnd: true });
-    }
-    const repeat = lockstep && (await optionsOfRepeat(lockstep, part, options));
-    if (repeat !== undefined) {
-      writer.discard();
-      return await runInThisProcess(plan, repeat);
-    }
-    const whole = isOutOfMemory ? endedByMemory(part, elapsedMs) : part;
-    const mistake = hideSecretsIn(lockstep?.mistake);
-    const judged = withLockstepDoubt(whole, mistake, options);
-    const warnings = { ...shown.report.warnings, ...hideSecretsIn(lockstep?.warnings) };
-    const records = { history: shown.history, states: writer.states };
-    const net = netOf(report.counts, judged.operations);
-    const result: TestResult = {
-      version: plan.version,
-      valid: judged.valid,
-      seed: plan.seed,
-      run: writer.path,
-      replay: options.replay ?? replayLine(plan),
-      checkers: kindOfRun(plan).hasRealPrograms ? withLostWrite(judged.checkers, records) : judged.checkers,
-      checklist: checklistOf(judged),
-      ops: judged.ops,
-      nemesis: judged.nemesis,
-      tested: testedBy(test, shown.history, judged.checkers, {
-        ...shown.report,
-        takeovers,
-        warnings,
-        failedIn: suspectedTrials(shown.history, judged.checkers).at(-1)?.name,
-      }),
-      counts: report.counts,
-      ...(report.durations && { durations: report.durations }),
-      ...(isStalled(judged) && shown.report.nodes && { nodes: shown.report.nodes }),
-      ...(net && { net }),
-      ...hideSecretsIn(coverage),
-      operations: judged.operations,
-      virtualMs: elapsedMs,
-      wallMs: performance.now() - startedAt,
-      ...(steps.length === 0 ? {} : { steps }),
-      interrupted: options.signal?.aborted === true,
-      ...(plan.reproduction && {
-        reproduction: {
-          failed: failsAs(judged.checkers, plan.reproduction.failure, TOLERANCES.replay),
-          misfits: hideSecretsIn(mismatches ?? []),
-        },
-      }),
-      ...(report.answers && { answers: report.answers }),
-      ...(recorded.calls && { calls: recorded.calls }),
-      ...(judgedWithSecrets.length > 0 && { judgedWithSecrets }),
-      ...(writer.madeWith && { madeWith: writer.madeWith }),
-      plan,
-    };
-    writer.finish(result, shown.history);
-    if (mistake !== undefined && result.valid !== false) {
-      throw new ProgramMistake(result.run === null ? mistake : `${mistake}; the run is in ${result.run}`);
-    }
-    return result;
-  } finally {
-    if (lockstep !== undefined) writer.writeEvents((node) => lockstep.eventsOf(node));
-    writer.close();
-  }
-}
-
-const probeOf =
-  ({ signal, abandon }: LiveOptions): Probe =>
-  async (test) => {
-    const writer = RunWriter.create(test.plan, null, warnByNode, undefined, test);
-    try {
-      const run = await recordRun(test, { store: null, abandon, ...(signal && { signal }) }, writer);
-      if ('start' in run || signal?.aborted) return undefined;
-      const { valid } = await judgeRun(test, run.history, run.report, new AbortController().signal);
-      return { valid, history: run.history };
-    } catch (error) {
-      // The run itself reports the mistake, with the logs of its nodes.
-      if (error instanceof UserError) return undefined;
-      throw error;
-    } finally {
-      writer.close();
-    }
-  };
-
-const INTERRUPTED_START: Verdict = {
-  valid: 'unknown',
-  because: 'The run was interrupted before its cluster was ready.',
-};
-
-/** Stores and returns the result of a run that ended before its first operation. */
-function resultOfStart(
-  verdict: Verdict,
-  { plan, options, writer, startedAt }: { plan: TestPlan; options: LiveOptions; writer: RunWriter; startedAt: number },
-): TestResult {
-  const { valid, checkers, checklist } = checkedBy(ofHarness({ [START]: verdict }));
-  const result: TestResult = {
-    version: plan.version,
-    valid,
-    seed: plan.seed,
-    run: writer.path,
-    replay: options.replay ?? replayLine(plan),
-    checkers,
-    checklist,
-    ops: {},
-    nemesis: {},
-    counts: {},
-    operations: 0,
-    virtualMs: 0,
-    wallMs: performance.now() - startedAt,
-    interrupted: options.signal?.aborted === true,
-    ...(plan.reproduction && {
-      reproduction: { failed: failsAs(checkers, plan.reproduction.failure, TOLERANCES.replay), misfits: [] },
-    }),
-    ...(writer.madeWith && { madeWith: writer.madeWith }),
-    plan,
-  };
-  options.onHistory?.([]);
-  writer.clusterStarted();
-  writer.finish(result, []);
-  return result;
-}
-
-/** A violation in the part that ran stays one. Without it, the run is unknown, because its end was not tested. */
-function endedByMemory(judged: JudgedRun, elapsedMs: number): JudgedRun {
-  const because =
-    `The run ended after ${Math.round(elapsedMs / 1_000)} s, because memory ran out: ` +
-    `lower --time-limit or --rate, or ${moreMemoryAdvice()}.`;
-  return withDoubt(judged, 'memory', because);
-}
-
-/**
- * Runs all phases on a cluster. The cluster is garbage when this returns, so judging does not compete with it for
- * memory.
- */
-async function recordRun(test: Test, options: LiveOptions, writer: RunWriter) {
-  const steps = new DeploymentSteps(options.onStep);
-  const connect = (deployment: Deployment) => new LiveRun(test, options, writer, deployment);
-  const run = await deploy({ test, options, writer, steps }, connect).catch(async (error: unknown) => {
-    if (error instanceof PartFailedAtStart) return { start: hideSecretsIn(error.verdict) };
-    if (error instanceof InterruptedStart) return { start: violationOfFirstStart(error) };
-    const collision = await collisionIn(error, test, options);
-    if (collision !== undefined) return { start: collision };
-    if (error instanceof StartFailure && options.signal?.aborted === true) return { start: INTERRUPTED_START };
-    if (error instanceof StartFailure) throw writer.explainStartFailure(error);
-    // The run was refused before it began, and the error says why: keep no empty run in the store.
-    if (error instanceof UserError) writer.discard();
-    throw error;
-  });
-  if ('start' in run) return run;
-  const report = await run.complete();
-  options.onProgress?.({ ...run.progress, phase: 'checking' });
-  const { history, elapsedMs, mismatches, coverage, takeovers, isOutOfMemory, isStoppedByChecker, calls } = run;
-  if (calls !== undefined) options.onCalls?.(calls);
-  return {
-    calls: calls && { count: calls.count, hash: calls.hash },
-    history,
-    report,
-    elapsedMs,
-    mismatches,
-    coverage,
-    takeovers,
-    isOutOfMemory,
-    isStoppedByChecker,
-    steps: steps.finished,
-  };
 }

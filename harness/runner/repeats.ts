@@ -1,0 +1,74 @@
+/**
+ * Decides whether a plan runs more than once. Most plans run once, and these are all exceptions:
+ *
+ * | the run | what follows |
+ * | --- | --- |
+ * | was stopped by a checker that then finds no violation | it runs again, to its end |
+ * | failed in lockstep processes that were used before | it runs again in new processes |
+ * | did not pass in threads that were used before | it runs again in new threads |
+ * | failed with unchanged programs | a replay shows whether it is exact, and leaves the verdict as it is |
+ *
+ * Before its first run, a target whose users may meet also gets a probe (`clients/mixed-users.ts`).
+ */
+
+import { kindOfRun } from '../core/run-kind.ts';
+import { targetOfPlan } from '../definitions/loading/loaded.ts';
+import type { TestPlan } from '../plan/plan.ts';
+import { resolve } from '../plan/test.ts';
+import { withMixedUsers } from './clients/mixed-users.ts';
+import { probeOf, type RunToReview, runOnce } from './one-run.ts';
+import { runAndCompare } from './replay/exact-run.ts';
+import { optionsOfRepeat } from './replay/lockstep-run.ts';
+import type { TestResult } from './result.ts';
+import { type LiveOptions, type RunOptions, warnByNode } from './run-options.ts';
+
+export function runWithRepeats(plan: TestPlan, options: RunOptions): Promise<TestResult> {
+  const { store, observer, breakpoint, isTrial = false, warn = warnByNode } = options;
+  const run = (live: LiveOptions): Promise<TestResult> => untilOneCounts(plan, live);
+  // These always get new threads, because a second run must not take back their violation.
+  if (kindOfRun(plan).replaysBy === 'seed') return runAndCompare(run, options, warn);
+  const mayReuseThreads = isTrial || (store === null && observer === undefined && breakpoint === undefined);
+  return mayReuseThreads ? confirmedInNewThreads(run, options) : run(options);
+}
+
+async function untilOneCounts(plan: TestPlan, first: LiveOptions): Promise<TestResult> {
+  for (let options = first; ;) {
+    options.abandon?.throwIfAborted();
+    const startedAt = performance.now();
+    const test = await withMixedUsers(resolve(plan, options.target ?? (await targetOfPlan(plan))), probeOf(options));
+    const outcome = await runOnce(test, options, { plan, startedAt, review: (run) => nextOptions(run, options) });
+    if (!('discarded' in outcome)) return outcome;
+    options = outcome.discarded;
+  }
+}
+
+/** The options of the run that replaces this one, or undefined if this one counts. */
+async function nextOptions(
+  { judged, isStoppedByChecker, lockstep }: RunToReview,
+  options: LiveOptions,
+): Promise<LiveOptions | undefined> {
+  // The end of the run has cleared the system. A user's checker may take the last read so far for a final one.
+  if (isStoppedByChecker && judged.valid !== false) return { ...options, runsToEnd: true };
+  return lockstep && optionsOfRepeat(lockstep, judged, options);
+}
+
+/**
+ * A simulated service runs much faster in threads that it has used before, but a process might leave something in its
+ * thread that the cleaning misses. So only new threads decide that a run has failed, and only their runs are stored.
+ */
+async function confirmedInNewThreads(
+  run: (options: LiveOptions) => Promise<TestResult>,
+  options: RunOptions,
+): Promise<TestResult> {
+  let hasReused = false;
+  const onThreadReuse = (): void => {
+    hasReused = true;
+  };
+  try {
+    const result = await run({ ...options, onThreadReuse });
+    if (result.valid === true || !hasReused || options.isTrial) return result;
+  } catch (error) {
+    if (!hasReused) throw error;
+  }
+  return run(options);
+}
