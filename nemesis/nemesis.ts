@@ -259,8 +259,6 @@ export interface NemesisFamily<C extends FaultKind = FaultKind> {
 interface PossibleTrial {
   readonly name: string;
   readonly fewestNodes: number;
-  /** The same in the draws of 0.4.0. Infinity if they lack this trial. */
-  readonly fewestNodesInOldDraws: number;
   /** Without the probe. */
   readonly faults: readonly Nemesis[];
 }

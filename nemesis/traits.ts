@@ -33,13 +33,11 @@ export interface Traits {
   readonly lastsWholeRun?: boolean;
 
   /** The simple faults with which campaigns begin, one in each run. */
-  classics?(system: System): readonly Classic[];
+  baselines?(system: System): readonly Baseline[];
   /** The name of a further first run, which is like `harness test` with this nemesis and no other option. */
   readonly plainTest?: string;
   /** Shapes that campaigns use only by name, besides `none` and those with a `+`. */
   readonly undrawnShapes?: readonly string[];
-  /** The same for shapes that no real machine shows. Campaigns up to 0.5.0 drew them, which their journals need. */
-  readonly unrealisticShapes?: readonly string[];
   /** Shapes that the family alone draws rarely or never. Campaigns draw them as often as a family. */
   readonly rareShapes?: readonly string[];
   /** Shapes that aim at the leader, besides `primaries`. */
@@ -70,7 +68,7 @@ export interface Traits {
 }
 
 /** A simple fault that has broken many systems. */
-export interface Classic {
+export interface Baseline {
   /** For the summary of a campaign: `kill all`. */
   readonly name: string;
   /** As in `--nemesis`, without an interval. */
@@ -80,11 +78,11 @@ export interface Classic {
    * several times a second, and `interruption` as often as the start of a Node.js service allows.
    */
   readonly length: 'brief' | 'failover' | 'outage' | 'flapping' | 'interruption';
-  /** It is used only if no other classic of its name is allowed. */
+  /** It is used only if no other one of its name is allowed. */
   readonly isSubstitute?: boolean;
 }
 
-/** What the classics of a nemesis depend on. */
+/** What the baselines of a nemesis depend on. */
 export interface System {
   /** The named services that faults can hit. Undefined if all nodes are alike. */
   readonly services: readonly NamedService[] | undefined;
@@ -95,7 +93,7 @@ export interface System {
 }
 
 /** One server after the other is away for long. Stores come first, because all others have to reconnect to them. */
-export function outages(family: string, { services }: System): readonly Classic[] {
+export function outages(family: string, { services }: System): readonly Baseline[] {
   if (services === undefined) return [{ name: 'one node away', nemesis: `${family}:one`, length: 'outage' }];
   return services
     .toSorted((a, b) => Number(b.role === 'store') - Number(a.role === 'store'))

@@ -201,10 +201,10 @@ export interface Variant {
   readonly needsZones?: boolean;
   /** The relative weight of this variant when a campaign draws one. The default is 1. */
   readonly weight?: number;
-  /** Legal but unusual settings, such as a snapshot after each entry. Some of the ways to draw prefer such variants. */
+  /** Legal but unusual settings, such as a snapshot after each entry. Some profiles of campaigns prefer such variants. */
   readonly isExtreme?: boolean;
-  /** @internal The first `DRAWS_VERSION` that has this variant. Older journals must draw their plans without it. */
-  readonly sinceDraws?: number;
+  /** @internal Its `faults` only aim campaigns, and take no promise of another variant back. */
+  readonly isFocus?: true;
   /** @internal It is not drawn for more clients. */
   readonly mostClients?: number;
   /** Limits that a correct version keeps under the faults of this variant, with any load, as for `--at-most`. */

@@ -184,7 +184,7 @@ export function failingFlags(bug: Kinds, store: string): readonly string[] | und
   if (!existsSync(path)) return undefined;
   const { findings } = JSON.parse(readFileSync(path, 'utf8')) as { readonly findings: readonly Finding[] };
   const found = findings.find(({ failing }) => failing.outcome === 'invalid' && isPublished(bug, failing));
-  return found && flagsIn(found.replay);
+  return found?.replay ? flagsIn(found.replay) : undefined;
 }
 
 /** The flags of a printed `harness test`, of which none has a space. */

@@ -1,8 +1,6 @@
 /** Classic mistakes in the built-in targets, which the simplest commands have to find. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { drawRun } from '../../harness/campaign/campaign.ts';
-import { entriesOf } from '../../harness/campaign/entries.ts';
-import { shortPlans } from '../../harness/campaign/short-plans.ts';
+import { drawRun, entriesOf, shortPlans } from '../../harness/campaign/draws/index.ts';
 import { targetNamed } from '../../harness/definitions/names.ts';
 import { DEFAULTS, defaultsFor, type TestPlan } from '../../harness/plan/plan.ts';
 import { planOf } from '../../harness/plan/plan-of.ts';
@@ -46,7 +44,7 @@ test('the first runs of a night show that locks expire by the wall clock', async
 test('the runs with a slow network show that a lease is counted from the answer', async () => {
   const entries = entriesOf({ target: ['locks'] }, () => '');
   const runs = Array.from({ length: 800 }, (_, number) => drawRun({ seed: 1, entries }, { lane: 'simulated', number }));
-  const plans = runs.filter(({ way }) => way?.name === 'lagging').map(({ plan }) => plan);
+  const plans = runs.filter(({ profile }) => profile.name === 'lagging').map(({ plan }) => plan);
   const edit = { search: 'lease.markRenewed(«sentAtMs»)', replace: 'nowMs(this.#runtime)' };
   expect(await isFound(plans, { target: 'locks', file: 'targets/locks/locks.ts', ...edit })).toBe(true);
 });

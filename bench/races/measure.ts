@@ -121,7 +121,7 @@ function replayOf(number: number, place: Place): string {
   const found =
     findings.find(({ failing }) => failing.best.number === number) ??
     bugs.flatMap(({ otherRuns }) => otherRuns).find((run) => run.number === number);
-  if (found === undefined) throw new Error(`the campaign has printed no command for run ${number}`);
+  if (!found?.replay) throw new Error(`the campaign has printed no command for run ${number}`);
   return found.replay;
 }
 

@@ -3,7 +3,7 @@
  * has its episodes in the first run, so without this one a first rule would end the search for narrow races.
  */
 import { KILL } from '../../nemesis/processes/kill.ts';
-import type { FixedOptions } from '../campaign/fixed-draws.ts';
+import type { FixedOptions } from '../campaign/draws/index.ts';
 import { environmentOf } from '../definitions/names.ts';
 import { optionsIn } from '../environments/options.ts';
 import { DEFAULTS, defaultsFor, EPISODES_BY_DEFAULT, type TestPlan } from '../plan/plan.ts';

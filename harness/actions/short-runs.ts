@@ -5,8 +5,8 @@
 
 import { setImmediate as afterEvents } from 'node:timers/promises';
 import { isService, type Target } from '../../targets/target.ts';
-import type { FixedOptions } from '../campaign/fixed-draws.ts';
-import { shortPlans } from '../campaign/short-plans.ts';
+import type { FixedOptions } from '../campaign/draws/index.ts';
+import { shortPlans } from '../campaign/draws/index.ts';
 import { ProgramMistake, UserError } from '../core/errors.ts';
 import type { TestPlan } from '../plan/plan.ts';
 import type { ShortRuns, TestResult } from '../runner/result.ts';

@@ -16,9 +16,9 @@ import { faultsAmong } from './bugs/identity.ts';
 import type { KnownBug } from './bugs/known-bugs.ts';
 import { drawnSightings, isRace, type Sighting } from './bugs/sighting.ts';
 import type { RunNumber } from './campaign.ts';
+import type { Need } from './draws/index.ts';
 import { type Entry, testsCorrectSystem } from './entry.ts';
 import type { Journal } from './journal.ts';
-import type { Need } from './left-out.ts';
 import type { RunRecord } from './record.ts';
 
 const SHARE = 1 / 3;
@@ -77,7 +77,7 @@ export class SearchAround {
 
   #needsAfter(entry: Entry, records: readonly RunRecord[]): readonly Need[] {
     // A run goes on after a race, which therefore hides nothing.
-    const sightings = drawnSightings(this.#journal.campaign, records).filter((one) => !isRace(one));
+    const sightings = drawnSightings(records).filter((one) => !isRace(one));
     const frequent = [...groupedBy(sightings, ({ symptom }) => symptomKey(symptom)).values()].filter(
       ({ length }) =>
         length >=

@@ -10,7 +10,7 @@ import { crashed, undecided } from '../runner/verdict/checklist.ts';
 import type { Checklist } from '../runner/verdict/decide.ts';
 import { type Demands, MANY_RUNS } from '../runner/verdict/parts.ts';
 import type { Campaign } from './campaign.ts';
-import { fitsCluster } from './drawn-faults.ts';
+import { fitsCluster } from './draws/index.ts';
 import { type Entry, isFixed, testsCorrectSystem } from './entry.ts';
 import { heldItem, type RunRecord } from './record.ts';
 
@@ -50,7 +50,7 @@ export function checklistsOf(
 
 function itemsOf({ held, notHeld = [], outcome, cause, bit }: RunRecord): readonly Item[] {
   if (held !== undefined) return [...held.map(heldItem), ...notHeld];
-  // A crashed run has no checklist, and neither has a run of 0.4.0 or earlier.
+  // Without a checklist, as after a crash, the outcome stands for the whole run.
   const { checker: name = 'run', because = 'A checker had nothing to judge.' } = cause ?? {};
   const whole: { readonly [one in typeof outcome]: Item } = {
     valid: { kind: 'check', name, state: 'held' },
@@ -76,7 +76,7 @@ function wantedNamesOf(name: string, wanted: readonly string[]): readonly string
   const ordinary = lastsWholeRun ? undefined : sharpens?.[name.slice(family.length + 1)];
   const names = [name, family, ordinary, ordinary && familyOf(ordinary)];
   const direct = wanted.filter((one) => names.includes(one) || (isAdversary(one) && showsEffectOf(name, one)));
-  // Trials are drawn in other orders, and old journals have only families.
+  // Trials are drawn in other orders, and a record without a checklist has only families.
   const isVague = direct.length === 0 && (name === family || !isAdversary(name));
   return isVague ? wanted.filter((one) => familyOf(one) === family) : direct;
 }

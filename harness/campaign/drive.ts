@@ -14,8 +14,6 @@ import { type Watched, watchedBy } from './bugs/condition.ts';
 import type { KnownBug } from './bugs/known-bugs.ts';
 import {
   countedRounds,
-  type DrawnRun,
-  drawRun,
   type Lane,
   type RunNumber,
   realCount,
@@ -23,10 +21,12 @@ import {
   simulatedNumbers,
   usesAllMinutes,
 } from './campaign.ts';
+import type { Need } from './draws/index.ts';
+import { type DrawnRun, drawRun } from './draws/index.ts';
 import { drawsVictims, hasSimulatedRuns } from './entry.ts';
 import type { Journal } from './journal.ts';
-import { RealLane, type RealTask } from './real-lane.ts';
-import { crashRecord, type RunRecord, recordOf } from './record.ts';
+import { RealLane, type RealTask, withoutNemeses } from './real-lane.ts';
+import { crashRecord, type RunRecord, recordOf, storedPlanOf } from './record.ts';
 import { leastPlayedFirst } from './trial-order.ts';
 
 interface DriveOptions {
@@ -202,16 +202,16 @@ class CampaignDriver {
   /** When a run would end that begins now. The latest run of its entry tells how long the start and the recovery take. */
   #endOf({ plan, drawn }: CampaignTask): number {
     const latest = this.#options.journal.records.findLast(({ entry }) => entry === drawn.entry);
-    if (drawn.way?.trials !== undefined)
+    if (drawn.profile.trials !== undefined)
       return this.#atMs + this.#realLane.startMsOf(plan) + 1_000 * (TRIALS_SECONDS.fewest + TRIALS_SECONDS.spare);
-    const extraMs =
-      latest === undefined ? 0 : latest.wallMs - 1_000 * (latest.changed ?? this.#task(latest).plan).timeLimitSeconds;
+    const loadSeconds = latest && storedPlanOf(latest)?.timeLimitSeconds;
+    const extraMs = latest && loadSeconds !== undefined ? latest.wallMs - 1_000 * loadSeconds : 0;
     return this.#atMs + 1_000 * plan.timeLimitSeconds + Math.max(this.#realLane.startMsOf(plan), extraMs);
   }
 
   /** Trials can end at any time, so they take what is left of it. */
   #fitted(task: CampaignTask, untilMs: number): CampaignTask {
-    if (task.drawn.way?.trials === undefined) return task;
+    if (task.drawn.profile.trials === undefined) return task;
     const earlier = this.#options.journal.records.filter(({ entry }) => entry === task.drawn.entry);
     const nemesis = leastPlayedFirst(task.plan.nemesis, earlier);
     const endsTrialsAt = Date.now() + untilMs - this.#atMs - 1_000 * TRIALS_SECONDS.spare;
@@ -235,12 +235,12 @@ class CampaignDriver {
   #newTask(runNumber: RunNumber): CampaignTask {
     const task = this.#task(runNumber);
     const leftOut = this.#around.leftOutOf(runNumber, task.drawn.entry);
-    return leftOut === undefined ? task : this.#task({ ...runNumber, leftOut });
+    return leftOut === undefined ? task : this.#task(runNumber, leftOut);
   }
 
-  #task(runNumber: RunNumber): CampaignTask {
+  #task(runNumber: RunNumber, leftOut?: Need): CampaignTask {
     const { campaign } = this.#options.journal;
-    const drawn = drawRun(campaign, runNumber);
+    const drawn = drawRun(campaign, { ...runNumber, leftOut });
     const { nemeses = [], draws } = campaign.entries[drawn.entry] ?? {};
     return {
       plan: drawn.plan,
@@ -276,14 +276,13 @@ class CampaignDriver {
   #finish(finished: Finished<CampaignTask>): void {
     const { runNumber, drawn, stored, plan } = finished.task;
     this.#exploring[runNumber.lane].delete(runNumber.number);
-    const changed = plan !== drawn.plan && stored && { nemesis: plan.nemesis, timeLimitSeconds: plan.timeLimitSeconds };
-    const done = { ...runNumber, drawn, run: stored?.run ?? null, atMs: this.#atMs };
+    const made = withoutNemeses(plan, stored?.without ?? []);
+    const done = { ...runNumber, drawn, plan: made, run: stored?.run ?? null, atMs: this.#atMs };
     if (finished.outcome !== undefined) {
       const outcome = drawsVictims(finished.task) ? outcomeWithAnyVictim(finished.outcome) : finished.outcome;
       this.#record({
         ...recordOf(done, outcome, this.#watched.situations),
         ...(stored && { without: stored.without }),
-        ...(changed && { changed }),
       });
       return;
     }

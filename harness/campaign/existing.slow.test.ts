@@ -3,8 +3,7 @@ import { expect, test } from 'vitest';
 import { addTargetFile } from '../definitions/names.ts';
 import { targetOf } from '../definitions/target.ts';
 import { replayLine } from '../plan/replay-line.ts';
-import { drawRun } from './campaign.ts';
-import { entriesOf, withAllMinutes } from './entries.ts';
+import { drawRun, entriesOf, withAllMinutes } from './draws/index.ts';
 import { refuseSharedSetup } from './existing.ts';
 import { parsePlanFile } from './plan-file.ts';
 

@@ -1,10 +1,8 @@
-import { createHash } from 'node:crypto';
 import { expect, test } from 'vitest';
 import type { Target } from '../../targets/target.ts';
 import { targetNamed } from '../definitions/names.ts';
 import type { TestPlan } from '../plan/plan.ts';
-import { drawRun } from './campaign.ts';
-import { entriesOf } from './entries.ts';
+import { drawRun, entriesOf } from './draws/index.ts';
 import type { Entry } from './entry.ts';
 import { featuresIn, hardlyRun } from './features.ts';
 
@@ -74,19 +72,4 @@ test('names the settings and nemeses that were in hardly any run', () => {
     ['reads lease', 1],
   ]);
   expect(named(runs.map((run) => ({ ...run, held: ['nemesis operator:snapshot'] })))).toEqual([['reads lease', 1]]);
-});
-
-/** The hash is that of the plans which 0.4.0 draws. */
-test('a journal of 0.4.0 keeps its plans', () => {
-  const entries = entriesOf({ target: ['raft', 'locks', 'quorum'] }, () => '').map((entry) => ({
-    ...entry,
-    nemeses: entry.nemeses.filter(
-      (name) => !['disk:fail-sync', 'partition:majority-minority+clients', 'packet:delay'].includes(name),
-    ),
-    draws: { version: 4 as const, fixed: [] },
-  }));
-  const texts = plansOf(undefined, 200, entries).map(({ seed, nemesis, nodes, workload, settings }) =>
-    JSON.stringify([seed, nemesis, nodes, workload, settings]),
-  );
-  expect(createHash('sha256').update(texts.join()).digest('hex').slice(0, 12)).toBe('5a2b559f318a');
 });

@@ -1,17 +1,10 @@
-/**
- * The features that a target offers: the values of its settings, its own nemeses, and failed syncs. This file gives rare
- * settings their share of the runs, and tells which features have hardly run. drawn-faults.ts draws the nemeses.
- */
+/** Tells which features of a target have hardly run: the values of its settings, its own nemeses, and failed syncs. */
 import { familyOf } from '../../nemesis/decisions/decision.ts';
 import { FAILED_SYNC } from '../../nemesis/storage/disk.ts';
 import type { Settings } from '../../targets/settings.ts';
 import type { Target, Variant } from '../../targets/target.ts';
-import type { Random } from '../core/random.ts';
 import { type Entry, variantsOf } from './entry.ts';
 
-/** A setting with a smaller share gets further runs, but all of those together get at most `MOST_FOR_RARE`. */
-const FAIR_SHARE = 0.12;
-const MOST_FOR_RARE = 0.25;
 /** A feature has hardly run if it was in fewer runs, or in a smaller share. */
 const HARDLY = { runs: 3, share: 0.02 };
 
@@ -26,31 +19,13 @@ export const featuresIn = (target: Target, settings: Settings): readonly string[
   Object.entries(settings).flatMap(([name, value]) => featureOf(target, name, value) ?? []);
 
 /** Each value that these settings can draw and that is a feature, with its probability. */
-const offersOf = (target: Target, settings: Variant['settings']) =>
+export const offersOf = (target: Target, settings: Variant['settings']) =>
   Object.entries(settings).flatMap(([name, values]) =>
     values.flatMap((value) => {
       const feature = featureOf(target, name, value);
       return feature === undefined ? [] : { feature, name, value, chance: 1 / values.length };
     }),
   );
-
-/** Picks one of the variants, which are listed as often as they weigh. At times it is narrowed to a rare setting. */
-export function drawFairVariant(target: Target, weighted: readonly Variant[], random: Random): Variant {
-  const shares = new Map<string, number>();
-  const offers = [...new Set(weighted)].flatMap((variant) => {
-    const weight = weighted.filter((one) => one === variant).length / weighted.length;
-    return offersOf(target, variant.settings).map((offer) => ({ variant, offer, share: offer.chance * weight }));
-  });
-  for (const { offer, share } of offers) shares.set(offer.feature, (shares.get(offer.feature) ?? 0) + share);
-  const lacking = [...shares.values()].reduce((sum, share) => sum + Math.max(0, FAIR_SHARE - share), 0);
-  if (lacking === 0) return random.pick(weighted);
-  let position = random.float() * Math.max(1, lacking / MOST_FOR_RARE);
-  for (const { variant, offer, share } of offers) {
-    position -= share * Math.max(0, FAIR_SHARE / (shares.get(offer.feature) ?? share) - 1);
-    if (position < 0) return { ...variant, settings: { ...variant.settings, [offer.name]: [offer.value] } };
-  }
-  return random.pick(weighted);
-}
 
 export interface FeatureRuns {
   readonly target: string;

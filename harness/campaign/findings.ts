@@ -27,21 +27,20 @@ import { isMissedByReplay } from './bugs/missed-run.ts';
 import { besides, isRace, type Sighting } from './bugs/sighting.ts';
 import type { TrackedBug } from './bugs/states.ts';
 import { bestOf, proofOf, shownOf, type TriageOptions } from './bugs/triage.ts';
-import type { Campaign } from './campaign.ts';
 import type { KnownCause } from './cause-history.ts';
-import { classicOf } from './classics.ts';
 import type { BugRow } from './database.ts';
+import { baselineName } from './draws/index.ts';
 import type { KeptByShard } from './merge.ts';
-import { planOfRecord } from './real-lane.ts';
-import type { RunRecord } from './record.ts';
+import { failureOf, type RunRecord, storedPlanOf } from './record.ts';
 import type { CampaignPart, FailureGroup } from './totals.ts';
 
 /** The drawn runs that are not valid for one reason. */
 export interface Finding {
   readonly failing: FailureGroup;
-  /** The name of its bug. Missing for unknown and crashed runs, and for planted bugs. */
+  /** The name of its bug. Missing for unknown and crashed runs, for planted bugs, and for runs without a plan. */
   readonly name?: string;
-  readonly replay: string;
+  /** Null if the journal has no usable plan of the run. */
+  readonly replay: string | null;
   /** The folder of the stored run. */
   readonly run: string | null;
   readonly shrunk: string | null;
@@ -111,7 +110,7 @@ export async function storeBug(tracked: TrackedBug, options: FindingsOptions): P
             : null,
     shrunk: (shown?.shrunk ?? shown?.seeded)?.text ?? null,
     ...(calls && { calls }),
-    classic: classicOf(shown?.record?.way),
+    classic: baselineName(shown?.record?.way),
     ...(cause && { cause: causeFields(cause) }),
     ...(shown?.seeded && storedStall(shown.run, failure)),
     ...(diskLoss && { diskLoss }),
@@ -186,7 +185,7 @@ export interface StoredBug {
   readonly bug: Bug;
 }
 
-/** The released JSON has that list in four forms, and the history in a fifth. */
+/** The JSON has that list in four forms, and the history in a fifth. */
 export function listsOf(
   stored: readonly StoredBug[],
   doubts: readonly Finding[],
@@ -226,25 +225,35 @@ function failingOf(failure: Failure, best: RunRecord, times: number): FailureGro
   return { ...failure, shape: preciseKindOf(failure) ?? failure.shape, target, bug, outcome, times, best };
 }
 
-/** The runs that are unknown, or have crashed the harness, by their reason. */
-export function doubtsIn(campaign: Campaign, records: readonly RunRecord[], kept?: KeptByShard): readonly Finding[] {
+/** The runs that are unknown, have crashed the harness, or are invalid and have no plan, by their reason. */
+export function findingsWithoutBug(records: readonly RunRecord[], kept?: KeptByShard): readonly Finding[] {
   const groups = groupedBy(
-    records.filter(({ cause, outcome }) => cause && outcome !== 'invalid').sort((a, b) => a.number - b.number),
+    records
+      .filter((record) => (record.outcome === 'invalid' ? storedPlanOf(record) === undefined : record.cause))
+      .sort((a, b) => a.number - b.number),
     ({ target, bug, outcome, cause }) => JSON.stringify([target, bug, outcome, cause?.checker, cause?.shape]),
   );
   return [...groups.values()].flatMap((same) => {
-    const [best] = same.toSorted((a, b) => a.operations - b.operations || a.virtualMs - b.virtualMs);
-    if (!best?.cause) return [];
-    const replay = replayLine(planOfRecord(campaign, best));
+    const [best] = same.toSorted(
+      (a, b) => Number(!a.plan) - Number(!b.plan) || a.operations - b.operations || a.virtualMs - b.virtualMs,
+    );
+    if (best === undefined) return [];
+    const failing = failingOf(failureOf(best), best, same.length);
     const run = (kept ? kept(best) : best)?.run ?? null;
-    return { failing: failingOf(best.cause, best, same.length), replay, run, shrunk: null, regression: null };
+    return { failing, replay: replayOfRecord(best), run, shrunk: null, regression: null };
   });
 }
 
-export function withReplay(part: CampaignPart, campaign: Campaign, records: readonly RunRecord[]): CampaignPart {
+function replayOfRecord(record: RunRecord): string | null {
+  const plan = storedPlanOf(record);
+  return plan ? replayLine(plan) : null;
+}
+
+export function withReplay(part: CampaignPart, records: readonly RunRecord[]): CampaignPart {
   const { entry, run, state } = part;
   const record = state === 'not judged' && records.find((one) => one.entry === entry && one.number === run);
-  return record ? { ...part, replay: replayLine(planOfRecord(campaign, record)) } : part;
+  const replay = record && replayOfRecord(record);
+  return replay ? { ...part, replay } : part;
 }
 
 /** The history keeps the plan, because CI often keeps only that file. */

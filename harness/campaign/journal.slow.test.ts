@@ -13,9 +13,9 @@ import { symptomKey, symptomOf } from '../runner/bug/symptom.ts';
 import type { RunOutcome, RunPool } from '../search/run-pool.ts';
 import type { Campaign } from './campaign.ts';
 import { toStoredCampaign } from './database.ts';
+import { entriesOf } from './draws/index.ts';
 import { driveCampaign } from './drive.ts';
-import { entriesOf } from './entries.ts';
-import { doubtsIn } from './findings.ts';
+import { findingsWithoutBug } from './findings.ts';
 import { JOURNAL, Journal, readJournal } from './journal.ts';
 import { type Totals, totalsOf } from './totals.ts';
 
@@ -196,7 +196,7 @@ test.each([
   const records = failed.map((record) => ({ ...record, outcome, bug: null }));
   const totals = {
     ...totalsOf(correct, records),
-    failures: doubtsIn(correct, records).map(({ failing }) => failing),
+    failures: findingsWithoutBug(records).map(({ failing }) => failing),
     failedReplays: [],
   };
   const end = { id: 'night', endedAtMs: 0, jobs: 1, bugs: [], knownCauses: [], totals };
@@ -224,10 +224,6 @@ test.each([
   [(lines: string[]) => ['{"seed":1}', ...lines.slice(1)], /journal\.jsonl:1: expected the campaign/],
   [(lines: string[]) => ['', ...lines.slice(1)], /journal\.jsonl:1: expected the campaign, got nothing/],
   [(lines: string[]) => [lines[0]?.replace('"version":1', '"version":9') ?? ''], /has version 9/],
-  [
-    (lines: string[]) => [lines[0]?.replace(/"draws":\{"version":\d/, '"draws":{"version":9') ?? ''],
-    /runs in version 9/,
-  ],
   [
     (lines: string[]) => lines.with(7, lines[7]?.slice(9) ?? ''),
     /journal\.jsonl:8: expected a run, got .*delete this line/,
@@ -304,7 +300,7 @@ test.each(['packet', 'partition'])('a campaign misses %s on one node only if the
 test.each([
   ['stormy', 'with many faults at once'],
   ['reconnecting', 'with crashes of databases'],
-])('the summary describes the way %s, and the totals keep its name', async (way, text) => {
+])('the summary describes the profile %s, and the totals keep its name', async (way, text) => {
   const drawn = campaign({});
   const records = (await whole()).records.map((record) => ({ ...record, way }));
   const totals: Totals = { ...totalsOf(drawn, records), failures: [], failedReplays: [] };

@@ -22,15 +22,15 @@ import { codeOf, storeError, withStoreError } from '../../histories/runs/json-fi
 import { listOf, number, object, optional, orNull, positive, type Shape, text, whole } from '../../histories/shape.ts';
 import { AppendFile } from '../../histories/store.ts';
 import { excerptOf, UserError } from '../core/errors.ts';
-import type { Json } from '../core/json.ts';
+import { isObject, type Json } from '../core/json.ts';
 import { isMadeWith } from '../core/versions.ts';
 import { isTargetFile } from '../definitions/loading/target-files.ts';
-import { presentFailure } from '../old-formats/failures.ts';
+import { presentEntry, recordConverter, type StoredEntry } from '../old-formats/journals.ts';
 import type { Failure } from '../plan/reproduction/reproduction.ts';
 import { areCalls } from '../runner/replay/calls.ts';
 import { CAMPAIGN_VERSION, type Campaign, type RunNumber } from './campaign.ts';
-import { assertDrawable } from './entries.ts';
-import { amountsOf, DRAWS_VERSION, type Entry } from './entry.ts';
+import { assertDrawable } from './draws/index.ts';
+import { amountsOf, type Entry } from './entry.ts';
 import { type Outcome, type RunRecord, shareNames } from './record.ts';
 
 export const JOURNAL = 'journal.jsonl';
@@ -123,7 +123,8 @@ export class Journal {
     const text = readFrom(path, this.#readBytes);
     const whole = text.subarray(0, text.lastIndexOf(10) + 1);
     this.#readBytes += whole.length;
-    for (const line of whole.toString().split('\n').slice(0, -1)) this.#add(parseRecord(line, path, this.campaign));
+    const parseRecord = recordParser(this.campaign, this.directory);
+    for (const line of whole.toString().split('\n').slice(0, -1)) this.#add(parseRecord(line, path));
   }
 
   #add(record: RunRecord): boolean {
@@ -177,9 +178,10 @@ export function readJournal(directory: string): ReadJournal {
   const wholeBytes = bytes.lastIndexOf(10) + 1;
   const [first = '', ...lines] = bytes.toString('utf8', 0, wholeBytes).split('\n').slice(0, -1);
   const campaign = parseHead(first, path);
+  const parseRecord = recordParser(campaign, directory);
   const records = new Map<number, RunRecord>();
   for (const [i, line] of lines.entries()) {
-    const record = parseRecord(line, `${path}:${i + 2}`, campaign);
+    const record = parseRecord(line, `${path}:${i + 2}`);
     if (counts(record, records.get(keyOf(record)))) records.set(keyOf(record), record);
   }
   return { campaign, records: [...records.values()], wholeBytes, partialBytes: bytes.length - wholeBytes };
@@ -207,31 +209,22 @@ function parseHead(line: string, path: string): Campaign {
       `${path}:1: expected the campaign, got ${excerpt(line)}: the file is damaged, so start a new campaign`,
     );
   }
-  const newer = head.entries.find(({ draws }) => draws !== undefined && draws.version > DRAWS_VERSION);
-  if (newer !== undefined) {
-    throw new UserError(
-      `${path} draws its runs in version ${newer.draws?.version}, and this harness knows only versions up to ${DRAWS_VERSION}: use the harness that began the campaign`,
+  const campaign = { ...head, entries: head.entries.map(presentEntry) };
+  for (const entry of campaign.entries) assertDrawable(entry, `${path}:1: `);
+  return campaign;
+}
+
+/** Returns the parser of the other lines of a journal. */
+function recordParser(campaign: Campaign, directory: string): (line: string, location: string) => RunRecord {
+  const converted = recordConverter(campaign, directory);
+  return (line, location) => {
+    const record = parseObject(line);
+    if (isRecord(record) && campaign.entries[record.entry]?.target === record.target)
+      return shareNames(converted(record));
+    throw new DamagedJournal(
+      `${location}: expected a run, got ${excerpt(line)}: delete this line, and the campaign repeats the run`,
     );
-  }
-  for (const entry of head.entries) assertDrawable(entry, `${path}:1: `);
-  return head;
-}
-
-function parseRecord(line: string, location: string, { entries, madeWith }: Campaign): RunRecord {
-  const record = parseObject(line);
-  if (isRecord(record) && entries[record.entry]?.target === record.target)
-    return shareNames(presentRecord(record, madeWith));
-  throw new DamagedJournal(
-    `${location}: expected a run, got ${excerpt(line)}: delete this line, and the campaign repeats the run`,
-  );
-}
-
-function presentRecord(record: RunRecord, madeWith: Campaign['madeWith']): RunRecord {
-  const { outcome, cause, circumstances } = record;
-  if (outcome !== 'invalid' || cause === null) return record;
-  const present = (failure: Failure): Failure => presentFailure(failure, madeWith);
-  const later = circumstances && { circumstances: { ...circumstances, others: circumstances.others.map(present) } };
-  return { ...record, cause: present(cause), ...later };
+  };
 }
 
 function parseObject(line: string): object | undefined {
@@ -371,7 +364,7 @@ const isRecordShape = object({
   leaderChanges: optional(whole),
   warnings: optional(byName(text)),
   untriedPromises: optional(byName(text)),
-  changed: optional(object({ nemesis: text, timeLimitSeconds: number })),
+  plan: optional(isObject),
   notReached: optional(listOf(text)),
   run: orNull(text),
   atMs: number,
@@ -381,5 +374,7 @@ function byName(shape: Shape): Shape {
   return (value) => typeof value === 'object' && value !== null && Object.values(value).every(shape);
 }
 
-const isCampaign = (value: unknown): value is Campaign => isCampaignShape(value as Json | undefined);
+type StoredHead = Omit<Campaign, 'entries'> & { readonly entries: readonly StoredEntry[] };
+
+const isCampaign = (value: unknown): value is StoredHead => isCampaignShape(value as Json | undefined);
 const isRecord = (value: unknown): value is RunRecord => isRecordShape(value as Json | undefined);

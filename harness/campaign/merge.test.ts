@@ -3,7 +3,7 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { Campaign } from './campaign.ts';
-import { entriesOf } from './entries.ts';
+import { entriesOf } from './draws/index.ts';
 import { type MergedCampaign, mergeShards, type ShardResult } from './merge.ts';
 import type { Outcome, RunRecord } from './record.ts';
 import { totalsOf } from './totals.ts';

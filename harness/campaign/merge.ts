@@ -9,6 +9,7 @@ import { basename, dirname, join, resolve } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { z } from 'zod';
 import { codeOf, readJsonIfExists, withStoreError, writeFileAtomically } from '../../histories/runs/json-file.ts';
+import { locateRun } from '../../histories/runs/moved-run.ts';
 import { copyRun, planFile } from '../../histories/store.ts';
 import { UserError } from '../core/errors.ts';
 import { count } from '../core/wording.ts';
@@ -352,21 +353,6 @@ const summaryOf = ({ hasEnded, records, refusals, kept }: ShardResult): Summary 
   refusals: refusals.map(([env, because]) => [env, because]),
   findings: kept.map(({ lane, number, ...rest }) => ({ failing: { best: { lane, number } }, ...rest })),
 });
-
-/**
- * Finds a stored run of a shard. Its path may be from another machine, so search for the run in the parent folders of
- * the shard, one of which is the copied store.
- */
-function locateRun(run: string, folders: readonly string[]): string | undefined {
-  const [test = '', name = ''] = run.split(/[\\/]/).slice(-2);
-  const copies = folders.flatMap((folder) => parentsOf(folder).map((directory) => join(directory, test, name)));
-  return [...copies, run].find((path) => basename(path) !== '' && existsSync(join(path, planFile)));
-}
-
-function parentsOf(folder: string): readonly string[] {
-  const parent = dirname(folder);
-  return parent === folder ? [] : [parent, ...parentsOf(parent)];
-}
 
 interface KeptRunsOptions {
   readonly store: string;

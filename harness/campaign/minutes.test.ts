@@ -9,8 +9,8 @@ import { loadTargetFile } from '../definitions/loading/loaded.ts';
 import type { TestResult } from '../runner/result.ts';
 import { type RunPool, unjudgedOutcome } from '../search/run-pool.ts';
 import { SideBySide } from '../search/side-by-side.ts';
+import { entriesOf, withAllMinutes } from './draws/index.ts';
 import { driveCampaign } from './drive.ts';
-import { entriesOf, withAllMinutes } from './entries.ts';
 import { Journal } from './journal.ts';
 import type { EntryRequest } from './plan-file.ts';
 import { RealRuns } from './real-lane.ts';
@@ -59,9 +59,9 @@ const pool: RunPool = {
   close: async () => {},
 };
 
-function create(request: EntryRequest, { isOfRelease = false } = {}): void {
+function create(request: EntryRequest, { isCounted = false } = {}): void {
   const plain = entriesOf({ target: ['raft'], env: ['local'], 'time-limit': '20', ...request }, () => '');
-  const entries = isOfRelease ? plain : withAllMinutes(plain, request);
+  const entries = isCounted ? plain : withAllMinutes(plain, request);
   const shard = { index: 1, of: 1 };
   Journal.create(folder, { version: 1, name: 'test', seed: 3, minutes: 3, runs: null, shard, entries }).close();
 }
@@ -139,7 +139,7 @@ test('a number of runs that was given ends it earlier', async () => {
 });
 
 test('the journal of a release keeps its three runs', async () => {
-  create({}, { isOfRelease: true });
+  create({}, { isCounted: true });
   expect(await drive()).toBe('vvv');
 });
 

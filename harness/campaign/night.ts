@@ -5,6 +5,7 @@
 
 import { resolve } from 'node:path';
 import { UserError, warnIfRefused } from '../core/errors.ts';
+import { hasConvertedEntries } from '../old-formats/journals.ts';
 import { discard } from '../search/kept-runs.ts';
 import { type Bug, isFailing } from './bugs/bug.ts';
 import type { Regressions } from './bugs/bug-file.ts';
@@ -23,16 +24,16 @@ import { addCampaign, hashOfEntries, readStoredCampaigns, type StoredCampaign, t
 import { type Allowance, Deadline, within } from './deadline.ts';
 import { distinctReplays, type FailedReplay, writeFailedReplays } from './failed-replays.ts';
 import {
-  doubtsIn,
   type Finding,
   type FindingsOptions,
+  findingsWithoutBug,
   listsOf,
   type StoredBug,
   storeBug,
   withReplay,
 } from './findings.ts';
 import type { KeptByShard } from './merge.ts';
-import type { RunRecord } from './record.ts';
+import { isViolationWithoutPlan, type RunRecord } from './record.ts';
 import { type Totals, totalsOf } from './totals.ts';
 import { type NightVerdicts, verdictsOfNight } from './verdict.ts';
 
@@ -110,7 +111,7 @@ export class NightOfCampaign {
   /** The findings that this run is the first drawn one to show. */
   newsIn(record: RunRecord): readonly { readonly sighting: Sighting; readonly group: Group }[] {
     if (record.outcome !== 'invalid' || record.bug !== null) return [];
-    const sightings = [...this.#sightings, ...drawnSightings(this.#options.campaign, [record])];
+    const sightings = [...this.#sightings, ...drawnSightings([record])];
     return groupsOf(sightings, this.#knowledge).flatMap((group) => {
       const sighting = group.members.find((one) => one.record === record);
       if (sighting === undefined) return [];
@@ -152,10 +153,10 @@ export class NightOfCampaign {
     const stored: StoredBug[] = [];
     for (const tracked of await this.#track(drawn, endedAtMs))
       stored.push({ tracked, bug: await storeBug(tracked, storing) });
-    const doubts = doubtsIn(campaign, records, keptByShard);
+    const doubts = findingsWithoutBug(records, keptByShard);
     const { bugs, findings, failures, causes, rows } = listsOf(stored, doubts, this.#options);
     const sums = totalsOf(campaign, records, missing);
-    const parts = sums.parts.map((part) => withReplay(part, campaign, records));
+    const parts = sums.parts.map((part) => withReplay(part, records));
     const totals = { ...sums, parts, failures, failedReplays: this.#failedReplays };
     const { id, problem, hasRow } = this.#history;
     const end = { id, endedAtMs, jobs, totals, bugs: rows, knownCauses: causes };
@@ -174,7 +175,7 @@ export class NightOfCampaign {
         totals,
         bugs,
         unreadable: regressions.unreadable,
-        hasLostRun: this.#hasLostRun,
+        hasLostRun: this.#hasLostRun || records.some(isViolationWithoutPlan),
       }),
       totals,
       findings,
@@ -196,7 +197,7 @@ export class NightOfCampaign {
     const [{ earlier }, { deadline }] = [this.#history, this];
     const timeLeftMs = (): number | undefined => (deadline.leftMs === Infinity ? undefined : deadline.leftMs);
     const options = { ...this.#options, signal: within(deadline.leftMs, this.#options.signal), timeLeftMs };
-    const drawn = drawnSightings(campaign, records);
+    const drawn = drawnSightings(records);
     for (const one of keptByShard ? drawn : []) {
       const kept = one.record && keptByShard?.(one.record);
       one.run = kept?.run ?? null;
@@ -250,9 +251,11 @@ function historyOf({ campaign, isFresh, store, warn }: NightOptions): History {
   const tonight = { seed, commit, plan: hashOfEntries(campaign) };
   // Many nights may have one --name.
   const named = all.filter(({ id }) => id === wanted || id.startsWith(`${wanted}/`));
-  const own = isFresh
-    ? undefined
-    : named.findLast((row) => (row.bugs ? isOneNight(row, tonight) : row.plan === tonight.plan && commit === null));
+  const isOwn = (row: StoredCampaign): boolean =>
+    row.bugs
+      ? isOneNight(row, tonight)
+      : commit === null && (row.plan === tonight.plan || hasConvertedEntries(campaign));
+  const own = isFresh ? undefined : named.findLast(isOwn);
   const wholes = [tonight, ...all.filter(({ isShard }) => !isShard)];
   const earlier = all.filter((row) => row !== own && !(row.isShard && wholes.some((whole) => isOneNight(row, whole))));
   return {

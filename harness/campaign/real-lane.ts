@@ -21,10 +21,9 @@ import { discard, isCutShort, keepOrDrop } from '../search/kept-runs.ts';
 import { trialAlone } from '../search/real-runs.ts';
 import { itemsIn, outcomeWith, unjudgedOutcome } from '../search/run-pool.ts';
 import { type Seat, SideBySide } from '../search/side-by-side.ts';
-import { type Campaign, type DrawnRun, drawRun } from './campaign.ts';
 import { mayBeDisturbed } from './disturbed.ts';
+import type { DrawnRun } from './draws/index.ts';
 import { drawsVictims, type Entry } from './entry.ts';
-import type { RunRecord } from './record.ts';
 
 /** Most real runs wait most of the time. The load of the machine decides how many of these places are used. */
 const RUNS_PER_JOB = 8;
@@ -32,8 +31,8 @@ const RUNS_PER_JOB = 8;
 const MOST_PASSED_OVER = 8;
 const SHORTEST_REPETITION_MS = 5_000;
 
-export interface RealTask extends Task, Pick<Entry, 'draws'>, Pick<RunOptions, 'endsTrialsAt'> {
-  readonly drawn: Pick<DrawnRun, 'entry' | 'way'>;
+export interface RealTask extends Task, Partial<Pick<Entry, 'draws'>>, Pick<RunOptions, 'endsTrialsAt'> {
+  readonly drawn: Pick<DrawnRun, 'entry'>;
   /** The nemeses that are left out if the machine does not support them. */
   readonly nemeses: Entry['nemeses'];
   /** Ends this run without a verdict. */
@@ -291,10 +290,6 @@ export function withoutNemeses<T extends Pick<TestPlan, 'nemesis'>>(plan: T, nam
   const remaining = plan.nemesis.split(',').filter((text) => !names.includes(nameOf(text)));
   return { ...plan, nemesis: remaining.join(',') || 'none' };
 }
-
-/** The plan with which a recorded run was made. */
-export const planOfRecord = (campaign: Campaign, record: RunRecord): TestPlan =>
-  withoutNemeses({ ...drawRun(campaign, record).plan, ...record.changed }, record.without ?? []);
 
 export const nemesesIn = ({ nemesis }: Pick<TestPlan, 'nemesis'>): readonly string[] => nemesis.split(',').map(nameOf);
 const nameOf = (text: string): string => text.split('@')[0] ?? text;

@@ -1,23 +1,26 @@
 /**
  * The record of a run in the journal of a campaign. A campaign may have hundreds of thousands of runs, so records are
- * small: the plan is left out, because it can be drawn again from the run's number, and situations are stored as
- * indexes.
+ * small: situations are stored as indexes, and a simulated run that has passed all its checks has no plan.
  */
 
 import type { Item } from '../../checkers/checker.ts';
 import { familyOf } from '../../nemesis/decisions/decision.ts';
 import { wordsOfTrials } from '../../nemesis/scenarios/trials.ts';
+import { unlessRefused } from '../core/errors.ts';
+import { type JsonObject, stringifyJson } from '../core/json.ts';
 import { targetNamed } from '../definitions/names.ts';
 import { storedCircumstances } from '../explain/stored-failure.ts';
 import type { TestPlan } from '../plan/plan.ts';
 import type { Failure } from '../plan/reproduction/reproduction.ts';
+import { planIn } from '../plan/stored-plan.ts';
 import { targetIn, targetNameIn } from '../plan/test.ts';
 import type { Circumstances } from '../runner/bug/circumstances.ts';
 import { failuresByTime } from '../runner/bug/failure.ts';
 import type { Calls } from '../runner/replay/calls.ts';
 import { type TrialCounts, trialsAndWarningsIn } from '../runner/trials/trial-counts.ts';
 import { doubtIn, isIdle, itemsIn, type RunOutcome } from '../search/run-pool.ts';
-import type { DrawnRun, RunNumber } from './campaign.ts';
+import type { RunNumber } from './campaign.ts';
+import type { DrawnRun, Need } from './draws/index.ts';
 import { featuresIn } from './features.ts';
 
 /**
@@ -28,8 +31,10 @@ export type Outcome = 'valid' | 'invalid' | 'unknown' | 'crashed' | 'idle';
 
 export interface RunRecord extends RunNumber {
   readonly entry: number;
-  /** The way in which its plan was drawn. Left out in campaigns of 0.2.0 and earlier. */
+  /** The name of its profile. */
   readonly way?: string;
+  /** What the run was drawn without, because a frequent or accepted finding needs it. */
+  readonly leftOut?: Need;
   readonly outcome: Outcome;
   /** A built-in name, or the path of a user's file. */
   readonly target: string;
@@ -39,13 +44,12 @@ export interface RunRecord extends RunNumber {
   readonly operations: number;
   readonly virtualMs: number;
   readonly wallMs: number;
-  /** Processor time of a simulated run. Left out in campaigns of 0.2.0 and earlier. */
+  /** Processor time of a simulated run. */
   readonly cpuMs?: number;
   /** Number of faults that were started or changed. */
   readonly faults: number;
   /** Families of nemeses whose faults had an effect. */
   readonly bit: readonly string[];
-  /** This and the checklist are left out in campaigns of 0.4.0 and earlier. */
   readonly workload?: string;
   /** Its settings that differ from the defaults, such as `reads lease`. */
   readonly features?: readonly string[];
@@ -78,7 +82,7 @@ export interface RunRecord extends RunNumber {
   readonly cause: Failure | null;
   /** A sentence, if the campaign was resumed with other code. */
   readonly otherCode?: string;
-  /** Of an invalid run. Left out in campaigns of 0.3.0 and earlier. */
+  /** Of an invalid run. */
   readonly circumstances?: Circumstances;
   /** @internal Of an invalid run of unchanged programs. */
   readonly calls?: Calls;
@@ -90,8 +94,8 @@ export interface RunRecord extends RunNumber {
   readonly under: readonly string[];
   /** Nemeses of the drawn plan that were left out, because the environment does not support them. */
   readonly without?: readonly string[];
-  /** Replaces these fields of the drawn plan: trials end with the campaign, and a failed one is repeated alone. */
-  readonly changed?: Pick<TestPlan, 'nemesis' | 'timeLimitSeconds'>;
+  /** The plan with which it was made, in its stored form. Read it with `storedPlanOf`. */
+  readonly plan?: JsonObject;
   /** The folder of the run; null for runs that can be repeated, and are not stored. */
   readonly run: string | null;
   /** Duration of the campaign until the end of this run. */
@@ -121,6 +125,8 @@ export function shareNames(record: RunRecord): RunRecord {
 
 export interface FinishedRun extends RunNumber {
   readonly drawn: DrawnRun;
+  /** The plan that has run, which in real time may lack nemeses or trials of the drawn one. */
+  readonly plan: TestPlan;
   readonly atMs: number;
   readonly run: string | null;
 }
@@ -140,6 +146,10 @@ export function recordOf(
   const alsoReached = Object.keys(outcome.situations).filter(
     (name) => !names.includes(name) && (outcome.valid === false || watched.includes(name)),
   );
+  const checklist = checklistFields(itemsIn(outcome));
+  // A valid run can be the example of a check that no run has judged. A real one tells how long the next will take.
+  const needsPlan =
+    outcome.valid !== true || checklist.notHeld?.some(({ attempts }) => attempts !== 0) || done.lane === 'real';
   return {
     ...commonFields(done, drawn),
     outcome: outcomeOf(outcome),
@@ -150,10 +160,10 @@ export function recordOf(
     faults: outcome.faults,
     workload: plan.workload,
     features: featuresIn(targetIn(plan), plan.settings),
-    ...checklistFields(itemsIn(outcome)),
+    ...checklist,
     ...(outcome.changedMeanings && { changedMeanings: outcome.changedMeanings }),
     ...trialsAndWarningsIn([outcome]),
-    ...(drawn.way?.trials && { plannedTrials: wordsOfTrials(plan.nemesis).names }),
+    ...(drawn.profile.trials && { plannedTrials: wordsOfTrials(plan.nemesis).names }),
     ...(outcome.notReached && { notReached: outcome.notReached }),
     ...(outcome.untriedPromises && { untriedPromises: outcome.untriedPromises }),
     ...(outcome.episodes && { episodes: outcome.episodes }),
@@ -164,8 +174,26 @@ export function recordOf(
     reached: reached.map(({ index }) => index),
     ...(alsoReached.length > 0 && { alsoReached }),
     under: reached.flatMap(({ index, families }) => families.map((family) => `${index}/${family}`)),
+    ...(needsPlan && { plan: storedForm(done.plan) }),
   };
 }
+
+/** A plan has only the placeholders of secrets. */
+export const storedForm = (plan: TestPlan): JsonObject => JSON.parse(stringifyJson(plan));
+
+/** Undefined if the journal lacks the plan, or if the target has changed and refuses it. */
+export function storedPlanOf({ plan, target }: RunRecord): TestPlan | undefined {
+  const own = targetNamed(target);
+  return plan && unlessRefused(() => planIn(plan, 'the journal', own.file && own));
+}
+
+/** Why a run is not valid. */
+export const failureOf = ({ cause }: RunRecord): Failure =>
+  cause ?? { checker: 'journal', shape: 'violation', because: 'The journal does not say why.' };
+
+/** Such a run cannot be matched with any bug, so no acceptance covers it. */
+export const isViolationWithoutPlan = (record: RunRecord): boolean =>
+  record.outcome === 'invalid' && record.bug === null && storedPlanOf(record) === undefined;
 
 export function situationsOf({ target, reached, alsoReached = [] }: RunRecord): readonly string[] {
   const names = Object.keys(targetNamed(target).situations);
@@ -182,19 +210,20 @@ export function crashRecord({ drawn, ...done }: FinishedRun, error: unknown): Ru
     ...nothing,
     outcome: 'crashed',
     cause: { checker: 'harness', shape: shape.replaceAll(/\d+/g, 'N'), because },
+    plan: storedForm(done.plan),
   };
 }
 
 function commonFields(
   { lane, number, run, atMs }: Omit<FinishedRun, 'drawn'>,
-  { entry, plan, way, leftOut }: DrawnRun,
+  { entry, plan, profile, leftOut }: DrawnRun,
 ) {
   const { env, nodes, bug } = plan;
   return {
     lane,
     number,
     entry,
-    ...(way && { way: way.name }),
+    way: profile.name,
     ...(leftOut && { leftOut }),
     target: targetNameIn(plan),
     env,

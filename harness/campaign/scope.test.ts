@@ -4,8 +4,7 @@ import { planOf } from '../plan/plan-of.ts';
 import { replayLine } from '../plan/replay-line.ts';
 import { targetIn } from '../plan/test.ts';
 import { toReproductionPlan } from '../search/shrink.ts';
-import { drawRun } from './campaign.ts';
-import { entriesOf } from './entries.ts';
+import { drawRun, entriesOf } from './draws/index.ts';
 import type { EntryRequest } from './plan-file.ts';
 import { withinScope } from './scope.ts';
 

@@ -19,11 +19,9 @@ import type { TestPlan } from '../plan/plan.ts';
 import type { ScriptedFault } from '../plan/reproduction/reproduction.ts';
 import { trialsWithin } from '../plan/survived-faults.ts';
 import { targetIn, targetNameIn } from '../plan/test.ts';
-import { classicsOf } from './classics.ts';
-import { failsSyncs, faultsOf, mayDraw, meansOf, onlyFaultOf } from './drawn-faults.ts';
+import { failsSyncs, faultsOf, mayDraw, meansOf, mixOf, onlyFaultOf } from './draws/index.ts';
 import { type Entry, isFixed, testsCorrectSystem, variantsOf } from './entry.ts';
 import { nemesesIn, withoutNemeses } from './real-lane.ts';
-import { DURABILITY_WAYS, type Way } from './ways.ts';
 
 const entriesFor = (entries: readonly Entry[], target: string): readonly Entry[] =>
   entries.filter((entry) => entry.target === target && testsCorrectSystem(entry));
@@ -116,11 +114,8 @@ function injects({ entry, target, variant }: Scope, name: string): boolean {
   }
   if (name === FAILED_SYNC && failsSyncs({ entry, target, variant })) return true;
   if (!mayDraw(entry, variant, name)) return false;
-  // `disk` does not include `disk:corrupt`. Some ways draw such shapes nevertheless.
+  // `disk` does not include `disk:corrupt`. Some baseline runs have such shapes nevertheless.
   if (!traitsOf(name).undrawnShapes?.some((shape) => name.split(/[:+]/).includes(shape))) return true;
-  const isDrawnBy = (way: Way): boolean =>
-    onlyFaultOf({ entry, target, variant, way }) === name ||
-    (way.sureFaults ?? []).some(({ oneOf }) => oneOf.includes(name));
   const isDuel = parseNemeses(name, nemesesOf(target)).some(({ needsAttempts }) => needsAttempts);
-  return isDuel || [...classicsOf(entry, target), ...DURABILITY_WAYS].some(isDrawnBy);
+  return isDuel || mixOf(entry, target).baselines.some((one) => onlyFaultOf({ entry, target, variant }, one) === name);
 }

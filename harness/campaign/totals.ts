@@ -18,10 +18,10 @@ import { changedMeaningsIn } from '../runner/verdict/tested.ts';
 import type { Campaign } from './campaign.ts';
 import { realCount } from './campaign.ts';
 import { checklistsOf, demandsOf, wantedNemeses } from './checklists.ts';
-import { drawsFeatures, drawsRealisticFaults, isFixed } from './entry.ts';
+import { needText } from './draws/index.ts';
+import { isFixed } from './entry.ts';
 import type { FailedReplay } from './failed-replays.ts';
 import { type FeatureRuns, hardlyRun } from './features.ts';
-import { needText } from './left-out.ts';
 import { heldItem, type Outcome, type RunRecord } from './record.ts';
 import { missedByTrials } from './trial-order.ts';
 
@@ -36,16 +36,13 @@ export interface DrawnTotals {
   readonly runs: number;
   readonly outcomes: { readonly [outcome in Outcome]: number };
   readonly virtualMs: number;
-  /**
-   * Processor time of the simulated runs, with their threads, and on Linux with their database servers. Runs that 0.2.0
-   * or an earlier version recorded count with their real time.
-   */
+  /** Processor time of the simulated runs, with their threads, and on Linux with their database servers. */
   readonly cpuMs: number;
   readonly elapsedMs: number;
   readonly operations: number;
   readonly faults: number;
   readonly targets: { readonly [target: string]: TargetTotals };
-  /** The runs by the way in which they were drawn. Empty for campaigns of 0.2.0 and earlier. */
+  /** The runs by their profile. */
   readonly ways: { readonly [way: string]: TargetTotals };
   /** The number of runs that were drawn without a fault or setting, because a frequent or accepted finding needs it. */
   readonly runsWithout: { readonly [need: string]: number };
@@ -56,11 +53,11 @@ export interface DrawnTotals {
   readonly environments: { readonly [env: string]: number };
   /** Environments without a run, although this shard should have tested them. */
   readonly idleEnvironments: readonly string[];
-  /** Targets without any run. Left out by 0.5.0 and earlier. */
+  /** Targets without any run. */
   readonly idleTargets?: readonly string[];
   /** Families of nemeses whose faults had no effect in any run, or were never drawn. */
   readonly notTried: readonly string[];
-  /** The settings and own nemeses of targets that were in hardly any run. Left out by 0.4.0 and earlier. */
+  /** The settings and own nemeses of targets that were in hardly any run. */
   readonly hardlyRun?: readonly FeatureRuns[];
   /** What most runs of a target could not test, in short clauses such as `power failures and disk errors on db`. */
   readonly notReached: readonly string[];
@@ -125,7 +122,7 @@ interface CoverageTotals {
   readonly situations: readonly { readonly target: string; readonly name: string; readonly runs: number }[];
 }
 
-/** Follows the name of a way in `ways`. */
+/** Follows the name of a profile in `ways`. */
 export const IN_REAL_TIME = ' in real time';
 
 export function totalsOf(campaign: Campaign, all: readonly RunRecord[], missing: readonly string[] = []): DrawnTotals {
@@ -172,8 +169,8 @@ export function totalsOf(campaign: Campaign, all: readonly RunRecord[], missing:
 
 const hardlyRunIn = ({ entries }: Campaign, records: readonly RunRecord[]): readonly FeatureRuns[] =>
   entries.flatMap((entry, index) => {
-    const runs = records.filter((record) => record.entry === index);
-    return drawsFeatures(entry) && runs.length > 0 ? hardlyRun(entry, targetNamed(entry.target), runs) : [];
+    const runs = records.filter((record) => record.entry === index && record.features !== undefined);
+    return runs.length > 0 ? hardlyRun(entry, targetNamed(entry.target), runs) : [];
   });
 
 /** A single run may lack what the others have, such as a leader or several nodes. */
@@ -254,10 +251,7 @@ function untriedFamilies(
     if (named.size === 1) tried.push(...named);
   }
   const families = new Set(entries.flatMap(wantedNemeses).map(familyOf));
-  if (
-    entries.some((entry) => kindOfRun(entry).stallsThreads && drawsRealisticFaults(entry) && !isFixed(entry, 'nemeses'))
-  )
-    families.add(STALL);
+  if (entries.some((entry) => kindOfRun(entry).stallsThreads && !isFixed(entry, 'nemeses'))) families.add(STALL);
   return [...families].filter((family) => toothless.includes(family) || !tried.includes(family));
 }
 

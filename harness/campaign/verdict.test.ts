@@ -2,9 +2,9 @@ import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { Item } from '../../checkers/checker.ts';
 import { unjudgedOutcome } from '../search/run-pool.ts';
-import { type Campaign, drawRun } from './campaign.ts';
+import type { Campaign } from './campaign.ts';
 import { withWantedNames } from './checklists.ts';
-import { entriesOf } from './entries.ts';
+import { drawRun, entriesOf } from './draws/index.ts';
 import { mergeShards } from './merge.ts';
 import { crashRecord, type RunRecord, recordOf } from './record.ts';
 import { totalsOf } from './totals.ts';
@@ -26,7 +26,8 @@ type End = Item['state'] | 'crash';
 const recordsOf = (campaign: Campaign, ends: readonly End[]): RunRecord[] =>
   ends.map((state, number) => {
     const run = { lane: 'simulated', number } as const;
-    const done = { ...run, drawn: drawRun(campaign, run), atMs: 0, run: null };
+    const drawn = drawRun(campaign, run);
+    const done = { ...run, drawn, plan: drawn.plan, atMs: 0, run: null };
     if (state === 'crash') return crashRecord(done, new Error('a bug'));
     const valid = state === 'held' || (state !== 'broken' && 'unknown');
     const problems = valid === true ? {} : { seats: { valid, because: 'Why.' } as const };

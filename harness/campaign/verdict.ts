@@ -21,7 +21,7 @@ interface Night {
   readonly totals: DrawnTotals & Pick<Totals, 'failedReplays'>;
   readonly bugs: readonly Bug[];
   readonly unreadable: readonly string[];
-  /** A failed replay without its run cannot be matched with any bug, so no acceptance covers it. */
+  /** A failed replay without its run, or a violation without its plan, cannot be matched with any bug, so no acceptance covers it. */
   readonly hasLostRun: boolean;
 }
 

@@ -8,7 +8,7 @@ import {
   type SearchRequest,
   searchBlind,
 } from '../campaign/blind/search.ts';
-import { drawRun } from '../campaign/campaign.ts';
+import { drawRun } from '../campaign/draws/index.ts';
 import { loadTargetFile } from '../definitions/loading/loaded.ts';
 import { targets } from '../definitions/names.ts';
 import { falseAlarms, foundDefects } from '../report/campaign/blind.ts';

@@ -3,7 +3,7 @@
 import { dirname, relative, resolve } from 'node:path';
 import { readInputText } from '../../histories/runs/input-file.ts';
 import { CAMPAIGN_VERSION, type Campaign, type Shard } from '../campaign/campaign.ts';
-import { entriesOf, withAllMinutes } from '../campaign/entries.ts';
+import { entriesOf, withAllMinutes } from '../campaign/draws/index.ts';
 import { AMOUNTS, type Amounts, type Entry, hasSimulatedRuns } from '../campaign/entry.ts';
 import { refuseSharedSetup } from '../campaign/existing.ts';
 import type { CampaignRequest, EntryRequest } from '../campaign/plan-file.ts';
@@ -28,7 +28,7 @@ const of = (group: string, describe: string, more: Partial<Flag> = {}): Flag => 
 };
 
 const WHAT = 'What to vary, without a campaign file:';
-/** What the ways to draw choose from, taken together. */
+/** What the profiles choose from, taken together. */
 const DRAWN: { readonly [field in keyof Amounts]: string } = {
   nodes: 'mostly 3 and 5',
   clients: '2..60',
@@ -40,7 +40,7 @@ const DRAWN: { readonly [field in keyof Amounts]: string } = {
   opTimeoutSeconds: '0.1..5',
 };
 
-/** The ways draw these unless the user sets them. */
+/** The profiles draw these unless the user sets them. */
 const VARIED: readonly Field[] = ['failoverSeconds', 'readBack'];
 
 /**

@@ -1,7 +1,8 @@
 /** Each option of `harness test` that a campaign does not draw, from its flag or field to the replay of a run. */
 import { mkdirSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { type Campaign, drawRun } from '../campaign/campaign.ts';
+import type { Campaign } from '../campaign/campaign.ts';
+import { drawRun } from '../campaign/draws/index.ts';
 import { Journal, readJournal } from '../campaign/journal.ts';
 import { CAMPAIGN_ROWS, type Field, flagText, valueText } from '../core/options.ts';
 import { replayLine } from '../plan/replay-line.ts';

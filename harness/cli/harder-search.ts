@@ -1,6 +1,6 @@
 /** Names the command that searches harder than a single valid run. */
 
-import { entriesOf } from '../campaign/entries.ts';
+import { entriesOf } from '../campaign/draws/index.ts';
 import { variantsOf } from '../campaign/entry.ts';
 import { unlessRefused } from '../core/errors.ts';
 import { CAMPAIGN_ROWS, changedRows, flagText } from '../core/options.ts';

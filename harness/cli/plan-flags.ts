@@ -8,7 +8,7 @@ import { levelNames } from '../../checkers/isolation/levels.ts';
 import { nemesisNames } from '../../nemesis/index.ts';
 import type { Settings } from '../../targets/settings.ts';
 import type { Target } from '../../targets/target.ts';
-import type { FixedOptions } from '../campaign/fixed-draws.ts';
+import type { FixedOptions } from '../campaign/draws/index.ts';
 import { UserError } from '../core/errors.ts';
 import { type Field, OPTION_GROUPS, ROWS } from '../core/options.ts';
 import { findTarget, loadTargetFile } from '../definitions/loading/loaded.ts';

@@ -7,9 +7,9 @@ import { parseNemeses } from '../../nemesis/index.ts';
 import type { AnyDefinition } from '../../targets/definition.ts';
 import { addReport } from '../actions/test.ts';
 import { wantedNemeses, withWantedNames } from '../campaign/checklists.ts';
+import type { DrawnPlan } from '../campaign/draws/index.ts';
+import { FixedDraws } from '../campaign/draws/index.ts';
 import type { Entry } from '../campaign/entry.ts';
-import { FixedDraws } from '../campaign/fixed-draws.ts';
-import type { MixedPlan } from '../campaign/mix.ts';
 import { RealLane, type RealLaneOptions, type RealTask } from '../campaign/real-lane.ts';
 import { type Outcome, outcomeOf } from '../campaign/record.ts';
 import { UserError } from '../core/errors.ts';
@@ -79,7 +79,7 @@ export async function search(target: AnyDefinition | string, options: SearchOpti
     named?.map(({ name }) => name),
   );
   const found = new AbortController();
-  const add = (finished: Finished<MixedPlan>): void => {
+  const add = (finished: Finished<DrawnPlan>): void => {
     const judged = outcomeOrThrow(finished);
     const outcome = fixed.nemesis === undefined ? outcomeWithAnyVictim(judged) : judged;
     searched.add(resultOf(finished.task.plan, outcome), outcomeOf(outcome));
@@ -87,7 +87,7 @@ export async function search(target: AnyDefinition | string, options: SearchOpti
   };
   // A nemesis that the user has named is never left out.
   const nemeses = fixed.nemesis === undefined ? draws.entry.nemeses : [];
-  function* tasks(): Generator<RealTask & MixedPlan> {
+  function* tasks(): Generator<RealTask & DrawnPlan> {
     for (const run of draws.runs(seed)) {
       const plan = carrying(run.plan, definedTarget);
       const options = { keepsResult: true, target: carriedBy(plan) };

@@ -100,14 +100,13 @@ export function withPromisedMeans(nemesis: string, target: Target, plan: Promise
 /** The words for a shape of `trials` whose faults are all allowed and possible. Empty if no trial is. */
 export function trialsWithin(
   target: Target,
-  { nodes, offers, isOld = false }: Room & { readonly isOld?: boolean },
+  { nodes, offers }: Room,
   isAllowed: (name: string) => boolean,
 ): readonly string[] {
   const names = (target.trials?.().trials ?? [])
     .filter(
-      ({ fewestNodes, fewestNodesInOldDraws, faults }) =>
-        (isOld ? fewestNodesInOldDraws : fewestNodes) <= nodes &&
-        faults.every(({ needs }) => needs.every((kind) => offers.has(kind))),
+      ({ fewestNodes, faults }) =>
+        fewestNodes <= nodes && faults.every(({ needs }) => needs.every((kind) => offers.has(kind))),
     )
     .filter(({ name, faults }) => isAllowed(trialsWith([name])) || faults.every((fault) => isAllowed(fault.name)))
     .map(({ name }) => name);
@@ -164,10 +163,7 @@ function promised<T>(
     Object.entries(settings).filter(
       ([name, value]) => !(variant.settings[name] ?? [target.settings[name]?.fallback]).includes(value),
     ).length;
-  // A variant that a later release has added lists faults only to aim campaigns, and takes no promise back.
-  const variants = target.variants.filter(
-    ({ workloads, sinceDraws, faults }) => workloads.includes(workload) && !(sinceDraws && faults),
-  );
+  const variants = target.variants.filter(({ workloads, isFocus }) => workloads.includes(workload) && !isFocus);
   const least = Math.min(...variants.map(differences));
   const nearest = variants.filter((one) => differences(one) === least).map(within);
   return nearest.sort((a, b) => a.length - b.length).at(least === 0 ? -1 : 0) ?? within({});

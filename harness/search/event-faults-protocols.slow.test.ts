@@ -3,7 +3,7 @@
 import { describe, expect, test } from 'vitest';
 import { nemesisValue } from '../../histories/faults.ts';
 import type { Op } from '../../histories/op.ts';
-import { drawableNemeses } from '../campaign/entry.ts';
+import { drawableNemeses } from '../campaign/draws/index.ts';
 import { objectOf } from '../core/json.ts';
 import { nemesesOf, targetNamed } from '../definitions/names.ts';
 import { sim } from '../environments/sim/index.ts';

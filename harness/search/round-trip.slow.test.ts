@@ -5,8 +5,7 @@ import type { Op } from '../../histories/op.ts';
 import { isCallEvent } from '../../histories/outside-calls.ts';
 import { openReproduction, openRun } from '../../histories/runs/opened-run.ts';
 import type { Target } from '../../targets/target.ts';
-import { drawRun } from '../campaign/campaign.ts';
-import { entriesOf } from '../campaign/entries.ts';
+import { drawRun, entriesOf } from '../campaign/draws/index.ts';
 import type { EntryRequest } from '../campaign/plan-file.ts';
 import { loadTargetFile } from '../definitions/loading/loaded.ts';
 import { targetNamed } from '../definitions/names.ts';
@@ -132,18 +131,23 @@ test('a reproduction repeats the slow messages that nodes send at their start', 
     });
 });
 
-async function drawnCharges(number: number): Promise<Targeted> {
+async function charges(options: Partial<PlanOptions>): Promise<Targeted> {
   const target = await load(CHARGES);
-  // The draws of 0.5.0, which never change.
-  const entries = entriesOf({ env: ['sim'] }, () => '', target).map((entry) => ({
-    ...entry,
-    draws: { version: 5 as const, fixed: [] },
-  }));
-  return { plan: drawRun({ seed: 116720764, entries }, { lane: 'simulated', number }, target).plan, target };
+  const common = { target, nodes: 2, settings: { shop: 'first' }, failFast: true };
+  return { plan: planWith({ ...common, ...options }), target };
 }
 
 test('a reproduction repeats an operation that ends after a broken rule has stopped the load', async () => {
-  const { plan, target } = await drawnCharges(9);
+  const { plan, target } = await charges({
+    seed: 1886395682,
+    nemesis: 'outside:stall@52.67',
+    concurrency: '6',
+    rate: 0.5,
+    timeLimitSeconds: 158,
+    keyCount: 3,
+    opsPerKey: 50,
+    opTimeoutSeconds: 5,
+  });
   const { history } = await expectRepeated({ plan, target });
   const brokenNs = history.find(isRuleEvent)?.time ?? Number.POSITIVE_INFINITY;
   expect(plan.failFast).toBe(true);
@@ -151,8 +155,17 @@ test('a reproduction repeats an operation that ends after a broken rule has stop
 });
 
 test('a reproduction repeats the turns of a service while a timer of the harness is near', async () => {
-  const run = await drawnCharges(10);
-  expect(run.plan).toMatchObject({ seed: 1169997374, nemesis: 'kill@2.75,crash:send@2.75', rate: 45 });
+  const run = await charges({
+    seed: 1169997374,
+    nemesis: 'kill@2.75,crash:send@2.75',
+    concurrency: '8',
+    rate: 45,
+    timeLimitSeconds: 11,
+    keyCount: 1,
+    opsPerKey: 10,
+    opTimeoutSeconds: 2,
+    failoverSeconds: 0.05,
+  });
   await expectRepeated(run);
 });
 

@@ -5,8 +5,7 @@ import { trialsIn, waitOf } from '../../histories/trials.ts';
 import { raft } from '../../targets/raft/index.ts';
 import type { Runtime } from '../../targets/runtime.ts';
 import type { RunOptions } from '../../targets/target.ts';
-import { drawRun } from '../campaign/campaign.ts';
-import { entriesOf } from '../campaign/entries.ts';
+import { drawRun, entriesOf } from '../campaign/draws/index.ts';
 import { RealLane, RealRuns, type RealTask } from '../campaign/real-lane.ts';
 import { explanationOf } from '../explain/violation.ts';
 import { Sandbox } from '../testing/cli.ts';
@@ -207,7 +206,7 @@ test.each([
   });
   const lane = new RealLane({ jobs: 1, store: sandbox.path('store'), signal: new AbortController().signal });
   const kept: unknown[] = [];
-  await lane.run<RealTask>([{ plan, drawn: { entry: 0, way: Object() }, nemeses: [] }], {
+  await lane.run<RealTask>([{ plan, drawn: { entry: 0 }, nemeses: [] }], {
     mayBegin: () => true,
     onFinished: async ({ task, outcome }) => void kept.push(task.stored?.result?.plan.nemesis, outcome?.valid),
   });

@@ -80,7 +80,7 @@ export const outsideTraits: Traits = {
     return { text, short: `a call to ${joinNames(hosts)} ${effect}`, over: 'the fault of outside calls ends' };
   },
   wordsOf: () => [],
-  classics: () => [
+  baselines: () => [
     { name: 'outside answers lost', nemesis: 'outside:lose', length: 'brief' },
     { name: 'outside calls refused', nemesis: 'outside:fail', length: 'brief' },
     { name: 'outside answers slow', nemesis: 'outside:slow', length: 'failover' },

@@ -75,7 +75,7 @@ export const packet: BuiltInFamily<'network'> = {
   needsPeers: true,
   undrawnShapes: ['duel'],
   drawsFates: 'on links',
-  classics: ({ handlesMessages }) =>
+  baselines: ({ handlesMessages }) =>
     handlesMessages
       ? ['loss', 'duplicate', 'reorder'].map((kind) => ({
           name: `packet ${kind}`,

@@ -93,7 +93,7 @@ export const partition: BuiltInFamily<'network'> = {
   isBetweenNodes: true,
   hitsOnlyMessages: true,
   mayStopReads: true,
-  classics({ services, handlesMessages }) {
+  baselines({ services, handlesMessages }) {
     // Such nodes do not say who leads, and the leader of named services gets trials.
     if (handlesMessages) return [{ name: 'partitions', nemesis: 'partition', length: 'brief' }];
     return services ? [] : [{ name: 'leader isolated', nemesis: `partition:${UNTIL_REPLACED}`, length: 'failover' }];

@@ -91,9 +91,12 @@ export const clock: BuiltInFamily<'clock'> = {
   },
   takesService: true,
   plainTest: 'clock skew',
-  unrealisticShapes: KINDS.filter((kind) => !REALISTIC_KINDS.includes(kind)),
-  // Wrong clocks of clients affect only clients with leases.
-  undrawnShapes: [CLIENTS, ...KINDS.map((kind) => `${kind}-${CLIENTS}`)],
+  // Wrong clocks of clients affect only clients with leases, and no real machine shows the unrealistic kinds.
+  undrawnShapes: [
+    CLIENTS,
+    ...KINDS.map((kind) => `${kind}-${CLIENTS}`),
+    ...KINDS.filter((kind) => !REALISTIC_KINDS.includes(kind)),
+  ],
   tries: (words) => (words.some((word) => word.split('-').at(-1) === CLIENTS) ? [] : ['clock']),
   of(shape) {
     if (shape === undefined) return clockNemesis('clock', REALISTIC_KINDS, 'up');

@@ -39,7 +39,7 @@ export const kill: BuiltInFamily<'process'> = {
   stopsNodes: true,
   mayStopReads: true,
   isCostly: true,
-  classics: (system) => [{ name: 'kill all', nemesis: 'kill:all', length: 'brief' }, ...outages('kill', system)],
+  baselines: (system) => [{ name: 'kill all', nemesis: 'kill:all', length: 'brief' }, ...outages('kill', system)],
   of: (shape, services) => bySpec('kill', killNemesis)(shape, services) ?? gracefulNemesis(shape, services),
 };
 

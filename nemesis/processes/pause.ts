@@ -17,7 +17,7 @@ export const pause: BuiltInFamily<'pause'> = {
   summary: 'pauses nodes and resumes them',
   needs: ['pause'],
   shapes: { ...nodeSpecShapes, [CLIENTS]: 'random clients, up to half of them, and no node' },
-  classics: (system) => outages('pause', system).map((outage) => ({ ...outage, isSubstitute: true })),
+  baselines: (system) => outages('pause', system).map((outage) => ({ ...outage, isSubstitute: true })),
   plainTest: 'pauses',
   describe: (op) => pauseText(nodesOf(op)),
   mayStopReads: true,

@@ -38,8 +38,6 @@ export const traitorTraits: Traits = {
         : who(traitors, ['is a traitor', 'are traitors']) + turned.map((node) => ` (${node}: ${conduct})`).join('');
     return { text, over: 'the traitors keep their last conduct' };
   },
-  // Releases never drew conducts with these names, and their journals need the same draws.
-  undrawnShapes: ['corrupt', 'duel'],
 };
 
 /** Returns the nodes that the nemesis `traitor` has tried to turn, so that a checker can ignore their answers. */

@@ -18,15 +18,12 @@ export interface Trial {
   readonly needsLuck?: true;
   /** Default: 3, so that a majority remains. */
   readonly fewestNodes?: number;
-  /** Set where the draws of 0.4.0 differ, which its journals need. */
-  readonly fewestNodesInOldDraws?: number;
 }
 
 type Trials = { readonly [name: string]: Trial };
 
 /** A primary and its standby are enough. */
-const OF_PAIRS = { hasVictim: true, fewestNodes: 2, fewestNodesInOldDraws: 3 } as const;
-const NOT_IN_OLD_DRAWS = { fewestNodesInOldDraws: Number.POSITIVE_INFINITY };
+const OF_PAIRS = { hasVictim: true, fewestNodes: 2 } as const;
 
 /** Those that have found most bugs come first. */
 const OF_REPLICAS: Trials = {
@@ -70,7 +67,6 @@ const OF_REPLICAS: Trials = {
       'disk:lose-unsynced+all',
     ],
     fewestNodes: 1,
-    ...NOT_IN_OLD_DRAWS,
   },
   'late-requests': {
     summary: 'a follower pauses with requests under way, and repeats them to a leader that is deposed meanwhile',
@@ -89,7 +85,6 @@ const OF_REPLICAS: Trials = {
       'wait 0.02',
     ],
     needsLuck: true,
-    ...NOT_IN_OLD_DRAWS,
   },
   'late-follower': {
     summary: 'a deposed leader returns to the late messages of a follower, while its successor is isolated',
@@ -111,7 +106,6 @@ const OF_REPLICAS: Trials = {
       'wait 1',
     ],
     needsLuck: true,
-    ...NOT_IN_OLD_DRAWS,
   },
   'lagging-successor': {
     summary: 'a follower misses writes, and returns when the leader is isolated',
@@ -122,14 +116,12 @@ const OF_REPLICAS: Trials = {
       'heal partition:follower',
       ...FAILOVER,
     ],
-    ...NOT_IN_OLD_DRAWS,
   },
   'snapshot-in-partition': {
     summary: 'an isolated leader gets many writes, and its successor takes a snapshot',
     steps: [`partition:leader${WITH_BURST}`, ...FAILOVER, 'operator:snapshot+leader', 'wait 0.2'],
     probesAtOnce: true,
     needsLuck: true,
-    ...NOT_IN_OLD_DRAWS,
   },
   'transfer-in-partition': {
     summary: 'the leader is deposed while it hands over to an isolated follower, and is then asked to lead again',
@@ -146,7 +138,6 @@ const OF_REPLICAS: Trials = {
       'wait 1',
     ],
     needsLuck: true,
-    ...NOT_IN_OLD_DRAWS,
   },
   'lagging-follower': {
     summary: 'a follower is isolated, and misses many writes',
@@ -219,7 +210,6 @@ const OF_REPLICAS: Trials = {
       'wait for members within 20',
       'wait 2',
     ],
-    ...NOT_IN_OLD_DRAWS,
   },
 };
 

@@ -56,10 +56,10 @@ export function trialsFamily(families: NemesisFamilies, services?: Services): Tr
   const all = trialsFor(services?.others ?? []);
   const isTooLarge = ({ fewestNodes = 3 }: Trial): boolean => services !== undefined && fewestNodes > services.replicas;
   const trials = [...all].flatMap(([name, trial]) => {
-    const { fewestNodes = 3, fewestNodesInOldDraws = fewestNodes } = trial;
+    const { fewestNodes = 3 } = trial;
     try {
       const faults = stepsIn(roundOf(name, trial, families, false));
-      return isTooLarge(trial) ? [] : { name, fewestNodes, fewestNodesInOldDraws, faults };
+      return isTooLarge(trial) ? [] : { name, fewestNodes, faults };
     } catch (error) {
       if (error instanceof StepError) return [];
       throw error;

@@ -85,7 +85,7 @@ export const crash: BuiltInFamily<Needs> = {
   undrawnShapes: ['first-start', 'points', 'kill-then-power', 'last-write', 'lose-names', 'reorder'],
   isCostly: true,
   // A database that dies in a handshake tests how clients reconnect, and a worker that dies between two commands loses jobs.
-  classics: ({ services = [] }) =>
+  baselines: ({ services = [] }) =>
     services
       .filter(({ role, use }) => use !== undefined || role === 'worker')
       .map(({ name, use }) => ({

@@ -168,7 +168,7 @@ function diskFamily(plainKinds: typeof KINDS): BuiltInFamily<'disk' | 'file' | '
     isCostly: true,
     undrawnShapes: ['last-write', 'fail-sync', 'hang', 'corrupt', ...SHAPES_OF_SERVICES],
     powerShape: 'lose-unsynced',
-    classics: ({ hasRealDisks }) =>
+    baselines: ({ hasRealDisks }) =>
       hasRealDisks ? [] : [{ name: 'power failure of all', nemesis: 'disk:lose-unsynced+all', length: 'brief' }],
     of(shape, services) {
       if (shape === undefined) return diskNemesis('disk', summary, plainKinds);

@@ -127,7 +127,7 @@ export const lockVariants: readonly Variant[] = [
   },
   // Holders whose renewals are lost while the service goes on. They have to stop by their own clock.
   {
-    sinceDraws: 5,
+    isFocus: true,
     weight: 2,
     workloads: ['lock'],
     settings: { 'ttl-ms': [300, 500, 1_000] },
@@ -136,7 +136,7 @@ export const lockVariants: readonly Variant[] = [
   },
   // The same, after the answer to their last renewal was late.
   {
-    sinceDraws: 6,
+    isFocus: true,
     weight: 3,
     workloads: ['lock'],
     settings: { 'ttl-ms': [300, 500, 1_000] },
@@ -150,9 +150,9 @@ export const lockVariants: readonly Variant[] = [
   },
   { workloads: ['reentrant-lock'], settings: { reentrant: ['on'] } },
   // The defaults, which the first runs of a campaign use.
-  { sinceDraws: 6, workloads: ['lock'], settings: {} },
+  { workloads: ['lock'], settings: {} },
   // The drift of a clock adds up over so long a lease.
-  { sinceDraws: 6, workloads: ['lock'], settings: {}, faults: ['clock'] },
+  { isFocus: true, workloads: ['lock'], settings: {}, faults: ['clock'] },
   withSmallSizes({ weight: 2, workloads, settings: { 'ttl-ms': [200, 500, 1_000], renewal } }),
   withSmallSizes({ workloads: ['reentrant-lock'], settings: { reentrant: ['on'] } }),
 ];

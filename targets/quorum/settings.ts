@@ -321,7 +321,7 @@ export const quorumVariants: readonly Variant[] = [
   // The same for the adversary, which prefers variants with many faults, and would hardly ever test hints.
   {
     isExtreme: true,
-    sinceDraws: 4,
+    isFocus: true,
     workloads: ['convergence'],
     settings: { consistency: ['eventual'], n: [1] },
     faults: ['partition', 'kill', 'disk:lose-unsynced'],

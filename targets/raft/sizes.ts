@@ -69,5 +69,5 @@ const SMALL_SIZES = {
 export function withSmallSizes(variant: Variant): Variant {
   // More clients than sessions would push each other out for ever.
   const mostClients = Math.min(...SMALL_SIZES['max-sessions']);
-  return { ...variant, isExtreme: true, sinceDraws: 4, mostClients, settings: { ...SMALL_SIZES, ...variant.settings } };
+  return { ...variant, isExtreme: true, mostClients, settings: { ...SMALL_SIZES, ...variant.settings } };
 }

@@ -16,9 +16,9 @@ import { targetIn } from '../../plan/test.ts';
 import { runTest } from '../../runner/run.ts';
 import type { RunProgress } from '../../runner/run-options.ts';
 import { outcomeOf, type PoolRunOptions, type RunOutcome } from '../../search/run-pool.ts';
-import { CAMPAIGN_VERSION, type Campaign, drawRun } from '../campaign.ts';
+import { CAMPAIGN_VERSION, type Campaign } from '../campaign.ts';
+import { drawRun, entriesOf } from '../draws/index.ts';
 import { driveCampaign } from '../drive.ts';
-import { entriesOf } from '../entries.ts';
 import { Journal } from '../journal.ts';
 
 export interface SearchRequest {

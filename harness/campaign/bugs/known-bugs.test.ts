@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { DEFAULTS } from '../../plan/plan.ts';
 import { planOf } from '../../plan/plan-of.ts';
-import { entriesOf } from '../entries.ts';
+import { entriesOf } from '../draws/index.ts';
 import type { Regressions } from './bug-file.ts';
 import { knownBugs } from './known-bugs.ts';
 

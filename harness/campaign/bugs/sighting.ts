@@ -9,9 +9,7 @@ import type { Failure, HitRate } from '../../plan/reproduction/reproduction.ts';
 import { type Circumstances, racesOf } from '../../runner/bug/circumstances.ts';
 import { type Symptom, symptomOf } from '../../runner/bug/symptom.ts';
 import type { Calls } from '../../runner/replay/calls.ts';
-import type { Campaign } from '../campaign.ts';
-import { planOfRecord } from '../real-lane.ts';
-import { type RunRecord, situationsOf } from '../record.ts';
+import { failureOf, type RunRecord, situationsOf, storedPlanOf } from '../record.ts';
 import type { Facts } from './condition.ts';
 import { classesIn, type Identity } from './identity.ts';
 import type { KnownBug } from './known-bugs.ts';
@@ -56,12 +54,14 @@ export interface ShrunkSighting {
   readonly text: string | null;
 }
 
-export function drawnSightings(campaign: Campaign, records: readonly RunRecord[]): readonly Sighting[] {
+/** A run without a plan gives none. */
+export function drawnSightings(records: readonly RunRecord[]): readonly Sighting[] {
   const invalid = records.filter(({ outcome }) => outcome === 'invalid').sort((a, b) => a.number - b.number);
-  return invalid.map((record) => {
-    const { cause, circumstances, run, calls } = record;
-    const failure = cause ?? { checker: 'journal', shape: 'violation', because: 'The journal does not say why.' };
-    const plan = planOfRecord(campaign, record);
+  return invalid.flatMap((record) => {
+    const { circumstances, run, calls } = record;
+    const plan = storedPlanOf(record);
+    if (plan === undefined) return [];
+    const failure = failureOf(record);
     const facts = factsOf(plan, situationsOf(record), circumstances);
     return {
       plan,

@@ -6,7 +6,7 @@ import { untriedSettings } from '../../plan/drawn-settings.ts';
 import { hasEpisodes } from '../../plan/plan.ts';
 import { targetIn, targetNameIn } from '../../plan/test.ts';
 import { NEVER_HIT } from '../../search/hit-rate.ts';
-import type { RunRecord } from '../record.ts';
+import { isViolationWithoutPlan, type RunRecord } from '../record.ts';
 import { acceptanceNotes } from './acceptance-notes.ts';
 import { type Bug, type BugState, type Night, STATES } from './bug.ts';
 import { freeName } from './bug-file.ts';
@@ -126,11 +126,14 @@ function failingState(known: KnownBug | undefined, tonight: Night | null): BugSt
   return isOfTonight && known.latest === undefined && known.accepted === null ? 'new' : 'still failing';
 }
 
-function notFailing(known: KnownBug, { replays }: Evidence): TrackedBug {
+const WITHOUT_PLAN = 'A failing run of this campaign has no plan, and may belong to it.';
+
+function notFailing(known: KnownBug, { replays, records }: Evidence): TrackedBug {
   const { tries = 0, evidence = { doubt: 'It was not replayed.' }, missedDoubt } = replays.get(known) ?? {};
   // No group is this bug, so each failure of its replay has turned out to be another one.
   const verdict = judgeReplay({ ...evidence, failure: undefined }, { isAccepted: known.accepted !== null });
-  const doubt = verdict.because ?? missedDoubt;
+  const mayBeOwn = (record: RunRecord): boolean => record.target === known.target && isViolationWithoutPlan(record);
+  const doubt = verdict.because ?? missedDoubt ?? (records.some(mayBeOwn) ? WITHOUT_PLAN : undefined);
   const advice = doubt === undefined ? 'set accepted to null' : 'if it is repaired, set accepted to null';
   const notes = [
     doubt ?? [],

@@ -78,7 +78,7 @@ test('a failure is reported once, can be replayed, and is shrunk to a regression
     reproduction: { failure: { checker: kept.failing.checker } },
   });
   expect(existsSync(join(kept.run, reportFile))).toBe(true);
-  const line = kept.replay.replace('npx harness ', '').split(' ');
+  const line = String(kept.replay).replace('npx harness ', '').split(' ');
   const replayed = await sandbox.run([...line, '--store', sandbox.path('store'), '--json']);
   expect(replayed.code).toBe(1);
   expect(JSON.parse(replayed.out)).toMatchObject({ operations: kept.failing.best.operations });
@@ -359,7 +359,7 @@ test('a campaign shrinks a failure to the same reproduction as its replay line',
     `campaign --target ${join(root, 'examples/booking/target.yaml')} ${typed} --store ${sandbox.path('store')}`,
   );
   const kept = firstOf(result.findings);
-  const again = await sandbox.json<{ readonly run: string }>(kept.replay.replace('npx harness ', ''), {
+  const again = await sandbox.json<{ readonly run: string }>(String(kept.replay).replace('npx harness ', ''), {
     isExplained: true,
   });
   const reproductionIn = (run: string) => JSON.parse(readFileSync(join(run, 'reproduction.json'), 'utf8')).reproduction;

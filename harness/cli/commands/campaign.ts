@@ -191,7 +191,7 @@ function offerSimulation({ entries }: Campaign, session: Session): void {
     );
 }
 
-/** A journal has only the numbers of its runs. Another version may draw other runs from them. */
+/** Another version may make another run of the same plan. */
 function warnOfChanges(journals: readonly { readonly campaign: Campaign }[], session: Session): void {
   const changes = new Set(
     journals.flatMap(({ campaign: { madeWith } }) =>

@@ -1,9 +1,6 @@
 import { readdirSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { entriesOf } from '../../campaign/entries.ts';
-import { drawPlan } from '../../campaign/swarm.ts';
-import { SIMULATED_WAYS } from '../../campaign/ways.ts';
-import { randomOf } from '../../core/random.ts';
+import { drawRun, entriesOf } from '../../campaign/draws/index.ts';
 import { loadTargetFile } from '../../definitions/loading/loaded.ts';
 import { expectRefusal, Sandbox } from '../../testing/cli.ts';
 
@@ -50,10 +47,10 @@ test.each([
 test('campaigns draw only faults that a program without a disk survives', async () => {
   const file = sandbox.write('drawn.yaml', 'name: mine\nprotocol: maelstrom\nworkloads: [echo]\ncommand: node a.js\n');
   await loadTargetFile(file, sandbox.path());
-  const drawn = entriesOf({ target: [file] }, () => '').flatMap((entry) =>
-    SIMULATED_WAYS.flatMap((way) =>
-      Array.from({ length: 30 }, (_, seed) => drawPlan(entry, way, randomOf(seed)).nemesis),
-    ),
+  const campaign = { seed: 1, entries: entriesOf({ target: [file], 'nemesis-interval': '1' }, () => '') };
+  const drawn = Array.from(
+    { length: 150 },
+    (_, number) => drawRun(campaign, { lane: 'simulated', number }).plan.nemesis,
   );
   for (const fault of ['partition', 'pause', 'packet', 'late']) expect(drawn.join()).toContain(fault);
   expect(drawn.filter((nemesis) => /kill|(?:^|,)disk|clock|crash(?!:pause)/.test(nemesis))).toEqual([]);

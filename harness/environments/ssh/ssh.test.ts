@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync, writeFileSyn
 import { homedir, tmpdir } from 'node:os';
 import { dirname, join, relative } from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';
-import { entriesOf as campaignEntries } from '../../campaign/entries.ts';
+import { entriesOf as campaignEntries } from '../../campaign/draws/index.ts';
 import { targetNamed } from '../../definitions/names.ts';
 import { defaultsFor, type PlanOptions } from '../../plan/plan.ts';
 import { planOf } from '../../plan/plan-of.ts';

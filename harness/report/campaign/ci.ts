@@ -14,7 +14,7 @@ import type { JUnitCase, JUnitSuite } from '../formats/junit.ts';
 import { causeMarkdown, escaped, fenced, versionsMarkdown } from '../formats/markdown.ts';
 import { bugCommands, bugCounts, bugFacts, bugStateText, bugTitle } from './bug-text.ts';
 import { partText, unjudgedParts, untriedParts } from './parts.ts';
-import { CAMPAIGN_PAGE, type CampaignReport, campaignWord, testedRows, untestedRows } from './summary.ts';
+import { CAMPAIGN_PAGE, type CampaignReport, campaignWord, NO_REPLAY, testedRows, untestedRows } from './summary.ts';
 
 export function campaignSuite(report: CampaignReport): JUnitSuite {
   const { campaign, totals, findings, refusals } = report;
@@ -82,7 +82,7 @@ function failureCase({ failing, replay, regression, cause }: Finding, className:
     name: `${target}, ${checker}: ${failing.shape}`,
     valid: outcome === 'invalid' || outcome === 'crashed' ? false : 'unknown',
     message: because.split('\n')[0] ?? because,
-    text: `${because}\n${count(times, 'runs')}\n${cause === undefined ? '' : `\n${shrunkCauseLines(cause).join('\n')}\n`}\nReplay: ${replay}${commit}\n`,
+    text: `${because}\n${count(times, 'runs')}\n${cause === undefined ? '' : `\n${shrunkCauseLines(cause).join('\n')}\n`}\nReplay: ${replay ?? NO_REPLAY}${commit}\n`,
   };
 }
 
@@ -169,7 +169,7 @@ function failureMarkdown({ failing, replay, cause }: Finding): readonly string[]
     escaped(sentence),
     '',
     ...why,
-    fenced(replay),
+    fenced(replay ?? NO_REPLAY),
     '',
   ];
 }

@@ -20,7 +20,7 @@ import { bugCommands, bugCounts, bugFacts, bugSentence, bugStateText, shortCommi
 import type { CampaignPage, PageFinding, Rows, Tone } from './page-data.ts';
 import { type UnjudgedPart, unjudgedParts } from './parts.ts';
 import { openCampaign } from './stored.ts';
-import { type CampaignReport, campaignWord, testedRows, untestedRows } from './summary.ts';
+import { type CampaignReport, campaignWord, NO_REPLAY, testedRows, untestedRows } from './summary.ts';
 
 /** Returns the path of the page. */
 export function writeCampaignPage(directory: string): string {
@@ -138,7 +138,7 @@ function ofFinding(finding: Finding, links: Links): PageFinding {
     tone: isExpected ? 'neutral' : (TONES[outcome.toUpperCase()] ?? 'unknown'),
     times: count(times, 'runs'),
     headline,
-    commands: [['Replay', finding.replay]],
+    commands: [['Replay', finding.replay ?? NO_REPLAY]],
     otherRuns: null,
     ...evidenceOf(finding, [...rowIf('Details', rest.join('\n')), ...rowIf('Shrunk', finding.shrunk)], links),
   };

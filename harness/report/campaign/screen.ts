@@ -16,6 +16,7 @@ import {
   campaignWord,
   colouredWord,
   headline,
+  NO_REPLAY,
   testedRows,
   unjudgedLines,
   untestedIn,
@@ -142,7 +143,7 @@ export function bugLine(bug: Bug, { style }: Canvas): string {
 }
 
 const reasonText = ({ failing: { target, checker, because }, replay }: Finding, canvas: Canvas): string =>
-  `${paragraph(`${printable(`${target}, ${checker}`)}: ${reminder(because)}`, canvas.width)}\n${labelledCommand('  Replay', replay, canvas)}`;
+  `${paragraph(`${printable(`${target}, ${checker}`)}: ${reminder(because)}`, canvas.width)}\n${labelledCommand('  Replay', replay ?? NO_REPLAY, canvas)}`;
 
 /** A planted bug has one line, however many checkers found it. */
 function findingLines(findings: readonly Finding[], { style }: Canvas): readonly string[] {

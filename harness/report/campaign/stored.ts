@@ -151,7 +151,7 @@ const summarySchema = object({
     }),
     missing: added(text),
   }),
-  findings: z.array(kept.extend({ failing: group, replay: text, name: text.optional() })),
+  findings: z.array(kept.extend({ failing: group, replay: orNull, name: text.optional() })),
   bugs: added(
     kept.extend({
       name: text,

@@ -6,7 +6,7 @@
 import { familyOf } from '../../../nemesis/decisions/decision.ts';
 import { type Bug, isFailing } from '../../campaign/bugs/bug.ts';
 import type { Campaign } from '../../campaign/campaign.ts';
-import { classicOf } from '../../campaign/classics.ts';
+import { baselineName, profileSummary } from '../../campaign/draws/index.ts';
 import type { Finding } from '../../campaign/findings.ts';
 import { SUMMARY } from '../../campaign/journal.ts';
 import type { NightResult } from '../../campaign/night.ts';
@@ -26,7 +26,6 @@ export interface CampaignReport extends Omit<NightResult, 'rest'> {
   readonly campaign: Campaign;
   /** Nothing but accepted bugs has failed, and nothing is unknown. */
   readonly passed: boolean;
-  /** Missing in the summaries of earlier releases. */
   readonly validWithoutAccepted?: NightResult['rest'];
   readonly refusals: readonly (readonly [env: string, because: string])[];
   readonly directory: string;
@@ -36,6 +35,9 @@ export interface CampaignReport extends Omit<NightResult, 'rest'> {
 }
 
 export const CAMPAIGN_PAGE = 'report.html';
+
+/** In place of the command of a finding. */
+export const NO_REPLAY = '# none: the journal has no usable plan of this run, so search again with a new campaign';
 
 export function campaignSummary(report: CampaignReport, canvas: Canvas): string {
   const { bugs, directory, interrupted, resume } = report;
@@ -62,7 +64,7 @@ export function testedRows({ totals, campaign }: CampaignReport, { hasDetails = 
     ['Code', hasDetails && commit && `commit ${shortCommit(commit)}${hasLocalChanges ? ', with local changes' : ''}`],
     ['Runs', runsText(totals)],
     ...episodeRows(hasDetails ? totals.episodes : []),
-    ...waysRows(totals, hasDetails),
+    ...profileRows(totals, hasDetails),
     [
       'Faults',
       `${number(totals.faults)} injected, ${count(totals.operations, 'operations')} by clients${totals.leaderChanges === undefined ? '' : `; ${leaderChangesText(totals.leaderChanges)}`}`,
@@ -211,13 +213,13 @@ function runsText({ outcomes, environments, targets, idleEnvironments }: Totals)
   return [parts.join(', ') || 'none', ...groups].join('; ');
 }
 
-function waysRows({ ways, trials, crashPoints, runsWithout }: Totals, hasDetails: boolean): readonly Row[] {
-  const classics = new Set(Object.keys(ways).flatMap((way) => classicOf(way)?.replace(IN_REAL_TIME, '') ?? []));
+function profileRows({ ways, trials, crashPoints, runsWithout }: Totals, hasDetails: boolean): readonly Row[] {
+  const baselines = new Set(Object.keys(ways).flatMap((way) => baselineName(way)?.replace(IN_REAL_TIME, '') ?? []));
   return present([
-    ['First runs', hasDetails && [...classics].join(', ')],
+    ['First runs', hasDetails && [...baselines].join(', ')],
     ...trialRows(trials),
     ...pointRows(crashPoints),
-    ['Mix', hasDetails && mixText(Object.entries(ways).filter(([way]) => classicOf(way) === undefined))],
+    ['Mix', hasDetails && mixText(Object.entries(ways).filter(([way]) => baselineName(way) === undefined))],
     [
       'Around',
       Object.entries(runsWithout)
@@ -227,43 +229,18 @@ function waysRows({ ways, trials, crashPoints, runsWithout }: Totals, hasDetails
   ]);
 }
 
-/** For the ways whose names say nothing to a user. */
-const WAY_TEXTS = new Map([
-  ['stormy', 'with many faults at once'],
-  ['extreme', 'with heavy load'],
-  ['sparse', 'with light load'],
-  ['adversarial', 'with aimed faults'],
-  ['long adversarial', 'long with aimed faults'],
-  ['pausing', 'with pauses'],
-  ['skewing', 'with clock skew'],
-  ['drifting', 'with clock drift'],
-  ['stuttering', 'with many short pauses'],
-  ['reconfiguring', 'with many changes of members'],
-  ['lagging', 'with a slow network'],
-  ['killing', 'with kills'],
-  ['partitioning', 'with partitions'],
-  ['crashing', 'with crashes at writes or answers'],
-  ['power-failing', 'with power failures'],
-  ['failing syncs', 'with failed syncs'],
-  ['reconnecting', 'with crashes of databases'],
-  ['interrupting', 'with crashes of workers'],
-  ['combined', 'with combined faults'],
-  ['stalls', 'with stalled threads'],
-  ['stalls and kills', 'with stalled threads and kills'],
-  ['stalls of leaders', 'with stalled threads of paused leaders'],
-  ['overlapping', 'with a paused and isolated node'],
-]);
-
-function wayText(way: string): string {
+function profileText(way: string): string {
   const name = way.replace(IN_REAL_TIME, '');
-  return way.replace(name, WAY_TEXTS.get(name) ?? name);
+  return way.replace(name, profileSummary(name));
 }
 
 function mixText(ways: readonly (readonly [string, Totals['ways'][string]])[]): string {
   const all = ways.toSorted(([a, one], [b, other]) => other.runs - one.runs || a.localeCompare(b));
   const allMs = all.reduce((sum, [, { wallMs }]) => sum + wallMs, 0) || 1;
   const share = (ms: number, i: number): string => `${Math.round((100 * ms) / allMs)}%${i === 0 ? ' of the time' : ''}`;
-  return all.map(([way, { runs, wallMs }], i) => `${number(runs)} ${wayText(way)} (${share(wallMs, i)})`).join(', ');
+  return all
+    .map(([way, { runs, wallMs }], i) => `${number(runs)} ${profileText(way)} (${share(wallMs, i)})`)
+    .join(', ');
 }
 
 function timeText({ virtualMs, elapsedMs, cpuMs, runs, targets }: Totals): string {
@@ -328,13 +305,13 @@ function findingLines(finding: Finding, canvas: Canvas): readonly string[] {
   const { failing, replay, run, shrunk, regression, cause } = finding;
   const { outcome, target, checker, because, times, best } = failing;
   const word = colouredWord(outcome.toUpperCase(), canvas.style);
-  const classic = classicOf(best.way);
+  const baseline = baselineName(best.way);
   const [sentence = ''] = because.split('\n');
   return [
     paragraph(`${word}  ${target}, ${checker}, ${count(times, 'runs')}: ${printable(sentence)}`, canvas.width),
     ...causeLines(cause, canvas),
-    ...(classic === undefined ? [] : [labelled('  Found with', classic, canvas)]),
-    labelledCommand('  Replay', replay, canvas),
+    ...(baseline === undefined ? [] : [labelled('  Found with', baseline, canvas)]),
+    labelledCommand('  Replay', replay ?? NO_REPLAY, canvas),
     ...(run === null ? [] : [labelledPath('  Stored', run, canvas)]),
     ...(shrunk === null
       ? outcome === 'invalid' && hasCause(checker) && run !== null && best.lane === 'simulated'

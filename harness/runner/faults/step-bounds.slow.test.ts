@@ -5,7 +5,7 @@ import { stepsIn } from '../../../nemesis/adversary/index.ts';
 import { raft } from '../../../targets/raft/index.ts';
 import type { Runtime } from '../../../targets/runtime.ts';
 import type { RunOptions } from '../../../targets/target.ts';
-import { FixedDraws, type FixedOptions } from '../../campaign/fixed-draws.ts';
+import { FixedDraws, type FixedOptions } from '../../campaign/draws/index.ts';
 import { targetNamed } from '../../definitions/names.ts';
 import { DEFAULTS } from '../../plan/plan.ts';
 import { planOf } from '../../plan/plan-of.ts';

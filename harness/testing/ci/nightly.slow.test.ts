@@ -10,7 +10,7 @@ import { createLinter } from 'actionlint';
 import { execa } from 'execa';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { parse, parseAllDocuments, stringify } from 'yaml';
-import { entriesOf, withAllMinutes } from '../../campaign/entries.ts';
+import { entriesOf, withAllMinutes } from '../../campaign/draws/index.ts';
 import type { Entry } from '../../campaign/entry.ts';
 import { parsePlanFile } from '../../campaign/plan-file.ts';
 import { blocksOf } from '../docs/blocks.ts';

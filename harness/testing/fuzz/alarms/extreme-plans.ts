@@ -3,9 +3,9 @@
  * campaign draws, so no such run may be invalid.
  */
 import { isService, type Target } from '../../../../targets/target.ts';
-import { entriesOf } from '../../../campaign/entries.ts';
-import { drawPlan } from '../../../campaign/swarm.ts';
-import { FIRST_WAY } from '../../../campaign/ways.ts';
+import { entriesOf } from '../../../campaign/draws/index.ts';
+import { drawPlan } from '../../../campaign/draws/plan.ts';
+import { LONG } from '../../../campaign/draws/profiles.ts';
 import { randomOf } from '../../../core/random.ts';
 import { targets } from '../../../definitions/names.ts';
 import type { TestPlan } from '../../../plan/plan.ts';
@@ -34,7 +34,7 @@ export function extremePlan(seed: number, index: number): TestPlan {
     opsPerKey: { choices: [1, 10, 400] },
     opTimeoutSeconds: { choices: [0.001, 0.005, 0.02, 0.1, 0.1, 0.5, 5] },
   };
-  const plan = drawPlan({ ...entry, ...extremes }, FIRST_WAY, random);
+  const plan = drawPlan({ ...entry, ...extremes }, { ...LONG, extremes: 0 }, random);
   const readBack = random.chance(0.5) && { readBack: true as const };
   if (plan.nodes < LARGE.nodes) return { ...plan, ...readBack };
   const { failoverSeconds: _failoverSeconds, ...withoutVisits } = plan;

@@ -1,23 +1,22 @@
-/** Tests how a campaign divides its runs between the ways to draw, and what no way may change. */
-import { createHash } from 'node:crypto';
+/** Tests how a campaign divides its runs between the profiles, and what no profile may change. */
 import { fileURLToPath } from 'node:url';
 import { describe, expect, test } from 'vitest';
-import type { Target, Variant } from '../../targets/target.ts';
-import { checkedTarget } from '../definitions/loading/load.ts';
-import { loadTargetFile } from '../definitions/loading/loaded.ts';
-import { targetNamed } from '../definitions/names.ts';
-import { DEFAULTS, type TestPlan } from '../plan/plan.ts';
-import { planOf } from '../plan/plan-of.ts';
-import { survives } from '../plan/survived-faults.ts';
-import { notebook } from '../testing/search/event-faults.ts';
-import { type DrawnRun, drawRun } from './campaign.ts';
-import { classicOf } from './classics.ts';
+import type { Target, Variant } from '../../../targets/target.ts';
+import { checkedTarget } from '../../definitions/loading/load.ts';
+import { loadTargetFile } from '../../definitions/loading/loaded.ts';
+import { targetNamed } from '../../definitions/names.ts';
+import { DEFAULTS, type TestPlan } from '../../plan/plan.ts';
+import { planOf } from '../../plan/plan-of.ts';
+import { survives } from '../../plan/survived-faults.ts';
+import { notebook } from '../../testing/search/event-faults.ts';
+import { type Entry, hasSimulatedRuns } from '../entry.ts';
+import type { EntryRequest } from '../plan-file.ts';
+import { baselineName } from './baselines.ts';
 import { costOf } from './cost.ts';
 import { entriesOf } from './entries.ts';
-import { type Entry, hasSimulatedRuns } from './entry.ts';
-import { FixedDraws } from './fixed-draws.ts';
-import type { EntryRequest } from './plan-file.ts';
-import { SIMULATED_WAYS, type Way } from './ways.ts';
+import { FixedDraws } from './fixed.ts';
+import { type DrawnRun, drawRun } from './index.ts';
+import { PROFILES } from './profiles.ts';
 
 const entriesFor = (request: EntryRequest, own?: Target) => entriesOf(request, () => '', own);
 
@@ -28,82 +27,18 @@ function runsOf(entries: readonly Entry[], length: number, from = 0, own?: Targe
 
 const plansOf = (request: EntryRequest, length = 100) => runsOf(entriesFor(request), length).map(({ plan }) => plan);
 const runsWith = (own: Target, request: EntryRequest, length = 60) => runsOf(entriesFor(request, own), length, 0, own);
-const mixOf = (runs: readonly DrawnRun[]) => runs.filter(({ way }) => classicOf(way?.name) === undefined);
+const mixOf = (runs: readonly DrawnRun[]) => runs.filter(({ profile }) => baselineName(profile.name) === undefined);
 const nemesesIn = ({ nemesis }: TestPlan) => nemesis.split(',').map((text) => text.replace(/@.*/, ''));
 const sum = (numbers: readonly number[]) => numbers.reduce((total, one) => total + one, 0);
 
-/** What built-in targets have got since version 0.2.0. The defaults of the settings are how they behaved then. */
-const LATER_WORKLOADS = ['exists', 'reentrant-lock'];
-const LATER_NEMESES = ['disk:fail-sync', 'partition:majority-minority+clients', 'packet:delay'];
-const nemesesThen = ({ target, nemeses }: Pick<Entry, 'target' | 'nemeses'>) =>
-  nemeses.filter((name) => !(['raft', 'locks', 'quorum'].includes(target) && LATER_NEMESES.includes(name)));
-const LATER_SETTINGS: TestPlan['settings'] = {
-  'batch-entries': 32,
-  pr: 0,
-  pw: 0,
-  reentrant: 'off',
-  'chunk-bytes': 16_384,
-  'max-sessions': 5_000,
-};
-const HAD_SNAPSHOTS = ['raft', 'shards'];
-
-function asStoredThen(plan: TestPlan): TestPlan {
-  const later: TestPlan['settings'] = {
-    ...LATER_SETTINGS,
-    ...(!HAD_SNAPSHOTS.includes(plan.target) && { 'snapshot-entries': 1_000 }),
-  };
-  const settings = Object.entries(plan.settings).filter(([name, value]) => later[name] !== value);
-  return { ...plan, settings: Object.fromEntries(settings) };
-}
-
-/** The hashes are those of the plans that version 0.2.0 draws. */
-test.each<[EntryRequest, string]>([
-  [{}, 'd0506e777675'],
-  [
-    { target: ['raft', 'quorum'], nemesis: ['kill', 'partition:zone'], nodes: '3..6', 'nemesis-interval': '3' },
-    'f4c3e58fa8c1',
-  ],
-  [{ target: ['raft', 'locks'], env: ['local'], runs: 100 }, '25a9518fe2eb'],
-])('a journal without a version of its draws keeps its plans: %j', (request, hash) => {
-  const entries = entriesFor(request).map(({ draws: _draws, ...entry }) => ({
-    ...entry,
-    nemeses: nemesesThen(entry),
-    workloads: entry.workloads.filter((name) => !LATER_WORKLOADS.includes(name)),
-  }));
-  const texts = runsOf(entries, 200).map(({ plan }) => JSON.stringify(Object.entries(asStoredThen(plan)).sort()));
-  expect(createHash('sha256').update(texts.join()).digest('hex').slice(0, 12)).toBe(hash);
+test('no clock races unless it is named', () => {
+  expect(
+    plansOf({ target: ['raft', 'locks', 'quorum'] }, 400).filter(({ nemesis }) => nemesis.includes('clock:race')),
+  ).toEqual([]);
 });
 
-const ofVersion = (version: 2 | 3, entries: readonly Entry[]) =>
-  entries.map(
-    (entry): Entry => ({ ...entry, nemeses: nemesesThen(entry), draws: { version, fixed: entry.draws?.fixed ?? [] } }),
-  );
-
-test('a journal of 0.3.0 keeps the plans that this version draws', () => {
-  const runs = runsOf(ofVersion(3, entriesFor({ target: ['raft', 'locks', 'quorum'] })), 200);
-  const texts = runs.map(({ plan }) => JSON.stringify(Object.entries(asStoredThen(plan)).sort()));
-  expect(createHash('sha256').update(texts.join()).digest('hex').slice(0, 12)).toBe('cb2ff6b10233');
-});
-
-test('a journal of 0.5.0 keeps its plans, and only it has clocks that race', () => {
-  const entries = entriesFor({ target: ['raft', 'locks', 'quorum'] });
-  const textOf = (some: readonly Entry[]) =>
-    runsOf(some, 400)
-      .map(({ plan }) => JSON.stringify(Object.entries(plan).sort()))
-      .join();
-  const old = textOf(
-    entries.map((entry) => ({
-      ...entry,
-      nemeses: entry.nemeses.filter((name) => name !== 'packet:delay'),
-      draws: { version: 5, fixed: entry.draws?.fixed ?? [] },
-    })),
-  );
-  expect(createHash('sha256').update(old).digest('hex').slice(0, 12)).toBe('360ae6a3f76f');
-  expect([old, textOf(entries)].map((text) => text.includes('clock:race'))).toEqual([true, false]);
-});
-
-describe('the classics', () => {
-  const namesIn = (runs: readonly { readonly way?: Way }[]) => runs.flatMap(({ way }) => classicOf(way?.name) ?? []);
+describe('the baseline runs', () => {
+  const namesIn = (runs: readonly DrawnRun[]) => runs.flatMap(({ profile }) => baselineName(profile.name) ?? []);
   const PLAIN = ['partitions', 'pauses', 'clock skew'];
   const ALL = [
     'no fault',
@@ -127,7 +62,7 @@ describe('the classics', () => {
     const first = runs.slice(0, expected.length);
     expect([namesIn(first), namesIn(runs)]).toEqual([expected, expected]);
     const seconds = first
-      .filter(({ way, plan }) => !way?.prefersDefaults && !plan.nemesis.includes('points'))
+      .filter(({ profile, plan }) => !profile.prefersDefaults && !plan.nemesis.includes('points'))
       .map(({ plan }) => plan.timeLimitSeconds);
     expect(seconds).toEqual(seconds.toSorted((a, b) => a - b));
   });
@@ -157,9 +92,9 @@ describe('the classics', () => {
   });
 
   test('take each named service away for 10 to 120 s under little load', async () => {
-    const file = fileURLToPath(new URL('../../examples/jobs/target.ts', import.meta.url));
+    const file = fileURLToPath(new URL('../../../examples/jobs/target.ts', import.meta.url));
     const target = { ...(await loadTargetFile(file, process.cwd())), isNodeService: true };
-    const outages = runsWith(target, { env: ['sim'] }, 10).filter(({ way }) => way?.name.endsWith(' away'));
+    const outages = runsWith(target, { env: ['sim'] }, 10).filter(({ profile }) => profile.name.endsWith(' away'));
     const lasting = target.services?.filter(({ role }) => role !== 'once') ?? [];
     expect(outages.flatMap(({ plan }) => nemesesIn(plan)).sort()).toEqual(
       lasting.map(({ name }) => `kill:${name}`).sort(),
@@ -171,10 +106,12 @@ describe('the classics', () => {
   });
 
   test('crash each database and worker at its events, and the mix repeats that', async () => {
-    const file = fileURLToPath(new URL('../../examples/jobs/target.ts', import.meta.url));
+    const file = fileURLToPath(new URL('../../../examples/jobs/target.ts', import.meta.url));
     const target = { ...(await loadTargetFile(file, process.cwd())), isNodeService: true };
     const crashes = (runs: readonly DrawnRun[]) => [
-      ...new Set(runs.flatMap(({ plan, way }) => (/^crash:kill\+(queue|worker)@/.test(plan.nemesis) ? way?.name : []))),
+      ...new Set(
+        runs.flatMap(({ plan, profile }) => (/^crash:kill\+(queue|worker)@/.test(plan.nemesis) ? profile.name : [])),
+      ),
     ];
     expect(crashes(runsWith(target, { env: ['sim'] })).sort()).toEqual([
       'classic: queue crashes',
@@ -183,36 +120,26 @@ describe('the classics', () => {
       'reconnecting',
     ]);
     const onlyPauses = { ...target, variants: [{ workloads: ['requests'], settings: {}, faults: ['pause'] }] };
-    const released = entriesFor({ env: ['sim'] }, target).map(
-      (entry): Entry => ({ ...entry, draws: { version: 2, fixed: [] } }),
-    );
-    for (const runs of [
-      runsWith(target, { env: ['sim'], nemesis: ['kill'] }),
-      runsWith(onlyPauses, { env: ['sim'] }),
-      runsOf(released, 60, 0, target),
-    ])
+    for (const runs of [runsWith(target, { env: ['sim'], nemesis: ['kill'] }), runsWith(onlyPauses, { env: ['sim'] })])
       expect(crashes(runs)).toEqual([]);
   });
 
-  test('of 0.3.0 are followed by the runs of a campaign without classics', () => {
-    const entries = ofVersion(3, entriesFor({ target: ['raft', 'locks'] }));
-    const old = ofVersion(2, entries);
-    const runs = runsOf(entries, 30);
-    const { length } = namesIn(runs);
-    expect(runs.slice(0, 4).map(({ entry }) => entry)).toEqual([0, 1, 0, 1]);
-    expect(runs.slice(length)).toEqual(runsOf(old, 30 - length));
+  test('of several entries take turns', () => {
+    expect(runsOf(entriesFor({ target: ['raft', 'locks'] }), 4).map(({ entry }) => entry)).toEqual([0, 1, 0, 1]);
   });
 });
 
-describe('the ways', () => {
+describe('the profiles', () => {
   test.each<EntryRequest>([{}, { 'time-limit': '30', rate: '50' }])(
     'share the cost and not the runs with %j',
     (fixed) => {
       const runs = runsOf(entriesFor({ target: ['paxos'], 'nemesis-interval': '0.5', ...fixed }), 600, 10_000);
       const total = sum(runs.map(({ plan }) => costOf(plan)));
-      for (const { name, share } of SIMULATED_WAYS) {
-        const own = sum(runs.filter(({ way }) => way?.name === name).map(({ plan }) => costOf(plan)));
-        expect(Math.abs(Math.log2((100 * own) / total / share)), name).toBeLessThan(1);
+      const rows = PROFILES.filter(({ shares, when }) => typeof shares.plain === 'number' && !when);
+      expect(rows).toHaveLength(5);
+      for (const { name, shares } of rows) {
+        const own = sum(runs.filter(({ profile }) => profile.name === name).map(({ plan }) => costOf(plan)));
+        expect(Math.abs(Math.log2((100 * own) / total / Number(shares.plain))), name).toBeLessThan(1);
       }
     },
   );
@@ -221,10 +148,12 @@ describe('the ways', () => {
     ['register', ['drifting', 'lagging', 'pausing', 'reconfiguring', 'skewing', 'stuttering']],
     ['leadership', []],
   ])('with a focus have their fault, or are left out: %s', (workload, expected) => {
-    const runs = runsOf(entriesFor({ target: ['raft'], workload: [workload] }), 200).filter(({ way }) => way?.focus);
-    expect([...new Set(runs.map(({ way }) => way?.name))].sort()).toEqual(expected);
-    for (const { plan, way } of runs)
-      expect(plan.nemesis).toContain(way?.name === 'lagging' ? 'slow:network' : way?.focus?.family);
+    const runs = runsOf(entriesFor({ target: ['raft'], workload: [workload] }), 200).filter(
+      ({ profile }) => profile.focus,
+    );
+    expect([...new Set(runs.map(({ profile }) => profile.name))].sort()).toEqual(expected);
+    for (const { plan, profile } of runs)
+      expect(plan.nemesis).toContain(profile.name === 'lagging' ? 'slow:network' : profile.focus?.family);
   });
 
   test.each(['pause:one,kill', 'pause:one,partition', 'clock:drift,kill', 'pause,packet:loss'])(
@@ -232,9 +161,9 @@ describe('the ways', () => {
     (faults) => {
       const raft = targetNamed('raft');
       const target = { ...raft, variants: [{ workloads: ['register'], settings: {}, faults: faults.split(',') }] };
-      const runs = runsWith(target, {}).filter(({ way }) => way?.focus);
+      const runs = runsWith(target, {}).filter(({ profile }) => profile.focus);
       expect(runs.length).toBeGreaterThan(0);
-      for (const { plan, way } of runs) expect(plan.nemesis).toContain(way?.focus?.family);
+      for (const { plan, profile } of runs) expect(plan.nemesis).toContain(profile.focus?.family);
     },
   );
 
@@ -246,9 +175,9 @@ describe('the ways', () => {
   test('restart a simulated service only a few times in a small run', () => {
     const service = { ...targetNamed('etcd'), isNodeService: true, runsBinaries: false };
     const runs = mixOf(runsWith(service, { env: ['sim'] }));
-    const decisions = runs.flatMap(({ plan, way }) =>
+    const decisions = runs.flatMap(({ plan, profile }) =>
       [...plan.nemesis.matchAll(/(?:kill|disk|crash)[^@,]*@([\d.]+)/g)].flatMap(([, seconds]) =>
-        way?.isSmall ? [plan.timeLimitSeconds / Number(seconds)] : [],
+        profile.isSmall ? [plan.timeLimitSeconds / Number(seconds)] : [],
       ),
     );
     expect(decisions.length).toBeGreaterThan(20);
@@ -274,14 +203,16 @@ describe('the ways', () => {
 
 describe('named services', () => {
   const plansFor = async (request: EntryRequest, length: number) => {
-    const file = fileURLToPath(new URL('../../examples/jobs/target.ts', import.meta.url));
+    const file = fileURLToPath(new URL('../../../examples/jobs/target.ts', import.meta.url));
     const target = { ...(await loadTargetFile(file, process.cwd())), isNodeService: true };
     const runs = runsWith(target, { env: ['sim'], ...request }, 2 * length);
-    return runs.flatMap(({ plan, way }) => (way?.onlyFault || classicOf(way?.name) ? [] : plan)).slice(0, length);
+    return runs
+      .flatMap(({ plan, profile }) => (profile.onlyFault || baselineName(profile.name) ? [] : plan))
+      .slice(0, length);
   };
 
   test('begin with episodes unless there is one client', async () => {
-    const file = fileURLToPath(new URL('../../examples/jobs/target.ts', import.meta.url));
+    const file = fileURLToPath(new URL('../../../examples/jobs/target.ts', import.meta.url));
     const target = await loadTargetFile(file, process.cwd());
     const firstOf = (concurrency = '6') => new FixedDraws(target, { env: 'sim', concurrency }).runs(1).next().value;
     expect([firstOf().plan.episodes, firstOf('1').plan.concurrency]).toEqual([500, 1]);
@@ -316,7 +247,7 @@ describe('named services', () => {
 
 describe('a service with its own files', () => {
   const runsFor = async (request: EntryRequest, change: Partial<Target> = {}) => {
-    const file = fileURLToPath(new URL('../../examples/http-kv/target.yaml', import.meta.url));
+    const file = fileURLToPath(new URL('../../../examples/http-kv/target.yaml', import.meta.url));
     const target = { ...(await loadTargetFile(file, process.cwd())), ...change };
     return mixOf(runsWith(target, request));
   };
@@ -406,10 +337,10 @@ test.each(['sim', 'local'])('a scenario is drawn alone in %s, with its nodes and
     );
   const plans = plansWith({});
   expect(plans.length).toBeGreaterThan(2);
-  const ways = runsWith(target, { env: [env], ...(env === 'local' && { runs: 10 }) }, 10).map(({ way }) =>
-    classicOf(way?.name),
+  const profiles = runsWith(target, { env: [env], ...(env === 'local' && { runs: 10 }) }, 10).map(({ profile }) =>
+    baselineName(profile.name),
   );
-  expect(ways).toContain('scenario long');
+  expect(profiles).toContain('scenario long');
   for (const plan of plans) {
     expect([nemesesIn(plan), plan.nodes]).toEqual([['long'], 7]);
     expect(plan.timeLimitSeconds).toBeGreaterThan(70);

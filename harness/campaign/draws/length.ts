@@ -1,10 +1,16 @@
-/** Makes room for a scenario that a run has drawn. It keeps what the user has fixed, and draws no random numbers. */
-import { parseNemeses, resolveNemesis } from '../../nemesis/index.ts';
-import type { Target, Variant } from '../../targets/target.ts';
-import { UserError } from '../core/errors.ts';
-import { kindOfRun } from '../core/run-kind.ts';
-import type { PlanOptions } from '../plan/plan.ts';
-import { type Entry, isFixed } from './entry.ts';
+/** Fits the length of a drawn run to its scenario, and bounds its steps. It keeps what the user has fixed, and draws nothing. */
+
+import { stepsIn } from '../../../nemesis/adversary/index.ts';
+import { parseNemeses, resolveNemesis } from '../../../nemesis/index.ts';
+import type { Target, Variant } from '../../../targets/target.ts';
+import { UserError } from '../../core/errors.ts';
+import { kindOfRun } from '../../core/run-kind.ts';
+import { nemesesOf } from '../../definitions/names.ts';
+import type { PlanOptions, TestPlan } from '../../plan/plan.ts';
+import { showsSteps } from '../../plan/survived-faults.ts';
+import { type Entry, isFixed } from '../entry.ts';
+import { costOf } from './cost.ts';
+import type { Profile } from './profile.ts';
 
 /** A round begins after at most 1.5 intervals, and its last faults may last as long. */
 const INTERVALS = 3;
@@ -38,4 +44,19 @@ export function withRoomForScenario(drawn: PlanOptions, { entry, target, variant
   const timeLimitSeconds = Math.max(drawn.timeLimitSeconds, isFixed(entry, 'timeLimitSeconds') ? 0 : round);
   if (timeLimitSeconds <= scenario.seconds) throw new UserError(`scenario ${name} needs a time limit of ${round} s`);
   return { ...drawn, nemesis, nodes, timeLimitSeconds };
+}
+
+/** For each unit of `costOf`. Most runs of the built-in protocols need fewer, and reach their time limit. */
+const STEPS_PER_COST = 10;
+/** A scenario, or a profile without a `maxCost` such as a baseline run, has just the time that its faults need. */
+const UNCUT_FACTOR = 10;
+
+/** A talkative protocol must not make one run take the time of a campaign. A length that the user or the adversary has set stays. */
+export function withStepLimit(plan: TestPlan, entry: Entry, target: Target, { maxCost = Infinity }: Profile): TestPlan {
+  const hasLength = isFixed(entry, 'timeLimitSeconds') || (plan.stepLimit ?? stepsIn(plan.nemesis)) !== undefined;
+  if (hasLength || !showsSteps(target, plan.env)) return plan;
+  const hasScenario = parseNemeses(plan.nemesis, nemesesOf(target)).some(({ scenario }) => scenario);
+  // The user's rate or nodes can cost more than the profile allows.
+  const cost = hasScenario || !Number.isFinite(maxCost) ? UNCUT_FACTOR * costOf(plan) : Math.max(costOf(plan), maxCost);
+  return { ...plan, stepLimit: Number((cost * STEPS_PER_COST).toPrecision(2)) };
 }

@@ -1,9 +1,9 @@
 /** Draws a run without one class of faults, or one value of a setting. `around.ts` decides which runs are drawn so. */
-import { classesOfNemesis } from '../../nemesis/decisions/fault-class.ts';
-import { traitsOf } from '../../nemesis/index.ts';
-import { isTrials, trialsWith, wordsOfTrials } from '../../nemesis/scenarios/trials.ts';
-import type { Target } from '../../targets/target.ts';
-import type { MixedPlan } from './mix.ts';
+import { classesOfNemesis } from '../../../nemesis/decisions/fault-class.ts';
+import { traitsOf } from '../../../nemesis/index.ts';
+import { isTrials, trialsWith, wordsOfTrials } from '../../../nemesis/scenarios/trials.ts';
+import type { Target } from '../../../targets/target.ts';
+import type { DrawnPlan } from './mix.ts';
 
 export type Need = { readonly fault: string } | { readonly setting: string; readonly value: string | number };
 
@@ -13,8 +13,8 @@ export const needText = (need: Need): string => ('fault' in need ? need.fault : 
 const ATTEMPTS = 12;
 
 /** It only draws again and removes faults, so the run stays within what the target promises. Undefined if each draw has the need. */
-export function drawWithout(need: Need, target: Target, draw: (attempt: number) => MixedPlan): MixedPlan | undefined {
-  let calm: MixedPlan | undefined;
+export function drawWithout(need: Need, target: Target, draw: (attempt: number) => DrawnPlan): DrawnPlan | undefined {
+  let calm: DrawnPlan | undefined;
   for (let attempt = 0; attempt < ATTEMPTS; attempt++) {
     const drawn = draw(attempt);
     const { plan } = drawn;
@@ -25,7 +25,7 @@ export function drawWithout(need: Need, target: Target, draw: (attempt: number) 
     const all = plan.nemesis.split(',');
     const left = all.map((text) => nemesisWithout(need.fault, text, target));
     // The steps of the adversary end its run, so the time limit is far too long without it.
-    if (drawn.way?.adversarySteps !== undefined && left[0] === undefined) continue;
+    if (drawn.profile.adversarySteps !== undefined && left[0] === undefined) continue;
     const nemesis = [
       ...new Map(left.flatMap((text) => (text ? [[text.split('@')[0], text] as const] : []))).values(),
     ].join();

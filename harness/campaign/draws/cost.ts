@@ -3,8 +3,8 @@
  * cluster. Only the ratios between the plans of one target matter, and a factor of two does no harm.
  */
 
-import { kindOfRun } from '../core/run-kind.ts';
-import type { ClusterKind, TestPlan } from '../plan/plan.ts';
+import { kindOfRun } from '../../core/run-kind.ts';
+import type { ClusterKind, TestPlan } from '../../plan/plan.ts';
 
 export type Size = ClusterKind & Pick<TestPlan, 'nodes' | 'concurrency' | 'rate' | 'timeLimitSeconds'>;
 

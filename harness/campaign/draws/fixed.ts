@@ -1,62 +1,58 @@
 /** Draws the plans of the default campaign for one target, with some options fixed to the values that a user gave. */
-import { parseNemeses } from '../../nemesis/index.ts';
-import type { Target, Variant } from '../../targets/target.ts';
-import { UserError } from '../core/errors.ts';
-import { randomOf } from '../core/random.ts';
-import { kindOfRun } from '../core/run-kind.ts';
-import { nemesesOf } from '../definitions/names.ts';
-import { listedNodes, optionsIn } from '../environments/options.ts';
-import { nodesInZones } from '../environments/zones.ts';
-import { DEFAULTS, defaultEnvironment, type PlanOptions, type TestPlan } from '../plan/plan.ts';
-import { planOf } from '../plan/plan-of.ts';
-import { survives } from '../plan/survived-faults.ts';
-import { drawRun } from './campaign.ts';
-import { withRoomForScenario } from './drawn-scenario.ts';
-import { withStepLimit } from './drawn-step-limit.ts';
+import { parseNemeses } from '../../../nemesis/index.ts';
+import type { Target, Variant } from '../../../targets/target.ts';
+import { UserError } from '../../core/errors.ts';
+import { randomOf } from '../../core/random.ts';
+import { kindOfRun } from '../../core/run-kind.ts';
+import { nemesesOf } from '../../definitions/names.ts';
+import { listedNodes, optionsIn } from '../../environments/options.ts';
+import { nodesInZones } from '../../environments/zones.ts';
+import { DEFAULTS, defaultEnvironment, type PlanOptions, type TestPlan } from '../../plan/plan.ts';
+import { planOf } from '../../plan/plan-of.ts';
+import { survives } from '../../plan/survived-faults.ts';
+import type { Entry } from '../entry.ts';
+import type { EntryRequest } from '../plan-file.ts';
 import { entriesOf } from './entries.ts';
-import { capAmount, DRAWS_WITHOUT_CLASSICS, drawAmount, type Entry } from './entry.ts';
-import type { MixedPlan } from './mix.ts';
-import type { EntryRequest } from './plan-file.ts';
-import { drawPlan } from './swarm.ts';
-import type { Way } from './ways.ts';
+import { drawInterval } from './faults.ts';
+import { withRoomForScenario, withStepLimit } from './length.ts';
+import { type DrawnPlan, Mix } from './mix.ts';
+import { drawPlan } from './plan.ts';
+import type { Profile } from './profile.ts';
+import { drawRun } from './runs.ts';
 
 export type FixedOptions = Partial<Omit<PlanOptions, 'target' | 'seed' | 'reproduction'>>;
 
 /** A fixed option may not fit what was drawn. After this many such draws in a row, assume that it fits nothing. */
 const MAX_REFUSALS = 100;
-/** A fixed nemesis should make about this many decisions before the run ends. */
-const MIN_DECISIONS = 4;
 
 export class FixedDraws {
   readonly entry: Entry;
   readonly #entries: readonly Entry[];
   readonly #target: Target;
   readonly #fixed: FixedOptions;
-  readonly #ways: readonly Way[];
+  readonly #profiles: readonly Profile[];
+  /** Replaces the mix of a campaign if the nemesis is fixed. */
+  readonly #mix: Mix | undefined;
 
-  /** `ways` take turns, in place of the mix of a campaign. Throws UserError. */
-  constructor(target: Target, options: FixedOptions, ways: readonly Way[] = []) {
-    this.#ways = ways;
+  /** `profiles` take turns, in place of the mix of a campaign. Throws UserError. */
+  constructor(target: Target, options: FixedOptions, profiles: readonly Profile[] = []) {
+    this.#profiles = profiles;
     const nodes = options.nodes ?? nodesInZones(options.zones) ?? listedNodes(options);
     const fixed = Object.entries({ ...options, nodes }).filter(([, value]) => value !== undefined);
     this.#fixed = Object.fromEntries(fixed);
-    // These plans are never stored in a journal, so they may use the variants of any version.
-    const variants = target.variants.map((one) => ({ ...one, sinceDraws: 0 }));
-    this.#target = { ...target, variants: variants.filter((one) => fits(one, target, this.#fixed)) };
+    this.#target = { ...target, variants: target.variants.filter((one) => fits(one, target, this.#fixed)) };
     const [entry] = entriesOf(requestOf(target, this.#fixed), () => '', this.#target);
     if (entry === undefined) throw new Error(`there is no entry for ${target.name}`);
     this.entry = entry;
-    // A fixed nemesis would replace the faults of the classics.
-    const draws = { version: DRAWS_WITHOUT_CLASSICS, fixed: entry.draws?.fixed ?? [] } as const;
-    this.#entries = [
-      { ...entry, usesAllMinutes: true, ...((options.nemesis ?? DEFAULTS.nemesis) !== DEFAULTS.nemesis && { draws }) },
-    ];
+    this.#entries = [{ ...entry, usesAllMinutes: true }];
+    const hasGivenFaults = (options.nemesis ?? DEFAULTS.nemesis) !== DEFAULTS.nemesis;
+    this.#mix = hasGivenFaults ? new Mix(entry, this.#target, { hasGivenFaults }) : undefined;
   }
 
   /** An endless sequence. Without fixed options, it is that of `harness campaign` with this target and seed. */
-  *runs(seed: number): Generator<MixedPlan> {
+  *runs(seed: number): Generator<DrawnPlan> {
     for (let number = 0, refusals = 0; ; number++) {
-      let run: MixedPlan;
+      let run: DrawnPlan;
       try {
         run = this.#draw(seed, number);
       } catch (error) {
@@ -72,20 +68,19 @@ export class FixedDraws {
     for (const { plan } of this.runs(seed)) yield plan;
   }
 
-  #drawFreely(seed: number, number: number): MixedPlan {
-    const way = this.#ways[number % this.#ways.length];
-    if (way) return { way, plan: drawPlan(this.entry, way, randomOf(seed).fork(`turn/${number}`), this.#target) };
+  #drawFreely(seed: number, number: number): DrawnPlan {
+    const profile = this.#profiles[number % this.#profiles.length];
+    if (profile)
+      return { profile, plan: drawPlan(this.entry, profile, randomOf(seed).fork(`turn/${number}`), this.#target) };
     const lane = kindOfRun(this.entry).hasVirtualTime ? 'simulated' : 'real';
+    if (this.#mix) return this.#mix.draw({ seed, number }, randomOf(seed).fork(`${lane}/${number}`));
     return drawRun({ seed, entries: this.#entries }, { lane, number }, this.#target);
   }
 
-  #draw(seed: number, number: number): MixedPlan {
-    const { plan, way } = this.#drawFreely(seed, number);
+  #draw(seed: number, number: number): DrawnPlan {
+    const { plan, profile } = this.#drawFreely(seed, number);
     const { nemesis, nemesisIntervalSeconds, zones } = this.#fixed;
-    const intervals = capAmount(
-      way?.amounts.nemesisIntervalSeconds ?? this.entry.nemesisIntervalSeconds,
-      plan.timeLimitSeconds / MIN_DECISIONS,
-    );
+    const intervals = profile.amounts?.nemesisIntervalSeconds ?? this.entry.nemesisIntervalSeconds;
     const options: PlanOptions = {
       ...plan,
       target: this.#target,
@@ -95,7 +90,7 @@ export class FixedDraws {
       ...(zones !== undefined && { rttMs: undefined }),
       ...(nemesis !== undefined && {
         stepLimit: undefined,
-        nemesisIntervalSeconds: drawAmount(intervals, randomOf(plan.seed).fork('interval')),
+        nemesisIntervalSeconds: drawInterval(intervals, plan.timeLimitSeconds, randomOf(plan.seed).fork('interval')),
       }),
       ...(nemesisIntervalSeconds !== undefined && { nemesis: plan.nemesis.replaceAll(/@[\d.]+(?=,|$)/g, '') }),
       ...this.#fixed,
@@ -104,7 +99,7 @@ export class FixedDraws {
     const variant = this.#target.variants.length > 0 ? { nodes: [options.nodes] } : {};
     const context = { entry: this.entry, target: this.#target, variant };
     const changed = planOf(nemesis === undefined ? options : { ...withRoomForScenario(options, context), nemesis });
-    return way ? { plan: withStepLimit(changed, this.entry, this.#target, way), way } : { plan: changed };
+    return { plan: withStepLimit(changed, this.entry, this.#target, profile), profile };
   }
 }
 

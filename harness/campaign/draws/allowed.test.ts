@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { pointsWithin } from '../../nemesis/storage/crash-points.ts';
-import { survives } from '../plan/survived-faults.ts';
-import { fitsCluster } from './drawn-faults.ts';
-import { DRAWS_VERSION, type Entry } from './entry.ts';
+import { pointsWithin } from '../../../nemesis/storage/crash-points.ts';
+import { survives } from '../../plan/survived-faults.ts';
+import type { Entry } from '../entry.ts';
+import { fitsCluster } from './allowed.ts';
 
 test.for([
   [{}, 'crash:points'],
@@ -16,9 +16,7 @@ test.for([
   expect(pointsWithin((name) => survives(variant, name), true)).toBe(nemesis);
 });
 
-test('a single node gets compound only by name, or in an old journal', () => {
-  const fits = (draws: Entry['draws']) => fitsCluster({ draws } as Entry, 'compound', 1);
-  expect(fits({ version: DRAWS_VERSION, fixed: [] })).toBe(false);
-  expect(fits({ version: DRAWS_VERSION, fixed: ['nemeses'] })).toBe(true);
-  expect(fits({ version: 5, fixed: [] })).toBe(true);
+test('a single node gets compound only by name', () => {
+  const fits = (...fixed: readonly string[]) => fitsCluster({ draws: { version: 1, fixed } } as Entry, 'compound', 1);
+  expect([fits(), fits('nemeses')]).toEqual([false, true]);
 });

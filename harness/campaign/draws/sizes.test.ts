@@ -1,9 +1,9 @@
 /** Tests the numbers of nodes that campaigns draw for a large cluster. */
 import { expect, test } from 'vitest';
-import { addTargetFile } from '../definitions/names.ts';
-import { targetOf } from '../definitions/target.ts';
+import { addTargetFile } from '../../definitions/names.ts';
+import { targetOf } from '../../definitions/target.ts';
+import { parsePlanFile } from '../plan-file.ts';
 import { entriesOf } from './entries.ts';
-import { parsePlanFile } from './plan-file.ts';
 
 test.each(['sim', 'local'])('a target that needs nine nodes gets them in %s', (env) => {
   const target = targetOf({ name: 'large', nodes: 9, workloads: ['register'], start() {}, open() {} });

@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
-import { nemeses } from '../../nemesis/index.ts';
-import { scenarioFamily } from '../../nemesis/scenarios/scenario.ts';
-import { targetNamed } from '../definitions/names.ts';
-import { DEFAULTS, defaultsFor, type TestPlan } from '../plan/plan.ts';
-import { planOf } from '../plan/plan-of.ts';
-import type { FixedOptions } from './fixed-draws.ts';
-import { shortPlans } from './short-plans.ts';
+import { nemeses } from '../../../nemesis/index.ts';
+import { scenarioFamily } from '../../../nemesis/scenarios/scenario.ts';
+import { targetNamed } from '../../definitions/names.ts';
+import { DEFAULTS, defaultsFor, type TestPlan } from '../../plan/plan.ts';
+import { planOf } from '../../plan/plan-of.ts';
+import type { FixedOptions } from './fixed.ts';
+import { shortPlans } from './short-runs.ts';
 
 function drawn(given: FixedOptions, target = targetNamed('raft')): { first: TestPlan; plans: TestPlan[] } {
   const first = planOf({ ...defaultsFor(target, given), ...given, target, seed: 1 });

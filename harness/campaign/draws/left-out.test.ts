@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
-import { faultsIn } from '../../histories/faults.ts';
-import type { Op } from '../../histories/op.ts';
-import { classOf, DUPLICATE, POWER, RESTART, withRestart } from '../../nemesis/decisions/fault-class.ts';
-import { runTest } from '../runner/run.ts';
-import { drawRun } from './campaign.ts';
+import { faultsIn } from '../../../histories/faults.ts';
+import type { Op } from '../../../histories/op.ts';
+import { classOf, DUPLICATE, POWER, RESTART, withRestart } from '../../../nemesis/decisions/fault-class.ts';
+import { runTest } from '../../runner/run.ts';
 import { entriesOf } from './entries.ts';
+import { drawRun } from './index.ts';
 import type { Need } from './left-out.ts';
 
 const campaign = { seed: 1, entries: entriesOf({ target: ['raft'] }, () => '') };

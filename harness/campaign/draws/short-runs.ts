@@ -1,37 +1,34 @@
 /**
  * Draws the short runs that `harness test` makes after its first one, with the draws of campaigns. They keep the faults
  * and all else that the user has chosen, but in most of them the adversary aims those faults.
- * Journals do not contain them, so their ways may change in any release.
  */
 
-import { isAdversary, meansFor } from '../../nemesis/adversary/index.ts';
-import { PARTLY_AIMED } from '../../nemesis/adversary/means.ts';
-import { parseNemeses, traitsOf } from '../../nemesis/index.ts';
-import { isService, type Variant } from '../../targets/target.ts';
-import { environmentOf, nemesesOf } from '../definitions/names.ts';
-import type { TestPlan } from '../plan/plan.ts';
-import { meansWithin, showsSteps } from '../plan/survived-faults.ts';
-import type { Targeted } from '../plan/test.ts';
-import { adversaryOfWay, RESTARTING_DECISIONS } from './drawn-faults.ts';
-import { choices, drawableNemeses, drawableShapes, range } from './entry.ts';
-import { FixedDraws, type FixedOptions, fits } from './fixed-draws.ts';
-import { ADVERSARIAL_WAY, type Way } from './ways.ts';
+import { isAdversary, meansFor } from '../../../nemesis/adversary/index.ts';
+import { PARTLY_AIMED } from '../../../nemesis/adversary/means.ts';
+import { parseNemeses, traitsOf } from '../../../nemesis/index.ts';
+import { isService, type Variant } from '../../../targets/target.ts';
+import { environmentOf, nemesesOf } from '../../definitions/names.ts';
+import type { TestPlan } from '../../plan/plan.ts';
+import { meansWithin, showsSteps } from '../../plan/survived-faults.ts';
+import type { Targeted } from '../../plan/test.ts';
+import { choices, range } from '../entry.ts';
+import { drawableNemeses, drawableShapes } from './allowed.ts';
+import { adversaryOf, RESTARTING_DECISIONS } from './faults.ts';
+import { FixedDraws, type FixedOptions, fits } from './fixed.ts';
+import type { Profile } from './profile.ts';
+import { ADVERSARIAL } from './profiles.ts';
 
 const SHORT = {
-  share: 1,
   maxCost: 500,
-  nemesisCounts: [0],
   // Visitors would triple the cost of a run, and readers find the same.
   failoverSeconds: [0],
   readerShares: [undefined, 0.2, 0.4],
-  zones: 0,
-  extremes: 1,
   readBack: 0.3,
   isSmall: true,
 } as const;
 
 /** Without a scenario, all are shorter than the default, so each replay line has `--time-limit`, and makes only its own run. */
-const WAYS: readonly Way[] = [
+const PROFILES: readonly Profile[] = [
   // A few operations, and one fault after the other.
   {
     ...SHORT,
@@ -79,9 +76,9 @@ const WAYS: readonly Way[] = [
 ];
 
 /** A request that a fault has hit gets the time for a retry, and its key is still in use then. */
-const AIMED: Way = {
-  ...ADVERSARIAL_WAY,
-  amounts: { ...ADVERSARIAL_WAY.amounts, opsPerKey: choices(200), opTimeoutSeconds: choices(0.6, 2, 2) },
+const AIMED: Profile = {
+  ...ADVERSARIAL,
+  amounts: { ...ADVERSARIAL.amounts, opsPerKey: choices(200), opTimeoutSeconds: choices(0.6, 2, 2) },
   zones: 0,
   failoverSeconds: [0],
 };
@@ -101,10 +98,10 @@ export function* shortPlans(first: Targeted, given: FixedOptions): Generator<Tes
   const fixed = { ...given, env, nemesis, failFast };
   const mayVary = Object.keys(given).every((field) => WITHIN_VARIANTS.includes(field));
   const variants = mayVary ? promisingVariants(first, fixed) : [];
-  const plansOf = (options: FixedOptions, ways: readonly Way[]): Generator<TestPlan> =>
+  const plansOf = (options: FixedOptions, profiles: readonly Profile[]): Generator<TestPlan> =>
     (variants.some(({ isExtreme }) => !isExtreme)
-      ? new FixedDraws({ ...target, variants }, options, ways)
-      : new FixedDraws({ ...target, variants: [] }, { ...options, workload, settings, nodes }, ways)
+      ? new FixedDraws({ ...target, variants }, options, profiles)
+      : new FixedDraws({ ...target, variants: [] }, { ...options, workload, settings, nodes }, profiles)
     ).plans(plan.seed);
   const aimed = given.nemesisIntervalSeconds === undefined ? aimedNemeses(first) : undefined;
   const restarts = parseNemeses(nemesis, nemesesOf(target)).some(({ name }) => traitsOf(name).isCostly);
@@ -113,7 +110,7 @@ export function* shortPlans(first: Targeted, given: FixedOptions): Generator<Tes
   const interval = aimed?.includes(',') ? {} : { nemesisIntervalSeconds: plan.nemesisIntervalSeconds };
   const ofAdversary =
     aimed === undefined || isCostly ? undefined : plansOf({ ...fixed, ...interval, nemesis: aimed }, [AIMED]);
-  for (const drawn of plansOf(fixed, WAYS)) {
+  for (const drawn of plansOf(fixed, PROFILES)) {
     for (let turn = 0; ofAdversary !== undefined && turn < AIMED_TURNS; turn++) yield ofAdversary.next().value;
     yield isCostly ? { ...drawn, nemesisIntervalSeconds: drawn.timeLimitSeconds / RESTARTING_DECISIONS } : drawn;
   }
@@ -130,7 +127,7 @@ function aimedNemeses({ plan, target }: Targeted): string | undefined {
   const others = named.filter(
     (name) => PARTLY_AIMED.includes(name) || !meansFor(name).some((one) => means.includes(one)),
   );
-  return means.length === 0 ? undefined : [adversaryOfWay(means, AIMED, named), ...others].join(',');
+  return means.length === 0 ? undefined : [adversaryOf(means, AIMED, named), ...others].join(',');
 }
 
 /** A variant is tested with the faults that it lists or that campaigns draw. Two traitors may be too many for its nodes. */

@@ -1,19 +1,19 @@
 /** Unchanged programs get the plans of real clusters in the simulation, too. Nothing runs here. */
 
 import { test as anyTest, expect, vi } from 'vitest';
-import { classOf, DELAY } from '../../nemesis/decisions/fault-class.ts';
-import { wordsOfTrials } from '../../nemesis/scenarios/trials.ts';
-import { etcd } from '../../targets/etcd/index.ts';
-import { targetOf } from '../definitions/target.ts';
-import { binariesObstacle } from '../environments/launch/server-command.ts';
-import { DEFAULTS, type TestPlan } from '../plan/plan.ts';
-import { planOf } from '../plan/plan-of.ts';
-import { replayLine } from '../plan/replay-line.ts';
-import { planIn } from '../plan/stored-plan.ts';
-import { survives } from '../plan/survived-faults.ts';
-import { drawRun } from './campaign.ts';
+import { classOf, DELAY } from '../../../nemesis/decisions/fault-class.ts';
+import { wordsOfTrials } from '../../../nemesis/scenarios/trials.ts';
+import { etcd } from '../../../targets/etcd/index.ts';
+import { targetOf } from '../../definitions/target.ts';
+import { binariesObstacle } from '../../environments/launch/server-command.ts';
+import { DEFAULTS, type TestPlan } from '../../plan/plan.ts';
+import { planOf } from '../../plan/plan-of.ts';
+import { replayLine } from '../../plan/replay-line.ts';
+import { planIn } from '../../plan/stored-plan.ts';
+import { survives } from '../../plan/survived-faults.ts';
+import { withinScope } from '../scope.ts';
 import { entriesOf } from './entries.ts';
-import { withinScope } from './scope.ts';
+import { drawRun } from './index.ts';
 
 const test = anyTest.skipIf(binariesObstacle());
 
@@ -51,14 +51,16 @@ test('real processes get the same disk on a machine without a C compiler', () =>
   expect([target.runsBinaries, planOfEtcd('local', { target }).wholeSectors]).toEqual([undefined, true]);
 });
 
-test('a campaign has the same ways and stalls, and its short classics have the trials of the long one', () => {
+test('a campaign has the same profiles and stalls, and its short baseline runs have the trials of the long one', () => {
   const [simulated, real] = ['sim', 'local'].map(runsIn).map((runs) => ({
-    ways: new Set(runs.map(({ way }) => way?.name.replace(/ \d+$/, ''))),
-    trials: runs.filter(({ way }) => way?.trials === 'in order').map(({ plan }) => wordsOfTrials(plan.nemesis).names),
+    profiles: new Set(runs.map(({ profile }) => profile.name.replace(/ \d+$/, ''))),
+    trials: runs
+      .filter(({ profile }) => profile.trials === 'in order')
+      .map(({ plan }) => wordsOfTrials(plan.nemesis).names),
   }));
-  const stalls = [...(simulated?.ways ?? [])].filter((name) => name?.includes('stalls'));
+  const stalls = [...(simulated?.profiles ?? [])].filter((name) => name?.includes('stalls'));
   expect(stalls.slice(0, 3)).toEqual(['classic: stalls and kills', 'classic: stalls of leaders', 'classic: stalls']);
-  expect(simulated?.ways).toEqual(new Set([...(real?.ways ?? []), ...stalls]));
+  expect(simulated?.profiles).toEqual(new Set([...(real?.profiles ?? []), ...stalls]));
   expect(simulated?.trials[0]).toHaveLength(4);
   expect([simulated?.trials.flat()]).toEqual(real?.trials);
 });

@@ -1,16 +1,17 @@
 /** Tests which runs a campaign has: they depend only on their numbers, and shards divide them without gaps. */
 import { describe, expect, test } from 'vitest';
-import { nemeses, parseNemeses } from '../../nemesis/index.ts';
-import { isService } from '../../targets/target.ts';
-import { nemesesOf, targetNamed, targets } from '../definitions/names.ts';
-import { settingsOf } from '../definitions/settings.ts';
-import type { TestPlan } from '../plan/plan.ts';
-import { replayLine } from '../plan/replay-line.ts';
-import { resolve } from '../plan/test.ts';
-import { type Campaign, drawRun, realNumbers, simulatedNumbers } from './campaign.ts';
+import { nemeses, parseNemeses } from '../../../nemesis/index.ts';
+import { isService } from '../../../targets/target.ts';
+import { nemesesOf, targetNamed, targets } from '../../definitions/names.ts';
+import { settingsOf } from '../../definitions/settings.ts';
+import type { TestPlan } from '../../plan/plan.ts';
+import { replayLine } from '../../plan/replay-line.ts';
+import { resolve } from '../../plan/test.ts';
+import { type Campaign, realNumbers, simulatedNumbers } from '../campaign.ts';
+import { variantsOf } from '../entry.ts';
 import { entriesOf, withAllMinutes } from './entries.ts';
-import { variantsOf } from './entry.ts';
-import { FixedDraws, type FixedOptions } from './fixed-draws.ts';
+import { FixedDraws, type FixedOptions } from './fixed.ts';
+import { drawRun } from './index.ts';
 
 const simulated = Object.keys(targets).filter((name) => !isService(targetNamed(name)));
 

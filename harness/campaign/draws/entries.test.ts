@@ -1,7 +1,7 @@
 /** Tests of plan files for campaigns: the entries that they define, and the line of each mistake. */
 import { expect, test } from 'vitest';
+import { parsePlanFile } from '../plan-file.ts';
 import { entriesOf } from './entries.ts';
-import { parsePlanFile } from './plan-file.ts';
 
 function read(text: string) {
   const { request, locationOf } = parsePlanFile('campaign.yaml', text);

@@ -3,15 +3,15 @@
  * defaults, and refuses what cannot run. Errors name the line of the plan file.
  */
 
-import { isAdversary } from '../../nemesis/adversary/index.ts';
-import { parseNemeses } from '../../nemesis/index.ts';
-import { withForms } from '../../nemesis/stalls/stall.ts';
-import { FAILED_SYNC } from '../../nemesis/storage/disk.ts';
-import { isService, type Target } from '../../targets/target.ts';
-import { UserError } from '../core/errors.ts';
-import { CAMPAIGN_ROWS, checkOption, valuesOf } from '../core/options.ts';
-import { randomOf } from '../core/random.ts';
-import { kindOfRun } from '../core/run-kind.ts';
+import { isAdversary } from '../../../nemesis/adversary/index.ts';
+import { parseNemeses } from '../../../nemesis/index.ts';
+import { withForms } from '../../../nemesis/stalls/stall.ts';
+import { FAILED_SYNC } from '../../../nemesis/storage/disk.ts';
+import { isService, type Target } from '../../../targets/target.ts';
+import { UserError } from '../../core/errors.ts';
+import { CAMPAIGN_ROWS, checkOption, valuesOf } from '../../core/options.ts';
+import { randomOf } from '../../core/random.ts';
+import { kindOfRun } from '../../core/run-kind.ts';
 import {
   environmentNamed,
   environmentOf,
@@ -21,30 +21,37 @@ import {
   targets,
   workloadNames,
   workloadOf,
-} from '../definitions/names.ts';
-import { namedValue } from '../definitions/settings.ts';
-import type { Environment } from '../environments/environment.ts';
-import { protocolOf } from '../environments/maelstrom/protocol.ts';
-import { listedNodes, readOptions, refuseForeignOptions } from '../environments/options.ts';
-import { clusterKindOf, DEFAULTS, defaultEnvironment, defaultsFor } from '../plan/plan.ts';
-import { bugIn, fabricOf, levelOf, missingFaults, refuseUnknownNodes, refuseUnusedUpgrade } from '../plan/plan-of.ts';
-import { survives } from '../plan/survived-faults.ts';
+} from '../../definitions/names.ts';
+import { namedValue } from '../../definitions/settings.ts';
+import type { Environment } from '../../environments/environment.ts';
+import { protocolOf } from '../../environments/maelstrom/protocol.ts';
+import { listedNodes, readOptions, refuseForeignOptions } from '../../environments/options.ts';
+import { clusterKindOf, DEFAULTS, defaultEnvironment, defaultsFor } from '../../plan/plan.ts';
+import {
+  bugIn,
+  fabricOf,
+  levelOf,
+  missingFaults,
+  refuseUnknownNodes,
+  refuseUnusedUpgrade,
+} from '../../plan/plan-of.ts';
+import { survives } from '../../plan/survived-faults.ts';
 import {
   AMOUNTS,
   amountsOf,
   capAmount,
-  DRAWS_VERSION,
-  drawableNemeses,
+  DRAWS_FORMAT,
   type Entry,
   parseAmount,
   REAL_SWARM,
   SWARM,
   variantsOf,
-} from './entry.ts';
-import { onExistingCluster } from './existing.ts';
-import type { EntryRequest, LocationOf } from './plan-file.ts';
-import { drawPlan } from './swarm.ts';
-import { FIRST_WAY } from './ways.ts';
+} from '../entry.ts';
+import { onExistingCluster } from '../existing.ts';
+import type { EntryRequest, LocationOf } from '../plan-file.ts';
+import { drawableNemeses } from './allowed.ts';
+import { drawPlan } from './plan.ts';
+import { LONG } from './profiles.ts';
 
 const REAL_RUNS = 3;
 const RANDOM = 'random';
@@ -80,9 +87,7 @@ export function withAllMinutes(entries: readonly Entry[], { runs }: EntryRequest
  * UserError.
  */
 export function assertDrawable(entry: Entry, location: string, target?: Target): void {
-  withLocation(location, () =>
-    drawPlan(entry, { ...FIRST_WAY, extremes: entry.draws === undefined ? 0 : 1 }, randomOf(0).fork('trial'), target),
-  );
+  withLocation(location, () => drawPlan(entry, LONG, randomOf(0).fork('trial'), target));
 }
 
 /**
@@ -120,9 +125,7 @@ function entryOf({ target, environment, request }: EntryParts, inField: <T>(fiel
     return text === undefined ? defaults[field] : inField(flag, () => parseAmount(text, flag));
   });
   const { fabric, ...values } = valuesOf<NonNullable<Entry['values']>>(CAMPAIGN_ROWS, (row) => {
-    // An entry without a value gets that of old plans, so it has to store a default that differs from it.
-    const isNewDefault = !row.isFirst && row.fallback !== row.inOldPlans;
-    const value = request.values?.[row.field] ?? (isNewDefault ? row.fallback : undefined);
+    const value = request.values?.[row.field];
     if (value !== undefined) inField(row.flag, () => checkOption(row, value));
     return value;
   });
@@ -162,7 +165,7 @@ function entryOf({ target, environment, request }: EntryParts, inField: <T>(fiel
     nodes,
     share: request.share ?? 1,
     runs: request.runs ?? REAL_RUNS,
-    draws: { version: DRAWS_VERSION, fixed: fixedFields(request) },
+    draws: { version: DRAWS_FORMAT, fixed: fixedFields(request) },
   };
 }
 

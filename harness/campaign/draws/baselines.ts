@@ -1,0 +1,158 @@
+/**
+ * The baseline runs, with which each entry of a campaign begins: one with episodes if it can, one without faults, and one
+ * for each simple fault that has broken many systems. The nemeses say which faults these are. This file gives them their
+ * load and their order, and leaves out those that the entry does not allow.
+ */
+import { familyOf } from '../../../nemesis/decisions/decision.ts';
+import { resolveNemesis, traitsOf } from '../../../nemesis/index.ts';
+import type { Baseline } from '../../../nemesis/traits.ts';
+import { isService } from '../../../targets/target.ts';
+import { kindOfRun } from '../../core/run-kind.ts';
+import { environmentOf, nemesesOf } from '../../definitions/names.ts';
+import { speaksMaelstrom } from '../../environments/maelstrom/protocol.ts';
+import { DEFAULTS, EPISODES_BY_DEFAULT } from '../../plan/plan.ts';
+import { choices, range } from '../entry.ts';
+import { isDrawable } from './plan.ts';
+import type { Pace, Profile, Subject } from './profile.ts';
+import { type Load, OVERLAPPING, rowsFor, SHORT_TRIALS, steady, TRIALS } from './profiles.ts';
+
+type Size = Load & Pace;
+type Sizes = { readonly calm: Size; readonly brief: Size; readonly plain: Size } & {
+  readonly [length in Baseline['length']]?: Size;
+};
+
+/** Apart from the plain tests, they cost as much as a few tiny runs of the mix. */
+const OF_PROGRAMS: Sizes = {
+  calm: { seconds: choices(2), rate: 40 },
+  brief: { seconds: choices(4), decisions: 4, rate: 40 },
+  failover: { seconds: choices(6), decisions: 6, rate: 40 },
+  outage: { seconds: choices(40), decisions: 2, rate: 2 },
+  plain: { seconds: choices(30), decisions: 16, rate: 25 },
+};
+
+/** Idle virtual time is cheap, and requests are not. An outage lasts 10 to 120 s, and the load goes on after it. */
+const OF_SIMULATED_SERVICES: Sizes = {
+  calm: { seconds: choices(2), rate: 40 },
+  brief: { seconds: choices(6), decisions: 4, rate: 30 },
+  failover: { seconds: choices(12), decisions: 6, rate: 20 },
+  flapping: { seconds: choices(12), decisions: 40, rate: 10 },
+  interruption: { seconds: choices(12), decisions: 16, rate: 10 },
+  outage: { seconds: range(60, 240), decisions: 3, rate: 0.5 },
+  plain: { seconds: choices(30), decisions: 10, rate: 10 },
+};
+
+/** An outage lasts 10 to 30 s. */
+const OF_REAL_CLUSTERS: Sizes = {
+  calm: { seconds: choices(5), rate: 60 },
+  brief: { seconds: choices(12), decisions: 4, rate: 60 },
+  failover: { seconds: choices(20), decisions: 6, rate: 60 },
+  outage: { seconds: choices(40), decisions: 2, rate: 5 },
+  plain: { seconds: choices(20), decisions: 8, rate: 60 },
+};
+
+/** Only episodes in real time have a time limit. A client has to wait while the statements of the others pass. */
+const OF_EPISODES: Size = { seconds: choices(DEFAULTS.timeLimitSeconds), rate: 1 };
+
+/** Marks baseline runs in journals and JSON. */
+const PREFIX = 'classic: ';
+
+/** The name of the baseline run, such as `kill all`, if this is the profile of one. */
+export const baselineName = (profile = ''): string | undefined =>
+  profile.startsWith(PREFIX) ? profile.slice(PREFIX.length) : undefined;
+
+export interface BaselineRun extends Profile {
+  readonly length?: Baseline['length'];
+}
+
+/** One profile for each run, the short ones first. Of several with one name, the first possible one is used. */
+export function baselineRuns(subject: Subject): readonly BaselineRun[] {
+  const { entry, target, playsTrials } = subject;
+  const sizes = sizesOf(subject);
+  const ofRows = rowsFor(subject).flatMap((row) => (row.baseline ? { ...row, name: row.baseline } : []));
+  const all: readonly BaselineRun[] = [
+    { ...simple(subject, OF_EPISODES, { name: 'episodes' }), episodes: EPISODES_BY_DEFAULT },
+    // Trials have the simple faults, without a new cluster for each.
+    ...(playsTrials
+      ? [firstTrials(subject), ...ofRows, { ...OVERLAPPING, name: 'paused and isolated' }, ...laterTrials(subject)]
+      : [
+          simple(subject, sizes.calm, { name: 'no fault' }),
+          ...simpleFaults(subject, ['brief']),
+          // The longer runs of a service take seconds each.
+          ...(isService(target) ? ofRows : []),
+          ...simpleFaults(subject, ['failover', 'flapping', 'interruption', 'outage']),
+        ]),
+    // The author of a scenario expects a bug there, so it must not wait for its turn in the mix.
+    ...Object.entries(target.nemeses)
+      .filter(([name, family]) => family.isCombination && entry.nemeses.includes(name) && family.of()?.scenario)
+      .map(([name]) => simple(subject, sizes.brief, { name: `scenario ${name}`, nemesis: name })),
+    ...plainTests(subject),
+    ...ofRows,
+  ];
+  const possible = all
+    .map((one) => ({ ...one, name: `${PREFIX}${one.name}`, extremes: 0 }))
+    .filter((one) => isDrawable(entry, one, target));
+  return possible.filter(({ name }, i) => possible.findIndex((other) => other.name === name) === i);
+}
+
+function sizesOf({ entry, target }: Subject): Sizes {
+  if (kindOfRun(entry).hasRealPrograms) return OF_REAL_CLUSTERS;
+  return isService(target) ? OF_SIMULATED_SERVICES : OF_PROGRAMS;
+}
+
+function simple({ entry }: Subject, size: Size, { name, nemesis }: { name: string; nemesis?: string }): Profile {
+  return {
+    ...steady({ ...size, hasRealPrograms: kindOfRun(entry).hasRealPrograms }),
+    name,
+    ...(nemesis !== undefined && { onlyFault: { name: nemesis, decisions: size.decisions } }),
+  };
+}
+
+function simpleFaults(subject: Subject, lengths: readonly Baseline['length'][]): readonly BaselineRun[] {
+  const { entry, target } = subject;
+  const { offers } = environmentOf(target, entry.env, entry.options);
+  const { services } = target;
+  const system = {
+    services: services?.filter(({ role }) => role !== 'once'),
+    hasRealDisks: !kindOfRun(entry).hasRealPrograms && services?.some(({ use }) => use !== undefined) === true,
+    handlesMessages: speaksMaelstrom(target),
+  };
+  const families = nemesesOf(target);
+  const offered = Object.keys(families)
+    .flatMap((family) => traitsOf(family).baselines?.(system) ?? [])
+    .filter(({ nemesis }) => resolveNemesis(nemesis, families)?.needs.every((kind) => offers.has(kind)))
+    .toSorted((a, b) => Number(a.isSubstitute === true) - Number(b.isSubstitute === true));
+  return lengths.flatMap((length) => {
+    const size = sizesOf(subject)[length];
+    if (size === undefined) return [];
+    return offered.filter((one) => one.length === length).map((one) => ({ ...simple(subject, size, one), length }));
+  });
+}
+
+/** The whole family comes before a shape such as `clock:drift`. */
+function plainTests(subject: Subject): readonly Profile[] {
+  const listed = [...subject.entry.nemeses, ...subject.target.variants.flatMap(({ faults = [] }) => faults)];
+  return [...new Set([...listed.map(familyOf), ...listed])].flatMap((nemesis): readonly Profile[] => {
+    const name = traitsOf(nemesis).plainTest;
+    if (name === undefined) return [];
+    return [{ ...simple(subject, sizesOf(subject).plain, { name, nemesis }), prefersDefaults: true }];
+  });
+}
+
+export function firstTrials({ kind }: Pick<Subject, 'kind'>): Profile {
+  const trials = kind === 'binaries' ? SHORT_TRIALS : TRIALS;
+  const amounts = { ...trials.amounts, nodes: choices(3), clients: choices(10) };
+  return { ...trials, amounts, trials: 'in order', extremes: 0 };
+}
+
+/** The runs for the trials that the first one leaves out. */
+function laterTrials(subject: Subject): readonly Profile[] {
+  const first = firstTrials(subject);
+  if (first.someTrials === undefined) return [];
+  const { count } = first.someTrials;
+  const parts = Math.ceil((subject.target.trials?.().trials.length ?? 0) / count);
+  return Array.from({ length: parts }, (_, part) => ({
+    ...first,
+    name: `${first.name} ${part + 1}`,
+    someTrials: { from: part * count, count },
+  })).slice(1);
+}

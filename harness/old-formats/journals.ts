@@ -1,0 +1,148 @@
+/**
+ * Converts the journals of earlier releases, where one is read.
+ *
+ * - In 0.1.0, an entry did not say which of its fields the user had set.
+ * - Up to 0.6.0, a record had no plan, because each release drew it again from the seed. Today's draws may differ, so the
+ *   plan comes from what that release has stored beside the journal. A record for which it stored nothing stays without one.
+ */
+import { basename, dirname, join } from 'node:path';
+import { isDeepStrictEqual, parseArgs } from 'node:util';
+import { z } from 'zod';
+import { readJsonIfExists } from '../../histories/runs/json-file.ts';
+import { locateRun } from '../../histories/runs/moved-run.ts';
+import { planFile } from '../../histories/store.ts';
+import { familyOf } from '../../nemesis/decisions/decision.ts';
+import type { Campaign } from '../campaign/campaign.ts';
+import { AMOUNTS, DRAWS_FORMAT, type Entry, REAL_SWARM, SWARM } from '../campaign/entry.ts';
+import { type RunRecord, storedForm } from '../campaign/record.ts';
+import { unlessRefused } from '../core/errors.ts';
+import { type JsonObject, objectOf } from '../core/json.ts';
+import { ROWS, type Row, valuesOf } from '../core/options.ts';
+import { kindOfRun } from '../core/run-kind.ts';
+import { targetNamed } from '../definitions/names.ts';
+import { namedValue } from '../definitions/settings.ts';
+import { shellWords } from '../environments/launch/shell-words.ts';
+import { ENVIRONMENT_OPTIONS } from '../environments/options.ts';
+import { defaultsFor, type PlanOptions, type TestPlan } from '../plan/plan.ts';
+import { planOf } from '../plan/plan-of.ts';
+import type { Failure } from '../plan/reproduction/reproduction.ts';
+import { parseLimits } from '../runner/verdict/limits.ts';
+import { presentFailure } from './failures.ts';
+
+export type StoredEntry = Omit<Entry, 'draws'> & Partial<Pick<Entry, 'draws'>>;
+
+/** What differs from the defaults counts as set, so that a resumed campaign injects no fault that the user has left out. */
+export function presentEntry(entry: StoredEntry): Entry {
+  const defaults = kindOfRun(entry).hasRealPrograms ? REAL_SWARM : SWARM;
+  const amounts = AMOUNTS.flatMap(({ field }) => (isDeepStrictEqual(entry[field], defaults[field]) ? [] : field));
+  // Only the default list has a family beside one of its shapes, such as `pause` and `pause:clients`.
+  const isDefault = entry.nemeses.some((name) => name !== familyOf(name) && entry.nemeses.includes(familyOf(name)));
+  const { draws = { version: DRAWS_FORMAT, fixed: isDefault ? amounts : [...amounts, 'nemeses'] } } = entry;
+  return { ...entry, draws };
+}
+
+/** The history identifies a campaign by a hash of its entries, which `presentEntry` has changed for these. */
+export const hasConvertedEntries = ({ madeWith }: Campaign): boolean => madeWith === undefined;
+
+/** Returns the conversion for the records of the journal in this folder. It leaves today's records as they are. */
+export function recordConverter(campaign: Campaign, folder: string): (record: RunRecord) => RunRecord {
+  let lines: ReplayLines | undefined;
+  const planOfSummary = (record: RunRecord): JsonObject | undefined => {
+    lines ??= replayLinesIn(folder, campaign);
+    const [plan] = (lines.get(record.number) ?? []).flatMap(({ line }) => planOfLine(line, record, campaign) ?? []);
+    return plan && storedForm(plan);
+  };
+  return (record) => {
+    if (record.outcome === 'valid' || record.plan !== undefined) return record;
+    const plan = planOfStoredRun(record, folder) ?? planOfSummary(record);
+    return { ...record, ...failuresOf(record, campaign), ...(plan && { plan }) };
+  };
+}
+
+function failuresOf({ outcome, cause, circumstances }: RunRecord, { madeWith }: Campaign): Partial<RunRecord> {
+  if (outcome !== 'invalid' || cause === null) return {};
+  const present = (failure: Failure): Failure => presentFailure(failure, madeWith);
+  const later = circumstances && { circumstances: { ...circumstances, others: circumstances.others.map(present) } };
+  return { cause: present(cause), ...later };
+}
+
+/** A run in real time was stored at once, so even a killed campaign has it. */
+function planOfStoredRun({ run }: RunRecord, folder: string): JsonObject | undefined {
+  const place = run === null ? undefined : locateRun(run, [folder]);
+  return place === undefined ? undefined : unlessRefused(() => objectOf(readJsonIfExists(join(place, planFile))));
+}
+
+const replay = z.string().nullable();
+/** Between them, these lists have the command of each drawn run that belongs to a bug, and of one run for each other reason. */
+const summarySchema = z.object({
+  campaign: z.object({ seed: z.number() }),
+  findings: z.array(z.object({ failing: z.object({ best: z.object({ number: z.number() }) }), replay })),
+  bugs: z.array(z.object({ otherRuns: z.array(z.object({ number: z.number().nullable(), replay })) })).default([]),
+});
+
+/** By the number of their run, which a simulated and a real one can share. */
+type ReplayLines = ReadonlyMap<number | null, readonly { readonly line: string | null }[]>;
+
+function replayLinesIn(folder: string, { seed }: Campaign): ReplayLines {
+  // A merged campaign has one summary for the copies of all its shards.
+  const owner = basename(dirname(folder)) === 'shards' ? dirname(dirname(folder)) : folder;
+  const { data } = summarySchema.safeParse(unlessRefused(() => readJsonIfExists(join(owner, 'summary.json'))));
+  if (data?.campaign.seed !== seed) return new Map();
+  const all = [
+    ...data.findings.map(({ failing, replay: line }) => ({ number: failing.best.number, line })),
+    ...data.bugs.flatMap(({ otherRuns }) => otherRuns.map(({ number, replay: line }) => ({ number, line }))),
+  ];
+  return Map.groupBy(all, ({ number }) => number);
+}
+
+const COMMAND = 'npx harness test ';
+
+/** Undefined unless the line is understood whole, and fits all that the record says about its plan. */
+function planOfLine(line: string | null, record: RunRecord, campaign: Campaign): TestPlan | undefined {
+  if (!line?.startsWith(COMMAND)) return undefined;
+  try {
+    const options = optionsIn(line.slice(COMMAND.length), record, campaign);
+    const plan = planOf(options);
+    const { target, env, nodes, bug, workload = plan.workload } = record;
+    const isSame = isDeepStrictEqual(
+      [options.target, plan.env, plan.nodes, plan.bug, plan.workload],
+      [target, env, nodes, bug, workload],
+    );
+    return isSame ? plan : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+function optionsIn(flags: string, record: RunRecord, campaign: Campaign): PlanOptions {
+  const target = targetNamed(record.target);
+  const names = Object.keys(target.settings);
+  const known = [...names.map((flag) => ({ flag, kind: 'text' })), ...Object.values(ENVIRONMENT_OPTIONS), ...ROWS];
+  const { values } = parseArgs({
+    args: [...shellWords(flags, {})],
+    options: Object.fromEntries(
+      known.map(({ flag, kind }) => [flag, { type: kind === 'switch' ? 'boolean' : 'string' }]),
+    ),
+  });
+  const settings = names
+    .filter((name) => name in values)
+    .map((name) => [name, namedValue(target, name, String(values[name]))]);
+  const { options } = campaign.entries[record.entry] ?? {};
+  return {
+    ...defaultsFor(target, options),
+    ...options,
+    // 0.1.0 had neither by default.
+    ...(campaign.madeWith === undefined && { readBack: false, failoverSeconds: 0 }),
+    settings: Object.fromEntries(settings),
+    ...valuesOf<Pick<PlanOptions, 'seed'>>(ROWS, (row) =>
+      row.flag in values ? valueIn(row, String(values[row.flag])) : undefined,
+    ),
+  };
+}
+
+function valueIn({ kind }: Row, text: string): unknown {
+  if (kind === 'number') return Number(text);
+  if (kind === 'repeated') return [text];
+  if (kind === 'limits') return parseLimits(text.split(','));
+  return kind === 'text' ? text : text !== 'off';
+}
