@@ -1,6 +1,6 @@
 /**
- * Loads the bundle of check-files.ts. It is a script and not a module, because Node.js 20 keeps the compiled code only
- * of scripts, and only a script can run in a context of its own.
+ * Loads the bundle of check-files.ts. It is a script and not a module, because only a script can run in a context of
+ * its own.
  */
 import { accessSync, constants, mkdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';

@@ -1,6 +1,5 @@
 /** The entry point of the command line: lists the commands, and runs the one that was typed. */
 
-import { compileForRuns } from '../core/compiler.ts';
 import { UserError } from '../core/errors.ts';
 import { PACKAGE_VERSION } from '../core/versions.ts';
 import { followOuterProcess } from '../environments/real/inside.ts';
@@ -58,7 +57,6 @@ export async function runCommandLine(): Promise<void> {
     process.stderr.write(`${error instanceof UserError ? error.message : crashReport(error)}\n`);
     process.exit(error instanceof UserError ? EXIT.badArguments : EXIT.crash);
   });
-  compileForRuns();
   const io = processIo();
   // After `processIo` has installed the signal handlers, signals that the outer process passes into the namespaces can
   // arrive.

@@ -6,7 +6,6 @@
 import { Writable } from 'node:stream';
 import { setFlagsFromString } from 'node:v8';
 import { type MessagePort, parentPort, Worker, workerData } from 'node:worker_threads';
-import { compileForSmallChecks } from '../core/compiler.ts';
 import { moreMemoryAdvice } from '../runner/ending/memory-watch.ts';
 import { loadCheckBundle } from './check-bundle.ts';
 import { EXIT, exitWhenWritten, type Io, type Output, type Steps } from './io.ts';
@@ -112,7 +111,6 @@ export async function runAsOwnThread(): Promise<boolean> {
   const setup = (workerData as { readonly setup?: Setup } | null)?.setup;
   if (parentPort === null || setup === undefined) return false;
   const io = threadIo(parentPort, setup);
-  if (smallFilesIn(setup.words) > 1) compileForSmallChecks();
   const bundle = loadCheckBundle((name) => import(name));
   let code = await bundle.checkFiles(setup.words, io);
   if (code === undefined) code = await (await import('./main.ts')).main(setup.words, io);

@@ -1,7 +1,4 @@
-/**
- * Stops searches at seeded moments, by a signal or by their own limit. Each command must end and leave no process.
- * `npm run same-versions` runs this file with other versions of Node.js, which terminate threads in other ways.
- */
+/** Stops searches at seeded moments, by a signal or by their own limit. Each command must end and leave no process. */
 import { chmodSync, existsSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { pathToFileURL } from 'node:url';

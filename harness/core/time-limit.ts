@@ -5,15 +5,10 @@ export const LONGEST_TIMER_MS = 2 ** 31 - 1;
 /** Bounds a delay, because `setTimeout` prints a warning if it is negative or too long. */
 export const timerDelayMs = (ms: number): number => Math.min(Math.max(0, Math.ceil(ms)), LONGEST_TIMER_MS);
 
-/**
- * A signal that aborts with `signal`, or when the time is over. It uses a timer of its own, because Node.js 20 collects
- * an `AbortSignal.timeout` that only `AbortSignal.any` refers to, and the time then never ends.
- */
+/** A signal that aborts with `signal`, or when the time is over. */
 export function withTimeLimit(timeMs: number, signal?: AbortSignal): AbortSignal {
-  const limit = new AbortController();
-  const end = (): void => limit.abort(new DOMException('The time limit was reached', 'TimeoutError'));
-  setTimeout(end, timerDelayMs(timeMs)).unref();
-  return signal === undefined ? limit.signal : AbortSignal.any([signal, limit.signal]);
+  const limit = AbortSignal.timeout(timerDelayMs(timeMs));
+  return signal === undefined ? limit : AbortSignal.any([signal, limit]);
 }
 
 /** Ctrl+C and timers wait about this long for a computation. */

@@ -3,8 +3,7 @@
  * line breaks that a shell accepts. Colours only repeat what the words say, so output without colours loses nothing.
  */
 import { relative } from 'node:path';
-import { stripVTControlCharacters } from 'node:util';
-import picocolors from 'picocolors';
+import { stripVTControlCharacters, styleText } from 'node:util';
 import stringWidth from 'string-width';
 import wrapAnsi from 'wrap-ansi';
 import type { Validity } from '../../checkers/checker.ts';
@@ -151,7 +150,9 @@ function flagsOf(command: string): string[][] {
   return groups;
 }
 
-type Style = ReturnType<typeof picocolors.createColors>;
+const STYLES = ['bold', 'dim', 'red', 'green', 'yellow', 'cyan'] as const;
+
+type Style = { readonly [name in (typeof STYLES)[number]]: (text: string) => string };
 
 /** How to write for an output: its colours and its width. */
 export interface Canvas {
@@ -160,7 +161,13 @@ export interface Canvas {
   readonly width: number;
 }
 
-export const styleOf = (isColoured: boolean): Style => picocolors.createColors(isColoured);
+export function styleOf(isColoured: boolean): Style {
+  const styles = STYLES.map((name) => [
+    name,
+    (text: string) => (isColoured ? styleText(name, text, { validateStream: false }) : text),
+  ]);
+  return Object.fromEntries(styles);
+}
 
 /** `VALID`, `INVALID` or `UNKNOWN`. */
 export function verdictWord(valid: Validity, { bold, green, red, yellow }: Style): string {

@@ -1,10 +1,7 @@
 /** The worker process of run-pool.ts: runs the plans that it receives, one after the other, and stores nothing. */
 import { Worker } from 'node:worker_threads';
-import { compileForRuns } from '../core/compiler.ts';
 import { messageOf, type RunRequest } from './run-pool.ts';
 import type { Batch } from './workers.ts';
-
-compileForRuns();
 
 const unanswered = new Map<number, AbortController>();
 let last: Promise<void> = Promise.resolve();

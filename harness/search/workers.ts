@@ -1,7 +1,6 @@
 /**
- * Worker processes that answer requests one after the other. They are processes and not threads, because Node 20
- * measures processor time only for a whole process, and because a crash or a full heap then ends nothing else. This
- * module knows nothing about runs.
+ * Worker processes that answer requests one after the other. They are processes and not threads, because a crash or
+ * a full heap then ends nothing else. This module knows nothing about runs.
  */
 import { type ChildProcess, fork } from 'node:child_process';
 import type { Socket } from 'node:net';

@@ -86,7 +86,6 @@ async function search(port: MessagePort, { order, cells }: { order: SearchOrder;
   const { searchBlind } = await import('./search.ts');
   const { totalProcessorMs } = await import('../../environments/sim/process/thread-time.ts');
   await findTarget(order.target, order.cwd);
-  (await import('../../core/compiler.ts')).compileForRuns();
   const send = (message: ThreadMessage): void => port.postMessage(message);
   Atomics.store(cells, CELL.originMs, processorMs());
   const earlierMs = totalProcessorMs() - processorMs();

@@ -82,8 +82,7 @@ describe('harness debug', () => {
     do inspector.type("exec new Error().stack.includes('waitForDebugger') + '?'");
     while ((await inspector.until("?'")).includes('true?'));
     inspector.type('next');
-    // Node.js 20 prints "break in", and later versions print "step in".
-    await inspector.until(' in ');
+    await inspector.until('step in ');
     expect(await inspector.until('debug> ')).toContain(file);
     // The debugger leaves while nothing is sent to it, because Node.js can crash otherwise (nodejs/node#34833).
     inspector.type('.exit');

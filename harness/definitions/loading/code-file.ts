@@ -92,7 +92,7 @@ function lineIn(text: string, path: FieldPath): number | undefined {
   let found: number | undefined;
   for (const step of path) {
     if (typeof step === 'number') continue;
-    const name = step.replaceAll(/[^\w$]/g, '\\$&');
+    const name = RegExp.escape(step);
     const match = new RegExp(`(?<![\\w$.])['"]?${name}['"]?\\s*[:(,}]`).exec(text.slice(from));
     if (match === null) return found;
     from += match.index;

@@ -175,8 +175,8 @@ function packageOf(path: string): string | undefined {
 }
 
 /**
- * The call that caused an uncaught error. Node 20 loses the async context in some microtasks; then the stack trace
- * decides.
+ * The call that caused an uncaught error. Without an async context, as in a listener that the harness has called, the
+ * stack trace decides.
  */
 function callThatCaused(error: unknown): Call | undefined {
   const call = calls.getStore();

@@ -6,9 +6,9 @@ import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 
 const MEBIBYTE = 2 ** 20;
-/** The part of the heap's limit that is reserved for new objects in Node.js 20. Later versions reserve more. */
-const YOUNG_BYTES = 48 * MEBIBYTE;
-/** A bound on that part without `--max-semi-space-size`. Node.js 26 reserves 96 MiB. */
+/** The part of the heap's limit that is reserved for new objects by default. */
+const YOUNG_BYTES = 96 * MEBIBYTE;
+/** A bound on that part without `--max-semi-space-size`. */
 const MAX_YOUNG_BYTES = 256 * MEBIBYTE;
 /** The share of the free heap that a run may fill. The checkers need the rest. */
 const SHARE = 0.4;

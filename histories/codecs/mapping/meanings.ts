@@ -23,12 +23,11 @@ export function plain(value: unknown, name: string): Json {
   return Object.fromEntries(fields.map(([field, inner]) => [field, plain(inner, name)]));
 }
 
-/** Node.js 20 gives each `{ ...row, op }` a shape of its own, which makes every access slow. Copies share their shapes. */
 export function operationIn(result: MappedOperation | null | undefined): MappedOperation | null {
   if (result === null) return null;
   if (result === undefined)
     throw new WrongResult('the mapping does not know this record: let read return its operation, or null to skip it');
-  if (!(result instanceof Promise)) return typeof result === 'object' ? Object.assign({}, result) : result;
+  if (!(result instanceof Promise)) return result;
   result.catch(() => undefined);
   throw new WrongResult('read returned a promise: remove its async');
 }

@@ -1,4 +1,4 @@
-/** Runs a service briefly under faults, and returns hashes of the run. For tests, and for `npm run same-versions`. */
+/** Runs a service briefly under faults, and returns hashes of the run. */
 import { createHash } from 'node:crypto';
 import { stringifyJson } from '../../../core/json.ts';
 import { findTarget } from '../../../definitions/loading/loaded.ts';

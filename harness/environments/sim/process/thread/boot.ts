@@ -70,8 +70,6 @@ function install(kernel: ProcessKernel, start: (options: StartOptions) => unknow
     kernel.tickOffsetNs = seed % NS_PER_MS;
     kernel.startedNs = kernel.now.monotonicNs;
     Object.assign(process.env, environment);
-    // Node.js 20 ignores a new value for as long as its own property exists.
-    Reflect.deleteProperty(process, 'ppid');
     replace(process, { pid: processId, ppid: PARENT_ID });
     simulateSignals(kernel, processIds);
     hideMachine(hostName, hosts[hostName] ?? '');

@@ -19,7 +19,7 @@ const MIN_BUFFER_SIZES = { receive: 2_304, send: 4_608 } as const;
 const MAX_TTL = 255;
 const GROUP = /^(?:22[4-9]|23\d)\.|^255\.255\.255\.255$|^10\.255\.255\.255$|^ff/i;
 
-/** The native object, which has the same methods in Node.js 20 to 26. */
+/** The native object. */
 interface NativeSocket {
   onmessage(size: number, handle: NativeSocket, bytes?: Buffer, remote?: object): void;
   close(done?: () => void): void;

@@ -21,8 +21,12 @@ export function direntOf(entry: fs.Dirent, directory: string): fs.Dirent {
   return Reflect.construct(fs.Dirent, [entry.name, type, directory]) as fs.Dirent;
 }
 
-/** Lists one directory at each step, breadth first. As in Node.js 20, names lead through symlinks, and entries with types do not. */
-function* walk(calls: Calls, [root, { withFileTypes }]: Listing): Generator<readonly Entry[], void> {
+/** Lists one directory at each step, breadth first. As in Node.js, `readdir` follows symlinks, and `opendir` does not. */
+function* walk(
+  calls: Calls,
+  [root, { withFileTypes }]: Listing,
+  followsLinks = true,
+): Generator<readonly Entry[], void> {
   const top = nameOf(root) ?? (root as string);
   const directories = [top];
   const isDirectory = (file: string): boolean => calls.exists?.(file) === true && statOf(file).isDirectory();
@@ -31,15 +35,14 @@ function* walk(calls: Calls, [root, { withFileTypes }]: Listing): Generator<read
     const entries = calls.readdir?.(directory, { withFileTypes: true }) as fs.Dirent[];
     for (const entry of entries) {
       const file = path.join(directory, entry.name);
-      if (entry.isDirectory() || (!withFileTypes && entry.isSymbolicLink() && isDirectory(file)))
-        directories.push(file);
+      if (entry.isDirectory() || (followsLinks && entry.isSymbolicLink() && isDirectory(file))) directories.push(file);
     }
     yield withFileTypes ? entries : entries.map(({ name }) => path.relative(top, path.join(directory, name)));
   }
 }
 
-export function listTree(calls: Calls, listing: Listing): Entry[] {
-  return [...walk(calls, listing)].flat();
+export function listTree(calls: Calls, listing: Listing, followsLinks = true): Entry[] {
+  return [...walk(calls, listing, followsLinks)].flat();
 }
 
 export async function listTreeLater(calls: Calls, endLater: EndLater, listing: Listing): Promise<Entry[]> {

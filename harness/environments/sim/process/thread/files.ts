@@ -118,6 +118,7 @@ class Files {
     this.#defineContents();
     for (const [name, call] of Object.entries(this.#sync)) this.#calls[name.slice(0, -'Sync'.length)] = call;
     this.#defineSyncs();
+    this.#defineForcedRemoval();
     const existing = Object.entries(this.#sync).filter(([name]) => name in this.#real);
     this.functions = { ...this.#real, ...Object.fromEntries(existing) };
     this.promises = { ...(options.real.promises as unknown as Calls) };
@@ -296,6 +297,21 @@ class Files {
     }
   }
 
+  /** With `recursive` and `force`, only the synchronous form leaves the path to the C++ library, which has other errors. */
+  #defineForcedRemoval(): void {
+    this.#sync.rmSync = (file, options) => {
+      try {
+        this.#calls.rm?.(file, options);
+      } catch (error) {
+        const { recursive, force } = Object(options);
+        const failure = error as NodeJS.ErrnoException;
+        if (!recursive || !force) throw failure;
+        if (failure.code === 'ENAMETOOLONG' || failure.code === 'ELOOP') failure.code = '';
+        if (failure.code !== 'ENOTDIR') throw failure;
+      }
+    };
+  }
+
   #defineDirectories(): void {
     const sync = this.#sync;
     const list = sync.readdirSync as Call;
@@ -307,8 +323,11 @@ class Files {
     };
     sync.opendirSync = (directory, options) => {
       (this.#simulate('opendirSync', [directory]) as fs.Dir).closeSync();
+      const settings = { ...optionsOf<ListOptions>(options), withFileTypes: true };
       const entries = () =>
-        sync.readdirSync?.(directory, { ...optionsOf<ListOptions>(options), withFileTypes: true }) as fs.Dirent[];
+        (settings.recursive
+          ? listTree(this.#calls, [directory, settings], false)
+          : sync.readdirSync?.(directory, settings)) as fs.Dirent[];
       return new Dir(nameOf(directory) ?? '', entries, (work) => this.#kernel.pending.endLater(work));
     };
   }

@@ -7,7 +7,7 @@ import type { IncomingMessage } from 'node:http';
 import type { Server, Socket } from 'node:net';
 import { internalModule, replace } from './replace.ts';
 
-/** Members of Node's own classes that are the same in Node.js 20 to 26. */
+/** Internal members of Node's own classes. */
 interface ConnectionsList {
   /** The connections on which a request has begun and has not ended. */
   active(): readonly Parser[];

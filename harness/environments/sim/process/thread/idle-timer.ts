@@ -4,7 +4,7 @@ import { internalModule, replace } from './replace.ts';
 
 type Callback = (...parameters: unknown[]) => void;
 
-/** Members of Node's own class that are the same in Node.js 20 to 26. */
+/** Internal members of Node's own class. */
 interface InternalSocket extends Socket {
   /** The socket below a TLS socket. */
   readonly _parent: InternalSocket | null;

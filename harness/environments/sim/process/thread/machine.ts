@@ -14,7 +14,7 @@ export function hideMachine(hostName: string, address: string): void {
   replace(process, {
     memoryUsage: Object.assign(() => ({ ...memory }), { rss: () => memory.rss }),
     cpuUsage,
-    ...('threadCpuUsage' in process ? { threadCpuUsage: cpuUsage } : {}),
+    threadCpuUsage: cpuUsage,
     resourceUsage: () => ({ ...USAGE, maxRSS: Math.round(memory.rss / 1024) }),
     availableMemory: () => FREE_MEMORY,
     constrainedMemory: () => 0,

@@ -49,10 +49,13 @@ interface ZlibHandle {
 }
 
 function simulateZlib(pending: PendingCalls): void {
-  const streams = [zlib.createDeflate(), zlib.createBrotliCompress(), zlib.createBrotliDecompress()];
-  // Exists since Node.js 22.15.
-  if ('createZstdCompress' in zlib) streams.push((zlib.createZstdCompress as () => zlib.Deflate)());
-  if ('createZstdDecompress' in zlib) streams.push((zlib.createZstdDecompress as () => zlib.Deflate)());
+  const streams = [
+    zlib.createDeflate(),
+    zlib.createBrotliCompress(),
+    zlib.createBrotliDecompress(),
+    zlib.createZstdCompress(),
+    zlib.createZstdDecompress(),
+  ];
   for (const stream of streams) {
     const handle = (stream as unknown as { readonly _handle: ZlibHandle })._handle;
     const prototype = Object.getPrototypeOf(handle) as ZlibHandle;

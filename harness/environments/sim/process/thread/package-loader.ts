@@ -145,13 +145,6 @@ function onRealDisk<T>(look: () => T): T {
 
 type Importer = NonNullable<vm.ScriptOptions['importModuleDynamically']>;
 
-/** What handles `import()` in CommonJS. In Node.js 20, saved code forgets it, and takes that of the global object. */
-function defaultImporter(): Importer {
-  const importer = internalBinding<{ vm_dynamic_import_default_internal: Importer }>(
-    'symbols',
-  ).vm_dynamic_import_default_internal;
-  const { privateSymbols } = internalBinding<{ privateSymbols: { host_defined_option_symbol: symbol } }>('util');
-  if (process.versions.node.startsWith('20.'))
-    Reflect.set(globalThis, privateSymbols.host_defined_option_symbol, importer);
-  return importer;
-}
+/** What handles `import()` in CommonJS. */
+const defaultImporter = (): Importer =>
+  internalBinding<{ vm_dynamic_import_default_internal: Importer }>('symbols').vm_dynamic_import_default_internal;

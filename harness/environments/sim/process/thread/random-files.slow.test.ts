@@ -57,6 +57,12 @@ const steps = fc.array(fc.tuple(one<Form[]>('sync', 'callback', 'promise'), call
 
 const [a, b, first] = [{ path: 'a' }, { path: 'b' }, { slot: 0 }];
 const examples = [
+  [
+    ['mkdir', a],
+    ['writeFile', { path: 'a/x' }, 'x'],
+    ['symlink', 'a', b],
+    ['readdir', { path: '.' }, { recursive: true, withFileTypes: true }],
+  ],
   [['rm', { path: 'd/a' }, { force: true }]],
   [['rm', { path: 'n'.repeat(256) }, { recursive: true, force: true }]],
   [
@@ -79,9 +85,6 @@ const examples = [
 ];
 
 async function perform(files: Files, form: Form, name: string, values: unknown[]): Promise<unknown> {
-  // In Node.js 26, a forced rmSync ignores ENOTDIR and has no code for ENAMETOOLONG. The simulated one fails as rm does.
-  if (files === real && name === 'rm' && form === 'sync' && Object(values[1]).force)
-    return perform(files, 'promise', name, values);
   if (form === 'sync') return (Reflect.get(files, `${name}Sync`) as AnyFunction)(...values);
   if (form === 'promise' && name !== 'open' && typeof values[0] !== 'number')
     return (Reflect.get(files.promises, name) as AnyFunction)(...values);
@@ -99,9 +102,6 @@ async function resultsOf(files: Files, directory: string, sequence: [Form, [stri
       return name === undefined ? (buffer === undefined ? value : Buffer.alloc(buffer)) : path.join(directory, name);
     });
     if (values[0] === undefined) continue;
-    // Node.js 26 follows symlinks in such a listing, and the simulation does so on no version.
-    const { recursive, withFileTypes } = Object(values[1]);
-    if (recursive && withFileTypes && sequence.some(([, [other]]) => other === 'symlink')) continue;
     // Below a broken symlink, the real mkdir can fail with either code.
     const codeOf = (code: string) => (name === 'mkdir' && code === 'ENOTDIR' ? 'ENOENT' : code);
     const result = await perform(files, form, name, values).catch((error) => ({ error: codeOf(error.code) }));

@@ -59,7 +59,7 @@ export function installRandom(pending: PendingCalls): (seed: number) => void {
     },
     randomUUID,
   });
-  if ('randomUUIDv7' in crypto) replace(crypto, { randomUUIDv7: () => uuidOf(bytesOf(16), 7) });
+  replace(crypto, { randomUUIDv7: () => uuidOf(bytesOf(16), 7) });
   replace(crypto.webcrypto, { getRandomValues: (target: ArrayBufferView) => fill(target), randomUUID });
   return (seed) => {
     generator = xoroshiro128plus(seed);

@@ -1,6 +1,6 @@
 /**
  * Replaces the methods of the native object of `net.Socket` and `net.Server` by those of a simulated socket. The object
- * never gets a file descriptor. It has these methods in Node.js 20 to 26.
+ * never gets a file descriptor.
  */
 import type { Server, Socket } from 'node:net';
 import type { SocketAddress, SocketEnds } from '../../os/sockets.ts';

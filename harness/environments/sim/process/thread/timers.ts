@@ -126,9 +126,7 @@ export function installTimers(kernel: ProcessKernel): FetchClock {
       if (this.#isReferenced) kernel.references--;
     }
   }
-  if ('dispose' in Symbol) {
-    Object.defineProperty(Timeout.prototype, Symbol.dispose as symbol, { value: Timeout.prototype.close });
-  }
+  Object.defineProperty(Timeout.prototype, Symbol.dispose, { value: Timeout.prototype.close });
 
   const clear = (timer: unknown): void => {
     if (timer instanceof Timeout) timer.close();
@@ -171,9 +169,7 @@ export function installTimers(kernel: ProcessKernel): FetchClock {
       return this.#isReferenced;
     }
   }
-  if ('dispose' in Symbol) {
-    Object.defineProperty(Immediate.prototype, Symbol.dispose as symbol, { value: Immediate.prototype.clear });
-  }
+  Object.defineProperty(Immediate.prototype, Symbol.dispose, { value: Immediate.prototype.clear });
   const setImmediate = (callback: Callback, ...parameters: unknown[]) => new Immediate(callback, parameters);
   const clearImmediate = (immediate: unknown): void => {
     if (immediate instanceof Immediate) immediate.clear();

@@ -6,7 +6,6 @@ import childProcess from 'node:child_process';
 import cluster from 'node:cluster';
 import dns from 'node:dns';
 import os from 'node:os';
-import timers from 'node:timers';
 import { promisify } from 'node:util';
 import workerThreads from 'node:worker_threads';
 import type { Kernel } from './kernel.ts';
@@ -40,11 +39,8 @@ export function refuseUnsupported(kernel: Kernel): void {
   refuse(workerThreads, 'worker_threads', ['Worker']);
   refuse(process, 'process', ['setuid', 'seteuid', 'setgid', 'setegid', 'setgroups', 'initgroups', 'execve']);
   for (const owner of [dns, dns.promises]) refuse(owner, 'dns', ['lookupService']);
-  // Not every version of Node.js has these. The functions of `timers` would start real timers.
-  const present = (owner: object, names: readonly string[]) => names.filter((name) => name in owner);
-  refuse(timers, 'timers', present(timers, ['enroll', 'active', '_unrefActive']));
-  refuse(process, 'process', present(process, ['addUncaughtExceptionCaptureCallback']));
-  // These use real files. Not every version of Node.js has them.
+  refuse(process, 'process', ['addUncaughtExceptionCaptureCallback']);
+  // These use real files. Not every build of Node.js has them.
   const native = { sqlite: ['DatabaseSync', 'backup'], ffi: ['DynamicLibrary', 'dlopen'], wasi: ['WASI'] };
   for (const [name, functions] of Object.entries(native))
     refuse(process.getBuiltinModule(`node:${name}`) ?? {}, name, functions);
