@@ -11,7 +11,7 @@ import { at, gatewayOf, PORTS } from './gateway.ts';
 import { membersAt } from './members.ts';
 
 /** Versions before 3.5.28 and 3.6.9 can answer stale reads after a pause. */
-const IMAGE = 'quay.io/coreos/etcd:v3.6.14';
+const IMAGE = 'quay.io/coreos/etcd:v3.7.5';
 const HEARTBEAT_MS = 50;
 const ELECTION_MS = 500;
 

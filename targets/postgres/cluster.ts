@@ -15,7 +15,7 @@ export const POSTGRES: Binary = {
   version: /PostgreSQL\) (\d+(?:\.\d+)*)/,
   // Older versions cannot follow another primary without a restart.
   least: '14',
-  install: { debian: 'postgresql', brew: 'postgresql@17' },
+  install: { debian: 'postgresql', brew: 'postgresql@18' },
 };
 
 /** The addresses for pg_hba.conf. In all environments but `ssh`, strangers cannot reach the server. */
@@ -37,7 +37,7 @@ export const postgresDeployment: Deployment = {
   },
   local: { user: 'postgres', command: COMMAND, requires: [POSTGRES] },
   docker: {
-    image: 'postgres:17-bookworm',
+    image: 'postgres:18-trixie',
     entrypoint: COMMAND,
     user: 'postgres',
     // In the image, this folder belongs to the user.

@@ -40,7 +40,7 @@ export const redisDeployment: Deployment = {
   ports: { server: SERVER_PORT, sentinel: SENTINEL_PORT },
   sharesAddresses: true,
   local: { command: COMMANDS, requires: [REDIS] },
-  docker: { image: 'redis:7-bookworm', entrypoint: COMMANDS },
+  docker: { image: 'redis:8-trixie', entrypoint: COMMANDS },
   files: { 'redis.conf': serverConfig, 'sentinel.conf': sentinelConfig },
   ready: async (cluster) => (await Promise.all(cluster.nodes.map((node) => isReady(cluster, node)))).every(Boolean),
   async status(cluster) {

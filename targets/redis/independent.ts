@@ -44,7 +44,7 @@ export const redlockRedis = defineTarget({
   nodes: 3,
   ports: SERVER_PORT,
   local: { command: COMMAND, requires: [REDIS] },
-  docker: { image: 'redis:7-bookworm', entrypoint: COMMAND },
+  docker: { image: 'redis:8-trixie', entrypoint: COMMAND },
   claims,
   open: (session) => openRedlock(session, session.settings, session.timeoutMs),
 });

@@ -49,7 +49,7 @@ const CONTAINER_SCRIPT = [
   'exec postgres "$@"',
 ].join(' && ');
 
-function postgres({ options = {}, image = 'postgres:17-bookworm' }: DatabaseService): Deployment {
+function postgres({ options = {}, image = 'postgres:18-trixie' }: DatabaseService): Deployment {
   const settings = Object.entries(options).flatMap(([name, value]) => ['-c', `${name}=${value}`]);
   const inContainer = SERVER.replace('data', 'pgdata').split(' ');
   return {
@@ -86,7 +86,7 @@ function redis({ use, options, image }: DatabaseService): Deployment {
   return {
     local: { command: [binary.name, ...words], requires: [binary] },
     docker: {
-      image: image ?? (use === 'redis' ? 'redis:7-bookworm' : 'valkey/valkey:8-bookworm'),
+      image: image ?? (use === 'redis' ? 'redis:8-trixie' : 'valkey/valkey:9-trixie'),
       entrypoint: [binary.name, ...words, '--dir', '{{directory}}'],
     },
     ready: { tcp: 'PING', answer: '+PONG' },

@@ -107,7 +107,7 @@ test('each service has its own image in containers', () => {
   const { container } = systemIn(
     changed('    port: 8080', '    port: 8080\n    image: shop\n    docker: { user: app }'),
   );
-  expect(container?.at?.('db')).toMatchObject({ image: 'postgres:17-bookworm', entrypoint: 'replaced' });
+  expect(container?.at?.('db')).toMatchObject({ image: 'postgres:18-trixie', entrypoint: 'replaced' });
   expect(container?.at?.('api-2')).toMatchObject({ image: 'shop', entrypoint: 'given', user: 'app' });
   expect(container?.processes?.(contextOf('api-1'))[0]?.command.slice(0, 3)).toEqual(['node', 'api.js', '1/2']);
 });
