@@ -12,7 +12,7 @@ const LIMIT_NS = 120e9;
 
 export function compileInto(folder: string, source: string, ...flags: readonly string[]): string {
   const program = join(folder, basename(source, '.c'));
-  execFileSync('cc', ['-std=gnu2x', '-pthread', '-o', program, source, ...flags]);
+  execFileSync('cc', ['-std=gnu23', '-pthread', '-o', program, source, ...flags]);
   return program;
 }
 

@@ -5,7 +5,7 @@ import { compiled, sourcesOf } from '../server/native-programs.ts';
 const LIBRARY = 'random-device.c';
 /** Distributions turn on protections that need a C library. */
 const FLAGS = [
-  '-std=gnu2x',
+  '-std=gnu23',
   '-O2',
   '-D_GNU_SOURCE',
   '-U_FORTIFY_SOURCE',

@@ -17,7 +17,7 @@ export const sourcesOf = (folder: 'server' | 'binaries'): string =>
   );
 
 /** With _FORTIFY_SOURCE, headers define some of the functions that the library replaces. */
-const FLAGS = ['-std=gnu2x', '-O1', '-U_FORTIFY_SOURCE'];
+const FLAGS = ['-std=gnu23', '-O1', '-U_FORTIFY_SOURCE'];
 const LIBRARY = ['processes.c', 'waits.c', 'sockets.c', 'machine.c', 'random.c', 'commits.c', '-ldl', '-pthread'];
 const OUTPUTS = {
   keeper: [...FLAGS, 'keeper.c'],
@@ -64,9 +64,12 @@ export function compiled<Output extends string>(build: Build<Output>): { readonl
       const { status, stderr, error } = spawnSync(compiler, ['-o', output, ...parameters], options);
       if (status !== 0) {
         const lines = (error?.message ?? stderr).trim().split('\n');
+        const reason = lines.find((line) => /error/.test(line)) ?? lines[0] ?? '';
+        const advice = reason.includes('gnu23')
+          ? 'the code is C23, so install gcc-14, or let cc be GCC 14 or Clang 18 or newer'
+          : 'install the headers of the C library (apt-get install libc6-dev)';
         throw new StartFailure(
-          `${compiler} cannot compile the ${name} for ${purpose} in the simulation (${lines.find((line) => /error/.test(line)) ?? lines[0]}): ` +
-            'install the headers of the C library (apt-get install libc6-dev), or choose --env local or --env docker',
+          `${compiler} cannot compile the ${name} for ${purpose} in the simulation (${reason}): ${advice}, or choose --env local or --env docker`,
         );
       }
       // PostgreSQL may run as another user. It gets the open file, and never enters the cache.

@@ -10,7 +10,7 @@ static struct aio_context *context_at(long address) {
   EACH_CONTEXT (context) {
     if (context->process == self->process && context->address == address) return context;
   }
-  return NULL;
+  return nullptr;
 }
 
 long sys_io_setup(unsigned size, long *address) {
@@ -19,7 +19,7 @@ long sys_io_setup(unsigned size, long *address) {
   EACH_CONTEXT (context) {
     if (context->process) continue;
     /* Libraries look for a ring of events at this address. Without its magic number, they make the call. */
-    long page = map(0, PAGE, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, NULL, 0);
+    long page = map(0, PAGE, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, nullptr, 0);
     if (page < 0) return page;
     *address = page;
     /* Linux doubles the size, and fills whole pages. */
@@ -39,7 +39,7 @@ static void complete(struct aio_request *request) {
   request->counter->value++;
   changed(request->counter);
   release(request->counter);
-  request->counter = NULL;
+  request->counter = nullptr;
 }
 
 void finish_async_sync(long sync_id, long error) {
@@ -86,7 +86,7 @@ static long transfer_without_sync(const struct iocb *block, struct object *file)
 static long submit(struct aio_context *context, const struct iocb *address) {
   struct iocb block;
   if (!try_copy(&block, address, sizeof block)) return -EFAULT;
-  struct object *file = object_at(block.aio_fildes), *counter = NULL;
+  struct object *file = object_at(block.aio_fildes), *counter = nullptr;
   long error = check_request(&block, file);
   if (error) return error;
   if (block.aio_flags & IOCB_FLAG_RESFD) {
@@ -140,7 +140,7 @@ long sys_io_getevents(long address, long least, long most, struct io_event *even
   EACH_REQUEST (request) {
     if (request->context != context || request->sync_id || found == most) continue;
     events[found++] = request->event;
-    request->context = NULL;
+    request->context = nullptr;
     context->completed--;
     context->submitted--;
   }
@@ -150,7 +150,7 @@ long sys_io_getevents(long address, long least, long most, struct io_event *even
 
 long sys_io_pgetevents(long address, long least, long most, struct io_event *events, const struct timespec *time,
                        uint64_t **mask) {
-  mask_during_call(mask ? *mask : NULL);
+  mask_during_call(mask ? *mask : nullptr);
   return sys_io_getevents(address, least, most, events, time);
 }
 
@@ -161,10 +161,10 @@ static void end_context(struct aio_context *context) {
   EACH_REQUEST (request) {
     if (request->context != context) continue;
     if (request->counter) release(request->counter);
-    request->context = NULL;
+    request->context = nullptr;
   }
   compact_requests();
-  context->process = NULL;
+  context->process = nullptr;
   changed(&context->completions);
 }
 

@@ -3,7 +3,7 @@
 
 enum { MAX_PATH = 4096 };
 
-static _Noreturn void end_node(void) {
+[[noreturn]] static void end_node(void) {
   for (;;) REAL(exit, 1);
 }
 
@@ -99,5 +99,5 @@ void list_entry(long call, const long arguments[6]) {
 }
 
 void list_return(long result) {
-  if (node->lists_calls) tell(NOTE_RETURNED, VALUES(self->id, node->now_ns, result, result != JUMPED), NULL, 0);
+  if (node->lists_calls) tell(NOTE_RETURNED, VALUES(self->id, node->now_ns, result, result != JUMPED), nullptr, 0);
 }

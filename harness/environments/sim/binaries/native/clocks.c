@@ -17,9 +17,7 @@ bool is_bad_time(const struct timespec *time) {
 /* Negative without a time. */
 long ns_of(const struct timespec *time) { return time ? MIN(time->tv_sec, LONGEST_S) * NS_PER_S + time->tv_nsec : -1; }
 
-struct timespec timespec_of(long ns) {
-  return (struct timespec){ns / NS_PER_S, ns % NS_PER_S};
-}
+struct timespec timespec_of(long ns) { return (struct timespec){ns / NS_PER_S, ns % NS_PER_S}; }
 
 static bool is_wall(int clock) {
   return clock == CLOCK_REALTIME || clock == CLOCK_REALTIME_COARSE || clock == CLOCK_REALTIME_ALARM ||
@@ -121,11 +119,11 @@ struct vdso {
 };
 #define AT(field) offsetof(struct vdso, field)
 #define SYMBOL(index, function)                                                                                        \
-  { 24 * (index), ELF64_ST_INFO(STB_GLOBAL, STT_FUNC), 0, 1, (long)(function)-VDSO_ADDRESS, 0 }
+  {24 * (index), ELF64_ST_INFO(STB_GLOBAL, STT_FUNC), 0, 1, (long)(function) - VDSO_ADDRESS, 0}
 
 void map_vdso(void) {
   struct vdso *vdso = (struct vdso *)VDSO_ADDRESS;
-  map(VDSO_ADDRESS, PAGE, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_FIXED, NULL, 0);
+  map(VDSO_ADDRESS, PAGE, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_FIXED, nullptr, 0);
   *vdso = (struct vdso){
       .header = {ELFMAG "\2\1\1", ET_DYN, EM_X86_64, EV_CURRENT, .e_phoff = AT(segments),
                  .e_ehsize = sizeof(Elf64_Ehdr), sizeof(Elf64_Phdr), 2},

@@ -59,9 +59,9 @@ static long change_object(const struct message *command) {
   struct object *object = node->objects + values[0];
   switch (command->kind) {
   case DO_INSTALL: return install_at(object, values[1], (int *)values[2]);
-  case DO_CREATE: create(object, values, command->size ? node->payload : NULL); break;
+  case DO_CREATE: create(object, values, command->size ? node->payload : nullptr); break;
   case DO_FLAGS: object->flags = values[1]; break;
-  case DO_COUNT: tell(NOTE_REPLY, VALUES(object->references), NULL, 0); break;
+  case DO_COUNT: tell(NOTE_REPLY, VALUES(object->references), nullptr, 0); break;
   case DO_DROP: release(object); break;
   case DO_FEED: feed(object, node->payload, command->size); break;
   case DO_FETCH: reply(node->chunk, read_file(object, values[2], values[1])); break;
@@ -120,7 +120,8 @@ static long carry_out(const struct message *command) {
   case DO_RESIZE: resize(values[0], values[1]); break;
   case DO_RESET: reset_process(); break;
   case DO_MAP:
-    return map(values[0], values[1], values[2], values[3], values[4] < 0 ? NULL : node->objects + values[4], values[5]);
+    return map(values[0], values[1], values[2], values[3], values[4] < 0 ? nullptr : node->objects + values[4],
+               values[5]);
   case DO_UNMAP: {
     const struct mapping *mapping = mapping_at(values[0]);
     return mapping && mapping->start == values[0] ? sys_munmap(values[0], mapping->end - values[0]) : -EINVAL;

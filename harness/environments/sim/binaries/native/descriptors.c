@@ -6,7 +6,7 @@ enum { RANGE_CLOSES_AT_EXEC = 4, CHANGEABLE_FLAGS = O_NONBLOCK | O_APPEND | O_DI
 
 struct object *object_at(int fd) {
   if (self->call.object && fd == (int)self->registers[REG_RDI]) return self->call.object;
-  return fd >= 0 && fd < self->process->fd_end ? self->process->fds[fd].object : NULL;
+  return fd >= 0 && fd < self->process->fd_end ? self->process->fds[fd].object : nullptr;
 }
 
 long install(struct object *object, int lowest, bool closes_at_exec) {
@@ -25,14 +25,14 @@ void release(struct object *object) {
   if (--object->references) return;
   if (object->fd && !object->slot) REAL(close, object->fd);
   if (object->peer) {
-    object->peer->peer = NULL;
+    object->peer->peer = nullptr;
     object->peer->state &= ~WRITES_HERE;
     node->must_settle = true;
   }
   object->offset = NEVER;
-  take_rights(object, NULL, 0);
+  take_rights(object, nullptr, 0);
   object->generation = 0;
-  tell(NOTE_RELEASED, VALUES(index_of(object), object->end - object->start), NULL, 0);
+  tell(NOTE_RELEASED, VALUES(index_of(object), object->end - object->start), nullptr, 0);
 }
 
 void hold_during_call(struct object *object) {
@@ -44,7 +44,7 @@ void hold_during_call(struct object *object) {
 
 void drop_held_object(struct thread *thread) {
   if (thread->call.object) release(thread->call.object);
-  thread->call.object = NULL;
+  thread->call.object = nullptr;
 }
 
 long sys_close(int fd) {
@@ -53,7 +53,7 @@ long sys_close(int fd) {
   self->process->fds[fd] = (struct descriptor){0};
   self->call.is_quiet = object->type == FILE_OBJECT && !(object->state & IS_ON_DISK);
   /* Each close of a file ends the POSIX locks of the process on it. */
-  if (object->fd) tell(NOTE_CLOSED, VALUES(index_of(object), self->process->id), NULL, 0);
+  if (object->fd) tell(NOTE_CLOSED, VALUES(index_of(object), self->process->id), nullptr, 0);
   release(object);
   return 0;
 }

@@ -47,7 +47,7 @@ void resize(long slot, long size) {
 /* Syncs whole pages. DO_SYNCED comes with the id. */
 void begin_sync(const struct object *file, long id, long start, long end) {
   tell_dirty_pages();
-  tell(NOTE_SYNC, VALUES(index_of(file), id, start & -PAGE, ROUND_UP(end, PAGE)), NULL, 0);
+  tell(NOTE_SYNC, VALUES(index_of(file), id, start & -PAGE, ROUND_UP(end, PAGE)), nullptr, 0);
 }
 
 /* Only this thread waits for the disk, so another one can answer a client too early. */

@@ -5,7 +5,7 @@ enum { SPACE_SHIFT = 48 };
 
 /* Processes may map a file at different addresses. Other shared memory comes from a fork, and has one address. */
 static long key_of(const int *address, int operation) {
-  const struct mapping *mapping = operation & FUTEX_PRIVATE_FLAG ? NULL : mapping_at((long)address);
+  const struct mapping *mapping = operation & FUTEX_PRIVATE_FLAG ? nullptr : mapping_at((long)address);
   if (mapping && mapping->is_shared)
     return -((mapping->file->slot << SLOT_BITS) + mapping->offset + (long)address - mapping->start);
   long space = operation & FUTEX_PRIVATE_FLAG ? self->process->space - node->spaces + 1 : 0;
@@ -70,6 +70,6 @@ void abandon_mutexes(const struct thread *thread) {
     if ((value & FUTEX_TID_MASK) != thread->id) continue;
     value = (value & FUTEX_WAITERS) | FUTEX_OWNER_DIED;
     try_copy(address, &value, sizeof value);
-    sys_futex(address, FUTEX_WAKE, 1, NULL, NULL, 0);
+    sys_futex(address, FUTEX_WAKE, 1, nullptr, nullptr, 0);
   }
 }

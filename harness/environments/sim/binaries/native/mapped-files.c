@@ -13,11 +13,11 @@ static int mapping_count, dirty_count;
 struct mapping *mapping_at(long address) {
   for (struct mapping *one = mappings; one < mappings + mapping_count; one++)
     if (address >= one->start && address < one->end) return one;
-  return NULL;
+  return nullptr;
 }
 
 const struct mapping *first_shared_mapping(long start, long end) {
-  const struct mapping *first = NULL;
+  const struct mapping *first = nullptr;
   for (const struct mapping *one = mappings; one < mappings + mapping_count; one++)
     if (one->is_shared && MAX(start, one->start) < MIN(end, one->end) && (!first || one->start < first->start))
       first = one;

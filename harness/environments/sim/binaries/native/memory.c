@@ -59,7 +59,7 @@ void clear_memory(void) {
 }
 
 long sys_mmap(long address, long size, int protection, int flags, int fd, long offset) {
-  if (flags & MAP_ANONYMOUS) return map(address, size, protection, flags, NULL, offset);
+  if (flags & MAP_ANONYMOUS) return map(address, size, protection, flags, nullptr, offset);
   struct object *file = object_at(fd);
   if (!file || file->flags & O_PATH) return -EBADF;
   if (!file->fd) return FORWARD;
@@ -88,7 +88,7 @@ static long remap(long address, long size, long new_size, int flags, long wanted
     return is_outside(wanted, new_size) ? -EINVAL : REAL(mremap, address, size, new_size, flags, wanted);
   long start = REAL(mremap, address, size, new_size, 0);
   if (start != -ENOMEM || !flags) return start;
-  start = map(0, new_size, PROT_NONE, MAP_PRIVATE | MAP_ANONYMOUS, NULL, 0);
+  start = map(0, new_size, PROT_NONE, MAP_PRIVATE | MAP_ANONYMOUS, nullptr, 0);
   return start < 0 ? start : REAL(mremap, address, size, new_size, flags | MREMAP_FIXED, start);
 }
 
@@ -151,7 +151,7 @@ long sys_brk(long end) {
   if (end < HEAP_START || end >= MAPS_START) return heap_end;
   long mapped = ROUND_UP(heap_end, PAGE), wanted = ROUND_UP(end, PAGE);
   int flags = MAP_PRIVATE | MAP_ANONYMOUS | MAP_FIXED_NOREPLACE;
-  if (wanted > mapped && map(mapped, wanted - mapped, PROT_READ | PROT_WRITE, flags, NULL, 0) < 0) return heap_end;
+  if (wanted > mapped && map(mapped, wanted - mapped, PROT_READ | PROT_WRITE, flags, nullptr, 0) < 0) return heap_end;
   if (wanted < mapped) sys_munmap(wanted, mapped - wanted);
   heap_end = end;
   return end;

@@ -31,7 +31,7 @@ static int events_of(struct object *object) {
   switch (object->type) {
   case FILE_OBJECT: writes = true; break;
   case SIGNALS: reads = pending_signals() & object->value; break;
-  case EPOLL: reads = collect(object, NULL, 1); break;
+  case EPOLL: reads = collect(object, nullptr, 1); break;
   case COUNTER:
     reads = object->value;
     writes = object->value < UINT64_MAX - 1;
@@ -89,7 +89,7 @@ long sys_pselect6(int count, uint64_t *reads, uint64_t *writes, uint64_t *errors
   long found = 0;
   if (count < 0 || is_bad_time(time)) return -EINVAL;
   count = MIN(count, ROUND_UP(self->process->fd_end, 64));
-  mask_during_call(mask ? *mask : NULL);
+  mask_during_call(mask ? *mask : nullptr);
   for (int i = 0; i < 3; i++) {
     long ready = ready_in(sets[i], count, EVENTS[i], false);
     if (ready < 0) return ready;
@@ -101,9 +101,9 @@ long sys_pselect6(int count, uint64_t *reads, uint64_t *writes, uint64_t *errors
 }
 
 long sys_select(int count, uint64_t *reads, uint64_t *writes, uint64_t *errors, struct timeval *time) {
-  if (!time) return sys_pselect6(count, reads, writes, errors, NULL, NULL);
+  if (!time) return sys_pselect6(count, reads, writes, errors, nullptr, nullptr);
   struct timespec left = {time->tv_sec + time->tv_usec / 1000000, time->tv_usec % 1000000 * 1000};
-  long result = sys_pselect6(count, reads, writes, errors, &left, NULL);
+  long result = sys_pselect6(count, reads, writes, errors, &left, nullptr);
   *time = (struct timeval){left.tv_sec, left.tv_nsec / 1000};
   return result;
 }
@@ -176,9 +176,9 @@ long sys_epoll_pwait2(int fd, struct epoll_event *events, int most, struct times
 
 long sys_epoll_pwait(int fd, struct epoll_event *events, int most, int ms, uint64_t *mask) {
   struct timespec time = timespec_of((long)ms * NS_PER_MS);
-  return sys_epoll_pwait2(fd, events, most, ms < 0 ? NULL : &time, mask);
+  return sys_epoll_pwait2(fd, events, most, ms < 0 ? nullptr : &time, mask);
 }
 
 long sys_epoll_wait(int fd, struct epoll_event *events, int most, int ms) {
-  return sys_epoll_pwait(fd, events, most, ms, NULL);
+  return sys_epoll_pwait(fd, events, most, ms, nullptr);
 }

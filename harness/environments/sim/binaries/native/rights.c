@@ -27,7 +27,7 @@ void send_rights(struct object *receiver, const struct cmsghdr *control, long si
 static struct right *first_right(const struct object *stream) {
   for (struct right *right = node->rights; right < node->rights + node->right_count; right++)
     if (right->receiver == stream) return right;
-  return NULL;
+  return nullptr;
 }
 
 /* A read ends with the first message that has descriptors. */
@@ -38,7 +38,7 @@ long size_before_rights(const struct object *stream, long size) {
 
 /* Takes those whose byte was read. They are closed if the message has no room for them. */
 void take_rights(struct object *stream, struct msghdr *message, int flags) {
-  struct cmsghdr *control = message ? CMSG_FIRSTHDR(message) : NULL;
+  struct cmsghdr *control = message ? CMSG_FIRSTHDR(message) : nullptr;
   size_t size = 0;
   for (struct right *right; (right = first_right(stream)) && right->start < stream->offset;) {
     struct object *object = right->object;

@@ -236,7 +236,7 @@ long sys_sigaltstack(const stack_t *stack, stack_t *old) {
     if (stack->ss_flags & ~(SS_DISABLE | SS_ONSTACK)) return gap("with the flags %", stack->ss_flags, EINVAL);
     bool is_off = stack->ss_flags & SS_DISABLE;
     if (!is_off && stack->ss_size < SMALLEST_STACK) return -ENOMEM;
-    self->signal_stack.ss_sp = is_off ? NULL : stack->ss_sp;
+    self->signal_stack.ss_sp = is_off ? nullptr : stack->ss_sp;
     self->signal_stack.ss_size = is_off ? 0 : stack->ss_size;
     self->signal_stack.ss_flags = stack->ss_flags & SS_DISABLE;
   }

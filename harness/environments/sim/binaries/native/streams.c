@@ -41,7 +41,7 @@ void consume(struct object *stream, long size) {
   stream->offset += size;
   stream->untold += size;
   if (stream->peer || stream->untold < TELL_AFTER) return;
-  tell(NOTE_CONSUMED, VALUES(index_of(stream), stream->untold), NULL, 0);
+  tell(NOTE_CONSUMED, VALUES(index_of(stream), stream->untold), nullptr, 0);
   stream->untold = 0;
 }
 

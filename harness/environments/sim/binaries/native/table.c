@@ -118,7 +118,7 @@ static const any_function CALLS[CALL_COUNT] = {
 
 long make_call(long number, const long arguments[6]) {
   list_entry(number, arguments);
-  call_function function = number >= 0 && number < CALL_COUNT ? (call_function)CALLS[number] : NULL;
+  call_function function = number >= 0 && number < CALL_COUNT ? (call_function)CALLS[number] : nullptr;
   if (!function) return ask(number, arguments);
   long result = function(arguments[0], arguments[1], arguments[2], arguments[3], arguments[4], arguments[5]);
   return result == FORWARD ? ask(number, arguments) : result;

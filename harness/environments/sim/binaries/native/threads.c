@@ -20,14 +20,14 @@ struct thread *thread_with(int id) {
   EACH_THREAD (thread) {
     if (thread->id == id) return thread;
   }
-  return NULL;
+  return nullptr;
 }
 
 struct process *process_with(int id) {
   EACH_THREAD (thread) {
     if (thread->process->id == id) return thread->process;
   }
-  return NULL;
+  return nullptr;
 }
 
 static struct thread *new_thread(int id, struct process *process) {
@@ -100,7 +100,7 @@ static long clone_as(struct clone_request request) {
   if (flags & CLONE_PARENT_SETTID) *request.parent_id = id;
   if (flags & CLONE_THREAD) return id;
   thread->signal_stack = self->signal_stack;
-  ask(CALL_FORKED, VALUES(id, request.exit_signal, flags & WITH_PIDFD ? request.pidfd : NULL));
+  ask(CALL_FORKED, VALUES(id, request.exit_signal, flags & WITH_PIDFD ? request.pidfd : nullptr));
   if (!(flags & CLONE_VFORK)) return id;
   self->call.hold = HELD;
   return BLOCKS;
@@ -112,8 +112,8 @@ long sys_clone(long flags, long stack, int *parent_id, int *child_id, long fs) {
 }
 
 long sys_clone3(const long *arguments) { return clone_as(*(const struct clone_request *)arguments); }
-long sys_fork(void) { return sys_clone(SIGCHLD, 0, NULL, NULL, 0); }
-long sys_vfork(void) { return sys_clone(CLONE_VM | CLONE_VFORK | SIGCHLD, 0, NULL, NULL, 0); }
+long sys_fork(void) { return sys_clone(SIGCHLD, 0, nullptr, nullptr, 0); }
+long sys_vfork(void) { return sys_clone(CLONE_VM | CLONE_VFORK | SIGCHLD, 0, nullptr, nullptr, 0); }
 
 static void end_thread(struct thread *thread) {
   abandon_mutexes(thread);
@@ -171,7 +171,7 @@ long end_process(int status) {
 long sys_exit(int code) {
   int zero = 0;
   if (self->clear_at_exit && try_copy(self->clear_at_exit, &zero, sizeof zero))
-    sys_futex(self->clear_at_exit, FUTEX_WAKE, 1, NULL, NULL, 0);
+    sys_futex(self->clear_at_exit, FUTEX_WAKE, 1, nullptr, nullptr, 0);
   end_thread(self);
   return process_with(self->process->id) ? JUMPED : sys_exit_group(code);
 }
@@ -194,14 +194,14 @@ long sys_set_robust_list(struct robust_list_head *list) {
 long sys_rseq(struct rseq *area, int size, int flags) {
   (void)size;
   area->cpu_id_start = area->cpu_id = 0;
-  self->rseq = flags & RSEQ_FLAG_UNREGISTER ? NULL : area;
+  self->rseq = flags & RSEQ_FLAG_UNREGISTER ? nullptr : area;
   return 0;
 }
 
 /* A restartable sequence has no calls, so only the preemption of a spinner can interrupt one. */
 void abort_sequence(void) {
   struct rseq_cs sequence;
-  void *address = NULL;
+  void *address = nullptr;
   if (!self->rseq || !try_copy(&address, &self->rseq->rseq_cs, sizeof address)) return;
   if (!address || !try_copy(&sequence, address, sizeof sequence)) return;
   greg_t *code = self->registers + REG_RIP;

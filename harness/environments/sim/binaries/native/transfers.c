@@ -186,7 +186,7 @@ long sys_sendmsg(int fd, struct msghdr *message, int flags) {
   long error = has_rights ? check_rights(object_at(fd), message) : 0;
   if (error) return error;
   return write_all(TRANSFER(message->msg_iov, message->msg_iovlen, AT_OFFSET, flags, message->msg_name,
-                            message->msg_namelen, has_rights ? message : NULL));
+                            message->msg_namelen, has_rights ? message : nullptr));
 }
 
 /* Counts a message that was moved, and returns its size. A signal ends a message of which a part was moved. */
@@ -271,7 +271,7 @@ long sys_splice(int from, long *from_position, int to, long *to_position, size_t
 }
 
 long sys_sendfile(int to, int from, long *position, size_t size) {
-  return object_at(from) && !object_at(from)->fd ? -EINVAL : sys_splice(from, position, to, NULL, size, 0);
+  return object_at(from) && !object_at(from)->fd ? -EINVAL : sys_splice(from, position, to, nullptr, size, 0);
 }
 
 long sys_copy_file_range(int from, long *from_position, int to, long *to_position, size_t size, int flags) {

@@ -4,7 +4,7 @@
  */
 #include "library.h"
 
-/* PostgreSQL exports these for extensions. In other servers their addresses are NULL. */
+/* PostgreSQL exports these for extensions. In other servers their addresses are nullptr. */
 #define OF_POSTGRES extern __attribute__((weak, visibility("default")))
 OF_POSTGRES void RegisterXactCallback(void (*callback)(int event, void *argument), void *argument);
 OF_POSTGRES uint32_t GetTopTransactionIdIfAny(void);
@@ -19,12 +19,12 @@ static void before_commit(int event, void *argument) {
   (void)argument;
   if (event != XACT_EVENT_PRE_COMMIT || GetTopTransactionIdIfAny() == 0) return;
   bool will_sync = enableFsync && synchronous_commit != SYNCHRONOUS_COMMIT_OFF && XactLastRecEnd != 0;
-  if (!will_sync) end_turn((struct header){.kind = COMMITS}, NULL);
+  if (!will_sync) end_turn((struct header){.kind = COMMITS}, nullptr);
 }
 
 void watch_commits(void) {
   static bool is_watching;
   if (is_watching || !RegisterXactCallback) return;
   is_watching = true;
-  RegisterXactCallback(before_commit, NULL);
+  RegisterXactCallback(before_commit, nullptr);
 }

@@ -58,7 +58,7 @@ static void remove_channel(struct channel *channel) {
 static void kill_server(void) {
   if (server == 0) return;
   kill(-server, SIGKILL);
-  while (waitpid(-server, NULL, 0) > 0) continue;
+  while (waitpid(-server, nullptr, 0) > 0) continue;
   server = 0;
   for (int i = 0; i < MAX_PROCESSES; i++) {
     if (controls[i]) close(controls[i]);
@@ -77,7 +77,7 @@ static int remove_entry(const char *path, const struct stat *status, int type, s
 
 static void remove_folder(const char *path) { nftw(path, remove_entry, 16, FTW_DEPTH | FTW_PHYS | FTW_MOUNT); }
 
-static _Noreturn void leave(int code) {
+[[noreturn]] static void leave(int code) {
   kill_server();
   remove_folder(folder);
   _exit(code);
@@ -102,7 +102,7 @@ static char *reserve(struct buffer *buffer, size_t size) {
   if (buffer->end + size > buffer->capacity) {
     buffer->capacity = 2 * (buffer->end + size);
     buffer->bytes = realloc(buffer->bytes, buffer->capacity);
-    if (buffer->bytes == NULL) check(-1, "realloc");
+    if (buffer->bytes == nullptr) check(-1, "realloc");
   }
   return buffer->bytes + buffer->end;
 }
@@ -120,7 +120,7 @@ static void report(struct header header, const void *bytes) {
 static struct channel *channel_with(int id, bool is_listener) {
   for (int i = 0; i < channel_count; i++)
     if (channels[i].id == id && channels[i].is_listener == is_listener) return &channels[i];
-  return NULL;
+  return nullptr;
 }
 
 static void add_channel(int id, int descriptor, bool is_listener) {
@@ -156,7 +156,7 @@ static bool read_channel(struct channel *channel) {
     channel->burst += size;
   }
   channel->is_held = true;
-  report((struct header){.kind = HELD, .id = channel->id}, NULL);
+  report((struct header){.kind = HELD, .id = channel->id}, nullptr);
   return true;
 }
 
@@ -172,7 +172,7 @@ static bool read_channels(void) {
       channel++;
       continue;
     }
-    report((struct header){.kind = channel->is_listener ? UNLISTENS : CLOSE, .id = channel->id}, NULL);
+    report((struct header){.kind = channel->is_listener ? UNLISTENS : CLOSE, .id = channel->id}, nullptr);
     remove_channel(channel);
   }
   return true;
@@ -211,8 +211,8 @@ static void connect_client(struct header header, char *texts) {
   arrival.remote = next_address(&texts);
   struct channel *listener = channel_with(header.number, true);
   int ends[2];
-  if (listener == NULL || socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) < 0) {
-    report((struct header){.kind = CLOSE, .id = header.id}, NULL);
+  if (listener == nullptr || socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) < 0) {
+    report((struct header){.kind = CLOSE, .id = header.id}, nullptr);
     return;
   }
   for (int i = 0; i < 2; i++) setsockopt(ends[i], SOL_SOCKET, SO_SNDBUF, &(int){SOCKET_BUFFER}, sizeof(int));
@@ -225,7 +225,7 @@ static void connect_client(struct header header, char *texts) {
 /* If the system allows it, the user may still read what root can: a server or a project is often in root's home. */
 static bool become_user(uid_t user) {
   prctl(PR_SET_SECUREBITS, SECBIT_NO_SETUID_FIXUP);
-  if (setgroups(0, NULL) < 0 || setgid(user) < 0 || setuid(user) < 0) return false;
+  if (setgroups(0, nullptr) < 0 || setgid(user) < 0 || setuid(user) < 0) return false;
   uint32_t reading = 1 << CAP_DAC_READ_SEARCH;
   struct __user_cap_data_struct sets[2] = {{reading, reading, reading}};
   syscall(SYS_capset, &(struct __user_cap_header_struct){_LINUX_CAPABILITY_VERSION_3, 0}, sets);
@@ -233,7 +233,7 @@ static bool become_user(uid_t user) {
   return true;
 }
 
-static _Noreturn void become_server(struct header header, char *texts, int control, int log) {
+[[noreturn]] static void become_server(struct header header, char *texts, int control, int log) {
   const char *end = texts + header.size, *directory = next_text(&texts);
   int argument_count = header.second, count = 0;
   char **words = calloc(header.size + 2, sizeof *words);
@@ -281,7 +281,7 @@ static char state_of(pid_t real_id, long *used_ms) {
   long user = 0, system = 0;
   snprintf(path, sizeof path, "/proc/%d/stat", real_id);
   int file = open(path, O_RDONLY);
-  char *name_end = read(file, stat, sizeof stat - 1) > 0 ? strrchr(stat, ')') : NULL;
+  char *name_end = read(file, stat, sizeof stat - 1) > 0 ? strrchr(stat, ')') : nullptr;
   close(file);
   if (name_end) sscanf(name_end + 2, "%c %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %ld %ld", &state, &user, &system);
   *used_ms = (user + system) * 1000 / sysconf(_SC_CLK_TCK);
@@ -300,9 +300,9 @@ static struct header end_of(struct process *process) {
   *control = 0;
   process->has_ended = true;
   struct process *parent = process_with(shared, process->parent_id);
-  if (parent != NULL) {
+  if (parent != nullptr) {
     parent->signals |= bit_of(SIGCHLD);
-    report((struct header){.kind = WOKEN, .id = parent->id}, NULL);
+    report((struct header){.kind = WOKEN, .id = parent->id}, nullptr);
   }
   /* Waits until the kernel has closed all its sockets, so that clients learn of it at a repeatable time. */
   siginfo_t info = {0};
@@ -346,7 +346,7 @@ static void send_output(void) {
 /* The process runs again while it only waits for the keeper, so that the size of a socket's buffer takes no time. */
 static void give_turn(struct header header) {
   struct process *process = process_with(shared, header.id);
-  if (server == 0 || process == NULL || process->has_ended) check(-1, "no such process");
+  if (server == 0 || process == nullptr || process->has_ended) check(-1, "no such process");
   shared->wall_us = header.first;
   shared->monotonic_ns = header.second;
   long left_ms = header.number;
@@ -373,7 +373,7 @@ static void obey(struct header header, char *bytes) {
     return;
   }
   struct channel *channel = channel_with(header.id, false);
-  if (channel == NULL) return;
+  if (channel == nullptr) return;
   if (header.kind == DATA) append(&channel->unwritten, bytes, header.size);
   if (header.kind == FINISH) channel->is_finishing = true;
   if (header.kind == RESUME) channel->is_held = false;
@@ -389,7 +389,7 @@ static int open_fifo(const char *name) {
 /* A keeper locks its folder, and then makes `locked` in it. So a folder with `locked` and no lock is that of a killed keeper. */
 static void remove_abandoned(void) {
   glob_t found;
-  if (glob("../harness-server-*/locked", GLOB_NOSORT, NULL, &found) != 0) return;
+  if (glob("../harness-server-*/locked", GLOB_NOSORT, nullptr, &found) != 0) return;
   for (size_t i = 0; i < found.gl_pathc; i++) {
     char *path = found.gl_pathv[i];
     *strrchr(path, '/') = 0;
@@ -414,7 +414,7 @@ static void prepare(const char *library_path) {
   library = check(open(library_path, O_RDONLY | O_CLOEXEC), library_path);
   shared_file = check(syscall(SYS_memfd_create, "turns", 1 /* MFD_CLOEXEC */), "memfd_create");
   check(ftruncate(shared_file, sizeof *shared), "ftruncate");
-  shared = mmap(NULL, sizeof *shared, PROT_READ | PROT_WRITE, MAP_SHARED, shared_file, 0);
+  shared = mmap(nullptr, sizeof *shared, PROT_READ | PROT_WRITE, MAP_SHARED, shared_file, 0);
   if (shared == MAP_FAILED) check(-1, "mmap");
   check(chdir(folder), folder);
   umask(077);

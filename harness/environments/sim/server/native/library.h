@@ -14,7 +14,7 @@
 extern struct shared *shared;
 
 /* Whether the calling thread takes turns. Other threads of a server, and initdb, do not. */
-extern __thread bool takes_turns __attribute__((tls_model("initial-exec")));
+extern thread_local bool takes_turns __attribute__((tls_model("initial-exec")));
 
 /* Whether the calling thread is one that a server has started beside the one that takes turns. */
 bool is_helper(void);
@@ -22,7 +22,7 @@ bool is_helper(void);
 /* The number of connections on which this process waits for room to write. */
 extern int blocked_writers;
 
-/* Tells the simulation something. `text` may be NULL, and `descriptor` -1. */
+/* Tells the simulation something. `text` may be nullptr, and `descriptor` -1. */
 void tell(struct header header, const char *text, int descriptor);
 
 /* Ends the turn, and returns in the next one. Returns whether a signal has interrupted the wait. */

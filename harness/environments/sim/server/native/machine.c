@@ -63,7 +63,7 @@ REPLACES int shmget(key_t key, size_t size, int flags) {
 
 REPLACES void *shmat(int segment, const void *address, int flags) {
   (void)segment, (void)address, (void)flags;
-  return mmap(NULL, segment_size, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+  return mmap(nullptr, segment_size, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
 }
 
 REPLACES int shmdt(const void *address) { return munmap((void *)address, segment_size); }

@@ -8,11 +8,11 @@ static struct shared alone;
 static const int64_t ALONE_WALL_US = 1735689000000000;
 
 struct shared *shared = &alone;
-__thread bool takes_turns;
+thread_local bool takes_turns;
 static struct process *self;
 static int control = CONTROL_FD;
 
-bool is_helper(void) { return self != NULL && !takes_turns; }
+bool is_helper(void) { return self != nullptr && !takes_turns; }
 
 void tell(struct header header, const char *text, int descriptor) {
   struct note note = {.header = header};
@@ -51,7 +51,7 @@ static bool take_turn(const sigset_t *mask) {
     if (signal != SIGCHLD) raise(signal);
     is_interrupted |= !sigismember(mask, signal);
   }
-  sigprocmask(SIG_SETMASK, mask, NULL);
+  sigprocmask(SIG_SETMASK, mask, nullptr);
   return is_interrupted;
 }
 
@@ -64,7 +64,7 @@ bool end_turn(struct header header, const char *text) {
 __attribute__((constructor)) static void join(void) {
   alone.wall_us = ALONE_WALL_US;
   const char *mode = getenv("HARNESS_TURNS");
-  if (mode == NULL) return;
+  if (mode == nullptr) return;
   if (strcmp(mode, "probe") == 0) {
     fputs("takes turns\n", stderr);
     return;
@@ -72,7 +72,7 @@ __attribute__((constructor)) static void join(void) {
   /* Programs that the server starts, such as that of COPY ... PROGRAM, run within its turn. */
   unsetenv("HARNESS_TURNS");
   unsetenv("LD_PRELOAD");
-  shared = mmap(NULL, sizeof *shared, PROT_READ | PROT_WRITE, MAP_SHARED, SHARED_FD, 0);
+  shared = mmap(nullptr, sizeof *shared, PROT_READ | PROT_WRITE, MAP_SHARED, SHARED_FD, 0);
   if (shared == MAP_FAILED) _exit(1);
   close(SHARED_FD);
   close(LIBRARY_FD);
@@ -87,10 +87,10 @@ REPLACES pid_t fork(void) {
   if (!takes_turns) return REAL(fork)();
   watch_commits();
   struct process *child = process_with(shared, 0);
-  if (child == NULL && shared->count == MAX_PROCESSES) return fail(EAGAIN);
+  if (child == nullptr && shared->count == MAX_PROCESSES) return fail(EAGAIN);
   int ends[2];
   if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) < 0) return -1;
-  if (child == NULL) child = &shared->processes[shared->count++];
+  if (child == nullptr) child = &shared->processes[shared->count++];
   sigset_t mask = block_signals();
   pid_t real_id = REAL(fork)();
   if (real_id == 0) {
@@ -105,11 +105,11 @@ REPLACES pid_t fork(void) {
   }
   if (real_id > 0) {
     *child = (struct process){.id = shared->next_id++, .parent_id = self->id, .real_id = real_id};
-    tell((struct header){.kind = FORKED, .id = child->id}, NULL, ends[0]);
+    tell((struct header){.kind = FORKED, .id = child->id}, nullptr, ends[0]);
   }
   close(ends[0]);
   close(ends[1]);
-  sigprocmask(SIG_SETMASK, &mask, NULL);
+  sigprocmask(SIG_SETMASK, &mask, nullptr);
   return real_id > 0 ? child->id : fail(EAGAIN);
 }
 
@@ -150,10 +150,10 @@ REPLACES int kill(pid_t id, int signal) {
   if (signal < 0 || signal > 64) return fail(EINVAL);
   if (id == 0 || abs(id) == getpid()) return signal == 0 ? 0 : raise(signal);
   struct process *other = process_with(shared, abs(id));
-  if (other == NULL) return fail(ESRCH);
+  if (other == nullptr) return fail(ESRCH);
   if (signal == 0 || other->has_ended) return 0;
   other->signals |= bit_of(signal);
-  tell((struct header){.kind = WOKEN, .id = other->id}, NULL, -1);
+  tell((struct header){.kind = WOKEN, .id = other->id}, nullptr, -1);
   return 0;
 }
 
@@ -163,7 +163,7 @@ REPLACES int sem_wait(sem_t *semaphore) {
   while (sem_trywait(semaphore) < 0) {
     self->semaphore = semaphore;
     wait_until(NEVER);
-    self->semaphore = NULL;
+    self->semaphore = nullptr;
   }
   return 0;
 }
@@ -171,7 +171,7 @@ REPLACES int sem_wait(sem_t *semaphore) {
 REPLACES int sem_post(sem_t *semaphore) {
   for (int i = 0; takes_turns && i < shared->count; i++) {
     struct process *other = &shared->processes[i];
-    if (other->id && other->semaphore == semaphore) tell((struct header){.kind = WOKEN, .id = other->id}, NULL, -1);
+    if (other->id && other->semaphore == semaphore) tell((struct header){.kind = WOKEN, .id = other->id}, nullptr, -1);
   }
   return REAL(sem_post)(semaphore);
 }

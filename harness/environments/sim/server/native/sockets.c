@@ -31,7 +31,7 @@ static struct tcp {
 int blocked_writers;
 
 static struct tcp *tcp_of(int descriptor) {
-  return descriptor >= 0 && descriptor < MAX_FILES && sockets[descriptor].exists ? &sockets[descriptor] : NULL;
+  return descriptor >= 0 && descriptor < MAX_FILES && sockets[descriptor].exists ? &sockets[descriptor] : nullptr;
 }
 
 static int add(int descriptor, int other_end, struct arrival arrival) {
@@ -64,7 +64,7 @@ static int describe(const struct sockaddr_storage *address, char text[INET6_ADDR
 }
 
 static int copy_address(const struct sockaddr_storage *from, struct sockaddr *to, socklen_t *size) {
-  if (to == NULL) return 0;
+  if (to == nullptr) return 0;
   socklen_t whole = from->ss_family == AF_INET ? sizeof(struct sockaddr_in) : sizeof(struct sockaddr_in6);
   memcpy(to, from, whole < *size ? whole : *size);
   *size = whole;
@@ -73,7 +73,7 @@ static int copy_address(const struct sockaddr_storage *from, struct sockaddr *to
 
 REPLACES int bind(int descriptor, CONST_ADDRESS address, socklen_t size) {
   struct tcp *tcp = tcp_of(descriptor);
-  if (tcp == NULL) return REAL(bind)(descriptor, address, size);
+  if (tcp == nullptr) return REAL(bind)(descriptor, address, size);
   if (size > sizeof tcp->arrival.local) return fail(EINVAL);
   memcpy(&tcp->arrival.local, POINTER(address), size);
   return 0;
@@ -81,7 +81,7 @@ REPLACES int bind(int descriptor, CONST_ADDRESS address, socklen_t size) {
 
 REPLACES int listen(int descriptor, int backlog) {
   struct tcp *tcp = tcp_of(descriptor);
-  if (tcp == NULL) return REAL(listen)(descriptor, backlog);
+  if (tcp == nullptr) return REAL(listen)(descriptor, backlog);
   if (tcp->other_end < 0) return 0;
   char text[INET6_ADDRSTRLEN];
   int port = describe(&tcp->arrival.local, text);
@@ -92,7 +92,7 @@ REPLACES int listen(int descriptor, int backlog) {
 }
 
 REPLACES int accept4(int descriptor, ADDRESS address, socklen_t *size, int flags) {
-  if (tcp_of(descriptor) == NULL) return REAL(accept4)(descriptor, address, size, flags);
+  if (tcp_of(descriptor) == nullptr) return REAL(accept4)(descriptor, address, size, flags);
   struct arrival arrival;
   int accepted;
   if (receive_packet(descriptor, &arrival, sizeof arrival, &accepted) < 0) return -1;
@@ -106,7 +106,7 @@ REPLACES int accept(int descriptor, ADDRESS address, socklen_t *size) { return a
 
 REPLACES int connect(int descriptor, CONST_ADDRESS address, socklen_t size) {
   if (!takes_turns) return REAL(connect)(descriptor, address, size);
-  if (tcp_of(descriptor) == NULL) return fail(ECONNREFUSED);
+  if (tcp_of(descriptor) == nullptr) return fail(ECONNREFUSED);
   struct sockaddr_storage to = {0};
   memcpy(&to, POINTER(address), size < sizeof to ? size : sizeof to);
   char host[INET6_ADDRSTRLEN], text[128];
@@ -119,17 +119,17 @@ REPLACES int connect(int descriptor, CONST_ADDRESS address, socklen_t size) {
 /* The simulation learns here which process to wake for a connection. Its `events` are 0 when it stops watching. */
 void watch_socket(int descriptor, uint32_t events) {
   struct tcp *tcp = tcp_of(descriptor);
-  if (tcp == NULL || tcp->arrival.connection == 0) return;
+  if (tcp == nullptr || tcp->arrival.connection == 0) return;
   bool waits_for_room = events & EPOLLOUT;
   blocked_writers += waits_for_room - tcp->waits_for_room;
   tcp->waits_for_room = waits_for_room;
-  if (events != 0 && !tcp->is_watched) tell((struct header){.kind = READS, .id = tcp->arrival.connection}, NULL, -1);
+  if (events != 0 && !tcp->is_watched) tell((struct header){.kind = READS, .id = tcp->arrival.connection}, nullptr, -1);
   tcp->is_watched = events != 0;
 }
 
 REPLACES int close(int descriptor) {
   struct tcp *tcp = tcp_of(descriptor);
-  if (tcp != NULL) {
+  if (tcp != nullptr) {
     watch_socket(descriptor, 0);
     tcp->exists = false;
     if (tcp->other_end >= 0) close(tcp->other_end);
@@ -147,31 +147,31 @@ REPLACES int getpeername(int descriptor, ADDRESS address, socklen_t *size) {
   return tcp ? copy_address(&tcp->arrival.remote, POINTER(address), size) : REAL(getpeername)(descriptor, address, size);
 }
 
-/* NULL for an option that has no effect in the simulation. */
+/* nullptr for an option that has no effect in the simulation. */
 static int *option_of(struct tcp *tcp, int level, int name) {
   if (level == IPPROTO_IPV6 && name == IPV6_V6ONLY) return &tcp->is_ipv6_only;
   if (level == SOL_SOCKET && name == SO_KEEPALIVE) return &tcp->keeps_alive;
-  if (level != IPPROTO_TCP) return NULL;
-  return name == TCP_KEEPIDLE ? &tcp->idle_seconds : name == TCP_KEEPINTVL ? &tcp->interval_seconds : name == TCP_KEEPCNT ? &tcp->probes : NULL;
+  if (level != IPPROTO_TCP) return nullptr;
+  return name == TCP_KEEPIDLE ? &tcp->idle_seconds : name == TCP_KEEPINTVL ? &tcp->interval_seconds : name == TCP_KEEPCNT ? &tcp->probes : nullptr;
 }
 
 REPLACES int setsockopt(int descriptor, int level, int name, const void *value, socklen_t size) {
   struct tcp *tcp = tcp_of(descriptor);
-  if (tcp == NULL) return REAL(setsockopt)(descriptor, level, name, value, size);
+  if (tcp == nullptr) return REAL(setsockopt)(descriptor, level, name, value, size);
   int *option = option_of(tcp, level, name);
-  if (option == NULL) return 0;
+  if (option == nullptr) return 0;
   *option = *(const int *)value;
   struct header times = {KEEPS_ALIVE, tcp->arrival.connection, tcp->probes, 0, tcp->idle_seconds, tcp->interval_seconds};
-  if (tcp->keeps_alive && tcp->arrival.connection != 0) tell(times, NULL, -1);
+  if (tcp->keeps_alive && tcp->arrival.connection != 0) tell(times, nullptr, -1);
   return 0;
 }
 
 REPLACES int getsockopt(int descriptor, int level, int name, void *value, socklen_t *size) {
   struct tcp *tcp = tcp_of(descriptor);
-  int *option = tcp ? option_of(tcp, level, name) : NULL;
-  if (tcp == NULL || (option == NULL && level == SOL_SOCKET)) return REAL(getsockopt)(descriptor, level, name, value, size);
+  int *option = tcp ? option_of(tcp, level, name) : nullptr;
+  if (tcp == nullptr || (option == nullptr && level == SOL_SOCKET)) return REAL(getsockopt)(descriptor, level, name, value, size);
   memset(value, 0, *size);
-  if (option != NULL) *(int *)value = *option;
+  if (option != nullptr) *(int *)value = *option;
   return 0;
 }
 

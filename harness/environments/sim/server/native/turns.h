@@ -9,7 +9,6 @@
 #include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -84,7 +83,7 @@ struct shared {
 static inline struct process *process_with(struct shared *shared, pid_t id) {
   for (int i = 0; i < shared->count; i++)
     if (shared->processes[i].id == id) return &shared->processes[i];
-  return NULL;
+  return nullptr;
 }
 
 static inline uint64_t bit_of(int signal) { return 1ULL << (signal - 1); }

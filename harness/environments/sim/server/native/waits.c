@@ -20,7 +20,7 @@ static bool helpers_may_run;
 /* Redis leaves work such as FLUSHALL to other threads. Whether they have finished it must not depend on real time. */
 static bool helpers_sleep(void) {
   DIR *threads = opendir("/proc/self/task");
-  if (threads == NULL) return true;
+  if (threads == nullptr) return true;
   bool all_sleep = true;
   for (struct dirent *thread; all_sleep && (thread = readdir(threads));) {
     int id = atoi(thread->d_name);
@@ -28,8 +28,8 @@ static bool helpers_sleep(void) {
     char path[64], stat[128] = "";
     snprintf(path, sizeof path, "/proc/self/task/%d/stat", id);
     int file = open(path, O_RDONLY);
-    char *name_end = read(file, stat, sizeof stat - 1) > 0 ? strrchr(stat, ')') : NULL;
-    all_sleep = name_end == NULL || name_end[2] == 'S';
+    char *name_end = read(file, stat, sizeof stat - 1) > 0 ? strrchr(stat, ')') : nullptr;
+    all_sleep = name_end == nullptr || name_end[2] == 'S';
     close(file);
   }
   closedir(threads);
@@ -40,15 +40,15 @@ static bool helpers_sleep(void) {
 static void await_helpers(void) {
   if (!helpers_may_run) return;
   helpers_may_run = false;
-  while (!helpers_sleep() || !helpers_sleep()) REAL(nanosleep)(&(struct timespec){.tv_nsec = 50 * NS_PER_US}, NULL);
+  while (!helpers_sleep() || !helpers_sleep()) REAL(nanosleep)(&(struct timespec){.tv_nsec = 50 * NS_PER_US}, nullptr);
 }
 
 /* On x86, `dlsym` may find the functions for the condition variables of glibc 2.2. */
 static int wake_helpers(void **found, const char *name, pthread_cond_t *condition) {
 #ifdef __GLIBC__
-  if (*found == NULL) *found = dlvsym(RTLD_NEXT, name, "GLIBC_2.3.2");
+  if (*found == nullptr) *found = dlvsym(RTLD_NEXT, name, "GLIBC_2.3.2");
 #endif
-  if (*found == NULL) *found = dlsym(RTLD_NEXT, name);
+  if (*found == nullptr) *found = dlsym(RTLD_NEXT, name);
   if (takes_turns) helpers_may_run = true;
   return ((int (*)(pthread_cond_t *))*found)(condition);
 }
@@ -84,7 +84,7 @@ bool wait_until(int64_t deadline_ns) {
   if (alarm_ns < deadline_ns) deadline_ns = alarm_ns;
   polls = 0;
   struct header header = {.kind = WAITS, .number = blocked_writers, .first = deadline_ns == NEVER ? -1 : deadline_ns};
-  bool is_interrupted = end_turn(header, NULL);
+  bool is_interrupted = end_turn(header, nullptr);
   if (alarm_ns > shared->monotonic_ns) return is_interrupted;
   alarm_ns = NEVER;
   raise(SIGALRM);
@@ -162,13 +162,13 @@ REPLACES int select(int count, fd_set *reads, fd_set *writes, fd_set *errors, st
 REPLACES int nanosleep(const struct timespec *duration, struct timespec *left) {
   if (!takes_turns) return REAL(nanosleep)(duration, left);
   int64_t duration_ns = duration->tv_sec * NS_PER_S + duration->tv_nsec, end_ns = shared->monotonic_ns + duration_ns;
-  int result = wait_for(NULL, NULL, duration_ns);
+  int result = wait_for(nullptr, nullptr, duration_ns);
   int64_t left_ns = end_ns > shared->monotonic_ns ? end_ns - shared->monotonic_ns : 0;
   if (left) *left = (struct timespec){left_ns / NS_PER_S, left_ns % NS_PER_S};
   return result;
 }
 
-REPLACES int usleep(useconds_t us) { return nanosleep(&(struct timespec){us / 1000000, us % 1000000 * NS_PER_US}, NULL); }
+REPLACES int usleep(useconds_t us) { return nanosleep(&(struct timespec){us / 1000000, us % 1000000 * NS_PER_US}, nullptr); }
 
 REPLACES unsigned sleep(unsigned seconds) {
   struct timespec left = {0};
