@@ -5,7 +5,6 @@
 
 import { strongest } from '../../nemesis/decisions/fault-class.ts';
 import type { Settings } from '../../targets/settings.ts';
-import { groupedBy } from '../core/lists.ts';
 import { randomOf } from '../core/random.ts';
 import { kindOfRun } from '../core/run-kind.ts';
 import { changedSettings } from '../definitions/settings.ts';
@@ -78,7 +77,7 @@ export class SearchAround {
   #needsAfter(entry: Entry, records: readonly RunRecord[]): readonly Need[] {
     // A run goes on after a race, which therefore hides nothing.
     const sightings = drawnSightings(records).filter((one) => !isRace(one));
-    const frequent = [...groupedBy(sightings, ({ symptom }) => symptomKey(symptom)).values()].filter(
+    const frequent = [...Map.groupBy(sightings, ({ symptom }) => symptomKey(symptom)).values()].filter(
       ({ length }) =>
         length >=
         Math.max(FREQUENT[kindOfRun(entry).hasRealPrograms ? 'real' : 'simulated'], FREQUENT.share * records.length),

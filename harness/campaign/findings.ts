@@ -4,7 +4,6 @@ import { existsSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
 import { warnIfRefused } from '../core/errors.ts';
 import { stringifyJson } from '../core/json.ts';
-import { groupedBy } from '../core/lists.ts';
 import { kindOfRun } from '../core/run-kind.ts';
 import { shellWord } from '../core/wording.ts';
 import { storedStall } from '../explain/cause/stalled-threads.ts';
@@ -130,7 +129,7 @@ const replayOf = ({ plan, run }: Sighting): string =>
 
 function laterIn({ members }: Group): readonly LaterViolation[] {
   const all = members.flatMap((sighting) => sighting.later.map((failure) => besides(sighting, failure)));
-  return [...groupedBy(all, ({ symptom }) => symptomKey(symptom)).values()].map((same) => {
+  return [...Map.groupBy(all, ({ symptom }) => symptomKey(symptom)).values()].map((same) => {
     const best = same.find(({ record }) => record) ?? bestOf(same);
     const { symptom, failure, plan } = best;
     return {
@@ -227,7 +226,7 @@ function failingOf(failure: Failure, best: RunRecord, times: number): FailureGro
 
 /** The runs that are unknown, have crashed the harness, or are invalid and have no plan, by their reason. */
 export function findingsWithoutBug(records: readonly RunRecord[], kept?: KeptByShard): readonly Finding[] {
-  const groups = groupedBy(
+  const groups = Map.groupBy(
     records
       .filter((record) => (record.outcome === 'invalid' ? storedPlanOf(record) === undefined : record.cause))
       .sort((a, b) => a.number - b.number),
