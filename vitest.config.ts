@@ -37,7 +37,7 @@ const sharing = [
   'harness/{actions/short-runs,explain/story,generators/laws,report/formats/formats}',
   'harness/runner/**/{clients,drawn-probe,step-bounds}',
   'harness/runner/**/{coverage,determinism,fail-fast,final-check,new-old-inversion,run-writer,script,survival}',
-  'harness/search/{claims,event-faults-protocols,hunt,nearby,shrink}',
+  'harness/search/{claims,event-faults-protocols,hunt,repair/nearby,shrink}',
   'harness/workloads/{all-saboteurs,forms,locks,ready,saboteurs,transactions,maelstrom/definitions,maelstrom/runs}',
   'harness/workloads/api/{saboteurs,saboteur-seeds}',
   'harness/testing/fuzz/alarms/false-alarms',

@@ -9,7 +9,7 @@ import { duration } from '../core/wording.ts';
 import { targetNamed } from '../definitions/names.ts';
 import { hasEpisodes } from '../plan/plan.ts';
 import type { Overtime } from '../runner/ending/overtime.ts';
-import { canShowRepair, hitRateOf, passesForRepair } from '../search/hit-rate.ts';
+import { canShowRepair, hitRateOf, passesForRepair } from '../search/repair/index.ts';
 import type { KnownBug } from './bugs/known-bugs.ts';
 import { REPLAY_RULES } from './bugs/replay-verdict.ts';
 import type { Campaign } from './campaign.ts';

@@ -27,7 +27,7 @@ import { TOLERANCES } from '../runner/bug/symptom.ts';
 import { START, type Verdicts } from '../runner/result.ts';
 import { tryRun } from '../runner/run.ts';
 import type { Trying } from '../runner/run-options.ts';
-import { withHitRate } from '../search/measured.ts';
+import { withHitRate } from '../search/repair/index.ts';
 import { isSameBug } from '../search/same-bug.ts';
 import { costOf, costOfModules, repeated } from '../search/search.ts';
 import { type ShrinkProgress, type Shrunk, shrink, toReproductionPlan } from '../search/shrink.ts';

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { targetIn } from '../plan/test.ts';
 import { failureOf } from '../runner/bug/failure.ts';
 import { operation, scriptedPlan, scriptedRun } from '../testing/reproduction.ts';
-import { exactDoubt } from './nearby.ts';
+import { exactDoubt } from './repair/nearby.ts';
 import { shrink } from './shrink.ts';
 
 const operations = [operation(600, 'write', { key: 1, value: 5 }), operation(800, 'read', { key: 1 }, 1)];

@@ -14,7 +14,7 @@ import { parseReproduction } from '../../plan/reproduction/read.ts';
 import { planIn } from '../../plan/stored-plan.ts';
 import { isSameSymptom, symptomOf, TOLERANCES } from '../../runner/bug/symptom.ts';
 import { areSameCalls } from '../../runner/replay/calls.ts';
-import { rarerOf } from '../../search/hit-rate.ts';
+import { rarerOf } from '../../search/repair/index.ts';
 import type { BugRow, StoredCampaign } from '../database.ts';
 import { type Entry, testsCorrectSystem } from '../entry.ts';
 import { untestedPartOf, withinScope } from '../scope.ts';

@@ -15,18 +15,19 @@ import { OWN_PARTS } from '../../runner/ending/failed-part.ts';
 import { areSameCalls, type Calls } from '../../runner/replay/calls.ts';
 import { notValid, type TestResult } from '../../runner/result.ts';
 import { withAnyVictim } from '../../runner/verdict/missed-leader.ts';
-import { hitRateOf, NEVER_HIT } from '../../search/hit-rate.ts';
 import { isCutShort } from '../../search/kept-runs.ts';
 import {
   type ExactRun,
   exactDoubt,
   gapIn,
+  hitRateOf,
   INTERRUPTED,
+  NEVER_HIT,
   type NearbyOptions,
   type Searched,
   searchNearby,
   searchOtherSeeds,
-} from '../../search/nearby.ts';
+} from '../../search/repair/index.ts';
 import { isIdle, outcomeOf } from '../../search/run-pool.ts';
 import type { ReplayEvidence, ReplayRules } from './replay-verdict.ts';
 

@@ -27,7 +27,7 @@ import { callsIn } from '../../runner/replay/calls.ts';
 import type { TestResult } from '../../runner/result.ts';
 import { tryRun } from '../../runner/run.ts';
 import { discard } from '../../search/kept-runs.ts';
-import { INTERRUPTED } from '../../search/nearby.ts';
+import { INTERRUPTED } from '../../search/repair/index.ts';
 import type { FailedReplay } from '../failed-replays.ts';
 import { type Storing, storedRun } from './examine.ts';
 import type { KnownBug } from './known-bugs.ts';

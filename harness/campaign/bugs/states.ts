@@ -5,7 +5,7 @@ import { kindOfRun } from '../../core/run-kind.ts';
 import { untriedSettings } from '../../plan/drawn-settings.ts';
 import { hasEpisodes } from '../../plan/plan.ts';
 import { targetIn, targetNameIn } from '../../plan/test.ts';
-import { NEVER_HIT } from '../../search/hit-rate.ts';
+import { NEVER_HIT } from '../../search/repair/index.ts';
 import { isViolationWithoutPlan, type RunRecord } from '../record.ts';
 import { acceptanceNotes } from './acceptance-notes.ts';
 import { type Bug, type BugState, type Night, STATES } from './bug.ts';

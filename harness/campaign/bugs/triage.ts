@@ -3,7 +3,7 @@
 import { kindOfRun } from '../../core/run-kind.ts';
 import { eventCount } from '../../explain/cause/steps.ts';
 import { hasEpisodes } from '../../plan/plan.ts';
-import { canShowRepair } from '../../search/hit-rate.ts';
+import { canShowRepair } from '../../search/repair/index.ts';
 import { type ExamineOptions, examine } from './examine.ts';
 import type { Group } from './grouping.ts';
 import { isRace, type Sighting } from './sighting.ts';

@@ -6,7 +6,7 @@ import { acceptanceOf } from '../../campaign/bugs/accepting.ts';
 import type { Bug } from '../../campaign/bugs/bug.ts';
 import { readBugFile } from '../../campaign/bugs/bug-file.ts';
 import { targetIn } from '../../plan/test.ts';
-import { withHitRate } from '../../search/measured.ts';
+import { withHitRate } from '../../search/repair/measured.ts';
 import { Sandbox } from '../../testing/cli.ts';
 
 const sandbox = new Sandbox();

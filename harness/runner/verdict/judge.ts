@@ -309,7 +309,7 @@ const livenessOf = ({ plan, workload }: Test): AnyChecker =>
 
 /**
  * A reproduction ends when the clients of its run had been served, which can be at once. After an edit, a correct cluster may
- * first need an election. search/late-recovery.ts tells it from one that hangs.
+ * first need an election. search/repair/late-recovery.ts tells it from one that hangs.
  */
 export function hasShortRecovery({ reproduction, recoverySeconds }: Test['plan']): boolean {
   if (reproduction?.healAtMs === undefined || reproduction.failure.checker === 'liveness') return false;

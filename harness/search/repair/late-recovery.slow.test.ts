@@ -1,11 +1,11 @@
 /** A reproduction that ends 10 ms after its restarts, with and without a healing, replayed after repairs that change how the cluster recovers. */
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { Sandbox } from '../testing/cli.ts';
+import { Sandbox } from '../../testing/cli.ts';
 
 const sandbox = new Sandbox();
 const read = (name: string) =>
-  readFileSync(new URL(`../testing/search/short-recovery/${name}`, import.meta.url), 'utf8');
+  readFileSync(new URL(`../../testing/search/short-recovery/${name}`, import.meta.url), 'utf8');
 const ping = (atMs: number) => ({ atMs, client: 0, contact: 'n1', f: 'ping', value: null });
 
 async function replay(behaviour: string, parts = {}, name = 'short.json', fields = {}) {

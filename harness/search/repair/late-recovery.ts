@@ -2,13 +2,13 @@
  * Gives more time to a cluster that has not served its clients at the end of a reproduction. The reproduction may end before a
  * correct cluster has a leader. But a cluster that hangs looks the same, and a request without an answer cannot show the failure.
  */
-import { hadDamage } from '../../checkers/nemesis.ts';
-import type { Op } from '../../histories/op.ts';
-import type { ReproductionPlan } from '../plan/plan.ts';
-import type { ScriptedOperation } from '../plan/reproduction/reproduction.ts';
-import { failureOf } from '../runner/bug/failure.ts';
-import type { Trying } from '../runner/run-options.ts';
-import { hasShortRecovery } from '../runner/verdict/judge.ts';
+import { hadDamage } from '../../../checkers/nemesis.ts';
+import type { Op } from '../../../histories/op.ts';
+import type { ReproductionPlan } from '../../plan/plan.ts';
+import type { ScriptedOperation } from '../../plan/reproduction/reproduction.ts';
+import { failureOf } from '../../runner/bug/failure.ts';
+import type { Trying } from '../../runner/run-options.ts';
+import { hasShortRecovery } from '../../runner/verdict/judge.ts';
 import { CALM_GAP_MS, calmPlan, endingsIn } from './calm-run.ts';
 import { afterHealing, failsAfterHealing, failsLater, mayBeTheBug, type Schedule, startingLater } from './postponed.ts';
 import { attempt, failsChecker, type Retried, type Retries, type Retry, retry, showsFailure } from './retries.ts';

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { decisionsIn } from '../../histories/faults.ts';
-import { targets } from '../definitions/names.ts';
-import { operation, scriptedPlan, scriptedRun } from '../testing/reproduction.ts';
+import { decisionsIn } from '../../../histories/faults.ts';
+import { targets } from '../../definitions/names.ts';
+import { operation, scriptedPlan, scriptedRun } from '../../testing/reproduction.ts';
 import { exactDoubt, historyOf } from './nearby.ts';
 import { timedPlan, withWaits } from './timed-faults.ts';
 

@@ -3,16 +3,16 @@
  * The reproduction itself cannot tell, because a correct system may refuse an operation during a fault or a race. So its
  * operations run one after the other, without faults.
  */
-import type { JsonObject } from '../../histories/index.ts';
-import type { Op } from '../../histories/op.ts';
-import { nsToMs } from '../core/time.ts';
-import type { ReproductionPlan } from '../plan/plan.ts';
+import type { JsonObject } from '../../../histories/index.ts';
+import type { Op } from '../../../histories/op.ts';
+import { nsToMs } from '../../core/time.ts';
+import type { ReproductionPlan } from '../../plan/plan.ts';
 import {
   isScripted,
   type Reproduction,
   type ScriptedOperation,
   threadCount,
-} from '../plan/reproduction/reproduction.ts';
+} from '../../plan/reproduction/reproduction.ts';
 
 /** Time for the first election. */
 const START_MS = 1_000;

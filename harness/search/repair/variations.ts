@@ -3,19 +3,19 @@
  * to hide the failure. A variation keeps the operations and faults, and changes their times, the delays, the seed,
  * and the instances that clients contact.
  */
-import type { Target } from '../../targets/target.ts';
-import { isService } from '../../targets/target.ts';
-import type { Random } from '../core/random.ts';
-import type { ReproductionPlan } from '../plan/plan.ts';
+import type { Target } from '../../../targets/target.ts';
+import { isService } from '../../../targets/target.ts';
+import type { Random } from '../../core/random.ts';
+import type { ReproductionPlan } from '../../plan/plan.ts';
 import {
   addressesOf,
   mapAddresses,
   mapChoices,
   type Reproduction,
   type Timing,
-} from '../plan/reproduction/reproduction.ts';
-import type { Targeted } from '../plan/test.ts';
-import { contactsOf } from '../runner/clients/contacts.ts';
+} from '../../plan/reproduction/reproduction.ts';
+import type { Targeted } from '../../plan/test.ts';
+import { contactsOf } from '../../runner/clients/contacts.ts';
 
 /** How fast the code is today. */
 export interface Pace {

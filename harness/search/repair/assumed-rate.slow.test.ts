@@ -1,11 +1,11 @@
 /** Which runs near a reproduction count if its hit rate is only assumed. */
 import { expect, test } from 'vitest';
-import type { Op } from '../../histories/op.ts';
-import { loadTargetFile } from '../definitions/loading/loaded.ts';
-import { runTest } from '../runner/run.ts';
-import { Sandbox } from '../testing/cli.ts';
-import { operation, scriptedPlan } from '../testing/reproduction.ts';
-import { planWith } from '../testing/runner.ts';
+import type { Op } from '../../../histories/op.ts';
+import { loadTargetFile } from '../../definitions/loading/loaded.ts';
+import { runTest } from '../../runner/run.ts';
+import { Sandbox } from '../../testing/cli.ts';
+import { operation, scriptedPlan } from '../../testing/reproduction.ts';
+import { planWith } from '../../testing/runner.ts';
 import { searchNearby } from './nearby.ts';
 
 const sandbox = new Sandbox();

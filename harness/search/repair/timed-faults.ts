@@ -3,16 +3,16 @@
  * name. An edit can also move the event away from its time, so such runs can show the failure, and never its repair.
  */
 import { isDeepStrictEqual } from 'node:util';
-import { decisionsIn } from '../../histories/faults.ts';
-import type { Op } from '../../histories/op.ts';
-import { awaitedBy, hasCue, lagMsOf } from '../../nemesis/aiming/cue.ts';
-import { fieldsOf } from '../../nemesis/decisions/decision.ts';
-import { crashByClock } from '../../nemesis/storage/crash.ts';
-import type { ReproductionPlan } from '../plan/plan.ts';
-import { msOf, nsOf, type ScriptedFault } from '../plan/reproduction/reproduction.ts';
-import type { Targeted } from '../plan/test.ts';
-import { nemesisOfPlan } from '../runner/replay/script.ts';
-import { isRefused } from './search.ts';
+import { decisionsIn } from '../../../histories/faults.ts';
+import type { Op } from '../../../histories/op.ts';
+import { awaitedBy, hasCue, lagMsOf } from '../../../nemesis/aiming/cue.ts';
+import { fieldsOf } from '../../../nemesis/decisions/decision.ts';
+import { crashByClock } from '../../../nemesis/storage/crash.ts';
+import type { ReproductionPlan } from '../../plan/plan.ts';
+import { msOf, nsOf, type ScriptedFault } from '../../plan/reproduction/reproduction.ts';
+import type { Targeted } from '../../plan/test.ts';
+import { nemesisOfPlan } from '../../runner/replay/script.ts';
+import { isRefused } from '../search.ts';
 
 /** Adds to each fault how long it has waited for its cue in this run. */
 export function withWaits(faults: readonly ScriptedFault[], history: readonly Op[]): readonly ScriptedFault[] {

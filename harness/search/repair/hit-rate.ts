@@ -3,16 +3,16 @@
  * So the rate is measured while the bug is still there.
  */
 
-import { kindOfRun } from '../core/run-kind.ts';
-import { count } from '../core/wording.ts';
-import type { TestPlan } from '../plan/plan.ts';
-import type { Failure, HitRate, Reproduction } from '../plan/reproduction/reproduction.ts';
-import { failsAs } from '../runner/bug/failure.ts';
-import { TOLERANCES } from '../runner/bug/symptom.ts';
-import type { Trying } from '../runner/run-options.ts';
-import { withAnyVictim } from '../runner/verdict/missed-leader.ts';
-import { checkingOnly, costOf, tryCandidate } from './search.ts';
-import { shortRecoveries, withRecovery } from './short-recovery.ts';
+import { kindOfRun } from '../../core/run-kind.ts';
+import { count } from '../../core/wording.ts';
+import type { TestPlan } from '../../plan/plan.ts';
+import type { Failure, HitRate, Reproduction } from '../../plan/reproduction/reproduction.ts';
+import { failsAs } from '../../runner/bug/failure.ts';
+import { TOLERANCES } from '../../runner/bug/symptom.ts';
+import type { Trying } from '../../runner/run-options.ts';
+import { withAnyVictim } from '../../runner/verdict/missed-leader.ts';
+import { checkingOnly, costOf, tryCandidate } from '../search.ts';
+import { shortRecoveries, withRecovery } from '../short-recovery.ts';
 
 export interface Measuring extends Trying {
   /** In events of the simulation. */

@@ -2,9 +2,9 @@
  * Sends the requests of a reproduction later. A failure of such a run proves nothing, because the delay
  * can cause it: a cluster may rightly forget an old request, and a request may contain a deadline.
  */
-import type { ReproductionPlan } from '../plan/plan.ts';
-import { mapTimes } from '../plan/reproduction/reproduction.ts';
-import type { Trying } from '../runner/run-options.ts';
+import type { ReproductionPlan } from '../../plan/plan.ts';
+import { mapTimes } from '../../plan/reproduction/reproduction.ts';
+import type { Trying } from '../../runner/run-options.ts';
 import { CALM_GAP_MS, type Ending, endingsIn, inOrder } from './calm-run.ts';
 import { attempt, changed, failsChecker, showsFailure } from './retries.ts';
 import { settingsOf } from './variations.ts';

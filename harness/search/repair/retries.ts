@@ -2,17 +2,17 @@
  * Repeats a reproduction, heals its faults, and retries some of its requests after the whole time for recovery.
  * late-recovery.ts chooses the requests, and decides what their answers mean.
  */
-import type { Op } from '../../histories/op.ts';
-import type { ReproductionPlan } from '../plan/plan.ts';
-import { type Reproduction, type ScriptedOperation, threadCount } from '../plan/reproduction/reproduction.ts';
-import { failsAs, failureOf } from '../runner/bug/failure.ts';
-import { TOLERANCES } from '../runner/bug/symptom.ts';
-import { contactsOf } from '../runner/clients/contacts.ts';
-import type { Verdicts } from '../runner/result.ts';
-import { tryRun } from '../runner/run.ts';
-import type { Trying } from '../runner/run-options.ts';
+import type { Op } from '../../../histories/op.ts';
+import type { ReproductionPlan } from '../../plan/plan.ts';
+import { type Reproduction, type ScriptedOperation, threadCount } from '../../plan/reproduction/reproduction.ts';
+import { failsAs, failureOf } from '../../runner/bug/failure.ts';
+import { TOLERANCES } from '../../runner/bug/symptom.ts';
+import { contactsOf } from '../../runner/clients/contacts.ts';
+import type { Verdicts } from '../../runner/result.ts';
+import { tryRun } from '../../runner/run.ts';
+import type { Trying } from '../../runner/run-options.ts';
+import { checkingOptions } from '../search.ts';
 import { type Ending, endingsIn } from './calm-run.ts';
-import { checkingOptions } from './search.ts';
 
 export interface Attempt {
   /** Only the checker of the plan's failure is asked. */

@@ -2,14 +2,14 @@
 
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import type { Op } from '../../histories/op.ts';
-import { randomOf } from '../core/random.ts';
-import type { ReproductionPlan } from '../plan/plan.ts';
-import { planIn } from '../plan/stored-plan.ts';
-import { targetIn } from '../plan/test.ts';
-import { runTest } from '../runner/run.ts';
-import { operation, scriptedPlan } from '../testing/reproduction.ts';
-import { fixture, outdated } from '../testing/search/nearby.ts';
+import type { Op } from '../../../histories/op.ts';
+import { randomOf } from '../../core/random.ts';
+import type { ReproductionPlan } from '../../plan/plan.ts';
+import { planIn } from '../../plan/stored-plan.ts';
+import { targetIn } from '../../plan/test.ts';
+import { runTest } from '../../runner/run.ts';
+import { operation, scriptedPlan } from '../../testing/reproduction.ts';
+import { fixture, outdated } from '../../testing/search/nearby.ts';
 import { endingsIn } from './calm-run.ts';
 import { type NearbyOptions, searchNearby } from './nearby.ts';
 import { variationOf } from './variations.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { ReproductionPlan } from '../plan/plan.ts';
+import type { ReproductionPlan } from '../../plan/plan.ts';
 import { afterHealing, type Schedule, waitsOf } from './postponed.ts';
 
 test.each([

@@ -1,10 +1,10 @@
 /** Adds to a new reproduction what the runs near it show: how often they fail, and which settings they really need. */
 
-import { awaitedBy } from '../../nemesis/aiming/cue.ts';
-import type { ReproductionPlan } from '../plan/plan.ts';
+import { awaitedBy } from '../../../nemesis/aiming/cue.ts';
+import type { ReproductionPlan } from '../../plan/plan.ts';
+import { isRefused } from '../search.ts';
 import { canShowRepair, type Measuring } from './hit-rate.ts';
 import { historyOf, hitRateNear } from './nearby.ts';
-import { isRefused } from './search.ts';
 import { withWaits } from './timed-faults.ts';
 
 /** A planted bug is never repaired, and all orders of episodes can be tried. */

@@ -4,32 +4,35 @@
  * are counts, so it finds the same on every machine.
  */
 
-import type { Op } from '../../histories/op.ts';
-import { withAnyPlace } from '../../nemesis/stalls/stall.ts';
-import type { Target } from '../../targets/target.ts';
-import { isService } from '../../targets/target.ts';
-import { randomOf } from '../core/random.ts';
-import { kindOfRun } from '../core/run-kind.ts';
-import { nsToMs } from '../core/time.ts';
-import { DEFAULTS, type ReproductionPlan, repeatsOnlyBySeed, type TestPlan } from '../plan/plan.ts';
-import { replayLine } from '../plan/replay-line.ts';
+import type { Op } from '../../../histories/op.ts';
+import { withAnyPlace } from '../../../nemesis/stalls/stall.ts';
+import type { Target } from '../../../targets/target.ts';
+import { isService } from '../../../targets/target.ts';
+import { randomOf } from '../../core/random.ts';
+import { kindOfRun } from '../../core/run-kind.ts';
+import { nsToMs } from '../../core/time.ts';
+import { DEFAULTS, type ReproductionPlan, repeatsOnlyBySeed, type TestPlan } from '../../plan/plan.ts';
+import { replayLine } from '../../plan/replay-line.ts';
 import {
   type Failure,
   type HitRate,
   type Original,
   originalOf,
   type Reproduction,
-} from '../plan/reproduction/reproduction.ts';
-import type { Targeted } from '../plan/test.ts';
-import { failsAs, failuresOf, needsFinalReads } from '../runner/bug/failure.ts';
-import { allowingRenames, isSameSymptom, TOLERANCES, type Tolerance } from '../runner/bug/symptom.ts';
-import { type Nearby, notValid, START, type TestResult } from '../runner/result.ts';
-import { tryRun } from '../runner/run.ts';
-import type { Trying } from '../runner/run-options.ts';
-import { withAnyVictim } from '../runner/verdict/missed-leader.ts';
-import { type AllOrders, refusalDoubt, tryAllOrders } from './all-orders.ts';
+} from '../../plan/reproduction/reproduction.ts';
+import type { Targeted } from '../../plan/test.ts';
+import { failsAs, failuresOf, needsFinalReads } from '../../runner/bug/failure.ts';
+import { allowingRenames, isSameSymptom, TOLERANCES, type Tolerance } from '../../runner/bug/symptom.ts';
+import { type Nearby, notValid, START, type TestResult } from '../../runner/result.ts';
+import { tryRun } from '../../runner/run.ts';
+import type { Trying } from '../../runner/run-options.ts';
+import { withAnyVictim } from '../../runner/verdict/missed-leader.ts';
+import { type AllOrders, refusalDoubt, tryAllOrders } from '../all-orders.ts';
+import { outcomeOrThrow, runMany } from '../engine.ts';
+import { hasMissedCue, misfitsOf } from '../misfits.ts';
+import { isIdle, outcomeOf, outcomeWith, sameThreadPool } from '../run-pool.ts';
+import { checkingOnly, checkingOptions, costOf, reusesProcesses, tryCandidate } from '../search.ts';
 import { CALM_GAP_MS, calmPlan, type Ending, endingsIn, suspects, tookEffect } from './calm-run.ts';
-import { outcomeOrThrow, runMany } from './engine.ts';
 import {
   canShowRepair,
   type Measuring,
@@ -39,9 +42,6 @@ import {
   tooRareText,
 } from './hit-rate.ts';
 import { doubtOfUnserved } from './late-recovery.ts';
-import { hasMissedCue, misfitsOf } from './misfits.ts';
-import { isIdle, outcomeOf, outcomeWith, sameThreadPool } from './run-pool.ts';
-import { checkingOnly, checkingOptions, costOf, reusesProcesses, tryCandidate } from './search.ts';
 import { timedPlan } from './timed-faults.ts';
 import { type Pace, variationOf } from './variations.ts';
 
