@@ -33,10 +33,16 @@ const parserFor = (delimiter: string): Parser => new (papa().Parser)({ delimiter
 /** Stands for runs of blanks, which Papa Parse does not know. */
 export const BLANKS = ' ';
 
-/** The delimiter that gives these rows the same number of cells, and the most. Undefined if none splits them. */
-export function delimiterOf(rows: string): string | undefined {
+const DELIMITERS = ['\t', ';', ',', '|'];
+
+/**
+ * The delimiter that gives these rows the same number of cells, and the most. Undefined if none splits them. A known
+ * number of columns comes first, because a list such as [1,2,3] can have more commas than its row has tabs.
+ */
+export function delimiterOf(rows: string, columns?: number): string | undefined {
+  const fitting = DELIMITERS.filter((one) => columns !== undefined && rowsIn(rows, one)[0]?.length === columns);
   const { errors, meta } = papa().parse(rows, {
-    delimitersToGuess: ['\t', ';', ',', '|'],
+    delimitersToGuess: fitting.length > 0 ? fitting : DELIMITERS,
     newline: '\n',
     skipEmptyLines: true,
   });

@@ -27,7 +27,7 @@ function findHeader(text: string, columns: Columns | undefined): Header {
   const lines = text.slice(0, 2 ** 17).split('\n', MAX_TITLE_ROWS);
   if (isHeader(columns)) {
     const rows = lines.filter((line) => !/^\s*(?:#|$)/.test(line));
-    const found = delimiterOf(rows.join('\n')) ?? BLANKS;
+    const found = delimiterOf(rows.join('\n'), columns.length) ?? BLANKS;
     // Between blanks, a list such as [1,2] has commas, too.
     const delimiter = (rows[0] ?? '').split(found).length >= columns.length ? found : BLANKS;
     return { line: 0, delimiter, known: columns.length, isComplete: true };

@@ -84,6 +84,12 @@ describe('the same history', () => {
   });
 });
 
+test.each(['\t', ';', '|'])('without a header, %j separates cells that have more commas', (mark) => {
+  const text = ['put', '[1,2,3,4,5,6]', '0,5', '1,5'].join(mark);
+  const [call] = historyOf(text, { columns: ['op', 'value', 'start', 'end'] });
+  expect(call?.value).toEqual({ value: [1, 2, 3, 4, 5, 6] });
+});
+
 test('orders dates to the nanosecond, across zones and years', () => {
   const dates = [
     '2020-01-01T00:00:00.000000001Z',
