@@ -30,7 +30,7 @@ const sharing = [
   'checkers/findings',
   'examples/stake/evidence',
   'bench/{checker,histories,transactions}/*',
-  'harness/campaign/{campaign,journal,tested-code}',
+  'harness/campaign/{draws/campaign,journal,tested-code}',
   'harness/cli/{cause-steps,causes,explaining,harder-search,headlines,help,inspect-node,known-answers,other-tools}',
   'harness/cli/{one-screen,progress,regressions,replay-kinds,same-verdict,series,unchecked}',
   'harness/cli/commands/{bugs,diff,inspect,report,shrink}',

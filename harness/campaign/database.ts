@@ -17,7 +17,7 @@ import { UserError } from '../core/errors.ts';
 import { presentFailure } from '../old-formats/failures.ts';
 import { presentFinding } from '../old-formats/findings.ts';
 import type { Failure } from '../plan/reproduction/reproduction.ts';
-import type { BugState } from './bugs/bug.ts';
+import type { BugState, Night } from './bugs/bug.ts';
 import { hasFinding, type StoredFinding } from './bugs/stored-finding.ts';
 import type { Campaign } from './campaign.ts';
 import { testsCorrectSystem } from './entry.ts';
@@ -323,6 +323,13 @@ export const HISTORY = 'campaigns.sqlite';
 
 export const hashOfEntries = ({ entries }: Campaign): string =>
   createHash('sha256').update(JSON.stringify(entries)).digest('hex').slice(0, 12);
+
+export const nightOf = ({ name, endedAtMs, seed, commit }: StoredCampaign): Night => ({
+  name,
+  atMs: endedAtMs,
+  seed: seed ?? null,
+  commit: commit ?? null,
+});
 
 interface CampaignEnd
   extends Pick<CampaignRow, 'id' | 'endedAtMs' | 'jobs'>,

@@ -7,8 +7,7 @@ import { join } from 'node:path';
 import { readJsonIfExists, writeFileAtomically } from '../../histories/runs/json-file.ts';
 import { boolean, listOf, object, optional, orNull, text } from '../../histories/shape.ts';
 import { UserError } from '../core/errors.ts';
-import { harnessVersions } from '../core/versions.ts';
-import { presentFailure } from '../old-formats/failures.ts';
+import { presentReplay } from '../old-formats/failures.ts';
 import type { Failure } from '../plan/reproduction/reproduction.ts';
 import { CAUSE_FIELDS, DamagedJournal } from './journal.ts';
 
@@ -20,7 +19,7 @@ export interface FailedReplay extends Failure {
   readonly earlier: Pick<Failure, 'checker' | 'shape'> & { readonly name?: string };
   /** The folder of the run; null if it could not be stored. */
   readonly run: string | null;
-  /** A hash of its seed, and of all that decides to which bug it belongs. Left out up to 0.5.0. */
+  /** A hash of its seed, and of all that decides to which bug it belongs. */
   readonly key?: string;
   /** It repeats a run that the file of that bug has missed, and so says nothing about that file. */
   readonly isOfMissedRun?: boolean;
@@ -46,11 +45,6 @@ export function readFailedReplays(directory: string): readonly FailedReplay[] {
     if (!(error instanceof UserError)) throw error;
   }
   throw new DamagedJournal(`${path}: cannot read the failed replays: delete this file, and resume the campaign`);
-}
-
-/** Each release with this file had kinds. Up to 0.5.0, only the sentence and the race told two runs apart. */
-function presentReplay(stored: FailedReplay): FailedReplay {
-  return { key: `${stored.race ?? ''} ${stored.because}`, ...stored, ...presentFailure(stored, harnessVersions()) };
 }
 
 export function writeFailedReplays(directory: string, replays: readonly FailedReplay[]): void {

@@ -138,7 +138,7 @@ test('a number of runs that was given ends it earlier', async () => {
   expect(await drive()).toBe('vv');
 });
 
-test('the journal of a release keeps its three runs', async () => {
+test('an entry that does not use all minutes keeps its three runs', async () => {
   create({}, { isCounted: true });
   expect(await drive()).toBe('vvv');
 });

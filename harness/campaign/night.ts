@@ -12,7 +12,7 @@ import type { Regressions } from './bugs/bug-file.ts';
 import { type Watched, watchedBy } from './bugs/condition.ts';
 import { examine } from './bugs/examine.ts';
 import { acceptedAmong, type Group, groupsOf, type Knowledge } from './bugs/grouping.ts';
-import { isOpen, type KnownBug, type KnownBugs, knownBugs, nightOf } from './bugs/known-bugs.ts';
+import { isOpen, type KnownBug, type KnownBugs, knownBugs } from './bugs/known-bugs.ts';
 import { replayWithMissedRun } from './bugs/missed-run.ts';
 import { carriedSighting, failedReplayOf, type Replayed } from './bugs/replays.ts';
 import { drawnSightings, type Sighting } from './bugs/sighting.ts';
@@ -20,7 +20,14 @@ import { type TrackedBug, trackBugs } from './bugs/states.ts';
 import { type TriageOptions, triage } from './bugs/triage.ts';
 import type { Campaign } from './campaign.ts';
 import type { KnownCause } from './cause-history.ts';
-import { addCampaign, hashOfEntries, readStoredCampaigns, type StoredCampaign, toStoredCampaign } from './database.ts';
+import {
+  addCampaign,
+  hashOfEntries,
+  nightOf,
+  readStoredCampaigns,
+  type StoredCampaign,
+  toStoredCampaign,
+} from './database.ts';
 import { type Allowance, Deadline, within } from './deadline.ts';
 import { distinctReplays, type FailedReplay, writeFailedReplays } from './failed-replays.ts';
 import {

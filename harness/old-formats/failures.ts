@@ -7,7 +7,7 @@
  */
 import type { Kind } from '../../checkers/kinds.ts';
 import { kindNamed, UNNAMED_KIND } from '../../histories/finding.ts';
-import { isMadeWith } from '../core/versions.ts';
+import { harnessVersions, isMadeWith } from '../core/versions.ts';
 import { siteIn } from '../plan/reproduction/printed-error.ts';
 import type { Failure } from '../plan/reproduction/reproduction.ts';
 
@@ -27,6 +27,11 @@ export function presentFailure(stored: Failure, madeWith: unknown): Failure {
     shape: isKind ? shape : kindOfOldShape(stored),
     ...(printed && fits && { site: { ...printed, ...site } }),
   };
+}
+
+/** Each release with a file of failed replays had kinds. Up to 0.5.0, only the sentence and the race told two runs apart. */
+export function presentReplay<T extends Failure>(stored: T): T & { readonly key: string } {
+  return { key: `${stored.race ?? ''} ${stored.because}`, ...stored, ...presentFailure(stored, harnessVersions()) };
 }
 
 /** Words that tell no kind stay, such as "read fits nowhere". */

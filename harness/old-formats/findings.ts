@@ -1,5 +1,8 @@
 /** Converts the findings in the files of bugs and in the history of campaigns. */
+import { type Condition, ruleOf } from '../campaign/bugs/condition.ts';
+import type { Identity } from '../campaign/bugs/identity.ts';
 import type { StoredFinding } from '../campaign/bugs/stored-finding.ts';
+import { type Json, objectOf } from '../core/json.ts';
 import { harnessVersions } from '../core/versions.ts';
 import { symptomOf, unnamedKindOf } from '../runner/bug/symptom.ts';
 import { beginsWithShape, presentFailure } from './failures.ts';
@@ -19,4 +22,10 @@ export function presentFinding<T extends StoredFinding>(stored: T): T {
     failure,
     identity: { ...stored.identity, ...(hasLostKind && { kind }), ...(hasItsSite && functions && { functions }) },
   };
+}
+
+/** If `presentFinding` has restored the kind of `identity`, the rule of the condition gets it, too. */
+export function presentCondition(condition: Condition, storedFinding: Json | undefined, identity: Identity): Condition {
+  const storedRule = ruleOf({ ...identity, ...objectOf(objectOf(storedFinding).identity) });
+  return condition.rule === storedRule ? { ...condition, rule: ruleOf(identity) } : condition;
 }

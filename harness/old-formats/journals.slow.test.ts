@@ -1,5 +1,5 @@
 /** Resumes and merges journals whose records have no plans. */
-import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { beforeAll, describe, expect, test } from 'vitest';
 import { drawRun, entriesOf } from '../campaign/draws/index.ts';
 import { readJournal } from '../campaign/journal.ts';
@@ -30,7 +30,9 @@ describe.each(COMMANDS)('campaign %s', (command) => {
   test('keeps a failure that was not stored, although its rule is accepted', async () => {
     copy('99504600', 'interrupted');
     cpSync(fixtureOf('99504600', 'accepted/regressions'), sandbox.path('regressions'), { recursive: true });
-    const lost = readFileSync(`${folder()}/journal.jsonl`, 'utf8').match(/"outcome":"invalid"/g) ?? [];
+    const journal = readFileSync(`${folder()}/journal.jsonl`, 'utf8');
+    const lost = journal.match(/"outcome":"invalid"/g) ?? [];
+    writeFileSync(`${folder()}/journal.jsonl`, journal.replace('"runs":400', `"runs":${lost.length + 4}`));
     const { code, passed, findings, bugs, directory } = await campaign(command);
     expect([code, passed]).toEqual([1, false]);
     expect(findings.filter(({ name }) => name === undefined)).toMatchObject([
@@ -55,6 +57,27 @@ describe.each(COMMANDS)('campaign %s', (command) => {
       expect(linesOf(after)).toEqual(expect.arrayContaining(linesOf(before)));
     }
   });
+});
+
+test('a known bug is not repaired while a failure without a plan may belong to it', async () => {
+  copy('99504600', 'accepted');
+  copy('99504600', 'interrupted');
+  rmSync(`${folder()}/summary.json`);
+  const remembers = `export default { name: 'forgetful', nodes: [1, 1], workloads: ['rw-register'], start() {}, open({ runtime }) {
+      const values = new Map();
+      return { async invoke({ f, value }) {
+        await new Promise((resolve) => runtime.timers.after(1, resolve));
+        if (f === 'write') values.set(value.key, value.value);
+        return { ...value, value: values.get(value.key) ?? null };
+      } };
+    } };`;
+  sandbox.write('target.mjs', remembers);
+  // Without the hash of the code, the merge does not notice the repair, and replays the bug.
+  const journal = readFileSync(`${folder()}/journal.jsonl`, 'utf8');
+  writeFileSync(`${folder()}/journal.jsonl`, journal.replace(/,"code":\{.*?\}/, ''));
+  const { code, bugs } = await campaign('merge');
+  expect([code, bugs]).toMatchObject([1, [{ state: 'not seen' }]]);
+  expect(bugs[0]?.notes.join()).toContain('has no plan');
 });
 
 describe('the plan of a record', () => {

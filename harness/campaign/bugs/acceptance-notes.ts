@@ -42,7 +42,7 @@ function commonMarks(bug: KnownBug, records: readonly RunRecord[]): readonly str
   });
 }
 
-/** Version 0.4.0 repeated such runs, and was red if they needed their further faults. */
+/** A run with further faults may have another bug, which needs them. */
 function withoutCondition({ when, identity: { needs = [], race } }: KnownBug, { members }: Group): readonly string[] {
   if (when !== undefined || race !== undefined) return [];
   const further = members.filter(
@@ -54,6 +54,6 @@ function withoutCondition({ when, identity: { needs = [], race } }: KnownBug, { 
     [],
   ).filter((fault) => !needs.includes(fault));
   return [
-    `Warning: its file has no condition, and may accept more than with 0.4.0: it covers ${count(further.length, 'runs')} with further faults (${faults.join(', ')}). Accept the file again to confirm that, or narrow it.`,
+    `Warning: its file has no condition, and may accept too much: it covers ${count(further.length, 'runs')} with further faults (${faults.join(', ')}). Accept the file again to confirm that, or narrow it.`,
   ];
 }

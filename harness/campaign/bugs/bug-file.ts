@@ -11,7 +11,7 @@ import { openReproduction } from '../../../histories/runs/opened-run.ts';
 import { excerptOf, UserError, unlessRefused } from '../../core/errors.ts';
 import { objectOf } from '../../core/json.ts';
 import type { Versions } from '../../core/versions.ts';
-import { presentFinding } from '../../old-formats/findings.ts';
+import { presentCondition, presentFinding } from '../../old-formats/findings.ts';
 import { neededSettings, untriedSettings } from '../../plan/drawn-settings.ts';
 import type { TestPlan } from '../../plan/plan.ts';
 import { planIn } from '../../plan/stored-plan.ts';
@@ -19,7 +19,7 @@ import { loadTargetOfPlan, storeReproduction } from '../../plan/target-file.ts';
 import { targetIn, targetNameIn } from '../../plan/test.ts';
 import { symptomOf } from '../../runner/bug/symptom.ts';
 import { SUMMARY } from '../journal.ts';
-import { type Condition, ruleOf } from './condition.ts';
+import type { Condition } from './condition.ts';
 import { needsIn } from './identity.ts';
 import { readCondition } from './read-condition.ts';
 import { findingFields, hasFinding, type StoredFinding } from './stored-finding.ts';
@@ -29,7 +29,7 @@ export const REGRESSIONS = 'regressions';
 export interface BugFile extends StoredFinding {
   readonly plan: TestPlan;
   readonly accepted: string | null;
-  /** Until the bug is accepted, this is a proposal. Missing in files up to 0.4.0. */
+  /** Until the bug is accepted, this is a proposal. A plain reproduction has none. */
   readonly when?: Condition | undefined;
   readonly answers?: Versions | undefined;
 }
@@ -56,7 +56,7 @@ export async function readBugFile(file: string, cwd: string): Promise<ReadBugFil
   const rest = { target: targetNameIn(plan), plan, accepted, file, answers: answers as Versions | undefined };
   const bug = { ...findingIn(stored, plan, file), ...rest };
   if (stored.when !== undefined) return { ...bug, when: conditionIn(stored, bug) };
-  // It must not pass for a file of 0.4.0, which may accept more.
+  // It must not pass for a file without a condition, which may accept more.
   const misnamed = Object.keys(stored).find((field) => field !== 'settings' && 'rule' in objectOf(stored[field]));
   if (misnamed !== undefined)
     throw new UserError(`${file}: unknown field ${excerptOf(misnamed)}: name the condition "when"`);
@@ -65,10 +65,7 @@ export async function readBugFile(file: string, cwd: string): Promise<ReadBugFil
 
 function conditionIn({ when = null, finding }: JsonObject, { file, identity, plan }: ReadBugFile): Condition {
   try {
-    const condition = readCondition(when, identity, targetIn(plan));
-    // If `presentFinding` has restored the kind, the rule gets it, too.
-    const storedRule = ruleOf({ ...identity, ...objectOf(objectOf(finding).identity) });
-    return condition.rule === storedRule ? { ...condition, rule: ruleOf(identity) } : condition;
+    return presentCondition(readCondition(when, identity, targetIn(plan)), finding, identity);
   } catch (error) {
     if (!(error instanceof UserError)) throw error;
     const line = readFileSync(file, 'utf8')
@@ -83,7 +80,7 @@ export function findingIn({ finding }: JsonObject, plan: TestPlan, file: string)
   const name = basename(file, '.json');
   if (finding === undefined && reproduction !== undefined) {
     const { failure, hitRate } = reproduction;
-    // Up to 0.4.0 no setting was tried, and an acceptance covered all of them.
+    // A file without a rate of hits says nothing about settings, so its acceptance covers all of them.
     const settings = hitRate && !reproduction.neededSettings ? untriedSettings(plan) : neededSettings(plan);
     const identity = {
       ...symptomOf(failure),

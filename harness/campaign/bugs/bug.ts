@@ -18,7 +18,7 @@ export interface Night {
   readonly name: string;
   /** In milliseconds since 1970. */
   readonly atMs: number;
-  /** Null in campaigns of 0.3.0 and earlier. */
+  /** Null if the history does not have it. */
   readonly seed: number | null;
   readonly commit: string | null;
 }

@@ -169,7 +169,7 @@ interface WithCondition {
   readonly when?: Condition | undefined;
 }
 
-/** Files up to 0.4.0 have only their needs. */
+/** A file without `when` has only its needs. */
 export const conditionOf = ({ when, identity }: WithCondition): Condition => when ?? proposal(identity, []);
 
 /** What the runs must record for these bugs. */

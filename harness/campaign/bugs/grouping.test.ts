@@ -23,7 +23,6 @@ function seen(faults: string[], more: Partial<Sighting> & { env?: string } = {})
   return { plan, failure, symptom: symptomOf(failure), later: [], run: null, ...facts, ...more } as Sighting;
 }
 
-/** Without `when`, it is a file of 0.4.0. */
 function fileOf({ plan, symptom, failure }: Sighting, needs: string[], when?: Partial<Condition>): KnownBug {
   const identity = { ...symptom, needs, isShrunk: true };
   return {
@@ -125,7 +124,7 @@ test.each([
   }
 });
 
-test('a file of 0.4.0 keeps its needs, and covers no later violation', () => {
+test('a file without a condition keeps its needs, and covers no later violation', () => {
   const real = [seen([RESTART], { env }), seen([POWER], { env })];
   expect(groups(real, fileOf(seen([], { env }), [RESTART]))).toBe('1 accepted, 1 red');
   const proves = fileOf(seen([]), [RESTART]);

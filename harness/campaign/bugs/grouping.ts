@@ -67,7 +67,7 @@ export function groupsOf(given: readonly Sighting[], knowledge: Knowledge): read
       groups.push({ key, known, isAccepted, lapse, present, beside, requests, members: [sighting] });
     else group.members.push(sighting);
     if (group?.requests.length === 0) group.requests = requests;
-    // With a file of 0.4.0, each later violation makes the night red, too. This loop reaches them at its end.
+    // Without a condition, each later violation makes the night red, too. This loop reaches them at its end.
     if (isAccepted && known?.when === undefined) sightings.push(...sighting.later.map((one) => besides(sighting, one)));
   }
   return groups;
@@ -81,7 +81,7 @@ function ownerOf(sighting: Sighting, alike: readonly Candidate[]): Candidate | u
   const proven = alike.find(({ bug }) => bug === sighting.proves);
   if (proven?.bug.file) return proven;
   const fitting = alike.filter(({ bug }) => lacksFor(bug, sighting).length === 0);
-  // What 0.4.0 has told apart from an accepted bug stays apart.
+  // An acceptance without a condition does not take over the replay of another bug.
   const accepted = fitting.find(
     ({ isAccepted, bug }) => isAccepted && (bug.when !== undefined || proven === undefined),
   );
@@ -101,7 +101,7 @@ const hasRequests = ({ symptom, requests }: Sighting, others: readonly string[])
 export function lacksFor(bug: KnownBug, sighting: Sighting): readonly string[] {
   if (bug.when !== undefined) return lacksOf(bug.when, sighting);
   if (sighting.proves === bug || sighting.symptom.race !== undefined) return [];
-  // A file of 0.4.0 covers a real run only if that has no other faults.
+  // A file without a condition covers a real run only if that has no other faults.
   const hasOtherFaults = needsOf(sighting.faults, sighting.requests).join() !== bug.identity.needs?.join();
   const lacks = lacksOf(conditionOf(bug), { ...sighting, hasRestart: false });
   return lacks.length === 0 && !kindOfRun(sighting.plan).hasVirtualTime && hasOtherFaults
@@ -144,7 +144,7 @@ class Candidate {
         ? this.bug.target === targetNameIn(plan) && plan.bug === null
         : this.#system === system;
     const { place, requests = [] } = this.condition;
-    // A race of 0.3.0 has no identity.
+    // Without a place, only the requests tell races apart.
     const hasItsRequests =
       place === undefined ? mayBeSameRequests(sighting.requests, requests) : hasRequests(sighting, requests);
     return isOfSystem && hasRuleAndPlace(this.condition, symptom) && hasItsRequests;
@@ -179,7 +179,7 @@ class Candidate {
 /** Each edit moves the lines of a crash. The replay tells the new ones, or else the first run with its error and files. */
 function presentSymptom(bug: KnownBug, proof: Sighting | undefined, sightings: readonly Sighting[]): Symptom {
   const { identity, failure } = bug;
-  // Up to 0.5.0, shrinking could end at another crash. The replay of such a file tells only whether lines have moved.
+  // If the run in a file has another crash than its identity, its replay tells only whether lines have moved.
   if (proof && identity.site === symptomOf(failure).site) return proof.symptom;
   if (proof && symptomOf(proof.failure).site === symptomOf(failure).site) return identity;
   const { site } = identity;

@@ -17,7 +17,7 @@ import { type Symptom, symptomKey } from '../../runner/bug/symptom.ts';
 
 /** The needs are printed, and `accept` proposes them. They do not tell findings apart. */
 export interface Identity extends Symptom {
-  /** Classes of faults, and races. Missing if an earlier release has not recorded them. */
+  /** Classes of faults, and races. Missing if they are not known. */
   readonly needs?: readonly string[];
   /** The settings with whose default the shrunk run passes. */
   readonly settings?: Settings;

@@ -1,32 +1,29 @@
 /** Collects the bugs with which a night begins: the files of the team, and what earlier campaigns in the store have found. */
 
-import { basename, extname, join, resolve } from 'node:path';
-import { type JsonObject, openRun } from '../../../histories/index.ts';
-import { reproductionOf } from '../../../histories/runs/opened-run.ts';
+import { resolve } from 'node:path';
+import type { JsonObject } from '../../../histories/index.ts';
 import { UserError, unlessRefused } from '../../core/errors.ts';
 import { stringifyJson } from '../../core/json.ts';
 import { harnessVersions } from '../../core/versions.ts';
 import { isTargetFile } from '../../definitions/loading/target-files.ts';
 import { targetNamed } from '../../definitions/names.ts';
-import { openCauses } from '../../old-formats/causes.ts';
+import { rowsOfCauses } from '../../old-formats/bug-rows.ts';
 import { repeatsOnlyBySeed, type TestPlan } from '../../plan/plan.ts';
-import { parseReproduction } from '../../plan/reproduction/read.ts';
 import { planIn } from '../../plan/stored-plan.ts';
-import { isSameSymptom, symptomOf, TOLERANCES } from '../../runner/bug/symptom.ts';
+import { isSameSymptom, TOLERANCES } from '../../runner/bug/symptom.ts';
 import { areSameCalls } from '../../runner/replay/calls.ts';
 import { rarerOf } from '../../search/repair/index.ts';
 import type { BugRow, StoredCampaign } from '../database.ts';
 import { type Entry, testsCorrectSystem } from '../entry.ts';
 import { untestedPartOf, withinScope } from '../scope.ts';
-import type { Night } from './bug.ts';
 import type { ReadBugFile, Regressions } from './bug-file.ts';
 import type { Condition } from './condition.ts';
-import { type ChosenSettings, nameOf, needsIn, systemOf } from './identity.ts';
+import { type ChosenSettings, systemOf } from './identity.ts';
 import type { StoredFinding } from './stored-finding.ts';
 
 export interface KnownBug extends StoredFinding {
   readonly target: string;
-  /** Undefined if an earlier release has not kept it. */
+  /** Undefined if the history does not have it. */
   readonly plan: TestPlan | undefined;
   readonly file: string | null;
   readonly accepted: string | null;
@@ -52,7 +49,7 @@ export interface KnownBugs {
 }
 
 export function knownBugs(files: Regressions['bugs'], earlier: readonly StoredCampaign[], scope: Scope): KnownBugs {
-  const all = [...rowsOfReleases(earlier, scope.store), ...earlier.flatMap(({ bugs = [] }) => bugs)];
+  const all = [...rowsOfCauses(earlier, scope.store), ...earlier.flatMap(({ bugs = [] }) => bugs)];
   const rows = new Map(all.map((row) => [row.name, row]));
   const withoutFile = [...rows.values()].filter((row) => files.every(({ name }) => name !== row.name));
   const [known, notReplayed]: [KnownBug[], string[]] = [[], []];
@@ -184,38 +181,9 @@ function planFor({ target }: Entry, text: string): TestPlan | undefined {
 
 function parsed(text: string): JsonObject {
   try {
-    // Without versions, it would be read as a plan of 0.1.0.
+    // The history keeps a plan without the versions, which its reader needs.
     return { madeWith: harnessVersions(), ...JSON.parse(text) };
   } catch {
     throw new UserError('its plan in the history of campaigns is damaged');
   }
-}
-
-export const nightOf = ({ name, endedAtMs, seed, commit }: StoredCampaign): Night => ({
-  name,
-  atMs: endedAtMs,
-  seed: seed ?? null,
-  commit: commit ?? null,
-});
-
-/** The open causes of campaigns up to 0.3.0. The oldest of these kept no plans, but the run may still be in the store. */
-function rowsOfReleases(earlier: readonly StoredCampaign[], store: string): readonly BugRow[] {
-  return openCauses(earlier)
-    .toReversed()
-    .map(({ row: { target, times, run }, failure: drawn, plan: kept, first }) => {
-      const inStore = (): string | undefined => {
-        const opened = run === null ? undefined : openRun(join(store, run));
-        return opened && stringifyJson(reproductionOf(opened) ?? opened.plan);
-      };
-      const plan = kept ?? unlessRefused(inStore) ?? null;
-      const events = unlessRefused(() => {
-        const { reproduction = null, madeWith } = parsed(plan ?? '');
-        return parseReproduction(reproduction, target, madeWith);
-      });
-      const failure = events?.failure ?? drawn;
-      const identity = { ...symptomOf(failure), ...(events && { needs: needsIn(events) }), isShrunk: false };
-      const name = nameOf(basename(target, extname(target)), `${target} ${plan}`, identity);
-      const nights = { firstNight: nightOf(first), nightBefore: null, isRepaired: false, nightsUnseen: 0 };
-      return { name, target, identity, failure, plan, drawn: { times, run }, ...nights };
-    });
 }

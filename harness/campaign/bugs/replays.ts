@@ -154,7 +154,7 @@ function sightingOf(result: InvalidRun, bug: KnownBug | undefined): Sighting {
   };
 }
 
-/** A replay stands for the runs of its bug, also if its file has another kind or crash than these, as up to 0.5.0. */
+/** A replay stands for the runs of its bug, also if its file has another kind or crash than these. */
 function provenSymptom({ identity, failure: recorded }: KnownBug, failure: Failure): Symptom {
   const { checker, kind, site, functions } = identity;
   if (checker !== failure.checker) return symptomOf(failure);
