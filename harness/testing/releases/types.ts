@@ -67,15 +67,15 @@ class TypeWalk {
     for (const [item, types] of this.#open) {
       item.type = this.#textOf(types);
       const parts = [...new Set(types.flatMap((type) => this.#alternativesOf(type)))];
+      const key = String(parts.map(({ id }) => id).sort());
+      item.sameAs = this.#listed.get(key);
+      if (item.sameAs !== undefined) continue;
       const members = new Map<string, ts.Type[]>();
       for (const [name, type] of parts.flatMap((part) => [...this.#membersOf(part)])) {
         members.set(name, [...(members.get(name) ?? []), type]);
       }
       const choices = parts.length > 1 ? parts.filter((part) => part.isStringLiteralType()) : [];
       if (members.size + choices.length === 0) continue;
-      const key = String(parts.map(({ id }) => id).sort());
-      item.sameAs = this.#listed.get(key);
-      if (item.sameAs !== undefined) continue;
       this.#listed.set(key, item);
       for (const { value } of choices) item.at(JSON.stringify(value));
       for (const [name, all] of members) {
