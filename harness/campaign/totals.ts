@@ -7,7 +7,6 @@ import { familyOf } from '../../nemesis/decisions/decision.ts';
 import { traitsOf } from '../../nemesis/index.ts';
 import { STALL } from '../../nemesis/stalls/stall.ts';
 import { isService } from '../../targets/target.ts';
-import { groupedBy } from '../core/lists.ts';
 import { kindOfRun } from '../core/run-kind.ts';
 import { targetNamed } from '../definitions/names.ts';
 import type { Failure } from '../plan/reproduction/reproduction.ts';
@@ -175,14 +174,14 @@ const hardlyRunIn = ({ entries }: Campaign, records: readonly RunRecord[]): read
 
 /** A single run may lack what the others have, such as a leader or several nodes. */
 export function notReachedIn(records: readonly RunRecord[]): readonly string[] {
-  const clauses = [...groupedBy(records, ({ entry }) => entry).values()].flatMap((runs) => {
+  const clauses = [...Map.groupBy(records, ({ entry }) => entry).values()].flatMap((runs) => {
     // Only a share of the runs has a probe, so one run that has checked a promise is enough.
     const held = new Set(runs.flatMap((run) => run.held ?? []));
     const open = runs.flatMap(({ notReached = [], untriedPromises = {} }) => {
       const checked = Object.keys(untriedPromises).filter((name) => held.has(`promise ${name}`));
       return notReached.filter((clause) => !checked.some((name) => untriedPromises[name] === clause));
     });
-    return [...groupedBy(open, String)].flatMap(([clause, times]) => (times.length > runs.length / 2 ? clause : []));
+    return [...Map.groupBy(open, String)].flatMap(([clause, times]) => (times.length > runs.length / 2 ? clause : []));
   });
   return [...new Set(clauses)];
 }

@@ -27,13 +27,6 @@ export function addTo<K, V>(lists: Map<K, V[]>, key: K, value: V): void {
   else list.push(value);
 }
 
-/** Like `Map.groupBy`, which Node.js 20 lacks. */
-export function groupedBy<T, K>(items: Iterable<T>, keyOf: (item: T) => K): Map<K, T[]> {
-  const groups = new Map<K, T[]>();
-  for (const item of items) addTo(groups, keyOf(item), item);
-  return groups;
-}
-
 type Named<T> = { readonly [name: string]: T };
 
 /** Adds up the values of each name. */

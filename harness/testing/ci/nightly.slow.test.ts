@@ -30,10 +30,6 @@ const checkAction: Check = (text) => {
   return lint(stringify({ on: { workflow_call: call }, jobs }), 'action.yml');
 };
 
-/** Node.js 20 lacks this method, which the package calls when it starts. */
-const SET_UNION =
-  'data:text/javascript,Set.prototype.union ||= function (other) { return new Set([...this, ...other]); }';
-
 /** `--preview` validates the file with the schema of GitLab, and runs no job. */
 const checkGitlab: Check = async (text) => {
   const folder = mkdtempSync(join(tmpdir(), 'harness-gitlab-'));
@@ -41,7 +37,7 @@ const checkGitlab: Check = async (text) => {
   writeFileSync(join(folder, '.gitlab-ci.yml'), text);
   const program = require.resolve('gitlab-ci-local');
   const options = { cwd: folder, env: { HOME: folder }, reject: false };
-  const { failed, stderr } = await execa(process.execPath, ['--import', SET_UNION, program, '--preview'], options);
+  const { failed, stderr } = await execa(process.execPath, [program, '--preview'], options);
   return failed ? [stderr] : [];
 };
 
