@@ -36,6 +36,7 @@ export {
   type ClientOptions,
   DidNotHappen,
   hostAndPort,
+  isService,
   type Monitor,
   type NodeStatus,
   type PlantedBug,
@@ -49,37 +50,14 @@ export type { Json } from './core/json.ts';
 export { freshSeed, type Random, randomOf } from './core/random.ts';
 export type { MadeWith } from './core/versions.ts';
 export type { LoadOptions } from './definitions/loading/load.ts';
+export { targets } from './definitions/names.ts';
 export type { Cluster, ClusterReport, DeployRequest, Environment, RunClock } from './environments/environment.ts';
 export { type EnvironmentName, environments } from './environments/index.ts';
 export * as generators from './generators/index.ts';
 export { runPool } from './library/carried-target.ts';
-export {
-  type AnyRunOptions as RunOptions,
-  isService,
-  judgeRun,
-  loadTarget,
-  nemesesOf,
-  type PlanOptions,
-  planOf,
-  replayLine,
-  runTest,
-  targets,
-} from './library/deprecated/library.ts';
-export type {
-  AnyTarget,
-  CodedTarget,
-  DeclaredTarget,
-  Deployment,
-  OwnOps,
-  OwnTarget,
-  OwnVocabularies,
-  OwnWorkload,
-  ServiceTarget,
-  Target,
-} from './library/deprecated/types.ts';
-export { workloads } from './library/deprecated/workloads.ts';
 export { type Group, type GroupedRun, type Groups, groupsOf } from './library/groups.ts';
 export { type ExpectOptions, expectValid, NotValid, run, type TestOptions } from './library/library.ts';
+export { judgeRun, loadTarget, replayLine, runTest } from './library/plans.ts';
 export { type ReplayOptions, replay } from './library/replay.ts';
 export { type SearchOptions, type SearchResult, search } from './library/search.ts';
 export {
@@ -91,10 +69,11 @@ export {
   sqlClient,
 } from './library/sql-client.ts';
 export { type VisualizeOptions, visualize } from './library/visualize.ts';
-export { DEFAULTS, type TestPlan } from './plan/plan.ts';
-export { bugOf } from './plan/plan-of.ts';
+export { workloads } from './library/workloads.ts';
+export { DEFAULTS, type PlanOptions, type TestPlan } from './plan/plan.ts';
+export { bugOf, planOf } from './plan/plan-of.ts';
 export type { NemesisCounts, OpCounts, TestResult } from './runner/result.ts';
-export type { RunProgress } from './runner/run-options.ts';
+export type { RunOptions, RunProgress } from './runner/run-options.ts';
 export {
   type JudgedHistory,
   type JudgedRun,

@@ -3,6 +3,7 @@
  * depend on it. Each rule is also tested with small sources that violate it.
  */
 import { describe, expect, test } from 'vitest';
+import { PACKAGE_VERSION } from './core/versions.ts';
 import { determinism } from './testing/tidy/determinism.ts';
 import {
   importCycles,
@@ -16,6 +17,7 @@ import {
 import { nemesisMatches } from './testing/tidy/nemesis-names.ts';
 import { machinePaths } from './testing/tidy/places.ts';
 import { missingFiles } from './testing/tidy/references.ts';
+import { releaseMatches } from './testing/tidy/releases.ts';
 import { environmentMatches } from './testing/tidy/run-kinds.ts';
 import { isSource, parse, repository } from './testing/tidy/source.ts';
 
@@ -219,6 +221,22 @@ const rules: readonly Rule[] = [
       `const { runsBinaries, seed } = this.#plan;`,
     ].map((text) => [{ 'harness/a.ts': text }, 'asks which environment a run has']),
     allows: [{ 'harness/a.ts': `const env = given ?? DEFAULTS.env; plan.env === entry.env; target.runsBinaries;` }],
+  },
+  {
+    says: 'only the readers of old formats know about older releases',
+    find: (files) => releaseMatches(textFiles(files)),
+    breaks: [
+      '/** Missing up to 0.4.0. */',
+      `const isOld = writtenFor === '0.2.0';`,
+      '// 85fa564 had another name for it.',
+      '// Older releases did not store it.',
+      '// Old plans sync the whole file.',
+      '/** @deprecated Use `open`. */',
+    ].map((text) => [{ 'targets/a.ts': text }, 'knows about an older release']),
+    allows: [
+      { 'harness/old-formats/a.ts': '// Up to 0.4.0.', 'harness/a.test.ts': '// As 0.4.0 wrote it.' },
+      { 'harness/a.ts': `const a = ['${PACKAGE_VERSION}', '10.0.1.0', '127.0.0.1', 0.25]; // The holder releases it.` },
+    ],
   },
   {
     says: 'comments and documents name existing files',

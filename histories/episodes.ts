@@ -88,7 +88,7 @@ export type ComparedEpisodes = {
   readonly compared: readonly string[];
   /** Those whose changes differ between two runs of one serial order. */
   readonly varying: readonly string[];
-  /** Those that version 0.3.0 left out for their names. Empty in later runs. */
+  /** Those that a stored run has left out for their names. Empty in new runs. */
   readonly records: readonly string[];
   /** The tables with too many rows. */
   readonly tooLarge: readonly string[];
@@ -98,7 +98,7 @@ export type ComparedEpisodes = {
   readonly unknownTables?: readonly string[];
   /** Each distinct one, those that damage data first. */
   readonly races: readonly SerialRace[];
-  /** The races that version 0.4.0 took for harmless. Later runs have them in `races`. */
+  /** The races that a stored run took for harmless. New runs have them in `races`. */
   readonly warnings?: readonly SerialRace[];
   /** What would allow all differences of this run. */
   readonly offered?: {
@@ -119,7 +119,7 @@ export type OfferedEntry = IgnoreEntry & { readonly group: string; readonly diff
 
 /**
  * `data`: rows, keys or calls differ. `error`: only the race gives this error or deadlock. `answer`: only an answer differs.
- * `intermediate`: an answer shows a state that a request also passes through alone. `record`, only in runs of 0.4.0: a
+ * `intermediate`: an answer shows a state that a request also passes through alone. `record`, only in stored runs: a
  * difference that looked like the trace of a refusal, a retry or a cache.
  */
 export type RaceKind = 'data' | 'error' | 'answer' | 'intermediate' | 'record';
@@ -138,13 +138,13 @@ export type SerialRace = {
   readonly differences: readonly SerialDifference[];
   /** How often its order of statements was played. */
   readonly times: number;
-  /** Missing in runs of 0.3.0, as are the fields below. */
+  /** A stored run may lack this field and those below. */
   readonly kind?: RaceKind;
   /** Equal for the same race in another run: its kind, the names of its requests, and where it differs. */
   readonly key?: string;
   /** The episode of `requests`. */
   readonly episode?: RecordedEpisode;
-  /** Together, these entries of `ignore` allow its differences. Missing in runs of 0.4.0, too. */
+  /** Together, these entries of `ignore` allow its differences. */
   readonly allowedBy?: readonly IgnoreEntry[];
   /** What the databases have refused in this episode, in their own words. */
   readonly errors?: readonly string[];

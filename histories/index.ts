@@ -56,8 +56,3 @@ export type {
   TxnRegisterOps,
   UniqueIdsOps,
 } from './vocabularies.ts';
-
-/** @deprecated Use `TxnRegisterOps['txn']['input'][number]`. */
-export type MicroOp = readonly ['read', string, number | null] | readonly ['write', string, number];
-/** @deprecated Use `TxnRegisterOps`. */
-export type MultiRegisterOps = { txn: { input: readonly MicroOp[]; output: readonly MicroOp[] } };

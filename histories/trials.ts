@@ -53,7 +53,7 @@ export function trialsIn(history: readonly Op[]): readonly RecordedTrial[] {
 export const trialAt = (trials: readonly RecordedTrial[], timeNs: number): RecordedTrial | undefined =>
   trials.findLast(({ faultNs }) => faultNs <= timeNs && Number.isFinite(faultNs));
 
-/** Whether these trials have looked for their own losses. Some workloads cannot, and those of 0.4.0 did not. */
+/** Whether these trials have looked for their own losses. Some workloads cannot. */
 export const haveReadBack = (trials: readonly RecordedTrial[]): boolean =>
   trials.some(({ waits }) => waits.some((wait) => wait.for === READ_BACK));
 

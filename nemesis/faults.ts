@@ -30,8 +30,7 @@ export interface Faults {
   readonly access: AccessFaults;
   readonly twins: TwinFaults;
   /**
-   * The simulation has these two, and real services have the events of their disks. They are optional, so that a `Faults`
-   * of an earlier release is still one.
+   * The simulation has these two, and real services have the events of their disks. Other environments lack them.
    */
   readonly event?: EventFaults;
   readonly timing?: TimingFaults;

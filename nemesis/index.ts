@@ -74,7 +74,7 @@ export const aimsAtLeader = (name: string): boolean =>
 
 /**
  * Whether this word has a meaning in `--nemesis`, or can get one from a field of the target. A scenario may replace the
- * adversary and `stall`, because these names were free in earlier releases.
+ * adversary and `stall`.
  */
 export const isBuiltInName = (name: string): boolean =>
   (TRAITS.has(name) && name !== ADVERSARY && name !== STALL) || name === 'all' || name === 'none';

@@ -52,7 +52,7 @@ export interface ClusterView {
   readonly events?: readonly EventKind[];
   /** @internal See `Target.replicas`. */
   readonly replicas?: readonly NodeId[] | undefined;
-  /** @internal The nodes are programs with files, and have to survive a restart. Old plans leave it out. */
+  /** @internal The nodes are programs with files, and have to survive a restart. */
   readonly recoversFromFiles?: boolean;
   /** @internal Set for the decisions of scenarios. */
   readonly progress?: Progress | undefined;
@@ -131,7 +131,7 @@ export interface ReactionContext {
 export interface PointSearch {
   /** The nemeses of its other faults. Each of them heals its own. */
   readonly nemeses: readonly Nemesis[];
-  /** The search comes beside drawn decisions. Old plans leave it out then, and so does an interval of the nemesis. */
+  /** The search comes beside drawn decisions. An interval of the nemesis leaves it out then. */
   readonly isOptional: boolean;
   /** The replicas that its shape names. Left out: all nodes. */
   readonly victims?: readonly NodeId[];

@@ -7,7 +7,7 @@ import { realpathSync } from 'node:fs';
 import path from 'node:path';
 import { parseArgs } from 'node:util';
 import { compareRows } from '../dist/harness/testing/releases/comparison/compare.js';
-import { CORRECTED, LAST_RELEASE } from '../dist/harness/testing/releases/comparison/corrected.js';
+import { CORRECTED, LAST_RELEASE, REMOVED } from '../dist/harness/testing/releases/comparison/corrected.js';
 import { rowsOfBoth } from '../dist/harness/testing/releases/comparison/rows.js';
 import { Side } from '../dist/harness/testing/releases/comparison/side.js';
 import { commitOf, obstacleTo, root, withOtherVersion } from './other-version.mjs';
@@ -32,6 +32,7 @@ async function compare(other) {
     before: new Side(other, { saved: SAVED, again }),
     now: new Side(today, { saved: SAVED, again }),
     corrected: commitOf('HEAD', other).startsWith(LAST_RELEASE) ? CORRECTED : [],
+    removed: REMOVED,
     only,
     hasTime: () => Date.now() < endMs,
     print: console.log,

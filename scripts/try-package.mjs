@@ -86,7 +86,6 @@ try {
   run(documented('docs/install.md', 'npm install --save-dev --omit=optional', folder));
   types();
   withoutOptionalPackages();
-  underOldName();
   if (process.argv.includes('--git')) fromGit();
 } finally {
   rmSync(folder, { recursive: true, force: true });
@@ -129,14 +128,6 @@ function emptyProject(name) {
   mkdirSync(cwd);
   writeFileSync(path.join(cwd, 'package.json'), FILES['package.json']);
   return cwd;
-}
-
-function underOldName() {
-  const cwd = emptyProject('old');
-  run([...documented('CHANGELOG.md', 'npm install --save-dev harness@', folder), '--omit=optional'], { cwd });
-  writeFileSync(path.join(cwd, 'old.js'), "import { nemesesOf } from 'harness'; import 'harness/checkers';");
-  run([process.execPath, 'old.js'], { cwd });
-  run(['npx', '--no-install', 'harness', 'test', '--time-limit', '1'], { cwd });
 }
 
 function fromGit() {

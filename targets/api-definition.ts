@@ -3,7 +3,6 @@
  * the rules that must hold for them. This file contains only types.
  */
 
-import type { Added } from '../harness/core/added.ts';
 import type { Json } from '../harness/core/json.ts';
 import type { RecordedCall } from '../histories/outside-calls.ts';
 import type { Settings } from './settings.ts';
@@ -150,7 +149,7 @@ export interface AnyRule extends RuleOptions {
 }
 
 /** What the function of a rule gets: the requests, and access to the databases. */
-export interface RuleContext<R extends ApiRequests = ApiRequests> extends Added<StandInCalls> {
+export interface RuleContext<R extends ApiRequests = ApiRequests> extends StandInCalls {
   /** The acknowledged requests by name, in the order in which they were sent. A request that was sent twice counts twice. */
   readonly ok: { readonly [N in keyof R]: AcknowledgedRequest<R, N>[] };
   /** All requests, with any outcome. */

@@ -4,7 +4,7 @@
  * the values when it loads a definition.
  */
 
-import type { Added } from '../harness/core/added.ts';
+import type { WRITTEN_FOR } from '../harness/old-formats/target-files.ts';
 import type { workloads } from '../harness/workloads/index.ts';
 import type { AnyWorkload, Workload } from '../harness/workloads/workload.ts';
 import type { LevelName } from '../histories/isolation-levels.ts';
@@ -123,8 +123,6 @@ export interface AnyDefinition extends Deployment, Api {
 
   /** Opens a client session. May return a promise. If it fails, the harness calls it again with the next operation. */
   open?(session: Session): unknown;
-  /** @deprecated Use `open`, whose session has all three arguments. */
-  openService?(endpoints: Endpoints, node: NodeId, options: ClientOptions): unknown;
   /** A client without code, in place of `open`: the HTTP request that each operation sends. */
   readonly operations?: Operations | undefined;
   /** A client without code for any workload: one HTTP request carries each operation to a server that you write. */
@@ -168,8 +166,6 @@ export interface TargetDefinition<
   readonly workloads?: readonly W[] | undefined;
   readonly settings?: S | undefined;
   open?(session: Session<SettingValues<S>>): SessionClient<OpsOf<W>> | Promise<SessionClient<OpsOf<W>>>;
-  /** @deprecated Use `open`, whose session has all three arguments. */
-  openService?(endpoints: Endpoints, node: NodeId, options: ClientOptions): SessionClient<OpsOf<W>>;
 }
 
 /** Returns the definition unchanged, with its types checked. A target file exports the result as its default export. */
@@ -234,7 +230,7 @@ export type SettingValues<S extends SettingDefinitions> = {
 };
 
 /** The cluster, as the functions of a definition see it. */
-export interface ClusterContext extends Inquiry, Added<ServiceLookup> {
+export interface ClusterContext extends Inquiry, ServiceLookup {
   /** The values of the target's settings. */
   readonly settings: Settings;
   /** The address of the first node, on its first port. With `services`: of the first one that clients contact. */
@@ -357,12 +353,8 @@ export type StartedNode = Partial<RunningNode>;
 
 /** How a real system is deployed: what runs on each node, and how the harness finds out that the cluster is ready. */
 export interface Deployment {
-  /**
-   * The release whose meaning the file has where releases differ. The default is that of 0.3.0, except that users
-   * may also meet on each other's objects. Without the field, there is a note in each run that
-   * depends on a difference. docs/stability.md lists them.
-   */
-  readonly writtenFor?: '0.2.0' | '0.3.0' | '0.4.0' | '0.5.0' | '0.6.0' | undefined;
+  /** With this field, no preliminary run asks whether users may meet on each other's objects. Both values mean the same. */
+  readonly writtenFor?: (typeof WRITTEN_FOR)[number] | undefined;
   /** The parts of a system whose nodes have roles, by name: in place of `ports`, `local`, `docker` and `nodes`. */
   readonly services?: { readonly [name: string]: ServiceDefinition } | undefined;
   /** Stand-ins for the hosts that the system calls, such as a payment provider or a mail server, by host name. */
@@ -428,10 +420,7 @@ export interface Deployment {
    * or if it never finds a leader. The run is also unknown if a function
    * never gives an answer, and throws an error such as a `TypeError` ten times for each node.
    */
-  readonly status?:
-    | StatusCheck
-    | ((node: NodeContext, ...name: NodeId[]) => NodeAnswer | Promise<NodeAnswer>)
-    | undefined;
+  readonly status?: StatusCheck | ((node: NodeContext) => NodeAnswer | Promise<NodeAnswer>) | undefined;
   /**
    * The other version of the system. The nemesis `upgrade` installs it on nodes, and later restores the first version.
    */

@@ -54,7 +54,7 @@ export interface Promises {
   readonly survivesPowerFailure?: boolean | undefined;
   /** A node whose sync fails loses nothing: it stops, or writes the data again. Only a protocol may just repeat the sync. With true, campaigns also draw `disk:fail-sync`, and `disk:lost-fsync` for programs with files. */
   readonly survivesFailedSync?: boolean | undefined;
-  /** Each node becomes ready again by itself. With false, an unready node is only a warning. Default: true, unless `writtenFor` is 0.4.0 or older. */
+  /** Each node becomes ready again by itself. With false, an unready node is only a warning. Default: true. */
   readonly nodesReturn?: boolean | undefined;
 }
 
@@ -318,8 +318,6 @@ export interface Target {
   readonly hasWrapper?: true;
   /** Set if the local processes of two runs at once could write to the same file. */
   readonly mayShareFiles?: true;
-  /** @internal Nothing shows which release its file was written for, so runs name the changed meanings that they use. */
-  readonly isOfAnyRelease?: true;
   readonly bugs: readonly PlantedBug[];
   readonly claims: readonly Claim[];
   readonly situations: { readonly [name: string]: string };
@@ -350,7 +348,7 @@ export interface Target {
   readonly isNodeService?: boolean;
   /**
    * Real processes are the default if all services are database servers, because the test is then about them. They also
-   * are for any server without `services:`, where programs written against the releases expect them.
+   * are for any server without `services:`.
    */
   readonly prefersProcesses?: boolean;
   /** If they do not: a clause that names a node and its command, such as `n1 runs postgres, which is no Node.js program`. */
@@ -414,8 +412,6 @@ export interface Service extends NodeStart {
   readonly kind: 'service';
   /** Whether the nemesis `late` may repeat the requests of clients. */
   readonly toleratesDuplicates?: boolean;
-  /** @internal All local nodes get the same TMPDIR. */
-  readonly sharesTemporaryFolder?: true;
   /** @internal For each node whose programs the simulation runs unchanged, the name of their user. */
   readonly binaryUserOn?: (node: NodeId) => string | undefined;
   /** @internal See the field of a definition. */

@@ -58,8 +58,6 @@ export interface CheckOptions {
   readonly withheld?: readonly string[] | undefined;
   /** Searches hard parts in parallel. Without it, they are searched one after the other in this thread. */
   readonly pool?: WorkerPool | undefined;
-  /** @deprecated Use `pool`. */
-  readonly farm?: WorkerPool | undefined;
   /** Called from time to time with the number of operations in the parts that are decided so far. */
   readonly onProgress?: ((decided: number) => void) | undefined;
 }
@@ -254,8 +252,7 @@ async function decideParts<V extends Vocabulary, S>(
   const { model, core, limits, guard, searches } = checkerOptions;
   const [search] = searches;
   let undecided: readonly PartChecker<V, S>[] = [];
-  const { maxRounds = ROUND_BUDGETS.length, explain = true, needsEvidence = true, signal } = options;
-  const pool = 'farm' in options ? options.farm : options.pool;
+  const { maxRounds = ROUND_BUDGETS.length, explain = true, needsEvidence = true, signal, pool } = options;
   for (let round = 0; round < maxRounds; round++) {
     const budget = ROUND_BUDGETS[round] ?? Infinity;
     const usesPool = round === FIRST_POOL_ROUND && search !== undefined && undecided.length > 1 && pool?.accepts(model);

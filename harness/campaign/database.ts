@@ -73,7 +73,7 @@ export interface CauseRow extends Failure {
 }
 
 export interface KnownCause extends CauseRow {
-  /** The name and the state of its bug. Missing for campaigns up to 0.3.0. */
+  /** The name and the state of its bug. A stored campaign may lack them. */
   readonly name?: string;
   readonly bugState?: BugState;
   /**
@@ -89,7 +89,7 @@ export interface KnownCause extends CauseRow {
 
 export type CauseKey = Pick<CauseRow, 'target' | 'checker' | 'shape'>;
 
-/** A cause of a campaign up to 0.3.0. The trends show its `row` as it was stored, and `failure` has today's form. */
+/** A cause of a campaign that has stored no bugs. The trends show its `row` as it was stored, and `failure` has today's form. */
 export interface OldCause {
   readonly row: CauseRow;
   readonly failure: Failure;
@@ -118,7 +118,7 @@ export interface BugRow extends StoredFinding {
   readonly missedRun?: Pick<BugRow, 'plan' | 'failure' | 'hitRate' | 'calls'> | undefined;
 }
 
-/** What campaigns after 0.3.0 add, as one value of JSON. */
+/** What a campaign stores beside its columns, as one value of JSON. */
 interface NightFields {
   readonly seed: number;
   readonly commit: string | null;

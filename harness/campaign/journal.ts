@@ -356,7 +356,6 @@ const isRecordShape = object({
   without: optional(listOf(text)),
   episodes: optional(listOf(text)),
   episodeWarnings: optional(listOf(text)),
-  changedMeanings: optional(listOf(text)),
   trials: optional(object({ names: listOf(text), begun: whole, failovers: whole })),
   sometimes: optional(byName(whole)),
   crashPoints: optional(byName(whole)),

@@ -60,8 +60,6 @@ export interface RunRecord extends RunNumber {
   readonly notReached?: readonly string[];
   /** Those of these clauses that are about a promise, by its name. */
   readonly untriedPromises?: { readonly [promise: string]: string };
-  /** Where the target file meant something else in 0.2.0, such as `cookies`. */
-  readonly changedMeanings?: readonly string[];
   /** What the nemesis `trials` has done. */
   readonly trials?: TrialCounts;
   /** The number of crashes at each point of the write path that `crash` has seen. */
@@ -161,7 +159,6 @@ export function recordOf(
     workload: plan.workload,
     features: featuresIn(targetIn(plan), plan.settings),
     ...checklist,
-    ...(outcome.changedMeanings && { changedMeanings: outcome.changedMeanings }),
     ...trialsAndWarningsIn([outcome]),
     ...(drawn.profile.trials && { plannedTrials: wordsOfTrials(plan.nemesis).names }),
     ...(outcome.notReached && { notReached: outcome.notReached }),

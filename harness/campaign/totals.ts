@@ -13,7 +13,6 @@ import type { Failure } from '../plan/reproduction/reproduction.ts';
 import { type TrialCounts, trialsAndWarningsIn } from '../runner/trials/trial-counts.ts';
 import { decide } from '../runner/verdict/decide.ts';
 import type { Part } from '../runner/verdict/parts.ts';
-import { changedMeaningsIn } from '../runner/verdict/tested.ts';
 import type { Campaign } from './campaign.ts';
 import { realCount } from './campaign.ts';
 import { checklistsOf, demandsOf, wantedNemeses } from './checklists.ts';
@@ -60,8 +59,6 @@ export interface DrawnTotals {
   readonly hardlyRun?: readonly FeatureRuns[];
   /** What most runs of a target could not test, in short clauses such as `power failures and disk errors on db`. */
   readonly notReached: readonly string[];
-  /** Where the target file meant something else in 0.2.0, such as `cookies`. */
-  readonly changedMeanings?: readonly string[];
   /** What the nemesis `trials` has done. */
   readonly trials?: TrialCounts;
   /** The number of crashes at each point of the write path that `crash` has seen. */
@@ -156,7 +153,6 @@ export function totalsOf(campaign: Campaign, all: readonly RunRecord[], missing:
     notTried: untriedFamilies(campaign, records, toothless),
     hardlyRun: hardlyRunIn(campaign, records),
     notReached: [...notReachedIn(records), ...missedByTrials(campaign, records)],
-    ...changedMeaningsIn(records),
     ...trialsAndWarningsIn(records),
     toothless,
     parts,

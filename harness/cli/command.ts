@@ -33,8 +33,6 @@ export interface Command {
 
 interface Positional {
   readonly name: string;
-  /** Its name in earlier releases. yargs also takes an argument as `--NAME value`, so scripts may use that. */
-  readonly formerName?: string;
   readonly describe: string;
   /** The error message if the argument is missing. Setting it makes the argument required. */
   readonly ifMissing?: string;

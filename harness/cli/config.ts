@@ -9,7 +9,6 @@ import { dirname, extname, join, relative, resolve } from 'node:path';
 import { readInputText } from '../../histories/runs/input-file.ts';
 import { excerptOf, UserError } from '../core/errors.ts';
 import { didYouMean, parseDecimal } from '../core/input.ts';
-import { importedPaths, mergedOption } from '../definitions/deprecated.ts';
 import { errorAt, type Source } from '../definitions/fields/problems.ts';
 
 export interface Config {
@@ -80,6 +79,17 @@ async function readParts(
   }
   return [...parts, { ...source, options }];
 }
+
+/** The paths in the field `$import` of a configuration. They begin at the folder of its file. */
+function importedPaths($import: unknown, source: Source): readonly string[] {
+  const paths: readonly unknown[] = $import === undefined ? [] : [$import].flat();
+  if (paths.every((path) => typeof path === 'string')) return paths;
+  throw errorAt(source, { path: ['$import'], text: `expected a path or a list of paths, got ${excerptOf($import)}` });
+}
+
+/** An option of a later file replaces an imported one, except that lists are joined. */
+const mergedOption = (imported: unknown, later: unknown): unknown =>
+  Array.isArray(imported) && Array.isArray(later) ? [...imported, ...later] : later;
 
 /** Searches in this folder and the folders above it, up to the one with the project's package.json. */
 export function findConfig(folder: string): string | undefined {

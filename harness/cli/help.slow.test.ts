@@ -40,12 +40,6 @@ test('the help of harness test begins with target, nemesis and workload', async 
   expect(out.match(/(?<=^ {2}--)[\w-]+/gm)?.slice(0, 3)).toEqual(['target', 'nemesis', 'workload']);
 });
 
-test('an argument is still taken under its former name', async () => {
-  const named = await sandbox.run('campaign --plan missing.yaml');
-  expect(named.err).toContain('missing.yaml');
-  expect(named).toEqual(await sandbox.run('campaign missing.yaml'));
-});
-
 const all = commands.flatMap((command) => [command, ...(command.subcommands ?? [])]);
 
 test('docs/nightly.md uses existing flags', () => {

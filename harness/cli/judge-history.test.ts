@@ -430,3 +430,16 @@ describe('a witness holds for every first value', () => {
     expect(await judgeFile({ ...file, facts: { beginsEmpty: true } })).toMatchObject({ valid: 'unknown' });
   });
 });
+
+test('the fields that a logger adds to each event do not change the verdict', async () => {
+  const events = [1, 2, 1, 2].flatMap((value) => [
+    { process: 0, type: 'invoke', f: 'write', value },
+    { process: 0, type: 'ok', f: 'write', value },
+    { process: 1, type: 'invoke', f: 'read', value: null },
+    { process: 1, type: 'ok', f: 'read', value },
+  ]);
+  const logged = { level: 30, pid: 7, hostname: 'ci', msg: 'op' };
+  const lines = events.map((event, at) => JSON.stringify({ time: at * 1000, ...event, ...logged }));
+  const decoded = decodeHistory(lines.join('\n'), 'x.json');
+  expect((await judgeFile({ ...decoded, name: 'x.json', nil: undefined, judging: { signal } })).valid).toBe(true);
+});

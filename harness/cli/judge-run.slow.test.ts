@@ -2,7 +2,7 @@
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { openRun } from '../../histories/index.ts';
-import { judgeRun } from '../library/deprecated/library.ts';
+import { judgeRun } from '../library/plans.ts';
 import { expectRefusal, Sandbox } from '../testing/cli.ts';
 
 const sandbox = new Sandbox();

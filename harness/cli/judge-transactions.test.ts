@@ -71,3 +71,14 @@ test('a read of nil after a delete and a later write is stale', () => {
     ),
   });
 });
+
+test('a history in which nothing was observed passes at no level', async () => {
+  const append = (type: string) => `{:type :${type} :f :txn :process 0 :value [[:append 1 1]]}\n`;
+  const file = sandbox.write('only-appends.edn', append('invoke') + append('ok'));
+  const { code, out } = await sandbox.run(`check ${file} --json`);
+  const { level, levels, anomalies } = JSON.parse(out);
+  expect([code, levels[level], anomalies]).toEqual([2, 'unknown', []]);
+  expect(Object.values(levels)).not.toContain(true);
+  const chosen = await sandbox.run(`check ${file} --checker isolation,linearizable --json`);
+  expect(JSON.parse(chosen.out).checkers).toMatchObject({ isolation: { valid: 'unknown' } });
+});

@@ -102,7 +102,7 @@ async function inputOf(
   const { config, command } = await configured(new Values(argv), given, commands, io);
   const { flags } = command;
   const known = Object.keys(flags);
-  refuseUnknown(argv, [...known, ...namesOf(positional)], `harness ${name}`);
+  refuseUnknown(argv, positional ? [...known, positional.name] : known, `harness ${name}`);
   for (const [flag, { isSwitch }] of Object.entries(flags)) {
     if (isSwitch && argv[flag] !== undefined && argv[flag] !== true) {
       throw new UserError(`--${flag} takes no value`);
@@ -116,14 +116,9 @@ async function inputOf(
   return { positional: positionals[0], positionals, values: new Values(typed, config, replaced) };
 }
 
-const namesOf = (positional: Command['positional']): readonly string[] =>
-  [positional?.name, positional?.formerName].filter((name) => name !== undefined);
-
 function positionalsOf({ name, positional }: Command, argv: Typed): readonly string[] {
   if (positional === undefined) return [];
-  const given = namesOf(positional)
-    .flatMap((key) => argv[key])
-    .filter((value) => value !== undefined);
+  const given = [argv[positional.name]].flat().filter((value) => value !== undefined);
   // yargs reads a lone dash as a flag without a value.
   const words = given.map((value) => (value === true ? '-' : String(value)));
   if (!words.some(isBlank)) return words;

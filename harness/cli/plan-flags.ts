@@ -238,7 +238,7 @@ function withFreeSettingsOf(target: Target, command: Command): Command {
 }
 
 /**
- * The flags of the first release. A setting takes the place of any later flag, because a new flag must not break the
+ * No setting may have one of these names. A setting takes the place of any other flag, because a new flag must not break the
  * target file that already has a setting of its name.
  */
 const RESERVED_FLAGS: readonly string[] = [

@@ -21,7 +21,7 @@ const operation = (atMs: number, f: string, value: number | null) => ({
   value: { key: 0, value },
 });
 
-/** As release 0.2.0 wrote it. */
+/** As release 0.1.0 wrote it. */
 const OLD_PLAN = {
   version: 1,
   target: 'durability',
@@ -64,24 +64,21 @@ const OLD_REPRODUCTION = {
 test.each([
   ['plan', OLD_PLAN],
   ['reproduction', OLD_REPRODUCTION],
-])('a kill loses un-synced writes only in a %s of an earlier release', async (_name, stored) => {
+])('a kill becomes a power failure only in a %s of 0.1.0', async (_name, stored) => {
   const replay = (file: JsonObject) => runTest(planIn(file, 'plan.json', target), { store: null, target });
   const old = await replay(stored);
   expect(old.valid).toBe(false);
-  expect(old.plan).not.toHaveProperty('faultsVersion');
+  expect(old.plan.nemesis).toBe('disk:lose-unsynced,disk:torn-write');
+  expect((await replay({ ...stored, targetKind: 'service' })).valid).toBe(true);
   expect((await replay({ ...stored, faultsVersion: 2 })).valid).toBe(true);
 });
 
 test('a run with a shape for services can be judged without its target file', () => {
   const stored = { ...OLD_PLAN, inProgram: true, nemesis: 'disk:reorder', faultsVersion: 2 };
-  expect(planIn(stored, 'plan.json')).toMatchObject({ nemesis: 'disk:reorder', faultsVersion: 2 });
+  expect(planIn(stored, 'plan.json')).toMatchObject({ nemesis: 'disk:reorder', targetKind: 'service' });
 });
 
-test('a plan with faults of a later release is refused', () => {
-  expect(() => planIn({ ...OLD_PLAN, faultsVersion: 3 }, 'plan.json', target)).toThrow(/^plan.json: faultsVersion/);
-});
-
-test('plain disk draws lose-names only for new plans of services', () => {
+test('plain disk draws lose-names only for services', () => {
   const drawn = (plan: TestPlan) => {
     const view = { nodes: ['n1'], up: ['n1'], paused: [], clients: [], primaries: [] };
     const disk = resolve(plan, plan.target === target.name ? target : undefined).nemeses.find(
@@ -94,7 +91,6 @@ test('plain disk draws lose-names only for new plans of services', () => {
   const options = { ...DEFAULTS, nodes: 1, nemesis: 'all', seed: 1 };
   expect(drawn(planOf({ ...options, target }))).toEqual([...common, 'lose-names'].sort());
   expect(drawn(planOf(options))).toEqual(common);
-  expect(drawn(planIn({ ...OLD_PLAN, nemesis: 'all' }, 'plan.json', target))).toEqual(common);
 });
 
 test.each(['reorder', 'lose-names', 'lost-fsync'])('disk:%s is refused for a program', (shape) => {

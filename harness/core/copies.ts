@@ -5,8 +5,8 @@
  */
 
 /**
- * Makes `instanceof` accept the errors of this class in all copies. Call it in a static block. Errors of releases up to
- * 0.2.0 have no mark, and are recognized by their name.
+ * Makes `instanceof` accept the errors of this class in all copies. Call it in a static block. An error without the
+ * mark is recognized by its name.
  */
 export function shareError(kind: abstract new (...all: never[]) => Error, name: string): void {
   const mark = Symbol.for(`consistency-harness.${name}`);

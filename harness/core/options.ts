@@ -96,8 +96,6 @@ export interface Option<Value = string | number | boolean> {
   readonly fallback?: Value;
   /** For --help, if `planOf` or the command works out the default. */
   readonly fallbackText?: string;
-  /** The value with which a plan or campaign that was stored before the option existed keeps its meaning. */
-  readonly inOldPlans?: Value;
   readonly group: (typeof OPTION_GROUPS)[number];
   readonly describe: string;
   /** Its label in the form. Default: `describe`. */
@@ -323,7 +321,6 @@ export const RUN_OPTIONS = {
     kind: 'number',
     range: { ...QUANTITY, orZero: true },
     fallbackText: '0.5 for real processes and unchanged servers; otherwise 0, or 0.2 with crash:points',
-    inOldPlans: 0,
     group: 'Time',
     describe: 'Seconds without an answer after which a client switches to another node; 0 means never',
     only: [],
@@ -332,7 +329,6 @@ export const RUN_OPTIONS = {
     flag: 'read-back',
     kind: 'on-off',
     fallbackText: 'on, for built-in targets in the simulation off',
-    inOldPlans: false,
     group: 'Time',
     describe: 'After each fault, read the keys in use before new writes can hide a loss: on or off',
     only: [],
@@ -353,7 +349,6 @@ export const RUN_OPTIONS = {
     kind: 'number',
     range: { low: 0, high: 1, expected: 'a share from 0 to 1, such as 0.05 for 5%' },
     fallback: 0.01,
-    inOldPlans: 0.01,
     group: 'Load',
     describe: 'Share of operations under load that must succeed; with fewer the verdict is unknown',
     only: [],
@@ -362,7 +357,6 @@ export const RUN_OPTIONS = {
     flag: 'fail-fast',
     kind: 'switch',
     fallback: false,
-    inOldPlans: false,
     group: 'Time',
     describe:
       'Stop the run, or the series of --test-count, at the first violation; lost data, recovery and --at-most are still judged only at the end of a run',
@@ -408,21 +402,21 @@ export const RUN_OPTIONS = {
   },
 } as const satisfies { readonly [field in keyof RunValues]-?: RowOf<field> } & Record<Converted, Option>;
 
-/** Ties a row to its field: the kind fits the type, and a field that all plans have has a default and an old value. */
+/** Ties a row to its field: the kind fits the type, and a field that all plans have has a default. */
 type RowOf<F extends keyof RunValues> = Option<NonNullable<RunValues[F]>> &
   KindOf<NonNullable<RunValues[F]>> &
-  (F extends FirstField
+  (F extends RequiredField
     ? unknown
     : undefined extends RunValues[F]
       ? { readonly fallback?: never }
-      : Required<Pick<Option, 'fallback' | 'inOldPlans'>>);
+      : Required<Pick<Option, 'fallback'>>);
 
 type KindOf<Value> = Value extends boolean
   ? { readonly kind: 'on-off' } | { readonly kind: 'switch'; readonly fallback?: false }
   : { readonly kind: Value extends number ? 'number' : 'text' };
 
-/** Every plan since the first release has these. Programs of that release know no others, so all others are optional. */
-const FIRST_FIELDS = [
+/** The options that a program must give to `planOf`, and that each stored plan must have. */
+const REQUIRED_FIELDS = [
   ...(['target', 'workload', 'env', 'nemesis', 'nemesisIntervalSeconds', 'nodes', 'concurrency', 'rate'] as const),
   ...([
     'timeLimitSeconds',
@@ -435,8 +429,8 @@ const FIRST_FIELDS = [
   ] as const),
 ];
 
-type FirstField = (typeof FIRST_FIELDS)[number];
-export type LaterField = Exclude<keyof RunValues, FirstField>;
+type RequiredField = (typeof REQUIRED_FIELDS)[number];
+export type OptionalField = Exclude<keyof RunValues, RequiredField>;
 type Table = typeof RUN_OPTIONS;
 export type Field = keyof Table;
 export type FieldIn<P extends Place> = {
@@ -448,7 +442,8 @@ export type FieldIn<P extends Place> = {
 }[Field];
 
 /** `RunValues` as a program gives them. */
-export type GivenValues = Pick<RunValues, FirstField & keyof RunValues> & OrUndefined<Pick<RunValues, LaterField>>;
+export type GivenValues = Pick<RunValues, RequiredField & keyof RunValues> &
+  OrUndefined<Pick<RunValues, OptionalField>>;
 type OrUndefined<T> = { readonly [field in keyof T]?: T[field] | undefined };
 export type Defaults = {
   readonly [field in Field as Table[field] extends { readonly fallback: unknown } ? field : never]: (Table[field] &
@@ -457,14 +452,13 @@ export type Defaults = {
 
 export interface Row extends Option {
   readonly field: Field;
-  /** True for the options of the first release. */
-  readonly isFirst: boolean;
+  readonly isRequired: boolean;
 }
 
 export const ROWS: readonly Row[] = (Object.keys(RUN_OPTIONS) as Field[]).map((field) => ({
   ...RUN_OPTIONS[field],
   field,
-  isFirst: FIRST_FIELDS.some((first) => first === field),
+  isRequired: REQUIRED_FIELDS.some((required) => required === field),
 }));
 
 export const rowsIn = (place: Place): readonly Row[] => ROWS.filter(({ only }) => only?.includes(place) ?? true);
@@ -479,10 +473,6 @@ export function valuesOf<T = Fields>(rows: readonly Row[], read: (row: Row) => u
   return Object.fromEntries(rows.map((row) => [row.field, read(row)]).filter(([, value]) => value !== undefined)) as T;
 }
 
-/** The old values of the options that all plans have today, and that this one lacks. */
-export const missingInOldPlan = (plan: Fields, rows = ROWS): Partial<RunValues> =>
-  valuesOf(rows, (row) => (plan[row.field] === undefined && row.fallback !== undefined ? row.inOldPlans : undefined));
-
 /** Throws UserError, which begins with `name`. */
 export function checkRange(name: string, value: number, { low, high, isWhole, orZero, expected }: Range): void {
   if ((value >= low && value <= high && (!isWhole || Number.isSafeInteger(value))) || (orZero && value === 0)) return;
@@ -491,10 +481,10 @@ export function checkRange(name: string, value: number, { low, high, isWhole, or
   throw new UserError(`${name} must be ${expected ?? (isSignWrong ? 'a number above 0' : range)}, got ${value}`);
 }
 
-/** Throws UserError. The types of the first options are not checked, because programs may pass `rate: '100'`. */
-export function checkOption({ flag, range, fallback, isFirst }: Row, value: unknown): void {
-  if (value === undefined && !isFirst) return;
-  if (!isFirst && fallback !== undefined && typeof value !== typeof fallback) {
+/** Throws UserError. The types of the required options are not checked, because programs may pass `rate: '100'`. */
+export function checkOption({ flag, range, fallback, isRequired }: Row, value: unknown): void {
+  if (value === undefined && !isRequired) return;
+  if (!isRequired && fallback !== undefined && typeof value !== typeof fallback) {
     throw new UserError(`--${flag} must be a ${typeof fallback}, got ${excerptOf(value)}`);
   }
   if (range !== undefined) checkRange(`--${flag}`, value as number, range);

@@ -33,11 +33,11 @@ export const harnessVersions = (): MadeWith => ({
 });
 
 /**
- * One clause for each difference. `stored` is the field of a file, which may have been edited. Versions of 0.1.0 did not
- * write it. A version that only one side knows is not compared.
+ * One clause for each difference. `stored` is the field of a file, which may have been edited.
+ * A version that only one side knows is not compared.
  */
 export function changesSince(stored: unknown, now: MadeWith): readonly string[] {
-  if (stored === undefined) return [`the harness was 0.1.0, which recorded no versions, and is ${now.package} now`];
+  if (stored === undefined) return [`the harness was one that recorded no versions, and is ${now.package} now`];
   if (!isMadeWith(stored)) return ['the field madeWith is damaged, so the earlier versions are unknown'];
   const [before, after] = [versionsByName(stored), versionsByName(now)];
   return [

@@ -11,42 +11,26 @@ export interface SyncedFile {
   readonly lastWrite: number;
   isDurable(upTo: number): boolean;
   makeDurable(upTo: number): void;
-  /** After a failed sync: these writes stay readable, but no sync stores them. With `savesPages`, a later write to their page does. */
-  drop?(upTo: number, savesPages?: boolean): void;
+  /** After a failed sync: these writes stay readable, but no sync stores them. Only a later write to their page does. */
+  drop?(upTo: number): void;
   /** Whether another sync has dropped writes since this one began. Then this one fails, too. */
   wasDropped?(): boolean;
 }
 
 /**
  * What happens to un-synced writes in a crash. `kill`: a random prefix survives, unless the host has a page cache.
- * `tear-sectors` is `tear` on a disk that overwrites each sector completely or not at all. `tear-unordered` also lets
- * later writes survive earlier ones.
+ * `drawOrder` turns `tear` into one of three. With `tear-sectors`, a prefix survives, and each sector is overwritten
+ * completely or not at all. `tear-unordered` also lets later writes survive earlier ones.
  */
 export type CrashKind = DiskState | 'kill' | 'tear-sectors' | 'tear-unordered';
 export type CrashLoss = LostWrites;
-
-/** How the disks behave in a run. A stored plan keeps the rules of the release that made it. */
-export interface DiskRules {
-  /** A simulated service loses un-synced writes of any age whenever it ends. */
-  readonly killLosesWrites?: boolean | undefined;
-  /** A torn write leaves no sector half overwritten. */
-  readonly wholeSectors?: boolean | undefined;
-  /** Files and overwritten pages reach the disk in any order, a write dirties whole pages, and O_DSYNC syncs only those. */
-  readonly followsLinux?: boolean | undefined;
-}
-
-export function crashKindOn({ followsLinux, wholeSectors }: DiskRules, kind: CrashKind): CrashKind {
-  if (kind !== 'tear') return kind;
-  if (followsLinux) return 'tear-unordered';
-  return wholeSectors ? 'tear-sectors' : kind;
-}
 
 /**
  * Draws how a crash treats the un-synced writes of a disk. Most mistakes of order need the last write without the one
  * before, which hardly ever happens if each page is drawn by itself. Appends to a single file have only one order.
  */
 export function drawOrder(kind: CrashKind, hasOneOrder: () => boolean, random: Random): CrashKind {
-  if (kind !== 'tear-unordered') return kind;
+  if (kind !== 'tear') return kind;
   return hasOneOrder() ? 'tear-sectors' : random.pick(['tear-sectors', 'tear-unordered', 'keep-last', 'keep-last']);
 }
 
@@ -106,7 +90,6 @@ export class DiskWithFaults {
   readonly #slow = new Fault();
   readonly #failing = new Fault();
   readonly #dropping = new Fault();
-  #savesPages = false;
   readonly #full = new Fault();
   readonly #hanging = new Fault();
   /** Each lets one sync go on. */
@@ -166,8 +149,7 @@ export class DiskWithFaults {
   }
 
   /** See `SyncedFile.drop`. */
-  loseFsync(probability: number, savesPages = false): number {
-    this.#savesPages = savesPages;
+  loseFsync(probability: number): number {
     return this.#dropping.set(probability);
   }
 
@@ -186,7 +168,7 @@ export class DiskWithFaults {
   protected drawFailure(file: SyncedFile, upTo: number): boolean {
     if (file.wasDropped?.() || this.random.chance(this.#dropping.level)) {
       this.#dropping.hits++;
-      file.drop?.(upTo, this.#savesPages);
+      file.drop?.(upTo);
       return true;
     }
     const fails = this.random.chance(this.#failing.level);

@@ -24,13 +24,11 @@ import type {
   Service,
   Violation,
 } from '../../targets/target.ts';
-import type { ChangedMeaning } from '../core/changed-meanings.ts';
 import type { Durations } from '../core/durations.ts';
 import type { FailedPart, OnPartFailure } from '../core/own-parts.ts';
 import type { Random } from '../core/random.ts';
 import type { CausalEvent } from './causality.ts';
 import type { Choice, MadeChoice } from './choice.ts';
-import type { DiskRules } from './disk-faults.ts';
 import type { Gate } from './gate/gate.ts';
 import type { Traffic } from './gate/traffic.ts';
 import type { OnInnerLink } from './log-path.ts';
@@ -95,13 +93,9 @@ export interface DeployRequest extends GivenOptions {
   readonly needsGate?: boolean | undefined;
   /** @internal Receives what passes the gate of real processes. */
   readonly onTraffic?: ((traffic: Traffic) => void) | undefined;
-  /** For plans without `faultsVersion`: a simulated service loses un-synced writes of any age whenever it ends. */
-  readonly killLosesWrites?: boolean | undefined;
-  /** @internal It takes the place of `killLosesWrites`. */
-  readonly diskRules?: DiskRules | undefined;
   /** @internal See `Nemesis.firstStart`. */
   readonly firstStart?: readonly FirstStartFault[] | undefined;
-  /** @internal Left out for plans without `drawsChoices`. */
+  /** @internal Left out in real time. */
   readonly choices?: 'drawn' | readonly Choice[] | undefined;
   /** Receives each line of a node's log, without the newline. */
   log(node: NodeId, line: string): void;
@@ -150,8 +144,6 @@ export interface DeployRequest extends GivenOptions {
   readonly endsAtViolation?: boolean | undefined;
   /** Fixed latencies and message fates that replace random ones. Only the simulation supports them. */
   readonly overrides?: MessageOverrides | undefined;
-  /** @deprecated Use `overrides`. */
-  readonly direction?: MessageOverrides | undefined;
 }
 
 /** Receives logs and messages while they happen. Only clusters that speak Maelstrom's protocol report them. */
@@ -260,8 +252,6 @@ export interface Cluster {
   readonly faults: Partial<Faults>;
   /** Fault kinds that the environment offers, but not on this machine or for this target, each with the reason. */
   readonly unavailableFaults?: { readonly [kind in FaultKind]?: string } | undefined;
-  /** @deprecated Use `unavailableFaults`. */
-  readonly lacks?: Cluster['unavailableFaults'];
   /** Effects that network faults can have on a link. Left out if all effects are supported. */
   readonly effects?: ReadonlySet<LinkEffect>;
   /**
@@ -376,8 +366,6 @@ export interface ClusterReport {
   readonly untriedPromises?: readonly { readonly promise: string; readonly because: string }[];
   /** @internal What the last states mean if all requests fail at the end, or some. The runner adds this. */
   readonly standstills?: { readonly ofAll: Standstill | undefined; readonly ofSome: Standstill | undefined };
-  /** @internal Where 0.2.0 would have made this run in another way. */
-  readonly changedMeanings?: readonly ChangedMeaning[];
   /** @internal What would break a promise that the target has not made, by its kind. The runner adds this. */
   readonly warnings?: { readonly [kind: string]: string };
   /** The names that simulated processes looked up in vain, such as that of a payment provider. */

@@ -1,8 +1,7 @@
 /** Chooses the steps of a race as an earlier one did. */
 import type { EpisodeStep } from '../../histories/episodes.ts';
-import { onlyStatementIn } from '../environments/wire/sql-text.ts';
-import { hadCommitStep, STORED_COMMIT } from '../old-formats/commit-steps.ts';
-import { hasLabel, IMPLICIT_COMMIT } from './labels.ts';
+import { hadCommitStep, hasLabel, isGreeting, STORED_COMMIT } from '../old-formats/episode-steps.ts';
+import { IMPLICIT_COMMIT } from './labels.ts';
 import { stepOf } from './orders.ts';
 import type { Chooser, Offer } from './race.ts';
 
@@ -50,10 +49,4 @@ export class Following implements Chooser {
       ? STORED_COMMIT
       : undefined;
   }
-}
-
-/** With a comment, these were steps in 0.3.0. */
-function isGreeting({ statement }: EpisodeStep): boolean {
-  const text = onlyStatementIn(statement.replace('?', '1'));
-  return text !== undefined && (text.isGreeting || text.isPing);
 }

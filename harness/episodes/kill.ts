@@ -2,8 +2,7 @@
 import type { EpisodeKill } from '../../histories/episodes.ts';
 import type { NodeId } from '../../targets/runtime.ts';
 import type { Statement } from '../environments/gate/gate.ts';
-import { hadCommitStep, STORED_COMMIT } from '../old-formats/commit-steps.ts';
-import { hasLabel } from './labels.ts';
+import { hadCommitStep, hasLabel, STORED_COMMIT } from '../old-formats/episode-steps.ts';
 import { type Request, type Stage, Waiter } from './stage.ts';
 import { killAt } from './survey.ts';
 

@@ -13,11 +13,7 @@ const COMMENT = /\/\*[\s\S]*?\*\/|--[^\n]*/g;
 
 export const labelOf = (statement: Statement): string => labelWith(statement, withoutComments);
 
-/** In the labels that 0.3.0 has stored, an apostrophe in a comment begins a value. */
-export const hasLabel = (statement: Statement, label: string): boolean =>
-  label === labelOf(statement) || label === labelWith(statement, (sql) => sql);
-
-function labelWith({ commands, connection }: Statement, clean: (sql: string) => string): string {
+export function labelWith({ commands, connection }: Statement, clean: (sql: string) => string): string {
   if (connection.route.protocol === 'outside') return `${connection.route.server}: ${commands.join()}`;
   const label = commands
     .map(connection.route.protocol === 'postgres' ? ([sql = '']) => ofSql(clean(sql)) : ofRedis)

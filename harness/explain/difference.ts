@@ -115,7 +115,7 @@ function hasSameContents(a: ComparedEvent, b: ComparedEvent): boolean {
   return one === undefined || other === undefined || one === other;
 }
 
-/** False for runs of earlier versions, whose messages can be compared only by their names. */
+/** Without checksums, the messages of a run can be compared only by their names. */
 export const hasChecksums = (run: OpenedRun): boolean => {
   const log = run.messages();
   return log === undefined || log.checksums !== undefined;

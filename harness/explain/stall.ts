@@ -1,6 +1,6 @@
 /**
  * Describes a cluster that made no progress: the last state of each node, and the links that were cut. Roles and terms
- * come from states.jsonl, so runs of earlier releases have them, too.
+ * come from states.jsonl.
  */
 import { fieldsIn } from '../../histories/faults.ts';
 import type { Json } from '../core/json.ts';

@@ -11,7 +11,7 @@ export interface StoredVerdict {
   readonly checker: string;
   readonly valid: Validity;
   readonly because: string | undefined;
-  /** Undefined if the verdict is not invalid, or if an older version stored it. */
+  /** Undefined if the verdict is not invalid, or was stored without one. */
   readonly finding: Finding | undefined;
   readonly witness: Json | undefined;
   readonly evidence: JsonObject;

@@ -9,7 +9,6 @@ import type { AnyDefinition } from '../../targets/definition.ts';
 import { isService, type Target } from '../../targets/target.ts';
 import { CauseFinder } from '../actions/explain.ts';
 import { runAndReport } from '../actions/test.ts';
-import { changedMeaningsNote } from '../core/changed-meanings.ts';
 import { shareError } from '../core/copies.ts';
 import { UserError } from '../core/errors.ts';
 import { didYouMean } from '../core/input.ts';
@@ -28,7 +27,6 @@ import { replayLines } from '../report/reproduction.ts';
 import { page } from '../report/terminal/page.ts';
 import { exactText } from '../runner/replay/calls.ts';
 import { notValid, type TestResult } from '../runner/result.ts';
-import { warnByNode } from '../runner/run.ts';
 import type { RunOptions } from '../runner/run-options.ts';
 import { outcomeOrThrow, runMany, type Task } from '../search/engine.ts';
 import { keepByRepeating, keepOrDrop } from '../search/kept-runs.ts';
@@ -39,21 +37,7 @@ import { carriedBy, carrying } from './carried-target.ts';
  * The options of the command line, with the same defaults, except for `seed` and `env`: a service that is not
  * simulated by default gets `local`, where the command asks for `--env`.
  */
-export interface TestOptions
-  extends Partial<
-    Omit<
-      PlanOptions,
-      | 'target'
-      | 'bug'
-      | 'reproduction'
-      | 'faultsVersion'
-      | 'finalProbe'
-      | 'wholeSectors'
-      | 'linuxDisks'
-      | 'drawsChoices'
-      | 'checksAllKeys'
-    >
-  > {
+export interface TestOptions extends Partial<Omit<PlanOptions, 'target' | 'bug' | 'reproduction' | 'finalProbe'>> {
   /** The maximum number of runs; each uses the next seed. The first run that is not valid ends the test. Default: 1. */
   readonly seeds?: number;
   /** The first seed. Default: 1, so that a test does the same each time. */
@@ -233,11 +217,7 @@ export async function expectValid(
 ): Promise<TestResult> {
   const result = await run;
   const { shrink, shrinkSeconds, signal } = checkedExpectOptions(options);
-  if (result.valid === true) {
-    const note = changedMeaningsNote(result.tested?.changedMeanings);
-    if (note !== undefined) warnByNode(note);
-    return result;
-  }
+  if (result.valid === true) return result;
   const warnings: string[] = [];
   const finder = new CauseFinder(
     { signal, warn: (text) => warnings.push(text) },

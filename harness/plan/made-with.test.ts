@@ -61,7 +61,7 @@ test.each([
   [{ ...NOW, package: '1.0.0' }, ['the harness was 1.0.0 and is 1.1.0 now']],
   [{ ...NOW, simulation: 2 }, ['the simulation was version 2 and is version 3 now']],
   [{ ...NOW, servers: { etcd: '3.4.23' } }, ['etcd was 3.4.23 and is 3.6.0 now']],
-  [undefined, ['the harness was 0.1.0, which recorded no versions, and is 1.1.0 now']],
+  [undefined, ['the harness was one that recorded no versions, and is 1.1.0 now']],
   [{ ...NOW, code: null }, ['the field madeWith is damaged, so the earlier versions are unknown']],
 ])('changes since %j', (stored, changes) => {
   expect(changesSince(stored, NOW)).toEqual(changes);

@@ -36,7 +36,6 @@ import {
   defaultFailover,
   EPISODE_CLIENTS,
   EPISODES_BY_DEFAULT,
-  FAULTS_VERSION,
   hasEpisodes,
   nodeNames,
   type PlanOptions,
@@ -48,11 +47,10 @@ import { asksForFinalProbe, showsSteps, withPromisedMeans, withPromisedTrials } 
 
 /** Checks the options and returns the plan. Throws UserError. */
 export function planOf(options: PlanOptions): TestPlan {
-  const { target: requested, bug: bugs = [], faultsVersion = FAULTS_VERSION, limits = {}, upgradeTo } = options;
+  const { target: requested, bug: bugs = [], limits = {}, upgradeTo } = options;
   const target = typeof requested === 'string' ? targetNamed(requested) : requested;
   const workload = workloadOf(target, options.workload);
   checkNumbers(target, options);
-  checkRange('faultsVersion', faultsVersion, { low: 1, high: FAULTS_VERSION, isWhole: true });
   const bug = onlyBug(target, bugs);
   const settings = settingsOf(target, options.settings ?? {});
   refuseMissingContacts(target, options.nodes);
@@ -84,6 +82,7 @@ export function planOf(options: PlanOptions): TestPlan {
   return {
     version: RUN_VERSION,
     target: target.name,
+    targetKind: target.kind,
     ...(target.file === undefined ? isOwn && { inProgram: true as const } : { targetFile: target.file }),
     ...unchangedIn(options),
     ...kind,
@@ -101,9 +100,6 @@ export function planOf(options: PlanOptions): TestPlan {
     }),
     ...checkedOptions(environment, options),
     nemesis,
-    ...(isService(target) && faultsVersion === FAULTS_VERSION && { faultsVersion }),
-    ...disksOf(target, options),
-    ...(options.drawsChoices !== false && kindOfRun(kind).hasVirtualTime && { drawsChoices: true }),
     // With one client more than contacts, two requests can meet on one replica.
     concurrency: hasEpisodes(options)
       ? Math.max(EPISODE_CLIENTS, (target.contacts?.length ?? 0) + 1)
@@ -117,15 +113,9 @@ export function planOf(options: PlanOptions): TestPlan {
     ...readerShareOf(workload, options.readerShare),
     ...failoverOf(defaultFailover({ ...kind, nemesis }), options.failoverSeconds),
     ...((options.readBack ?? readsBackByDefault(isOwn, kind)) && { readBack: true }),
-    ...((options.checksAllKeys ?? workload.finalKeys ?? workload.readsOf) && { checksAllKeys: true }),
     ...(finalProbe && { finalProbe }),
     ...zones,
   };
-}
-
-function disksOf(target: Target, options: PlanOptions): Pick<TestPlan, 'wholeSectors' | 'linuxDisks'> {
-  const { linuxDisks = true, wholeSectors = linuxDisks ? isService(target) : target.hasBinaries } = options;
-  return { ...(wholeSectors && { wholeSectors }), ...(linuxDisks && { linuxDisks }) };
 }
 
 /** The options that the plan stores as they are. One that was left out has its default. */
@@ -144,14 +134,9 @@ function unchangedIn(options: PlanOptions): RunValues & Pick<TestPlan, 'reproduc
     episodes,
     failoverSeconds,
     readBack,
-    checksAllKeys,
     zones,
     rttMs,
-    faultsVersion,
     finalProbe,
-    wholeSectors,
-    linuxDisks,
-    drawsChoices,
     ...rest
   } = withoutOptions(options);
   const defaults = valuesOf(ROWS, ({ field, fallback }) => (options[field] === undefined ? fallback : undefined));

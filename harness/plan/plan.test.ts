@@ -9,6 +9,7 @@ import { ROWS } from '../core/options.ts';
 import { targetNamed, targets, workloadNames } from '../definitions/names.ts';
 import { settingsOf } from '../definitions/settings.ts';
 import { binariesObstacle } from '../environments/launch/server-command.ts';
+import { IN_OLD_PLANS } from '../old-formats/plans.ts';
 import { DEFAULTS, defaultEnvironment, type PlanOptions, type TestPlan } from './plan.ts';
 import { bugOf, planOf } from './plan-of.ts';
 import { replayLine } from './replay-line.ts';
@@ -28,9 +29,7 @@ describe('a plan', () => {
       nemesis: 'none',
       nemesisIntervalSeconds: 5,
       bug: null,
-      checksAllKeys: true,
-      linuxDisks: true,
-      drawsChoices: true,
+      targetKind: 'program',
       nodes: 5,
       concurrency: 10,
       rate: 100,
@@ -50,11 +49,11 @@ describe('a plan', () => {
     expect(JSON.parse(JSON.stringify(plan))).toEqual(plan);
   });
 
-  test.each(ROWS.filter(({ inOldPlans }) => inOldPlans !== undefined))(
-    'without $field opens as it was meant',
-    (row) => {
-      const { [row.field]: _value, ...old } = JSON.parse(JSON.stringify(planWith({ target: 'etcd', env: 'local' })));
-      expect(planIn(old, 'plan.json')[row.field] ?? false).toBe(row.inOldPlans);
+  test.each(Object.entries({ ...IN_OLD_PLANS, failoverSeconds: 0, readBack: false }))(
+    'without %s opens as it was meant',
+    (field, value) => {
+      const { [field]: _value, ...old } = JSON.parse(JSON.stringify(planWith({ target: 'etcd', env: 'local' })));
+      expect({ readBack: false, ...planIn(old, 'plan.json') }).toHaveProperty(field, value);
     },
   );
 
@@ -254,7 +253,6 @@ describe('the replay line', () => {
 
   test('of an object of a program has only options that run() knows', () => {
     const plan = planWith({ target: 'etcd', env: 'local', nodes: 3, readBack: false });
-    expect(plan.faultsVersion).toBeDefined();
     expect(replayLine({ ...plan, inProgram: true, settings: {} })).toBe(
       "run(target, { env: 'local', nodes: 3, seed: 7, workload: 'register', readBack: false })",
     );

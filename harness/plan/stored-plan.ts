@@ -17,9 +17,13 @@ import { targetOfStoredRun } from '../definitions/loading/target-files.ts';
 import { promiseIn } from '../definitions/promises/promise.ts';
 import type { Protocol } from '../environments/maelstrom/protocol.ts';
 import { readOptions } from '../environments/options.ts';
+import { presentPlan } from '../old-formats/plans.ts';
 import type { PlanOptions, TestPlan } from './plan.ts';
 import { planOf } from './plan-of.ts';
 import { parseReproduction } from './reproduction/read.ts';
+
+/** A plan does not store these values, although their options may have other defaults. */
+const LEFT_OUT = { failoverSeconds: 0, readBack: false };
 
 /** `own` is the loaded target file of the run. It is needed to repeat the run, not to judge it. */
 export function planOfRun({ plan, path }: OpenedRun, own?: Target): TestPlan {
@@ -27,10 +31,11 @@ export function planOfRun({ plan, path }: OpenedRun, own?: Target): TestPlan {
 }
 
 /** The same for any file that contains a plan. */
-export function planIn(plan: JsonObject, file: string, own?: Target): TestPlan {
+export function planIn(stored: JsonObject, file: string, own?: Target): TestPlan {
+  const plan: JsonObject = { ...LEFT_OUT, ...presentPlan(stored, own) };
   const { field, number, text } = fieldsOf(plan, file);
-  const values = valuesOf<PlanOptions>(ROWS, ({ field: name, kind, inOldPlans, isFirst }) => {
-    if (plan[name] === undefined && (inOldPlans !== undefined || !isFirst)) return inOldPlans;
+  const values = valuesOf<PlanOptions>(ROWS, ({ field: name, kind, isRequired }) => {
+    if (plan[name] === undefined && !isRequired) return undefined;
     if (kind === 'repeated') return plan[name] === null ? [] : [text(name)];
     if (kind === 'limits') return limitsIn(plan[name], file);
     if (name === 'concurrency') return String(number(name));
@@ -42,14 +47,9 @@ export function planIn(plan: JsonObject, file: string, own?: Target): TestPlan {
     ...values,
     target: own ?? standInOf(plan, file) ?? values.target,
     ...readOptions((_, option) => plan[option], `${file}: `),
-    faultsVersion: plan.faultsVersion === undefined ? 1 : number('faultsVersion'),
-    wholeSectors: plan.wholeSectors !== undefined && field('wholeSectors', 'boolean') === true,
-    linuxDisks: plan.linuxDisks !== undefined && field('linuxDisks', 'boolean') === true,
-    drawsChoices: plan.drawsChoices !== undefined && field('drawsChoices', 'boolean') === true,
-    // 0.4.0 probed without this field. But without failover, the field changes which node each process of a history contacts.
+    // Without failover, a probe that the plan does not name would change which node each process of a history contacts.
     ...(values.failoverSeconds === 0 && { finalProbe: false }),
     ...(plan.finalProbe !== undefined && { finalProbe: field('finalProbe', 'boolean') === true }),
-    checksAllKeys: plan.checksAllKeys !== undefined && field('checksAllKeys', 'boolean') === true,
     ...(plan.reproduction === undefined
       ? {}
       : { reproduction: parseReproduction(plan.reproduction, file, plan.madeWith) }),
@@ -83,7 +83,7 @@ export function standInOf(plan: JsonObject, file: string): Target | undefined {
     settings: settingsIn(plan.settings, file),
     env: text('env'),
     file: ownFile,
-    faultsVersion: plan.faultsVersion,
+    targetKind: presentPlan(plan).targetKind,
     runsBinaries: plan.runsBinaries === true,
     services: servicesIn(plan.services, file),
     promise: promiseIn(plan.promise, file),
@@ -134,7 +134,7 @@ function limitsIn(stored: Json | undefined, file: string): Limits {
   throw new UserError(`${file}: expected limits to be an object of names and numbers, got ${excerptOf(stored)}`);
 }
 
-/** Plans of older versions have no settings. Their targets get the defaults. */
+/** Settings that are left out get their defaults. */
 function settingsIn(stored: Json | undefined, file: string): Settings {
   if (stored === undefined) return {};
   const refusal = () =>

@@ -7,8 +7,7 @@
 import { parseNemeses } from '../../nemesis/index.ts';
 import type { Nemesis } from '../../nemesis/nemesis.ts';
 import { diskOfServices } from '../../nemesis/storage/disk.ts';
-import type { Promises, Target } from '../../targets/target.ts';
-import type { ChangedMeaning } from '../core/changed-meanings.ts';
+import { isService, type Promises, type Target } from '../../targets/target.ts';
 import { targetOfStoredRun } from '../definitions/loading/target-files.ts';
 import { environmentOf, isBuiltIn, isLoaded, nemesesOf, targetNamed, workloadOf } from '../definitions/names.ts';
 import { promiseIn } from '../definitions/promises/promise.ts';
@@ -24,8 +23,8 @@ export interface Targeted<Plan extends TestPlan = TestPlan> {
 }
 
 export interface Test {
-  /** @internal Whether users meet on each other's objects, if the target leaves that open. */
-  readonly meaningOfUsers?: ChangedMeaning;
+  /** @internal What the probe has said about users who meet on each other's objects, if the target leaves that open. */
+  readonly mixedUsers?: 'allowed' | 'invalid' | 'undecided';
   readonly plan: TestPlan;
   readonly target: Target;
   readonly workload: AnyWorkload;
@@ -35,7 +34,7 @@ export interface Test {
 
 /** Looks up the objects of a plan. Throws UserError for an unknown name. */
 export function resolve(plan: TestPlan, target: Target = targetIn(plan)): Test {
-  const ofServices = plan.faultsVersion === undefined ? {} : { disk: diskOfServices, ...target.nemeses };
+  const ofServices = isService(target) ? { disk: diskOfServices, ...target.nemeses } : {};
   return {
     plan,
     ...bound(target, workloadOf(target, plan.workload)),

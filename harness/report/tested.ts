@@ -1,7 +1,6 @@
 /** Says in a few lines how hard a run or a series tested its system, and warns if that was too little. */
 import type { Validity } from '../../checkers/checker.ts';
 import { PROBE_FAULT } from '../../nemesis/scenarios/probe.ts';
-import { changedMeaningsNote } from '../core/changed-meanings.ts';
 import type { Durations } from '../core/durations.ts';
 import type { MadeWith } from '../core/versions.ts';
 import { count, duration, number, printable, wordsOf } from '../core/wording.ts';
@@ -219,7 +218,7 @@ export function warningsOf(
 ): readonly string[] {
   const weak = valid === false || isMadeUpFor ? undefined : tested && weakTestWarning(tested);
   const ofNodes = Object.values(tested?.warnings ?? {}).map((text) => `Warning: ${text}`);
-  return [...ofNodes, weak, changedMeaningsNote(tested?.changedMeanings)].filter((text) => text !== undefined);
+  return [...ofNodes, weak].filter((text) => text !== undefined);
 }
 
 export const warningLines = (

@@ -165,7 +165,6 @@ export class LiveRun {
       turnOf: (label) => script?.turns.of(clock, label),
       endLoad: () => this.#endLoadEarly(),
       hasDrawnProbe,
-      hasOptionalSearches: plan.linuxDisks,
       isReadBack: () => !this.#watchers.readBack?.due.length,
       holdLoad: (untilNs) => this.#interpreter.holdUntil(untilNs),
       visit: test.workload.independent && ((node, access) => this.#interpreter.visit(node, access)),
@@ -289,10 +288,8 @@ export class LiveRun {
       if (!(await endsInTime(this.#runPhases(), this.#test.plan))) this.#giveUp();
       if (this.#failure !== undefined) throw this.#failure.error;
       const report = this.#cluster.report();
-      const changedMeanings = [...(report.changedMeanings ?? []), ...(this.#companion?.changedMeanings ?? [])];
       return {
         ...report,
-        changedMeanings,
         durations: this.#deployment.durations.durations,
         nodes: lastStatuses(this.#cluster),
       };
@@ -528,4 +525,4 @@ function failoverOf(test: Test): Failover | undefined {
 
 /** Maelstrom's nodes keep their state in memory. */
 const recoversFromFiles = ({ plan, target }: Test): boolean =>
-  plan.linuxDisks === true && isService(target) && plan.protocol === undefined && survivesRestart(target, plan);
+  isService(target) && plan.protocol === undefined && survivesRestart(target, plan);

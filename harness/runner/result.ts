@@ -47,7 +47,7 @@ export interface TestResult {
   readonly replay: string;
   /** The verdict of each checker, by its name. */
   readonly checkers: { readonly [name: string]: Verdict };
-  /** All that the run had to check, from which its verdict follows. Results of 0.4.0 and earlier do not have it. */
+  /** All that the run had to check, from which its verdict follows. Stored results may lack it. */
   readonly checklist?: readonly Item[];
   /**
    * Operations before the faults were healed. A function that was used only in the recovery phase has its counts from
@@ -56,7 +56,7 @@ export interface TestResult {
   readonly ops: { readonly [f: string]: OpCounts };
   /** The decisions and effects of each nemesis, by its name. */
   readonly nemesis: { readonly [name: string]: NemesisCounts };
-  /** How hard the system was tested. Results of version 0.2.0 and earlier do not have it. */
+  /** How hard the system was tested. Stored results may lack it. */
   readonly tested?: Tested;
   /** Counts of the environment and of the target's monitor, such as messages sent and elections won. */
   readonly counts: { readonly [name: string]: number };

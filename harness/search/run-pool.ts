@@ -27,7 +27,6 @@ import { checklistOf, undecided } from '../runner/verdict/checklist.ts';
 import { firstWith } from '../runner/verdict/decide.ts';
 import { measuresOf } from '../runner/verdict/limits.ts';
 import { withAnyVictim } from '../runner/verdict/missed-leader.ts';
-import { changedMeaningsIn } from '../runner/verdict/tested.ts';
 import type { Situations } from '../runner/watchers/coverage.ts';
 import { isCutShort } from './kept-runs.ts';
 import { WorkerDied, Workers } from './workers.ts';
@@ -56,8 +55,6 @@ export interface RunOutcome {
   readonly notReached?: readonly string[];
   /** Those of these clauses that are about a promise, by its name. */
   readonly untriedPromises?: { readonly [promise: string]: string };
-  /** Where the target file meant something else in 0.2.0, such as `cookies`. */
-  readonly changedMeanings?: readonly string[];
   /** What the nemesis `trials` has done. */
   readonly trials?: TrialCounts;
   /** The number of crashes at each point of the write path that `crash` has seen. */
@@ -221,7 +218,6 @@ export function outcomeOf(result: TestResult): RunOutcome {
   const summary = {
     ...(notReached.length > 0 && { notReached }),
     ...(untriedPromises && { untriedPromises }),
-    ...changedMeaningsIn([result.tested ?? {}]),
     ...trialsAndWarningsIn([kindOfRun(result.plan).hasRealPrograms ? (result.tested ?? {}) : ofSimulation]),
     operations,
     ops,
@@ -260,7 +256,7 @@ export function outcomeWithAnyVictim(outcome: RunOutcome): RunOutcome {
   return { ...outcome, ...judged, problems, ...(outcome.result && { result: withAnyVictim(outcome.result) }) };
 }
 
-/** The checklist of an outcome. A pool that a program has written for an earlier release gives only the verdicts. */
+/** The checklist of an outcome. The pool of a user's program may give only the verdicts. */
 export const itemsIn = ({ checklist, valid, problems }: RunOutcome): readonly Item[] =>
   checklist ?? checklistOf({ checkers: valid === true ? { run: { valid } } : problems });
 

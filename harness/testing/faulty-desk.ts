@@ -13,7 +13,7 @@ const [broken, flaw] = process.env.FLAW.split(':');
 const or = (name, correct) => (name === broken ? FLAWS[flaw] : correct);
 const pack = (message) => Buffer.from(JSON.stringify(message));
 const unpack = (bytes) => JSON.parse(Buffer.from(bytes).toString());
-const plain = workloads['rw-register'];
+const plain = workloads.registers({ cas: false });
 const audit = { name: 'audit', summary: 'Looks on.', check: or('check', async () => ({ valid: true })) };
 const workload = { ...plain, name: 'audited', checkers: (options) => [...plain.checkers(options), audit] };
 for (const name of ['generator', 'finalGenerator', 'checkers', 'readsOf', 'kindOf', 'adjust', 'companion'])

@@ -37,14 +37,17 @@ const TARGET = {
   },
 };
 
-export const UNREADY_SYSTEMS = ['0.4.0', '0.5.0'].flatMap((writtenFor) =>
+export const UNREADY_SYSTEMS = [false, true].flatMap((nodesReturn) =>
   ['one', 'all'].map((UNREADY) => {
     const environment = { SELF: '{{address}}', FIRST: '{{first}}', DATA: '{{directory}}', UNREADY };
     return {
-      name: `${UNREADY} unready, written for ${writtenFor}`,
-      files: { 'relay.mjs': SERVER, 'target.json': JSON.stringify({ ...TARGET, writtenFor, environment }) },
+      name: `${UNREADY} unready, nodesReturn: ${nodesReturn}`,
+      files: {
+        'relay.mjs': SERVER,
+        'target.json': JSON.stringify({ ...TARGET, ...(!nodesReturn && { promises: { nodesReturn } }), environment }),
+      },
       flags: '--env local --nemesis trials:kill-all+rounds=1 --rate 10 --concurrency 2 --recovery 6 --time-limit 25',
-      code: writtenFor === '0.4.0' ? 0 : 1,
+      code: nodesReturn ? 1 : 0,
     };
   }),
 );

@@ -11,10 +11,9 @@ import type { ApiRequests, Ignored, Inspector } from '../../targets/api-definiti
 import type { AnyClient } from '../../targets/client.ts';
 import type { Runtime, Timer, Zone } from '../../targets/runtime.ts';
 import type { Setting, Settings } from '../../targets/settings.ts';
-import type { ChangedMeaning } from '../core/changed-meanings.ts';
 import { UserError } from '../core/errors.ts';
 import type { Json } from '../core/json.ts';
-import type { LaterField, RunValues } from '../core/options.ts';
+import type { OptionalField, RunValues } from '../core/options.ts';
 import type { Generator } from '../generators/generator.ts';
 import type { FinalKeys } from './final-keys.ts';
 import type { Forms, Inputs } from './forms.ts';
@@ -33,7 +32,7 @@ export interface WorkloadOptions {
 }
 
 /** What the load of a run knows in addition. */
-export interface LoadOptions extends WorkloadOptions, Partial<Pick<RunValues, LaterField>> {
+export interface LoadOptions extends WorkloadOptions, Partial<Pick<RunValues, OptionalField>> {
   /** The node that the client of this process contacts. */
   contactOf?(process: number): string;
   /** The zones with their nodes, as `start` and `open` get them. Undefined if the run has none. */
@@ -93,8 +92,6 @@ export interface Companion {
   mustWait(invocation: Invocation): boolean;
   /** @internal Sends what has to succeed before the load and the faults. Resolves with whether it has. */
   prepare?(send: (invocation: Invocation) => Promise<'ok' | 'fail' | 'info'>, options: LoadOptions): Promise<boolean>;
-  /** @internal Where 0.2.0 would have sent other requests so far. */
-  readonly changedMeanings?: ReadonlySet<ChangedMeaning>;
   /** @internal The names of the requests whose answers have set a cookie, which the history does not tell. */
   readonly cookieSetters?: ReadonlySet<string>;
   /** @internal After a fresh start: forgets the cookies and calls so far, and checks the rules that have held anew. */

@@ -27,9 +27,9 @@ export interface MessageLog {
   /** Time of the delivery or loss. Equal to `sentNs` for messages in flight. */
   readonly endNs: Float64Array;
   readonly duplicates: readonly { readonly message: number; readonly timeNs: number }[];
-  /** `checksumOf` the bytes. They have their own file, which older runs lack. */
+  /** `checksumOf` the bytes. They have their own file, which a run may lack. */
   readonly checksums?: Uint16Array | undefined;
-  /** Only under Maelstrom's protocol. They have their own file, which older runs lack. */
+  /** Only under Maelstrom's protocol. They have their own file, which a run may lack. */
   readonly bodies?: Bodies | undefined;
 }
 

@@ -1,6 +1,6 @@
 /**
  * Reads the logs of all nodes of a stored run as one, in the order of time. Real processes have merged.log for this,
- * because their lines in nodes/*.log have no time of the run. Other runs, and those of earlier releases, are merged from
+ * because their lines in nodes/*.log have no time of the run. Runs without that file are merged from
  * nodes/*.log.
  */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';

@@ -27,7 +27,7 @@ export interface Classified {
   readonly roles?: { readonly [role: string]: Operation | undefined };
   /** The value that the headline is about. */
   readonly value?: Json;
-  /** The kind that it had in earlier releases, or without the later reads. Stored reproductions may have that one. */
+  /** Its more general kind, or the one that it has without the later reads. Stored reproductions may have that one. */
   readonly earlyKind?: Kind;
 }
 

@@ -5,7 +5,7 @@
  * The clock starts when the modules are loaded. It includes the warm-up of the compiler and the threads of the garbage
  * collector, because a user's campaign pays for them too. So it does for a program in lockstep.
  *
- * The benchmark of mutants copies this module into builds of earlier releases, so that both sides have one clock.
+ * The benchmark of mutants copies this module into builds of other commits, so that both sides have one clock.
  */
 import { once } from 'node:events';
 import { type MessagePort, parentPort, Worker, workerData } from 'node:worker_threads';

@@ -1,10 +1,8 @@
 /** Unchanged programs get the plans of real clusters in the simulation, too. Nothing runs here. */
 
-import { test as anyTest, expect, vi } from 'vitest';
+import { test as anyTest, expect } from 'vitest';
 import { classOf, DELAY } from '../../../nemesis/decisions/fault-class.ts';
 import { wordsOfTrials } from '../../../nemesis/scenarios/trials.ts';
-import { etcd } from '../../../targets/etcd/index.ts';
-import { targetOf } from '../../definitions/target.ts';
 import { binariesObstacle } from '../../environments/launch/server-command.ts';
 import { DEFAULTS, type TestPlan } from '../../plan/plan.ts';
 import { planOf } from '../../plan/plan-of.ts';
@@ -28,7 +26,7 @@ function runsIn(env: string) {
 
 test('a test has the defaults of real processes', () => {
   const { fabric: _, ...real } = planOfEtcd('local');
-  expect(planOfEtcd('sim')).toEqual({ ...real, env: 'sim', runsBinaries: true, drawsChoices: true });
+  expect(planOfEtcd('sim')).toEqual({ ...real, env: 'sim', runsBinaries: true });
 });
 
 test.each([
@@ -38,17 +36,6 @@ test.each([
   const plan = planOfEtcd('sim', options);
   expect(replayLine(plan)).toBe(`npx harness test --seed 1 --target etcd --env sim --nemesis kill${flags}`);
   expect(planIn(JSON.parse(JSON.stringify(plan)), 'plan.json')).toEqual(plan);
-});
-
-test('a stored plan without wholeSectors tears writes as before', () => {
-  const { wholeSectors, ...old } = planOfEtcd('local');
-  expect([wholeSectors, planIn(JSON.parse(JSON.stringify(old)), 'plan.json')]).toEqual([true, old]);
-});
-
-test('real processes get the same disk on a machine without a C compiler', () => {
-  vi.stubEnv('PATH', '/nowhere');
-  const target = targetOf(etcd);
-  expect([target.runsBinaries, planOfEtcd('local', { target }).wholeSectors]).toEqual([undefined, true]);
 });
 
 test('a campaign has the same profiles and stalls, and its short baseline runs have the trials of the long one', () => {

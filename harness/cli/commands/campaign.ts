@@ -134,7 +134,6 @@ export const campaign: Command = {
   summary: 'Search for bugs in many runs with varied plans, on all cores; can be resumed and sharded',
   positional: {
     name: 'file',
-    formerName: 'plan',
     describe: 'Campaign file, such as campaign.yaml, with the options that runs draw from; default: the flags',
   },
   subcommands: [campaignMerge],

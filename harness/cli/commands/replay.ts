@@ -6,7 +6,6 @@
 
 import { type JsonObject, type OpenedRun, openRun } from '../../../histories/index.ts';
 import { lastingPath, openReproduction } from '../../../histories/runs/opened-run.ts';
-import { isService } from '../../../targets/target.ts';
 import { replayAndStore } from '../../actions/replay.ts';
 import { runAndReport } from '../../actions/test.ts';
 import { findingIn, hasRegressions, isFolder } from '../../campaign/bugs/bug-file.ts';
@@ -152,10 +151,7 @@ async function replayRun(original: OpenedRun, values: Values, session: Session):
   // Warns only here: if the command was repeated in namespaces, the inner command has already printed the warning.
   if (remark !== undefined) session.warn(remark);
   const plan = withFabric(stored, prepared.fabric);
-  // Flags would give the faults of an older plan their present meaning.
-  const hasOldFaults = own !== undefined && isService(own) && plan.faultsVersion === undefined;
-  const needsFile = plan.reproduction !== undefined || hasOldFaults;
-  const again = needsFile ? replayLineOf(original.path) : replayLineWithConfig(plan, values);
+  const again = plan.reproduction ? replayLineOf(original.path) : replayLineWithConfig(plan, values);
   const failure = storedFailure(original.results);
   const realFailure = kindOfRun(plan).hasVirtualTime || hasEpisodes(plan) ? undefined : failure;
   const seeded = failure && repeatsOnlyBySeed(plan) ? { failure } : undefined;

@@ -1,6 +1,6 @@
 /**
  * `harness report`: writes the HTML report of a stored run or campaign. Each writes its report when it ends. This command is
- * for history files, runs that were killed, runs of an older version, and copies in another place.
+ * for history files, runs that were killed, runs without a current page, and copies in another place.
  */
 import { resolve } from 'node:path';
 import { openRun, reportFile } from '../../../histories/index.ts';

@@ -120,9 +120,7 @@ describe('harness test', () => {
     const { result } = await sandbox.json(`test ${typed}`);
     expect(result.plan).toEqual({
       version: 1,
-      linuxDisks: true,
-      drawsChoices: true,
-      checksAllKeys: true,
+      targetKind: 'program',
       target: 'raft',
       workload: 'register',
       settings: settingsOf(targetNamed('raft'), {}),

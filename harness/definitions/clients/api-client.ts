@@ -58,12 +58,11 @@ export class ApiClient implements AnyClient {
     const keptHeaders = this.#keptHeaders.get(f);
     const session = new Session(cookies, { wallMs, sent: Object.values(values) });
     const node = this.#nodeFor(request);
-    const isBrowser = this.#options.definition.writtenFor !== '0.2.0';
     const answer = await this.#sender.send(request, values, {
       timeoutMs,
       keptHeaders,
       node,
-      ...(isBrowser && { session }),
+      session,
     });
     this.#tokens.note(f, answer);
     const { ok = '2xx', fail, unknown } = request;

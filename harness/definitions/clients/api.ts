@@ -14,9 +14,7 @@ import type { AnyWorkload } from '../../workloads/workload.ts';
 import { databasesOf, SystemInspector } from '../databases/inspector.ts';
 import type { Source } from '../fields/problems.ts';
 import type { UserCode } from '../user-code/user-code.ts';
-import { ignoredBy, releaseOf } from '../written-for.ts';
 import { ApiClient } from './api-client.ts';
-import { isEncoded } from './http-sender.ts';
 import { withConstantAddresses } from './stand-in-addresses.ts';
 
 interface RuleOrigin {
@@ -41,18 +39,22 @@ export function workloadOfApi(definition: AnyDefinition, written: ApiRequests, o
   const [decides, databases] = [rules.length === 0, databasesOf(definition)];
   const serial = {
     decides,
-    ignore: ignoredBy(definition),
+    ignore: definition.ignore ?? {},
     databases,
     hasInvariants: rules.some(isAlways),
   };
-  const release = releaseOf(definition);
-  const options = { calls: callNames(definition.outside), ...(release === undefined && { isEncoded }) };
-  const mixing = (mixedShare: number) => ({ ...apiWorkload(requests, rules, { ...options, mixedShare }), serial });
-  if (release === '0.2.0') return mixing(1);
+  const calls = callNames(definition.outside);
+  const mixing = (mixedShare: number) => ({ ...apiWorkload(requests, rules, { calls, mixedShare }), serial });
   const shapes = shapesOf(requests);
-  const isOpen = release === undefined && shapes.some((shape) => joinsChains(shape, shapes));
+  const isOpen = leavesUsersOpen(definition) && shapes.some((shape) => joinsChains(shape, shapes));
   return { ...mixing(0), ...(isOpen && { mixed: mixing(MIXED_SHARE) }) };
 }
+
+/** Whether only the probe of mixed users can tell if they meet on each other's objects. Without rules, it could judge nothing. */
+const leavesUsersOpen = ({ writtenFor, requests = {}, rules }: AnyDefinition): boolean =>
+  writtenFor === undefined &&
+  rules !== undefined &&
+  Object.values(requests).every(({ after, shared }) => after === undefined && !shared);
 
 export function accessOfApi(definition: AnyDefinition, settings: Settings): Pick<Service, 'httpClient' | 'inspector'> {
   const { requests } = definition;

@@ -13,7 +13,7 @@ const FORM = 'application/x-www-form-urlencoded';
 export function bodyOf(body: BodyTemplate, values: Values, headers: Headers): Json {
   const type = contentTypeOf(headers);
   if (typeof body !== 'string') {
-    const filled = fillStructure(body, values, fillString);
+    const filled = fillStructure(body, values);
     return type === FORM && typeof filled === 'object' && filled !== null ? fieldsOf(filled).join('&') : filled;
   }
   // A value that is the whole body is a document of this type already. It stays text, even if it is a number.
@@ -26,10 +26,6 @@ export function bodyOf(body: BodyTemplate, values: Values, headers: Headers): Js
   const isJson = type === '' ? /^\s*\[?\s*\{\s*"/.test(body) : type.endsWith('json');
   return isJson ? fillJson(body, values) : fillPlain(body, values);
 }
-
-/** The body as 0.2.0 sent it: values stay as they are, and every structure is JSON. */
-export const unencodedBodyOf = (body: BodyTemplate, values: Values): Json =>
-  typeof body === 'string' ? fillPlain(body, values) : fillStructure(body, values, fillPlain);
 
 const fillPlain = (text: string, values: Values): string => fill(text, (name) => textOf(values[name]));
 
@@ -44,16 +40,14 @@ export const textOf = (value: Json = ''): string => (typeof value === 'string' ?
 export const encoded = (text: string): string => encodeURIComponent(Buffer.from(text).toString());
 
 /** A text that is only a placeholder becomes the value itself: `"{{value}}"` becomes 7. */
-function fillStructure(body: BodyTemplate, values: Values, fillText: typeof fillString, field?: string): Json {
+function fillStructure(body: BodyTemplate, values: Values, field?: string): Json {
   if (typeof body === 'string') {
     const name = singlePlaceholder(body);
-    return name === undefined ? fillText(body, values, field) : (values[name] ?? null);
+    return name === undefined ? fillString(body, values, field) : (values[name] ?? null);
   }
   if (typeof body !== 'object' || body === null) return body;
-  if (isList(body)) return body.map((one) => fillStructure(one, values, fillText));
-  return Object.fromEntries(
-    Object.entries(body).map(([name, one]) => [name, fillStructure(one, values, fillText, name)]),
-  );
+  if (isList(body)) return body.map((one) => fillStructure(one, values));
+  return Object.fromEntries(Object.entries(body).map(([name, one]) => [name, fillStructure(one, values, name)]));
 }
 
 const isList = (body: BodyTemplate): body is readonly BodyTemplate[] => Array.isArray(body);

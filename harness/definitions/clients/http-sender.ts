@@ -12,7 +12,7 @@ import { fill, portNamed, portsOf } from '../../placeholders/placeholders.ts';
 import type { Session } from '../../workloads/api/cookies.ts';
 import { meaningOf } from '../services/questions.ts';
 import { type HttpAnswer, hasErrors, meaningOfAnswer, unexplained } from './http-answers.ts';
-import { bodyOf, encoded, isGraphQl, textOf, unencodedBodyOf, type Values } from './http-body.ts';
+import { bodyOf, encoded, isGraphQl, textOf, type Values } from './http-body.ts';
 
 /** Followers may send a request in circles while they disagree about the leader. */
 const MAX_REDIRECTS = 5;
@@ -52,7 +52,6 @@ export class HttpSender {
     const { definition, timeoutMs, send = exchange } = this.#options;
     const { node = this.#node, keptHeaders = [], session } = sending;
     const values = withSecretsOf(definitionOfRequest, given);
-    const fillBody = definition.writtenFor === '0.2.0' ? unencodedBodyOf : bodyOf;
     const [method = ''] = request.split(' ');
     const port = portNamed(definition, definitionOfRequest.port, node);
     const text = (template: string) => fill(template, (name) => textOf(values[name]));
@@ -61,7 +60,7 @@ export class HttpSender {
     let content = {
       method,
       headers: filledHeaders,
-      body: body === undefined ? undefined : fillBody(body, values, filledHeaders),
+      body: body === undefined ? undefined : bodyOf(body, values, filledHeaders),
       timeoutMs: Math.min(timeoutMs, sending.timeoutMs ?? timeoutMs),
       ...(asked.length > 0 && { keptHeaders: asked }),
     };
@@ -118,14 +117,6 @@ export class HttpSender {
 function withSecretsOf({ request, headers = {}, body }: HttpRequest, values: Values): Values {
   const secrets = secretsIn([request, headers, body]).map((name) => [name, secretValue(name)]);
   return { ...values, ...Object.fromEntries(secrets) };
-}
-
-/** Whether the encoding for its content type changes the body of this request. */
-export function isEncoded(request: HttpRequest, given: Values): boolean {
-  const { body, headers = {} } = request;
-  if (body === undefined) return false;
-  const values = withSecretsOf(request, given);
-  return textOf(bodyOf(body, values, headers)) !== textOf(unencodedBodyOf(body, values));
 }
 
 /** `request` is the method and the path. */

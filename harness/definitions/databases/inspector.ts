@@ -145,8 +145,6 @@ export class SystemInspector implements Inspector {
       return opened;
     };
     const connection = await this.#redis.get(database.name, connect);
-    if (this.#definition.writtenFor === '0.2.0')
-      return (await connection.call(String(words[0]), ...words.slice(1))) as Json;
     const reads = this.#reads.get(database.name) ?? new RedisReads(() => this.#redis.get(secondOf(database), connect));
     this.#reads.set(database.name, reads);
     return (await reads.send(connection, words)) as Json;
@@ -292,5 +290,5 @@ function adviceOn(error: unknown): string | undefined {
     return 'let the rule see all rows: put the URL of a superuser or of a role with BYPASSRLS into databases, and read no view whose owner is neither';
   }
   if (!/ can write$|not allowed from read-only scripts|with write flag using/.test(textOf(error))) return undefined;
-  return "use commands that only read, such as lrange in place of lpop, or write to a key that only rules use (outside of scripts, from Redis 7 on); writtenFor: '0.2.0' allows every command";
+  return 'use commands that only read, such as lrange in place of lpop, or write to a key that only rules use (outside of scripts, from Redis 7 on)';
 }

@@ -16,6 +16,7 @@ import { excerptOf } from '../../core/errors.ts';
 import { RUN_OPTIONS, rowsIn, valuesOf } from '../../core/options.ts';
 import { strictFields } from '../../core/strict-fields.ts';
 import { isCallName } from '../../environments/sim/binaries/call-names.ts';
+import { WRITTEN_FOR } from '../../old-formats/target-files.ts';
 import { apiFields } from './api-schema.ts';
 import { outsideField } from './outside-schema.ts';
 import type { FieldPath, Problem } from './problems.ts';
@@ -520,19 +521,13 @@ export const definitionSchema = strictFields({
   wrapper: wrapper.optional(),
   ...apiFields(request),
   open: code<Code<'open'>>().optional(),
-  openService: code<Code<'openService'>>().optional(),
   start: code<Code<'start'>>().optional(),
   lockstep: lockstep.optional(),
   monitor: code<Code<'monitor'>>().optional(),
   messageName: code<Code<'messageName'>>().optional(),
   decodeMessage: code<Code<'decodeMessage'>>().optional(),
   attemptOf: code<Code<'attemptOf'>>().optional(),
-  writtenFor: z
-    .enum(
-      ['0.2.0', '0.3.0', '0.4.0', '0.5.0', '0.6.0'],
-      'expected 0.2.0 (also for older files), 0.3.0, 0.4.0, 0.5.0 or 0.6.0',
-    )
-    .optional(),
+  writtenFor: z.enum(WRITTEN_FOR, `expected ${WRITTEN_FOR.join(' or ')}`).optional(),
   toleratesDuplicates: flag.optional(),
   operator: operator.optional(),
   traitor: traitor.optional(),

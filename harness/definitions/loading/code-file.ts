@@ -5,7 +5,8 @@
 
 import { pathToFileURL } from 'node:url';
 import { UserError } from '../../core/errors.ts';
-import { OWN_PACKAGES } from '../../environments/launch/imports.ts';
+import { OWN_PACKAGE } from '../../environments/launch/imports.ts';
+import { olderImportIn } from '../../old-formats/target-files.ts';
 import type { FieldPath, Source } from '../fields/problems.ts';
 import { framesOf, UserCode } from '../user-code/user-code.ts';
 import { installUserModules } from './user-modules.ts';
@@ -46,9 +47,7 @@ async function importFile(path: string, harness: object | undefined): Promise<Ex
     '/checkers': await import('../../../checkers/index.ts'),
     '/histories': await import('../../../histories/index.ts'),
   };
-  const given = OWN_PACKAGES.flatMap((name) =>
-    Object.entries(entries ?? {}).map(([entry, module]) => [`${name}${entry}`, module] as const),
-  );
+  const given = Object.entries(entries ?? {}).map(([entry, module]) => [`${OWN_PACKAGE}${entry}`, module] as const);
   return installUserModules().import(path, new Map(given));
 }
 
@@ -79,7 +78,7 @@ function reasonOf(error: unknown, path: string): string {
   if (!(error instanceof Error)) return `threw ${String(error)}`;
   const [first = ''] = error.message.split('\n');
   const text = first.replace(new RegExp(`^${RegExp.escape(path)}:\\d+: `), '').replace(/[.\s]+$/, '');
-  return text === '' ? `threw ${error.name}` : text;
+  return text === '' ? `threw ${error.name}` : (olderImportIn(text) ?? text);
 }
 
 /**

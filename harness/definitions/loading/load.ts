@@ -11,7 +11,7 @@ import type { Target, TargetFile } from '../../../targets/target.ts';
 import { UserError } from '../../core/errors.ts';
 import { kindOfRun } from '../../core/run-kind.ts';
 import { shellWord } from '../../core/wording.ts';
-import { withoutOpenService } from '../deprecated.ts';
+import { olderFormIn } from '../../old-formats/target-files.ts';
 import { firstProblem } from '../fields/checks.ts';
 import { errorAt, type Source } from '../fields/problems.ts';
 import { checkShape } from '../fields/schema.ts';
@@ -55,9 +55,11 @@ export async function loadTarget({ file, cwd, harness }: LoadOptions): Promise<T
 /** Checks a definition and returns its target. Throws a UserError with the first mistake. */
 export function checkedTarget(source: DefinitionSource, folder: string): TargetWithSecrets {
   if (Object.hasOwn(Object(source.value), 'protocol')) return maelstromTargetOf(source, folder);
+  const older = olderFormIn(Object(source.value));
+  if (older !== undefined) throw errorAt(source, older);
   const checked = checkShape(source.value);
   if ('problem' in checked) throw errorAt(source, checked.problem);
-  const definition = withCheckedResults(withoutOpenService(checked.definition, source), source);
+  const definition = withCheckedResults(checked.definition, source);
   if (definition.lockstep !== undefined) return lockstepTarget(definition, definition.lockstep, { folder, source });
   const problem = firstProblem(definition) ?? schemaProblem(definition, folder);
   if (problem !== undefined) throw errorAt(source, problem);

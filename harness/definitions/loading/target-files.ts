@@ -21,13 +21,11 @@ export function isTargetFile(name: string): boolean {
 }
 
 interface StoredTarget extends Protocol {
-  /** Only plans of services have it. */
-  readonly faultsVersion?: unknown;
+  readonly targetKind: unknown;
   readonly runsBinaries?: boolean;
   readonly name: string;
   readonly workload: string;
   readonly settings: Settings;
-  /** The environment of the run. Only programs run in `sim`. */
   readonly env: string;
   readonly file?: Target['file'];
   readonly services?: Target['services'];
@@ -39,7 +37,7 @@ interface StoredTarget extends Protocol {
  * judge the stored history again, but it cannot run. The workload must be a built-in or a ready one.
  */
 export function targetOfStoredRun(stored: StoredTarget): Target {
-  const { name, workload, settings, env, file, faultsVersion, services } = stored;
+  const { name, workload, settings, env, file, targetKind, services } = stored;
   const refuse = (): never => {
     throw new Error(`target ${name} cannot run, because its target file was not loaded`);
   };
@@ -47,8 +45,8 @@ export function targetOfStoredRun(stored: StoredTarget): Target {
     name,
     file,
     summary: 'a user-defined target',
-    kind: kindOfRun({ env }).hasVirtualTime && faultsVersion === undefined ? 'program' : 'service',
-    ...(kindOfRun({ env }).hasVirtualTime && faultsVersion !== undefined && { isNodeService: true }),
+    kind: kindOfRun({ env }).hasVirtualTime && targetKind !== 'service' ? 'program' : 'service',
+    ...(kindOfRun({ env }).hasVirtualTime && targetKind === 'service' && { isNodeService: true }),
     ...(stored.runsBinaries && { runsBinaries: true }),
     workloads: [workload],
     nemeses: namingServices({}, services),

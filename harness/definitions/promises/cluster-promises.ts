@@ -2,7 +2,6 @@
 
 import type { AnyDefinition } from '../../../targets/definition.ts';
 import type { Promises, Target, Variant } from '../../../targets/target.ts';
-import { predatesNodesReturn } from '../written-for.ts';
 
 const ofConsensus = (holds: boolean): Promises => ({
   risingTerms: holds,
@@ -10,13 +9,8 @@ const ofConsensus = (holds: boolean): Promises => ({
   majorityServes: holds,
 });
 
-export function promisesOf(definition: AnyDefinition, isBuiltIn: boolean): Promises {
-  const stated = statedPromises(definition, isBuiltIn);
-  return predatesNodesReturn(definition) ? { ...stated, nodesReturn: stated.nodesReturn ?? false } : stated;
-}
-
 /** Built-in protocols state invariants instead, which are checked at each step. */
-function statedPromises({ promises, start }: AnyDefinition, isBuiltIn: boolean): Promises {
+export function promisesOf({ promises, start }: AnyDefinition, isBuiltIn: boolean): Promises {
   if (promises === 'consensus') return { ...ofConsensus(true), survivesRestart: true, survivesPowerFailure: true };
   return promises ?? (isBuiltIn && start !== undefined ? ofConsensus(false) : {});
 }

@@ -10,7 +10,7 @@ import { speaksMaelstrom } from '../../environments/maelstrom/protocol.ts';
 import { callOf, type ReadyCall, workloadOfCall } from '../../workloads/described.ts';
 import type { AnyWorkload } from '../../workloads/workload.ts';
 
-/** The field `promise` of plan.json. Plans of 0.2.0 and earlier do not have it. */
+/** The field `promise` of plan.json. A stored plan may lack it. */
 export interface StoredPromise {
   /** The level that the target declared. The plan's own `level` is that of `--level`, and comes first. */
   readonly level?: LevelName;

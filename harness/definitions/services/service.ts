@@ -74,7 +74,6 @@ export function serviceOf(definition: AnyDefinition, options: ServiceOptions): S
     binaries: definition.local?.requires ?? [],
     ports: portsOf(definition).map(([, port]) => port),
     sharesAddresses: definition.sharesAddresses === true,
-    ...(definition.writtenFor === '0.2.0' && { sharesTemporaryFolder: true }),
     ...localStart(definition, options),
     ...(other?.local && { upgraded: (context) => localProcesses(other, options, context) }),
     ...(joining && { joining: localStart(joining, options) }),
@@ -412,7 +411,7 @@ function statusOf(
   let [hasReturned, defects] = [false, 0];
   return async (inquiry, node) => {
     const context = nodeContext(clusterContext(definition, inquiry, options.settings), node);
-    const result = await callWithTimeout(userCall('status', status, options, inquiry), () => status(context, node));
+    const result = await callWithTimeout(userCall('status', status, options, inquiry), () => status(context));
     if ('value' in result) {
       hasReturned = true;
       return result.value;

@@ -275,8 +275,6 @@ test.each([
 test.each([
   [{ sharesFiles: true }, 'kv', true],
   [{ sharesFiles: false }, 'kv --data=/tmp/kv', undefined],
-  [{ writtenFor: '0.2.0' }, 'kv', true],
-  [{ writtenFor: '0.2.0', sharesFiles: false }, 'kv', undefined],
 ])('%j overrides whether two runs of "%s" may share files: %s', (fields, command, expected) => {
   const operations = { read: { request: 'GET /{{key}}' }, write: { request: 'PUT /{{key}}' } };
   const file = JSON.stringify({ name: 'kv', ports: 80, local: { command }, operations, ...fields });

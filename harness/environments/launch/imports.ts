@@ -6,8 +6,8 @@ import { existsSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import { isBuiltin } from 'node:module';
 import { dirname, join } from 'node:path';
 
-/** The names under which users' files import this package. The second one is deprecated. */
-export const OWN_PACKAGES: readonly string[] = ['consistency-harness', 'harness'];
+/** The name under which users' files import this package. */
+export const OWN_PACKAGE = 'consistency-harness';
 
 /** Only what a module always loads. Compilers write these statements at the beginning of a line. */
 export const IMPORT_STATEMENT = /^(?:import|export)\b[^'"`]*?\bfrom\s*["']([^"']+)["']|^import\s*["']([^"']+)["']/gm;
@@ -28,7 +28,7 @@ export function importedBy(file: string, pattern: RegExp): Imported {
   for (const next of files) {
     const imports = importsOf(next, pattern);
     for (const source of imports.paths.flatMap((path) => sourceOf(join(dirname(next), path)) ?? [])) files.add(source);
-    for (const name of imports.packages) if (!OWN_PACKAGES.includes(name)) packages.add(name);
+    for (const name of imports.packages) if (name !== OWN_PACKAGE) packages.add(name);
   }
   return { files, packages };
 }

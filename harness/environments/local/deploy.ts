@@ -82,7 +82,6 @@ export async function deploy(request: DeployRequest): Promise<RealCluster> {
       ineffectiveFaults,
       entry,
       directory,
-      changedMeanings: () => (entry.hasPrivateTemporaryFiles ? ['tmpdir'] : []),
     };
     for (const id of nodes) machines.set(id, software.createMachine(deployment, machineSetupOf(deployment, id)));
     const directConnections = program.kind === 'service' ? fabric.directConnections?.bind(fabric) : undefined;

@@ -51,10 +51,9 @@ export function machineSetupOf(deployment: LocalDeployment, id: NodeId): Machine
     entry.addProcesses(found.map(({ pid, name }) => ({ pid, name: `${id} ${name}` }))),
   );
   deployment.processes.set(id, processes);
-  const isShared = request.program.kind === 'service' && request.program.sharesTemporaryFolder === true;
   // The files of programs are on their simulated disks.
   const temporary = request.program.kind === 'service' && {
-    TMPDIR: entry.createTemporaryFolder({ isShared }),
+    TMPDIR: entry.createTemporaryFolder(),
   };
   const marked = (childSetup: ChildSetup): ChildSetup => ({
     ...childSetup,
@@ -113,9 +112,7 @@ export function machineSetupOf(deployment: LocalDeployment, id: NodeId): Machine
     },
     async renew(data) {
       services.renew(data);
-      // In a folder that all nodes share, other nodes may still need their files.
-      const isInUse = isShared && [...deployment.processes.values()].some((other) => other.hasOthersThan([]));
-      if (data === 'deleted' && temporary && !isInUse) empty(temporary.TMPDIR);
+      if (data === 'deleted' && temporary) empty(temporary.TMPDIR);
     },
   };
 }

@@ -194,21 +194,15 @@ export class RealCluster implements Cluster {
     return until;
   }
 
-  get lacks(): Cluster['unavailableFaults'] {
-    return this.unavailableFaults;
-  }
-
   report(): ClusterReport {
     const { machines, deployment } = this.#parts;
     const programs = [...machines.values()].filter((machine) => machine instanceof ProgramMachine);
     const counts = new NodeCounters();
     for (const machine of programs) addCounts(counts, machine.counts);
     for (const { counters } of this.#clients.values()) addCounts(counts, counters);
-    const changedMeanings = deployment.changedMeanings?.() ?? [];
     const found = {
       violations: [],
       crashes: [...deployment.crashes],
-      ...(changedMeanings.length > 0 && { changedMeanings }),
     };
     // The messages of a service cannot be counted.
     return programs.length === 0

@@ -84,7 +84,7 @@ export class RunEntry {
   readonly #file: string;
   readonly #entry: RegistryEntry;
   readonly #processes = new Map<number, NamedProcess>();
-  readonly #temporaryFolders: { readonly folder: string; readonly createdMs: number }[] = [];
+  #temporaryFolders = 0;
 
   /** Must be created before anything else of the run. Creates the folder of the run. */
   constructor(run: string, registry = registryFolder()) {
@@ -111,31 +111,21 @@ export class RunEntry {
   }
 
   /** Creates a folder for the variable TMPDIR. As in /tmp, all users may write, because a server may change its user. */
-  createTemporaryFolder({ isShared = false } = {}): string {
+  createTemporaryFolder(): string {
     const parent = temporaryFolderOf(this.folder);
-    const [first] = this.#temporaryFolders;
-    if (first === undefined) {
+    if (this.#temporaryFolders === 0) {
       mkdirSync(parent);
       chmodSync(parent, 0o711);
-    } else if (isShared) return first.folder;
-    const folder = join(parent, String(this.#temporaryFolders.length + 1));
+    }
+    const folder = join(parent, String(++this.#temporaryFolders));
     mkdirSync(folder);
     chmodSync(folder, 0o1777);
-    this.#temporaryFolders.push({ folder, createdMs: lstatSync(folder).mtimeMs });
     return folder;
   }
 
   /** Where the copies of the node's log files wait for the end of the run. */
   logFolderOf(node: string): string {
     return join(this.folder, '.logs', node);
-  }
-
-  /** Whether a node has created a file in a TMPDIR that the other nodes do not have. */
-  get hasPrivateTemporaryFiles(): boolean {
-    const all = this.#temporaryFolders;
-    return (
-      all.length > 1 && all.some((one) => lstatSync(one.folder, { throwIfNoEntry: false })?.mtimeMs !== one.createdMs)
-    );
   }
 
   /** Removes the folder and then the entry. Call it after everything else has been removed. */
@@ -271,8 +261,6 @@ async function killProcesses(entry: RegistryEntry | undefined): Promise<readonly
   const names = new Map(processes.map(({ pid, name }) => [pid, name]));
   const runProcesses = new NodeProcesses({ mark: `${MARK_VARIABLE}=${run}/` });
   for (const process of processes) if (isAlive(process) === true) runProcesses.add(process.pid);
-  // Releases up to 0.2.0 had the mark in this variable.
-  for (const pid of new NodeProcesses({ mark: `HARNESS_NODE=${run}/` }).pids()) runProcesses.add(pid);
   const left = runProcesses.find();
   // Kill first: a folder cannot be removed while a process writes to it.
   await runProcesses.kill();

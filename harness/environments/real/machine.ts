@@ -31,7 +31,7 @@ export interface MachineDisk extends WatchedDisk {
   powerOff(): Promise<void>;
   /** Takes away un-synced writes. No process may run. */
   crash(kind: CrashKind): Promise<LostWrites>;
-  loseFsync(probability: number, savesPages?: boolean): Promise<number>;
+  loseFsync(probability: number): Promise<number>;
   slowSync(delayMs: number): Promise<number>;
   hang(isHung: boolean): Promise<number>;
   /** Holds no call until these processes have stopped or ended, which the kernel does not allow during a call. */

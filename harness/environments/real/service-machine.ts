@@ -6,7 +6,6 @@ import type { DiskState, LostWrites } from '../../../nemesis/faults.ts';
 import type { NodeId } from '../../../targets/runtime.ts';
 import type { NodeStatus, ServiceProcess } from '../../../targets/target.ts';
 import { AS_REQUESTED } from '../../core/wording.ts';
-import { crashKindOn, type DiskRules } from '../disk-faults.ts';
 import type { DeployRequest } from '../environment.ts';
 import { processesAt } from '../launch/founding.ts';
 import { Member, type MemberControl } from '../launch/member.ts';
@@ -31,7 +30,6 @@ interface ServiceOptions extends MachineOptions {
   readonly onRestart: DeployRequest['onRestart'];
   /** Whether the node belongs to the new cluster. Otherwise it does not run until it joins. */
   readonly isFounder: boolean;
-  readonly diskRules: DiskRules;
   readonly installation: Installation;
   /** Returns what runs on the node after it has joined a cluster with these members. */
   joining(members: readonly NodeId[]): Installation;
@@ -219,7 +217,7 @@ export class ServiceMachine extends Machine {
       const isDown = this.isUp ? await this.kill() : (await this.processControl.kill()) === undefined;
       if (!isDown) return { writes: 0, bytes: 0 };
       await this.#copyLogs();
-      const lost = await this.#disk.crash(crashKindOn(this.#options.diskRules, kind));
+      const lost = await this.#disk.crash(kind);
       this.#setDiskErrors('power', false);
       return lost;
     });
@@ -227,7 +225,7 @@ export class ServiceMachine extends Machine {
 
   async loseFsync(probability: number): Promise<number> {
     this.#setDiskErrors('lost-fsync', probability > 0);
-    return this.#disk.loseFsync(probability, this.#options.diskRules.followsLinux);
+    return this.#disk.loseFsync(probability);
   }
 
   async slowSync(delayMs: number): Promise<number> {

@@ -61,7 +61,6 @@ export function serviceSoftware(service: Service): NodeSoftware {
         supervisor,
         logCopies: logCopiesOf(service, deployment.request, machineSetup),
         onRestart: deployment.request.onRestart,
-        diskRules: deployment.request.diskRules ?? {},
         isFounder: founders.includes(id),
         installation: installation(service, founders),
         joining: (members) => installation(service.joining ?? service, members),

@@ -7,7 +7,6 @@
 import type { FaultKind } from '../../../nemesis/faults.ts';
 import type { NodeId } from '../../../targets/runtime.ts';
 import type { Addresses, ServiceProcess } from '../../../targets/target.ts';
-import type { ChangedMeaning } from '../../core/changed-meanings.ts';
 import type { DeployRequest } from '../environment.ts';
 import type { Child, ChildSetup, StartedChild } from './child.ts';
 import type { ClusterNetwork } from './fabric.ts';
@@ -30,8 +29,6 @@ export interface DeploymentBase {
   readonly crashes: Crash[];
   /** Faults that did not have their effect, each described in one sentence. */
   readonly ineffectiveFaults: string[];
-  /** See `ClusterReport`. */
-  changedMeanings?(): readonly ChangedMeaning[];
   /** Directory of the node's files, as its processes see it. */
   directory(node: NodeId): string;
   /** Whether root starts the processes of the node. Left out if the user of the runner does. */

@@ -69,9 +69,7 @@ const ignoreAdvice = ({ allowedBy }: SerialRace): string =>
     : printable(`add { ${listsOf(withEntries({}, allowedBy)).join(', ')} } to ignore`);
 
 function errorAdvice(race: SerialRace): string {
-  const isBusy = race.allowedBy?.every(({ list, name }) => list === 'statuses' && name.endsWith('.503'));
-  const old = isBusy ? " With writtenFor: '0.3.0', every request may answer 503, as in that release." : '';
-  return `If clients expect this answer, list it under fail or unknown, or ${ignoreAdvice(race)}.${old}`;
+  return `If clients expect this answer, list it under fail or unknown, or ${ignoreAdvice(race)}.`;
 }
 
 function headlineOf({ group, kind, errors: [error] = [], differences }: SerialRace): string {

@@ -37,7 +37,7 @@ export class Messages {
   readonly inner: readonly Message[];
   /** From this time on, messages or their bodies are missing. Infinite if all are stored. */
   readonly knownUntilNs: number;
-  /** False for the runs of programs and Node.js services, and for those of releases up to 0.2.0. */
+  /** False for the runs of programs and Node.js services, and for others that have stored none. */
   readonly hasBodies: boolean;
   readonly #log: MessageLog;
   readonly #nodes: readonly string[];

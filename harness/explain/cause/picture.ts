@@ -20,7 +20,7 @@ export interface Picture {
   readonly faults: readonly PictureFault[];
   readonly messages: readonly PictureMessage[];
   readonly contacts: readonly Contact[];
-  /** The violation of the run that the steps tell. Missing if that is the recorded run, and in files of older versions. */
+  /** The violation of the run that the steps tell. Missing if that is the recorded run, or if the stored file lacks it. */
   readonly violation?:
     | (Pick<Story, 'witness' | 'dependencies'> & Partial<Pick<Story, 'sentences' | 'tried'>>)
     | undefined;

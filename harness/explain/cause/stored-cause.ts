@@ -24,7 +24,7 @@ export interface StoredCause extends Cause {
   readonly checker: string;
   /** The size of the smallest run, from which the steps are. The end of a fault counts here, too. */
   readonly size: Size;
-  /** The number of its faults, without their ends. Missing in files of releases up to 0.2.0. */
+  /** The number of its faults, without their ends. A stored file may lack it. */
   readonly faults?: number;
   readonly madeWith?: MadeWith;
 }

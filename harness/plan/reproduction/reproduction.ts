@@ -37,11 +37,11 @@ export interface Reproduction {
   readonly healAtMs?: number | undefined;
   /** The run ends at this time, even if operations are still in progress. */
   readonly untilMs: number;
-  /** The test in which the failure was found. Older files do not have it. */
+  /** The test in which the failure was found. A file may lack it. */
   readonly original?: Original | undefined;
   /** The settings with whose default the failure did not show. Missing if none was tried. */
   readonly neededSettings?: readonly string[] | undefined;
-  /** How often runs near this one had the failure when it was written. Missing in files up to 0.4.0. */
+  /** How often runs near this one had the failure when it was written. A file may lack it. */
   readonly hitRate?: HitRate | undefined;
   /** With this, an unchanged reproduction has the history of its run. Shrinking keeps it only if the failure needs it. */
   readonly recording?: Recording | undefined;
@@ -113,15 +113,15 @@ export const DURATIONS: readonly Duration[] = ['drawn', 'constant'];
 /** A failure, described so that it can be compared with the failure of another run. */
 export interface Failure {
   readonly checker: string;
-  /** The kind of the finding. A file up to 0.2.0 may have words of a sentence here, which tell no kind. */
+  /** The kind of the finding. A file may have words of a sentence here, which tell no kind. */
   readonly shape: string;
   /** The checker's message about this run. */
   readonly because: string;
-  /** The identity of a race of requests. Missing in files of 0.3.0. */
+  /** The identity of a race of requests. A file may lack it. */
   readonly race?: string;
-  /** The error of a node that has failed or logged a defect, and its place. Missing in files up to 0.4.0. */
+  /** The error of a node that has failed or logged a defect, and its place. A file may lack it. */
   readonly site?: ErrorSite;
-  /** The kind of a standstill. Missing if the nodes report no state, and in files up to 0.4.0: it can then be any. */
+  /** The kind of a standstill. If the nodes report no state, or the file lacks it, it can be any. */
   readonly standstill?: string;
 }
 

@@ -37,7 +37,7 @@ export function TestedPanel({ tested }: Pick<Report, 'tested'>) {
   );
 }
 
-/** The command that replays the run. Older results have none. */
+/** The command that replays the run. Stored results may lack it. */
 export const replayOf = ({ replay, run }: Report): string => replay ?? `npx harness replay ${shellWord(run)}`;
 
 export function PlanPanel({ report }: { readonly report: Report }) {

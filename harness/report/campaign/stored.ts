@@ -1,6 +1,6 @@
 /**
- * Reads the summary of a campaign, also that of an earlier release. It loads no target and does not
- * read the journal, so a downloaded artifact opens without the tested project.
+ * Reads the summary of a campaign. It loads no target and does not read
+ * the journal, so a downloaded artifact opens without the tested project.
  */
 import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
@@ -10,8 +10,8 @@ import { STATES } from '../../campaign/bugs/bug.ts';
 import { JOURNAL, SUMMARY } from '../../campaign/journal.ts';
 import { UserError } from '../../core/errors.ts';
 import type { Json } from '../../core/json.ts';
-import { kindOfRun } from '../../core/run-kind.ts';
 import { shellWord } from '../../core/wording.ts';
+import { presentBug } from '../../old-formats/summaries.ts';
 import { storeOfCampaign } from './folder.ts';
 import type { CampaignReport } from './summary.ts';
 
@@ -44,10 +44,7 @@ export function openCampaign(folder: string): OpenedCampaign {
     directory,
     totals: { ...data.totals, failedReplays: data.totals.failedReplays.map(moved) },
     findings: data.findings.map(moved),
-    // Up to 0.5.0, only the calls told that a simulated bug has real programs.
-    bugs: data.bugs.map((bug) =>
-      moved({ hasRealPrograms: bug.calls !== undefined || kindOfRun(bug).hasRealPrograms, ...bug }),
-    ),
+    bugs: data.bugs.map((bug) => moved(presentBug(bug))),
   };
   return { report: { ...summary, resume } as unknown as CampaignReport, json: summary as Json };
 }
@@ -81,7 +78,7 @@ function withPresentPaths<T extends WithPaths>(one: T, directory: string): T {
 
 const object = z.looseObject;
 const [text, number, orNull] = [z.string(), z.number(), z.string().nullable()];
-/** Earlier releases lack many lists. */
+/** A summary may lack such a list. */
 const added = <T extends z.ZodType>(item: T) => z.array(item).default([]);
 const shares = z.record(text, object({ runs: number, virtualMs: number, wallMs: number }));
 const cause = object({ cause: text, steps: z.array(object({ text, timeMs: number })) }).optional();
@@ -127,7 +124,6 @@ const summarySchema = object({
     crashPoints: z.record(text, number).optional(),
     trials: object({ names: z.array(text), begun: number, failovers: number }).optional(),
     warnings: z.record(text, text).optional(),
-    changedMeanings: z.array(text).optional(),
     toothless: z.array(text),
     parts: added(
       object({

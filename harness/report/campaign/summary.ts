@@ -11,7 +11,6 @@ import type { Finding } from '../../campaign/findings.ts';
 import { SUMMARY } from '../../campaign/journal.ts';
 import type { NightResult } from '../../campaign/night.ts';
 import { IN_REAL_TIME, type Totals } from '../../campaign/totals.ts';
-import { changedMeaningsNote } from '../../core/changed-meanings.ts';
 import { count, duration, number, printable, shellWord, speed } from '../../core/wording.ts';
 import { hasCause } from '../../explain/cause-search.ts';
 import type { Part } from '../../runner/verdict/parts.ts';
@@ -89,7 +88,7 @@ interface Untested {
 
 export function untestedIn(report: CampaignReport, list = listed): Untested {
   const { totals, refusals, unreadable, notReplayed } = report;
-  const { runs, toothless, notTried, notReached, changedMeanings, missing, coverage, failedReplays } = totals;
+  const { runs, toothless, notTried, notReached, missing, coverage, failedReplays } = totals;
   const idleNemeses = notTried.filter((family) => !toothless.includes(family));
   const hasIdleNemeses = idleNemeses.length > 0;
   const isAlone = report.campaign.entries.length === 1;
@@ -123,7 +122,6 @@ export function untestedIn(report: CampaignReport, list = listed): Untested {
       'No effect',
       list(toothless) && `${list(toothless)}, so the campaign cannot be valid: choose other faults with --nemesis`,
     ],
-    ['Upgrade', changedMeaningsNote(changedMeanings)],
     ...each('Missing', [...missing, ...lost.map(({ because }) => `the run of a failed replay: ${because}`)]),
     ...each(
       'Not done',

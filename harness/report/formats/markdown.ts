@@ -19,7 +19,7 @@ interface Summary {
   /** `raft, workload register, environment sim, seed 3` */
   readonly plan: string;
   readonly replay: string | undefined;
-  /** Undefined for runs of 0.1.0. */
+  /** Undefined if the run has recorded no versions. */
   readonly madeWith?: MadeWith | undefined;
   /** The text of `reproduction.json`, if the run was shrunk. */
   readonly reproduction?: string | undefined;

@@ -20,7 +20,7 @@ export interface Report {
   readonly file?: ReportedFile;
   /** The plan in one line: `raft, workload register, environment sim, seed 3, ...` */
   readonly summary: string;
-  /** How hard the system was tested, and the versions of its servers. Older results have none of this. */
+  /** How hard the system was tested, and the versions of its servers. Stored results may lack all of this. */
   readonly tested: readonly (readonly [label: string, text: string])[];
   /** Why a verdict without a violation says little. */
   readonly warning: string | undefined;

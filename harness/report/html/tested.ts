@@ -34,14 +34,9 @@ function isTested(value: Json | undefined): value is Json & Tested {
     isNumber(leaderChanges) &&
     (served === undefined ||
       hasNumbers(served, ['loadMs', 'outages', 'outageMs', 'longestGapMs', 'invoked', 'succeeded'])) &&
-    [
-      notTried,
-      notReached,
-      unseen,
-      gentleFaults,
-      objectOf(value).changedMeanings ?? [],
-      objectOf(objectOf(value).trials ?? { names: [] }).names,
-    ].every((texts) => Array.isArray(texts) && texts.every((text) => typeof text === 'string'))
+    [notTried, notReached, unseen, gentleFaults, objectOf(objectOf(value).trials ?? { names: [] }).names].every(
+      (texts) => Array.isArray(texts) && texts.every((text) => typeof text === 'string'),
+    )
   );
 }
 

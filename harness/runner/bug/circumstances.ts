@@ -15,11 +15,11 @@ export interface Circumstances {
   readonly before: readonly string[];
   /** Those of the blamed trial, or else those between the operations that prove it, or else the same as `before`. */
   readonly near: readonly string[];
-  /** Whether a node restarted in the time of `near`, or only `before`, whatever ended it. Left out up to 0.5.0. */
+  /** Whether a node restarted in the time of `near`, or only `before`, whatever ended it. A stored record may lack it. */
   readonly restart?: 'before' | 'near';
   /** The races of requests after which it showed. */
   readonly races: readonly string[];
-  /** Empty, except in the campaigns of 0.4.0. */
+  /** Empty in new runs. A stored campaign may have some. */
   readonly hints: readonly string[];
   /** The later violations. */
   readonly others: readonly Failure[];

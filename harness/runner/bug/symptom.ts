@@ -28,7 +28,7 @@ export interface Tolerance {
   readonly site: keyof typeof SITE_PARTS;
   /** Unless their sites are equal, two crashes must also share their functions, if both name them. */
   readonly needsFunctions?: boolean;
-  /** Which side matches any place or kind of standstill by having none, as a file of an old release does. */
+  /** Which side matches any place or kind of standstill by having none, as a stored file may. */
   readonly mayOmit: 'neither' | 'wanted' | 'both';
 }
 
@@ -119,7 +119,7 @@ const SAME_AS = new Map([
   ['wrong-refusal', 'lost-update'],
 ]);
 
-/** Undefined if the checker could not name the kind, or an old file does not say it. */
+/** Undefined if the checker could not name the kind, or a stored file does not say it. */
 export const preciseKindOf = ({ shape }: Pick<Failure, 'shape'>): string | undefined =>
   shape === GENERAL_KIND || shape !== kindNamed(shape) ? undefined : (SAME_AS.get(shape) ?? shape);
 

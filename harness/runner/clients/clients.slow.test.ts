@@ -120,8 +120,7 @@ describe('keys in use are read before they are changed again', () => {
   ])('a write that is lost in %s is always found', async (_name, store, options) => {
     const found = async (readBack: boolean | undefined) => {
       const verdicts = [];
-      for (const seed of SEEDS)
-        verdicts.push(await runOn(store(), { concurrency: '1', ...options, seed, readBack, checksAllKeys: false }));
+      for (const seed of SEEDS) verdicts.push(await runOn(store(), { concurrency: '1', ...options, seed, readBack }));
       return verdicts.filter(({ valid }) => valid === false).length;
     };
     expect(await found(undefined)).toBe(SEEDS.length);

@@ -2,12 +2,11 @@
  * Decides whether users meet on each other's objects, if the target leaves that open. `/like/{{post.body.id}}/{{signup.body.id}}`
  * should also get the post of another user, but `/buy/{{cart.body.id}}/{{quote.body.id}}` needs the quote of its own cart.
  * Only the system and its rules tell the two apart, so a probe asks them: one client sends mixed requests to a cluster of
- * its own. Users meet only if that run is valid. The probe is a sample, so the run names its decision.
+ * its own. Users meet only if that run is valid. The probe is a sample, so a run says if they did not meet.
  */
 
 import type { Validity } from '../../../checkers/checker.ts';
 import type { Op } from '../../../histories/op.ts';
-import type { ChangedMeaning } from '../../core/changed-meanings.ts';
 import { kindOfRun } from '../../core/run-kind.ts';
 import { DEFAULTS, hasEpisodes, type TestPlan } from '../../plan/plan.ts';
 import type { Test } from '../../plan/test.ts';
@@ -22,7 +21,7 @@ export type Probe = (test: Test) => Promise<{ readonly valid: Validity; readonly
 const PROBE = { seed: 1, concurrency: 1, rate: 50, timeLimitSeconds: 5, failFast: true, minOkRate: 0 };
 
 /** By workload and by the plan of the probe. */
-const answers = new WeakMap<AnyWorkload, Map<string, ChangedMeaning>>();
+const answers = new WeakMap<AnyWorkload, Map<string, Test['mixedUsers']>>();
 
 /** The test with its mixed workload if the probe allows that. */
 export async function withMixedUsers(test: Test, probe: Probe): Promise<Test> {
@@ -30,16 +29,16 @@ export async function withMixedUsers(test: Test, probe: Probe): Promise<Test> {
   if (mixed === undefined || test.plan.reproduction !== undefined || hasEpisodes(test.plan)) return test;
   const plan = probePlan(test.plan);
   const key = JSON.stringify(plan);
-  const known = answers.get(mixed) ?? new Map<string, ChangedMeaning>();
+  const known = answers.get(mixed) ?? new Map<string, Test['mixedUsers']>();
   answers.set(mixed, known);
   // In an existing cluster, the run would see what the probe has left.
   if (!known.has(key) && kindOfRun(plan).nodes !== 'running') {
     const run = await probe({ ...test, plan, workload: mixed, nemeses: [] });
     const mayMix = run?.valid === true && hasTriedMixing(run.history, shapesOf(mixed.requests ?? {}));
-    if (run !== undefined) known.set(key, mayMix ? 'mixing' : run.valid === false ? 'invalid-probe' : 'references');
+    if (run !== undefined) known.set(key, mayMix ? 'allowed' : run.valid === false ? 'invalid' : 'undecided');
   }
-  const meaningOfUsers = known.get(key) ?? 'references';
-  return { ...test, meaningOfUsers, ...(meaningOfUsers === 'mixing' && { workload: mixed }) };
+  const mixedUsers = known.get(key) ?? 'undecided';
+  return { ...test, mixedUsers, ...(mixedUsers === 'allowed' && { workload: mixed }) };
 }
 
 /** A rule about a rare request would hold in the probe only because it saw too few of them. */

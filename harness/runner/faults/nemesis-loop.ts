@@ -61,8 +61,6 @@ interface NemesisLoopOptions extends RandomScheduleOptions {
   /** Left out if the workload allows no visitors. */
   readonly visit?: Interpreter['visit'] | undefined;
   readonly hasDrawnProbe?: boolean;
-  /** See `PointSearch.isOptional`. */
-  readonly hasOptionalSearches?: boolean | undefined;
   readonly isReadBack?: () => boolean;
   readonly holdLoad?: (untilNs: number) => void;
   /** In a replay: resolves when the event with this label has its turn. Undefined if it need not wait. */
@@ -349,8 +347,8 @@ export class NemesisLoop {
 
   #searchPoints(nemesis: Nemesis): void {
     const { name, points, everySeconds } = nemesis;
-    const { cluster, random, recorder, hasOptionalSearches, isReadBack = () => true } = this.#options;
-    if (points === undefined || (points.isOptional && (!hasOptionalSearches || everySeconds !== undefined))) return;
+    const { cluster, random, recorder, isReadBack = () => true } = this.#options;
+    if (points === undefined || (points.isOptional && everySeconds !== undefined)) return;
     const haltFor = ({ op, cutsPower, restarting }: ChosenCrash, seen: NodeEvent): Halt => {
       let crash = (): void => undefined;
       const event = new Promise<NodeEvent>((resolve) => {

@@ -7,9 +7,8 @@ import type { Json } from '../../core/json.ts';
 import { checkedTarget } from '../../definitions/loading/load.ts';
 import { workloadOf } from '../../definitions/names.ts';
 import { targetOf } from '../../definitions/target.ts';
-import { workloads } from '../../library/deprecated/workloads.ts';
+import { workloads } from '../../library/workloads.ts';
 import type { PlanOptions, TestPlan } from '../../plan/plan.ts';
-import { planIn } from '../../plan/stored-plan.ts';
 import { shrink } from '../../search/shrink.ts';
 import { planWith } from '../../testing/runner.ts';
 import { notebook } from '../../testing/search/event-faults.ts';
@@ -120,12 +119,6 @@ test.each<Habit>(['forgets-old', 'locks-old'])('%s shrinks, and the correct twin
   expect((await runOn(desk('none'), shrunk.plan)).because).toBe('');
 });
 
-test.each<Habit>(['forgets-old', 'locks-old'])('a plan without checksAllKeys lets %s pass', async (habit) => {
-  const target = desk(habit);
-  const stored = JSON.parse(JSON.stringify({ ...planFor(target), checksAllKeys: undefined }));
-  expect((await runOn(target, planIn(stored, 'plan.json', target))).because).toBe('');
-});
-
 test('a workload with its own readsOf gets all reads, and names the missing writes', async () => {
   const own: AnyWorkload = {
     ...workloads.registers(),
@@ -177,7 +170,7 @@ describe.each(ROWS)('$name', (row) => {
 
 const { generator } = registers();
 test.each([
-  ['a built-in object', workloads['rw-register'], [true, true]],
+  ['a built-in object', workloads.registers(), [true, true]],
   ['a copy with another name', { ...workloads.counter(), name: 'mine' }, [true, true]],
   ['a copy with another generator', { ...workloads.registers(), generator }, [true, false]],
   ['a copy without readsOf', { ...workloads.registers(), readsOf: undefined }, [false, false]],

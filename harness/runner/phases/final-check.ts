@@ -57,18 +57,18 @@ function finalKeysOf(workload: AnyWorkload): FinalKeys | undefined {
 
 /** The keys that must be served within the time for recovery. Undefined if the run does not demand that. */
 export function demandedKeys({ plan, workload }: Pick<Run, 'plan' | 'workload'>): FinalKeys | undefined {
-  const keys = plan.checksAllKeys && finalKeysOf(workload);
+  const keys = finalKeysOf(workload);
   const mayStayTaken = keys?.hasLeases && ttlOf(plan.settings) * LEASES_PER_RECOVERY > plan.recoverySeconds * 1_000;
   return mayStayTaken ? undefined : keys;
 }
 
-/** Call this after the end of the workload. A plan without `checksAllKeys` gets only the reads that are due. */
+/** Call this after the end of the workload. */
 export async function checkKeys(run: Run): Promise<UncheckedKeys | undefined> {
   const keys = finalKeysOf(run.workload);
-  if (keys === undefined || (!run.plan.checksAllKeys && run.due().length === 0)) return undefined;
+  if (keys === undefined) return undefined;
   const check = new FinalCheck(run, keys);
   const reads = await check.read();
-  const writes = reads.length === 0 && run.plan.checksAllKeys ? await check.write() : [];
+  const writes = reads.length === 0 ? await check.write() : [];
   const { leftOut } = check;
   return reads.length + writes.length + leftOut.length === 0 ? undefined : { reads, writes, leftOut };
 }
@@ -91,16 +91,16 @@ class FinalCheck {
 
   /** Resolves with the reads that had to succeed and have not. */
   async read(): Promise<readonly string[]> {
-    const { plan, due } = this.#run;
+    const { due } = this.#run;
     const reads = new Map(due().map((read) => [this.#keys.keysOf(read).read?.[0] ?? textOf(read), read]));
-    for (const [key, { last, isRead }] of plan.checksAllKeys ? spread([...this.#written]) : []) {
+    for (const [key, { last, isRead }] of spread([...this.#written])) {
       const read = isRead ? undefined : this.#keys.read?.(key, last);
       if (read !== undefined) reads.set(key, read);
     }
     const { failed, left } = await this.#sweep([...reads].map(([key, read]) => ({ key, operation: () => read })));
     if (left.length > 0) this.leftOut.push(`a last read of ${left.length} of ${this.#written.size} keys`);
     const hasUnread = this.#keys.lacksRead && [...this.#written.values()].some(({ isRead }) => !isRead);
-    if (plan.checksAllKeys && hasUnread) this.leftOut.push('a last read of the keys of the load');
+    if (hasUnread) this.leftOut.push('a last read of the keys of the load');
     return [...new Set([...failed.flatMap((key) => reads.get(key) ?? []), ...due()].map(textOf))];
   }
 

@@ -37,7 +37,6 @@ async function check(before: string, failing: Failing, { withinSeconds = 0, late
   return [result, readiness.verdicts.readiness?.valid, readiness.warning !== undefined];
 }
 
-const OLD = { writtenFor: '0.4.0' };
 const WARNING = ['skipped', undefined, true];
 const slow: Failing = (seconds) => (seconds < 20 ? 'n2:ready' : '');
 
@@ -48,9 +47,13 @@ test.each<[string, string, Failing, object, unknown[]]>([
   ['a ready that only the leader passes', 'n2:ready', () => 'n1:ready', {}, ['passed', true, false]],
   ['all nodes', '', () => 'n1:ready n2:ready', {}, ['failed', false, false]],
   ['a node without the promise', '', slow, { file: { promises: { nodesReturn: false } } }, WARNING],
-  ['a node of 0.4.0', '', slow, { file: OLD }, WARNING],
-  ['all nodes of 0.4.0', '', () => 'n1:ready n2:ready', { file: { ...OLD, promises: 'consensus' } }, WARNING],
-  ['a promise in 0.4.0', '', slow, { file: { ...OLD, promises: { nodesReturn: true } } }, ['failed', false, false]],
+  [
+    'all nodes without the promise',
+    '',
+    () => 'n1:ready n2:ready',
+    { file: { promises: { nodesReturn: false } } },
+    WARNING,
+  ],
   ['a ready of the whole cluster', '', () => 'n1:ready n2:ready n2:port', {}, ['failed', false, false]],
   ['a coordinator with one node', '', () => 'keeper:ready', {}, ['failed', false, false]],
   ['a cluster that is gone', '', () => 'n1:ready n2:ready n1:port n2:port', {}, ['failed', false, false]],

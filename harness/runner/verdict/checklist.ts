@@ -10,7 +10,7 @@ import { isMissing } from './parts.ts';
 export interface Checked {
   readonly valid: Validity;
   readonly checkers: Verdicts;
-  /** Missing in the results of 0.4.0 and earlier. */
+  /** Stored results may lack it. */
   readonly checklist?: readonly Item[];
 }
 

@@ -227,13 +227,12 @@ test('a file has its old name again after a lost rename', () => {
   expect(record?.files.map(({ path }) => path)).toEqual(['data']);
 });
 
-test.each([true, false])('the disk of a protocol makes a record only for a new plan: %s', (followsLinux) => {
+test('the disk of a protocol makes a record', () => {
   const disk = new HostDisk(randomOf(1), () => 0);
-  disk.rules = { followsLinux };
   for (const name of ['log', 'log', 'head']) disk.fileToWrite(name).append(Uint8Array.of(1));
   disk.file('log').makeDurable(1);
   const fates = disk.crash('keep-last').record?.files.map(({ calls }) => calls.map(({ call, fate }) => fate ?? call));
-  expect(fates).toEqual(followsLinux ? [['durable', 'lost', 'sync'], ['kept']] : undefined);
+  expect(fates).toEqual([['durable', 'lost', 'sync'], ['kept']]);
 });
 
 test('a lost write comes before the lost removal of an old file', () => {

@@ -236,7 +236,7 @@ const verdictOnStorm = (timeNs: number): Verdict => ({
   because: `A storm of messages or timers ended the run at ${at(timeNs)}, and only the history before that was judged: look for messages that multiply, or a timer without a delay.`,
 });
 
-/** Releases up to 0.2.0 stored losses without the healing. In such a reproduction, the last reads stay the final ones. */
+/** If the reproduction of a loss has no healing, its last reads stay the final ones. */
 function historyToJudge({ plan: { reproduction, protocol } }: Test, history: readonly Op[]): readonly Op[] {
   if (reproduction === undefined) return asStopped(history);
   const isWithoutEnd = protocol === undefined && reproduction.healAtMs === undefined;

@@ -11,7 +11,7 @@ export interface Drawn {
   readonly entry: number;
   /** The number of the run. */
   readonly number: number;
-  /** Undefined in the journals of 0.4.0 and earlier. */
+  /** A stored record may lack it. */
   readonly workload: string | undefined;
 }
 

@@ -15,7 +15,6 @@ import { aimsAtLeader, traitsOf } from '../../../nemesis/index.ts';
 import { PROBE_FAULT, probePause } from '../../../nemesis/scenarios/probe.ts';
 import { withSteps } from '../../../nemesis/scenarios/scenario.ts';
 import { STALL } from '../../../nemesis/stalls/stall.ts';
-import type { ChangedMeaning } from '../../core/changed-meanings.ts';
 import { type Json, numbersIn } from '../../core/json.ts';
 import { merged } from '../../core/lists.ts';
 import { kindOfRun } from '../../core/run-kind.ts';
@@ -42,8 +41,6 @@ export interface Tested {
   readonly notReached: readonly string[];
   /** For a single run: those of these clauses that are about a promise, by its name. */
   readonly untriedPromises?: { readonly [promise: string]: string };
-  /** Where the target file meant something else in 0.2.0, such as `cookies`. Left out if the file has `writtenFor`. */
-  readonly changedMeanings?: readonly string[];
   /** The rules that held on something that never existed, such as a row, a field or a Redis key, in short clauses. */
   readonly unseen?: readonly string[];
   /** For named requests: how often each got each form of answer, such as `201 {id}` or `409 {code: SOLD_OUT} (fail)`. */
@@ -96,7 +93,6 @@ interface Observed extends Pick<Tested, 'sometimes'> {
   readonly notReached?: readonly string[] | undefined;
   readonly untriedPromises?: readonly { readonly promise: string; readonly because: string }[] | undefined;
   readonly unknownHosts?: readonly string[] | undefined;
-  readonly changedMeanings?: readonly ChangedMeaning[] | undefined;
 }
 
 export function testedBy(test: Test, history: readonly Op[], verdicts: Verdicts, observed: Observed): Tested {
@@ -116,11 +112,6 @@ export function testedBy(test: Test, history: readonly Op[], verdicts: Verdicts,
     );
   const trials = trialCounts(history, observed.failedIn, takeovers);
   const isAlone = test.plan.defaultNodes === 1 && test.plan.nodes === 1;
-  const changed = [
-    ...(isAlone ? ['nodes' as const] : []),
-    ...(test.meaningOfUsers === undefined ? [] : [test.meaningOfUsers]),
-    ...(observed.changedMeanings ?? []),
-  ];
   return {
     faults,
     ...(leaderChanges !== undefined && { leaderChanges }),
@@ -134,9 +125,9 @@ export function testedBy(test: Test, history: readonly Op[], verdicts: Verdicts,
       ...blindSpotsOf(test),
       ...(isBlind ? [NO_LEADER] : []),
       ...(isAlone ? [ONE_NODE] : []),
+      ...(test.mixedUsers === undefined ? [] : UNMIXED_USERS[test.mixedUsers]),
     ],
     ...(untried.length > 0 && { untriedPromises: Object.fromEntries(untried) }),
-    ...(test.target.isOfAnyRelease && changedMeaningsIn([{ changedMeanings: changed }])),
     ...unseenOf(Object.values(verdicts).flatMap(({ evidence }) => textsIn(evidence?.unseen))),
     ...answersIn(verdicts.requests?.evidence?.answers),
     ...(test.target.hasStandIns && { calls: callCounts(history) }),
@@ -162,14 +153,6 @@ function gentleFaultsOf(plan: TestPlan): Pick<Tested, 'gentleFaults'> {
   return first === 'n1' && second === 'n2' ? {} : { gentleFaults: [`partition:${first}`, 'kill:one'] };
 }
 
-type WithChangedMeanings = Pick<Tested, 'changedMeanings'>;
-
-/** Those of all these runs, each once. */
-export function changedMeaningsIn(runs: readonly WithChangedMeanings[]): WithChangedMeanings {
-  const names = new Set(runs.flatMap(({ changedMeanings = [] }) => changedMeanings));
-  return names.size === 0 ? {} : { changedMeanings: [...names].sort() };
-}
-
 const unseenOf = (unseen: readonly string[]): Pick<Tested, 'unseen'> => (unseen.length === 0 ? {} : { unseen });
 
 function answersIn(value: Json | undefined): Pick<Tested, 'answers'> {
@@ -181,6 +164,12 @@ const textsIn = (value: Json | undefined): readonly string[] =>
   Array.isArray(value) ? value.filter((one) => typeof one === 'string') : [];
 
 const ONE_NODE = 'several nodes, because the target has nodes: 1 and does not connect them (--nodes sets their number)';
+
+const UNMIXED_USERS = {
+  allowed: [],
+  invalid: ["users on each other's objects, because a short run in which they met there was invalid"],
+  undecided: ["users on each other's objects (shared: true marks such objects)"],
+};
 const NO_LEADER = 'faults of the leader, because no node reported that it leads';
 
 const blindSpotsOf = ({ target, plan }: Test): readonly string[] =>
@@ -278,7 +267,6 @@ export function addTested(a: Tested, b: Tested): Tested {
     ...(served && { served }),
     notTried: [...new Set([...a.notTried, ...b.notTried])].filter((name) => isMissedBy(a, name) && isMissedBy(b, name)),
     notReached: [...new Set([...a.notReached, ...b.notReached])],
-    ...changedMeaningsIn([a, b]),
     ...trialsAndWarningsIn([a, b]),
     ...unseenOf((a.unseen ?? []).filter((one) => b.unseen?.includes(one))),
     ...((a.answers ?? b.answers) && { answers: merged([a.answers ?? {}, b.answers ?? {}], addCounts) }),

@@ -2,6 +2,7 @@
  * Shrinking passes that write the drawn choices of a run into its reproduction, and keep only those that the failure needs.
  * Afterwards the order of a resume no longer depends on the seed.
  */
+import { kindOfRun } from '../../core/run-kind.ts';
 import type { Choice } from '../../environments/choice.ts';
 import { type Search, tryCandidate } from '../search.ts';
 
@@ -9,7 +10,7 @@ const SAME_SEED = { budgetFactor: 0 } as const;
 
 export async function recordChoices(search: Search): Promise<void> {
   const { best, reproduction } = search;
-  if (!best.drawsChoices || reproduction.choices !== undefined || reproduction.faults.length === 0) return;
+  if (!kindOfRun(best).hasVirtualTime || reproduction.choices !== undefined || reproduction.faults.length === 0) return;
   if ((await search.try({ choices: [] }, SAME_SEED)) || search.isFinished) return;
   const choices: Choice[] = [];
   await tryCandidate(best, search, {

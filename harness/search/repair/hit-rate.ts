@@ -49,7 +49,7 @@ function rarestRateOf({ operations }: Reproduction): ReplayRate {
 }
 
 /**
- * The rate that a replay goes by. A reproduction up to 0.4.0 has none, so its bug may be rare. A planted bug is never
+ * The rate that a replay goes by. If a reproduction has none, its bug may be rare. A planted bug is never
  * repaired, so more runs would decide nothing.
  */
 export const hitRateOf = ({ reproduction, bug }: TestPlan, ofFinding: HitRate | undefined): ReplayRate | undefined =>

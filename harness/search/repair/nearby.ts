@@ -287,7 +287,7 @@ function originalPlan({ reproduction, ...plan }: ReproductionPlan, target: Targe
 }
 
 /**
- * An older file still has the workload and the rate of its test. Built-in targets get no guess, because with fewer nodes
+ * A file without `original` still has the workload and the rate of its test. Built-in targets get no guess, because with fewer nodes
  * some of them promise less.
  */
 function guessedOriginal(plan: TestPlan, target: Target): Original | undefined {

@@ -21,7 +21,7 @@ export async function runAlone(
   steps: readonly (readonly [string, ...string[]] | 'power failure')[],
   { seed = 1, folder = '/', lists = false } = {},
 ) {
-  const [systems, random] = [new HostSystems(['n1'], {}), randomOf(seed)];
+  const [systems, random] = [new HostSystems(['n1']), randomOf(seed)];
   const [lines, ends]: [string[], string[]] = [[], []];
   let finish = (_how: string): void => undefined;
   const listed: ListedCall[] = [];

@@ -39,12 +39,9 @@ for (const pair of CHOICE_PAIRS) {
       return;
     }
 
-    test(`the faulty twin fails${pair.needsDraw ? ', but not in a stored plan of 0.5.0' : ''}`, async () => {
-      const { plan, target, result, failure } = await failingRun(pair);
+    test('the faulty twin fails', async () => {
+      const { result, failure } = await failingRun(pair);
       expect(JSON.stringify(result.checkers[failure.checker])).toMatch(pair.failure ?? '');
-      if (!pair.needsDraw) return;
-      const old = planIn(JSON.parse(JSON.stringify({ ...plan, drawsChoices: undefined })), 'plan.json', target);
-      expect((await follow(old, target)).result.valid).toBe(true);
     });
   });
 }

@@ -22,16 +22,11 @@ const LOAD = { seed: 1, timeLimitSeconds: 2, rate: 60, nemesisIntervalSeconds: 0
 const runWith = (definition: object, nemesis: string, more?: TestOptions) =>
   run(fileOf(definition), { ...LOAD, nemesis, ...more });
 
-test.each(Object.entries(FOUND_BY))(
-  'the mistake %s is found by %s, but not by an old plan',
-  async (subject, nemesis) => {
-    expect(notValid((await runWith(storeWith(subject, 'correct'), nemesis)).checkers)).toEqual([]);
-    const { checkers, plan } = await runWith(storeWith(subject, 'faulty'), nemesis);
-    expect(checkers.linearizable?.valid).toBe(false);
-    const { linuxDisks: _, ...old } = plan;
-    expect((await runTest(old, { store })).checkers.linearizable?.valid).toBe(true);
-  },
-);
+test.each(Object.entries(FOUND_BY))('the mistake %s is found by %s', async (subject, nemesis) => {
+  expect(notValid((await runWith(storeWith(subject, 'correct'), nemesis)).checkers)).toEqual([]);
+  const { checkers } = await runWith(storeWith(subject, 'faulty'), nemesis);
+  expect(checkers.linearizable?.valid).toBe(false);
+});
 
 test('a full disk restarts no node that does not survive that', async () => {
   const definition = { ...storeWith('no-space', 'faulty'), promises: { survivesRestart: false } };

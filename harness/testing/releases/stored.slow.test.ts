@@ -1,5 +1,6 @@
 /** Opens the runs, reproductions and campaigns that releases have stored, with every command that reads them. */
 
+import { execFileSync } from 'node:child_process';
 import { cpSync, existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { listRuns, type OpenedRun, openRun } from '../../../histories/index.ts';
@@ -47,6 +48,15 @@ test.each(releasesWith('accepted'))('a night stays green with the bug that %s ha
   expect((await harness('trends')).campaigns).toHaveLength(2);
 });
 
+// These commands are slow, and read a run as `replay` does below for each release.
+test('shrink and debug repeat a run of the first release', async () => {
+  copyProject('85fa564', sandbox.path());
+  const debugged = await printedBy('debug store/latest/reproduction.json --node n1 --port PORT', sandbox.path());
+  expect(debugged).toMatchObject({ node: 'n1' });
+  const { operations } = jsonIn(sandbox.path('store/latest/results.json'));
+  expect((await harness('shrink latest')).after.operations).toBeLessThan(operations);
+});
+
 describe.each(releasesWith('project'))('stored by %s', (release) => {
   const runs = listRuns(fixtureOf(release, 'project/store')).map(({ path }) => openRun(path));
   // Until the next release, the package has the version of the latest one.
@@ -61,6 +71,7 @@ describe.each(releasesWith('project'))('stored by %s', (release) => {
     const run = `${stored.test}/${stored.name}`;
     const { valid, operations, checkers, counts } = jsonIn(`${stored.path}/results.json`);
     const isSimulated = stored.plan.env === 'sim';
+    const hasBinary = stored.plan.runsBinaries === true;
 
     test('check and inspect give the stored verdict', async () => {
       const checked = await harness(`check ${run}`);
@@ -76,12 +87,14 @@ describe.each(releasesWith('project'))('stored by %s', (release) => {
       const node = stored.states()?.[0]?.node;
       const { activity } = await harness(`inspect ${run} --node ${node}`);
       expect(activity.steps).toContainEqual(expect.objectContaining({ node }));
-      expect(activity.notes.join()).toContain(isSimulated ? 'Since the run' : 'Not recorded');
+      // Until the next release, this version can repeat the runs of the latest one.
+      if (isOlder) expect(activity.notes.join()).toContain(isSimulated ? 'Since the run' : 'Not recorded');
     });
 
     test('export, report and serve show it', async () => {
-      // Only runs in lockstep have events, and they are exported for one node.
-      for (const format of Object.keys(formats).filter((name) => name !== 'events')) {
+      // Only runs in lockstep have events. A PNG is slow to draw, and is made from the SVG.
+      const leftOut = ['events', 'png'];
+      for (const format of Object.keys(formats).filter((name) => !leftOut.includes(name))) {
         const { file } = await harness(`export ${run} --format ${format} --out ${sandbox.path(`out.${format}`)}`);
         expect(readFileSync(file).length, format).toBeGreaterThan(100);
       }
@@ -97,12 +110,21 @@ describe.each(releasesWith('project'))('stored by %s', (release) => {
       expect(await (await served(`/api/runs/${run}`)).json()).toMatchObject({ row: { operations } });
     });
 
-    if (!isSimulated) return;
+    if (hasBinary) {
+      test('its stalls are named, and its reproduction fails with a new build', async () => {
+        expect(JSON.stringify(await harness(`inspect ${run}`))).toContain('server.c');
+        execFileSync('cc', ['-g', '-O1', '-pthread', '-o', 'server', 'server.c'], { cwd: sandbox.path() });
+        const again = await harness(`replay ${sandbox.path('store', run, 'reproduction.json')} --no-shrink`);
+        expect(again).toMatchObject({ code: 1, reproduction: { failed: true } });
+      });
+    }
+
+    if (!isSimulated || hasBinary) return;
     const obstacle = stored.plan.episodes === undefined ? undefined : reasonWithout('redis-server');
 
     test.skipIf(obstacle)('replay says what has changed, and diff compares both runs', async () => {
       expect(stored.messages()?.count).toBeGreaterThanOrEqual(counts.messagesSent);
-      const again = await harness(`replay ${run}`);
+      const again = await harness(`replay ${run} --no-shrink`);
       const mayMiss = !valid && mayFailOnlyByScript(stored);
       expect(mayMiss ? [true, false] : [valid]).toContain(again.valid);
       expect(again).toMatchObject({ plan: { seed: stored.plan.seed, settings: stored.plan.settings } });
@@ -115,20 +137,9 @@ describe.each(releasesWith('project'))('stored by %s', (release) => {
     if (valid) return;
 
     test.skipIf(obstacle)('its reproduction still fails in the same way', async () => {
-      const again = await harness(`replay ${sandbox.path('store', run, 'reproduction.json')}`);
+      const again = await harness(`replay ${sandbox.path('store', run, 'reproduction.json')} --no-shrink`);
       expect(again).toMatchObject({ code: 1, reproduction: { failed: true, misfits: [] } });
     });
-  });
-
-  test('shrink and debug repeat the latest run', async () => {
-    expect(await printedBy('debug store/latest/reproduction.json --node n1 --port PORT', sandbox.path())).toMatchObject(
-      { node: 'n1' },
-    );
-    const latest = openRun('latest', sandbox.path('store'));
-    // The replay of its reproduction then becomes the latest run.
-    if (mayFailOnlyByScript(latest)) await harness(`replay ${latest.path}/reproduction.json`);
-    const { after } = await harness('shrink latest');
-    expect(after.operations).toBeLessThan(jsonIn(`${latest.path}/results.json`).operations);
   });
 
   test('clean finds all runs', async () => {

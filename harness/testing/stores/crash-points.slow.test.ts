@@ -2,7 +2,6 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { planIn } from '../../plan/stored-plan.ts';
 import { shrink } from '../../search/shrink.ts';
 import { firstFailure, follow, tinyRun } from '../search/event-faults.ts';
 import { reasonWithoutPython } from '../unchanged/machine.ts';
@@ -51,12 +50,10 @@ test('the failure of a protocol shrinks to one crash', async () => {
   expect((await follow(plan, run?.target)).result.valid).toBe(false);
 });
 
-test('plain crash tries points, but not in a stored plan of 0.5.0', async () => {
-  const { plan, target, result } = await tinyRun(PROTOCOL, optionsOf('ok-log', 'crash'));
+test('plain crash tries points', async () => {
+  const { result } = await tinyRun(PROTOCOL, optionsOf('ok-log', 'crash'));
   expect(result.valid).toBe(true);
   expect(result.tested?.crashPoints?.['write log (unsynced data)']).toBeGreaterThan(0);
-  const old = planIn(JSON.parse(JSON.stringify({ ...plan, linuxDisks: undefined })), 'plan.json', target);
-  expect((await follow(old, target)).result.tested).not.toHaveProperty('crashPoints');
 });
 
 test('replicas do not hide a missing sync, and a correct cluster serves without a minority', async () => {

@@ -129,7 +129,12 @@ export function importsOfTests(sources: readonly Source[]): Violation[] {
  */
 const SHARED_TYPES: { readonly [layer in Layer]?: readonly string[] } = {
   nemesis: ['targets/runtime.ts', 'targets/named-service.ts'],
-  targets: ['harness/workloads/index.ts', 'harness/workloads/workload.ts', 'nemesis/nemesis.ts'],
+  targets: [
+    'harness/old-formats/target-files.ts',
+    'harness/workloads/index.ts',
+    'harness/workloads/workload.ts',
+    'nemesis/nemesis.ts',
+  ],
 };
 
 function isException(from: string, { to, isTypeOnly }: Import): boolean {

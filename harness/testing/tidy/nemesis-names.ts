@@ -3,7 +3,7 @@
  * events of faults beside `histories/faults.ts`. A name as a default, as an example or in a list of variants is no match.
  */
 import { nemesisNames } from '../../../nemesis/index.ts';
-import type { Violation } from './imports.ts';
+import { OLD_FORMATS, type Violation } from './imports.ts';
 import { isSource, isTest, type TextFile } from './source.ts';
 
 const NAME = `(?:${[...nemesisNames(), 'operator', 'traitor', 'upgrade'].join('|')})`;
@@ -25,6 +25,7 @@ const IN_STORED_HISTORIES = "isMinority: reports.every(({ nemesis }) => nemesis 
 const isChecked = (file: TextFile): boolean =>
   isSource(file) &&
   !isTest(file.path) &&
+  !file.path.startsWith(OLD_FORMATS) &&
   /^(?:harness|checkers|histories)\/(?<!^histories\/(?=faults\.ts))/.test(file.path);
 
 export function nemesisMatches(files: readonly TextFile[]): Violation[] {

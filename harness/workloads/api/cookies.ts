@@ -137,7 +137,7 @@ export class Session {
 }
 
 /** The name of the header `cookie` as the target file spells it. */
-export const cookieHeaderIn = (headers: Headers = {}): string | undefined =>
+const cookieHeaderIn = (headers: Headers = {}): string | undefined =>
   Object.keys(headers).find((name) => /^cookie$/i.test(name));
 
 /** `a=1; b=2` for `a=1; Path=/, b=2; HttpOnly`. */

@@ -6,17 +6,16 @@
 
 import { isRequestInput, type RequestAnswer, requestLabel } from '../../../histories/api-requests.ts';
 import type { Invocation } from '../../../histories/op.ts';
-import type { AcknowledgedRequest, ApiRequest, ApiRequests, Inspector } from '../../../targets/api-definition.ts';
+import type { AcknowledgedRequest, ApiRequests, Inspector } from '../../../targets/api-definition.ts';
 import { type AnyClient, ClientDefect, DidNotHappen } from '../../../targets/client.ts';
 import type { Settings } from '../../../targets/settings.ts';
-import type { ChangedMeaning } from '../../core/changed-meanings.ts';
 import { excerptOf, UNEXPLAINED } from '../../core/errors.ts';
 import type { Json } from '../../core/json.ts';
 import { isSecret } from '../../core/secret-variables.ts';
 import type { AnyWorkload, Companion, CompanionHost } from '../workload.ts';
 import { RuleTokens } from './answer-tokens.ts';
 import { CausedCalls } from './caused-calls.ts';
-import { type Cookie, cookieHeaderIn, cookieValue, Jars } from './cookies.ts';
+import { type Cookie, cookieValue, Jars } from './cookies.ts';
 import type { NamedRule } from './evaluation.ts';
 import { lastRequests } from './last-requests.ts';
 import { Ledger, NOT_SENT, placeholderValue } from './ledger.ts';
@@ -47,14 +46,12 @@ interface ApiOptions {
   readonly calls?: readonly string[];
   /** The share of requests that draw each reference by itself, and not from one chain. */
   readonly mixedShare?: number;
-  /** Whether the client encodes these values in the body, which 0.2.0 did not. */
-  readonly isEncoded?: ((request: ApiRequest, values: FilledRequest['values']) => boolean) | undefined;
 }
 
 export function apiWorkload(
   requests: ApiRequests,
   rules: readonly NamedRule[],
-  { calls = [], mixedShare = 0, isEncoded }: ApiOptions = {},
+  { calls = [], mixedShare = 0 }: ApiOptions = {},
 ): AnyWorkload {
   const shapes = shapesOf(requests);
   const drawn = drawnOf(shapes);
@@ -77,18 +74,18 @@ export function apiWorkload(
       return checker.name === 'stats' || checker.name === 'exceptions' ? withoutWrongPaths(checker, shapes) : checker;
     },
     requests,
-    companion: (host) => companionOf({ requests, rules: rulesWith(host.settings), callNames: calls, isEncoded }, host),
+    companion: (host) => companionOf({ requests, rules: rulesWith(host.settings), callNames: calls }, host),
     refuse: (settings) => (rules.length > 0 && rulesWith(settings).length === 0 ? NO_RULE : undefined),
   };
 }
 
-interface Described extends Pick<ApiOptions, 'isEncoded'> {
+interface Described {
   readonly requests: ApiRequests;
   readonly rules: readonly NamedRule[];
   readonly callNames: readonly string[];
 }
 
-function companionOf({ requests, rules, callNames, isEncoded }: Described, host: CompanionHost): Companion {
+function companionOf({ requests, rules, callNames }: Described, host: CompanionHost): Companion {
   const shapes = shapesOf(requests);
   let jars = new Jars(shapes, host.clock);
   const ledger = new Ledger(host.history);
@@ -102,17 +99,11 @@ function companionOf({ requests, rules, callNames, isEncoded }: Described, host:
   };
   let calls = new CausedCalls(callNames, { shapes, ledger, host });
   const watch = new RuleWatch(rules, shapes, ledger, { ...host, inspector, calls: () => calls.byName() });
-  const changedMeanings = new Set<ChangedMeaning>();
-  const onSend: Known['onSend'] = (request, { values, cookies }) => {
-    if (cookies !== undefined && cookieHeaderIn(request.headers) === undefined) changedMeanings.add('cookies');
-    if (isEncoded?.(request, values)) changedMeanings.add('encoding');
-  };
   const cookieSetters = new Set<string>();
   return {
-    changedMeanings,
     cookieSetters,
     invoke: (client, invocation) =>
-      send(client, invocation, { shapes, ledger, tokens, jars, calls, settings: host.settings, onSend, cookieSetters }),
+      send(client, invocation, { shapes, ledger, tokens, jars, calls, settings: host.settings, cookieSetters }),
     ...(onceIn(requests).length > 0 && {
       prepare: (perform, { keyPrefix }) => sendSetup(requests, perform, { clock: host.clock, keyPrefix }),
     }),
@@ -138,13 +129,12 @@ interface Known {
   readonly calls: CausedCalls;
   readonly settings: Settings;
   readonly cookieSetters: Set<string>;
-  onSend(request: ApiRequest, filled: FilledRequest): void;
 }
 
 async function send(
   client: AnyClient,
   { f, value }: Invocation,
-  { shapes, ledger, tokens, jars, calls, settings, onSend, cookieSetters }: Known,
+  { shapes, ledger, tokens, jars, calls, settings, cookieSetters }: Known,
 ): Promise<Json> {
   const shape = shapes.find(({ name }) => name === f);
   if (shape === undefined || !isRequestInput(value)) throw new ClientDefect(`the target has no request ${f}`);
@@ -184,7 +174,6 @@ async function send(
     ...(timeoutMs !== undefined && { timeoutMs }),
     ...(cookies.length > 0 && { cookies }),
   };
-  onSend(shape.definition, filled);
   const { cookies: received = [], ...answer } = (await client.invoke({ f, value: filled })) as ClientAnswer;
   jars.keep(value.request, jar, received);
   if (received.length > 0) cookieSetters.add(f);

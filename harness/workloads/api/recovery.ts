@@ -82,7 +82,7 @@ const doubtOf = (history: readonly Op[]): string =>
   `The API still answers, so this may be right, for example if a stock has run out.${hadFaults(history) ? ' Otherwise look for a lock or a session that a fault has broken.' : ''} If a rate limit or a worker needs more time, raise --recovery.`;
 
 /**
- * Whether the clients had time to try again after a refusal, and none did. Runs of version 0.2.0 end like this, and one
+ * Whether the clients had time to try again after a refusal, and none did. A stored run may end like this, and one
  * refusal shows nothing against a request.
  */
 function haveStoppedAtRefusals(history: readonly Op[], recoverySeconds: number): boolean {

@@ -45,7 +45,7 @@ async function execute(command: DiskCommand): Promise<number | LostWrites> {
       disk.powerOff();
       return 0;
     case 'lose-fsync':
-      return disk.loseFsync(command.probability, command.savesPages);
+      return disk.loseFsync(command.probability);
     case 'slow-sync':
       return disk.slowSync(command.delayMs);
     case 'hang':

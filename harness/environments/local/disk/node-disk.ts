@@ -31,7 +31,7 @@ export type DiskCommand =
   | { readonly do: 'crash'; readonly kind: CrashKind }
   | { readonly do: 'slow-sync'; readonly delayMs: number }
   | { readonly do: 'fail-sync'; readonly probability: number }
-  | { readonly do: 'lose-fsync'; readonly probability: number; readonly savesPages: boolean }
+  | { readonly do: 'lose-fsync'; readonly probability: number }
   | { readonly do: 'fill'; readonly isFull: boolean };
 
 /** Messages between the runner and the process of a disk. */
@@ -171,8 +171,8 @@ export class NodeDisk implements MachineDisk {
     return typeof lost === 'number' ? { writes: 0, bytes: 0 } : lost;
   }
 
-  loseFsync(probability: number, savesPages = false): Promise<number> {
-    return this.#count({ do: 'lose-fsync', probability, savesPages });
+  loseFsync(probability: number): Promise<number> {
+    return this.#count({ do: 'lose-fsync', probability });
   }
 
   slowSync(delayMs: number): Promise<number> {

@@ -35,17 +35,13 @@ export class RunBinaries {
   #starts = 0;
 
   /** Throws StartFailure. */
-  constructor(
-    service: Pick<Service, 'folder' | 'sharesTemporaryFolder' | 'worksWithout'>,
-    directory: string,
-    request: Request,
-  ) {
+  constructor(service: Pick<Service, 'folder' | 'worksWithout'>, directory: string, request: Request) {
     this.paths = new HostPaths(service.folder);
     this.stalls = new RunStalls(request.onStall);
     this.#request = request;
     this.#worksWithout = service.worksWithout ?? [];
     this.#directory = directory;
-    this.#files = new SharedFiles([directory, '/proc', ...(service.sharesTemporaryFolder ? [] : [TEMPORARY])]);
+    this.#files = new SharedFiles([directory, '/proc', TEMPORARY]);
     request.onMachine?.('the processor', processorName());
   }
 

@@ -39,17 +39,16 @@ test('a failed sync of a range drops only its bytes', () => {
 });
 
 test.each([
-  ['after the sync', 2, true, 1],
-  ['during the sync', 2, true, 1],
-  ['after the sync', 4096, true, 0],
-  ['during the sync', 4096, true, 0],
-  ['after the sync', 2, false, 0],
-])('a write %s to byte %i, with savesPages %s, leaves the dropped byte as %i', (when, position, savesPages, kept) => {
+  ['after the sync', 2, 1],
+  ['during the sync', 2, 1],
+  ['after the sync', 4096, 0],
+  ['during the sync', 4096, 0],
+])('a write %s to byte %i leaves the dropped byte as %i', (when, position, kept) => {
   const data = new FileData();
   data.write(1, { position: 0, bytes: Uint8Array.of(1) });
-  if (when === 'after the sync') data.drop(1, undefined, savesPages);
+  if (when === 'after the sync') data.drop(1);
   data.write(2, { position, bytes: Uint8Array.of(2) });
-  if (when === 'during the sync') data.drop(1, undefined, savesPages);
+  if (when === 'during the sync') data.drop(1);
   data.makeDurable(2);
   expect(data.crash('lose', randomOf(1)).writes).toBe(1 - kept);
   const content = data.read().copy();

@@ -99,19 +99,19 @@ export class FileData {
   }
 
   /**
-   * Takes these writes for stored although they are not, as Linux does after a failed sync. Truncations still wait. With
-   * `savesPages`, a later write to the same page brings them back, also one that came during the sync.
+   * Takes these writes for stored although they are not, as Linux does after a failed sync. Truncations still wait.
+   * A later write to the same page brings them back, also one that came during the sync.
    */
-  drop(upTo: number, range = WHOLE, savesPages = false): void {
+  drop(upTo: number, range = WHOLE): void {
     const isDue = (change: Numbered<DataChange>): change is Numbered<Write> => change.number <= upTo && isWrite(change);
     const dropped = this.#unsynced.filter(isDue).flatMap((write) => inside(write, range));
     if (dropped.length === 0) return;
     this.drops++;
     this.#dropped ??= { writes: [], cache: this.#withUnsynced(), pages: new Set() };
     for (const write of dropped) this.#dropped.writes.push(write);
-    const later = savesPages ? this.#unsynced.filter(({ number }) => number > upTo) : [];
+    const later = this.#unsynced.filter(({ number }) => number > upTo);
     const dirty = new Set(later.flatMap(pagesOf));
-    if (savesPages) for (const page of dropped.flatMap(pagesOf)) if (!dirty.has(page)) this.#dropped.pages.add(page);
+    for (const page of dropped.flatMap(pagesOf)) if (!dirty.has(page)) this.#dropped.pages.add(page);
     const stillDirty = (write: Numbered<Write>): Numbered<Write>[] =>
       [...blocksOf(write, PAGE)].flatMap(([page, part]) => (dirty.has(page) ? { ...write, ...part } : []));
     this.#unsynced = this.#unsynced.flatMap<Numbered<DataChange>>((change) =>
@@ -208,7 +208,7 @@ export class FileData {
 
   #keepPrefix(kind: CrashKind, random: Random): DataLoss {
     const count = this.#unsynced.length;
-    const keepsSome = kind === 'kill' || kind === 'tear' || kind === 'tear-sectors';
+    const keepsSome = kind === 'kill' || kind === 'tear-sectors';
     if (keepsSome) this.#keep(random.int(kind === 'kill' ? count + 1 : count));
     const lost = this.#unsynced;
     const kept = keepsSome ? this.#tear(kind, lost[0], random) : 0;

@@ -58,25 +58,23 @@ function outcomes(kind: CrashKind, createHost: () => HostFiles): string[] {
 describe('after a crash', () => {
   test('everything that was synced is there', () => {
     const host = () => hostWith(...create(10, 'a', 'one'), ['write', 10, 3, bytes('two')], { sync: 10 });
-    for (const kind of ['lose', 'kill', 'tear'] as const) expect(outcomes(kind, host)).toEqual(['{"a":"onetwo"}']);
+    for (const kind of ['lose', 'kill', 'tear-sectors'] as const)
+      expect(outcomes(kind, host)).toEqual(['{"a":"onetwo"}']);
   });
 
   test('a new file that was not synced is gone, empty or short', () => {
     const host = () => hostWith(...create(10, 'a', 'abc'));
     expect(outcomes('lose', host)).toEqual(['{}']);
     expect(outcomes('kill', host)).toEqual(['{"a":""}', '{"a":"a"}', '{"a":"ab"}', '{"a":"abc"}', '{}']);
-    expect(outcomes('tear', host)).toEqual(['{"a":"a"}', '{"a":"ab"}']);
+    expect(outcomes('tear-sectors', host)).toEqual(['{"a":"a"}', '{"a":"ab"}']);
   });
 
-  test('a disk with whole sectors tears an overwrite only between them, and an append anywhere', () => {
+  test('a disk tears an overwrite only between them, and an append anywhere', () => {
     const reserved = () =>
       hostWith(...create(10, 'a', '.'.repeat(1024)), { sync: 10 }, ['write', 10, 510, bytes('abcd')]);
     const written = (kind: CrashKind) =>
       outcomes(kind, reserved).map((files) => JSON.parse(files).a.replaceAll('.', ''));
-    expect([written('tear'), written('tear-sectors')]).toEqual([
-      ['a', 'ab', 'abc'],
-      ['', 'ab'],
-    ]);
+    expect(written('tear-sectors')).toEqual(['', 'ab']);
     expect(outcomes('tear-sectors', () => hostWith(...create(10, 'a', 'abc')))).toEqual(['{"a":"a"}', '{"a":"ab"}']);
   });
 
@@ -296,7 +294,7 @@ const step = fc.oneof(
 
 // Sequences of 12 steps with 3 names cover each pair of operations on one file, with and without a sync between them.
 test('a crash leaves a state that the model allows', async () => {
-  const kinds = fc.constantFrom<CrashKind>('lose', 'kill', 'tear');
+  const kinds = fc.constantFrom<CrashKind>('lose', 'kill', 'tear-sectors');
   await fc.assert(
     fc.property(fc.array(step, { maxLength: 12 }), kinds, fc.nat(1000), (steps, kind, seed) => {
       const [host, model, inodes] = [new HostFiles(), new Model(), new Map<ModelFile, number>()];

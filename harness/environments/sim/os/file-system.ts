@@ -195,8 +195,8 @@ export class HostFiles {
         this.#committed = Math.max(this.#committed, upTo);
         this.#persist(this.#countWhile(isSynced));
       },
-      drop: (upTo, savesPages) => {
-        data.drop(upTo, range, savesPages);
+      drop: (upTo) => {
+        data.drop(upTo, range);
         inode.log.dropped(upTo);
       },
       wasDropped: () => data.drops > drops,
@@ -216,7 +216,7 @@ export class HostFiles {
    * Decides which un-synced changes survive, see `CrashKind`. Each change of a directory counts as one write without
    * bytes. Adds what is undone to `lost`, the changes of directories first.
    */
-  crash(wanted: CrashKind, random: Random, lost?: LostChange[], restoresNames = true): CrashLoss {
+  crash(wanted: CrashKind, random: Random, lost?: LostChange[]): CrashLoss {
     this.#writeBack();
     const kind = drawOrder(wanted, () => this.#hasOneOrder(), random);
     const before = new Set(this.#reachable('current'));
@@ -250,9 +250,8 @@ export class HostFiles {
       // A deleted file is back, and a later process has given its number to another one.
       if (this.#inodes.has(inode.number)) inode.number = ++highest;
       this.#inodes.set(inode.number, inode);
-      // A file whose rename is undone has its old name again. The cues of old plans wait for the new one.
-      for (const [name, child] of restoresNames ? inode.names.durable : [])
-        if (inode.names.current.get(name) !== child) child.name = name;
+      // A file whose rename is undone has its old name again.
+      for (const [name, child] of inode.names.durable) if (inode.names.current.get(name) !== child) child.name = name;
       inode.names.current = new Map(inode.names.durable);
     }
     countReferences(survivors);
@@ -268,7 +267,7 @@ export class HostFiles {
   #survivingChanges(kind: CrashKind, random: Random): DirectoryChange[] {
     const journal = this.#journal;
     if (kind === 'lose-names') return syncedChanges(journal);
-    if (kind === 'tear' || kind === 'tear-sectors' || kind === 'keep-last') return journal;
+    if (kind === 'tear-sectors' || kind === 'keep-last') return journal;
     const committed = this.#countWhile(({ number }) => number <= this.#committed);
     return journal.slice(0, committed + (kind === 'lose' ? 0 : random.int(journal.length - committed + 1)));
   }

@@ -59,17 +59,13 @@ test('appends get no gaps, and each page is as it was at one moment', async () =
   );
 });
 
-test.for([
-  [true, ['/', '/new', 'a/', 'a/new', 'ab/', 'ab/new']],
-  [false, ['a/']],
-] as const)('with followsLinux %s, the files of a protocol keep these prefixes: %j', ([followsLinux, states]) => {
+test('the files of a protocol keep any prefixes of their writes', () => {
   const stateOf = (seed: number) => {
     const disk = new HostDisk(randomOf(seed), () => 0);
-    disk.rules = { followsLinux };
     disk.fileToWrite('log').append(Buffer.from('ab'));
     disk.fileToWrite('head').replace(Buffer.from('new'));
     disk.crash('tear');
     return ['log', 'head'].map((name) => Buffer.from(disk.file(name).read() ?? []).toString()).join('/');
   };
-  expect(bySeeds(stateOf)).toEqual(states);
+  expect(bySeeds(stateOf)).toEqual(['/', '/new', 'a/', 'a/new', 'ab/', 'ab/new']);
 });

@@ -253,10 +253,9 @@ export class SimulatedProcess implements FileObserver {
     else this.#main.sync(this.#beginSync(request[1], request[2]), (error) => unblock(codeOf(error)));
   }
 
-  /** `written` is the range of a write with O_DSYNC or O_SYNC. Old plans sync the whole file for it. */
+  /** `written` is the range of a write with O_DSYNC or O_SYNC. */
   #beginSync(inode: number, written: ByteRange | undefined): SyncedFile {
-    const { followsLinux } = this.#main.host.disk.rules;
-    return this.#host.files.file(inode, written && followsLinux ? wholePages(written) : undefined);
+    return this.#host.files.file(inode, written && wholePages(written));
   }
 
   #apply(effect: ProcessEffect): void {
@@ -284,7 +283,7 @@ export class SimulatedProcess implements FileObserver {
         this.#main.host.usedFile('write', this.#host.files.nameOf(effect[1]));
         return;
       case 'noSpace':
-        if (this.#main.host.disk.rules.followsLinux) this.#main.host.disk.countRefusal();
+        this.#main.host.disk.countRefusal();
         return;
       case 'watchFiles':
         this.#fileWatch = 'watching';

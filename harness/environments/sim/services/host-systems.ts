@@ -2,7 +2,6 @@
 
 import type { NodeId } from '../../../../targets/runtime.ts';
 import { NS_PER_MS } from '../../../core/time.ts';
-import type { DiskRules } from '../../disk-faults.ts';
 import type { Host, Incarnation } from '../host.ts';
 import { HostFiles } from '../os/file-system.ts';
 import { LogFiles } from '../os/log-files.ts';
@@ -21,15 +20,13 @@ interface WatchedLogs {
 export class HostSystems {
   readonly addresses = new HostAddresses();
   readonly #systems = new Map<NodeId, Omit<ProcessHost, 'incarnation'>>();
-  readonly hasPageCaches: boolean;
   readonly #logs: WatchedLogs | undefined;
   readonly #logFiles = new Map<NodeId, LogFiles>();
   readonly #pool: SegmentPool | undefined;
 
-  constructor(nodes: readonly NodeId[], diskRules: DiskRules, logs?: WatchedLogs, pool?: SegmentPool) {
+  constructor(nodes: readonly NodeId[], logs?: WatchedLogs, pool?: SegmentPool) {
     this.#logs = logs;
     this.#pool = pool;
-    this.hasPageCaches = !diskRules.killLosesWrites;
     for (const node of nodes) this.addresses.add(node);
   }
 
@@ -65,7 +62,7 @@ export class HostSystems {
   }
 
   #emptyFiles({ id, context, disk }: Host): HostFiles {
-    const clock = this.hasPageCaches ? () => context.scheduler.now / NS_PER_MS : undefined;
+    const clock = () => context.scheduler.now / NS_PER_MS;
     const files = new HostFiles(DIRECTORY, clock, this.#newLogFiles(id));
     disk.fileSystem = files;
     return files;
@@ -87,7 +84,7 @@ export class HostSystems {
       const udp = new UdpStack(send);
       const files = this.#emptyFiles(host);
       host.networkCard = card;
-      host.disk.hasPageCache = this.hasPageCaches;
+      host.disk.hasPageCache = true;
       system = { tcp, udp, files };
       this.#systems.set(host.id, system);
     }

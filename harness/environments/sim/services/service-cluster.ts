@@ -158,7 +158,6 @@ export class ServiceCluster extends SimCluster {
     const logPaths = logPathsOf(program);
     const systems = new HostSystems(
       [...nodes, ...Object.keys(program.outside ?? {})],
-      request.diskRules ?? { killLosesWrites: request.killLosesWrites },
       logPaths && request.onFileLine && { paths: logPaths, onLine: request.onFileLine },
       binaries && program.checksOverHttp ? new SegmentPool() : undefined,
     );
@@ -534,7 +533,7 @@ export class ServiceCluster extends SimCluster {
         const addresses = (systems.tcpOf(node)?.listeners.on(port) ?? []).map(({ address }) => address);
         return addresses.every(isLoopback) ? addresses[0] && loopbackComplaint(node, addresses[0], port) : undefined;
       },
-      syncDisk: (node) => systems.hasPageCaches && systems.filesOf(node)?.syncAll(),
+      syncDisk: (node) => systems.filesOf(node)?.syncAll(),
     };
   }
 }

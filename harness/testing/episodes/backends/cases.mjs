@@ -688,19 +688,18 @@ const FIRST_DATA = {
   ),
 };
 
-const of030 = { fields: { writtenFor: '0.3.0' } };
+/** An ignored 503 excuses neither another error nor the data that its request leaves. */
+const busy = (name) => ({ fields: { ignore: { statuses: [`${name}.503`] } } });
 
-/** That release allowed a 503, and left out tables by their names. Only the first comes back with `writtenFor`. */
-const OF_0_3_0 = {
-  'a 503 in a file of 0.3.0': correct({ mark: (tools) => mark(tools).catch(() => [503]) }, of030),
-  'a 500 in a file of 0.3.0': backend(['error'], { mark }, of030),
-  'a payout before a 503 in a file of 0.3.0': backend(
+const IGNORED_503 = {
+  'an ignored 503': correct({ mark: (tools) => mark(tools).catch(() => [503]) }, busy('mark')),
+  'a 500 beside an ignored 503': backend(['error'], { mark }, busy('mark')),
+  'a payout before an ignored 503': backend(
     ['data', 'data'],
     { pay: async ({ sql, id }) => ((await optimistic(sql, id, () => addPayment(sql, id))) ? {} : [503]) },
-    of030,
+    busy('pay'),
   ),
-  'a bonus in each attempt in a file of 0.3.0': { ...bonusOf(1), ...of030 },
-  'two audit rows in a file of 0.3.0': backend(
+  'two rows in a table that is named like a log': backend(
     ['data'],
     {
       async archive({ sql, id }) {
@@ -709,8 +708,8 @@ const OF_0_3_0 = {
         await sql("insert into audit_trail values ($1, 'archive')", id);
       },
     },
-    { ...of030, schema: 'create table audit_trail (wallet int, action text)' },
+    { schema: 'create table audit_trail (wallet int, action text)' },
   ),
 };
 
-export const CASES = { ...FAULTY, ...CORRECT, ...ISOLATION, 'fifteen requests': WIDE, ...FIRST_DATA, ...OF_0_3_0 };
+export const CASES = { ...FAULTY, ...CORRECT, ...ISOLATION, 'fifteen requests': WIDE, ...FIRST_DATA, ...IGNORED_503 };

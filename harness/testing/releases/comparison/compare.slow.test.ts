@@ -34,6 +34,7 @@ async function compare(before: Answer, now: Answer, { listed, isLate, ...row }: 
     before: sideOf('before', before),
     now: sideOf('now', now),
     corrected: listed ? [{ because: 'It was wrong.', differences: [listed], rows: ['row'] }] : [],
+    removed: /\.gone$/,
     only: /./,
     hasTime: () => !isLate,
     print: (line) => lines.push(line),
@@ -52,6 +53,7 @@ const withLatency = (latencyMs: object): Answer => [1, { checkers: { availabilit
 
 test.each<[string, number, Answer, Answer, Choices]>([
   ['1 same', 0, [0, { a: [{ b: 1 }] }], [0, { a: [], c: 1 }], {}],
+  ['1 same', 0, [0, { plan: { gone: true } }], [0, { plan: {} }], {}],
   ['lost a[].level', 1, [0, { a: [{}, { level: 1 }] }], [0, { a: [{}] }], {}],
   ['1 same', 0, [1, { steps: [{ untilMs: 1 }] }], [1, { steps: [{}] }], { words: ['local'] }],
   ['1 same', 0, [1, withNemesis({ nothingToJudge: true })], [1, withNemesis({})], { words: ['local'] }],

@@ -3,7 +3,7 @@ import type { Json } from '../../../core/json.ts';
 import { hasAnswer, isUnjudged, REFUSED, type Result, type Row, type Side } from './side.ts';
 
 export interface Correction {
-  /** Why the old result was wrong. */
+  /** Why the result has changed. */
   readonly because: string;
   /** As the command prints them, such as `exit 0 -> 1` or `lost checkers.isolation.level`. Each row must show each. */
   readonly differences: readonly string[];
@@ -14,6 +14,8 @@ interface Comparison {
   readonly before: Side;
   readonly now: Side;
   readonly corrected: readonly Correction[];
+  /** Matches the fields that are gone on purpose. */
+  readonly removed?: RegExp;
   readonly only: RegExp;
   hasTime(): boolean;
   print(line: string): void;
@@ -87,7 +89,7 @@ async function compareRow(row: Row, comparison: Comparison): Promise<[State, ...
     BY_TIMING.test(one) || (isFaultByTiming && (OF_FAULTS.test(one) || NO_EFFECT.includes(one)));
   const isByChance = (one: string): boolean =>
     KEYS_OF_ONE_RUN.some((key) => key.test(one)) || (row.words.includes('local') && isByTiming(one));
-  const found = differences.filter((one) => !isByChance(one));
+  const found = differences.filter((one) => !isByChance(one) && !comparison.removed?.test(one));
   const listed = comparison.corrected.flatMap(({ rows, differences }) => (rows.includes(row.name) ? differences : []));
   const wrong = [
     ...found.filter((one) => !listed.includes(one)),

@@ -1,6 +1,19 @@
-/** The results that differ from those of the last release, because that release was wrong. The changelog has each reason, too. */
+/** The results that differ from those of the last release on purpose. The changelog has each reason, too. */
 import type { Correction } from './compare.ts';
 
 export const LAST_RELEASE = '99504600';
 
-export const CORRECTED: readonly Correction[] = [];
+/** The fields that no row has any more. */
+export const REMOVED = /\.(?:faultsVersion|wholeSectors|linuxDisks|drawsChoices|checksAllKeys|changedMeanings)$/;
+
+const OLDER_FORM = 'A target file with writtenFor: 0.3.0 is refused.';
+const ofOlderForm = (name: string): string => `backend: ${name} in a file of 0.3.0`;
+
+export const CORRECTED: readonly Correction[] = [
+  { because: OLDER_FORM, differences: ['exit 0 -> 254'], rows: [ofOlderForm('a 503')] },
+  {
+    because: OLDER_FORM,
+    differences: ['exit 1 -> 254'],
+    rows: ['a 500', 'a payout before a 503', 'a bonus in each attempt', 'two audit rows'].map(ofOlderForm),
+  },
+];
