@@ -45,12 +45,16 @@ function nemesisWithout(fault: string, text: string, target: Target): string | u
     const left = names.filter((trial) => free.some((one) => one.name === trial));
     return left.length === 0 ? undefined : [trialsWith([...left, ...options]), ...interval].join('@');
   }
-  const { sharpens } = traitsOf(name);
+  const { sharpens, ordinaryFaults } = traitsOf(name);
   const [family = '', ...words] = name.split(/[:+]/);
   if (sharpens === undefined || Object.hasOwn(target.nemeses, family))
     return classesOfNemesis(name).includes(fault) ? undefined : text;
   const others = words.filter((word) => !Object.hasOwn(sharpens, word));
-  const means = Object.entries(sharpens).filter(([word]) => others.length === words.length || words.includes(word));
+  // A shape may have only some means of its family: `crash:points` never pauses.
+  const used = ordinaryFaults?.(words) ?? Object.values(sharpens);
+  const means = Object.entries(sharpens).filter(([word, ordinary]) =>
+    others.length === words.length ? used.includes(ordinary) : words.includes(word),
+  );
   const left = means.flatMap(([word, ordinary]) => (isFree(ordinary) ? word : []));
   if (left.length === means.length) return text;
   return left.length === 0 ? undefined : [`${family}:${[...left, ...others].join('+')}`, ...interval].join('@');
