@@ -9,7 +9,6 @@ const others = '{harness,bench,examples}';
 const slow = '**/*.slow.test.ts';
 const seed = './scripts/test-seed.mjs';
 const reset = './scripts/test-reset.mjs';
-const certificates = process.env.NODE_EXTRA_CA_CERTS;
 
 /** Tests that mock or reload a module. The mock would stay in a shared worker for the next file, and built modules would ignore it. */
 const mocking = readdirSync(new URL('harness', import.meta.url), { recursive: true, encoding: 'utf8' })
@@ -43,17 +42,25 @@ const sharing = [
   'harness/testing/fuzz/alarms/false-alarms',
   'harness/{report/layout,serve/routes,definitions/wrapper/saboteurs,testing/ci/nightly}',
   'harness/runner/{run,faults/impossible-start,promises/final-probe}',
+  'harness/{core-targets,episodes/orders,generators/threads,explain/stored-run,explain/cause/services/databases/conversations}',
+  'harness/campaign/{features,scope,trends,verdict,draws/left-out,draws/short-runs}',
+  'harness/cli/{judge-history,judge-transactions,recorded-histories,commands/check,commands/list,commands/test}',
+  'harness/environments/**/{file-damage,file-steps,file-system,leftovers,proxy,tcp}',
+  'harness/report/{episode-fit,html/faults,html/operations}',
+  'harness/runner/{raft-sizes,ending/early-end,promises/promises}',
+  'harness/search/**/{run-pool,same-bug,scenarios,trial,trials}',
   // These run the product only in other processes.
   'harness/cli/{etcd-members,examples,postgres,process,reach,real-episodes,real-processes,scenarios,scripted}',
   'harness/cli/{help-examples,secrets,shared-store,stopped-searches,upgrades,workers,commands/campaign-nights}',
   'harness/testing/releases/comparison/compare',
   'harness/testing/ci/checkout',
+  'harness/testing/equal-verdicts/*',
 ].map((name) => `${name}.slow.test.ts`);
 
 /** Quick tests that need their own worker, because a process remembers its secrets and the code of users. */
 const alone = [
   'harness/{core/secrets,runner/storing/hidden-run,runner/verdict/outside-calls,workloads/api/answer-tokens}',
-  'harness/{campaign/minutes,cli/mappings,definitions/clients/api,definitions/loading/load,definitions/user-code/user-code}',
+  'harness/definitions/{clients/api,user-code/user-code}',
   // Otherwise their tests with containers are skipped.
   ...(process.env.HARNESS_REQUIRE?.includes('docker') ? ['harness/**/*-docker', 'harness/environments/docker/*'] : []),
 ].map((name) => `${name}.test.ts`);
@@ -77,8 +84,6 @@ export default defineConfig({
           exclude: [slow, ...mocking, ...alone],
           isolate: false,
           setupFiles: [reset, './scripts/test-leftovers.mjs'],
-          // These workers run hundreds of files, so optimized code pays off. Later versions of Node.js lack this flag.
-          execArgv: process.versions.node.startsWith('20.') ? ['--interrupt-budget=200000'] : [],
         },
       },
       {
@@ -103,8 +108,6 @@ export default defineConfig({
       HARNESS_IS_BUILT: '1',
       // The seed of property tests, and of commands without --seed. Only the full run of CI draws a new one.
       HARNESS_SEED: process.env.HARNESS_SEED || '1',
-      // Node.js 20 parses these certificates at each start, which then takes four times as long. Only npm needs them.
-      ...(certificates && { NODE_EXTRA_CA_CERTS: '', HARNESS_REGISTRY_CERTS: certificates }),
     },
     unstubEnvs: true,
     setupFiles: [seed],

@@ -9,9 +9,6 @@ import path from 'node:path';
 /** The values of HARNESS_REQUIRE, which are separated by commas. */
 type OptionalSuite = 'browser' | 'disk' | 'docker' | 'local' | 'registry' | 'servers' | 'ssh';
 
-/** The variables of an `npm` that installs packages. vitest.config.ts keeps the certificates from all other processes. */
-export const REGISTRY_ENV = { NODE_EXTRA_CA_CERTS: process.env.HARNESS_REGISTRY_CERTS };
-
 /** Returns the first of these programs that is on the PATH; undefined if the tests should be skipped. */
 export function programFor(suite: OptionalSuite, names: readonly string[]): string | undefined {
   const found = names.flatMap(onPath)[0];

@@ -1,4 +1,4 @@
-/** Plays scenarios and aimed disk faults on a fake cluster. harness/search/scenarios.test.ts has whole runs. */
+/** Plays scenarios and aimed disk faults on a fake cluster. harness/search/scenarios.slow.test.ts has whole runs. */
 import { expect, test } from 'vitest';
 import { randomOf } from '../../harness/core/random.ts';
 import { needsLeader, needsZones } from '../aiming/victims.ts';

@@ -6,7 +6,7 @@ import { execa, execaNode } from 'execa';
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
 import { run, type TestOptions } from '../../../library/library.ts';
 import { build } from '../../../testing/built.ts';
-import { REGISTRY_ENV, reasonToSkip } from '../../../testing/optional.ts';
+import { reasonToSkip } from '../../../testing/optional.ts';
 import { fingerprint } from '../../../testing/sim/process/fingerprint.ts';
 import { fileOf } from '../../../testing/sim/process/services.ts';
 
@@ -31,7 +31,6 @@ beforeAll(async () => {
   const words = ['install', '--prefix', folder, '--no-save', '--no-audit', '--no-fund', '--ignore-scripts'];
   const { exitCode, stderr } = await execa('npm', [...words, ...PACKAGES], {
     cwd: folder,
-    env: REGISTRY_ENV,
     reject: false,
   });
   reason = reasonToSkip('registry', exitCode === 0 ? undefined : `npm cannot install the packages: ${stderr}`);

@@ -10,7 +10,7 @@ import { execa } from 'execa';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { PlanOptions } from '../../../plan/plan.ts';
 import { build } from '../../../testing/built.ts';
-import { REGISTRY_ENV, reasonToSkip } from '../../../testing/optional.ts';
+import { reasonToSkip } from '../../../testing/optional.ts';
 import { fingerprint } from '../../../testing/sim/process/fingerprint.ts';
 
 beforeAll(build);
@@ -77,7 +77,7 @@ afterAll(() => rmSync(folder, { recursive: true, force: true }));
 async function install(): Promise<string | undefined> {
   cpSync(services, folder, { recursive: true });
   const words = ['install', '--prefix', folder, '--no-save', '--no-audit', '--no-fund', '--ignore-scripts', ...LARGE];
-  const { exitCode, stderr } = await execa('npm', words, { cwd: folder, env: REGISTRY_ENV, reject: false });
+  const { exitCode, stderr } = await execa('npm', words, { cwd: folder, reject: false });
   return exitCode === 0 ? undefined : `npm cannot install the packages: ${stderr}`;
 }
 let installation: Promise<string | undefined> | undefined;

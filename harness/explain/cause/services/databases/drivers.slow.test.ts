@@ -16,7 +16,7 @@ import type { ServiceRecord } from '../../../../environments/service-records.ts'
 import { DEFAULTS } from '../../../../plan/plan.ts';
 import { planOf } from '../../../../plan/plan-of.ts';
 import { runTest } from '../../../../runner/run.ts';
-import { REGISTRY_ENV, reasonToSkip } from '../../../../testing/optional.ts';
+import { reasonToSkip } from '../../../../testing/optional.ts';
 import { reasonWithout } from '../../../../testing/sim/server/servers.ts';
 import { Attribution } from '../attribution.ts';
 import type { Exchange } from '../exchange.ts';
@@ -128,7 +128,6 @@ async function install(name: keyof typeof PACKAGES): Promise<string | undefined>
   const words = ['install', '--prefix', prefix, '--no-save', '--no-audit', '--no-fund', '--ignore-scripts'];
   const { exitCode, stderr } = await execa('npm', [...words, ...PACKAGES[name]], {
     cwd: prefix,
-    env: REGISTRY_ENV,
     reject: false,
   });
   return exitCode === 0 ? undefined : `npm cannot install the packages: ${stderr}`;
