@@ -112,19 +112,20 @@ describe('keys in use are read before they are changed again', () => {
     };
   }
 
-  test.each<[string, () => Store, Partial<PlanOptions>]>([
-    ['a restart', losesAtRestart, { nodes: 1, nemesis: 'kill@0.4', keyCount: 1 }],
-    ['a restart, on a key that was replaced', losesAtRestart, { nodes: 1, nemesis: 'kill@0.4', opsPerKey: 1 }],
-    ['the restart at the end', losesAtRestart, { nodes: 1, nemesis: 'kill@1.3', timeLimitSeconds: 1.95 }],
-    ['a failover without a fault', losesAtFailover, { keyCount: 1 }],
-  ])('a write that is lost in %s is always found', async (_name, store, options) => {
+  test.each<[name: string, store: () => Store, options: Partial<PlanOptions>, isOverwritten: boolean]>([
+    ['a restart', losesAtRestart, { nodes: 1, nemesis: 'kill@0.4', keyCount: 1 }, true],
+    ['a restart, on a key that was replaced', losesAtRestart, { nodes: 1, nemesis: 'kill@0.4', opsPerKey: 1 }, false],
+    ['the restart at the end', losesAtRestart, { nodes: 1, nemesis: 'kill@1.3', timeLimitSeconds: 1.95 }, false],
+    ['a failover without a fault', losesAtFailover, { keyCount: 1 }, true],
+  ])('a write that is lost in %s is always found', async (_name, store, options, isOverwritten) => {
     const found = async (readBack: boolean | undefined) => {
       const verdicts = [];
       for (const seed of SEEDS) verdicts.push(await runOn(store(), { concurrency: '1', ...options, seed, readBack }));
       return verdicts.filter(({ valid }) => valid === false).length;
     };
     expect(await found(undefined)).toBe(SEEDS.length);
-    expect(await found(false)).toBeLessThan(SEEDS.length);
+    // Without the read-back, the final reads find only the losses that no later write has hidden.
+    expect((await found(false)) < SEEDS.length).toBe(isOverwritten);
   });
 
   test.each([1, 5])('writes to %d keys meet a fault during which nobody can read', async (keyCount) => {

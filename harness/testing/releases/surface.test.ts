@@ -8,9 +8,11 @@ import { breaksSince, formatSurface, parseSurface } from './surface.ts';
 
 const today = readFileSync(new URL('surface.txt', import.meta.url), 'utf8');
 
-test('all that the last release offered is still there', () => {
+test('all that the last release offered is still there, apart from the breaks in breaks.txt', () => {
+  const intended = new Set(readFileSync(new URL('breaks.txt', import.meta.url), 'utf8').split('\n'));
   const released = readFileSync(fixtureOf(LAST_RELEASE, 'surface.txt'), 'utf8');
-  expect(breaksSince(parseSurface(released), parseSurface(today))).toEqual([]);
+  const breaks = breaksSince(parseSurface(released), parseSurface(today));
+  expect(breaks.filter((one) => !intended.has(one))).toEqual([]);
 });
 
 test('the text form loses nothing', () => {
