@@ -2,7 +2,7 @@
  * One side of a measurement: the built harness of a checkout, which searches for mutants and runs their failing plans
  * without them. A built-in target is that of the checkout. A wrapper is today's on every side.
  */
-import { cpSync, existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, globSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { parse, stringify } from 'yaml';
@@ -106,8 +106,8 @@ type Modules = typeof import('../../harness/definitions/loading/loaded.ts') &
   typeof import('../../harness/runner/run.ts');
 
 async function modulesOf(built: string): Promise<Modules> {
-  const load = (name: string) => import(pathToFileURL(join(built, `harness/${name}.js`)).href);
-  return Object.assign({}, ...(await Promise.all(['definitions/loading/loaded', 'runner/run'].map(load))));
+  const files = globSync('harness/{definitions/**/loaded,runner/run}.js', { cwd: built });
+  return Object.assign({}, ...(await Promise.all(files.map((file) => import(pathToFileURL(join(built, file)).href)))));
 }
 
 /** Runs a plan with this built harness. If the plan names a target file, `target` takes its place. */

@@ -69,9 +69,7 @@ interface Recorder {
 }
 
 export async function record(build: string, flags: readonly string[], file: string): Promise<void> {
-  // 0.5.0 and earlier have no such folder.
-  const folder = existsSync(resolve(build, 'dist/harness/runner/bug')) ? 'runner/bug' : 'runner';
-  const modules = [`${folder}/failure`, 'plan/target-file', 'plan/test', 'search/shrink'].map(
+  const modules = ['runner/bug/failure', 'plan/target-file', 'plan/test', 'search/shrink'].map(
     (name) => import(pathToFileURL(resolve(build, `dist/harness/${name}.js`)).href),
   );
   const other: Recorder = Object.assign({}, ...(await Promise.all(modules)));
