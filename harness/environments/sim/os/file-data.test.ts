@@ -1,4 +1,4 @@
-/** Checks syncs of ranges. file-system.test.ts has the kinds of crashes. */
+/** Checks syncs of ranges. file-system.slow.test.ts has the kinds of crashes. */
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { randomOf } from '../../../core/random.ts';
