@@ -39,7 +39,8 @@ async function run(
   name: string,
   { episodes = 100, ...variant }: Parameters<typeof targetOf>[1] & { episodes?: number } = {},
 ) {
-  const ignore = JSON.parse(renamed(JSON.stringify(CASES[name]?.needs ?? {}), variant.names ?? {}));
+  const { needs, fields } = CASES[name] as Case;
+  const ignore = JSON.parse(renamed(JSON.stringify(needs ?? Object(fields).ignore ?? {}), variant.names ?? {}));
   const file = sandbox.write('backend.json', JSON.stringify({ ...targetOf(name, variant), ignore }));
   const { code, result } = await sandbox.json(`test --target ${file} --episodes ${episodes}`);
   const lines = readFileSync(join(result.run ?? '', 'history.jsonl'), 'utf8')
