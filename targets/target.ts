@@ -391,6 +391,7 @@ export interface RunOptions {
   readonly zones?: readonly Zone[] | undefined;
 }
 
+/** True if the target is an external program, such as etcd. */
 export const isService = ({ kind }: Pick<Target, 'kind'>): boolean => kind === 'service';
 
 export type { Addresses, Endpoint, Endpoints } from './runtime.ts';

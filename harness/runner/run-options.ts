@@ -5,6 +5,7 @@ import type { Target } from '../../targets/target.ts';
 import type { Breakpoint, CallTrace, ClusterObserver, DeployRequest, RunStep } from '../environments/environment.ts';
 import type { Calls } from './replay/calls.ts';
 
+/** The options of `runTest`. */
 export interface RunOptions {
   /** The folder of recorded runs; null stores nothing. */
   readonly store: string | null;
