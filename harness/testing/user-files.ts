@@ -77,12 +77,38 @@ export const userFiles: { readonly [name: string]: UserFiles } = {
   'packages in CommonJS and ES modules': {
     files: {
       'a.ts': `import { one } from 'computed'; import * as all from 'computed'; import deep from 'computed/deep';
-        import whole, { other } from 'compiled'; import { add, count } from 'modern';
+        import main, { other } from 'compiled'; import { add, count } from 'modern';
         add();
-        export default [one, all.two, deep, whole.default, other, count];`,
+        export default [one, all.two, deep, main, other, count];`,
       ...PACKAGES,
     },
     value: ['one', 'two', 'deep', 'main', 'other', 1],
+  },
+  'the default export of a compiled package, which is all its exports only for Node.js itself': {
+    files: {
+      'a.ts': "import b from './b.mjs'; import c from './c.js'; import d from './d/d.js'; export default [b, c, d];",
+      'b.mjs': "import all from 'compiled'; export default all.default;",
+      'c.js': "import main from 'compiled'; export default main;",
+      'd/d.js': "import all from 'compiled'; export default all.default;",
+      'd/package.json': MODULES['package.json'],
+      ...PACKAGES,
+    },
+    value: ['main', 'main', 'main'],
+  },
+  'an imported type whose name is also a field, a parameter, or follows a quote in a pattern': {
+    files: {
+      'a.ts': "import b from './b'; import c from './c'; import d from './d'; export default [b, c, d];",
+      'b.ts': "import { Id, first } from './types'; const id: Id = first; export default { Id: id };",
+      'c.ts': "import { Id } from './types'; const same = (Id: Id) => Id; export default same(2);",
+      'd.ts': `import { Id } from './types'; const quote = /['"]/; const id: Id = 3; export default [id, 'Id'];`,
+      'types.ts': TYPES,
+    },
+    value: [{ Id: 1 }, 2, [3, 'Id']],
+  },
+  'a variable of CommonJS after a block in a template': {
+    // biome-ignore lint/suspicious/noTemplateCurlyInString: this is the text of a file
+    files: { 'a.ts': 'export default `${[1].map((n) => { return n; }) + typeof __dirname}`;' },
+    value: '1string',
   },
   'the order of imports': {
     files: {

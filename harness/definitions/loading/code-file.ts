@@ -48,7 +48,7 @@ async function importFile(path: string, harness: object | undefined): Promise<Ex
     '/histories': await import('../../../histories/index.ts'),
   };
   const given = Object.entries(entries ?? {}).map(([entry, module]) => [`${OWN_PACKAGE}${entry}`, module] as const);
-  return installUserModules().import(path, new Map(given));
+  return installUserModules().importFile(path, new Map(given));
 }
 
 async function exportedBy(path: string, harness: object | undefined): Promise<Pick<CodeFile, 'value' | 'exported'>> {

@@ -56,6 +56,8 @@ class UserModules {
   readonly #given = new Map<string, object>();
   /** By the URL of each file of the user: the names that its import statements take from each module. */
   readonly #files = new Map<string, Map<string, Set<string>>>();
+  /** The URLs of the files that Node.js itself takes for ES modules in JavaScript. */
+  readonly #native = new Set<string>();
   /** Node.js remembers that a URL has failed, also after the file was corrected. */
   readonly #failures = new Map<string, number>();
   /** An import asks for the format of a file before Node.js loads it. */
@@ -69,7 +71,7 @@ class UserModules {
   }
 
   /** Returns the exports of an ES module, or `module.exports`. */
-  async import(path: string, given: GivenModules): Promise<object> {
+  async importFile(path: string, given: GivenModules): Promise<object> {
     for (const [name, module] of given) this.#given.set(name, module);
     const failures = this.#failures.get(path) ?? 0;
     const url = `${pathToFileURL(realpathSync(path)).href}${failures === 0 ? '' : `?attempt=${failures + 1}`}`;
@@ -116,7 +118,9 @@ class UserModules {
     imports.delete(request);
     if (names === undefined || url.endsWith('.json')) return found;
     const isModule = isPackage ? format === 'module' : this.#javaScriptOf(url).format === 'module';
-    return isModule ? found : { url: written(namesOfCommonJs(url, names)), shortCircuit: true };
+    return isModule
+      ? found
+      : { url: written(namesOfCommonJs(url, names, this.#native.has(parentURL))), shortCircuit: true };
   };
 
   /** The file that an import means, if Node.js finds none. */
@@ -153,6 +157,7 @@ class UserModules {
       return needsRequire ? loaded('module', required(file)) : loaded(format, source);
     }
     if (isJavaScript(file)) this.#latest.set(file, source);
+    if (isJavaScript(file) && context.format === 'module') this.#native.add(url);
     this.#files.set(url, importedNames(source));
     return loaded(format, source + commonJsVariables(file, source));
   };
@@ -212,11 +217,15 @@ function importedNames(source: string): Map<string, Set<string>> {
   return imports;
 }
 
-/** Node.js knows only those names of a CommonJS module that it sees in its text. */
-function namesOfCommonJs(url: string, names: ReadonlySet<string>): string {
+/**
+ * Node.js knows only those names of a CommonJS module that it sees in its text. Its default export is all of `exports`,
+ * while for TypeScript and bundlers a compiled ES module keeps its own.
+ */
+function namesOfCommonJs(url: string, names: ReadonlySet<string>, isNative: boolean): string {
   return [
     `import * as found from ${quoted(url)}; export * from ${quoted(url)};`,
-    "const all = 'module.exports' in found ? found['module.exports'] : found; export default found.default;",
+    "const all = 'module.exports' in found ? found['module.exports'] : found;",
+    `export default ${!isNative} && all?.__esModule && 'default' in all ? all.default : found.default;`,
     exportsOfAll([...names]),
   ].join('\n');
 }
@@ -226,7 +235,7 @@ function commonJsVariables(file: string, source: string): string {
   const code = withoutTexts(source);
   const isDeclared = (name: string): boolean =>
     new RegExp(`\\b(?:const|let|var|function|class|import|as)\\s+(?:\\{[^}]*)?(?<![\\w$])${name}(?![\\w$])`).test(code);
-  const used = COMMON_JS_NAMES.filter((name) => new RegExp(`(?<![\\w$.])${name}\\b`).test(code) && !isDeclared(name));
+  const used = COMMON_JS_NAMES.filter((name) => new RegExp(`(?<![\\w$.])${name}\\b`).test(source) && !isDeclared(name));
   if (used.length === 0) return '';
   const variables = `import { createRequire } from 'node:module';
     export const __filename = ${quoted(file)}, __dirname = ${quoted(dirname(file))};

@@ -44,8 +44,7 @@ function withoutTypes(text: string): string | undefined {
   process.emitWarning = () => undefined;
   try {
     const source = stripTypeScriptTypes(text);
-    const code = withoutTexts(source);
-    return DECORATOR_OR_EXPORT_LIST.test(code) || mayImportType(code) ? undefined : source;
+    return DECORATOR_OR_EXPORT_LIST.test(withoutTexts(source)) || mayImportType(text, source) ? undefined : source;
   } catch {
     return undefined;
   } finally {
@@ -56,13 +55,24 @@ function withoutTypes(text: string): string | undefined {
 /** Node.js leaves these as they are, but it runs no decorators, and a list can name a type. */
 const DECORATOR_OR_EXPORT_LIST = /@|\baccessor\s|\bexport\s*\{\s*[^\s}]/;
 
-const IMPORT = /\bimport\b([^'();]*?)\bfrom\s*''/g;
+const IMPORT = /\bimport\b([^'"();]*?)\bfrom\s*['"]/g;
 
-/** An import needs no `type` before the name of a type. Nothing else in the code has such a name. */
-function mayImportType(code: string): boolean {
-  const used = new Set(code.replaceAll(IMPORT, '').match(/(?<![\w$]|[^.]\.)[\w$]+/g));
-  const names = [...code.matchAll(IMPORT)].flatMap(([, clause = '']) => clause.match(/[\w$]+(?=\s*(?:[,}]|$))/g) ?? []);
-  return names.some((name) => !used.has(name));
+/**
+ * An import needs no `type` before the name of a type. Such a name was removed with the types, or the code does not use it.
+ * The name of a class can be removed there, too, which only costs the time of the compiler.
+ */
+function mayImportType(text: string, stripped: string): boolean {
+  const clauses = [...stripped.matchAll(IMPORT)].map(([, clause = '']) => withoutTexts(clause));
+  const names = clauses.flatMap((clause) => clause.match(/[\w$]+(?=\s*(?:[,}]|$))/g) ?? []);
+  const used = new Set(
+    withoutTexts(stripped)
+      .replaceAll(IMPORT, '')
+      .match(/(?<![\w$]|[^.]\.)[\w$]+/g),
+  );
+  // Removing the types keeps every position.
+  const removed = text.matchAll(/[\w$]+/g).filter(({ index }) => stripped[index] === ' ');
+  const inTypes = new Set(removed.map(([word]) => word));
+  return names.some((name) => inTypes.has(name) || !used.has(name));
 }
 
 const COMMENT_OR_STRING = /\/\/.*|\/\*[\s\S]*?\*\/|(['"])(?:\\.|(?!\1)[^\\\n])*\1|`(?:\\[\s\S]|[^\\`])*`|\\./g;
