@@ -5,6 +5,7 @@ import { describe, expect, test } from 'vitest';
 import { type DecodedHistory, decodeHistory } from '../codecs/index.ts';
 import { jsonlDecoder } from '../codecs/jsonl.ts';
 import { readHistory } from './history-file.ts';
+import { textOf } from './text-decoder.ts';
 
 async function* inPieces(bytes: Buffer, size: number): AsyncGenerator<Uint8Array> {
   for (let at = 0; at < bytes.length; at += size) yield bytes.subarray(at, at + size);
@@ -87,6 +88,10 @@ describe('bytes that are not UTF-8', () => {
     await expect(valuesOf(size, '\xc3\xa9', LONG, 'a', '\xe9', '\xe8')).rejects.toThrow(
       'h:4: expected UTF-8 like the text before, got other bytes: save the whole file as UTF-8',
     );
+  });
+
+  test('are refused right after the byte order mark of UTF-8', () => {
+    expect(() => textOf(Buffer.from('\xef\xbb\xbfcaf\xe9 au lait', 'latin1'), 'h')).toThrow('h:1: expected UTF-8');
   });
 
   test('are refused in UTF-16, where half a pair would equal any other half', async () => {

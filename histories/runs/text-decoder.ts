@@ -11,6 +11,8 @@ import { UserError } from '../../harness/core/errors.ts';
 const SAMPLE_BYTES = 32;
 /** chardet gives this confidence to an encoding for which nothing speaks. */
 const NO_EVIDENCE = 10;
+/** chardet would overrule this mark if a damaged byte follows it closely. */
+const BYTE_ORDER_MARK = Buffer.from('\uFEFF');
 
 /** `file` is its name in messages. */
 export function textOf(bytes: Uint8Array, file: string): string {
@@ -81,6 +83,7 @@ export class FileTextDecoder {
 
 /** Any bytes are Latin-1, and different ones stay different in it. */
 function encodingOf(sample: Uint8Array, isAtStart: boolean): string {
+  if (BYTE_ORDER_MARK.equals(sample.subarray(0, BYTE_ORDER_MARK.length))) return 'UTF-8';
   // Loaded here, because most files are ASCII.
   const { analyse } = createRequire(import.meta.url)('chardet') as typeof import('chardet');
   const possible = isAtStart ? ['UTF-8', 'UTF-16LE', 'UTF-16BE'] : ['UTF-8'];
