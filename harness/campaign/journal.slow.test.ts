@@ -224,6 +224,7 @@ test.each([
   [(lines: string[]) => ['{"seed":1}', ...lines.slice(1)], /journal\.jsonl:1: expected the campaign/],
   [(lines: string[]) => ['', ...lines.slice(1)], /journal\.jsonl:1: expected the campaign, got nothing/],
   [(lines: string[]) => [lines[0]?.replace('"version":1', '"version":9') ?? ''], /has version 9/],
+  [(lines: string[]) => [lines[0]?.replace('"version":6', '"version":7') ?? ''], /a newer harness began/],
   [
     (lines: string[]) => lines.with(7, lines[7]?.slice(9) ?? ''),
     /journal\.jsonl:8: expected a run, got .*delete this line/,

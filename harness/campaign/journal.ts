@@ -30,7 +30,7 @@ import type { Failure } from '../plan/reproduction/reproduction.ts';
 import { areCalls } from '../runner/replay/calls.ts';
 import { CAMPAIGN_VERSION, type Campaign, type RunNumber } from './campaign.ts';
 import { assertDrawable } from './draws/index.ts';
-import { amountsOf, type Entry } from './entry.ts';
+import { amountsOf, DRAWS_FORMAT, type Entry } from './entry.ts';
 import { type Outcome, type RunRecord, shareNames } from './record.ts';
 
 export const JOURNAL = 'journal.jsonl';
@@ -210,6 +210,8 @@ function parseHead(line: string, path: string): Campaign {
     );
   }
   const campaign = { ...head, entries: head.entries.map(presentEntry) };
+  if (campaign.entries.some(({ draws }) => draws.version > DRAWS_FORMAT))
+    throw new UserError(`${path}:1: a newer harness began this campaign: use that version, or start a new campaign`);
   for (const entry of campaign.entries) assertDrawable(entry, `${path}:1: `);
   return campaign;
 }

@@ -7,16 +7,16 @@
  */
 import { basename, dirname, join } from 'node:path';
 import { isDeepStrictEqual, parseArgs } from 'node:util';
-import { z } from 'zod';
 import { readJsonIfExists } from '../../histories/runs/json-file.ts';
 import { locateRun } from '../../histories/runs/moved-run.ts';
+import { listOf, number, optional, orNull, type Shape, text } from '../../histories/shape.ts';
 import { planFile } from '../../histories/store.ts';
 import { familyOf } from '../../nemesis/decisions/decision.ts';
 import type { Campaign } from '../campaign/campaign.ts';
 import { AMOUNTS, DRAWS_FORMAT, type Entry, REAL_SWARM, SWARM } from '../campaign/entry.ts';
 import { type RunRecord, storedForm } from '../campaign/record.ts';
 import { unlessRefused } from '../core/errors.ts';
-import { type JsonObject, objectOf } from '../core/json.ts';
+import { isObject, type JsonObject, objectOf } from '../core/json.ts';
 import { ROWS, type Row, valuesOf } from '../core/options.ts';
 import { kindOfRun } from '../core/run-kind.ts';
 import { targetNamed } from '../definitions/names.ts';
@@ -72,27 +72,43 @@ function planOfStoredRun({ run }: RunRecord, folder: string): JsonObject | undef
   return place === undefined ? undefined : unlessRefused(() => objectOf(readJsonIfExists(join(place, planFile))));
 }
 
-const replay = z.string().nullable();
 /** Between them, these lists have the command of each drawn run that belongs to a bug, and of one run for each other reason. */
-const summarySchema = z.object({
-  campaign: z.object({ seed: z.number() }),
-  findings: z.array(z.object({ failing: z.object({ best: z.object({ number: z.number() }) }), replay })),
-  bugs: z.array(z.object({ otherRuns: z.array(z.object({ number: z.number().nullable(), replay })) })).default([]),
+interface Summary {
+  readonly campaign: { readonly seed: number };
+  readonly findings: readonly { failing: { best: { number: number } }; replay: string | null }[];
+  readonly bugs?: readonly { otherRuns: readonly { number: number | null; replay: string | null }[] }[];
+}
+
+/** An object with at least these fields. */
+const having =
+  (fields: { readonly [field: string]: Shape }): Shape =>
+  (value) =>
+    isObject(value) && Object.entries(fields).every(([field, fits]) => fits(value[field]));
+
+const replay = orNull(text);
+const summaryShape = having({
+  campaign: having({ seed: number }),
+  findings: listOf(having({ failing: having({ best: having({ number }) }), replay })),
+  bugs: optional(listOf(having({ otherRuns: listOf(having({ number: orNull(number), replay })) }))),
 });
+
+function summaryIn(folder: string): Summary | undefined {
+  const summary = unlessRefused(() => readJsonIfExists(join(folder, 'summary.json')));
+  return summaryShape(summary) ? (summary as unknown as Summary) : undefined;
+}
 
 /** By the number of their run, which a simulated and a real one can share. */
 type ReplayLines = ReadonlyMap<number | null, readonly { readonly line: string | null }[]>;
 
 function replayLinesIn(folder: string, { seed }: Campaign): ReplayLines {
   // A merged campaign has one summary for the copies of all its shards.
-  const owner = basename(dirname(folder)) === 'shards' ? dirname(dirname(folder)) : folder;
-  const { data } = summarySchema.safeParse(unlessRefused(() => readJsonIfExists(join(owner, 'summary.json'))));
-  if (data?.campaign.seed !== seed) return new Map();
-  const all = [
-    ...data.findings.map(({ failing, replay: line }) => ({ number: failing.best.number, line })),
-    ...data.bugs.flatMap(({ otherRuns }) => otherRuns.map(({ number, replay: line }) => ({ number, line }))),
-  ];
-  return Map.groupBy(all, ({ number }) => number);
+  const owners = basename(dirname(folder)) === 'shards' ? [folder, dirname(dirname(folder))] : [folder];
+  const summaries = owners.flatMap((owner) => summaryIn(owner) ?? []).filter(({ campaign }) => campaign.seed === seed);
+  const all = summaries.flatMap(({ findings, bugs = [] }) => [
+    ...findings.map(({ failing, replay: line }) => ({ run: failing.best.number, line })),
+    ...bugs.flatMap(({ otherRuns }) => otherRuns.map((run) => ({ run: run.number, line: run.replay }))),
+  ]);
+  return Map.groupBy(all, ({ run }) => run);
 }
 
 const COMMAND = 'npx harness test ';
