@@ -1,5 +1,5 @@
 /**
- * Whole runs with real processes and containers for the gate. Each goes on until its history has reached a state that
+ * Whole runs with real processes and containers for the merge check. Each goes on until its history has reached a state that
  * decides the verdict, so a slow machine only makes it longer.
  */
 
@@ -7,10 +7,9 @@ import { beforeAll, expect, test } from 'vitest';
 import type { Op } from '../../histories/op.ts';
 import { operationsOf } from '../../histories/operations.ts';
 import { objectOf } from '../core/json.ts';
-import { build } from '../testing/built.ts';
+import { build, root } from '../testing/built.ts';
 import { hasSurvived, realRun } from '../testing/cli/real-run.ts';
 import { whyNoContainers } from '../testing/environments/docker.ts';
-import { fixtureOf } from '../testing/releases/releases.ts';
 
 const UNTIL_STOPPED = '--time-limit 280 --rate 30 --key-count 1 --seed 1';
 const FAULTS = ['partition', 'pause', 'kill'];
@@ -51,7 +50,7 @@ function hasStaleRead(history: readonly Op[]): boolean {
 }
 
 test('local: two servers that do not replicate are invalid', async () => {
-  const target = ['--target', fixtureOf('85fa564', 'project/target.ts')];
+  const target = ['--target', `${root}harness/testing/cli/fixtures/alone.ts`];
   const { results, output } = await realRun(
     [...`test --env local --nodes 2 ${UNTIL_STOPPED}`.split(' '), ...target],
     hasStaleRead,

@@ -42,8 +42,8 @@ const checkGitlab: Check = async (text) => {
 };
 
 /** The validators allow unknown fields, which kubectl refuses. A field is unknown if the validator never reads it. */
-const checkKubernetes: Check = (text) =>
-  parseAllDocuments(text).flatMap((document) => {
+const checkKubernetes: Check = async (text) => {
+  const problems = parseAllDocuments(text).map(async (document) => {
     const unread = new Set<string>();
     const watched = (value: unknown, path: string): unknown => {
       if (typeof value !== 'object' || value === null) return value;
@@ -59,7 +59,7 @@ const checkKubernetes: Check = (text) =>
       return new Proxy(copy, { get });
     };
     const value = document.toJS();
-    const model = require(`kubernetes-models/${value.apiVersion}/${value.kind}`)[value.kind];
+    const model = (await import(/* @vite-ignore */ `kubernetes-models/${value.apiVersion}/${value.kind}`))[value.kind];
     try {
       model.prototype.validate.call(watched(value, value.kind));
       return [...unread];
@@ -67,6 +67,8 @@ const checkKubernetes: Check = (text) =>
       return [error];
     }
   });
+  return (await Promise.all(problems)).flat();
+};
 
 const files: readonly (readonly [name: string, check: Check, ...mistakes: (readonly [string, string])[]])[] = [
   ['github.yml', (text) => lint(text, 'nightly.yml'), ['matrix.shard', 'matrix.part']],
