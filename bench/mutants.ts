@@ -250,8 +250,7 @@ async function measure(mutants: readonly Mutant[], { seconds, root }: Measuremen
   const side = new Side(root);
   try {
     const defects: Defect[] = [];
-    for (const mutant of mutants)
-      defects.push({ ...(await side.plant(mutant)), isScreened: values.mistakes === undefined });
+    for (const mutant of mutants) defects.push({ ...side.plant(mutant), isScreened: values.mistakes === undefined });
     const results = await measureDefects(defects, {
       limitMs: seconds * 1_000,
       maxRuns,

@@ -33,7 +33,7 @@ export async function checkRuns(mutants: readonly Mutant[], runs: FailingRuns, s
     for (const mutant of mutants) {
       const run = runs.get(mutant.id);
       if (run === undefined) continue;
-      const { build, target, correctTarget } = await side.plant(mutant);
+      const { build, target, correctTarget } = side.plant(mutant);
       const failing = failingSeed({ build: build(0), target, correctTarget, run }, seconds);
       console.log(`${mutant.id}: ${verdictOn(run, failing)}`);
       checked++;

@@ -3,7 +3,6 @@ import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';
-import { parse } from 'yaml';
 import { findTarget } from '../../harness/definitions/loading/loaded.ts';
 import { defaultsFor } from '../../harness/plan/plan.ts';
 import { planOf } from '../../harness/plan/plan-of.ts';
@@ -12,7 +11,6 @@ import { failingRuns, labelsOf, MISTAKES, mutantOf, writtenMistakes } from './da
 import { byFailingRun } from './failing-runs.ts';
 import { mechanicalMutants, mutantsIn } from './mechanical.ts';
 import { compiled, mutated, ROOT, sourceOf } from './mutant.ts';
-import { withKnownPromises } from './side.ts';
 import { isOfLibrary } from './wrappers.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'harness-test-'));
@@ -118,14 +116,6 @@ describe('written mistakes', () => {
     const groups = groupsOf(mutants).map(([name, has]) => `${name} ${mutants.filter(has).map(({ id }) => id)}`);
     expect(groups).toEqual(['kv c', 'raft a,b', 'members a,c', 'other b']);
   });
-});
-
-test('another harness gets the whole target file, except for the promises that it does not know', async () => {
-  const today = sourceOf('examples/lockstep/go/target.yaml');
-  const readable = (text: string) => withKnownPromises(fileWith('target.yaml', text), (path) => findTarget(path, ROOT));
-  const copy = await readable(today.replace('promises: {', 'promises: { ofLaterVersion: true,'));
-  expect(parse(sourceOf(copy, '/'))).toEqual(parse(today));
-  await expect(readable(`${today}ofLaterVersion: true`)).rejects.toThrow('unknown field ofLaterVersion');
 });
 
 describe('failing runs', () => {

@@ -18,7 +18,7 @@ async function isFound(
   plans: readonly TestPlan[],
   edit: { target: string; file: string; search: string; replace: string },
 ) {
-  const planted = await side.plant(mutantOf({ id: 'a', name: 'a', unsafe: 'a', model: 'a', shownBy: 'a', ...edit }));
+  const planted = side.plant(mutantOf({ id: 'a', name: 'a', unsafe: 'a', model: 'a', shownBy: 'a', ...edit }));
   const built = planted.build(slots++);
   for (const plan of plans)
     if ((await runWith(built, edit.target, plan)).valid === false) return (await planted.runWithout(plan)).valid;
