@@ -46,8 +46,7 @@ export function unhealthyKind(history: readonly Op[], options: HealthOptions): s
       served.add(thread);
       working.add(`${thread} ${kind}`);
     }
-    const ofKind = ends.get(kind) ?? [];
-    ends.set(kind, ofKind);
+    const ofKind = ends.getOrInsert(kind, []);
     if (served.has(thread)) ofKind.push(op);
   }
   for (const [kind, all] of ends) {

@@ -19,8 +19,7 @@ export function greatestBefore<T>(
   const byProcess = new Map<number, Step<T>[]>();
   const spans = completed.map((one) => ({ one, span: spanOf(one) }));
   for (const { one, span } of spans.sort((a, b) => a.span.return - b.span.return || a.span.id - b.span.id)) {
-    const own = byProcess.get(span.process) ?? [];
-    byProcess.set(span.process, own);
+    const own = byProcess.getOrInsert(span.process, []);
     all.push({ at: span.return, greatest: greater(all.at(-1)?.greatest, one) });
     own.push({ at: span.id, greatest: greater(own.at(-1)?.greatest, one) });
   }

@@ -327,8 +327,7 @@ function keyHistories(history: readonly Op<VersionedOps>[]): KeyHistory[] {
   const contexts = new Map<string, Context>();
   for (const operation of untilFinalReads(history)) {
     const { key } = operation.input;
-    const of = keys.get(key) ?? { writes: [], lastReturnNs: 0 };
-    keys.set(key, of);
+    const of = keys.getOrInsertComputed(key, () => ({ writes: [], lastReturnNs: 0 }));
     const reader = stringifyJson([operation.process, key]);
     const { id: op, process, call, return: end } = operation;
     const isWrite = operation.f === 'put' || operation.f === 'remove';

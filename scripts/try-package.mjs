@@ -95,7 +95,6 @@ function install() {
   const packed = JSON.parse(
     run([...documented('docs/install.md', 'npm pack', root), '--json', '--pack-destination', folder], { cwd: root }),
   );
-  // Older versions of npm answer with a list, newer ones with an object.
   const [{ filename, size, unpackedSize, entryCount }] = Object.values(packed);
   console.log(`  ${filename}: ${megabytes(size)}, unpacked ${megabytes(unpackedSize)} in ${entryCount} files`);
   mkdirSync(project);

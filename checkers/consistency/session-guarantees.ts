@@ -228,11 +228,7 @@ class LatestWrites {
   add(write: number, via: number): void {
     const { key, session, place } = this.#execution;
     const [of, writer] = [intAt(key, write), intAt(session, write)];
-    let bySession = this.#keys.get(of);
-    if (bySession === undefined) {
-      bySession = new Map();
-      this.#keys.set(of, bySession);
-    }
+    const bySession = this.#keys.getOrInsert(of, new Map());
     const known = bySession.get(writer);
     if (known === undefined || intAt(place, known.write) < intAt(place, write)) bySession.set(writer, { write, via });
   }

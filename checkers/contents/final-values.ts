@@ -52,8 +52,7 @@ function finalReadsIn(history: History, fromNs: number) {
   for (const read of reads.sort((a, b) => a.call.index - b.call.index)) {
     const { key } = read;
     const misread = writes.misread(key, read.found, read.call.index);
-    const first = firsts.get(key) ?? read;
-    firsts.set(key, first);
+    const first = firsts.getOrInsert(key, read);
     // Read uncommitted, which these nodes may promise, can order a write before the value that its transaction has read.
     const isLost = misread?.is === 'lost' && typeof read.found === 'object';
     if (isLost) lacking.push({ ...read, ...misread });

@@ -51,8 +51,7 @@ function tracesOf(history: readonly Op<GrowOnlySetOps>[]): Iterable<Trace> {
     if (op.type === 'invoke') calls.set(op.process, op);
     if (op.f === 'add') {
       const { element } = op.value;
-      const trace = traces.get(element) ?? { element };
-      traces.set(element, trace);
+      const trace = traces.getOrInsertComputed(element, () => ({ element }));
       if (op.type === 'ok') trace.known ??= op;
     } else if (op.type === 'ok') {
       const call = calls.get(op.process) ?? op;

@@ -84,8 +84,7 @@ function missed(follow: Follow, known: readonly Version[]): Violation | undefine
 function twoValues(known: readonly Version[]): Violation | undefined {
   const byVersion = new Map<number, Version>();
   for (const one of known) {
-    const other = byVersion.get(one.version) ?? one;
-    byVersion.set(one.version, other);
+    const other = byVersion.getOrInsert(one.version, one);
     if (other.value === one.value || canonical(other.value) === canonical(one.value)) continue;
     const [first, second] = [other, one].map(
       (it) => `client ${it.by.process} ${verbOf(it)} it with ${canonical(it.value)}`,

@@ -227,11 +227,7 @@ export class RevisionLog {
   }
 
   #versionAt(key: string, mod: number, by: MvccOperation): KnownVersion {
-    let changes = this.#byRevision.get(mod);
-    if (changes === undefined) {
-      changes = new Map();
-      this.#byRevision.set(mod, changes);
-    }
+    const changes = this.#byRevision.getOrInsert(mod, new Map());
     let known = changes.get(key);
     if (known === undefined) {
       const none = undefined;

@@ -264,9 +264,7 @@ export class RealRuns {
 
   #impossibleFor({ env, target }: TestPlan): Set<string> {
     const key = `${env}/${target}`;
-    const known = this.#impossible.get(key) ?? new Set();
-    this.#impossible.set(key, known);
-    return known;
+    return this.#impossible.getOrInsert(key, new Set());
   }
 
   async #runAndStoreFailure(plan: TestPlan, runner: Runner, wishes: Wishes): Promise<Omit<StoredRun, 'without'>> {

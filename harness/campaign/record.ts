@@ -260,11 +260,9 @@ const heldItems = new Map<string, Item>();
 /** The item for an element of `held`. All records share it. */
 export function heldItem(text: string): Item {
   const space = text.indexOf(' ');
-  const item = heldItems.get(text) ?? {
+  return heldItems.getOrInsertComputed(text, () => ({
     kind: text.slice(0, space) as Item['kind'],
     name: text.slice(space + 1),
     state: 'held',
-  };
-  heldItems.set(text, item);
-  return item;
+  }));
 }

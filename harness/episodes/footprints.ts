@@ -20,9 +20,7 @@ const ofStages = new WeakMap<Stage, StageFootprints>();
 
 /** All callers with one stage share what was read from its servers. */
 export function footprintsOn(stage: Stage): StageFootprints {
-  const footprints = ofStages.get(stage) ?? new StageFootprints(stage);
-  ofStages.set(stage, footprints);
-  return footprints;
+  return ofStages.getOrInsertComputed(stage, () => new StageFootprints(stage));
 }
 
 class StageFootprints implements Footprints {
@@ -57,8 +55,6 @@ class StageFootprints implements Footprints {
 
   #on({ server, protocol }: Route): PostgresFootprints | RedisFootprints {
     const Kind = protocol === 'postgres' ? PostgresFootprints : RedisFootprints;
-    const footprints = this.#servers.get(server) ?? new Kind(this.#stage, serviceOf(this.#stage, server)?.name);
-    this.#servers.set(server, footprints);
-    return footprints;
+    return this.#servers.getOrInsertComputed(server, () => new Kind(this.#stage, serviceOf(this.#stage, server)?.name));
   }
 }

@@ -68,8 +68,7 @@ export function readingsOfLog(history: readonly Op[]): Readings {
   const catchUp = follow<LogOps>(history, (op) => {
     if (op.type !== 'ok' || op.f !== 'append') return;
     const { key = 0, offset } = op.value;
-    const partition = partitions.get(key) ?? { offsets: [], checked: -1 };
-    partitions.set(key, partition);
+    const partition = partitions.getOrInsertComputed(key, () => ({ offsets: [], checked: -1 }));
     partition.offsets.push(offset);
   });
   return () => {

@@ -159,7 +159,7 @@ class JsonEvents {
     if (only === undefined || list === undefined) return;
     this.#doubtInitialState(only);
     const { text } = only;
-    const at = text.search(new RegExp(`${JSON.stringify(list).replace(/[\\^$.*+?()[\]{}|]/g, '\\$&')}\\s*:\\s*\\[`));
+    const at = text.search(new RegExp(`${RegExp.escape(JSON.stringify(list))}\\s*:\\s*\\[`));
     const from = text.indexOf('[', at + JSON.stringify(list).length);
     const line = only.line + text.slice(0, from).split('\n').length - 1;
     this.#first = [];

@@ -53,9 +53,6 @@ const requests = new WeakMap<AccessFaults, Map<string, Requests>>();
 
 /** Returns the requests of a nemesis in a run. `name` is its full name. */
 export function requestsOf(access: AccessFaults, name: string): Requests {
-  const ofRun = requests.get(access) ?? new Map<string, Requests>();
-  requests.set(access, ofRun);
-  const known = ofRun.get(name) ?? new Requests();
-  ofRun.set(name, known);
-  return known;
+  const ofRun = requests.getOrInsert(access, new Map<string, Requests>());
+  return ofRun.getOrInsertComputed(name, () => new Requests());
 }

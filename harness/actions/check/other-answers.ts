@@ -107,8 +107,7 @@ function withSize(model: AnyModel, name: string, operations: readonly Operation[
   const places = new Map<string, number>();
   for (const one of operations) {
     if ((one.f === 'size' && !isContainer) || places.has(partOf(one))) continue;
-    const parts = objects.get(partition(one)) ?? [];
-    objects.set(partition(one), parts);
+    const parts = objects.getOrInsert(partition(one), []);
     places.set(partOf(one), parts.push(one) - 1);
   }
   const nothing = name === 'set' ? false : name === 'kv' ? modelFor('kv').key(modelFor('kv').init()) : null;

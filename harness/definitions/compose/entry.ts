@@ -108,9 +108,7 @@ export class Fields {
   }
 
   inner(name: string): Fields {
-    const fields = this.#inner.get(name) ?? new Fields(this.take(name), `${this.path}.${name}`);
-    this.#inner.set(name, fields);
-    return fields;
+    return this.#inner.getOrInsertComputed(name, () => new Fields(this.take(name), `${this.path}.${name}`));
   }
 
   /** Extensions (`x-`) mean nothing to Compose either. */

@@ -190,8 +190,7 @@ function ownServices(given: readonly Container[], { project, peers, taken }: Nam
   // What is noted about a service counts only if the service stays.
   const pending = new Map<Container, Parameters<Note>[]>();
   const readerOf = (container: Container): Project => {
-    const notes = pending.get(container) ?? [];
-    pending.set(container, notes);
+    const notes = pending.getOrInsert(container, []);
     return { ...project, note: (...note) => notes.push(note) };
   };
   const listenerOf = (container: Container) => ({

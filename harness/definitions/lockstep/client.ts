@@ -24,9 +24,7 @@ class Requests {
   #sent = 0;
 
   static of(runtime: Runtime): Requests {
-    const requests = Requests.#byEndpoint.get(runtime.network) ?? new Requests(runtime);
-    Requests.#byEndpoint.set(runtime.network, requests);
-    return requests;
+    return Requests.#byEndpoint.getOrInsertComputed(runtime.network, () => new Requests(runtime));
   }
 
   private constructor(runtime: Runtime) {

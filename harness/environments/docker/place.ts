@@ -100,8 +100,7 @@ export function machineSetupOf(deployment: ContainerDeployment, id: NodeId): Mac
   const containers = new Map<string, NodeContainer>();
   const processes = new ContainerProcesses(() => countUnread(holder));
   const containerOf = (name: string, make: () => NodeContainer): NodeContainer => {
-    const container = containers.get(name) ?? make();
-    containers.set(name, container);
+    const container = containers.getOrInsertComputed(name, () => make());
     if (!deployment.logContainers.has(id)) deployment.logContainers.set(id, container);
     return container;
   };

@@ -56,7 +56,7 @@ const ancestorsOf = (folder: string): readonly string[] =>
 
 /** Matches these paths where a path begins, also in `--file=/a`, `-I/a` and `file:///a`, but not in `/b/a` or `/ab`. */
 function patternOf(paths: readonly string[]): RegExp {
-  const escaped = paths.map((path) => path.replaceAll(/[$()*+.?[\\\]^{|}]/g, '\\$&'));
+  const escaped = paths.map(RegExp.escape);
   return new RegExp(`(?:(?<![\\w./-])|(?<=file://|(?:^|\\s)-\\w))(?:${escaped.join('|')})(?![\\w.-])`, 'g');
 }
 

@@ -18,14 +18,13 @@ export const NUMBER = /^-?\d+(?:\.\d+)?(?:e[+-]?\d+)?$/;
 export const patternsOf = (name: string): readonly RegExp[] => [name, `*.${name}`].map(patternOf);
 
 export const patternOf = (glob: string): RegExp =>
-  new RegExp(`^${glob.replaceAll(/[\\^$.+?()[\]{}|]/g, '\\$&').replaceAll('*', '.*')}$`, 's');
+  new RegExp(`^${glob.split('*').map(RegExp.escape).join('.*')}$`, 's');
 
 /** The values of a row or an answer by their paths. The elements of a list have one path. */
 export type Leaves = Map<string, string[]>;
 
 export function add(leaves: Leaves, path: string, values: readonly string[]): void {
-  const known = leaves.get(path) ?? [];
-  leaves.set(path, known);
+  const known = leaves.getOrInsert(path, []);
   for (const value of values) known.push(value);
 }
 

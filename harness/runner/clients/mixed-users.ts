@@ -29,8 +29,7 @@ export async function withMixedUsers(test: Test, probe: Probe): Promise<Test> {
   if (mixed === undefined || test.plan.reproduction !== undefined || hasEpisodes(test.plan)) return test;
   const plan = probePlan(test.plan);
   const key = JSON.stringify(plan);
-  const known = answers.get(mixed) ?? new Map<string, Test['mixedUsers']>();
-  answers.set(mixed, known);
+  const known = answers.getOrInsert(mixed, new Map<string, Test['mixedUsers']>());
   // In an existing cluster, the run would see what the probe has left.
   if (!known.has(key) && kindOfRun(plan).nodes !== 'running') {
     const run = await probe({ ...test, plan, workload: mixed, nemeses: [] });

@@ -104,9 +104,7 @@ export class Recovery {
 
   #serversOf(operation: Invocation): Servers {
     const kind = (this.#options.kindOf ?? functionOf)(operation);
-    const servers = this.#servers.get(kind) ?? new Servers();
-    this.#servers.set(kind, servers);
-    return servers;
+    return this.#servers.getOrInsertComputed(kind, () => new Servers());
   }
 
   #threadOf(process: number): number {

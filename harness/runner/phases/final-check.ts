@@ -221,9 +221,7 @@ function servedThreads(
     const kind = kindOf(operation);
     // A system need not have a kind of write that has never succeeded.
     const isNeeded = (): boolean => keys.keysOf(operation).write === undefined || hasWorked(history, kind, kindOf);
-    const threads = known.get(kind) ?? (isNeeded() ? threadsOf(kind) : []);
-    known.set(kind, threads);
-    return threads;
+    return known.getOrInsertComputed(kind, () => (isNeeded() ? threadsOf(kind) : []));
   };
 }
 

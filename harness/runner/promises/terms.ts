@@ -194,8 +194,7 @@ export class ReportedTerms {
   }
 
   #seeLeader(node: NodeId, { term, sinceNs }: Shown): void {
-    const first = this.#leaders.get(term) ?? { node, term, sinceNs };
-    this.#leaders.set(term, first);
+    const first = this.#leaders.getOrInsertComputed(term, () => ({ node, term, sinceNs }));
     this.#findings.checked('oneLeaderPerTerm');
     if (first.node === node) return;
     const doubt = term <= this.#forgottenTerm ? FORGOTTEN : undefined;

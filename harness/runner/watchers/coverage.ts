@@ -21,11 +21,7 @@ export class Coverage {
   #families: readonly string[] | undefined;
 
   reached(situation: string): void {
-    let counts = this.#reached.get(situation);
-    if (counts === undefined) {
-      counts = { times: 0, under: {} };
-      this.#reached.set(situation, counts);
-    }
+    const counts = this.#reached.getOrInsertComputed(situation, () => ({ times: 0, under: {} }));
     counts.times++;
     this.#families ??= [...new Set(this.#timeline.active.map(({ event }) => event.family))];
     for (const family of this.#families) counts.under[family] = (counts.under[family] ?? 0) + 1;

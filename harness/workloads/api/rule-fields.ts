@@ -106,8 +106,7 @@ export class FieldWatch {
   }
 
   #member<T>(value: T, name: string, clause: Family['clause']): T {
-    const family = this.#families.get(name) ?? { members: [], clause };
-    this.#families.set(name, family);
+    const family = this.#families.getOrInsertComputed(name, () => ({ members: [], clause }));
     family.members.push(value);
     return this.#copy(value, family, []) as T;
   }

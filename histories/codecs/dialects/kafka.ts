@@ -54,8 +54,7 @@ export function translateKafka(events: readonly RawEvent[], file: string): reado
     // A poll without an answer shows nothing.
     if (polls === undefined) return [];
     const { process } = event;
-    const processes = processesOf.get(polls) ?? polls.map((_, at) => (at === 0 ? process : next++));
-    processesOf.set(polls, processes);
+    const processes = processesOf.getOrInsertComputed(polls, () => polls.map((_, at) => (at === 0 ? process : next++)));
     return polls.map(({ key, from, records }, at) => ({
       ...event,
       process: processes[at] ?? process,

@@ -34,8 +34,7 @@ function numberNames(events: readonly RawEvent[]): readonly RawEvent[] {
   const numbers = new Map<string, number>();
   return events.map((event) => {
     if (event.processName === undefined) return event;
-    const process = numbers.get(event.processName) ?? next++;
-    numbers.set(event.processName, process);
+    const process = numbers.getOrInsertComputed(event.processName, () => next++);
     return { ...event, process };
   });
 }

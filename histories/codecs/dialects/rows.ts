@@ -137,9 +137,7 @@ class Tables {
   }
 
   #of(table: string): Map<string, Row> {
-    const rows = this.#rows.get(table) ?? new Map<string, Row>();
-    this.#rows.set(table, rows);
-    return rows;
+    return this.#rows.getOrInsert(table, new Map<string, Row>());
   }
 
   steps({ type, value }: RawEvent): readonly ChangeMicroOp[] {

@@ -56,12 +56,7 @@ class Field implements ProxyHandler<JsonObject> {
   }
 
   at(name: string): Field {
-    let field = this.inner.get(name);
-    if (field === undefined) {
-      field = new Field([...this.path, name], this.#now);
-      this.inner.set(name, field);
-    }
-    return field;
+    return this.inner.getOrInsertComputed(name, () => new Field([...this.path, name], this.#now));
   }
 
   get(target: JsonObject, name: string | symbol): unknown {

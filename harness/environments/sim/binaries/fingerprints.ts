@@ -11,9 +11,7 @@ const hashes = new Map<string, string>();
 export function fileHash(path: string): string {
   const key = `${path} ${stampOf(path)}`;
   try {
-    const hash = hashes.get(key) ?? shortHash(readFileSync(path));
-    hashes.set(key, hash);
-    return hash;
+    return hashes.getOrInsertComputed(key, () => shortHash(readFileSync(path)));
   } catch {
     return 'unreadable';
   }

@@ -22,7 +22,7 @@ export class HostPaths {
   constructor(folder: string | undefined) {
     if (folder === undefined || dirname(resolve(folder)) === '/') return;
     this.project = realpathSync(folder);
-    const names = [resolve(folder), this.project].map((path) => path.replaceAll(/[$()*+.?[\\\]^{|}]/g, '\\$&'));
+    const names = [resolve(folder), this.project].map(RegExp.escape);
     this.#inTexts = new RegExp(`(?<![\\w.-])(?:${names.join('|')})(?=$|[/\\s:;,'")])`, 'g');
   }
 

@@ -24,8 +24,7 @@ export class SharedFiles {
   /** Returns whether this use conflicts with an earlier one. */
   note(node: NodeId, path: string, use: FileUse): boolean {
     if (this.#ownFolders.some((folder) => `${path}/`.startsWith(folder))) return false;
-    const users = this.#users.get(path) ?? {};
-    this.#users.set(path, users);
+    const users = this.#users.getOrInsertComputed(path, () => ({}));
     users[use] = (users[use] ?? node) === node ? node : '';
     return CONFLICTS[use].some((other) => (users[other] ?? node) !== node);
   }

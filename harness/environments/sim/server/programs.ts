@@ -26,8 +26,7 @@ export function serverProgram(step: NamedServer, native: NativePrograms): Server
   if (path === undefined) throw new StartFailure(`${step.program} is not installed`);
   const { size, mtimeMs } = statSync(path);
   const identity = `${path} ${size} ${mtimeMs}`;
-  const version = versions.get(identity) ?? versionOf(path, native);
-  versions.set(identity, version);
+  const version = versions.getOrInsertComputed(identity, () => versionOf(path, native));
   if (Number.parseInt(version, 10) >= OLDEST[step.server]) return { path, version, identity };
   throw new StartFailure(
     `${path} is version ${version}, but the simulation needs ${OLDEST[step.server]} or newer: install that, or ${ADVICE}`,

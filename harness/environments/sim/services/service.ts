@@ -115,11 +115,10 @@ export class SimulatedService {
 
   installationOf(node: NodeId): Installation {
     const { service, founders: members } = this.#options;
-    const installation =
-      this.#installations.get(node) ??
-      new Installation(service, { ...contextOf(node, this.#options), ...(members && { members }) });
-    this.#installations.set(node, installation);
-    return installation;
+    return this.#installations.getOrInsertComputed(
+      node,
+      () => new Installation(service, { ...contextOf(node, this.#options), ...(members && { members }) }),
+    );
   }
 
   /** Its next start is its first one. */

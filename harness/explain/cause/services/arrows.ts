@@ -68,8 +68,7 @@ function carriedBy(
     const { type, fromPort, toPort, sequence, payload } = decodeSegment(message.bytes);
     if (type !== 'DATA') continue;
     const [from, to] = [`${message.from}:${fromPort}`, `${message.to}:${toPort}`];
-    const stream = streams.get(`${from} ${to}`) ?? { back: `${to} ${from}`, segments: new Map() };
-    streams.set(`${from} ${to}`, stream);
+    const stream = streams.getOrInsertComputed(`${from} ${to}`, () => ({ back: `${to} ${from}`, segments: new Map() }));
     stream.segments.set(sequence, { payload, copies: [...(stream.segments.get(sequence)?.copies ?? []), message] });
   }
   const carried = new Map<TracedMessage, Carried>();

@@ -51,8 +51,7 @@ export function endsOf(records: readonly ServiceRecord[]): readonly End[] {
   for (const [order, { timeNs, node, process, peer, record }] of records.entries()) {
     if (!('socket' in record)) continue;
     const key = `${process}/${record.socket}`;
-    const end = ends.get(key) ?? { node, reads: [], writes: [] };
-    ends.set(key, end);
+    const end = ends.getOrInsertComputed(key, () => ({ node, reads: [], writes: [] }));
     end.peer = peer ?? end.peer;
     const moment = { timeNs, order, process };
     if (record.kind === 'connected') {

@@ -122,9 +122,7 @@ function alarmCalls(system: System): CallTable {
   const alarmOf = ({ processId }: Call, which = 0): Countdown => {
     if (which !== 0) unsupported('on a clock of processor time');
     const ring = (): void => processes.signal(processId, SIGNALS.SIGALRM, { code: SI_KERNEL });
-    const alarm = alarms.get(processId) ?? new Countdown(system, CLOCK.MONOTONIC, ring);
-    alarms.set(processId, alarm);
-    return alarm;
+    return alarms.getOrInsertComputed(processId, () => new Countdown(system, CLOCK.MONOTONIC, ring));
   };
   return {
     alarm(call) {

@@ -4,7 +4,7 @@ export interface Dispatcher {
   dispatch(options: object, handler: object): boolean;
 }
 
-/** Node.js 26 uses the first of these properties, and older versions use the second. */
+/** Node.js uses the first of these properties, and older versions of the package undici use the second. */
 export const DISPATCHER_PROPERTIES = [2, 1].map((version) => Symbol.for(`undici.globalDispatcher.${version}`));
 
 /** Undefined if `fetch` was not loaded. */
@@ -17,7 +17,7 @@ export function setGlobalDispatcher(dispatcher: Dispatcher): void {
   for (const name of DISPATCHER_PROPERTIES) {
     const old = Reflect.get(globalThis, name) as Dispatcher | undefined;
     if (old === undefined) continue;
-    // In Node.js 26, the second property has an adapter for older versions of the package undici.
+    // The second property has an adapter.
     Reflect.set(globalThis, name, old === before ? dispatcher : Reflect.construct(old.constructor, [dispatcher]));
   }
 }
