@@ -73,7 +73,7 @@ async function measureTest(sides, signal) {
   });
 }
 
-/** The first line of the journal of a default campaign. It fixes all plans, also for later versions. */
+/** The first line of the journal of a default campaign. Both versions draw their plans from it. */
 function headOf(side, { name, runs, example }, signal) {
   const target = example ? path.basename(example) : name;
   const words = ['campaign', '--target', target, '--runs', String(runs), '--seed', '1', '--jobs', '1'];
