@@ -1,9 +1,6 @@
 /**
  * `npm run bench shrink [-- --write] [-- BUG...]`: finds every planted bug, shrinks the failing run, and prints its
  * size before and after and the time. With --write, the reproductions replace the regressions that `npm test` replays.
- *
- * `--against FOLDER --target FILE [--failures FILE] [--results FOLDER] [NAME...]` compares this build with another one
- * on given failures instead (shrink/side-by-side.ts). Delete the results to measure the other build again.
  */
 
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -23,7 +20,6 @@ import { type HuntTarget, huntBug, huntPlan } from '../harness/search/hunt.ts';
 import { shrink } from '../harness/search/shrink.ts';
 import { openRun } from '../histories/index.ts';
 import { writeFileAtomically } from '../histories/runs/json-file.ts';
-import { compareBuilds } from './shrink/side-by-side.ts';
 
 const MAX_RUNS = 200;
 /** The goal: a reproduction that a person can understand, in a short time. */
@@ -32,18 +28,10 @@ const REGRESSIONS = 'histories/regressions';
 
 const { values, positionals: names } = parseArgs({
   allowPositionals: true,
-  options: {
-    write: { type: 'boolean' },
-    against: { type: 'string' },
-    target: { type: 'string' },
-    failures: { type: 'string', default: 'bench/shrink/omnipaxos.json' },
-    results: { type: 'string', default: '.ci/results/shrink' },
-  },
+  options: { write: { type: 'boolean' } },
 });
 
-if (values.against === undefined) await shrinkPlantedBugs();
-else if (values.target === undefined) throw new UserError('--against needs --target, the target of the failures');
-else await compareBuilds({ ...values, against: values.against, target: values.target }, names);
+await shrinkPlantedBugs();
 
 async function shrinkPlantedBugs(): Promise<void> {
   const planted = Object.keys(targets)
