@@ -33,6 +33,14 @@ test.each([
   expect(await record()).toMatchObject({ hashes: first.hashes, newThreads });
 });
 
+test('a thread that has loaded fetch lasts for many runs', async () => {
+  const record = () => fingerprint(file, { ...optionsFor('none'), timeLimitSeconds: 0.3, threads: 'used' });
+  await record();
+  let started = 0;
+  for (let run = 0; run < 30; run++) started += (await record()).newThreads;
+  expect(started).toBe(0);
+});
+
 test('idle threads end', async () => {
   await fingerprint(file, { ...optionsFor('none'), threads: 'used' });
   vi.runAllTimers();

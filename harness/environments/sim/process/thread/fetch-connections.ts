@@ -22,13 +22,23 @@ export function setGlobalDispatcher(dispatcher: Dispatcher): void {
   }
 }
 
+let agentOfNode: unknown;
+
+/**
+ * Node.js does not export its class, and the package undici has one with the same name. Each look at the sources of
+ * Node.js takes 10 MB that are never freed.
+ */
+function isOfNode(Agent: { readonly name: string }): boolean {
+  const sources = (process as unknown as { binding(name: 'natives'): { [id: string]: string } }).binding('natives');
+  return Agent.name === 'Agent' && sources['internal/deps/undici/undici']?.includes(String(Agent)) === true;
+}
+
 /** Gives `fetch` a dispatcher that was never used. Returns false if the program has installed one of another class. */
 export function renewGlobalDispatcher(): boolean {
   const Agent = globalDispatcher()?.constructor;
   if (Agent === undefined) return true;
-  // Node.js does not export its class, and the package undici has one with the same name.
-  const sources = (process as unknown as { binding(name: 'natives'): { [id: string]: string } }).binding('natives');
-  if (Agent.name !== 'Agent' || !sources['internal/deps/undici/undici']?.includes(String(Agent))) return false;
+  if (Agent !== agentOfNode && !isOfNode(Agent)) return false;
+  agentOfNode = Agent;
   setGlobalDispatcher(Reflect.construct(Agent, []));
   return true;
 }
