@@ -23,6 +23,8 @@ describe.each([
   ['kill-tears-write', ''],
   ['torn-at-any-byte', '--exact'],
   ['torn-in-order', '--exact'],
+  // Its script tears a write within a sector, and other seeds find one that crosses the end of a sector.
+  ['half-of-a-sector', ''],
 ])('%s', (name, flags) => {
   test('fails while its bug is there', async () => {
     expect(await replay(name, (stored) => stored, flags)).toBe(1);
@@ -31,4 +33,12 @@ describe.each([
   test('has faults that a correct store survives', async () => {
     expect(await replay(name, (stored) => ({ ...stored, settings: { mistake: 'none' } }), '--exact')).toBe(0);
   });
+});
+
+test('a torn write of 0.1.0 fails also without its original test and its rate of hits', async () => {
+  const bare = (stored: { reproduction: object }) => ({
+    ...stored,
+    reproduction: { ...stored.reproduction, original: undefined, hitRate: undefined },
+  });
+  expect(await replay('kill-tears-write', bare)).toBe(1);
 });

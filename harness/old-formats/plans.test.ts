@@ -41,5 +41,17 @@ test('a reproduction of 0.1.0 loses power where it killed, and its other seeds t
       { atMs: 1, f: 'start-disk', value: { nemesis: 'disk:lose-unsynced+one', fault: 'lose-unsynced', nodes: ['n1'] } },
     ],
     original: { nemesis: 'crash:points', seed: 3, nodes: 1, concurrency: 2, timeLimitSeconds: 60 },
+    hitRate: { of: 'seed', hits: 0, runs: 0 },
   });
+});
+
+test('a reproduction that may need half of a sector loses its rate of hits, and its other seeds tear many writes', () => {
+  const faults = [{ atMs: 1, f: 'start-disk', value: { nemesis: 'disk:torn-write', fault: 'torn-write' } }];
+  const reproduction = { choices: [], faults, original: { nemesis: 'pause,disk' }, hitRate: { hits: 6, runs: 9 } };
+  const stored = { env: 'sim', faultsVersion: 2, reproduction };
+  expect(presentPlan(stored, service).reproduction).toMatchObject({
+    original: { nemesis: 'pause,disk,crash:torn+write@0.02' },
+    hitRate: { hits: 0, runs: 0 },
+  });
+  expect(presentPlan({ ...stored, wholeSectors: true }, service).reproduction).toEqual(reproduction);
 });

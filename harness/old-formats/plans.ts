@@ -5,7 +5,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { JsonObject } from '../../histories/index.ts';
 import { isService, type Target } from '../../targets/target.ts';
-import { isObject, type Json } from '../core/json.ts';
+import { isObject, type Json, objectOf } from '../core/json.ts';
 import { kindOfRun } from '../core/run-kind.ts';
 
 /** The values with which a plan keeps its meaning if it was stored before the option existed. */
@@ -21,7 +21,9 @@ export function presentPlan(stored: JsonObject, own?: Target): JsonObject {
   const plan: JsonObject = { ...rest, targetKind };
   if (!kindOfRun(plan).hasVirtualTime) return plan;
   const chosen = drawsChoices === true ? plan : withoutChoices(plan);
-  return faultsVersion === undefined && own !== undefined && isService(own) ? withPowerFailures(chosen) : chosen;
+  if (own === undefined || !isService(own)) return chosen;
+  if (faultsVersion === undefined) return withPowerFailures(chosen);
+  return wholeSectors === true ? chosen : withWholeSectors(chosen);
 }
 
 /** Up to 0.5.0, the simulation drew no choices. */
@@ -31,32 +33,47 @@ const withoutChoices = (plan: JsonObject): JsonObject =>
 /** In 0.1.0, a simulated service lost any suffix of its un-synced writes when it was killed. Today that takes a power failure. */
 function withPowerFailures(stored: JsonObject): JsonObject {
   const plan = withoutKills(stored);
-  const { reproduction, seed = null, nodes = null, concurrency = null } = stored;
+  const { reproduction } = stored;
   if (!isObject(reproduction) || !Array.isArray(reproduction.faults)) return plan;
   const faults = reproduction.faults.map(asPowerFailure);
-  if (isDeepStrictEqual(faults, reproduction.faults)) return plan;
-  const { original = { seed, nodes, concurrency, timeLimitSeconds: 60 } } = reproduction;
-  return {
-    ...plan,
-    reproduction: {
-      ...reproduction,
-      faults,
-      // The script loses all these writes. If its failure needs a part of them, the other seeds of its test try each point.
-      original: isObject(original) ? { ...original, nemesis: 'crash:points' } : original,
-    },
-  };
+  if (isDeepStrictEqual(faults, reproduction.faults)) return withWholeSectors(plan);
+  // The script loses all these writes. If its failure needs a part of them, the other seeds of its test try each point.
+  return withOtherTest(plan, { ...reproduction, faults }, () => 'crash:points');
+}
+
+/** Up to 0.4.0, a torn write could end within a sector. Today its failure needs a write that crosses the end of one. */
+function withWholeSectors(plan: JsonObject): JsonObject {
+  const { reproduction } = plan;
+  if (!isObject(reproduction) || !Array.isArray(reproduction.faults)) return plan;
+  const isTorn = (fault: Json): boolean => String(objectOf(objectOf(fault).value).fault).startsWith('torn');
+  if (!reproduction.faults.some(isTorn)) return plan;
+  return withOtherTest(plan, reproduction, (nemesis) =>
+    withoutRepeats([...entriesOf(nemesis), 'crash:torn+write@0.02']),
+  );
+}
+
+/** For a script that may miss its failure today. The stored rate of hits is then no longer true. */
+function withOtherTest(plan: JsonObject, reproduction: JsonObject, changed: (nemesis: string) => string): JsonObject {
+  const { seed, nemesis, nodes, concurrency } = plan;
+  const { original: test = { seed, nemesis, nodes, concurrency, timeLimitSeconds: 60 } } = reproduction;
+  const original =
+    isObject(test) && typeof test.nemesis === 'string' ? { ...test, nemesis: changed(test.nemesis) } : test;
+  return { ...plan, reproduction: { ...reproduction, original, hitRate: { of: 'seed', hits: 0, runs: 0 } } };
 }
 
 function withoutKills(test: JsonObject): JsonObject {
   if (typeof test.nemesis !== 'string') return test;
-  const entries = test.nemesis.split(',').map((entry) => entry.trim());
-  const replaced = entries.flatMap((entry) =>
+  const replaced = entriesOf(test.nemesis).flatMap((entry) =>
     KILL.test(entry) ? ['lose-unsynced', 'torn-write'].map((shape) => powerFailureFor(entry, shape)) : entry,
   );
-  // A list may name a nemesis only once, whatever its interval.
-  const distinct = new Map(replaced.map((entry) => [entry.replace(/@.*/, ''), entry]));
-  return { ...test, nemesis: [...distinct.values()].join() };
+  return { ...test, nemesis: withoutRepeats(replaced) };
 }
+
+const entriesOf = (nemesis: string): readonly string[] => nemesis.split(',').map((entry) => entry.trim());
+
+/** A list may name a nemesis only once, whatever its interval. */
+const withoutRepeats = (entries: readonly string[]): string =>
+  [...new Map(entries.map((entry) => [entry.replace(/@.*/, ''), entry])).values()].join();
 
 function asPowerFailure(fault: Json): Json {
   if (!isObject(fault) || !isObject(fault.value)) return fault;
