@@ -105,6 +105,29 @@ export const userFiles: { readonly [name: string]: UserFiles } = {
     },
     value: [{ Id: 1 }, 2, [3, 'Id']],
   },
+  'imports of which each name is marked as a type': {
+    files: {
+      'a.ts': "import { type Row } from './row'; import { type A, type B } from './server'; export default 1 as A;",
+      'row.d.ts': 'export interface Row { id: number }',
+      'server.ts': "export type A = 1; export type B = 2; throw new Error('the server has started');",
+    },
+    value: 1,
+  },
+  'own variables with the names of those of CommonJS': {
+    files: {
+      'a.mjs': `const __filename = 'file', __dirname = 'folder'; const [name, module] = 'a:b'.split(':');
+        export default [__filename, __dirname, name, module];`,
+    },
+    value: ['file', 'folder', 'a', 'b'],
+  },
+  'import beside other changes of module.exports': {
+    files: {
+      'a.ts': "import { sep } from './b'; import c from './c'; export default [sep, c];",
+      'b.ts': "import { sep } from 'node:path'; Object.assign(module.exports, { sep });",
+      'c.js': "import { sep } from 'node:path'; if (sep) { module.exports = 'c'; }",
+    },
+    value: ['/', 'c'],
+  },
   'a variable of CommonJS after a block in a template': {
     // biome-ignore lint/suspicious/noTemplateCurlyInString: this is the text of a file
     files: { 'a.ts': 'export default `${[1].map((n) => { return n; }) + typeof __dirname}`;' },

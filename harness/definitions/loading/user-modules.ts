@@ -233,8 +233,9 @@ function namesOfCommonJs(url: string, names: ReadonlySet<string>, isNative: bool
 /** An import of the variables of CommonJS that an ES module uses. It can stand at the end, where it moves no position. */
 function commonJsVariables(file: string, source: string): string {
   const code = withoutTexts(source);
+  const keyword = '\\b(?:const|let|var|function|class|import|as)\\b\\s*(?:\\{[^}]*|\\[[^\\]]*)?';
   const isDeclared = (name: string): boolean =>
-    new RegExp(`\\b(?:const|let|var|function|class|import|as)\\s+(?:\\{[^}]*)?(?<![\\w$])${name}(?![\\w$])`).test(code);
+    new RegExp(`${keyword}(?<![\\w$])${name}(?![\\w$])|,\\s*${name}\\s*=(?![=>])`).test(code);
   const used = COMMON_JS_NAMES.filter((name) => new RegExp(`(?<![\\w$.])${name}\\b`).test(source) && !isDeclared(name));
   if (used.length === 0) return '';
   const variables = `import { createRequire } from 'node:module';

@@ -23,10 +23,12 @@ export function javaScriptOf(file: string, route: CompilerRoute): Compiled {
       ? text
       : (withoutTypes(text) ?? askCompiler(route, { do: 'emit', file, options: OPTIONS }));
   if (isCommonJs(source)) return { format: 'commonjs', source };
-  const setsExports = /^(?:module\.exports|exports\.\w+)\s*=/m.test(source) && !/^export (?!\{\})/m.test(source);
-  if (!setsExports) return { format: 'module', source };
+  const code = withoutTexts(source);
+  if (!USES_EXPORTS.test(code) || /^\s*export\b(?!\s*\{\})/m.test(code)) return { format: 'module', source };
   return askCompiler(route, { do: 'compile', file, source: text, format: 'commonjs', options: OPTIONS });
 }
+
+const USES_EXPORTS = /(?<![\w$.])(?:module\.exports\b|exports\.[\w$]+\s*=(?!=))/;
 
 function isCommonJs(source: string): boolean {
   try {
@@ -63,6 +65,8 @@ const IMPORT = /\bimport\b([^'"();]*?)\bfrom\s*['"]/g;
  */
 function mayImportType(text: string, stripped: string): boolean {
   const clauses = [...stripped.matchAll(IMPORT)].map(([, clause = '']) => withoutTexts(clause));
+  // Of `import { type Row }`, Node.js keeps an empty list, which would load the module.
+  if (clauses.some((clause) => /^\s*\{\s*\}\s*$/.test(clause))) return true;
   const names = clauses.flatMap((clause) => clause.match(/[\w$]+(?=\s*(?:[,}]|$))/g) ?? []);
   const used = new Set(
     withoutTexts(stripped)
