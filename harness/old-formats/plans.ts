@@ -41,7 +41,7 @@ function withPowerFailures(stored: JsonObject): JsonObject {
   return withOtherTest(plan, { ...reproduction, faults }, () => 'crash:points');
 }
 
-/** Up to 0.4.0, a torn write could end within a sector. Today its failure needs a write that crosses the end of one. */
+/** Up to 0.5.0, a torn write could end within a sector. Today its failure needs a write that crosses the end of one. */
 function withWholeSectors(plan: JsonObject): JsonObject {
   const { reproduction } = plan;
   if (!isObject(reproduction) || !Array.isArray(reproduction.faults)) return plan;
@@ -52,7 +52,7 @@ function withWholeSectors(plan: JsonObject): JsonObject {
   );
 }
 
-/** For a script that may miss its failure today. The stored rate of hits is then no longer true. */
+/** For a script that may miss its failure today. No rate of hits is known for it then. */
 function withOtherTest(plan: JsonObject, reproduction: JsonObject, changed: (nemesis: string) => string): JsonObject {
   const { seed, nemesis, nodes, concurrency } = plan;
   const { original: test = { seed, nemesis, nodes, concurrency, timeLimitSeconds: 60 } } = reproduction;

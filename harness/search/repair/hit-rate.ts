@@ -5,7 +5,7 @@
 
 import { kindOfRun } from '../../core/run-kind.ts';
 import { count } from '../../core/wording.ts';
-import type { TestPlan } from '../../plan/plan.ts';
+import { hasEpisodes, type TestPlan } from '../../plan/plan.ts';
 import type { Failure, HitRate, Reproduction } from '../../plan/reproduction/reproduction.ts';
 import { failsAs } from '../../runner/bug/failure.ts';
 import { TOLERANCES } from '../../runner/bug/symptom.ts';
@@ -52,10 +52,13 @@ function rarestRateOf({ operations }: Reproduction): ReplayRate {
  * The rate that a replay goes by. If a reproduction has none, its bug may be rare. A planted bug is never
  * repaired, so more runs would decide nothing.
  */
-export const hitRateOf = ({ reproduction, bug }: TestPlan, ofFinding: HitRate | undefined): ReplayRate | undefined =>
-  reproduction?.hitRate ??
-  ofFinding ??
-  (reproduction !== undefined && bug === null ? rarestRateOf(reproduction) : undefined);
+export function hitRateOf(plan: TestPlan, ofFinding: HitRate | undefined): ReplayRate | undefined {
+  const { reproduction, bug } = plan;
+  const measured = reproduction?.hitRate ?? ofFinding;
+  if (measured !== undefined || bug !== null) return measured;
+  if (reproduction !== undefined) return rarestRateOf(reproduction);
+  return hasEpisodes(plan) ? undefined : NEVER_HIT;
+}
 
 /** Takes the first source of runs that hits often enough, or else the best one. */
 export async function measureHitRate(
