@@ -18,15 +18,28 @@ let running: { readonly api: TypeScript.API; readonly timer: NodeJS.Timeout } | 
 export function compiler(): TypeScript.API {
   if (running === undefined) {
     const { API }: typeof TypeScript = require('typescript/sync');
-    const api = started(API);
-    const close = (): void => {
-      running = undefined;
-      api.close();
-    };
-    running = { api, timer: setTimeout(close, IDLE_MS).unref() };
+    running = { api: started(API), timer: setTimeout(closeCompiler, IDLE_MS).unref() };
   }
   running.timer.refresh();
   return running.api;
+}
+
+function closeCompiler(): void {
+  const { api, timer } = running ?? {};
+  running = undefined;
+  clearTimeout(timer);
+  api?.close();
+}
+
+/** Ctrl-C also ends the compiler, while the command goes on to store its results. Then `use` gets a new one. */
+export function despiteSignals<T>(use: () => T): T {
+  try {
+    return use();
+  } catch (error) {
+    if (error instanceof UserError) throw error;
+    closeCompiler();
+    return use();
+  }
 }
 
 function started(API: typeof TypeScript.API): TypeScript.API {
@@ -45,7 +58,8 @@ function started(API: typeof TypeScript.API): TypeScript.API {
 /** The kinds of syntax nodes, and the tests for them. */
 export const syntax = (): typeof Syntax => require('typescript/ast');
 
-export function syntaxTreeOf(file: string, text: string): Syntax.SourceFile {
-  using retained = compiler().createSourceFile(file, text);
-  return retained.sourceFile;
-}
+export const syntaxTreeOf = (file: string, text: string): Syntax.SourceFile =>
+  despiteSignals(() => {
+    using retained = compiler().createSourceFile(file, text);
+    return retained.sourceFile;
+  });

@@ -8,7 +8,7 @@ import { pathToFileURL } from 'node:url';
 import type { Node, SourceFile } from 'typescript/ast';
 import type { CompilerOptions, Diagnostic, ModuleKind, ScriptTarget } from 'typescript/sync';
 import { UserError } from '../../core/errors.ts';
-import { compiler, syntax, syntaxTreeOf } from '../../core/typescript.ts';
+import { compiler, despiteSignals, syntax, syntaxTreeOf } from '../../core/typescript.ts';
 import type { Aliases } from './imports.ts';
 import type { TypeScriptTool } from './node-command.ts';
 
@@ -77,7 +77,7 @@ export function askCompiler<K extends keyof Calls>(route: CompilerRoute, call: C
 /** The text of an Answer. */
 export function answerCompilerCall(call: CompilerCall): string {
   try {
-    return answerOf(call);
+    return despiteSignals(() => answerOf(call));
   } catch (error) {
     if (error instanceof UserError) return JSON.stringify({ error: error.message });
     throw error;

@@ -1,6 +1,7 @@
-import { MessageChannel, Worker } from 'node:worker_threads';
+import { MessageChannel, receiveMessageOnPort, Worker } from 'node:worker_threads';
 import { expect, onTestFinished, test } from 'vitest';
-import { callCompiler } from './compiler-channel.ts';
+import { compiler } from '../../../core/typescript.ts';
+import { answerCompiler, callCompiler } from './compiler-channel.ts';
 
 /** Wakes the caller twice without an answer, as a simulation does that was preempted after it had counted the last one. */
 const LATE_NOTIFIER = `
@@ -23,4 +24,25 @@ test('a late notification does not count as an answer', () => {
   let wakes = 0;
   const wake = () => expect(wakes++).toBeLessThan(10_000);
   expect(callCompiler({ port: port1, answers }, call, wake)).toBe('the answer');
+});
+
+function asked(call: unknown) {
+  const { port1, port2 } = new MessageChannel();
+  onTestFinished(() => port1.close());
+  port2.postMessage(call);
+  const answers = new Int32Array(new SharedArrayBuffer(4));
+  return { channel: { port: port1, answers }, answer: () => receiveMessageOnPort(port2)?.message };
+}
+
+test('a call is answered after Ctrl-C has ended the compiler', () => {
+  const { channel, answer } = asked({ do: 'compile', file: '/a.ts', source: 'enum Signal { Sent }', options: {} });
+  Reflect.get(compiler(), 'client').channel.child.kill('SIGKILL');
+  answerCompiler(channel);
+  expect(JSON.parse(answer()).value.source).toContain('Signal["Sent"]');
+});
+
+test('a thread does not wait for a call that has failed', () => {
+  const { channel } = asked({ do: 'compile' });
+  expect(() => answerCompiler(channel)).toThrow();
+  expect(channel.answers[0]).toBe(1);
 });

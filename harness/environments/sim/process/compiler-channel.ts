@@ -42,10 +42,14 @@ function ask<T>({ port, answers }: CompilerChannel, call: CompilerCall | 'addons
 export function answerCompiler({ port, answers }: CompilerChannel): void {
   const received = receiveMessageOnPort(port);
   if (received === undefined) return;
-  if (received.message === 'addons') {
-    const addons = openAddonPort();
-    port.postMessage(addons, [addons]);
-  } else port.postMessage(answerCompilerCall(received.message));
-  Atomics.add(answers, 0, 1);
-  Atomics.notify(answers, 0);
+  try {
+    if (received.message === 'addons') {
+      const addons = openAddonPort();
+      port.postMessage(addons, [addons]);
+    } else port.postMessage(answerCompilerCall(received.message));
+  } finally {
+    // A thread without an answer would keep the simulation waiting for ever.
+    Atomics.add(answers, 0, 1);
+    Atomics.notify(answers, 0);
+  }
 }
