@@ -4,7 +4,7 @@
  * program, because loading takes most of the start-up time. In all other cases the command decides it later.
  * `harness check` of a large file runs in a thread of its own, and `harness --version` loads nothing else.
  */
-import module from 'node:module';
+import { enableCompileCache } from 'node:module';
 import { fileURLToPath } from 'node:url';
 import { isMainThread } from 'node:worker_threads';
 import { kindOfRun } from '../core/run-kind.ts';
@@ -16,7 +16,8 @@ import { showsLargeHistory, trySmallCheck } from './small-check.ts';
 
 export async function start(words: readonly string[] = process.argv.slice(2)): Promise<void> {
   if (words.length === 1 && words[0] === '--version') return console.log(PACKAGE_VERSION);
-  useCompileCache();
+  // This saves a fifth of the start-up time. Node.js ignores a folder that it cannot write.
+  enableCompileCache(fileURLToPath(new URL('../../bundles/compiled', import.meta.url)));
   if (words[0] === 'check' && isMainThread) {
     const io = processIo();
     const code =
@@ -41,15 +42,6 @@ function reportStandstill(): void {
     'There is no verdict, because the command waits for a promise that never settles: look for it in the checkers and other functions of your target.\n',
   );
   process.exitCode = EXIT.unknown;
-}
-
-/**
- * Caches compiled code, which saves a fifth of the start-up time. Node supports it from 22.8 on and ignores a folder
- * that it cannot write.
- */
-function useCompileCache(): void {
-  const { enableCompileCache } = module as { readonly enableCompileCache?: (folder: string) => unknown };
-  enableCompileCache?.(fileURLToPath(new URL('../../bundles/compiled', import.meta.url)));
 }
 
 const COMMANDS_WITH_FABRIC = ['test', 'bugs'];
