@@ -14,6 +14,7 @@ import { nsToMs, secondsToNs } from '../core/time.ts';
 import type { Cluster, ClusterReport } from '../environments/environment.ts';
 import { zonesOf } from '../environments/zones.ts';
 import { hasEpisodes } from '../plan/plan.ts';
+import { endLabel, invocationLabel } from '../plan/reproduction/recording.ts';
 import type { Mismatch } from '../plan/reproduction/reproduction.ts';
 import { survivesRestart } from '../plan/survived-faults.ts';
 import type { Test } from '../plan/test.ts';
@@ -133,6 +134,7 @@ export class LiveRun {
       recovery,
       failover,
       recorded: script?.clients,
+      turnOfEnd: script?.clients && ((process) => script.turns.of(clock, endLabel(invocationLabel(process)))),
       reads: test.workload.independent?.reads,
       readsOf: test.workload.readsOf,
       awaited: test.workload.awaited,

@@ -122,6 +122,13 @@ test('a reproduction repeats a crash during the start of a node, while others st
   await expectRepeated({ plan: planWith({ ...options, target, seed: 1, nemesis: 'crash:points' }), target });
 });
 
+test('a reproduction repeats a timeout that follows an invocation in the same instant', async () => {
+  const load = { concurrency: '3', rate: 60, timeLimitSeconds: 30, keyCount: 1, opsPerKey: 10, opTimeoutSeconds: 1 };
+  const run = { target: 'pbft', workload: 'rw-register', nodes: 4, seed: 2061146340, nemesis: 'crash:points' };
+  const plan = planWith({ ...load, ...run, stepLimit: 33_000, readBack: true, failFast: true });
+  await expectRepeated({ plan, target: targetNamed('pbft') });
+});
+
 test('a reproduction repeats the slow messages that nodes send at their start', async () => {
   const nemesis = 'pause@1.4,clock:strobe@0.98,slow:network,late:twice';
   for (const seed of [1, 2, 3])

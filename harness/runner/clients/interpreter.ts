@@ -47,6 +47,8 @@ interface InterpreterOptions {
   readonly answerFields?: { readonly [f: string]: readonly string[] } | undefined;
   /** Takes the place of `failover` in a reproduction with a recording. */
   readonly recorded?: RecordedClients | undefined;
+  /** Set in such a reproduction. The promise delays the completion behind the events that preceded it in its instant. */
+  readonly turnOfEnd?: ((process: number) => Promise<void> | undefined) | undefined;
   openClient(process: number): ProcessClient;
 }
 
@@ -460,12 +462,15 @@ export class Interpreter {
     const { f, value } = invocation;
     this.#openOperations++;
     this.#options.recorder.record({ process, type: 'invoke', f, value, closes });
-    return this.#perform(process, invocation).then((outcome) => {
+    const complete = (outcome: Outcome): Outcome['type'] => {
       if (outcome.type === 'ok') call.answer = outcome.value;
       this.#completions.push({ call, outcome });
       this.#step();
       return outcome.type;
-    });
+    };
+    return this.#perform(process, invocation).then(
+      (outcome) => this.#options.turnOfEnd?.(process)?.then(() => complete(outcome)) ?? complete(outcome),
+    );
   }
 
   async #perform(process: number, invocation: Invocation): Promise<Outcome> {

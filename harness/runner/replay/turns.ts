@@ -1,6 +1,6 @@
 /**
- * Keeps the recorded order of the events within an instant. An operation or a fault waits until the history has the events
- * before it. If they do not come, because the code or the reproduction has changed, it begins a nanosecond later.
+ * Keeps the recorded order of the events within an instant. An operation, its end or a fault waits until the history has the
+ * events before it. If they do not come, because the code or the reproduction has changed, it follows a nanosecond later.
  */
 import type { Op } from '../../../histories/op.ts';
 import type { RunClock } from '../../environments/environment.ts';
