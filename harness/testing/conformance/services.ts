@@ -327,9 +327,23 @@ export const serviceCases: readonly ServiceCase[] = [
         expect(await fail?.('n1', 0)).toBe(1);
         expect(await call(['sync', 'log'])).toBe('done');
       }
-      expect(await call(['append', 'log', 'end'], ['sync', 'log'], ['read', 'log'])).toBe('kept,failed,lost,end');
+      expect(await call(['read', 'log'])).toBe('kept,failed,lost,');
       expect(await cutPower('lose')).toEqual({ writes: 1, bytes: 5 });
-      expect(await call(['read', 'log'])).toBe('kept,failed,\0\0\0\0\0end');
+      expect(await call(['read', 'log'])).toBe('kept,failed,');
+    },
+  },
+  {
+    name: 'a later write to the same page stores the writes of a lost sync',
+    needs: DISK,
+    async run({ cluster, call, cutPower }) {
+      const { loseFsync } = faultsOf(cluster, 'disk');
+      await call(...SYNCED_LOG);
+      await loseFsync?.('n1', 1);
+      expect(await call(['append', 'log', 'lost,'], ['sync', 'log'])).toBe('EIO');
+      await loseFsync?.('n1', 0);
+      await call(['append', 'log', 'end'], ['sync', 'log']);
+      expect(await cutPower('lose')).toEqual({ writes: 0, bytes: 0 });
+      expect(await call(['read', 'log'])).toBe('kept,lost,end');
     },
   },
   {
