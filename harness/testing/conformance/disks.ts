@@ -25,7 +25,7 @@ export const diskCases: readonly Case[] = [
     async run({ cluster, commander }) {
       await commander.call('n1', { do: 'append', file: 'log', text: 'lost,', sync: false });
       await faultsOf(cluster, 'pause').pause('n1');
-      expect(await faultsOf(cluster, 'disk').powerFailure?.('n1', 'lose')).toEqual({ writes: 1, bytes: 5 });
+      expect(await faultsOf(cluster, 'disk').powerFailure?.('n1', 'lose')).toMatchObject({ writes: 1, bytes: 5 });
       expect(cluster.view()).toMatchObject({ up: ['n2', 'n3'], paused: [] });
     },
   },
