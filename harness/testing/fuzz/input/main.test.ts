@@ -6,6 +6,7 @@ const refused = { code: 254, out: '', err: '--seed must be a number, got abc\n' 
 
 test.each([
   [refused, undefined],
+  [{ ...refused, out: 'UNKNOWN  3 files: 3 unreadable\n' }, undefined],
   [undefined, 'it hangs'],
   [{ ...refused, code: 255 }, 'exit code 255'],
   [{ ...refused, code: 0 }, 'not refused: exit code 0'],

@@ -137,7 +137,7 @@ export function complaintAbout({ mustRefuse }: Pick<BadInput, 'mustRefuse'>, res
   if (/^\s+at .*[:(]/m.test(err)) return 'a stack trace';
   if (code !== EXIT.badArguments) return mustRefuse ? `not refused: exit code ${code}` : undefined;
   // Of many files, each has its line.
-  if (/^\d+ histories: .*refused$/m.test(out)) return undefined;
+  if (/^\d+ histories: .*refused$|^UNKNOWN +\d+ files: .*unreadable$/m.test(out)) return undefined;
   if (out !== '' && !out.startsWith('{"error":')) return 'refused after something was printed';
   // Up to three warnings may come before it, for example that the last line of a history is incomplete.
   const [sentence = '', ...remarks] = err.trimEnd().split('\n').reverse();
