@@ -191,7 +191,7 @@ export function failingFlags(bug: Kinds, store: string): readonly string[] | und
 export const flagsIn = (replay: string): string[] =>
   replay
     .split(' ')
-    .slice('npx harness test'.split(' ').length)
+    .slice('npx --no-install harness test'.split(' ').length)
     .map((word) => word.replace(/^'(.*)'$/, '$1'));
 
 export function harness(

@@ -13,7 +13,7 @@ test('a short run finds what the first one misses, and is the one that is stored
   expect(result.shortRuns?.runs).toBeGreaterThan(0);
   expect(realpathSync(sandbox.path('store', 'latest'))).toBe(result.run);
   expect(listRuns(sandbox.path('store'))).toHaveLength(1);
-  const again = await sandbox.json(result.replay.replace('npx harness ', ''));
+  const again = await sandbox.json(result.replay.replace('npx --no-install harness ', ''));
   expect(again.result.shortRuns).toBeUndefined();
   expect(again.result.plan).toEqual(result.plan);
   expect(historyOf(again.result.run)).toBe(historyOf(result.run));

@@ -5,7 +5,7 @@ import { dirname, join, relative, resolve } from 'node:path';
 import { warnIfRefused } from '../core/errors.ts';
 import { stringifyJson } from '../core/json.ts';
 import { kindOfRun } from '../core/run-kind.ts';
-import { shellWord } from '../core/wording.ts';
+import { HARNESS, shellWord } from '../core/wording.ts';
 import { storedStall } from '../explain/cause/stalled-threads.ts';
 import { type CauseFields, causeFields } from '../explain/cause/steps.ts';
 import { causeOfStory } from '../explain/cause/stored-cause.ts';
@@ -171,7 +171,7 @@ function writtenFile(bug: TrackedBug, { folderFor, ownFolder, mostKept, warn }: 
 function bisectLine({ firstNight, nightBefore }: TrackedBug, file: string): string | null {
   const [bad, good] = [firstNight, nightBefore].map((night) => night?.commit?.slice(0, 12));
   if (bad === undefined || good === undefined) return null;
-  const test = `npx harness replay ${shellWord(file)} --bisect`;
+  const test = `${HARNESS} replay ${shellWord(file)} --bisect`;
   if (good === bad) return `git bisect start ${bad} GOOD_COMMIT && git bisect run ${test}`;
   return `git bisect start ${bad} && git checkout -q ${good} && ${test} && git bisect good && git bisect run ${test}`;
 }

@@ -103,19 +103,19 @@ describe('a blind search', () => {
 describe('the summary', () => {
   const canvas = { style: styleOf(false), width: 100 };
   const found = (ms: number, unplanted: readonly string[] = []) => {
-    const withMonitors = { ms, run: 3, checker: 'linearizable', replay: `npx harness test --seed ${ms}` };
+    const withMonitors = { ms, run: 3, checker: 'linearizable', replay: `npx --no-install harness test --seed ${ms}` };
     const search = { id: 'abd/early', version: '', seed: 1, runs: 3, ms, ending: 'found', because: null } as const;
     return { ...NO_SIGHTINGS, ...search, withMonitors, falseAlarms: unplanted };
   };
 
   test('has the fastest search of each bug that was found', () => {
     expect(foundDefects([found(5_000), found(2_000)], canvas)).toEqual([
-      'Found: 1\n  abd/early\n    by linearizable after 2 s, in run 3\n    npx harness test --seed 2000',
+      'Found: 1\n  abd/early\n    by linearizable after 2 s, in run 3\n    npx --no-install harness test --seed 2000',
     ]);
   });
 
   test('is a failure if the target fails without a planted bug, although that was found', () => {
-    const result = found(1, ['npx harness test --seed 9']);
+    const result = found(1, ['npx --no-install harness test --seed 9']);
     expect([isSuccess(found(1)), isSuccess(result)]).toEqual([true, false]);
     expect(falseAlarms([result], canvas).join()).toMatch(/^The target fails without any planted bug\n.*\n.*--seed 9$/);
   });

@@ -74,7 +74,11 @@ test.each(releasesWith('project'))('a campaign of the release %s opens with its 
     best,
   };
   storeNight(
-    { findings: [{ failing, replay: 'npx harness test', run: '/gone/a/b', shrunk: null, regression: null }] },
+    {
+      findings: [
+        { failing, replay: 'npx --no-install harness test', run: '/gone/a/b', shrunk: null, regression: null },
+      ],
+    },
     release,
   );
   expect(await harness('inspect night --verbose')).toMatchObject({

@@ -93,7 +93,7 @@ describe.skipIf(!hasChromium)('the cause of a failure in report.html', () => {
     };
     const svg = (await saved('Save picture as SVG')).toString();
     expect(svg).toMatch(/^<svg [\s\S]+<rect [^>]+fill="#1a2029"/);
-    for (const text of ['n1 answers read on key 1', 'becomes leader of term 2', 'npx harness replay'])
+    for (const text of ['n1 answers read on key 1', 'becomes leader of term 2', 'npx --no-install harness replay'])
       expect(svg).toContain(text);
     const png = await saved('Save picture');
     expect(png.subarray(1, 4).toString()).toBe('PNG');

@@ -40,8 +40,8 @@ describe.each(formats)('%s', (file, text) => {
 test('a replay line ignores the file, because it contains all values', async () => {
   sandbox.write('harness.config.json', '{ "nodes": 3, "time-limit": 1, "test-count": 5 }');
   const { result } = await sandbox.json('test --nodes 5 --test-count 1');
-  expect(result.replay).toMatch(/^npx harness test --seed \d+ --time-limit 1 --no-config$/);
-  const again = await sandbox.json(result.replay.replace('npx harness ', ''));
+  expect(result.replay).toMatch(/^npx --no-install harness test --seed \d+ --time-limit 1 --no-config$/);
+  const again = await sandbox.json(result.replay.replace('npx --no-install harness ', ''));
   expect(again.result.plan).toEqual(result.plan);
   const replayed = await sandbox.json('replay latest');
   expect(replayed.result).toMatchObject({ identical: true, replay: result.replay });

@@ -82,7 +82,7 @@ describe.skipIf(!canExecute('openssl'))('with TLS', () => {
     const { code, result } = await sandbox.json(`test ${existing(`https://127.0.0.1:${await secure()}`)} ${SHORT}`);
     expect({ code, valid: result.valid }).toEqual({ code: 0, valid: true });
     expect(readFileSync(join(result.run, 'results.json'), 'utf8')).toMatch(/"leaderChanges": ?0/);
-    expect(await sandbox.run(result.replay.replace('npx harness ', ''))).toMatchObject({ code: 0 });
+    expect(await sandbox.run(result.replay.replace('npx --no-install harness ', ''))).toMatchObject({ code: 0 });
     expectHidden();
   });
 

@@ -12,7 +12,9 @@ test('tells the cause after the verdict, and inspect reads it from the run', asy
   // On a busy machine, shrinking takes long enough to be announced.
   expect({ code, err }).toEqual({ code: 1, err: expect.stringMatching(/^(?:.*--no-shrink skips this\n)?$/) });
   expect(out).toMatch(/^INVALID [\s\S]+\n\nWhy it happened\n {2}\w[\s\S]+\n\nOperations {2}[\s\S]+\nReplay /);
-  expect(out).toMatch(/\n\nVerdict {7}INVALID \(\w+\): .+(?:\n .+)*\nExplain\s+npx harness inspect[\s\\]+\S+\n$/);
+  expect(out).toMatch(
+    /\n\nVerdict {7}INVALID \(\w+\): .+(?:\n .+)*\nExplain\s+npx --no-install harness inspect[\s\\]+\S+\n$/,
+  );
   const [why = ''] = /^Why it happened\n[\s\S]+?(?=\n\nOperations)/m.exec(out) ?? [];
   const [store, run] = [`--store ${sandbox.path('store')}`, sandbox.path('store', 'latest')];
   // Without the reproduction, another search would write it again.

@@ -13,7 +13,7 @@ const wordsOf = (command: string): string[] =>
 
 async function suggested(flags: string): Promise<string[] | undefined> {
   const { out } = await sandbox.run(`test --time-limit 1 --seed 1 ${flags}`);
-  const [, command] = /^Search more\s+npx harness ((?:.*\\\n)*.*)/m.exec(out) ?? [];
+  const [, command] = /^Search more\s+npx --no-install harness ((?:.*\\\n)*.*)/m.exec(out) ?? [];
   return command === undefined ? undefined : wordsOf(command);
 }
 

@@ -5,7 +5,7 @@ import { variantsOf } from '../campaign/entry.ts';
 import { unlessRefused } from '../core/errors.ts';
 import { CAMPAIGN_ROWS, changedRows, flagText } from '../core/options.ts';
 import { kindOfRun } from '../core/run-kind.ts';
-import { shellWord } from '../core/wording.ts';
+import { HARNESS, shellWord } from '../core/wording.ts';
 import { changedSettings } from '../definitions/settings.ts';
 import { optionFlags, optionsIn } from '../environments/options.ts';
 import { defaultsFor, type TestPlan } from '../plan/plan.ts';
@@ -23,7 +23,7 @@ export function harderSearch({ valid, interrupted, plan, replay }: TestResult): 
   const kind = kindOfRun(plan).hasRealPrograms ? 'real' : 'simulated';
   const flags = campaignFlags(plan);
   if (flags === undefined) return replay.replace(plan.protocol ? / --seed \d+/ : /$/, `$& --test-count ${SEEDS[kind]}`);
-  return `npx harness campaign ${flags.join(' ')} --minutes ${MINUTES[kind]}`;
+  return `${HARNESS} campaign ${flags.join(' ')} --minutes ${MINUTES[kind]}`;
 }
 
 function campaignFlags(plan: TestPlan): readonly string[] | undefined {

@@ -46,7 +46,9 @@ test.each(planted)('%s has one headline', async (name) => {
 test('printed commands quote a path with a space', async () => {
   const result = await runTest(regression('quorum-read-not-written-back'), { store: folder });
   const texts = [summary(result, canvas), ...storyOf(openRun(result.run ?? '')).next.map((one) => one.command)];
-  const commands = texts.flatMap((text) => text.split('\n')).filter((line) => /npx harness .*headlines-/.test(line));
+  const commands = texts
+    .flatMap((text) => text.split('\n'))
+    .filter((line) => /npx --no-install harness .*headlines-/.test(line));
   expect(commands.length).toBeGreaterThan(3);
   expect(commands.filter((line) => !/ '[^']*harness headlines-[^']*'/.test(line))).toEqual([]);
 });

@@ -101,7 +101,7 @@ describe('a crash of the harness', () => {
     expect(rest[0]).toBe('RangeError: a bug in the harness');
     expect(rest[1]).toMatch(/^\s+at /);
     const [kept, replay] = rest.slice(-2);
-    expect(replay).toBe('Replay: npx harness test --seed 3 --workload crashing --time-limit 30');
+    expect(replay).toBe('Replay: npx --no-install harness test --seed 3 --workload crashing --time-limit 30');
     const run = /^Recorded data: (.+)$/.exec(kept ?? '')?.[1] ?? '';
     const { history, warnings } = openRun(run).history();
     expect(warnings).toEqual([]);
@@ -125,7 +125,7 @@ describe('a crash of the harness', () => {
         checker: null,
         because: expect.stringContaining('RangeError: a bug in the harness'),
         run: null,
-        replay: `npx harness test --seed ${seed} --workload crashing --time-limit 30`,
+        replay: `npx --no-install harness test --seed ${seed} --workload crashing --time-limit 30`,
       })),
     );
     const { out } = await sandbox.run(`${typed} --test-count 2 --verbose`);

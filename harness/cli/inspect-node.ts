@@ -5,7 +5,7 @@ import { nodeListOfFile, nodeListOfRun } from '../actions/node-list.ts';
 import { UserError } from '../core/errors.ts';
 import type { Json } from '../core/json.ts';
 import { NS_PER_S, nsToMs } from '../core/time.ts';
-import { shellWord } from '../core/wording.ts';
+import { HARNESS, shellWord } from '../core/wording.ts';
 import type { NodeList } from '../explain/activity/list.ts';
 import { shellPath } from '../explain/story.ts';
 import { findCampaign } from '../report/campaign/folder.ts';
@@ -46,7 +46,7 @@ export async function inspectNode(reference: string, values: Values, session: Se
   const path = run?.path ?? reference;
   const { node, checker, isOriginal } = request;
   const command = [
-    `npx harness inspect ${shellPath(path)} --node ${shellWord(node)}`,
+    `${HARNESS} inspect ${shellPath(path)} --node ${shellWord(node)}`,
     ...(checker === undefined ? [] : [`--checker ${shellWord(checker)}`]),
     ...(isOriginal ? ['--original'] : []),
   ].join(' ');

@@ -33,9 +33,9 @@ test('test, inspect and shrink tell the shrunk run', async () => {
   const inspected = await shown('inspect', { screens: 2 });
   for (const text of [told, inspected, await shown('shrink latest --effort 1')]) expect(text).toContain(cause);
   for (const text of [told, inspected]) expect(text).toContain(symptom);
-  expect(told).toMatch(/Replay npx harness test .* Explain npx harness inspect/);
+  expect(told).toMatch(/Replay npx --no-install harness test .* Explain npx --no-install harness inspect/);
   expect(inspected).toMatch(
-    /Next step \(--verbose lists more\) List what n\d saw and did: npx harness inspect \S+ --node n\d$/,
+    /Next step \(--verbose lists more\) List what n\d saw and did: npx --no-install harness inspect \S+ --node n\d$/,
   );
   expect(inspected).not.toMatch(/harness shrink|Around the violation/);
   expect(await shown(`replay ${run}/reproduction.json`)).toContain('Reproduced yes');

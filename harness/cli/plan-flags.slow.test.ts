@@ -78,7 +78,7 @@ describe('the example', () => {
     expect(result.checkers).toMatchObject({ linearizable: { valid: false }, stats: { valid: true } });
     expect(code).toBe(1);
     expect(result.replay).toBe(
-      'npx harness test --seed 1 --target ./kv/target.yaml --workload register --env local --fabric proxy --nodes 3 --rate 400 --time-limit 30 --fail-fast',
+      'npx --no-install harness test --seed 1 --target ./kv/target.yaml --workload register --env local --fabric proxy --nodes 3 --rate 400 --time-limit 30 --fail-fast',
     );
     const { plan } = openRun(result.run);
     const { sha256 } = plan.targetFile as { sha256: string };

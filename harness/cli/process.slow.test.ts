@@ -113,7 +113,7 @@ describe.each([
     // No operation ran after the heal, so liveness is unknown. The other verdicts are known.
     expect(stdout).toMatch(/^UNKNOWN {2}\d of \d checkers passed, interrupted after [^\n]+ of\s/);
     expect(stdout).toMatch(
-      /\nReport\s+\S+report\.html(?:\n.+)*\nReplay {8}npx harness test --seed 7 [\s\S]+\nExplain\s/,
+      /\nReport\s+\S+report\.html(?:\n.+)*\nReplay {8}npx --no-install harness test --seed 7 [\s\S]+\nExplain\s/,
     );
     const { results, history } = openRun(run);
     expect(results).toMatchObject({ interrupted: true, valid: 'unknown' });

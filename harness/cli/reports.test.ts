@@ -147,8 +147,8 @@ Speed         27 h 47 min of the run in 9 min 3 s (184 times real time)
 Stored        store/raft-register/2026-01-01T00-00-00.000Z-123456
 Planted bug   it did not show in this run; this command finds a run that shows
               it:
-              npx harness bugs raft --bug overwritten-entry-acknowledged
-Replay        npx harness test --seed 9007199254740991 \\
+              npx --no-install harness bugs raft --bug overwritten-entry-acknowledged
+Replay        npx --no-install harness test --seed 9007199254740991 \\
                 --nemesis partition:majorities-ring,clock:strobe,packet:loss \\
                 --nemesis-interval 0.25 --bug overwritten-entry-acknowledged \\
                 --nodes 64 --concurrency 1000 --rate 12345.5
@@ -169,7 +169,7 @@ test('a run that is not valid ends with its verdict and the next command', () =>
       .split('\n\n')
       .at(-1);
   expect(ending('No read succeeded.\nDetails')).toBe(
-    'Verdict       UNKNOWN (stats): No read succeeded.\nExplain       npx harness inspect',
+    'Verdict       UNKNOWN (stats): No read succeeded.\nExplain       npx --no-install harness inspect',
   );
   expect(ending('word '.repeat(500))).toMatch(/^(?:.+\n){4,5}.+ \.\.\.\nExplain .+$/);
 });

@@ -60,7 +60,7 @@ describe('a series', () => {
     );
     expect(code).toBe(2);
     expect(out).toMatch(
-      /^UNKNOWN {2}seed 1 {2}nemesis: (?:.*\n)+? {2}Stored\s+\S+-1\n {2}Replay +npx harness test --seed 1 (?:.*\n)+UNKNOWN {2}seed 2 /,
+      /^UNKNOWN {2}seed 1 {2}nemesis: (?:.*\n)+? {2}Stored\s+\S+-1\n {2}Replay +npx --no-install harness test --seed 1 (?:.*\n)+UNKNOWN {2}seed 2 /,
     );
     expect(out).toMatch(/\nUNKNOWN {2}2 runs: 0 valid, 0 invalid, 2 unknown, 0 crashed\n/);
   });

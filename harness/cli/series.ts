@@ -6,7 +6,7 @@ import { runAndReport } from '../actions/test.ts';
 import { ClientMistake, StartFailure, UserError } from '../core/errors.ts';
 import type { Json } from '../core/json.ts';
 import { kindOfRun } from '../core/run-kind.ts';
-import { count, duration, number, speed } from '../core/wording.ts';
+import { count, duration, HARNESS, number, speed } from '../core/wording.ts';
 import { causeFields } from '../explain/cause/steps.ts';
 import { shellPath } from '../explain/story.ts';
 import type { TestPlan } from '../plan/plan.ts';
@@ -303,7 +303,7 @@ function seriesParts(series: Series, plan: TestPlan, loop: string | undefined, c
         )
       : undefined,
     countsText(series, canvas),
-    first?.run ? labelledCommand('Explain', `npx harness inspect ${shellPath(first.run)}`, canvas) : undefined,
+    first?.run ? labelledCommand('Explain', `${HARNESS} inspect ${shellPath(first.run)}`, canvas) : undefined,
   ];
 }
 

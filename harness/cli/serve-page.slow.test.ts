@@ -106,7 +106,7 @@ describe.skipIf(!hasChromium)('the page of harness serve in Chromium', () => {
     await page.getByText('The test is running.').waitFor();
     await page.getByText('The test has finished.').waitFor({ timeout: 60_000 });
     expect(await page.locator('.jobs code').textContent()).toBe(
-      'npx harness test --seed 77 --nemesis kill --time-limit 6',
+      'npx --no-install harness test --seed 77 --nemesis kill --time-limit 6',
     );
     await page.getByRole('link', { name: 'Show the run' }).click();
     await expect.poll(() => page.getByText('seed 77').count()).toBeGreaterThan(0);

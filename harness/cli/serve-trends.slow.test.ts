@@ -89,7 +89,7 @@ describe.skipIf(!hasChromium)('trends in Chromium', () => {
     await open('/trends');
     await expect
       .poll(() => page.locator('.empty').textContent())
-      .toMatch(/^No campaign has been run .* npx harness campaign --minutes 10\.$/);
+      .toMatch(/^No campaign has been run .* npx --no-install harness campaign --minutes 10\.$/);
     expect(await page.getByRole('img').count()).toBe(0);
     writeFileSync(join(store.path, HISTORY), 'no database '.repeat(100));
     await page.reload();

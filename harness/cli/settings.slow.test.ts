@@ -59,12 +59,12 @@ describe('settings', () => {
     received.open.length = 0;
     const { code, result } = await sandbox.json(`test --target tuned ${SHORT} ${typed}`);
     expect([code, result.plan.settings]).toEqual([0, settings]);
-    expect(result.replay).toBe(`npx harness test --seed 7 --target tuned${replay} --time-limit 1`);
+    expect(result.replay).toBe(`npx --no-install harness test --seed 7 --target tuned${replay} --time-limit 1`);
     expect(received.run.length).toBeGreaterThan(0);
     expect(new Set(received.run.map((one) => JSON.stringify(one)))).toEqual(new Set([JSON.stringify(settings)]));
     expect(received.open.length).toBeGreaterThan(0);
     expect(new Set(received.open.map((one) => JSON.stringify(one)))).toEqual(new Set([JSON.stringify(settings)]));
-    const again = await sandbox.json(result.replay.replace('npx harness ', ''));
+    const again = await sandbox.json(result.replay.replace('npx --no-install harness ', ''));
     expect(again.result.plan).toEqual(result.plan);
     const { out } = await sandbox.run(`test --target tuned ${SHORT} ${typed}`);
     for (const words of ['grip loose', 'ttl-ms 3000']) {

@@ -77,7 +77,7 @@ test('the next steps keep the flags', async () => {
   vi.stubEnv('TMPDIR', sandbox.path());
   expect(result.next).toHaveLength(2);
   for (const { command } of result.next)
-    expect((await sandbox.json(command.replace('npx harness ', ''))).result.valid).toBe(false);
+    expect((await sandbox.json(command.replace('npx --no-install harness ', ''))).result.valid).toBe(false);
   expect(read('bug.md')).toContain('model register');
 });
 

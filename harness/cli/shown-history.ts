@@ -6,7 +6,7 @@ import { resolve } from 'node:path';
 import { judgedFileOf } from '../actions/check/judged-file.ts';
 import type { Judgement } from '../actions/check/judgement.ts';
 import { UserError } from '../core/errors.ts';
-import { shellWord } from '../core/wording.ts';
+import { HARNESS, shellWord } from '../core/wording.ts';
 import type { JudgedFile } from '../explain/file-story.ts';
 import { suiteOfFile, unjudgedSuite } from '../report/formats/junit.ts';
 import { moduleFilesOf } from './check-flags.ts';
@@ -103,7 +103,7 @@ function fileOf({ references, source, judgement }: Judged, values: Values, forma
       return [`--${name}`, shellWord(String(value))];
     });
     return [
-      'npx harness',
+      HARNESS,
       command,
       ...(source.kind === 'file' ? references : [source.run.path]).map(shellWord),
       ...flags,

@@ -3,10 +3,12 @@
  * validated like a typed command line and refused with the same messages. A page may do less than a terminal: it cannot
  * load target files that nobody named at the terminal, because they are code.
  */
+
 import { join } from 'node:path';
 import type { JsonObject } from '../../histories/index.ts';
 import { UserError } from '../core/errors.ts';
 import { didYouMean } from '../core/input.ts';
+import { HARNESS } from '../core/wording.ts';
 import { targetNamed, targets } from '../definitions/names.ts';
 import { replayLine } from '../plan/replay-line.ts';
 import { planOfRun, targetFileIn } from '../plan/stored-plan.ts';
@@ -46,7 +48,7 @@ function testOf(options: { readonly [flag: string]: string | true }, own: string
   if (target === undefined && options.target !== undefined) refuseForeign({ target: options.target });
   const plan = planFrom(new Values(options), target);
   const command = replayLine(plan);
-  return [command, wordsOf(command).slice('npx harness'.split(' ').length)];
+  return [command, wordsOf(command).slice(HARNESS.split(' ').length)];
 }
 
 /** Splits a command line like a shell. Replay lines only use single quotes. */
@@ -59,7 +61,7 @@ function replayOf(ref: RunRef, store: string, own: string | undefined): StartCom
   if (own === undefined || pathOf(opened.run.plan) !== own) refuseForeign(opened.run.plan);
   planOfRun(opened.run);
   const name = `${ref.test}/${ref.name}`;
-  return [`npx harness replay ${name}`, ['replay', join(store, name)]];
+  return [`${HARNESS} replay ${name}`, ['replay', join(store, name)]];
 }
 
 const pathOf = (plan: JsonObject): string | undefined => targetFileIn(plan, 'plan.json')?.path;

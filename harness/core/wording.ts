@@ -84,3 +84,6 @@ export const shellWord = (word: string): string =>
 
 /** Marks the line of a node's log that says that the harness has ended a process. Stored logs have it, so it stays. */
 export const AS_REQUESTED = ', as requested';
+
+/** Begins each printed command. In a folder without this package, plain `npx` would offer to download a stranger's `harness`. */
+export const HARNESS = 'npx --no-install harness';

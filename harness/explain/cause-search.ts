@@ -15,7 +15,7 @@ import { UserError, unlessRefused, warnIfRefused } from '../core/errors.ts';
 import { objectOf } from '../core/json.ts';
 import { kindOfRun } from '../core/run-kind.ts';
 import { withGrace, withTimeLimit } from '../core/time-limit.ts';
-import { count, duration, shellWord } from '../core/wording.ts';
+import { count, duration, HARNESS, shellWord } from '../core/wording.ts';
 import { hasEpisodes, type ReproductionPlan } from '../plan/plan.ts';
 import type { Failure } from '../plan/reproduction/reproduction.ts';
 import { sizeOf } from '../plan/reproduction/reproduction.ts';
@@ -260,11 +260,11 @@ const checkerFlag = (checker: string | undefined): string =>
   checker === undefined ? '' : ` --checker ${shellWord(checker)}`;
 
 export const shrinkCommand = ({ run, checker }: Pick<FailedRun, 'run' | 'checker'>): string =>
-  `npx harness shrink ${shellWord(run.path)}${checkerFlag(checker)}`;
+  `${HARNESS} shrink ${shellWord(run.path)}${checkerFlag(checker)}`;
 
 /** The path has its own line, so that the command fits the screen and can still be copied. */
 const goOnText = ({ run, checker }: Pick<FailedRun, 'run' | 'checker'>): string =>
-  `Go on: npx harness shrink \\\n  ${shellPath(run.path)}${checkerFlag(checker)}`;
+  `Go on: ${HARNESS} shrink \\\n  ${shellPath(run.path)}${checkerFlag(checker)}`;
 
 /** Undefined if shrinking has finished, or has left so little that more of it would hardly change the steps. */
 export function unfinishedWarning(

@@ -16,7 +16,7 @@ import { type JsonObject, objectOf } from '../core/json.ts';
 import { otherOptions } from '../core/options.ts';
 import { kindOfRun } from '../core/run-kind.ts';
 import { NS_PER_MS, NS_PER_S, nsToMs } from '../core/time.ts';
-import { count, duration, joinNames, number, printable, shellWord } from '../core/wording.ts';
+import { count, duration, HARNESS, joinNames, number, printable, shellWord } from '../core/wording.ts';
 import { foundIn } from '../old-formats/verdicts.ts';
 import { callsIn, exactText } from '../runner/replay/calls.ts';
 import { START } from '../runner/result.ts';
@@ -154,24 +154,24 @@ function nextSteps(
   // Shrinking needs runs that repeat exactly, so it works in the simulation only. A reproduction has been shrunk
   // already.
   const canShrink = isBad && kindOfRun(run.plan).hasVirtualTime && !isReproduction;
-  const page = { what: 'Open the report in a browser', command: `npx harness report ${path}` };
+  const page = { what: 'Open the report in a browser', command: `${HARNESS} report ${path}` };
   // The target is an object in a test program, so no command line can run it.
   if (replay?.startsWith('run(')) return [page];
   return [
-    { kind: 'replay', what: 'Replay this run', command: `npx harness replay ${path}` },
+    { kind: 'replay', what: 'Replay this run', command: `${HARNESS} replay ${path}` },
     ...(replay === undefined ? [] : [{ kind: 'rerun' as const, what: rerunText(isReproduction), command: replay }]),
     ...(canShrink
-      ? [{ kind: 'shrink' as const, what: 'Shrink it to a minimal failing run', command: `npx harness shrink ${path}` }]
+      ? [{ kind: 'shrink' as const, what: 'Shrink it to a minimal failing run', command: `${HARNESS} shrink ${path}` }]
       : []),
     ...(isBad && kindOfRun(run.plan).hasVirtualTime ? [debugStep()] : []),
     page,
     ...(verdict === 'none' || verdict === 'unknown'
-      ? [{ what: 'Judge the recorded history', command: `npx harness check ${path}` }]
+      ? [{ what: 'Judge the recorded history', command: `${HARNESS} check ${path}` }]
       : []),
     ...others.map(({ checker }) => ({
       kind: 'other-violation' as const,
       what: `See what ${checker} found`,
-      command: `npx harness inspect ${path} --checker ${shellWord(checker)}`,
+      command: `${HARNESS} inspect ${path} --checker ${shellWord(checker)}`,
     })),
   ];
 }
@@ -186,13 +186,13 @@ function debuggerStep(run: OpenedRun, focusNs: number, culprit: WitnessOperation
     return {
       kind: 'debug',
       what: 'Step through its code (debugger)',
-      command: `npx harness debug ${path} --at ${Math.floor(focusNs / NS_PER_MS) / 1000}${only}`,
+      command: `${HARNESS} debug ${path} --at ${Math.floor(focusNs / NS_PER_MS) / 1000}${only}`,
     };
   }
   const known = inLockstep.find((one) => one === node || inLockstep.length === 1);
   return {
     what: `Export the events of ${known ?? `a NODE (${inLockstep.join(', ')})`}, for its own debugger`,
-    command: `npx harness export ${path} --node ${known ?? 'NODE'} --out ${known ?? 'NODE'}.events`,
+    command: `${HARNESS} export ${path} --node ${known ?? 'NODE'} --out ${known ?? 'NODE'}.events`,
   };
 }
 
@@ -201,7 +201,7 @@ function signalStep(run: OpenedRun, told: Told, { history }: RunRecords): NextSt
   return {
     kind: 'debug',
     what: `Print the stacks of ${node ?? 'all nodes'} just before the violation (Go and Java)`,
-    command: `npx harness replay ${shellPath(run.path)} --signal QUIT --node ${shellWord(node ?? 'all')} --at ${atNs / NS_PER_S}`,
+    command: `${HARNESS} replay ${shellPath(run.path)} --signal QUIT --node ${shellWord(node ?? 'all')} --at ${atNs / NS_PER_S}`,
   };
 }
 

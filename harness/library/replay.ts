@@ -6,6 +6,7 @@ import type { AnyDefinition } from '../../targets/definition.ts';
 import { replayAndStore } from '../actions/replay.ts';
 import { findingIn } from '../campaign/bugs/bug-file.ts';
 import { UserError } from '../core/errors.ts';
+import { HARNESS } from '../core/wording.ts';
 import { repeatsOnlyBySeed } from '../plan/plan.ts';
 import { planIn, replayLineOf } from '../plan/stored-plan.ts';
 import { loadTargetOfPlan } from '../plan/target-file.ts';
@@ -57,7 +58,7 @@ export async function replay(reproduction: string | URL, options: ReplayOptions 
     ? findingIn(stored, plan, file)
     : { failure: plan.reproduction?.failure };
   if (failure === undefined)
-    throw new UserError(`${file} has a plan and no reproduction: run it with npx harness replay`);
+    throw new UserError(`${file} has a plan and no reproduction: run it with ${HARNESS} replay`);
   const { assertApplicable } = await import('../search/applicable.ts');
   if (plan.reproduction !== undefined) await assertApplicable({ plan, target: resolved }, file);
   const again = plan.inProgram === true ? `replay(${JSON.stringify(file)}, { target })` : replayLineOf(file);

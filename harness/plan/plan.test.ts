@@ -168,7 +168,7 @@ describe('a plan', () => {
 
 describe('the replay line', () => {
   test('contains only the seed if all options are defaults', () => {
-    expect(replayLine(planWith())).toBe('npx harness test --seed 7');
+    expect(replayLine(planWith())).toBe('npx --no-install harness test --seed 7');
   });
 
   const nemesisWords = nemesisNames().flatMap((name) => [name, ...shapesOf(name).map((shape) => `${name}:${shape}`)]);
@@ -246,7 +246,7 @@ describe('the replay line', () => {
   test('contains the image of a service', () => {
     const plan = planWith({ target: 'etcd', env: 'docker', image: 'mirror/etcd:v3@sha256:0' });
     expect(replayLine(plan)).toBe(
-      'npx harness test --seed 7 --target etcd --env docker --image mirror/etcd:v3@sha256:0',
+      'npx --no-install harness test --seed 7 --target etcd --env docker --image mirror/etcd:v3@sha256:0',
     );
     expect(planOf(parse(replayLine(plan)))).toEqual(plan);
   });
@@ -261,9 +261,9 @@ describe('the replay line', () => {
   test('leaves out only defaults', () => {
     expect(
       replayLine(planWith({ nodes: 3, concurrency: '2n', nemesis: 'kill', bug: ['votes-twice'], rate: 0.5 })),
-    ).toBe('npx harness test --seed 7 --nemesis kill --bug votes-twice --nodes 3 --rate 0.5');
+    ).toBe('npx --no-install harness test --seed 7 --nemesis kill --bug votes-twice --nodes 3 --rate 0.5');
     expect(replayLine(planWith({ nodes: 3, concurrency: '10' }))).toBe(
-      'npx harness test --seed 7 --nodes 3 --concurrency 10',
+      'npx --no-install harness test --seed 7 --nodes 3 --concurrency 10',
     );
   });
 });

@@ -3,6 +3,7 @@
 import { inspect } from 'node:util';
 import { changedRows, type Field, type Fields, flagText, otherOptions, ROWS } from '../core/options.ts';
 import { kindOfRun } from '../core/run-kind.ts';
+import { HARNESS } from '../core/wording.ts';
 import { targetNamed, workloadOf } from '../definitions/names.ts';
 import { chosenSettings } from '../definitions/settings.ts';
 import { ANY_FABRIC } from '../environments/environment.ts';
@@ -26,7 +27,7 @@ export function describeVariant(plan: TestPlan): string {
 
 /** The command line that repeats a run. It contains only what differs from the defaults. */
 export function replayLine(plan: TestPlan): string {
-  if (plan.reproduction !== undefined) return 'npx harness replay reproduction.json';
+  if (plan.reproduction !== undefined) return `${HARNESS} replay reproduction.json`;
   if (plan.inProgram === true) return `run(target, ${inspect(libraryOptions(plan), { breakLength: Infinity })})`;
   const { targetFile, failoverSeconds = 0, readBack = false } = plan;
   const values = { ...plan, target: targetFile?.path ?? plan.target, failoverSeconds, readBack };
@@ -44,7 +45,7 @@ export function replayLine(plan: TestPlan): string {
       return text ?? [];
     });
   return [
-    'npx harness test',
+    `${HARNESS} test`,
     ...take('seed', 'target', 'workload'),
     ...chosenSettings(plan).map(([flag, value]) => flagText({ flag, kind: 'text' }, value)),
     ...take('env', 'fabric'),

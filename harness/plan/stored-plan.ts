@@ -12,7 +12,7 @@ import { excerptOf, UserError } from '../core/errors.ts';
 import type { Json } from '../core/json.ts';
 import { ROWS, valuesOf } from '../core/options.ts';
 import { changesSince, harnessVersions, type MadeWith } from '../core/versions.ts';
-import { shellWord } from '../core/wording.ts';
+import { HARNESS, shellWord } from '../core/wording.ts';
 import { targetOfStoredRun } from '../definitions/loading/target-files.ts';
 import { promiseIn } from '../definitions/promises/promise.ts';
 import type { Protocol } from '../environments/maelstrom/protocol.ts';
@@ -160,4 +160,4 @@ export function changesBetween(
   ];
 }
 
-export const replayLineOf = (file: string): string => `npx harness replay ${shellWord(file)}`;
+export const replayLineOf = (file: string): string => `${HARNESS} replay ${shellWord(file)}`;

@@ -6,7 +6,7 @@ import { commandLine, labelled, labelledCommand, labelledPath, lengthOf, paragra
 
 describe('a command line', () => {
   const nemesis = 'partition:majorities-ring,clock:strobe';
-  const command = `npx harness test --seed 42 --nemesis ${nemesis} --bug votes-twice --no-config`;
+  const command = `npx --no-install harness test --seed 42 --nemesis ${nemesis} --bug votes-twice --no-config`;
 
   test.each([40, 50, 60, 80, 200])(
     'has the same meaning to a shell when it is broken for %i columns',
@@ -26,8 +26,8 @@ describe('a command line', () => {
 
   test('goes below its label if it does not fit beside it', () => {
     const labelledFor = (width: number) => labelledCommand('Replay', command, canvas(width));
-    expect(labelledFor(80)).toMatch(/^Replay {8}npx harness test --seed 42 \\\n {16}--nemesis \S+ \\\n/);
-    expect(labelledFor(50)).toMatch(/^Replay\n {2}npx harness test --seed 42 /);
+    expect(labelledFor(80)).toMatch(/^Replay {8}npx --no-install harness test --seed 42 \\\n {16}--nemesis \S+ \\\n/);
+    expect(labelledFor(50)).toMatch(/^Replay\n {2}npx --no-install harness test --seed 42 /);
   });
 });
 

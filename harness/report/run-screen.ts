@@ -5,7 +5,7 @@
 
 import { join } from 'node:path';
 import { reportFile } from '../../histories/store.ts';
-import { count, joinNames, printable } from '../core/wording.ts';
+import { count, HARNESS, joinNames, printable } from '../core/wording.ts';
 import type { Standstill } from '../explain/activity/activity.ts';
 import type { Cause } from '../explain/cause/steps.ts';
 import { shellPath } from '../explain/story.ts';
@@ -99,7 +99,7 @@ function optional(part: Parts[number]): Parts[number] {
 
 /** The flags of a short run take the room of several steps. Its folder replays it, too. */
 function replayPart({ replay, run }: TestResult, cause: Cause | undefined, canvas: Canvas): Part {
-  const commands = cause === undefined || run === null ? [replay] : [replay, `npx harness replay ${shellPath(run)}`];
+  const commands = cause === undefined || run === null ? [replay] : [replay, `${HARNESS} replay ${shellPath(run)}`];
   return { rank: RANK.tested, forms: commands.map((command) => labelledCommand('Replay', command, canvas)) };
 }
 

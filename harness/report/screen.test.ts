@@ -51,7 +51,7 @@ test.each([1, 10, 100])('a failure with %i steps ends with its last step, its ca
   expect(rowsOnScreen(text)).toBeLessThan(30);
   expect(text).toContain(`event ${size - 1} `);
   expect(text.includes(`of ${size} not shown`)).toBe(size > 1);
-  expect(text).toMatch(/: A write is lost\.\nCause +n1 forgets\.\nExplain +npx harness inspect$/);
+  expect(text).toMatch(/: A write is lost\.\nCause +n1 forgets\.\nExplain +npx --no-install harness inspect$/);
 });
 
 test('the background is left out before an earlier restart, and untold events are counted', () => {

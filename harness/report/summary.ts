@@ -16,6 +16,7 @@ import {
   count,
   counter,
   duration,
+  HARNESS,
   joinNames,
   milliseconds,
   number,
@@ -240,7 +241,7 @@ function warningsText({ valid, tested, episodeRun }: TestResult): string {
 /** A planted bug shows only in some runs. */
 export function bugHint({ valid, plan }: TestResult, canvas: Canvas): string | undefined {
   if (valid !== true || plan.bug === null || plan.reproduction !== undefined) return undefined;
-  const command = `npx harness bugs ${shellWord(plan.targetFile?.path ?? plan.target)} --bug ${plan.bug}`;
+  const command = `${HARNESS} bugs ${shellWord(plan.targetFile?.path ?? plan.target)} --bug ${plan.bug}`;
   return lines(
     labelled('Planted bug', 'it did not show in this run; this command finds a run that shows it:', canvas),
     labelledCommand('', command, canvas),
@@ -324,7 +325,7 @@ function lines(...texts: readonly (string | undefined)[]): string {
 
 /** Without a path `harness inspect` explains the latest run of the default store, which is this run. */
 export const inspectLine = (run: string): string =>
-  `npx harness inspect${isInDefaultStore(run) ? '' : ` ${shellWord(run)}`}`;
+  `${HARNESS} inspect${isInDefaultStore(run) ? '' : ` ${shellWord(run)}`}`;
 
 /** The run that has just ended is the latest one of its store. Other stores have to be named. */
 const isInDefaultStore = (run: string): boolean => dirname(dirname(relative(process.cwd(), run))) === DEFAULT_STORE;

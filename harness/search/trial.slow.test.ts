@@ -92,7 +92,9 @@ describe('a claim', () => {
     const of = result.shown;
     expect(of && [of.seed, of.checker, of.verdict.valid]).toEqual(shown);
     const shownSeed = result.shown?.seed ?? 11;
-    expect(result.replay).toBe(`npx harness test --seed ${shownSeed} --nemesis kill --nodes 3 --time-limit 7`);
+    expect(result.replay).toBe(
+      `npx --no-install harness test --seed ${shownSeed} --nemesis kill --nodes 3 --time-limit 7`,
+    );
   });
 
   test('is unknown if no run was judged', async () => {

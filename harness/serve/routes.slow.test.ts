@@ -61,7 +61,7 @@ describe('the server', () => {
     expect(details.plan).toContainEqual({ what: 'settings.consistency', value: 'eventual' });
     expect(details.ops.length).toBeGreaterThan(0);
     expect(details.latencyMs[0]).toMatchObject({ p50: expect.any(Number), max: expect.any(Number) });
-    expect(details.replay).toMatch(/^npx harness test --seed 8 --target quorum /);
+    expect(details.replay).toMatch(/^npx --no-install harness test --seed 8 --target quorum /);
     expect(details.files.map(({ name }) => name)).toEqual(
       expect.arrayContaining(['plan.json', 'results.json', 'history.jsonl', 'nodes/n1.log']),
     );

@@ -87,7 +87,7 @@ export const result: TestResult = {
   seed: plan.seed,
   run: 'store/raft-register/2026-01-01T00-00-00.000Z-123456',
   replay:
-    'npx harness test --seed 9007199254740991 --nemesis partition:majorities-ring,clock:strobe,packet:loss ' +
+    'npx --no-install harness test --seed 9007199254740991 --nemesis partition:majorities-ring,clock:strobe,packet:loss ' +
     '--nemesis-interval 0.25 --bug overwritten-entry-acknowledged --nodes 64 --concurrency 1000 --rate 12345.5',
   checkers,
   ops: {

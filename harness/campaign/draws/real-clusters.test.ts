@@ -34,7 +34,9 @@ test.each([
   [{ failoverSeconds: 0 }, ' --failover 0'],
 ])('with %j, the replay line names the simulation, and the stored plan is the same', (options, flags) => {
   const plan = planOfEtcd('sim', options);
-  expect(replayLine(plan)).toBe(`npx harness test --seed 1 --target etcd --env sim --nemesis kill${flags}`);
+  expect(replayLine(plan)).toBe(
+    `npx --no-install harness test --seed 1 --target etcd --env sim --nemesis kill${flags}`,
+  );
   expect(planIn(JSON.parse(JSON.stringify(plan)), 'plan.json')).toEqual(plan);
 });
 

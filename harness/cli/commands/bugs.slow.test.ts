@@ -28,17 +28,17 @@ describe('harness bugs', () => {
           virtualMs: number,
           wallMs: number,
           operations: number,
-          replay: expect.stringMatching(/^npx harness test --seed \d+ .*--bug log-not-synced/),
+          replay: expect.stringMatching(/^npx --no-install harness test --seed \d+ .*--bug log-not-synced/),
         },
       ],
       wallMs: number,
     });
     // The replay line reproduces the bug.
-    const again = await sandbox.run(result.bugs[0]?.replay?.replace('npx harness ', '') ?? '');
+    const again = await sandbox.run(result.bugs[0]?.replay?.replace('npx --no-install harness ', '') ?? '');
     expect(again.code).toBe(1);
     const { out } = await sandbox.run('bugs --bug log-not-synced --bug log-not-synced');
     expect(out).toMatch(
-      /^bug +found by +seed virtual +wall +ops\nlog-not-synced +\w+ +\d+ .*\n\nReplay\n {2}npx harness/,
+      /^bug +found by +seed virtual +wall +ops\nlog-not-synced +\w+ +\d+ .*\n\nReplay\n {2}npx --no-install harness/,
     );
     expect(out).toMatch(/\n1 of 1 planted bug found in [\d.]+ m?s\n$/);
   });
@@ -61,7 +61,7 @@ describe('harness bugs', () => {
     sandbox.write('alone.mjs', alone.replace("bug === 'throws'", "bug === 'throws' && peers.length === 0"));
     const { code, result } = await sandbox.json<Hunt>('bugs ./alone.mjs --bug throws --max-runs 3 --jobs 1');
     expect([code, result.bugs]).toMatchObject([0, [{ found: true, seed: number }]]);
-    expect((await sandbox.run(result.bugs[0]?.replay?.replace('npx harness ', '') ?? '')).code).toBe(1);
+    expect((await sandbox.run(result.bugs[0]?.replay?.replace('npx --no-install harness ', '') ?? '')).code).toBe(1);
   });
 
   test('does not count a drawn run that also fails without the bug', async () => {

@@ -80,9 +80,9 @@ test.each(['stale-read', 'lost-update'])(
     const env = { GITHUB_STEP_SUMMARY: sandbox.path('job.md') };
     const { code, out } = await sandbox.run(`campaign ${SMALL} --seed 2 --rate 20 --name second ${files}`, { env });
     expect(code).toBe(1);
-    expect(out).toMatch(/^INVALID .*2 runs, and 1 replay that failed\n.*chosen-.*npx harness replay/s);
+    expect(out).toMatch(/^INVALID .*2 runs, and 1 replay that failed\n.*chosen-.*npx --no-install harness replay/s);
     expect(read('junit.xml')).toMatch(new RegExp(`<failure[^>]*It is a ${kind}`));
-    expect(read('job.md')).toMatch(/## INVALID.*chosen-.*npx harness replay/s);
+    expect(read('job.md')).toMatch(/## INVALID.*chosen-.*npx --no-install harness replay/s);
     const summary: Summary = JSON.parse(read('store/campaigns/second/summary.json'));
     const failedReplays = [{ shape: kind, earlier: { shape: 'stale-read' } }];
     expect(summary).toMatchObject({ valid: false, totals: { runs: 2, outcomes: { invalid: 0 }, failedReplays } });

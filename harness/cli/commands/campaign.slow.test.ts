@@ -78,7 +78,7 @@ test('a failure is reported once, can be replayed, and is shrunk to a regression
     reproduction: { failure: { checker: kept.failing.checker } },
   });
   expect(existsSync(join(kept.run, reportFile))).toBe(true);
-  const line = String(kept.replay).replace('npx harness ', '').split(' ');
+  const line = String(kept.replay).replace('npx --no-install harness ', '').split(' ');
   const replayed = await sandbox.run([...line, '--store', sandbox.path('store'), '--json']);
   expect(replayed.code).toBe(1);
   expect(JSON.parse(replayed.out)).toMatchObject({ operations: kept.failing.best.operations });
@@ -146,7 +146,7 @@ test('an interrupted campaign prints how to resume it', async () => {
   });
   expect(code).toBe(130);
   expect(out).toMatch(/interrupted: 0 runs/);
-  const [, line = ''] = /Resume +(?:npx harness )(.+)$/m.exec(out.replaceAll(/\\\n\s+/g, '')) ?? [];
+  const [, line = ''] = /Resume +(?:npx --no-install harness )(.+)$/m.exec(out.replaceAll(/\\\n\s+/g, '')) ?? [];
   expect(line.split(/\s+/).slice(-4)).toEqual(['--store', store, '--regressions', regressions]);
   expect(readFileSync(junit, 'utf8')).toMatch(/<testcase [^>]*name="interrupted"[^>]*>\s*<error /);
   mkdirSync(sandbox.path('elsewhere'));
@@ -359,9 +359,12 @@ test('a campaign shrinks a failure to the same reproduction as its replay line',
     `campaign --target ${join(root, 'examples/booking/target.yaml')} ${typed} --store ${sandbox.path('store')}`,
   );
   const kept = firstOf(result.findings);
-  const again = await sandbox.json<{ readonly run: string }>(String(kept.replay).replace('npx harness ', ''), {
-    isExplained: true,
-  });
+  const again = await sandbox.json<{ readonly run: string }>(
+    String(kept.replay).replace('npx --no-install harness ', ''),
+    {
+      isExplained: true,
+    },
+  );
   const reproductionIn = (run: string) => JSON.parse(readFileSync(join(run, 'reproduction.json'), 'utf8')).reproduction;
   expect(reproductionIn(kept.run).operations).toHaveLength(4);
   expect(reproductionIn(kept.run)).toEqual(reproductionIn(again.result.run));

@@ -18,7 +18,7 @@ import { totalsOf } from '../../campaign/totals.ts';
 import { UserError } from '../../core/errors.ts';
 import { kindOfRun } from '../../core/run-kind.ts';
 import { changesSince, harnessVersions } from '../../core/versions.ts';
-import { shellWord } from '../../core/wording.ts';
+import { HARNESS, shellWord } from '../../core/wording.ts';
 import { loadTargetFile } from '../../definitions/loading/loaded.ts';
 import { environmentNamed, targetNamed } from '../../definitions/names.ts';
 import { requireSecrets } from '../../definitions/services/needed-secrets.ts';
@@ -120,7 +120,7 @@ const campaignMerge: Command = {
         ...merged,
         missing: [...(isWhole ? [] : [...merged.missing, ...damaged]), ...mixedCode(shards)],
         directory,
-        resume: `npx harness campaign merge ${shellWord(directory)}`,
+        resume: `${HARNESS} campaign merge ${shellWord(directory)}`,
         jobs: merged.shards.length,
         keptByShard: storedRunCopier(merged, { store, warn }),
       },
@@ -302,7 +302,7 @@ async function runCampaign(journal: Journal, { jobs, isFresh, ...finishOptions }
       'a run had not ended when the time was over: raise --minutes or --extra-minutes, or look for a function of the target that never returns',
     );
   journal.refresh();
-  const resume = `npx harness campaign --resume ${shellWord(directory)}`;
+  const resume = `${HARNESS} campaign --resume ${shellWord(directory)}`;
   return finishCampaign(
     night,
     { campaign: plan, records, missing, refusals, directory, resume, jobs: pool.jobs },

@@ -53,7 +53,7 @@ describe('harness compare', () => {
     const { code, targets } = await compareJson(words, 'quorum', 'quorum --consistency eventual');
     expect({ code, valid: targets.map(({ valid }) => valid) }).toEqual({ code: 1, valid: [true, false] });
     const wrong = targets[1];
-    const { result } = await sandbox.json(wrong?.replay.replace('npx harness ', '') ?? '');
+    const { result } = await sandbox.json(wrong?.replay.replace('npx --no-install harness ', '') ?? '');
     expect(result.checkers[wrong?.problem?.checker ?? '']).toMatchObject({ because: wrong?.problem?.verdict.because });
   });
 

@@ -7,7 +7,7 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 
 import { join, relative, resolve } from 'node:path';
 import { codeOf } from '../../../histories/runs/json-file.ts';
 import { UserError } from '../../core/errors.ts';
-import { shellWord } from '../../core/wording.ts';
+import { HARNESS, shellWord } from '../../core/wording.ts';
 import type { ProjectOptions } from '../../definitions/compose/project.ts';
 import { isFile } from '../../environments/executables.ts';
 import { findUp } from '../../environments/launch/project.ts';
@@ -90,7 +90,7 @@ async function fromCompose(options: ProjectOptions, folder: string, session: Ses
   const { translate } = await import('../../definitions/compose/translation.ts');
   const { noteSections, targetText } = await import('../../definitions/compose/target-text.ts');
   const translation = await translate(options, folder);
-  const command = `npx harness test --target ${shellWord(file)}`;
+  const command = `${HARNESS} test --target ${shellWord(file)}`;
   const schema = findUp(join('node_modules', PACKAGE, 'docs/reference/target.schema.json'), folder);
   try {
     mkdirSync(folder, { recursive: true });

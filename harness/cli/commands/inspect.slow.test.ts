@@ -20,7 +20,7 @@ describe('harness inspect', () => {
     const plain = await sandbox.run(`inspect --verbose ${store}`);
     expect(plain).toMatchObject({ code: 0, err: '' });
     expect(plain.out).toMatch(
-      /^INVALID {2}\w+\n[\s\S]*\n\n(?:Stale|Lost|Client|Two|A leader) [\s\S]+Around the violation\n[\s\S]*Next steps\n {2}Replay this run:\n {4}npx harness replay /,
+      /^INVALID {2}\w+\n[\s\S]*\n\n(?:Stale|Lost|Client|Two|A leader) [\s\S]+Around the violation\n[\s\S]*Next steps\n {2}Replay this run:\n {4}npx --no-install harness replay /,
     );
     expect(plain.out).not.toContain('\u001b');
     const coloured = await sandbox.run(`inspect latest ${store}`, { columns: 60 });
@@ -57,7 +57,7 @@ describe('harness inspect', () => {
     rmSync(sandbox.path('store', 'latest', 'results.json'));
     const { code, out } = await sandbox.run(`inspect --store ${sandbox.path('store')}`);
     expect(code).toBe(0);
-    expect(out).toMatch(/^NO VERDICT\n[\s\S]*Missing data\n {2}results\.json[\s\S]*npx harness check/);
+    expect(out).toMatch(/^NO VERDICT\n[\s\S]*Missing data\n {2}results\.json[\s\S]*npx --no-install harness check/);
   });
 });
 

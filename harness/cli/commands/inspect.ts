@@ -4,7 +4,7 @@ import { openRun } from '../../../histories/index.ts';
 import { causeOfRun } from '../../actions/explain.ts';
 import { standstillOf } from '../../actions/standstill.ts';
 import type { Json } from '../../core/json.ts';
-import { shellWord } from '../../core/wording.ts';
+import { HARNESS, shellWord } from '../../core/wording.ts';
 import { type Subject, toldSubject } from '../../explain/activity/kept.ts';
 import { withDebugStep } from '../../explain/cause/debug-step.ts';
 import { type Cause, causeFields } from '../../explain/cause/steps.ts';
@@ -126,7 +126,7 @@ export const inspect: Command = {
 
 function withReplayOf({ shrunk }: Subject, next: readonly NextStep[]): readonly NextStep[] {
   const replay = shrunk
-    ? { what: 'Replay the shrunk run', command: `npx harness replay ${shellPath(shrunk.file)}` }
+    ? { what: 'Replay the shrunk run', command: `${HARNESS} replay ${shellPath(shrunk.file)}` }
     : { what: 'Replay the original run' };
   return next.map((step) => (step.kind === 'replay' ? { ...step, ...replay } : step));
 }
@@ -154,7 +154,7 @@ function nodeStepOf(
   const node = standstill?.behind?.[0] ?? named ?? standstill?.nodes[0]?.node;
   if (node === undefined) return undefined;
   const flags = `--node ${shellWord(node)}${checker === undefined ? '' : ` --checker ${shellWord(checker)}`}`;
-  return { what: `List what ${node} saw and did`, command: `npx harness inspect ${shellPath(path)} ${flags}` };
+  return { what: `List what ${node} saw and did`, command: `${HARNESS} inspect ${shellPath(path)} ${flags}` };
 }
 
 function sizeOf(story: Story, verdicts: readonly StoredVerdict[]) {

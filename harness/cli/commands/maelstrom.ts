@@ -8,7 +8,7 @@ import { UserError } from '../../core/errors.ts';
 import { lookUp } from '../../core/input.ts';
 import { ROWS } from '../../core/options.ts';
 import { kindOfRun } from '../../core/run-kind.ts';
-import { printable, shellWord } from '../../core/wording.ts';
+import { HARNESS, printable, shellWord } from '../../core/wording.ts';
 import { maelstromTarget } from '../../definitions/maelstrom/maelstrom-target.ts';
 import type { ConsoleLog } from '../../environments/environment.ts';
 import { DEFAULTS, defaultEnvironment, type TestPlan } from '../../plan/plan.ts';
@@ -244,5 +244,5 @@ function replayLine({ values, positionals }: Input, seed: number): string {
     return values.list(name).flatMap((value) => [flag, value]);
   });
   const rest = positionals.some((word) => word.startsWith('-')) ? ['--', ...positionals] : positionals;
-  return `npx harness maelstrom test ${[...flags, '--seed', String(seed), ...rest].map(shellWord).join(' ')}`;
+  return `${HARNESS} maelstrom test ${[...flags, '--seed', String(seed), ...rest].map(shellWord).join(' ')}`;
 }

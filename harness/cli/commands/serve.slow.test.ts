@@ -73,18 +73,23 @@ describe('what a page may start', () => {
   const { prepare } = createStarter(store.path, ['harness']);
 
   test.each<[options: { readonly [flag: string]: string | true }, command: string]>([
-    [{ seed: '7' }, 'npx harness test --seed 7'],
+    [{ seed: '7' }, 'npx --no-install harness test --seed 7'],
     [
       { target: 'quorum', consistency: 'eventual', nemesis: 'partition, kill', seed: '7', 'fail-fast': true },
-      'npx harness test --seed 7 --target quorum --consistency eventual --nemesis partition,kill --fail-fast',
+      'npx --no-install harness test --seed 7 --target quorum --consistency eventual --nemesis partition,kill --fail-fast',
     ],
-    [{ env: 'sim', nodes: '7', concurrency: '3n', seed: '0' }, 'npx harness test --seed 0 --nodes 7 --concurrency 21'],
+    [
+      { env: 'sim', nodes: '7', concurrency: '3n', seed: '0' },
+      'npx --no-install harness test --seed 0 --nodes 7 --concurrency 21',
+    ],
   ])('%j', async (options, command) => {
     expect((await prepare({ kind: 'test', options })).command).toBe(command);
   });
 
   test('a new seed is part of the command', async () => {
-    expect((await prepare({ kind: 'test', options: {} })).command).toMatch(/^npx harness test --seed \d+$/);
+    expect((await prepare({ kind: 'test', options: {} })).command).toMatch(
+      /^npx --no-install harness test --seed \d+$/,
+    );
   });
 
   test.each<[options: { readonly [flag: string]: string | true }, sentence: RegExp]>([
@@ -112,7 +117,7 @@ describe('what a page may start', () => {
     await findTarget(file, sandbox.path());
     const mine = createStarter(store.path, ['harness'], file);
     const { command } = await mine.prepare({ kind: 'test', options: { target: file, env: 'local', seed: '1' } });
-    expect(command).toBe(`npx harness test --seed 1 --target ${file} --workload rw-register --env local`);
+    expect(command).toBe(`npx --no-install harness test --seed 1 --target ${file} --workload rw-register --env local`);
     await expect(mine.prepare({ kind: 'test', options: { target: './other.yaml' } })).rejects.toThrow(
       /not a built-in target/,
     );
@@ -122,7 +127,7 @@ describe('what a page may start', () => {
   test('a replay of a stored run with a built-in target', async () => {
     const ref = await store.run({ timeLimitSeconds: 1 });
     const name = `${ref.test}/${ref.name}`;
-    expect((await prepare({ kind: 'replay', run: ref })).command).toBe(`npx harness replay ${name}`);
+    expect((await prepare({ kind: 'replay', run: ref })).command).toBe(`npx --no-install harness replay ${name}`);
     const plan = JSON.parse(readFileSync(join(store.path, name, 'plan.json'), 'utf8'));
     const changed = async (changes: object): Promise<unknown> => {
       const other = { ...ref, name: '2026-01-01T00-00-00.000Z-1' };

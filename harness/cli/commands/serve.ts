@@ -3,7 +3,7 @@
 import { basename } from 'node:path';
 import { UserError } from '../../core/errors.ts';
 import { withPackages } from '../../core/optional-package.ts';
-import { shellWord } from '../../core/wording.ts';
+import { HARNESS, shellWord } from '../../core/wording.ts';
 import { findTarget } from '../../definitions/loading/loaded.ts';
 import { findCampaign, storeOfCampaign } from '../../report/campaign/folder.ts';
 import { labelledPath, paragraph } from '../../report/layout.ts';
@@ -81,7 +81,7 @@ async function servedCampaign(
   const [store, name] = [storeOfCampaign(directory), basename(directory)];
   if (campaignDirectory(store, name) === directory) return { store, address: campaignAddress(name) };
   throw new UserError(
-    `${reference} is a link or is not in a store: write its page with npx harness report ${shellWord(directory)}`,
+    `${reference} is a link or is not in a store: write its page with ${HARNESS} report ${shellWord(directory)}`,
   );
 }
 

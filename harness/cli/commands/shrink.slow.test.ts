@@ -22,11 +22,13 @@ describe('harness shrink', () => {
     expect({ code, err }).toEqual({ code: 0, err: '' });
     expect(out).toMatch(/^Reproduction +before +after\noperations +\d+ +[1-3]\nfaults +0 +0\n/);
     expect(out).toMatch(/\nWithout bug {3}passes/);
-    expect(out.replaceAll(/[\s\\]+/g, ' ')).toContain(`Replay npx harness replay ${run.run}/reproduction.json`);
+    expect(out.replaceAll(/[\s\\]+/g, ' ')).toContain(
+      `Replay npx --no-install harness replay ${run.run}/reproduction.json`,
+    );
     expect(existsSync(`${run.run}/reproduction.json`)).toBe(true);
     // The replay becomes the latest run, so its own replay line must not go through that link.
     const { result } = await sandbox.json(inStore(`replay ${sandbox.path('store/latest/reproduction.json')}`));
-    expect(result.replay).toBe(`npx harness replay ${run.run}/reproduction.json`);
+    expect(result.replay).toBe(`npx --no-install harness replay ${run.run}/reproduction.json`);
   });
 
   /** Presses Ctrl+C when the search shows its progress. */

@@ -23,7 +23,7 @@ describe('harness test', () => {
       valid: true,
       seed: 5,
       run: expect.stringContaining(sandbox.path('store', 'raft-register')),
-      replay: 'npx harness test --seed 5 --nemesis partition --nemesis-interval 1 --time-limit 5',
+      replay: 'npx --no-install harness test --seed 5 --nemesis partition --nemesis-interval 1 --time-limit 5',
       checkers: Object.fromEntries(
         [
           'invariants',
@@ -107,7 +107,7 @@ describe('harness test', () => {
     const { result: b } = await sandbox.json('test --time-limit 1');
     expect(a.seed).not.toBe(b.seed);
     expect((await sandbox.run('test --time-limit 1')).out).toMatch(/, seed \d+,/);
-    const again = await sandbox.json(a.replay.replace('npx harness ', ''));
+    const again = await sandbox.json(a.replay.replace('npx --no-install harness ', ''));
     const history = (run: string): string => readFileSync(`${run}/history.jsonl`, 'utf8');
     expect(history(again.result.run)).toBe(history(a.run));
   });
@@ -141,7 +141,7 @@ describe('harness test', () => {
       seed: 8,
     });
     // The replay line has to contain every option.
-    const again = await sandbox.json(result.replay.replace('npx harness ', ''));
+    const again = await sandbox.json(result.replay.replace('npx --no-install harness ', ''));
     expect(again.result.plan).toEqual(result.plan);
   });
 
@@ -160,7 +160,7 @@ describe('harness test', () => {
       /\n\nINVALID {2}linearizable\n(?: {2}\S.*\n)+ {4,}from \(s\) +to \(s\) +client +operation\n {4,}/,
     );
     expect(out).toContain('<- impossible');
-    expect(out.replaceAll(/ \\\n +/g, ' ')).toContain(`\nReplay        npx harness ${elusive.typed}\n`);
+    expect(out.replaceAll(/ \\\n +/g, ' ')).toContain(`\nReplay        npx --no-install harness ${elusive.typed}\n`);
   });
 
   test('is unknown if a nemesis had no effect', async () => {

@@ -55,7 +55,7 @@ describe('harness verdicts', () => {
       unknown: 0,
       seed: null,
       shown: null,
-      replay: 'npx harness test --seed 1 --nodes 1 --time-limit 1',
+      replay: 'npx --no-install harness test --seed 1 --nodes 1 --time-limit 1',
       plan: { workload: 'register', nemesis: 'none', settings: {}, seed: 1 },
     });
     expect(unSynced).toMatchObject({
@@ -65,7 +65,7 @@ describe('harness verdicts', () => {
       asExpected: true,
     });
     expect(unSynced?.shown).toMatchObject({ seed: unSynced?.seed, checker: 'invariants', verdict: { valid: false } });
-    const again = await sandbox.json(unSynced?.replay.replace('npx harness ', '') ?? '');
+    const again = await sandbox.json(unSynced?.replay.replace('npx --no-install harness ', '') ?? '');
     expect(again.result.checkers.invariants).toMatchObject({ because: unSynced?.shown?.verdict.because });
   });
 
@@ -95,7 +95,7 @@ describe('harness verdicts', () => {
       'alone not as expected Alone is fine. raft, workload register, nemesis partition: unknown in',
     );
     expect(text).toContain('unknown in 2 of 2 runs, which does not count as valid seed 5, nemesis: ');
-    expect(text).toContain('npx harness test --seed 5 --nemesis partition --nodes 1 --time-limit 1');
+    expect(text).toContain('npx --no-install harness test --seed 5 --nemesis partition --nodes 1 --time-limit 1');
     expect(text).toMatch(/1 of 3 claims as expected, with 2 seeds each, in [^;]+; not as expected: alone, wishful $/);
   });
 

@@ -13,8 +13,8 @@ beforeAll(() => {
 afterAll(() => rmSync(path, { recursive: true, force: true }));
 
 const next = [
-  { what: 'Replay this run', command: 'npx harness replay x' },
-  { kind: 'debug' as const, what: 'Repeat it', command: 'npx harness debug x --at 9' },
+  { what: 'Replay this run', command: 'npx --no-install harness replay x' },
+  { kind: 'debug' as const, what: 'Repeat it', command: 'npx --no-install harness debug x --at 9' },
 ];
 const cause: Cause = {
   cause: 'n1 answers.',

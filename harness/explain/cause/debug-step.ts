@@ -1,8 +1,10 @@
 /** Offers to step through the smallest failing run from one of its steps, in place of the whole run. */
+
 import { join } from 'node:path';
 import type { OpenedRun } from '../../../histories/index.ts';
 import { hasReproduction, reproductionFile } from '../../../histories/runs/opened-run.ts';
 import { msToNs, NS_PER_S } from '../../core/time.ts';
+import { HARNESS } from '../../core/wording.ts';
 import { shellPath } from '../story.ts';
 import type { NextStep } from '../story-data.ts';
 import type { Action } from './services/interleaving.ts';
@@ -18,7 +20,7 @@ export function withDebugStep(
   const { step, node, atNs } = firstRequestIn(cause) ?? cause.focus ?? violationIn(cause);
   // With all digits, because the run stops at the first event from then on.
   const seconds = (atNs / NS_PER_S).toFixed(9).replace(/\.?0+$/, '');
-  const command = `npx harness debug ${shellPath(join(run.path, reproductionFile))} --at ${seconds}${node === undefined ? '' : ` --node ${node}`}`;
+  const command = `${HARNESS} debug ${shellPath(join(run.path, reproductionFile))} --at ${seconds}${node === undefined ? '' : ` --node ${node}`}`;
   const what = `Step through the code${node === undefined ? '' : ` of ${node}`} from step ${step} on (the mistake may be in another step)`;
   return next.map((one) => (one.kind === 'debug' ? { ...one, what, command } : one));
 }

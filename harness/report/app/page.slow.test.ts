@@ -213,7 +213,7 @@ describe.skipIf(!hasChromium)('report.html in Chromium', () => {
     await page.getByRole('button', { name: 'Copy: the command that replays the run' }).click();
     await page.getByText(/^(?:Copied|Selected)/).waitFor();
     expect(await page.locator('#plan ~ .command code').textContent()).toContain(
-      `npx harness test --seed ${STALE_READ.seed} `,
+      `npx --no-install harness test --seed ${STALE_READ.seed} `,
     );
     expect(complaints).toEqual([]);
     await page.close();

@@ -2,7 +2,7 @@
 
 import { dirname } from 'node:path';
 import { type Bug, isFailing, type Night, STATES } from '../../campaign/bugs/bug.ts';
-import { count, joinNames, number, shellWord } from '../../core/wording.ts';
+import { count, HARNESS, joinNames, number, shellWord } from '../../core/wording.ts';
 import { settingTexts } from '../../plan/drawn-settings.ts';
 import { exactText } from '../../runner/replay/calls.ts';
 
@@ -94,8 +94,8 @@ export function bugCommands(bug: Bug, wanted: readonly (typeof COMMANDS)[number]
     replay: ['Replay', replay],
     later: ['See later', bug.later?.[0]?.replay],
     bisect: ['Bisect', accepted === null && bisect],
-    accept: ['Accept', mayAccept && `npx harness accept ${shellWord(regression)} --reason 'WHY'`],
-    narrow: ['Narrow', covers && file && `npx harness accept ${shellWord(file)}${folder} ${mark}`],
+    accept: ['Accept', mayAccept && `${HARNESS} accept ${shellWord(regression)} --reason 'WHY'`],
+    narrow: ['Narrow', covers && file && `${HARNESS} accept ${shellWord(file)}${folder} ${mark}`],
   } as const;
   return present(wanted.map((name) => rows[name]));
 }

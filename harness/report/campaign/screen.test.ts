@@ -20,7 +20,7 @@ const bug = (name: string, fields: Partial<Bug>): Bug => ({
   file: null,
   regression: `${name}.json`,
   run: null,
-  replay: `npx harness test ${'--setting name=value '.repeat(20)}`,
+  replay: `npx --no-install harness test ${'--setting name=value '.repeat(20)}`,
   shrunk: null,
   bisect: null,
   otherRuns: [],

@@ -2,7 +2,7 @@
 
 import { type Bug, isFailing } from '../../campaign/bugs/bug.ts';
 import type { Finding } from '../../campaign/findings.ts';
-import { count, printable } from '../../core/wording.ts';
+import { count, HARNESS, printable } from '../../core/wording.ts';
 import { shellPath } from '../../explain/story.ts';
 import { type Canvas, labelled, labelledCommand, labelledPath, paragraph } from '../layout.ts';
 import { listPart, type Part, type Parts, RANK } from '../screen.ts';
@@ -62,7 +62,7 @@ export function campaignParts(report: CampaignReport, canvas: Canvas): Parts {
     ),
     '',
     labelledPath('Report', `${directory}/${CAMPAIGN_PAGE}`, canvas),
-    labelledCommand('Details', `npx harness inspect ${shellPath(directory)} --verbose`, canvas),
+    labelledCommand('Details', `${HARNESS} inspect ${shellPath(directory)} --verbose`, canvas),
     interrupted ? labelledCommand('Resume', resume, canvas) : undefined,
     bugs.length === 0 ? undefined : labelled('Bugs', bugCounts(bugs), canvas),
     ...findings,

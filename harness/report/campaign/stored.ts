@@ -10,7 +10,7 @@ import { STATES } from '../../campaign/bugs/bug.ts';
 import { JOURNAL, SUMMARY } from '../../campaign/journal.ts';
 import { UserError } from '../../core/errors.ts';
 import type { Json } from '../../core/json.ts';
-import { shellWord } from '../../core/wording.ts';
+import { HARNESS, shellWord } from '../../core/wording.ts';
 import { presentBug } from '../../old-formats/summaries.ts';
 import { storeOfCampaign } from './folder.ts';
 import type { CampaignReport } from './summary.ts';
@@ -24,7 +24,7 @@ export interface OpenedCampaign {
 
 export function openCampaign(folder: string): OpenedCampaign {
   const directory = resolve(folder);
-  const resume = `npx harness campaign ${existsSync(join(directory, JOURNAL)) ? '--resume' : 'merge'} ${shellWord(directory)}`;
+  const resume = `${HARNESS} campaign ${existsSync(join(directory, JOURNAL)) ? '--resume' : 'merge'} ${shellWord(directory)}`;
   const path = join(directory, SUMMARY);
   const read = readJsonIfExists(path);
   if (read === undefined) {

@@ -11,7 +11,7 @@ import type { Finding } from '../../campaign/findings.ts';
 import { SUMMARY } from '../../campaign/journal.ts';
 import type { NightResult } from '../../campaign/night.ts';
 import { IN_REAL_TIME, type Totals } from '../../campaign/totals.ts';
-import { count, duration, number, printable, shellWord, speed } from '../../core/wording.ts';
+import { count, duration, HARNESS, number, printable, shellWord, speed } from '../../core/wording.ts';
 import { hasCause } from '../../explain/cause-search.ts';
 import type { Part } from '../../runner/verdict/parts.ts';
 import { shrunkCauseLines } from '../cause.ts';
@@ -313,7 +313,7 @@ function findingLines(finding: Finding, canvas: Canvas): readonly string[] {
     ...(run === null ? [] : [labelledPath('  Stored', run, canvas)]),
     ...(shrunk === null
       ? outcome === 'invalid' && hasCause(checker) && run !== null && best.lane === 'simulated'
-        ? [labelledCommand('  Shrink', `npx harness shrink ${shellWord(run)}`, canvas)]
+        ? [labelledCommand('  Shrink', `${HARNESS} shrink ${shellWord(run)}`, canvas)]
         : []
       : [labelled('  Shrunk', shrunk, canvas)]),
     ...(regression === null ? [] : [labelledPath('  Commit', regression, canvas)]),

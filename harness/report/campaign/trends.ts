@@ -2,7 +2,7 @@
 import { plot } from 'asciichart';
 import { causeCounts, isSeen, type KnownCause, stateText } from '../../campaign/cause-history.ts';
 import type { CampaignPoint, Trends } from '../../campaign/trends.ts';
-import { number } from '../../core/wording.ts';
+import { HARNESS, number } from '../../core/wording.ts';
 import type { Canvas } from '../layout.ts';
 import { fittingTable, paragraph, table } from '../layout.ts';
 
@@ -13,7 +13,7 @@ const MAX_ROWS = 10;
 export function trendsReport({ campaigns, remarks }: Trends, canvas: Canvas): string {
   const { width, style } = canvas;
   if (campaigns.length === 0)
-    return paragraph('No campaign is in the trends yet: npx harness campaign --minutes 10', width);
+    return paragraph(`No campaign is in the trends yet: ${HARNESS} campaign --minutes 10`, width);
   const names = [...new Set(campaigns.flatMap(({ speeds }) => Object.keys(speeds)))];
   const charts: readonly (readonly [title: string, values: readonly number[]])[] = [
     ...names.map((name) => [`Speed of ${name}, times real time on a core`, speedsOf(campaigns, name)] as const),

@@ -151,7 +151,7 @@ describe('Markdown', () => {
       'etcd 3.4.23, consistency-harness 0.2.0, Node.js 22.1.0. Hashes of the tested code: a\\_b.js ff',
     );
     expect(markdown).toContain('| never | 0 | n2 |');
-    expect(markdown).toContain('npx harness replay reproduction.json\n```\n\n```json\n{}\n```');
+    expect(markdown).toContain('npx --no-install harness replay reproduction.json\n```\n\n```json\n{}\n```');
   });
 
   test('summarizes a series', () => {

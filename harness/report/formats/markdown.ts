@@ -4,7 +4,7 @@
  */
 
 import { harnessVersions, type MadeWith, type Versions } from '../../core/versions.ts';
-import { printable } from '../../core/wording.ts';
+import { HARNESS, printable } from '../../core/wording.ts';
 import type { Interleaving } from '../../explain/cause/services/interleaving.ts';
 import type { CauseFields } from '../../explain/cause/steps.ts';
 import type { Story } from '../../explain/story-data.ts';
@@ -102,7 +102,7 @@ export function versionsMarkdown({ package: harness, node, simulation, servers =
 }
 
 function reproductionMarkdown(text: string): string {
-  const command = `With the target of the run in its place:\n\n${fenced('npx harness replay reproduction.json')}`;
+  const command = `With the target of the run in its place:\n\n${fenced(`${HARNESS} replay reproduction.json`)}`;
   if (text.length > MAX_REPRODUCTION_LENGTH)
     return `The file reproduction.json in the folder of the run repeats the failure: attach it. ${command}`;
   return folded('reproduction.json, which repeats the failure', `${command}\n\n${fenced(text.trimEnd(), 'json')}`);

@@ -1,10 +1,12 @@
 /** Chooses what the page gets for the lists of its nodes, beside the messages and the log that it has anyway. */
+
 import { deflateRawSync } from 'node:zlib';
 import type { MessageLog } from '../../../histories/codecs/messages.ts';
 import type { OpenedRun } from '../../../histories/index.ts';
 import { stringifyJson } from '../../core/json.ts';
 import { countWhile } from '../../core/lists.ts';
 import { kindOfRun } from '../../core/run-kind.ts';
+import { HARNESS } from '../../core/wording.ts';
 import type { Activity, ActivityStep } from '../../explain/activity/activity.ts';
 import { keptPart, toldSubject } from '../../explain/activity/kept.ts';
 import { statusAt } from '../../explain/activity/list.ts';
@@ -35,7 +37,7 @@ export function packActivity(run: OpenedRun, { story, messages, ...records }: Ga
       shrunk: shrunk && nearFocus(shrunk, most),
       original: original && nearFocus(original, most),
       causeOf: told.shrunk ? 'shrunk' : 'original',
-      command: `npx harness inspect ${shellPath(run.path)}`,
+      command: `${HARNESS} inspect ${shellPath(run.path)}`,
     };
     const bytes = deflateRawSync(stringifyJson(reported));
     if (bytes.length <= ROOM_BYTES || most === 1) return bytes;

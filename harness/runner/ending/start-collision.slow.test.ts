@@ -51,7 +51,7 @@ test('replicas that start only in turn are invalid, and the replay line repeats 
   expect(result.checkers).toMatchObject({
     start: { finding: { kind: 'start-collision' }, because: expect.stringContaining('the migration is refused') },
   });
-  const again = await sandbox.json(result.replay.replace('npx harness ', ''));
+  const again = await sandbox.json(result.replay.replace('npx --no-install harness ', ''));
   expect([again.code, again.result.checkers]).toEqual([1, result.checkers]);
 });
 

@@ -23,7 +23,7 @@ export async function elusiveBug(): Promise<ElusiveBug> {
   for (const bug of [...bugs.filter(({ name }) => name === LIKELY), ...bugs.toReversed()]) {
     const { name, checker, seed, replay }: HuntedBug = await huntBug('raft', bug, { seed: 1, maxRuns: 10 });
     if (checker !== 'linearizable' || seed === null || seed === 1 || replay === null) continue;
-    return { name, seed, typed: replay.replace('npx harness ', '') };
+    return { name, seed, typed: replay.replace('npx --no-install harness ', '') };
   }
   throw new Error('no bug is found by linearizability at a seed from 2 to 10');
 }
