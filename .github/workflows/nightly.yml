@@ -87,7 +87,7 @@ jobs:
         continue-on-error: ${{ matrix.env == 'sim' }}
         run: >-
           ${{ matrix.env == 'local' && 'sudo --preserve-env=GITHUB_STEP_SUMMARY,GITHUB_SHA env "PATH=$PATH"' || '' }}
-          npx harness campaign .ci/campaigns/${{ matrix.env }}.yaml --shard ${{ matrix.shard }}
+          npx --no-install harness campaign .ci/campaigns/${{ matrix.env }}.yaml --shard ${{ matrix.shard }}
           --seed ${{ github.run_number }} --minutes "$MINUTES" --extra-minutes 20 --junit junit.xml
       - uses: actions/cache/save@v6
         if: always()
@@ -134,7 +134,7 @@ jobs:
           path: store/campaigns.sqlite
           key: trends-result-${{ github.run_id }}-${{ github.run_attempt }}
           restore-keys: trends-result-
-      - run: npx harness campaign merge shards --extra-minutes 20 --junit junit.xml
+      - run: npx --no-install harness campaign merge shards --extra-minutes 20 --junit junit.xml
       - uses: actions/cache/save@v6
         if: always()
         with:

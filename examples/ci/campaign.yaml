@@ -1,5 +1,5 @@
 # What the nightly jobs in this folder run. Copy it to the root of your project, and name your own target file.
-# `npx harness campaign --help` explains the fields. What you leave out is drawn anew for each run.
+# `npx --no-install harness campaign --help` explains the fields. What you leave out is drawn anew for each run.
 minutes: 60
 entries:
   - target: ./target.yaml

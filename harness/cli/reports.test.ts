@@ -147,7 +147,8 @@ Speed         27 h 47 min of the run in 9 min 3 s (184 times real time)
 Stored        store/raft-register/2026-01-01T00-00-00.000Z-123456
 Planted bug   it did not show in this run; this command finds a run that shows
               it:
-              npx --no-install harness bugs raft --bug overwritten-entry-acknowledged
+              npx --no-install harness bugs raft \\
+                --bug overwritten-entry-acknowledged
 Replay        npx --no-install harness test --seed 9007199254740991 \\
                 --nemesis partition:majorities-ring,clock:strobe,packet:loss \\
                 --nemesis-interval 0.25 --bug overwritten-entry-acknowledged \\

@@ -6,6 +6,7 @@
 import type { Validity } from '../../checkers/checker.ts';
 import { type Finding, findingName, isFinding } from '../../histories/finding.ts';
 import { isObject, type Json, type JsonObject, objectOf } from '../core/json.ts';
+import { presentCommand } from '../old-formats/commands.ts';
 
 export interface StoredVerdict {
   readonly checker: string;
@@ -43,6 +44,12 @@ export const toldVerdicts = (results: Json | undefined): readonly StoredVerdict[
 export function storedVerdict(results: Json | undefined): Validity | 'none' {
   const { valid } = objectOf(results);
   return isValidity(valid) ? valid : 'none';
+}
+
+/** The command that repeats the run. */
+export function storedReplay(results: Json | undefined): string | undefined {
+  const { replay } = objectOf(results);
+  return typeof replay === 'string' ? presentCommand(replay) : undefined;
 }
 
 export function objectsOf(value: Json | undefined): readonly JsonObject[] {

@@ -121,7 +121,7 @@ describe.each(BUGS)('%s: %s', (target, bug, checker, headline, drawn) => {
     expect(story.headline).toMatch(headline);
     expect(story.sentences.length).toBeGreaterThan(0);
     expect(story.missing).toEqual([]);
-    expect(story.next.map(({ command }) => command.split(' ')[2])).toEqual(
+    expect(story.next.map(({ command }) => command.split(' ')[3])).toEqual(
       expect.arrayContaining(['replay', 'shrink', 'report']),
     );
     if (checker !== 'liveness')

@@ -29,7 +29,7 @@ import { attemptsOf } from './attempts.ts';
 import { clusterEventsIn, toldFaults, type Window } from './faults.ts';
 import { stallOf } from './stall.ts';
 import { type RunRecords, readRecords } from './stored-run.ts';
-import { type StoredVerdict, scalarOf, storedVerdict, textOf, toldVerdicts } from './stored-verdicts.ts';
+import { type StoredVerdict, scalarOf, storedReplay, storedVerdict, textOf, toldVerdicts } from './stored-verdicts.ts';
 import type { NextStep, Story, WitnessOperation } from './story-data.ts';
 import type { Explanation } from './telling.ts';
 import { explanationOf } from './violation.ts';
@@ -147,7 +147,7 @@ function nextSteps(
   { others, debugStep }: { others: readonly StoredVerdict[]; debugStep(): NextStep },
 ): readonly NextStep[] {
   const path = shellPath(run.path);
-  const replay = textOf(objectOf(run.results).replay);
+  const replay = storedReplay(run.results);
   // A cluster that did not start has nothing to shrink, or to step through.
   const isBad = verdict === false && objectOf(objectOf(run.results).checkers)[START] === undefined;
   const isReproduction = run.plan.reproduction !== undefined;

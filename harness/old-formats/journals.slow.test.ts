@@ -47,9 +47,10 @@ describe.each(COMMANDS)('campaign %s', (command) => {
     copy(release, 'accepted');
     const before: CampaignReport = JSON.parse(readFileSync(`${folder()}/summary.json`, 'utf8'));
     const linesOf = ({ findings, bugs }: CampaignReport) =>
-      [...findings, ...bugs.flatMap(({ otherRuns }) => otherRuns)].flatMap(({ replay }) =>
-        replay?.startsWith('npx harness test') ? replay : [],
+      [...findings, ...bugs.flatMap(({ otherRuns }) => otherRuns)].flatMap(
+        ({ replay }) => /(?<=^npx (?:--no-install )?harness )test .*/.exec(replay ?? '')?.[0] ?? [],
       );
+    expect(linesOf(before)).not.toEqual([]);
     const first = await campaign(command);
     // The second time reads what the first one has written.
     for (const after of [first, await campaign(command, first.directory)]) {

@@ -19,6 +19,7 @@ import { unlessRefused } from '../core/errors.ts';
 import { isObject, type JsonObject, objectOf } from '../core/json.ts';
 import { ROWS, type Row, valuesOf } from '../core/options.ts';
 import { kindOfRun } from '../core/run-kind.ts';
+import { HARNESS } from '../core/wording.ts';
 import { targetNamed } from '../definitions/names.ts';
 import { namedValue } from '../definitions/settings.ts';
 import { shellWords } from '../environments/launch/shell-words.ts';
@@ -27,6 +28,7 @@ import { defaultsFor, type PlanOptions, type TestPlan } from '../plan/plan.ts';
 import { planOf } from '../plan/plan-of.ts';
 import type { Failure } from '../plan/reproduction/reproduction.ts';
 import { parseLimits } from '../runner/verdict/limits.ts';
+import { withPresentCommands } from './commands.ts';
 import { presentFailure } from './failures.ts';
 
 export type StoredEntry = Omit<Entry, 'draws'> & Partial<Pick<Entry, 'draws'>>;
@@ -94,7 +96,7 @@ const summaryShape = having({
 
 function summaryIn(folder: string): Summary | undefined {
   const summary = unlessRefused(() => readJsonIfExists(join(folder, 'summary.json')));
-  return summaryShape(summary) ? (summary as unknown as Summary) : undefined;
+  return summaryShape(summary) ? (withPresentCommands(summary ?? null) as unknown as Summary) : undefined;
 }
 
 /** By the number of their run, which a simulated and a real one can share. */
@@ -111,7 +113,7 @@ function replayLinesIn(folder: string, { seed }: Campaign): ReplayLines {
   return Map.groupBy(all, ({ run }) => run);
 }
 
-const COMMAND = 'npx harness test ';
+const COMMAND = `${HARNESS} test `;
 
 /** Undefined unless the line is understood whole, and fits all that the record says about its plan. */
 function planOfLine(line: string | null, record: RunRecord, campaign: Campaign): TestPlan | undefined {

@@ -238,7 +238,7 @@ describe('the replay line', () => {
       const plan = planWith({ target: name, env });
       const flags = replayLine(plan).match(/--[a-z-]+/g);
       const changed = [...(name === DEFAULTS.target ? [] : ['--target']), ...(env === DEFAULTS.env ? [] : ['--env'])];
-      expect(flags).toEqual(['--seed', ...changed]);
+      expect(flags).toEqual(['--no-install', '--seed', ...changed]);
       expect([plan.workload, Object.keys(plan.settings)]).toEqual([workloadNames(target)[0], Object.keys(settings)]);
     }
   });
@@ -305,9 +305,9 @@ const SWITCH = '--fail-fast';
 
 /** Converts a replay line back to options. */
 function parse(line: string): PlanOptions {
-  const [npx, harness, command, ...all] = line.split(' ').map((word) => word.replace(/^'(.*)'$/, '$1'));
+  const [npx, option, harness, command, ...all] = line.split(' ').map((word) => word.replace(/^'(.*)'$/, '$1'));
   const words = all.filter((word) => word !== SWITCH);
-  expect([npx, harness, command, words.length % 2]).toEqual(['npx', 'harness', 'test', 0]);
+  expect([npx, option, harness, command, words.length % 2]).toEqual(['npx', '--no-install', 'harness', 'test', 0]);
   const typed = new Map(
     words.flatMap((word, i) => (i % 2 === 0 ? [[word.slice(2), words[i + 1] ?? '']] : [])) as [string, string][],
   );

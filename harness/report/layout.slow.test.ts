@@ -19,6 +19,11 @@ describe('a command line', () => {
     },
   );
 
+  test.each([20, 30, 40, 80])('has no break inside the call of npx in %i columns', (width) => {
+    for (const line of [command, `git bisect run ${command}`])
+      expect(commandLine(line, width, 4)).toContain('npx --no-install harness');
+  });
+
   test('stays on one line if it fits', () => {
     expect(commandLine(command, 200)).toBe(command);
     expect(commandLine(command, command.length + 2)).toBe(command);

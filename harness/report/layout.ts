@@ -7,7 +7,7 @@ import { stripVTControlCharacters, styleText } from 'node:util';
 import stringWidth from 'string-width';
 import wrapAnsi from 'wrap-ansi';
 import type { Validity } from '../../checkers/checker.ts';
-import { number } from '../core/wording.ts';
+import { HARNESS, number } from '../core/wording.ts';
 
 /** Longer texts lose their middle in the terminal. results.json and --json have the full texts. */
 const LONGEST_PARAGRAPH = 4_000;
@@ -139,10 +139,13 @@ export function commandLine(command: string, width: number, indent = 0): string 
   return [...lines, line].map((text) => ' '.repeat(indent) + text).join('\n');
 }
 
-/** Groups the words of a command by their flag. A quoted word stays whole: a line break in it would become part of it. */
+/** The option of npx is no flag of ours. A quoted word stays whole: a line break in it would become part of it. */
+const WORD = new RegExp(String.raw`${HARNESS}(?= )|(?:\\.|'[^']*'|[^ ])+`, 'g');
+
+/** Groups the words of a command by their flag. */
 function flagsOf(command: string): string[][] {
   const groups: string[][] = [];
-  for (const [word] of command.matchAll(/(?:\\.|'[^']*'|[^ ])+/g)) {
+  for (const [word] of command.matchAll(WORD)) {
     const last = word.startsWith('--') ? undefined : groups.at(-1);
     if (last === undefined) groups.push([word]);
     else last.push(word);

@@ -7,7 +7,7 @@ import type { OpenedRun } from '../../histories/index.ts';
 import { type Json, numbersIn, objectOf } from '../core/json.ts';
 import { count } from '../core/wording.ts';
 import { fieldsOf } from '../explain/plan-fields.ts';
-import { numberOf, storedVerdicts, textOf } from '../explain/stored-verdicts.ts';
+import { numberOf, storedReplay, storedVerdicts, textOf } from '../explain/stored-verdicts.ts';
 import { type Story, storyOf } from '../explain/story.ts';
 import {
   type Choice,
@@ -115,13 +115,13 @@ function orderOf(name: FilterName): (a: Choice, b: Choice) => number {
 
 export function detailsOf(run: OpenedRun, store: string): RunDetails {
   const { plan, results } = run;
-  const { replay, ops, nemesis, counts, wallMs, virtualMs } = objectOf(results);
+  const { ops, nemesis, counts, wallMs, virtualMs } = objectOf(results);
   const verdicts = storedVerdicts(results);
   const { story, notes } = storyIn(run, store);
   return {
     row: rowOf(run),
     plan: fieldsOf(plan),
-    ...optionalField('replay', textOf(replay)),
+    ...optionalField('replay', storedReplay(results)),
     ...optionalField('story', story),
     checkers: verdicts.map(({ checker, valid, because }) => ({
       checker,

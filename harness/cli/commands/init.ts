@@ -69,7 +69,10 @@ export const init: Command = {
       throw new UserError(`${place(taken)} exists already: choose another folder, such as harness init tests`);
     mkdirSync(folder, { recursive: true });
     for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), text);
-    const words = runner === 'vitest' ? ['npx', 'vitest', 'run', place(test)] : ['node', '--test', place(test)];
+    const words = [
+      ...(runner === 'vitest' ? ['npx', '--no-install', 'vitest', 'run'] : ['node', '--test']),
+      place(test),
+    ];
     session.print(`Wrote ${Object.keys(files).map(place).join(', ')}.\nRunning the test: ${words.join(' ')}\n`);
     const code = await runCommand(words, session);
     session.print(

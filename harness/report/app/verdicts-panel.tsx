@@ -1,6 +1,6 @@
 /** The verdict of each checker with its reason and its evidence, how hard the system was tested, and the plan of the run. */
 import { type Json, stringifyJson } from '../../core/json.ts';
-import { shellWord } from '../../core/wording.ts';
+import { HARNESS, shellWord } from '../../core/wording.ts';
 import type { Report } from '../html/data.ts';
 import { Command, VerdictWord } from './parts.tsx';
 
@@ -38,7 +38,7 @@ export function TestedPanel({ tested }: Pick<Report, 'tested'>) {
 }
 
 /** The command that replays the run. Stored results may lack it. */
-export const replayOf = ({ replay, run }: Report): string => replay ?? `npx harness replay ${shellWord(run)}`;
+export const replayOf = ({ replay, run }: Report): string => replay ?? `${HARNESS} replay ${shellWord(run)}`;
 
 export function PlanPanel({ report }: { readonly report: Report }) {
   return (

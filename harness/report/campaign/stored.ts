@@ -11,6 +11,7 @@ import { JOURNAL, SUMMARY } from '../../campaign/journal.ts';
 import { UserError } from '../../core/errors.ts';
 import type { Json } from '../../core/json.ts';
 import { HARNESS, shellWord } from '../../core/wording.ts';
+import { withPresentCommands } from '../../old-formats/commands.ts';
 import { presentBug } from '../../old-formats/summaries.ts';
 import { storeOfCampaign } from './folder.ts';
 import type { CampaignReport } from './summary.ts';
@@ -32,7 +33,7 @@ export function openCampaign(folder: string): OpenedCampaign {
       `${directory} has no ${SUMMARY}, because the campaign still runs or was killed: wait for it, or finish it with ${resume}`,
     );
   }
-  const { data, error } = summarySchema.safeParse(read);
+  const { data, error } = summarySchema.safeParse(withPresentCommands(read));
   if (data === undefined) {
     const field = error.issues[0]?.path.join('.') || 'campaign';
     throw new UserError(`${path} is damaged, its field ${field} is missing or wrong: write it again with ${resume}`);

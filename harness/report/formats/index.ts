@@ -9,7 +9,7 @@ import { isMadeWith } from '../../core/versions.ts';
 import { causeOfStory } from '../../explain/cause/stored-cause.ts';
 import { hasCause, recordedCause } from '../../explain/cause-search.ts';
 import { type JudgedFile, storyOfFile, timelineOf } from '../../explain/file-story.ts';
-import { textOf } from '../../explain/stored-verdicts.ts';
+import { storedReplay } from '../../explain/stored-verdicts.ts';
 import { planLine, storyOf } from '../../explain/story.ts';
 import { reportedTested } from '../html/tested.ts';
 import { junitXml, suiteOf, suiteOfFile } from './junit.ts';
@@ -54,7 +54,7 @@ export const formats = {
     async write(run) {
       if (isFile(run)) return markdownOf({ story: storyOfFile(run), plan: titleOf(run), replay: run.check });
       const story = storyOf(run);
-      const { replay, madeWith = run.plan.madeWith } = objectOf(run.results);
+      const { madeWith = run.plan.madeWith } = objectOf(run.results);
       // The story says which files are damaged.
       const ifReadable = <T>(read: () => T) =>
         story.verdict === false ? warnIfRefused(read, () => undefined) : undefined;
@@ -64,7 +64,7 @@ export const formats = {
         story,
         cause: causeOfStory(story, run) ?? ifReadable(recorded),
         plan: planLine(run),
-        replay: textOf(replay),
+        replay: storedReplay(run.results),
         warning: reportedTested(run).warning,
         madeWith: isMadeWith(madeWith) ? madeWith : undefined,
         reproduction: reproduction && stringifyJson(reproduction),

@@ -10,7 +10,7 @@ import { withPackages } from '../../core/optional-package.ts';
 import { printable } from '../../core/wording.ts';
 import { causeOfStory } from '../../explain/cause/stored-cause.ts';
 import { type JudgedFile, storyOfFile } from '../../explain/file-story.ts';
-import { numberOf, type StoredVerdict, scalarOf, textOf, toldVerdicts } from '../../explain/stored-verdicts.ts';
+import { numberOf, type StoredVerdict, scalarOf, storedReplay, toldVerdicts } from '../../explain/stored-verdicts.ts';
 import { planLine, storyOf } from '../../explain/story.ts';
 import { styleOf } from '../layout.ts';
 import { page } from '../terminal/page.ts';
@@ -80,7 +80,7 @@ export function suiteOf(run: OpenedRun): JUnitSuite {
     name: run.test,
     properties: { run: run.name, ...Object.fromEntries(properties) },
     seconds: (numberOf(results.wallMs) ?? 0) / 1000,
-    replay: textOf(results.replay),
+    replay: storedReplay(results),
     // A run without verdicts must not count as passed.
     cases: verdicts.length === 0 ? [unjudged(run)] : verdicts.map((verdict) => caseOf(run, verdict)),
   };

@@ -23,7 +23,7 @@ import { observedCause } from '../../explain/cause/observed.ts';
 import { stalledThreadsOf } from '../../explain/cause/stalled-threads.ts';
 import { type StoredCause, storedCause } from '../../explain/cause/stored-cause.ts';
 import { decidedFaults } from '../../explain/faults.ts';
-import { numberOf, textOf, toldVerdicts } from '../../explain/stored-verdicts.ts';
+import { numberOf, storedReplay, textOf, toldVerdicts } from '../../explain/stored-verdicts.ts';
 import { type Story, secondsText, storyOf } from '../../explain/story.ts';
 import { countsAsFault } from '../../plan/reproduction/reproduction.ts';
 import { builtInWorkload } from '../../workloads/index.ts';
@@ -68,7 +68,7 @@ export function gatherReport(run: OpenedRun): GatheredRun {
       summary: planSentence(run.plan),
       ...reportedTested(run),
       plan: run.plan,
-      replay: textOf(objectOf(run.results).replay),
+      replay: storedReplay(run.results),
       story,
       affected: verdicts.find(({ checker }) => checker === story.checker)?.finding?.affected,
       cause: reportedCause({

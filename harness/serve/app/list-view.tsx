@@ -1,5 +1,6 @@
 /** The list of runs, the newest first, with filters and pages. It updates itself when the store changes. */
 import { useRef } from 'preact/hooks';
+import { HARNESS } from '../../core/wording.ts';
 import { useObservable } from '../../report/app/store.ts';
 import {
   type Choice,
@@ -40,7 +41,7 @@ function Empty({ page: { total, read } }: { readonly page: RunPage }) {
   if (total === 0) {
     return (
       <p class="empty">
-        There are no runs in this store yet. <Link to="/start">Start one</Link>, or run <code>npx harness test</code>.
+        There are no runs in this store yet. <Link to="/start">Start one</Link>, or run <code>{HARNESS} test</code>.
       </p>
     );
   }

@@ -3,6 +3,7 @@ import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import uPlot from 'uplot';
 import { causeCounts, isSeen, stateText } from '../../campaign/cause-history.ts';
 import type { CoursePoint } from '../../campaign/trends.ts';
+import { HARNESS } from '../../core/wording.ts';
 import { Legend, type Tip, TipBox } from '../../report/app/parts.tsx';
 import { axisLook, keepWidth, widthOf } from '../../report/app/plot-frame.ts';
 import { Observable, useObservable } from '../../report/app/store.ts';
@@ -27,7 +28,7 @@ export function TrendsView({ chosen }: { readonly chosen: string | undefined }) 
         {data === undefined && problem === undefined && <p class="loading">Reading the campaigns.</p>}
         {data !== undefined && campaigns.length === 0 && (
           <p class="empty">
-            No campaign has been run in this store yet. Start one with <code>npx harness campaign --minutes 10</code>.
+            No campaign has been run in this store yet. Start one with <code>{HARNESS} campaign --minutes 10</code>.
           </p>
         )}
         {shown?.report !== undefined && (

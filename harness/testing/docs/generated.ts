@@ -50,7 +50,7 @@ export async function outputOf(command: string, exit: number, store: string): Pr
   // A refused command prints only on stderr.
   const printed = (run.stdout === '' ? run.stderr : run.stdout).trimEnd().replaceAll(store, 'store');
   // In the reader's store this run is the latest one, so the command needs no path.
-  return printed.replace(/^Explain\n {2}npx harness inspect \\\n +\S+$/m, `${'Explain'.padEnd(14)}npx harness inspect`);
+  return printed.replace(/^Explain\n {2}(npx --no-install harness inspect) \\\n +\S+$/m, `${'Explain'.padEnd(14)}$1`);
 }
 
 /** Returns the output before the first line that starts with this word. */
