@@ -13,7 +13,7 @@ import { hasTimes, isHeader, positionsOf } from '../tables/columns.ts';
 import { Rows } from '../tables/csv.ts';
 import { eventColumn } from '../tables/events.ts';
 import { historyOf } from '../tables/history.ts';
-import { cellOf, Table } from '../tables/table.ts';
+import { cellOf, refuseManyColumns, Table } from '../tables/table.ts';
 import { parseTime } from '../times.ts';
 import { JoinedLines } from './joined-lines.ts';
 import { RecordReader } from './record-reader.ts';
@@ -99,6 +99,7 @@ export class JoinedHistory implements FilesDecoder {
   }
 
   #readTable(names: readonly string[], records: readonly Located[]): Decoded {
+    refuseManyColumns(names.length, this.#lines.name, 1);
     const { columns, model } = this.#options;
     const cellsOf = ({ object }: Located): readonly string[] => names.map((name) => String(object[name]));
     const event = eventColumn(

@@ -58,7 +58,8 @@ export function tableRecords(start: string, { file, header, onRecord, warn }: Re
     given = cells;
     names = given.map((name, at) => name || `column${at + 1}`);
     empty = emptyRecord(names);
-    const twice = names.find((name, at, all) => all.indexOf(name) < at);
+    const seen = new Set<string>();
+    const twice = names.find((name) => seen.size === seen.add(name).size);
     if (twice !== undefined)
       throw malformed(
         file,

@@ -12,7 +12,7 @@ import { BLANKS, CsvSplitter, delimiterOf, type Layout, rowsIn } from './csv-spl
 import { eventColumn } from './events.ts';
 import { historyOf } from './history.ts';
 import type { LastCell } from './last-row.ts';
-import { cellOf, Table } from './table.ts';
+import { cellOf, refuseManyColumns, Table } from './table.ts';
 
 const MAX_TITLE_ROWS = 100;
 
@@ -98,6 +98,7 @@ export class CsvDecoder implements PieceDecoder {
 
   #begin(header: readonly string[], line: number): Rows {
     const [file, columns] = [this.#file, this.#columns];
+    refuseManyColumns(header.length, file, line);
     const names = header.map((name) => name.trim());
     const sample = rowsIn(this.#sample.join('\n'), this.#header.delimiter).map((cells) => cells.map(cellOf));
     const event = eventColumn(names, sample, columns);

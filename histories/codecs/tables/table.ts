@@ -35,6 +35,12 @@ const IN_SECOND = /^(\d{4}-.{5}[T ]\d\d:\d\d:\d\d)\.(\d{1,9})([Z +-].*)?$/;
 const FRACTION_NS = [1e9, 1e8, 1e7, 1e6, 1e5, 1e4, 1e3, 100, 10, 1];
 const MAX_SECONDS = 10_000;
 
+/** Call this before the roles of the columns are searched, which takes long for millions of them. */
+export function refuseManyColumns(columns: number, file: string, line: number): void {
+  if (columns > MAX_COLUMNS)
+    throw malformed(file, line, 'expected at most 1,000 columns, got more: remove those that are not needed');
+}
+
 export class Column {
   readonly name: string;
   /** One array that grows would leave copies of three times its size as garbage. */
@@ -131,8 +137,7 @@ export class Table {
 
   /** Returns its position. */
   addColumn(name: string, line: number): number {
-    if (this.columns.length === MAX_COLUMNS)
-      throw malformed(this.file, line, 'expected at most 1,000 columns, got more: remove those that are not needed');
+    refuseManyColumns(this.columns.length + 1, this.file, line);
     return this.columns.push(new Column(name)) - 1;
   }
 
