@@ -5,7 +5,7 @@
  */
 
 import { valueText } from '../../checkers/models/texts.ts';
-import { FATES, type MessageLog } from '../../histories/codecs/messages.ts';
+import { FATES, type Fate, type MessageLog } from '../../histories/codecs/messages.ts';
 import type { OpenedRun } from '../../histories/index.ts';
 import type { Op } from '../../histories/op.ts';
 import type { StateChange } from '../../histories/states.ts';
@@ -74,17 +74,22 @@ type Compared = { readonly same: number } & { readonly [part in 'before' | 'a' |
 
 function compare(a: OpenedRun, b: OpenedRun): Compared | undefined {
   const [first, second] = [eventsOf(a), eventsOf(b)];
-  const same = first.findIndex((event, i) => !isSame(event, second[i]));
-  if (same < 0 && first.length === second.length) return undefined;
-  const at = same < 0 ? first.length : same;
-  const instantNs = Math.min(first[at]?.timeNs ?? Infinity, second[at]?.timeNs ?? Infinity);
-  const last = first.slice(Math.max(0, at - MOST_OF_INSTANT), at);
-  return {
-    same: at,
-    before: last.filter(({ timeNs }, i) => timeNs === instantNs || i >= last.length - SHOWN),
-    a: first.slice(at, at + SHOWN),
-    b: second.slice(at, at + SHOWN),
-  };
+  const last: ComparedEvent[] = [];
+  for (let same = 0; ; same++) {
+    const [one, other] = [first.next().value, second.next().value];
+    if (one === undefined && other === undefined) return undefined;
+    if (one !== undefined && isSame(one, other)) {
+      if (last.push(one) > MOST_OF_INSTANT) last.shift();
+      continue;
+    }
+    const instantNs = Math.min(one?.timeNs ?? Infinity, other?.timeNs ?? Infinity);
+    return {
+      same,
+      before: last.filter(({ timeNs }, i) => timeNs === instantNs || i >= last.length - SHOWN),
+      a: one === undefined ? [] : [one, ...first.take(SHOWN - 1)],
+      b: other === undefined ? [] : [other, ...second.take(SHOWN - 1)],
+    };
+  }
 }
 
 type Contents = ReadonlyMap<number, string>;
@@ -121,19 +126,38 @@ export const hasChecksums = (run: OpenedRun): boolean => {
   return log === undefined || log.checksums !== undefined;
 };
 
-/** In the order of time. Events of one instant keep the order in which the kinds are listed here. */
-function eventsOf(run: OpenedRun): readonly ComparedEvent[] {
+/**
+ * In the order of time. Events of one instant keep the order in which the kinds are listed here. A long run has millions,
+ * so each is put into words only when it is read.
+ */
+function* eventsOf(run: OpenedRun): Generator<ComparedEvent, undefined> {
   const { history } = run.history();
-  const messages = run.messages();
-  const nodes = [...new Set(run.states()?.map(({ node }) => node))];
-  return [
-    ...toldFaults(history).map(({ fromNs, text }) => ({ timeNs: fromNs, text: `${capitalize(text, nodes)}.` })),
-    ...(messages === undefined ? [] : deliveries(messages)),
-    ...(run.states() ?? []).map(stateEvent),
-    ...(messages === undefined ? [] : departures(messages)),
-    ...history.filter(({ process }) => process !== 'nemesis').map(operationEvent),
-  ].sort((one, other) => one.timeNs - other.timeNs);
+  const [messages, states = []] = [run.messages(), run.states()];
+  const nodes = [...new Set(states.map(({ node }) => node))];
+  const faults = toldFaults(history).map(({ fromNs, text }) => ({ time: fromNs, text }));
+  const operations = history.filter(({ process }) => process !== 'nemesis');
+  const kinds = [
+    inOrder(faults, ({ time, text }) => ({ timeNs: time, text: `${capitalize(text, nodes)}.` })),
+    ...(messages === undefined ? [] : [deliveries(messages)]),
+    inOrder(states, stateEvent),
+    ...(messages === undefined ? [] : [departures(messages)]),
+    inOrder(operations, operationEvent),
+  ].map((rest) => ({ rest, next: rest.next().value }));
+  for (;;) {
+    const kind = kinds.reduce((a, b) => ((b.next?.timeNs ?? Infinity) < (a.next?.timeNs ?? Infinity) ? b : a));
+    if (kind.next === undefined) return;
+    yield kind.next;
+    kind.next = kind.rest.next().value;
+  }
 }
+
+type Events = IteratorObject<ComparedEvent, undefined>;
+
+const inOrder = <T extends { readonly time: number }>(all: readonly T[], tell: (one: T) => RunEvent): Events =>
+  all
+    .toSorted((a, b) => a.time - b.time)
+    .values()
+    .map(tell);
 
 function operationEvent({ time, process, type, f, value, ...rest }: Op): RunEvent {
   const error = 'error' in rest && rest.error !== undefined ? ` (${rest.error})` : '';
@@ -149,44 +173,39 @@ function stateEvent({ time, node, up, paused, role, term, clock }: StateChange):
   return { timeNs: time, text: `${node} is ${state}${error}.` };
 }
 
-function departures(log: MessageLog): readonly ComparedEvent[] {
-  return Array.from({ length: log.count }, (_, i) => {
-    const { from, to } = messageAt(log, i);
-    return messageEvent(log, i, log.sentNs, (what) => `${from} sends ${what} to ${to}.`);
-  });
+const departures = (log: MessageLog): Events =>
+  messageEvents(log, log.sentNs, (what, { from, to }) => `${from} sends ${what} to ${to}.`);
+
+const deliveries = (log: MessageLog): Events =>
+  messageEvents(log, log.endNs, (what, { from, to, fate }) =>
+    fate === 'delivered' ? `${to} gets ${what} from ${from}.` : `${what} from ${from} to ${to} is lost.`,
+  ).filter(({ message }) => FATES[log.fate[message?.number ?? 0] ?? 0] !== 'in flight');
+
+interface Route {
+  readonly from: string;
+  readonly to: string;
+  readonly fate: Fate | undefined;
 }
 
-function deliveries(log: MessageLog): readonly ComparedEvent[] {
-  return Array.from({ length: log.count }, (_, i) => i).flatMap((i) => {
-    const { from, to, fate } = messageAt(log, i);
-    if (fate === 'in flight') return [];
-    return messageEvent(log, i, log.endNs, (what) =>
-      fate === 'delivered' ? `${to} gets ${what} from ${from}.` : `${what} from ${from} to ${to} is lost.`,
-    );
-  });
-}
-
-function messageEvent(
+function messageEvents(
   log: MessageLog,
-  number: number,
   timesNs: Float64Array,
-  sentence: (what: string) => string,
-): ComparedEvent {
-  const { name } = messageAt(log, number);
-  const textWith = (content: string): string => capitalize(sentence(`${name} (${content})`));
-  const message = { number, checksum: log.checksums?.[number], textWith };
-  return { timeNs: timesNs[number] ?? 0, text: capitalize(sentence(name)), message };
-}
-
-function messageAt(log: MessageLog, i: number) {
-  const endpoint = (index: number | undefined): string =>
-    (log.endpoints[index ?? 0] ?? '').replace(/^c(\d+)$/, 'client $1');
-  return {
-    from: endpoint(log.from[i]),
-    to: endpoint(log.to[i]),
-    name: log.names[log.name[i] ?? 0] || 'a message',
-    fate: FATES[log.fate[i] ?? 0],
-  };
+  sentence: (what: string, route: Route) => string,
+): Events {
+  const endpoints = log.endpoints.map((name) => name.replace(/^c(\d+)$/, 'client $1'));
+  const timeOf = (number: number): number => timesNs[number] ?? 0;
+  const numbers = Array.from({ length: log.count }, (_, i) => i).sort((a, b) => timeOf(a) - timeOf(b));
+  return numbers.values().map((number) => {
+    const name = log.names[log.name[number] ?? 0] || 'a message';
+    const route = {
+      from: endpoints[log.from[number] ?? 0] ?? '',
+      to: endpoints[log.to[number] ?? 0] ?? '',
+      fate: FATES[log.fate[number] ?? 0],
+    };
+    const textWith = (content: string): string => capitalize(sentence(`${name} (${content})`, route));
+    const message = { number, checksum: log.checksums?.[number], textWith };
+    return { timeNs: timeOf(number), text: capitalize(sentence(name, route)), message };
+  });
 }
 
 /** Real processes never do the same twice. */
