@@ -29,8 +29,7 @@ export function episodePlanAfter({ plan, target }: Targeted, given: FixedOptions
   });
 }
 
-export function episodeRunOf({ valid, interrupted, checkers, tested, replay }: TestResult): EpisodeRun {
-  if (interrupted && valid !== false) return { valid: 'unknown', because: 'It was interrupted.', replay };
+export function episodeRunOf({ valid, checkers, tested, replay }: TestResult): EpisodeRun {
   const [because] = Object.values(checkers).flatMap((one) => (one.valid === 'unknown' ? one.because : []));
   return {
     valid,

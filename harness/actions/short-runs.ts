@@ -67,7 +67,8 @@ export async function makeShortRuns(
       const because = outcome === undefined ? Object(finished.error).message : doubtIn(outcome)?.because;
       if (because !== undefined) counts.doubt ??= { because, replay: options.replayOf(task.plan) };
       work += outcome?.result === undefined ? budget / 4 : workOf(target, outcome.result);
-      if (work >= budget) return { shortRuns: counts };
+      // After an abort, the work may be that of later runs, which had ended before an earlier one.
+      if (work >= budget) break;
       options.onRun?.(counts.runs, work / budget);
       // A short run never lets the event loop run, so Ctrl+C would wait for the last one.
       await afterEvents();

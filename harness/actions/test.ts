@@ -1,6 +1,9 @@
 /** Runs a test and writes report.html into its stored run. The runner itself writes no report. */
 
+import { writeResults } from '../../histories/runs/opened-run.ts';
 import { openRun } from '../../histories/store.ts';
+import { warnIfRefused } from '../core/errors.ts';
+import type { Json } from '../core/json.ts';
 import { runKeepingEpisodes } from '../explain/episode-traffic.ts';
 import type { TestPlan } from '../plan/plan.ts';
 import { MemoryWatch, moreMemoryAdvice } from '../runner/ending/memory-watch.ts';
@@ -12,6 +15,38 @@ import type { RunOptions } from '../runner/run-options.ts';
 const REPORT_SHARE = 0.25;
 
 export async function runAndReport(plan: TestPlan, options: RunOptions): Promise<TestResult> {
+  const { result, report } = await runBeforeReport(plan, options);
+  await report();
+  return result;
+}
+
+export interface HeldRun {
+  readonly result: TestResult;
+  /** Stores the verdict that the run has after the work that followed it. Does nothing for the result of another run. */
+  conclude(judged: TestResult): Promise<void>;
+}
+
+/** For a run that more work follows. If it is valid, it has no verdict in the store until `conclude`, so a kill leaves none. */
+export async function runAndHold(plan: TestPlan, options: RunOptions): Promise<HeldRun> {
+  const { result, report } = await runBeforeReport(plan, { ...options, holdsBackValid: true });
+  if (result.valid !== true) await report();
+  return {
+    result,
+    async conclude({ shortRuns: _short, episodeRun: _episodes, ...judged }) {
+      if (result.valid !== true || judged.run === null || judged.run !== result.run) return;
+      storeResult(judged, options);
+      await report();
+    },
+  };
+}
+
+/** Replaces the results of a stored run. A full disk costs the stored record, and never the verdict. */
+export function storeResult(result: TestResult, { warn = warnByNode }: Pick<RunOptions, 'warn'>): void {
+  const { run } = result;
+  if (run !== null) warnIfRefused(() => writeResults(run, result as unknown as Json), warn);
+}
+
+async function runBeforeReport(plan: TestPlan, options: RunOptions) {
   const { warn = warnByNode } = options;
   const memory = new MemoryWatch();
   let isShort = false;
@@ -23,10 +58,12 @@ export async function runAndReport(plan: TestPlan, options: RunOptions): Promise
       options.onHistory?.(history);
     },
   });
-  if (result.run === null || Object.hasOwn(result.checkers, 'memory')) return result;
-  if (isShort) warn(`the run has no report.html, because memory is short: ${moreMemoryAdvice()}`);
-  else await addReport(result.run, warn);
-  return result;
+  const report = async (): Promise<void> => {
+    if (result.run === null || Object.hasOwn(result.checkers, 'memory')) return;
+    if (isShort) warn(`the run has no report.html, because memory is short: ${moreMemoryAdvice()}`);
+    else await addReport(result.run, warn);
+  };
+  return { result, report };
 }
 
 /** A failure is only a warning, because `harness report` can write the page later. */

@@ -14,9 +14,9 @@ import { count, duration, number } from '../core/wording.ts';
 import { targetNamed } from '../definitions/names.ts';
 import { blindReport, falseAlarms, foundDefects } from '../report/campaign/blind.ts';
 import { paragraph } from '../report/layout.ts';
-import type { Session } from './command.ts';
+import { validityOfAll } from '../runner/verdict/completion.ts';
+import { exitCodeOf, type Session } from './command.ts';
 import type { Values } from './config.ts';
-import { EXIT } from './io.ts';
 import { assertWritable } from './output-file.ts';
 import { Progress } from './progress.ts';
 import { jobsOf } from './shared-flags.ts';
@@ -76,7 +76,9 @@ export async function searchBugsBlind(
     ...falseAlarms(results, session),
   ];
   session.print([...report, paragraph(totals, session.width)].join('\n\n'));
+  const valid = validityOfAll(results.map(isSuccess), all);
   session.printJson({
+    valid,
     seconds,
     seeds,
     shares,
@@ -85,7 +87,7 @@ export async function searchBugsBlind(
       return { name: bug, target, kind, half: halfOf(id), hiddenBecause, searches };
     }),
   } as unknown as Json);
-  return results.length === all && results.every(isSuccess) ? EXIT.valid : EXIT.invalid;
+  return exitCodeOf(valid);
 }
 
 /** The search found its bug, and no run failed without it. */

@@ -9,6 +9,7 @@ import type { JsonObject } from '../core/json.ts';
 import { count, printable } from '../core/wording.ts';
 import type { JUnitSuite } from '../report/formats/junit.ts';
 import { verdictWord } from '../report/layout.ts';
+import { validityOfAll } from '../runner/verdict/completion.ts';
 import { exitCodeOf, type Session } from './command.ts';
 import { crashReport } from './crash.ts';
 import { EXIT } from './io.ts';
@@ -48,18 +49,21 @@ export async function checkMany(
   };
   const lost = references[outcomes.length];
   if (steps?.whyLost !== undefined && lost !== undefined) {
-    const because = steps.whyLost;
-    finish(lost, { exitCode: EXIT.unknown, why: because, json: { source: lost, valid: 'unknown', because } });
+    finish(lost, unknownOutcome(lost, steps.whyLost));
     steps.finish(outcomes.at(-1));
   }
   for (const reference of references.slice(outcomes.length)) {
     // Small files are read and checked without a pause, in which an interruption could arrive.
     await afterEvents();
-    interrupted.throwIfAborted();
+    if (interrupted.aborted) break;
     steps?.begin();
     finish(reference, await outcomeOf(reference, check, session));
     steps?.finish(outcomes.at(-1));
   }
+  const left = references.slice(outcomes.length);
+  outcomes.push(...left.map((source) => unknownOutcome(source, INTERRUPTED)));
+  if (left.length > 0)
+    session.print(`${verdictWord('unknown', session.style)}  interrupted before ${count(left.length, 'histories')}`);
   const kinds = KINDS.map(([code, name]) => ({
     code,
     name,
@@ -72,12 +76,23 @@ export async function checkMany(
   const isInvalid = present.some(({ code }) => code === EXIT.invalid);
   if (isInvalid) session.print('To see the operations that prove a violation, check that history alone.');
   session.printJson({
-    valid: isInvalid ? false : worst === EXIT.valid || 'unknown',
+    valid: validityOfAll(outcomes.map(validityIn), references.length),
     counts: Object.fromEntries(kinds.map(({ name, size }) => [name, size]).reverse()),
     results: outcomes.map(({ json, exitCode }) => ({ ...json, exitCode })),
   });
   return { exitCode: worst, outcomes };
 }
+
+const INTERRUPTED = 'The check was interrupted before it had judged this history.';
+
+const unknownOutcome = (source: string, because: string): Outcome => ({
+  exitCode: EXIT.unknown,
+  why: because,
+  json: { source, valid: 'unknown', because },
+});
+
+const validityIn = ({ exitCode }: Pick<Outcome, 'exitCode'>): Validity =>
+  exitCode !== EXIT.invalid && (exitCode === EXIT.valid || 'unknown');
 
 async function outcomeOf(
   source: string,
@@ -88,7 +103,8 @@ async function outcomeOf(
     const { valid, why = '', json, suite } = await check(source);
     return { exitCode: exitCodeOf(valid), why, suite, json: session.isJson ? json : {} };
   } catch (error) {
-    if (session.io.interrupted.aborted) throw error;
+    const { aborted, reason } = session.io.interrupted;
+    if (aborted && error === reason) return unknownOutcome(source, INTERRUPTED);
     if (error instanceof UserError)
       return { exitCode: EXIT.badArguments, why: error.message, json: { source, error: error.message } };
     const report = crashReport(error);
@@ -102,7 +118,7 @@ function lineOf(reference: string, { exitCode, why }: Outcome, { style }: Sessio
   const word =
     exitCode >= EXIT.badArguments
       ? style.bold(style.red(exitCode === EXIT.crash ? 'CRASHED' : 'REFUSED'))
-      : verdictWord(exitCode === EXIT.unknown ? 'unknown' : exitCode === EXIT.valid, style);
+      : verdictWord(validityIn({ exitCode }), style);
   const text = why.startsWith(`${reference}:`) ? why : `${reference}${why === '' ? '' : `: ${why}`}`;
   return `${word}${exitCode === EXIT.valid ? '    ' : '  '}${printable(text.replaceAll(/\s*\n\s*/g, ' '))}`;
 }

@@ -11,11 +11,11 @@ import type { Versions } from '../core/versions.ts';
 import type { CauseFields } from '../explain/cause/steps.ts';
 import type { TestPlan } from '../plan/plan.ts';
 import { causeLines } from '../report/cause.ts';
-import type { JUnitSuite } from '../report/formats/junit.ts';
+import type { JUnitCase, JUnitSuite } from '../report/formats/junit.ts';
 import { planText } from '../report/summary.ts';
 import { warningsOf } from '../report/tested.ts';
 import type { Calls } from '../runner/replay/calls.ts';
-import type { TestResult } from '../runner/result.ts';
+import { COMPLETION, notValid, type TestResult } from '../runner/result.ts';
 import type { Tested } from '../runner/verdict/tested.ts';
 import type { Flags, Session } from './command.ts';
 import { isBlank, type Values } from './config.ts';
@@ -36,6 +36,12 @@ export interface SeriesRun {
   readonly seed: number;
   readonly seconds: number;
   readonly failure: SeriesFailure | undefined;
+}
+
+interface SeriesWork {
+  readonly runs: readonly SeriesRun[];
+  /** Why some runs were not made. */
+  readonly unfinished: string | undefined;
 }
 
 export class CiOutputs {
@@ -85,7 +91,8 @@ export class CiOutputs {
 
   /** Writes the result of one run. The formats are imported only when they are needed. */
   async writeRun(result: TestResult): Promise<void> {
-    if ((this.#junit === undefined && this.#summary === undefined) || result.run === null) return;
+    if (this.#junit === undefined && this.#summary === undefined) return;
+    if (result.run === null) return this.#writeUnstored(result);
     // Uses the results in memory, because a full disk may have prevented storing them.
     const run = { ...openRun(result.run), results: result as unknown as Json };
     if (this.#junit !== undefined) {
@@ -98,18 +105,31 @@ export class CiOutputs {
     }
   }
 
-  async writeSeries(series: Series, plan: TestPlan, runs: readonly SeriesRun[]): Promise<void> {
-    if (this.#junit !== undefined) await this.writeJunit([seriesSuite(series, plan, runs)]);
+  /** Without its folder a run has no story, so it is told as a series of one run. */
+  #writeUnstored({ valid, seed, checkers, replay, plan, virtualMs, wallMs, interrupted }: TestResult): Promise<void> {
+    const outcome = valid === true ? 'valid' : valid === false ? 'invalid' : 'unknown';
+    const [checker = null, verdict] = notValid(checkers)[0] ?? [];
+    const failures: readonly SeriesFailure[] =
+      outcome === 'valid' ? [] : [{ seed, outcome, checker, because: verdict?.because ?? '', run: null, replay }];
+    const counts = { valid: 0, invalid: 0, unknown: 0, crashed: 0, [outcome]: 1 };
+    const series = { valid, seed, testCount: 1, counts, failures, virtualMs, wallMs, interrupted };
+    const runs = [{ seed, seconds: wallMs / 1000, failure: failures[0] }];
+    return this.writeSeries(series, plan, { runs, unfinished: undefined });
+  }
+
+  async writeSeries(series: Series, plan: TestPlan, work: SeriesWork): Promise<void> {
+    if (this.#junit !== undefined) await this.writeJunit([seriesSuite(series, plan, work)]);
     if (this.#summary === undefined) return;
     const { seriesMarkdown } = await import('../report/formats/markdown.ts');
-    const { counts, failures, seed, testCount, servers } = series;
+    const { valid, counts, failures, seed, testCount, servers } = series;
     this.#append(
       seriesMarkdown({
+        valid,
         plan: planText(plan, `seeds ${seed} to ${seed + testCount - 1}`),
         counts,
         failures,
         servers,
-        warnings: warningsOf(series.valid, series.tested),
+        warnings: [work.unfinished ?? [], warningsOf(valid, series.tested)].flat(),
       }),
     );
   }
@@ -142,14 +162,13 @@ export class CiOutputs {
   }
 }
 
-function seriesSuite({ wallMs }: Series, plan: TestPlan, runs: readonly SeriesRun[]): JUnitSuite {
-  return {
-    name: `${plan.target}-${plan.workload}`,
-    properties: { plan: planText(plan) },
-    seconds: wallMs / 1000,
-    cases: runs.map(({ seed, seconds, failure }) => ({
+function seriesSuite({ wallMs }: Series, plan: TestPlan, { runs, unfinished }: SeriesWork): JUnitSuite {
+  const name = `${plan.target}-${plan.workload}`;
+  const className = `harness.${plan.env}.${name}`;
+  const cases = runs.map(
+    ({ seed, seconds, failure }): JUnitCase => ({
       name: `seed ${seed}`,
-      className: `harness.${plan.env}.${plan.target}-${plan.workload}`,
+      className,
       seconds,
       valid: failure === undefined ? true : failure.outcome === 'invalid' ? false : 'unknown',
       ...(failure === undefined
@@ -158,8 +177,10 @@ function seriesSuite({ wallMs }: Series, plan: TestPlan, runs: readonly SeriesRu
             message: failure.checker === null ? failure.because : `${failure.checker}: ${failure.because}`,
             text: [failure.because, ...whyLines(failure), '', `Replay: ${failure.replay}`, ''].join('\n'),
           }),
-    })),
-  };
+    }),
+  );
+  if (unfinished !== undefined) cases.push({ name: COMPLETION, className, valid: 'unknown', message: unfinished });
+  return { name, properties: { plan: planText(plan) }, seconds: wallMs / 1000, cases };
 }
 
 function whyLines({ cause, steps, interleaving }: SeriesFailure): readonly string[] {

@@ -2,8 +2,8 @@
 import { readFileSync, realpathSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, test } from 'vitest';
-import { listRuns } from '../../histories/store.ts';
-import { Sandbox } from '../testing/cli.ts';
+import { listRuns, openRun } from '../../histories/store.ts';
+import { Sandbox, terminal } from '../testing/cli.ts';
 import { reasonWithout } from '../testing/sim/server/servers.ts';
 
 const sandbox = new Sandbox();
@@ -86,6 +86,14 @@ describe.skipIf(missing)(missing ?? 'with PostgreSQL', () => {
     const { code, result } = await sandbox.json(lineOf(RARE, { never }));
     expect([code, result.episodeRun?.valid, result.replay]).toEqual([1, false, expect.stringContaining('--episodes')]);
     expect(listRuns(sandbox.path('store')).map(({ path }) => path)).toEqual([result.run]);
+  });
+
+  test('a test that is interrupted in its episodes is unknown', async () => {
+    const stop = new AbortController();
+    const bar = terminal((text) => text.includes('trying orders') && stop.abort('SIGINT'));
+    const { code, out } = await sandbox.run(lineOf(RARE), { bar, interrupted: stop.signal });
+    expect([code, out]).toEqual([130, expect.stringMatching(/^UNKNOWN .*interrupted after the first run/)]);
+    expect(openRun('latest', sandbox.path('store')).results).toMatchObject({ valid: 'unknown', interrupted: true });
   });
 
   test('episodes without a violation leave the first run as the result', async () => {

@@ -18,8 +18,8 @@ const MINUTES = { simulated: 1, real: 10 };
 const SEEDS = { simulated: 100, real: 10 };
 
 /** A campaign, or a series if no campaign can test the same system. The summary has another hint for planted bugs. */
-export function harderSearch({ valid, interrupted, plan, replay }: TestResult): string | undefined {
-  if (valid !== true || interrupted || plan.bug !== null) return undefined;
+export function harderSearch({ valid, plan, replay }: TestResult): string | undefined {
+  if (valid !== true || plan.bug !== null) return undefined;
   const kind = kindOfRun(plan).hasRealPrograms ? 'real' : 'simulated';
   const flags = campaignFlags(plan);
   if (flags === undefined) return replay.replace(plan.protocol ? / --seed \d+/ : /$/, `$& --test-count ${SEEDS[kind]}`);

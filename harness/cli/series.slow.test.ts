@@ -92,7 +92,7 @@ describe('a series', () => {
     const { code, out } = await sandbox.run('test --time-limit 1 --test-count 5000', { interrupted, bar });
     expect(code).toBe(130);
     expect(out).toMatch(
-      /\nVALID {2}(\d+) runs?: \1 valid, 0 invalid, 0 unknown, 0 crashed, interrupted after\s\1\sof\s5,000/,
+      /\nUNKNOWN {2}(\d+) runs?: \1 valid, 0 invalid, 0 unknown, 0 crashed, interrupted\safter\s\1\sof\s5,000/,
     );
   });
 });

@@ -28,6 +28,7 @@ import {
 import type { Calls } from '../runner/replay/calls.ts';
 import { notValid, type TestResult } from '../runner/result.ts';
 import { checklistOf, crashed, undecided } from '../runner/verdict/checklist.ts';
+import { unfinished } from '../runner/verdict/completion.ts';
 import { type Checklist, decide } from '../runner/verdict/decide.ts';
 import { addTested } from '../runner/verdict/tested.ts';
 import { type Finished, outcomeOrThrow, runMany, type Task } from '../search/engine.ts';
@@ -113,6 +114,9 @@ async function reportRuns(options: SeriesOptions, pool: RunPool, session: Sessio
   progress.end();
   const wallMs = performance.now() - startedAt - searchingMs;
   const { seed } = plan;
+  const isUnfinished = interrupted.aborted && runs.length < testCount;
+  const because = `The series was interrupted after ${number(runs.length)} of ${count(testCount, 'runs')}.`;
+  if (isUnfinished) lists.push({ role: 'requested', items: [unfinished(because)] });
   const { valid, hasCrashed } = decide(lists);
   const series = {
     valid,
@@ -128,7 +132,7 @@ async function reportRuns(options: SeriesOptions, pool: RunPool, session: Sessio
   if (session.isVerbose) session.print([loop, seriesSummary(series, plan, session)].filter(Boolean).join('\n\n'));
   else printScreen(seriesParts(series, plan, loop, session), session);
   session.printJson(series as unknown as Json);
-  await outputs?.writeSeries(series, plan, runs);
+  await outputs?.writeSeries(series, plan, { runs, unfinished: isUnfinished ? because : undefined });
   const exitCode = hasCrashed ? EXIT.crash : exitCodeOf(valid);
   return outputs?.exitCode(exitCode) ?? exitCode;
 }

@@ -7,6 +7,7 @@ import type { Validity } from '../../checkers/checker.ts';
 import { type Finding, findingName, isFinding } from '../../histories/finding.ts';
 import { isObject, type Json, type JsonObject, objectOf } from '../core/json.ts';
 import { presentCommand } from '../old-formats/commands.ts';
+import { presentResults } from '../old-formats/results.ts';
 
 export interface StoredVerdict {
   readonly checker: string;
@@ -20,7 +21,7 @@ export interface StoredVerdict {
 
 /** Invalid verdicts first, then unknown, then valid; verdicts of one kind keep the order of the file. */
 export function storedVerdicts(results: Json | undefined): readonly StoredVerdict[] {
-  const verdicts = Object.entries(objectOf(objectOf(results).checkers)).flatMap(([checker, stored]) => {
+  const verdicts = Object.entries(objectOf(presentResults(results).checkers)).flatMap(([checker, stored]) => {
     const { valid, because, finding: found, witness, evidence } = objectOf(stored);
     if (!isValidity(valid)) return [];
     const finding = isFinding(found) ? found : undefined;
@@ -42,7 +43,7 @@ export const toldVerdicts = (results: Json | undefined): readonly StoredVerdict[
 
 /** The verdict of the whole run; `none` if the run ended before it was judged. */
 export function storedVerdict(results: Json | undefined): Validity | 'none' {
-  const { valid } = objectOf(results);
+  const { valid } = presentResults(results);
   return isValidity(valid) ? valid : 'none';
 }
 

@@ -8,12 +8,13 @@ import { openRun } from '../../histories/index.ts';
 import type { AnyDefinition } from '../../targets/definition.ts';
 import { isService, type Target } from '../../targets/target.ts';
 import { CauseFinder } from '../actions/explain.ts';
-import { runAndReport } from '../actions/test.ts';
+import { addReport, runAndReport, storeResult } from '../actions/test.ts';
 import { shareError } from '../core/copies.ts';
 import { UserError } from '../core/errors.ts';
 import { didYouMean } from '../core/input.ts';
 import { type Field, RUN_OPTIONS } from '../core/options.ts';
 import { kindOfRun } from '../core/run-kind.ts';
+import { count } from '../core/wording.ts';
 import { findTarget } from '../definitions/loading/loaded.ts';
 import { isBuiltIn } from '../definitions/names.ts';
 import { ENVIRONMENT_OPTIONS } from '../environments/options.ts';
@@ -26,11 +27,12 @@ import { styleOf } from '../report/layout.ts';
 import { replayLines } from '../report/reproduction.ts';
 import { page } from '../report/terminal/page.ts';
 import { exactText } from '../runner/replay/calls.ts';
-import { notValid, type TestResult } from '../runner/result.ts';
-import type { RunOptions } from '../runner/run-options.ts';
+import { COMPLETION, notValid, type TestResult } from '../runner/result.ts';
+import { type RunOptions, warnByNode } from '../runner/run-options.ts';
+import { asInterrupted } from '../runner/verdict/completion.ts';
 import { outcomeOrThrow, runMany, type Task } from '../search/engine.ts';
 import { keepByRepeating, keepOrDrop } from '../search/kept-runs.ts';
-import { outcomeWith, type RunOutcome, runPool } from '../search/run-pool.ts';
+import { outcomeWith, type RunOutcome, runPool, unjudgedOutcome } from '../search/run-pool.ts';
 import { carriedBy, carrying } from './carried-target.ts';
 
 /**
@@ -51,7 +53,7 @@ export interface TestOptions extends Partial<Omit<PlanOptions, 'target' | 'bug' 
   readonly store?: string;
   /** The number of simulated runs in parallel; 1 keeps them in this process. Default: one per core, for long tests. */
   readonly jobs?: number;
-  /** Ends the test early. The part that was recorded is judged. */
+  /** Ends the test early. The result is then unknown, unless the part that ran has a violation. */
   readonly signal?: AbortSignal;
 }
 
@@ -93,17 +95,27 @@ export async function run(target: AnyDefinition | string, options: TestOptions =
   }
   const pool = runPool(jobs);
   let result: TestResult | undefined;
+  let passed = 0;
   try {
     for await (const finished of runMany(tasks(), { pool, count: seeds, signal })) {
       result = resultOf(finished.task.plan, outcomeOrThrow(finished));
       if (result.valid !== true) break;
+      passed++;
     }
   } finally {
     await pool.close();
   }
-  if (result === undefined) throw new UserError('the test was aborted before its first run');
-  if (result.valid === true && signal?.aborted === true) return { ...result, interrupted: true };
-  return storedIfNotValid(result, storing);
+  if (result !== undefined && (result.valid !== true || passed === seeds)) return storedIfNotValid(result, storing);
+  return aborted(result ?? planWith(seed), `The test was aborted after ${passed} of ${count(seeds, 'seeds')}.`);
+}
+
+/** The result of a test that was aborted between its runs. Takes the run that stands for it, or else the first plan. */
+export async function aborted(last: TestResult | TestPlan, because: string): Promise<TestResult> {
+  if (!('plan' in last)) return { ...resultOf(last, unjudgedOutcome(COMPLETION, because)), interrupted: true };
+  const result = asInterrupted(last, because);
+  storeResult(result, {});
+  if (result.run !== null) await addReport(result.run, warnByNode);
+  return result;
 }
 
 export const targetFrom = (target: AnyDefinition | string): Promise<Target> =>

@@ -14,6 +14,7 @@ import { RealLane, type RealLaneOptions, type RealTask } from '../campaign/real-
 import { type Outcome, outcomeOf } from '../campaign/record.ts';
 import { UserError } from '../core/errors.ts';
 import { kindOfRun } from '../core/run-kind.ts';
+import { count } from '../core/wording.ts';
 import { nemesesOf } from '../definitions/names.ts';
 import { partText } from '../report/campaign/parts.ts';
 import type { TestResult } from '../runner/result.ts';
@@ -22,9 +23,10 @@ import { checklistOf, withDoubt } from '../runner/verdict/checklist.ts';
 import { type Checklist, type Decision, decide } from '../runner/verdict/decide.ts';
 import type { Demands, Part } from '../runner/verdict/parts.ts';
 import { type EngineOptions, type Finished, outcomeOrThrow, runMany } from '../search/engine.ts';
-import { outcomeWithAnyVictim, runPool, unjudgedOutcome } from '../search/run-pool.ts';
+import { outcomeWithAnyVictim, runPool } from '../search/run-pool.ts';
 import { carriedBy, carrying } from './carried-target.ts';
 import {
+  aborted,
   OPTIONS,
   RENAMED,
   refuseObjectOnRealNodes,
@@ -62,7 +64,8 @@ const KNOWN = {
 /**
  * Runs a target with varied clusters, loads and faults, on all cores. Resolves with the first invalid run, or else with
  * the first unknown one; both are stored. Otherwise it resolves with the last valid run. As in a campaign, the result
- * is unknown if a run could not decide, or if a part that was really tried was never judged. Rejects as `run` does.
+ * is unknown if a run could not decide, if a part that was really tried was never judged, or if `signal` ended the search
+ * before `seconds` or `runs` did. Rejects as `run` does.
  */
 export async function search(target: AnyDefinition | string, options: SearchOptions): Promise<SearchResult> {
   const { seconds, runs, seed = 1, bug, store = './store', jobs, signal, ...fixed } = checked(options);
@@ -108,13 +111,14 @@ export async function search(target: AnyDefinition | string, options: SearchOpti
     await pool.close();
   }
   const { valid, parts, shown } = searched.conclude();
-  const result =
-    shown ??
-    resultOf(
-      carrying(first, definedTarget),
-      unjudgedOutcome('search', 'The search was aborted before a run had ended.'),
-    );
-  const stored = { ...(await storedIfNotValid(result, storing)), searched: searched.counts, parts };
+  const { counts } = searched;
+  const isAborted = storing.signal.aborted && valid !== false && counts.runs !== runs;
+  if (shown === undefined || isAborted) {
+    const when = shown === undefined ? 'before a run had ended' : `after ${count(counts.runs, 'runs')}`;
+    const result = await aborted(shown ?? carrying(first, definedTarget), `The search was aborted ${when}.`);
+    return { ...result, searched: counts, parts };
+  }
+  const stored = { ...(await storedIfNotValid(shown, storing)), searched: counts, parts };
   const unjudged = parts.filter(({ state }) => state === 'not judged');
   return stored.valid === valid ? stored : withDoubt(stored, 'search', unjudged.map(partText).join(' '));
 }
@@ -124,12 +128,12 @@ function runInRealTime<T extends RealTask>(
   options: RealLaneOptions & Pick<EngineOptions, 'count' | 'timeMs'>,
   add: (finished: Finished<T>) => void,
 ): Promise<void> {
-  const { count = Number.POSITIVE_INFINITY, timeMs = Number.POSITIVE_INFINITY } = options;
+  const { count: most = Number.POSITIVE_INFINITY, timeMs = Number.POSITIVE_INFINITY } = options;
   const endMs = performance.now() + timeMs;
   let taken = 0;
   function* counted(): Generator<T> {
     for (const task of tasks) {
-      if (++taken > count) return;
+      if (++taken > most) return;
       yield task;
     }
   }

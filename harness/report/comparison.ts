@@ -1,6 +1,7 @@
 /** Formats the result of `harness compare`: a row for each target, what the faults did to it, and why it failed. */
 import wrapAnsi from 'wrap-ansi';
-import { duration, milliseconds, number, trimmed } from '../core/wording.ts';
+import type { Validity } from '../../checkers/checker.ts';
+import { count, duration, milliseconds, number, trimmed } from '../core/wording.ts';
 import type { TestPlan } from '../plan/plan.ts';
 import type { ComparedTarget } from '../search/comparison.ts';
 import { type Canvas, type Column, fittingTable, labelledCommand, paragraph, verdictWord } from './layout.ts';
@@ -8,10 +9,18 @@ import { planParts } from './summary.ts';
 
 type Rows = readonly ComparedTarget[];
 
-/** `seeds`: the number of seeds with which each target ran. */
-export function comparisonReport(compared: Rows, seeds: number, canvas: Canvas): string {
+interface Comparison {
+  readonly valid: Validity;
+  /** The number of seeds for each target. */
+  readonly seeds: number;
+  /** The number of targets without a row. */
+  readonly left: number;
+}
+
+export function comparisonReport(compared: Rows, { valid, seeds, left }: Comparison, canvas: Canvas): string {
   const [first] = compared;
-  if (first === undefined) return 'Interrupted before a target had all its runs.';
+  const ending = `${verdictWord(valid, canvas.style)}  interrupted before ${count(left, 'targets')} had all runs`;
+  if (first === undefined) return ending;
   const parts = compared.map(({ plan }) => partsOf(plan, seeds));
   const shared = partsOf(first.plan, seeds).filter((part) => parts.every((others) => others.includes(part)));
   const differences = compared.flatMap(({ name, plan }) => {
@@ -24,6 +33,7 @@ export function comparisonReport(compared: Rows, seeds: number, canvas: Canvas):
     costTable(compared, canvas),
     faultTable(compared, canvas),
     ...compared.map((one) => problemLines(one, canvas)),
+    left > 0 ? ending : undefined,
   ]
     .filter((block) => block !== undefined)
     .join('\n\n');

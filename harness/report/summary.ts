@@ -135,7 +135,7 @@ export function reminder(text: string): string {
   return line.length > LONGEST_REMINDER ? `${line.slice(0, LONGEST_REMINDER).replace(/ \S*$/, '')} ...` : line;
 }
 
-function passedText({ shortRuns, episodeRun, interrupted, nearby, repeats }: TestResult): string {
+function passedText({ shortRuns, episodeRun, nearby, repeats }: TestResult): string {
   if (nearby !== undefined || repeats !== undefined) return 'the failure did not show again';
   const others = [
     ...(episodeRun?.valid === true ? ['1 run with episodes'] : []),
@@ -145,12 +145,11 @@ function passedText({ shortRuns, episodeRun, interrupted, nearby, repeats }: Tes
   return [
     `no violation in ${others.length === 0 ? '1 run' : joinNames(['1 long run', ...others])}`,
     ...(unknown === 0 ? [] : [`${count(unknown, 'other runs')} could not be judged`]),
-    ...(interrupted || shortRuns?.interrupted ? ['the test was interrupted'] : []),
   ].join('; ');
 }
 
 export function episodeRunLines(
-  { episodeRun }: TestResult,
+  { episodeRun, interrupted, shortRuns }: TestResult,
   canvas: Canvas,
   { hasEpisodes = true } = {},
 ): string | undefined {
@@ -158,6 +157,7 @@ export function episodeRunLines(
   const { valid, because, episodes, replay } = episodeRun;
   if (valid === false)
     return labelled('Second run', 'random load showed no violation; this is the run with episodes after it', canvas);
+  if (interrupted && shortRuns === undefined) return labelled('Second run', 'with episodes: interrupted', canvas);
   return lines(
     labelled(
       'Second run',
@@ -255,8 +255,9 @@ export function headline(result: TestResult, canvas: Canvas): string {
   const verdict = `${verdictWord(valid, canvas.style)}  ${passed === all ? `all ${all}` : `${passed} of ${all}`} checkers passed`;
   const limitMs = plan.timeLimitSeconds * 1000;
   const when = `after ${duration(virtualMs)} of ${duration(limitMs)}`;
+  const isLater = valid !== false && (result.shortRuns ?? result.episodeRun) !== undefined;
   const early = interrupted
-    ? `, interrupted ${when}; only this part was judged`
+    ? `, interrupted ${isLater ? 'after the first run' : when}; only this part was judged`
     : plan.failFast &&
         valid === false &&
         (plan.stepLimit ?? stepsIn(plan.nemesis)) === undefined &&

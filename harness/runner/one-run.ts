@@ -32,6 +32,7 @@ import { hiddenHistory, judgeAndHide } from './storing/hidden-run.ts';
 import { RunWriter } from './storing/run-writer.ts';
 import { suspectedTrials } from './trials/blame.ts';
 import { checkedBy, checklistOf, ofHarness, withDoubt } from './verdict/checklist.ts';
+import { asUnfinished } from './verdict/completion.ts';
 import { type JudgedRun, judgeRun } from './verdict/judge.ts';
 import { withLostWrite } from './verdict/lost-write.ts';
 import { testedBy } from './verdict/tested.ts';
@@ -90,7 +91,9 @@ async function runAndJudge<Reason>(
     }
     const whole = isOutOfMemory ? endedByMemory(part, elapsedMs) : part;
     const mistake = hideSecretsIn(lockstep?.mistake);
-    const judged = withLockstepDoubt(whole, mistake, options);
+    const interrupted = options.signal?.aborted === true;
+    const soFar = withLockstepDoubt(whole, mistake, options);
+    const judged = interrupted ? asUnfinished(soFar, 'The run was interrupted before its end.') : soFar;
     const warnings = { ...shown.report.warnings, ...hideSecretsIn(lockstep?.warnings) };
     const records = { history: shown.history, states: writer.states };
     const net = netOf(report.counts, judged.operations);
@@ -119,7 +122,7 @@ async function runAndJudge<Reason>(
       virtualMs: elapsedMs,
       wallMs: performance.now() - startedAt,
       ...(steps.length === 0 ? {} : { steps }),
-      interrupted: options.signal?.aborted === true,
+      interrupted,
       ...(plan.reproduction && {
         reproduction: {
           failed: failsAs(judged.checkers, plan.reproduction.failure, TOLERANCES.replay),
@@ -132,7 +135,7 @@ async function runAndJudge<Reason>(
       ...(writer.madeWith && { madeWith: writer.madeWith }),
       plan,
     };
-    writer.finish(result, shown.history);
+    writer.finish(result, shown.history, options);
     if (mistake !== undefined && result.valid !== false) {
       throw new ProgramMistake(result.run === null ? mistake : `${mistake}; the run is in ${result.run}`);
     }
@@ -196,7 +199,7 @@ function resultOfStart(
   };
   options.onHistory?.([]);
   writer.clusterStarted();
-  writer.finish(result, []);
+  writer.finish(result, [], options);
   return result;
 }
 

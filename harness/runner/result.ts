@@ -78,7 +78,7 @@ export interface TestResult {
   readonly wallMs: number;
   /** Parts of the deployment that took long, such as pulling an image. */
   readonly steps?: readonly DeploymentStep[];
-  /** The user ended the run early. The part that was recorded was judged. */
+  /** The user ended the run, or the test that it stands for, early. It is then invalid or unknown. */
   readonly interrupted: boolean;
   /** If the plan has a reproduction: whether the run failed the same way, and which recorded events did not apply. */
   readonly reproduction?: { readonly failed: boolean; readonly misfits: readonly Mismatch[] };
@@ -169,6 +169,9 @@ export interface Repeats {
 
 /** The checker of such a violation, and of a run that is unknown because its cluster did not start. */
 export const START = 'start';
+
+/** The checker that is unknown if a run, or the test that it stands for, has not done all that was asked for. */
+export const COMPLETION = 'completion';
 
 export type Verdicts = { readonly [checker: string]: Verdict };
 

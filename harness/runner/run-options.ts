@@ -11,8 +11,10 @@ export interface RunOptions {
   readonly store: string | null;
   /** The target as an object. Needed only if it has neither a built-in name nor a file that the plan names. */
   readonly target?: Target | undefined;
-  /** An abort ends the run early: it heals the faults, stores the history, and judges the part that was recorded. */
+  /** An abort ends the run early: it heals the faults, stores the history, and is unknown unless that has a violation. */
   readonly signal?: AbortSignal;
+  /** @internal A valid run gets no results.json, because more has to pass. The caller stores the verdict afterwards. */
+  readonly holdsBackValid?: boolean | undefined;
   /** For runs of a search. An abort ends a simulated run at once, without healing: the run rejects with the reason. */
   readonly abandon?: AbortSignal | undefined;
   /** The command line that repeats the run, if the plan alone does not determine it. */

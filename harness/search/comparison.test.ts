@@ -57,6 +57,8 @@ test('the worst verdict counts, and the replay line repeats its run', async () =
   expect(await compared(outcome({}))).toMatchObject({ valid: true, problem: null });
 });
 
-test('a target without all its runs is left out', async () => {
+test('a target without all its runs is left out, unless it has a violation', async () => {
+  const invalid = outcome({ valid: false, problems: { stats: { valid: false, because: 'Because.' } } });
+  expect(await compared(invalid, undefined)).toMatchObject({ valid: false });
   expect(await compared(outcome({}), undefined)).toBeUndefined();
 });

@@ -41,7 +41,7 @@ interface ComparisonOptions extends Omit<SeedsOptions, 'seed'> {
   onRun?(begun: { readonly name: string; readonly seed: number; readonly over: number }): void;
 }
 
-/** Returns the targets in their order. After an abort, those are missing that did not get all their runs. */
+/** Returns the targets in their order. After an abort, those are missing that got neither all their runs nor a violation. */
 export async function compareTargets(
   candidates: readonly Candidate[],
   options: ComparisonOptions,
@@ -59,7 +59,8 @@ export async function compareTargets(
     const runs = (judged[i] ?? []).map((run) =>
       isBuiltIn ? { ...run, outcome: outcomeWithAnyVictim(run.outcome) } : run,
     );
-    return runs.length === options.seeds ? [comparedTarget(candidate, runs)] : [];
+    const isDecided = runs.length === options.seeds || runs.some(({ outcome }) => outcome.valid === false);
+    return isDecided ? [comparedTarget(candidate, runs)] : [];
   });
 }
 

@@ -171,7 +171,8 @@ describe('testing claims', () => {
     const controller = new AbortController();
     const onRun = ({ claim: name }: { claim: string }) => name === 'two' && controller.abort();
     const options = { seed: 11, seeds: 2, pool: poolOf('vv', 1), signal: controller.signal, onRun };
-    expect((await tryClaims(claims, options)).map(({ runs }) => runs)).toEqual([2, 1, 0]);
+    const tried = await tryClaims(claims, options);
+    expect(tried.map(({ runs, observed }) => `${runs} ${observed}`)).toEqual(['2 holds', '1 unknown', '0 unknown']);
   });
 });
 

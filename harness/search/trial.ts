@@ -13,6 +13,7 @@ import { replayLine } from '../plan/replay-line.ts';
 import { ImpossibleNemeses } from '../runner/faults/impossible.ts';
 import type { BadVerdict } from '../runner/result.ts';
 import { validityOf } from '../runner/verdict/checklist.ts';
+import { validityOfAll } from '../runner/verdict/completion.ts';
 import { itemsIn, type RunOutcome, unjudgedOutcome } from './run-pool.ts';
 import { type JudgedSeed, runSeeds, type SeedsOptions } from './seeds.ts';
 
@@ -58,7 +59,7 @@ interface TrialOptions extends SeedsOptions {
   onRun?(begun: { readonly claim: string; readonly seed: number; readonly over: number }): void;
 }
 
-/** Returns the results in the order of the claims. After an abort, claims may have fewer runs than requested. */
+/** Returns the results in the order of the claims. After an abort, a claim without all its runs is unknown or violated. */
 export async function tryClaims(claims: readonly TargetClaim[], options: TrialOptions): Promise<readonly TriedClaim[]> {
   const planFor = ({ target, claim }: TargetClaim, seed: number) => claimPlan(target, claim, seed);
   const judged = await runSeeds(claims, planFor, options, {
@@ -68,7 +69,7 @@ export async function tryClaims(claims: readonly TargetClaim[], options: TrialOp
     // If this machine does not support the faults of a claim, the claim is unknown, and the others are still tested.
     onError: (error) => (error instanceof ImpossibleNemeses ? unjudgedOutcome('nemesis', error.message) : undefined),
   });
-  return claims.map((claim, i) => triedClaim(claim, options.seed, judged[i] ?? []));
+  return claims.map((claim, i) => triedClaim(claim, options, judged[i] ?? []));
 }
 
 /** The plan of a claim: the defaults of the target, changed by what the claim sets. */
@@ -87,7 +88,11 @@ export function claimPlan(target: string, claim: Claim, seed: number): TestPlan 
   });
 }
 
-function triedClaim({ target, claim }: TargetClaim, firstSeed: number, judged: readonly JudgedSeed[]): TriedClaim {
+function triedClaim(
+  { target, claim }: TargetClaim,
+  { seed: firstSeed, seeds }: SeedsOptions,
+  judged: readonly JudgedSeed[],
+): TriedClaim {
   const { name, expect } = claim;
   const checker = checkerOf(claim);
   const count = (valid: RunOutcome['valid']) => judged.filter(({ outcome }) => outcome.valid === valid).length;
@@ -95,7 +100,10 @@ function triedClaim({ target, claim }: TargetClaim, firstSeed: number, judged: r
   const violation = judged.find(({ outcome }) => violationIn(outcome, checker) !== undefined);
   const shown = violation ?? judged.find(({ outcome }) => outcome.valid !== true);
   const problem = shown && (violationIn(shown.outcome, checker) ?? Object.entries(shown.outcome.problems)[0]);
-  const valid = validityOf(judged.flatMap(({ outcome }) => itemsIn(outcome)));
+  const valid = validityOfAll(
+    judged.map(({ outcome }) => validityOf(itemsIn(outcome))),
+    seeds,
+  );
   const observed = violation === undefined ? CLAIM_VERDICTS[`${valid}`] : 'violated';
   return {
     name,

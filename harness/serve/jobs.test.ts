@@ -97,9 +97,9 @@ describe('cancelling a job', () => {
     jobs.cancel(id);
     expect(starter.runs[0]?.signals).toEqual(['interrupt']);
     expect(jobs.jobs[0]).toMatchObject({ state: 'running', isCancelling: true });
-    starter.runs[0]?.end(ended({ valid: true, interrupted: true }, { code: 130 }));
+    starter.runs[0]?.end(ended({ valid: false, interrupted: true }, { code: 130 }));
     await settle();
-    expect(jobs.jobs[0]).toMatchObject({ state: 'done', verdict: 'valid', isInterrupted: true });
+    expect(jobs.jobs[0]).toMatchObject({ state: 'done', verdict: 'invalid', isInterrupted: true });
   });
 
   test('leaves it without a verdict if it had no output yet', async () => {

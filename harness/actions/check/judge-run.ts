@@ -15,6 +15,7 @@ import { kindOfRun } from '../../core/run-kind.ts';
 import { promiseIn } from '../../definitions/promises/promise.ts';
 import { readRecords } from '../../explain/stored-run.ts';
 import { listOf, storedVerdicts } from '../../explain/stored-verdicts.ts';
+import { presentResults } from '../../old-formats/results.ts';
 import { foundIn } from '../../old-formats/verdicts.ts';
 import { planOfRun, standInOf } from '../../plan/stored-plan.ts';
 import { loadTargetOfPlan } from '../../plan/target-file.ts';
@@ -65,7 +66,12 @@ export async function rejudgeRun(run: OpenedRun, options: LinearizableOptions, c
     ? withLostWrite(judged.checkers, { history, states: readRecords(run).states ?? [] })
     : judged.checkers;
   // Hiding a secret has changed what these checkers compare, so their stored verdicts count.
-  const again = without(named, [...listOf(objectOf(run.results).judgedWithSecrets), ...sharedNames(run.results)]);
+  const ofSecrets = listOf(objectOf(run.results).judgedWithSecrets);
+  // An interruption does not take back a violation.
+  const cutShort = Object.keys(stored).filter(
+    (name) => context.signal.aborted && stored[name]?.valid === false && named[name]?.valid === 'unknown',
+  );
+  const again = without(named, [...ofSecrets, ...sharedNames(run.results), ...cutShort]);
   const hasResults = Object.keys(stored).length > 0;
   const kept = hasResults ? stored : NO_PROMISE;
   // The default checkers may be stricter than those of the run, or more lenient, so a guess decides nothing.
@@ -166,7 +172,7 @@ function verdictsIn(results: Json | undefined, history: readonly Op[]): Verdicts
   return Object.fromEntries(
     storedVerdicts(results).map((stored) => {
       // `storedVerdicts` has checked `valid`, and `foundIn` gives a violation its reason.
-      const verdict = objectOf(objectOf(objectOf(results).checkers)[stored.checker]) as Verdict;
+      const verdict = objectOf(objectOf(presentResults(results).checkers)[stored.checker]) as Verdict;
       return [stored.checker, verdict.valid === false ? { ...verdict, ...foundIn(stored, history) } : verdict];
     }),
   );

@@ -75,5 +75,7 @@ describe('harness bugs', () => {
     expect(code).toBe(130);
     const all = targets.raft.bugs.length;
     expect(out).toMatch(new RegExp(`^0 of 0 planted bugs found in \\S+ ms; interrupted before the other ${all}\n$`));
+    const { result } = await sandbox.json('bugs raft', { interrupted: AbortSignal.abort('SIGINT') });
+    expect(result.valid).toBe('unknown');
   });
 });

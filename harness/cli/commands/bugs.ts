@@ -17,11 +17,19 @@ import { DEFAULTS } from '../../plan/plan.ts';
 import { bugOf, fabricOf } from '../../plan/plan-of.ts';
 import { falseAlarms } from '../../report/campaign/blind.ts';
 import { type Canvas, type Column, commandLine, fittingTable, paragraph } from '../../report/layout.ts';
+import { validityOfAll } from '../../runner/verdict/completion.ts';
 import { type HuntedBug, type HuntTarget, huntBugs } from '../../search/hunt.ts';
 import { runPool } from '../../search/run-pool.ts';
-import { CONFIG_FLAGS, type Command, type Flag, type Input, OUTPUT_FLAGS, type Session } from '../command.ts';
+import {
+  CONFIG_FLAGS,
+  type Command,
+  exitCodeOf,
+  type Flag,
+  type Input,
+  OUTPUT_FLAGS,
+  type Session,
+} from '../command.ts';
 import { prepareFabric } from '../fabric.ts';
-import { EXIT } from '../io.ts';
 import { fabricNames } from '../plan-flags.ts';
 import { Progress } from '../progress.ts';
 import { JOBS_FLAG, jobsOf } from '../shared-flags.ts';
@@ -115,8 +123,12 @@ export const bugs: Command = {
     const hunted = await hunt(planted, { input, place }, session);
     const wallMs = performance.now() - startedAt;
     session.print(huntReport(hunted, { all: planted.length, wallMs }, session));
-    session.printJson({ bugs: hunted, wallMs } as unknown as Json);
-    return hunted.length === planted.length && hunted.every(({ found }) => found) ? EXIT.valid : EXIT.invalid;
+    const valid = validityOfAll(
+      hunted.map(({ found }) => found),
+      planted.length,
+    );
+    session.printJson({ valid, bugs: hunted, wallMs } as unknown as Json);
+    return exitCodeOf(valid);
   },
 };
 

@@ -1,17 +1,16 @@
 /** `harness compare`: runs the same workload and faults with the same seeds on several targets, and prints a row for each. */
-import { mergeValidity } from '../../../checkers/checker.ts';
 import { UserError } from '../../core/errors.ts';
 import type { Json } from '../../core/json.ts';
 import { targets } from '../../definitions/names.ts';
 import { withFabric } from '../../plan/plan.ts';
 import { comparisonReport } from '../../report/comparison.ts';
+import { validityOfAll } from '../../runner/verdict/completion.ts';
 import { type Candidate, type ComparedTarget, compareTargets } from '../../search/comparison.ts';
 import { runPool } from '../../search/run-pool.ts';
 import { candidatesOf } from '../candidates.ts';
 import { CONFIG_FLAGS, type Command, exitCodeOf, OUTPUT_FLAGS, type Session } from '../command.ts';
 import type { Values } from '../config.ts';
 import { prepareFabric } from '../fabric.ts';
-import { EXIT } from '../io.ts';
 import { PLAN_FLAGS } from '../plan-flags.ts';
 import { Progress } from '../progress.ts';
 import { JOBS_FLAG, jobsOf } from '../shared-flags.ts';
@@ -61,10 +60,14 @@ export const compare: Command = {
       { seeds, values },
       session,
     );
-    session.print(comparisonReport(compared, seeds, session));
-    session.printJson({ targets: compared, testCount: seeds } as unknown as Json);
-    if (compared.length < candidates.length) return EXIT.unknown;
-    return exitCodeOf(mergeValidity(compared.map(({ valid }) => valid)));
+    const valid = validityOfAll(
+      compared.map((one) => one.valid),
+      candidates.length,
+    );
+    const left = candidates.length - compared.length;
+    session.print(comparisonReport(compared, { valid, seeds, left }, session));
+    session.printJson({ valid, targets: compared, testCount: seeds } as unknown as Json);
+    return exitCodeOf(valid);
   },
 };
 

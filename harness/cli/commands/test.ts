@@ -3,7 +3,7 @@
 import { episodePlanAfter, episodeRunOf } from '../../actions/episode-run.ts';
 import type { CauseFinder } from '../../actions/explain.ts';
 import type { ShortRunOptions } from '../../actions/short-runs.ts';
-import { runAndReport } from '../../actions/test.ts';
+import { type HeldRun, runAndHold } from '../../actions/test.ts';
 import { StartFailure, UserError } from '../../core/errors.ts';
 import type { Json } from '../../core/json.ts';
 import { kindOfRun } from '../../core/run-kind.ts';
@@ -13,6 +13,7 @@ import { targetIn } from '../../plan/test.ts';
 import type { TestResult } from '../../runner/result.ts';
 import type { RunOptions } from '../../runner/run-options.ts';
 import { overturns } from '../../runner/verdict/checklist.ts';
+import { asInterrupted, asUnfinished } from '../../runner/verdict/completion.ts';
 import { discard, keepByRepeating, keepOrDrop } from '../../search/kept-runs.ts';
 import { CI_FLAGS, CiOutputs } from '../ci-outputs.ts';
 import type { Command, Session } from '../command.ts';
@@ -107,8 +108,16 @@ interface OneRun extends Pick<RunOptions, 'console'> {
 }
 
 export async function runOne(run: OneRun, session: Session): Promise<number> {
-  const first = await runAndStore(run, session);
-  const result = await withShortRuns(await withEpisodes(first, run, session), run, session);
+  const { result: first, conclude } = await runAndStore(run, session);
+  const result = await withEpisodes(first, run, session)
+    .then((soFar) => withShortRuns(soFar, run, session))
+    .catch(async (error: unknown) => {
+      await conclude(
+        asUnfinished(first, 'The test was not checked to the end, because a later run ended with an error.'),
+      );
+      throw error;
+    });
+  await conclude(result);
   const explain = () => run.causes.find(result);
   const { cause, standstill } = await printRun(result, { harder: harderSearch(result), explain }, session);
   session.printJson({
@@ -120,15 +129,15 @@ export async function runOne(run: OneRun, session: Session): Promise<number> {
   return run.outputs.exitCode(exitCodeOf(result.valid));
 }
 
-function runAndStore(run: OneRun, session: Session): Promise<TestResult> {
+function runAndStore(run: OneRun, session: Session, signal = session.io.interrupted): Promise<HeldRun> {
   const { plan, store, replay } = run;
   const progress = new Progress(session);
   return guardedRun(run, () =>
-    runAndReport(plan, {
+    runAndHold(plan, {
       store,
       replay,
       console: run.console,
-      signal: session.io.interrupted,
+      signal,
       warn: (text) => session.warn(text),
       onStep: stepList(session),
       onStarting: startProgress(progress, session),
@@ -136,6 +145,9 @@ function runAndStore(run: OneRun, session: Session): Promise<TestResult> {
     }),
   ).finally(() => progress.end());
 }
+
+const interruptedBefore = (work: string, first: TestResult): TestResult =>
+  asInterrupted(first, `The test was interrupted before ${work} had ended.`);
 
 /** Returns the run with episodes if it is invalid, or else the first run. The store keeps that run as its latest one. */
 async function withEpisodes(first: TestResult, run: OneRun, session: Session): Promise<TestResult> {
@@ -145,11 +157,13 @@ async function withEpisodes(first: TestResult, run: OneRun, session: Session): P
   if (plan === undefined) return first;
   const [replay, keeping] = [short.replayOf(plan), { store, warn: (text: string) => session.warn(text) }];
   try {
-    const second = await runAndStore({ ...run, plan, replay }, session);
+    const { result: second } = await runAndStore({ ...run, plan, replay }, session);
     const isShown = overturns(second, first);
     if (isShown) keepOrDrop(first, keeping);
     else discard(second, keeping);
-    return { ...(isShown ? second : first), episodeRun: episodeRunOf(second) };
+    const episodeRun = episodeRunOf(second);
+    if (isShown) return { ...second, episodeRun };
+    return { ...(second.interrupted ? interruptedBefore('its run with episodes', first) : first), episodeRun };
   } catch (error) {
     // A system may not start behind the gate. The first run stands.
     if (!(error instanceof StartFailure)) throw error;
@@ -171,10 +185,14 @@ async function withShortRuns(first: TestResult, run: OneRun, session: Session): 
     crashOf: (error, plan) => crashOf(error, short.replayOf(plan)),
     onRun: (runs, done) => progress.update(`short run ${runs + 1}`, done, 1),
   }).finally(() => progress.end());
-  if (failure === undefined) return { ...first, shortRuns };
-  const keeping = { store, signal, warn: (text: string) => session.warn(text) };
+  if (failure === undefined)
+    return { ...(shortRuns.interrupted ? interruptedBefore('its short runs', first) : first), shortRuns };
+  const keeping = { store, warn: (text: string) => session.warn(text) };
   const { plan, replay } = failure;
-  const stored = await keepByRepeating(failure, keeping, () => runAndStore({ ...run, plan, replay }, session));
+  // The run is short, so an interruption waits until it is stored.
+  const repeat = async () =>
+    (await runAndStore({ ...run, plan, replay }, session, new AbortController().signal)).result;
+  const stored = await keepByRepeating(failure, keeping, repeat);
   keepOrDrop(first, keeping);
   return { ...stored, shortRuns, ...(first.episodeRun && { episodeRun: first.episodeRun }) };
 }

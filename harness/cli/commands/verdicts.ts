@@ -17,11 +17,11 @@ import { defaultEnvironment } from '../../plan/plan.ts';
 import { describeVariant } from '../../plan/replay-line.ts';
 import { type Canvas, type Column, commandLine, fittingTable, paragraph } from '../../report/layout.ts';
 import { operationLines } from '../../report/witness.ts';
+import { validityOfAll } from '../../runner/verdict/completion.ts';
 import { runPool } from '../../search/run-pool.ts';
 import { type ClaimVerdict, type TargetClaim, type TriedClaim, tryClaims } from '../../search/trial.ts';
-import { CONFIG_FLAGS, type Command, type Input, OUTPUT_FLAGS, type Session } from '../command.ts';
+import { CONFIG_FLAGS, type Command, exitCodeOf, type Input, OUTPUT_FLAGS, type Session } from '../command.ts';
 import { prepareFabric } from '../fabric.ts';
-import { EXIT } from '../io.ts';
 import { Progress } from '../progress.ts';
 import { JOBS_FLAG, jobsOf } from '../shared-flags.ts';
 
@@ -78,8 +78,12 @@ export const verdicts: Command = {
     const { tried, seeds } = await runClaims(claims, { input, usualSeeds }, session);
     const trials = { all: claims.length, seeds, wallMs: performance.now() - startedAt };
     session.print(verdictsReport(tried, trials, session));
-    session.printJson({ claims: tried, ...trials } as unknown as Json);
-    return tried.length === claims.length && tried.every(({ asExpected }) => asExpected) ? EXIT.valid : EXIT.invalid;
+    const valid = validityOfAll(
+      tried.map(({ asExpected }) => asExpected),
+      claims.length,
+    );
+    session.printJson({ valid, claims: tried, ...trials } as unknown as Json);
+    return exitCodeOf(valid);
   },
 };
 
@@ -125,8 +129,10 @@ async function runClaims(claims: readonly TargetClaim[], { input, usualSeeds }: 
       failFast,
       onRun: (begun) => progress.update(`${begun.claim}, seed ${begun.seed}`, begun.over, total),
     });
-    // After an interruption, leaves out claims that did not get all their runs.
-    const over = tried.filter(({ runs, observed }) => runs === seeds || (failFast && observed === 'violated'));
+    // After an interruption, leaves out claims that did not get all their runs, unless a violation refutes them.
+    const over = tried.filter(
+      ({ runs, observed, asExpected }) => runs === seeds || (observed === 'violated' && (failFast || !asExpected)),
+    );
     return { seeds, tried: values.isConfigured ? over.map(withoutConfig) : over };
   } finally {
     progress.end();

@@ -156,10 +156,12 @@ describe('Markdown', () => {
 
   test('summarizes a series', () => {
     const failure = { seed: 7, outcome: 'invalid', because: 'it is\nwrong', replay: 'again' };
-    expect(seriesMarkdown({ plan: 'p', counts: { valid: 1, invalid: 1 }, failures: [failure] })).toMatch(
+    expect(seriesMarkdown({ valid: false, plan: 'p', counts: { valid: 1, invalid: 1 }, failures: [failure] })).toMatch(
       /^### ❌ [\s\S]*\*\*1 valid, 1 invalid\*\*[\s\S]*\| 7 \| invalid \| it is \|[\s\S]*```sh\nagain\n```/,
     );
-    expect(seriesMarkdown({ plan: 'p', counts: { valid: 2 }, failures: [] })).toMatch(/^### ✅ VALID\n/);
+    const passed = { plan: 'p', counts: { valid: 2 }, failures: [] };
+    expect(seriesMarkdown({ ...passed, valid: true })).toMatch(/^### ✅ VALID\n/);
+    expect(seriesMarkdown({ ...passed, valid: 'unknown' })).toMatch(/^### ❔ UNKNOWN\n/);
   });
 
   test('tells the cause and its steps directly under the failure', () => {
@@ -170,7 +172,7 @@ describe('Markdown', () => {
     );
     const failure = { seed: 7, outcome: 'invalid', because: 'wrong', replay: 'again' };
     const failures = [failure, { ...failure, seed: 8, ...cause }];
-    expect(seriesMarkdown({ plan: 'p', counts: { invalid: 2 }, failures })).toContain(
+    expect(seriesMarkdown({ valid: false, plan: 'p', counts: { invalid: 2 }, failures })).toContain(
       `| 8 | invalid | wrong |\n\n#### Seed 8\n\n${why}<details>`,
     );
   });

@@ -10,7 +10,14 @@ import { withPackages } from '../../core/optional-package.ts';
 import { printable } from '../../core/wording.ts';
 import { causeOfStory } from '../../explain/cause/stored-cause.ts';
 import { type JudgedFile, storyOfFile } from '../../explain/file-story.ts';
-import { numberOf, type StoredVerdict, scalarOf, storedReplay, toldVerdicts } from '../../explain/stored-verdicts.ts';
+import {
+  numberOf,
+  type StoredVerdict,
+  scalarOf,
+  storedReplay,
+  storedVerdict,
+  toldVerdicts,
+} from '../../explain/stored-verdicts.ts';
 import { planLine, storyOf } from '../../explain/story.ts';
 import { styleOf } from '../layout.ts';
 import { page } from '../terminal/page.ts';
@@ -72,6 +79,9 @@ const WIDTH = 100;
 export function suiteOf(run: OpenedRun): JUnitSuite {
   const results = objectOf(run.results);
   const verdicts = toldVerdicts(run.results);
+  // A suite passes if all its cases do, and also if it has none.
+  const passesWrongly =
+    verdicts.length === 0 || (storedVerdict(run.results) !== true && verdicts.every(({ valid }) => valid === true));
   const properties = Object.entries(run.plan).flatMap(([name, value]) => {
     const text = scalarOf(value);
     return text === undefined ? [] : [[name, text] as const];
@@ -81,8 +91,7 @@ export function suiteOf(run: OpenedRun): JUnitSuite {
     properties: { run: run.name, ...Object.fromEntries(properties) },
     seconds: (numberOf(results.wallMs) ?? 0) / 1000,
     replay: storedReplay(results),
-    // A run without verdicts must not count as passed.
-    cases: verdicts.length === 0 ? [unjudged(run)] : verdicts.map((verdict) => caseOf(run, verdict)),
+    cases: [...verdicts.map((verdict) => caseOf(run, verdict)), ...(passesWrongly ? [unjudged(run)] : [])],
   };
 }
 

@@ -3,6 +3,7 @@
  * escaped, so it cannot add markup, links or mentions.
  */
 
+import type { Validity } from '../../../checkers/checker.ts';
 import { harnessVersions, type MadeWith, type Versions } from '../../core/versions.ts';
 import { HARNESS, printable } from '../../core/wording.ts';
 import type { Interleaving } from '../../explain/cause/services/interleaving.ts';
@@ -109,6 +110,7 @@ function reproductionMarkdown(text: string): string {
 }
 
 interface SeriesSummary {
+  readonly valid: Validity;
   readonly warnings?: readonly string[];
   readonly servers?: Versions | undefined;
   readonly plan: string;
@@ -125,11 +127,11 @@ interface SeriesSummary {
   }[];
 }
 
-export function seriesMarkdown({ plan, counts, failures, servers = {}, warnings = [] }: SeriesSummary): string {
+export function seriesMarkdown({ valid, plan, counts, failures, servers = {}, warnings = [] }: SeriesSummary): string {
   const totals = Object.entries(counts).map(([outcome, n]) => `${n} ${outcome}`);
   const shown = failures.slice(0, MAX_ROWS);
   return [
-    `### ${failures.length === 0 ? '✅ VALID' : '❌ NOT ALL RUNS PASSED'}`,
+    `### ${verdictWord({ verdict: valid, checker: undefined })}`,
     escaped(plan),
     versionsMarkdown({ ...harnessVersions(), servers }),
     `**${totals.join(', ')}**`,
@@ -172,7 +174,7 @@ function interleavingMarkdown(interleaving: Interleaving): readonly string[] {
   ];
 }
 
-function verdictWord({ verdict, checker }: Story): string {
+function verdictWord({ verdict, checker }: Pick<Story, 'verdict' | 'checker'>): string {
   const word =
     { true: '✅ VALID', false: '❌ INVALID', unknown: '❔ UNKNOWN', none: '❔ NO VERDICT' }[String(verdict)] ?? '';
   return checker === undefined ? word : `${word}: ${escaped(checker)}`;

@@ -32,6 +32,7 @@ export interface NamespacedRequest {
   readonly wants: { readonly history: boolean; readonly traffic: boolean };
   readonly watchedLogs: readonly string[] | undefined;
   readonly endsTrialsAt: number | undefined;
+  readonly holdsBackValid: boolean | undefined;
 }
 
 /**
@@ -118,6 +119,7 @@ async function runInProcess(
     replay: options.replay,
     watchedLogs: options.watchedLogs,
     endsTrialsAt: options.endsTrialsAt,
+    holdsBackValid: options.holdsBackValid,
     wants,
   };
   let outcome: NamespacedMessage | undefined;

@@ -44,6 +44,7 @@ import { longestRttMs } from '../../environments/zones.ts';
 import { nodeNames, type TestPlan } from '../../plan/plan.ts';
 import type { Test } from '../../plan/test.ts';
 import type { TestResult } from '../result.ts';
+import type { RunOptions } from '../run-options.ts';
 import { ConnectionRecorder } from './connection-recorder.ts';
 import { HiddenEvents } from './hidden-run.ts';
 
@@ -269,11 +270,16 @@ export class RunWriter {
    * Stores the results and the messages. The results come first, because they are small and matter most on a full disk.
    * `history` is the hidden one.
    */
-  finish(result: TestResult, history: readonly Op[]): void {
+  finish(
+    result: TestResult,
+    history: readonly Op[],
+    { holdsBackValid }: Pick<RunOptions, 'holdsBackValid'> = {},
+  ): void {
     const directory = this.#directory;
     if (directory === undefined) return;
     this.flush();
-    this.#tryTo(() => directory.writeJson('results.json', result as unknown as Json));
+    if (result.valid !== true || !holdsBackValid)
+      this.#tryTo(() => directory.writeJson('results.json', result as unknown as Json));
     // A write failed earlier. The whole history is in memory, so try again: there may be space now.
     // Also, an event may have a token that only a later answer or a rule has shown to be one.
     if (this.#hasFailed || hasSecrets()) this.#tryTo(() => directory.writeHistory(history));

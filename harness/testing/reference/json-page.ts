@@ -110,7 +110,7 @@ const OUTPUTS: { readonly [output: string]: Fields } = {
   replay: REPLAY,
   'replay FOLDER': { valid: VALID, ...BUGS },
   accept: { name: 'The name of the bug', accepted: 'The reason', when: 'The condition', file: 'The file to commit' },
-  compare: { targets: 'The results of each target', testCount: 'The number of runs of each target' },
+  compare: { valid: VALID, targets: 'The results of each target', testCount: 'The number of runs of each target' },
   init: {
     files: 'The files that were written',
     command: 'The command that runs the test',
@@ -194,6 +194,7 @@ const OUTPUTS: { readonly [output: string]: Fields } = {
   campaign: CAMPAIGN,
   trends: { campaigns: 'The figures of each stored campaign', remarks: 'What has changed notably' },
   bugs: {
+    valid: "`true` if all bugs were found, `false` if one was not, and otherwise `'unknown'`, as after an interruption",
     bugs: 'The result for each planted bug',
     wallMs: WALL,
     seconds: 'With `--blind`: the time for each search',
@@ -201,6 +202,8 @@ const OUTPUTS: { readonly [output: string]: Fields } = {
     shares: 'With `--blind`: the shares of bugs that were found in time',
   },
   verdicts: {
+    valid:
+      "`true` if all claims are as expected, `false` if one is not, and otherwise `'unknown'`, as after an interruption",
     claims: 'The result for each claim that was tested',
     all: 'The number of claims that were asked for',
     seeds: 'The number of seeds for each claim',
