@@ -173,6 +173,42 @@ test.each([
   expect(filesWith(sandbox.path('store', 'latest', 'nodes'), 'admin')).toEqual([]);
 });
 
+test('no file and no output of a campaign has a part of a secret, and its bug replays with another secret', async () => {
+  sandbox.write(
+    'server.mjs',
+    `import { createServer } from 'node:http';
+    const { hook, database } = JSON.parse(process.env.ACCOUNT);
+    const { pathname, searchParams } = new URL(hook);
+    console.log(pathname, searchParams, Object.fromEntries(database.split(' ').map((part) => part.split('='))));
+    let requests = 0;
+    createServer((_, response) => {
+      if (++requests === 5) throw new Error('localhost refused the password of ' + pathname);
+      response.end('{}');
+    }).listen(Number(process.env.PORT), process.env.HOST);`,
+  );
+  sandbox.write(
+    'target.mjs',
+    `export default {
+      name: 'hooks', services: { api: { command: 'node server.mjs', port: 8080 } }, requests: { ping: { request: 'POST /ping' } },
+      environment: { PORT: '{{port}}', HOST: '{{host}}', ACCOUNT: '{{secret.PASSWORD}}' },
+      rules: { 'all are answered': { never: ({ ok }) => ok.ping.filter(({ status }) => status !== 200) } },
+    };`,
+  );
+  const accountOf = (mark: string): string =>
+    JSON.stringify({
+      hook: `https://hooks.test/to/${mark}path7?key=${mark}`,
+      database: `host=localhost password=${mark}db`,
+    });
+  const night = await harness(
+    'campaign --target ./target.mjs --runs 1 --jobs 1 --seed 1 --junit out.xml --json',
+    accountOf('Qz7Xk'),
+  );
+  expect([night.code, filesWith(sandbox.path(), 'Qz7Xk')], night.output).toEqual([1, []]);
+  expect(night.output).not.toContain('Qz7Xk');
+  expect(night.output).toContain('localhost refused the password of /to/{{secret.PASSWORD}}');
+  expect((await harness(`replay ${JSON.parse(night.stdout).bugs[0].regression}`, accountOf('Wv4Jm'))).code).toBe(1);
+});
+
 const SECRET_ID = 'abcdefghijklmnop';
 
 /** These ids differ only in their case, so all are hidden as the same secret. */

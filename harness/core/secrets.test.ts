@@ -50,6 +50,71 @@ test('the password of a URL and the token of a header are secrets by themselves'
   expect(hideSecrets('p@ssw0rd abcdef123')).toBe('{{secret.URL}} {{secret.HEADER}}');
 });
 
+const KEY_LINES = ['MIIEvQIBADANBgkqhkiG9w0BAQEFAASC/KcwggSj+gEAAoIBAQC7VJTUt9Us8cKj', 'q2Zr+8Lw0a=='];
+const PEM = ['-----BEGIN PRIVATE KEY-----', ...KEY_LINES, '-----END PRIVATE KEY-----', ''];
+const ORDINARY =
+  `password localhost postgres postgresql application/json application/x-www-form-urlencoded 5432 30000 us-east-1
+  service_account private_key production https services require true admin retryWrites serverSelectionTimeoutMS utf8mb4 cluster0
+  SCRAM-SHA-256 shop Bearer DefaultEndpointsProtocol auth_provider_x509_cert_url`.split(/\s+/);
+
+test.each<[secret: string, ...parts: string[]]>([
+  ['{"type":"service_account","region":"us-east-1","db":{"port":5432,"password":"swordfish"}}', 'swordfish'],
+  [
+    '{"accept":"application/json","live":["Xk9mP2qLr7"],"id":123456789012345678901}',
+    'Xk9mP2qLr7',
+    '123456789012345678901',
+  ],
+  ['{"auth_provider_x509_cert_url":"https://localhost/a","smtp":"Tr0ub!dor"}', 'Tr0ub!dor'],
+  [JSON.stringify({ private_key: PEM.join('\n') }), ...KEY_LINES],
+  [PEM.join('\\n'), ...KEY_LINES],
+  [PEM.join(' '), ...KEY_LINES],
+  [
+    'https://hooks.test/services/T024BE7LD/aB3dE5fG7hJ9?sig=a1%2Fb2&shop=production',
+    'aB3dE5fG7hJ9',
+    'T024BE7LD',
+    'a1/b2',
+  ],
+  ['https://0f3c9a7be1d24c55@errors.test/42', '0f3c9a7be1d24c55'],
+  ['postgresql://postgres:postgres@localhost:5432/production?sslmode=require'],
+  [
+    'mongodb://shop:w1ld@card@cluster0/shop?authSource=admin&retryWrites=true&serverSelectionTimeoutMS=30000',
+    'w1ld@card',
+  ],
+  ['redis://:first-1@a:1,redis://:second-2@b:2', 'first-1', 'second-2'],
+  ['shop:marmalade@tcp(localhost:3306)/shop?charset=utf8mb4', 'marmalade'],
+  ["host=localhost password='two \\'words' user=postgres", "two 'words"],
+  ['password=a&b,c;7 host=localhost', 'a&b,c;7'],
+  ['Server=localhost;Password=open sesame;User Id=shop;', 'open sesame'],
+  ['DefaultEndpointsProtocol=https;AccountKey=Eby8/dM0+2xN==;Mechanism=SCRAM-SHA-256', 'Eby8/dM0+2xN=='],
+  ['user: shop\napi_key: k-77a', 'k-77a'],
+  [`Basic ${btoa('shop:hunter22')}`, 'hunter22'],
+  [btoa('{"client_secret":"rosebud"}'), 'rosebud'],
+  ['sk_live_4eC39HqLyjWDarjt', '4eC39HqLyjWDarjt'],
+  ['localhost:5432'],
+])('the parts of %s are hidden like the whole, and ordinary words stay', (secret, ...parts) => {
+  read(secret, 'WHOLE');
+  for (const part of parts) {
+    const spellings = [
+      part,
+      encodeURIComponent(part),
+      JSON.stringify(part).slice(1, -1),
+      Buffer.from(part).toString('hex'),
+    ];
+    for (const text of spellings) expect(hideSecrets(`got ${text}.`)).toBe('got {{secret.WHOLE}}.');
+    expect(hideSecrets(btoa(part))).toContain('{{secret.WHOLE}}');
+  }
+  expect(ORDINARY.filter((word) => hideSecrets(word) !== word)).toEqual([]);
+});
+
+test('a part in an invocation is sent again as that part, also after the secret was replaced', () => {
+  const accountOf = (key: string): string => JSON.stringify({ client: 'shop', key });
+  read(accountOf('Qw3rTy7uIo9pAs'), 'ACCOUNT');
+  const stored = hideReversibly({ passedOn: 'key Qw3rTy7uIo9pAs' });
+  expect([stored, hideSecretsIn(stored)]).toEqual(Array(2).fill({ passedOn: 'key {{secret.ACCOUNT.1}}' }));
+  read(accountOf('Zx5cVb1nMl8kJh'), 'ACCOUNT');
+  expect(revealSecretsIn(stored)).toEqual({ passedOn: 'key Zx5cVb1nMl8kJh' });
+});
+
 test('data keeps its form, and hiding twice changes nothing', () => {
   read(VALUE);
   read('secret', 'WORD');

@@ -1,18 +1,17 @@
 /**
  * Secrets: `{{secret.TOKEN}}` stands for the environment variable TOKEN. Plans and files keep the placeholder, and the
  * value is read where it is used. Text that is stored or printed goes through `hideSecrets`, which puts the placeholder
- * back; nothing is hidden before it is judged. Values are remembered for the whole thread, as the variables are, so
+ * in place of the value and of its parts; nothing is hidden before it is judged. Values are remembered for the whole thread, as the variables are, so
  * that any error can hide them.
  */
 import { stringifyJson } from './json.ts';
+import { MIN_PART_LENGTH, partsOf } from './secret-parts.ts';
 import { tokens } from './tokens.ts';
 
 export const SECRET = /\{\{\s*secret\.([A-Za-z_]\w*)\s*\}\}/g;
 
-const PLACEHOLDER = /\{\{(?:secret|token)\.\w+\}\}/;
+const PLACEHOLDER = /\{\{(?:secret|token)\.[\w.]+\}\}/;
 const HTML_NAMES: { readonly [character: string]: string } = { '&': 'amp', '<': 'lt', '>': 'gt', '"': 'quot' };
-/** Shorter values occur in any text, so they are hidden only as whole words. */
-const MIN_SECRET_LENGTH = 4;
 /** From this length on, a text that was cut off inside a secret loses the rest of it, too. */
 const MIN_PREFIX_LENGTH = 6;
 /** A shorter secret may be an ordinary word, such as the name of a field. */
@@ -20,6 +19,8 @@ const MIN_LENGTH_IN_NAMES = 12;
 
 class Secrets {
   readonly values = new Map<string, string>();
+  /** The long values and parts, the longest first. Each has its own placeholder, such as `{{secret.ACCOUNT.2}}`. */
+  reversible = new Map<string, string>();
   /** The placeholder for each text that gives a secret away, the longest text first. */
   #forms: (readonly [text: string, placeholder: string])[] = [];
   #pattern: RegExp | undefined;
@@ -27,12 +28,20 @@ class Secrets {
   add(variable: string, value: string): void {
     if (this.values.get(variable) === value) return;
     this.values.set(variable, value);
-    const forms = formsOf(value).map((text) => [text, `{{secret.${variable}}}`] as const);
+    const parts = partsOf(value);
+    const named = [value, ...parts].map(
+      (text, at) => [`{{secret.${variable}${at === 0 ? '' : `.${at}`}}}`, text] as const,
+    );
+    const others = [...this.reversible].filter(([placeholder]) => placeholder.split(/[.}]/)[1] !== variable);
+    const long = [...others, ...named].filter(([, text]) => text.length >= MIN_LENGTH_IN_NAMES);
+    this.reversible = new Map(long.sort(([, a], [, b]) => b.length - a.length));
+    const forms = formsOf(value, parts).map((text) => [text, `{{secret.${variable}}}`] as const);
     this.#forms = [...this.#forms, ...forms].sort(([a], [b]) => b.length - a.length);
     // A placeholder comes first and stays, because a secret may be a part of it.
     const groups = this.#forms.map(([text]) => {
       const group = `(${[...text].map(spellingsOf).join('')})`;
-      return text.length < MIN_SECRET_LENGTH ? `(?<![a-z\\d])${group}(?![a-z\\d])` : group;
+      // Shorter values occur in any text, so they are hidden only as whole words.
+      return text.length < MIN_PART_LENGTH ? `(?<![a-z\\d])${group}(?![a-z\\d])` : group;
     });
     this.#pattern = new RegExp([PLACEHOLDER.source, ...groups].join('|'), 'gi');
   }
@@ -75,15 +84,19 @@ export function hideSecretsIn<T>(data: T, kept?: ReadonlySet<string>): T {
  * answer, so a short one is there by chance, and stays.
  */
 export function hideReversibly<T>(data: T): T {
-  const long = [...secrets.values].filter(([, value]) => value.length >= MIN_LENGTH_IN_NAMES);
+  const long = [...secrets.reversible];
   const text = (one: string): string =>
-    long.reduce((rest, [variable, value]) => rest.replaceAll(value, `{{secret.${variable}}}`), one);
+    long.reduce((rest, [placeholder, value]) => rest.replaceAll(value, placeholder), one);
   return long.length === 0 ? data : (changed(data, { text }) as T);
 }
 
 /** Undoes `hideReversibly`. */
 export function revealSecretsIn<T>(data: T): T {
-  const text = (one: string): string => one.replaceAll(SECRET, (all, name: string) => secrets.values.get(name) ?? all);
+  const text = (one: string): string =>
+    one.replaceAll(
+      /\{\{secret\.([\w.]+)\}\}/g,
+      (all, name: string) => secrets.values.get(name) ?? secrets.reversible.get(all) ?? all,
+    );
   return secrets.values.size === 0 ? data : (changed(data, { text }) as T);
 }
 
@@ -118,25 +131,15 @@ function changed(data: unknown, change: Change, isForeign = false): unknown {
   return isList ? fields.map(([, value]) => value) : Object.fromEntries(fields);
 }
 
-/** The value, its parts that are secret by themselves, and their encodings. */
-function formsOf(value: string): readonly string[] {
-  const password = /:\/\/[^:/@]*:(.+)@/.exec(value)?.[1] ?? '';
-  const token = /^(?:Bearer|Basic) +(\S+)$/i.exec(value)?.[1] ?? '';
-  const lines = value.split(/\r?\n/).filter((line) => line.length >= MIN_LENGTH_IN_NAMES && !line.startsWith('-----'));
-  const plain = [value, password, percentDecoded(password), token].filter(({ length }) => length >= MIN_SECRET_LENGTH);
-  const encoded = plain.flatMap((text) => {
+/** The value, its parts, and their encodings. */
+function formsOf(value: string, parts: readonly string[]): readonly string[] {
+  const encoded = [value, ...parts].flatMap((text) => {
     const bytes = Buffer.from(text);
-    return [bytes.toString('latin1'), bytes.toString('hex'), ...base64Forms(bytes)];
+    return text.length < MIN_PART_LENGTH
+      ? []
+      : [bytes.toString('latin1'), bytes.toString('hex'), ...base64Forms(bytes)];
   });
-  return [...new Set([value, ...plain, ...lines, ...encoded.filter(({ length }) => length >= MIN_PREFIX_LENGTH)])];
-}
-
-export function percentDecoded(text: string): string {
-  try {
-    return decodeURIComponent(text);
-  } catch {
-    return text;
-  }
+  return [...new Set([value, ...parts, ...encoded.filter(({ length }) => length >= MIN_PREFIX_LENGTH)])];
 }
 
 /** Inside a longer text, such as `user:password`, the bytes have one of three alignments. */
@@ -168,11 +171,14 @@ function spellingsOf(character: string): string {
 
 function withoutPrefixes(text: string, secret: string, placeholder: string): string {
   const start = secret.slice(0, MIN_PREFIX_LENGTH);
+  if (!text.includes(start)) return text;
+  // A text that ends with `postgres` was not cut off inside `postgres://app:password@db`.
+  const firstWord = /^[A-Z]?[a-z]{1,14}(?:[A-Z][a-z]{2,13}){0,3}(?![A-Za-z\d]|$)/.exec(secret)?.[0] ?? '';
   let result = text;
   for (let at = result.indexOf(start); at >= 0 && start !== secret; at = result.indexOf(start, at + 1)) {
     let end = at;
     while (end < result.length && result[end] === secret[end - at]) end++;
-    if (!/^(?:$|…|\.\.)/.test(result.slice(end, end + 2))) continue;
+    if (end - at <= firstWord.length || !/^(?:$|…|\.\.)/.test(result.slice(end, end + 2))) continue;
     result = result.slice(0, at) + placeholder + result.slice(end);
     at += placeholder.length - 1;
   }

@@ -73,7 +73,7 @@ class Tokens {
     let [result, from] = ['', 0];
     for (let at = 0; at + MIN_LENGTH <= text.length; at++) {
       // A short token may be a part of a placeholder.
-      if (text[at] === '{') at += /^\{\{(?:token|secret)\.\w+\}/.exec(text.slice(at, at + 100))?.[0].length ?? 0;
+      if (text[at] === '{') at += /^\{\{(?:token|secret)\.[\w.]+\}/.exec(text.slice(at, at + 100))?.[0].length ?? 0;
       const token = this.#tokenAt(text, at);
       if (token === undefined) continue;
       result += text.slice(from, at) + this.#placeholders.get(token);

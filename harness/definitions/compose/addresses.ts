@@ -3,7 +3,7 @@
  * name of a variable tells a host from a word: `DB_HOST=postgres` changes, and `DB_TYPE=postgres` stays.
  */
 import type { DatabaseName } from '../../../targets/named-service.ts';
-import { percentDecoded } from '../../core/secrets.ts';
+import { percentDecoded } from '../../core/secret-parts.ts';
 import { postgresUrl } from '../../placeholders/named-services.ts';
 import type { Logins } from './logins.ts';
 import type { Reader } from './project.ts';

@@ -4,8 +4,9 @@
  */
 import type { Endpoint } from '../../../targets/runtime.ts';
 import { UserError } from '../../core/errors.ts';
+import { percentDecoded } from '../../core/secret-parts.ts';
 import { secretsIn, withSecrets } from '../../core/secret-variables.ts';
-import { percentDecoded, SECRET } from '../../core/secrets.ts';
+import { SECRET } from '../../core/secrets.ts';
 import { ENVIRONMENT_OPTIONS, type GivenOptions } from '../options.ts';
 
 export interface Address extends Omit<Endpoint, 'tls'> {

@@ -2,7 +2,7 @@
 import { at } from '../../../targets/exchange.ts';
 import type { CannedAnswer, StandIn } from '../../../targets/outside-definition.ts';
 import { isObject, type Json, stringifyJson } from '../../core/json.ts';
-import { percentDecoded } from '../../core/secrets.ts';
+import { percentDecoded } from '../../core/secret-parts.ts';
 import { fill, singlePlaceholder } from '../../placeholders/placeholders.ts';
 import { answersOf } from '../../placeholders/stand-ins.ts';
 import type { CallFields } from './session.ts';

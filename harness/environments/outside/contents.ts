@@ -3,7 +3,7 @@ import { gunzipSync } from 'node:zlib';
 import { extract } from 'letterparser';
 import { parseJson } from '../../core/input.ts';
 import { isObject, type Json } from '../../core/json.ts';
-import { percentDecoded } from '../../core/secrets.ts';
+import { percentDecoded } from '../../core/secret-parts.ts';
 import { bounded, type CallFields, MAX_CALL_BYTES } from './session.ts';
 
 type Fields = { [name: string]: Json | undefined };

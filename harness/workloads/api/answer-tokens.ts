@@ -7,7 +7,7 @@ import { createHash } from 'node:crypto';
 import type { ApiRequests, SentRequest } from '../../../targets/api-definition.ts';
 import { at, type ExchangeAnswer } from '../../../targets/exchange.ts';
 import type { Json } from '../../core/json.ts';
-import { percentDecoded } from '../../core/secrets.ts';
+import { FLAG, LONG_WORD, partsOf, percentDecoded, WORD } from '../../core/secret-parts.ts';
 import { tokens } from '../../core/tokens.ts';
 import { placeholdersIn } from '../../placeholders/placeholders.ts';
 
@@ -17,8 +17,6 @@ export const replacesCookies = (header: string): boolean =>
   CREDENTIAL_HEADER.test(header) && !/cookie|[cx]srf|idempoten/i.test(header);
 /** These fields are credentials in every answer, also if no header uses them. */
 const CREDENTIAL_FIELD = /^(?:(?:access|refresh|id|session|auth|bearer)[-_]?token|jwt)$/i;
-/** A server may store or log only a part of a token, such as the id in a signed cookie. */
-const PART = /[\w-]{20,}/g;
 /** A cookie in `set-cookie`, whose lines are joined by commas. Attributes follow a semicolon. */
 const COOKIE = /(?:^|,)\s*[^\s=;,]+=\s*"?([^\s;,"]+)/g;
 
@@ -55,10 +53,6 @@ export class AnswerTokens {
     for (const token of new Set(found.flatMap((one) => valuesOf(one, one === headers['set-cookie'])))) hideToken(token);
   }
 }
-
-/** Hidden as tokens, `authenticated=true` and `role=customer` would take these words out of all logs and statements. */
-const FLAG = /^(?:true|false|null|undefined|none|deleted)$/i;
-const WORD = /^[A-Z]?[a-z]{1,11}$/;
 
 /**
  * Hides the value of a cookie, unless it is a word as in `theme=dark`, or a value that the request itself has sent: a
@@ -129,7 +123,9 @@ export function hideToken(token: string): void {
   const escaped = [encodeURIComponent(Buffer.from(token).toString()), token.replaceAll('/', '\\/')];
   // The name depends only on the token, so that a seed gives the same files in every process.
   const hash = createHash('sha256').update(token).digest('hex').slice(0, 8);
-  tokens.add(hash, [token, decoded, ...escaped, ...(decoded.match(PART) ?? [])]);
+  // A short part of a token may be the name or the id of its user, which an explanation needs.
+  const parts = partsOf(decoded).filter(({ length }) => length >= LONG_WORD);
+  tokens.add(hash, [token, decoded, ...escaped, ...parts]);
 }
 
 /** The credentials without the names of cookies and schemes, which help the reader. */

@@ -6,7 +6,7 @@ import { parseSetCookie } from 'set-cookie-parser';
 import type { RequestInput } from '../../../histories/api-requests.ts';
 import type { SentRequest } from '../../../targets/api-definition.ts';
 import type { Json } from '../../core/json.ts';
-import { percentDecoded } from '../../core/secrets.ts';
+import { percentDecoded } from '../../core/secret-parts.ts';
 import { nsToMs } from '../../core/time.ts';
 import { noteCookie, replacesCookies } from './answer-tokens.ts';
 import { ownUses, type RequestShape, stepsBefore } from './shapes.ts';

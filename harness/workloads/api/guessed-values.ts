@@ -4,7 +4,7 @@
  */
 import type { Op } from '../../../histories/op.ts';
 import { callsIn, type RecordedCall } from '../../../histories/outside-calls.ts';
-import { percentDecoded } from '../../core/secrets.ts';
+import { percentDecoded } from '../../core/secret-parts.ts';
 import { printable } from '../../core/wording.ts';
 import { callPlace } from './caused-calls.ts';
 import { kindOfPage } from './pages.ts';
