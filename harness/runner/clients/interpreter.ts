@@ -235,19 +235,19 @@ export class Interpreter {
   }
 
   /**
-   * Sends one write of the suspended load to this node: by a visitor if the run has them, or else by a free thread of that
+   * Sends one write or read of the suspended load to this node: by a visitor if the run has them, or else by a free thread of that
    * node. If the workload names no reads, it is any operation that is due. Undefined if there is none now.
    */
-  ask(node: NodeId, contactOf: (process: number) => NodeId): Promise<unknown> | undefined {
+  ask(node: NodeId, contactOf: (process: number) => NodeId, access: 'read' | 'write'): Promise<unknown> | undefined {
     const { clock, failover, reads } = this.#options;
     const invokedAtNs = clock.now();
     this.#workers.time = invokedAtNs;
     if (failover && reads) {
-      const invocation = failover.isContact(node) ? this.#drawVisit(reads, 'write') : undefined;
+      const invocation = failover.isContact(node) ? this.#drawVisit(reads, access) : undefined;
       return invocation && this.#send({ process: failover.visitor(node), invocation, invokedAtNs, thread: undefined });
     }
     for (const thread of this.#threadsAt(node, contactOf).filter((one) => this.#workers.free.includes(one))) {
-      const invocation = reads ? this.#drawVisit(reads, 'write', [thread]) : this.#drawDue(thread);
+      const invocation = reads ? this.#drawVisit(reads, access, [thread]) : this.#drawDue(thread);
       if (invocation !== undefined) return this.#dispatch(thread, invocation);
     }
     return undefined;

@@ -32,6 +32,8 @@ const GENERATIONS = 4;
 
 /** A load with fixed keys never gets to a new one. */
 const MAX_SKIPPED = 400;
+/** A probe looks further, because a read can end the standstill that it is to find. The default load needs up to 1,000. */
+const MAX_SKIPPED_IN_PROBE = 5_000;
 
 /** A key is identified by the text of its read. */
 const idOf = ({ f, value }: Invocation): string => stringifyJson([f, value]);
@@ -49,6 +51,8 @@ export class ReadBack {
   #retryAtNs = 0;
   #areReadsFailing = false;
   #isPutOff = false;
+  #mayOverwrite = false;
+  #hasOnlyDueKeys = false;
   #primaries: readonly NodeId[] = [];
 
   constructor(options: ReadBackOptions) {
@@ -60,9 +64,18 @@ export class ReadBack {
     return [...this.#due.values()];
   }
 
-  /** Leaves the due keys to the final reads, because a probe needs writes. The load avoids these keys if it can. */
-  putOff(): void {
+  /**
+   * Leaves the due keys to the final reads, because a probe needs writes. The load moves on to other keys. If it has none, it
+   * reads a due key first, unless it `mayOverwrite` that key.
+   */
+  putOff({ mayOverwrite }: { readonly mayOverwrite: boolean }): void {
     this.#isPutOff = true;
+    this.#mayOverwrite = mayOverwrite;
+  }
+
+  /** Whether a probe can write only after a read. */
+  get needsRead(): boolean {
+    return this.#hasOnlyDueKeys && !this.#mayOverwrite;
   }
 
   /** Call this for each event of the history. */
@@ -87,6 +100,7 @@ export class ReadBack {
     const read = this.#due.get(id);
     this.#due.delete(id);
     this.#areReadsFailing = type !== 'ok';
+    if (type === 'ok') this.#hasOnlyDueKeys = false;
     if (type === 'ok' || read === undefined) return;
     // To the end, so that a key that cannot be read does not block the others.
     this.#due.set(id, read);
@@ -109,7 +123,7 @@ export class ReadBack {
         if (read === undefined) return withRest(next, this.guard(next.rest));
         const other = this.#onOtherKey(next.rest, context);
         if (other !== null) return withRest(other, this.guard(other.rest));
-        if (this.#isPutOff) return withRest(next, this.guard(next.rest));
+        if (this.#mayOverwrite) return withRest(next, this.guard(next.rest));
         return { scheduled: { ...next.scheduled, op: read }, rest: this.guard(undecided) };
       },
       update: (context, event) => {
@@ -120,12 +134,14 @@ export class ReadBack {
   }
 
   #onOtherKey(load: Generator<Invocation>, context: GeneratorContext): Next<Invocation> {
-    if (!this.#isPutOff && !(this.#options.skipsDueKeys && this.#areReadsFailing)) return null;
+    if (this.#isPutOff ? this.#hasOnlyDueKeys : !(this.#options.skipsDueKeys && this.#areReadsFailing)) return null;
+    const most = this.#isPutOff ? MAX_SKIPPED_IN_PROBE : MAX_SKIPPED;
     let next = load.op(context);
-    for (let skipped = 0; skipped < MAX_SKIPPED && next !== null && next.scheduled !== 'pending'; skipped++) {
+    for (let skipped = 0; skipped < most && next !== null && next.scheduled !== 'pending'; skipped++) {
       if (!this.#options.readsOf(next.scheduled.op).some((one) => this.#isHeldBack(idOf(one)))) return next;
       next = next.rest.op(context);
     }
+    this.#hasOnlyDueKeys = this.#isPutOff;
     return null;
   }
 

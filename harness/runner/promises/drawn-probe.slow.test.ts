@@ -1,8 +1,9 @@
 /** The probe at the end of simulated runs, and the kinds of standstill, on a Raft whose nodes miss some messages. */
 import { expect, test } from 'vitest';
 import { decisionsIn, isHealing } from '../../../histories/faults.ts';
-import type { Op } from '../../../histories/op.ts';
+import type { Invocation, Op } from '../../../histories/op.ts';
 import { isProbeStep } from '../../../nemesis/scenarios/probe.ts';
+import type { AnyClient } from '../../../targets/client.ts';
 import { raft } from '../../../targets/raft/index.ts';
 import type { Runtime } from '../../../targets/runtime.ts';
 import type { RunOptions } from '../../../targets/target.ts';
@@ -98,6 +99,48 @@ test('a replica that no longer counts is found and shrunk, and the repaired syst
     valid: true,
     checkers: { majority: { valid: true } },
   });
+});
+
+/** With `loses`, reads from the end of the load on find nothing of what was written before. */
+function losingAtEnd(loses: boolean) {
+  const rewritten = new Set<unknown>();
+  let startMs: number | undefined;
+  const open = (session: { readonly runtime: Runtime }) => {
+    const client: AnyClient = Object(raft).open(session);
+    const { clock } = session.runtime;
+    startMs ??= clock.wall();
+    const endMs = startMs + 1_000 * QUIET.timeLimitSeconds;
+    const invoke = async (operation: Invocation) => {
+      const [{ key }, isLate] = [Object(operation.value), clock.wall() >= endMs];
+      if (isLate && operation.f === 'write') rewritten.add(key);
+      const answer = await client.invoke(operation);
+      return loses && isLate && !rewritten.has(key) ? { key, value: null } : answer;
+    };
+    return { invoke, close: () => client.close() };
+  };
+  return { ...withDeaf(), open };
+}
+
+const KEYS = [
+  ['keys that last long', { opsPerKey: 1_000 }],
+  ['one fixed key', { opsPerKey: 100_000 }],
+  ['one fixed key and visitors', { opsPerKey: 100_000, failoverSeconds: 0.1 }],
+] as const;
+
+test.each(KEYS)('with %s, the probe does not overwrite a lost write', async (_, keys) => {
+  for (const loses of [true, false]) {
+    const { result, history } = await tinyRun(losingAtEnd(loses), { ...QUIET, ...keys, workload: 'rw-register' });
+    expect(pausesIn(history)).not.toEqual([]);
+    expect(result).toMatchObject({
+      valid: !loses,
+      checkers: loses ? { linearizable: { valid: false } } : { majority: { valid: true } },
+    });
+  }
+});
+
+test.each(KEYS)('with %s, the probe finds a replica that no longer counts', async (_, keys) => {
+  const { result } = await tinyRun(withDeaf('n3'), { ...QUIET, ...keys });
+  expect(failureOf(result.checkers)).toMatchObject({ checker: 'majority', shape: 'standstill' });
 });
 
 test('a cluster that does not recover after its probe either has one finding', async () => {

@@ -1,6 +1,6 @@
 /**
  * Ends a simulated run with bare majorities: first a drawn one, which never sees the other nodes healed, and then others
- * until each member was needed. It only pauses nodes and sends writes; majority.ts judges them from the history.
+ * until each member was needed. It only pauses nodes and sends requests; majority.ts judges them from the history.
  */
 import { isAdversary } from '../../../nemesis/adversary/index.ts';
 import { probePause, probeStep } from '../../../nemesis/scenarios/probe.ts';
@@ -22,7 +22,10 @@ const SHARE_WITH_LEADER = 0.5;
 /** Not round, because the history could not tell the order of a request and a node's timer in one instant. */
 const LOOK_MS = 5.003;
 const RETRY_MS = 100;
-/** For this share of the time for recovery, only leaders are asked. A request that gets lost costs its whole timeout. */
+/**
+ * For this share of the time for recovery, only leaders are asked. A request that gets lost costs its whole timeout. So long,
+ * a write also waits for the read that shows what the faults have left of its key. Only writes can prove a standstill.
+ */
 const PATIENCE = 1 / 8;
 
 /** Whether the seed of this run gives it the probe. Limits are about the plain run. */
@@ -70,7 +73,7 @@ export class DrawnProbe {
       const order = random.shuffle(cluster.nodes).toSorted((a, b) => rankOf(a) - rankOf(b));
       const kept = this.#bareMajority(order, keepsLeader || isStuck || needed.size > 0 ? leader : undefined);
       if (kept === undefined || kept.every((node) => needed.has(node))) break;
-      readBack?.putOff();
+      readBack?.putOff({ mayOverwrite: false });
       if (!(await this.#round(kept))) break;
       for (const node of kept) needed.add(node);
     }
@@ -115,7 +118,7 @@ export class DrawnProbe {
 
   /** The requests get rarer, because each one without an answer makes the history harder to check. */
   async #askUntilJudged(kept: readonly NodeId[], out: readonly NodeId[]): Promise<void> {
-    const [{ plan, clock, interpreter, recovery }, { majority }] = [this.#context, this.#probing];
+    const [{ plan, clock, readBack, recovery }, { majority }] = [this.#context, this.#probing];
     const [beganNs, limitMs] = [clock.now(), plan.recoverySeconds * 1_000];
     const [patienceMs, nextMs] = [limitMs * PATIENCE, new Map<NodeId, number>()];
     for (let ms = 0; ms < 1.5 * limitMs + 2_000 * recovery.timeoutSeconds;) {
@@ -124,8 +127,9 @@ export class DrawnProbe {
       if (majority.isServed || !this.#goesOn) return;
       if (ms > patienceMs && majority.doubtWithout(out) !== undefined) return;
       if (ms > 2 * patienceMs && nextMs.size === 0) return;
+      readBack?.putOff({ mayOverwrite: ms >= patienceMs });
       for (const node of ms < patienceMs ? this.#likelyServers(kept) : kept) {
-        const request = ms < (nextMs.get(node) ?? 0) ? undefined : interpreter.ask(node, this.#contactOf);
+        const request = ms < (nextMs.get(node) ?? 0) ? undefined : this.#ask(node);
         if (request === undefined) continue;
         // `run` throws its error.
         request.catch(() => undefined);
@@ -133,6 +137,12 @@ export class DrawnProbe {
         nextMs.set(node, ms + Math.min(RETRY_MS + ms, patienceMs));
       }
     }
+  }
+
+  #ask(node: NodeId): Promise<unknown> | undefined {
+    const { interpreter, readBack } = this.#context;
+    const write = interpreter.ask(node, this.#contactOf, 'write');
+    return write ?? (readBack?.needsRead ? interpreter.ask(node, this.#contactOf, 'read') : undefined);
   }
 
   /** Empty during an election. */
