@@ -44,8 +44,29 @@ test.skipIf(reasonToSkip('local', await vdsoObstacle()) !== undefined)(
       await until((all) => all.length > 20 && all.slice(-20).every((ms) => ms < trueMs + 30));
       expect(cluster.report()).toMatchObject({
         notReached: [expect.stringContaining('the kernel'), expect.stringContaining('CLOCK_BOOTTIME')],
-        recoveryDoubts: [expect.stringContaining('pthread_cond_timedwait')],
       });
+    } finally {
+      await cluster.stop();
+    }
+  },
+);
+
+test.skipIf(reasonToSkip('local', await vdsoObstacle()) !== undefined)(
+  'only a clock that was far ahead excuses a failed recovery',
+  async () => {
+    const lines: string[] = [];
+    const program = serviceWith([process.execPath, '-e', PRINTING], lines);
+    const log = (_: string, line: string) => lines.push(line);
+    const cluster = await local.deploy({ program, nodes: ['n1'], random: randomOf(1), log });
+    const clock = faultsOf(cluster, 'clock');
+    const doubtsAfter = async (deltaMs: number) => {
+      await clock.bump('n1', deltaMs);
+      await clock.reset('n1');
+      return cluster.report().recoveryDoubts;
+    };
+    try {
+      expect([await doubtsAfter(-60_000), await doubtsAfter(200)]).toEqual([undefined, undefined]);
+      expect(await doubtsAfter(60_000)).toEqual([expect.stringContaining('pthread_cond_timedwait')]);
     } finally {
       await cluster.stop();
     }

@@ -225,20 +225,26 @@ export class RealCluster implements Cluster {
   }
 }
 
+/** A wait that ends less than this too late cannot explain a failed recovery. */
+const HARMLESS_LEAD_MS = 1_000;
+
 /** What the clock faults of a service did not reach. The timers of a program follow its clock, so it has no such limits. */
 function clockLimits(machines: readonly Machine[]): Pick<ClusterReport, 'notReached' | 'recoveryDoubts'> {
   if (!machines.some(({ clock }) => clock?.disturbed.wall)) return {};
   const hasDrifted = machines.some(({ clock }) => clock?.disturbed.monotonic);
+  const wasAhead = machines.some(({ clock }) => clock !== undefined && clock.disturbed.aheadMs >= HARMLESS_LEAD_MS);
   return {
     notReached: [
       'clock faults do not reach the kernel, which ends waits and timers by the true clock',
       ...(hasDrifted ? ['CLOCK_BOOTTIME and CLOCK_MONOTONIC_RAW do not drift'] : []),
     ],
-    recoveryDoubts: [
-      'Warning: the clock faults may be to blame and not the system. The kernel keeps the true time, so a wait until a ' +
-        'deadline (pthread_cond_timedwait) lasts longer by as much as the clock was ahead, also after the fault. Run it ' +
-        'again without the nemesis clock.',
-    ],
+    ...(wasAhead && {
+      recoveryDoubts: [
+        'The clock faults may be to blame and not the system. The kernel keeps the true time, so a wait until a ' +
+          'deadline (pthread_cond_timedwait) lasts longer by as much as the clock was ahead, also after the fault. Run it ' +
+          'again without the nemesis clock, or with --env sim.',
+      ],
+    }),
   };
 }
 

@@ -346,6 +346,7 @@ export class MachineClock {
   #lastRate: { readonly ppm: number; readonly atNs: bigint } | undefined;
   #hasBeenWrong = false;
   #hasDrifted = false;
+  #mostAheadMs = 0;
   #strobe: readonly [deltaMs: number, periodMs: number] | undefined;
   /** Offset accumulated by drift until the last change of rate, and the time of that change. */
   #driftedMs = 0;
@@ -429,9 +430,9 @@ export class MachineClock {
     this.#newPrograms?.drifted(this.#pids, ppm, atNs);
   }
 
-  /** Which clocks have been wrong during the run. */
-  get disturbed(): { readonly wall: boolean; readonly monotonic: boolean } {
-    return { wall: this.#hasBeenWrong, monotonic: this.#hasDrifted };
+  /** Which clocks have been wrong during the run, and how far the wall clock has been ahead. */
+  get disturbed(): { readonly wall: boolean; readonly monotonic: boolean; readonly aheadMs: number } {
+    return { wall: this.#hasBeenWrong, monotonic: this.#hasDrifted, aheadMs: this.#mostAheadMs };
   }
 
   strobe(deltaMs: number, periodMs: number): void {
@@ -454,6 +455,8 @@ export class MachineClock {
 
   #openControls(): readonly ClockControl[] {
     this.#hasBeenWrong = true;
+    const [strobeMs = 0] = this.#strobe ?? [];
+    this.#mostAheadMs = Math.max(this.#mostAheadMs, this.#bumpMs + this.#driftedMs + Math.max(0, strobeMs));
     if (this.#controls.length === 0) this.#controls = this.#pids.flatMap((pid, i) => this.#control(pid, i === 0));
     return this.#controls;
   }

@@ -17,7 +17,6 @@ async function check(before: string, failing: Failing, { withinSeconds = 0, late
   const readiness = new NodeReadiness(
     {
       clock: Object({ now: () => nowNs }),
-      report: () => Object(),
       readiness: async () => [answerOf('n1'), answerOf('n2'), { ...answerOf('keeper'), service: 'keeper' }],
     },
     promisesOf({ name: 'store', ...file }, false),

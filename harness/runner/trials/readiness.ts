@@ -9,7 +9,7 @@
 
 import type { Verdict } from '../../../checkers/checker.ts';
 import { unknown } from '../../../checkers/unknown.ts';
-import { invalid, withMore } from '../../../checkers/violation.ts';
+import { invalid } from '../../../checkers/violation.ts';
 import type { CheckResult } from '../../../nemesis/scenarios/waits.ts';
 import type { Promises } from '../../../targets/target.ts';
 import { nsToMs, secondsToNs } from '../../core/time.ts';
@@ -18,7 +18,7 @@ import type { Cluster, Readiness } from '../../environments/environment.ts';
 import type { Verdicts } from '../result.ts';
 import type { Patience } from './patience.ts';
 
-const READINESS = 'readiness';
+export const READINESS = 'readiness';
 export const NOT_READY = 'node-not-ready';
 
 /** Each service has its own. */
@@ -33,13 +33,13 @@ const MAX_QUOTE_LENGTH = 300;
 const ADVICE = 'If a node may stay unready, write promises: { nodesReturn: false } in the target.';
 
 export class NodeReadiness {
-  readonly #cluster: Pick<Cluster, 'readiness' | 'clock' | 'report'>;
+  readonly #cluster: Pick<Cluster, 'readiness' | 'clock'>;
   readonly isPromised: boolean;
   #questions: readonly Question[] = [];
   #verdict: Verdict | undefined;
   warning: string | undefined;
 
-  constructor(cluster: Pick<Cluster, 'readiness' | 'clock' | 'report'>, { nodesReturn = true }: Promises = {}) {
+  constructor(cluster: Pick<Cluster, 'readiness' | 'clock'>, { nodesReturn = true }: Promises = {}) {
     this.isPromised = nodesReturn;
     this.#cluster = cluster;
   }
@@ -112,10 +112,7 @@ export class NodeReadiness {
     this.#verdict =
       latenessMs > allowedMs / 4
         ? unknown(`${text} That proves nothing, because this machine was too busy.${quote}`)
-        : withMore(
-            invalid(NOT_READY, `${text} ${ADVICE}${quote}`, parts),
-            this.#cluster.report().recoveryDoubts?.join(' ') ?? '',
-          );
+        : invalid(NOT_READY, `${text} ${ADVICE}${quote}`, parts);
     return 'failed';
   }
 }

@@ -1,6 +1,6 @@
 /**
- * Which failures of unchanged programs the simulation may have caused at any time of a run. ending/failed-part.ts has the
- * gaps that excuse everything from their time on.
+ * Which failures the harness may have caused at any time of a run: by simulating unchanged programs, or by wrong clocks that
+ * the kernel does not share. ending/failed-part.ts has the gaps that excuse everything from their time on.
  */
 import type { Verdict } from '../../../checkers/checker.ts';
 import { isBroken, type NamedVerdict } from '../../../checkers/verdict.ts';
@@ -8,13 +8,16 @@ import type { Op } from '../../../histories/op.ts';
 import { printable } from '../../core/wording.ts';
 import type { ClusterReport } from '../../environments/environment.ts';
 import { SERIAL } from '../../episodes/serial/verdict.ts';
-import { verdictOnPart } from '../ending/failed-part.ts';
+import { OWN_PARTS, verdictOnPart } from '../ending/failed-part.ts';
+import { READINESS } from '../trials/readiness.ts';
 import { checkedBy, ofHarness } from './checklist.ts';
 import { firstWith } from './decide.ts';
 
 /** Forbidden lines are not among these, because a thread that panics for a missing call prints one. */
 const ABOUT_ANSWERS = [SERIAL, 'assertions', 'risingTerms', 'oneLeaderPerTerm'];
 const isAboutAnswers = ({ kind, name }: NamedVerdict): boolean => kind === 'checker' || ABOUT_ANSWERS.includes(name);
+
+const ABOUT_RECOVERY = ['liveness', READINESS, 'majorityServes'];
 
 /** False if the programs had no occasion, as when --fail-fast ends a run for an assertion of the start. */
 export function hasNeverServed(history: readonly Op[], { lastLines, crashes }: ClusterReport): boolean {
@@ -32,7 +35,7 @@ export function withExcuses(
   const { refusedAtStart, refusedCalls = [], failedPart } = report;
   const isUnserved = hasNeverServed(history, report);
   const named = (some: readonly NamedVerdict[]) => some.map((one) => withRefusedCalls(one, refusedCalls));
-  if (!isUnserved && refusedAtStart === undefined) return named(all);
+  if (!isUnserved && refusedAtStart === undefined) return named(withRecoveryDoubts(all, report));
   const excused = all.filter((one) => isBroken(one) && (isUnserved ? one.name !== 'assertions' : !isAboutAnswers(one)));
   const isExplained = failedPart !== undefined || all.some(isBroken);
   const doubt = isExplained ? undefined : firstWith('doubt', { role: 'drawn', items: checkedBy(all).checklist });
@@ -44,6 +47,16 @@ export function withExcuses(
       ? verdictOnPart({ ...refusedAtStart, afterwards })
       : verdictOnUnserved(report, afterwards);
   return [...ofHarness({ simulation }), ...named(all.filter((one) => !excused.includes(one)))];
+}
+
+function withRecoveryDoubts(all: readonly NamedVerdict[], { recoveryDoubts }: ClusterReport): readonly NamedVerdict[] {
+  if (recoveryDoubts === undefined) return all;
+  const excused = all.filter((one) => isBroken(one) && one.kind !== 'checker' && ABOUT_RECOVERY.includes(one.name));
+  const [afterwards] = excused.flatMap(({ verdict }) => (verdict.valid === false ? verdict.because : []));
+  if (afterwards === undefined) return all;
+  const because = [afterwards, ...recoveryDoubts].join(' ');
+  const doubt = ofHarness({ [OWN_PARTS]: { valid: 'unknown', because, evidence: { afterwards } } });
+  return [...doubt, ...all.filter((one) => !excused.includes(one))];
 }
 
 function withRefusedCalls(one: NamedVerdict, refusedCalls: readonly string[]): NamedVerdict {

@@ -26,7 +26,7 @@ export function withHints(verdicts: readonly NamedVerdict[], { test, history, re
     if (one === firstViolation && kind === 'checker') verdict = withHintAtNodes(test, verdict);
     if (kind === 'check' && name === 'liveness') {
       const standstill = report?.standstills?.[verdict.evidence?.succeeded === 0 ? 'ofAll' : 'ofSome'];
-      verdict = withRecoveryDoubts(withStandstill(verdict, standstill), report?.recoveryDoubts);
+      verdict = withStandstill(verdict, standstill);
     }
     if (name === 'requests') verdict = withLikelyReasons(verdict, report);
     return { ...one, verdict };
@@ -40,9 +40,6 @@ function withHintAtNodes({ plan, target }: Test, verdict: Verdict): Verdict {
   const hint = `Nothing in the target connects its ${plan.nodes} nodes: if it is a single server, run it with --nodes 1.`;
   return withAdvice(verdict, hint);
 }
-
-const withRecoveryDoubts = (verdict: Verdict, doubts: readonly string[] = []): Verdict =>
-  verdict.valid === false ? { ...verdict, because: [verdict.because, ...doubts].join(' ') } : verdict;
 
 const SHOWN_ERRORS = 2;
 

@@ -77,10 +77,11 @@ describe('a run', () => {
     [
       'no progress after clock faults that did not reach everything',
       [...GOOD.slice(0, -2), [0, 'info', 'read', { key: 1 }], over],
-      { recoveryDoubts: ['Warning: the clocks.'] },
-      false,
-      { liveness: { valid: false, because: expect.stringMatching(/did not recover.*\. Warning: the clocks\.$/) } },
+      { recoveryDoubts: ['It may be the clocks.'] },
+      'unknown',
+      { 'own-parts': { because: expect.stringMatching(/did not recover.*\. It may be the clocks\.$/) } },
     ],
+    ['an anomaly after such faults', [...GOOD, ...read(5)], { recoveryDoubts: ['It may be the clocks.'] }, false, {}],
     [
       'no recovery phase',
       GOOD.filter(([process]) => process !== 'nemesis'),
@@ -92,6 +93,11 @@ describe('a run', () => {
   ])('with %s is not valid', async (_what, lines, report, valid, checkers) => {
     const judged = await judgeRun(resolve(planWith()), historyOf(lines), { ...REPORT, ...report }, signal);
     expect(judged).toMatchObject({ valid, checkers });
+  });
+
+  test('that recovers is valid after clock faults that did not reach everything', async () => {
+    const report = { ...REPORT, recoveryDoubts: ['It may be the clocks.'] };
+    expect((await judgeRun(resolve(planWith()), historyOf(GOOD), report, signal)).valid).toBe(true);
   });
 
   test('that is read back from disk is judged without the verdicts of the cluster', async () => {
