@@ -18,6 +18,14 @@ const sandbox = new Sandbox();
 const command = (words: string): string => `maelstrom test --bin ${NODE} --store ${sandbox.path('store')} ${words}`;
 const logOf = (run: string, node: string): string => readFileSync(join(run, 'nodes', `${node}.log`), 'utf8');
 
+test.each([
+  ['AssertionError', 1],
+  ['done', 0],
+])('a node that logs %s after more than 100 MB exits with %i', async (line, code) => {
+  const words = `--env sim --no-shrink -w echo --node-count 1 --time-limit 1 chatty ${line}`;
+  expect((await sandbox.json(command(words))).code).toBe(code);
+});
+
 describe.each(['sim', 'local'])('--env %s', (env) => {
   const run = (words: string) => sandbox.json(command(`--env ${env} --no-shrink --time-limit 1 --rate 20 ${words}`));
 

@@ -22,8 +22,6 @@ import { Traffic } from './traffic.ts';
 /** For `init`, and again for the other requests of the set-up. */
 const SET_UP_TIMEOUT_S = 10;
 const POLL_NS = secondsToNs(0.01);
-/** Of each node. More would fill the disk if a node logs in an endless loop. */
-const MAX_LOG_MEGABYTES = 100;
 
 interface Machinery {
   readonly launcher: Launcher;
@@ -120,12 +118,11 @@ export class MaelstromCluster extends SimCluster {
 
   override report(): ClusterReport {
     const report = super.report();
-    const { traffic, cutLogs } = this.#members;
+    const { traffic } = this.#members;
     return {
       ...report,
       counts: { ...report.counts, ...traffic.counts },
       undecided: [...(this.#machinery.simulated?.undecided ?? [])],
-      notReached: [...cutLogs].map((node) => `the log of ${node} after its first ${MAX_LOG_MEGABYTES} MB`),
     };
   }
 
@@ -145,9 +142,7 @@ class Members implements NodeSurroundings {
   readonly setUpRequests: readonly Body[];
   /** The latest process of each node. */
   readonly running = new Map<NodeId, MaelstromNode>();
-  readonly cutLogs = new Set<NodeId>();
   readonly #request: DeployRequest;
-  readonly #logged = new Map<NodeId, number>();
   #nowNs = (): number => 0;
 
   constructor(request: DeployRequest, launcher: Launcher) {
@@ -191,11 +186,7 @@ class Members implements NodeSurroundings {
   }
 
   log(node: NodeId, line: string): void {
-    const text = `${(this.#nowNs() / NS_PER_S).toFixed(6)} ${line}`;
-    const size = (this.#logged.get(node) ?? 0) + text.length + 1;
-    this.#logged.set(node, size);
-    if (size > MAX_LOG_MEGABYTES * 2 ** 20) this.cutLogs.add(node);
-    else this.#request.log(node, text);
+    this.#request.log(node, `${(this.#nowNs() / NS_PER_S).toFixed(6)} ${line}`);
     this.#request.console?.stderr?.(node, line);
   }
 }

@@ -83,6 +83,10 @@ const handlers = {
   init(request) {
     ({ node_id: self, node_ids: nodes } = request.body);
     console.error(`${self} of ${nodes} has the process ${process.pid} and sees ${process.env.MAELSTROM_TEST}`);
+    if (mode === 'chatty') {
+      for (let line = 0; line < 2 ** 13; line++) console.error('x '.repeat(6_500));
+      console.error(value);
+    }
     if (mode === 'child')
       console.error(`its child has the process ${spawn('sleep', ['600'], { stdio: 'ignore' }).pid}`);
     if (mode === 'no-line-feed') process.stdout.write('{"src":');
