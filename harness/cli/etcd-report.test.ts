@@ -83,8 +83,8 @@ describe('the legal report with changed files', () => {
     expect(await check(changed(change))).toEqual(says(254, text));
   });
 
-  test('warns of an empty file', async () => {
-    expect((await check(changed(() => '')))[1]).toContain('operations.json: the file is empty');
+  test('refuses an empty file, because the report would lack its operations', async () => {
+    expect(await check(changed(() => ''))).toEqual(says(254, 'operations.json:1: the file is empty'));
   });
 
   test('refuses a compressed file, because the report would lack its operations', async () => {

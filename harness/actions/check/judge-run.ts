@@ -42,6 +42,10 @@ const NO_RESULTS =
   'broke, a log had a forbidden line, or the harness itself failed. Repeat the test, or check only the history with ' +
   '--model, --level or --checker.';
 
+const CUT_HISTORY =
+  'The stored history has fewer operations than the run had, as after a full disk, so the checkers keep their stored ' +
+  'verdicts. Repeat the test.';
+
 const NO_PROMISE: Verdicts = {
   workload: {
     valid: 'unknown',
@@ -74,11 +78,14 @@ export async function rejudgeRun(run: OpenedRun, options: LinearizableOptions, c
   const again = without(named, [...ofSecrets, ...sharedNames(run.results), ...cutShort]);
   const hasResults = Object.keys(stored).length > 0;
   const kept = hasResults ? stored : NO_PROMISE;
+  const invoked = history.filter(({ process, type }) => process !== 'nemesis' && type === 'invoke').length;
+  const isCut = invoked < Number(objectOf(run.results).operations);
   // The default checkers may be stricter than those of the run, or more lenient, so a guess decides nothing.
-  const all = isGuess ? kept : merged(stored, again);
+  const all = isGuess || isCut ? kept : merged(stored, again);
   const withDoubts = withDoubtOnHiddenValues(all, { history, stored, ofWorkload: ofWorkload(test) });
   const known = { valid: judged.valid, checkers: withDoubts };
-  const { checkers } = hasResults ? known : withDoubt(known, 'results', NO_RESULTS);
+  const lack = hasResults ? isCut && CUT_HISTORY : NO_RESULTS;
+  const { checkers } = lack ? withDoubt(known, 'results', lack) : known;
   // A reason from the history, such as the place of an endless loop, comes before the missing results.
   const [, problem] = notValid(known.checkers)[0] ?? notValid(checkers)[0] ?? [];
   const { finding, witness } = problem?.valid === false ? problem : {};

@@ -219,6 +219,17 @@ describe('harness check', () => {
     });
   });
 
+  test.each([
+    [elusive.typed, 1, 'linearizable'],
+    ['test --time-limit 2 --seed 1', 2, 'results'],
+  ])('does not judge `%s` by the beginning of a history that was not stored whole', async (line, code, checker) => {
+    const { result } = await sandbox.json(line);
+    const history = `${result.run}/history.jsonl`;
+    writeFileSync(history, `${readFileSync(history, 'utf8').split('\n').slice(0, 10).join('\n')}\n`);
+    const checkers = { [checker]: { valid: code === 1 ? false : 'unknown' } };
+    expect(await sandbox.json('check latest')).toMatchObject({ code, result: { checkers } });
+  });
+
   test('checks a run that was killed', async () => {
     const { result } = await sandbox.json('test --time-limit 2 --seed 1');
     rmSync(`${result.run}/results.json`);

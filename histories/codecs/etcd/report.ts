@@ -32,14 +32,14 @@ interface Timed extends Exchange {
 export async function decodeEtcdReport(files: ReportFiles): Promise<Decoded> {
   const records = new Records();
   const all: Timed[] = [];
-  const warnings: string[] = [];
   async function* recordsIn({ name, text }: ReportFile): AsyncGenerator<Field> {
     let isEmpty = true;
     for await (const record of objectsOf(name, text())) {
       isEmpty = false;
       yield record;
     }
-    if (isEmpty) warnings.push(`${name}: the file is empty; if its content was lost, the verdict may be wrong`);
+    // etcd writes no file for a client without operations or watches.
+    if (isEmpty) throw malformed(name, 1, 'the file is empty, so its records were lost: copy the report again');
   }
   let leftOut = 0;
   for (const source of files.operations) {
@@ -75,7 +75,7 @@ export async function decodeEtcdReport(files: ReportFiles): Promise<Decoded> {
     }
   }
   records.finish();
-  return { history: eventsOf(all), warnings, facts: { notes: [noteOf(leftOut)] } };
+  return { history: eventsOf(all), warnings: [], facts: { notes: [noteOf(leftOut)] } };
 }
 
 function noteOf(leftOut: number): string {
