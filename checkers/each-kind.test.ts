@@ -46,6 +46,20 @@ test.each<[string, string, string?]>([
   );
 });
 
+test.each<[string, string, boolean | 'unknown']>([
+  ['always ends with an error', '0:write:ok 0:removal:info*3', 'unknown'],
+  ['had its error before the first fault', '0:write:ok 0:removal:info start stop heal 0:write:ok', 'unknown'],
+  ['works', '0:write:ok 0:removal:ok', true],
+  ['works after the healing', '0:write:ok 0:removal:info start stop heal 0:removal:ok', true],
+  ['is refused, as by a follower', '0:write:ok 1:removal:fail*3', true],
+  ['has met only the start of the cluster', '0:removal:info 0:write:ok', true],
+  ['has met only a fault', '0:write:ok start 0:removal:info*3 stop heal 0:write:ok', true],
+])('a rare kind of a working function that %s', async (_, text, valid) => {
+  const history = historyOf(text).map((op) => (op.f === 'removal' ? { ...op, f: 'write', value: 'removal' } : op));
+  const stats = statsWith({ minOkRate: 0.01, kindOf: ({ f, value }) => (value === 'removal' ? value : f) });
+  expect((await stats.check(history, signal)).valid).toBe(valid);
+});
+
 test('--min-ok-rate 0 accepts the errors', async () => {
   const history = historyOf('0:write:ok*2 0:write:info*20');
   expect(await statsWith({ minOkRate: 0, concurrency: 2 }).check(history, signal)).toMatchObject({ valid: true });

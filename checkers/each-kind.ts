@@ -51,12 +51,34 @@ export function unhealthyKind(history: readonly Op[], options: HealthOptions): s
   }
   for (const [kind, all] of ends) {
     const counted = all.filter(({ process }) => working.has(`${Number(process) % concurrency} ${kind}`));
-    const errors = counted.filter(({ type, f }) => type === 'info' || (type === 'fail' && reads.includes(f)));
+    const errors = counted.filter((op) => isError(op, reads));
     if (errors.length < FEW || errors.length <= counted.length / 2) continue;
     return `Without any fault, ${kind} ended with an error in ${errors.length} of ${counted.length} attempts.${mostFrequentError(errors)}`;
   }
   return undefined;
 }
+
+/** The kinds that never succeeded, and had an error that neither a fault nor the start of the cluster explains. */
+export function brokenKinds(history: readonly Op[], options: Omit<HealthOptions, 'concurrency'>): ReadonlySet<string> {
+  const { kindOf = functionOf, reads = [] } = options;
+  const faults = new FaultTimeline();
+  const [failed, working] = [new Set<string>(), new Set<string>()];
+  /** The processes whose operation began after the first success. */
+  const late = new Set<Op['process']>();
+  let hasHadFault = false;
+  for (const op of history) {
+    if (op.process === 'nemesis') {
+      faults.record(op);
+      hasHadFault ||= !faults.isQuiet;
+    } else if (op.type === 'ok') working.add(kindOf(op));
+    else if (op.type === 'invoke' && working.size > 0) late.add(op.process);
+    else if (!hasHadFault && late.has(op.process) && isError(op, reads)) failed.add(kindOf(op));
+  }
+  return failed.difference(working);
+}
+
+const isError = ({ type, f }: Op, reads: readonly string[]): boolean =>
+  type === 'info' || (type === 'fail' && reads.includes(f));
 
 /**
  * Completes a verdict on the recovery with the kinds that had worked, and have not succeeded since the healing. The end of

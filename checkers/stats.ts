@@ -7,7 +7,7 @@
 import { RUN_OPTIONS } from '../harness/core/options.ts';
 import type { Invocation, Op, OpType, Vocabulary } from '../histories/op.ts';
 import type { Checker, Item, Verdict } from './checker.ts';
-import { FEW, functionOf, type KindOptions, unhealthyKind } from './each-kind.ts';
+import { brokenKinds, FEW, functionOf, type KindOptions, unhealthyKind } from './each-kind.ts';
 import { mostFrequentError } from './exceptions.ts';
 import { hadFaults, healingText, underLoad } from './nemesis.ts';
 import { nothingToJudge } from './unknown.ts';
@@ -45,7 +45,7 @@ export const statsWith = (options: StatsOptions): Checker => ({
       minOkRate,
       when: loaded.length < history.length ? ` before ${healingText(history)}` : '',
       hasFaults: hadFaults(history),
-      everSucceeded,
+      isExcused: (kind) => everSucceeded.has(kind) && !brokenKinds(history, options).has(kind),
       errorOf(kinds) {
         const isOfKind = (op: Op): boolean => op.process !== 'nemesis' && kinds.includes(kindOf(op));
         return mostFrequentError((loaded.some(isOfKind) ? loaded : history).filter(isOfKind));
@@ -94,7 +94,8 @@ interface Circumstances extends StatsOptions {
   /** Empty if the history has no final phase. */
   readonly when: string;
   readonly hasFaults: boolean;
-  readonly everSucceeded: ReadonlySet<string>;
+  /** Whether a kind that was rarely tried need not have succeeded under load. */
+  isExcused(kind: string): boolean;
   /** The sentence about the most frequent error of these functions. */
   errorOf(fs: readonly string[]): string;
 }
@@ -102,7 +103,7 @@ interface Circumstances extends StatsOptions {
 function statsVerdict(
   all: Counts,
   byF: ReadonlyMap<string, Counts>,
-  { minOkRate, when, hasFaults, everSucceeded, errorOf }: Circumstances,
+  { minOkRate, when, hasFaults, isExcused, errorOf }: Circumstances,
 ): Verdict {
   const neverSucceeded = (kinds: readonly (readonly [string, Counts])[]): string => {
     const tried = kinds.map(([f, { invoke, fail, info }]) => `${f} (${invoke} tried, ${fail} failed, ${info} unknown)`);
@@ -110,7 +111,7 @@ function statsVerdict(
   };
   const invoked = [...byF].filter(([, { invoke }]) => invoke > 0);
   // If a kind was tried only a few times under load, successes after healing count, too.
-  const never = invoked.filter(([f, { invoke, ok }]) => ok === 0 && (invoke >= FEW || !everSucceeded.has(f)));
+  const never = invoked.filter(([f, { invoke, ok }]) => ok === 0 && (invoke >= FEW || !isExcused(f)));
   const checklist = invoked.map((one): Item => {
     const [name, { invoke, ok }] = one;
     if (ok > 0) return { kind: 'operation', name, state: 'held' };
