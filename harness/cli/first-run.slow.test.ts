@@ -60,6 +60,17 @@ describe.skipIf(missing)(missing ?? 'with PostgreSQL', () => {
   });
 
   test.each([
+    ['renew', 'unknown'],
+    ['edit', true],
+  ])('%s, which leads to one page and only updates a row, is %s', async (route, valid) => {
+    const sessions = 'create table public.sessions as select now() as seen;';
+    const schema = sandbox.write('dump.sql', `${sessions}\n${readFileSync(DUMP, 'utf8')}`);
+    const { result } = await sandbox.json(`${lineOf(step(route), { schema, variables: { PAGE: '/home' } })} ${BRIEF}`);
+    expect(result.valid).toBe(valid);
+    expect(JSON.stringify(result.checkers.requests).includes('wrote nothing')).toBe(valid === 'unknown');
+  });
+
+  test.each([
     ['local', ['nice', ...NODE], '--fabric proxy --op-timeout 30'],
     ['sim', NODE, ''],
   ])('it chooses %s, where both replicas reach the stand-in of a request, and a proxy', async (env, command, flags) => {

@@ -58,10 +58,10 @@ const textsIn = (value: Json | undefined): readonly string[] =>
 /** A shorter value, such as the id 7, is a part of many texts. */
 const DISTINCT_LENGTH = 5;
 
-/** A refusal may store an anonymous session. So a new row or key counts only with one of the request's values, if it has any. */
+/** A refusal may store or renew a session. So a row or key counts only with one of the request's values, if it has any. */
 function isAbout({ name, before, after }: Change, values: readonly string[]): boolean {
-  if (before !== undefined || values.length === 0) return true;
-  const texts = [name, ...name.split(/\W/), ...textsIn(after)];
+  if (values.length === 0) return true;
+  const texts = [name, ...name.split(/\W/), ...textsIn(before), ...textsIn(after)];
   return values.some((value) =>
     texts.some((text) => (value.length < DISTINCT_LENGTH ? text === value : text.includes(value))),
   );

@@ -12,6 +12,8 @@ const routes = {
   open: () => one('insert into wallets default values returning id'),
   refuse: () => PAGE,
   note: () => pay(null).then(() => PAGE),
+  renew: () => one('update sessions set seen = clock_timestamp()').then(() => PAGE),
+  edit: (id) => one("update wallets set note = concat(note, '!') where id = $1", id).then(() => PAGE),
   signup: (id) => pay(id).then(() => PAGE),
   async pay(id) {
     if (!(await one('select from payments where wallet = $1', id))) await pay(id);
