@@ -86,6 +86,7 @@ class Explorer {
       await referee.afterRound();
     }
     this.#isOutOfTime = this.#stage.isLate();
+    await serial?.checkLargeTables();
     await this.#playFromStart();
     this.#stage.record(TRIED_EVENT, this.#tried());
     return referee.hasFound;

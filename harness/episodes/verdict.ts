@@ -24,11 +24,12 @@ export const episodesChecker: AnyChecker = {
       const because = `The fresh start that the harness made for a race on the first data failed: ${tried.failedStart}. Keep the state of each service in its databases or in {{directory}}.`;
       return { valid: 'unknown', because: printable(because), nothingToJudge: false, evidence };
     }
-    if (tried.groups.some((group) => group.tried > 0)) return { valid: true, evidence };
-    const why = tried.obstacles[0] ?? tried.groups.find(({ doubt }) => doubt)?.doubt ?? 'none went as planned';
+    const [[obstacle], hasTried] = [tried.obstacles, tried.groups.some((group) => group.tried > 0)];
+    if (hasTried && obstacle === undefined) return { valid: true, evidence };
+    const why = obstacle ?? tried.groups.find(({ doubt }) => doubt)?.doubt ?? 'none went as planned';
     return {
       valid: 'unknown',
-      because: `No order of statements was tried, because ${why}.`,
+      because: `${hasTried ? 'Some statements were not ordered' : 'No order of statements was tried'}, because ${why}.`,
       nothingToJudge: true,
       evidence,
     };

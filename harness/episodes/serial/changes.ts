@@ -33,6 +33,7 @@ interface Copy {
   /** Of one look, in episodes. */
   readonly cost: number;
   changes(): Promise<readonly Change[]>;
+  changedLargeTables?(): Promise<readonly string[]>;
 }
 
 export class Changes {
@@ -67,6 +68,13 @@ export class Changes {
     const all: (readonly Change[])[] = [];
     for (const copy of this.#copies) all.push(await copy.changes());
     return all.flat();
+  }
+
+  /** Those of `tooLarge` that have changed since a look has found them. It scans each of them, and throws `Unreadable`. */
+  async changedLargeTables(): Promise<readonly string[]> {
+    const all: string[] = [];
+    for (const copy of this.#copies) all.push(...((await copy.changedLargeTables?.()) ?? []));
+    return all;
   }
 }
 
@@ -104,6 +112,8 @@ class PostgresCopy implements Copy {
   readonly #database: string;
   readonly #names: Pick<Changes, 'tables' | 'tooLarge' | 'sequenced'>;
   #tables: readonly Table[] = [];
+  /** The tables that are too large, by name, each with its first fingerprint. */
+  readonly #large = new Map<string, { readonly source: string; readonly fingerprint: string }>();
   #listed = 0;
   /** All transactions before this one had ended at the last look. */
   #horizon: string | null = null;
@@ -138,6 +148,20 @@ class PostgresCopy implements Copy {
     return changes.flat();
   }
 
+  async changedLargeTables(): Promise<readonly string[]> {
+    const changed: string[] = [];
+    for (const [name, { source, fingerprint }] of this.#large)
+      if ((await this.#fingerprintOf(source)) !== fingerprint) changed.push(name);
+    return changed;
+  }
+
+  /** Each write gives its row the number of a later transaction. */
+  async #fingerprintOf(source: string): Promise<string> {
+    return stringifyJson(
+      await this.#ask<Json>(`select count(*)::text as n, sum(xmin::text::bigint)::text from only ${source}`),
+    );
+  }
+
   async #list(): Promise<void> {
     const all = await this.#ask<Omit<Table, 'rows'>>(LIST_TABLES);
     const counts = await this.#askEach(
@@ -151,6 +175,10 @@ class PostgresCopy implements Copy {
       for (const column of sequenced) this.#names.sequenced.add(`${name}.${column}`);
     }
     for (const { at, n } of counts) if (n > MAX.rows) this.#names.tooLarge.add(all[at]?.name ?? '');
+    for (const { name, source } of all) {
+      if (!this.#names.tooLarge.has(name) || this.#large.has(name)) continue;
+      this.#large.set(name, { source, fingerprint: await this.#fingerprintOf(source) });
+    }
     const rowsOf = (name: string) => this.#tables.find((one) => one.name === name)?.rows ?? new Map();
     this.#tables = all
       .filter(({ name }) => !this.#names.tooLarge.has(name))

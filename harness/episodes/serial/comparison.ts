@@ -48,7 +48,7 @@ export class Comparison {
   /** The tables, keys and columns that have changed without a request. */
   readonly #background = new Set<string>();
   #compared = 0;
-  /** Why a difference could not be repeated to the end, as a clause. */
+  /** Why data could not be compared, or a difference could not be repeated to the end, as a clause. */
   #undecided: string | undefined;
 
   constructor(stage: Stage, check: SerialCheck, host: Host) {
@@ -106,6 +106,20 @@ export class Comparison {
     } catch (error) {
       if (error instanceof Unreadable) return undefined;
       throw error;
+    }
+  }
+
+  /** A race can hide in a table that is too large to be compared, but only if that table changes. Call this before a fresh start. */
+  async checkLargeTables(): Promise<void> {
+    if (!this.#check.decides || this.#stage.isOver()) return;
+    const { changes, outcomes } = this.#player;
+    try {
+      const name = (await changes.changedLargeTables()).find((one) => !outcomes.ignores({ kind: 'table', name: one }));
+      if (name === undefined) return;
+      this.#undecided ??= `the table ${name} has changed, and is too large to be compared: start with fewer rows, or name it under ignore.tables`;
+    } catch (error) {
+      if (!(error instanceof Unreadable)) throw error;
+      this.#undecided ??= error.message;
     }
   }
 
@@ -181,6 +195,7 @@ export class Comparison {
     } catch (error) {
       if (!(error instanceof Incomparable || error instanceof Unreadable)) throw error;
       this.#knownOf(group).doubt ??= error.message;
+      if (error instanceof Unreadable && this.#check.decides) this.#undecided ??= error.message;
     }
   }
 

@@ -74,6 +74,10 @@ export class Outcomes {
     };
   }
 
+  ignores({ kind, name }: Pick<Change, 'kind' | 'name'>): boolean {
+    return this.#ignored[kind].some((pattern) => pattern.test(name));
+  }
+
   of({ all, sent, changes, steps = [] }: Observation): Outcome {
     const reader = new Reader(this.#freshInputs(all), this.#ignored.field);
     const answers = [...sent].map(([place, one]): [number, Answer] => {
@@ -85,7 +89,7 @@ export class Outcomes {
     });
     const things = new Map<string, Change[]>();
     for (const change of changes) {
-      if (this.#ignored[change.kind].some((pattern) => pattern.test(change.name))) continue;
+      if (this.ignores(change)) continue;
       const name = this.#nameOf(change, reader);
       if (change.endsSoon) this.expiring.add(name);
       // It may have expired.

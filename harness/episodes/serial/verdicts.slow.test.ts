@@ -1,5 +1,5 @@
 /** Tests the verdicts without rules on small backends with known races, also with other names and spellings. */
-import { cpSync, readFileSync } from 'node:fs';
+import { appendFileSync, cpSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import * as fc from 'fast-check';
@@ -94,6 +94,25 @@ describe.skipIf(obstacle)(obstacle ?? 'without rules', () => {
     sandbox.write('made-f-void.json', JSON.stringify(target));
     const { code, out } = await sandbox.run(`replay ${sandbox.path(path)}`);
     expect(code, out).toBe(expected);
+  });
+
+  const fill = (table: string): string => `insert into ${table} (wallet) select -n from generate_series(1, 20001) n;`;
+  const RENAME = `create function rename() returns trigger language plpgsql as
+    'begin alter table stock rename to store; return new; end';
+    create trigger late before insert on wallets for each row when (new.id = 15) execute function rename();`;
+  test.each([
+    ['a race in a large table', 'a check inside a function', fill('payments'), {}, 'payments has changed'],
+    ['a large table that is ignored', 'an upsert', fill('marks'), { tables: ['marks'] }, undefined],
+    ['a large table that stays as it is', 'an upsert', fill('payments'), {}, undefined],
+    ['a later look that fails', 'an upsert', RENAME, {}, 'could not be read'],
+  ])('data that is not compared: %s', async (_, name, sql, ignore, doubt) => {
+    const target = { ...targetOf(name), ignore };
+    appendFileSync(target.services.db.schema, sql);
+    const file = sandbox.write('unread.json', JSON.stringify(target));
+    const { code, result } = await sandbox.json(`test --target ${file} --episodes 20`);
+    const { episodes, doubt: found } = result.tested?.episodes?.serial ?? {};
+    expect([code, found]).toEqual(doubt === undefined ? [0, undefined] : [2, expect.stringContaining(doubt)]);
+    expect(episodes).toBeGreaterThan(0);
   });
 
   const isolated = Object.entries(CASES).flatMap(([name, one]) =>
