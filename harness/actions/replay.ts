@@ -1,13 +1,12 @@
 /**
- * Replays a failure for the command and the library, and stores the one run that shows the outcome. A doubt about the
- * repair becomes the verdict `replay` of that run, so its summary, results, report and JUnit all say the same.
+ * Replays a failure for the command and the library, and stores the one run that shows the outcome. The reason why it
+ * could not be tried becomes the verdict `replay` of that run, so its summary, results, report and JUnit all say the same.
  */
 
 import type { Op } from '../../histories/op.ts';
 import { reproductionPath, writeResults } from '../../histories/runs/opened-run.ts';
 import type { Target } from '../../targets/target.ts';
-import { type Replaying, replayFailure, type Sought } from '../campaign/bugs/replay-failure.ts';
-import { judgeReplay, REPLAY_RULES } from '../campaign/bugs/replay-verdict.ts';
+import { hitRateOf, type Replaying, replayFailure, type Sought } from '../campaign/bugs/replay-failure.ts';
 import { fileOf, storeSeededFile } from '../campaign/bugs/seeded-file.ts';
 import { warnIfRefused } from '../core/errors.ts';
 import type { Json } from '../core/json.ts';
@@ -23,7 +22,9 @@ import type { Nearby, TestResult } from '../runner/result.ts';
 import { warnByNode } from '../runner/run.ts';
 import type { RunOptions } from '../runner/run-options.ts';
 import { withDoubt } from '../runner/verdict/checklist.ts';
+import { withAnyVictim } from '../runner/verdict/missed-leader.ts';
 import { discard, keepOrDrop } from '../search/kept-runs.ts';
+import { runPool } from '../search/run-pool.ts';
 import { toReproductionPlan } from '../search/shrink.ts';
 import { addReport } from './test.ts';
 
@@ -34,6 +35,7 @@ interface ReplayOptions extends RunOptions, Pick<Replaying, 'runs'> {
   readonly isExact: boolean;
   /** Whether a valid run stays in the store. Default: true. */
   readonly keepsValid?: boolean;
+  readonly jobs?: number | undefined;
   readonly onSearch?: Replaying['onProgress'];
   /** Called for each run of the recorded plan, while it is in the store. */
   onRun?(result: TestResult): void;
@@ -52,30 +54,34 @@ export async function replayAndStore(sought: Sought, options: ReplayOptions): Pr
     kept = better;
     return result;
   };
-  const replaying = { rules: REPLAY_RULES.file, target, signal, isExact, runs, run };
-  const replay = await replayFailure(sought, { ...replaying, ...(onSearch && { onProgress: onSearch }) }).catch(
-    (error: unknown) => {
+  const pool = runPool(options.jobs);
+  const replaying = { symptom: 'any', target, signal, isExact, runs, run, pool } as const;
+  const replay = await replayFailure(sought, { ...replaying, ...(onSearch && { onProgress: onSearch }) })
+    .catch((error: unknown) => {
       // The stored run would say that it is valid.
       if (kept !== undefined && kept.valid !== false) discard(kept, options);
       throw error;
-    },
-  );
-  const { counts, nearby, found } = replay;
+    })
+    .finally(() => pool.close());
+  const { counts, nearby, found, failure, passed } = replay;
   if (kept === undefined || counts === undefined) throw new Error('a replay has made no run');
   if (nearby && found) return concludeWithFound(found, { ...kept, nearby }, options);
-  const { state, because } = judgeReplay(replay);
-  const doubt = state === 'still fails' ? undefined : because;
-  if (repeatsOnlyBySeed(sought.plan))
-    kept = {
-      ...kept,
-      reproduction: { failed: failsAs(kept.checkers, sought.failure, TOLERANCES.replay), misfits: [] },
-    };
-  else if (sought.plan.reproduction === undefined) {
-    const repeats = { failure: sought.failure, runs: counts.runs, failed: counts.failed, passed: counts.passed };
-    return conclude({ ...kept, repeats }, doubt, options);
-  }
+  const shown = withAnyVictim(kept);
   // An unknown run already has the reasons of its own checkers.
-  return conclude({ ...kept, ...(nearby && { nearby }) }, kept.valid === 'unknown' ? replay.doubt : doubt, options);
+  const isTold = Object.values(shown.checkers).some((one) => one.valid !== true && one.because === replay.doubt);
+  const doubt = failure === undefined && !isTold ? replay.doubt : undefined;
+  const [isScripted, { hasVirtualTime }] = [sought.plan.reproduction !== undefined, kindOfRun(sought.plan)];
+  const result = {
+    ...shown,
+    ...(nearby && { nearby }),
+    ...((failure ?? replay.doubt) === undefined && { tries: { passed, hitRate: hitRateOf(sought) } }),
+    ...(!isScripted &&
+      hasVirtualTime && {
+        reproduction: { failed: failsAs(shown.checkers, sought.failure, TOLERANCES.replay), misfits: [] },
+      }),
+    ...(!isScripted && !hasVirtualTime && { repeats: { failure: sought.failure, ...counts } }),
+  };
+  return conclude(result, doubt, options);
 }
 
 /** Which run of real processes is worth keeping. */
@@ -100,13 +106,13 @@ async function concludeWithFound(
   });
   const { run, checkers, reproduction } = near;
   const failure = failureLike(checkers, nearby.failure) ?? failureOf(checkers);
-  discard(failure === undefined ? near : exact, options);
-  if (failure === undefined && first.calls !== undefined) {
-    discard(exact, options);
-    return { ...first, calls: unrepeated(first.calls, near), reproduction: { failed: true, misfits: [] }, nearby };
+  discard(exact, options);
+  // An interruption, or a target that is not deterministic, must not take back a violation.
+  if (failure === undefined) {
+    discard(near, options);
+    const calls = first.calls && { calls: unrepeated(first.calls, near) };
+    return { ...first, ...calls, reproduction: { failed: true, misfits: [] }, nearby };
   }
-  if (failure === undefined)
-    return conclude(exact, 'A run near it has failed, but not again when it was stored.', options);
   const file = run === null ? undefined : reproductionPath(run, placeOfFailure(checkers, failure));
   // The rate in the old file is that of another build, in which the bug may have been much more frequent.
   const hitRate = { of: 'seed', hits: 1, runs: nearby.seeds } as const;

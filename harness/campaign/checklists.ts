@@ -44,9 +44,14 @@ export function checklistsOf(
     const { entry, number, workload, bug, outcome } = record;
     const items = withWantedNames(itemsOf(record), wanted[entry] ?? []);
     if (bug !== null) return { role: 'planted', items };
-    return { role: outcome === 'invalid' ? ofInvalid : 'drawn', items, drawn: { entry, number, workload } };
+    const role =
+      outcome !== 'invalid' || ofInvalid === 'drawn' ? 'drawn' : hasOnlyRaces(record) ? 'accepted races' : 'accepted';
+    return { role, items, drawn: { entry, number, workload } };
   });
 }
+
+const hasOnlyRaces = ({ cause, circumstances }: RunRecord): boolean =>
+  [cause, ...(circumstances?.others ?? [])].every((failure) => failure?.race !== undefined);
 
 function itemsOf({ held, notHeld = [], outcome, cause, bit }: RunRecord): readonly Item[] {
   if (held !== undefined) return [...held.map(heldItem), ...notHeld];

@@ -12,8 +12,9 @@ import { availableParallelism, cpus } from 'node:os';
 import { join } from 'node:path';
 import { DatabaseSync, type SQLInputValue } from 'node:sqlite';
 import { codeOf, storeError, withStoreError } from '../../histories/runs/json-file.ts';
-import { listOf, optional, type Shape } from '../../histories/shape.ts';
+import { listOf, optional } from '../../histories/shape.ts';
 import { UserError } from '../core/errors.ts';
+import { presentNight } from '../old-formats/bug-states.ts';
 import { presentFailure } from '../old-formats/failures.ts';
 import { presentFinding } from '../old-formats/findings.ts';
 import type { Failure } from '../plan/reproduction/reproduction.ts';
@@ -106,16 +107,11 @@ export interface BugRow extends StoredFinding {
   readonly target: string;
   /** Its reproduction, or else its failing plan, as JSON. */
   readonly plan: string | null;
-  /** A replay has shown its repair, and it has not failed since. */
-  readonly isRepaired: boolean;
+  /** Its replay in the simulation has passed, and it has not failed since. */
+  readonly hasPassed: boolean;
   readonly nightsUnseen: number;
-  readonly lastReason?: string | undefined;
-  /** The last reason before its repair, which a revert brings back. It accepts nothing any more. */
-  readonly outdatedReason?: string | undefined;
   /** Of the latest night whose drawn runs had it. */
   readonly drawn?: Pick<CauseRow, 'times' | 'run'> | undefined;
-  /** A run that has failed in a night in which the replay of the bug did not. It stays until the repair. */
-  readonly missedRun?: Pick<BugRow, 'plan' | 'failure' | 'hitRate' | 'calls'> | undefined;
 }
 
 /** What a campaign stores beside its columns, as one value of JSON. */
@@ -249,12 +245,10 @@ function rowsById<Row>(
   return byId;
 }
 
-const isBugRow: Shape = (row) => hasFinding(row) && hasFinding({ ...Object(row), ...Object(row).missedRun });
-
 function nightFieldsIn(text: string, path: string): Partial<NightFields> {
   try {
-    const fields = JSON.parse(text);
-    if (optional(listOf(isBugRow))(fields.bugs))
+    const fields = presentNight(JSON.parse(text)) as Partial<NightFields>;
+    if (optional(listOf(hasFinding))(fields.bugs))
       return fields.bugs ? { ...fields, bugs: fields.bugs.map(presentFinding) } : fields;
   } catch {
     // The same advice holds.

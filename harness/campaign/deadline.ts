@@ -9,9 +9,8 @@ import { duration } from '../core/wording.ts';
 import { targetNamed } from '../definitions/names.ts';
 import { hasEpisodes } from '../plan/plan.ts';
 import type { Overtime } from '../runner/ending/overtime.ts';
-import { canShowRepair, hitRateOf, passesForRepair } from '../search/repair/index.ts';
 import type { KnownBug } from './bugs/known-bugs.ts';
-import { REPLAY_RULES } from './bugs/replay-verdict.ts';
+import { REAL_RUNS } from './bugs/replay-failure.ts';
 import type { Campaign } from './campaign.ts';
 
 export interface Allowance {
@@ -99,16 +98,11 @@ export class Deadline implements Overtime {
   }
 }
 
-const replayMsOf = (bug: KnownBug): number => runsMsOf(bug) + (bug.missed ? runsMsOf(bug.missed) : 0);
-
-function runsMsOf({ plan, hitRate: ofFinding }: KnownBug): number {
+function replayMsOf({ plan }: KnownBug): number {
   if (plan === undefined) return RUN_MS;
   if (hasEpisodes(plan)) return 3 * MINUTE;
-  const hitRate = hitRateOf(plan, ofFinding);
-  const passes = kindOfRun(plan).hasVirtualTime && hitRate && canShowRepair(hitRate) ? passesForRepair(hitRate) : 0;
-  if (!kindOfRun(plan).hasRealPrograms) return MINUTE + RUN_MS * passes;
-  const runMs = 1_000 * (plan.timeLimitSeconds + plan.recoverySeconds) + MINUTE / 2;
-  return REPLAY_RULES.folder.realRuns.timed * runMs + 1_000 * plan.timeLimitSeconds * passes;
+  if (!kindOfRun(plan).hasRealPrograms) return MINUTE;
+  return REAL_RUNS * (1_000 * (plan.timeLimitSeconds + plan.recoverySeconds) + MINUTE / 2);
 }
 
 /** A timer of Node.js holds 24 days at most. */

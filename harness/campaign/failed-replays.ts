@@ -5,7 +5,7 @@
 
 import { join } from 'node:path';
 import { readJsonIfExists, writeFileAtomically } from '../../histories/runs/json-file.ts';
-import { boolean, listOf, object, optional, orNull, text } from '../../histories/shape.ts';
+import { listOf, object, optional, orNull, text } from '../../histories/shape.ts';
 import { UserError } from '../core/errors.ts';
 import { presentReplay } from '../old-formats/failures.ts';
 import type { Failure } from '../plan/reproduction/reproduction.ts';
@@ -21,8 +21,6 @@ export interface FailedReplay extends Failure {
   readonly run: string | null;
   /** A hash of its seed, and of all that decides to which bug it belongs. */
   readonly key?: string;
-  /** It repeats a run that the file of that bug has missed, and so says nothing about that file. */
-  readonly isOfMissedRun?: boolean;
 }
 
 const isList = listOf(
@@ -32,7 +30,6 @@ const isList = listOf(
     earlier: object({ checker: text, shape: text, name: optional(text) }),
     run: orNull(text),
     key: optional(text),
-    isOfMissedRun: optional(boolean),
   }),
 );
 

@@ -1,7 +1,8 @@
 /** Turns the bugs of a night into what is stored and reported: their files, their rows in the history, and the findings. */
 
-import { existsSync } from 'node:fs';
+import { existsSync, mkdirSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
+import { withStoreError } from '../../histories/runs/json-file.ts';
 import { warnIfRefused } from '../core/errors.ts';
 import { stringifyJson } from '../core/json.ts';
 import { kindOfRun } from '../core/run-kind.ts';
@@ -18,11 +19,10 @@ import { preciseKindOf, symptomKey } from '../runner/bug/symptom.ts';
 import { discard } from '../search/kept-runs.ts';
 import type { Bug, LaterViolation } from './bugs/bug.ts';
 import { writeBugFile } from './bugs/bug-file.ts';
-import { conditionOf, conditionText, ruleOf } from './bugs/condition.ts';
+import { conditionOf, conditionText, namedOf, namedText } from './bugs/condition.ts';
 import type { Storing } from './bugs/examine.ts';
 import type { Group } from './bugs/grouping.ts';
-import { leavesOutMissedRun } from './bugs/known-bugs.ts';
-import { isMissedByReplay } from './bugs/missed-run.ts';
+import { hitRateOf } from './bugs/replay-failure.ts';
 import { besides, isRace, type Sighting } from './bugs/sighting.ts';
 import type { TrackedBug } from './bugs/states.ts';
 import { bestOf, proofOf, shownOf, type TriageOptions } from './bugs/triage.ts';
@@ -50,7 +50,7 @@ export interface Finding {
 
 export interface FindingsOptions extends Storing, Pick<TriageOptions, 'mostKept'> {
   readonly cwd: string;
-  /** Returns an existing folder for the file of a bug. Without it, no files are written. */
+  /** Returns the folder for the file of a bug. Without it, no files are written. */
   folderFor?(bug: TrackedBug): string;
   /** The one among these folders whose files may be replaced. */
   readonly ownFolder?: string;
@@ -88,12 +88,13 @@ export async function storeBug(tracked: TrackedBug, options: FindingsOptions): P
     identity,
     headline: failure.because.split('\n')[0] ?? '',
     accepted,
-    ...(group && { when: conditionOf(tracked) }),
-    ...(group?.isAccepted && { covers: conditionText(conditionOf(tracked)), later: laterIn(group) }),
+    ...(group && { when: conditionOf(tracked), later: laterIn(group) }),
+    ...(group?.isAccepted && { covers: conditionText(conditionOf(tracked)) }),
     notes,
     ...(tracked.isUnjudged && { isUnjudged: true }),
     times: new Set(group?.members.map(({ plan, run }) => (kindOfRun(plan).hasVirtualTime ? plan : (run ?? plan)))).size,
     tries,
+    hitRate: hitRateOf({ plan: planOf(tracked), hitRate: tracked.hitRate }),
     firstNight,
     nightBefore,
     file: file && near(file),
@@ -133,7 +134,7 @@ function laterIn({ members }: Group): readonly LaterViolation[] {
     const best = same.find(({ record }) => record) ?? bestOf(same);
     const { symptom, failure, plan } = best;
     return {
-      rule: `"${ruleOf(symptom)}"${symptom.site === undefined ? '' : ` at "${symptom.site}"`}`,
+      rule: namedText(namedOf(symptom)),
       headline: failure.because.split('\n')[0] ?? '',
       times: same.length,
       replay: replayOf(members.find((one) => one.plan === plan) ?? best),
@@ -158,6 +159,7 @@ function writtenFile(bug: TrackedBug, { folderFor, ownFolder, mostKept, warn }: 
   let written: string | null = null;
   warnIfRefused(() => {
     const file = join(folderFor(bug), `${bug.name}.json`);
+    withStoreError('write', file, () => mkdirSync(dirname(file), { recursive: true }));
     const failure = plan.reproduction?.failure ?? (sighting.seeded ?? sighting).failure;
     // A resumed campaign has more runs, which the proposed condition must cover.
     if (!existsSync(file) || (dirname(file) === ownFolder && file !== bug.known?.file))
@@ -258,29 +260,20 @@ export function withReplay(part: CampaignPart, records: readonly RunRecord[]): C
 /** The history keeps the plan, because CI often keeps only that file. */
 function rowOf(bug: TrackedBug, store: string): BugRow {
   const { name, target, identity, firstNight, nightBefore, state, group, known } = bug;
-  const [plan, { isRepaired = false, nightsUnseen = 0 } = {}] = [planOf(bug), known?.latest];
-  const lastReason = known?.accepted ?? known?.latest?.lastReason;
-  const run = {
-    failure: plan?.reproduction?.failure ?? bug.failure,
-    hitRate: bug.hitRate,
-    calls: bug.calls,
-    plan: plan === undefined ? null : stringifyJson(plan),
-  };
-  const isPending = known !== undefined && leavesOutMissedRun(known);
-  const missedBefore = state === 'repaired' && !isPending ? undefined : known?.missedRun;
-  const wasTried = !isPending && (bug.tries > 0 || plan === undefined);
+  const [plan, { hasPassed = false, nightsUnseen = 0 } = {}] = [planOf(bug), known?.latest];
   return {
     name,
     target,
     identity,
     firstNight,
     nightBefore,
-    ...run,
-    missedRun: group && isMissedByReplay(group) ? run : missedBefore,
-    isRepaired: state === 'repaired' || (state === 'not seen' && isRepaired),
-    nightsUnseen: group === undefined ? nightsUnseen + Number(wasTried) : 0,
-    lastReason,
-    outdatedReason: state === 'repaired' ? lastReason : known?.latest?.outdatedReason,
+    failure: plan?.reproduction?.failure ?? bug.failure,
+    hitRate: bug.hitRate,
+    calls: bug.calls,
+    plan: plan === undefined ? null : stringifyJson(plan),
+    // Real processes miss a bug by chance.
+    hasPassed: state === 'passed' ? kindOfRun(plan ?? DEFAULTS).hasVirtualTime : state === 'not tried' && hasPassed,
+    nightsUnseen: group === undefined ? nightsUnseen + Number(!bug.isUnjudged) : 0,
     drawn: latestDrawn(bug, store),
   };
 }
@@ -293,9 +286,9 @@ function latestDrawn(bug: TrackedBug, store: string): Pick<KnownCause, 'times' |
 /** A bug in the terms of the JSON field `causes`, whose states tell whether the drawn runs had it. */
 function causeOf(bug: TrackedBug, store: string): KnownCause | undefined {
   const { name, target, failure, state: bugState, firstNight, group, known } = bug;
-  if (bugState === 'repaired' && known?.latest?.isRepaired) return undefined;
+  if (bugState === 'passed' && known?.latest?.hasPassed) return undefined;
   const times = drawnRuns(bug);
-  const unseen = bugState === 'repaired' ? 'gone' : 'not seen';
+  const unseen = bugState === 'passed' ? 'gone' : 'not seen';
   return {
     name,
     bugState,

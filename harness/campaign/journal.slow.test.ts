@@ -323,6 +323,7 @@ test('the summary warns of runs without a fault, and says nothing about faults i
         unreadable: [],
         notReplayed: [],
         valid: true,
+        validWithoutAccepted: true,
         passed: true,
         refusals: [],
         directory: folder,

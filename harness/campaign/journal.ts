@@ -304,7 +304,9 @@ export const CAUSE_FIELDS = {
   because: text,
   race: optional(text),
   standstill: optional(text),
-  site: optional(object({ error: text, frames: listOf(text), functions: optional(listOf(text)) })),
+  site: optional(
+    object({ error: text, frames: listOf(text), functions: optional(listOf(text)), callers: optional(listOf(text)) }),
+  ),
 } satisfies Fields<Failure>;
 const cause = object(CAUSE_FIELDS);
 const texts = listOf(text);

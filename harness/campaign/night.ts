@@ -7,14 +7,14 @@ import { resolve } from 'node:path';
 import { UserError, warnIfRefused } from '../core/errors.ts';
 import { hasConvertedEntries } from '../old-formats/journals.ts';
 import { discard } from '../search/kept-runs.ts';
+import { type RunPool, runPool } from '../search/run-pool.ts';
 import { type Bug, isFailing } from './bugs/bug.ts';
 import type { Regressions } from './bugs/bug-file.ts';
 import { type Watched, watchedBy } from './bugs/condition.ts';
 import { examine } from './bugs/examine.ts';
 import { acceptedAmong, type Group, groupsOf, type Knowledge } from './bugs/grouping.ts';
 import { isOpen, type KnownBug, type KnownBugs, knownBugs } from './bugs/known-bugs.ts';
-import { replayWithMissedRun } from './bugs/missed-run.ts';
-import { carriedSighting, failedReplayOf, type Replayed } from './bugs/replays.ts';
+import { carriedSighting, failedReplayOf, type Replayed, replayBug } from './bugs/replays.ts';
 import { drawnSightings, type Sighting } from './bugs/sighting.ts';
 import { type TrackedBug, trackBugs } from './bugs/states.ts';
 import { type TriageOptions, triage } from './bugs/triage.ts';
@@ -44,11 +44,13 @@ import { isViolationWithoutPlan, type RunRecord } from './record.ts';
 import { type Totals, totalsOf } from './totals.ts';
 import { type NightVerdicts, verdictsOfNight } from './verdict.ts';
 
-export interface NightOptions extends FindingsOptions, Pick<TriageOptions, 'effort' | 'onShrinking'> {
+export interface NightOptions
+  extends Omit<FindingsOptions, 'folderFor'>,
+    Pick<TriageOptions, 'effort' | 'onShrinking'> {
   readonly campaign: Campaign;
   /** Otherwise it is resumed or merged, and replaces its earlier result in the history. */
   readonly isFresh: boolean;
-  /** Set if the code has changed, because a repair would be recorded for the wrong commit. */
+  /** Set if the code has changed, because a pass would be recorded for the wrong commit. */
   readonly skipsReplays?: boolean;
   readonly regressions: Regressions;
   /** Those of shards, or of the time before an interruption. */
@@ -56,6 +58,10 @@ export interface NightOptions extends FindingsOptions, Pick<TriageOptions, 'effo
   /** The folder for the file of failed replays. */
   readonly replaysDirectory: string;
   readonly allowance: Allowance;
+  readonly jobs?: number | undefined;
+  /** The folder for the files of new bugs. Without it, and after an interruption, they go to `ownFolder`. */
+  readonly newFolder: string | undefined;
+  readonly ownFolder: string;
   onReplay(bug: KnownBug): void;
 }
 
@@ -73,6 +79,7 @@ export interface NightResult extends NightVerdicts, Pick<KnownBugs, 'notReplayed
   readonly findings: readonly Finding[];
   readonly causes: readonly KnownCause[];
   readonly bugs: readonly Bug[];
+  readonly interrupted: boolean;
 }
 
 export class NightOfCampaign {
@@ -130,6 +137,11 @@ export class NightOfCampaign {
   }
 
   async replayKnownBugs(): Promise<void> {
+    const pool = runPool(this.#options.jobs);
+    await this.#replay(pool).finally(() => pool.close());
+  }
+
+  async #replay(pool: RunPool): Promise<void> {
     const { signal, onReplay, replaysDirectory, warn } = this.#options;
     const bugs = this.#toReplay;
     for (const [at, bug] of bugs.entries()) {
@@ -137,7 +149,7 @@ export class NightOfCampaign {
       onReplay(bug);
 
       const until = within(this.deadline.replayMs(bug, bugs.slice(at + 1)), signal);
-      const replayed = await replayWithMissedRun(bug, { ...this.#options, until, known: this.#known.known });
+      const replayed = await replayBug(bug, { ...this.#options, until, pool, known: this.#known.known });
       for (const one of replayed.sightings) {
         const all = distinctReplays([...this.#failedReplays, failedReplayOf(one, bug)]);
         if (one.run === null || all.some(({ run }) => run === one.run)) this.#sightings.push(one);
@@ -153,43 +165,52 @@ export class NightOfCampaign {
   }
 
   async conclude(drawn: DrawnRuns): Promise<NightResult> {
-    const { campaign, store, regressions, warn } = this.#options;
-    const { records, missing, jobs, keptByShard } = drawn;
+    const { campaign, store, regressions, newFolder, ownFolder, signal, skipsReplays } = this.#options;
+    const { records, jobs, keptByShard } = drawn;
     const endedAtMs = Date.now();
-    const storing = { ...this.#options, onStored: (run: string) => this.#addPage(run) };
+    const all = await this.#track(drawn, endedAtMs);
+    const interrupted = signal.aborted;
+    // A committed file is never replaced, and `git bisect` needs a copy that old commits do not remove. After an
+    // interruption, the resumed campaign would take an unfinished file for a committed one.
+    const folderFor = ({ known }: TrackedBug): string => (!known?.file && !interrupted && newFolder) || ownFolder;
+    const storing = { ...this.#options, folderFor, onStored: (run: string) => this.#addPage(run) };
     const stored: StoredBug[] = [];
-    for (const tracked of await this.#track(drawn, endedAtMs))
-      stored.push({ tracked, bug: await storeBug(tracked, storing) });
+    for (const tracked of all) stored.push({ tracked, bug: await storeBug(tracked, storing) });
     const doubts = findingsWithoutBug(records, keptByShard);
     const { bugs, findings, failures, causes, rows } = listsOf(stored, doubts, this.#options);
-    const sums = totalsOf(campaign, records, missing);
-    const parts = sums.parts.map((part) => withReplay(part, records));
-    const totals = { ...sums, parts, failures, failedReplays: this.#failedReplays };
     const { id, problem, hasRow } = this.#history;
-    const end = { id, endedAtMs, jobs, totals, bugs: rows, knownCauses: causes };
-    if (records.length > 0 && problem === undefined && !(hasRow && this.#options.skipsReplays)) {
-      const add = (): void => addCampaign(resolve(store), toStoredCampaign(campaign, records, end));
-      warnIfRefused(add, (text) => warn(`${text}; ${NOT_IN_TRENDS}`));
+    const unread = [problem ?? [], this.#known.damaged].flat().map((why) => `the bugs of earlier nights: ${why}`);
+    const sums = totalsOf(campaign, records, [...(drawn.missing ?? []), ...unread]);
+    let totals = { ...sums, failures, failedReplays: this.#failedReplays };
+    if (records.length > 0 && problem === undefined && !(hasRow && skipsReplays)) {
+      const end = { id, endedAtMs, jobs, totals, bugs: rows, knownCauses: causes };
+      warnIfRefused(
+        () => addCampaign(resolve(store), toStoredCampaign(campaign, records, end)),
+        (why) => {
+          totals = { ...totals, missing: [...totals.missing, `the record of this night, for later ones: ${why}`] };
+        },
+      );
     }
-    const notReplayed = [
-      ...this.#known.notReplayed,
-      ...(problem === undefined ? [] : [`the bugs of earlier nights: ${problem}`]),
-    ];
-    return {
-      ...verdictsOfNight({
-        campaign,
-        records,
-        totals,
-        bugs,
-        unreadable: regressions.unreadable,
-        hasLostRun: this.#hasLostRun || records.some(isViolationWithoutPlan),
-      }),
+    const { unreadable } = regressions;
+    const hasLostRun = this.#hasLostRun || records.some(isViolationWithoutPlan);
+    const { parts, ...verdicts } = verdictsOfNight({
+      campaign,
+      records,
       totals,
+      bugs,
+      unreadable,
+      hasLostRun,
+      interrupted,
+    });
+    return {
+      ...verdicts,
+      totals: { ...totals, parts: parts.map((part) => withReplay(part, records)) },
       findings,
       causes,
       bugs,
-      notReplayed,
-      unreadable: regressions.unreadable,
+      notReplayed: this.#known.notReplayed,
+      unreadable,
+      interrupted,
     };
   }
 
@@ -203,7 +224,8 @@ export class NightOfCampaign {
     const { name, seed, commit = null } = campaign;
     const [{ earlier }, { deadline }] = [this.#history, this];
     const timeLeftMs = (): number | undefined => (deadline.leftMs === Infinity ? undefined : deadline.leftMs);
-    const options = { ...this.#options, signal: within(deadline.leftMs, this.#options.signal), timeLeftMs };
+    const interrupted = this.#options.signal;
+    const options = { ...this.#options, signal: within(deadline.leftMs, interrupted), interrupted, timeLeftMs };
     const drawn = drawnSightings(records);
     for (const one of keptByShard ? drawn : []) {
       const kept = one.record && keptByShard?.(one.record);
@@ -214,9 +236,7 @@ export class NightOfCampaign {
     const groups = groupsOf([...this.#sightings, ...drawn], this.#knowledge);
     await triage(groups, options);
     if (deadline.leftMs === 0 && groups.some(({ isAccepted }) => !isAccepted))
-      options.warn(
-        'the time is over, so not all bugs are shrunk, and their files may never confirm a repair: raise --extra-minutes',
-      );
+      options.warn('the time is over, so not all bugs are shrunk: raise --extra-minutes');
     return trackBugs({
       ...this.#knowledge,
       groups,
@@ -233,8 +253,6 @@ export class NightOfCampaign {
   }
 }
 
-const NOT_IN_TRENDS = 'harness trends will not show this campaign';
-
 interface History {
   /** The id of this campaign's row. */
   readonly id: string;
@@ -244,7 +262,7 @@ interface History {
   readonly problem?: string;
 }
 
-function historyOf({ campaign, isFresh, store, warn }: NightOptions): History {
+function historyOf({ campaign, isFresh, store }: NightOptions): History {
   const { name, shard, seed, commit = null } = campaign;
   const wanted = `${name}/${shard.index}of${shard.of}`;
   let all: readonly StoredCampaign[];
@@ -252,7 +270,6 @@ function historyOf({ campaign, isFresh, store, warn }: NightOptions): History {
     all = readStoredCampaigns(resolve(store));
   } catch (error) {
     if (!(error instanceof UserError)) throw error;
-    warn(`${error.message}; earlier failures are not replayed; ${NOT_IN_TRENDS}`);
     return { id: wanted, earlier: [], problem: error.message };
   }
   const tonight = { seed, commit, plan: hashOfEntries(campaign) };

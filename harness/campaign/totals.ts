@@ -51,7 +51,7 @@ export interface DrawnTotals {
   readonly environments: { readonly [env: string]: number };
   /** Environments without a run, although this shard should have tested them. */
   readonly idleEnvironments: readonly string[];
-  /** Targets without any run. */
+  /** The targets of the entries without any run. */
   readonly idleTargets?: readonly string[];
   /** Families of nemeses whose faults had no effect in any run, or were never drawn. */
   readonly notTried: readonly string[];
@@ -221,8 +221,8 @@ function idleEnvironmentsOf(campaign: Campaign, done: { readonly [env: string]: 
 }
 
 function idleTargetsOf({ entries }: Campaign, records: readonly RunRecord[]): readonly string[] {
-  const tested = new Set(records.map(({ entry }) => entries[entry]?.target));
-  return [...new Set(entries.map(({ target }) => target))].filter((target) => !tested.has(target));
+  const tested = new Set(records.map(({ entry }) => entry));
+  return [...new Set(entries.flatMap(({ target }, entry) => (tested.has(entry) ? [] : target)))];
 }
 
 /** `compound` pauses nodes, too, and `crash:power` is a fault of `disk`. */

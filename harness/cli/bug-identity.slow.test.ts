@@ -50,7 +50,7 @@ const LOAD = '--target target.mjs --time-limit 1 --concurrency 1 --nemesis-inter
 async function night(seed: number, nemesis = 'none') {
   const flags = `--rate 10 --jobs 1 --runs 3 --seed ${seed} --nemesis ${nemesis} --store ${sandbox.path('store')}`;
   const { code, result } = await sandbox.json<{ bugs: Bug[] }>(`campaign ${LOAD} ${flags}`);
-  return { code, bugs: result.bugs };
+  return { code, bugs: result.bugs, isCovered: result.bugs.every(({ accepted }) => accepted !== null) };
 }
 
 async function accept({ bugs }: { bugs: Bug[] }): Promise<string> {
@@ -79,7 +79,7 @@ test.each([
   stored.finding.identity.kind = storedKind;
   sandbox.write(file, JSON.stringify(stored));
   edit({ kind: 'duplicate', word: 'Twice' });
-  expect((await night(2)).code).toBe(0);
+  expect((await night(2)).isCovered).toBe(true);
   edit({ kind: 'lost' });
   expect((await night(3)).code).toBe(1);
 });
@@ -101,7 +101,7 @@ test('a file of 0.5.0 whose kind changed while shrinking needs one more acceptan
     ['duplicate', 'later'],
   ]);
   await accept(red);
-  expect((await night(3)).code).toBe(0);
+  expect((await night(3)).isCovered).toBe(true);
 });
 
 /** Each smaller run that lacks the early requests has the other crash first. */
@@ -128,7 +128,7 @@ test.each([
   await fc.assert(property, { numRuns: 2, endOnFailure: true });
 });
 
-test('a crash in another function is not the recorded one, and shows no repair', async () => {
+test('a crash in another function is not the recorded one, and is red', async () => {
   plant({
     start: `let seen = 0;
       function checkBoot() { assert(!code.isInBoot, 'broken'); }
@@ -140,11 +140,12 @@ test('a crash in another function is not the recorded one, and shows no repair',
   // Only the seeds of the original test have so many requests.
   edit({ room: 7 });
   const { code, result } = await sandbox.json(`replay ${sandbox.path(file)}`);
-  expect([code, result.nearby?.other?.because]).toEqual([2, expect.stringContaining('checkCount')]);
+  expect([code, result.reproduction?.failed]).toEqual([1, false]);
+  expect(JSON.stringify(result.checkers.nodes)).toContain('checkCount');
   expect((await night(2)).code).toBe(1);
   // This is how a rename looks.
   edit({ room: 1 });
-  expect((await night(3)).bugs.find(({ accepted }) => accepted)?.state).toBe('not seen');
+  expect((await night(3)).bugs.find(({ accepted }) => accepted)?.state).toBe('not tried');
 });
 
 test('an accepted restart covers one after disk errors, and an accepted power failure does not', async () => {
@@ -162,7 +163,7 @@ test('an accepted restart covers one after disk errors, and an accepted power fa
   expect(first.bugs[0]?.when?.faults).toEqual(['a restart']);
   const file = await accept(first);
   const second = await night(2, 'disk:full');
-  expect(second.code).toBe(0);
+  expect(second.isCovered).toBe(true);
   expect(second.bugs[0]?.times).toBeGreaterThan(1);
 
   rmSync(sandbox.path(file));

@@ -4,13 +4,14 @@
  */
 
 import { join, resolve } from 'node:path';
+import { readTextIfExists } from '../../histories/runs/json-file.ts';
 import { DEFAULT_STORE } from '../../histories/store.ts';
 import { addReport } from '../actions/test.ts';
 import { isFolder, REGRESSIONS, type Regressions, readRegressions } from '../campaign/bugs/bug-file.ts';
 import type { Campaign } from '../campaign/campaign.ts';
 import { SUMMARY } from '../campaign/journal.ts';
 import type { DrawnRuns, NightOfCampaign, NightOptions } from '../campaign/night.ts';
-import { UserError, warnIfRefused } from '../core/errors.ts';
+import { UserError, unlessRefused, warnIfRefused } from '../core/errors.ts';
 import type { Json } from '../core/json.ts';
 import { duration, printable, shellWord } from '../core/wording.ts';
 import { EFFORT, EFFORT_TIME, hasCause } from '../explain/cause-search.ts';
@@ -18,6 +19,7 @@ import { targetNameIn } from '../plan/test.ts';
 import { LINE_EVERY_MS } from '../report/campaign/progress.ts';
 import type { CampaignReport } from '../report/campaign/summary.ts';
 import { withOvertime } from '../runner/ending/overtime.ts';
+import { discard, type Keeping } from '../search/kept-runs.ts';
 import { CI_FLAGS, CiOutputs } from './ci-outputs.ts';
 import { exitCodeOf, type Flags, type Session } from './command.ts';
 import type { Values } from './config.ts';
@@ -81,7 +83,7 @@ export interface FinishOptions {
   readonly store: string;
 }
 
-interface Beginning extends Pick<NightOptions, 'campaign' | 'isFresh' | 'skipsReplays' | 'failedReplays'> {
+interface Beginning extends Pick<NightOptions, 'campaign' | 'isFresh' | 'skipsReplays' | 'failedReplays' | 'jobs'> {
   readonly directory: string;
   /** The time that is left for drawn runs, if it is limited. */
   readonly searchMs: number | undefined;
@@ -113,8 +115,7 @@ export async function beginNight(
     effort: limits.effort,
     mostKept: limits.mostKept ?? (isPlanted(campaign) ? 0 : MAX_STORED),
     regressions: await regressionsOf(limits, session),
-    // A committed file is never replaced, and `git bisect` needs a copy that old commits do not remove.
-    folderFor: ({ known }) => writableDirectory((!known?.file && limits.regressions) || join(directory, REGRESSIONS)),
+    newFolder: limits.regressions,
     warn,
     onStored: (run) => addReport(run, warn),
     onReplay: ({ name }) => tell(`replaying ${name}`),
@@ -160,32 +161,49 @@ const isPlanted = ({ entries }: Campaign): boolean => entries.every(({ bugs }) =
 
 type FinishedCampaign = DrawnRuns & Pick<CampaignReport, 'campaign' | 'refusals' | 'directory' | 'resume'>;
 
+/** An interrupted campaign stores the runs of its bugs for its own summary, which this one replaces. */
+async function dropRunsOfInterruption(
+  { directory, records }: FinishedCampaign,
+  { bugs, totals }: Pick<CampaignReport, 'bugs' | 'totals'>,
+  keeping: Keeping,
+): Promise<void> {
+  if (unlessRefused(() => readTextIfExists(join(directory, SUMMARY))) === undefined) return;
+  const { openCampaign } = await import('../report/campaign/stored.ts');
+  const earlier = unlessRefused(() => openCampaign(directory).report);
+  const needed = new Set([...bugs, ...records, ...totals.failedReplays].map(({ run }) => run && resolve(run)));
+  for (const { run } of earlier?.interrupted ? earlier.bugs : [])
+    if (run !== null && isFolder(run) && !needed.has(resolve(run))) discard({ run }, keeping);
+}
+
 /** Returns the exit code. */
 export async function finishCampaign(
   night: NightOfCampaign,
   finished: FinishedCampaign,
-  { limits: { outputs, regressions }, session, store }: FinishOptions,
+  { limits, session, store }: FinishOptions,
 ): Promise<number> {
   const { campaign, refusals, directory } = finished;
+  const { outputs, regressions, effort, mostKept, extraMs } = limits;
   const resume = [
     finished.resume,
     ...(store === DEFAULT_STORE ? [] : [`--store ${shellWord(resolve(store))}`]),
     ...(regressions === undefined ? [] : [`--regressions ${shellWord(regressions)}`]),
+    ...(effort === EFFORT ? [] : [`--effort ${effort}`]),
+    ...(mostKept === undefined ? [] : [`--most-kept ${mostKept}`]),
+    ...(extraMs === undefined ? [] : [`--extra-minutes ${extraMs / 60_000}`]),
   ].join(' ');
   const { rest, ...result } = await withHeartbeat(
     'shrinking',
     session,
     withOvertime(night.deadline, () => night.conclude(finished)),
   );
-  const interrupted = session.io.interrupted.aborted;
+  await dropRunsOfInterruption(finished, result, { store, warn: session.warn });
   const all = {
     campaign,
-    passed: rest === true && !interrupted,
+    passed: rest === true,
     validWithoutAccepted: rest,
     ...result,
     refusals,
     directory,
-    interrupted,
   };
   const report = { ...all, resume };
   printCampaign(report, session);

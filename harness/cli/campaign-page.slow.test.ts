@@ -115,7 +115,7 @@ test('the last line of a campaign has the verdict of its first line', async () =
   const [bug]: readonly object[] = JSON.parse(read(`${NIGHT}/summary.json`)).bugs;
   const [accepted, repaired] = [
     { ...bug, accepted: 'known' },
-    { ...bug, state: 'repaired' },
+    { ...bug, state: 'passed' },
   ];
   const interrupted = /^UNKNOWN .*\nVerdict +UNKNOWN; the campaign was interrupted\n$/s;
   for (const [fields, screen] of [
@@ -174,7 +174,7 @@ test.skipIf(!hasChromium)('the page leads to the run, in a moved store and throu
 
   const server = await serve({ store, port: 0, starter: (path) => createStarter(path, thisProgram()) });
   onTestFinished(() => server.close());
-  await page.goto(`${server.origin}/trends?token=${server.token}`);
+  await page.goto(`${server.origin}/trends`);
   await page.getByRole('link', { name: 'Report of night', exact: true }).click();
   expect(await openRun()).toBe(`${server.origin}/runs/${run}/report.html`);
 });

@@ -263,7 +263,7 @@ describe.skipIf(!canRun)('a failure of an unchanged program', () => {
     build('-DSLOWER');
     expect(await night()).toMatchObject(accepted);
     build('-DREPAIRED');
-    expect(await night()).toMatchObject({ code: 0, bugs: [{ state: 'repaired' }] });
+    expect(await night()).toMatchObject({ code: 0, bugs: [{ state: 'passed' }] });
   });
 
   test.skipIf(!canRun || !readFileSync('/proc/cpuinfo', 'utf8').includes('rdrand'))(

@@ -81,6 +81,20 @@ export function runProgress(progress: Progress): (at: RunProgress) => void {
   };
 }
 
+/** Without a terminal, a replay prints a line this often. */
+const TRIES_INTERVAL_MS = 10_000;
+
+export function triesProgress(progress: Progress, { io, isJson }: Session) {
+  let dueMs = performance.now() + TRIES_INTERVAL_MS;
+  return (doing: string, { runs, spent }: { readonly runs: number; readonly spent: number }): void => {
+    const text = runs === 0 ? doing : `${doing}: ${runs.toLocaleString('en-US')} runs`;
+    progress.update(text, spent, 1);
+    if (io.bar !== undefined || isJson || performance.now() < dueMs) return;
+    dueMs = performance.now() + TRIES_INTERVAL_MS;
+    io.stderr.write(`${text}, ${Math.floor(100 * spent)} %\n`);
+  };
+}
+
 /** Without a terminal, a start prints a line after this time, and again whenever its time has doubled. */
 const SILENT_START_S = 10;
 

@@ -1,4 +1,4 @@
-/** A regression is green only if its failure is repaired: reproductions of a service, and runs of real processes. */
+/** A regression is green only if its tries pass: reproductions of a service, and runs of real processes. */
 import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { pathToFileURL } from 'node:url';
 import { beforeEach, describe, expect, test } from 'vitest';
@@ -29,13 +29,6 @@ const [WRITE, COMPARE, REBOOK] = [
   'await assign(seat, to);',
 ];
 
-/** Without a rate, each file would need thousands of runs. With this one, the usual 400 are enough. */
-function withHighRate(text: string): string {
-  const plan = JSON.parse(text);
-  plan.reproduction.hitRate = { of: 'schedule', hits: 6, runs: 6 };
-  return JSON.stringify(plan);
-}
-
 /** The store compares and writes in one step. */
 const REPAIR: readonly Edit[] = [
   [
@@ -58,7 +51,7 @@ describe('the regression of examples/booking', () => {
   const inSandbox = () => ({ store: sandbox.path('store'), target: sandbox.path('examples/booking/target.yaml') });
   beforeEach(() => {
     cpSync(new URL('../../examples/booking', import.meta.url), sandbox.path('examples/booking'), { recursive: true });
-    file = sandbox.write('booking.json', withHighRate(readFileSync(fixture('booking.json'), 'utf8')));
+    file = sandbox.write('booking.json', readFileSync(fixture('booking.json'), 'utf8'));
   });
 
   test.each<[string, Edit]>([
@@ -108,9 +101,9 @@ describe('the regression of examples/booking', () => {
     };
     expect(await night('--runs 4 --seed 1')).toContain('new');
     apply(before(COMPARE, 'return [404];'));
-    expect(new Set(await night('--runs 1 --seed 2'))).toEqual(new Set(['not seen']));
+    expect(new Set(await night('--runs 1 --seed 2'))).toEqual(new Set(['not tried']));
     apply(['api', 'return [404];\nif', 'if'], ...REPAIR);
-    expect(new Set(await night('--runs 1 --seed 3'))).toEqual(new Set(['repaired']));
+    expect(new Set(await night('--runs 1 --seed 3'))).toEqual(new Set(['passed']));
   });
 
   test('explains in a test runner what it has found', async () => {
@@ -121,21 +114,13 @@ describe('the regression of examples/booking', () => {
   });
 });
 
-/** In 24 of 25 runs near it, no job has ended before the read, so the checker has nothing to judge. */
-const MOSTLY_UNKNOWN = 'locks-retry-runs-job-twice.json';
-
 async function replayed(text: string) {
   const { code, result } = await sandbox.json(`replay ${sandbox.write('old.json', text)}`);
   return { code, valid: result.valid };
 }
 
-test.each(outdated.filter((name) => name !== MOSTLY_UNKNOWN))('%s passes without its planted bug', async (name) => {
-  expect(await replayed(withHighRate(withoutBug(name)))).toEqual({ code: 0, valid: true });
-});
-
-test('unknown runs near a file count for an assumed rate, and not for a measured one', async () => {
-  expect(await replayed(withoutBug(MOSTLY_UNKNOWN))).toEqual({ code: 0, valid: true });
-  expect(await replayed(withHighRate(withoutBug(MOSTLY_UNKNOWN)))).toEqual({ code: 2, valid: 'unknown' });
+test.each(outdated)('%s passes without its planted bug', async (name) => {
+  expect(await replayed(withoutBug(name))).toEqual({ code: 0, valid: true });
 });
 
 describe('a failure of real processes', () => {
@@ -170,16 +155,14 @@ describe('a failure of real processes', () => {
     return result.run;
   }
 
-  test('is repeated, and a few valid runs are no repair', async () => {
+  test('is repeated, and says how many tries have passed', async () => {
     const run = await failedRun('--time-limit 0.5');
     const again = await sandbox.json(`replay ${run} --runs 2`);
     expect(again).toMatchObject({ code: 1, result: { repeats: { runs: 2, failed: 2 } } });
     sandbox.write('service.mjs', SERVICE.replace('&& !isBroken', ''));
-    for (const name of [run, 'latest']) {
-      const { code, out } = await sandbox.run(`replay ${name} --runs 2`);
-      expect(code).toBe(2);
-      expect(out.replaceAll(/\s+/g, ' ')).toMatch(/UNKNOWN .*Failed before linearizable: .* Fails now in 0 of 2 runs/);
-    }
+    const { code, out } = await sandbox.run(`replay ${run} --runs 2`);
+    expect(code).toBe(0);
+    expect(out.replaceAll(/\s+/g, ' ')).toMatch(/passed 2 tries.*Failed before linearizable: .* in 0 of 2 runs/);
   });
 
   test('loses its nemeses and time by shrinking', async () => {

@@ -5,23 +5,25 @@ import { openReproduction } from '../../histories/runs/opened-run.ts';
 import { isFolder, REGRESSIONS, type ReadBugFile, readBugFile, readRegressions } from '../campaign/bugs/bug-file.ts';
 import { conditionOf, lacksOf, watchedBy } from '../campaign/bugs/condition.ts';
 import { groupsOf, lacksFor } from '../campaign/bugs/grouping.ts';
-import { judgeReplay, REPLAY_RULES } from '../campaign/bugs/replay-verdict.ts';
+import { hitRateOf } from '../campaign/bugs/replay-failure.ts';
 import { replayBug } from '../campaign/bugs/replays.ts';
 import { factsOf } from '../campaign/bugs/sighting.ts';
 import { UserError, unlessRefused } from '../core/errors.ts';
-import { count, printable } from '../core/wording.ts';
+import { printable } from '../core/wording.ts';
+import { passedText } from '../report/reproduction.ts';
+import { allowingRenames, isSameSymptom, TOLERANCES } from '../runner/bug/symptom.ts';
+import { runPool } from '../search/run-pool.ts';
 import type { Input, Session } from './command.ts';
 import { EXIT } from './io.ts';
 import { writableStoreOf } from './output-file.ts';
+import { jobsOf } from './shared-flags.ts';
 
 /** `git bisect run` skips a commit at this exit code. It takes 2 for a bad commit, and stops at 254. */
 const SKIP = 125;
+/** One wrong answer misleads the whole search, so real processes get more runs than in other replays. */
+const REAL_RUNS = 20;
 
-export async function bisect(
-  { positionals, values }: Input,
-  session: Session,
-  tries: number | undefined,
-): Promise<number> {
+export async function bisect({ positionals, values }: Input, session: Session, tries = REAL_RUNS): Promise<number> {
   const [file = ''] = positionals;
   if (positionals.length > 1 || unlessRefused(() => openReproduction(file)) === undefined)
     throw new UserError(
@@ -32,31 +34,31 @@ export async function bisect(
     session.printJson({ bisect: word, because });
     return code;
   };
-  const options = { store: writableStoreOf(values), signal: session.io.interrupted, warn: session.warn };
+  const pool = runPool(jobsOf(values));
+  const options = { store: writableStoreOf(values), pool, signal: session.io.interrupted, warn: session.warn };
   try {
     const bug = await readBugFile(file, session.io.cwd);
     const others = await acceptedBeside(bug, session.io.cwd);
     const watchedLogs = watchedBy([bug, ...others]).logs;
-    const replayed = await replayBug(
-      bug,
-      { ...options, tries, watchedLogs, known: others, isExact: values.isOn('exact') },
-      REPLAY_RULES.bisect,
-    );
-    const { state, because } = judgeReplay(replayed.evidence);
-    if (state === 'still fails') return answer(EXIT.invalid, 'bad', because);
+    const isExact = values.isOn('exact');
+    const replayed = await replayBug(bug, { ...options, tries, watchedLogs, known: others, isExact });
+    if (replayed.failure !== undefined) return answer(EXIT.invalid, 'bad', replayed.failure.because);
     // The original test may hit other mistakes with the same rule.
     const own = { ...bug, accepted: null };
     const groups = groupsOf(replayed.sightings, { known: [own, ...others], replays: new Map(), entries: [] });
     const alike = groups.find(({ known }) => known === own)?.members ?? [];
     const hit = alike.find((one) => lacksFor(bug, one).length === 0);
     if (hit !== undefined) return answer(EXIT.invalid, 'bad', hit.failure.because);
-    if (alike.length > 0)
-      return answer(SKIP, 'skip', 'Its original test breaks the same rule, but without the condition of its file.');
-    if (state !== 'repaired') return answer(SKIP, 'skip', because);
-    return answer(EXIT.valid, 'good', `${bug.name} did not show in ${count(replayed.tries, 'runs')}`);
+    const unaccepted = groups.flatMap(({ isAccepted, members }) => (isAccepted ? [] : members));
+    if (unaccepted.some(({ symptom }) => isSameSymptom(bug.identity, symptom, allowingRenames(TOLERANCES.knownBug))))
+      return answer(SKIP, 'skip', 'A run breaks the same rule, but in another function or without its condition.');
+    if (replayed.doubt !== undefined) return answer(SKIP, 'skip', replayed.doubt);
+    return answer(EXIT.valid, 'good', `${bug.name} ${passedText(replayed.passed, hitRateOf(bug))}`);
   } catch (error) {
     if (!(error instanceof UserError)) throw error;
     return answer(SKIP, 'skip', error.message);
+  } finally {
+    await pool.close();
   }
 }
 

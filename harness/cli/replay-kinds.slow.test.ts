@@ -18,14 +18,13 @@ test.each([
   {
     name: 'a repair that crashes in long runs',
     code: { throwsAt: 15 },
-    exits: [0, 1, 0],
-    states: ['new', 'repaired'],
-    other: 'nodes',
+    exits: [1, 1, 0],
+    states: ['new', 'passed'],
   },
-  { name: 'a repair that crashes at once', code: { throwsAt: 1 }, exits: [1, 1, 125], states: ['new', 'not seen'] },
+  { name: 'a repair that crashes at once', code: { throwsAt: 1 }, exits: [1, 1, 125], states: ['new', 'not tried'] },
   { name: 'no repair', code: { isEarly: true }, exits: [1, 1, 1], states: ['still failing'] },
-  { name: 'a repair', code: {}, exits: [0, 0, 0], states: ['repaired'] },
-])('after $name, file, folder and --bisect exit with $exits', async ({ code, exits, states, other }) => {
+  { name: 'a repair', code: {}, exits: [0, 0, 0], states: ['passed'] },
+])('after $name, file, folder and --bisect exit with $exits', async ({ code, exits, states }) => {
   const flags = '--seed 1 --nemesis crash@0.3 --op-timeout 0.1 --time-limit 5';
   const faulty = sandbox.write('before.mjs', store({ isEarly: true }));
   const { result } = await sandbox.json(`test --target ${faulty} ${flags}`, { isExplained: true });
@@ -39,6 +38,5 @@ test.each([
   const folder = await sandbox.json<{ bugs: { state: string }[] }>(`replay ${sandbox.path('kept')} --no-shrink`);
   const commit = await sandbox.json(`replay ${path} --bisect`);
   expect([file.code, folder.code, commit.code]).toEqual(exits);
-  expect(file.result.nearby?.other?.checker).toBe(other);
   expect([...new Set(folder.result.bugs.map(({ state }) => state))]).toEqual(states);
 });

@@ -1,7 +1,7 @@
 /** `harness replay` with several files or a folder. It treats them as the beginning of a campaign does. */
 
+import { availableParallelism } from 'node:os';
 import { resolve } from 'node:path';
-import { mergeValidity } from '../../checkers/checker.ts';
 import { addReport } from '../actions/test.ts';
 import { type Bug, isFailing, itemsOfBugs } from '../campaign/bugs/bug.ts';
 import { readRegressions } from '../campaign/bugs/bug-file.ts';
@@ -21,14 +21,16 @@ import { bugCase, bugsMarkdown, unreadableCase } from '../report/campaign/ci.ts'
 import { bugLine, bugParts } from '../report/campaign/screen.ts';
 import { bugsLines, campaignWord, colouredWord } from '../report/campaign/summary.ts';
 import { escaped } from '../report/formats/markdown.ts';
-import { validityOf } from '../runner/verdict/checklist.ts';
+import { broken, validityOf } from '../runner/verdict/checklist.ts';
+import { runPool } from '../search/run-pool.ts';
 import { MAX_STORED } from './campaign-outcome.ts';
 import { CiOutputs } from './ci-outputs.ts';
 import { exitCodeOf, type Input, type Session } from './command.ts';
 import { EXIT } from './io.ts';
 import { writableStoreOf } from './output-file.ts';
 import { printScreen } from './print-result.ts';
-import { Progress } from './progress.ts';
+import { Progress, triesProgress } from './progress.ts';
+import { jobsOf } from './shared-flags.ts';
 
 export async function replayMany(
   { positionals, values }: Input,
@@ -55,10 +57,14 @@ export async function replayMany(
     tries,
     watchedLogs: watchedBy(known).logs,
     isExact: values.isOn('exact'),
+    // The work of one file may not be worth starting workers, but that of many is.
+    pool: runPool(jobsOf(values) ?? (known.length > 2 ? availableParallelism() : undefined)),
   };
-  const bugs = await replayAll(known, { ...options, mostKept: values.isOn('no-shrink') ? 0 : MAX_STORED }, session);
-  const rest = validityOf(itemsOfBugs(bugs, unreadable));
-  const valid = mergeValidity([rest, ...bugs.map((bug) => !isFailing(bug) && (bug.state === 'repaired' || 'unknown'))]);
+  const mostKept = values.isOn('no-shrink') ? 0 : MAX_STORED;
+  const bugs = await replayAll(known, { ...options, mostKept }, session).finally(() => options.pool.close());
+  const items = itemsOfBugs(bugs, unreadable);
+  const rest = validityOf(items);
+  const valid = validityOf([...items, ...bugs.filter(isFailing).map(({ name }) => broken(name))]);
   const result = { valid, passed: rest === true, validWithoutAccepted: rest, bugs, unreadable };
   const counts = [bugCounts(bugs), unreadable.length > 0 && `${unreadable.length} unreadable`].filter(Boolean);
   const [word, title] = [
@@ -90,10 +96,13 @@ async function replayAll(
   session: Session,
 ): Promise<readonly Bug[]> {
   const [replays, progress] = [new Map<KnownBug, Replayed>(), new Progress(session)];
+  const show = triesProgress(progress, session);
   try {
     for (const bug of known) {
-      progress.update(`replaying ${printable(bug.name)}`, replays.size, known.length);
-      if (!options.signal.aborted) replays.set(bug, await replayBug(bug, { ...options, known }));
+      const onProgress = ({ runs = 0, spent = 0 }): void =>
+        show(`replaying ${printable(bug.name)}`, { runs, spent: (replays.size + spent) / known.length });
+      onProgress({});
+      if (!options.signal.aborted) replays.set(bug, await replayBug(bug, { ...options, known, onProgress }));
     }
   } finally {
     progress.end();

@@ -7,7 +7,6 @@ import { replayAndStore } from '../actions/replay.ts';
 import { findingIn } from '../campaign/bugs/bug-file.ts';
 import { UserError } from '../core/errors.ts';
 import { HARNESS } from '../core/wording.ts';
-import { repeatsOnlyBySeed } from '../plan/plan.ts';
 import { planIn, replayLineOf } from '../plan/stored-plan.ts';
 import { loadTargetOfPlan } from '../plan/target-file.ts';
 import { targetIn } from '../plan/test.ts';
@@ -54,9 +53,10 @@ export async function replay(reproduction: string | URL, options: ReplayOptions 
   const read = planIn(stored, file, own);
   const resolved = own ?? targetIn(read);
   const plan = carrying(read, resolved);
-  const { failure, hitRate, calls } = repeatsOnlyBySeed(plan)
-    ? findingIn(stored, plan, file)
-    : { failure: plan.reproduction?.failure };
+  const { failure, hitRate, calls } =
+    plan.reproduction === undefined && stored.finding !== undefined
+      ? findingIn(stored, plan, file)
+      : { failure: plan.reproduction?.failure };
   if (failure === undefined)
     throw new UserError(`${file} has a plan and no reproduction: run it with ${HARNESS} replay`);
   const { assertApplicable } = await import('../search/applicable.ts');

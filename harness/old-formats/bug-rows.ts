@@ -26,7 +26,7 @@ export function rowsOfCauses(earlier: readonly StoredCampaign[], store: string):
       const failure = events?.failure ?? drawn;
       const identity = { ...symptomOf(failure), ...(events && { needs: needsIn(events) }), isShrunk: false };
       const name = nameOf(basename(target, extname(target)), `${target} ${plan}`, identity);
-      const nights = { firstNight: nightOf(first), nightBefore: null, isRepaired: false, nightsUnseen: 0 };
+      const nights = { firstNight: nightOf(first), nightBefore: null, hasPassed: false, nightsUnseen: 0 };
       return { name, target, identity, failure, plan, drawn: { times, run }, ...nights };
     });
 }

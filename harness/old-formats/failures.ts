@@ -30,8 +30,11 @@ export function presentFailure(stored: Failure, madeWith: unknown): Failure {
 }
 
 /** Each release with a file of failed replays had kinds. Up to 0.5.0, only the sentence and the race told two runs apart. */
-export function presentReplay<T extends Failure>(stored: T): T & { readonly key: string } {
-  return { key: `${stored.race ?? ''} ${stored.because}`, ...stored, ...presentFailure(stored, harnessVersions()) };
+export function presentReplay<T extends Failure & { readonly earlier: { readonly name?: string } }>(stored: T): T {
+  const { race = '', because, earlier } = stored;
+  // Such a run says nothing about the file of that bug.
+  const ofMissedRun = 'isOfMissedRun' in stored && { earlier: { ...earlier, name: `${earlier.name}-again` } };
+  return { key: `${race} ${because}`, ...stored, ...presentFailure(stored, harnessVersions()), ...ofMissedRun };
 }
 
 /** Words that tell no kind stay, such as "read fits nowhere". */

@@ -60,7 +60,7 @@ describe.each(COMMANDS)('campaign %s', (command) => {
   });
 });
 
-test('a known bug is not repaired while a failure without a plan may belong to it', async () => {
+test('a known bug does not pass while a failure without a plan may belong to it', async () => {
   copy('99504600', 'accepted');
   copy('99504600', 'interrupted');
   rmSync(`${folder()}/summary.json`);
@@ -77,7 +77,7 @@ test('a known bug is not repaired while a failure without a plan may belong to i
   const journal = readFileSync(`${folder()}/journal.jsonl`, 'utf8');
   writeFileSync(`${folder()}/journal.jsonl`, journal.replace(/,"code":\{.*?\}/, ''));
   const { code, bugs } = await campaign('merge');
-  expect([code, bugs]).toMatchObject([1, [{ state: 'not seen' }]]);
+  expect([code, bugs]).toMatchObject([1, [{ state: 'not tried' }]]);
   expect(bugs[0]?.notes.join()).toContain('has no plan');
 });
 

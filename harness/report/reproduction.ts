@@ -7,11 +7,11 @@ import type { Cause } from '../explain/cause/steps.ts';
 import type { StoredShrunk } from '../explain/cause-search.ts';
 import { neededSettings, settingTexts } from '../plan/drawn-settings.ts';
 import { repeatsOnlyBySeed, type TestPlan } from '../plan/plan.ts';
-import type { Size } from '../plan/reproduction/reproduction.ts';
+import type { HitRate, Size } from '../plan/reproduction/reproduction.ts';
 import { exactText } from '../runner/replay/calls.ts';
 import { type Nearby, notValid, type Repeats, type TestResult } from '../runner/result.ts';
 import type { ShrunkRealRun } from '../search/real-runs.ts';
-import { canShowRepair, NEVER_HIT, passesForRepair } from '../search/repair/index.ts';
+import { NEVER_HIT } from '../search/repair/index.ts';
 import type { Shrunk } from '../search/shrink.ts';
 import { stepParts } from './cause.ts';
 import { type Canvas, labelled, labelledCommand, labelledPath, table } from './layout.ts';
@@ -39,7 +39,7 @@ export function exactLines({ calls }: Pick<ShrunkFile, 'calls'>, canvas: Canvas,
 /** Whether a replay has shown its failure again, and how much it has tried. Undefined for other runs. */
 export function replayLines(result: TestResult, canvas: Canvas): string | undefined {
   const { nearby, repeats, plan } = result;
-  if (repeats !== undefined) return repeatLines(repeats, canvas);
+  if (repeats !== undefined) return repeatLines({ ...result, repeats }, canvas);
   const failure = nearby?.failure ?? plan.reproduction?.failure;
   if ((failure ?? result.reproduction) === undefined) return undefined;
   const kind = failure?.checker.endsWith(`:${failure.shape}`) ? '' : `: ${failure?.shape}`;
@@ -53,15 +53,22 @@ export function replayLines(result: TestResult, canvas: Canvas): string | undefi
   return lines.join('\n');
 }
 
-function answerOf({ valid, reproduction, nearby }: TestResult): string {
-  if (valid === true) return 'no, it does not fail in this way any more';
-  if (valid === 'unknown') return 'unknown, the runs do not show whether the failure is repaired';
+/** All that a replay can say about a fix. */
+export function passedText(passed: number, hitRate: HitRate | undefined): string {
+  const { hits, runs, of } = hitRate ?? NEVER_HIT;
+  const rate = runs === 0 ? 'is not known' : `was ${number(hits)} in ${count(runs, `${of}s`)}`;
+  return `has passed ${number(passed)} ${passed === 1 ? 'try' : 'tries'}; its earlier hit rate ${rate}`;
+}
+
+function answerOf({ valid, reproduction, nearby, tries }: TestResult): string {
+  if (valid === true) return tries ? `no, it ${passedText(tries.passed, tries.hitRate)}` : 'no';
+  if (valid === 'unknown') return 'unknown, it could not be tried';
   if (reproduction?.failed !== true) return 'it fails, but in another way than before';
   return nearby === undefined ? 'yes, it fails in the same way' : 'yes, with other timing it fails in the same way';
 }
 
 function nearbyLines(
-  { schedules, seeds, episodes, foundBy, file, other }: Nearby,
+  { schedules, seeds, episodes, foundBy, file }: Nearby,
   plan: TestPlan,
   canvas: Canvas,
 ): readonly string[] {
@@ -77,22 +84,18 @@ function nearbyLines(
     labelled('Tried', foundBy === undefined ? tried : `${tried}; the last one failed, and is shown here`, canvas),
     ...(file === undefined ? [] : [labelledPath('Written', file, canvas)]),
     ...(file === undefined ? [] : [labelled('', 'a new reproduction: keep it in place of the old one', canvas)]),
-    ...(other === undefined
-      ? []
-      : [
-          labelled('Also found', canvas.style.yellow(`another failure, by ${other.checker}: ${other.because}`), canvas),
-          labelledCommand('', other.replay, canvas),
-        ]),
   ];
 }
 
-function repeatLines({ failure, runs, failed, passed }: Repeats, canvas: Canvas): string {
+function repeatLines(result: TestResult & { readonly repeats: Repeats }, canvas: Canvas): string {
+  const { failure, runs, failed, passed } = result.repeats;
   const unknown = runs - failed - passed;
   const often = `in ${number(failed)} of ${count(runs, 'runs')}${unknown > 0 ? `; ${number(unknown)} unknown` : ''}`;
   // The share of failing runs at which all these runs would pass with a chance of 5 %.
   const percent = Math.ceil(100 * (1 - 0.05 ** (1 / passed)));
   const rarer = failed === 0 && passed > 0 ? `; a failure in up to ${percent} % of all runs can be missed` : '';
   return [
+    ...(result.valid === false ? [] : [labelled('Reproduced', answerOf(result), canvas)]),
     labelled('Failed before', `${failure.checker}: ${failure.because}`, canvas),
     labelled('Fails now', `${often}${rarer}`, canvas),
   ].join('\n');
@@ -132,9 +135,6 @@ export function seededShrinkReport(
   const { plan, before, after, failure, hitRate = NEVER_HIT, replay } = shrunk;
   const size = ({ operations, faults, seconds }: Size, { nemesis, seed }: TestPlan): string =>
     `${count(operations, 'operations')} and ${count(faults, 'faults')} in ${seconds.toFixed(1)} s, nemesis ${nemesis}, seed ${seed}`;
-  const repair = canShowRepair(hitRate)
-    ? `so ${number(passesForRepair(hitRate))} must pass to show a repair`
-    : 'which is too few to show a repair later: raise --effort';
   return [
     labelled('Before', size(before, original), canvas),
     labelled('After', size(after, plan), canvas),
@@ -143,7 +143,7 @@ export function seededShrinkReport(
     ...(shrunk.stalledThread === undefined ? [] : [labelled('Cause', shrunk.stalledThread, canvas)]),
     ...(shrunk.lastStall === undefined ? [] : [labelled('Last stall', shrunk.lastStall, canvas)]),
     ...exactLines(shrunk, canvas),
-    labelled('Other seeds', `${number(hitRate.hits)} of ${number(hitRate.runs)} fail, ${repair}`, canvas),
+    labelled('Other seeds', `${number(hitRate.hits)} of ${number(hitRate.runs)} fail`, canvas),
     labelledCommand('Replay', replay, canvas),
   ].join('\n');
 }

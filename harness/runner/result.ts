@@ -7,7 +7,7 @@ import type { Durations } from '../core/durations.ts';
 import type { MadeWith } from '../core/versions.ts';
 import type { Net } from '../environments/maelstrom/net.ts';
 import type { TestPlan } from '../plan/plan.ts';
-import type { Failure, Mismatch } from '../plan/reproduction/reproduction.ts';
+import type { Failure, HitRate, Mismatch } from '../plan/reproduction/reproduction.ts';
 import type { Calls } from './replay/calls.ts';
 import type { DeploymentStep } from './run-options.ts';
 import type { Tested } from './verdict/tested.ts';
@@ -84,6 +84,8 @@ export interface TestResult {
   readonly reproduction?: { readonly failed: boolean; readonly misfits: readonly Mismatch[] };
   /** If a replay has searched near a reproduction, because its exact schedule passed. */
   readonly nearby?: Nearby;
+  /** If a replay is valid: how many tries have passed, and how often such runs had the failure when it was found. */
+  readonly tries?: { readonly passed: number; readonly hitRate?: HitRate | undefined };
   /**
    * If `harness test` has made short runs after its first one. If one was invalid, it was the last, and this is its
    * result. `results.json` does not have this field.
@@ -122,8 +124,6 @@ export interface Nearby {
   /** Set if the last of these runs failed. The result is then the one of that run, and `file` is its reproduction. */
   readonly foundBy?: 'schedule' | 'seed';
   readonly file?: string | undefined;
-  /** A violation of another kind in the original test. It does not change the verdict. */
-  readonly other?: { readonly checker: string; readonly because: string; readonly replay: string };
 }
 
 export interface EpisodeRun {

@@ -67,7 +67,7 @@ export async function tryAllOrders(
   return { tried, isExhaustive: isWhole && groups.some((group) => group.tried > 1) };
 }
 
-const NO_PROOF = 'So the run does not show whether the failure is repaired.';
+const NO_PROOF = 'So the failure could not be tried.';
 
 /** A service that refuses everything breaks no rule. */
 export function refusalDoubt(requests: readonly { readonly f: string }[], history: readonly Op[]): string | undefined {

@@ -4,13 +4,15 @@ import { stringifyJson } from '../../core/json.ts';
 import { targetIn } from '../../plan/test.ts';
 import { isSameSymptom, TOLERANCES } from '../../runner/bug/symptom.ts';
 import type { BugFile, ReadBugFile } from './bug-file.ts';
-import { type Condition, proposal, watchedBy, widened } from './condition.ts';
+import { type Condition, type Named, proposal, watchedBy, widened, withAlso } from './condition.ts';
 import { nameOf, systemOf } from './identity.ts';
 import { isSameRace } from './known-bugs.ts';
 import { factsOf } from './sighting.ts';
 
 export interface Accepting extends Pick<Condition, 'reached' | 'log'> {
   readonly reason: string;
+  /** What the run of a file without a condition breaks. */
+  readonly also?: readonly Named[];
 }
 
 export interface Acceptance {
@@ -20,9 +22,9 @@ export interface Acceptance {
 }
 
 export function acceptanceOf(read: ReadBugFile, files: readonly ReadBugFile[], accepting: Accepting): Acceptance {
-  const { reason, reached, log } = accepting;
+  const { reason, reached, log, also = [] } = accepting;
   const narrowed = (when: Condition): Condition => ({
-    ...when,
+    ...withAlso(when, also),
     reached: reached.length > 0 ? reached : when.reached,
     log: log.length > 0 ? log : when.log,
   });
@@ -59,8 +61,13 @@ const hasMarksOf = (earlier: BugFile, read: BugFile): boolean =>
   watchedBy([earlier]).situations.every((one) => watchedBy([read]).situations.includes(one));
 
 /** A file without a condition gets one that its own run meets. */
-export const statedBy = ({ when, identity, plan }: BugFile): Condition =>
-  when ?? proposal(identity, plan.reproduction ? [factsOf(plan, [])] : [], targetIn(plan).settings);
+export const statedBy = ({ when, identity, plan, failure }: BugFile): Condition =>
+  when ??
+  proposal(
+    identity,
+    plan.reproduction ? [{ ...factsOf(plan, []), callers: failure.site?.callers }] : [],
+    targetIn(plan).settings,
+  );
 
 /** The path of a target file can be written in many ways. */
 const hasSameTarget = (one: BugFile, other: BugFile): boolean =>

@@ -4,13 +4,14 @@ import type { Item } from '../../../checkers/checker.ts';
 import type { DiskLoss } from '../../../histories/disk-record.ts';
 import type { StallFields } from '../../explain/cause/stalled-threads.ts';
 import type { CauseFields } from '../../explain/cause/steps.ts';
+import type { HitRate } from '../../plan/reproduction/reproduction.ts';
 import type { Calls } from '../../runner/replay/calls.ts';
 import { undecided } from '../../runner/verdict/checklist.ts';
 import type { Condition } from './condition.ts';
 import type { Identity } from './identity.ts';
 
-/** In the order of the reports. `not seen` proves nothing, and is all that real processes can show of a repair. */
-export const STATES = ['new', 'back again', 'still failing', 'not seen', 'repaired'] as const;
+/** In the order of the reports. `back again` has failed after a night in which it passed. */
+export const STATES = ['new', 'back again', 'still failing', 'not tried', 'passed'] as const;
 export type BugState = (typeof STATES)[number];
 
 /** One campaign, with all its shards. */
@@ -41,17 +42,19 @@ export interface Bug extends StallFields {
   readonly when?: Condition | undefined;
   /** The same in words, if it is accepted. */
   readonly covers?: string | undefined;
-  /** What the runs of an accepted bug have broken after it. These do not make the night red. */
+  /** What its runs have broken after it. Of an accepted bug, these are only the violations that its condition names. */
   readonly later?: readonly LaterViolation[];
   /** What else the reader must know about its state, in sentences. */
   readonly notes: readonly string[];
-  /** Its file could not be replayed, or no longer tests anything. The night is unknown then. */
+  /** It could not be tried, and that makes the night unknown. A bug without a file that no longer fits the code does not. */
   readonly isUnjudged?: boolean;
   /** The number of its failing runs, replays included. */
   readonly times: number;
-  /** How often its own run was repeated. */
+  /** How many runs of its replay have passed. */
   readonly tries: number;
-  /** The first night that had it, or had it again after a repair. */
+  /** How often such runs had the failure when it was found. */
+  readonly hitRate?: HitRate | undefined;
+  /** The first night that had it, or had it again after it passed. */
   readonly firstNight: Night | null;
   readonly nightBefore: Night | null;
   /** The file among the regressions from which it was read. */
@@ -90,9 +93,9 @@ export interface OtherRun {
   readonly wasShrunk: boolean;
 }
 
-export const isFailing = ({ state }: Pick<Bug, 'state'>): boolean => state !== 'not seen' && state !== 'repaired';
+export const isFailing = ({ state }: Pick<Bug, 'state'>): boolean => state !== 'passed' && state !== 'not tried';
 
-/** These bugs as a checklist. One that is accepted, or was tried and not seen, lets an exit code pass. */
+/** These bugs as a checklist. One that is accepted, or has passed, lets an exit code pass. */
 export function itemsOfBugs(bugs: readonly Bug[], unreadable: readonly string[]): readonly Item[] {
   const stateOf = (bug: Bug): Item['state'] =>
     isFailing(bug) && bug.accepted === null ? 'broken' : bug.isUnjudged ? 'undecided' : 'held';

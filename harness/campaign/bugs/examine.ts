@@ -3,19 +3,22 @@
 import { type OpenedRun, openRun } from '../../../histories/index.ts';
 import { UserError } from '../../core/errors.ts';
 import { kindOfRun } from '../../core/run-kind.ts';
+import { withGrace } from '../../core/time-limit.ts';
 import { count } from '../../core/wording.ts';
 import { stackOf } from '../../environments/stack.ts';
 import { keepActivity } from '../../explain/activity/keeping.ts';
 import { budgetOf, hasCause, searchCause, storedReproduction } from '../../explain/cause-search.ts';
 import { runKeepingEpisodes } from '../../explain/episode-traffic.ts';
 import { neededSettings } from '../../plan/drawn-settings.ts';
-import { type ReproductionPlan, repeatsOnlyBySeed } from '../../plan/plan.ts';
-import type { Size } from '../../plan/reproduction/reproduction.ts';
+import { type ReproductionPlan, repeatsOnlyBySeed, type TestPlan } from '../../plan/plan.ts';
+import type { Failure, Size } from '../../plan/reproduction/reproduction.ts';
 import { targetIn } from '../../plan/test.ts';
+import { failuresOf } from '../../runner/bug/failure.ts';
 import { callsIn, unrepeated } from '../../runner/replay/calls.ts';
 import type { Trying } from '../../runner/run-options.ts';
 import { discard } from '../../search/kept-runs.ts';
 import { hitRateNear, withHitRate } from '../../search/repair/index.ts';
+import { tryCandidate } from '../../search/search.ts';
 import { hasFewFaults, type Identity, needsIn } from './identity.ts';
 import { neededFaults } from './needed-faults.ts';
 import { seededFileOf, shrinkToFile } from './seeded-file.ts';
@@ -46,8 +49,7 @@ export async function examine(sighting: Sighting, options: ExamineOptions, ofSha
   const { effort, timeLimitMs, signal, warn } = options;
   sighting.isExamined = true;
   try {
-    if (kindOfRun(plan).hasVirtualTime && sighting.run === null)
-      Object.assign(sighting, await storedRun(sighting, options));
+    await keepRun(sighting, options);
     if (sighting.run === null) return;
     const [run, target] = [openRun(sighting.run), targetIn(plan)];
     const measuring = { target, signal, budget: budgetOf({ effort }), runCost: RUN_COST };
@@ -88,6 +90,8 @@ export async function examine(sighting: Sighting, options: ExamineOptions, ofSha
       answers: shrunk?.answers,
       text: shrunk ? shrunkText(shrunk) : (ofShard ?? null),
     };
+    if (sighting.shrunk && !proves && !isRace(sighting))
+      sighting.ofFile = await violationsOf(sighting.shrunk.plan, signal);
     await keepActivity(search, { signal, warn });
   } catch (error) {
     // Even a crash, such as that of a monitor, must not cost the report of a whole night.
@@ -103,12 +107,25 @@ async function examineSeeded(
 ): Promise<void> {
   const [{ plan, failure }, { effort, timeLimitMs }] = [sighting, options];
   const search = { run, plan, target: targetIn(plan), failure, checker: failure.checker, effort, timeLimitMs };
-  // The end of the time may have cut the stored run short. The file then gets the drawn plan and its calls.
+  // An interruption may have cut the stored run short. The file then gets the drawn plan and its calls.
   if (options.signal.aborted && ofShard === undefined) return;
   sighting.calls = callsIn(run.results) ?? sighting.calls;
   const kept = ofShard === undefined ? undefined : seededFileOf(run, search, options);
   const made = kept ? undefined : await shrinkToFile({ ...search, shrinks: 'always' }, options);
   sighting.seeded = made ? { ...made, text: shrunkText(made) } : kept && { ...kept, text: ofShard ?? null };
+  if (sighting.seeded) sighting.ofFile = await violationsOf(sighting.seeded.plan, options.signal);
+}
+
+/** A smaller run can break more rules than the original one, which has ended at its first violation. */
+export async function violationsOf(plan: TestPlan, signal: AbortSignal): Promise<readonly Failure[]> {
+  if (!kindOfRun(plan).hasVirtualTime) return [];
+  const result = await tryCandidate(plan, { target: targetIn(plan), signal: withGrace(signal) });
+  return failuresOf(result?.checkers ?? {});
+}
+
+export async function keepRun(sighting: Sighting, options: Storing): Promise<void> {
+  if (!kindOfRun(sighting.plan).hasVirtualTime || sighting.run !== null || sighting.wasRepeated) return;
+  Object.assign(sighting, await storedRun(sighting, options), { wasRepeated: true });
 }
 
 /**

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { DELAY, POWER, RESTART, withRestart } from '../../../nemesis/decisions/fault-class.ts';
 import { targetNamed } from '../../definitions/names.ts';
 import { symptomOf } from '../../runner/bug/symptom.ts';
-import { type Condition, type Facts, lacksOf, proposal, widened } from './condition.ts';
+import { type Condition, type Facts, lacksOf, namedOf, proposal, widened } from './condition.ts';
 import { groupsOf } from './grouping.ts';
 import type { KnownBug } from './known-bugs.ts';
 import type { Sighting } from './sighting.ts';
@@ -71,9 +71,36 @@ test.each<[Partial<Condition>, Sighting, Sighting]>([
     seen([], { settings: { pipeline: 1 } }),
   ],
   [{ reached: ['a', 'b'] }, seen([], { situations: ['b', 'a'] }), seen([], { situations: ['a'] })],
-  [{}, seen([], { later: [crashAt(1)] }), seen([], { failure: crashAt(1), later: [failureOf('stale-read')] })],
+  [{ also: [{ rule: 'nodes: node-failed' }] }, seen([], { later: [crashAt(1)] }), seen([], { failure: crashAt(1) })],
+  [{ callers: ['a.js:1'] }, seen([], { callers: ['a.js:1', 'b.js:2'] }), seen([], { callers: ['a.js:2'] })],
 ])('the condition %j covers one run, and not the other', (when, covered, other) => {
   expect(groups([covered, other], fileOf(covered, [], when))).toBe('1 accepted, 1 red');
+});
+
+test('each further violation of a covered run is red, unless some acceptance names it', () => {
+  const run = seen([], { later: [crashAt(1), crashAt(2), crashAt(3)] });
+  const first = fileOf(run, [], { also: [namedOf(symptomOf(crashAt(1)))] });
+  const second = { ...fileOf(seen([], { failure: crashAt(2) }), [], {}), name: 'second' };
+  expect(groups([run], first, second)).toBe('1 accepted, 1 accepted, 1 red');
+});
+
+test.each([
+  ['sim', {}, '1 red'],
+  ['sim', { doubt: 'It does not fit.' }, '1 accepted'],
+  [env, {}, '1 accepted'],
+])('in %s, after a replay of its file with %j, an acceptance gives %s', (where, replay, expected) => {
+  const run = seen([], { env: where });
+  const bug = fileOf(run, [], {});
+  const replays = new Map([[bug, { passed: 5, sightings: [], isCutShort: false, ...replay }]]);
+  const [group] = groupsOf([run], { known: [bug], replays, entries: [] });
+  expect(`1 ${group?.isAccepted ? 'accepted' : 'red'}`).toBe(expected);
+});
+
+test('the callers of an accepted crash move with its replay, unless a run still has them', () => {
+  const crash = (line: number, more = {}) => seen([], { failure: crashAt(1), callers: [`a.js:${line}`], ...more });
+  const proves = fileOf(crash(5), [], { callers: ['a.js:5'] });
+  expect(groups([crash(7, { proves }), crash(7), crash(8)], proves)).toBe('2 accepted, 1 red');
+  expect(groups([crash(7, { proves }), crash(5)], proves)).toBe('2 red');
 });
 
 test('the place of an accepted crash moves with its replay', () => {
@@ -130,7 +157,6 @@ test('a file without a condition keeps its needs, and covers no later violation'
   const proves = fileOf(seen([]), [RESTART]);
   expect(groups([seen([POWER], { proves }), seen([DELAY])], proves)).toBe('1 accepted, 1 red');
   expect(groups([seen([POWER], { proves, later: [crashAt(1)] })], proves)).toBe('1 accepted, 1 red');
-  expect(groups([seen([POWER])], proves)).toBe('1 red');
   const open = { ...fileOf(seen([]), [POWER]), file: null, accepted: null };
   expect(groups([seen([POWER], { proves }), seen([POWER], { proves: open })], proves, open)).toBe('1 accepted, 1 red');
 });

@@ -2,28 +2,32 @@
  * Sorts the sightings of a night into findings. It runs nothing, and the first rule that fits decides:
  *
  * 1. The replay of a file belongs to the bug of that file.
- * 2. A run that meets the condition of an acceptance belongs to that bug.
+ * 2. A run that meets the condition of an acceptance belongs to that bug. Each other violation of the run that the
+ *    condition does not name is a sighting of its own.
  * 3. A run belongs to a known bug with its system, rule and place, unless that one is accepted.
  * 4. The other runs are one new finding for each system, rule and place.
+ *
+ * A file that has passed in the simulation gets no run. So its acceptance covers nothing, and the history keeps the run that
+ * it has missed as another bug.
  */
 
 import { kindOfRun } from '../../core/run-kind.ts';
 import { joinNames } from '../../core/wording.ts';
-import { repeatsOnlyBySeed } from '../../plan/plan.ts';
 import { targetNameIn } from '../../plan/test.ts';
 import { isSameSymptom, type Symptom, symptomKey, symptomOf, TOLERANCES } from '../../runner/bug/symptom.ts';
 import {
+  beginsWith,
   type Condition,
   conditionOf,
   hasRuleAndPlace,
   lacksOf,
   mayBeSameRequests,
+  type Named,
+  namedOf,
   placeOf,
-  ruleOf,
 } from './condition.ts';
 import { type ChosenSettings, needsOf, systemOf } from './identity.ts';
 import type { KnownBug } from './known-bugs.ts';
-import { judgeReplay } from './replay-verdict.ts';
 import type { Replayed } from './replays.ts';
 import { besides, type Sighting, withIndependent } from './sighting.ts';
 
@@ -38,7 +42,9 @@ export interface Group {
   /** Why the acceptance in its file no longer holds. */
   readonly lapse?: string | undefined;
   /** The accepted bugs with its rule and place, whose conditions its runs do not meet. */
-  readonly beside: readonly KnownBug[];
+  readonly beside: readonly Pick<Candidate, 'bug' | 'lacksIn'>[];
+  /** The files with its rule and place that have passed. */
+  readonly passed: readonly KnownBug[];
 }
 
 export interface Knowledge {
@@ -52,23 +58,29 @@ export function groupsOf(given: readonly Sighting[], knowledge: Knowledge): read
   const candidates = knowledge.known.map((bug) => new Candidate(bug, sightings, knowledge));
   const groups: (Group & { requests: readonly string[] })[] = [];
   for (const sighting of sightings) {
-    const { plan, symptom, requests } = sighting;
+    const { plan, symptom, requests, later } = sighting;
     const system = systemOf(plan, knowledge.entries);
-    const alike = candidates.filter((one) => one.isAlike(sighting, system));
+    const all = candidates.filter((one) => one.isAlike(sighting, system));
+    const alike = all.filter(({ hasPassed }) => !hasPassed);
     const owner = ownerOf(sighting, alike);
     const { bug: known, isAccepted = false, lapse } = owner ?? {};
     const present = isAccepted ? owner : undefined;
+    const unnamed = later.filter((failure) => present && !present.names(symptomOf(failure)));
+    const member =
+      unnamed.length === 0 ? sighting : { ...sighting, later: later.filter((one) => !unnamed.includes(one)) };
     const key = `${system} ${symptomKey(symptom)}`;
     const group = groups.find(
       (one) => one.known === known && (known || (one.key === key && hasRequests(sighting, one.requests))),
     );
-    const beside = isAccepted ? [] : alike.flatMap((one) => (one.isAccepted ? one.bug : []));
+    const beside = alike.filter((one) => one.isAccepted && !isAccepted);
+    const passed = all.flatMap(({ hasPassed, bug }) => (hasPassed ? bug : []));
     if (group === undefined)
-      groups.push({ key, known, isAccepted, lapse, present, beside, requests, members: [sighting] });
-    else group.members.push(sighting);
+      groups.push({ key, known, isAccepted, lapse, present, beside, passed, requests, members: [member] });
+    else group.members.push(member);
     if (group?.requests.length === 0) group.requests = requests;
-    // Without a condition, each later violation makes the night red, too. This loop reaches them at its end.
-    if (isAccepted && known?.when === undefined) sightings.push(...sighting.later.map((one) => besides(sighting, one)));
+    // This loop reaches them at its end. Each has fewer later violations, so that ends.
+    const [next, ...rest] = unnamed;
+    if (next !== undefined) sightings.push({ ...besides(sighting, next), later: rest, after: known });
   }
   return groups;
 }
@@ -80,13 +92,12 @@ export const acceptedAmong = (replayed: readonly Sighting[], knowledge: Knowledg
 function ownerOf(sighting: Sighting, alike: readonly Candidate[]): Candidate | undefined {
   const proven = alike.find(({ bug }) => bug === sighting.proves);
   if (proven?.bug.file) return proven;
-  const fitting = alike.filter(({ bug }) => lacksFor(bug, sighting).length === 0);
+  const fitting = alike.filter((one) => one.lacksIn(sighting).length === 0);
   // An acceptance without a condition does not take over the replay of another bug.
   const accepted = fitting.find(
     ({ isAccepted, bug }) => isAccepted && (bug.when !== undefined || proven === undefined),
   );
-  // Several files can have one rule, and a file that gets no run can count as repaired. So a file keeps the runs of its own
-  // replay, unless their conditions point to another file.
+  // Several files can have one rule. A file keeps the runs of its own replay, unless their conditions point to another file.
   const open = [...fitting, ...alike].filter(({ isAccepted }) => !isAccepted);
   const likely = open.filter((one) => fitting.includes(one));
   const replayed = (likely.length > 0 ? likely : open).find(({ bug }) => bug === sighting.replayOf);
@@ -113,26 +124,28 @@ export function lacksFor(bug: KnownBug, sighting: Sighting): readonly string[] {
 class Candidate {
   readonly bug: KnownBug;
   readonly proof: Sighting | undefined;
+  /** Whether it has a file that has passed in the simulation. */
+  readonly hasPassed: boolean;
   readonly lapse: string | undefined;
   readonly isAccepted: boolean;
   readonly #system: string | undefined;
-  /** Both have the line numbers of today's code. */
+  /** All three have the line numbers of today's code. */
   readonly symptom: Symptom;
   readonly condition: Condition;
+  readonly #stated: Condition;
 
   constructor(bug: KnownBug, sightings: readonly Sighting[], { entries, replays }: Knowledge) {
     this.bug = bug;
     this.#system = bug.plan && systemOf(bug.plan, entries);
     this.proof = sightings.find(({ proves }) => proves === bug);
-    const [own, stated] = [conditionOf({ identity: bug.identity }), conditionOf(bug)];
     const drawn = sightings.filter(({ proves }) => proves !== bug);
     this.symptom = presentSymptom(bug, this.proof, drawn);
-    const place = placeOf(this.symptom);
-    const moved = (one: Condition): Condition =>
-      one.place === own.place && place !== undefined ? { ...one, place } : one;
-    this.lapse = bug.accepted === null ? undefined : this.#lapseOf(moved(stated), replays.get(bug));
-    this.isAccepted = bug.accepted !== null && this.lapse === undefined;
-    this.condition = moved(this.isAccepted ? stated : own);
+    const own = { ...conditionOf({ identity: bug.identity }), ...namedOf(this.symptom) };
+    this.#stated = this.#moved(conditionOf(bug), sightings);
+    this.hasPassed = this.#isPass(replays.get(bug));
+    this.lapse = bug.accepted === null ? undefined : this.#lapse;
+    this.isAccepted = bug.accepted !== null && this.lapse === undefined && !this.hasPassed;
+    this.condition = this.isAccepted ? this.#stated : own;
   }
 
   /** Whether the run has its system, rule and place. */
@@ -150,29 +163,52 @@ class Candidate {
     return isOfSystem && hasRuleAndPlace(this.condition, symptom) && hasItsRequests;
   }
 
-  #lapseOf(condition: Condition, replay: Replayed | undefined): string | undefined {
-    const { bug, proof } = this;
-    const { accepted, latest, identity, plan, when } = bug;
-    if (accepted === latest?.outdatedReason)
-      return 'The reason in its file is from before its repair. To accept it again, give another reason.';
-    if (proof !== undefined) {
-      const shown = JSON.stringify({ rule: ruleOf(this.symptom), place: placeOf(this.symptom) });
-      if (!hasRuleAndPlace(condition, this.symptom))
-        return `Its file is accepted for another rule or place than its run has: write ${shown} into the field when.`;
-      const lacks = lacksFor(bug, proof);
-      return lacks.length === 0
-        ? undefined
-        : `Its file is accepted, but the run in that file lacks ${joinNames(lacks)}: correct the field when.`;
-    }
-    const canRepeat = plan !== undefined && (kindOfRun(plan).hasVirtualTime || plan.reproduction !== undefined);
-    const isRepaired =
-      replay !== undefined &&
-      judgeReplay(replay.evidence).state === 'repaired' &&
-      !replay.sightings.some((one) => hasRuleAndPlace(condition, one.symptom) && lacksFor(bug, one).length === 0);
-    // No run proves a bug of unchanged programs after a rebuild.
-    const needsProof = when === undefined && !(plan && repeatsOnlyBySeed(plan));
-    if (identity.race !== undefined || !(needsProof ? canRepeat : isRepaired)) return undefined;
-    return 'Its file is accepted, but the run in that file no longer shows it, so this may be another bug. If it is the same, accept the new file.';
+  lacksIn(sighting: Sighting): readonly string[] {
+    return this.bug.when === undefined ? lacksFor(this.bug, sighting) : lacksOf(this.#stated, sighting);
+  }
+
+  /** Whether its condition names a further violation of a run. */
+  names(symptom: Symptom): boolean {
+    return (this.condition.also ?? []).some((named) => hasRuleAndPlace(named, symptom));
+  }
+
+  #isPass(replay: Replayed | undefined): boolean {
+    const { file, plan } = this.bug;
+    if (!replay || !file || !plan || !kindOfRun(plan).hasVirtualTime) return false;
+    const isOwn = (one: Sighting): boolean =>
+      hasRuleAndPlace(this.#stated, one.symptom) && this.lacksIn(one).length === 0;
+    return (this.proof ?? replay.failure ?? replay.doubt) === undefined && !replay.sightings.some(isOwn);
+  }
+
+  get #lapse(): string | undefined {
+    if (this.proof === undefined) return undefined;
+    if (!hasRuleAndPlace(this.#stated, this.symptom))
+      return `Its file is accepted for another rule or place than its run has: write ${JSON.stringify(namedOf(this.symptom))} into the field when.`;
+    const lacks = this.lacksIn(this.proof);
+    return lacks.length === 0
+      ? undefined
+      : `Its file is accepted, but the run in that file lacks ${joinNames(lacks)}: correct the field when.`;
+  }
+
+  /** Lines that some run of this night still has have not moved. */
+  #moved({ callers, also, ...stated }: Condition, sightings: readonly Sighting[]): Condition {
+    const [before, place] = [placeOf(this.bug.identity), placeOf(this.symptom)];
+    const alike = sightings.filter(({ symptom }) => placeOf(symptom) === place);
+    const witness = this.proof ?? (place === before ? undefined : alike[0]);
+    const stay = !witness?.callers || alike.some((one) => beginsWith(one.callers, callers));
+    const shown = sightings.flatMap(({ symptom, later }) => [symptom, ...later.map(symptomOf)]);
+    const present = (named: Named): Named => {
+      if (shown.some((one) => hasRuleAndPlace(named, one))) return named;
+      const twins = place === before ? (this.proof?.later.map(symptomOf) ?? []) : shown;
+      const twin = twins.find((one) => hasRuleAndPlace(named, one, TOLERANCES.knownBug));
+      return twin === undefined ? named : namedOf(twin);
+    };
+    return {
+      ...stated,
+      ...(stated.place === before && place !== undefined && { place }),
+      ...(callers && { callers: stay ? callers : (witness?.callers ?? []).slice(0, callers.length) }),
+      ...(also && { also: also.map(present) }),
+    };
   }
 }
 

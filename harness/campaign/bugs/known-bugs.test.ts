@@ -20,6 +20,7 @@ test.each<[part: string, options: object, campaign?: object]>([
   const entries = entriesOf({ target: ['raft'], ...campaign }, () => '');
   expect(knownBugs(files, [], { entries, store: 'store', cwd: '.' })).toEqual({
     known: [],
+    damaged: [],
     notReplayed: [`bug.json is for ${part}, which this campaign does not test`],
   });
 });
@@ -47,36 +48,31 @@ const failureWith = ({ name = 'bug', seed = 1, hash = 'a', kind = 'lost', atMs =
 const [PLAN, EVENTS] = [{ hash: '' }, { hash: '', atMs: 5 }];
 
 test.each([
-  ['the same system calls keep their repair', {}, {}, [true]],
-  ['other system calls under that name are not repaired', {}, { hash: 'b' }, [false]],
+  ['the same system calls are the same bug', {}, {}, [true]],
   ['another violation of the same calls is a second bug', {}, { name: 'other', kind: 'twice' }, [undefined, true]],
-  ['a renamed file keeps its repair', {}, { name: 'other' }, [true]],
+  ['a renamed file keeps its history', {}, { name: 'other' }, [true]],
   ['a file with other system calls is a second bug', {}, { name: 'other', hash: 'b' }, [undefined, true]],
-  ['the same plan keeps its repair', PLAN, {}, [true]],
-  ['another seed under that name is not repaired', PLAN, { seed: 2 }, [false]],
-  ['another plan with that seed is not repaired', PLAN, { nodes: 7 }, [false]],
-  ['another violation of that plan is not repaired', PLAN, { kind: 'twice' }, [false]],
-  ['the same events keep their repair', EVENTS, {}, [true]],
-  ['a renamed reproduction keeps its repair', EVENTS, { name: 'other' }, [true]],
-  ['other events with the same seed and sentence are not repaired', EVENTS, { atMs: 6 }, [false]],
-  ['another violation with the same seed and sentence is not repaired', EVENTS, { kind: 'twice' }, [false]],
-])('after a repair, %s', (_, before, change, repaired) => {
+  ['a renamed plan keeps its history', PLAN, { name: 'other' }, [true]],
+  ['another seed is a second bug', PLAN, { name: 'other', seed: 2 }, [undefined, true]],
+  ['a renamed reproduction keeps its history', EVENTS, { name: 'other' }, [true]],
+  ['other events are a second bug', EVENTS, { name: 'other', atMs: 6 }, [undefined, true]],
+])('after a night in which a bug has passed, %s', (_, before, change, passed) => {
   const old = failureWith(before);
-  const night = { failing: [], targets: [], bugs: [{ ...old, plan: JSON.stringify(old.plan), isRepaired: true }] };
+  const night = { failing: [], targets: [], bugs: [{ ...old, plan: JSON.stringify(old.plan), hasPassed: true }] };
   const scope = { entries: entriesOf({ target: ['raft'] }, () => ''), store: 'store', cwd: '.' };
   const { known } = knownBugs([failureWith({ ...before, ...change })] as never, [night] as never, scope);
-  expect(known.map(({ latest }) => latest?.isRepaired)).toEqual(repaired);
+  expect(known.map(({ latest }) => latest?.hasPassed)).toEqual(passed);
 });
 
 test.each([
   ['without a file', []],
   ['under its first name again', [{ ...failureWith({}), file: 'bug.json' }]],
 ])('a bug that came back after a rename is still open %s', (_, files) => {
-  const nightOf = (name: string, isRepaired: boolean) => {
+  const nightOf = (name: string, hasPassed: boolean) => {
     const bug = failureWith({ name });
-    return { failing: [], targets: [], bugs: [{ ...bug, plan: JSON.stringify(bug.plan), isRepaired }] };
+    return { failing: [], targets: [], bugs: [{ ...bug, plan: JSON.stringify(bug.plan), hasPassed }] };
   };
   const scope = { entries: entriesOf({ target: ['raft'] }, () => ''), store: 'store', cwd: '.' };
   const { known } = knownBugs(files as never, [nightOf('bug', true), nightOf('renamed', false)] as never, scope);
-  expect(known.map(({ latest }) => latest?.isRepaired)).toEqual([false]);
+  expect(known.map(({ latest }) => latest?.hasPassed)).toEqual([false]);
 });

@@ -8,15 +8,15 @@ import { harnessVersions } from '../../core/versions.ts';
 import { isTargetFile } from '../../definitions/loading/target-files.ts';
 import { targetNamed } from '../../definitions/names.ts';
 import { rowsOfCauses } from '../../old-formats/bug-rows.ts';
-import { repeatsOnlyBySeed, type TestPlan } from '../../plan/plan.ts';
+import type { TestPlan } from '../../plan/plan.ts';
 import { planIn } from '../../plan/stored-plan.ts';
 import { isSameSymptom, TOLERANCES } from '../../runner/bug/symptom.ts';
 import { areSameCalls } from '../../runner/replay/calls.ts';
-import { rarerOf } from '../../search/repair/index.ts';
-import type { BugRow, StoredCampaign } from '../database.ts';
+import { type BugRow, HISTORY, type StoredCampaign } from '../database.ts';
 import { type Entry, testsCorrectSystem } from '../entry.ts';
+import { DamagedJournal } from '../journal.ts';
 import { untestedPartOf, withinScope } from '../scope.ts';
-import type { ReadBugFile, Regressions } from './bug-file.ts';
+import type { Regressions } from './bug-file.ts';
 import type { Condition } from './condition.ts';
 import { type ChosenSettings, systemOf } from './identity.ts';
 import type { StoredFinding } from './stored-finding.ts';
@@ -30,10 +30,6 @@ export interface KnownBug extends StoredFinding {
   readonly when?: Condition | undefined;
   /** What the latest campaign that tested it has recorded. */
   readonly latest?: BugRow | undefined;
-  /** What the history still has to keep of a failing run that its replay has missed. */
-  readonly missedRun?: BugRow['missedRun'];
-  /** The same bug with that run, if this campaign replays it. */
-  readonly missed?: KnownBug | undefined;
 }
 
 interface Scope {
@@ -46,13 +42,15 @@ export interface KnownBugs {
   readonly known: readonly KnownBug[];
   /** A sentence for each file, and each open bug of these targets, that the campaign leaves out. */
   readonly notReplayed: readonly string[];
+  /** A sentence for each open bug whose plan cannot be read. */
+  readonly damaged: readonly string[];
 }
 
 export function knownBugs(files: Regressions['bugs'], earlier: readonly StoredCampaign[], scope: Scope): KnownBugs {
   const all = [...rowsOfCauses(earlier, scope.store), ...earlier.flatMap(({ bugs = [] }) => bugs)];
   const rows = new Map(all.map((row) => [row.name, row]));
   const withoutFile = [...rows.values()].filter((row) => files.every(({ name }) => name !== row.name));
-  const [known, notReplayed]: [KnownBug[], string[]] = [[], []];
+  const [known, notReplayed, damaged]: [KnownBug[], string[], string[]] = [[], [], []];
   for (const bug of files) {
     const entry = entryFor(bug.target, scope);
     const plan = entry && planFor(entry, stringifyJson(bug.plan));
@@ -61,21 +59,11 @@ export function knownBugs(files: Regressions['bugs'], earlier: readonly StoredCa
       entry === entryFor(row.target, scope) &&
       isSameRun({ ...row, plan: unlessRefused(() => planFor(entry, row.plan ?? '')) }, { ...bug, plan });
     // A renamed file has rows under both names.
-    const row = all.findLast((one) => one === rows.get(bug.name) || (withoutFile.includes(one) && isOwnRun(one)));
-    // A user may copy another failure to the file of a repaired bug, and that failure needs its own proof of a repair.
-    const latest = row?.isRepaired && !isOwnRun(row) ? reopened(row, bug) : row;
+    const latest = all.findLast((one) => one === rows.get(bug.name) || (withoutFile.includes(one) && isOwnRun(one)));
     const { firstNight, nightBefore } = latest ?? bug;
     const untested = plan ? untestedPartOf(scope.entries, plan) : `the target ${bug.target}`;
     if (entry && plan && untested === undefined)
-      known.push({
-        ...bug,
-        target: entry.target,
-        plan,
-        latest,
-        firstNight,
-        nightBefore,
-        ...(repeatsOnlyBySeed(plan) && { hitRate: rarerOf(bug.hitRate, latest?.hitRate) }),
-      });
+      known.push({ ...bug, target: entry.target, plan, latest, firstNight, nightBefore });
     else notReplayed.push(`${bug.file} is for ${untested}, which this campaign does not test`);
   }
   for (const row of withoutFile) {
@@ -90,34 +78,12 @@ export function knownBugs(files: Regressions['bugs'], earlier: readonly StoredCa
         known[known.indexOf(twin)] = bug;
     } catch (error) {
       if (!(error instanceof UserError)) throw error;
-      if (isOpen({ file: null, latest: row })) notReplayed.push(`${row.name}: ${error.message}`);
+      if (isOpen({ file: null, latest: row }))
+        (error instanceof DamagedJournal ? damaged : notReplayed).push(`${row.name}: ${error.message}`);
     }
   }
-  const whole = known.map((bug) => withMissedRun(bug, known, scope));
-  for (const { name } of whole.filter(leavesOutMissedRun))
-    notReplayed.push(`${name}: another failing run of it needs something that this campaign does not test`);
-  return { known: whole, notReplayed };
+  return { known, notReplayed, damaged };
 }
-
-/** The run has the scope of a bug without a file. Once it has a file of its own, that one tests it. */
-function withMissedRun(bug: KnownBug, known: readonly KnownBug[], scope: Scope): KnownBug {
-  const { missedRun, nightsUnseen = 0 } = bug.latest ?? {};
-  const entry = entryFor(bug.target, scope);
-  if (missedRun === undefined || entry === undefined || nightsUnseen >= REMEMBERED)
-    return { ...bug, missedRun: undefined };
-  const { failure, hitRate, calls } = missedRun;
-  const plan = unlessRefused(() => planFor(entry, missedRun.plan ?? ''));
-  const missed = { ...bug, plan, failure, hitRate, calls, latest: undefined };
-  const twins = known.filter((other) => other.target === bug.target && isSameRun(missed, other));
-  if (twins.some(({ file }) => file !== null)) return { ...bug, missedRun: undefined };
-  const tested = plan && withinScope(scope.entries, plan);
-  const isLeftOut = twins.length > 0 || (plan !== undefined && tested === undefined);
-  return { ...bug, missedRun, missed: isLeftOut ? undefined : { ...missed, plan: tested } };
-}
-
-/** Whether the history keeps a run that its file has missed, and this campaign does not replay it. */
-export const leavesOutMissedRun = ({ file, missedRun, missed }: KnownBug): boolean =>
-  file !== null && missedRun !== undefined && missed === undefined;
 
 type FailedRun = Pick<KnownBug, 'plan' | 'calls' | 'identity'>;
 
@@ -134,16 +100,12 @@ function eventsOf(plan: TestPlan): string {
   return stringifyJson(reproduction === undefined ? plan : { seed, settings, reproduction });
 }
 
-function reopened(row: BugRow, { firstNight, nightBefore, hitRate }: ReadBugFile): BugRow {
-  return { ...row, isRepaired: false, firstNight, nightBefore, hitRate };
-}
-
 /** A bug without a file is tried for so many nights after it has last failed. */
 const REMEMBERED = 10;
 
 /** The others are neither replayed nor listed, but they are recognized if they return. */
 export const isOpen = ({ file, latest }: Pick<KnownBug, 'file' | 'latest'>): boolean =>
-  file !== null || latest === undefined || (!latest.isRepaired && latest.nightsUnseen < REMEMBERED);
+  file !== null || latest === undefined || (!latest.hasPassed && latest.nightsUnseen < REMEMBERED);
 
 /** The file of a race may come from `harness test`, and have another name than a campaign has given. */
 export function isSameRace({ identity, plan }: KnownBug, other: KnownBug, entries: ChosenSettings): boolean {
@@ -184,6 +146,6 @@ function parsed(text: string): JsonObject {
     // The history keeps a plan without the versions, which its reader needs.
     return { madeWith: harnessVersions(), ...JSON.parse(text) };
   } catch {
-    throw new UserError('its plan in the history of campaigns is damaged');
+    throw new DamagedJournal(`its plan in ${HISTORY} is damaged: move that file away`);
   }
 }

@@ -4,17 +4,22 @@ import { isObject, type Json, objectOf } from '../../core/json.ts';
 import { nemesesOf } from '../../definitions/names.ts';
 import { settingsOf } from '../../definitions/settings.ts';
 import { JsonReader } from '../../plan/reproduction/read.ts';
-import { type Condition, type Covered, ruleOf } from './condition.ts';
+import { type Condition, type Covered, type Named, ruleOf } from './condition.ts';
 import { faultsAmong, type Identity } from './identity.ts';
 
 /** Throws UserError. */
 export function readCondition(json: Json, identity: Identity, target: Target): Condition {
   const fields = new JsonReader(json, 'when');
   if (!isObject(json)) throw fields.error(`a condition such as ${JSON.stringify({ rule: ruleOf(identity) })}`);
-  fields.allowOnly('rule', 'place', 'requests', 'settings', 'faults', 'reached', 'log');
+  fields.allowOnly('rule', 'place', 'also', 'callers', 'requests', 'settings', 'faults', 'reached', 'log');
   const some = (name: string): readonly JsonReader[] => (fields.has(name) ? fields.field(name).asSome() : []);
-  const rule = fields.text('rule');
-  if (!rule.includes(': ')) throw fields.field('rule').error(`a checker and a kind, such as "${ruleOf(identity)}"`);
+  const namedIn = (named: JsonReader): Named => {
+    const rule = named.text('rule');
+    if (!rule.includes(': ')) throw named.field('rule').error(`a checker and a kind, such as "${ruleOf(identity)}"`);
+    return { rule, ...(named.has('place') && { place: named.text('place') }) };
+  };
+  const first = namedIn(fields);
+  for (const named of some('also')) named.allowOnly('rule', 'place');
   const classes = new Set([...classesOfFamilies(Object.keys(nemesesOf(target))), ...faultsAmong(identity.needs ?? [])]);
   const faults = some('faults').map((fault) => {
     if (classes.has(fault.asText())) return fault.asText();
@@ -31,8 +36,9 @@ export function readCondition(json: Json, identity: Identity, target: Target): C
     return values.asSome().map(checked);
   };
   return {
-    rule,
-    ...(fields.has('place') && { place: fields.text('place') }),
+    ...first,
+    ...(some('also').length > 0 && { also: some('also').map(namedIn) }),
+    ...(some('callers').length > 0 && { callers: some('callers').map(lineIn) }),
     ...(some('requests').length > 0 && { requests: some('requests').map(lineIn) }),
     settings: fields.has('settings') ? fields.field('settings').mapValues(valuesOf) : {},
     faults,

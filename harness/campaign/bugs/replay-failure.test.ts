@@ -2,12 +2,11 @@ import { expect, test } from 'vitest';
 import { OWN_PARTS, verdictOnPart } from '../../runner/ending/failed-part.ts';
 import { result, plan as simulated } from '../../testing/report.ts';
 import { replayFailure } from './replay-failure.ts';
-import { judgeReplay, REPLAY_RULES } from './replay-verdict.ts';
 
 test.each([
-  ['a failure after a gap', { gap: 'passed', afterwards: 'Stale read.' }, 'not judged'],
-  ['a failed part', {}, 'repaired'],
-] as const)('judges passes of real processes beside one try with %s', async (_, what, state) => {
+  ['a failure after a gap', { gap: 'passed', afterwards: 'Stale read.' }, true],
+  ['a failed part', {}, false],
+] as const)('judges passes of real processes beside one try with %s', async (_, what, hasDoubt) => {
   const plan = { ...simulated, env: 'local' } as const;
   const failure = { checker: 'linearizable', shape: 'stale-read', because: 'Stale read.' };
   const verdict = verdictOnPart({ part: 'the clock of n1', why: 'it jumped', timeNs: 1, ...what });
@@ -16,6 +15,6 @@ test.each([
     ++runs === 1
       ? ({ ...result, plan, interrupted: false, valid: 'unknown', checkers: { [OWN_PARTS]: verdict } } as const)
       : { ...result, plan, interrupted: false, valid: true, checkers: {} };
-  const replay = await replayFailure({ plan, failure }, { rules: REPLAY_RULES.bisect, run } as never);
-  expect(judgeReplay(replay).state).toBe(state);
+  const replay = await replayFailure({ plan, failure }, { symptom: 'own', run } as never);
+  expect([replay.passed, replay.doubt !== undefined]).toEqual([4, hasDoubt]);
 });

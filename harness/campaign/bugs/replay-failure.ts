@@ -1,6 +1,6 @@
 /**
- * Replays a failure: runs its plan, several times with real processes, and searches near it if that passes. It returns
- * what it saw. `judgeReplay` decides what that means, and the caller decides which runs are stored.
+ * Replays a failure: runs its plan, several times with real processes, and searches near it if that passes. A file, a
+ * folder, a night and `--bisect` all get their answer here. The caller decides which runs are stored.
  */
 
 import type { Op } from '../../../histories/op.ts';
@@ -13,23 +13,20 @@ import { failuresOf } from '../../runner/bug/failure.ts';
 import { isSameSymptom, type Symptom, TOLERANCES } from '../../runner/bug/symptom.ts';
 import { OWN_PARTS } from '../../runner/ending/failed-part.ts';
 import { areSameCalls, type Calls } from '../../runner/replay/calls.ts';
-import { notValid, type TestResult } from '../../runner/result.ts';
+import { notValid, type Repeats, type TestResult } from '../../runner/result.ts';
 import { withAnyVictim } from '../../runner/verdict/missed-leader.ts';
 import { isCutShort } from '../../search/kept-runs.ts';
 import {
   type ExactRun,
   exactDoubt,
   gapIn,
-  hitRateOf,
   INTERRUPTED,
-  NEVER_HIT,
   type NearbyOptions,
   type Searched,
   searchNearby,
   searchOtherSeeds,
 } from '../../search/repair/index.ts';
 import { isIdle, outcomeOf } from '../../search/run-pool.ts';
-import type { ReplayEvidence, ReplayRules } from './replay-verdict.ts';
 
 export interface Sought {
   readonly plan: TestPlan;
@@ -40,12 +37,11 @@ export interface Sought {
   readonly hitRate?: HitRate | undefined;
   /** Those of the recorded run of unchanged programs. */
   readonly calls?: Calls | undefined;
-  /** An earlier night has made all the runs that show a repair. */
-  readonly wasRepaired?: boolean | undefined;
 }
 
-export interface Replaying extends Pick<NearbyOptions, 'target' | 'signal' | 'onProgress' | 'onInvalid'> {
-  readonly rules: ReplayRules;
+export interface Replaying extends Omit<NearbyOptions, 'hitRate' | 'isSought'> {
+  /** Which violation is the failure. With `own`, the caller sorts the others into bugs, because they may be accepted. */
+  readonly symptom: 'any' | 'own';
   /** Tries no other schedules and seeds. */
   readonly isExact?: boolean;
   /** For unchanged programs: so many seeds with the symptom end the search. Default: 1. */
@@ -56,24 +52,35 @@ export interface Replaying extends Pick<NearbyOptions, 'target' | 'signal' | 'on
   run(plan: TestPlan, onHistory: (history: readonly Op[]) => void): Promise<TestResult | undefined>;
 }
 
-export type Replay = ReplayEvidence & Partial<Pick<Searched, 'nearby' | 'found'>>;
+/** It fails if it has a `failure`, or else could not be tried if it has a `doubt`, or else has passed its tries. */
+export interface Replay extends Partial<Pick<Searched, 'nearby' | 'found'>> {
+  readonly failure?: Failure | undefined;
+  readonly doubt?: string | undefined;
+  /** The number of runs and orders of statements that were judged, and were free of the failure. */
+  readonly passed: number;
+  /** The runs of the recorded plan. */
+  readonly counts?: Omit<Repeats, 'failure'>;
+}
 
-export const SAME_RULE = 'A run near it still breaks the same rule.';
+/** How often a failure of real processes is repeated by default. */
+export const REAL_RUNS = 5;
+
+export const HIDDEN = 'Its run now fails in another way, which may hide it.';
 const WITHOUT_EXACT = 'Replay it without --exact, which also tries other schedules.';
-const ONE_SEED =
-  'Each build of a program makes another run of the same seed, so this does not show a repair: replay it without --exact.';
+
+export const hitRateOf = ({ plan, hitRate }: Partial<Pick<KnownRun, 'plan' | 'hitRate'>>): HitRate | undefined =>
+  plan?.reproduction?.hitRate ?? hitRate;
 
 export async function replayFailure(sought: Sought, options: Replaying): Promise<Replay> {
   const { plan } = sought;
-  const { rules, isExact = false, mostHits = 1, signal } = options;
-  const isTimed = dependsOnTiming(plan, options);
-  const wanted = kindOfRun(plan).hasVirtualTime ? 1 : (options.runs ?? rules.realRuns[isTimed ? 'timed' : 'ordered']);
-  // In an exact replay no search follows, which would rule the race out.
-  const mayHide = (result: TestResult) => (isExact && !isTimed) || !hasOnlyOtherRaces(result, sought);
-  const counts = { runs: 0, passed: 0, failed: 0, hiding: 0 };
+  const { symptom, isExact = false, mostHits = 1, signal } = options;
+  // The gate orders the statements of real processes, too. So only a plan without a reproduction depends on their timing.
+  const isTimed = !kindOfRun(plan).hasVirtualTime && plan.reproduction === undefined;
+  const wanted = kindOfRun(plan).hasVirtualTime ? 1 : (options.runs ?? (isTimed && !isExact ? REAL_RUNS : 1));
+  const counts = { runs: 0, passed: 0, failed: 0 };
   let last: ExactRun | undefined;
   let failure: Failure | undefined;
-  let doubt: string | undefined;
+  let excused: string | undefined;
   do {
     last = await runOnce(plan, options);
     if (last === undefined || isCutShort(last.result)) break;
@@ -81,28 +88,28 @@ export async function replayFailure(sought: Sought, options: Replaying): Promise
     counts.runs++;
     if (result.valid === true) counts.passed++;
     if (result.valid === false) counts.failed++;
-    if (result.valid === false && mayHide(result)) counts.hiding++;
-    failure ??= soughtIn(result, sought, rules);
-    doubt ??= excusedFailureIn(result);
-  } while (counts.runs < wanted && !signal?.aborted && (failure === undefined || rules.countsFailures));
+    failure ??= soughtIn(result, sought, options);
+    excused ??= excusedFailureIn(result);
+  } while (counts.runs < wanted && !signal?.aborted && (failure === undefined || symptom === 'any'));
 
-  if (last === undefined || counts.runs === 0) return { counts, doubt: INTERRUPTED };
-  // After a rebuild, the recorded seed may have hit another bug, as any other seed may.
-  if (
-    failure !== undefined &&
-    repeatsOnlyBySeed(plan) &&
-    rules.symptom === 'own' &&
-    !provingFailure(last.result, sought)
-  )
-    return { counts, ...(mostHits > 1 && !isExact && (await searchSeeds(sought, last, options))) };
-  if (failure !== undefined || counts.hiding > 0) return { counts, failure };
-  if (doubt !== undefined) return { counts, doubt };
-  const gap = gapIn(last.result);
-  if (gap !== undefined) return { counts, undecided: gap };
-  if (isTimed) return { counts, passesNeeded: rules.passesNeeded(wanted), undecided: undecidedIn(last.result) };
-  if (isExact && repeatsOnlyBySeed(plan)) return { counts, ...passOf(last.result, sought), weakness: ONE_SEED };
-  if (isExact) return { counts, ...passOf(last.result, sought), doubt: exactDoubt(last.result, WITHOUT_EXACT) };
-  return { counts, ...(await searchNear(sought, last, options)) };
+  const seen = { counts, passed: counts.passed };
+  if (last === undefined || (failure === undefined && counts.runs < wanted))
+    return { ...seen, failure, doubt: excused ?? INTERRUPTED };
+  const { result } = last;
+  // After a rebuild, the recorded seed may have hit another bug, as any other seed may. The conditions decide.
+  const mayBeOther = symptom === 'own' && repeatsOnlyBySeed(plan) && !provingFailure(result, sought);
+  if (failure !== undefined && !mayBeOther) return { ...seen, failure };
+  if (failure !== undefined && (isExact || mostHits === 1)) return { ...seen, doubt: HIDDEN };
+  const gap = excused ?? gapIn(result);
+  if (gap !== undefined) return { ...seen, doubt: gap };
+  if (isTimed) return { ...seen, doubt: counts.passed > 0 ? undefined : doubtOf(result, sought) };
+  if (isExact) {
+    const doubt = result.valid === false ? HIDDEN : exactDoubt(result, WITHOUT_EXACT);
+    return { ...seen, doubt: doubt ?? doubtOf(result, sought) };
+  }
+  if (result.valid === false && !mayBeOther && !hasOnlyOtherRaces(result, sought)) return { ...seen, doubt: HIDDEN };
+  const near = await (repeatsOnlyBySeed(plan) ? searchSeeds : searchNear)(sought, last, options);
+  return { ...near, counts, passed: counts.passed + near.passed };
 }
 
 /** A failure after a gap may be the one that is sought, however many other tries pass. */
@@ -111,81 +118,63 @@ function excusedFailureIn({ checkers }: TestResult): string | undefined {
   return verdict?.valid === 'unknown' && verdict.evidence?.afterwards !== undefined ? verdict.because : undefined;
 }
 
-/** The gate orders the statements of real processes, too. So all orders of a reproduction can show its repair. */
-function dependsOnTiming(plan: TestPlan, { rules, isExact = false }: Replaying): boolean {
-  if (kindOfRun(plan).hasVirtualTime) return false;
-  if (plan.reproduction === undefined) return true;
-  return rules.ordersDecide === 'races' && (isExact || plan.reproduction.failure.race === undefined);
-}
-
-async function runOnce(plan: TestPlan, { run, rules, onInvalid }: Replaying): Promise<ExactRun | undefined> {
+async function runOnce(plan: TestPlan, { run, onInvalid }: Replaying): Promise<ExactRun | undefined> {
   let history: readonly Op[] = [];
   const result = await run(plan, (recorded) => {
     history = recorded;
   });
   if (result?.valid === false) onInvalid?.(result);
-  return result && { result: rules.allowsAnyVictim ? withAnyVictim(result) : result, history };
+  return result && { result: withAnyVictim(result), history };
 }
 
 async function searchNear(sought: Sought, exact: ExactRun, options: Replaying): Promise<Replay> {
   const { plan } = sought;
-  const { rules } = options;
-  if (repeatsOnlyBySeed(plan)) return searchSeeds(sought, exact, options);
   const search: NearbyOptions = {
     ...options,
-    hitRate: sought.wasRepaired ? undefined : hitRateOf(plan, sought.hitRate),
-    ...(rules.symptom === 'own' && { isSought: (result) => provingFailure(result, sought) !== undefined }),
+    hitRate: hitRateOf(sought),
+    ...(options.symptom === 'own' && { isSought: (result) => provingFailure(result, sought) !== undefined }),
   };
-  const { nearby, found, passing, doubt, weakness } = await (plan.reproduction === undefined
+  const { passing, ...searched } = await (plan.reproduction === undefined
     ? searchOtherSeeds(plan, sought.failure, search)
     : searchNearby({ ...plan, reproduction: plan.reproduction }, exact, search));
+  const { found, nearby, doubt } = searched;
   if (found !== undefined) {
     const { episodes } = nearby;
     const hasAllOrders = episodes?.groupsLeft === 0 && episodes.groups.every((group) => isComplete(group, episodes));
-    const isHiddenNearby = !(hasAllOrders && hasOnlyOtherRaces(found.result, sought));
-    const failure = soughtIn(found.result, sought, rules);
-    return { nearby, found, failure, isHiddenNearby, ...passOf(exact.result, sought) };
+    const failure = soughtIn(found.result, sought, options);
+    return { ...searched, failure, doubt: hasAllOrders ? doubtOf(found.result, sought) : HIDDEN };
   }
-  if (passing === undefined) return { nearby, doubt, weakness, ...passOf(exact.result, sought) };
+  if (passing === undefined) return { ...searched, doubt: doubt ?? doubtOf(exact.result, sought) };
   // This schedule stands in for the exact one, and the search has asked only one checker about it.
   const { result } = (await runOnce(passing, options)) ?? {};
-  if (result === undefined) return { nearby, doubt: INTERRUPTED };
-  return {
-    nearby,
-    weakness,
-    failure: soughtIn(result, sought, rules),
-    doubt: exactDoubt(result),
-    ...passOf(result, sought),
-  };
+  if (result === undefined) return { ...searched, doubt: INTERRUPTED };
+  const failure = soughtIn(result, sought, options);
+  return { ...searched, failure, doubt: exactDoubt(result) ?? doubtOf(result, sought) };
 }
 
 /** After a rebuild, the recorded seed is no better than any other. So each one with the symptom counts. */
 async function searchSeeds(sought: Sought, exact: ExactRun, options: Replaying): Promise<Replay> {
-  const { plan, hitRate = NEVER_HIT, wasRepaired } = sought;
-  const { mostHits = 1 } = options;
+  const { symptom, mostHits = 1 } = options;
   const hits = new Set<number>();
-  const { passing, ...searched } = await searchOtherSeeds(plan, sought.failure, {
+  const { passing, ...searched } = await searchOtherSeeds(sought.plan, sought.failure, {
     ...options,
-    allowsAnyVictim: options.rules.allowsAnyVictim,
-    hitRate: wasRepaired ? undefined : hitRate,
-    isSought: (result) => withSymptomOf(result, sought) !== undefined && hits.add(result.seed).size >= mostHits,
+    hitRate: sought.hitRate,
+    isSought: (result) => soughtIn(result, sought, options) !== undefined && hits.add(result.seed).size >= mostHits,
   });
-  // The conditions of the known bugs decide to which of them these runs belong.
-  if (hits.size > 0) return { ...searched, weakness: SAME_RULE, ...passOf(exact.result, sought) };
-  // In so short a run, the faults of the recorded seed may now have no effect. Another seed stands in for it then.
-  const wasIdle = isIdle(outcomeOf(exact.result));
-  const { result } = (wasIdle && passing && !searched.doubt && (await runOnce(passing, options))) || exact;
-  return { ...searched, ...passOf(result, sought) };
+  if (searched.found !== undefined && symptom === 'any')
+    return { ...searched, failure: soughtIn(searched.found.result, sought, options) };
+  // In so short a run, the faults of the recorded seed may now have no effect, or hit another bug. Another seed stands in.
+  const needsOther = exact.result.valid === false || isIdle(outcomeOf(exact.result));
+  const { result } = (needsOther && passing && !searched.doubt && (await runOnce(passing, options))) || exact;
+  return { ...searched, doubt: searched.doubt ?? doubtOf(result, sought) };
 }
 
-function passOf(result: TestResult, sought: Sought): Pick<ReplayEvidence, 'hasPassed' | 'undecided'> {
-  const undecided = undecidedIn(result);
-  const isFree = result.valid === true || hasOnlyOtherRaces(result, sought);
-  return { hasPassed: isFree && undecided === undefined, undecided };
+/** Why this run does not pass. */
+function doubtOf(result: TestResult, sought: Sought): string | undefined {
+  if (result.valid === false && !hasOnlyOtherRaces(result, sought)) return HIDDEN;
+  const reason = notValid(result.checkers).find(([, { valid }]) => valid === 'unknown')?.[1].because;
+  return reason ?? (result.valid === 'unknown' ? 'Its run was not judged.' : undefined);
 }
-
-const undecidedIn = ({ checkers }: TestResult): string | undefined =>
-  notValid(checkers).find(([, { valid }]) => valid === 'unknown')?.[1].because;
 
 /** A run goes on after a race, so that one hides no other, unless it contains it. */
 function hasOnlyOtherRaces({ valid, checkers }: TestResult, { identity }: Sought): boolean {
@@ -195,21 +184,19 @@ function hasOnlyOtherRaces({ valid, checkers }: TestResult, { identity }: Sought
 }
 
 type Run = Pick<TestResult, 'plan' | 'checkers'> & Pick<Sought, 'calls'>;
+type KnownRun = Omit<Sought, 'plan'> & { readonly plan: TestPlan | undefined };
 
-const soughtIn = (run: Run, sought: Sought, { symptom }: ReplayRules): Failure | undefined =>
+const soughtIn = (run: Run, sought: Sought, { symptom }: Replaying): Failure | undefined =>
   symptom === 'any' ? failuresOf(run.checkers)[0] : withSymptomOf(run, sought);
 
-function withSymptomOf({ checkers }: Run, { identity, failure }: Omit<Sought, 'plan'>): Failure | undefined {
+function withSymptomOf({ checkers }: Run, { identity, failure }: KnownRun): Failure | undefined {
   const like = (wanted: Symptom | Failure) =>
     failuresOf(checkers).find((one) => isSameSymptom(wanted, one, TOLERANCES.knownBug));
   return (identity && like(identity)) ?? like(failure);
 }
 
 /** The failure by which a run proves that the bug is still there. A whole test with another seed or other calls may have hit another bug. */
-export function provingFailure(
-  run: Run,
-  bug: Omit<Sought, 'plan'> & { readonly plan: TestPlan | undefined },
-): Failure | undefined {
+export function provingFailure(run: Run, bug: KnownRun): Failure | undefined {
   const { plan, calls } = run;
   if (repeatsOnlyBySeed(plan) && !(calls && bug.calls && areSameCalls(calls, bug.calls))) return undefined;
   const hasItsEvents =

@@ -1,6 +1,5 @@
 /**
- * Replays a known bug. Random runs may miss a bug for many nights, so only its own run can show a repair. Each invalid run on
- * the way becomes a sighting, because it may belong to another bug.
+ * Replays a known bug. Each invalid run on the way becomes a sighting, because it may belong to another bug.
  */
 
 import { createHash } from 'node:crypto';
@@ -15,14 +14,7 @@ import type { Failure } from '../../plan/reproduction/reproduction.ts';
 import { planOfRun } from '../../plan/stored-plan.ts';
 import { targetIn, targetNameIn } from '../../plan/test.ts';
 import { failuresByTime, failuresOf } from '../../runner/bug/failure.ts';
-import {
-  allowingRenames,
-  isSameSymptom,
-  type Symptom,
-  symptomKey,
-  symptomOf,
-  TOLERANCES,
-} from '../../runner/bug/symptom.ts';
+import { isSameSymptom, type Symptom, symptomKey, symptomOf, TOLERANCES } from '../../runner/bug/symptom.ts';
 import { callsIn } from '../../runner/replay/calls.ts';
 import type { TestResult } from '../../runner/result.ts';
 import { tryRun } from '../../runner/run.ts';
@@ -31,19 +23,16 @@ import { INTERRUPTED } from '../../search/repair/index.ts';
 import type { FailedReplay } from '../failed-replays.ts';
 import { type Storing, storedRun } from './examine.ts';
 import type { KnownBug } from './known-bugs.ts';
-import { provingFailure, type Replay, type Replaying, replayFailure, SAME_RULE } from './replay-failure.ts';
-import { REPLAY_RULES, type ReplayEvidence, type ReplayRules } from './replay-verdict.ts';
+import { provingFailure, type Replay, type Replaying, replayFailure } from './replay-failure.ts';
 import { factsOf, type Sighting } from './sighting.ts';
 
-export interface Replayed {
-  readonly evidence: ReplayEvidence;
+export interface Replayed extends Pick<Replay, 'failure' | 'doubt' | 'passed'> {
   readonly sightings: readonly Sighting[];
-  readonly tries: number;
-  /** Why the run that its file has missed shows no repair. */
-  readonly missedDoubt?: string | undefined;
+  /** An interruption or the time limit has ended it before it was complete. */
+  readonly isCutShort: boolean;
 }
 
-export interface ReplayOptions extends Storing, Pick<Replaying, 'isExact'> {
+export interface ReplayOptions extends Storing, Pick<Replaying, 'isExact' | 'pool' | 'onProgress'> {
   readonly tries?: Replaying['runs'];
   /** The bugs to which a failing run may belong. */
   readonly known?: readonly KnownBug[];
@@ -51,15 +40,11 @@ export interface ReplayOptions extends Storing, Pick<Replaying, 'isExact'> {
   readonly until?: AbortSignal;
 }
 
-const OUT_OF_TIME = 'The time for replays was over before it had tried enough: raise --extra-minutes.';
+export const OUT_OF_TIME = 'The time for replays was over: raise --extra-minutes.';
 
-export async function replayBug(
-  bug: KnownBug,
-  options: ReplayOptions,
-  rules: ReplayRules = REPLAY_RULES.folder,
-): Promise<Replayed> {
+export async function replayBug(bug: KnownBug, options: ReplayOptions): Promise<Replayed> {
   const { plan } = bug;
-  const { store, until: signal = options.signal, warn, watchedLogs, isExact = false, tries: runs } = options;
+  const { store, until: signal = options.signal, warn, watchedLogs, tries: runs } = options;
   const invalid: TestResult[] = [];
   let replay: Replay;
   try {
@@ -84,18 +69,18 @@ export async function replayBug(
       if (result.run !== null || alike.length < (result.plan.reproduction ? 1 : MOST_SEEDS)) invalid.push(result);
     };
     replay = await replayFailure(
-      { ...bug, plan, wasRepaired: bug.latest?.isRepaired },
-      { rules, target, signal, isExact, runs, run, onInvalid, mostHits: mostHitsOf(bug, options) },
+      { ...bug, plan },
+      { ...options, symptom: 'own', target, signal, runs, run, onInvalid, mostHits: mostHitsOf(bug, options) },
     );
   } catch (error) {
     if (!(error instanceof UserError)) throw error;
-    replay = { doubt: `It could not be replayed: ${error.message}` };
+    replay = { passed: 0, doubt: error.message };
   }
-  if (replay.doubt === INTERRUPTED && !options.signal.aborted)
-    replay =
-      replay.hasPassed && (bug.accepted !== null || (replay.nearby?.schedules ?? 0) > 0)
-        ? { ...replay, doubt: undefined, weakness: OUT_OF_TIME }
-        : { ...replay, doubt: OUT_OF_TIME };
+  const { passed, counts, nearby } = replay;
+  const isCutShort = replay.doubt === INTERRUPTED;
+  // The time limit is an end that the user wants, so the tries until then count.
+  const hasTried = counts?.passed !== 0 && passed > 0 && (nearby === undefined || passed > 1);
+  const doubt = !isCutShort || options.signal.aborted ? replay.doubt : hasTried ? undefined : OUT_OF_TIME;
   const sightings: Sighting[] = [];
   for (const result of invalid) {
     const isFirst = invalid.find((other) => keyOf(other) === keyOf(result)) === result;
@@ -104,13 +89,7 @@ export async function replayBug(
     sightings.push(sightingOf({ ...result, ...stored }, bug));
   }
   const failure = replay.failure ?? sightings.find(({ proves }) => proves)?.failure;
-  const { runs: made = 0, passed = 0, failed = 0, schedules = 0, seeds = 0 } = { ...replay.counts, ...replay.nearby };
-  const tries = (plan && kindOfRun(plan).hasVirtualTime ? made : passed + failed) + schedules + seeds;
-  // Unless its variations are known to find the bug, such a run may be all that is left of it.
-  const isUnclear =
-    plan?.reproduction?.hitRate?.of !== 'schedule' &&
-    sightings.some(({ symptom }) => isSameSymptom(bug.identity, symptom, allowingRenames(TOLERANCES.knownBug)));
-  return { evidence: { ...replay, failure, ...(isUnclear && { weakness: SAME_RULE }) }, sightings, tries };
+  return { failure, doubt, passed, sightings, isCutShort };
 }
 
 type InvalidRun = Pick<TestResult, 'plan' | 'checkers' | 'run' | 'situations'> & Pick<Sighting, 'calls'>;
@@ -148,6 +127,7 @@ function sightingOf(result: InvalidRun, bug: KnownBug | undefined): Sighting {
     symptom: own ? provenSymptom(bug, own) : symptomOf(failure),
     later,
     calls,
+    callers: failure.site?.callers,
     replayOf: bug,
     proves: own && bug,
     ...facts,
@@ -162,23 +142,32 @@ function provenSymptom({ identity, failure: recorded }: KnownBug, failure: Failu
 }
 
 export function failedReplayOf(sighting: Sighting, { name, failure: { checker, shape } }: KnownBug): FailedReplay {
-  const { plan, failure, run, later, proves, replayOf, settings, faults, hasRestart, requests, situations } = sighting;
+  const { plan, failure, run, later, proves, settings, faults, hasRestart, requests, situations } = sighting;
   const symptoms = [failure, ...later].map(symptomOf);
-  const facts = [plan.seed, proves?.name, symptoms, settings, faults, hasRestart, requests, situations];
+  const facts = [
+    plan.seed,
+    proves?.name,
+    symptoms,
+    settings,
+    faults,
+    hasRestart,
+    requests,
+    situations,
+    sighting.callers,
+  ];
   const key = createHash('sha256').update(JSON.stringify(facts)).digest('hex').slice(0, 16);
-  const origin = { earlier: { name, checker, shape }, ...(replayOf === undefined && { isOfMissedRun: true }) };
-  return { target: targetNameIn(plan), ...failure, ...origin, run, key };
+  return { target: targetNameIn(plan), ...failure, earlier: { name, checker, shape }, run, key };
 }
 
 /** A failed replay of a shard, or from before an interruption. Undefined if its run is lost. */
 export function carriedSighting(
-  { target, earlier, run, isOfMissedRun }: FailedReplay,
+  { target, earlier, run }: FailedReplay,
   known: readonly KnownBug[],
 ): Sighting | undefined {
   return unlessRefused(() => {
     if (run === null) return undefined;
     const [opened, own] = [openRun(run), targetNamed(target)];
-    const bug = isOfMissedRun ? undefined : known.find(({ name }) => name === earlier.name);
+    const bug = known.find(({ name }) => name === earlier.name);
     return sightingOf({ plan: planOfRun(opened, own.file && own), checkers: {}, run }, bug);
   });
 }

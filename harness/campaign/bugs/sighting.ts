@@ -27,9 +27,15 @@ export interface Sighting extends Facts {
   readonly replayOf?: KnownBug | undefined;
   /** The run has the events and the symptom of this bug. */
   readonly proves?: KnownBug | undefined;
+  /** The accepted bug whose run had this violation, too. */
+  readonly after?: KnownBug | undefined;
+  /** All violations of the run that its file gets. */
+  ofFile?: readonly Failure[];
   run: string | null;
   /** The summary of a shard may name its run, which therefore stays in the store. */
   isOfShard?: boolean;
+  /** Set once its run was repeated to store it. */
+  wasRepeated?: boolean;
   /** Set once shrinking was tried. */
   isExamined?: boolean;
   shrunk?: ShrunkSighting | undefined;
@@ -71,6 +77,7 @@ export function drawnSightings(records: readonly RunRecord[]): readonly Sighting
       record,
       run,
       calls,
+      callers: failure.site?.callers,
       ...facts,
     };
   });
@@ -99,14 +106,16 @@ export function withIndependent(sighting: Sighting): readonly Sighting[] {
 
 /** Another violation of the same run. A folder has files for each race, but only one other reproduction. */
 export function besides(sighting: Sighting, failure: Failure): Sighting {
-  const { proves: _, shrunk: __, seeded: ___, ...same } = sighting;
+  const { proves: _, shrunk: __, seeded: ___, ofFile: ____, ...same } = sighting;
   const sharesRun = !kindOfRun(same.plan).hasVirtualTime || (isRace(sighting) && failure.race !== undefined);
   return {
     ...same,
     failure,
     symptom: symptomOf(failure),
+    callers: failure.site?.callers,
     later: [],
     isExamined: false,
+    wasRepeated: false,
     run: sharesRun ? same.run : null,
   };
 }

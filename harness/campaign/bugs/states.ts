@@ -5,17 +5,18 @@ import { kindOfRun } from '../../core/run-kind.ts';
 import { untriedSettings } from '../../plan/drawn-settings.ts';
 import { hasEpisodes } from '../../plan/plan.ts';
 import { targetIn, targetNameIn } from '../../plan/test.ts';
+import { symptomOf } from '../../runner/bug/symptom.ts';
 import { NEVER_HIT } from '../../search/repair/index.ts';
 import { isViolationWithoutPlan, type RunRecord } from '../record.ts';
-import { acceptanceNotes } from './acceptance-notes.ts';
 import { type Bug, type BugState, type Night, STATES } from './bug.ts';
 import { freeName } from './bug-file.ts';
-import { commonFaults, conditionOf, marksOf, proposal } from './condition.ts';
+import { commonFaults, conditionOf, marksOf, namedOf, proposal, withAlso } from './condition.ts';
 import type { Group, Knowledge } from './grouping.ts';
 import { type Identity, nameOf, needsOf, systemOf } from './identity.ts';
 import { isOpen, type KnownBug } from './known-bugs.ts';
-import { isMissedByReplay, MISSED_BY_FILE } from './missed-run.ts';
-import { judgeReplay } from './replay-verdict.ts';
+import { notesOn } from './notes.ts';
+import { HIDDEN } from './replay-failure.ts';
+import { OUT_OF_TIME } from './replays.ts';
 import { factsOf } from './sighting.ts';
 import type { StoredFinding } from './stored-finding.ts';
 import { proofOf, shownOf } from './triage.ts';
@@ -60,25 +61,26 @@ export function trackBugs(evidence: Evidence): readonly TrackedBug[] {
 }
 
 function failing(group: Group, evidence: Evidence): Omit<TrackedBug, 'name'> {
-  const { known, isAccepted, members, beside } = group;
+  const { known, isAccepted, members } = group;
+  const beside = group.beside.map(({ bug }) => bug);
   const { plan, failure } = shownOf(group);
   const [target, state] = [targetNameIn(plan), failingState(known, evidence.tonight)];
   const { firstNight, nightBefore } =
     known && state === 'still failing'
       ? known
       : { firstNight: evidence.tonight, nightBefore: evidence.nightBefore(target) };
-  const [identity, { shrunk, seeded, calls, situations, hitRate, proves }] = [
+  const [identity, { shrunk, seeded, calls, situations, hitRate, proves, ofFile: broken = [] }] = [
     identityOf(group),
     proofOf(group) ?? shownOf(group),
   ];
   const ofFile = seeded
     ? { ...factsOf(seeded.plan, situations), faults: seeded.identity.needs ?? [] }
     : shrunk && factsOf(shrunk.plan, situations);
-  const runs = [...members, ...(ofFile ? [ofFile] : [])];
+  const callers = (seeded ?? shrunk?.plan.reproduction)?.failure.site?.callers;
+  const runs = [...members, ...(ofFile ? [{ ...ofFile, callers }] : [])];
+  const also = [...members.flatMap(({ later }) => later), ...broken].map((one) => namedOf(symptomOf(one)));
   const stated = [known, ...beside].flatMap((bug) => bug?.when ?? []);
   const needsRate = kindOfRun(plan).hasVirtualTime && shrunk === undefined && !hasEpisodes(plan);
-  const needsOtherFile =
-    known?.file && known.accepted === null && evidence.replays.has(known) && isMissedByReplay(group);
   return {
     target,
     state,
@@ -89,7 +91,10 @@ function failing(group: Group, evidence: Evidence): Omit<TrackedBug, 'name'> {
     accepted: known && isAccepted ? known.accepted : null,
     when: isAccepted
       ? known?.when && group.present?.condition
-      : proposal({ settings: untriedSettings(plan), ...identity }, runs, targetIn(plan).settings, stated),
+      : withAlso(
+          proposal({ settings: untriedSettings(plan), ...identity }, runs, targetIn(plan).settings, stated),
+          also,
+        ),
     seed: isAccepted ? known?.seed : (evidence.tonight?.seed ?? undefined),
     beside: beside.find((bug) =>
       marksOf(conditionOf(bug)).every(({ situation }) => runs.every((run) => run.situations.includes(situation))),
@@ -97,8 +102,8 @@ function failing(group: Group, evidence: Evidence): Omit<TrackedBug, 'name'> {
     isSuccessor: group.lapse !== undefined,
     calls: seeded?.calls ?? calls,
     hitRate: seeded?.hitRate ?? hitRate ?? (proves ? proves.hitRate : needsRate ? NEVER_HIT : undefined),
-    notes: [...acceptanceNotes(group, evidence.records), ...(needsOtherFile ? [MISSED_BY_FILE] : [])],
-    tries: (known && evidence.replays.get(known)?.tries) ?? 0,
+    notes: notesOn(group, evidence.records),
+    tries: (known && evidence.replays.get(known)?.passed) ?? 0,
     group,
     known,
   };
@@ -119,8 +124,8 @@ function identityOf(group: Group): Identity {
 
 function failingState(known: KnownBug | undefined, tonight: Night | null): BugState {
   if (known === undefined) return 'new';
-  if (known.latest?.isRepaired) return 'back again';
-  // With --regressions, a shard or an interrupted campaign of this night may have written the file.
+  if (known.latest?.hasPassed) return 'back again';
+  // With --regressions, a shard of this night may have written the file.
   const { name, seed, commit } = known.firstNight ?? {};
   const isOfTonight = tonight !== null && name === tonight.name && seed === tonight.seed && commit === tonight.commit;
   return isOfTonight && known.latest === undefined && known.accepted === null ? 'new' : 'still failing';
@@ -129,22 +134,24 @@ function failingState(known: KnownBug | undefined, tonight: Night | null): BugSt
 const WITHOUT_PLAN = 'A failing run of this campaign has no plan, and may belong to it.';
 
 function notFailing(known: KnownBug, { replays, records }: Evidence): TrackedBug {
-  const { tries = 0, evidence = { doubt: 'It was not replayed.' }, missedDoubt } = replays.get(known) ?? {};
-  // No group is this bug, so each failure of its replay has turned out to be another one.
-  const verdict = judgeReplay({ ...evidence, failure: undefined }, { isAccepted: known.accepted !== null });
+  const replay = replays.get(known) ?? { passed: 0, doubt: 'It was not replayed.', isCutShort: true };
   const mayBeOwn = (record: RunRecord): boolean => record.target === known.target && isViolationWithoutPlan(record);
-  const doubt = verdict.because ?? missedDoubt ?? (records.some(mayBeOwn) ? WITHOUT_PLAN : undefined);
-  const advice = doubt === undefined ? 'set accepted to null' : 'if it is repaired, set accepted to null';
+  // No group is this bug, so each failure of its replay has turned out to be another one.
+  const hidden = replay.passed === 0 ? HIDDEN : undefined;
+  const doubt = replay.doubt ?? hidden ?? (records.some(mayBeOwn) ? WITHOUT_PLAN : undefined);
   const notes = [
-    doubt ?? [],
-    known.accepted === null ? [] : `Its file still accepts it: ${advice}, and keep the file as a test.`,
+    doubt ?? (replay.isCutShort ? OUT_OF_TIME : []),
+    known.accepted === null
+      ? []
+      : 'Its file still accepts it: after a fix, set accepted to null, and keep the file as a test.',
   ].flat();
   return {
     ...known,
-    state: doubt === undefined ? 'repaired' : 'not seen',
+    state: doubt === undefined ? 'passed' : 'not tried',
     notes,
-    tries,
-    isUnjudged: known.file !== null && verdict.state === 'not judged',
+    tries: replay.passed,
+    // Nobody has asked for a bug without a file, and nobody could correct it after a change of the code.
+    isUnjudged: doubt !== undefined && (known.file !== null || replay.isCutShort),
     group: undefined,
     known,
   };

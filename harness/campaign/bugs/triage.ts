@@ -3,21 +3,23 @@
 import { kindOfRun } from '../../core/run-kind.ts';
 import { eventCount } from '../../explain/cause/steps.ts';
 import { hasEpisodes } from '../../plan/plan.ts';
-import { canShowRepair } from '../../search/repair/index.ts';
-import { type ExamineOptions, examine } from './examine.ts';
+import { hasEnoughHits } from '../../search/repair/index.ts';
+import { type ExamineOptions, examine, keepRun } from './examine.ts';
 import type { Group } from './grouping.ts';
 import { isRace, type Sighting } from './sighting.ts';
 
 export interface TriageOptions extends ExamineOptions {
   /** The number of bugs to store and shrink, beside the known ones. All are reported. */
   readonly mostKept: number;
+  /** Aborts only at an interruption. Default: `signal`, which also aborts when the time is over. */
+  readonly interrupted?: AbortSignal;
   /** The real time that is left for all shrinking, if it is limited. */
   timeLeftMs?(): number | undefined;
   /** `number` counts the findings from 1 to `of`. */
   onShrinking?(sighting: Sighting, turn: { readonly number: number; readonly of: number }): void;
 }
 
-/** If a reproduction is too fragile to show a repair, another run of its finding may give a sturdier one. */
+/** If a reproduction is too fragile to survive an edit, another run of its finding may give a sturdier one. */
 const MOST_TRIED = 3;
 
 export async function triage(groups: readonly Group[], options: TriageOptions): Promise<void> {
@@ -31,6 +33,14 @@ export async function triage(groups: readonly Group[], options: TriageOptions): 
     .sort((a, b) => isPlanted(a) - isPlanted(b) || a.members.length - b.members.length);
   const tooMany = red.filter((group) => !proofOf(group) && !isRace(group.members[0])).slice(mostKept);
   const kept = red.filter((group) => !tooMany.includes(group));
+  // The evidence of each bug comes before all shrinking, and has no deadline. It takes as long as its run did.
+  const keeping = { ...options, signal: options.interrupted ?? signal };
+  for (const group of kept) {
+    const next = nextOf(group);
+    if (next === undefined || proofOf(group)?.run || keeping.signal.aborted) continue;
+    next.run ??= all.find((one) => isRace(next) && isRace(one) && one.plan === next.plan && one.run)?.run ?? null;
+    await keepRun(next, keeping);
+  }
   for (let round = 0; round < MOST_TRIED; round++) {
     const chosen = kept.flatMap((group) => nextOf(group) ?? []);
     for (const [at, next] of chosen.entries()) {
@@ -64,7 +74,7 @@ function nextOf(group: Group): Sighting | undefined {
 function isSturdy({ shrunk, seeded, hitRate = shrunk?.plan.reproduction.hitRate }: Sighting): boolean {
   // Its rate is that of other seeds, which another run would take minutes to measure again.
   if (seeded !== undefined) return true;
-  return hitRate === undefined ? shrunk !== undefined : canShowRepair(hitRate);
+  return hitRate === undefined ? shrunk !== undefined : hasEnoughHits(hitRate);
 }
 
 const sizeOf = ({ shrunk, record }: Sighting): number => (shrunk ? eventCount(shrunk.plan) : (record?.operations ?? 0));

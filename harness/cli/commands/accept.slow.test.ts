@@ -76,8 +76,9 @@ test('an acceptance has the needed setting, says what a run lacks, and is widene
   expect(second).toMatchObject({ code: 1, notes: expect.stringMatching(/runs lack cache on/) });
   expect((await sandbox.run(`accept ${second.file} --reason two`)).out).toContain('no longer needs cache on');
   expect(files()).toHaveLength(1);
+  // Each run has the bug now, so none shows that anything else holds.
   expect(await night('--seed 2')).toMatchObject({
-    code: 0,
+    code: 2,
     bugs: [{ name: first.bugs[0]?.name, accepted: 'one; two' }],
   });
 });
@@ -113,20 +114,18 @@ test('a crash at each restart does not hide one that needs a long life', async (
   expect(bugs[0]).toMatchObject({ accepted: null, identity: { site: expect.stringContaining('rare') } });
 });
 
-test('passing runs show a repair only if they would have hit the bug', async () => {
+test('a rare bug gets more tries, and its rate is printed beside them', async () => {
   plant(`return runtime.random.chance(0.3) && 'lost'`);
   const { file } = await night();
   const bug = JSON.parse(read(file));
   expect(bug.reproduction.hitRate).toMatchObject({ of: 'schedule', hits: 6 });
   plant('');
   const bisect = (hits: number) => {
-    bug.reproduction.hitRate = { of: 'schedule', hits, runs: 70 };
+    bug.reproduction.hitRate = { of: 'schedule', hits, runs: 140 };
     return stored(`replay ${sandbox.write('bug.json', JSON.stringify(bug))} --bisect`);
   };
-  expect(await bisect(2)).toMatchObject({ code: 125, out: expect.stringContaining('only 2 of 70 runs') });
-  const { code, out } = await bisect(3);
-  expect(code).toBe(0);
-  expect(Number(/in (\d+) runs/.exec(out)?.[1])).toBeGreaterThan(510);
+  expect(await bisect(6)).toMatchObject({ code: 0, out: expect.stringMatching(/passed 41\d tries.* 6 in 140 sch/) });
+  expect(await bisect(1)).toMatchObject({ code: 0, out: expect.stringMatching(/passed 71\d tries.* 1 in 140 sch/) });
 });
 
 test('a wrong condition is refused with its line', async () => {
@@ -155,14 +154,14 @@ test('a finding that had no time for shrinking proposes the settings that all it
   expect((await night('--seed 1 --most-kept 0')).bugs).toMatchObject([{ when: { settings: { cache: ['on'] } } }]);
 });
 
-test('a mistake with the rule of a repaired bug is red, and accepting it replaces the condition', async () => {
+test('a mistake with the rule of an accepted file that passes is red, and needs its own acceptance', async () => {
   plant(`if (settings.cache === 'on') { runtime.reached('T-412'); return 'lost'; }`);
   await sandbox.run(`accept ${(await night()).file} --reason one --reached T-412`);
   plant(`return settings.cache === 'off' && 'lost'`);
   const red = await night('--seed 2');
-  expect(red).toMatchObject({ code: 1, notes: expect.stringContaining('no longer shows it') });
+  expect(red).toMatchObject({ code: 1, notes: expect.stringContaining('its acceptance covers nothing') });
   await sandbox.run(`accept ${red.file} --reason two`);
-  expect(await night('--seed 2')).toMatchObject({ code: 0, bugs: [{ when: { reached: [] } }] });
+  expect(await night('--seed 2')).toMatchObject({ code: 0, bugs: [{ when: { reached: [] } }, { state: 'passed' }] });
 });
 
 test('a setting that only shifts the timing is not needed', async () => {
@@ -192,7 +191,7 @@ test('the copy that a campaign makes of a test file accepts that file, and no ot
   const red = await night('--seed 2');
   expect(red).toMatchObject({ code: 1, notes: expect.stringContaining('does not cover another file') });
   expect((await sandbox.run(`accept ${red.file} --reason two`)).out).toMatch(/^by-hand is accepted/);
-  expect((await night('--seed 3')).code).toBe(0);
+  expect((await night('--seed 3')).bugs.map(({ accepted }) => accepted).sort()).toEqual(['one', 'two']);
 });
 
 test.each([

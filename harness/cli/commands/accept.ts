@@ -2,15 +2,24 @@
 
 import { join, resolve } from 'node:path';
 import { acceptanceOf, statedBy } from '../../campaign/bugs/accepting.ts';
-import { freeFile, REGRESSIONS, readBugFile, readRegressions, writeBugFile } from '../../campaign/bugs/bug-file.ts';
-import { conditionText, partTexts } from '../../campaign/bugs/condition.ts';
+import {
+  type BugFile,
+  freeFile,
+  REGRESSIONS,
+  readBugFile,
+  readRegressions,
+  writeBugFile,
+} from '../../campaign/bugs/bug-file.ts';
+import { conditionText, type Named, namedOf, partTexts } from '../../campaign/bugs/condition.ts';
 import { isOneLine } from '../../campaign/bugs/read-condition.ts';
 import { UserError } from '../../core/errors.ts';
 import { stringifyJson } from '../../core/json.ts';
 import { joinNames, printable } from '../../core/wording.ts';
 import { repeatsOnlyBySeed, type TestPlan } from '../../plan/plan.ts';
+import type { Failure } from '../../plan/reproduction/reproduction.ts';
 import { coversText, present } from '../../report/campaign/bug-text.ts';
 import { labelled, labelledPath, paragraph } from '../../report/layout.ts';
+import { isSameSymptom, symptomOf, TOLERANCES } from '../../runner/bug/symptom.ts';
 import { CONFIG_FLAGS, type Command, OUTPUT_FLAGS } from '../command.ts';
 import type { Values } from '../config.ts';
 import { writableDirectory } from '../output-file.ts';
@@ -56,7 +65,8 @@ export const accept: Command = {
     const marks = { reached: markOf(values, 'reached'), log: markOf(values, 'log') };
     const folder = writableDirectory(resolve(cwd, values.text('regressions') ?? REGRESSIONS));
     const { bugs } = await readRegressions([folder], cwd);
-    const { bug, earlier } = acceptanceOf(read, bugs, { reason: accepted, ...marks });
+    const also = read.when === undefined ? await brokenBy(read, session.io.interrupted) : [];
+    const { bug, earlier } = acceptanceOf(read, bugs, { reason: accepted, also, ...marks });
     const { name, when } = bug;
     const file = earlier?.file ?? freeFile(folder, name);
     if (earlier && runOf(earlier.plan) !== runOf(bug.plan)) {
@@ -91,6 +101,18 @@ export const accept: Command = {
     return 0;
   },
 };
+
+/** A campaign writes these into the condition that it proposes. Any other file has to run once. */
+async function brokenBy({ plan, failure }: BugFile, signal: AbortSignal): Promise<readonly Named[]> {
+  if (failure.race !== undefined) return [];
+  const { violationsOf } = await import('../../campaign/bugs/examine.ts');
+  const all = await violationsOf(plan, signal).catch((error) =>
+    error instanceof UserError ? [] : Promise.reject(error),
+  );
+  const isOwn = (one: Failure): boolean => isSameSymptom(failure, one, TOLERANCES.sameCode);
+  // Without its own failure, the run is that of other code.
+  return all.some(isOwn) ? all.filter((one) => !isOwn(one)).map((one) => namedOf(symptomOf(one))) : [];
+}
 
 const runOf = (plan: TestPlan): string =>
   stringifyJson(plan.reproduction ?? (repeatsOnlyBySeed(plan) ? plan.seed : null));

@@ -79,7 +79,9 @@ async function night(number: number) {
   expect(exitCode, stderr).toBeLessThan(2);
   const summary: { bugs: Bug[]; valid: unknown; directory: string } = JSON.parse(stdout);
   expect(existsSync(join(summary.directory, 'report.html'))).toBe(true);
-  const states = summary.bugs.map((bug) => `${bug.identity.needs}: ${bugStateText(bug)}`);
+  const states = summary.bugs.map(
+    (bug) => `${bug.identity.needs}: ${bug.state === 'passed' ? bug.state : bugStateText(bug)}`,
+  );
   return { ...summary, exitCode, states, read: (file: string) => readFileSync(sandbox.path(clone, file), 'utf8') };
 }
 
@@ -114,7 +116,7 @@ test('six nights: two bugs, one accepted, one repaired, one back', async () => {
 
   cpSync(sandbox.path('night-3', `${rare?.regression}`), sandbox.path('origin/regressions/renamed.json'));
   await commit(targetWith('evicts'));
-  expect(await night(4)).toMatchObject({ exitCode: 0, states: [accepted, 'a restart: repaired'] });
+  expect(await night(4)).toMatchObject({ exitCode: 0, states: [accepted, 'a restart: passed'] });
 
   await commit(targetWith('evicts', 'forgets'));
   const fifth = await night(5);
@@ -126,7 +128,7 @@ test('six nights: two bugs, one accepted, one repaired, one back', async () => {
   expect(sixth).toMatchObject({
     exitCode: 0,
     valid: true,
-    states: ['a restart: repaired', 'a delay or loss: repaired'],
+    states: ['a restart: passed', 'a delay or loss: passed'],
   });
   expect(sixth.bugs[1]?.notes.join()).toContain('still accepts it');
 });

@@ -90,7 +90,7 @@ test.each(['stale-read', 'lost-update'])(
     const { result } = await sandbox.json<Trends>(`trends --store ${sandbox.path('store')}`);
     expect(result.campaigns[1]).toMatchObject({ failures: 0, failedReplays: 1 });
     expect(result.campaigns[1]?.failing.map(stateText)).toEqual(
-      kind === 'stale-read' ? ['still failing'] : ['new', 'not seen'],
+      kind === 'stale-read' ? ['still failing'] : ['new', 'not tried'],
     );
   },
 );
@@ -103,7 +103,7 @@ test('another kind of violation counts if only another seed finds it', async () 
   expect(await night('--seed 2 --rate 20')).toMatchObject({ code: 1, replays });
 });
 
-test('a failure survives edits of the plan and nights with the same name, until it is repaired', async () => {
+test('a failure survives edits of the plan and nights with the same name, until it passes', async () => {
   await failOnce('--name nightly');
   const next = (flags: string) => {
     rmSync(sandbox.path('store/campaigns'), { recursive: true });
@@ -111,7 +111,7 @@ test('a failure survives edits of the plan and nights with the same name, until 
   };
   expect(await next('--seed 2 --rate 30')).toMatchObject({ code: 1, states: ['still failing'] });
   failIf('false');
-  expect(await next('--seed 4 --rate 40')).toMatchObject({ code: 0, states: ['repaired'] });
+  expect(await next('--seed 4 --rate 40')).toMatchObject({ code: 0, states: ['passed'] });
   expect(await next('--seed 5 --rate 20')).toMatchObject({ code: 0, states: [] });
 });
 
@@ -123,7 +123,7 @@ async function fixInPart({ isAccepted = false } = {}) {
   if (!isAccepted) sandbox.write(file, read(file).replace('"later"', 'null'));
   failIf('plan.rate === 30');
   const second = await night('--seed 2 --rate 30');
-  expect(second).toMatchObject({ code: 1, states: ['still failing'], replays: [] });
+  expect(second).toMatchObject({ code: 1, states: ['new', 'passed'], replays: [] });
   return second;
 }
 
@@ -134,28 +134,29 @@ test.each([false, true])(
     for (const seed of [3, 4])
       expect(await night(`--seed ${seed} --rate 20`)).toMatchObject({ code: 1, states: ['still failing'] });
     failIf('false');
-    expect(await night('--seed 5 --rate 20')).toMatchObject({ code: 0, bugs: [{ state: 'repaired' }] });
+    const passed = { state: 'passed' };
+    expect(await night('--seed 5 --rate 20')).toMatchObject({ code: 0, bugs: [passed, passed] });
     failIf('plan.rate === 30');
-    expect(await night('--seed 6 --rate 20')).toMatchObject({ code: 0, bugs: [{ state: 'repaired' }] });
+    expect(await night('--seed 6 --rate 20')).toMatchObject({ code: 0, bugs: [passed] });
   },
 );
 
 test('a run that the file misses survives nights in which it is undecided, or the file fails', async () => {
   await fixInPart();
   failIf("plan.rate === 30 && 'perhaps'");
-  const notes = [expect.stringContaining('also found it in another run')];
-  expect(await night('--seed 3 --rate 20')).toMatchObject({ code: 0, bugs: [{ state: 'not seen', notes }] });
+  const bugs = [{ state: 'not tried', file: null }, { state: 'passed' }];
+  expect(await night('--seed 3 --rate 20')).toMatchObject({ code: 0, bugs });
   failIf('true');
   expect(await night('--seed 4 --rate 20')).toMatchObject({ code: 1 });
   failIf('plan.rate === 30');
-  expect(await night('--seed 5 --rate 20')).toMatchObject({ code: 1, states: ['still failing'] });
+  expect(await night('--seed 5 --rate 20')).toMatchObject({ code: 1, states: ['still failing', 'passed'] });
 });
 
 test('a run that the file misses can be committed beside it, and then needs no history', async () => {
   const second = await fixInPart();
-  expect(second).toMatchObject({ bugs: [{ notes: [expect.stringContaining('the fix may be incomplete')] }] });
+  expect(second).toMatchObject({ bugs: [{ notes: [expect.stringContaining('its fix is incomplete')] }, {}] });
   cpSync(`${second.findings[0]?.regression}`, sandbox.path('regressions/second.json'));
-  const bugs = [{ state: 'still failing', file: 'regressions/second.json' }, { state: 'repaired' }];
+  const bugs = [{ state: 'still failing', file: 'regressions/second.json' }, { state: 'passed' }];
   for (const store of ['store', 'empty'])
     expect(await night('--seed 3 --rate 20', store)).toMatchObject({ code: 1, bugs });
 });
@@ -172,15 +173,7 @@ function commit({ findings }: Summary): void {
   cpSync(`${findings[0]?.regression}`, sandbox.path(`regressions/${findings[0]?.name}.json`));
 }
 
-test('an older file that is committed late does not replace a run that still fails', async () => {
-  const first = await failOnce();
-  failIf('plan.rate === 30');
-  for (const flags of ['--seed 2 --rate 30', '--seed 3 --rate 20']) await night(flags);
-  commit(first);
-  expect(await night('--seed 4 --rate 20')).toMatchObject({ code: 1, states: ['still failing'] });
-});
-
-test('a shard does not repair a bug that an earlier shard in the same store has found', async () => {
+test('a shard does not close a bug that an earlier shard in the same store has found', async () => {
   commit(await failOnce());
   failIf('plan.rate === 30');
   const { findings } = await night('--seed 2 --rate 30 --shard 1/2', 'probe');
@@ -198,11 +191,11 @@ test('a run that the file misses waits for a campaign with its settings', async 
   failIf("plan.settings.mode === 'weak' && plan.rate === 30");
   const both = (flags: string) =>
     campaign(`--target ${sandbox.path('target.mjs')} --runs 10 --jobs 1 --nemesis none --time-limit 1 ${flags}`);
-  expect(await both('--seed 2 --rate 30')).toMatchObject({ code: 1, states: ['still failing'] });
-  const notReplayed = [expect.stringContaining('another failing run of it')];
+  expect(await both('--seed 2 --rate 30')).toMatchObject({ code: 1, states: ['new', 'passed'] });
+  const notReplayed = [expect.stringContaining('that this campaign does not test')];
   for (let seed = 10; seed <= 20; seed++)
     expect(await night(`--seed ${seed} --rate 20 --mode safe`)).toMatchObject({ code: 0, notReplayed });
-  expect(await both('--seed 4 --rate 20')).toMatchObject({ code: 1, states: ['back again'] });
+  expect(await both('--seed 4 --rate 20')).toMatchObject({ code: 1, states: ['still failing'] });
 });
 
 test('a campaign neither replays nor closes the failures of other settings and targets', async () => {
@@ -236,7 +229,7 @@ test('a merge replays failures, and keeps its verdict if the history cannot be w
   database.close();
   expect(await night('--seed 2 --rate 20', 'shards')).toMatchObject({ code: 0 });
   const merged = await campaign('merge shards');
-  expect(merged).toMatchObject({ code: 1, err: expect.stringContaining('trends will not show') });
+  expect(merged).toMatchObject({ code: 1, totals: { missing: [expect.stringContaining('the record of this night')] } });
   expect(await campaign(`merge ${merged.directory}`, 'again')).toMatchObject({ code: 1 });
   sandbox.write(`${merged.directory.slice(sandbox.path().length)}/shards/1of1/failed-replays.json`, '[{');
   const { err } = await sandbox.run(`campaign merge ${merged.directory} --store ${sandbox.path('again')}`);
@@ -288,19 +281,11 @@ test('an acceptance covers neither other settings, nor runs that fail while its 
   const { findings } = await failOnce('--mode weak');
   await sandbox.run(`accept ${findings[0]?.regression} --reason later`);
   failIf('true');
-  expect(await night('--seed 2 --rate 20 --mode weak')).toMatchObject({ code: 0, valid: false });
+  expect(await night('--seed 2 --rate 20 --mode weak')).toMatchObject({ code: 2, bugs: [{ accepted: 'later' }] });
   expect(await night('--seed 2 --rate 20 --mode safe')).toMatchObject({ code: 1, states: ['new'] });
   failIf('plan.rate === 30');
-  expect(await night('--seed 3 --rate 30 --mode weak')).toMatchObject({ code: 1, bugs: [{ accepted: null }] });
-  failIf('false');
-  const file = `regressions/${findings[0]?.name}.json`;
-  const withReason = read(file);
-  sandbox.write(file, withReason.replace('"later"', 'null'));
-  expect(await night('--seed 4 --rate 20 --mode weak')).toMatchObject({ code: 0, states: ['repaired'] });
-  failIf('true');
-  sandbox.write(file, withReason);
-  for (const state of ['back again', 'still failing'])
-    expect(await night('--seed 5 --rate 20 --mode weak')).toMatchObject({ code: 1, states: [state] });
+  const bugs = [{ accepted: null, state: 'new' }, { state: 'passed' }];
+  expect(await night('--seed 3 --rate 30 --mode weak')).toMatchObject({ code: 1, bugs });
 });
 
 test('an accepted bug that fails in the run of a committed one does not make the night green', async () => {

@@ -257,7 +257,7 @@ async function runCampaign(journal: Journal, { jobs, isFresh, ...finishOptions }
   if (change !== undefined) session.warn(`${change}; known bugs are not replayed`);
   const searchMs = plan.minutes === null ? undefined : Math.max(0, 60_000 * plan.minutes - (records.at(-1)?.atMs ?? 0));
   const night = await beginNight(
-    { campaign: plan, directory, searchMs, isFresh, failedReplays, skipsReplays: change !== undefined },
+    { campaign: plan, directory, searchMs, isFresh, jobs, failedReplays, skipsReplays: change !== undefined },
     finishOptions,
   );
   const missing = change === undefined ? [] : [`${change}; start a new campaign`];

@@ -1,7 +1,7 @@
 /**
  * `harness replay`: repeats a stored run with its plan and compares the two histories. In the simulation they are
  * identical byte for byte, unless the code has changed. For a reproduction, and for a failure of real processes, it
- * tells whether the failure is repaired.
+ * tells whether it fails, how many tries it has passed, or why it could not be tried.
  */
 
 import { type JsonObject, type OpenedRun, openRun } from '../../../histories/index.ts';
@@ -9,7 +9,7 @@ import { lastingPath, openReproduction } from '../../../histories/runs/opened-ru
 import { replayAndStore } from '../../actions/replay.ts';
 import { runAndReport } from '../../actions/test.ts';
 import { findingIn, hasRegressions, isFolder } from '../../campaign/bugs/bug-file.ts';
-import { REPLAY_RULES } from '../../campaign/bugs/replay-verdict.ts';
+import { REAL_RUNS } from '../../campaign/bugs/replay-failure.ts';
 import type { StoredFinding } from '../../campaign/bugs/stored-finding.ts';
 import { UserError, unlessRefused } from '../../core/errors.ts';
 import type { Json } from '../../core/json.ts';
@@ -47,7 +47,8 @@ import { prepareFabric } from '../fabric.ts';
 import { storeOf, writableStoreOf } from '../output-file.ts';
 import { replayLineWithConfig } from '../plan-flags.ts';
 import { printRun } from '../print-result.ts';
-import { Progress, runProgress, startProgress } from '../progress.ts';
+import { Progress, runProgress, startProgress, triesProgress } from '../progress.ts';
+import { JOBS_FLAG, jobsOf } from '../shared-flags.ts';
 
 const MAX_RUNS = 10_000;
 const SEARCHING = 'the exact schedule did not reproduce it; searching near it (--exact skips this)';
@@ -84,7 +85,7 @@ export const replay: Command = {
     runs: {
       group: 'Repetition:',
       describe: 'How often to repeat a run of real processes that failed',
-      fallback: REPLAY_RULES.file.realRuns.timed,
+      fallback: REAL_RUNS,
       isConfigurable: false,
     },
     bisect: {
@@ -99,6 +100,7 @@ export const replay: Command = {
       isSwitch: true,
     },
     ...SIGNAL_FLAGS,
+    ...JOBS_FLAG,
     ...CAUSE_FLAGS,
     ...CONFIG_FLAGS,
     ...STORE_FLAG,
@@ -108,7 +110,7 @@ export const replay: Command = {
   },
   examples: [
     ['latest', 'Repeat the newest run'],
-    ['store/latest/reproduction.json', 'Check whether the failure that harness shrink wrote is repaired'],
+    ['store/latest/reproduction.json', 'Check whether the failure that harness shrink wrote is still there'],
   ],
   async run(input, session) {
     const { positionals, values } = input;
@@ -134,9 +136,11 @@ async function replayOfFile(file: string, stored: JsonObject, session: Session):
   const { own, choice } = await loadTargetOfPlan(stored, file, session.io.cwd);
   const { plan, target } = await applicable(planIn(stored, file, own), file);
   if (choice !== undefined) session.warn(choice);
-  const isReal = !kindOfRun(plan).hasVirtualTime && plan.reproduction === undefined;
-  const realFailure = isReal ? findingIn(stored, plan, file).failure : undefined;
-  const seeded = repeatsOnlyBySeed(plan) ? findingIn(stored, plan, file) : undefined;
+  const { hasVirtualTime } = kindOfRun(plan);
+  const hasFinding =
+    plan.reproduction === undefined && (stored.finding !== undefined || kindOfRun(plan).hasRealPrograms);
+  const finding = hasFinding ? findingIn(stored, plan, file) : undefined;
+  const [realFailure, seeded] = hasVirtualTime ? [undefined, finding] : [finding?.failure, undefined];
   return { plan, target, stored, realFailure, seeded, calls: seeded?.calls, again: replayLineOf(lastingPath(file)) };
 }
 
@@ -170,7 +174,7 @@ interface Replay extends Targeted {
   readonly again: string;
   /** Set if real processes have failed. */
   readonly realFailure?: Failure | undefined;
-  /** Set if unchanged programs have failed in the simulation. */
+  /** Set if a simulated failure has no reproduction, as that of unchanged programs. */
   readonly seeded?: Pick<StoredFinding, 'failure' | 'hitRate'> | undefined;
   readonly calls?: Calls | undefined;
   /** The stored run, and the text of its history. */
@@ -240,6 +244,7 @@ async function runAgain(
     store: writableStoreOf(values),
     replay,
     storedCalls: calls,
+    jobs: jobsOf(values),
     signal: session.io.interrupted,
     warn(text: string): void {
       if (!warned.has(text)) session.warn(text);
@@ -259,20 +264,17 @@ async function runAgain(
     const sought = reproduction ?? seeded;
     if (sought !== undefined) {
       let isSilent = session.io.bar === undefined && !session.isJson;
-      const onSearch = ({ runs: tried, spent }: { runs: number; spent: number }): void => {
+      const show = triesProgress(progress, session);
+      const onSearch = (at: { runs: number; spent: number }): void => {
         // Without a terminal there is no progress bar, and no prompt that needs the last row.
         if (isSilent) session.io.stderr.write(`${SEARCHING}\n`);
         isSilent = false;
-        progress.update(
-          tried === 0 ? 'trying all orders of its statements' : `searching near it: ${number(tried)} runs`,
-          spent,
-          1,
-        );
+        show(at.runs === 0 ? 'trying all orders of its statements' : 'searching near it', at);
       };
       const { failure, hitRate } = sought;
       return replayAndStore({ plan, failure, hitRate }, { ...options, target, isExact, onSearch, onRun: onRepeated });
     }
-    const repeats = { ...options, target, isExact, runs: runs ?? (isExact ? 1 : undefined), onRun: onResult };
+    const repeats = { ...options, target, isExact, runs, onRun: onResult };
     const result = await (realFailure === undefined
       ? runAndReport(plan, options)
       : replayAndStore({ plan, failure: realFailure }, repeats));

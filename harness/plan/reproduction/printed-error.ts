@@ -5,6 +5,8 @@ import type { ErrorSite } from './reproduction.ts';
 
 /** The innermost frame may be an assertion that many places use. */
 const FRAMES = 2;
+/** V8 prints ten frames. */
+const MOST_CALLERS = 8;
 const LONGEST_ERROR = 300;
 
 /** How nodes in lockstep, Rust, Go, and JavaScript or Java print an error. Its frames follow. */
@@ -29,6 +31,7 @@ export function siteIn(output: string): ErrorSite {
   const end = stack.findIndex(({ place }, at) => at > first && OF_HARNESS.test(place));
   const own = stack.slice(first, end < 0 ? undefined : end);
   const frames = (isPython ? own.reverse() : own).slice(0, FRAMES);
+  const callers = callersIn(own);
   const functions = frames.map((frame) => functionAt(frame.input, frame.index, frame === stack[end - 1]));
   const error = (found?.[1] ?? text.slice(text.lastIndexOf('\n') + 1))
     .replaceAll(/(?<![\w.-])(?:\/[\w.@+-]+){2,}/g, '#')
@@ -36,9 +39,30 @@ export function siteIn(output: string): ErrorSite {
     .replaceAll(/#(?:[.,: ]+#)+/g, '#');
   return {
     error: shortened(error.trim(), LONGEST_ERROR),
-    frames: frames.map(({ place }) => place.slice(place.lastIndexOf('/') + 1)),
+    frames: frames.map(shortPlace),
     ...(functions.some((name) => name !== UNNAMED) && { functions }),
+    ...(callers.length > 0 && { callers }),
   };
+}
+
+interface Frame {
+  readonly place: string;
+  readonly index: number;
+  readonly input: string;
+}
+
+const shortPlace = ({ place }: Frame): string => place.slice(place.lastIndexOf('/') + 1);
+
+/** The frames beyond the place. They end at a library, and at an empty line, after which Go prints its other goroutines. */
+function callersIn(stack: readonly Frame[]): readonly string[] {
+  const end = stack.findIndex(({ place, index, input }, at) => {
+    const before = stack[at - 1]?.index ?? index;
+    return (at >= FRAMES && place.includes('/node_modules/')) || input.slice(before, index).includes('\n\n');
+  });
+  return stack
+    .slice(FRAMES, end < 0 ? undefined : end)
+    .slice(0, MOST_CALLERS)
+    .map(shortPlace);
 }
 
 const UNNAMED = '?';

@@ -117,12 +117,13 @@ const failureIn = (fields: JsonReader): Failure => {
 };
 
 function errorSiteIn(fields: JsonReader): ErrorSite {
-  fields.allowOnly('error', 'frames', 'functions');
+  fields.allowOnly('error', 'frames', 'functions', 'callers');
   const texts = (name: string) => fields.list(name).map((one) => one.asText());
   return {
     error: fields.text('error'),
     frames: texts('frames'),
     ...(fields.has('functions') && { functions: texts('functions') }),
+    ...(fields.has('callers') && { callers: texts('callers') }),
   };
 }
 

@@ -133,6 +133,8 @@ export interface ErrorSite {
   readonly frames: readonly string[];
   /** The function of each frame, or `?`. Missing if the stack names none. */
   readonly functions?: readonly string[];
+  /** The further frames of the user's code. They tell no bugs apart, but an acceptance can require them. */
+  readonly callers?: readonly string[];
 }
 
 export interface ScriptedOperation {

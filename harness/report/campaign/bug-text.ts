@@ -5,15 +5,16 @@ import { type Bug, isFailing, type Night, STATES } from '../../campaign/bugs/bug
 import { count, HARNESS, joinNames, number, shellWord } from '../../core/wording.ts';
 import { settingTexts } from '../../plan/drawn-settings.ts';
 import { exactText } from '../../runner/replay/calls.ts';
+import { passedText } from '../reproduction.ts';
 
-/** `still failing, accepted`, `not seen in 3 tries` */
-export function bugStateText(bug: Bug): string {
-  const { state, tries, accepted } = bug;
-  if (state === 'not seen' && tries > 0) return `not seen in ${number(tries)} ${tries === 1 ? 'try' : 'tries'}`;
-  return accepted !== null && isFailing(bug) ? `${state}, accepted` : state;
+/** `still failing, accepted`, `could not be tried` */
+export function bugStateText({ state, tries, hitRate, accepted }: Bug): string {
+  if (state === 'passed') return passedText(tries, hitRate);
+  if (state === 'not tried') return 'could not be tried';
+  return accepted === null ? state : `${state}, accepted`;
 }
 
-/** `1 new, 2 still failing (1 accepted), 1 repaired` */
+/** `1 new, 2 still failing (1 accepted), 1 passed` */
 export function bugCounts(bugs: readonly Bug[]): string {
   return STATES.flatMap((state) => {
     const some = bugs.filter((bug) => bug.state === state);

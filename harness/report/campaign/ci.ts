@@ -14,7 +14,15 @@ import type { JUnitCase, JUnitSuite } from '../formats/junit.ts';
 import { causeMarkdown, escaped, fenced, versionsMarkdown } from '../formats/markdown.ts';
 import { bugCommands, bugCounts, bugFacts, bugStateText, bugTitle } from './bug-text.ts';
 import { partText, unjudgedParts, untriedParts } from './parts.ts';
-import { CAMPAIGN_PAGE, type CampaignReport, campaignWord, NO_REPLAY, testedRows, untestedRows } from './summary.ts';
+import {
+  CAMPAIGN_PAGE,
+  type CampaignReport,
+  campaignWord,
+  NO_REPLAY,
+  testedRows,
+  untestedIn,
+  untestedRows,
+} from './summary.ts';
 
 export function campaignSuite(report: CampaignReport): JUnitSuite {
   const { campaign, totals, findings, refusals } = report;
@@ -32,7 +40,7 @@ export function campaignSuite(report: CampaignReport): JUnitSuite {
   });
   const bugs = totals.planted.map(({ target, bug, runs, found }): JUnitCase => {
     const message = `not found in ${count(runs, 'runs')}`;
-    const valid = found > 0 || (totals.missing.length > 0 ? 'unknown' : false);
+    const valid = found > 0 || (missing.length > 0 ? 'unknown' : false);
     return { className, name: `${target}: ${bug}`, valid, ...(found > 0 ? {} : { message, text: message }) };
   });
   return {
@@ -44,7 +52,7 @@ export function campaignSuite(report: CampaignReport): JUnitSuite {
       ...(campaign.commit && { commit: campaign.commit }),
     },
     seconds: totals.elapsedMs / 1000,
-    cases: [
+    cases: withVerdict(report, className, [
       ...done,
       ...idle,
       ...missing,
@@ -57,8 +65,16 @@ export function campaignSuite(report: CampaignReport): JUnitSuite {
       ...totals.failedReplays
         .filter(({ run }) => run === null)
         .map(({ target, because }) => ({ className, name: `${target}: a replay`, valid: false, message: because })),
-    ],
+    ]),
   };
+}
+
+/** The cases only give reasons. If none of them explains a verdict that is not green, the verdict is a case itself. */
+function withVerdict(report: CampaignReport, className: string, cases: readonly JUnitCase[]): readonly JUnitCase[] {
+  const valid = report.validWithoutAccepted === false ? false : 'unknown';
+  if (report.passed || cases.some((one) => one.valid === false || one.valid === valid)) return cases;
+  const message = [campaignWord(report), ...untestedIn(report).warnings.map((row) => row.join(': '))].join('\n');
+  return [...cases, { className, name: 'verdict', valid, message }];
 }
 
 function partCases(report: CampaignReport, className: string): readonly JUnitCase[] {
@@ -99,7 +115,7 @@ export function bugCase(bug: Bug, className: string): JUnitCase {
   ];
   const shared = { className, name, text: text.join('\n') };
   if (isFailing(bug) && accepted === null) return { ...shared, valid: false, message: headline };
-  if (state === 'repaired') return { ...shared, valid: true };
+  if (state === 'passed') return { ...shared, valid: true };
   return {
     ...shared,
     valid: bug.isUnjudged ? 'unknown' : 'skipped',

@@ -108,7 +108,7 @@ function byUrgency(a: Bug, b: Bug): number {
 
 function toneOf(bug: Bug): Tone {
   if (isFailing(bug)) return bug.accepted === null ? 'invalid' : 'unknown';
-  return bug.state === 'repaired' ? 'valid' : 'neutral';
+  return bug.state === 'passed' ? 'valid' : 'neutral';
 }
 
 const rowIf = (label: string, text: string | null): Rows => (text ? [[label, text]] : []);

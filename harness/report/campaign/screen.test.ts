@@ -38,7 +38,7 @@ test.each([
 });
 
 test('the note that makes a night unknown comes before other notes', () => {
-  const passed = bug('passed', { state: 'not seen', notes: ['Passes prove little.'] });
-  const unjudged = bug('unjudged', { state: 'not seen', notes: ['The time was over.'], isUnjudged: true });
+  const passed = bug('passed', { state: 'passed', notes: ['Passes prove little.'] });
+  const unjudged = bug('unjudged', { state: 'not tried', notes: ['The time was over.'], isUnjudged: true });
   expect(shown([passed, unjudged], 4)).toContain('The time was over.');
 });

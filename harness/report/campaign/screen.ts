@@ -74,10 +74,11 @@ function verdictLine(report: CampaignReport, canvas: Canvas): string {
   const { totals, interrupted, bugs } = report;
   const word = campaignWord(report);
   const unjudged = bugs.filter(({ isUnjudged }) => isUnjudged).length;
-  const why = word === 'UNKNOWN' && unjudged > 0 ? `: ${count(unjudged, 'known bugs')} could not be judged` : '';
-  const idle = totals.idleTargets?.length ? `, but ${count(totals.idleTargets.length, 'targets')} had no run` : '';
+  const idle = totals.idleTargets?.length ? `${count(totals.idleTargets.length, 'targets')} had no run` : '';
+  const reason = unjudged > 0 ? `${count(unjudged, 'known bugs')} could not be tried` : idle;
+  const why = word === 'UNKNOWN' && reason !== '' ? `: ${reason}` : '';
   const result = totals.planted.length > 0 ? `${count(totals.planted.length, 'planted bugs')} found` : 'no violation';
-  const passed = word === 'VALID' ? `: ${result} in ${count(totals.runs, 'runs')}${idle}` : '';
+  const passed = word === 'VALID' ? `: ${result} in ${count(totals.runs, 'runs')}` : '';
   const end = interrupted ? '; the campaign was interrupted' : '';
   return labelled('Verdict', `${colouredWord(word, canvas.style)}${passed || why}${end}`, canvas);
 }
@@ -93,13 +94,11 @@ export function bugParts(bugs: readonly Bug[], canvas: Canvas): Parts {
       canvas,
     );
   // The command of a replay can take a third of the screen, so it goes before any bug does.
-  const withCommands = [causes(['replay', 'later', 'accept']), causes(['accept'])].flatMap(({ forms }) =>
-    forms.slice(0, 1),
-  );
+  const withCommands = [causes(['replay', 'accept']), causes(['accept'])].flatMap(({ forms }) => forms.slice(0, 1));
   const others = bugs
     .filter((bug) => !isOpen(bug) && bugRemarks(bug).length > 0)
     .toSorted((a, b) => Number(b.isUnjudged === true) - Number(a.isUnjudged === true));
-  // An accepted bug may hide a rule that broke later, and a note says why a replay makes the night unknown.
+  // The reader should see which later rules an acceptance covers, and a note says why a replay makes the night unknown.
   const mattersMore = bugs.some(({ later = [], isUnjudged }) => later.length > 0 || isUnjudged);
   return [
     { rank: RANK.story, forms: [...withCommands, ...causes([]).forms] },

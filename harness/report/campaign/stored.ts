@@ -11,6 +11,7 @@ import { JOURNAL, SUMMARY } from '../../campaign/journal.ts';
 import { UserError } from '../../core/errors.ts';
 import type { Json } from '../../core/json.ts';
 import { HARNESS, shellWord } from '../../core/wording.ts';
+import { OLD_STATES, presentState, presentVerdicts } from '../../old-formats/bug-states.ts';
 import { withPresentCommands } from '../../old-formats/commands.ts';
 import { presentBug } from '../../old-formats/summaries.ts';
 import { storeOfCampaign } from './folder.ts';
@@ -41,11 +42,11 @@ export function openCampaign(folder: string): OpenedCampaign {
   const moved = <T extends WithPaths>(one: T): T => withPresentPaths(one, directory);
   const summary = {
     ...data,
-    passed: data.passed ?? (data.valid === true && !data.interrupted),
+    ...presentVerdicts(data),
     directory,
     totals: { ...data.totals, failedReplays: data.totals.failedReplays.map(moved) },
     findings: data.findings.map(moved),
-    bugs: data.bugs.map((bug) => moved(presentBug(bug))),
+    bugs: data.bugs.map((bug) => moved(presentState(presentBug(bug)))),
   };
   return { report: { ...summary, resume } as unknown as CampaignReport, json: summary as Json };
 }
@@ -154,7 +155,7 @@ const summarySchema = object({
       name: text,
       target: text,
       env: text,
-      state: z.enum(STATES),
+      state: z.enum([...STATES, ...OLD_STATES]),
       identity: object({ site: text.nullish(), needs: z.array(text).nullish() }),
       headline: text,
       accepted: orNull,

@@ -25,10 +25,9 @@ export interface CampaignReport extends Omit<NightResult, 'rest'> {
   readonly campaign: Campaign;
   /** Nothing but accepted bugs has failed, and nothing is unknown. */
   readonly passed: boolean;
-  readonly validWithoutAccepted?: NightResult['rest'];
+  readonly validWithoutAccepted: NightResult['rest'];
   readonly refusals: readonly (readonly [env: string, because: string])[];
   readonly directory: string;
-  readonly interrupted: boolean;
   /** The command that continues the campaign after an interruption. */
   readonly resume: string;
 }
@@ -163,15 +162,12 @@ const hardlyRunTexts = ({ totals: { hardlyRun = [] }, campaign: { entries } }: C
     ({ target, feature, runs }) => `${feature} (${entries.length === 1 ? '' : `${target}, `}${count(runs, 'runs')})`,
   );
 
-type Verdicts = Pick<CampaignReport, 'valid' | 'passed' | 'validWithoutAccepted'>;
+type Verdicts = Pick<CampaignReport, 'valid' | 'validWithoutAccepted'>;
 
 /** `ACCEPTED`: the system has bugs, and the team knows all that this campaign has seen. */
-export function campaignWord({ valid, passed, validWithoutAccepted = valid }: Verdicts): string {
-  if (valid === false && passed) return 'ACCEPTED';
-  if (valid === false && validWithoutAccepted === false) return 'INVALID';
-  if (valid === 'unknown' && passed) return 'NOT SEEN';
-  // An interrupted campaign has not passed, even if all its runs are valid.
-  return valid === true && passed ? 'VALID' : validWithoutAccepted === 'crash' ? 'CRASHED' : 'UNKNOWN';
+export function campaignWord({ valid, validWithoutAccepted }: Verdicts): string {
+  if (validWithoutAccepted === true) return valid === true ? 'VALID' : 'ACCEPTED';
+  return validWithoutAccepted === false ? 'INVALID' : validWithoutAccepted === 'crash' ? 'CRASHED' : 'UNKNOWN';
 }
 
 export function colouredWord(word: string, { bold, green, yellow, red }: Canvas['style']): string {

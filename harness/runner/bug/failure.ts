@@ -53,7 +53,7 @@ export const failureLike = (checkers: Verdicts, { checker, race }: Failure): Fai
 export const racesIn = (checkers: Verdicts): readonly Failure[] =>
   failuresOf(checkers).filter(({ race }) => race !== undefined);
 
-/** The failure of each checker, and then the other races, and errors of nodes. Each symptom comes once. */
+/** The failure of each checker, and then the other races, invariants, and errors of nodes. Each symptom comes once. */
 export function failuresOf(checkers: Verdicts): readonly Failure[] {
   const first = Object.keys(checkers).flatMap((checker) => failureOf(checkers, checker) ?? []);
   const later = first.flatMap((failure) => laterFailures(failure, checkers[failure.checker]));
@@ -81,11 +81,17 @@ export function provenAtNs(finding: Finding | undefined): number {
   );
 }
 
-/** A later invariant is left out, because it mostly follows from the first one. */
 function laterFailures({ checker, shape }: Failure, verdict: Verdict | undefined): readonly Failure[] {
   if (verdict?.valid !== false) return [];
   if (!Array.isArray(verdict.witness))
     return (verdict.finding?.others ?? []).map((one) => failureFrom(checker, one, one.headline));
+  // A reproduction puts its own invariant first, which may not be the first one of the run.
+  if (checker === 'invariants')
+    return verdict.witness.map(objectOf).map(({ invariant, message }) => ({
+      checker,
+      shape: kindNamed(String(invariant)),
+      because: printable(`Broken invariant "${invariant}": ${message}.`),
+    }));
   return verdict.witness.slice(1).flatMap((witnessed, at) => {
     const { error, invariant } = objectOf(witnessed);
     const site = siteOf(checker, witnessed);

@@ -43,11 +43,11 @@ export const TOLERANCES = {
   replay: { kinds: 'unnamed', site: 'error', needsFunctions: true, mayOmit: 'both' },
   /** For the rate of hits. Another seed can put other data into the message of an error. */
   hit: { kinds: 'unnamed', site: 'error or lines', mayOmit: 'both' },
-  /** For real processes, whose last output differs from run to run, and for seeds that speak against a repair. */
+  /** For real processes, whose last output differs from run to run, and for runs with delayed requests. */
   sameRule: { kinds: 'unnamed', site: 'nothing', mayOmit: 'both' },
 } as const satisfies Record<string, Tolerance>;
 
-/** A crash in other functions may be the same one after a rename, so it still speaks against a repair. */
+/** A crash in other functions may be the same one after a rename. */
 export const allowingRenames = (tolerance: Tolerance): Tolerance => ({ ...tolerance, needsFunctions: false });
 
 export function isSameSymptom(sought: Symptom | Failure, shown: Symptom | Failure, tolerance: Tolerance): boolean {

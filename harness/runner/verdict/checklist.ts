@@ -54,6 +54,8 @@ export const undecided = (name: string, because: string): Item => ({
   because,
 });
 
+export const broken = (name: string): Item => ({ kind: 'check', name, state: 'broken' });
+
 export const crashed = (because: string): Item => ({ ...undecided('harness', because), mistakeOf: 'harness' });
 
 function itemsOf({ verdict, key: _key, ...item }: NamedVerdict): readonly Item[] {

@@ -137,6 +137,7 @@ test.each([
   ['extra', [false, true, true]],
   ['drawn', [false, 'unknown', true]],
   ['accepted', [true, true, true]],
+  ['accepted races', [true, true, true]],
   ['planted', [true, true, true]],
 ] as const)('beside a valid run, a broken, undecided or idle item of a run that is %s gives %j', (role, expected) => {
   const beside = (one: Item) => valid([PASSED, { role, items: [one] }], []);
@@ -146,6 +147,7 @@ test.each([
 
 test.each<[string, Checklist[]]>([
   ['no run', []],
+  ['only an accepted run', [{ role: 'accepted', items: [item('broken'), item('held', { name: 'other' })] }]],
   ['no item', [{ role: 'requested', items: [] }]],
   ['only optional items', [{ role: 'requested', items: [item(IDLE, { isOptional: true })] }]],
   ['only short runs', [{ ...PASSED, role: 'extra' }]],

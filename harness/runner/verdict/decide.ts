@@ -30,8 +30,10 @@ const EFFECTS = {
   extra: { held: 'none', broken: 'violation', undecided: 'none', 'nothing to judge': 'none' },
   /** A campaign or a search has drawn it. */
   drawn: { held: 'evidence', broken: 'violation', undecided: 'doubt', 'nothing to judge': 'open' },
-  /** It shows an accepted bug, after which other checkers often cannot decide. */
-  accepted: { held: 'evidence', broken: 'evidence', undecided: 'open', 'nothing to judge': 'open' },
+  /** It has ended at an accepted bug, so it is no evidence that anything else holds. */
+  accepted: { held: 'none', broken: 'none', undecided: 'open', 'nothing to judge': 'open' },
+  /** It has only accepted races. It went on after them, and has judged each other group of requests by itself. */
+  'accepted races': { held: 'evidence', broken: 'evidence', undecided: 'open', 'nothing to judge': 'open' },
   /** It has a planted bug, which it should find. */
   planted: { held: 'none', broken: 'evidence', undecided: 'none', 'nothing to judge': 'none' },
 } as const satisfies { readonly [role: string]: { readonly [state in Item['state']]: Effect } };

@@ -61,16 +61,29 @@ export const isComplete = (items: readonly Item[]): boolean =>
 interface Run extends Drawn {
   readonly items: readonly Item[];
   readonly hasFaults: boolean;
+  readonly isComplete: boolean;
 }
 
+const ACCEPTED = 'The run ended at an accepted bug, so it shows nothing else.';
+
+/** Its faults had their effects, but its checkers have yet to pass in another run. */
+const afterAcceptedBug = (items: readonly Item[]): readonly Item[] =>
+  items.flatMap((item) => {
+    if (!isJudged(item) || item.kind === 'nemesis') return item;
+    return item.kind === 'checker' ? { ...item, state: 'nothing to judge' as const, because: ACCEPTED } : [];
+  });
+
 export function partsOf(
-  lists: readonly { readonly items: readonly Item[]; readonly drawn?: Drawn }[],
+  lists: readonly { readonly role: string; readonly items: readonly Item[]; readonly drawn?: Drawn }[],
   entries: readonly Demands[],
 ): readonly Part[] {
   const all = lists
-    .flatMap(({ items, drawn }) => {
+    .flatMap(({ role, items: own, drawn }) => {
+      const items = role === 'accepted' ? afterAcceptedBug(own) : own;
       const hasFaults = items.some((item) => item.kind === 'nemesis' && isJudged(item));
-      return drawn === undefined ? [] : { items, hasFaults, ...drawn };
+      return drawn === undefined
+        ? []
+        : { items, hasFaults, isComplete: role !== 'accepted' && isComplete(items), ...drawn };
     })
     .sort((a, b) => a.number - b.number);
   const byEntry = Map.groupBy(all, ({ entry }) => entry);
@@ -128,7 +141,9 @@ function itemParts(runs: readonly Run[], demands: Demands): readonly Found[] {
       const state = isOverdue || isReallyTried(own, demands) ? 'not judged' : 'not tried';
       found.push({ kind, name, state, ...scope, ...reasonOf(own) });
     }
-    return found.length > 0 ? found : { kind, name, state: 'partly judged' as const, ...reasonOf(misses) };
+    const others = misses.filter(({ item }) => item.because !== ACCEPTED);
+    if (found.length > 0 || others.length === 0) return found;
+    return { kind, name, state: 'partly judged' as const, ...reasonOf(others) };
   });
 }
 
@@ -152,7 +167,7 @@ function undrawnNemeses(runs: readonly Run[], demands: Demands): readonly Found[
 /** A workload is judged by a complete run. `all` are the runs of all entries. */
 function workloadParts(ofEntry: readonly Run[], all: readonly Run[], demands: Demands): readonly Found[] {
   const { workloads, needsCompleteRun } = demands;
-  const hasComplete = (some: readonly Run[]): boolean => some.some(({ items }) => isComplete(items));
+  const hasComplete = (some: readonly Run[]): boolean => some.some((run) => run.isComplete);
   const withNemeses = ofEntry.filter(({ items }) => items.some(({ kind }) => kind === 'nemesis'));
   const lacksFaults = needsCompleteRun === 'with faults' && withNemeses.length > 0 && !hasComplete(withNemeses);
   const runs = lacksFaults ? withNemeses : ofEntry;

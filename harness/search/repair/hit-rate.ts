@@ -1,12 +1,11 @@
 /**
- * Says how many passing runs show that a failure is gone. If one of 200 runs near it had the failure, 400 passes prove little.
- * So the rate is measured while the bug is still there.
+ * Measures how often the runs near a failure hit it, while the bug is still there. A replay prints this rate beside the
+ * number of its passes: if one of 200 runs had the failure, 400 passes prove little.
  */
 
 import { kindOfRun } from '../../core/run-kind.ts';
-import { count } from '../../core/wording.ts';
-import { hasEpisodes, type TestPlan } from '../../plan/plan.ts';
-import type { Failure, HitRate, Reproduction } from '../../plan/reproduction/reproduction.ts';
+import type { TestPlan } from '../../plan/plan.ts';
+import type { Failure, HitRate } from '../../plan/reproduction/reproduction.ts';
 import { failsAs } from '../../runner/bug/failure.ts';
 import { TOLERANCES } from '../../runner/bug/symptom.ts';
 import type { Trying } from '../../runner/run-options.ts';
@@ -25,40 +24,12 @@ export interface Measuring extends Trying {
   readonly isBrief?: boolean;
 }
 
-/** With fewer hits, a repair would need dozens of times as many runs as the measurement had. */
+/** With fewer hits, the rate is mostly chance. */
 export const HITS = { fewest: 3, enough: 6 };
 const BRIEF_BUDGET = 15_000;
 const RUNS = { fewest: 12, most: 600 };
-/** The chance to miss a bug that is still there, although an edit has made it twice as rare. */
-const [MISS, RARER] = [0.01, 2];
 
 export const NEVER_HIT: HitRate = { of: 'seed', hits: 0, runs: 0 };
-
-/** Stands for the budget of a measurement, which makes fewer runs of a long reproduction. */
-const MEASURED_OPERATIONS = 30_000;
-
-export interface ReplayRate extends HitRate {
-  /** Its `runs` then include those that are unknown, because nobody has counted how many get a verdict. */
-  readonly isAssumed?: true;
-}
-
-/** The lowest rate that a measurement could have found, and with which a replay can show a repair. */
-function rarestRateOf({ operations }: Reproduction): ReplayRate {
-  const runs = Math.max(RUNS.fewest, Math.ceil(MEASURED_OPERATIONS / operations.length));
-  return { of: 'schedule', hits: HITS.fewest, runs: Math.min(RUNS.most, runs), isAssumed: true };
-}
-
-/**
- * The rate that a replay goes by. If a reproduction has none, its bug may be rare. A planted bug is never
- * repaired, so more runs would decide nothing.
- */
-export function hitRateOf(plan: TestPlan, ofFinding: HitRate | undefined): ReplayRate | undefined {
-  const { reproduction, bug } = plan;
-  const measured = reproduction?.hitRate ?? ofFinding;
-  if (measured !== undefined || bug !== null) return measured;
-  if (reproduction !== undefined) return rarestRateOf(reproduction);
-  return hasEpisodes(plan) ? undefined : NEVER_HIT;
-}
 
 /** Takes the first source of runs that hits often enough, or else the best one. */
 export async function measureHitRate(
@@ -84,7 +55,7 @@ export async function measureHitRate(
       if ((kindOfRun(result.plan).replaysBy === 'seed' ? withAnyVictim(result) : result).valid === true) passes++;
     }
     if (hits > best.hits || best.runs === 0) best = { of, hits, runs: hits + passes };
-    if (anyOf !== undefined || canShowRepair(best)) break;
+    if (anyOf !== undefined || hasEnoughHits(best)) break;
   }
   return best;
 }
@@ -104,19 +75,4 @@ async function judged(plan: TestPlan, failure: Failure, options: Measuring) {
   return { result, cost };
 }
 
-export const canShowRepair = ({ hits }: HitRate): boolean => hits >= HITS.fewest;
-
-/** After h hits in n runs, m further runs have none with a chance of about (n / (n + m)) ^ h. */
-export const passesForRepair = ({ hits, runs }: HitRate): number => Math.ceil(RARER * runs * (MISS ** (-1 / hits) - 1));
-
-/** A partial fix can make a bug rarer than its file says, which a later night has then measured. */
-export const rarerOf = (inFile: HitRate | undefined, later: HitRate | undefined): HitRate | undefined =>
-  inFile && later && later.hits * inFile.runs < inFile.hits * later.runs ? later : inFile;
-
-export function tooRareText({ hits, runs }: HitRate): string {
-  const why =
-    runs === 0
-      ? 'It is not known how often runs near it had the failure'
-      : `When it was found, ${hits === 0 ? 'none' : `only ${hits}`} of ${count(runs, 'runs')} near it had the failure`;
-  return `${why}, so runs that pass do not show a repair: run a campaign, too.`;
-}
+export const hasEnoughHits = ({ hits }: HitRate): boolean => hits >= HITS.fewest;

@@ -134,7 +134,7 @@ function askingLiveness({ reproduction, ...plan }: ReproductionPlan): Reproducti
 
 const hangText = ({ recoverySeconds }: ReproductionPlan): string =>
   `The cluster no longer recovers: a client was not served even ${recoverySeconds} s after the recorded events, with all faults healed. ` +
-  'So the run does not show whether the failure is repaired.';
+  'So the failure could not be tried.';
 
 const MAY_STILL_FAIL =
   'The cluster did not serve some requests at their recorded times, and the same checker failed when they were sent later. ' +

@@ -3,7 +3,7 @@
 import { awaitedBy } from '../../../nemesis/aiming/cue.ts';
 import type { ReproductionPlan } from '../../plan/plan.ts';
 import { isRefused } from '../search.ts';
-import { canShowRepair, type Measuring } from './hit-rate.ts';
+import { hasEnoughHits, type Measuring } from './hit-rate.ts';
 import { historyOf, hitRateNear } from './nearby.ts';
 import { withWaits } from './timed-faults.ts';
 
@@ -14,7 +14,7 @@ export async function withHitRate(plan: ReproductionPlan, measuring: Measuring):
   const hitRate = await hitRateNear(plan, reproduction.failure, measuring);
   // The original test may have other bugs, so it says nothing about the settings of this one.
   const neededSettings =
-    reproduction.neededSettings && hitRate.of === 'schedule' && canShowRepair(hitRate)
+    reproduction.neededSettings && hitRate.of === 'schedule' && hasEnoughHits(hitRate)
       ? await stillNeeded(plan, { ...measuring, anyOf: hitRate.runs })
       : undefined;
   const faults = reproduction.faults.some(awaitedBy)

@@ -11,7 +11,8 @@ import { runTest } from '../../runner/run.ts';
 import { operation, scriptedPlan } from '../../testing/reproduction.ts';
 import { fixture, outdated } from '../../testing/search/nearby.ts';
 import { endingsIn } from './calm-run.ts';
-import { type NearbyOptions, searchNearby } from './nearby.ts';
+import { searchNearby } from './nearby.ts';
+import type { NearbyOptions } from './tries.ts';
 import { variationOf } from './variations.ts';
 
 function stored(name: string): ReproductionPlan {

@@ -1,20 +1,32 @@
-/** What a night says about its acceptances: why one does not cover a finding, and what it may hide. */
+/** What a night says about a failing bug: why no acceptance covers it, and what an acceptance may hide. */
 import { count, joinNames, number } from '../../core/wording.ts';
 import { type RunRecord, situationsOf } from '../record.ts';
 import { conditionOf, marksOf } from './condition.ts';
-import { type Group, lacksFor } from './grouping.ts';
-import { faultsAmong, needsOf } from './identity.ts';
+import type { Group } from './grouping.ts';
 import type { KnownBug } from './known-bugs.ts';
 
-export function acceptanceNotes(group: Group, records: readonly RunRecord[]): readonly string[] {
-  const { known, isAccepted, lapse, beside } = group;
-  if (known && isAccepted) return [...commonMarks(known, records), ...withoutCondition(known, group)];
-  return [...(lapse === undefined ? [] : [lapse]), ...beside.flatMap((bug) => uncovered(bug, group))];
+export function notesOn(group: Group, records: readonly RunRecord[]): readonly string[] {
+  const { known, isAccepted, lapse, beside, passed, members } = group;
+  if (known && isAccepted) return commonMarks(known, records);
+  const earlier = new Set(members.flatMap(({ after }) => after?.name ?? []));
+  return [
+    lapse ?? [],
+    beside.flatMap((one) => uncovered(one, group)),
+    passed.map(({ name, accepted }) => {
+      const lapsed = accepted === null ? '' : ', so its acceptance covers nothing';
+      return `The file of ${name} has the same rule, and has passed${lapsed}. This is another mistake, or its fix is incomplete.`;
+    }),
+    [...earlier].map(
+      (name) =>
+        `It follows the accepted ${name}, whose condition does not name it. If both have one cause, accept this one, too.`,
+    ),
+  ].flat();
 }
 
-function uncovered(bug: KnownBug, { members, known }: Group): readonly string[] {
+function uncovered(accepted: Group['beside'][number], { members, known }: Group): readonly string[] {
+  const { bug } = accepted;
   const lacks = Map.groupBy(
-    members.flatMap((one) => lacksFor(bug, one)),
+    members.flatMap((one) => accepted.lacksIn(one)),
     String,
   );
   const clauses = [...lacks].map(
@@ -40,20 +52,4 @@ function commonMarks(bug: KnownBug, records: readonly RunRecord[]): readonly str
       return `Warning: ${share}, so it hardly narrows the acceptance. Report it only where the mistake has its effect.`;
     return length === 0 ? [] : `${share}.`;
   });
-}
-
-/** A run with further faults may have another bug, which needs them. */
-function withoutCondition({ when, identity: { needs = [], race } }: KnownBug, { members }: Group): readonly string[] {
-  if (when !== undefined || race !== undefined) return [];
-  const further = members.filter(
-    ({ proves, faults }) => !proves && needsOf(faults, []).join() !== faultsAmong(needs).join(),
-  );
-  if (further.length === 0) return [];
-  const faults = needsOf(
-    further.flatMap((one) => one.faults),
-    [],
-  ).filter((fault) => !needs.includes(fault));
-  return [
-    `Warning: its file has no condition, and may accept too much: it covers ${count(further.length, 'runs')} with further faults (${faults.join(', ')}). Accept the file again to confirm that, or narrow it.`,
-  ];
 }

@@ -1,4 +1,4 @@
-/** Which runs near a reproduction count if its hit rate is only assumed. */
+/** Which runs near a reproduction count as passes. */
 import { expect, test } from 'vitest';
 import type { Op } from '../../../histories/op.ts';
 import { loadTargetFile } from '../../definitions/loading/loaded.ts';
@@ -40,11 +40,10 @@ const targetWith = (share: number, otherwise: string): string => `
 const IDLE = `return { valid: 'unknown', because: 'No read.', nothingToJudge: true }`;
 
 test.each([
-  ['runs with nothing to judge make up for missing passes', 0.03, IDLE, true],
-  ['they do not if no new seed is valid', 0, IDLE, false],
-  ['runs in which the checker throws do not', 0.03, `throw new Error('no balance')`, false],
-])('%s', async (_, share, otherwise, isRepaired) => {
-  sandbox.write('dice.mjs', targetWith(share, otherwise));
+  ['runs with nothing to judge are no passes', IDLE, undefined],
+  ['a run in which the checker throws may have the failure', `throw new Error('no balance')`, 'no balance'],
+])('%s', async (_, otherwise, reason) => {
+  sandbox.write('dice.mjs', targetWith(0.03, otherwise));
   const target = await loadTargetFile(sandbox.path('dice.mjs'), sandbox.path());
   const failure = { checker: 'dice', shape: '', because: '' };
   const { reproduction } = scriptedPlan({ failure, nodes: ['n1'], operations: [operation(1, 'read', null)] });
@@ -52,8 +51,7 @@ test.each([
   let history: readonly Op[] = [];
   const result = await runTest(plan, { store: null, onHistory: (recorded) => (history = recorded) });
   expect(result.valid).toBe(true);
-  const hitRate = { of: 'schedule', hits: 6, runs: 60, isAssumed: true } as const;
-  const { found, doubt, weakness } = await searchNearby(plan, { result, history }, { target, hitRate });
-  expect({ found, doubt }).toEqual({});
-  expect(weakness).toEqual(isRepaired ? undefined : expect.stringMatching(/^Too many runs/));
+  const { found, doubt, passed, nearby } = await searchNearby(plan, { result, history }, { target });
+  expect([found, doubt]).toEqual([undefined, reason && expect.stringContaining(reason)]);
+  expect(passed).toBeLessThan(nearby.schedules);
 });
