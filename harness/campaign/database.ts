@@ -14,6 +14,7 @@ import { DatabaseSync, type SQLInputValue } from 'node:sqlite';
 import { codeOf, storeError, withStoreError } from '../../histories/runs/json-file.ts';
 import { listOf, optional } from '../../histories/shape.ts';
 import { UserError } from '../core/errors.ts';
+import type { Json } from '../core/json.ts';
 import { presentNight } from '../old-formats/bug-states.ts';
 import { presentFailure } from '../old-formats/failures.ts';
 import { presentFinding } from '../old-formats/findings.ts';
@@ -248,7 +249,7 @@ function rowsById<Row>(
 function nightFieldsIn(text: string, path: string): Partial<NightFields> {
   try {
     const fields = presentNight(JSON.parse(text)) as Partial<NightFields>;
-    if (optional(listOf(hasFinding))(fields.bugs))
+    if (optional(listOf(hasFinding))(fields.bugs as unknown as Json))
       return fields.bugs ? { ...fields, bugs: fields.bugs.map(presentFinding) } : fields;
   } catch {
     // The same advice holds.
