@@ -5,9 +5,10 @@ PARTS=(suites package processes containers simulation release fuzz)
 # Each part gets all packages, because some tests skip themselves without a program.
 packages_of_full_run() {
   packages_of_merge_check
-  echo zookeeper nats-server g++ nginx openssh-server openssl sudo curl clang-tidy-22
+  echo zookeeper nats-server g++ nginx openssh-server openssl sudo curl clang-tidy-22 containernetworking-plugins
   # docker.io conflicts with the packages of Docker CE, which GitHub's machines have.
   has_engine || echo docker.io
+  command -v containerd >/dev/null || echo containerd
   # For the examples in lockstep. Go fetches the version of itself that an example names.
   command -v go >/dev/null || echo golang-go
   command -v cargo >/dev/null || echo cargo
@@ -28,7 +29,8 @@ ends_with() {
 
 part_suites() {
   step "quick tests, shard $shard" npm test -- --shard "$shard"
-  step "slow suites, shard $shard" slow_suites --shard "$shard"
+  step 'Kubernetes from conda-forge' install_kubernetes "$work/kubernetes"
+  PATH=$work/kubernetes/bin:$PATH HARNESS_REQUIRE+=,kubernetes step "slow suites, shard $shard" slow_suites --shard "$shard"
 }
 
 part_package() {

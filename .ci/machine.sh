@@ -1,4 +1,4 @@
-# Prepares a Debian machine for .ci/run: packages, FUSE, a Docker engine and images. Needs root.
+# Prepares a Debian machine for .ci/run: packages, Kubernetes, FUSE, a Docker engine and images. Needs root.
 
 install_packages() (
   # Debian starts a server when it installs it, sshd on all addresses. The tests start their own.
@@ -10,6 +10,9 @@ install_packages() (
     DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends "$@" >"$work/apt.log" 2>&1 ||
     { tail -20 "$work/apt.log" && return 1; }
 )
+
+# Debian has no package of the servers.
+install_kubernetes() { micromamba create --quiet --yes --prefix "$1" --override-channels -c conda-forge kubernetes-{server,node,client}; }
 
 # Disk faults of services need FUSE, which not every container allows.
 has_fuse() {

@@ -43,6 +43,9 @@ jobs:
         with:
           node-version: '26'
           cache: npm
+      # It installs Kubernetes.
+      - uses: mamba-org/setup-micromamba@v3
+        if: startsWith(matrix.part, 'suites')
       # All shards get the same seed.
       - run: sudo env "PATH=$PATH" .ci/run --all --seed ${{ github.run_number }} ${{ matrix.part }}
 

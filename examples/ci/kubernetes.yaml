@@ -14,7 +14,7 @@
 #
 #   kubectl create job now --from=cronjob/harness        starts a campaign at once
 #   kubectl get jobs                                     Complete has passed, Failed has not
-#   kubectl logs -l batch.kubernetes.io/job-name=now,batch.kubernetes.io/job-completion-index=4 --tail=-1
+#   kubectl logs -l job-name=now --tail=-1 --prefix      the verdict follows the line "Merging all shards"
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:
@@ -40,11 +40,11 @@ spec:
   jobTemplate:
     spec:
       completionMode: Indexed
-      # Pods 0 to 3 are the shards. Pod 4 starts when one of them has ended, waits for the others, and merges.
+      # Each pod runs one shard, and the last one to finish merges them. Change these two numbers and SHARDS together.
       parallelism: 4
-      completions: 5
-      # Longer than a shard, the wait and the merge together.
-      activeDeadlineSeconds: 10800
+      completions: 4
+      # Longer than all shards and the merge together, because a full cluster runs the pods one after another.
+      activeDeadlineSeconds: 21600
       ttlSecondsAfterFinished: 604800
       backoffLimit: 6
       podFailurePolicy:
@@ -53,11 +53,11 @@ spec:
             onPodConditions:
               - type: DisruptionTarget
                 status: 'True'
-          # Another attempt would end in the same way.
+          # Another attempt would end in the same way. 255 is not listed, because a pod also gets it when its node reboots.
           - action: FailJob
             onExitCodes:
               operator: In
-              values: [1, 2, 254, 255]
+              values: [1, 2, 254]
       template:
         spec:
           restartPolicy: Never
@@ -89,7 +89,6 @@ spec:
                 - { name: EXTRA_MINUTES, value: '20' }
                 # As many as the processors above: a container sees all those of its machine.
                 - { name: JOBS, value: '2' }
-                - { name: WAIT_SECONDS, value: '3600' }
                 - name: JOB_ID
                   valueFrom:
                     fieldRef:
@@ -97,30 +96,34 @@ spec:
               command: [sh, -c]
               args:
                 - |
-                  harness() { npx --no-install consistency-harness "$@"; }
+                  # Only this shell gets the SIGTERM of an eviction. The harness needs it to heal its faults and stop cleanly.
+                  trap 'kill $! && wait; exit 143' TERM
+                  # Without npx, which would not pass the signal on.
+                  harness() { node_modules/.bin/consistency-harness "$@" & wait $!; }
                   # The pods of a Job share its id, and each night has another Job.
                   seed=$(printf %s "$JOB_ID" | cksum | cut -d ' ' -f 1)
                   night=$STORE/nights/$JOB_ID
                   shard=$((JOB_COMPLETION_INDEX + 1))
                   mkdir -p "$night" "$STORE/results/campaigns" || exit 254
 
-                  if [ "$shard" -le "$SHARDS" ]; then
-                    set -- campaign.yaml --minutes "$MINUTES" --seed "$seed" --name "night-$seed" --shard "$shard/$SHARDS"
-                    # A pod that replaces a lost one continues its work.
-                    for folder in "$night/$shard"/campaigns/*; do
-                      if [ -e "$folder/journal.jsonl" ]; then set -- --resume "$folder"; fi
-                    done
-                    harness campaign "$@" --extra-minutes "$EXTRA_MINUTES" --jobs "$JOBS" --store "$night/$shard"
-                    code=$?
-                    # These are results, which the merge judges.
-                    case $code in 0 | 1 | 2 | 255) exec touch "$night/ended-$shard" ;; *) exit $code ;; esac
-                  fi
-
-                  deadline=$(($(date +%s) + WAIT_SECONDS))
-                  until [ "$(ls "$night" | grep -c '^ended-')" -ge "$SHARDS" ] || [ "$(date +%s)" -ge "$deadline" ]; do
-                    sleep 5
+                  set -- campaign.yaml --minutes "$MINUTES" --seed "$seed" --name "night-$seed" --shard "$shard/$SHARDS"
+                  # A pod that replaces a lost one continues its work.
+                  for folder in "$night/$shard"/campaigns/*; do
+                    if [ -e "$folder/journal.jsonl" ]; then set -- --resume "$folder"; fi
                   done
+                  harness campaign "$@" --extra-minutes "$EXTRA_MINUTES" --jobs "$JOBS" --store "$night/$shard"
+                  code=$?
+                  # These are results, which the merge judges.
+                  case $code in 0 | 1 | 2 | 255) ;; *) exit $code ;; esac
+
+                  # Each finished shard takes the first free place. Only one pod can create a link, and no place is left for the last.
+                  for place in $(seq $((SHARDS - 1))); do
+                    ln -s "shard-$shard" "$night/ended-$place" 2>/dev/null
+                    if [ "$(readlink "$night/ended-$place")" = "shard-$shard" ]; then exit 0; fi
+                  done
+
                   find "$STORE/nights" -mindepth 1 -maxdepth 1 -mtime +3 -exec rm -rf {} +
                   find "$STORE/results/campaigns" -mindepth 1 -maxdepth 1 -mtime +14 -exec rm -rf {} +
                   harness clean --runs --older-than 14d --store "$STORE/results"
+                  echo 'Merging all shards'
                   harness campaign merge "$night" --extra-minutes "$EXTRA_MINUTES" --store "$STORE/results"

@@ -174,7 +174,7 @@ test.skipIf(!hasChromium)('the page leads to the run, in a moved store and throu
 
   const server = await serve({ store, port: 0, starter: (path) => createStarter(path, thisProgram()) });
   onTestFinished(() => server.close());
-  await page.goto(`${server.origin}/trends`);
+  await page.goto(`${server.origin}/trends?token=${server.token}`);
   await page.getByRole('link', { name: 'Report of night', exact: true }).click();
   expect(await openRun()).toBe(`${server.origin}/runs/${run}/report.html`);
 });

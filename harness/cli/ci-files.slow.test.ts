@@ -1,8 +1,8 @@
 /**
  * Runs the commands of the files in examples/ci in a project that has the package, with the variables that each system
- * sets. Scheduling, volumes and artifacts are not tested: all machines are folders here.
+ * sets. All machines are folders here. `harness/testing/ci/kubernetes` runs the file for Kubernetes in a real cluster.
  */
-import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, symlinkSync, utimesSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, symlinkSync, utimesSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { execa } from 'execa';
 import { beforeAll, beforeEach, describe, expect, test, vi } from 'vitest';
@@ -48,20 +48,19 @@ describe('Kubernetes', () => {
       ...podVariables,
       STORE: sandbox.path('volume'),
       JOBS: '1',
-      WAIT_SECONDS: '0',
       JOB_ID,
       JOB_COMPLETION_INDEX: String(index),
     });
-  const MERGE = 4;
   const merged = (): CampaignReport => {
     const folder = sandbox.path('volume', 'results', 'campaigns');
     return JSON.parse(readFileSync(join(folder, readdirSync(folder)[0] ?? '', 'summary.json'), 'utf8'));
   };
 
-  test('four shards, one killed and started again, give the result of one machine; fewer are never a pass', async () => {
+  test('four shards, one killed and started again, give the result of one machine, and the last one merges', async () => {
     writePlan(120);
-    for (const index of [0, 1, 3]) expect(await pod(index)).toMatchObject({ exitCode: 0 });
-    expect(await pod(MERGE)).toMatchObject({ exitCode: 2, all: expect.stringMatching(/shard 3 of 4 was not given/) });
+    const withoutMerge = { exitCode: 0, all: expect.not.stringContaining('Merging') };
+    // A pod can be lost after it has finished, and its replacement must not count as another shard.
+    for (const index of [0, 1, 3, 1]) expect(await pod(index)).toMatchObject(withoutMerge);
 
     const killed = pod(2);
     const journal = () =>
@@ -73,14 +72,12 @@ describe('Kubernetes', () => {
     process.kill(-Number(killed.pid), 'SIGKILL');
     await killed;
     const before = journal();
-    expect(await pod(MERGE)).toMatchObject({
-      exitCode: 2,
-      all: expect.stringMatching(/shard 3 of 4 is not finished/),
-    });
 
-    expect(await pod(2)).toMatchObject({ exitCode: 0 });
+    const withMerge = { exitCode: 0, all: expect.stringMatching(/^Merging all shards$.*^VALID /ms) };
+    expect(await pod(2)).toMatchObject(withMerge);
     expect(journal().startsWith(before)).toBe(true);
-    expect(await pod(MERGE)).toMatchObject({ exitCode: 0 });
+    // It can also be lost during the merge.
+    expect(await pod(2)).toMatchObject(withMerge);
     const { campaign, totals } = merged();
     const alone = await sandbox.json<CampaignReport>(
       `campaign campaign.yaml --seed ${campaign.seed} --store ${sandbox.path('alone')}`,
@@ -101,7 +98,11 @@ describe('Kubernetes', () => {
       seeds.add(JSON.parse(readFileSync(join(folder, 'summary.json'), 'utf8')).campaign.seed);
     }
     expect(seeds.size).toBe(2);
-    expect((await pod(MERGE, 'tuesday')).exitCode).toBeOneOf([1, 2]);
+    for (const index of [1, 2]) expect(await pod(index, 'tuesday')).toMatchObject({ exitCode: 0 });
+    rmSync(sandbox.path('volume', 'nights', 'tuesday', '2'), { recursive: true });
+    const { exitCode, all } = await pod(3, 'tuesday');
+    expect(exitCode).toBeOneOf([1, 2]);
+    expect(all).toContain('shard 2 of 4 was not given');
     expect(readdirSync(dirname(old))).toEqual(['monday', 'tuesday']);
     sandbox.write('campaign.yaml', 'entries: []');
     expect(await pod(0, 'wednesday')).toMatchObject({ exitCode: 254 });

@@ -91,7 +91,7 @@ describe.skipIf(!hasChromium)('the page of harness serve in Chromium', () => {
   });
 
   test('starts a run, shows its progress, and adds it to the list', async () => {
-    await open(`/#token=${served.server.token}`);
+    await open('/');
     // The token is removed from the address and from the browser's history.
     expect(page.url()).toBe(`${served.server.origin}/`);
     await page.getByRole('link', { name: 'Start a run' }).click();
@@ -119,7 +119,9 @@ describe.skipIf(!hasChromium)('the page of harness serve in Chromium', () => {
   });
 
   test('cancels a run, and shows new runs of other processes', async () => {
-    await open(`/start?time-limit=100000#token=${served.server.token}`);
+    await open('/');
+    page = await page.context().newPage();
+    await page.goto(`${served.server.origin}/start?time-limit=100000`);
     await page.getByRole('button', { name: 'Start', exact: true }).click();
     await page.getByRole('progressbar').waitFor({ timeout: 60_000 });
     await page.getByRole('button', { name: 'Cancel' }).click();
@@ -131,7 +133,7 @@ describe.skipIf(!hasChromium)('the page of harness serve in Chromium', () => {
     await expect.poll(async () => (await verdicts()).length).toBe(before + 1);
   });
 
-  test('only shows runs without the token, and asks for it once', async () => {
+  test('only shows runs with the cookie alone, and asks for the token once', async () => {
     await open('/start');
     const start = page.getByRole('button', { name: 'Start', exact: true });
     await page.waitForSelector('form.start');
@@ -141,11 +143,40 @@ describe.skipIf(!hasChromium)('the page of harness serve in Chromium', () => {
     await page.getByRole('button', { name: 'Use it' }).click();
     await expect.poll(() => page.getByRole('alert').textContent()).toBe('This is not the token of this server.');
     served.errors.length = 0;
-    await field.fill(`${served.server.origin}/#token=${served.server.token}`);
+    await field.fill(`${served.server.origin}/?token=${served.server.token}`);
     await page.getByRole('button', { name: 'Use it' }).click();
     await expect.poll(() => start.isEnabled()).toBe(true);
     await page.reload();
     await expect.poll(() => start.isEnabled()).toBe(true);
+  });
+
+  test('shows a file in a new tab and after a reload, and nothing to another browser', async () => {
+    await open('/');
+    const address = `${served.server.origin}/runs/${nameOf(good)}/plan.json`;
+    const tab = await page.context().newPage();
+    expect([(await tab.goto(address))?.status(), (await tab.reload())?.status()]).toEqual([200, 200]);
+    await page.context().clearCookies();
+    expect((await tab.reload())?.status()).toBe(401);
+    expect(await tab.locator('body').textContent()).toContain('open the address that `harness serve` printed');
+    served.errors.length = 0;
+  });
+
+  test('after a restart, the new address in one tab also mends the others', async () => {
+    await open('/');
+    const other = await page.context().newPage();
+    await other.goto(`${served.server.origin}/start?time-limit=1`);
+    await other.waitForSelector('form.start');
+    await served.restart((port) => serve({ store: store.path, port, starter: (path) => createStarter(path, program) }));
+    await other.getByText('The server has a new token').waitFor();
+    const start = other.getByRole('button', { name: 'Start', exact: true });
+    await start.click();
+    await other.getByText('this request needs the token').waitFor();
+    await page.goto(`${served.server.origin}/?token=${served.server.token}`);
+    await page.waitForSelector('.runs');
+    await expect.poll(() => other.locator('.problem').count(), { timeout: 30_000 }).toBe(0);
+    await start.click();
+    await other.getByText('The test has finished.').waitFor({ timeout: 60_000 });
+    served.errors.length = 0;
   });
 
   test('opens a run with the keyboard', async () => {
@@ -169,7 +200,7 @@ describe.skipIf(!hasChromium)('the page of harness serve in Chromium', () => {
       ['/?seed=9', '.runs'],
       [`/run/${nameOf(bad)}`, 'tr.culprit'],
       [`/compare?a=${nameOf(good)}&b=${nameOf(bad)}`, '.differences'],
-      [`/start?target=quorum#token=${served.server.token}`, '.grid'],
+      ['/start?target=quorum', '.grid'],
     ];
     await open('/', { size, colorScheme });
     for (const [path, shown] of views) {

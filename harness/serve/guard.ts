@@ -1,11 +1,12 @@
 /**
- * Protects the server against other web pages in the same browser. They can send requests to 127.0.0.1 through links,
- * forms and scripts, and through DNS rebinding (a foreign name that resolves to 127.0.0.1). So a request must have a
- * local host name, must come from the server's own page, and needs the token that was printed at the start if it
- * changes something.
+ * Protects the server against other users of the machine, and against other web pages in the same browser. Those can
+ * send requests to 127.0.0.1 through links, forms and scripts, and through DNS rebinding (a foreign name that resolves
+ * to 127.0.0.1). So each request must have a local host name and the token that was printed at the start, and one for
+ * data must come from the server's own page.
  */
 import { createHash, timingSafeEqual } from 'node:crypto';
 import type { MiddlewareHandler } from 'hono';
+import { getCookie, setCookie } from 'hono/cookie';
 import type { ErrorBody } from './api.ts';
 
 /** Host names that DNS cannot redirect. Any port is accepted, because the port can be forwarded. */
@@ -68,7 +69,7 @@ export const requireLocalHost: MiddlewareHandler = async (context, next) => {
   return context.json(errorBody('this server only answers requests to 127.0.0.1 and localhost'), 421);
 };
 
-/** Only the server's own page may read data. Links to pages and reports work from everywhere. */
+/** Only the server's own page may read data. Links to pages and reports work from other sites, too. */
 export const requireOwnPage: MiddlewareHandler = async (context, next) => {
   const site = context.req.header('sec-fetch-site');
   if (site === undefined || site === 'same-origin' || site === 'none') return next();
@@ -76,21 +77,46 @@ export const requireOwnPage: MiddlewareHandler = async (context, next) => {
 };
 
 /** For requests that start or cancel a run. */
+export const requireOwnScript: MiddlewareHandler = async (context, next) => {
+  const { req } = context;
+  const origin = req.header('origin');
+  const site = req.header('sec-fetch-site');
+  const isSameOrigin = origin === undefined ? site === 'same-origin' : origin === `http://${req.header('host')}`;
+  if (!isSameOrigin || (site !== undefined && site !== 'same-origin')) {
+    return context.json(errorBody('only the page of this server may start and cancel runs'), 403);
+  }
+  if (/^application\/json\s*(?:;|$)/i.test(req.header('content-type') ?? '')) return next();
+  return context.json(errorBody('expected JSON'), 415);
+};
+
+const NO_TOKEN = 'this request needs the token: open the address that `harness serve` printed when it started';
+
+/**
+ * A request has the token in its header. To read, it may also have it in its address, and a browser then gets a cookie
+ * for links, reloads and new tabs. Browsers send a cookie to each port of a host, so it has only a hash of the token,
+ * which starts no run.
+ */
 export function requireToken(token: string): MiddlewareHandler {
+  const hash = createHash('sha256').update(token).digest('base64url');
   return async (context, next) => {
     const { req } = context;
-    const origin = req.header('origin');
-    const site = req.header('sec-fetch-site');
-    const isSameOrigin = origin === undefined ? site === 'same-origin' : origin === `http://${req.header('host')}`;
-    if (!isSameOrigin || (site !== undefined && site !== 'same-origin')) {
-      return context.json(errorBody('only the page of this server may start and cancel runs'), 403);
+    const url = new URL(req.url);
+    const cookie = `harness-${url.port}`;
+    const isReading = req.method === 'GET' || req.method === 'HEAD';
+    const isNavigation = req.header('sec-fetch-mode') === 'navigate';
+    const isInAddress = isReading && isEqualSecret(req.query('token') ?? '', token);
+    if (isInAddress && isNavigation) {
+      // A report has an opaque origin, so its links would not get a strict cookie.
+      setCookie(context, cookie, hash, { httpOnly: true, sameSite: 'Lax' });
+      url.searchParams.delete('token');
+      // Our page keeps the token to start runs. The script of a report must not see it.
+      if (url.pathname === '/') url.hash = `token=${token}`;
+      return context.redirect(url, 303);
     }
-    if (!/^application\/json\s*(?:;|$)/i.test(req.header('content-type') ?? '')) {
-      return context.json(errorBody('expected JSON'), 415);
-    }
-    const [, given = ''] = /^Bearer (\S+)$/.exec(req.header('authorization') ?? '') ?? [];
-    if (isEqualSecret(given, token)) return next();
-    return context.json(errorBody('this request needs the token that `harness serve` printed when it started'), 401);
+    const isInCookie = isReading && isEqualSecret(getCookie(context, cookie) ?? '', hash);
+    const isInHeader = isEqualSecret(req.header('authorization') ?? '', `Bearer ${token}`);
+    if (isInAddress || isInCookie || isInHeader) return next();
+    return isNavigation ? context.text(NO_TOKEN, 401) : context.json(errorBody(NO_TOKEN), 401);
   };
 }
 

@@ -3,7 +3,16 @@ import { readdirSync, readFileSync, rmSync, symlinkSync, utimesSync, writeFileSy
 import { join } from 'node:path';
 import { beforeAll, describe, expect, test } from 'vitest';
 import { addCampaign, HISTORY } from '../campaign/database.ts';
-import { fromPage, ORIGIN, posted, serverOf, storedNight, type TestServer, TestStore } from '../testing/serve/serve.ts';
+import {
+  fromPage,
+  ORIGIN,
+  posted,
+  serverOf,
+  storedNight,
+  type TestServer,
+  TestStore,
+  TOKEN,
+} from '../testing/serve/serve.ts';
 import type { CampaignTrends, Comparison, Job, RunDetails, RunPage, RunRef, StartOptions } from './api.ts';
 
 const store = new TestStore();
@@ -277,6 +286,40 @@ describe('the headers', () => {
     expect((await get('/api/runs', { 'Sec-Fetch-Site': site })).status).toBe(status);
     // Links from other sites to the page work.
     expect((await get('/', { 'Sec-Fetch-Site': site })).status).toBe(200);
+  });
+});
+
+describe('the token', () => {
+  const without = { Authorization: '' };
+  const opening = { ...without, 'Sec-Fetch-Mode': 'navigate' };
+  const cookie = async () => (await get(`/?token=${TOKEN}`, opening)).headers.get('set-cookie')?.split(';')[0] ?? '';
+
+  test('is demanded by each route', async () => {
+    const routes = server.app.routes.filter(({ method }) => method === 'GET').map(({ path }) => path);
+    expect(routes).toEqual(expect.arrayContaining(['/', '/api/events']));
+    const files = ['plan.json', 'report.html'].map((file) => `/runs/${at(good, file)}`);
+    for (const path of [...routes, ...files, '/assets/app.mjs', '/nowhere', '/?token=', '/?token=other']) {
+      for (const headers of [without, opening, { ...without, Cookie: 'harness-7357=other' }])
+        expect([path, (await get(path, headers)).status]).toEqual([path, 401]);
+    }
+  });
+
+  test('leaves the address of a browser, and only our page gets it', async () => {
+    const report = `/runs/${at(good, 'report.html')}`;
+    const answers = [await get(`/?seed=1&token=${TOKEN}`, opening), await get(`${report}?token=${TOKEN}`, opening)];
+    expect(answers.map(({ headers }) => headers.get('location'))).toEqual([
+      `${ORIGIN}/?seed=1#token=${TOKEN}`,
+      `${ORIGIN}${report}`,
+    ]);
+    expect((await get(`${report}?token=${TOKEN}`, without)).status).toBe(200);
+  });
+
+  test('gives a cookie that reads, and starts no run', async () => {
+    const headers = { ...without, Cookie: await cookie() };
+    expect(headers.Cookie).not.toContain(TOKEN);
+    expect((await get('/api/runs', headers)).status).toBe(200);
+    for (const path of ['/api/jobs', `/api/jobs?token=${TOKEN}`])
+      expect((await server.app.request(`${ORIGIN}${path}`, posted({}, headers))).status).toBe(401);
   });
 });
 

@@ -1,6 +1,6 @@
 /**
- * The HTTP routes of the server: the page, the files of runs, and the JSON API. Requests that change something need the
- * token. Only `run-place.ts` converts names from a URL into paths on the disk.
+ * The HTTP routes of the server: the page, the files of runs, and the JSON API. Each request needs the token.
+ * Only `run-place.ts` converts names from a URL into paths on the disk.
  */
 import { lstatSync, type Stats, statSync } from 'node:fs';
 import { open } from 'node:fs/promises';
@@ -34,6 +34,7 @@ import {
   REPORT_POLICY,
   requireLocalHost,
   requireOwnPage,
+  requireOwnScript,
   requireToken,
   securityHeaders,
 } from './guard.ts';
@@ -67,7 +68,7 @@ const AS_TEXT = { type: 'text/plain; charset=utf-8', policy: FILE_POLICY };
 export function routesOf(served: ServerContext): Hono {
   const { store, token, index, jobs, events, page } = served;
   const app = new Hono();
-  app.use(securityHeaders, requireLocalHost);
+  app.use(securityHeaders, requireLocalHost, requireToken(token));
   app.onError((error, context) => {
     if (error instanceof HTTPException) return context.json(errorBody(error.message), error.status);
     return context.json(errorBody(problemText(error, store)), error instanceof UserError ? 400 : 500);
@@ -107,7 +108,7 @@ export function routesOf(served: ServerContext): Hono {
   app.get('/api/events', (context) => events.stream(context));
 
   const small = bodyLimit({ maxSize: LARGEST_REQUEST });
-  app.on('POST', '/api/*', requireToken(token), small);
+  app.on('POST', '/api/*', requireOwnScript, small);
   app.post('/api/token', (context) => context.json({}));
   app.post('/api/jobs', async (context) => {
     return context.json(await jobs.add(jobRequestOf(await bodyOf(context))), 202);

@@ -23,6 +23,9 @@ afterEach(async () => {
   running = undefined;
 });
 
+const get = (address: string, options: RequestInit = {}): Promise<Response> =>
+  fetch(address, { ...options, headers: { Authorization: `Bearer ${running?.token}`, ...options.headers } });
+
 /** Sends these bytes and returns the whole response. */
 async function sent(port: number, request: string): Promise<string> {
   const socket = connect(port, '127.0.0.1');
@@ -32,10 +35,10 @@ async function sent(port: number, request: string): Promise<string> {
 
 test('serves the page, the list, and events', async () => {
   const { origin } = await started();
-  expect(await (await fetch(`${origin}/`)).text()).toMatch(/<script type="module"[^>]* src="\/assets\/app\.mjs">/);
-  expect((await fetch(`${origin}/assets/app.mjs`)).headers.get('content-type')).toMatch(/^text\/javascript/);
-  expect(await (await fetch(`${origin}/api/runs`)).json()).toMatchObject({ total: 1, rows: [{ seed: '1' }] });
-  const events = await fetch(`${origin}/api/events`);
+  expect(await (await get(`${origin}/`)).text()).toMatch(/<script type="module"[^>]* src="\/assets\/app\.mjs">/);
+  expect((await get(`${origin}/assets/app.mjs`)).headers.get('content-type')).toMatch(/^text\/javascript/);
+  expect(await (await get(`${origin}/api/runs`)).json()).toMatchObject({ total: 1, rows: [{ seed: '1' }] });
+  const events = await get(`${origin}/api/events`);
   expect(events.headers.get('content-type')).toMatch(/^text\/event-stream/);
   store.make({ test: 'raft-register', name: '2026-11-21T22-00-01.000Z-2' }, { 'plan.json': { version: 1, seed: 2 } });
   const decoder = new TextDecoder();
@@ -49,9 +52,9 @@ test('serves the page, the list, and events', async () => {
 
 test('does not send an unchanged script or style again', async () => {
   const { origin } = await started();
-  const etag = (await fetch(`${origin}/assets/app.css`)).headers.get('etag') ?? '';
+  const etag = (await get(`${origin}/assets/app.css`)).headers.get('etag') ?? '';
   expect(etag).toMatch(/^"\w{64}"$/);
-  const again = await fetch(`${origin}/assets/app.css`, { headers: { 'If-None-Match': etag } });
+  const again = await get(`${origin}/assets/app.css`, { headers: { 'If-None-Match': etag } });
   expect({ status: again.status, body: await again.text() }).toEqual({ status: 304, body: '' });
 });
 
@@ -69,10 +72,10 @@ describe('files', () => {
     const addresses = ['/', '/assets/app.mjs', '/api/runs', '/api/events', address].map((one) => `${origin}${one}`);
     const request = async () => {
       for (const one of addresses) {
-        expect((await fetch(one, { method: 'HEAD' })).status).toBe(200);
+        expect((await get(one, { method: 'HEAD' })).status).toBe(200);
         // This client disconnects after the first bytes.
         const controller = new AbortController();
-        await fetch(one, { signal: controller.signal });
+        await get(one, { signal: controller.signal });
         controller.abort();
       }
     };
@@ -93,21 +96,21 @@ describe('files', () => {
     const text = 'line\n'.repeat(1_000_000);
     const { path, address } = made(text);
     const { origin } = await started();
-    const response = await fetch(`${origin}${address}`);
+    const response = await get(`${origin}${address}`);
     appendFileSync(path, 'more\n'.repeat(1_000_000));
     expect(response.headers.get('content-length')).toBe(String(text.length));
     expect((await response.text()) === text).toBe(true);
     // The server still answers.
-    expect((await fetch(`${origin}/api/runs`)).status).toBe(200);
+    expect((await get(`${origin}/api/runs`)).status).toBe(200);
   });
 
   test('aborts the response if the file shrinks', async () => {
     const { path, address } = made('x'.repeat(50_000_000));
     const { origin } = await started();
-    const response = await fetch(`${origin}${address}`);
+    const response = await get(`${origin}${address}`);
     truncateSync(path, 10);
     await expect(response.text()).rejects.toThrow();
-    expect((await fetch(`${origin}/api/runs`)).status).toBe(200);
+    expect((await get(`${origin}/api/runs`)).status).toBe(200);
   });
 });
 
@@ -156,8 +159,9 @@ describe('refuses the raw request', () => {
     'TRACE /',
     'CONNECT 127.0.0.1:22',
   ])('%s', async (line) => {
-    const { port } = await started();
-    const answer = await sent(port, `${line} HTTP/1.1\r\nHost: 127.0.0.1:${port}\r\nConnection: close\r\n\r\n`);
+    const { port, token } = await started();
+    const headers = `Host: 127.0.0.1:${port}\r\nAuthorization: Bearer ${token}\r\nConnection: close`;
+    const answer = await sent(port, `${line} HTTP/1.1\r\n${headers}\r\n\r\n`);
     expect(answer).toMatch(/^(?:HTTP\/1\.1 4\d\d |$)/);
     expect(answer).not.toMatch(new RegExp(`${SECRET}|root:|"dependencies"|access-control-allow`, 'i'));
   });
@@ -167,8 +171,8 @@ describe('refuses the raw request', () => {
     ['with a foreign host', 'Host: harness.example\r\n'],
     ['with two hosts', 'Host: 127.0.0.1\r\nHost: harness.example\r\n'],
   ])('%s', async (_what, host) => {
-    const { port } = await started();
-    const answer = await sent(port, `GET /api/runs HTTP/1.1\r\n${host}Connection: close\r\n\r\n`);
+    const { port, token } = await started();
+    const answer = await sent(port, `GET /api/runs?token=${token} HTTP/1.1\r\n${host}Connection: close\r\n\r\n`);
     expect(answer).toMatch(/^HTTP\/1\.1 4\d\d /);
     expect(answer).not.toContain('raft-register');
   });
@@ -195,5 +199,5 @@ test('resolves a link to the store once, at the start', async () => {
   symlinkSync(store.path, link);
   const { origin, store: served } = await started({ store: link });
   expect(served).toBe(store.path);
-  expect(await (await fetch(`${origin}/api/runs`)).json()).toMatchObject({ total: 2 });
+  expect(await (await get(`${origin}/api/runs`)).json()).toMatchObject({ total: 2 });
 });

@@ -1,6 +1,6 @@
 /**
  * The web server of `harness serve`, which shows the runs of a store in a browser. It listens only on 127.0.0.1.
- * Reading needs no login; starting and cancelling runs needs the token that is printed at the start.
+ * Each request needs the token that is printed at the start.
  */
 import { randomBytes } from 'node:crypto';
 import { realpathSync, statSync } from 'node:fs';

@@ -7,7 +7,7 @@ import { accessSync, constants } from 'node:fs';
 import path from 'node:path';
 
 /** The values of HARNESS_REQUIRE, which are separated by commas. */
-type OptionalSuite = 'browser' | 'disk' | 'docker' | 'local' | 'registry' | 'servers' | 'ssh';
+type OptionalSuite = 'browser' | 'disk' | 'docker' | 'kubernetes' | 'local' | 'registry' | 'servers' | 'ssh';
 
 /** Returns the first of these programs that is on the PATH; undefined if the tests should be skipped. */
 export function programFor(suite: OptionalSuite, names: readonly string[]): string | undefined {

@@ -52,10 +52,9 @@ export const serve: Command = {
     const starter = (store: string) => createStarter(store, thisProgram(), targetFile);
     const running = await server.serve({ store: campaign?.store ?? storeOf(values), port, starter, targetFile });
     const { origin, token, store } = running;
-    // Browsers do not send the part after `#` over the network.
-    const url = `${origin}/#token=${token}`;
+    const url = `${origin}/?token=${token}`;
     announce({ url, store }, session);
-    const report = campaign && `${origin}${campaign.address}`;
+    const report = campaign && `${origin}${campaign.address}?token=${token}`;
     if (report !== undefined) session.print(`\nThe report of the campaign:\n\n  ${report}`);
     session.printJson({ url, origin, token, store, port: running.port, ...(report && { report }) });
     try {
@@ -89,8 +88,7 @@ function announce({ url, store }: { readonly url: string; readonly store: string
   session.print(labelledPath('Store', store, session));
   // On a separate line and never wrapped, so that a terminal can open the link.
   session.print(`\n  ${url}\n`);
-  const remark =
-    'This address allows starting runs. Without the part after the # it only shows them. Press Ctrl-C to stop.';
+  const remark = 'The token in this address lets a user of this machine read and start runs. Press Ctrl-C to stop.';
   session.print(`${paragraph(remark, session.width)}`);
 }
 

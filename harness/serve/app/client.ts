@@ -1,6 +1,6 @@
 /**
- * The client for the server's API, and its event stream. The token comes from the part behind the # of the printed URL,
- * or from the user. It is stored for this tab only, and is sent only in a header.
+ * The client for the server's API, and its event stream. A cookie lets it read. Starting a run needs the token, which
+ * the server puts behind the # of the first address, or which the user pastes. All tabs of this origin share it.
  */
 import { Observable } from '../../report/app/store.ts';
 import type { ErrorBody, Job, JobRequest, ServerEvents } from '../api.ts';
@@ -11,6 +11,7 @@ class Refused extends Error {
 }
 
 const TOKEN_KEY = 'harness-token';
+const stored = (): string => localStorage.getItem(TOKEN_KEY) ?? '';
 
 export class Client {
   /** Empty if the page has no token. */
@@ -18,10 +19,11 @@ export class Client {
 
   constructor() {
     const [, fromUrl] = /^#token=([\w-]+)$/.exec(location.hash) ?? [];
-    this.token = new Observable(fromUrl ?? sessionStorage.getItem(TOKEN_KEY) ?? '');
-    this.token.subscribe(() => sessionStorage.setItem(TOKEN_KEY, this.token.value));
+    this.token = new Observable(stored());
+    this.token.subscribe(() => localStorage.setItem(TOKEN_KEY, this.token.value));
+    addEventListener('storage', () => this.token.set(stored()));
     if (fromUrl === undefined) return;
-    sessionStorage.setItem(TOKEN_KEY, fromUrl);
+    this.token.set(fromUrl);
     // Removes the token from the URL, so that it is neither in the browser history nor in a copied link.
     history.replaceState(undefined, '', location.pathname + location.search);
   }
@@ -80,15 +82,23 @@ export interface Live {
   readonly version: Observable<number>;
   /** The latest first. */
   readonly jobs: Observable<readonly Job[]>;
-  readonly isConnected: Observable<boolean>;
+  /** `refused`: the server was started again, with another token. */
+  readonly connection: Observable<'open' | 'lost' | 'refused'>;
 }
+
+const RECONNECT_MS = 2_000;
 
 export function listen(client: Client): Live {
   const live: Live = {
     version: new Observable(0),
     jobs: new Observable<readonly Job[]>([]),
-    isConnected: new Observable(true),
+    connection: new Observable<'open' | 'lost' | 'refused'>('open'),
   };
+  connect(client, live);
+  return live;
+}
+
+function connect(client: Client, live: Live): void {
   const source = new EventSource('/api/events');
   const on = <K extends keyof ServerEvents>(event: K, take: (data: ServerEvents[K]) => void): void => {
     source.addEventListener(event, ({ data }) => take(JSON.parse(data) as ServerEvents[K]));
@@ -96,7 +106,7 @@ export function listen(client: Client): Live {
   on('store', () => live.version.set(live.version.value + 1));
   on('job', (job) => live.jobs.set(withJob(live.jobs.value, job)));
   source.addEventListener('open', () => {
-    live.isConnected.set(true);
+    live.connection.set('open');
     // Events are lost while the page is disconnected, so everything is requested again.
     live.version.set(live.version.value + 1);
     client.get<readonly Job[]>('/api/jobs').then(
@@ -104,8 +114,12 @@ export function listen(client: Client): Live {
       () => undefined,
     );
   });
-  source.addEventListener('error', () => live.isConnected.set(false));
-  return live;
+  source.addEventListener('error', () => {
+    // After a refusal the browser gives up, but another tab may soon bring the new cookie.
+    const isRefused = source.readyState === EventSource.CLOSED;
+    live.connection.set(isRefused ? 'refused' : 'lost');
+    if (isRefused) setTimeout(() => connect(client, live), RECONNECT_MS);
+  });
 }
 
 function withJob(jobs: readonly Job[], job: Job): readonly Job[] {

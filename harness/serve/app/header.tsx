@@ -5,10 +5,15 @@ import type { Job } from '../api.ts';
 import { usePage, type View } from './page.ts';
 import { Link, Problem } from './words.tsx';
 
+const DISCONNECTED = {
+  lost: 'The server does not respond.',
+  refused: 'The server has a new token: open the address that it printed.',
+};
+
 export function Header({ view }: { readonly view: View }) {
   const { scheme, live } = usePage();
   const now = useObservable(scheme);
-  const isConnected = useObservable(live.isConnected);
+  const connection = useObservable(live.connection);
   const jobs = useObservable(live.jobs);
   const other = now === 'dark' ? 'light' : 'dark';
   return (
@@ -29,9 +34,9 @@ export function Header({ view }: { readonly view: View }) {
           {other === 'dark' ? 'Dark' : 'Light'}
         </button>
       </div>
-      {!isConnected && (
+      {connection !== 'open' && (
         <p class="problem" role="status">
-          The server does not respond. This page may be out of date.
+          {DISCONNECTED[connection]} This page may be out of date.
         </p>
       )}
       {view.kind !== 'start' && <RunningJob jobs={jobs} />}
@@ -53,7 +58,7 @@ function RunningJob({ jobs }: { readonly jobs: readonly Job[] }) {
   );
 }
 
-/** Asks for the token and checks it with the server. The token is kept for this tab. */
+/** Asks for the token and checks it with the server. */
 export function TokenField({ then }: { then?(): void }) {
   const { client } = usePage();
   const [typed, setTyped] = useState('');
@@ -61,7 +66,7 @@ export function TokenField({ then }: { then?(): void }) {
   const id = useId();
   const check = async (): Promise<void> => {
     // Users can paste the whole URL.
-    const token = typed.trim().replace(/^.*#token=/, '');
+    const token = typed.trim().replace(/^.*\?token=/, '');
     try {
       if (!(await client.check(token))) return setProblem('This is not the token of this server.');
       client.token.set(token);

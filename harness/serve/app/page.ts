@@ -1,7 +1,7 @@
 /** The state that all views share, requests to the API, and the mapping between views and URLs. */
 import { createContext } from 'preact';
 import { useContext, useEffect, useState } from 'preact/hooks';
-import { Observable } from '../../report/app/store.ts';
+import { Observable, useObservable } from '../../report/app/store.ts';
 import type { Scheme } from '../../report/app/theme.ts';
 import { type RunRef, runPath, runText } from '../api.ts';
 import type { Client, Live } from './client.ts';
@@ -32,11 +32,12 @@ interface Answer<T> {
 
 /**
  * Requests a path of the API, again whenever the path or the version changes. Returns the old data until the new one
- * arrives.
+ * arrives. A request that has failed is repeated when the connection is back.
  */
 export function useAnswer<T>(path: string, version = 0): Answer<T> {
-  const { client } = usePage();
+  const { client, live } = usePage();
   const [answer, setAnswer] = useState<Answer<T>>({});
+  const isWaiting = useObservable(live.connection) !== 'open' && answer.problem !== undefined;
   useEffect(() => {
     const request = new AbortController();
     client.get<T>(path, request.signal).then(
@@ -48,8 +49,18 @@ export function useAnswer<T>(path: string, version = 0): Answer<T> {
       },
     );
     return () => request.abort();
-  }, [client, path, version]);
+  }, [client, path, version, isWaiting]);
   return answer;
+}
+
+/** The error of an action, which is forgotten when the connection is back. */
+export function useRefusal(): readonly [problem: string | undefined, set: (problem: string | undefined) => void] {
+  const connection = useObservable(usePage().live.connection);
+  const [problem, setProblem] = useState<string>();
+  useEffect(() => {
+    if (connection === 'open') setProblem(undefined);
+  }, [connection]);
+  return [problem, setProblem];
 }
 
 const isSame = <T>(a: Answer<T>, b: Answer<T>): boolean => JSON.stringify(a) === JSON.stringify(b);

@@ -5,7 +5,7 @@ import { Command } from '../../report/app/parts.tsx';
 import { useObservable } from '../../report/app/store.ts';
 import { type RunDetails, type RunRef, runPath, runText } from '../api.ts';
 import { TokenField } from './header.tsx';
-import { fileAddress, go, reportAddress, useAnswer, usePage } from './page.ts';
+import { fileAddress, go, reportAddress, useAnswer, usePage, useRefusal } from './page.ts';
 import { StoryText } from './story-text.tsx';
 import { Badge, duration, Link, number, Problem, remarksOn, Started, titleOf } from './words.tsx';
 
@@ -89,7 +89,7 @@ function Details({ run }: { readonly run: RunDetails }) {
 function Actions({ run }: { readonly run: RunRef }) {
   const { client, address, marked } = usePage();
   const token = useObservable(client.token);
-  const [problem, setProblem] = useState<string>();
+  const [problem, setProblem] = useRefusal();
   const [needsToken, setNeedsToken] = useState(false);
   const { test, name } = run;
   const replay = async (): Promise<void> => {

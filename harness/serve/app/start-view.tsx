@@ -6,14 +6,14 @@ import { useId, useState } from 'preact/hooks';
 import { useObservable } from '../../report/app/store.ts';
 import type { Job, NamedOption, SettingOption, StartOptions, TargetOption } from '../api.ts';
 import { TokenField } from './header.tsx';
-import { reportAddress, runAddress, useAnswer, usePage } from './page.ts';
+import { reportAddress, runAddress, useAnswer, usePage, useRefusal } from './page.ts';
 import { Badge, Link, number, Problem } from './words.tsx';
 
 export function StartView({ query }: { readonly query: URLSearchParams }) {
   const { client } = usePage();
   const token = useObservable(client.token);
   const { data, problem } = useAnswer<StartOptions>('/api/options');
-  const [refused, setRefused] = useState<string>();
+  const [refused, setRefused] = useRefusal();
   const start = async (options: { readonly [flag: string]: string | true }): Promise<void> => {
     setRefused(undefined);
     try {

@@ -83,12 +83,17 @@ test.for(files)('%s is valid, and mistakes in it are found', async ([name, check
   for (const [right, wrong] of mistakes) expect(await check(text.replace(right, wrong))).not.toEqual([]);
 });
 
+/** A cluster with room for one pod runs the shards one after another. */
+const podMinutes =
+  job.activeDeadlineSeconds / 60 -
+  (job.completions - 1) * (Number(podVariables.MINUTES) + Number(podVariables.EXTRA_MINUTES));
+
 test('each shard has time to shrink its failures before its job is ended', () => {
   const minutesIn = (name: string): number => Number(/--minutes (\d+)/.exec(manifest(name))?.[1]);
   const spare = [
     workflow.jobs.hunt['timeout-minutes'] - minutesIn('github.yml'),
     Number.parseInt(pipeline.hunt.timeout, 10) - minutesIn('gitlab.yml'),
-    (job.activeDeadlineSeconds - Number(podVariables.WAIT_SECONDS)) / 60 - Number(podVariables.MINUTES),
+    podMinutes - Number(podVariables.MINUTES),
   ];
   expect(Math.min(...spare)).toBeGreaterThanOrEqual(30);
 });
@@ -106,7 +111,7 @@ test('each campaign and each merge ends ten minutes before its job is ended', ()
       limit: Number.parseInt(one.timeout, 10),
       script: one.script.join('\n'),
     })),
-    { limit: (job.activeDeadlineSeconds - Number(podVariables.WAIT_SECONDS)) / 60, script: pod },
+    { limit: podMinutes, script: pod },
   ];
   for (const { limit, script } of jobs) {
     for (const line of script.match(/harness campaign .*/g) ?? ['']) expect(line).toMatch(/--extra-minutes \d/);
@@ -142,9 +147,9 @@ test('each job installs the servers and the compiler of a simulated backend befo
   for (const script of scripts) expect(script).toMatch(new RegExp(`${install}.*consistency-harness`, 's'));
 });
 
-test('Kubernetes has a pod for each shard, and one for the merge', () => {
+test('Kubernetes has a pod for each shard', () => {
   const shards = Number(podVariables.SHARDS);
-  expect(job).toMatchObject({ parallelism: shards, completions: shards + 1 });
+  expect(job).toMatchObject({ parallelism: shards, completions: shards });
 });
 
 test('no script contains an expression, and all files use the same version of an action', () => {

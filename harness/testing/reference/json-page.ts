@@ -176,10 +176,10 @@ const OUTPUTS: { readonly [output: string]: Fields } = {
   serve: {
     url: 'The address of the pages, with the token',
     origin: 'The same without the token',
-    token: 'The secret that allows starting runs',
+    token: 'The secret that each request needs, as `Authorization: Bearer TOKEN`',
     store: 'The store that is shown',
     port: 'The port on 127.0.0.1',
-    report: 'For a campaign: the address of its page',
+    report: 'For a campaign: the address of its page, with the token',
   },
   list: {
     targets: 'The targets',

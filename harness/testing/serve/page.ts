@@ -39,18 +39,27 @@ export class ServedPage {
     });
   }
 
+  /** The new server has the same port, and another token. */
+  async restart(start: (port: number) => Promise<RunningServer>): Promise<void> {
+    await this.server.close();
+    this.#server = await start(this.server.port);
+  }
+
   get server(): RunningServer {
     if (this.#server === undefined) throw new Error('the server has not started');
     return this.#server;
   }
 
+  /** Only the path `/` also allows starting runs. */
   async open(path: string, { size = DESK, colorScheme = 'light' }: View = {}): Promise<Page> {
     if (this.#browser === undefined) throw new Error('the browser has not started');
-    const { origin } = this.server;
+    const { origin, token } = this.server;
     this.#context = await this.#browser.newContext({ viewport: size, colorScheme, bypassCSP: false });
     this.errors = collectPageErrors(this.#context, (url) => url.startsWith(origin));
     const page = await this.#context.newPage();
-    await page.goto(`${origin}${path}`);
+    const address = new URL(path, origin);
+    address.searchParams.set('token', token);
+    await page.goto(address.href);
     await page.waitForSelector('#page[data-ready] h1');
     return page;
   }

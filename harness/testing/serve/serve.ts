@@ -17,7 +17,7 @@ import type { PageFiles } from '../../serve/page-files.ts';
 import { Events, routesOf } from '../../serve/routes.ts';
 import { StoreIndex } from '../../serve/store-index.ts';
 
-const TOKEN = 'the-token-of-this-test';
+export const TOKEN = 'the-token-of-this-test';
 export const ORIGIN = 'http://127.0.0.1:7357';
 
 /** A temporary store that is deleted after the tests of a file. `outside` is for files that must not be served. */
@@ -161,7 +161,7 @@ export function serverOf(store: string): TestServer {
 }
 
 /** The headers of a request from the server's own page. */
-export const fromPage = { Host: '127.0.0.1:7357', 'Sec-Fetch-Site': 'same-origin' };
+export const fromPage = { Host: '127.0.0.1:7357', 'Sec-Fetch-Site': 'same-origin', Authorization: `Bearer ${TOKEN}` };
 
 export function posted(body: unknown, headers: { readonly [name: string]: string } = {}): RequestInit {
   return {
@@ -170,7 +170,6 @@ export function posted(body: unknown, headers: { readonly [name: string]: string
       ...fromPage,
       Origin: ORIGIN,
       'Content-Type': 'application/json',
-      Authorization: `Bearer ${TOKEN}`,
       ...headers,
     },
     body: typeof body === 'string' ? body : JSON.stringify(body),
