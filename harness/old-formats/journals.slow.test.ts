@@ -54,7 +54,8 @@ describe.each(COMMANDS)('campaign %s', (command) => {
     const first = await campaign(command);
     // The second time reads what the first one has written.
     for (const after of [first, await campaign(command, first.directory)]) {
-      expect(after).toMatchObject({ code: 0, totals: { outcomes: { invalid: 2 } } });
+      // Each run has the accepted bug, so none shows that anything else holds.
+      expect(after).toMatchObject({ code: 2, bugs: [{ accepted: expect.any(String) }] });
       expect(linesOf(after)).toEqual(expect.arrayContaining(linesOf(before)));
     }
   });

@@ -50,7 +50,7 @@ const targetWith = (...mistakes: string[]) => `
   };`;
 
 const run = (folder: string, line: string) =>
-  execa(line.replaceAll('npx harness', `node ${root}bin/harness.js`), {
+  execa(line.replaceAll(/npx (?:--no-install )?harness/g, `node ${root}bin/harness.js`), {
     shell: true,
     cwd: sandbox.path(folder),
     reject: false,

@@ -40,11 +40,14 @@ test.each(withSituations)('situations that %s lacks come last, because journals 
   }
 });
 
-test.each(releasesWith('accepted'))('a night stays green with the bug that %s has accepted', async (release) => {
+test.each(releasesWith('accepted'))('the acceptance of %s still covers its bug', async (release) => {
   cpSync(fixtureOf(release, 'accepted'), sandbox.path(), { recursive: true, verbatimSymlinks: true });
   const flags = '--runs 2 --jobs 1 --nemesis none --time-limit 1 --rate 20 --concurrency 1 --key-count 1 --seed 1';
-  const night = await harness(`campaign --target ./target.mjs ${flags} --regressions ${sandbox.path('regressions')}`);
-  expect(night).toMatchObject({ code: 0, totals: { outcomes: { invalid: 2 } } });
+  const folders = `--regressions ${sandbox.path('regressions')} --store ${sandbox.path('store')}`;
+  const { code, out } = await sandbox.run(`campaign --target ./target.mjs ${flags} ${folders} --json`);
+  // Each run has the bug, so none shows that anything else holds.
+  const covered = { bugs: [{ accepted: expect.any(String) }], totals: { outcomes: { invalid: 2 } } };
+  expect([code, JSON.parse(out)]).toMatchObject([2, covered]);
   expect((await harness('trends')).campaigns).toHaveLength(2);
 });
 
