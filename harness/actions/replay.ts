@@ -4,12 +4,11 @@
  */
 
 import type { Op } from '../../histories/op.ts';
-import { reproductionPath, writeResults } from '../../histories/runs/opened-run.ts';
+import { reproductionPath } from '../../histories/runs/opened-run.ts';
 import type { Target } from '../../targets/target.ts';
 import { hitRateOf, type Replaying, replayFailure, type Sought } from '../campaign/bugs/replay-failure.ts';
 import { fileOf, storeSeededFile } from '../campaign/bugs/seeded-file.ts';
 import { warnIfRefused } from '../core/errors.ts';
-import type { Json } from '../core/json.ts';
 import { kindOfRun } from '../core/run-kind.ts';
 import { runKeepingEpisodes } from '../explain/episode-traffic.ts';
 import type { TestPlan } from '../plan/plan.ts';
@@ -26,7 +25,7 @@ import { withAnyVictim } from '../runner/verdict/missed-leader.ts';
 import { discard, keepOrDrop } from '../search/kept-runs.ts';
 import { runPool } from '../search/run-pool.ts';
 import { toReproductionPlan } from '../search/shrink.ts';
-import { addReport } from './test.ts';
+import { addReport, storeResult } from './test.ts';
 
 interface ReplayOptions extends RunOptions, Pick<Replaying, 'runs'> {
   readonly store: string;
@@ -58,7 +57,7 @@ export async function replayAndStore(sought: Sought, options: ReplayOptions): Pr
   const replaying = { symptom: 'any', target, signal, isExact, runs, run, pool } as const;
   const replay = await replayFailure(sought, { ...replaying, ...(onSearch && { onProgress: onSearch }) })
     .catch((error: unknown) => {
-      // The stored run would say that it is valid.
+      // The stored run would have no verdict.
       if (kept !== undefined && kept.valid !== false) discard(kept, options);
       throw error;
     })
@@ -128,7 +127,7 @@ async function concludeWithFound(
 function storedRun(plan: TestPlan, options: ReplayOptions): Promise<TestResult> {
   // Real processes may need namespaces in another process, which finds a named target itself.
   const target = kindOfRun(plan).hasVirtualTime || plan.inProgram === true ? options.target : undefined;
-  return runKeepingEpisodes(plan, { ...options, target });
+  return runKeepingEpisodes(plan, { ...options, target, holdsBackValid: true });
 }
 
 async function conclude(judged: TestResult, doubt: string | undefined, options: ReplayOptions): Promise<TestResult> {
@@ -137,8 +136,7 @@ async function conclude(judged: TestResult, doubt: string | undefined, options: 
   const kept = keepOrDrop(result, { ...options, keepsValid, keepsCutShort: true });
   const { run } = kept;
   if (run === null) return kept;
-  // A full disk costs the stored record, and never the verdict.
-  warnIfRefused(() => writeResults(run, result as unknown as Json), warn);
+  storeResult(result, options);
   await addReport(run, warn);
   return result;
 }

@@ -57,7 +57,7 @@ export class Watch {
   readonly chances: Chances;
   readonly seen = new Set<Mistake>();
   readonly #stop = new AbortController();
-  readonly signal = this.#stop.signal;
+  readonly signal: AbortSignal = this.#stop.signal;
   #eventsLeft: number;
 
   constructor(chances: Chances = {}, abortAtEvent = Number.POSITIVE_INFINITY) {
