@@ -4,6 +4,9 @@
 #
 #   npx --no-install consistency-harness replay regressions --junit junit.xml
 #
+# The container of a job usually has no network namespaces, so a backend runs only with `env: sim`. To run its real
+# processes, which can then call real hosts, write `fabric: proxy` in campaign.yaml, and set HARNESS_FABRIC_FALLBACK=proxy.
+#
 # For {{secret.TOKEN}} in a target or an address, add the masked variable TOKEN under Settings > CI/CD > Variables. Each
 # job gets it from there. If you protect the variable, the schedule must run on a protected branch.
 hunt:

@@ -29,7 +29,8 @@ export async function prepareFabric(requested: string | undefined): Promise<Prep
   } finally {
     await inner?.kill();
   }
-  return name === 'proxy' ? { fabric: name } : { code: await enterNamespaces(name).begin() };
+  // Each run falls back to proxies by itself. In a plan, `proxy` would say that the user has asked for them.
+  return name === 'proxy' ? { fabric: requested } : { code: await enterNamespaces(name).begin() };
 }
 
 async function chooseName(requested: string): Promise<FabricName> {

@@ -1,6 +1,8 @@
-# Use it after npm ci. The first step is for services that use postgres or redis:
+# Use it after npm ci. The first step is for services that use postgres or redis. The second allows the network
+# namespaces that real processes of a backend need:
 #
-#   - run: sudo apt-get update && sudo apt-get install --yes gcc libc6-dev postgresql redis-server
+#   - run: sudo apt-get update && sudo apt-get install --yes gcc libc6-dev postgresql redis-server nftables
+#   - run: sudo sysctl --ignore --write kernel.apparmor_restrict_unprivileged_userns=0
 #   - uses: ./node_modules/consistency-harness/examples/ci/action
 #     with:
 #       target: ./target.yaml

@@ -21,7 +21,7 @@ if (currentNamespaces() === undefined) {
   process.on('message', () => interruption.abort()).on('disconnect', () => process.exit(137));
 }
 await waitForPermission();
-const { plan, store, replay, watchedLogs, endsTrialsAt, holdsBackValid, wants } = JSON.parse(
+const { plan, store, replay, watchedLogs, endsTrialsAt, trying, holdsBackValid, wants } = JSON.parse(
   process.argv[2] ?? '',
 ) as NamespacedRequest;
 try {
@@ -33,6 +33,7 @@ try {
     warn: (warning) => void send({ warning }),
     watchedLogs,
     endsTrialsAt,
+    ...trying,
     holdsBackValid,
     ...(wants.history && { onHistory: (history) => void send({ history }) }),
     ...(wants.traffic && { onTraffic: (traffic) => void send({ traffic }) }),

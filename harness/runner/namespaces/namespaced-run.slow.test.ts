@@ -26,6 +26,12 @@ test('warns and uses the fabric proxy if the run cannot be sent to another proce
   expect(warnings).toEqual([expect.stringMatching(/^this run uses the fabric proxy, because its observer/)]);
 });
 
+test('a run of a search has the same fabric, and only its checker', async () => {
+  const { kind } = await chooseFabric();
+  const { plan: used, checkers } = await runTest(plan, { store: null, isTrial: true, judging: { only: 'stats' } });
+  expect([used.fabric, 'stats' in checkers, 'linearizable' in checkers]).toEqual([kind.name, true, false]);
+});
+
 test('an interrupted run still returns its result', async () => {
   const controller = new AbortController();
   const result = await runTest(

@@ -1,7 +1,8 @@
 /**
  * Runs a test on real processes in a separate process, inside network namespaces. A program that uses the harness as a
  * library cannot enter namespaces itself, because that changes the whole process. If the run cannot be sent to another
- * process, it runs in this one, on the slower `proxy` network. Runs that go on side by side also get a process each.
+ * process, it runs in this one, on the slower `proxy` network, unless it is a backend. Runs that go on side by side also
+ * get a process each.
  */
 
 import { existsSync } from 'node:fs';
@@ -12,6 +13,7 @@ import type { Target } from '../../../targets/target.ts';
 import { CodeMistake, REBUILD, UserError } from '../../core/errors.ts';
 import { kindOfRun } from '../../core/run-kind.ts';
 import { tokens } from '../../core/tokens.ts';
+import { needsIsolation } from '../../definitions/services/backend.ts';
 import { ENDED_IN_LOOP } from '../../definitions/user-code/user-code.ts';
 import { ANY_FABRIC } from '../../environments/environment.ts';
 import type { Traffic } from '../../environments/gate/traffic.ts';
@@ -32,6 +34,8 @@ export interface NamespacedRequest {
   readonly wants: { readonly history: boolean; readonly traffic: boolean };
   readonly watchedLogs: readonly string[] | undefined;
   readonly endsTrialsAt: number | undefined;
+  /** How a search makes its runs. */
+  readonly trying: Pick<RunOptions, 'isTrial' | 'judging'>;
   readonly holdsBackValid: boolean | undefined;
 }
 
@@ -60,12 +64,28 @@ export async function delegateRun(plan: TestPlan, options: RunOptions): Promise<
   const obstacle = delegationObstacle(plan, options);
   if (obstacle !== undefined) {
     if (fabric !== ANY_FABRIC) throw new UserError(`the fabric ${fabric} cannot be used here, because ${obstacle}`);
+    refuseBackend(plan, options, `${obstacle}, so it cannot enter network namespaces: test it as a target file`);
     options.warn?.(`this run uses the fabric proxy, because ${obstacle}`);
     return { plan: withFabric(plan, 'proxy') };
   }
-  const name = await chosenFabric(fabric);
+  const { kind, unavailable } = await chosenFabric(fabric);
+  const { name } = kind;
+  if (name === 'proxy')
+    refuseBackend(
+      plan,
+      options,
+      `this machine has no network namespaces (${unavailable.at(-1)?.reason}): choose --env sim or --env docker`,
+    );
   const planWithFabric = withFabric(plan, name);
   return name === 'proxy' ? { plan: planWithFabric } : { result: await runInProcess(planWithFabric, name, options) };
+}
+
+/** Behind proxies, nodes have the network of this machine. */
+function refuseBackend(plan: TestPlan, { target = targetIn(plan) }: RunOptions, whyAndAdvice: string): void {
+  if (process.env.HARNESS_FABRIC_FALLBACK === 'proxy' || !needsIsolation(target, plan.settings)) return;
+  throw new UserError(
+    `${target.name} could call real hosts, because ${whyAndAdvice}, or allow such calls with --fabric proxy (for a stored plan, set HARNESS_FABRIC_FALLBACK=proxy)`,
+  );
 }
 
 /**
@@ -78,13 +98,13 @@ export async function runnerApart(like: TestPlan, target?: Target): Promise<Runn
     return undefined;
   if (protocol !== undefined) return (plan, options) => runInProcess(plan, undefined, options);
   if ((target ?? targetIn(like)).mayShareFiles) return undefined;
-  const name = currentNamespaces()?.fabric ?? (await chosenFabric(fabric));
+  const name = currentNamespaces()?.fabric ?? (await chosenFabric(fabric)).kind.name;
   return name === 'proxy' ? undefined : (plan, options) => runInProcess(withFabric(plan, name), name, options);
 }
 
-async function chosenFabric(fabric: string | undefined): Promise<FabricName> {
+async function chosenFabric(fabric: string | undefined) {
   const { chooseFabric } = await import('../../environments/local/fabrics.ts');
-  return (await chooseFabric(fabric === ANY_FABRIC ? undefined : (fabric as FabricName))).kind.name;
+  return chooseFabric(fabric === ANY_FABRIC ? undefined : (fabric as FabricName));
 }
 
 /** The compiled main module, relative to this file in dist and to its source. */
@@ -98,7 +118,7 @@ function delegationObstacle(
   { observer, judging, target }: Partial<RunOptions>,
 ): string | undefined {
   if (target !== undefined && target.file === undefined) return 'its target is an object of this process';
-  if (observer !== undefined || judging !== undefined)
+  if (observer !== undefined || judging?.onProgress !== undefined || judging?.timeLimitMs === Infinity)
     return 'its observer or judging options exist only in this process';
   if (targetFile !== undefined && !existsSync(resolve(targetFile.path))) {
     return `${targetFile.path} is not found from the working directory`;
@@ -119,6 +139,7 @@ async function runInProcess(
     replay: options.replay,
     watchedLogs: options.watchedLogs,
     endsTrialsAt: options.endsTrialsAt,
+    trying: { isTrial: options.isTrial ?? false, judging: options.judging ?? {} },
     holdsBackValid: options.holdsBackValid,
     wants,
   };
