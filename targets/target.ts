@@ -490,7 +490,7 @@ export interface ServiceStart extends NamedService {
 
 /**
  * Whether a process that ends by itself is started again: never (the default), after an error, or in any case. An end
- * that the rule does not cover is a violation.
+ * that the rule does not cover is a violation, and so is an error after the start that follows no fault.
  */
 export type RestartRule = 'no' | 'on-failure' | 'always';
 

@@ -120,6 +120,8 @@ export interface DeployRequest extends GivenOptions {
   readonly onStatus?: ((node: NodeId, status: NodeStatus) => void) | undefined;
   /** @internal Called for each start of a node that no nemesis has asked for. */
   readonly onRestart?: ((restart: Restart) => void) | undefined;
+  /** @internal Whether the restart rule of its service applies. Left out: only during the start. */
+  readonly excusesCrash?: ((crash: RestartableCrash) => boolean) | undefined;
   /** @internal Receives each step of a protocol. Only the simulation reports them. */
   readonly onStep?: ((step: ProtocolStep) => void) | undefined;
   /** Receives the situations that nodes and clients report. Only the simulation reports them. */
@@ -144,6 +146,14 @@ export interface DeployRequest extends GivenOptions {
   readonly endsAtViolation?: boolean | undefined;
   /** Fixed latencies and message fates that replace random ones. Only the simulation supports them. */
   readonly overrides?: MessageOverrides | undefined;
+}
+
+/** @internal A process of a service with a restart rule has failed by itself. */
+export interface RestartableCrash {
+  readonly node: NodeId;
+  readonly error: string;
+  /** Whether another service may not have been ready yet. */
+  readonly isOfStart: boolean;
 }
 
 /** Receives logs and messages while they happen. Only clusters that speak Maelstrom's protocol report them. */

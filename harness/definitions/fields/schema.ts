@@ -373,7 +373,7 @@ const restart = z
   .enum(['no', 'on-failure', 'always'], 'expected no, on-failure or always')
   .optional()
   .describe(
-    'A process that ends by itself is a violation by default. With `always`, or with `on-failure` and an exit code other than 0, it starts again after 0.1 to 2 s, and the summary counts it.',
+    'A process that ends by itself is a violation by default. With `always`, or with `on-failure` and an exit code other than 0, it starts again after 0.1 to 2 s. An exit code other than 0 is excused only during the start and after a fault, and the summary then names it.',
   );
 
 const databaseService = strictFields({

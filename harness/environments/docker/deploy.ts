@@ -57,7 +57,7 @@ export async function deploy(request: DeployRequest): Promise<RealCluster> {
   let cluster: RealCluster | undefined;
   try {
     const software: NodeSoftware =
-      program.kind === 'program' ? programSoftware : serviceSoftware(inContainers(program));
+      program.kind === 'program' ? programSoftware : serviceSoftware(inContainers(program), request);
     const { holders, network } = await step('network', () =>
       createNetwork({
         engine,

@@ -39,7 +39,7 @@ async function start(services: readonly ServiceStart[], step: (second: number, s
   return { started, supervisor };
 }
 
-const end = (isFailure: boolean, nowMs = 0) => ({ isFailure, how: `exit code ${Number(isFailure)}`, nowMs });
+const end = (isFailure: boolean, nowMs = 0) => ({ isFailure, how: `exit code ${Number(isFailure)}`, error: '', nowMs });
 const MIGRATE = service('migrate', { role: 'once' });
 
 test('a service starts when its dependencies are ready, with a time limit of its own', async () => {
@@ -83,6 +83,25 @@ test.each([
 ] as const)('restart: %s means %s after an error, and %s after exit code 0', (restart, ...expected) => {
   const after = (isFailure: boolean) => supervisorOf(service('a', { restart })).ended('a', end(isFailure));
   expect([after(true), after(false)]).toEqual(expected);
+});
+
+const SERVER = service('api', { ports: [80] });
+
+test.each<[string, Partial<ServiceStart>, readonly ServiceStart[], number, boolean]>([
+  ['is alone', {}, [], 1, false],
+  ['waits for the API', { dependsOn: ['api'] }, [SERVER], 1, false],
+  ['the API waits for', {}, [{ ...SERVER, dependsOn: ['a'] }], 1, false],
+  ['starts beside a worker', {}, [service('worker')], 1, false],
+  ['has two replicas without a port', { nodes: ['a', 'b'] }, [], 1, true],
+  ['does not wait for the API', {}, [SERVER], 2_000, true],
+  ['does not wait for the API', {}, [SERVER], 2_001, false],
+])('a crash after the start, of a service that %s (case %#)', async (...row) => {
+  const [, fields, others, afterMs, isExcused] = row;
+  const { supervisor } = await start([service('a', { restart: 'always', ...fields }), ...others], () => undefined);
+  expect(supervisor.ended('a', end(true, afterMs))).toBe(isExcused ? 100 : 'crashed');
+  expect(supervisor.ended('a', end(false, afterMs))).toBeTypeOf('number');
+  supervisor.reset();
+  expect(supervisor.ended('a', end(true, 60_000))).toBe(100);
 });
 
 test('the delay of a restart doubles up to a limit, and begins anew after a calm time', () => {
@@ -138,7 +157,7 @@ test.each<[string, Partial<StartControl>]>([
   let second = 0;
   const control = { ...IDLE, isReady: async () => false, nowMs: () => 1000 * second++, ...own };
   const supervisor = new Supervisor({ ports: [80] });
-  supervisor.ended('n1', { isFailure: !message.includes('exit code 0'), how: '', nowMs: 0 });
+  supervisor.ended('n1', { isFailure: !message.includes('exit code 0'), how: '', error: '', nowMs: 0 });
   await expect(supervisor.start(control)).rejects.toMatchObject({ message });
 });
 

@@ -7,6 +7,7 @@ import { stripVTControlCharacters } from 'node:util';
 import type { NodeId } from '../../../targets/runtime.ts';
 import type { Inquiry, NodeStatus, Service, ServiceStart } from '../../../targets/target.ts';
 import { StartFailure } from '../../core/errors.ts';
+import type { DeployRequest } from '../environment.ts';
 import { reasonIn, remedyFor } from './failure-reason.ts';
 
 export const START_TIMEOUT_S = 30;
@@ -15,6 +16,9 @@ export const INQUIRY_TIMEOUT_MS = 1_000;
 
 /** As in Docker, the delay doubles while a process keeps ending. The limit is lower, because runs are short. */
 const RESTART_MS = { first: 100, longest: 2_000, resetAfter: 10_000 };
+
+/** A process that found no other service just before the system was ready needs some time to end. */
+const LATE_END_MS = 2_000;
 
 /** Node.js prints an error of PostgreSQL with its stack and some 20 fields. */
 const MAX_OUTPUT_LINES = 50;
@@ -81,6 +85,8 @@ export interface ProcessEnd {
   readonly how: string;
   /** Its error without the last lines of its output, if the error quotes them. */
   readonly headline?: string | undefined;
+  readonly error: string;
+  /** On the clock of `StartControl`. */
   readonly nowMs: number;
 }
 
@@ -131,7 +137,10 @@ export class Supervisor {
   readonly #replicas = new Map<NodeId, Replica>();
   readonly #refusals = new Refusals();
   readonly #setUpBefore: readonly ServiceStart[];
+  readonly #excusesCrash: NonNullable<DeployRequest['excusesCrash']>;
   #isStarting = true;
+  /** When the whole system was ready and set up. */
+  #readyMs = Infinity;
   #isPolling = false;
   /** For the last login that a built-in PostgreSQL has refused. */
   #remedy: string | undefined;
@@ -140,8 +149,13 @@ export class Supervisor {
    * Without named services, every node may start at any time, and every end is a crash. The services in `setUpBefore`
    * have their data from an earlier cluster, in which they were set up or have run once.
    */
-  constructor(system: Supervised, setUpBefore: readonly ServiceStart[] = []) {
+  constructor(
+    system: Supervised,
+    { excusesCrash = ({ isOfStart }) => isOfStart }: Pick<DeployRequest, 'excusesCrash'> = {},
+    setUpBefore: readonly ServiceStart[] = [],
+  ) {
     this.#system = system;
+    this.#excusesCrash = excusesCrash;
     this.#setUpBefore = setUpBefore;
     this.reset();
   }
@@ -149,6 +163,7 @@ export class Supervisor {
   /** No replica may start until the next `start`, which treats the system as new. */
   reset(): void {
     this.#isStarting = true;
+    this.#readyMs = Infinity;
     for (const service of this.#system.services ?? []) {
       const hasRun = service.role === 'once' && this.#setUpBefore.includes(service);
       for (const node of service.nodes) {
@@ -201,12 +216,33 @@ export class Supervisor {
       return 'finished';
     }
     if (service.restart === 'no' || (service.restart === 'on-failure' && !end.isFailure)) return 'crashed';
+    const isOfStart = end.nowMs <= this.#readyMs + (this.#mayStartTooEarly(service) ? LATE_END_MS : 0);
+    if (end.isFailure && !this.#excusesCrash({ node, error: end.error, isOfStart })) return 'crashed';
     const isRepeated = lastEnd !== undefined && end.nowMs - lastEnd.nowMs < RESTART_MS.resetAfter;
     const delayMs = isRepeated ? Math.min(2 * lastEnd.delayMs, RESTART_MS.longest) : RESTART_MS.first;
     replica.lastEnd = { ...end, delayMs };
     replica.hasPrinted = false;
     this.#restarts++;
     return delayMs;
+  }
+
+  /**
+   * Whether it may need something for which it does not wait: the set-up, or a service that takes time to get ready. Replicas
+   * that count as ready at once may also still collide.
+   */
+  #mayStartTooEarly(service: ServiceStart): boolean {
+    const { services = [], setup } = this.#system;
+    const takesTime = ({ ports, readyLog, role }: ServiceStart): boolean =>
+      ports.length > 0 || readyLog !== undefined || role === 'once';
+    const isUnordered = ({ name }: ServiceStart): boolean =>
+      name !== service.name && !this.#precedes(name, service.name) && !this.#precedes(service.name, name);
+    const mayCollide = service.nodes.length > 1 && !takesTime(service);
+    return setup !== undefined || mayCollide || services.some((other) => takesTime(other) && isUnordered(other));
+  }
+
+  #precedes(first: string, later: string): boolean {
+    const { dependsOn = [] } = this.#system.services?.find(({ name }) => name === later) ?? {};
+    return dependsOn.some((earlier) => earlier === first || this.#precedes(first, earlier));
   }
 
   /** Resolves when the system is ready and set up, and then polls in the background. Throws StartFailure. */
@@ -225,6 +261,7 @@ export class Supervisor {
     if (setup !== undefined) await control.setUp();
     // The installation of a real cluster is older than its first power failure.
     await Promise.all(control.nodes.map((node) => control.syncDisk?.(node)));
+    this.#readyMs = control.nowMs();
     if (status === undefined || this.#isPolling) return;
     this.#isPolling = true;
     for (const node of control.nodes) void pollStatus(control, node);
@@ -287,11 +324,8 @@ export class Supervisor {
 
   /** Undefined if its replicas start at once. */
   #gapOf(service: ServiceStart, { inTurn }: StartControl): number | undefined {
-    const precedes = (name: string): boolean =>
-      (this.#system.services?.find((one) => one.name === name)?.dependsOn ?? []).some(
-        (earlier) => earlier === service.name || precedes(earlier),
-      );
-    return inTurn && this.#replicasOf(service).length > 1 && !precedes(inTurn.service) ? inTurn.gapMs : undefined;
+    const takesTurns = inTurn && this.#replicasOf(service).length > 1 && !this.#precedes(service.name, inTurn.service);
+    return takesTurns ? inTurn.gapMs : undefined;
   }
 
   #waitingOf(service: ServiceStart): readonly (readonly [NodeId, Replica])[] {

@@ -31,7 +31,7 @@ import { type LocalDeployment, machineSetupOf } from './site.ts';
 export async function deploy(request: DeployRequest): Promise<RealCluster> {
   const { program, nodes, random } = request;
   if (program.kind === 'service') await requireBinaries(program, request.onServer);
-  const software = program.kind === 'program' ? programSoftware : serviceSoftware(program);
+  const software = program.kind === 'program' ? programSoftware : serviceSoftware(program, request);
   const entry = new RunEntry(randomUUID());
   let fabric: Fabric | undefined;
   let bypasses: BypassWatch | undefined;

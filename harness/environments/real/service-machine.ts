@@ -452,8 +452,9 @@ export class ServiceMachine extends Machine {
     const what = isDaemon ? 'as a daemon' : how;
     const isFailure = isDaemon || how !== 'exit code 0';
     const headline = `${name} ended unexpectedly (${what})`;
-    const next = supervisor.ended(this.id, { isFailure, how: what, headline, nowMs: runClock.now() / 1e6 });
+    const error = `${headline}: ${tail.text}`;
+    const next = supervisor.ended(this.id, { isFailure, how: what, headline, error, nowMs: runClock.now() / 1e6 });
     if (next !== 'crashed') return this.#endAsExpected(incarnation, next);
-    this.recordCrash(`${headline}: ${tail.text}`);
+    this.recordCrash(error);
   }
 }

@@ -25,8 +25,8 @@ import { addressesOf, type DeploymentBase, type MachineSetup, type NodeSoftware 
 const READY_POLL_MS = 20;
 const STATUS_POLL_MS = 100;
 
-export function serviceSoftware(service: Service): NodeSoftware {
-  const supervisor = new Supervisor(service);
+export function serviceSoftware(service: Service, request: DeployRequest): NodeSoftware {
+  const supervisor = new Supervisor(service, request);
   return {
     counts: () => supervisor.counts,
     clock: 'other',
@@ -87,7 +87,7 @@ export function serviceSoftware(service: Service): NodeSoftware {
         status: directCalls(service, inquiryOf(deployment)).status,
         nodes: deployment.request.nodes,
         inTurn: deployment.request.inTurn,
-        nowMs: () => performance.now(),
+        nowMs: () => deployment.clock.now() / 1e6,
         async pause(before) {
           if (before === 'status') return sleep(STATUS_POLL_MS, undefined, { ref: false });
           if (deployment.request.signal?.aborted) throw new StartFailure('the start was interrupted');

@@ -70,7 +70,7 @@ async function clusterOn(remotes: ReadonlyMap<NodeId, RemoteMachine>, service: S
     isRoot: (node) => remoteOf(node).isRoot,
     admitted: (node) => admitted.get(node),
   };
-  const software = serviceSoftware(service);
+  const software = serviceSoftware(service, request);
   // Only for the files of the clients, and the copies of logs.
   const entry = new RunEntry(randomUUID());
   const release = cleanUpOnExit(entry, () => undefined);

@@ -23,13 +23,13 @@ export interface Watchers {
 
 export function watchersOf(run: WatchedRun, deployment: Deployment): Watchers {
   const { test, cluster } = run;
-  const { coverage, script, logs, leaders } = deployment;
+  const { coverage, script, logs, restartRules, leaders } = deployment;
   const recovery = recoveryOf(test, cluster);
   const readBack = readBackOf(test, cluster);
   const checks = checksTrials(test) ? new TrialChecks(run) : undefined;
   const promises = new PromiseWatch(deployment, { ...run, recovery, readBack, checks });
   // A watcher may ask those before it about the event that it takes.
-  const all = allOf([coverage, script?.turns, logs, leaders, recovery, readBack, promises, checks]);
+  const all = allOf([coverage, script?.turns, logs, restartRules, leaders, recovery, readBack, promises, checks]);
   return { all, recovery, readBack, promises, checks };
 }
 

@@ -191,6 +191,7 @@ export class ServiceCluster extends SimCluster {
     });
     const supervisor = new Supervisor(
       program,
+      request,
       program.services?.filter(({ name }) => migrated?.services.includes(name)),
     );
     const records = founders && new NodeRecords(supervisor, nodes, founders);
