@@ -18,7 +18,7 @@ import { algorithmsOf } from './algorithms/index.ts';
 import { setTurns } from './algorithms/set-turns.ts';
 import { ALL_RULES, type Core, type CoreSearch, type HashSeeds, type SearchName } from './core.ts';
 import type { Explanation, Part, Witness } from './explanation.ts';
-import { hasEvidence, type LegalPart } from './guards/evidence.ts';
+import { type Evidence, evidenceIn, type LegalPart } from './guards/evidence.ts';
 import { ModelGuard } from './guards/index.ts';
 import { HistoryParts } from './history-parts.ts';
 import { violationOf } from './kinds/index.ts';
@@ -295,11 +295,18 @@ function withoutEvidence<V extends Vocabulary, S>(
   parts: readonly LegalPart<V>[],
   builder: ResultBuilder,
 ): LinearizabilityResult | undefined {
+  let evidence: Evidence;
   try {
-    if (guard.limits.callModel(() => hasEvidence(guard, parts))) return undefined;
+    evidence = guard.limits.callModel(() => evidenceIn(guard, parts));
   } catch (error) {
     return builder.unknown(modelError('step', guard.model, undefined, error).message);
   }
+  // A run without such a read must not make up for this one.
+  if (evidence.unchecked.length > 0)
+    return builder.unknown(
+      `model ${guard.model.name} does not check the answers of ${evidence.unchecked.join(', ')}: it accepts them in every state, so every system would pass. Let step(state, { f, input, output }) return [] for a wrong one, or record null for an answer that means nothing`,
+    );
+  if (evidence.hasAny) return undefined;
   const because = guard.history.some(({ outcome }) => outcome === 'ok')
     ? `nothing was observed: model ${guard.model.name} could have refused none of the answers, so every system would pass. Record reads that succeed, and let step(state, { f, input, output }) return [] for a wrong one`
     : 'no operation completed: there is nothing to judge';

@@ -93,9 +93,54 @@ test.each<[string, AnyModel, readonly Call[]]>([
     modelOf<number>(0, (sum, one) => (Object(one).output === 'OK' ? [sum + Number(one.input)] : []), Boolean),
     [['put', 0, 'OK']],
   ],
-  ['reads that are not compared', cell(0, () => true), [...puts(1), ['get', null, 7]]],
+  ['reads of nothing that are not compared', cell(0, () => true), [...puts(1), ['get', null]]],
 ])('%s are no evidence', async (_name, model, calls) => {
   expect(await check(inRounds(calls), model)).toMatchObject({ valid: 'unknown', nothingToJudge: true });
+});
+
+type Step = (state: { n: number }, input: Json, output: Json) => { n: number }[];
+
+/** It checks each `save`, which is a conditional write. `other` is the function under test. */
+const versioned = (other: Step): AnyModel => ({
+  ...cell({ n: 0 }),
+  fs: ['save', 'other'],
+  step: (state: { n: number }, one: Operation) => {
+    if (one.f === 'other') return other(state, one.input, Object(one).output);
+    return Object(one).output === 'OK' && one.input === state.n ? [{ n: state.n + 1 }] : [];
+  },
+});
+const saves = (length: number): Call[] => Array.from({ length }, (_, at) => ['save', at, 'OK']);
+
+test.each<[string, Step, Json]>([
+  ['is ignored', (state) => [state], 7],
+  ['is ignored, and copies the state', (state) => [{ ...state }], 7],
+  ['is false', (state) => [state], false],
+  ['is an empty list', (state) => [state], []],
+])('a read whose answer %s is undecided, however well the writes are checked', async (_name, other, output) => {
+  const result = await check(inRounds([...saves(300), ['other', null, output]]), versioned(other));
+  expect(result).toMatchObject({ valid: 'unknown', because: expect.stringContaining('check the answers of other:') });
+  expect(result).not.toHaveProperty('nothingToJudge');
+});
+
+test('a read whose status is checked and whose value is ignored is undecided', async () => {
+  const model = versioned((state, _, output) => (Object(output).status === 200 ? [state] : []));
+  const reads = [2, 0].map((n): Call => ['other', null, { status: 200, n }]);
+  expect(await check(inRounds([...saves(2), ...reads]), model)).toMatchObject({ valid: 'unknown' });
+});
+
+test.each<[string, Step, Json]>([
+  ['a read that is compared', (state, _, output) => (output === state.n ? [{ ...state }] : []), 2],
+  ['a read that may be stale', (state, _, output) => (Number(output) <= state.n ? [state] : []), 0],
+  ['a flush without an answer', (state) => [state], null],
+  ['a flush whose answer has no value', (state) => [state], { value: null }],
+  ['a flush with the status of the writes', (state, _, output) => (output === 'OK' ? [state] : []), 'OK'],
+  ['a write whose status is ignored', () => [{ n: 9 }], 'done'],
+  ['a write that happened to change nothing', () => [{ n: 2 }], 'done'],
+  ['an attempt that may always fail', (state, _, output) => [output ? { n: 9 } : state], false],
+])('%s needs no other evidence', async (_name, other, output) => {
+  expect(await check(inRounds([...saves(2), ['other', null, output]]), versioned(other))).toMatchObject({
+    valid: true,
+  });
 });
 
 test('another run of a campaign can make up for one without evidence', async () => {
