@@ -18,7 +18,7 @@ const throwing = (error: Error): Checker => ({
 });
 
 test.each([
-  [[], true],
+  [[], 'unknown'],
   [[good], true],
   [[good, unsure], 'unknown'],
   [[unsure, bad, good], false],
@@ -26,6 +26,13 @@ test.each([
   [[bad, throwing(new Error('oops'))], false],
 ] as const)('merges the verdicts of several checkers (case %#)', async (list, valid) => {
   expect((await checkAll(list, [], signal)).valid).toBe(valid);
+});
+
+test('a composition of no checkers passes nothing', async () => {
+  expect(await compose('all', []).check([], signal)).toMatchObject({
+    valid: 'unknown',
+    because: expect.stringContaining('combines no checkers'),
+  });
 });
 
 test('a composed verdict names the checker that decided, and contains the verdict of each', async () => {

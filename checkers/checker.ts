@@ -44,7 +44,7 @@ export interface Verdicts {
 /**
  * Runs several checkers, one after the other, because each may use all of the machine. A checker that throws or
  * returns no verdict counts as `unknown`, and the second one of a name is listed as `name (2)`. Defects of the harness are
- * thrown: a proof that does not hold, or a package that was not built.
+ * thrown: a proof that does not hold, or a package that was not built. Without any checker, the result is `unknown`.
  */
 export async function checkAll<V extends Vocabulary>(
   checkers: readonly Checker<V>[],
@@ -55,7 +55,7 @@ export async function checkAll<V extends Vocabulary>(
   for (const checker of checkers)
     verdicts.set(freeName(checker.name, verdicts), await checkSafely(checker, history, signal));
   return {
-    valid: mergeValidity([...verdicts.values()].map(({ valid }) => valid)),
+    valid: verdicts.size === 0 ? 'unknown' : mergeValidity([...verdicts.values()].map(({ valid }) => valid)),
     verdicts: Object.fromEntries(verdicts),
   };
 }
@@ -77,6 +77,7 @@ export function compose<V extends Vocabulary>(name: string, checkers: readonly C
     name,
     summary: `All of: ${checkers.map((checker) => checker.name).join(', ')}.`,
     async check(history, signal) {
+      if (checkers.length === 0) return unknown(`${name} combines no checkers, so every system would pass.`);
       const { valid, verdicts } = await checkAll(checkers, history, signal);
       return merged(valid, verdicts);
     },

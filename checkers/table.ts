@@ -72,6 +72,8 @@ export interface CheckerEntry {
   /** The same for a checker that needs more than a function. */
   readonly chosenIf?: (op: Op) => boolean;
   readonly options?: { readonly [name: string]: CheckerOption };
+  /** @internal It describes the test, and finds no violation. So it cannot pass a history by itself. */
+  readonly onlyReports?: true;
   create(context: CheckerContext): AnyChecker;
 }
 
@@ -108,14 +110,14 @@ export const checkers = {
     create: ({ linearizable, options }) =>
       consistency({ ...linearizable, atLeast: levelNames.find((name) => name === options?.['at-least']) }),
   },
-  stats: { summary: stats.summary, create: () => stats },
-  availability: { summary: availability.summary, create: () => availability },
-  exceptions: { summary: exceptions.summary, create: () => exceptions },
+  stats: { summary: stats.summary, onlyReports: true, create: () => stats },
+  availability: { summary: availability.summary, onlyReports: true, create: () => availability },
+  exceptions: { summary: exceptions.summary, onlyReports: true, create: () => exceptions },
   liveness: {
     summary: liveness({ concurrency: 1 }).summary,
     create: (context: CheckerContext | LivenessOptions) => liveness(context),
   },
-  nemesis: { summary: nemesisBites([]).summary, create: (context) => nemesisBites(context.nemeses) },
+  nemesis: { summary: nemesisBites([]).summary, onlyReports: true, create: (context) => nemesisBites(context.nemeses) },
 
   set: entry((_, finalEvents) => setElementsWith(finalEvents), { vocabulary: 'g-set' }),
   counter: entry(finalCount, { vocabulary: 'counter' }),

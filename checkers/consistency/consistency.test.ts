@@ -33,6 +33,14 @@ test('unknown: operations of another object', async () => {
   });
 });
 
+test.each([
+  ['0 w x 5, 0 r x 5, 0 r x 99', false, 'none'],
+  ['0 c x ->1, 1 r x -', 'unknown', 'none'],
+  ['0 w x 1, 1 r x 1, 1 r x -', true, 'writes-follow-reads + monotonic-writes + read-your-writes'],
+])('without a required level, some level has to hold: %s', async (history, valid, strongest) => {
+  expect(await consistency().check(litmus(history), signal)).toMatchObject({ valid, evidence: { strongest } });
+});
+
 test('a violation of the required level is invalid, and names the levels that hold', async () => {
   const verdict = await consistency({ atLeast: 'monotonic-reads' }).check(litmus('0 w x 1, 1 r x 1, 1 r x -'), signal);
   expect(verdict).toMatchObject({
@@ -76,7 +84,7 @@ const cas: readonly (readonly [history: string, levels: { readonly [level: strin
   ['0 c x ->1?, 1 r x 1, 1 r x -', { 'monotonic-reads': false, 'causal-memory': false }],
 ];
 test.each(cas)('with compare-and-sets: %s', async (history, levels) => {
-  expect(await consistency().check(litmus(history), signal)).toMatchObject({ valid: true, evidence: { levels } });
+  expect(await consistency().check(litmus(history), signal)).toMatchObject({ evidence: { levels } });
 });
 
 /** There are too many combinations to try all. The most likely source, the last delete, contradicts the next read. */

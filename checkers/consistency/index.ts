@@ -1,7 +1,7 @@
 /**
  * The consistency checker reports the strongest consistency levels of a history of registers, for stores that are not
  * linearizable by design. With a required level, a history that violates it is invalid, and `unknown` if this cannot be
- * decided. Without one, every history is valid. `levels.ts` defines the levels, and `judge.ts` decides them.
+ * decided. Without one, any level is enough. `levels.ts` defines the levels, and `judge.ts` decides them.
  */
 
 import type { Operation } from '../../histories/op.ts';
@@ -20,7 +20,7 @@ export { type LevelName, levelNames } from './levels.ts';
 
 /** The options of `consistency`. */
 export interface ConsistencyOptions extends LinearizableOptions {
-  /** The level that a valid history must have. By default, the levels are only reported. */
+  /** The level that a valid history must have. By default, any level is enough. */
   readonly atLeast?: LevelName | undefined;
 }
 
@@ -31,7 +31,10 @@ export function consistency(options: ConsistencyOptions = {}): Checker<RegisterO
   const { atLeast } = options;
   return {
     name: 'consistency',
-    summary: atLeast === undefined ? 'Reports the strongest consistency level of the history.' : levels[atLeast].means,
+    summary:
+      atLeast === undefined
+        ? 'The history has some level of consistency, and the strongest one is named.'
+        : levels[atLeast].means,
     async check(history, signal) {
       const operations = pairOperations(history);
       if (typeof operations === 'string') return unknown(`The history cannot be paired: ${operations}.`);

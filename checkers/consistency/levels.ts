@@ -80,6 +80,9 @@ export type LevelName = keyof typeof levels;
 /** The names of the consistency levels of registers. */
 export const levelNames = Object.keys(levels) as LevelName[];
 
+/** Its violation is shown if no level holds. */
+const WEAKEST: LevelName = 'read-your-writes';
+
 export type Answers = { readonly [name in LevelName]: Answer };
 
 /** All levels that a level implies, including itself. */
@@ -115,7 +118,8 @@ export function strongestAmong(present: readonly LevelName[]): readonly LevelNam
 
 /**
  * Turns the answers for all levels into a verdict: the strongest level that holds, and a sentence about the first that
- * does not. If a required level is violated, the verdict is invalid, with the operations that prove it.
+ * does not. If a required level is violated, the verdict is invalid, with the operations that prove it. Without one, some
+ * level has to hold.
  */
 export function verdictOf(answers: Answers, operations: number, atLeast: LevelName | undefined): Verdict {
   const strongest = strongestOf(answers);
@@ -132,23 +136,23 @@ export function verdictOf(answers: Answers, operations: number, atLeast: LevelNa
     ),
     operations,
   };
-  if (atLeast === undefined) return { valid: true, evidence };
-  const required = answers[atLeast];
+  const level = atLeast ?? strongest[0] ?? levelNames.findLast((name) => answers[name].valid === 'unknown') ?? WEAKEST;
+  const required = answers[level];
   if (required.valid === true) return { valid: true, evidence };
   if (required.valid === 'unknown') {
-    const because = `It is unknown whether the history is ${levels[atLeast].words}: ${required.because}.`;
+    const because = `It is unknown whether the history is ${levels[level].words}: ${required.because}.`;
     return { ...unknown(because), evidence };
   }
   const { because, pattern, operations: shown, isPartial, found } = required.reason;
   const last = shown.at(-1);
-  const violation = invalid(found?.kind ?? `not-${atLeast}`, `Not ${levels[atLeast].words}: ${because}`, {
-    details: found?.details ?? [levels[atLeast].means],
+  const violation = invalid(found?.kind ?? `not-${level}`, `Not ${levels[level].words}: ${because}`, {
+    details: found?.details ?? [levels[level].means],
     operations: found?.operations ?? shown.map((one) => shownAs(one, one === last ? 'culprit' : 'evidence', one.text)),
-    facts: { ...found?.facts, level: atLeast, pattern, minimal: !isPartial },
+    facts: { ...found?.facts, level, pattern, minimal: !isPartial },
   });
   return {
     ...withMore(violation, describeHeld(strongest)),
-    witness: { level: atLeast, pattern, minimal: !isPartial, operations: shown as readonly Json[] },
+    witness: { level, pattern, minimal: !isPartial, operations: shown as readonly Json[] },
     evidence,
   };
 }

@@ -13,7 +13,7 @@ const holds = (strongest: readonly LevelName[], level: LevelName): boolean =>
 
 test.each(cases)('$name: $strongest', async ({ history, strongest }) => {
   expect(await consistency().check(litmus(history), signal)).toMatchObject({
-    valid: true,
+    valid: strongest.length > 0,
     evidence: {
       strongest: strongest.length === 0 ? 'none' : strongest.join(' + '),
       levels: Object.fromEntries(levelNames.map((level) => [level, holds(strongest, level)])),

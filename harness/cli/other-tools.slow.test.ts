@@ -201,6 +201,22 @@ const cases: readonly Case[] = [
     0,
     'Not linearizable',
   ],
+  [
+    'no level of registers',
+    all(op(0, 'write', '5'), op(0, 'read', '', '5'), op(0, 'read', '', '99')),
+    '--checker consistency',
+    1,
+    'No level of consistency',
+  ],
+  [
+    'any level of registers',
+    all(op(0, 'write', '1'), op(0, 'write', '2'), op(1, 'read', '', '1')),
+    '--checker consistency',
+    0,
+    'sequentially consistent',
+  ],
+  ['checkers that only report', staleSet, '--checker stats,availability,exceptions', 2, 'No promise was checked'],
+  ['one of them beside a promise', staleSet, '--checker stats,set', 0, 'all 2 checkers passed'],
   ['faults that a file does not record', staleSet, '--checker nemesis', 2, 'does not record'],
   [
     "Elle's name of a level",

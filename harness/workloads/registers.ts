@@ -121,10 +121,17 @@ function rotating<V extends KeyedOps>(
   });
 }
 
-/** Adapts the type of the checker, which also accepts `cas`. */
+/** Only names the level. A history without any is not linearizable either, and one bug must not be two violations. */
 function levelOfConsistency(bounds: LinearizableOptions): Checker<ReadWriteOps> {
   const checker = consistency(bounds);
-  return { ...checker, check: (history, signal) => checker.check(history, signal) };
+  return {
+    ...checker,
+    async check(history, signal) {
+      const verdict = await checker.check(history, signal);
+      const { evidence } = verdict;
+      return evidence?.strongest === 'none' ? { valid: true, evidence } : verdict;
+    },
+  };
 }
 
 interface RegisterKeyOptions {

@@ -1,6 +1,6 @@
 /** Judges a history file with checkers from the table, for `harness check`. */
 
-import { checkAll, type Verdict } from '../../../checkers/checker.ts';
+import { checkAll, mergeValidity, type Verdict } from '../../../checkers/checker.ts';
 import { modelFor } from '../../../checkers/models/index.ts';
 import {
   type CheckerEntry,
@@ -17,6 +17,7 @@ import { type Misfit, misfitOf } from '../../../histories/misfit.ts';
 import { UserError } from '../../core/errors.ts';
 import { withTimeLimit } from '../../core/time-limit.ts';
 import { notValid } from '../../runner/result.ts';
+import { withDoubt } from '../../runner/verdict/checklist.ts';
 import type { FileToJudge, Judgement } from './judgement.ts';
 import { placeText } from './legend.ts';
 
@@ -87,7 +88,9 @@ export async function judgeByCheckers(file: FileToJudge, names: readonly Checker
   const noFaults = chosen.map((checker) =>
     checker.name === 'nemesis' && nemeses.length === 0 ? { ...checker, check: async () => NO_FAULTS } : checker,
   );
-  const { valid, verdicts: found } = await checkAll(noFaults, history, signalOf(judging));
+  const { verdicts: found } = await checkAll(noFaults, history, signalOf(judging));
+  // `names` is empty if the file is judged only by a model and by levels.
+  const valid = mergeValidity(Object.values(found).map((verdict) => verdict.valid));
   const verdicts = Object.fromEntries(Object.entries(found).map(([name, verdict]) => [name, forFile(verdict)]));
   const [, problem] = notValid(verdicts).find(([, verdict]) => verdict.valid === valid) ?? [];
   const reports = Object.values(verdicts).flatMap(({ evidence }) =>
@@ -108,6 +111,14 @@ export async function judgeByCheckers(file: FileToJudge, names: readonly Checker
     promises: Object.fromEntries(chosen.map(({ name, summary }) => [name, summary])),
     ...(notes.length === 0 || valid !== true ? {} : { notes }),
   };
+}
+
+/** Withdraws a pass if none of the chosen checkers could have found a violation. */
+export function withPromiseDemanded(judged: Judgement, names: readonly CheckerName[]): Judgement {
+  if (judged.valid !== true || !names.every((name) => entryOf(name).onlyReports)) return judged;
+  const because = `No promise was checked, because ${names.join(', ')} can find no violation: add a checker such as linearizable to --checker.`;
+  const { valid, checkers } = withDoubt({ valid: judged.valid, checkers: judged.checkers ?? {} }, 'promise', because);
+  return { ...judged, valid, because, checkers };
 }
 
 /** Leaves out advice to run the test with another --recovery, because `harness check` has no such flag. */

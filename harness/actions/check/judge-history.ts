@@ -18,7 +18,14 @@ import { count, duration, number, printable } from '../../core/wording.ts';
 import { type Canvas, labelled, labelledPath, paragraph, table, verdictWord } from '../../report/layout.ts';
 import { problems, reasonLines } from '../../report/witness.ts';
 import { withExtent, withExtents } from '../../runner/verdict/extent.ts';
-import { checkersOfOptions, defaultCheckers, fittingCheckers, judgeByCheckers, refuse } from './judge-checkers.ts';
+import {
+  checkersOfOptions,
+  defaultCheckers,
+  fittingCheckers,
+  judgeByCheckers,
+  refuse,
+  withPromiseDemanded,
+} from './judge-checkers.ts';
 import { judgeLevels } from './judge-levels.ts';
 import { judgeByModel } from './judge-model.ts';
 import { judgeByOwnModel } from './judge-own-model.ts';
@@ -222,7 +229,7 @@ async function judgeAsChosen(file: FileToJudge, names: readonly CheckerName[]): 
   }
   const [only] = parts;
   if (only !== undefined && names.length === 1) return only[1];
-  return parts.reduce(together, await judgeByCheckers(sharing, others));
+  return withPromiseDemanded(parts.reduce(together, await judgeByCheckers(sharing, others)), names);
 }
 
 /** Adds the judgement of a model or of levels to that of other checkers. */

@@ -44,6 +44,17 @@ describe('a run', () => {
     });
   });
 
+  test.each<[string, string, ClusterReport['counts'], boolean | 'unknown']>([
+    ['a monitor', 'sim', {}, true],
+    ['stated invariants', 'local', { statementsChecked: 3 }, true],
+    ['nothing else', 'local', {}, 'unknown'],
+  ])('whose workload has no checkers is judged by %s', async (_, env, counts, valid) => {
+    const whole = resolve(planWith());
+    const bare = { ...whole, plan: { ...whole.plan, env }, workload: { ...whole.workload, checkers: () => [] } };
+    const judged = await judgeRun(bare, historyOf(GOOD), { ...REPORT, counts }, signal);
+    expect([judged.valid, judged.checkers.promise?.valid ?? true]).toEqual([valid, valid]);
+  });
+
   const violation = { invariant: 'log matching', message: 'n1 differs', timeNs: 1_500_000_000, step: 9, node: 'n1' };
   const crash = { node: 'n2', timeNs: 2_000_000_000, error: 'Error: boom' };
   test.each<[string, readonly Line[], Partial<ClusterReport>, valid: false | 'unknown', checkers: object]>([

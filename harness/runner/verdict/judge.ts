@@ -24,6 +24,7 @@ import { modelFor } from '../../../checkers/models/index.ts';
 import { asStopped, healedAt, isRecoveryOver, loadOverNs, nemesisBites, underLoad } from '../../../checkers/nemesis.ts';
 import { type Outcomes, withOutcomes } from '../../../checkers/observed.ts';
 import { countsToJudge, statsWith } from '../../../checkers/stats.ts';
+import { unknown } from '../../../checkers/unknown.ts';
 import type { NamedVerdict } from '../../../checkers/verdict.ts';
 import { isBroken } from '../../../checkers/verdict.ts';
 import { at } from '../../../checkers/violation.ts';
@@ -144,7 +145,7 @@ async function judgeTrusted(
     found.push(...ofHarness({ limits }));
   }
   if (report !== undefined && only === undefined && breakdown === undefined)
-    found.push(...ofHarness(missingChecker(test, found)));
+    found.push(...ofHarness({ ...missingChecker(test, found), ...missingPromise(test, found, report) }));
   const all = report?.isLeaderless ? withMissedLeader(test, found) : found;
   // Checkers that need the end of the run cannot decide if a violation has stopped it.
   const stopsEarly = plan.failFast || hasEpisodes(plan) || (report !== undefined && hasLostNode(plan, report));
@@ -229,6 +230,22 @@ function missingChecker({ plan }: Test, found: readonly NamedVerdict[]): Verdict
   if (wanted === undefined || names.some((name) => mayBeNamed(name, wanted))) return {};
   const because = `This run lacks the checker ${wanted}, which found the failure: restore it, or correct failure.checker in the reproduction.`;
   return { replay: { valid: 'unknown', because } };
+}
+
+/** The general checkers accept any answer, so a workload without checkers needs something else that judges the data. */
+function missingPromise(test: Test, found: readonly NamedVerdict[], { counts }: ClusterReport): Verdicts {
+  const { plan, target, workload } = test;
+  if (plan.reproduction !== undefined || counts.statementsChecked !== undefined) return {};
+  if (found.some(({ kind, name }) => kind === 'checker' || name === 'assertions')) return {};
+  if (addedCheckers(test).some(({ isAdjusted }) => isAdjusted)) return {};
+  const program = target.run({
+    bug: plan.bug ?? undefined,
+    settings: plan.settings,
+    zones: zonesOf(plan, nodeNames(plan)),
+  });
+  if (kindOfRun(plan).hasVirtualTime && program.kind === 'program' && program.monitor !== undefined) return {};
+  const because = `No promise was checked, because the workload ${workload.name} has no checkers, and no invariant or assertion was evaluated: add a checker.`;
+  return { promise: unknown(because) };
 }
 
 const verdictOnStorm = (timeNs: number): Verdict => ({
