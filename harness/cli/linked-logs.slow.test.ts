@@ -31,9 +31,8 @@ export default {
   );
   const result = JSON.parse(out);
   expect(result.checkers.logs?.valid ?? true).toBe(valid);
-  expect(result.tested.notReached.filter((text: string) => text.includes('of logs'))).toEqual([
-    'the entry app.log of logs, because no node has left a regular file there',
-  ]);
+  expect(Object.keys(result.checkers).filter((name) => name.startsWith('log:'))).toEqual(['log:app.log']);
+  expect(result.valid).toBe(valid && 'unknown');
   expect(lstatSync(join(result.run, 'nodes/n1/log')).isSymbolicLink()).toBe(false);
   expect(readFileSync(join(result.run, 'nodes/n1', stored), 'utf8')).toBe(`${line}\n`);
 });

@@ -115,11 +115,7 @@ describe.skipIf(reason !== undefined)(`in containers${reason === undefined ? '' 
       readFileSync(join(result.run, 'nodes/n1', name), 'utf8'),
     );
     expect(stored).toEqual(['one is corrupt\n', 'one is corrupt\n', 'two\n', 'two\n']);
-    expect(result.tested?.notReached.filter((clause) => clause.includes(' of logs'))).toEqual([
-      expect.stringMatching(/^the entry output .*no node has left/),
-      expect.stringMatching(/^the entry absent .*no node has left/),
-      expect.stringMatching(/^the link folder\/out,/),
-    ]);
+    expect(Object.keys(result.checkers).filter((name) => name.startsWith('log:'))).toEqual(['log:absent']);
   });
 
   test("runs a user's program in the image of the harness", async () => {

@@ -31,7 +31,7 @@ import type { CausalEvent } from './causality.ts';
 import type { Choice, MadeChoice } from './choice.ts';
 import type { Gate } from './gate/gate.ts';
 import type { Traffic } from './gate/traffic.ts';
-import type { OnInnerLink } from './log-path.ts';
+import type { OnLogPath } from './log-path.ts';
 import type { EnvironmentOptions, GivenOptions } from './options.ts';
 import type { ServiceRecord } from './service-records.ts';
 
@@ -104,10 +104,8 @@ export interface DeployRequest extends GivenOptions {
   readonly logFolder?: string | undefined;
   /** @internal Receives each line of these files when it is written, if the environment sees that. */
   readonly onFileLine?: ((node: NodeId, line: string) => void) | undefined;
-  /** @internal Receives the links that a copy of these files has skipped. */
-  readonly onInnerLink?: OnInnerLink | undefined;
-  /** @internal Receives an entry of `logs` whose files the stored run may lack, because their copy has failed. */
-  readonly onFailedCopy?: ((entry: string) => void) | undefined;
+  /** @internal Receives what became of each entry of `logs` and of each link in it, maybe many times. */
+  readonly onLogPath?: OnLogPath | undefined;
   /** Wraps each slow part of the deployment, so that the caller can show progress. */
   readonly step?: RunStep | undefined;
   /** Receives the version of each program that the service requires, or the id of each of its images. */

@@ -14,7 +14,7 @@ import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join, relative } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { behindLink, copyOf, type InnerLink, isUnread } from './log-path.ts';
+import { behindLink, copyOf, type InnerLink, LogPaths } from './log-path.ts';
 
 test('follows a link, unless it leads to the output of the process that reads it', () => {
   const root = realpathSync(mkdtempSync(join(tmpdir(), 'log-path-')));
@@ -82,10 +82,23 @@ test.each([
   ['listed', '/var/log/app.1', false],
   ['current', '../app.log', true],
   ['current', 'old/../../app.1', true],
-  ['up', '..', true],
+  ['up', '..', false],
+  ['archive', '../archive', true],
   ['current', '/data/logs2/app.1', true],
   ['current', '/var/log/app.1', true],
-])('whether the link %s to %s is unread: %s', (name, target, expected) => {
+])('whether the link %s to %s is followed: %s', (name, target, expected) => {
   const link = { directory: '/data', entry: 'logs', folder: '/data/var/real', name, target };
-  expect(isUnread(link, ['logs', 'app.log', './logs/listed'])).toBe(expected);
+  const paths = new LogPaths(['logs', 'app.log', './logs/listed']);
+  paths.onLink(link);
+  expect([...paths].slice(3)).toEqual(expected ? [`logs/${name}`] : []);
+});
+
+test('links that lead in a circle are followed once', () => {
+  const real = (entry: string) => (entry === 'logs' ? '/data/logs' : entry.endsWith('a') ? '/a' : '/b');
+  const paths = new LogPaths(['logs']);
+  for (const entry of paths) {
+    const name = entry.endsWith('a') ? 'b' : 'a';
+    paths.onLink({ directory: '/data', entry, folder: real(entry), name, target: `/${name}` });
+  }
+  expect([...paths]).toEqual(['logs', 'logs/a', 'logs/a/b']);
 });

@@ -18,9 +18,9 @@ function leadsToReader(path: string): boolean {
 export const behindLink = (path: string): string =>
   existsSync(path) && !leadsToReader(path) ? realpathSync.native(path) : path;
 
-/** A symbolic link inside a folder of logs. No copy follows it, because only the user knows whether it leads to a log. */
+/** A symbolic link inside a folder of logs. The copy of that folder skips it. */
 export interface InnerLink {
-  /** The directory of the node, and the entry of `logs` in it that names the folder. */
+  /** The directory of the node, and the path in it that names the folder. */
   readonly directory: string;
   readonly entry: string;
   /** The absolute path of that folder. If the entry is a link, it is the path behind it. */
@@ -32,14 +32,41 @@ export interface InnerLink {
 
 export type OnInnerLink = (link: InnerLink) => void;
 
-/** Whether the copies of all entries may lack the lines behind a link. */
-export function isUnread({ directory, entry, folder, name, target }: InnerLink, entries: readonly string[]): boolean {
-  const listed = entries.map((one) => join(directory, one));
-  if (listed.some((path) => relative(path, join(directory, entry, name)) === '')) return false;
-  const behind = resolve(folder, dirname(name), target);
-  return (
-    !OF_THE_READER.test(behind) && [folder, ...listed].every((path) => relative(path, behind).split(sep)[0] === '..')
-  );
+/** `read`: a node has a file or a folder at this path. `unread`: it may have lines there that the run has not seen. */
+export type OnLogPath = (path: string, state: 'read' | 'unread') => void;
+
+const isWithin = (path: string, folder: string): boolean => relative(folder, path).split(sep)[0] !== '..';
+
+const pathBehind = ({ folder, name, target }: InnerLink): string => resolve(folder, dirname(name), target);
+
+/**
+ * The paths to read on one node: the entries, and then each link that was reported meanwhile and leads to other files. A
+ * link to a folder above its own is left out, because that has the data and the programs, too.
+ */
+export class LogPaths {
+  readonly #paths: string[];
+  /** They are absolute. */
+  readonly #behindLinks = new Set<string>();
+
+  constructor(entries: readonly string[]) {
+    this.#paths = [...entries];
+  }
+
+  [Symbol.iterator](): Iterator<string> {
+    return this.#paths.values();
+  }
+
+  readonly onLink: OnInnerLink = (link) => {
+    const { directory, entry, folder, name } = link;
+    const [path, behind] = [join(entry, name), pathBehind(link)];
+    const listed = this.#paths.map((one) => join(directory, one));
+    this.#behindLinks.add(folder);
+    const isListed = listed.some((one) => relative(one, join(directory, path)) === '');
+    const isRead = isListed || [...listed, ...this.#behindLinks].some((one) => isWithin(behind, one));
+    if (isRead || OF_THE_READER.test(behind) || isWithin(folder, behind)) return;
+    this.#behindLinks.add(behind);
+    this.#paths.push(path);
+  };
 }
 
 /** Undefined if the node has removed the link in the meantime. */
@@ -52,13 +79,13 @@ function targetOf(link: string): string | undefined {
 }
 
 /** The source and the options of the `cp` that copies an entry. */
-export function copyOf(directory: string, entry: string, onLink: OnInnerLink | undefined): LogCopy {
+export function copyOf(directory: string, entry: string, onLink: OnInnerLink): LogCopy {
   const source = behindLink(join(directory, entry));
   // `cp` fails at a socket or a pipe, and at a link where another entry has left its copy.
   const filter = (path: string): boolean => {
     const stats = lstatSync(path, { throwIfNoEntry: false });
     const target = stats?.isSymbolicLink() ? targetOf(path) : undefined;
-    if (target !== undefined) onLink?.({ directory, entry, folder: source, name: relative(source, path), target });
+    if (target !== undefined) onLink({ directory, entry, folder: source, name: relative(source, path), target });
     // `cp` says best what is missing.
     return stats === undefined || stats.isFile() || stats.isDirectory();
   };

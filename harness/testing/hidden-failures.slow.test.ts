@@ -30,7 +30,7 @@ test.for([
   ['Node.js', '--env sim'],
   ['a binary', '--env sim'],
   ['Node.js', '--env local --fabric proxy'],
-])('a link that leads out of a folder of logs is named or read: %s, %s', async ([kind, env], { skip }) => {
+])('a link that leads out of a folder of logs is read: %s, %s', async ([kind, env], { skip }) => {
   const { files = {}, needsPython } =
     HIDDEN_FAILURES.find(({ name }) => name === `log of ${kind}, linked, faulty`) ?? {};
   skip(needsPython === true && obstacle !== undefined, obstacle);
@@ -48,11 +48,22 @@ for (const [name, to] of Object.entries(${JSON.stringify(links)})) fs.symlinkSyn
       { ...files, 'server.mjs': server, 'target.json': JSON.stringify({ ...target, logs }) },
       `test ${env} --nemesis none --time-limit 2 --rate 30 --no-shrink`,
     );
-  const { text } = await withLogs(['logs', 'absent']);
-  expect(text.match(/the link [^ ,]+,/g)).toEqual(['the link logs/out,']);
-  expect(text).toContain('the entry absent of logs, because no node has left');
-  const listed = await withLogs(['logs', './logs/out']);
-  expect(listed).toEqual({ code: 1, text: expect.stringContaining('false assertion: the books balance') });
+  const found = { code: 1, text: expect.stringMatching(/false assertion: the books balance(?! \(the first of)/) };
+  expect(await withLogs(['logs'])).toEqual(found);
+});
+
+test.each([
+  ['never exists', 'logs/never', 2, /log:logs\/never.*No node has had a file or folder at logs\/never/],
+  ['exists only with faults', 'logs/again', 0, /VALID/],
+])('a campaign with a log that %s', async (_, entry, code, says) => {
+  const { files = {} } = HIDDEN_FAILURES.find(({ name }) => name === 'log of Node.js, kept, correct') ?? {};
+  const server = `${files['server.mjs']}\nif (!isFirst) fs.mkdirSync(DATA + '/logs/again', { recursive: true });`;
+  const target = JSON.stringify({ ...JSON.parse(files['target.json'] ?? ''), logs: [entry] });
+  const command = 'campaign --env sim --nemesis kill --nemesis-interval 0.5 --time-limit 2 --rate 30 --runs 3 --jobs 1';
+  expect(await run({ ...files, 'server.mjs': server, 'target.json': target }, command)).toEqual({
+    code,
+    text: expect.stringMatching(says),
+  });
 });
 
 test('a campaign names the assertion that held in no run', async () => {

@@ -39,6 +39,8 @@ const file = fs.openSync(DATA + '/log', 'a');
 fs.fsyncSync(fs.openSync(DATA, 'r'));
 const values = new Map(fs.readFileSync(DATA + '/log', 'utf8').split(';').map((entry) => entry.split(' ')));
 if (FATE === 'linked' && isFirst) fs.symlinkSync('behind.jsonl', sdk);
+if (FATE === 'in a folder') fs.mkdirSync(DATA + '/logs');
+if (FATE === 'in a folder') fs.symlinkSync(sdk, DATA + '/logs/current');
 fs.writeFileSync(sdk, '', { flag: FATE === 'kept' ? 'a' : 'w' });
 let requests = 0;
 http.createServer(async (request, response) => {
@@ -59,7 +61,9 @@ interface Design {
   readonly flags: string;
   /** Without a script of the shell, the system is `SERVER`. */
   readonly script?: string;
-  readonly fate?: 'kept' | 'deleted' | 'linked';
+  readonly fate?: 'kept' | 'deleted' | 'linked' | 'in a folder';
+  /** The entries of the faulty twin, if they are others. */
+  readonly faultyLogs?: readonly string[];
   readonly logs?: readonly string[];
   readonly worksWithout?: readonly string[];
   /** What the faulty twin gives. */
@@ -98,27 +102,52 @@ const DESIGNS: readonly Design[] = [
     flags: '--env sim --nemesis none',
     script: `ln -s $DATA/behind.jsonl sdk.jsonl; cat {{folder}}/lines >>sdk.jsonl; ${SERVE}`,
   },
+  { name: 'log of Node.js, link in a folder', flags: '--env sim --nemesis none', fate: 'in a folder', logs: ['logs'] },
+  {
+    name: 'log of Node.js, misspelt',
+    flags: '--env sim --nemesis none',
+    fate: 'kept',
+    faultyLogs: ['sdk.json'],
+    code: 2,
+    says: /No node has had a file or folder at sdk\.json\b/,
+  },
   { name: 'log of Node.js, power failure', flags: '--env sim --nemesis disk:lose-unsynced@0.5', fate: 'kept' },
   { name: 'log of real processes, kept', flags: `--env local --fabric proxy ${KILL}`, fate: 'kept' },
   {
     name: 'refusal at each start',
     flags: `--env sim ${KILL}`,
     script: `${MISS}; $FAULTY && rm -f log; ${SERVE}`,
+    logs: [],
     says: RAN_WITHOUT,
   },
-  { name: 'later refusal', flags: LATE_KILL, script: LATER, code: 2, says: /worksWithout: \[\/proc\/buddyinfo\]/ },
-  { name: 'declared refusal', flags: LATE_KILL, script: LATER, worksWithout: ['/proc/buddyinfo'], says: RAN_WITHOUT },
+  {
+    name: 'later refusal',
+    flags: LATE_KILL,
+    script: LATER,
+    logs: [],
+    code: 2,
+    says: /worksWithout: \[\/proc\/buddyinfo\]/,
+  },
+  {
+    name: 'declared refusal',
+    flags: LATE_KILL,
+    script: LATER,
+    logs: [],
+    worksWithout: ['/proc/buddyinfo'],
+    says: RAN_WITHOUT,
+  },
   {
     name: 'never served',
     flags: '--env sim --nemesis none --op-timeout 0.5',
     script: `$FAULTY && export FLAW=never-serves; ${SERVE}`,
+    logs: [],
     code: 2,
     says: /No operation has succeeded.*--env local.*cannot spawn a worker/,
   },
   {
     name: 'new program during a drift',
     flags: '--env local --fabric proxy --nemesis clock:race@1',
-    script: `python3 -ISc '${COMPARE_CLOCKS}' {{folder}}/lines & ${SERVE}`,
+    script: `: >>sdk.jsonl; python3 -ISc '${COMPARE_CLOCKS}' {{folder}}/lines & ${SERVE}`,
     code: 2,
     says: /n1 started .* during a drift.*the books balance.*clock:bump/,
   },
@@ -130,7 +159,7 @@ export const HIDDEN_FAILURES: readonly HiddenFailure[] = DESIGNS.flatMap((design
     const lines = `${assertion('always', 'the books balance', !isFaulty)}\n${assertion('sometimes', 'it rains', false)}\n`;
     const target = {
       ...TARGET,
-      logs,
+      logs: isFaulty ? (design.faultyLogs ?? logs) : logs,
       worksWithout,
       local: { command: script === undefined ? 'node {{folder}}/server.mjs {{folder}}/lines' : ['sh', '-c', script] },
       environment: { HOST: '{{host}}', PORT: '{{port}}', DATA: '{{directory}}', FATE: fate, FAULTY: String(isFaulty) },

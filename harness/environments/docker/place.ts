@@ -72,7 +72,7 @@ function skipper(onLink: (name: string, target: string) => void): (path: string,
 const logSourceOf = ({ base, entry, logContainers }: ContainerDeployment, id: NodeId): LogSource => ({
   scratch: entry.logFolderOf(id),
   isReachable: () => logContainers.has(id),
-  async copy(path, folder) {
+  async copy(path, folder, onLink) {
     const { extract } = await import('tar-fs');
     try {
       const [container, named] = [logContainers.get(id), `${base.directory(id)}/${path}`];
@@ -80,7 +80,7 @@ const logSourceOf = ({ base, entry, logContainers }: ContainerDeployment, id: No
       const linked = await container.linkTargetOf(named);
       if (linked !== undefined && OF_THE_READER.test(linked)) return;
       const where = { directory: base.directory(id), entry: path, folder: linked ?? named };
-      const ignore = skipper((name, target) => base.request.onInnerLink?.({ ...where, name, target }));
+      const ignore = skipper((name, target) => onLink({ ...where, name, target }));
       const options = { ignore, ...(linked !== undefined && { map: renamedTo(basename(path)) }) };
       await pipeline(await container.archive(linked ?? named), extract(join(folder, dirname(path)), options));
     } catch (error) {

@@ -3,7 +3,7 @@
  * folder.
  */
 import { mkdirSync, readdirSync, readlinkSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
-import { cp } from 'node:fs/promises';
+import { cp, stat } from 'node:fs/promises';
 import { basename, dirname, join, relative } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { NodeId } from '../../../targets/runtime.ts';
@@ -79,11 +79,18 @@ export function machineSetupOf(deployment: LocalDeployment, id: NodeId): Machine
     log: (line) => request.log(id, line),
     logSource: {
       scratch: entry.logFolderOf(id),
-      async copy(path, folder) {
-        const { source, options } = copyOf(directory, path, request.onInnerLink);
-        await cp(source, join(folder, path), options).catch((error: NodeJS.ErrnoException) => {
-          throw error.code === 'ENOENT' && error.path === source ? new AbsentEntry(error.message) : error;
-        });
+      async copy(path, folder, onLink) {
+        const { source, options } = copyOf(directory, path, onLink);
+        try {
+          // `cp` would skip a link that leads nowhere.
+          await stat(source);
+          await cp(source, join(folder, path), options);
+        } catch (error) {
+          const { code, path: failed, message } = error as NodeJS.ErrnoException;
+          throw ['ENOENT', 'ENOTDIR', 'ELOOP'].includes(String(code)) && failed === source
+            ? new AbsentEntry(message)
+            : error;
+        }
       },
     },
     onCrash: (crash) => crashes.push(crash),

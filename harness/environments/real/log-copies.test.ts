@@ -39,10 +39,10 @@ test.each<[string, Files[], Files]>([
   expect(Object.fromEntries(found)).toEqual({ ...states.at(-1), ...lost });
 });
 
-test('the last copy reports an entry that it cannot read, and no absent one', async () => {
+test('the last copy reports an entry that it cannot read, and no copy an absent one', async () => {
   const root = mkdtempSync(join(tmpdir(), 'log-copies-'));
   onTestFinished(() => rmSync(root, { recursive: true }));
-  const failed: string[] = [];
+  const reported: string[] = [];
   const copies = new LogCopies({
     paths: ['absent', 'unreadable', 'whole'],
     scratch: join(root, 'scratch'),
@@ -51,9 +51,9 @@ test('the last copy reports an entry that it cannot read, and no absent one', as
       if (path !== 'whole') throw new (path === 'absent' ? AbsentEntry : Error)('refused');
     },
     log() {},
-    onFailedCopy: (path) => failed.push(path),
+    onLogPath: (path, state) => reported.push(`${path} ${state}`),
     onFailure: expect.unreachable,
   });
   await Promise.all([copies.update(), copies.store()]);
-  expect(failed).toEqual(['unreadable']);
+  expect(reported).toEqual(['whole read', 'unreadable unread', 'whole read']);
 });

@@ -8,6 +8,7 @@ import { dirname, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { filesBelow } from '../../core/files-below.ts';
+import { LogPaths, type OnInnerLink, type OnLogPath } from '../log-path.ts';
 
 export interface LogSource {
   /** A temporary folder of this node on this machine. The store must not get the copies early, because they may have secrets. */
@@ -15,7 +16,7 @@ export interface LogSource {
   /** False while the files exist but cannot be read. */
   isReachable?(): boolean;
   /** Copies a file or folder of the node's directory to the same path in `folder`. Rejects with `AbsentEntry` if there is none. */
-  copy(path: string, folder: string): Promise<void>;
+  copy(path: string, folder: string, onLink: OnInnerLink): Promise<void>;
 }
 
 export class AbsentEntry extends Error {}
@@ -25,8 +26,8 @@ interface Options extends LogSource {
   /** The folder of the node in the stored run. */
   readonly stored: string;
   log(line: string): void;
-  /** The last copy of this path has failed, although the node may have files there. */
-  readonly onFailedCopy?: ((path: string) => void) | undefined;
+  /** A path is unread only if its last copy has failed. */
+  readonly onLogPath?: OnLogPath | undefined;
   /** The copies could not be kept on this machine. */
   onFailure(why: string): void;
 }
@@ -36,8 +37,6 @@ const POLL_MS = 1_000;
 const PAUSE_FACTOR = 20;
 const CHUNK_BYTES = 2 ** 16;
 const LOST = 'lost-lines-';
-
-export const pathBeforeLoss = (path: string): string => path.replace(new RegExp(`^${LOST}\\d+/`), '');
 
 export class LogCopies {
   readonly #options: Options;
@@ -70,11 +69,11 @@ export class LogCopies {
 
   /** Moves all lines to the stored run. The node must be down, and never start on these files again. */
   store(): Promise<void> {
-    const { stored, scratch, log, onFailedCopy } = this.#options;
+    const { stored, scratch, log, onLogPath } = this.#options;
     return this.#enqueue(async () => {
       await this.#copy((path, error) => {
         log(`${path} was not kept: ${textOf(error)}`);
-        if (!(error instanceof AbsentEntry)) onFailedCopy?.(path);
+        if (!(error instanceof AbsentEntry)) onLogPath?.(path, 'unread');
       });
       for (const folder of [this.#latest, this.#lost])
         if (filesIn(folder).length > 0) await cp(folder, stored, { recursive: true, verbatimSymlinks: true });
@@ -88,12 +87,18 @@ export class LogCopies {
   }
 
   async #copy(complain: (path: string, error: unknown) => void): Promise<void> {
-    const { scratch, paths, copy, isReachable } = this.#options;
+    const { scratch, copy, isReachable, onLogPath } = this.#options;
     if (isReachable?.() === false) return;
     const next = join(scratch, 'next');
     await mkdir(scratch, { recursive: true, mode: 0o700 });
     await mkdir(next, { recursive: true });
-    for (const path of paths) await copy(path, next).catch((error: unknown) => complain(path, error));
+    const paths = new LogPaths(this.#options.paths);
+    for (const path of paths) {
+      await copy(path, next, paths.onLink).then(
+        () => onLogPath?.(path, 'read'),
+        (error: unknown) => complain(path, error),
+      );
+    }
     await this.#setAsideWhatLacksIn(next);
     await rm(this.#latest, { recursive: true, force: true });
     await rename(next, this.#latest);

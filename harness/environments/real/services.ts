@@ -157,12 +157,12 @@ const foundersOf = ({ founders }: Service, { request: { nodes } }: DeploymentBas
 
 function logCopiesOf(
   { logs: paths = [] }: Service,
-  { logFolder, onPartFailure, onFailedCopy }: DeployRequest,
+  { logFolder, onPartFailure, onLogPath }: DeployRequest,
   { id, log, logSource }: MachineSetup,
 ): LogCopies | undefined {
   if (paths.length === 0 || logFolder === undefined) return undefined;
   const onFailure = (why: string) => onPartFailure?.({ part: `the copy of the log files of ${id}`, why });
-  return new LogCopies({ ...logSource, paths, stored: join(logFolder, id), log, onFailure, onFailedCopy });
+  return new LogCopies({ ...logSource, paths, stored: join(logFolder, id), log, onFailure, onLogPath });
 }
 
 /**

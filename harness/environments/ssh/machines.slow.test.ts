@@ -1,7 +1,7 @@
 /** The environment on machines with real sshd: what reaches them, what each fault does there, and what stays behind. */
 import { createHash } from 'node:crypto';
 import { readFileSync, symlinkSync, writeFileSync } from 'node:fs';
-import { basename, join } from 'node:path';
+import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import type { Service, ServiceProcess } from '../../../targets/target.ts';
 import { randomOf } from '../../core/random.ts';
@@ -287,7 +287,7 @@ while True: data, peer = udp.recvfrom(99); print("got", data.decode())'`;
   test('the project is copied, prepare runs first, and logs come back', async () => {
     const bytes = Buffer.concat(Array.from({ length: 35_000 }, (_, i) => createHash('sha256').update(`${i}`).digest()));
     const folder = join(lab.work, "it's $a project");
-    const [link, links] = ["ln -s '../$c d' 'logs/e f'", new Set<string>()];
+    const [link, reported] = ["echo behind >'$c d'; ln -s '../$c d' 'logs/e f'", new Set<string>()];
     lab.write({ "it's $a project/data": bytes, "it's $a project/run.sh": `mv copied 'logs/a b'; ${link}; ${IDLE}` });
     symlinkSync('data', join(folder, 'link'));
     expect(await lab.on('a', `ls -A ${lab.work}`)).toBe('');
@@ -301,12 +301,11 @@ while True: data, peer = udp.recvfrom(99); print("got", data.decode())'`;
         prepare: () => ({ ...prepare, command: ['sh', '-c', 'cp "$0" copied && ln -s logs linked', `${folder}/link`] }),
       },
       logFolder,
-      onFailedCopy: (entry) => lines.push(`the copy of ${entry} failed`),
-      onInnerLink: ({ entry, folder, name, target }) =>
-        links.add(`${entry}/${name} in ${basename(folder)} -> ${target}`),
+      onLogPath: (path, state) => reported.add(`${path} ${state}`),
     });
     await stop();
-    expect([...links]).toEqual(['logs/e f in logs -> ../$c d', 'linked/e f in logs -> ../$c d']);
+    expect([...reported]).toEqual(['logs read', 'linked read', 'logs/e f read']);
+    expect(readFileSync(join(logFolder, 'n1/logs/e f'), 'utf8')).toBe('behind\n');
     expect(readFileSync(join(logFolder, 'n1/logs/a b')).equals(bytes)).toBe(true);
     expect(readFileSync(join(logFolder, 'n1/logs/empty'), 'utf8')).toBe('');
     expect(readFileSync(join(logFolder, 'n1/linked/a b')).equals(bytes)).toBe(true);

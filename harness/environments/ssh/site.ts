@@ -55,7 +55,7 @@ export function machineSetupOf(
     log: (line) => deployment.request.log(id, line),
     logSource: {
       scratch: entry.logFolderOf(id),
-      copy: (path, to) => download(channel, path, { from: directory, to, onLink: deployment.request.onInnerLink }),
+      copy: (path, to, onLink) => download(channel, path, { from: directory, to, onLink }),
     },
     onCrash(crash) {
       // Nobody knows what has become of the processes of a lost machine.

@@ -17,7 +17,7 @@ test.skipIf(!hasTools)('a warning of find is reported, and the files are copied 
   const warningFind = 'find() { echo "find: a, b: Permission denied" >&2; command find "$@"; return 1; }';
   const run = async (script: string) =>
     execFileSync('sh', ['-c', `exec 2>&1; ${warningFind}; ${script}`], { encoding: 'utf8' });
-  const places = { from, to: join(from, 'copy'), onLink: undefined };
+  const places = { from, to: join(from, 'copy'), onLink: () => undefined };
   await expect(download({ run } as unknown as Channel, 'logs', places)).rejects.toThrow('a, b: Permission denied');
   expect(readFileSync(join(from, 'copy/logs/a'), 'utf8')).toBe('one\n');
 });

@@ -105,7 +105,7 @@ const PRINT_LINKS = `sh -c 'for link; do printf "%s\\0%s\\0" "$link" "$(readlink
 export async function download(
   channel: Channel,
   path: string,
-  { from, to, onLink }: { from: string; to: string; onLink: OnInnerLink | undefined },
+  { from, to, onLink }: { from: string; to: string; onLink: OnInnerLink },
 ): Promise<void> {
   const inDirectory = (script: string) => channel.run(`cd ${quoted(from)} && ${script}`);
   const start = quoted(`./${path}`);
@@ -117,7 +117,7 @@ export async function download(
   ];
   // The channel merges stderr into the output, where a warning would garble a list.
   const script = lists.map((list) => `{ ${list}; } 2>/dev/null | base64`).join(' && echo , && ');
-  const output = await inDirectory(`ls -d ${start} >/dev/null && ${script}`).catch((error: unknown) => {
+  const output = await inDirectory(`ls -dL ${start} >/dev/null && ${script}`).catch((error: unknown) => {
     throw error instanceof ScriptFailed ? new AbsentEntry(error.message) : error;
   });
   const [files = '', real = '', links = '', warnings = ''] = output
@@ -126,7 +126,7 @@ export async function download(
   const named = posix.join(from, path);
   const where = { directory: from, entry: path, folder: real.slice(0, -1) || named };
   for (const [, name = '', target = ''] of links.matchAll(/(.*?)\0(.*?)\0/gs))
-    onLink?.({ ...where, name: posix.relative(named, posix.join(from, name)), target });
+    onLink({ ...where, name: posix.relative(named, posix.join(from, name)), target });
   for (const name of files.split('\0').slice(0, -1)) {
     const file = join(to, name);
     if (!isWithin(file, to)) throw new Error(`${name} is outside of the directory of the node`);

@@ -3,7 +3,6 @@ import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import type { Service } from '../../../targets/target.ts';
-import type { Cluster } from '../../environments/environment.ts';
 import { NodeLogs } from './node-logs.ts';
 
 const program = { kind: 'service', logs: ['log'] } as const satisfies Partial<Service> as unknown as Service;
@@ -13,6 +12,7 @@ function logsWith(rules: { forbidden?: string[]; allowed?: string[] } = {}) {
   const logs = new NodeLogs({
     rules: { forbidden: [], allowed: [], ...rules },
     program,
+    plan: { env: 'sim' },
     stored: undefined,
     reached: (situation) => reached.push(situation),
   });
@@ -109,16 +109,4 @@ test.each([
   expect(logs.errors()).toEqual(text === undefined ? [once] : [{ node: 'n1', text, count: 3 }, once]);
   expect(logs.verdicts()).toEqual({});
   logs.discard();
-});
-
-test('names five unread links, and says that there are more', async () => {
-  const { logs } = logsWith();
-  for (const name of 'fedcbaa')
-    logs.noteLink({ directory: '/n', entry: 'log', folder: '/n/log', name, target: '../x' });
-  const { notReached = [] } = await logs.conclude({ nodes: [] } as unknown as Cluster);
-  logs.discard();
-  expect(notReached.slice(1).map((clause) => clause.split(',')[0])).toEqual([
-    ...[...'abcde'].map((name) => `the link log/${name}`),
-    'more such links',
-  ]);
 });

@@ -17,13 +17,10 @@ import type { LogRules, Program, Service } from '../../../targets/target.ts';
 import { filesBelow } from '../../core/files-below.ts';
 import type { Json } from '../../core/json.ts';
 import { hasSecrets, hideReversibly, hideSecrets } from '../../core/secrets.ts';
-import { printable } from '../../core/wording.ts';
 import type { Cluster, LoggedError } from '../../environments/environment.ts';
-import { pathBeforeSetAside } from '../../environments/launch/earlier-logs.ts';
 import { errorIn, reasonIn } from '../../environments/launch/failure-reason.ts';
-import { type InnerLink, isUnread } from '../../environments/log-path.ts';
-import { pathBeforeLoss } from '../../environments/real/log-copies.ts';
 import { ofHarness } from '../verdict/checklist.ts';
+import { LogEntries, type LogPlan } from './log-entries.ts';
 import type { Notes, Watcher } from './watcher.ts';
 
 /**
@@ -45,7 +42,6 @@ const DEFECTS: readonly RegExp[] = [
 /** Patterns and assertions beyond this number are counted and not kept. */
 const MAX_FINDINGS = 20;
 const MAX_ERRORS = 200;
-const MAX_NAMED_LINKS = 5;
 const LAST_LINES = { kept: 20, shown: 3, length: 200 };
 const MARK = '{"antithesis_assert":';
 
@@ -69,6 +65,7 @@ interface Finding {
 interface NodeLogsOptions {
   readonly rules: LogRules;
   readonly program: Program | Service;
+  readonly plan: LogPlan;
   /** The folder of the stored run for log files. Undefined without a store. */
   readonly stored: string | undefined;
   /** Called with the name of an assertion whenever it holds. */
@@ -81,11 +78,11 @@ interface NodeLogsOptions {
 export const situationOfLog = (text: string): string => `logged: ${text}`;
 
 export class NodeLogs implements Watcher {
+  readonly entries: LogEntries;
   readonly #forbidden: readonly RegExp[];
   readonly #allowed: readonly RegExp[];
   readonly #reached: (situation: string) => void;
   readonly #watchedLogs: readonly string[];
-  readonly #entries: readonly string[];
   readonly #folder: string | undefined;
   readonly #temporary: string | undefined;
   readonly #defects = new Findings();
@@ -97,13 +94,11 @@ export class NodeLogs implements Watcher {
   readonly #lastLines: Map<NodeId, string[]> | undefined;
   /** By their text without its numbers. */
   readonly #errors = new Map<string, LoggedError>();
-  /** Each is a path in the directory of a node. */
-  readonly #unreadLinks = new Set<string>();
-  readonly #failedEntries = new Set<string>();
 
   constructor({
     rules: { forbidden, allowed },
     program,
+    plan,
     stored,
     reached,
     watchedLogs = [],
@@ -112,8 +107,9 @@ export class NodeLogs implements Watcher {
     this.#lastLines = keepsLastLines ? new Map() : undefined;
     this.#watchedLogs = watchedLogs;
     this.#folder = stored;
-    this.#entries = program.kind === 'service' ? (program.logs ?? []) : [];
-    if (stored === undefined && this.#entries.length > 0) {
+    const entries = program.kind === 'service' ? (program.logs ?? []) : [];
+    this.entries = new LogEntries(entries, plan);
+    if (stored === undefined && entries.length > 0) {
       this.#temporary = mkdtempSync(join(tmpdir(), 'harness-logs-'));
       this.#folder = this.#temporary;
     }
@@ -148,14 +144,6 @@ export class NodeLogs implements Watcher {
     else if (this.#errors.size < MAX_ERRORS) this.#errors.set(key, { node, text, count: 1 });
   }
 
-  noteLink(link: InnerLink): void {
-    if (isUnread(link, this.#entries)) this.#unreadLinks.add(join(link.entry, link.name));
-  }
-
-  noteFailedCopy(entry: string): void {
-    this.#failedEntries.add(entry);
-  }
-
   /** The most frequent one first. They decide no verdict. */
   errors(): readonly LoggedError[] {
     return [...this.#errors.values()].sort((a, b) => b.count - a.count);
@@ -172,23 +160,14 @@ export class NodeLogs implements Watcher {
     const sometimes = [...this.#sometimes].map(([name, times]) => [hideSecrets(name), times] as const);
     return {
       loggedErrors: this.errors(),
-      notReached: [
-        ...this.#entriesWithoutFiles(cluster.nodes).map(
-          (entry) => `the entry ${printable(entry)} of logs, because no node has left a regular file there`,
-        ),
-        ...[...this.#failedEntries].map(
-          (entry) =>
-            `the entry ${printable(entry)} of logs, because its copy failed on a node (the log of that node says why)`,
-        ),
-        ...this.#linkClauses(),
-      ],
+      notReached: this.entries.outOfReach,
       ...(this.#lastLines && { lastLines: Object.fromEntries(printed.map(([node, lines]) => [node, shownOf(lines)])) }),
       ...(sometimes.length > 0 && { sometimes: Object.fromEntries(sometimes) }),
     };
   }
 
   items(): readonly NamedVerdict[] {
-    return ofHarness(this.verdicts());
+    return [...ofHarness(this.verdicts()), ...this.entries.items()];
   }
 
   itemsBefore(timeNs: number): readonly NamedVerdict[] {
@@ -210,28 +189,6 @@ export class NodeLogs implements Watcher {
       await pipeline(createReadStream(path, 'latin1'), withoutSecrets, createWriteStream(hidden, 'latin1'));
       renameSync(hidden, path);
     }
-  }
-
-  /** A campaign compares the clauses of its runs, so the last one has no number. */
-  #linkClauses(): readonly string[] {
-    const paths = [...this.#unreadLinks].sort();
-    const clauses = paths
-      .slice(0, MAX_NAMED_LINKS)
-      .map(
-        (path) =>
-          `the link ${printable(hideSecrets(path))}, because it leads out of its folder (list the link as an entry of logs)`,
-      );
-    return paths.length > clauses.length ? [...clauses, 'more such links'] : clauses;
-  }
-
-  #entriesWithoutFiles(nodes: readonly NodeId[]): readonly string[] {
-    if (this.#entries.length === 0) return [];
-    const written = this.#files(nodes).map(({ node, path }) =>
-      join('/', pathBeforeLoss(pathBeforeSetAside(relative(join(this.#folder ?? '', node), path))), '/'),
-    );
-    return this.#entries.filter(
-      (entry) => !this.#failedEntries.has(entry) && !written.some((path) => path.startsWith(join('/', entry, '/'))),
-    );
   }
 
   #files(nodes: readonly NodeId[]): readonly { readonly node: NodeId; readonly path: string }[] {

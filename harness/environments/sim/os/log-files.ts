@@ -1,4 +1,5 @@
 /** Turns the writes to the log files of a host into lines, so that no later fate of a file takes a line back. */
+import { LogPaths } from '../../log-path.ts';
 import type { SparseBuffer } from '../sparse-buffer.ts';
 import type { DataChange, FileData } from './file-data.ts';
 import { resolveIn, type Tree } from './real-path.ts';
@@ -13,11 +14,13 @@ interface File {
 export class LogFiles {
   readonly #paths: readonly string[];
   readonly #onLine: (line: string) => void;
+  readonly #onFound: ((path: string) => void) | undefined;
   readonly #followed = new Map<File, Lines>();
 
   /** `paths` are those of files and directories, from the root on. They may lead through links. */
-  constructor(paths: readonly string[], onLine: (line: string) => void) {
+  constructor(paths: readonly string[], onLine: (line: string) => void, onFound?: (path: string) => void) {
     this.#paths = paths;
+    this.#onFound = onFound;
     this.#onLine = onLine;
   }
 
@@ -28,9 +31,14 @@ export class LogFiles {
       childOf: (directory, name) => directory.names.current.get(name),
       targetOf: ({ type, target }) => (type === 'symlink' ? target : undefined),
     };
-    for (const path of this.#paths) {
-      const found = resolveIn(tree, path);
-      if (found !== undefined) this.#follow(found.file);
+    const paths = new LogPaths(this.#paths);
+    for (const entry of paths) {
+      const found = resolveIn(tree, entry);
+      if (found === undefined) continue;
+      this.#onFound?.(entry);
+      this.#follow(found.file, '.', (name, target) =>
+        paths.onLink({ directory: '/', entry, folder: found.path, name, target }),
+      );
     }
   }
 
@@ -44,8 +52,9 @@ export class LogFiles {
     for (const lines of this.#followed.values()) lines.flush();
   }
 
-  #follow(file: File): void {
-    for (const child of file.names.current.values()) this.#follow(child);
+  #follow(file: File, path: string, onLink: (path: string, target: string) => void): void {
+    if (file.type === 'symlink') onLink(path, file.target);
+    for (const [name, child] of file.names.current) this.#follow(child, `${path}/${name}`, onLink);
     if (this.#followed.has(file)) return;
     this.#followed.set(file, new Lines(this.#onLine));
     this.change(file, { position: 0, bytes: file.data.read().copy() });

@@ -7,7 +7,7 @@ import { StartFailure } from '../../../core/errors.ts';
 import type { Random } from '../../../core/random.ts';
 import type { Gate } from '../../gate/gate.ts';
 import type { ServerStep } from '../../launch/server-command.ts';
-import { copyOf, type OnInnerLink } from '../../log-path.ts';
+import { copyOf, LogPaths, type OnLogPath } from '../../log-path.ts';
 import type { HostEnvironment, SystemEvent } from '../os/process-host.ts';
 import { type NodeFiles, RealDirectory, type SavedDirectory, templateOf, userFor } from './folders.ts';
 import { Keeper } from './keeper.ts';
@@ -178,11 +178,14 @@ export class RunServers {
   }
 
   /** Copies these paths of each server's directory to the folder of its node. */
-  copyLogs(paths: readonly string[], folder: string, onLink: OnInnerLink | undefined): void {
+  copyLogs(entries: readonly string[], folder: string, onLogPath: OnLogPath | undefined): void {
     for (const { node, directory } of this.#homes.values()) {
-      for (const path of paths.filter((one) => existsSync(join(directory.path, one)))) {
-        const { source, options } = copyOf(directory.path, path, onLink);
+      const paths = new LogPaths(entries);
+      for (const path of paths) {
+        if (!existsSync(join(directory.path, path))) continue;
+        const { source, options } = copyOf(directory.path, path, paths.onLink);
         cpSync(source, join(folder, node, path), options);
+        onLogPath?.(path, 'read');
       }
     }
   }

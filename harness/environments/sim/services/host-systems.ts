@@ -15,6 +15,7 @@ interface WatchedLogs {
   /** In the directory of each node. */
   readonly paths: readonly string[];
   onLine(node: NodeId, line: string): void;
+  onFound(path: string): void;
 }
 
 export class HostSystems {
@@ -51,10 +52,11 @@ export class HostSystems {
 
   #newLogFiles(host: NodeId): LogFiles | undefined {
     if (this.#logs === undefined) return undefined;
-    const { paths, onLine } = this.#logs;
+    const { paths, onLine, onFound } = this.#logs;
     const files = new LogFiles(
       paths.map((path) => `${DIRECTORY}/${path}`),
       (line) => onLine(host, line),
+      (path) => onFound(path.slice(`${DIRECTORY}/`.length)),
     );
     this.#logFiles.get(host)?.flush();
     this.#logFiles.set(host, files);

@@ -26,6 +26,7 @@ import { loopbackComplaint, requireBinaries } from '../../executables.ts';
 import { Gate } from '../../gate/gate.ts';
 import { pathBeforeSetAside, setLogsAside } from '../../launch/earlier-logs.ts';
 import { type StartControl, Supervisor } from '../../launch/supervisor.ts';
+import { LogPaths } from '../../log-path.ts';
 import { StandIns } from '../../outside/stand-ins.ts';
 import type { RunBinaries } from '../binaries/run-binaries.ts';
 import { OBSERVER, SimCluster } from '../cluster.ts';
@@ -158,7 +159,12 @@ export class ServiceCluster extends SimCluster {
     const logPaths = logPathsOf(program);
     const systems = new HostSystems(
       [...nodes, ...Object.keys(program.outside ?? {})],
-      logPaths && request.onFileLine && { paths: logPaths, onLine: request.onFileLine },
+      logPaths &&
+        request.onFileLine && {
+          paths: logPaths,
+          onLine: request.onFileLine,
+          onFound: (path) => request.onLogPath?.(path, 'read'),
+        },
       binaries && program.checksOverHttp ? new SegmentPool() : undefined,
     );
     const threads = new RunThreads(request.onThreadReuse, request.abandon, realFiles);
@@ -473,19 +479,21 @@ export class ServiceCluster extends SimCluster {
 
   /** Copies the log files of the service to the stored run. */
   #keepLogs(): void {
-    const { program, logFolder, nodes, abandon, onInnerLink } = this.#request;
+    const { program, logFolder, nodes, abandon, onLogPath } = this.#request;
     this.#systems.flushLogs();
     if (program.kind !== 'service' || logFolder === undefined || abandon?.aborted === true) return;
-    const paths = logPathsOf(program);
-    if (paths === undefined) return;
-    this.#servers.copyLogs(paths, logFolder, onInnerLink);
+    const entries = logPathsOf(program);
+    if (entries === undefined) return;
+    this.#servers.copyLogs(entries, logFolder, onLogPath);
     for (const node of nodes) {
       const image = this.#migrated?.files.get(node) ?? this.#systems.filesOf(node)?.image() ?? [];
+      const paths = new LogPaths(entries);
       for (const path of paths) {
         const real = realPathIn(image, `${DIRECTORY}/${path}`);
         if (real === undefined) continue;
+        onLogPath?.(path, 'read');
         for (const link of linksBelow(image, real))
-          onInnerLink?.({ directory: DIRECTORY, entry: path, folder: real, ...link });
+          paths.onLink({ directory: DIRECTORY, entry: path, folder: real, ...link });
         for (const [file, content] of filesBelow(image, real)) {
           const name = join(node, path, file.slice(real.length));
           const copy = join(logFolder, name);

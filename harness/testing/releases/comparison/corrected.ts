@@ -10,6 +10,16 @@ const OLDER_FORM = 'A target file with writtenFor: 0.3.0 is refused.';
 const ofOlderForm = (name: string): string => `backend: ${name} in a file of 0.3.0`;
 
 export const CORRECTED: readonly Correction[] = [
+  {
+    because: 'A link inside a folder of logs is read.',
+    differences: ['exit 0 -> 1'],
+    rows: ['hidden: log of Node.js, link in a folder, faulty'],
+  },
+  {
+    because: 'An entry of logs that never existed is not checked.',
+    differences: ['exit 0 -> 2'],
+    rows: ['hidden: log of Node.js, misspelt, faulty'],
+  },
   { because: OLDER_FORM, differences: ['exit 0 -> 254'], rows: [ofOlderForm('a 503')] },
   {
     because: OLDER_FORM,
