@@ -81,6 +81,8 @@ export interface DeployRequest extends GivenOptions {
   readonly console?: ConsoleLog | undefined;
   /** A name from `Environment.fabrics`, or `auto`. */
   readonly fabric?: string | undefined;
+  /** @internal Whether the nodes must not reach other hosts. Namespaces and the simulation never let them. */
+  readonly needsIsolation?: boolean | undefined;
   /** The fault kinds that the nemeses of the run need. Faults that cost something are prepared only if they are here. */
   readonly neededFaults?: ReadonlySet<FaultKind> | undefined;
   /** Called before real nodes start, which can take long. Throws if the run needs a fault that the cluster lacks. */

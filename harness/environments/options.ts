@@ -9,6 +9,8 @@ import { kindOfRun } from '../core/run-kind.ts';
 export interface EnvironmentOptions {
   /** The container image of a service, if it is not the one that the target names. */
   readonly image?: string;
+  /** Lets a backend in containers call real hosts. */
+  readonly openNetwork?: boolean;
   /** Addresses of the nodes of an existing cluster, such as `10.0.0.1:8080` or `https://db1.example.com`. */
   readonly addresses?: readonly string[];
   /** PEM file with the certificates that replace the default certificate authorities. */
@@ -48,6 +50,12 @@ export const ENVIRONMENT_OPTIONS: { readonly [name in keyof Required<Environment
     env: 'docker',
     kind: 'text',
     describe: 'Container image to use instead of the one that the target names',
+  },
+  openNetwork: {
+    flag: 'open-network',
+    env: 'docker',
+    kind: 'switch',
+    describe: 'Let a backend in containers call real hosts',
   },
   addresses: {
     flag: 'addresses',

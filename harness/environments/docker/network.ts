@@ -195,6 +195,7 @@ interface NetworkOptions {
    * volume fills it with the content of its image.
    */
   readonly sharesVolumes: boolean;
+  readonly isIsolated: boolean;
 }
 
 /**
@@ -205,7 +206,7 @@ const MAX_RETRANSMIT = { 'net.ipv4.tcp_rto_max_ms': '1000' };
 const MAX_RETRANSMIT_KERNEL = [6, 15] as const;
 
 /** Creates the network of a run: a bridge, a volume per node, and the holders of all nodes. */
-export async function createNetwork({ engine, run, nodes, image, ports, sharesVolumes }: NetworkOptions) {
+export async function createNetwork({ engine, run, nodes, image, ports, sharesVolumes, isIsolated }: NetworkOptions) {
   const { docker, kernel } = engine;
   await docker.createNetwork({ Name: run.name, Driver: 'bridge', Labels: run.labels() });
   await waitForAll(nodes.map((node) => createVolume(docker, run, node)));
@@ -224,8 +225,12 @@ export async function createNetwork({ engine, run, nodes, image, ports, sharesVo
     }),
   );
   const holders = new Map(started);
-  const { IPAM } = (await docker.getNetwork(run.name).inspect()) as { IPAM?: { Config?: { Gateway?: string }[] } };
-  const network = new ContainerNetwork(holders, IPAM?.Config?.[0]?.Gateway ?? '', (to) =>
+  const { IPAM } = (await docker.getNetwork(run.name).inspect()) as {
+    IPAM?: { Config?: { Gateway?: string; Subnet?: string }[] };
+  };
+  const { Gateway: gateway = '', Subnet: subnet = '' } = IPAM?.Config?.[0] ?? {};
+  if (isIsolated) await waitForAll(started.map(([, holder]) => holder.run(isolationScript(subnet, gateway))));
+  const network = new ContainerNetwork(holders, gateway, (to) =>
     Holder.start(docker, {
       name: `${run.name}-${to}-gate`,
       image,
@@ -237,6 +242,19 @@ export async function createNetwork({ engine, run, nodes, image, ports, sharesVo
   await network.open();
   return { holders, network };
 }
+
+/**
+ * Lets a node open connections only to other containers of its run. The gateway is the user's machine. An internal
+ * network of the engine would also do that, but cannot publish ports.
+ */
+export const isolationScript = (subnet: string, gateway: string): string => `nft -f - <<'END'
+add table inet isolation
+add chain inet isolation output { type filter hook output priority -1; policy accept; }
+add rule inet isolation output oifname "lo" accept
+add rule inet isolation output ct direction reply accept
+add rule inet isolation output ip daddr ${subnet} ip daddr != ${gateway} accept
+add rule inet isolation output reject
+END`;
 
 export const volumeOf = ({ name }: EngineRun, node: NodeId): string => `${name}-${node}`;
 
