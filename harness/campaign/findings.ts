@@ -261,6 +261,7 @@ export function withReplay(part: CampaignPart, records: readonly RunRecord[]): C
 function rowOf(bug: TrackedBug, store: string): BugRow {
   const { name, target, identity, firstNight, nightBefore, state, group, known } = bug;
   const [plan, { hasPassed = false, nightsUnseen = 0 } = {}] = [planOf(bug), known?.latest];
+  const isWholePass = state === 'passed' && !bug.isCutShort;
   return {
     name,
     target,
@@ -272,8 +273,8 @@ function rowOf(bug: TrackedBug, store: string): BugRow {
     calls: bug.calls,
     plan: plan === undefined ? null : stringifyJson(plan),
     // Real processes miss a bug by chance.
-    hasPassed: state === 'passed' ? kindOfRun(plan ?? DEFAULTS).hasVirtualTime : state === 'not tried' && hasPassed,
-    nightsUnseen: group === undefined ? nightsUnseen + Number(!bug.isUnjudged) : 0,
+    hasPassed: group === undefined && (hasPassed || (isWholePass && kindOfRun(plan ?? DEFAULTS).hasVirtualTime)),
+    nightsUnseen: group === undefined ? nightsUnseen + Number(!bug.isCutShort) : 0,
     drawn: latestDrawn(bug, store),
   };
 }

@@ -16,8 +16,8 @@ function edit(edits: object): void {
 const NIGHT = 'campaign --target store.mjs --jobs 1 --nemesis none --time-limit 1 --rate 100 --key-count 2 --effort 1';
 const read = (file: string) => readFileSync(sandbox.path(file), 'utf8');
 
-async function night(flags = '--runs 8 --seed 1') {
-  const { code, out, err } = await sandbox.run(`${NIGHT} ${flags} --store ${sandbox.path('store')} --json`);
+async function night(flags = '--runs 8 --seed 1', line = NIGHT) {
+  const { code, out, err } = await sandbox.run(`${line} ${flags} --store ${sandbox.path('store')} --json`);
   expect(code, err).toBeLessThan(3);
   const result: { bugs: Bug[]; directory: string } = JSON.parse(out);
   return { code, ...result, red: result.bugs.filter(({ accepted, times }) => accepted === null && times > 0) };
@@ -45,6 +45,37 @@ test('an acceptance names all that the runs of its bug broke', async () => {
   expect(red).toMatchObject([{ when: { also: expect.arrayContaining([{ rule: 'linearizable: stale-read' }]) } }]);
   await accept(red);
   expect((await night()).red).toEqual([]);
+});
+
+test('a later violation is compared with the faults before it, and not with those before the first one', async () => {
+  const kills = NIGHT.replace('--nemesis none', '--nemesis kill --nemesis-interval 0.2');
+  edit({ noisy: 0.5 });
+  await accept((await night()).red);
+  // This store keeps nothing on its disk.
+  edit({});
+  const { red } = await night('--runs 8 --seed 1', kills);
+  expect(red).toMatchObject([{ when: { faults: ['a restart'] } }]);
+  await accept(red);
+  edit({ noisy: 0.5 });
+  const { bugs } = await night('--runs 16 --seed 2', kills);
+  expect(bugs.filter(({ accepted }) => accepted === null)).toEqual([]);
+});
+
+test('a fixed bug passes its variations, although an accepted line is in the log of its own run', async () => {
+  edit({ noisy: 0.5 });
+  await accept((await night()).red);
+  edit({ compactAfter: 5 });
+  // One of these seeds draws the line.
+  for (const seed of [1, 2, 3, 4]) {
+    const flags = `--target store.mjs --time-limit 1 --rate 100 --key-count 2 --seed ${seed}`;
+    await sandbox.run(`test ${flags} --test-count 1`, { isExplained: true });
+    sandbox.write(`regressions/lost-${seed}.json`, read('store/latest/reproduction.json'));
+  }
+  edit({ noisy: 0.5 });
+  const { code, result } = await sandbox.json<{ bugs: Bug[] }>(
+    `replay ${sandbox.path('regressions')} --no-shrink --jobs 1`,
+  );
+  expect([code, result.bugs.filter(({ state }) => state === 'passed').length]).toEqual([0, 4]);
 });
 
 test('a night in which each run ends at an accepted bug is unknown, and says so', async () => {
@@ -121,13 +152,8 @@ test('the run of a violation is stored, although the time is over', async () => 
   expect(JSON.parse(readFileSync(`${bugs[0]?.run}/results.json`, 'utf8')).valid).toBe(false);
 });
 
-test('a campaign that is interrupted while it shrinks ends with the same files when it is resumed', async () => {
-  edit({ compactAfter: 5 });
-  const filesOf = (folder: string) =>
-    readdirSync(sandbox.path(folder)).map((name) => [name, read(`${folder}/${name}`).replace(/"atMs": ?\d{13}/, '')]);
-  const flags = (folder: string) => `--regressions ${folder} --store ${sandbox.path(`${folder}-store`)}`;
-  await sandbox.run(`${NIGHT} --runs 2 --seed 1 --name night ${flags('whole')}`);
-
+/** Returns its line `Resume`. */
+async function interruptedNight(flags: string, store: string): Promise<string> {
   const stop = new AbortController();
   let printed = '';
   const output = {
@@ -137,11 +163,29 @@ test('a campaign that is interrupted while it shrinks ends with the same files w
     },
   };
   const io = { stdout: output, stderr: output, env: {}, cwd: sandbox.path(), interrupted: stop.signal };
-  const words = `${NIGHT} --runs 2 --seed 1 --name night --regressions split`.split(' ');
-  expect(await main([...words, '--store', sandbox.path('split-store')], io as never)).toBe(143);
+  const words = `${NIGHT} --runs 2 --seed 1 ${flags}`.split(' ');
+  expect(await main([...words, '--store', sandbox.path(store)], io as never)).toBe(143);
+  return /campaign --resume .*/.exec(printed.replaceAll(/ \\\n +/g, ' ').replaceAll("'", ''))?.[0] ?? '';
+}
+
+test('a campaign that is resumed after a fix keeps the run that has failed', async () => {
+  edit({ compactAfter: 5 });
+  const resume = await interruptedNight('--name night', 'store');
+  edit({});
+  const { bugs } = JSON.parse((await sandbox.run(`${resume} --json`)).out);
+  expect(JSON.parse(readFileSync(`${bugs[0].run}/results.json`, 'utf8')).valid).toBe(false);
+});
+
+test('a campaign that is interrupted while it shrinks ends with the same files when it is resumed', async () => {
+  edit({ compactAfter: 5 });
+  const filesOf = (folder: string) =>
+    readdirSync(sandbox.path(folder)).map((name) => [name, read(`${folder}/${name}`).replace(/"atMs": ?\d{13}/, '')]);
+  const flags = (folder: string) => `--regressions ${folder} --store ${sandbox.path(`${folder}-store`)}`;
+  await sandbox.run(`${NIGHT} --runs 2 --seed 1 --name night ${flags('whole')}`);
+
+  const resume = await interruptedNight('--name night --regressions split', 'split-store');
   expect(filesOf('split')).toEqual([]);
   expect(JSON.parse(read('split-store/campaigns/night/summary.json'))).toMatchObject({ passed: false });
-  const [resume = ''] = /campaign --resume .*/.exec(printed.replaceAll(/ \\\n +/g, ' ').replaceAll("'", '')) ?? [];
   expect((await sandbox.run(resume)).out).toContain('Commit');
 
   expect(filesOf('split')).toEqual(filesOf('whole'));

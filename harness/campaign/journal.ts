@@ -310,10 +310,10 @@ export const CAUSE_FIELDS = {
 } satisfies Fields<Failure>;
 const cause = object(CAUSE_FIELDS);
 const texts = listOf(text);
+const FAULTS_AROUND = { before: texts, near: texts, restart: optional(oneOf({ before: true, near: true })) };
 const circumstances = object({
-  before: texts,
-  near: texts,
-  restart: optional(oneOf({ before: true, near: true })),
+  ...FAULTS_AROUND,
+  ofOthers: optional((value) => listOf(object(FAULTS_AROUND))(Object.values(Object(value)))),
   races: texts,
   hints: texts,
   others: listOf(cause),

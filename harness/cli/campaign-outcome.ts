@@ -161,18 +161,25 @@ const isPlanted = ({ entries }: Campaign): boolean => entries.every(({ bugs }) =
 
 type FinishedCampaign = DrawnRuns & Pick<CampaignReport, 'campaign' | 'refusals' | 'directory' | 'resume'>;
 
-/** An interrupted campaign stores the runs of its bugs for its own summary, which this one replaces. */
-async function dropRunsOfInterruption(
+/**
+ * An interrupted campaign has stored the runs of its bugs for its own summary. A new run of the bug replaces such a run. If
+ * there is none, as after a fix, the earlier run stays and is shown.
+ */
+async function withEarlierRuns(
   { directory, records }: FinishedCampaign,
   { bugs, totals }: Pick<CampaignReport, 'bugs' | 'totals'>,
   keeping: Keeping,
-): Promise<void> {
-  if (unlessRefused(() => readTextIfExists(join(directory, SUMMARY))) === undefined) return;
+): Promise<CampaignReport['bugs']> {
+  if (unlessRefused(() => readTextIfExists(join(directory, SUMMARY))) === undefined) return bugs;
   const { openCampaign } = await import('../report/campaign/stored.ts');
   const earlier = unlessRefused(() => openCampaign(directory).report);
   const needed = new Set([...bugs, ...records, ...totals.failedReplays].map(({ run }) => run && resolve(run)));
-  for (const { run } of earlier?.interrupted ? earlier.bugs : [])
-    if (run !== null && isFolder(run) && !needed.has(resolve(run))) discard({ run }, keeping);
+  return bugs.map((bug) => {
+    const run = earlier?.interrupted && earlier.bugs.find(({ name }) => name === bug.name)?.run;
+    if (!run || !isFolder(run)) return bug;
+    if (bug.run !== null && !needed.has(resolve(run))) discard({ run }, keeping);
+    return { ...bug, run: bug.run ?? run };
+  });
 }
 
 /** Returns the exit code. */
@@ -196,12 +203,13 @@ export async function finishCampaign(
     session,
     withOvertime(night.deadline, () => night.conclude(finished)),
   );
-  await dropRunsOfInterruption(finished, result, { store, warn: session.warn });
+  const bugs = await withEarlierRuns(finished, result, { store, warn: session.warn });
   const all = {
     campaign,
     passed: rest === true,
     validWithoutAccepted: rest,
     ...result,
+    bugs,
     refusals,
     directory,
   };

@@ -38,7 +38,9 @@ interface Night {
 export function presentNight({ bugs, knownCauses, ...rest }: Night): { readonly bugs?: readonly object[] } {
   const rows = bugs?.flatMap(({ isRepaired = false, missedRun, ...row }) => [
     { hasPassed: isRepaired, ...row },
-    ...(missedRun ? [{ ...row, ...missedRun, name: `${row.name}-again`, hasPassed: false }] : []),
+    ...(missedRun
+      ? [{ ...row, hitRate: undefined, calls: undefined, ...missedRun, name: `${row.name}-again`, hasPassed: false }]
+      : []),
   ]);
   // The rows do not say whether a bug that was not seen had passed.
   const causes = knownCauses?.map(({ bugState, ...cause }) =>

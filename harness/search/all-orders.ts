@@ -22,7 +22,7 @@ export interface AllOrders {
   readonly result?: TestResult;
   /** The episode that failed in the way of the reproduction. */
   readonly episode?: ReproductionPlan;
-  /** Why it does not show a repair. */
+  /** Why it has not tried the failure. */
   readonly doubt?: string;
   /** No order is left, and there was more than one. */
   readonly isExhaustive: boolean;

@@ -87,6 +87,7 @@ test('each further violation of a covered run is red, unless some acceptance nam
 test.each([
   ['sim', {}, '1 red'],
   ['sim', { doubt: 'It does not fit.' }, '1 accepted'],
+  ['sim', { isCutShort: true }, '1 accepted'],
   [env, {}, '1 accepted'],
 ])('in %s, after a replay of its file with %j, an acceptance gives %s', (where, replay, expected) => {
   const run = seen([], { env: where });
@@ -94,6 +95,13 @@ test.each([
   const replays = new Map([[bug, { passed: 5, sightings: [], isCutShort: false, ...replay }]]);
   const [group] = groupsOf([run], { known: [bug], replays, entries: [] });
   expect(`1 ${group?.isAccepted ? 'accepted' : 'red'}`).toBe(expected);
+});
+
+test('a later crash that an acceptance names moves with the runs of its bug', () => {
+  const proves = fileOf(seen([]), [], { also: [namedOf(symptomOf(crashAt(1)))] });
+  expect(groups([seen([], { proves }), seen([], { later: [crashAt(2)] })], proves)).toBe('2 accepted');
+  const runs = [1, 2].map((line) => seen([], { later: [crashAt(line)] }));
+  expect(groups(runs, proves)).toBe('2 accepted, 1 red');
 });
 
 test('the callers of an accepted crash move with its replay, unless a run still has them', () => {

@@ -124,7 +124,7 @@ export function lacksFor(bug: KnownBug, sighting: Sighting): readonly string[] {
 class Candidate {
   readonly bug: KnownBug;
   readonly proof: Sighting | undefined;
-  /** Whether it has a file that has passed in the simulation. */
+  /** Whether it has a file that has passed all its tries in the simulation. */
   readonly hasPassed: boolean;
   readonly lapse: string | undefined;
   readonly isAccepted: boolean;
@@ -174,7 +174,7 @@ class Candidate {
 
   #isPass(replay: Replayed | undefined): boolean {
     const { file, plan } = this.bug;
-    if (!replay || !file || !plan || !kindOfRun(plan).hasVirtualTime) return false;
+    if (!replay || replay.isCutShort || !file || !plan || !kindOfRun(plan).hasVirtualTime) return false;
     const isOwn = (one: Sighting): boolean =>
       hasRuleAndPlace(this.#stated, one.symptom) && this.lacksIn(one).length === 0;
     return (this.proof ?? replay.failure ?? replay.doubt) === undefined && !replay.sightings.some(isOwn);
@@ -197,9 +197,10 @@ class Candidate {
     const witness = this.proof ?? (place === before ? undefined : alike[0]);
     const stay = !witness?.callers || alike.some((one) => beginsWith(one.callers, callers));
     const shown = sightings.flatMap(({ symptom, later }) => [symptom, ...later.map(symptomOf)]);
+    const hasItsRule = ({ symptom }: Sighting): boolean => hasRuleAndPlace({ rule: stated.rule }, symptom);
     const present = (named: Named): Named => {
       if (shown.some((one) => hasRuleAndPlace(named, one))) return named;
-      const twins = place === before ? (this.proof?.later.map(symptomOf) ?? []) : shown;
+      const twins = place === before ? alike.filter(hasItsRule).flatMap(({ later }) => later.map(symptomOf)) : shown;
       const twin = twins.find((one) => hasRuleAndPlace(named, one, TOLERANCES.knownBug));
       return twin === undefined ? named : namedOf(twin);
     };

@@ -107,7 +107,9 @@ export async function replayFailure(sought: Sought, options: Replaying): Promise
     const doubt = result.valid === false ? HIDDEN : exactDoubt(result, WITHOUT_EXACT);
     return { ...seen, doubt: doubt ?? doubtOf(result, sought) };
   }
-  if (result.valid === false && !mayBeOther && !hasOnlyOtherRaces(result, sought)) return { ...seen, doubt: HIDDEN };
+  // If the recorded checker has held beside another violation, the variations without that one can still try the failure.
+  const hasHeld = result.checkers[sought.failure.checker]?.valid === true;
+  if (doubtOf(result, sought) === HIDDEN && !mayBeOther && !hasHeld) return { ...seen, doubt: HIDDEN };
   const near = await (repeatsOnlyBySeed(plan) ? searchSeeds : searchNear)(sought, last, options);
   return { ...near, counts, passed: counts.passed + near.passed };
 }
@@ -144,7 +146,9 @@ async function searchNear(sought: Sought, exact: ExactRun, options: Replaying): 
     const failure = soughtIn(found.result, sought, options);
     return { ...searched, failure, doubt: hasAllOrders ? doubtOf(found.result, sought) : HIDDEN };
   }
-  if (passing === undefined) return { ...searched, doubt: doubt ?? doubtOf(exact.result, sought) };
+  const isReplaced = exact.result.valid === false && searched.passed > 0;
+  if (passing === undefined)
+    return { ...searched, doubt: doubt ?? (isReplaced ? undefined : doubtOf(exact.result, sought)) };
   // This schedule stands in for the exact one, and the search has asked only one checker about it.
   const { result } = (await runOnce(passing, options)) ?? {};
   if (result === undefined) return { ...searched, doubt: INTERRUPTED };

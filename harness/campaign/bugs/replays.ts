@@ -119,13 +119,15 @@ function sightingOf(result: InvalidRun, bug: KnownBug | undefined): Sighting {
   if (failure === undefined) throw new UserError(`${run}: the results of this failed replay have no violation`);
   const later = failuresByTime(checkers).filter((one) => !isSameSymptom(failure, one, TOLERANCES.sameCode));
   const situations = Object.keys({ ...result.situations, ...objectOf(objectOf(stored).situations) });
-  const facts = factsOf(plan, situations, storedCircumstances(run));
+  const circumstances = storedCircumstances(run);
+  const facts = factsOf(plan, situations, circumstances);
   return {
     plan,
     run,
     failure,
     symptom: own ? provenSymptom(bug, own) : symptomOf(failure),
     later,
+    circumstances,
     calls,
     callers: failure.site?.callers,
     replayOf: bug,

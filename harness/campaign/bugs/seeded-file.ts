@@ -78,7 +78,7 @@ export async function shrinkToFile(search: CauseSearch, context: SearchContext):
 
 type StoredRun = Pick<CauseSearch, 'run' | 'plan' | 'target'>;
 
-/** Makes no run, because a user waits for the test. The file repeats the failure, but cannot show a repair. */
+/** Makes no run, because a user waits for the test. The file repeats the failure, but has no hit rate. */
 export function storeUnshrunk(stored: StoredRun, failure: Failure): void {
   storeSeededFile(reproductionPath(stored.run.path, 0), fileOf(seededRunOf(stored), failure, NEVER_HIT), stored);
 }

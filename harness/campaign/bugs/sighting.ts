@@ -7,7 +7,7 @@ import { originalSettings } from '../../plan/drawn-settings.ts';
 import type { ReproductionPlan, TestPlan } from '../../plan/plan.ts';
 import type { Failure, HitRate } from '../../plan/reproduction/reproduction.ts';
 import { type Circumstances, racesOf } from '../../runner/bug/circumstances.ts';
-import { type Symptom, symptomOf } from '../../runner/bug/symptom.ts';
+import { type Symptom, symptomKey, symptomOf } from '../../runner/bug/symptom.ts';
 import type { Calls } from '../../runner/replay/calls.ts';
 import { failureOf, type RunRecord, situationsOf, storedPlanOf } from '../record.ts';
 import type { Facts } from './condition.ts';
@@ -21,6 +21,7 @@ export interface Sighting extends Facts {
   readonly symptom: Symptom;
   /** The other violations of its run that are no sightings themselves. */
   readonly later: readonly Failure[];
+  readonly circumstances?: Circumstances | undefined;
   /** Set for a drawn run. */
   readonly record?: RunRecord | undefined;
   /** The bug whose replay has made the run. */
@@ -74,6 +75,7 @@ export function drawnSightings(records: readonly RunRecord[]): readonly Sighting
       failure,
       symptom: symptomOf(failure),
       later: circumstances?.others ?? [],
+      circumstances,
       record,
       run,
       calls,
@@ -84,7 +86,7 @@ export function drawnSightings(records: readonly RunRecord[]): readonly Sighting
 }
 
 /** A real cluster goes through all kinds of fault in one run, so only those around the violation count. */
-export function factsOf(plan: TestPlan, situations: readonly string[], circumstances?: Circumstances): Facts {
+export function factsOf(plan: TestPlan, situations: readonly string[], circumstances?: Partial<Circumstances>): Facts {
   const [{ reproduction }, { before = [], near = [], races = [], restart } = {}] = [plan, circumstances];
   return {
     settings: originalSettings(plan),
@@ -108,8 +110,12 @@ export function withIndependent(sighting: Sighting): readonly Sighting[] {
 export function besides(sighting: Sighting, failure: Failure): Sighting {
   const { proves: _, shrunk: __, seeded: ___, ofFile: ____, ...same } = sighting;
   const sharesRun = !kindOfRun(same.plan).hasVirtualTime || (isRace(sighting) && failure.race !== undefined);
+  const { plan, situations, circumstances } = same;
+  const around = circumstances?.ofOthers?.[symptomKey(symptomOf(failure))];
+  const { restart: _ofFirst, ...ofRun } = circumstances ?? {};
   return {
     ...same,
+    ...(around && factsOf(plan, situations, { ...ofRun, ...around })),
     failure,
     symptom: symptomOf(failure),
     callers: failure.site?.callers,

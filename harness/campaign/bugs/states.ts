@@ -16,7 +16,7 @@ import { type Identity, nameOf, needsOf, systemOf } from './identity.ts';
 import { isOpen, type KnownBug } from './known-bugs.ts';
 import { notesOn } from './notes.ts';
 import { HIDDEN } from './replay-failure.ts';
-import { OUT_OF_TIME } from './replays.ts';
+import { OUT_OF_TIME, type Replayed } from './replays.ts';
 import { factsOf } from './sighting.ts';
 import type { StoredFinding } from './stored-finding.ts';
 import { proofOf, shownOf } from './triage.ts';
@@ -27,6 +27,8 @@ export interface TrackedBug
   /** Undefined if it has not failed in this night. */
   readonly group: Group | undefined;
   readonly known: KnownBug | undefined;
+  /** The time or an interruption has ended its replay, or it had none. */
+  readonly isCutShort?: boolean;
 }
 
 export interface Evidence extends Knowledge {
@@ -81,6 +83,9 @@ function failing(group: Group, evidence: Evidence): Omit<TrackedBug, 'name'> {
   const also = [...members.flatMap(({ later }) => later), ...broken].map((one) => namedOf(symptomOf(one)));
   const stated = [known, ...beside].flatMap((bug) => bug?.when ?? []);
   const needsRate = kindOfRun(plan).hasVirtualTime && shrunk === undefined && !hasEpisodes(plan);
+  // An acceptance must not outlive the test of its file, whatever the drawn runs show.
+  const isUntried = isAccepted && members.every((one) => one.replayOf !== known);
+  const doubt = known && isUntried ? replayOf(known, evidence).doubt : undefined;
   return {
     target,
     state,
@@ -102,7 +107,11 @@ function failing(group: Group, evidence: Evidence): Omit<TrackedBug, 'name'> {
     isSuccessor: group.lapse !== undefined,
     calls: seeded?.calls ?? calls,
     hitRate: seeded?.hitRate ?? hitRate ?? (proves ? proves.hitRate : needsRate ? NEVER_HIT : undefined),
-    notes: notesOn(group, evidence.records),
+    notes: [
+      ...notesOn(group, evidence.records),
+      ...(doubt === undefined ? [] : [`Its file could not be tried. ${doubt}`]),
+    ],
+    isUnjudged: doubt !== undefined,
     tries: (known && evidence.replays.get(known)?.passed) ?? 0,
     group,
     known,
@@ -133,8 +142,11 @@ function failingState(known: KnownBug | undefined, tonight: Night | null): BugSt
 
 const WITHOUT_PLAN = 'A failing run of this campaign has no plan, and may belong to it.';
 
-function notFailing(known: KnownBug, { replays, records }: Evidence): TrackedBug {
-  const replay = replays.get(known) ?? { passed: 0, doubt: 'It was not replayed.', isCutShort: true };
+const replayOf = (known: KnownBug, { replays }: Evidence): Replayed =>
+  replays.get(known) ?? { passed: 0, doubt: 'It was not replayed.', isCutShort: true, sightings: [] };
+
+function notFailing(known: KnownBug, evidence: Evidence): TrackedBug {
+  const [replay, { records }] = [replayOf(known, evidence), evidence];
   const mayBeOwn = (record: RunRecord): boolean => record.target === known.target && isViolationWithoutPlan(record);
   // No group is this bug, so each failure of its replay has turned out to be another one.
   const hidden = replay.passed === 0 ? HIDDEN : undefined;
@@ -150,8 +162,9 @@ function notFailing(known: KnownBug, { replays, records }: Evidence): TrackedBug
     state: doubt === undefined ? 'passed' : 'not tried',
     notes,
     tries: replay.passed,
-    // Nobody has asked for a bug without a file, and nobody could correct it after a change of the code.
-    isUnjudged: doubt !== undefined && (known.file !== null || replay.isCutShort),
+    isCutShort: replay.isCutShort,
+    // Nobody could correct a bug without a file that no longer fits the code.
+    isUnjudged: doubt !== undefined && (known.file !== null || replay.isCutShort || replay.sightings.length > 0),
     group: undefined,
     known,
   };

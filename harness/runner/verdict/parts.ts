@@ -61,7 +61,7 @@ export const isComplete = (items: readonly Item[]): boolean =>
 interface Run extends Drawn {
   readonly items: readonly Item[];
   readonly hasFaults: boolean;
-  readonly isComplete: boolean;
+  readonly isAccepted: boolean;
 }
 
 const ACCEPTED = 'The run ended at an accepted bug, so it shows nothing else.';
@@ -79,11 +79,10 @@ export function partsOf(
 ): readonly Part[] {
   const all = lists
     .flatMap(({ role, items: own, drawn }) => {
-      const items = role === 'accepted' ? afterAcceptedBug(own) : own;
+      const isAccepted = role === 'accepted';
+      const items = isAccepted ? afterAcceptedBug(own) : own;
       const hasFaults = items.some((item) => item.kind === 'nemesis' && isJudged(item));
-      return drawn === undefined
-        ? []
-        : { items, hasFaults, isComplete: role !== 'accepted' && isComplete(items), ...drawn };
+      return drawn === undefined ? [] : { items, hasFaults, isAccepted, ...drawn };
     })
     .sort((a, b) => a.number - b.number);
   const byEntry = Map.groupBy(all, ({ entry }) => entry);
@@ -141,7 +140,7 @@ function itemParts(runs: readonly Run[], demands: Demands): readonly Found[] {
       const state = isOverdue || isReallyTried(own, demands) ? 'not judged' : 'not tried';
       found.push({ kind, name, state, ...scope, ...reasonOf(own) });
     }
-    const others = misses.filter(({ item }) => item.because !== ACCEPTED);
+    const others = misses.filter(({ run }) => !run.isAccepted);
     if (found.length > 0 || others.length === 0) return found;
     return { kind, name, state: 'partly judged' as const, ...reasonOf(others) };
   });
@@ -167,7 +166,7 @@ function undrawnNemeses(runs: readonly Run[], demands: Demands): readonly Found[
 /** A workload is judged by a complete run. `all` are the runs of all entries. */
 function workloadParts(ofEntry: readonly Run[], all: readonly Run[], demands: Demands): readonly Found[] {
   const { workloads, needsCompleteRun } = demands;
-  const hasComplete = (some: readonly Run[]): boolean => some.some((run) => run.isComplete);
+  const hasComplete = (some: readonly Run[]): boolean => some.some((run) => !run.isAccepted && isComplete(run.items));
   const withNemeses = ofEntry.filter(({ items }) => items.some(({ kind }) => kind === 'nemesis'));
   const lacksFaults = needsCompleteRun === 'with faults' && withNemeses.length > 0 && !hasComplete(withNemeses);
   const runs = lacksFaults ? withNemeses : ofEntry;

@@ -70,7 +70,7 @@ export async function searchNearby(plan: ReproductionPlan, exact: ExactRun, opti
     return ended({ found: { plan: orders.found, result: orders.result } });
   }
   if (plan.reproduction.episodes !== undefined)
-    return ended({ doubt: interruption(options) ?? episodeDoubt(plan, exact, orders) });
+    return ended({ doubt: (orders ? undefined : interruption(options)) ?? episodeDoubt(plan, exact, orders) });
   const invalid: Found[] = [];
   const { pace, broken } = await tryCalmly(plan, exact, options, invalid);
   for (const found of invalid) if (await tries.endsAt(found, 'schedule')) return ended({ found });
@@ -145,6 +145,7 @@ function episodeDoubt(plan: ReproductionPlan, exact: ExactRun, orders: AllOrders
 /** A repair can change a short run so much that its checker has nothing to judge. Errors of clients stay unknown. */
 function lacksOccasion(result: TestResult, { checker }: Failure): boolean {
   const undecided = notValid(result.checkers).map(([name]) => name);
+  if (result.valid === false) return false;
   return undecided.length === 0 ? misfitsOf(result).length > 0 : undecided.every((name) => name === checker);
 }
 
