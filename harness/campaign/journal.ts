@@ -313,7 +313,7 @@ const texts = listOf(text);
 const FAULTS_AROUND = { before: texts, near: texts, restart: optional(oneOf({ before: true, near: true })) };
 const circumstances = object({
   ...FAULTS_AROUND,
-  ofOthers: optional((value) => listOf(object(FAULTS_AROUND))(Object.values(Object(value)))),
+  ofOthers: optional((value) => listOf(object(FAULTS_AROUND))(Object.values<Json>(Object(value)))),
   races: texts,
   hints: texts,
   others: listOf(cause),

@@ -42,7 +42,7 @@ async function withPassingSeed(file: string): Promise<string> {
   const stored = { ...JSON.parse(readFileSync(file, 'utf8')), rate: 3 };
   for (let seed = 1; seed < 30; seed++) {
     const rare = sandbox.write('rare.json', JSON.stringify({ ...stored, seed }));
-    if ((await sandbox.json(`replay ${rare} --exact`)).result.checkers.replay !== undefined) return rare;
+    if ((await sandbox.json(`replay ${rare} --exact`)).result.valid === true) return rare;
   }
   throw new Error('no seed passes');
 }
@@ -145,7 +145,7 @@ describe.skipIf(!canRun)('a failure of an unchanged program', () => {
     expect(after.seconds).toBeLessThan(before.seconds / 2);
   });
 
-  test('has a smaller file, which only many seeds can call repaired', async () => {
+  test('has a smaller file, which is tried with other seeds after a fix', async () => {
     const { file, before, after, plan, calls } = await shrunk();
     expect(after.seconds).toBeLessThan(before.seconds / 2);
     expect({ plan, calls }).toMatchObject({ plan: { failFast: true }, calls: { isExact: true } });
@@ -153,17 +153,17 @@ describe.skipIf(!canRun)('a failure of an unchanged program', () => {
     build('-DSLOWER');
     expect((await sandbox.json(`replay ${file}`)).result).toMatchObject({ valid: false, sameCalls: false });
     build('-DREPAIRED');
-    expect((await sandbox.run(`replay ${file} --exact`)).code).toBe(2);
+    expect((await sandbox.run(`replay ${file} --exact`)).code).toBe(0);
     const ofFolder = await sandbox.run(`replay ${dirname(file)} --exact`);
     expect(ofFolder).toMatchObject({
-      code: 2,
+      code: 0,
       out: expect.stringMatching(/the history differs\n.*events are the same/s),
     });
     const { nearby } = await expectValid(replay(file, { store: sandbox.path('store') }));
-    expect(nearby?.seeds).toBeGreaterThanOrEqual(14);
+    expect(nearby?.seeds).toBeGreaterThanOrEqual(5);
   });
 
-  test('is not repaired while other seeds fail after a gap', async () => {
+  test('does not pass while other seeds fail after a gap', async () => {
     const { file } = await shrunk();
     build('-DGAP');
     expect((await sandbox.json(`replay ${await withPassingSeed(file)}`)).result).toMatchObject({
@@ -195,7 +195,10 @@ describe.skipIf(!canRun)('a failure of an unchanged program', () => {
     const { code, result } = await sandbox.json(`replay ${file}`);
     expect([code, result.nearby]).toEqual([2, undefined]);
     expect((await sandbox.run(`replay ${file}`)).out).not.toContain('first violation');
-    expect(await sandbox.json(`replay ${file} ${file}`)).toMatchObject({ code: 2, result: { bugs: [{ tries: 1 }] } });
+    expect(await sandbox.json(`replay ${file} ${file}`)).toMatchObject({
+      code: 2,
+      result: { bugs: [{ state: 'not tried' }] },
+    });
   });
 
   test('does not grow by shrinking', async () => {

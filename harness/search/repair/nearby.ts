@@ -18,9 +18,7 @@ import {
   type Reproduction,
 } from '../../plan/reproduction/reproduction.ts';
 import type { Targeted } from '../../plan/test.ts';
-import { needsFinalReads } from '../../runner/bug/failure.ts';
 import { type Nearby, notValid, type TestResult } from '../../runner/result.ts';
-import { tryRun } from '../../runner/run.ts';
 import type { Trying } from '../../runner/run-options.ts';
 import { type AllOrders, refusalDoubt, tryAllOrders } from '../all-orders.ts';
 import { hasMissedCue, misfitsOf } from '../misfits.ts';
@@ -71,9 +69,7 @@ export async function searchNearby(plan: ReproductionPlan, exact: ExactRun, opti
   }
   if (plan.reproduction.episodes !== undefined)
     return ended({ doubt: (orders ? undefined : interruption(options)) ?? episodeDoubt(plan, exact, orders) });
-  const invalid: Found[] = [];
-  const { pace, broken } = await tryCalmly(plan, exact, options, invalid);
-  for (const found of invalid) if (await tries.endsAt(found, 'schedule')) return ended({ found });
+  const { pace, broken } = await tryCalmly(plan, exact, options);
   const unserved = broken ? brokenText(broken) : await doubtOfUnserved(plan, exact.history, options);
   const hidden = unserved && (interruption(options) ?? unserved);
   const original = originalPlan(plan, target);
@@ -189,16 +185,13 @@ function brokenText({ operation: { f, client }, type, error }: Ending): string {
   );
 }
 
-/** A replay passes `invalid`, which gets the calm runs with a violation. */
+/** Asks only how the operations end. These runs are not judged, because their long gaps can break a correct system. */
 async function tryCalmly(
   plan: ReproductionPlan,
   { history }: Pick<ExactRun, 'history'>,
   options: Trying,
-  invalid?: Found[],
 ): Promise<{ readonly pace: Pace; readonly broken: Ending | undefined }> {
-  const { operations, faults, failure, healAtMs } = plan.reproduction;
-  // A calm run has no healing and no wait before its last reads. A correct system may need both.
-  const canJudge = healAtMs === undefined && !needsFinalReads(failure);
+  const { operations, faults } = plan.reproduction;
   const firstMs = [...operations, ...faults].reduce((first, { atMs }) => Math.min(first, atMs), Infinity);
   const begunMs = nsToMs(history[0]?.time ?? 0);
   const readyMs = begunMs > firstMs ? begunMs : 0;
@@ -211,10 +204,7 @@ async function tryCalmly(
     const onHistory = (recorded: readonly Op[]): void => {
       endings = endingsIn(recorded, one.reproduction);
     };
-    const isTrial = !canJudge || some !== operations || invalid === undefined;
-    const runOnce = invalid === undefined ? tryCandidate : tryRun;
-    const result = await runOnce(one, options, { isTrial, judging: checkingOptions(plan), onHistory });
-    if (!isTrial && result?.valid === false) invalid?.push({ plan: one, result });
+    await tryCandidate(one, options, { isTrial: true, judging: checkingOptions(plan), onHistory });
     return endings;
   };
   const calm: (readonly Ending[])[] = [];

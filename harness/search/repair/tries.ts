@@ -81,7 +81,7 @@ export class Tries {
   }
 
   /** Whether this invalid run ends the search. One that also fails without the planted bug says nothing about that bug. */
-  async endsAt({ plan, result }: Found, part: Part): Promise<boolean> {
+  async #endsAt({ plan, result }: Found, part: Part): Promise<boolean> {
     const { onInvalid, isSought = () => true } = this.#options;
     onInvalid?.(result);
     if (!isSought(result)) return false;
@@ -120,7 +120,7 @@ export class Tries {
       events += costOf(target, result);
       const spent = Math.max(runs / count, Math.min(runs / fewest, events / mostEvents));
       onProgress?.({ runs: this.#runs.schedule + this.#runs.seed, spent: (spent + Number(part === 'seed')) / 2 });
-      if (result.valid === false && (await this.endsAt({ plan, result }, part))) return { plan, result };
+      if (result.valid === false && (await this.#endsAt({ plan, result }, part))) return { plan, result };
       this.#count({ plan, result }, part);
       if (spent >= 1 || this.doubt !== undefined) break;
       // A short run never lets the event loop run, so Ctrl+C and time limits would wait for the end of the search.
