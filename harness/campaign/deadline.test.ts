@@ -8,7 +8,7 @@ const campaign = { entries: [], minutes: 1 } as unknown as Campaign;
 const bug = { plan: scriptedPlan() } as KnownBug;
 
 test.each([
-  [undefined, [bug], 'up to 8 min 17 s for replays, 60 s of search, up to 3 min 0 s'],
+  [undefined, [bug], 'up to 60 s for replays, 60 s of search, up to 3 min 0 s'],
   [1, [bug], 'up to 30 s for replays, 60 s of search, up to 30 s'],
   [10, [bug], 'up to 5 min 0 s for replays, 60 s of search, up to 5 min 0 s'],
   [10, [], '60 s of search, up to 10 min 0 s'],
