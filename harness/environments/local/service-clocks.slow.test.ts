@@ -51,9 +51,9 @@ test.skipIf(reasonToSkip('local', await vdsoObstacle()) !== undefined)(
   },
 );
 
-test.skipIf(reasonToSkip('local', await vdsoObstacle()) !== undefined)(
-  'only a clock that was far ahead excuses a failed recovery',
-  async () => {
+test.skipIf(reasonToSkip('local', await vdsoObstacle()) !== undefined).each(['jump', 'drift'])(
+  'only a clock that was far ahead, here after a %s, excuses a failed recovery',
+  async (cause) => {
     const lines: string[] = [];
     const program = serviceWith([process.execPath, '-e', PRINTING], lines);
     const log = (_: string, line: string) => lines.push(line);
@@ -66,7 +66,10 @@ test.skipIf(reasonToSkip('local', await vdsoObstacle()) !== undefined)(
     };
     try {
       expect([await doubtsAfter(-60_000), await doubtsAfter(200)]).toEqual([undefined, undefined]);
-      expect(await doubtsAfter(60_000)).toEqual([expect.stringContaining('pthread_cond_timedwait')]);
+      if (cause === 'jump') await clock.bump('n1', 60_000);
+      else await clock.drift('n1', 500_000).then(() => new Promise((resolve) => setTimeout(resolve, 2_200)));
+      await clock.reset('n1');
+      expect(cluster.report().recoveryDoubts).toEqual([expect.stringContaining('pthread_cond_timedwait')]);
     } finally {
       await cluster.stop();
     }

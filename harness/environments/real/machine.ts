@@ -441,6 +441,7 @@ export class MachineClock {
   }
 
   reset(): void {
+    this.#keepDrift(0);
     [this.#bumpMs, this.#ppm, this.#strobe, this.#driftedMs] = [0, 0, undefined, 0];
     // Processes without a control have true time.
     for (const control of this.#controls) control.reset();
@@ -451,12 +452,17 @@ export class MachineClock {
     this.#driftedMs += ((nowMs - this.#sinceMs) * this.#ppm) / 1e6;
     this.#sinceMs = nowMs;
     this.#ppm = next;
+    this.#noteLead();
+  }
+
+  #noteLead(): void {
+    const [strobeMs = 0] = this.#strobe ?? [];
+    this.#mostAheadMs = Math.max(this.#mostAheadMs, this.#bumpMs + this.#driftedMs + Math.max(0, strobeMs));
   }
 
   #openControls(): readonly ClockControl[] {
     this.#hasBeenWrong = true;
-    const [strobeMs = 0] = this.#strobe ?? [];
-    this.#mostAheadMs = Math.max(this.#mostAheadMs, this.#bumpMs + this.#driftedMs + Math.max(0, strobeMs));
+    this.#noteLead();
     if (this.#controls.length === 0) this.#controls = this.#pids.flatMap((pid, i) => this.#control(pid, i === 0));
     return this.#controls;
   }
