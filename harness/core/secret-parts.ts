@@ -8,6 +8,8 @@ import type { Json } from './json.ts';
 export const MIN_PART_LENGTH = 4;
 /** From this length on, a word is a part whatever it looks like. */
 export const LONG_WORD = 20;
+/** The same for a line of a secret that has several. */
+const LONG_LINE = 12;
 /** From this many characters on that are neither words nor small numbers, a word is a key. */
 const MIN_RANDOM_LENGTH = 8;
 
@@ -22,6 +24,8 @@ const MEDIA_TYPE = /^(?:application|text|multipart)\/[a-z.+-]+$/;
 
 const PASSWORD_NAME = /(?:pass(?:word|wd|phrase)?|pwd?|secret|pin)s?$/i;
 const KEY_NAME = /(?:key|token|sig|signature|auth|authorization|credential|salt|code)s?$/i;
+
+export const namesCredential = (name: string): boolean => PASSWORD_NAME.test(name) || KEY_NAME.test(name);
 
 const PEM = /-----BEGIN [A-Z\d ]+-----(.*?)-----END [A-Z\d ]+-----/gs;
 /** `name=value` in a query or a connection string, and `name: value`. A value without quotes ends at the next name. */
@@ -43,7 +47,7 @@ function partsIn(text: string): readonly string[] {
   return [
     ...keys.filter(({ length }) => length >= MIN_RANDOM_LENGTH),
     ...lines.flatMap((line) => [
-      ...(lines.length > 1 && line.trim().length >= LONG_WORD ? [line.trim()] : []),
+      ...(lines.length > 1 && line.trim().length >= LONG_LINE ? [line.trim()] : []),
       ...partsInLine(line.trim()),
     ]),
   ];

@@ -90,6 +90,7 @@ test.each<[secret: string, ...parts: string[]]>([
   [`Basic ${btoa('shop:hunter22')}`, 'hunter22'],
   [btoa('{"client_secret":"rosebud"}'), 'rosebud'],
   ['sk_live_4eC39HqLyjWDarjt', '4eC39HqLyjWDarjt'],
+  ['wintergarden\ncorrect horse', 'wintergarden', 'correct horse'],
   ['localhost:5432'],
 ])('the parts of %s are hidden like the whole, and ordinary words stay', (secret, ...parts) => {
   read(secret, 'WHOLE');

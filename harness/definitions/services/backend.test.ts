@@ -16,6 +16,7 @@ test.each<[fields: object, isBackend: boolean]>([
   [{ outside: {} }, true],
   [{ environment: { UPSTREAM: '{{secret.UPSTREAM}}' } }, true],
   [{ environment: { STRIPE_KEY: 'abc' } }, true],
+  [{ environment: { SMTP_PASS: 'abc' } }, true],
   [{ files: { 'kv.conf': 'backup = https://s3.example/kv' } }, true],
   [{ local: { command: 'node --env-file={{folder}}/vars kv.js' } }, true],
   [{ local: { command: 'kv', workingDirectory: '.' } }, true],

@@ -3,12 +3,12 @@
  * start in an empty folder with only the variables of their target, so they know of no such host.
  */
 import type { AnyDefinition } from '../../../targets/definition.ts';
+import { namesCredential } from '../../core/secret-parts.ts';
 import { secretsIn } from '../../core/secret-variables.ts';
 import type { TargetWithSecrets } from './needed-secrets.ts';
 
 /** A URL whose host is no placeholder, or a file of variables. */
 const LEADS_OUTSIDE = /:\/\/(?![^\s/"]*\{\{)|\.env\b|env-file/;
-const CREDENTIAL = /(?:key|token|secret|password)$/i;
 
 export function definesBackend(definition: AnyDefinition): boolean {
   const { start, requests, outside, services = {}, local, docker, environment = {}, files, settings } = definition;
@@ -20,7 +20,7 @@ export function definesBackend(definition: AnyDefinition): boolean {
     // A program in the folder of its project reads the files of variables by itself.
     !/^\{\{\s*directory\s*\}\}/.test(local?.workingDirectory ?? '{{directory}}') ||
     secretsIn(given).length > 0 ||
-    Object.keys(environment).some((name) => CREDENTIAL.test(name)) ||
+    Object.keys(environment).some(namesCredential) ||
     LEADS_OUTSIDE.test(JSON.stringify(given))
   );
 }
