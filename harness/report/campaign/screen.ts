@@ -136,7 +136,8 @@ const factLines = (rows: readonly Row[], canvas: Canvas): readonly string[] =>
 const commandLines = (rows: readonly Row[], canvas: Canvas): readonly string[] =>
   rows.map(([label, command]) => labelledCommand(`  ${label}`, command, canvas));
 
-export function bugLine(bug: Bug, { style }: Canvas): string {
+export function bugLine(bug: Bug, { style, width }: Canvas): string {
+  if (bug.state === 'passed') return paragraph(printable(bugTitle(bug)), width);
   const word = isFailing(bug) ? (bug.accepted === null ? 'INVALID' : 'ACCEPTED') : bug.isUnjudged && 'UNKNOWN';
   return `${word ? `${colouredWord(word, style)}  ` : ''}${printable(bugTitle(bug))}`;
 }
