@@ -35,6 +35,8 @@ export interface ExamineOptions extends Storing {
   /** The limit for shrinking one failure, in millions of simulated events. */
   readonly effort: number;
   readonly timeLimitMs?: number | undefined;
+  /** Aborts only at an interruption. Default: `signal`, which also aborts when the time is over. */
+  readonly interrupted?: AbortSignal;
 }
 
 /** A night shrinks many failures, and thousands of tiny runs take much longer than their events say. */
@@ -91,7 +93,7 @@ export async function examine(sighting: Sighting, options: ExamineOptions, ofSha
       text: shrunk ? shrunkText(shrunk) : (ofShard ?? null),
     };
     if (sighting.shrunk && !proves && !isRace(sighting))
-      sighting.ofFile = await violationsOf(sighting.shrunk.plan, signal);
+      sighting.ofFile = await violationsOf(sighting.shrunk.plan, options);
     await keepActivity(search, { signal, warn });
   } catch (error) {
     // Even a crash, such as that of a monitor, must not cost the report of a whole night.
@@ -113,13 +115,18 @@ async function examineSeeded(
   const kept = ofShard === undefined ? undefined : seededFileOf(run, search, options);
   const made = kept ? undefined : await shrinkToFile({ ...search, shrinks: 'always' }, options);
   sighting.seeded = made ? { ...made, text: shrunkText(made) } : kept && { ...kept, text: ofShard ?? null };
-  if (sighting.seeded) sighting.ofFile = await violationsOf(sighting.seeded.plan, options.signal);
+  if (sighting.seeded) sighting.ofFile = await violationsOf(sighting.seeded.plan, options);
 }
 
 /** A smaller run can break more rules than the original one, which has ended at its first violation. */
-export async function violationsOf(plan: TestPlan, signal: AbortSignal): Promise<readonly Failure[]> {
-  if (!kindOfRun(plan).hasVirtualTime) return [];
-  const result = await tryCandidate(plan, { target: targetIn(plan), signal: withGrace(signal) });
+export async function violationsOf(
+  plan: TestPlan,
+  { signal, interrupted = signal }: Pick<ExamineOptions, 'signal' | 'interrupted'>,
+): Promise<readonly Failure[]> {
+  if (!kindOfRun(plan).hasVirtualTime || interrupted.aborted) return [];
+  // An acceptance needs this run also when the time is over. After an interruption, the resumed campaign makes it.
+  const ending = AbortSignal.any([interrupted, withGrace(signal) ?? signal]);
+  const result = await tryCandidate(plan, { target: targetIn(plan), signal: ending });
   return failuresOf(result?.checkers ?? {});
 }
 

@@ -11,8 +11,6 @@ import { isRace, type Sighting } from './sighting.ts';
 export interface TriageOptions extends ExamineOptions {
   /** The number of bugs to store and shrink, beside the known ones. All are reported. */
   readonly mostKept: number;
-  /** Aborts only at an interruption. Default: `signal`, which also aborts when the time is over. */
-  readonly interrupted?: AbortSignal;
   /** The real time that is left for all shrinking, if it is limited. */
   timeLeftMs?(): number | undefined;
   /** `number` counts the findings from 1 to `of`. */

@@ -106,7 +106,7 @@ export const accept: Command = {
 async function brokenBy({ plan, failure }: BugFile, signal: AbortSignal): Promise<readonly Named[]> {
   if (failure.race !== undefined) return [];
   const { violationsOf } = await import('../../campaign/bugs/examine.ts');
-  const all = await violationsOf(plan, signal).catch((error) =>
+  const all = await violationsOf(plan, { signal }).catch((error) =>
     error instanceof UserError ? [] : Promise.reject(error),
   );
   const isOwn = (one: Failure): boolean => isSameSymptom(failure, one, TOLERANCES.sameCode);
