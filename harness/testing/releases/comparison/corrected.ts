@@ -20,6 +20,11 @@ export const CORRECTED: readonly Correction[] = [
     differences: ['exit 0 -> 2'],
     rows: ['hidden: log of Node.js, misspelt, faulty'],
   },
+  {
+    because: 'Each run ends at the accepted bug, so none shows that anything else holds.',
+    differences: ['exit 0 -> 2'],
+    rows: ['identity: the accepted kind'],
+  },
   { because: OLDER_FORM, differences: ['exit 0 -> 254'], rows: [ofOlderForm('a 503')] },
   {
     because: OLDER_FORM,
