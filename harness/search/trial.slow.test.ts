@@ -97,9 +97,9 @@ describe('a claim', () => {
     );
   });
 
-  test('is unknown if no run was judged', async () => {
+  test('is unknown unless all its runs were judged', async () => {
     expect(await tried(claim, '--')).toMatchObject({ observed: 'unknown', asExpected: false, runs: 0 });
-    expect(await tried(claim, 'v-')).toMatchObject({ observed: 'holds', runs: 1 });
+    expect(await tried(claim, 'v-')).toMatchObject({ observed: 'unknown', runs: 1 });
   });
 
   test.each<[what: string, levels: (RunOutcome['levels'] | undefined)[], expected: readonly string[] | null]>([
