@@ -32,7 +32,7 @@ const campaign = (typed: string) => sandbox.run(`campaign ${typed} --store ${san
 test('a target without any run is named before the other gaps', async () => {
   const { out } = await campaign('--target raft,locks --runs 1 --seed 5');
   expect(out.match(/^(?:No run|Warning|Not \w+) .*/m)?.[0]).toMatch(/^No run +locks:/);
-  expect(out).toContain('but 1 target had no run');
+  expect(out).toContain('UNKNOWN: 1 target had no run');
 });
 
 test('a campaign of correct code is valid, fits on a screen, and appears in harness trends', async () => {
