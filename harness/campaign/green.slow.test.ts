@@ -146,9 +146,11 @@ test('a night that cannot read its known bugs is unknown', async () => {
 
 test('the run of a violation is stored, although the time is over', async () => {
   edit({ drops: true });
-  const { code, bugs } = await night('--minutes 0.005 --extra-minutes 0.00001');
-  // The first run may outlast so short a night, which is unknown then.
-  if (code === 2) return expect(bugs).toEqual([]);
+  // The search ends with its journal and no stored run, so the resumed campaign has no time left on any machine.
+  const first = await night('--minutes 0.005 --most-kept 0');
+  expect(first.bugs).toMatchObject([{ run: null }]);
+  const { bugs } = await night('--extra-minutes 0.00001', `campaign --resume ${first.directory}`);
+  expect(bugs).toMatchObject([{ shrunk: null }]);
   expect(JSON.parse(readFileSync(`${bugs[0]?.run}/results.json`, 'utf8')).valid).toBe(false);
 });
 
