@@ -158,6 +158,8 @@ describe.skipIf(!hasChromium)('the page of harness serve in Chromium', () => {
     await page.context().clearCookies();
     expect((await tab.reload())?.status()).toBe(401);
     expect(await tab.locator('body').textContent()).toContain('open the address that `harness serve` printed');
+    // The list asks the server again by itself, and is refused from now on.
+    await Promise.all([tab.close(), page.close()]);
     served.errors.length = 0;
   });
 
