@@ -6,7 +6,7 @@ import { planOf } from '../plan/plan-of.ts';
 import { styleOf } from '../report/layout.ts';
 import { summary } from '../report/summary.ts';
 import { runTest } from '../runner/run.ts';
-import { episodePlanAfter, episodeRunOf } from './episode-run.ts';
+import { episodePlanAfter, episodeRunOf, episodesOverturn } from './episode-run.ts';
 
 async function firstRun(name: string, given: object) {
   const target = await findTarget(name, fileURLToPath(new URL('../..', import.meta.url)));
@@ -34,4 +34,15 @@ test('the summary says why episodes could not decide', async () => {
   expect(summary({ ...first, episodeRun }, { width: 80, style: styleOf(false) })).toMatch(
     /could not decide.*\n +Unknown +No order was tried/,
   );
+});
+
+test.each([
+  ['episodes', 'held', false],
+  ['episodes', 'nothing to judge', true],
+  ['requests', 'nothing to judge', false],
+  ['serial', 'undecided', true],
+] as const)('if its item %s is %s, it overturns a valid test: %s', async (name, state, expected) => {
+  const first = await runTest((await firstRun('raft', { nodes: 1, timeLimitSeconds: 1 })).plan, { store: null });
+  expect(first.valid).toBe(true);
+  expect(episodesOverturn({ ...first, checklist: [{ kind: 'checker', name, state }] }, first)).toBe(expected);
 });

@@ -6,10 +6,12 @@ import { KILL } from '../../nemesis/processes/kill.ts';
 import type { FixedOptions } from '../campaign/draws/index.ts';
 import { environmentOf } from '../definitions/names.ts';
 import { optionsIn } from '../environments/options.ts';
+import { EPISODES } from '../episodes/verdict.ts';
 import { DEFAULTS, defaultsFor, EPISODES_BY_DEFAULT, type TestPlan } from '../plan/plan.ts';
 import { obstacleToEpisodes, planOf } from '../plan/plan-of.ts';
 import type { Targeted } from '../plan/test.ts';
 import type { EpisodeRun, TestResult } from '../runner/result.ts';
+import { checklistOf, overturns } from '../runner/verdict/checklist.ts';
 
 /** Undefined if the target can have no episodes. Of the faults that the user has `given`, only kills fit into them. */
 export function episodePlanAfter({ plan, target }: Targeted, given: FixedOptions): TestPlan | undefined {
@@ -27,6 +29,12 @@ export function episodePlanAfter({ plan, target }: Targeted, given: FixedOptions
     nemesis: plan.nemesis.split(',').includes(KILL) ? KILL : DEFAULTS.nemesis,
     episodes: EPISODES_BY_DEFAULT,
   });
+}
+
+/** Whether it is invalid, could not decide, or has not tried the orders that it was made for. */
+export function episodesOverturn(second: TestResult, first: TestResult): boolean {
+  const purpose = checklistOf(second).filter(({ name }) => name === EPISODES);
+  return overturns(second, first, purpose);
 }
 
 export function episodeRunOf({ valid, checkers, tested, replay }: TestResult): EpisodeRun {

@@ -37,7 +37,7 @@ test('a load in the configuration file leaves one run', async () => {
   expect((await sandbox.json('test')).result.shortRuns).toBeUndefined();
 });
 
-test('an error of a client that only short runs reach is named, with its replay line', async () => {
+test('an error of a client that only short runs reach makes the test unknown, and its run is stored', async () => {
   // The first run has two clients.
   sandbox.write(
     'few.mjs',
@@ -49,9 +49,21 @@ test('an error of a client that only short runs reach is named, with its replay 
       } }) };`,
   );
   const { code, result } = await sandbox.json('test --target few.mjs --seed 1');
-  expect(code).toBe(0);
-  expect(result.shortRuns?.doubt).toEqual({
-    because: expect.stringContaining('length'),
-    replay: expect.stringContaining('--time-limit'),
-  });
+  expect([code, result.shortRuns?.isLast, result.replay]).toEqual([2, true, expect.stringContaining('--time-limit')]);
+  expect(JSON.stringify(result.checkers)).toContain('length');
+  expect(listRuns(sandbox.path('store')).map(({ path }) => path)).toEqual([result.run]);
+});
+
+test('a short run that ends with an error makes the test unknown', async () => {
+  sandbox.write(
+    'once.mjs',
+    `let values, starts = 0;
+    export default { name: 'once', nodes: [1, 1], workloads: ['rw-register'],
+      start() { starts++; values = new Map(); },
+      open: () => starts > 1 ? {} : ({ async invoke({ f, value }) {
+        return f === 'read' ? { ...value, value: values.get(value.key) ?? null } : (values.set(value.key, value.value), value);
+      } }) };`,
+  );
+  const { code, result } = await sandbox.json('test --target once.mjs --seed 1');
+  expect([code, result.shortRuns?.doubt?.because]).toEqual([2, expect.stringContaining('invoke')]);
 });

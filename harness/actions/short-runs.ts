@@ -1,5 +1,5 @@
 /**
- * Makes the short, varied runs of `harness test`, until one changes the verdict or their work is done. Work is counted in events of
+ * Makes the short, varied runs of `harness test`, until one is invalid or their work is done. Work is counted in events of
  * the simulation and in the order of the plans, so the result depends neither on the machine nor on its cores. Nothing is stored.
  */
 
@@ -13,6 +13,7 @@ import type { ShortRuns, TestResult } from '../runner/result.ts';
 import { overturns } from '../runner/verdict/checklist.ts';
 import { isMadeUpFor, type Served } from '../runner/verdict/tested.ts';
 import { runMany, type Task } from '../search/engine.ts';
+import type { UnstoredRun } from '../search/kept-runs.ts';
 import { doubtIn, outcomeWithAnyVictim, runPool } from '../search/run-pool.ts';
 
 export interface ShortRunOptions {
@@ -29,10 +30,14 @@ export interface ShortRunOptions {
   onRun?(runs: number, done: number): void;
 }
 
-export async function makeShortRuns(
-  first: TestResult,
-  options: ShortRunOptions,
-): Promise<{ readonly shortRuns: ShortRuns; readonly failure?: TestResult }> {
+export interface AfterShortRuns {
+  readonly shortRuns: ShortRuns;
+  /** The run that changes the verdict: an invalid one, or else the first that could not decide. */
+  readonly failure?: TestResult;
+  readonly unstored?: UnstoredRun | undefined;
+}
+
+export async function makeShortRuns(first: TestResult, options: ShortRunOptions): Promise<AfterShortRuns> {
   const { target, signal } = options;
   const budget = budgetOf(target, first);
   const counts: { -readonly [field in keyof ShortRuns]: ShortRuns[field] } = {
@@ -45,26 +50,31 @@ export async function makeShortRuns(
   const pool = runPool(options.jobs ?? 1);
   const served: Served[] = [];
   let work = 0;
+  let undecided: AfterShortRuns | undefined;
   try {
     for await (const finished of runMany(tasksOf(first.plan, options), { pool, signal, lookahead: 2 * pool.jobs })) {
       const { task, outcome } = finished;
       if (outcome === undefined && finished.error instanceof ProgramMistake) {
         throw new ProgramMistake(`${finished.error.message}; in the run ${options.replayOf(task.plan)}`);
       }
-      // A drawn cluster that does not start, for example, shows nothing about the one that the user has asked for.
+      // A drawn cluster that does not start, for example, is a doubt, and a later run may still find a violation.
       if (outcome === undefined && !(finished.error instanceof UserError)) {
         throw options.crashOf?.(finished.error, task.plan) ?? finished.error;
       }
       counts.runs++;
       counts.operations += outcome?.operations ?? 0;
       counts.faults += outcome?.faults ?? 0;
-      if (outcome?.result && overturns(outcome.result, first))
-        return { shortRuns: { ...counts, ...(outcome.valid !== false && { isLast: true }) }, failure: outcome.result };
-      counts[outcome && outcomeWithAnyVictim(outcome).valid === true ? 'valid' : 'unknown']++;
+      const judged = outcome && outcomeWithAnyVictim(outcome);
+      if (judged?.result && overturns(judged.result, first)) {
+        if (judged.valid === false) return { shortRuns: counts, failure: judged.result, unstored: judged.unstored };
+        undecided ??= { shortRuns: { ...counts, isLast: true }, failure: judged.result };
+      }
+      counts[judged?.valid === true ? 'valid' : 'unknown']++;
       const tested = outcome?.valid === true ? outcome.result?.tested : undefined;
       if (tested?.served !== undefined && tested.warning === undefined) served.push(tested.served);
       if (first.tested !== undefined && isMadeUpFor(first.tested, served)) counts.servedEnough = true;
-      const because = outcome === undefined ? Object(finished.error).message : doubtIn(outcome)?.because;
+      const because =
+        outcome === undefined ? Object(finished.error).message : doubtIn(outcomeWithAnyVictim(outcome))?.because;
       if (because !== undefined) counts.doubt ??= { because, replay: options.replayOf(task.plan) };
       work += outcome?.result === undefined ? budget / 4 : workOf(target, outcome.result);
       // After an abort, the work may be that of later runs, which had ended before an earlier one.
@@ -76,7 +86,7 @@ export async function makeShortRuns(
   } finally {
     await pool.close();
   }
-  return { shortRuns: { ...counts, ...(signal?.aborted && { interrupted: true }) } };
+  return undecided ?? { shortRuns: { ...counts, ...(signal?.aborted && { interrupted: true }) } };
 }
 
 function* tasksOf(first: TestPlan, { target, given, replayOf }: ShortRunOptions): Generator<Task> {

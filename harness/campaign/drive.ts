@@ -7,7 +7,7 @@ import { CodeMistake, ProgramMistake, StartFailure, UserError } from '../core/er
 import { kindOfRun } from '../core/run-kind.ts';
 import { START } from '../runner/result.ts';
 import { type Finished, runMany } from '../search/engine.ts';
-import { discard } from '../search/kept-runs.ts';
+import { discard, type UnstoredRun } from '../search/kept-runs.ts';
 import { outcomeWithAnyVictim, type RunPool, unjudgedOutcome } from '../search/run-pool.ts';
 import { SearchAround } from './around.ts';
 import { type Watched, watchedBy } from './bugs/condition.ts';
@@ -44,7 +44,7 @@ interface DriveOptions {
   readonly accepted?: readonly KnownBug[];
   /** A clock in milliseconds, with any origin. */
   now(): number;
-  onRecord?(record: RunRecord): void;
+  onRecord?(record: RunRecord, unstored?: UnstoredRun): void;
   /** Called several times a second, with the age of the campaign. */
   onTime?(atMs: number): void;
   /** Called for each run in real time that stays in the store. */
@@ -280,10 +280,8 @@ class CampaignDriver {
     const done = { ...runNumber, drawn, plan: made, run: stored?.run ?? null, atMs: this.#atMs };
     if (finished.outcome !== undefined) {
       const outcome = drawsVictims(finished.task) ? outcomeWithAnyVictim(finished.outcome) : finished.outcome;
-      this.#record({
-        ...recordOf(done, outcome, this.#watched.situations),
-        ...(stored && { without: stored.without }),
-      });
+      const record = recordOf(done, outcome, this.#watched.situations);
+      this.#record({ ...record, ...(stored && { without: stored.without }) }, outcome.unstored);
       return;
     }
     const { error } = finished;
@@ -311,10 +309,10 @@ class CampaignDriver {
     this.#options.onRefusal(env, error.message);
   }
 
-  #record(record: RunRecord): void {
+  #record(record: RunRecord, unstored?: UnstoredRun): void {
     const { journal, store, onRecord, otherCode } = this.#options;
     if (journal.append(otherCode === undefined ? record : { ...record, otherCode })) {
-      onRecord?.(record);
+      onRecord?.(record, unstored);
       this.#endIfTimeIsOver();
       return;
     }

@@ -6,7 +6,7 @@
 import { resolve } from 'node:path';
 import { UserError, warnIfRefused } from '../core/errors.ts';
 import { hasConvertedEntries } from '../old-formats/journals.ts';
-import { discard } from '../search/kept-runs.ts';
+import { discard, storeAfterwards, type UnstoredRun } from '../search/kept-runs.ts';
 import { type RunPool, runPool } from '../search/run-pool.ts';
 import { type Bug, isFailing } from './bugs/bug.ts';
 import type { Regressions } from './bugs/bug-file.ts';
@@ -91,6 +91,8 @@ export class NightOfCampaign {
   readonly #sightings: Sighting[];
   /** The findings that `newsIn` has returned. */
   readonly #told = new Set<string>();
+  /** The first simulated run of each finding, by its number, in case none of its runs repeats. */
+  readonly #unstored = new Map<number, UnstoredRun>();
   #failedReplays: readonly FailedReplay[];
   /** A failed replay without its run cannot be matched with any bug. */
   readonly #hasLostRun: boolean;
@@ -123,7 +125,7 @@ export class NightOfCampaign {
   }
 
   /** The findings that this run is the first drawn one to show. */
-  newsIn(record: RunRecord): readonly { readonly sighting: Sighting; readonly group: Group }[] {
+  newsIn(record: RunRecord, unstored?: UnstoredRun): readonly { readonly sighting: Sighting; readonly group: Group }[] {
     if (record.outcome !== 'invalid' || record.bug !== null) return [];
     const sightings = [...this.#sightings, ...drawnSightings([record])];
     return groupsOf(sightings, this.#knowledge).flatMap((group) => {
@@ -132,6 +134,7 @@ export class NightOfCampaign {
       const key = group.known?.name ?? group.key;
       if (this.#told.has(key)) return [];
       this.#told.add(key);
+      if (unstored !== undefined) this.#unstored.set(record.number, unstored);
       return { sighting, group };
     });
   }
@@ -214,6 +217,15 @@ export class NightOfCampaign {
     };
   }
 
+  /** A target that is not deterministic may pass each repetition. */
+  #keepUnrepeated({ members }: Group): void {
+    if (members.some(({ run }) => run !== null) || !members.some(({ wasRepeated }) => wasRepeated)) return;
+    for (const one of members) {
+      const unstored = one.record?.lane === 'simulated' ? this.#unstored.get(one.record.number) : undefined;
+      if (unstored !== undefined) one.run = storeAfterwards(unstored, this.#options);
+    }
+  }
+
   async #addPage(run: string): Promise<void> {
     if (this.deadline.hasTimeForPages) await this.#options.onStored(run);
     else this.#options.warn(`the time is over, so ${run} has no page: write it with harness report`);
@@ -235,6 +247,7 @@ export class NightOfCampaign {
     }
     const groups = groupsOf([...this.#sightings, ...drawn], this.#knowledge);
     await triage(groups, options);
+    if (!interrupted.aborted) for (const group of groups) this.#keepUnrepeated(group);
     if (deadline.leftMs === 0 && groups.some(({ isAccepted }) => !isAccepted))
       options.warn('the time is over, so not all bugs are shrunk: raise --extra-minutes');
     return trackBugs({

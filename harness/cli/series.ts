@@ -32,7 +32,7 @@ import { unfinished } from '../runner/verdict/completion.ts';
 import { type Checklist, decide } from '../runner/verdict/decide.ts';
 import { addTested } from '../runner/verdict/tested.ts';
 import { type Finished, outcomeOrThrow, runMany, type Task } from '../search/engine.ts';
-import { isCutShort, keepByRepeating, keepOrDrop } from '../search/kept-runs.ts';
+import { isCutShort, keepByRepeating, keepOrDrop, type UnstoredRun } from '../search/kept-runs.ts';
 import { outcomeWith, type RunOutcome, type RunPool, runPool } from '../search/run-pool.ts';
 import type { CiOutputs, Series, SeriesFailure, SeriesRun } from './ci-outputs.ts';
 import { exitCodeOf, type Session } from './command.ts';
@@ -178,9 +178,9 @@ async function judged(
   const { task } = finished;
   const { plan, replay } = task;
   try {
-    const { result: first, problems } = outcomeOrThrow(finished);
+    const { result: first, problems, unstored } = outcomeOrThrow(finished);
     if (first?.valid === true) return { items: checklistOf(first), result: first };
-    const result = first && (await failureStore.save(first, task));
+    const result = first && (await failureStore.save(first, task, unstored));
     const [checker, verdict] = notValid(result?.checkers ?? problems)[0] ?? [null, undefined];
     const outcome: SeriesFailure['outcome'] = result?.valid === false ? 'invalid' : 'unknown';
     const run = result?.run ?? null;
@@ -239,11 +239,11 @@ class FailureStore {
     return this.#store;
   }
 
-  async save(result: TestResult, task: OneRun): Promise<TestResult> {
+  async save(result: TestResult, task: OneRun, unstored: UnstoredRun | undefined): Promise<TestResult> {
     const store = this.#store;
     if (store === null || this.#stored === MAX_STORED) return result;
     try {
-      return await keepByRepeating(result, { ...task, store }, ({ firstCalls }) => {
+      return await keepByRepeating(result, { ...task, store, unstored }, ({ firstCalls }) => {
         this.#stored++;
         return runAndStore(task, store, firstCalls);
       });

@@ -31,7 +31,7 @@ import { COMPLETION, notValid, type TestResult } from '../runner/result.ts';
 import { type RunOptions, warnByNode } from '../runner/run-options.ts';
 import { asInterrupted } from '../runner/verdict/completion.ts';
 import { outcomeOrThrow, runMany, type Task } from '../search/engine.ts';
-import { keepByRepeating, keepOrDrop } from '../search/kept-runs.ts';
+import { keepByRepeating, keepOrDrop, type UnstoredRun } from '../search/kept-runs.ts';
 import { outcomeWith, type RunOutcome, runPool, unjudgedOutcome } from '../search/run-pool.ts';
 import { carriedBy, carrying } from './carried-target.ts';
 
@@ -87,7 +87,12 @@ export async function run(target: AnyDefinition | string, options: TestOptions =
       const plan = planWith(number);
       const isSimulated = kindOfRun(plan).hasVirtualTime;
       const keeping = { ...storing, store: isSimulated ? null : store, keepsValid: true, keepsCutShort: true };
-      const runHere = async () => outcomeWith(keepOrDrop(await runAndReport(plan, keeping), keeping));
+      const runHere = async (): Promise<RunOutcome> => {
+        let history: UnstoredRun['history'] = [];
+        const made = await runAndReport(plan, { ...keeping, onHistory: (recorded) => void (history = recorded) });
+        const result = keepOrDrop(made, keeping);
+        return { ...outcomeWith(result), ...(result.valid === false && { unstored: { result, history } }) };
+      };
       // A pool drops a run that is aborted. If it is the first, the part that was judged is all there is to return.
       const staysHere = !isSimulated || (signal !== undefined && number === seed);
       yield staysHere ? { plan, runHere } : { plan, options: { keepsResult: true, target: carriedBy(plan) } };
@@ -95,17 +100,20 @@ export async function run(target: AnyDefinition | string, options: TestOptions =
   }
   const pool = runPool(jobs);
   let result: TestResult | undefined;
+  let unstored: UnstoredRun | undefined;
   let passed = 0;
   try {
     for await (const finished of runMany(tasks(), { pool, count: seeds, signal })) {
       result = resultOf(finished.task.plan, outcomeOrThrow(finished));
+      unstored = finished.outcome?.unstored;
       if (result.valid !== true) break;
       passed++;
     }
   } finally {
     await pool.close();
   }
-  if (result !== undefined && (result.valid !== true || passed === seeds)) return storedIfNotValid(result, storing);
+  if (result !== undefined && (result.valid !== true || passed === seeds))
+    return storedIfNotValid(result, storing, unstored);
   return aborted(result ?? planWith(seed), `The test was aborted after ${passed} of ${count(seeds, 'seeds')}.`);
 }
 
@@ -128,8 +136,14 @@ export function resultOf(plan: TestPlan, { result, valid, problems }: RunOutcome
   return result ?? { version, valid, seed, run: null, replay: replayLine(plan), checkers: problems, ...nothing, plan };
 }
 
-export const storedIfNotValid = (result: TestResult, options: RunOptions): Promise<TestResult> =>
-  keepByRepeating(result, options, (compared) => runAndReport(result.plan, { ...options, ...compared }));
+export const storedIfNotValid = (
+  result: TestResult,
+  options: RunOptions,
+  unstored: UnstoredRun | undefined,
+): Promise<TestResult> =>
+  keepByRepeating(result, { ...options, unstored }, (compared) =>
+    runAndReport(result.plan, { ...options, ...compared }),
+  );
 
 export function refuseUnlessCounts(counts: { readonly [name: string]: number | undefined }): void {
   for (const [name, value] of Object.entries(counts)) {

@@ -23,6 +23,7 @@ import { checklistOf, withDoubt } from '../runner/verdict/checklist.ts';
 import { type Checklist, type Decision, decide } from '../runner/verdict/decide.ts';
 import type { Demands, Part } from '../runner/verdict/parts.ts';
 import { type EngineOptions, type Finished, outcomeOrThrow, runMany } from '../search/engine.ts';
+import type { UnstoredRun } from '../search/kept-runs.ts';
 import { outcomeWithAnyVictim, runPool } from '../search/run-pool.ts';
 import { carriedBy, carrying } from './carried-target.ts';
 import {
@@ -82,10 +83,12 @@ export async function search(target: AnyDefinition | string, options: SearchOpti
     named?.map(({ name }) => name),
   );
   const found = new AbortController();
+  let unstored: UnstoredRun | undefined;
   const add = (finished: Finished<DrawnPlan>): void => {
     const judged = outcomeOrThrow(finished);
     const outcome = fixed.nemesis === undefined ? outcomeWithAnyVictim(judged) : judged;
     searched.add(resultOf(finished.task.plan, outcome), outcomeOf(outcome));
+    unstored ??= outcome.unstored;
     if (outcome.valid === false) found.abort();
   };
   // A nemesis that the user has named is never left out.
@@ -118,7 +121,7 @@ export async function search(target: AnyDefinition | string, options: SearchOpti
     const result = await aborted(shown ?? carrying(first, definedTarget), `The search was aborted ${when}.`);
     return { ...result, searched: counts, parts };
   }
-  const stored = { ...(await storedIfNotValid(shown, storing)), searched: counts, parts };
+  const stored = { ...(await storedIfNotValid(shown, storing, unstored)), searched: counts, parts };
   const unjudged = parts.filter(({ state }) => state === 'not judged');
   return stored.valid === valid ? stored : withDoubt(stored, 'search', unjudged.map(partText).join(' '));
 }

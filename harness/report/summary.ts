@@ -159,11 +159,7 @@ export function episodeRunLines(
     return labelled('Second run', 'random load showed no violation; this is the run with episodes after it', canvas);
   if (interrupted && shortRuns === undefined) return labelled('Second run', 'with episodes: interrupted', canvas);
   return lines(
-    labelled(
-      'Second run',
-      `with episodes: ${valid === true ? 'valid' : 'could not decide, and is not counted'}`,
-      canvas,
-    ),
+    labelled('Second run', `with episodes: ${valid === true ? 'valid' : 'could not decide'}`, canvas),
     because && labelled('  Unknown', because.split('\n', 1).join(), canvas),
     ...(episodes && hasEpisodes ? episodeLines(episodes) : []).map((line, at) =>
       labelled(at === 0 ? '  Episodes' : '', line, canvas),
@@ -176,7 +172,7 @@ export function shortRunsLine({ shortRuns, valid: verdict }: TestResult, canvas:
   if (shortRuns === undefined) return undefined;
   const { runs, valid, unknown, operations, faults, doubt, interrupted } = shortRuns;
   const work = `${count(operations, 'operations')} and ${count(faults, 'faults')}`;
-  const undecided = unknown === 0 ? '' : `, ${number(unknown)} unknown and not counted`;
+  const undecided = unknown === 0 ? '' : `, ${number(unknown)} unknown`;
   const text =
     verdict === false || shortRuns.isLast
       ? `the first run showed no violation; this is short run ${number(runs)} after it`

@@ -92,7 +92,7 @@ export interface TestResult {
    */
   readonly shortRuns?: ShortRuns;
   /**
-   * If `harness test` has made a run with episodes after its first one. If that was invalid, this is its result.
+   * If `harness test` has made a run with episodes after its first one. If that has changed the verdict, this is its result.
    * `results.json` does not have this field.
    */
   readonly episodeRun?: EpisodeRun;
@@ -127,7 +127,7 @@ export interface Nearby {
 }
 
 export interface EpisodeRun {
-  /** Its verdict. An unknown one does not change that of the first run. */
+  /** Its verdict. An unknown one makes the test unknown, unless it has tried its orders and other checks merely had no data. */
   readonly valid: Validity;
   /** Why it could not decide. */
   readonly because?: string;
@@ -142,17 +142,17 @@ export interface ShortRuns {
   readonly runs: number;
   /** How many of them were valid. */
   readonly valid: number;
-  /** How many were unknown, for example because no fault had an effect. They do not change the verdict. */
+  /** How many were unknown. If a check merely had no data, for example because no fault had an effect, that does not change the verdict. */
   readonly unknown: number;
   /** The operations of all short runs together. */
   readonly operations: number;
   /** The faults of all short runs together. */
   readonly faults: number;
-  /** The first one that was unknown for another reason than its size, such as an error of a client or a failed start. */
+  /** The first one that was unknown for another reason than its size, such as an error of a client or a failed start. It makes the test unknown. */
   readonly doubt?: { readonly because: string; readonly replay: string };
   /** The valid ones served as much as the first run lacks, so its `tested.warning` does not hold for the whole test. */
   readonly servedEnough?: true;
-  /** The result is that of the last one, in which a checker returned no verdict. */
+  /** The result is that of the last one that is counted here, which could not decide. */
   readonly isLast?: true;
   /** The user has ended them early. */
   readonly interrupted?: true;

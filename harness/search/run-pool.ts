@@ -28,7 +28,7 @@ import { firstWith } from '../runner/verdict/decide.ts';
 import { measuresOf } from '../runner/verdict/limits.ts';
 import { withAnyVictim } from '../runner/verdict/missed-leader.ts';
 import type { Situations } from '../runner/watchers/coverage.ts';
-import { isCutShort } from './kept-runs.ts';
+import { isCutShort, type UnstoredRun } from './kept-runs.ts';
 import { WorkerDied, Workers } from './workers.ts';
 
 /** The part of a result that is sent between processes. It has no valid verdicts and no plan. */
@@ -73,6 +73,8 @@ export interface RunOutcome {
   readonly circumstances?: Circumstances;
   /** @internal Of an invalid run. */
   readonly calls?: Calls;
+  /** @internal Set if a pool has made the run, and it is invalid and no trial. */
+  readonly unstored?: UnstoredRun;
   /** The whole result, if `keepsResult` asked for it and the worker survived the run. */
   readonly result?: TestResult;
 }
@@ -132,7 +134,8 @@ async function measuredRun(
   const cpuMs = totalProcessorMs() - beforeMs;
   if (isCutShort({ ...result, interrupted: isAborted(options.signal) })) return undefined;
   const around = result.valid === false && { circumstances: circumstancesOf(result.checkers, history) };
-  return { ...outcomeOf(result), ...around, cpuMs, ...(keepsResult && { result }) };
+  const evidence = around && !options.isTrial && { unstored: { result, history } };
+  return { ...outcomeOf(result), ...around, ...evidence, cpuMs, ...(keepsResult && { result }) };
 }
 
 /** A worker holds runs for about this time. More would delay the end, and less would leave it waiting for plans. */

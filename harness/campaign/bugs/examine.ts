@@ -136,7 +136,7 @@ export async function keepRun(sighting: Sighting, options: Storing): Promise<voi
 }
 
 /**
- * A full disk, an interruption or a target that is not deterministic costs the stored run, and never the verdict. For unchanged
+ * A full disk, an interruption or a target that is not deterministic costs the repetition, and never the verdict. For unchanged
  * programs, this is also the replay whose calls are compared.
  */
 export async function storedRun(

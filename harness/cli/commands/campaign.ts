@@ -280,8 +280,8 @@ async function runCampaign(journal: Journal, { jobs, isFresh, ...finishOptions }
         refused: new Set(refusals.map(([env]) => env)),
         otherCode: missing[0],
         now: () => performance.now(),
-        onRecord(record) {
-          for (const { sighting, group } of night.newsIn(record)) progress.found(sighting, group);
+        onRecord(record, unstored) {
+          for (const { sighting, group } of night.newsIn(record, unstored)) progress.found(sighting, group);
           progress.update(record);
         },
         onTime: (atMs) => progress.show(atMs),

@@ -1,6 +1,6 @@
 /** `harness test`: runs one test and perhaps episodes and short runs after it, or a series with consecutive seeds, and prints the result. */
 
-import { episodePlanAfter, episodeRunOf } from '../../actions/episode-run.ts';
+import { episodePlanAfter, episodeRunOf, episodesOverturn } from '../../actions/episode-run.ts';
 import type { CauseFinder } from '../../actions/explain.ts';
 import type { ShortRunOptions } from '../../actions/short-runs.ts';
 import { type HeldRun, runAndHold } from '../../actions/test.ts';
@@ -12,7 +12,6 @@ import { type TestPlan, withFabric } from '../../plan/plan.ts';
 import { targetIn } from '../../plan/test.ts';
 import type { TestResult } from '../../runner/result.ts';
 import type { RunOptions } from '../../runner/run-options.ts';
-import { overturns } from '../../runner/verdict/checklist.ts';
 import { asInterrupted, asUnfinished } from '../../runner/verdict/completion.ts';
 import { discard, keepByRepeating, keepOrDrop } from '../../search/kept-runs.ts';
 import { CI_FLAGS, CiOutputs } from '../ci-outputs.ts';
@@ -110,7 +109,7 @@ interface OneRun extends Pick<RunOptions, 'console'> {
 export async function runOne(run: OneRun, session: Session): Promise<number> {
   const { result: first, conclude } = await runAndStore(run, session);
   const result = await withEpisodes(first, run, session)
-    .then((soFar) => withShortRuns(soFar, run, session))
+    .then((soFar) => withShortRuns({ main: first, soFar }, run, session))
     .catch(async (error: unknown) => {
       await conclude(
         asUnfinished(first, 'The test was not checked to the end, because a later run ended with an error.'),
@@ -149,7 +148,7 @@ function runAndStore(run: OneRun, session: Session, signal = session.io.interrup
 const interruptedBefore = (work: string, first: TestResult): TestResult =>
   asInterrupted(first, `The test was interrupted before ${work} had ended.`);
 
-/** Returns the run with episodes if it is invalid, or else the first run. The store keeps that run as its latest one. */
+/** Returns the run with episodes if it changes the verdict, or else the first run. The store keeps that run as its latest one. */
 async function withEpisodes(first: TestResult, run: OneRun, session: Session): Promise<TestResult> {
   const { short, store } = run;
   if (short === undefined || first.valid === false || first.interrupted) return first;
@@ -158,41 +157,50 @@ async function withEpisodes(first: TestResult, run: OneRun, session: Session): P
   const [replay, keeping] = [short.replayOf(plan), { store, warn: (text: string) => session.warn(text) }];
   try {
     const { result: second } = await runAndStore({ ...run, plan, replay }, session);
-    const isShown = overturns(second, first);
+    const isShown = second.interrupted ? second.valid === false : episodesOverturn(second, first);
     if (isShown) keepOrDrop(first, keeping);
     else discard(second, keeping);
     const episodeRun = episodeRunOf(second);
     if (isShown) return { ...second, episodeRun };
     return { ...(second.interrupted ? interruptedBefore('its run with episodes', first) : first), episodeRun };
   } catch (error) {
-    // A system may not start behind the gate. The first run stands.
+    // A system may not start behind the gate.
     if (!(error instanceof StartFailure)) throw error;
-    return { ...first, episodeRun: { valid: 'unknown', because: error.message, replay } };
+    const unfinished = asUnfinished(first, 'The cluster of the run with episodes did not start.');
+    return { ...unfinished, episodeRun: { valid: 'unknown', because: error.message, replay } };
   }
 }
 
-/** Returns the first invalid run, or else the first run. The store keeps that run as its latest one. */
-async function withShortRuns(first: TestResult, run: OneRun, session: Session): Promise<TestResult> {
+/** Returns the short run that changes the verdict, or else the result so far. The store keeps it as its latest run. */
+async function withShortRuns(
+  { main, soFar }: Record<'main' | 'soFar', TestResult>,
+  run: OneRun,
+  session: Session,
+): Promise<TestResult> {
   const { short, store } = run;
-  if (short === undefined || first.valid === false || first.interrupted || kindOfRun(first.plan).hasRealPrograms)
-    return first;
+  if (short === undefined || soFar.valid === false || soFar.interrupted || kindOfRun(soFar.plan).hasRealPrograms)
+    return soFar;
   const { makeShortRuns } = await import('../../actions/short-runs.ts');
   const signal = session.io.interrupted;
   const progress = new Progress(session);
-  const { shortRuns, failure } = await makeShortRuns(first, {
+  const { shortRuns, failure, unstored } = await makeShortRuns(main, {
     ...short,
     signal,
     crashOf: (error, plan) => crashOf(error, short.replayOf(plan)),
     onRun: (runs, done) => progress.update(`short run ${runs + 1}`, done, 1),
   }).finally(() => progress.end());
+  const { isLast: _isShown, ...withoutLast } = shortRuns;
+  if (shortRuns.interrupted) return { ...interruptedBefore('its short runs', soFar), shortRuns };
+  if (soFar.valid !== true && failure?.valid !== false) return { ...soFar, shortRuns: withoutLast };
+  // A run without a result, such as one whose cluster did not start, cannot be shown in place of the first.
   if (failure === undefined)
-    return { ...(shortRuns.interrupted ? interruptedBefore('its short runs', first) : first), shortRuns };
-  const keeping = { store, warn: (text: string) => session.warn(text) };
+    return { ...(shortRuns.doubt ? asUnfinished(soFar, 'A short run could not be judged.') : soFar), shortRuns };
+  const keeping = { store, unstored, warn: (text: string) => session.warn(text) };
   const { plan, replay } = failure;
   // The run is short, so an interruption waits until it is stored.
   const repeat = async () =>
     (await runAndStore({ ...run, plan, replay }, session, new AbortController().signal)).result;
   const stored = await keepByRepeating(failure, keeping, repeat);
-  keepOrDrop(first, keeping);
-  return { ...stored, shortRuns, ...(first.episodeRun && { episodeRun: first.episodeRun }) };
+  keepOrDrop(soFar, keeping);
+  return { ...stored, shortRuns, ...(soFar.episodeRun && { episodeRun: soFar.episodeRun }) };
 }

@@ -31,10 +31,13 @@ export function checkedBy(verdicts: readonly NamedVerdict[]): Required<Checked> 
 export const checklistOf = ({ checklist, checkers }: Omit<Checked, 'valid'>): readonly Item[] =>
   checklist ?? ofHarness(checkers).flatMap(itemsOf);
 
-/** Whether a short run or the run with episodes changes the verdict of the first run, and so is shown in its place. */
-export function overturns(extra: Checked, first: Checked): boolean {
+/**
+ * Whether a short run or the run with episodes changes the verdict of the first run, and so is shown in its place.
+ * `purpose` has those of its items that it was made for, and that it therefore has to judge.
+ */
+export function overturns(extra: Checked, first: Checked, purpose: readonly Item[] = []): boolean {
   const { valid } = decide([
-    { role: 'requested', items: checklistOf(first) },
+    { role: 'requested', items: [...checklistOf(first), ...purpose] },
     { role: 'extra', items: checklistOf(extra) },
   ]);
   return valid !== first.valid;

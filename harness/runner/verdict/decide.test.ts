@@ -134,7 +134,7 @@ const PASSED: Checklist = { role: 'requested', items: [item('held')] };
 
 test.each([
   ['requested', [false, 'unknown', 'unknown']],
-  ['extra', [false, true, true]],
+  ['extra', [false, 'unknown', true]],
   ['drawn', [false, 'unknown', true]],
   ['accepted', [true, true, true]],
   ['accepted races', [true, true, true]],

@@ -26,8 +26,8 @@ type Effect = 'evidence' | 'violation' | 'doubt' | 'open' | 'none';
 const EFFECTS = {
   /** The user has asked for exactly this run: a test, or a seed of a series. */
   requested: { held: 'evidence', broken: 'violation', undecided: 'doubt', 'nothing to judge': 'doubt' },
-  /** It follows a requested run, only to look for violations: a short run, or the run with episodes. */
-  extra: { held: 'none', broken: 'violation', undecided: 'none', 'nothing to judge': 'none' },
+  /** It follows a requested run, which has had something to judge: a short run, or the run with episodes. */
+  extra: { held: 'none', broken: 'violation', undecided: 'doubt', 'nothing to judge': 'none' },
   /** A campaign or a search has drawn it. */
   drawn: { held: 'evidence', broken: 'violation', undecided: 'doubt', 'nothing to judge': 'open' },
   /** It has ended at an accepted bug, so it is no evidence that anything else holds. */
