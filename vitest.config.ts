@@ -44,7 +44,7 @@ const sharing = [
   'harness/runner/{run,faults/impossible-start,promises/final-probe}',
   'harness/{core-targets,episodes/orders,generators/threads,explain/stored-run,explain/cause/services/databases/conversations}',
   'harness/campaign/{features,scope,trends,verdict,draws/left-out,draws/short-runs}',
-  'harness/cli/{judge-history,judge-transactions,recorded-histories,commands/check,commands/list,commands/test}',
+  'harness/cli/{initial-states,judge-history,judge-transactions,recorded-histories,commands/check,commands/list,commands/test}',
   'harness/environments/**/{file-damage,file-steps,file-system,leftovers,proxy,tcp}',
   'harness/report/{episode-fit,html/faults,html/operations}',
   'harness/runner/{raft-sizes,ending/early-end,promises/promises}',

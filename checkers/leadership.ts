@@ -10,6 +10,7 @@ import { operationsOf, precedes } from '../histories/operations.ts';
 import type { LeadershipOps } from '../histories/vocabularies.ts';
 import type { Checker, Verdict } from './checker.ts';
 import { violation } from './contents/history.ts';
+import { inEachOrder } from './event-orders.ts';
 import type { Kind } from './kinds.ts';
 import { healedAt, healingText, isCutShort } from './nemesis.ts';
 import { nothingToJudge, unknown } from './unknown.ts';
@@ -50,7 +51,7 @@ export interface OneLeaderOptions {
 export const oneLeader = ({ per = 'time' }: OneLeaderOptions = {}): Checker<LeadershipOps> => ({
   name: 'one-leader',
   summary: per === 'time' ? 'At most one node leads at any time.' : 'At most one node leads in each term.',
-  async check(history) {
+  check: inEachOrder(async (history) => {
     const answers = answersIn(history);
     const reigns = reignsIn(answers);
     const evidence = { answers: answers.length, reigns: reigns.length };
@@ -58,7 +59,7 @@ export const oneLeader = ({ per = 'time' }: OneLeaderOptions = {}): Checker<Lead
       return { ...nothingToJudge('No node said that it leads: there is nothing to judge.'), evidence };
     const wrong = per === 'time' ? overlap(reigns) : sharedTerm(answers);
     return { ...(wrong ?? { valid: true }), evidence };
-  },
+  }),
 });
 
 export interface AgreedLeaderOptions {
@@ -72,7 +73,7 @@ export interface AgreedLeaderOptions {
 export const agreedLeader = (options: AgreedLeaderOptions = {}): Checker<LeadershipOps> => ({
   name: 'agreed-leader',
   summary: 'At the end, all nodes name the same leader.',
-  async check(history) {
+  check: inEachOrder(async (history) => {
     const { isGreatest = false, settleSeconds = 5 } = options;
     const answers = answersIn(history).filter(({ input }) => input.atEnd === true);
     const latest = answers.toSorted((a, b) => a.return - b.return).at(-1);
@@ -88,7 +89,7 @@ export const agreedLeader = (options: AgreedLeaderOptions = {}): Checker<Leaders
     const seconds = nsToSeconds(latest.returnTime - (healed?.time ?? 0));
     if (wrong.valid !== false || (seconds >= settleSeconds && !isCutShort(history))) return { ...wrong, evidence };
     return { ...unknown(`${wrong.because} But the nodes had only ${seconds.toFixed(1)} s to agree.`), evidence };
-  },
+  }),
 });
 
 /** At the end, somebody leads. */
@@ -97,7 +98,7 @@ export const leaderReturns = ({
 }: Pick<AgreedLeaderOptions, 'settleSeconds'> = {}): Checker<LeadershipOps> => ({
   name: 'leader-returns',
   summary: 'After all faults are healed, somebody leads.',
-  async check(history) {
+  check: inEachOrder(async (history) => {
     const answers = answersIn(history).filter(({ input }) => input.atEnd === true);
     const latest = answers.toSorted((a, b) => a.return - b.return).at(-1);
     if (latest === undefined) return nothingToJudge('Nobody was asked at the end who leads.');
@@ -109,7 +110,7 @@ export const leaderReturns = ({
       ...(seconds < settleSeconds || isCutShort(history) ? unknown(because) : proven('no-leader', because, latest)),
       evidence,
     };
-  },
+  }),
 });
 
 const answersIn = (history: readonly Op<LeadershipOps>[]): readonly Answer[] =>

@@ -1,7 +1,7 @@
 /**
  * Checkers for replicated stores that are not linearizable by design: acknowledged writes are kept, replicas converge,
  * the last write wins, and siblings are complete. They compare the writes of the clients with the versions that each
- * replica returns at the end of the run (operation `replicas`).
+ * replica returns at the end of the run (operation `replicas`). `initial` has the values with which each key began.
  */
 
 import { type Json, stringifyJson } from '../harness/core/json.ts';
@@ -18,30 +18,36 @@ import type {
   Stamped,
 } from '../histories/vocabularies.ts';
 import type { Checker } from './checker.ts';
+import { inEachOrder } from './event-orders.ts';
 import type { Kind } from './kinds.ts';
+import { elementsOfKey } from './models/beginnings.ts';
 import { valueText } from './models/texts.ts';
 import { healedAt } from './nemesis.ts';
 import { nothingToJudge } from './unknown.ts';
 import { affecting, invalid, shownAs, type Timed, together, type Violation } from './violation.ts';
 
 /** The newest acknowledged version of each key, or a newer one, is on at least one replica at the end. */
-export const acknowledgedWrites: Checker<VersionedOps> = {
-  name: 'acknowledged-writes',
-  summary: 'No acknowledged write is lost, and removed keys stay removed.',
-  async check(history) {
-    const keys = keyHistories(history).filter(({ final }) => final !== undefined);
-    const acknowledged = keys.flatMap(({ writes }) => writes.filter((write) => write.acknowledged)).length;
-    if (keys.length === 0) return nothingToJudge(REPLICAS_NOT_READ);
-    const evidence = { keys: keys.length, acknowledged };
-    const wrong = together(keys.flatMap((key) => judge(key) ?? []));
-    if (wrong !== undefined) return { ...wrong, evidence };
-    if (acknowledged === 0) return nothingToJudge('No write was acknowledged, so none can be lost.');
-    return { valid: true, evidence };
-  },
-};
+export const acknowledgedWrites: Checker<VersionedOps> = acknowledgedWritesFrom();
+
+export function acknowledgedWritesFrom(initial?: Json): Checker<VersionedOps> {
+  return {
+    name: 'acknowledged-writes',
+    summary: 'No acknowledged write is lost, and removed keys stay removed.',
+    check: inEachOrder(async (history) => {
+      const keys = keyHistories(history, initial).filter(({ final }) => final !== undefined);
+      const acknowledged = keys.flatMap(({ writes }) => writes.filter((write) => write.acknowledged)).length;
+      if (keys.length === 0) return nothingToJudge(REPLICAS_NOT_READ);
+      const evidence = { keys: keys.length, acknowledged };
+      const wrong = together(keys.flatMap((key) => judge(key) ?? []));
+      if (wrong !== undefined) return { ...wrong, evidence };
+      if (acknowledged === 0) return nothingToJudge('No write was acknowledged, so none can be lost.');
+      return { valid: true, evidence };
+    }),
+  };
+}
 
 function judge(history: KeyHistory): Violation | undefined {
-  const { key, writes, final } = history;
+  const { key, first, writes, final } = history;
   if (final === undefined) return undefined;
   const newest = newestOf(final);
   const wrong = (kind: Kind, because: string, write?: Write): Violation => ({
@@ -49,7 +55,9 @@ function judge(history: KeyHistory): Violation | undefined {
     witness: { key, ...(write && { write: asJson(write) }), states: final.states },
   });
   const held = final.states.flatMap(({ found }) => found.map(({ value }) => value));
-  const unwritten = held.find((one) => one !== null && !writes.some(({ value }) => value === one));
+  const unwritten = held.find(
+    (one) => one !== null && !first.includes(one) && !writes.some(({ value }) => value === one),
+  );
   if (unwritten !== undefined)
     return wrong('unwritten-value', `The replicas of key ${key} hold ${valueText(unwritten)}, which nobody wrote.`);
   const last = lastOf(writes);
@@ -103,28 +111,34 @@ const asJson = ({ op, process, value, stamp }: Write): Json => ({ op, process, v
  * Convergence: after all faults are healed and all writes have ended, the replicas of a key become equal (Vogels 2009,
  * "Eventually Consistent"). Compares what the replicas answered after the quiet time of the workload.
  */
-export const convergence: Checker<VersionedOps> = {
-  name: 'convergence',
-  summary: 'After healing and a quiet time, all replicas of a key are equal.',
-  async check(history) {
-    const invented = inventedIn(history);
-    if (invented !== undefined) return invented;
-    const keys = keyHistories(history).flatMap(({ final, ...rest }) => (final?.isQuiet ? [{ ...rest, final }] : []));
-    if (keys.length === 0) return nothingToJudge(REPLICAS_NOT_READ);
-    const quietSeconds = Math.min(...keys.map(({ final }) => nsToSeconds(final.quietNs)));
-    const evidence = { keys: keys.length, replicas: keys[0]?.final.states.length, quietSeconds };
-    const diverged = keys.find(({ final: { states } }) => new Set(states.map(livingVersions)).size > 1);
-    if (diverged === undefined) return { valid: true, evidence };
-    const { key, final } = diverged;
-    const because =
-      `The replicas of key ${key} still differ ${nsToSeconds(final.quietNs).toFixed(1)} s after the last write to it: ` +
-      `${final.states.map(describeReplica).join(', ')}.`;
-    return { ...violation('replicas-differ', because, diverged), witness: witnessOf(diverged), evidence };
-  },
-};
+export const convergence: Checker<VersionedOps> = convergenceFrom();
+
+export function convergenceFrom(initial?: Json): Checker<VersionedOps> {
+  return {
+    name: 'convergence',
+    summary: 'After healing and a quiet time, all replicas of a key are equal.',
+    check: inEachOrder(async (history) => {
+      const invented = inventedIn(history, initial);
+      if (invented !== undefined) return invented;
+      const keys = keyHistories(history, initial).flatMap(({ final, ...rest }) =>
+        final?.isQuiet ? [{ ...rest, final }] : [],
+      );
+      if (keys.length === 0) return nothingToJudge(REPLICAS_NOT_READ);
+      const quietSeconds = Math.min(...keys.map(({ final }) => nsToSeconds(final.quietNs)));
+      const evidence = { keys: keys.length, replicas: keys[0]?.final.states.length, quietSeconds };
+      const diverged = keys.find(({ final: { states } }) => new Set(states.map(livingVersions)).size > 1);
+      if (diverged === undefined) return { valid: true, evidence };
+      const { key, final } = diverged;
+      const because =
+        `The replicas of key ${key} still differ ${nsToSeconds(final.quietNs).toFixed(1)} s after the last write to it: ` +
+        `${final.states.map(describeReplica).join(', ')}.`;
+      return { ...violation('replicas-differ', because, diverged), witness: witnessOf(diverged), evidence };
+    }),
+  };
+}
 
 /** A `get` may be stale, but it can only find what a client has put. */
-function inventedIn(history: readonly Op<VersionedOps>[]): Violation | undefined {
+function inventedIn(history: readonly Op<VersionedOps>[], initial: Json | undefined): Violation | undefined {
   const operations = operationsOf(history);
   const put = new Set(
     operations.flatMap((one) => (one.f === 'put' ? stringifyJson([one.input.key, one.input.value]) : [])),
@@ -132,7 +146,10 @@ function inventedIn(history: readonly Op<VersionedOps>[]): Violation | undefined
   for (const get of operations) {
     if (get.f !== 'get' || get.outcome !== 'ok') continue;
     const { key } = get.input;
-    const wrong = get.output.found.find(({ value }) => value !== null && !put.has(stringifyJson([key, value])));
+    const first = elementsOfKey(initial, key);
+    const wrong = get.output.found.find(
+      ({ value }) => value !== null && !first.includes(value) && !put.has(stringifyJson([key, value])),
+    );
     if (wrong === undefined) continue;
     const because = `Client ${get.process} got ${valueText(wrong.value)} from key ${key}, which nobody wrote, or whose write had failed.`;
     const operation = shownAs(get, 'culprit', `get ${key} -> ${valueText(wrong.value)}`);
@@ -165,7 +182,12 @@ function heldBy({ found }: ReplicaState): string {
 }
 
 /** The finding shows the write that is lost, the writes whose values the replicas hold, and the answer of each replica. */
-function violation(kind: Kind, because: string, { key, writes, final }: KeyHistory, lost?: Write): Violation {
+function violation(
+  kind: Kind,
+  because: string,
+  { key, writes, final }: Omit<KeyHistory, 'first'>,
+  lost?: Write,
+): Violation {
   const states = final?.states ?? [];
   const held = new Set(states.flatMap(({ found }) => found.map(({ value }) => value)));
   const shown = writes.filter((write) => write === lost || (write.value !== null && held.has(write.value)));
@@ -186,38 +208,50 @@ function violation(kind: Kind, because: string, { key, writes, final }: KeyHisto
  * began. With version counters this always holds. With wall clocks it needs synchronised clocks (Kingsbury 2013,
  * "Jepsen: Cassandra", on timestamps).
  */
-export const lastWrite: Checker<VersionedOps> = {
-  name: 'last-write',
-  summary: 'No key ends with a value that a later acknowledged write had replaced.',
-  async check(history) {
-    const keys = keyHistories(history).filter(({ final }) => final !== undefined);
-    if (keys.length === 0) return nothingToJudge(REPLICAS_NOT_READ);
-    const evidence = { keys: keys.length };
-    const violations: Violation[] = [];
-    for (const { key, writes, final } of keys) {
-      const finalValues = final?.states.flatMap(({ found }) => found.map(({ value }) => value)) ?? [];
-      // A tombstone does not say which removal it came from, and a value may have several writes.
-      const kept = writes.filter(({ value }) => value !== null && finalValues.includes(value));
-      const afterKept = writes.filter(({ acknowledged, op }) => acknowledged && kept.every((write) => write.op < op));
-      for (const write of kept) {
-        const sources = kept.filter(({ value }) => value === write.value);
-        const later = afterKept.find((other) => sources.every((source) => precedes(spanOf(source), spanOf(other))));
-        if (later === undefined) continue;
-        const because =
-          `An older write won: the replicas hold ${valueText(write.value)}, although ${describeWrite(write)} had returned before ` +
-          `${describeWrite(later)} began, which was acknowledged.`;
-        const witness = {
-          key,
-          kept: { op: write.op, stamp: write.stamp },
-          lost: { op: later.op, stamp: later.stamp },
-          states: final?.states,
-        };
-        violations.push({ ...violation('older-write-won', because, { key, writes, final }, later), witness });
+export const lastWrite: Checker<VersionedOps> = lastWriteFrom();
+
+export function lastWriteFrom(initial?: Json): Checker<VersionedOps> {
+  return {
+    name: 'last-write',
+    summary: 'No key ends with a value that a later acknowledged write had replaced.',
+    check: inEachOrder(async (history) => {
+      const keys = keyHistories(history, initial).filter(({ final }) => final !== undefined);
+      if (keys.length === 0) return nothingToJudge(REPLICAS_NOT_READ);
+      const evidence = { keys: keys.length };
+      const violations: Violation[] = [];
+      for (const { key, first, writes, final } of keys) {
+        const finalValues = final?.states.flatMap(({ found }) => found.map(({ value }) => value)) ?? [];
+        const old = first.find(
+          (value) => finalValues.includes(value) && !writes.some((write) => write.value === value),
+        );
+        const replacing = writes.findLast(({ acknowledged }) => acknowledged);
+        if (old !== undefined && replacing !== undefined) {
+          const because = `An older write won: the replicas hold ${valueText(old)}, with which the key began, although ${describeWrite(replacing)} was acknowledged.`;
+          violations.push(violation('older-write-won', because, { key, writes, final }, replacing));
+        }
+        // A tombstone does not say which removal it came from, and a value may have several writes.
+        const kept = writes.filter(({ value }) => value !== null && finalValues.includes(value));
+        const afterKept = writes.filter(({ acknowledged, op }) => acknowledged && kept.every((write) => write.op < op));
+        for (const write of kept) {
+          const sources = kept.filter(({ value }) => value === write.value);
+          const later = afterKept.find((other) => sources.every((source) => precedes(spanOf(source), spanOf(other))));
+          if (later === undefined) continue;
+          const because =
+            `An older write won: the replicas hold ${valueText(write.value)}, although ${describeWrite(write)} had returned before ` +
+            `${describeWrite(later)} began, which was acknowledged.`;
+          const witness = {
+            key,
+            kept: { op: write.op, stamp: write.stamp },
+            lost: { op: later.op, stamp: later.stamp },
+            states: final?.states,
+          };
+          violations.push({ ...violation('older-write-won', because, { key, writes, final }, later), witness });
+        }
       }
-    }
-    return { ...(together(violations) ?? { valid: true }), evidence };
-  },
-};
+      return { ...(together(violations) ?? { valid: true }), evidence };
+    }),
+  };
+}
 
 /** The write in the form that `precedes` expects. */
 const spanOf = ({ op, process, call, return: end }: Write) => ({ id: op, process, call, return: end });
@@ -227,52 +261,58 @@ const spanOf = ({ op, process, call, return: end }: Write) => ({ id: op, process
  * overwritten it (Dynamo 2007, section 4.4; Preguica et al. 2012). A client has seen the versions in the context of its
  * last `get`, which it sends with its writes. Writes of unknown outcome may have overwritten others, too.
  */
-export const siblings: Checker<VersionedOps> = {
-  name: 'siblings',
-  summary: 'Every acknowledged write is a sibling at the end, or was overwritten by a client that had seen it.',
-  async check(history) {
-    const keys = keyHistories(history).filter(({ final }) => final !== undefined);
-    if (keys.length === 0) return nothingToJudge(REPLICAS_NOT_READ);
-    let [acknowledged, kept, most] = [0, 0, 0];
-    const losses: Violation[] = [];
-    for (const { key, writes, final } of keys) {
-      const found = final?.states.flatMap((state) => state.found) ?? [];
-      const versions = new Set(found.map(({ stamp }) => describeStamp(stamp)));
-      most = Math.max(most, versions.size);
-      const unwritten = found.find(({ value }) => !writes.some((write) => write.value === value));
-      if (unwritten !== undefined && losses.length === 0) {
-        const because = `The replicas of key ${key} hold ${valueText(unwritten.value)}, which nobody wrote.`;
-        return {
-          ...violation('unwritten-value', because, { key, writes, final }),
-          witness: { key, states: final?.states },
-        };
-      }
-      for (const write of writes) {
-        if (!write.acknowledged || write.stamp === undefined) continue;
-        acknowledged++;
-        if (versions.has(describeStamp(write.stamp))) kept++;
-        else if (!isOverwritten(write, write.stamp, writes)) {
-          const because =
-            `An acknowledged write is lost: ${describeWrite(write)} is not among the siblings, ` +
-            'and no client that had seen it wrote to the key.';
-          const witness = {
-            key,
-            write: { op: write.op, process: write.process, stamp: write.stamp },
-            states: final?.states,
+export const siblings: Checker<VersionedOps> = siblingsFrom();
+
+export function siblingsFrom(initial?: Json): Checker<VersionedOps> {
+  return {
+    name: 'siblings',
+    summary: 'Every acknowledged write is a sibling at the end, or was overwritten by a client that had seen it.',
+    check: inEachOrder(async (history) => {
+      const keys = keyHistories(history, initial).filter(({ final }) => final !== undefined);
+      if (keys.length === 0) return nothingToJudge(REPLICAS_NOT_READ);
+      let [acknowledged, kept, most] = [0, 0, 0];
+      const losses: Violation[] = [];
+      for (const { key, first, writes, final } of keys) {
+        const found = final?.states.flatMap((state) => state.found) ?? [];
+        const versions = new Set(found.map(({ stamp }) => describeStamp(stamp)));
+        most = Math.max(most, versions.size);
+        const unwritten = found.find(
+          ({ value }) => !first.includes(value) && !writes.some((write) => write.value === value),
+        );
+        if (unwritten !== undefined && losses.length === 0) {
+          const because = `The replicas of key ${key} hold ${valueText(unwritten.value)}, which nobody wrote.`;
+          return {
+            ...violation('unwritten-value', because, { key, writes, final }),
+            witness: { key, states: final?.states },
           };
-          losses.push({ ...violation('lost-write', because, { key, writes, final }, write), witness });
+        }
+        for (const write of writes) {
+          if (!write.acknowledged || write.stamp === undefined) continue;
+          acknowledged++;
+          if (versions.has(describeStamp(write.stamp))) kept++;
+          else if (!isOverwritten(write, write.stamp, writes)) {
+            const because =
+              `An acknowledged write is lost: ${describeWrite(write)} is not among the siblings, ` +
+              'and no client that had seen it wrote to the key.';
+            const witness = {
+              key,
+              write: { op: write.op, process: write.process, stamp: write.stamp },
+              states: final?.states,
+            };
+            losses.push({ ...violation('lost-write', because, { key, writes, final }, write), witness });
+          }
         }
       }
-    }
-    const lost = together(losses);
-    if (lost !== undefined) return lost;
-    const evidence = { keys: keys.length, acknowledged, kept, overwritten: acknowledged - kept, mostSiblings: most };
-    if (acknowledged === 0) {
-      return { ...nothingToJudge('No write was acknowledged, so none can be lost.'), evidence };
-    }
-    return { valid: true, evidence };
-  },
-};
+      const lost = together(losses);
+      if (lost !== undefined) return lost;
+      const evidence = { keys: keys.length, acknowledged, kept, overwritten: acknowledged - kept, mostSiblings: most };
+      if (acknowledged === 0) {
+        return { ...nothingToJudge('No write was acknowledged, so none can be lost.'), evidence };
+      }
+      return { valid: true, evidence };
+    }),
+  };
+}
 
 /** Whether a client with this context has seen the version. */
 const covers = (context: Context, [counter, actor]: Stamp): boolean => (context[actor] ?? 0) >= counter;
@@ -304,6 +344,8 @@ interface Write {
 
 interface KeyHistory {
   readonly key: Key;
+  /** The values with which the key began. */
+  readonly first: readonly RegisterValue[];
   readonly writes: readonly Write[];
   /** Result of the last `replicas` operation; undefined if there was none. */
   readonly final: FinalState | undefined;
@@ -319,7 +361,7 @@ interface FinalState {
 }
 
 /** Groups the writes by key, in the order in which keys first occur. Throws if the events cannot be paired. */
-function keyHistories(history: readonly Op<VersionedOps>[]): KeyHistory[] {
+function keyHistories(history: readonly Op<VersionedOps>[], initial: Json | undefined): KeyHistory[] {
   const keys = new Map<
     Key,
     { writes: Write[]; read?: Extract<Operation<VersionedOps>, { f: 'replicas'; outcome: 'ok' }>; lastReturnNs: number }
@@ -345,7 +387,8 @@ function keyHistories(history: readonly Op<VersionedOps>[]): KeyHistory[] {
     }
   }
   return [...keys].map(([key, { writes, read, lastReturnNs }]) => {
-    if (read === undefined) return { key, writes, final: undefined };
+    const first = elementsOfKey(initial, key);
+    if (read === undefined) return { key, first, writes, final: undefined };
     const isLate = (write: Write): boolean => write.acknowledged && !precedes(spanOf(write), read);
     const final = {
       read,
@@ -353,7 +396,12 @@ function keyHistories(history: readonly Op<VersionedOps>[]): KeyHistory[] {
       quietNs: read.callTime - lastReturnNs,
       isQuiet: !writes.some(isLate),
     };
-    return { key, writes: writes.map((write) => (isLate(write) ? { ...write, acknowledged: false } : write)), final };
+    return {
+      key,
+      first,
+      writes: writes.map((write) => (isLate(write) ? { ...write, acknowledged: false } : write)),
+      final,
+    };
   });
 }
 

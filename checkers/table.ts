@@ -3,14 +3,15 @@
  * library exports it. Workloads import their checkers directly. A new checker needs a file and an entry here.
  */
 
+import { type Json, objectOf } from '../harness/core/json.ts';
 import type { LevelName as IsolationLevel } from '../histories/isolation-levels.ts';
 import type { Op } from '../histories/op.ts';
 import type { BankOps, Key } from '../histories/vocabularies.ts';
 import { availability } from './availability.ts';
 import type { AnyChecker, Checker } from './checker.ts';
 import { consistency, levelNames } from './consistency/index.ts';
-import { bankTotals } from './contents/bank.ts';
-import { finalCount } from './contents/counter.ts';
+import { bankTotals, sumOf } from './contents/bank.ts';
+import { finalCountFrom } from './contents/counter.ts';
 import { echo } from './contents/echo.ts';
 import { logOffsets } from './contents/log.ts';
 import { totalQueue } from './contents/queue.ts';
@@ -24,16 +25,17 @@ import { agreedLeader, leaderReturns, oneLeader } from './leadership.ts';
 import { type LinearizableOptions, linearizable } from './linearizable/index.ts';
 import { type LivenessOptions, liveness } from './liveness.ts';
 import { belief } from './locks/belief.ts';
-import { exactlyOnce, lostUpdates } from './locks/effects.ts';
-import { expiry } from './locks/expiry.ts';
+import { exactlyOnce, lostUpdatesFrom } from './locks/effects.ts';
+import { expiryWith } from './locks/expiry.ts';
 import { fencedWrites } from './locks/fenced-writes.ts';
 import { tokenOrder } from './locks/tenures.ts';
 import type { AnyModel } from './models/index.ts';
 import { leasesWith } from './mvcc/leases.ts';
+import type { InitialStore } from './mvcc/requests.ts';
 import { revisionsWith } from './mvcc/revisions.ts';
 import { watch } from './mvcc/watch.ts';
 import { type NemesisPromise, nemesisBites } from './nemesis.ts';
-import { acknowledgedWrites, convergence, lastWrite, siblings } from './replication.ts';
+import { acknowledgedWritesFrom, convergenceFrom, lastWriteFrom, siblingsFrom } from './replication.ts';
 import { stats } from './stats.ts';
 
 /** What a checker can depend on. */
@@ -48,6 +50,10 @@ export interface CheckerContext {
   readonly linearizable?: LinearizableOptions;
   readonly level?: IsolationLevel | undefined;
   readonly options?: CheckerOptions;
+  /** The initial state, as after the colon of `--model`. Default: that of `model`. */
+  readonly initial?: Json | undefined;
+  /** @internal The history has only the order of each process. */
+  readonly lacksRealTime?: boolean | undefined;
   /** The indices of the events that a file marks as final. */
   readonly finalEvents?: ReadonlySet<number> | undefined;
 }
@@ -74,20 +80,35 @@ export interface CheckerEntry {
   readonly options?: { readonly [name: string]: CheckerOption };
   /** @internal It describes the test, and finds no violation. So it cannot pass a history by itself. */
   readonly onlyReports?: true;
+  /** @internal What it can do with a history that has only completions. Missing: nothing. */
+  readonly withoutRealTime?: 'decides' | 'finds violations';
   create(context: CheckerContext): AnyChecker;
 }
 
-/** The entry of a checker that depends on nothing but its own options. */
+const initialIn = (context?: Partial<CheckerContext>): Json | undefined =>
+  context?.initial === undefined ? context?.model?.begins?.state : context.initial;
+
+/** The entry of a checker that depends on nothing but its own options and the history's beginning and end. */
 function entry(
-  make: AnyChecker | ((options: CheckerOptions, finalEvents?: ReadonlySet<number>) => AnyChecker),
-  about: Pick<CheckerEntry, 'vocabulary' | 'chosenBy' | 'chosenIf' | 'options'> = {},
+  make: AnyChecker | ((options: CheckerOptions, given: Pick<CheckerContext, 'initial' | 'finalEvents'>) => AnyChecker),
+  about: Pick<CheckerEntry, 'vocabulary' | 'chosenBy' | 'chosenIf' | 'options' | 'withoutRealTime'> = {},
 ) {
-  const create = ({ options = {}, finalEvents }: Partial<CheckerContext> = {}): AnyChecker =>
-    typeof make === 'function' ? make(options, finalEvents) : make;
+  const create = (context: Partial<CheckerContext> = {}): AnyChecker =>
+    typeof make === 'function'
+      ? make(context.options ?? {}, { initial: initialIn(context), finalEvents: context.finalEvents })
+      : make;
   return { summary: create().summary, ...about, create };
 }
 
-const writersOf = ({ writers }: CheckerOptions) => ({ hasOtherWriters: writers === 'others' });
+const from =
+  (make: (initial?: Json) => AnyChecker) =>
+  (_: CheckerOptions, { initial }: Pick<CheckerContext, 'initial'>): AnyChecker =>
+    make(initial);
+
+const storeOf = ({ writers }: CheckerOptions, { initial }: Pick<CheckerContext, 'initial'>) => ({
+  hasOtherWriters: writers === 'others',
+  initial: initial as InitialStore | undefined,
+});
 
 const isGrantWith = (field: string, { type, f, value }: Op): boolean =>
   type === 'ok' && f === 'grant' && Object.hasOwn(Object(value), field);
@@ -101,48 +122,64 @@ export const checkers = {
   isolation: {
     summary: isolation().summary,
     create: (context?: CheckerContext) =>
-      isolation(context?.level, { timeLimitMs: context?.linearizable?.timeLimitMs }),
+      isolation(context?.level, { timeLimitMs: context?.linearizable?.timeLimitMs, first: initialIn(context) }),
   },
   consistency: {
     summary: consistency().summary,
     vocabulary: 'cas-register',
     options: { 'at-least': { describe: 'Consistency level that registers must have', takes: levelNames } },
-    create: ({ linearizable, options }) =>
-      consistency({ ...linearizable, atLeast: levelNames.find((name) => name === options?.['at-least']) }),
+    withoutRealTime: 'decides',
+    create: (context) =>
+      consistency({
+        ...context.linearizable,
+        atLeast: levelNames.find((name) => name === context.options?.['at-least']),
+        initial: initialIn(context),
+        lacksRealTime: context.lacksRealTime,
+      }),
   },
-  stats: { summary: stats.summary, onlyReports: true, create: () => stats },
+  stats: { summary: stats.summary, onlyReports: true, withoutRealTime: 'decides', create: () => stats },
   availability: { summary: availability.summary, onlyReports: true, create: () => availability },
-  exceptions: { summary: exceptions.summary, onlyReports: true, create: () => exceptions },
+  exceptions: { summary: exceptions.summary, onlyReports: true, withoutRealTime: 'decides', create: () => exceptions },
   liveness: {
     summary: liveness({ concurrency: 1 }).summary,
     create: (context: CheckerContext | LivenessOptions) => liveness(context),
   },
   nemesis: { summary: nemesisBites([]).summary, onlyReports: true, create: (context) => nemesisBites(context.nemeses) },
 
-  set: entry((_, finalEvents) => setElementsWith(finalEvents), { vocabulary: 'g-set' }),
-  counter: entry(finalCount, { vocabulary: 'counter' }),
-  'total-queue': entry(({ redelivers }, finalEvents) => totalQueue({ redelivers: redelivers === true, finalEvents }), {
+  set: entry((_, { initial, finalEvents }) => setElementsWith(finalEvents, { initial }), {
+    vocabulary: 'g-set',
+    withoutRealTime: 'decides',
+  }),
+  counter: entry(from(finalCountFrom), { vocabulary: 'counter', withoutRealTime: 'decides' }),
+  'total-queue': entry(({ redelivers }, given) => totalQueue({ redelivers: redelivers === true, ...given }), {
     vocabulary: 'fifo-queue',
+    withoutRealTime: 'decides',
     options: { redelivers: { describe: 'The queue delivers at least once, so a value may come several times' } },
   }),
-  log: entry(({ duplicates, unread }) => logOffsets({ duplicates: duplicates === true, unread: unread === true }), {
-    vocabulary: 'log',
-    chosenBy: ['append', 'poll'],
-    options: {
-      duplicates: { describe: 'Producers retry, so a record may be at several offsets' },
-      unread: { describe: 'The test may end before the last records of a log are polled' },
+  log: entry(
+    ({ duplicates, unread }, { initial }) =>
+      logOffsets({ duplicates: duplicates === true, unread: unread === true, initial }),
+    {
+      vocabulary: 'log',
+      withoutRealTime: 'finds violations',
+      chosenBy: ['append', 'poll'],
+      options: {
+        duplicates: { describe: 'Producers retry, so a record may be at several offsets' },
+        unread: { describe: 'The test may end before the last records of a log are polled' },
+      },
     },
-  }),
+  ),
   bank: entry(totalOfAllAccounts, {
     vocabulary: 'bank',
+    withoutRealTime: 'decides',
     options: {
       'total-amount': { describe: 'Sum of all accounts; default: the sum in the first read', takes: 'number' },
       'allow-negative-balances': { describe: 'Accounts may be overdrawn' },
     },
   }),
-  echo: entry(echo, { vocabulary: 'echo', chosenBy: ['echo'] }),
+  echo: entry(echo, { vocabulary: 'echo', chosenBy: ['echo'], withoutRealTime: 'decides' }),
 
-  revisions: entry((options) => revisionsWith(writersOf(options)), {
+  revisions: entry((options, given) => revisionsWith(storeOf(options, given)), {
     vocabulary: 'mvcc',
     chosenBy: ['put', 'remove', 'range', 'txn', 'revoke', 'compact'],
     chosenIf: (op) => isGrantWith('revision', op),
@@ -153,14 +190,17 @@ export const checkers = {
       },
     },
   }),
-  watch: entry((options) => watch({ ...writersOf(options), isImmediate: options['immediate-watches'] === true }), {
-    vocabulary: 'mvcc',
-    chosenBy: ['watch'],
-    options: {
-      'immediate-watches': { describe: 'Watchers must have each change by the time the write is acknowledged' },
+  watch: entry(
+    (options, given) => watch({ ...storeOf(options, given), isImmediate: options['immediate-watches'] === true }),
+    {
+      vocabulary: 'mvcc',
+      chosenBy: ['watch'],
+      options: {
+        'immediate-watches': { describe: 'Watchers must have each change by the time the write is acknowledged' },
+      },
     },
-  }),
-  leases: entry((options) => leasesWith(writersOf(options)), {
+  ),
+  leases: entry((options, given) => leasesWith(storeOf(options, given)), {
     vocabulary: 'mvcc',
     chosenIf: (op) => isGrantWith('ttlMs', op),
   }),
@@ -170,15 +210,18 @@ export const checkers = {
     vocabulary: 'lock-service',
     options: { 'trusting-holders': { describe: 'Holders keep using a lock although their lease may have expired' } },
   }),
-  expiry: entry(expiry, { vocabulary: 'lock-service' }),
+  expiry: entry(
+    from((initial) => expiryWith(false, initial)),
+    { vocabulary: 'lock-service' },
+  ),
   'fenced-writes': entry(fencedWrites, { vocabulary: 'lock-service', chosenBy: ['store'] }),
-  'lost-updates': entry(lostUpdates, { vocabulary: 'lock-service', chosenBy: ['increment'] }),
+  'lost-updates': entry(from(lostUpdatesFrom), { vocabulary: 'lock-service', chosenBy: ['increment'] }),
   'exactly-once': entry(exactlyOnce, { vocabulary: 'lock-service', chosenBy: ['runJob'] }),
 
-  'acknowledged-writes': entry(acknowledgedWrites, { vocabulary: 'versions' }),
-  convergence: entry(convergence, { vocabulary: 'versions' }),
-  'last-write': entry(lastWrite, { vocabulary: 'versions' }),
-  siblings: entry(siblings, { vocabulary: 'versions' }),
+  'acknowledged-writes': entry(from(acknowledgedWritesFrom), { vocabulary: 'versions' }),
+  convergence: entry(from(convergenceFrom), { vocabulary: 'versions' }),
+  'last-write': entry(from(lastWriteFrom), { vocabulary: 'versions' }),
+  siblings: entry(from(siblingsFrom), { vocabulary: 'versions' }),
 
   'one-leader': entry((options) => oneLeader({ per: options['leader-per'] === 'term' ? 'term' : 'time' }), {
     vocabulary: 'leadership',
@@ -206,7 +249,7 @@ export type CheckerName = keyof typeof checkers;
 export const checkerNames = Object.keys(checkers) as CheckerName[];
 
 /** `bankTotals` of every account that some read returns, because a file does not list its accounts. */
-function totalOfAllAccounts(options: CheckerOptions): Checker<BankOps> {
+function totalOfAllAccounts(options: CheckerOptions, { initial }: Pick<CheckerContext, 'initial'>): Checker<BankOps> {
   const total = options['total-amount'];
   const rules = {
     total: typeof total === 'number' ? total : undefined,
@@ -218,6 +261,12 @@ function totalOfAllAccounts(options: CheckerOptions): Checker<BankOps> {
   };
   return {
     ...bankTotals({ ...rules, accounts: [] }),
-    check: (history, signal) => bankTotals({ ...rules, accounts: accountsIn(history) }).check(history, signal),
+    check(history, signal) {
+      const accounts = accountsIn(history);
+      const balances = accounts.map((account) => objectOf(initial)[String(account).replace(/^:/, '')]);
+      // As in the model, an account that is not named may have begun with any balance.
+      const began = balances.includes(undefined) ? undefined : sumOf(balances as number[]);
+      return bankTotals({ ...rules, accounts, total: rules.total ?? began }).check(history, signal);
+    },
   };
 }

@@ -117,6 +117,9 @@ export type PriorityQueueOps = {
   poll: { input: Keyed; output: Keyed & { value: number | null } };
 };
 
+/** The error of an append that was acknowledged without an offset, and that no poll returned. It counts as `info`. */
+export const UNPLACED_SEND = 'acknowledged without an offset';
+
 export type LogRecord = readonly [offset: number, value: Element];
 
 /**

@@ -4,9 +4,11 @@
  * write may take effect at any later time; the client thread then continues as a new process, which is a new session.
  */
 
+import type { Json } from '../../harness/core/json.ts';
 import { addTo } from '../../harness/core/lists.ts';
 import type { Operation } from '../../histories/op.ts';
 import type { RegisterOps, RegisterValue } from '../../histories/vocabularies.ts';
+import { stateOfKey } from '../models/beginnings.ts';
 import { partitionByKey, tag } from '../models/texts.ts';
 import { intAt } from '../out-of-range.ts';
 
@@ -29,6 +31,8 @@ export interface Execution {
   readonly values: number;
   /** For each key, the sessions that wrote it, with their writes in order. */
   readonly writers: readonly (readonly Writer[])[];
+  /** The state from which `initialValue` comes. */
+  readonly initial: Json;
   /** The initial value of each key. */
   readonly initialValue: Int32Array;
   /**
@@ -43,13 +47,15 @@ export interface Writer {
   readonly writes: Int32Array;
 }
 
-export function executionOf(unsorted: readonly Operation<RegisterOps>[]): Execution {
+/** `initial` is the state of the registers, as after the colon of `cas-register:0`. */
+export function executionOf(unsorted: readonly Operation<RegisterOps>[], initial: Json = null): Execution {
   const operations = [...unsorted].sort((a, b) => a.call - b.call);
   const seen = seenValues(operations);
   const events: Event[] = [];
   const sessions: number[][] = [];
   const sessionOf = new Map<number, number>();
   const [keys, values] = [new Numbers(), new Numbers()];
+  const firstValues: RegisterValue[] = [];
   let hasCas = false;
 
   operations.forEach((operation, position) => {
@@ -62,6 +68,7 @@ export function executionOf(unsorted: readonly Operation<RegisterOps>[]): Execut
       }
       const members = sessions[session] ?? [];
       const key = keys.of(partitionByKey(operation));
+      firstValues[key] ??= (stateOfKey(initial, operation.input.key) ?? null) as RegisterValue;
       const place = members.length;
       members.push(events.length);
       events.push({ position, session, place, key, value: values.of(valueName(key, value)), isWrite });
@@ -86,7 +93,7 @@ export function executionOf(unsorted: readonly Operation<RegisterOps>[]): Execut
   const column = (of: (event: Event) => number): Int32Array => Int32Array.from(events, of);
   const isWrite = Uint8Array.from(events, (event) => (event.isWrite ? 1 : 0));
   const key = column((event) => event.key);
-  const initialValue = Int32Array.from(keys.names, (_, number) => values.of(valueName(number, null)));
+  const initialValue = Int32Array.from(firstValues, (first, number) => values.of(valueName(number, first)));
   return {
     size: events.length,
     operations,
@@ -99,6 +106,7 @@ export function executionOf(unsorted: readonly Operation<RegisterOps>[]): Execut
     sessions: sessions.map((members) => Int32Array.from(members)),
     values: values.names.length,
     writers: writersOf(sessions, key, isWrite, keys.names.length),
+    initial,
     initialValue,
     hasCas,
   };

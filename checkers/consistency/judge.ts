@@ -3,6 +3,7 @@
  * uses no modules of Node, so it also runs in browsers. The caller provides the answer for linearizability, because
  * that check needs the compiled core.
  */
+import type { Json } from '../../harness/core/json.ts';
 import type { Operation } from '../../histories/op.ts';
 import type { RegisterOps } from '../../histories/vocabularies.ts';
 import type { Limits } from '../linearizable/limits.ts';
@@ -42,8 +43,9 @@ export async function judge(
   linearizable: Answer,
   limits: Limits,
   steps = STEPS,
+  initial: Json = null,
 ): Promise<Judgement> {
-  const execution = executionOf(operations);
+  const execution = executionOf(operations, initial);
   if (linearizable.valid === true) return { execution, answers: sameForAllLevels(linearizable) };
   const violation = thinAirRead(execution, attributeReads(execution).thinAirReads);
   if (violation) return { execution, answers: { ...sameForAllLevels(violatedBy(execution, violation)), linearizable } };
@@ -83,7 +85,7 @@ export function levelChecks(
     guarantee('monotonic-reads'),
     guarantee('monotonic-writes'),
     guarantee('writes-follow-reads'),
-    ['coherent', () => checkCoherent(operations, limits, steps)],
+    ['coherent', () => checkCoherent(operations, execution.initial, limits, steps)],
     ['sequential', () => checkSequential(execution, limits, steps)],
   ];
 }
@@ -131,7 +133,12 @@ function checkSequential(execution: Execution, limits: Limits, steps: number): A
 }
 
 /** Checks each key separately for sequential consistency. */
-function checkCoherent(operations: readonly Operation<RegisterOps>[], limits: Limits, steps: number): Answer {
+function checkCoherent(
+  operations: readonly Operation<RegisterOps>[],
+  initial: Json,
+  limits: Limits,
+  steps: number,
+): Answer {
   const byKey = new Map<string, Operation<RegisterOps>[]>();
   for (const operation of operations) {
     const key = partitionByKey(operation);
@@ -141,7 +148,7 @@ function checkCoherent(operations: readonly Operation<RegisterOps>[], limits: Li
   }
   let answer: Answer = { valid: true };
   for (const members of byKey.values()) {
-    const one = checkSequential(executionOf(members), limits, steps);
+    const one = checkSequential(executionOf(members, initial), limits, steps);
     if (one.valid === false) return one;
     if (one.valid === 'unknown') answer = one;
   }

@@ -8,6 +8,7 @@ import type { Operation } from '../../histories/op.ts';
 import { operationsOf } from '../../histories/operations.ts';
 import type { BankOps, Key } from '../../histories/vocabularies.ts';
 import type { Checker } from '../checker.ts';
+import { inEachOrder } from '../event-orders.ts';
 import { exactSum } from '../models/counter.ts';
 import { scalarText } from '../models/texts.ts';
 import { bank } from '../models/transactions.ts';
@@ -30,7 +31,7 @@ type Read = Extract<Operation<BankOps>, { f: 'read'; outcome: 'ok' }>;
 export const bankTotals = ({ accounts, total, allowNegative = false }: BankTotalsOptions): Checker<BankOps> => ({
   name: 'bank',
   summary: `Every read finds the same total${allowNegative ? '' : ', and no account below zero'}.`,
-  async check(history) {
+  check: inEachOrder(async (history) => {
     const operations = operationsOf(history);
     const transfers = operations.filter(({ f, outcome }) => f === 'transfer' && outcome === 'ok').length;
     let expected = total === undefined ? undefined : { total, by: undefined as Read | undefined };
@@ -69,7 +70,7 @@ export const bankTotals = ({ accounts, total, allowNegative = false }: BankTotal
     if (transfers === 0)
       return { ...nothingToJudge('No transfer succeeded, so the total could not change.'), evidence };
     return { valid: true, evidence };
-  },
+  }),
 });
 
 /** The total of a read, or the reason why it has none. */
@@ -82,7 +83,7 @@ function totalOf(read: Read, accounts: readonly Key[], allowNegative: boolean): 
     balances.set(String(account), balance);
   }
   const reader = `client ${read.process}'s read at ${returned(read)}`;
-  let [total, decimals] = [0, 0];
+  const amounts: number[] = [];
   for (const account of accounts) {
     const balance = balances.get(String(account));
     const name = scalarText(account);
@@ -99,9 +100,14 @@ function totalOf(read: Read, accounts: readonly Key[], allowNegative: boolean): 
     }
     if (repeated.has(String(account)))
       return violation('wrong-accounts', `Account ${name} is twice in ${reader}.`, bank.describe, read);
-    total = exactSum(total, balance);
-    decimals = Math.max(decimals, decimalsOf(balance));
+    amounts.push(balance);
   }
+  return sumOf(amounts);
+}
+
+export function sumOf(balances: readonly number[]): number {
+  const total = balances.reduce((sum, balance) => exactSum(sum, balance), 0);
+  const decimals = balances.reduce((most, balance) => Math.max(most, decimalsOf(balance)), 0);
   // A database adds 0.1 and 0.2 exactly, but binary fractions do not.
   return decimals === 0 ? total : Number(total.toFixed(decimals));
 }

@@ -5,10 +5,13 @@
  * that had begun. If every read must be up to date, use the model `counter`.
  */
 
+import type { Json } from '../../harness/core/json.ts';
 import type { Operation } from '../../histories/op.ts';
 import { precedes } from '../../histories/operations.ts';
 import type { CounterOps, Key } from '../../histories/vocabularies.ts';
 import type { Checker } from '../checker.ts';
+import { inEachOrder } from '../event-orders.ts';
+import { stateOfKey } from '../models/beginnings.ts';
 import { counter } from '../models/counter.ts';
 import { nothingToJudge, unknown } from '../unknown.ts';
 import { affecting, idsOf, returned } from '../violation.ts';
@@ -17,11 +20,11 @@ import { afterAll, finalPhaseOf, type Judgement, judgeKeys, ofKey, violation } f
 type Add = Extract<Operation<CounterOps>, { f: 'add' }>;
 type Read = Extract<Operation<CounterOps>, { f: 'read'; outcome: 'ok' }>;
 
-/** The checker `counter`, for the value of a counter. */
-export const finalCount: Checker<CounterOps> = {
+/** `initial` is the value of all counters, or an object with that of each key. */
+export const finalCountFrom = (initial?: Json): Checker<CounterOps> => ({
   name: 'counter',
   summary: 'At the end a counter is the sum of all acknowledged adds, and of some whose outcome is unknown.',
-  async check(history) {
+  check: inEachOrder(async (history) => {
     // Failed operations count, too: if the final read of a process failed, the read before it is not final.
     const lastCalls = new Map<Key | undefined, Map<number, number>>();
     const inFinalPhase = finalPhaseOf(history);
@@ -30,12 +33,26 @@ export const finalCount: Checker<CounterOps> = {
       lastCalls.set(value.key, (lastCalls.get(value.key) ?? new Map<number, number>()).set(process, index));
     }
     return judgeKeys<CounterOps>(history, (operations, key) =>
-      judge(operations, ofKey('counter', key), new Set(lastCalls.get(key)?.values())),
+      judge(
+        operations,
+        ofKey('counter', key),
+        new Set(lastCalls.get(key)?.values()),
+        BigInt((stateOfKey(initial, key) ?? 0) as number),
+      ),
     );
-  },
-};
+  }),
+});
 
-function judge(operations: readonly Operation<CounterOps>[], of: string, lastCalls: ReadonlySet<number>): Judgement {
+/** The checker `counter`, for the value of a counter. */
+export const finalCount: Checker<CounterOps> = finalCountFrom();
+
+function judge(
+  operations: readonly Operation<CounterOps>[],
+  of: string,
+  lastCalls: ReadonlySet<number>,
+  start: bigint,
+): Judgement {
+  const began = start === 0n ? '' : ` The counter began at ${start}.`;
   const adds = operations.filter((operation) => operation.f === 'add');
   const acknowledged = adds.filter(({ outcome }) => outcome === 'ok');
   const isAtTheEnd = afterAll<CounterOps>(acknowledged);
@@ -51,23 +68,23 @@ function judge(operations: readonly Operation<CounterOps>[], of: string, lastCal
   const openAt = (read: Read) => adds.filter((add) => add.outcome === 'info' && !precedes(read, add));
   for (const read of final) {
     const open = openAt(read);
-    const isPossible = isSumOfSome(open, BigInt(read.output.value) - sum);
+    const isPossible = isSumOfSome(open, BigInt(read.output.value) - start - sum);
     if (isPossible === undefined)
       undecided = unknown(`The ${open.length} adds${of} of unknown outcome allow too many sums.`);
     if (isPossible !== false) continue;
     const others =
       open.length === 0 ? '' : `, and no choice among the ${open.length} of unknown outcome makes up for it`;
-    const because = `Client ${read.process}'s final read${of} found ${read.output.value} at ${returned(read)}, but the acknowledged adds sum to ${sum}${others}.`;
-    const wrong = final.filter((one) => isSumOfSome(openAt(one), BigInt(one.output.value) - sum) === false);
+    const because = `Client ${read.process}'s final read${of} found ${read.output.value} at ${returned(read)}, but the acknowledged adds sum to ${sum}${others}.${began}`;
+    const wrong = final.filter((one) => isSumOfSome(openAt(one), BigInt(one.output.value) - start - sum) === false);
     const verdict = violation('wrong-count', because, counter.describe, acknowledged.at(-1), read);
     return { verdict: affecting(verdict, 'wrong', idsOf(wrong)), counts };
   }
-  const invented = inventedReads(operations, adds);
+  const invented = inventedReads(operations, adds, start);
   const [first] = invented;
   if (first !== undefined) {
     const begun = adds.filter((add) => !precedes(first, add));
     const { low, high } = begun.reduce(withAdd, NO_ADDS);
-    const because = `Client ${first.process}'s read${of} found ${first.output.value} at ${returned(first)}, but no choice among the adds that had begun has that sum: their sums range from ${low} to ${high}.`;
+    const because = `Client ${first.process}'s read${of} found ${first.output.value} at ${returned(first)}, but no choice among the adds that had begun has that sum: their sums range from ${low} to ${high}.${began}`;
     const verdict = violation('wrong-count', because, counter.describe, begun.at(-1), first);
     return { verdict: affecting(verdict, 'wrong', idsOf(invented)), counts };
   }
@@ -98,21 +115,25 @@ function withAdd(sums: Sums, { input }: Add): Sums {
 }
 
 /** The reads that no choice among the adds explains, in the order of their returns. */
-function inventedReads(operations: readonly Operation<CounterOps>[], adds: readonly Add[]): readonly Read[] {
+function inventedReads(
+  operations: readonly Operation<CounterOps>[],
+  adds: readonly Add[],
+  start: bigint,
+): readonly Read[] {
   const reads = operations.filter((read): read is Read => read.f === 'read' && read.outcome === 'ok');
   let sums = NO_ADDS;
   let next = 0;
   return reads
     .sort((a, b) => a.return - b.return)
     .filter((read) => {
-      const isBefore = (add: Add): boolean => add.id < (read.completion ?? 0);
+      const isBefore = (add: Add): boolean => add.id < (read.completion ?? 0) && add.call < read.return;
       for (let add = adds[next]; add !== undefined && isBefore(add); add = adds[++next]) sums = withAdd(sums, add);
       // Adds of other clients that began at the instant of the return count, too.
       let seen = sums;
       for (let at = next, add = adds[at]; add !== undefined && add.call < read.return; add = adds[++at])
         if (!precedes(read, add)) seen = withAdd(seen, add);
       const { low, high, divisor, ranges } = seen;
-      const value = BigInt(read.output.value);
+      const value = BigInt(read.output.value) - start;
       if (value < low || value > high || (divisor !== 0n && value % divisor !== 0n)) return true;
       return ranges?.some(([from, to]) => from <= value && value <= to) === false;
     });

@@ -6,12 +6,15 @@
  * An append of unknown outcome may appear at any later time or never. Once its record has been polled, it must stay.
  */
 
+import type { Json } from '../../harness/core/json.ts';
 import { addTo, countWhile } from '../../harness/core/lists.ts';
 import type { Operation } from '../../histories/op.ts';
 import { precedes } from '../../histories/operations.ts';
-import type { Element, Key, LogOps } from '../../histories/vocabularies.ts';
+import { type Element, type Key, type LogOps, UNPLACED_SEND } from '../../histories/vocabularies.ts';
 import type { Checker } from '../checker.ts';
+import { inEachOrder } from '../event-orders.ts';
 import { greatestBefore } from '../greatest-before.ts';
+import { stateOfKey } from '../models/beginnings.ts';
 import { exactSum } from '../models/counter.ts';
 import { describeElements, describeOperation, scalarText } from '../models/texts.ts';
 import { nothingToJudge, unknown } from '../unknown.ts';
@@ -37,6 +40,8 @@ interface LogOffsetsOptions {
   readonly duplicates?: boolean | undefined;
   /** Whether the test may end before the last records are polled. They are then not checked. Default: false. */
   readonly unread?: boolean | undefined;
+  /** The offset below which the log had records before the history began, or an object with that of each key. Default: none. */
+  readonly initial?: Json | undefined;
 }
 
 /** What `judgePartition` takes in addition. */
@@ -54,26 +59,32 @@ export type Poll = Extract<Operation<LogOps>, { f: 'poll'; outcome: 'ok' }>;
 type Wrong = Violation | Undecided | undefined;
 
 /** Creates the checker `log`, for records and their offsets in a log such as Kafka's. */
-export const logOffsets = ({ duplicates = false, unread = false }: LogOffsetsOptions = {}): Checker<LogOps> => ({
+export const logOffsets = ({
+  duplicates = false,
+  unread = false,
+  initial,
+}: LogOffsetsOptions = {}): Checker<LogOps> => ({
   name: 'log',
   summary: `Every ${unread ? 'polled' : 'acknowledged'} record stays at its offset, polls skip nothing, and offsets follow real time.`,
-  async check(history) {
+  check: inEachOrder(async (history) => {
     const hasFailed = failedValues(history, (op) => (op.f === 'append' ? op.value : undefined));
     const inFinalPhase = finalPhaseOf(history);
     const verdict = judgeKeys<LogOps>(history, (operations, key) =>
       judgePartition(
-        partitionOf(operations, key, (value) => hasFailed(key, value)),
+        partitionOf(operations, key, (value) => hasFailed(key, value), stateOfKey(initial, key) as number | undefined),
         { duplicates, unread, inFinalPhase },
       ),
     );
     if (verdict.valid !== true || verdict.evidence?.polled !== 0) return verdict;
     return { ...verdict, ...nothingToJudge('No poll returned a record, so nothing shows that the log keeps them.') };
-  },
+  }),
 });
 
 interface Partition {
   /** ` of partition 0`, for sentences. */
   readonly of: string;
+  /** The records below this offset were appended before the history began. */
+  readonly start: number;
   /** The appends of each value. */
   readonly appends: ReadonlyMap<Element, readonly Append[]>;
   /** In the order of their calls. */
@@ -93,6 +104,7 @@ export function partitionOf(
   operations: readonly Operation<LogOps>[],
   key: Key | undefined,
   hasFailed: (value: Element) => boolean,
+  start = Number.NEGATIVE_INFINITY,
 ): Partition {
   const appends = new Map<Element, Append[]>();
   const acknowledged: Appended[] = [];
@@ -104,7 +116,7 @@ export function partitionOf(
       if (operation.outcome === 'ok') acknowledged.push(operation);
     } else if (operation.outcome === 'ok') polls.push(operation);
   }
-  return { of: ofKey('partition', key), appends, acknowledged, polls, hasFailed };
+  return { of: ofKey('partition', key), start, appends, acknowledged, polls, hasFailed };
 }
 
 export function judgePartition(partition: Partition, rules: PartitionRules): Judgement {
@@ -125,10 +137,12 @@ export function judgePartition(partition: Partition, rules: PartitionRules): Jud
   const final = polls.filter(rules.isFinal ?? afterAll<LogOps>(acknowledged)).filter(inFinalPhase);
   const verdict =
     untypedOffset(partition) ??
+    appendedBelowStart(partition) ??
     misplacedRecord(partition, known, duplicates) ??
     unorderedOffsets(partition, ahead) ??
     recordWithoutAppend(partition, known, ahead, duplicates) ??
     lostRecord(partition, known, knownBefore, unread ? undefined : final) ??
+    (unread ? undefined : unplacedRecord(partition)) ??
     (acknowledged.length === 0
       ? nothingToJudge(`No append${of} was acknowledged, so no record can be lost.`)
       : undefined);
@@ -185,6 +199,23 @@ function untypedOffset({ acknowledged, polls }: Partition): Undecided | undefine
     : undefined;
 }
 
+function appendedBelowStart({ acknowledged, start, of }: Partition): Violation | undefined {
+  const append = acknowledged.find(({ output }) => output.offset < start);
+  if (append === undefined) return undefined;
+  const because = `${scalarText(append.input.value)}${of} got offset ${append.output.offset}, although the log had begun with the offsets below ${start}.`;
+  return violation('offset-reused', because, describeLogOperation, append);
+}
+
+/** Without its offset, no poll can be blamed for missing a record. */
+function unplacedRecord({ appends, of }: Partition): Undecided | undefined {
+  const isUnplaced = (one: Append): boolean => one.outcome === 'info' && one.error === UNPLACED_SEND;
+  const [value] = appends.entries().find(([, all]) => all.some(isUnplaced)) ?? [];
+  if (value === undefined) return undefined;
+  return unknown(
+    `Value ${scalarText(value)}${of} may be lost: it was acknowledged without an offset, and nobody polled it.`,
+  );
+}
+
 /**
  * Reads all answers in the order of their returns, and collects the records in `known`. Finds two values at one offset,
  * one value at two offsets, records that were never appended, and polls that are out of order.
@@ -198,6 +229,7 @@ function misplacedRecord(partition: Partition, known: Map<number, KnownRecord>, 
       return otherType(value, (one) => one === other.value) ?? conflicting(partition, other, record);
     }
     if (other === undefined) known.set(offset, record);
+    if (offset < partition.start) return undefined;
     const copy = offsets.get(value);
     if (copy === undefined) offsets.set(value, record);
     if (copy === undefined || copy.offset === offset) return undefined;
@@ -214,7 +246,9 @@ function misplacedRecord(partition: Partition, known: Map<number, KnownRecord>, 
     let previous = exactSum(by.input.from, -1);
     for (const [offset, value] of by.output.records) {
       const wrong =
-        disorderIn(partition, by, previous, offset) ?? inventedBy(partition, by, value) ?? add({ offset, value, by });
+        disorderIn(partition, by, previous, offset) ??
+        (offset < partition.start ? undefined : inventedBy(partition, by, value)) ??
+        add({ offset, value, by });
       if (wrong !== undefined) return wrong;
       previous = offset;
     }
@@ -288,14 +322,14 @@ const appendedLate = (what: string, offset: number, ahead: KnownRecord): string 
  * earliest append, which is best for the others.
  */
 function recordWithoutAppend(
-  { acknowledged, appends, of }: Partition,
+  { acknowledged, appends, of, start }: Partition,
   known: ReadonlyMap<number, KnownRecord>,
   knownBefore: KnownBefore,
   duplicates: boolean,
 ): Violation | undefined {
   const returned = new Set(acknowledged.map(({ output }) => output.offset));
   const byValue = new Map<Element, KnownRecord[]>();
-  for (const record of byOffset(known).filter(({ offset }) => !returned.has(offset)))
+  for (const record of byOffset(known).filter(({ offset }) => offset >= start && !returned.has(offset)))
     addTo(byValue, record.value, record);
   for (const [value, records] of byValue) {
     const all = appends.get(value) ?? [];
@@ -382,7 +416,9 @@ function truncatedRecord(
   }
   const unread = records.find(({ offset }) => !polled.has(offset));
   if (unread === undefined) return undefined;
-  const because = `The log${of} was not read to its end: nobody polled offset ${unread.offset}, which was acknowledged.`;
+  const isGap = polled.values().some((offset) => offset > unread.offset);
+  const what = isGap ? 'was read with a gap, and no poll is known to have begun in it' : 'was not read to its end';
+  const because = `The log${of} ${what}: nobody polled offset ${unread.offset}, which was acknowledged.`;
   return withAdvice(unknown(because), MORE_TIME);
 }
 

@@ -6,11 +6,14 @@
  * value that no client received. So values are lost only if more are missing than there are such dequeues.
  */
 
+import type { Json } from '../../harness/core/json.ts';
 import { nsToMs } from '../../harness/core/time.ts';
 import type { Operation } from '../../histories/op.ts';
 import { precedes } from '../../histories/operations.ts';
 import type { Element, Key, QueueOps } from '../../histories/vocabularies.ts';
 import type { Checker } from '../checker.ts';
+import { inEachOrder } from '../event-orders.ts';
+import { elementsOfKey } from '../models/beginnings.ts';
 import { describeQueueOperation } from '../models/queues.ts';
 import { scalarText } from '../models/texts.ts';
 import { nothingToJudge, unknown } from '../unknown.ts';
@@ -37,30 +40,38 @@ interface TotalQueueOptions {
   readonly redelivers?: boolean;
   /** The indices of the events of drains, as in `facts.finalEvents` of a decoded file. */
   readonly finalEvents?: ReadonlySet<number> | undefined;
+  /** The values with which the queue began: a list, or an object with that of each key. Default: none. */
+  readonly initial?: Json | undefined;
 }
 
 type Enqueue = Extract<Operation<QueueOps>, { f: 'enqueue' }>;
 type Dequeue = Extract<Operation<QueueOps>, { f: 'dequeue'; outcome: 'ok' }>;
 
 /** Creates the checker `total-queue`, for lost and repeated values of a queue. */
-export const totalQueue = ({ redelivers = false, finalEvents }: TotalQueueOptions = {}): Checker<QueueOps> => ({
+export const totalQueue = ({
+  redelivers = false,
+  finalEvents,
+  initial,
+}: TotalQueueOptions = {}): Checker<QueueOps> => ({
   name: 'total-queue',
   summary: redelivers
     ? 'Every acknowledged value is dequeued, and no value that was never enqueued.'
     : 'Every acknowledged value is dequeued exactly once, and no value that was never enqueued.',
-  async check(history) {
+  check: inEachOrder(async (history) => {
     const hasFailed = failedValues(history, (op) => (op.f === 'enqueue' ? op.value : undefined));
     const inFinalPhase = finalPhaseOf(history);
     return judgeKeys<QueueOps>(history, (operations, key) => {
-      const queue = queueOf(operations, key, (value) => hasFailed(key, value));
+      const queue = queueOf(operations, key, elementsOfKey(initial, key), (value) => hasFailed(key, value));
       return judge(queue, redelivers, { inFinalPhase, finalEvents });
     });
-  },
+  }),
 });
 
 interface Queue {
   /** ` of queue jobs`, for sentences. */
   readonly of: string;
+  /** The values with which the queue began. */
+  readonly initial: ReadonlySet<Element>;
   readonly enqueues: ReadonlyMap<Element, Enqueue>;
   readonly acknowledged: readonly Enqueue[];
   /** Values that several operations enqueued, so that their deliveries cannot be told apart. */
@@ -77,6 +88,7 @@ interface Queue {
 function queueOf(
   operations: readonly Operation<QueueOps>[],
   key: Key | undefined,
+  first: readonly Element[],
   hasFailed: (value: Element) => boolean,
 ): Queue {
   const enqueues = new Map<Element, Enqueue>();
@@ -84,11 +96,13 @@ function queueOf(
   const empties: Dequeue[] = [];
   const acknowledged: Enqueue[] = [];
   const ambiguous = new Set<Element>();
+  const initial = new Set<Element>();
+  for (const value of first) (initial.has(value) ? ambiguous : initial).add(value);
   let open = 0;
   for (const operation of operations) {
     if (operation.f === 'enqueue') {
       const { value } = operation.input;
-      if (enqueues.has(value)) ambiguous.add(value);
+      if (enqueues.has(value) || initial.has(value)) ambiguous.add(value);
       if (operation.outcome === 'ok') acknowledged.push(operation);
       enqueues.set(value, operation);
     } else if (operation.outcome === 'info') {
@@ -99,7 +113,7 @@ function queueOf(
       else deliveries.push([value, operation]);
     }
   }
-  return { of: ofKey('queue', key), enqueues, acknowledged, ambiguous, deliveries, empties, open, hasFailed };
+  return { of: ofKey('queue', key), initial, enqueues, acknowledged, ambiguous, deliveries, empties, open, hasFailed };
 }
 
 interface End {
@@ -114,7 +128,7 @@ function judge(queue: Queue, redelivers: boolean, end: End): Judgement {
   let wrong: Violation | Undecided | undefined;
   for (const [value, by] of deliveries) {
     const first = delivered.get(value);
-    if (!ambiguous.has(value)) wrong ??= inventedBy(queue, value, by);
+    if (!ambiguous.has(value) && !queue.initial.has(value)) wrong ??= inventedBy(queue, value, by);
     if (first === undefined) delivered.set(value, by);
     else {
       repeated.push(value);
@@ -125,8 +139,9 @@ function judge(queue: Queue, redelivers: boolean, end: End): Judgement {
     const enqueues = repeated.flatMap((value) => (ambiguous.has(value) ? [] : (queue.enqueues.get(value) ?? [])));
     wrong = affecting(wrong, 'repeated', idsOf(enqueues));
   }
-  const missing = acknowledged.filter(({ input }) => !delivered.has(input.value) && !ambiguous.has(input.value));
-  const found = wrong ?? enqueuedNil(queue) ?? lossOf(queue, missing, end);
+  const isMissing = (value: Element): boolean => !delivered.has(value) && !ambiguous.has(value);
+  const missing = acknowledged.filter(({ input }) => isMissing(input.value));
+  const found = wrong ?? enqueuedNil(queue) ?? lossOf(queue, missing, [...queue.initial].filter(isMissing), end);
   const verdict = found?.valid === false ? found : (enqueuedTwice(queue) ?? found);
   const counts = {
     acknowledged: acknowledged.length,
@@ -199,14 +214,15 @@ function deliveredTwice(queue: Queue, value: Element, first: Dequeue, second: De
 function lossOf(
   queue: Queue,
   missing: readonly Enqueue[],
+  missingFromStart: readonly Element[],
   { inFinalPhase, finalEvents }: End,
 ): Violation | Undecided | undefined {
   const { of, acknowledged, deliveries, empties, open } = queue;
-  if (acknowledged.length === 0) {
+  if (acknowledged.length === 0 && queue.initial.size === 0) {
     return nothingToJudge(`No enqueue${of} was acknowledged, so no value can be lost.`);
   }
-  const [first] = missing;
-  if (first === undefined) return undefined;
+  const count = missing.length + missingFromStart.length;
+  if (count === 0) return undefined;
   const isAtTheEnd = afterAll<QueueOps>([...acknowledged, ...deliveries.map(([, by]) => by)]);
   // A drain overlaps its own deliveries, and those of other drains. It found the queue empty when it returned.
   const isAfterEnqueues = afterAll<QueueOps>(acknowledged);
@@ -216,11 +232,16 @@ function lossOf(
   const drained = empties.findLast((empty) => isLastDrain(empty) || (isAtTheEnd(empty) && inFinalPhase(empty)));
   if (drained === undefined) {
     const because =
-      `The queue${of} was not emptied at the end: ${missing.length} acknowledged values were not dequeued, and no dequeue ` +
+      `The queue${of} was not emptied at the end: ${count} acknowledged values were not dequeued, and no dequeue ` +
       'after the last delivery found the queue empty.';
     return withAdvice(unknown(because), MORE_TIME);
   }
-  if (missing.length <= open) return undefined;
+  if (count <= open) return undefined;
+  const [first] = missing;
+  if (first === undefined || missing.length <= open) {
+    const because = `The queue${of} began with ${listValues(missingFromStart)}, which no dequeue returned, and at ${returned(drained)} it was empty.`;
+    return violation('lost-element', because, describeQueueOperation, ...missing, drained);
+  }
   const values = listValues(missing.map(({ input }) => input.value));
   const lost =
     missing.length === 1

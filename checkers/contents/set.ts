@@ -7,6 +7,7 @@
  * must stay.
  */
 
+import type { Json } from '../../harness/core/json.ts';
 import { addTo, firstOf } from '../../harness/core/lists.ts';
 import { nsToMs } from '../../harness/core/time.ts';
 import { number } from '../../harness/core/wording.ts';
@@ -14,6 +15,8 @@ import type { Operation } from '../../histories/op.ts';
 import { precedes } from '../../histories/operations.ts';
 import type { Element, GrowOnlySetOps } from '../../histories/vocabularies.ts';
 import type { Checker } from '../checker.ts';
+import { inEachOrder } from '../event-orders.ts';
+import { elementsOfKey } from '../models/beginnings.ts';
 import { gSet } from '../models/sets.ts';
 import { scalarText } from '../models/texts.ts';
 import { outOfRange } from '../out-of-range.ts';
@@ -38,15 +41,15 @@ type Read = Extract<Operation<GrowOnlySetOps>, { f: 'read'; outcome: 'ok' }>;
 
 /**
  * `finalEvents` has the indices of reads that the test has marked as final. No later read excuses what they lack. With
- * `onlyMarked`, all other reads may be stale.
+ * `onlyMarked`, all other reads may be stale. Every read must have the `initial` elements.
  */
 export const setElementsWith = (
   finalEvents: ReadonlySet<number> = new Set(),
-  { onlyMarked = false } = {},
+  { onlyMarked = false, initial }: { readonly onlyMarked?: boolean; readonly initial?: Json | undefined } = {},
 ): Checker<GrowOnlySetOps> => ({
   name: 'set',
   summary: 'At the end a set has every element that was acknowledged or seen before, and none that nobody added.',
-  async check(history) {
+  check: inEachOrder(async (history) => {
     const hasFailed = failedValues(history, (op) =>
       op.f === 'add' ? { ...op.value, value: op.value.element } : undefined,
     );
@@ -64,10 +67,19 @@ export const setElementsWith = (
       }
       const of = ofKey('set', key);
       const isMarked = ({ id, completion = id }: Read) => finalEvents.has(id) || finalEvents.has(completion);
-      const set = { of, adds, acknowledged, reads, isMarked, hasFailed: (value: Element) => hasFailed(key, value) };
+      const first = new Set(elementsOfKey(initial, key));
+      const set = {
+        of,
+        first,
+        adds,
+        acknowledged,
+        reads,
+        isMarked,
+        hasFailed: (value: Element) => hasFailed(key, value),
+      };
       return judge(set, onlyMarked ? isMarked : inFinalPhase);
     });
-  },
+  }),
 });
 
 /** The checker `set`, for the elements of a set that only grows. */
@@ -76,6 +88,8 @@ export const setElements = setElementsWith();
 interface ReadSet {
   /** ` of set a`, for sentences. */
   readonly of: string;
+  /** The elements with which the set began. */
+  readonly first: ReadonlySet<Element>;
   /** The adds of each element. All lists are in the order of their calls. */
   readonly adds: ReadonlyMap<Element, readonly Add[]>;
   readonly acknowledged: readonly Add[];
@@ -117,14 +131,14 @@ function waitedFor(acknowledged: readonly Add[], final: readonly Read[]): { read
   return { completeAfterMs: Math.round(nsToMs(complete.returnTime - lastAddNs)) };
 }
 
-/** An element that cannot be in this read, or is in it twice. */
+/** An element that cannot be in this read, is in it twice, or has been in the set from the start and is missing. */
 function oddElementIn(set: ReadSet, read: Read): Violation | Undecided | undefined {
   const seen = new Set<Element>();
   for (const element of read.output.elements) {
     const adds = set.adds.get(element) ?? [];
     const isRepeated = seen.has(element);
     seen.add(element);
-    if (!isRepeated && adds.some((one) => !precedes(read, one))) continue;
+    if (!isRepeated && (set.first.has(element) || adds.some((one) => !precedes(read, one)))) continue;
     const [add] = adds;
     const saw = `Client ${read.process} read element ${scalarText(element)}${set.of} at ${returned(read)}`;
     if (isRepeated) return violation('duplicate-element', `${saw} twice in one answer.`, gSet.describe, add, read);
@@ -138,7 +152,10 @@ function oddElementIn(set: ReadSet, read: Read): Violation | Undecided | undefin
       violation('unwritten-value', `${saw}, which nobody ever added.`, gSet.describe, read)
     );
   }
-  return undefined;
+  const lost = set.first.values().find((element) => !seen.has(element));
+  if (lost === undefined) return undefined;
+  const because = `Element ${scalarText(lost)}${set.of} is lost: the set began with it, ${lacks(read)}`;
+  return violation('lost-element', because, gSet.describe, read);
 }
 
 function lostIn(set: ReadSet, acknowledged: readonly Add[], final: readonly Read[]): Violation | undefined {

@@ -9,6 +9,7 @@ import { precedes } from '../../histories/operations.ts';
 import { type BarrierOps, type Key, SAFE_LEASE_SHARE } from '../../histories/vocabularies.ts';
 import type { Checker } from '../checker.ts';
 import { judgeKeys, type Violation, violation } from '../contents/history.ts';
+import { inEachOrder } from '../event-orders.ts';
 import { scalarText } from '../models/texts.ts';
 import { nothingToJudge } from '../unknown.ts';
 import { returned } from '../violation.ts';
@@ -20,7 +21,7 @@ type Answered = Extract<Enter, { outcome: 'ok' }>;
 export const barrierChecker: Checker<BarrierOps> = {
   name: 'barrier',
   summary: 'Nobody passes a barrier before all have come, and nobody waits after another one has passed.',
-  async check(history) {
+  check: inEachOrder(async (history) => {
     let passed = 0;
     const verdict = judgeKeys<BarrierOps>(history, (operations, key) => {
       const answered = operations.filter((one) => one.outcome === 'ok');
@@ -35,7 +36,7 @@ export const barrierChecker: Checker<BarrierOps> = {
       };
     });
     return verdict.valid === true && passed === 0 ? nothingToJudge('Nobody has passed a barrier.') : verdict;
-  },
+  }),
 };
 
 /** A client that enters twice counts once. */

@@ -9,6 +9,7 @@ import { canonical } from '../../histories/values.ts';
 import type { ConfigurationOps } from '../../histories/vocabularies.ts';
 import type { Checker } from '../checker.ts';
 import { type Judgement, judgeKeys, type Violation, violation } from '../contents/history.ts';
+import { inEachOrder } from '../event-orders.ts';
 import { nothingToJudge } from '../unknown.ts';
 import { returned } from '../violation.ts';
 
@@ -27,7 +28,7 @@ interface Version {
 export const configurationChecker: Checker<ConfigurationOps> = {
   name: 'configuration',
   summary: 'Clients that follow a configuration get every change, once and in order.',
-  async check(history) {
+  check: inEachOrder(async (history) => {
     let seen = 0;
     const verdict = judgeKeys<ConfigurationOps>(history, (operations) => {
       const judgement = judge(operations);
@@ -35,7 +36,7 @@ export const configurationChecker: Checker<ConfigurationOps> = {
       return judgement;
     });
     return verdict.valid === true && seen === 0 ? nothingToJudge('Nobody has seen a change.') : verdict;
-  },
+  }),
 };
 
 function judge(operations: readonly ConfigurationOperation[]): Judgement {

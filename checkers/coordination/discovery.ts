@@ -9,6 +9,7 @@ import { precedes } from '../../histories/operations.ts';
 import { type DiscoveryOps, SAFE_LEASE_SHARE } from '../../histories/vocabularies.ts';
 import type { Checker } from '../checker.ts';
 import { type Judgement, judgeKeys, violation } from '../contents/history.ts';
+import { inEachOrder } from '../event-orders.ts';
 import { nothingToJudge } from '../unknown.ts';
 import { called, returned } from '../violation.ts';
 
@@ -20,7 +21,7 @@ type Find = Extract<DiscoveryOperation, { f: 'find'; outcome: 'ok' }>;
 export const discoveryChecker: Checker<DiscoveryOps> = {
   name: 'discovery',
   summary: 'Each announced instance is found until its time is over.',
-  async check(history) {
+  check: inEachOrder(async (history) => {
     let expected = 0;
     const verdict = judgeKeys<DiscoveryOps>(history, (operations) => {
       const judgement = judge(operations);
@@ -30,7 +31,7 @@ export const discoveryChecker: Checker<DiscoveryOps> = {
     return verdict.valid === true && expected === 0
       ? nothingToJudge('Nobody looked for an instance while it was announced.')
       : verdict;
-  },
+  }),
 };
 
 function judge(operations: readonly DiscoveryOperation[]): Judgement {

@@ -13,6 +13,7 @@ import { intAt } from '../out-of-range.ts';
 import { Analysis } from './analysis.ts';
 import { Budget, unlessGivenUp } from './budget.ts';
 import type { CycleText } from './explanation.ts';
+import { findMissingElements, withFirstElements } from './first-elements.ts';
 import { judge } from './judgement.ts';
 import { type AnomalyName, LevelFindings, type LevelName, type Levels, levelNames, strongestOf } from './levels.ts';
 import { scheduleStrictly } from './order/schedule.ts';
@@ -47,7 +48,10 @@ export interface IsolationResult {
 
 /** The options of `checkTransactions`. */
 export interface IsolationOptions {
-  /** The value of registers before their first write: one for all, or an object with that of each key. Default: null. */
+  /**
+   * The value of registers before their first write: one for all, or an object with that of each key. For lists, an object
+   * with the first elements of each. Default: null.
+   */
   readonly first?: Json | undefined;
   /** The level that matters most. The searches for the others are given up sooner. */
   readonly level?: LevelName | undefined;
@@ -84,12 +88,14 @@ function inCommon(one: IsolationResult, other: IsolationResult): IsolationResult
 function checkInOrder(history: readonly Op[], options: IsolationOptions, deadlineMs: number): IsolationResult {
   const budget = new Budget(undefined, deadlineMs);
   try {
-    const txns = transactionsOf(history, options.first);
+    const filled = withFirstElements(history, options.first);
+    const txns = transactionsOf(filled, options.first);
     const order = scheduleStrictly(txns, budget);
     if (order !== undefined) return strictlySerializable(order.length);
-    const completed = txns.outcomes.filter((outcome) => outcome === COMMITTED).length;
+    const completed = txns.outcomes.filter((outcome) => outcome === COMMITTED).length - Number(filled !== history);
     const analysis = unlessGivenUp(() => new Analysis(txns, budget));
     if (analysis === undefined) return undecided(OUT_OF_TIME);
+    if (filled !== history) findMissingElements(txns, analysis.inferred.observations);
     const { levels, findings } = judge(analysis, options.level, deadlineMs);
     const { observations, seenBy } = analysis.inferred;
     const anomalies = findings.map(({ name, because, transactions, keys, steps }): Anomaly => {

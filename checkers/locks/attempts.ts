@@ -12,6 +12,7 @@ import type { LockServiceOps } from '../../histories/vocabularies.ts';
 import type { Checker } from '../checker.ts';
 import type { Kind } from '../kinds.ts';
 import { type LinearizableOptions, linearizableInWorkload } from '../linearizable/index.ts';
+import { stateOfKey } from '../models/beginnings.ts';
 import type { Model } from '../models/model.ts';
 import { invalid, shownWithCulprit, type Violation } from '../violation.ts';
 
@@ -55,6 +56,12 @@ export function attemptsOf<V extends Vocabulary>(history: readonly Op<V>[]): rea
   }
   return attempts;
 }
+
+/** `count` is the value of its counter. A client outside of the history may hold its lock for the first `heldMs`. */
+export const resourceAtStart = (
+  initial: Json | undefined,
+  resource: string,
+): { readonly count?: number; readonly heldMs?: number } => objectOf(stateOfKey(initial, resource));
 
 /** Narrows an attempt to a successful one, which has an output. */
 export function isOk<A extends Attempt>(attempt: A): attempt is Extract<A, { outcome: 'ok' }> {

@@ -9,6 +9,7 @@ import { excerptOf } from '../../harness/core/errors.ts';
 import { msToNs } from '../../harness/core/time.ts';
 import type { LockServiceOps } from '../../histories/vocabularies.ts';
 import type { Checker } from '../checker.ts';
+import { inEachOrder } from '../event-orders.ts';
 import { nothingToJudge, unknown } from '../unknown.ts';
 import { at, returned, type Violation } from '../violation.ts';
 import { type Attempt, attemptsOf, clients, proven, tokens } from './attempts.ts';
@@ -23,7 +24,7 @@ interface BeliefOptions {
 export const belief = ({ areCareful }: BeliefOptions): Checker<LockServiceOps> => ({
   name: 'belief',
   summary: 'At most one client at a time believes that it holds a lock.',
-  async check(history) {
+  check: inEachOrder(async (history) => {
     const attempts = attemptsOf(history);
     const unclear = attempts.find((attempt) => attempt.beliefMs !== undefined && statedUntil(attempt) === undefined);
     if (unclear !== undefined) {
@@ -40,7 +41,7 @@ export const belief = ({ areCareful }: BeliefOptions): Checker<LockServiceOps> =
     const evidence = { tenures: tenures.length, overlaps: overlaps.length };
     const [first] = overlaps.sort((a, b) => a.from - b.from);
     return first === undefined ? { valid: true, evidence } : { ...violation(first, spansOf), evidence };
-  },
+  }),
 });
 
 /** A time in which a client believed that it held the lock. It is one instant if the client released the lock at once. */

@@ -3,12 +3,14 @@
  * `lostUpdates`: each acknowledged increment counts. `fetchAndAdd`: the counter as a model.
  */
 
+import type { Json } from '../../harness/core/json.ts';
 import type { LockServiceOps } from '../../histories/vocabularies.ts';
 import type { Checker } from '../checker.ts';
+import { inEachOrder } from '../event-orders.ts';
 import type { Model } from '../models/model.ts';
 import { nothingToJudge } from '../unknown.ts';
 import { affecting, idsOf, returned, together, type Violation } from '../violation.ts';
-import { type AttemptOf, attemptsOf, clients, isBefore, isOk, proven, tokens } from './attempts.ts';
+import { type AttemptOf, attemptsOf, clients, isBefore, isOk, proven, resourceAtStart, tokens } from './attempts.ts';
 import { byResource } from './tenures.ts';
 
 type Run = Extract<AttemptOf<'runJob'>, { outcome: 'ok' }>;
@@ -18,7 +20,7 @@ type Audit = Extract<AttemptOf<'read'>, { outcome: 'ok' }>;
 export const exactlyOnce: Checker<Pick<LockServiceOps, 'runJob' | 'read'>> = {
   name: 'exactly-once',
   summary: 'Every job has its effect once.',
-  async check(history) {
+  check: inEachOrder(async (history) => {
     const attempts = attemptsOf(history);
     const runs = attempts.filter((attempt) => attempt.f === 'runJob').filter(isOk);
     const audits = attempts.filter((attempt) => attempt.f === 'read').filter(isOk);
@@ -38,7 +40,7 @@ export const exactlyOnce: Checker<Pick<LockServiceOps, 'runJob' | 'read'>> = {
       return { ...nothingToJudge('No job was run and then read, so there is nothing to check.'), evidence };
     }
     return { valid: true, evidence };
-  },
+  }),
 };
 
 function ranTwice(runs: readonly Run[]): Violation | undefined {
@@ -89,30 +91,38 @@ type Read = Extract<AttemptOf<'read'>, { outcome: 'ok' }>;
  * that were acknowledged before it, and at most those that had begun. `linearizable` finds the same violations, but
  * this checker explains them in terms of counters.
  */
-export const lostUpdates: Checker<Pick<LockServiceOps, 'increment' | 'read'>> = {
-  name: 'lost-updates',
-  summary: 'No acknowledged increment is lost.',
-  async check(history) {
-    const attempts = attemptsOf(history);
-    const increments = attempts.filter((attempt) => attempt.f === 'increment');
-    const reads = attempts.filter((attempt) => attempt.f === 'read').filter(isOk);
-    const ok = increments.filter(isOk);
-    const evidence = { increments: ok.length, reads: reads.length };
-    const [incrementsOf, readsOf] = [byResource(increments.map(named)), byResource(reads.map(named))];
-    const violations: Violation[] = [];
-    for (const resource of new Set([...incrementsOf.keys(), ...readsOf.keys()])) {
-      const all = incrementsOf.get(resource)?.map(({ attempt }) => attempt) ?? [];
-      const wrong =
-        overwritten(all.filter(isOk)) ??
-        miscountedIncrements(all, readsOf.get(resource)?.map(({ attempt }) => attempt) ?? []);
-      if (wrong !== undefined) violations.push(wrong);
-    }
-    const first = together(violations);
-    if (first !== undefined) return { ...first, evidence };
-    if (ok.length === 0) return { ...nothingToJudge('No increment succeeded.'), evidence };
-    return { valid: true, evidence };
-  },
-};
+export const lostUpdates: Checker<Pick<LockServiceOps, 'increment' | 'read'>> = lostUpdatesFrom();
+
+export function lostUpdatesFrom(initial?: Json): Checker<Pick<LockServiceOps, 'increment' | 'read'>> {
+  return {
+    name: 'lost-updates',
+    summary: 'No acknowledged increment is lost.',
+    check: inEachOrder(async (history) => {
+      const attempts = attemptsOf(history);
+      const increments = attempts.filter((attempt) => attempt.f === 'increment');
+      const reads = attempts.filter((attempt) => attempt.f === 'read').filter(isOk);
+      const ok = increments.filter(isOk);
+      const evidence = { increments: ok.length, reads: reads.length };
+      const [incrementsOf, readsOf] = [byResource(increments.map(named)), byResource(reads.map(named))];
+      const violations: Violation[] = [];
+      for (const resource of new Set([...incrementsOf.keys(), ...readsOf.keys()])) {
+        const all = incrementsOf.get(resource)?.map(({ attempt }) => attempt) ?? [];
+        const wrong =
+          overwritten(all.filter(isOk)) ??
+          miscountedIncrements(
+            all,
+            readsOf.get(resource)?.map(({ attempt }) => attempt) ?? [],
+            resourceAtStart(initial, resource).count ?? 0,
+          );
+        if (wrong !== undefined) violations.push(wrong);
+      }
+      const first = together(violations);
+      if (first !== undefined) return { ...first, evidence };
+      if (ok.length === 0) return { ...nothingToJudge('No increment succeeded.'), evidence };
+      return { valid: true, evidence };
+    }),
+  };
+}
 
 const named = <A extends Increment | Read>(attempt: A) => ({ resource: attempt.input.resource, attempt });
 
@@ -134,22 +144,28 @@ function overwritten(increments: readonly Incremented[]): Violation | undefined 
   return undefined;
 }
 
-function miscountedIncrements(increments: readonly Increment[], reads: readonly Read[]): Violation | undefined {
+function miscountedIncrements(
+  increments: readonly Increment[],
+  reads: readonly Read[],
+  start: number,
+): Violation | undefined {
   for (const read of reads) {
     const { value, resource } = read.output;
+    const counted = value - start;
     const before = increments.filter(isOk).filter((increment) => isBefore(increment, read));
     const begun = increments.filter((increment) => increment.outcome !== 'fail' && !isBefore(read, increment));
     const higher = before.findLast(({ output }) => output.value > value);
-    const isCounted = value >= before.length && value <= begun.length;
+    const isCounted = counted >= before.length && counted <= begun.length;
     if (isCounted && higher === undefined) continue;
     const although =
       isCounted && higher !== undefined
         ? `client ${higher.process} had counted it up to ${higher.output.value} by ${returned(higher)}`
-        : `${before.length} increments had been acknowledged and ${begun.length} had begun`;
+        : `${before.length} increments had been acknowledged and ${begun.length} had begun${start === 0 ? '' : `, and it began at ${start}`}`;
     const because = `Client ${read.process} read ${value} from ${resource} at ${returned(read)}, although ${although}.`;
     // One increment with a higher value proves that the read is too low. Otherwise only their number does.
-    const proof = higher === undefined ? before.slice(value < before.length ? -Math.max(0, value) - 1 : -1) : [higher];
-    return proven(value > begun.length ? 'counted-twice' : 'lost-update', because, [...proof, read]);
+    const proof =
+      higher === undefined ? before.slice(counted < before.length ? -Math.max(0, counted) - 1 : -1) : [higher];
+    return proven(counted > begun.length ? 'counted-twice' : 'lost-update', because, [...proof, read]);
   }
   return undefined;
 }

@@ -3,16 +3,27 @@
  * client may get the lock only after the TTL. After the TTL, a healthy cluster must grant it to another client.
  */
 
+import type { Json } from '../../harness/core/json.ts';
 import { countWhile } from '../../harness/core/lists.ts';
 import { msToNs, nsToMs, secondsToNs } from '../../harness/core/time.ts';
 import { outcomesIn, stepOf } from '../../histories/faults.ts';
 import type { Op } from '../../histories/op.ts';
 import type { LockServiceOps } from '../../histories/vocabularies.ts';
 import type { Checker } from '../checker.ts';
+import { inEachOrder } from '../event-orders.ts';
 import { healedAt } from '../nemesis.ts';
 import { nothingToJudge } from '../unknown.ts';
 import { at, called, type Violation } from '../violation.ts';
-import { type Attempt, type AttemptOf, attemptsOf, isBefore, isOk, isRefusal, proven } from './attempts.ts';
+import {
+  type Attempt,
+  type AttemptOf,
+  attemptsOf,
+  isBefore,
+  isOk,
+  isRefusal,
+  proven,
+  resourceAtStart,
+} from './attempts.ts';
 import {
   byResource,
   holding,
@@ -33,10 +44,10 @@ const FAILOVER_NS = secondsToNs(5);
 const SLACK_NS = secondsToNs(1);
 
 /** `hasScriptedMessages`: a reproduction delays or drops single messages. These are faults that no history shows. */
-export const expiryWith = (hasScriptedMessages: boolean): Checker<LockServiceOps> => ({
+export const expiryWith = (hasScriptedMessages: boolean, initial?: Json): Checker<LockServiceOps> => ({
   name: 'expiry',
   summary: 'The lock of a holder that crashed becomes free after its TTL, and not before.',
-  async check(history) {
+  check: inEachOrder(async (history) => {
     const attempts = attemptsOf(history);
     const tenures = tenuresOf(attempts);
     if (tenures.length === 0) return nothingToJudge('No lock was granted, so no lease could end.');
@@ -45,13 +56,18 @@ export const expiryWith = (hasScriptedMessages: boolean): Checker<LockServiceOps
     const early = successions.find(({ before, after }) => after.granted.returnTime < promisedUntil(before));
     if (early !== undefined) return { ...tooEarly(early), evidence };
     const healthySince = healthyFrom(history, hasScriptedMessages);
-    const late = overdue(attempts, healthySince, isRefusal);
+    const isAfterFirstHolder = ({ callTime, input }: LeaseRequest): boolean => {
+      const { heldMs } = resourceAtStart(initial, input.resource);
+      return heldMs === undefined || callTime > (history[0]?.time ?? 0) + msToNs(heldMs);
+    };
+    const late = overdue(attempts, healthySince, (request) => isRefusal(request) && isAfterFirstHolder(request));
     if (late !== undefined) return { ...tooLate(late), evidence };
-    const unclear = overdue(attempts, healthySince, failsForGood(tenures));
+    const isForGood = failsForGood(tenures);
+    const unclear = overdue(attempts, healthySince, (request) => isForGood(request) && isAfterFirstHolder(request));
     if (unclear !== undefined) return { ...nothingToJudge(notGrantedAgain(unclear)), evidence };
     if (successions.length > 0) return { valid: true, evidence };
     return { ...nothingToJudge('No lock was granted again without a release, so no lease had to end.'), evidence };
-  },
+  }),
 });
 
 /** The checker `expiry`, for the time at which leases end. */

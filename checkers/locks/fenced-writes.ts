@@ -5,6 +5,7 @@
 
 import type { LockServiceOps } from '../../histories/vocabularies.ts';
 import type { Checker } from '../checker.ts';
+import { inEachOrder } from '../event-orders.ts';
 import { greatestBefore } from '../greatest-before.ts';
 import { nothingToJudge } from '../unknown.ts';
 import { called, returned } from '../violation.ts';
@@ -22,7 +23,7 @@ const isFencedOff = (attempt: Attempt): boolean =>
 export const fencedWrites: Checker<Pick<LockServiceOps, 'tryAcquire' | 'store'>> = {
   name: 'fenced-writes',
   summary: 'After a client has got a lock, no write with an older token succeeds.',
-  async check(history) {
+  check: inEachOrder(async (history) => {
     const attempts = attemptsOf(history);
     const grants = attempts.filter(({ f }) => f === 'tryAcquire' || f === 'acquire').filter(isOk) as readonly Grant[];
     const writes = attempts.filter((attempt) => attempt.f === 'store').filter(isOk);
@@ -44,7 +45,7 @@ export const fencedWrites: Checker<Pick<LockServiceOps, 'tryAcquire' | 'store'>>
       return { ...proven('old-token-accepted', because, [grant, write]), evidence };
     }
     return { valid: true, evidence };
-  },
+  }),
 };
 
 /** Finds a write that was called after a greater token had been granted. */

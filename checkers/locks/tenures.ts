@@ -8,6 +8,7 @@ import { msToNs } from '../../harness/core/time.ts';
 import type { FindingOperation } from '../../histories/finding.ts';
 import { type LockServiceOps, SAFE_LEASE_SHARE } from '../../histories/vocabularies.ts';
 import type { Checker } from '../checker.ts';
+import { inEachOrder } from '../event-orders.ts';
 import { greatestBefore } from '../greatest-before.ts';
 import { nothingToJudge } from '../unknown.ts';
 import { returned, type Violation } from '../violation.ts';
@@ -132,7 +133,7 @@ function endBy(attempt: AttemptOf<'renew' | 'release' | 'crash'>): End | undefin
 export const tokenOrder: Checker<LockServiceOps> = {
   name: 'tokens',
   summary: 'A later grant of a lock has a greater token, and no two have the same.',
-  async check(history) {
+  check: inEachOrder(async (history) => {
     const tenures = tenuresOf(attemptsOf(history));
     if (tenures.length === 0) return nothingToJudge('No lock was granted, so there are no tokens.');
     const evidence = { grants: tenures.length };
@@ -141,7 +142,7 @@ export const tokenOrder: Checker<LockServiceOps> = {
       if (wrong !== undefined) return { ...wrong, evidence };
     }
     return { valid: true, evidence };
-  },
+  }),
 };
 
 function repeated(tenures: readonly Tenure[]): Violation | undefined {

@@ -27,6 +27,10 @@ const states: { readonly [model: string]: readonly string[] } = {
   mutex: ['a', 'b'],
   'owner-aware-mutex': ['a'],
   'reentrant-mutex': ['a'],
+  'fenced-lock': ['["a",1]'],
+  'fenced-mutex': ['a'],
+  'reentrant-fenced-mutex': ['a'],
+  'list-append': ['{"x":[1]}'],
   'unique-ids': ['[1]'],
   consensus: ['1', '2'],
 };

@@ -8,6 +8,7 @@
 import { UserError } from '../../harness/core/errors.ts';
 import { isObject, type Json } from '../../harness/core/json.ts';
 import type { Operation, Vocabulary } from '../../histories/op.ts';
+import type { Element } from '../../histories/vocabularies.ts';
 import type { Model, Replayer } from './model.ts';
 
 const isArray = (value: Json): value is readonly Json[] => Array.isArray(value);
@@ -67,6 +68,15 @@ export const initialStates: { readonly [model: string]: InitialState } = {
   },
   'multi-register': txnRegisters('multi-register', 'write'),
   'rw-register': txnRegisters('rw-register', 'w'),
+  'list-append': {
+    expects: 'the elements of its lists, as in list-append:{"x":[1,2]}',
+    isKeyed: false,
+    steps(value) {
+      const lists = entriesOf(value);
+      if (lists === undefined || !lists.every(([, list]) => isArray(list) && list.every(isName))) return undefined;
+      return [['txn', lists.flatMap(([key, list]) => [list].flat().map((element): Json => ['append', key, element]))]];
+    },
+  },
   bank: {
     expects: 'the balance of each account, as in bank:{"0":10,"1":10}',
     isKeyed: false,
@@ -99,6 +109,18 @@ export const initialStates: { readonly [model: string]: InitialState } = {
   mutex: heldLock('mutex'),
   'owner-aware-mutex': heldLock('owner-aware-mutex'),
   'reentrant-mutex': heldLock('reentrant-mutex'),
+  'fenced-mutex': heldLock('fenced-mutex'),
+  'reentrant-fenced-mutex': heldLock('reentrant-fenced-mutex'),
+  'fenced-lock': {
+    expects: 'its holder and token, as in fenced-lock:[5,17], or those of each key, as in fenced-lock:{"x":[5,17]}',
+    isKeyed: true,
+    steps(value) {
+      const [owner = null, token = null, ...rest] = isArray(value) ? value : [];
+      return isName(owner) && isWhole(token) && rest.length === 0
+        ? [['acquire', { owner }, { owner, token }]]
+        : undefined;
+    },
+  },
   consensus: {
     expects: 'the decision, as in consensus:5, or that of each key, as in consensus:{"x":5}',
     isKeyed: true,
@@ -134,6 +156,18 @@ interface InitialState {
   steps(value: Json, of: Operation | undefined): readonly Step[] | undefined;
 }
 
+/** An object has the state of each key. Any other value is the state of all keys. */
+export function stateOfKey(state: Json | undefined, key: Json | undefined): Json | undefined {
+  if (!isObject(state)) return state;
+  return key !== undefined && Object.hasOwn(state, String(key)) ? state[String(key)] : undefined;
+}
+
+/** The elements with which the collection of this key began. */
+export function elementsOfKey(state: Json | undefined, key: Json | undefined): readonly Element[] {
+  const own = stateOfKey(state, key);
+  return Array.isArray(own) ? own : [];
+}
+
 /** Returns the model with an initial value. For a history with keys, a JSON object has the value of each key. */
 export function withInitialState<V extends Vocabulary, S>(
   model: Model<V, S>,
@@ -147,7 +181,7 @@ export function withInitialState<V extends Vocabulary, S>(
 
   const preamble: Preamble<V> = (of) => {
     const key = (of?.input as { readonly key?: Json } | undefined)?.key;
-    const own = byKey === undefined ? value : key === undefined ? undefined : byKey[String(key)];
+    const own = initial.isKeyed ? stateOfKey(value, key) : value;
     const steps = own === undefined ? [] : (initial.steps(own, of as Operation | undefined) ?? []);
     return steps.map((step, i) => operationOf(step, i - steps.length, key)) as unknown as readonly Operation<V>[];
   };
@@ -155,7 +189,7 @@ export function withInitialState<V extends Vocabulary, S>(
   return {
     ...model,
     name,
-    begins: { as: model, preamble },
+    begins: { as: model, state: value, preamble },
     init: (of) => preamble(of).reduce((state, operation) => after(model, state, operation), model.init(of)),
     ...(reach === undefined ? {} : { reach: (operations) => reach([...preamble(operations[0]), ...operations]) }),
     ...(replayer === undefined ? {} : { replayer: (of) => replayed(replayer(of), preamble(of)) }),

@@ -2,6 +2,7 @@
 import { UserError } from '../../harness/core/errors.ts';
 import { type Json, stringifyJson } from '../../harness/core/json.ts';
 import type { Vocabulary } from '../../histories/op.ts';
+import { outOfRange } from '../out-of-range.ts';
 import { appendList } from './append-list.ts';
 import { initialStates, valueNamed, withInitialState } from './beginnings.ts';
 import { consensus } from './consensus.ts';
@@ -80,9 +81,7 @@ export function modelFor(name: string): AnyModel {
     if (PERMITS.test(text)) return semaphore(Number(text)) as unknown as AnyModel;
     throw new UserError(`model semaphore takes a whole number of permits from 1, as in semaphore:3, got ${name}`);
   }
-  const initial = Object.hasOwn(initialStates, base) ? initialStates[base] : undefined;
-  if (initial === undefined)
-    throw new UserError(`model ${base} has only one initial state, so nothing can follow its name, got ${name}`);
+  const initial = initialStates[base] ?? outOfRange();
   if (text === '') throw new UserError(`model ${base} begins with ${initial.expects}, got ${name}`);
   return withInitialState(model, initial, { name, value: valueNamed(text) });
 }

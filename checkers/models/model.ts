@@ -5,6 +5,7 @@
  * class. If a checker notices that a hint is wrong, the verdict is unknown; if it does not notice, the verdict can be
  * wrong.
  */
+import type { Json } from '../../harness/core/json.ts';
 import type { Operation, Vocabulary } from '../../histories/op.ts';
 
 /** The sequential specification of an object: its first state, and what each operation does to a state. */
@@ -18,8 +19,12 @@ export interface Model<V extends Vocabulary, S> {
    * The initial state. If the objects of a history begin differently, `of` is an operation on the object in question.
    */
   init(of?: Operation<V>): S;
-  /** Set by `withInitialState`: the plain model, and the operations that completed before the history began. */
-  readonly begins?: { readonly as: Model<V, S>; readonly preamble: (of?: Operation<V>) => readonly Operation<V>[] };
+  /** Set by `withInitialState`: the plain model, its initial state, and the operations that lead to that state. */
+  readonly begins?: {
+    readonly as: Model<V, S>;
+    readonly state?: Json;
+    readonly preamble: (of?: Operation<V>) => readonly Operation<V>[];
+  };
   /**
    * The states after the operation. The list is empty if the operation with this output is illegal in this state, and
    * has several states if the object is nondeterministic. An operation of unknown outcome has no output. If it has no

@@ -21,10 +21,7 @@ describe('modelFor', () => {
     ['semaphore:', 'model semaphore takes a whole number of permits from 1, as in semaphore:3, got semaphore:'],
     ['semaphore:0', 'model semaphore takes a whole number of permits from 1'],
     ['semaphore:2:2', 'model semaphore takes a whole number of permits from 1'],
-    [
-      'fenced-lock:3',
-      'model fenced-lock has only one initial state, so nothing can follow its name, got fenced-lock:3',
-    ],
+    ['fenced-lock:3', 'model fenced-lock begins with its holder and token'],
   ])('refuses %s', (name, message) => {
     expect(() => modelFor(name)).toThrow(UserError);
     expect(() => modelFor(name)).toThrow(message);

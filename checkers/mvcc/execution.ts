@@ -45,7 +45,7 @@ export class Execution {
   constructor(log: RevisionLog) {
     this.log = log;
     this.unknowns = new Unknowns(log);
-    this.store = new Store(this.trail, this.unknowns.relevance);
+    this.store = new Store(this.trail, this.unknowns.relevance, log.start);
     this.schedule = new Schedule(log.requests, log.watches, this.trail);
     this.evidence = new Evidence(log, this.store);
     this.#compactionOrder = log.requests

@@ -7,6 +7,7 @@ import { addTo } from '../../harness/core/lists.ts';
 import type { LeaseId } from '../../histories/mvcc.ts';
 import { SAFE_LEASE_SHARE } from '../../histories/vocabularies.ts';
 import type { Violation } from '../contents/history.ts';
+import { inEachOrder } from '../event-orders.ts';
 import { nothingToJudge, unknown } from '../unknown.ts';
 import { called, returned } from '../violation.ts';
 import type { Expiry } from './execution.ts';
@@ -19,8 +20,8 @@ import { proven } from './texts.ts';
 export const leasesWith = (options: StoreOptions): MvccChecker => ({
   name: 'leases',
   summary: 'The keys of a lease stay until its time is over.',
-  async check(history, signal) {
-    const all = requestsOf(history);
+  check: inEachOrder<Parameters<MvccChecker['check']>>(async (history, signal) => {
+    const all = requestsOf(history, options.initial);
     const renewals = renewalsOf(all.requests);
     const counted = { leases: renewals.size, expired: 0 };
     if (renewals.size === 0)
@@ -41,7 +42,7 @@ export const leasesWith = (options: StoreOptions): MvccChecker => ({
       ...counted,
       expired: anyTime.expiries.length,
     });
-  },
+  }),
 });
 
 /** For a store that only the clients of the history use. */

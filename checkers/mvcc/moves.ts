@@ -7,7 +7,7 @@ import type { LeaseId } from '../../histories/mvcc.ts';
 import { outOfRange } from '../out-of-range.ts';
 import type { Mismatch } from './evidence.ts';
 import { type Execution, type Expiry, NOT_NOW } from './execution.ts';
-import { isLenient, leasesOf, type Request } from './requests.ts';
+import { type InitialStore, isLenient, leasesOf, type Request } from './requests.ts';
 import type { Window } from './schedule.ts';
 import type { Pool } from './unknowns.ts';
 
@@ -17,6 +17,8 @@ export interface StoreOptions {
    * nobody claims, and may have compacted. Default: false.
    */
   readonly hasOtherWriters?: boolean;
+  /** The `revision`, `keys`, `leases` and `compacted` of the store when the history began. Default: it was empty. */
+  readonly initial?: InitialStore | undefined;
 }
 
 export interface MoveOptions extends StoreOptions {

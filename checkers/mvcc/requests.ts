@@ -10,6 +10,7 @@ import type {
   RecordedMvccOps,
   RecordedResult,
   SeenEvent,
+  SeenVersion,
   Selection,
 } from '../../histories/mvcc.ts';
 import type { Op, Operation } from '../../histories/op.ts';
@@ -27,6 +28,19 @@ export type Watch = Extract<MvccOperation, { f: 'watch'; outcome: 'ok' }>;
 
 /** The revision of an empty store. */
 export const FIRST_REVISION = 1;
+
+/** A store at the beginning of a history. By default it is empty. */
+export type InitialStore = {
+  readonly revision?: number;
+  /** The versions of the keys at that revision. */
+  readonly keys?: readonly KeyVersion[];
+  /** The leases that were alive. They may expire at any time. */
+  readonly leases?: readonly LeaseId[];
+  /** The revision of the last compaction. */
+  readonly compacted?: number;
+};
+
+type KeyVersion = SeenVersion & Required<Pick<SeenVersion, 'value' | 'create' | 'version'>>;
 
 export type WriteStep =
   | { readonly f: 'put'; readonly key: string; readonly value: string; readonly lease: LeaseId | undefined }
@@ -67,9 +81,12 @@ export interface Requests {
   readonly watches: readonly Watch[];
   /** The values of writes that certainly failed. */
   readonly failedValues: ReadonlySet<string>;
+  readonly start: Required<InitialStore>;
 }
 
-export function requestsOf(history: MvccHistory): Requests {
+export function requestsOf(history: MvccHistory, initial: InitialStore = {}): Requests {
+  // etcd accepts a compaction up to revision 0.
+  const start = { revision: FIRST_REVISION, keys: [], leases: [], compacted: -1, ...initial };
   const requests: Request[] = [];
   const watches: Watch[] = [];
   const lastOf = new Map<number, Request>();
@@ -96,7 +113,12 @@ export function requestsOf(history: MvccHistory): Requests {
     requests.push(request);
     if (operation.outcome === 'ok') lastOf.set(process, request);
   }
-  return { requests, watches, failedValues: new Set(history.filter(({ type }) => type === 'fail').flatMap(valuesIn)) };
+  return {
+    requests,
+    watches,
+    start,
+    failedValues: new Set(history.filter(({ type }) => type === 'fail').flatMap(valuesIn)),
+  };
 }
 
 function revisionOf(operation: MvccOperation): number | undefined {

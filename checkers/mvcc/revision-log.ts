@@ -60,6 +60,7 @@ export class RevisionLog {
   readonly requests: readonly Request[];
   /** The watches whose events count as evidence. */
   readonly watches: readonly Watch[];
+  readonly start: Requests['start'];
   /** The first contradiction. */
   violation: Violation | undefined;
   /** All versions that are known, in the order of their revisions. */
@@ -73,7 +74,8 @@ export class RevisionLog {
   readonly #byRevision = new Map<number, Map<string, KnownVersion>>();
   readonly #byKey = new Map<string, KnownVersion[]>();
 
-  constructor({ requests, watches, failedValues }: Requests) {
+  constructor({ requests, watches, failedValues, start }: Requests) {
+    this.start = start;
     this.requests = requests;
     this.watches = watches;
     this.#failedValues = failedValues;
@@ -123,7 +125,7 @@ export class RevisionLog {
   #addCreations(): void {
     const seen = [...this.#byRevision.values()].flatMap((changes) => [...changes.values()]);
     for (const { key, mod, create = mod, value, untilBy } of seen) {
-      if (value === null || create >= mod || create <= FIRST_REVISION || this.#owners.has(create)) continue;
+      if (value === null || create >= mod || create <= this.start.revision || this.#owners.has(create)) continue;
       const created = this.#versionAt(key, create, untilBy);
       created.create ??= create;
       if (!this.writesKeyTwice) created.version ??= 1;
@@ -139,10 +141,11 @@ export class RevisionLog {
     if (revision === undefined) return;
     const isWrite = hasWritten(request);
     const before = isWrite ? revision - 1 : revision;
-    if (before < FIRST_REVISION) {
+    if (before < this.start.revision) {
+      const store = this.start.revision === FIRST_REVISION ? 'an empty store has' : 'the store began with';
       this.#report(
         'wrong-revision',
-        `Client ${by.process} got revision ${revision}, but an empty store has revision 1 already.`,
+        `Client ${by.process} got revision ${revision}, but ${store} revision ${this.start.revision} already.`,
         by,
       );
     }
@@ -272,6 +275,8 @@ export class RevisionLog {
         by,
       );
     }
+    // The search compares such a version with the store as it began.
+    if (mod <= this.start.revision && this.start.revision > FIRST_REVISION) return;
     if (typeof value === 'string') this.#attribute(seen, value, by, said);
     const known = this.#versionAt(key, mod, by);
     this.#learn(known, 'value', value, by);

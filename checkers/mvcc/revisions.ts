@@ -6,6 +6,7 @@
 import { precedes } from '../../histories/operations.ts';
 import type { Evidence, Verdict } from '../checker.ts';
 import type { Violation } from '../contents/history.ts';
+import { inEachOrder } from '../event-orders.ts';
 import { nothingToJudge } from '../unknown.ts';
 import { returned } from '../violation.ts';
 import type { MoveOptions, StoreOptions } from './moves.ts';
@@ -18,8 +19,8 @@ import { proven } from './texts.ts';
 export const revisionsWith = (options: StoreOptions): MvccChecker => ({
   name: 'revisions',
   summary: 'Every answer fits the revision that it names, and revisions follow real time.',
-  async check(history, signal) {
-    const all = requestsOf(history);
+  check: inEachOrder<Parameters<MvccChecker['check']>>(async (history, signal) => {
+    const all = requestsOf(history, options.initial);
     const answers = all.requests.filter(isAnswer);
     const evidence = {
       answers: answers.length,
@@ -31,7 +32,7 @@ export const revisionsWith = (options: StoreOptions): MvccChecker => ({
       isIdle ? nothingToJudge('No answer named a revision: there is nothing to judge.') : outcome,
       evidence,
     );
-  },
+  }),
 });
 
 /** For a store that only the clients of the history use. */

@@ -5,7 +5,7 @@
 import { countWhile } from '../../harness/core/lists.ts';
 import type { LeaseId, Selection } from '../../histories/mvcc.ts';
 import type { Comparison } from '../../histories/vocabularies.ts';
-import { compareKeys, covers, FIRST_REVISION, type MvccOperation, type WriteStep } from './requests.ts';
+import { compareKeys, covers, type MvccOperation, type Requests, type WriteStep } from './requests.ts';
 import type { Trail } from './trail.ts';
 
 export interface Version {
@@ -16,7 +16,7 @@ export interface Version {
   readonly create: number;
   readonly version: number;
   readonly lease: LeaseId | null;
-  /** Undefined if a lease expired. */
+  /** Undefined if a lease expired, or if the store began with this version. */
   readonly by: MvccOperation | undefined;
 }
 
@@ -35,9 +35,8 @@ export interface Relevance {
 }
 
 export class Store {
-  revision = FIRST_REVISION;
-  /** etcd accepts a compaction up to revision 0. */
-  compacted = -1;
+  revision: number;
+  compacted: number;
   readonly #trail: Trail;
   readonly #relevance: Relevance;
   readonly #versions = new Map<string, Version>();
@@ -46,9 +45,13 @@ export class Store {
   readonly #leases = new Map<LeaseId, LeaseState>();
   readonly #attached = new Map<LeaseId, Set<string>>();
 
-  constructor(trail: Trail, relevance: Relevance) {
+  constructor(trail: Trail, relevance: Relevance, start: Requests['start']) {
     this.#trail = trail;
     this.#relevance = relevance;
+    this.revision = start.revision;
+    this.compacted = start.compacted;
+    for (const lease of start.leases) this.#leases.set(lease, 'live');
+    for (const version of start.keys) this.#set(version.key, { lease: null, ...version, by: undefined });
   }
 
   get(key: string): Version | undefined {

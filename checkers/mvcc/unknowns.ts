@@ -41,9 +41,9 @@ export class Unknowns {
   readonly relevance: Relevance;
 
   constructor(log: RevisionLog) {
-    const byLease = new Map<LeaseId, Request[]>();
+    const byLease = new Map<LeaseId, Request[]>(log.start.leases.map((lease) => [lease, []]));
     for (const request of log.requests) for (const lease of leasesOf(request)) addTo(byLease, lease, request);
-    for (const [id, requests] of byLease) this.leases.set(id, leaseOf(requests));
+    for (const [id, requests] of byLease) this.leases.set(id, leaseOf(requests, log.start.leases.includes(id)));
     this.tangled = [...this.leases].filter(([, { isTangled }]) => isTangled).map(([id]) => id);
     this.relevance = relevanceOf(log, this.leases);
 
@@ -81,16 +81,23 @@ export class Unknowns {
   }
 }
 
-function leaseOf(requests: readonly Request[]): Lease {
+function leaseOf(requests: readonly Request[], isOld: boolean): Lease {
   const grants = requests.filter(({ operation }) => operation.f === 'grant');
   const grant = grants.length === 1 ? grants[0] : undefined;
-  const canExpire = grants.some(({ operation }) => operation.f === 'grant' && operation.input.ttlMs !== undefined);
+  const canExpire =
+    isOld || grants.some(({ operation }) => operation.f === 'grant' && operation.input.ttlMs !== undefined);
   const dependsOnMoment = (request: Request): boolean => {
     if (!isLenient(request) || grant === undefined) return false;
     return !precedes(grant.operation, request.operation) || stepsOf(request).length > 1;
   };
   const hasLenientPuts = requests.some((request) => request.transaction !== undefined && isLenient(request));
-  return { requests, grant, canExpire, hasLenientPuts, isTangled: grants.length > 1 || requests.some(dependsOnMoment) };
+  return {
+    requests,
+    grant,
+    canExpire,
+    hasLenientPuts,
+    isTangled: grants.length + Number(isOld) > 1 || requests.some(dependsOnMoment),
+  };
 }
 
 function relevanceOf(log: RevisionLog, leases: ReadonlyMap<LeaseId, Lease>): Relevance {

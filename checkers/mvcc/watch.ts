@@ -9,6 +9,7 @@
 import { countWhile, firstOf } from '../../harness/core/lists.ts';
 import { precedes } from '../../histories/operations.ts';
 import type { Violation } from '../contents/history.ts';
+import { inEachOrder } from '../event-orders.ts';
 import { nothingToJudge, unknown } from '../unknown.ts';
 import { affecting, idsOf, returned, together } from '../violation.ts';
 import { lostChange } from './evidence.ts';
@@ -33,8 +34,8 @@ export const watch = ({ isImmediate = false, ...options }: WatchOptions = {}): M
   summary: isImmediate
     ? 'Watchers have each change when the client that made it gets its answer.'
     : 'Watchers get every change once, in order, and as a whole.',
-  async check(history, signal) {
-    const all = requestsOf(history);
+  check: inEachOrder<Parameters<MvccChecker['check']>>(async (history, signal) => {
+    const all = requestsOf(history, options.initial);
     const { watches } = all;
     const received = watches.reduce((sum, one) => sum + eventsOf(one).length, 0);
     const evidence = { watches: watches.length, received };
@@ -54,7 +55,7 @@ export const watch = ({ isImmediate = false, ...options }: WatchOptions = {}): M
       isIdle ? nothingToJudge('No watcher received a change: there is nothing to judge.') : outcome,
       evidence,
     );
-  },
+  }),
 });
 
 const idOf = ({ key, mod }: Pick<KnownVersion, 'key' | 'mod'>): string => `${mod} ${key}`;
@@ -101,7 +102,7 @@ function wrongCompaction(by: Watch, compactions: readonly Request[], options: St
     if (one.f !== 'compact' || (one.outcome === 'ok' && one.output.refused !== undefined)) return false;
     return one.input.revision >= compacted && !precedes(by, one);
   };
-  const isAsked = options.hasOtherWriters || compactions.some(asks);
+  const isAsked = options.hasOtherWriters || compacted <= (options.initial?.compacted ?? -1) || compactions.some(asks);
   if (isAsked && from < compacted) return undefined;
   const why = isAsked ? `although it watched from revision ${from}` : 'although nobody had asked for it';
   return proven(

@@ -2,8 +2,9 @@
  * Reads the flags of `harness check` that choose how a file is judged. Also understands the flags of elle-cli and the
  * names that Elle has for levels, so that a command line for that tool works here.
  */
+
+import { assertState, hasModel, stateIn } from '../../checkers/initial-state/objects.ts';
 import { ANOMALIES, implies, type LevelName, levelNames } from '../../checkers/isolation/levels.ts';
-import { valueNamed } from '../../checkers/models/beginnings.ts';
 import { type CheckerName, type CheckerOption, type CheckerOptions, checkerNames } from '../../checkers/table.ts';
 import { type Columns, type Role, roles } from '../../histories/codecs/tables/columns.ts';
 import type { NilReading } from '../../histories/nil-reads.ts';
@@ -145,11 +146,13 @@ export function moduleFilesOf(values: Values): ModuleFiles | undefined {
 export function modelOf(name: string | undefined): Pick<Choices, 'model'> & Partial<Choices> {
   if (name === undefined) return { model: undefined };
   if (Object.hasOwn(ELLE_MODELS, name)) return { model: undefined, ...ELLE_MODELS[name] };
-  const [, state] = /^rw-register:(.+)$/s.exec(name) ?? [];
-  if (state === undefined) return { model: modelNamed(name) };
-  const first = valueNamed(state);
-  // The model takes only a value for each key, but the checker of levels also one value for all keys.
-  return { model: typeof first === 'number' || typeof first === 'string' ? 'rw-register' : modelNamed(name), first };
+  const initial = stateIn(name);
+  if (initial !== undefined && !hasModel(initial.object)) {
+    assertState(initial, name);
+    return { model: undefined, initial };
+  }
+  const isOneValue = initial?.object === 'rw-register' && initial.state !== '' && typeof initial.state !== 'object';
+  return isOneValue ? { model: 'rw-register', initial } : { model: modelNamed(name) };
 }
 
 /** elle-cli calls Jepsen's events in JSON `json`. */

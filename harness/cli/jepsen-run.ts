@@ -1,10 +1,10 @@
 /**
- * Finds out what a test promised from the other files in the directory of a Jepsen or Maelstrom run. The history alone
+ * Finds out what a test promised from the other files in the directory of a run. The history alone
  * does not say which isolation level was asked for, or that reads may be stale.
  */
-import { open, readdir } from 'node:fs/promises';
+import { open, readdir, readFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
-import type { RunFacts } from '../actions/check/judgement.ts';
+import type { Facts } from '../../histories/codecs/decoded.ts';
 import { levelNamed } from './check-flags.ts';
 
 /** Only Maelstrom stores these. */
@@ -12,7 +12,17 @@ const OF_MAELSTROM = ['node-logs', 'net-journal', 'messages.svg'];
 /** The log begins with the options of the test. */
 const START_BYTES = 65_536;
 
-export async function factsBeside(path: string): Promise<RunFacts> {
+/** The built-in workloads of this harness begin with empty objects. A user's workload may have filled them. */
+export function factsOfRun(plan: unknown): Facts {
+  const workload: unknown = Object(Object(plan).promise).workload;
+  return workload === undefined || workload === 'own' ? {} : { beginsEmpty: true };
+}
+
+export async function factsBeside(path: string): Promise<Facts> {
+  if (basename(path) === 'history.jsonl') {
+    const plan = readFile(join(dirname(path), 'plan.json'), 'utf8').then(JSON.parse);
+    return factsOfRun(await plan.catch(() => undefined));
+  }
   if (!/^(?:history\.(?:edn|txt)|jepsen\.log)(?:\.gz)?$/.test(basename(path))) return {};
   const entries = await readdir(dirname(path), { withFileTypes: true }).catch(() => []);
   const hasLog = entries.some((entry) => entry.name === 'jepsen.log' && entry.isFile());

@@ -12,7 +12,7 @@ const files: readonly (readonly [command: string, valid: boolean | 'unknown', sa
   ['delete-then-read.edn', true],
   ['delete-then-read.edn --model rw-register', true],
   ['retry-after-failure.edn', true],
-  ['registers-begin-at-0.edn', 'unknown', /if the registers began at 0; use --model rw-register:0\./],
+  ['registers-begin-at-0.edn', 'unknown', /if it began at 0; use --model rw-register:0\./],
   ['registers-begin-at-0.edn --model rw-register:0 --level serializable', true],
   ['row-read-before-own-insert.edn', false, /^Read of a later write: T2 /],
   ['row-returned-twice.jsonl', false, /T2 read 5 in key 1 twice/],
@@ -37,34 +37,34 @@ test.for(files)('%s is %s', async ([command, valid, says]) => {
 
 const alone = (process: number, ...ops: Txn[1]): readonly Txn[] => [[process, ops]];
 
-test('no level holds if all transactions have failed', () => {
-  const { valid, isolation } = judgeTransactions(historyOf([[1, [['w', 'x', 1]], 'fail']]), 'x', 'serializable');
+test('no level holds if all transactions have failed', async () => {
+  const { valid, isolation } = await judgeTransactions(historyOf([[1, [['w', 'x', 1]], 'fail']]), 'x', 'serializable');
   expect(new Set([valid, ...Object.values(isolation.levels)])).toEqual(new Set(['unknown']));
 });
 
-test('names the first value of each register if they differ', () => {
+test('names the first value of each register if they differ', async () => {
   const history = historyOf(alone(1, ['r', 'x', 7], ['r', 'y', 8], ['r', 'z', null]));
-  expect(judgeTransactions(history, 'x', 'serializable')).toMatchObject({
+  expect(await judgeTransactions(history, 'x', 'serializable')).toMatchObject({
     valid: 'unknown',
     because: expect.stringContaining(`--model 'rw-register:{"x":7,"y":8}'`),
   });
-  expect(judgeTransactions(history, 'x', 'serializable', { first: { x: 7, y: 8 } }).valid).toBe(true);
-  expect(judgeTransactions(history, 'x', 'serializable', { first: null }).valid).toBe(false);
+  expect((await judgeTransactions(history, 'x', 'serializable', { first: { x: 7, y: 8 } })).valid).toBe(true);
+  expect((await judgeTransactions(history, 'x', 'serializable', { first: null })).valid).toBe(false);
 });
 
-test('explains a violation in registers that begin at 0 by that violation', () => {
+test('explains a violation in registers that begin at 0 by that violation', async () => {
   const history = historyOf(alone(1, ['r', 'x', 0], ['w', 'x', 1]), alone(2, ['r', 'x', 0], ['w', 'x', 2]));
-  expect(judgeTransactions(history, 'x', 'serializable')).toMatchObject({
+  expect(await judgeTransactions(history, 'x', 'serializable')).toMatchObject({
     valid: false,
     because: 'Lost update: T0 and T2 both read key "x" as 0, and then both wrote it.',
     notes: [expect.stringContaining('taken to begin at 0')],
   });
 });
 
-test('a read of nil after a delete and a later write is stale', () => {
+test('a read of nil after a delete and a later write is stale', async () => {
   const history = historyOf(...[5, null, 6].map((value) => alone(1, ['w', 'x', value])), alone(2, ['r', 'x', null]));
-  expect(judgeTransactions(history, 'x', 'strong-session-serializable').valid).toBe(true);
-  expect(judgeTransactions(history, 'x', 'strict-serializable')).toMatchObject({
+  expect((await judgeTransactions(history, 'x', 'strong-session-serializable')).valid).toBe(true);
+  expect(await judgeTransactions(history, 'x', 'strict-serializable')).toMatchObject({
     valid: false,
     because: expect.stringMatching(
       /G-single-item-realtime.*T6 read key "x" as nil although T4 had replaced that with 6/,

@@ -5,9 +5,10 @@
 import { levelNames } from '../../checkers/isolation/levels.ts';
 import type { LinearizableOptions } from '../../checkers/linearizable/index.ts';
 import { checkerNames } from '../../checkers/table.ts';
+import type { Facts } from '../../histories/codecs/decoded.ts';
 import { assertFits, historyFormats } from '../../histories/index.ts';
 import { judgeFile, withNotes } from '../actions/check/judge-history.ts';
-import type { Choices, FileToJudge, Judgement, RunFacts } from '../actions/check/judgement.ts';
+import type { Choices, FileToJudge, Judgement } from '../actions/check/judgement.ts';
 import { UserError } from '../core/errors.ts';
 import { hasPlaceholder } from '../core/secrets.ts';
 import { number } from '../core/wording.ts';
@@ -24,7 +25,7 @@ import {
 import type { Flags, Session } from './command.ts';
 import type { Values } from './config.ts';
 import { type HistorySource, openSource } from './history-source.ts';
-import { factsBeside } from './jepsen-run.ts';
+import { factsBeside, factsOfRun } from './jepsen-run.ts';
 import { storeOf } from './output-file.ts';
 import { withModules } from './own-modules.ts';
 import { Progress } from './progress.ts';
@@ -158,12 +159,12 @@ async function judgeSource(
   if (source.kind === 'file') {
     for (const warning of source.warnings) session.warn(warning);
     // A mapping states how objects begin, so no other start is tried.
-    const beside: RunFacts = choices.isMapped ? { beginsEmpty: true } : await factsBeside(source.name);
+    const beside: Facts = choices.isMapped ? { beginsEmpty: true } : await factsBeside(source.name);
     const notes = [...(source.facts?.notes ?? []), ...(beside.notes ?? [])];
     const facts = { ...source.facts, ...beside, notes };
     return withPlaceholderNote(await judgeFile({ ...source, ...choices, fitting: source.model, facts, judging }));
   }
-  const { model, nil, levels, first, checkers, options = {} } = choices;
+  const { model, nil, levels, initial, checkers, options = {} } = choices;
   if (nil !== undefined)
     throw new UserError('--nil applies only to history files: a stored run records what each read returned');
   if (Object.keys(choices.assumed ?? {}).length > 0)
@@ -171,7 +172,7 @@ async function judgeSource(
   const isAsFile =
     choices.ownModel !== undefined ||
     levels !== undefined ||
-    (first !== undefined && typeof first !== 'object') ||
+    initial !== undefined ||
     checkers !== undefined ||
     Object.values(options).some((one) => one !== undefined);
   if (model === undefined && !isAsFile) {
@@ -182,8 +183,10 @@ async function judgeSource(
   const { history, warnings } = source.run.history();
   for (const warning of warnings) session.warn(warning);
   const name = source.run.historyPath;
-  if (model === undefined || isAsFile)
-    return withPlaceholderNote(await judgeFile({ ...choices, name, history, isNilSeen: true, judging }));
+  if (model === undefined || isAsFile) {
+    const facts = factsOfRun(source.run.plan);
+    return withPlaceholderNote(await judgeFile({ ...choices, name, history, isNilSeen: true, facts, judging }));
+  }
   // The start state of the objects is that of the model.
   assertFits(history, model, name);
   return withPlaceholderNote({ source: name, ...(await judgeHistory(history, { ...judging, model })) });
@@ -195,6 +198,7 @@ const HIDDEN_VALUES =
 
 /** For a check of the history alone. */
 function withPlaceholderNote(judged: Judgement): Judgement {
-  const { valid, because, finding } = judged;
-  return valid === false && hasPlaceholder({ because, finding }) ? withNotes(judged, [HIDDEN_VALUES]) : judged;
+  const { finding, witness: _, checkers: _checkers, isolation: _isolation, ...rest } = judged;
+  if (judged.valid !== false || !hasPlaceholder({ because: judged.because, finding })) return judged;
+  return withNotes({ ...rest, valid: 'unknown' }, [HIDDEN_VALUES]);
 }

@@ -27,12 +27,15 @@ const all = (...operations: readonly string[]): string => edn(operations.join('|
 
 const FINAL = ':final? true';
 const finalRead = (process: number, found: string): string => op(process, 'read', `nil ${FINAL}`, `${found} ${FINAL}`);
-const send = (offset: number, value: number, key = 'a'): string =>
+const send = (offset: number | 'nil', value: number, key = 'a'): string =>
   op(0, 'send', `[[:send "${key}" ${value}]]`, `[[:send "${key}" [${offset} ${value}]]]`);
-const poll = (records: string): string => op(1, 'poll', '[[:poll]]', `[[:poll ${records}]]`);
+const pollOf = (process: number, records: string): string => op(process, 'poll', '[[:poll]]', `[[:poll ${records}]]`);
+const poll = (records: string): string => pollOf(1, records);
 const assign = (keys: string): string => op(1, 'assign', keys);
 const seek = op(1, 'assign', '["a"] :seek-to-beginning? true');
 const sent = [send(0, 7), send(1, 8), send(2, 9)];
+const skipping = [op(1, 'subscribe', '["a"]'), poll('{"a" [[0 7]]}'), poll('{"a" [[2 9]]}'), poll('{}')];
+const sessions = edn('0 ok write [:door 1] | 0 ok write [:door 2] | 1 ok read [:door 2] | 1 ok read [:door 1]');
 const staleSet = all(op(0, 'add', '1'), op(1, 'read', '', '[]'), op(1, 'read', '', '[1]'));
 const staleList = all(op(0, 'txn', '[[:append 1 5]]'), op(1, 'txn', '[[:r 1]]', '[[:r 1 []]]'));
 const twice = all(op(0, 'enqueue', '1'), op(1, 'dequeue', '', '1'), op(1, 'dequeue', '', '1'));
@@ -100,8 +103,82 @@ const cases: readonly Case[] = [
     all(...sent, op(1, 'subscribe', '["a"]'), poll('{"a" [[0 7] [1 8] [2 9]]}')),
     '',
     0,
-    'were not checked',
+    'may skip records that another one has polled',
   ],
+  ['a record that the group passed over', all(...sent, ...skipping), '', 1, 'skipped offset 1'],
+  ['the same, if another consumer got it', all(...sent, ...skipping, pollOf(2, '{"a" [[1 8]]}')), '', 0, 'passes'],
+  [
+    'the same, if a poll that timed out may have got it',
+    all(...sent, op(2, 'poll', '[[:poll]]', '[[:poll]]', 'info'), ...skipping),
+    '',
+    2,
+    'read with a gap',
+  ],
+  ['a first poll after records that nobody got', all(...sent, poll('{"a" [[2 9]]}')), '', 1, 'skipped offset 0'],
+  ['a send without an offset', all(send(0, 7), send('nil', 8), seek, poll('{"a" [[0 7] [1 8]]}')), '', 0, 'passes'],
+  ['the same, out of order', all(send(1, 7), send('nil', 8), seek, poll('{"a" [[0 8] [1 7]]}')), '', 1, 'got offset 0'],
+  ['the same, if nobody polls it', all(send(0, 7), send('nil', 8), seek, poll('{"a" [[0 7]]}')), '', 2, 'may be lost'],
+  [
+    'a send that completes with its value alone',
+    all(op(0, 'send', '[[:send "a" 7]]'), poll('{"a" [[0 7]]}')),
+    '',
+    0,
+    'passes',
+  ],
+  ['a polled record without an offset', all(...sent, seek, poll('{"a" [[0 7] [nil 8] [2 9]]}')), '', 0, 'passes'],
+  ['the same, after a gap', all(...sent, seek, poll('{"a" [[0 7] [nil 9]]}')), '', 1, 'skipped offset 1'],
+  ['completions of registers', sessions, '--at-least monotonic-reads', 1, 'Not monotonic-read consistent'],
+  ['the same, at a level that holds', sessions, '--at-least read-your-writes', 0, 'passes'],
+  [
+    'completions that are linearizable only key by key',
+    edn('0 ok write [1 1] | 0 ok read [2 nil] | 1 ok write [2 1] | 1 ok read [1 nil]'),
+    '--at-least sequential --nil seen',
+    1,
+    'Not sequentially consistent',
+  ],
+  [
+    'completions at a level of real time',
+    edn('0 ok write 1 | 1 ok read 1'),
+    '--at-least linearizable',
+    2,
+    'no real time',
+  ],
+  [
+    'keys that are symbols',
+    edn('0 ok write [x 1] | 1 ok read [x 0]'),
+    '--at-least causal --model cas-register:{"x":0}',
+    0,
+    'passes',
+  ],
+  ['completions of a set', edn(`0 ok add 1 | 1 ok read [] | 1 ok read [1] ${FINAL}`), '', 0, 'passes'],
+  ['the same, with a loss', edn(`0 ok add 1 | 1 ok read [] ${FINAL}`), '', 1, 'Element 1 is lost'],
+  ['the same, if the read may be early', edn('0 ok add 1 | 1 ok read []'), '--checker set', 2, 'not read at the end'],
+  ['completions of a counter', edn(`0 ok add 1 | 2 info add 2 | 1 ok read 2 ${FINAL}`), '', 1, 'found 2'],
+  ['completions of a queue', edn('0 ok enqueue 1 | 1 ok drain [1]'), '--checker total-queue', 0, 'passes'],
+  [
+    'the same, with a loss',
+    edn('0 ok enqueue 1 | 0 ok enqueue 2 | 1 ok drain [2]'),
+    '--checker total-queue',
+    1,
+    'is lost',
+  ],
+  ['completions of identifiers', edn('0 ok generate 1 | 1 ok generate 1'), '', 1, 'twice'],
+  [
+    'completions of a log',
+    edn('0 ok send [[:send 1 [0 7]]] | 1 ok poll [[:poll {1 [[0 7]]}]]'),
+    '',
+    2,
+    'only completions',
+  ],
+  ['the same, with a violation', edn('0 ok send [[:send 1 [0 7]]] | 1 ok send [[:send 1 [0 8]]]'), '', 1, 'two values'],
+  [
+    'a set that was not empty, and whose checker was guessed',
+    all(op(0, 'add', '1'), finalRead(1, '[7 1]')),
+    '',
+    2,
+    "use --model 'g-set:[7]' --checker set.",
+  ],
+  ['a queue that began with a map', all(op(1, 'dequeue', '', '{:id 1}')), '', 2, 'which --model cannot name'],
   [
     'clients with names',
     all(op('"n1"', 'write', '1'), op('"n0"', 'write', '2'), op('"n0"', 'read', '', '1')),
@@ -184,8 +261,15 @@ const cases: readonly Case[] = [
     'final polls without their records',
     all(...sent, poll('{"a" [[0 7]]}'), seek, poll('')),
     '',
-    0,
+    2,
     'does not say what some polls returned',
+  ],
+  [
+    'the same, if only polled records count',
+    all(...sent, poll('{"a" [[0 7]]}'), seek, poll('')),
+    '--unread',
+    0,
+    'passes',
   ],
   ['the same, if no record was polled', all(...sent, seek, poll('')), '', 2, 'No poll returned a record'],
   ['a value that is delivered twice', twice, '--checker total-queue', 1, 'delivered twice'],
@@ -380,6 +464,19 @@ test.each(cases)('%s', async (_what, text, flags, code, says) => {
   expect(result.out).not.toContain('--recovery');
 });
 
+test('a run of a built-in workload has no other initial state', async () => {
+  const event = (type: string, index: number) =>
+    `${JSON.stringify({ index, time: index, process: 0, type, f: 'dequeue', value: index === 0 ? {} : { value: 7 } })}\n`;
+  const history = sandbox.write('history.jsonl', ['invoke', 'ok'].map(event).join(''));
+  for (const [workload, code] of [
+    ['built-in', 1],
+    ['own', 2],
+  ] as const) {
+    sandbox.write('plan.json', JSON.stringify({ promise: { workload } }));
+    expect((await sandbox.run(`check ${history} --checker total-queue`)).code).toBe(code);
+  }
+});
+
 describe('refusals', () => {
   const ours = (f: string, value: string): string =>
     `{"index":0,"time":0,"process":0,"type":"invoke","f":"${f}","value":${value}}\n`;
@@ -395,9 +492,13 @@ describe('refusals', () => {
     [staleSet, '--level serializable', /judges transactions and banks/],
     [overdrawn, '--level read-committed', /total of a bank may change/],
     [staleList, '--model rw-register --level serializable', /:1: expected a valid input of txn for model rw-register/],
-    [document('1', '1'), '--model rw-register:0 --checker linearizable', /only the checker isolation/],
-    [twice, '--model fifo-queue:[1] --redelivers', /start state of --model/],
-    [overdrawn, '--model bank:{"0":2} --level serializable', /--total-amount/],
+    [twice, '--model counter:1 --redelivers', /as --model fifo-queue:STATE, got a state of counter/],
+    [twice, '--model log:1', /names a state of log, and this is a history of fifo-queue/],
+    [staleList, '--model log:1', /names a state of log, and this is a history of transactions/],
+    [all(...sent), '--model log:x', /--model log takes its next offset/],
+    [sessions, '', /needs the invocations.* use --checker consistency/],
+    [sessions, '--checker liveness', /the checker liveness needs the invocations/],
+    [all(send(0, 7), poll('{"a" [[nil 8]]}')), '', /:4: .*an offset for 8, which was sent 0 times/],
     [staleList, '--anomalies G1c', /use --level read-committed/],
     [edn('- invoke txn [[:r 1]] | - invoke txn [[:r 2]]'), '', /:2: expected a process, because the txn of line 1/],
     [all(send(0, 7), op(0, 'txn', '[[:poll]]')), '', /:3: .*transactions of Kafka are not judged/],

@@ -30,12 +30,12 @@ export async function withModules(
   const mapping = mappingIn(await exportsOf(file, 'mapping file', cwd), file);
   if ((choices.model ?? choices.ownModel) === undefined && mapping.model !== undefined)
     choices = { ...modelIn(mapping.model, file), ...withoutModel(given) };
-  const { model = DEFAULT_MODEL, ownModel, first, checkers, levels } = choices;
+  const { model = DEFAULT_MODEL, ownModel, initial, checkers, levels } = choices;
   if (mapping.first !== undefined && ownModel !== undefined)
     throw new UserError(`${file}: first applies only to built-in models: let init of your model return that state`);
-  if (mapping.first != null && !model.includes(':') && first === undefined)
+  if (mapping.first != null && !model.includes(':') && initial === undefined)
     choices = { ...choices, ...modelIn(`${model}:${stringifyJson(mapping.first)}`, file) };
-  else if ((ownModel ?? checkers ?? levels) === undefined) choices = { ...choices, model };
+  else if ((ownModel ?? checkers ?? levels ?? initial) === undefined) choices = { ...choices, model };
   const describeError = (error: unknown): string =>
     `the mapping threw at ${problemIn(error, file, resolve(cwd, file))}`;
   return { choices, mapping: { mapping, model: ownModel ? undefined : model, describeError } };

@@ -245,7 +245,8 @@ test('`check` blames no system for answers that only look wrong because they are
     checkers: { linearizable: { valid: 'unknown', because: expect.stringMatching(/handed out twice.*may not exist/) } },
   });
   for (const typed of ['latest --model unique-ids', 'latest --checker linearizable', 'store/latest/history.jsonl']) {
-    const { notes } = JSON.parse((await harness(`check ${typed} --json`)).stdout);
+    const { valid, notes } = JSON.parse((await harness(`check ${typed} --json`)).stdout);
+    expect(valid).toBe('unknown');
     expect(notes.join()).toContain('compares the placeholders');
   }
 });

@@ -77,7 +77,9 @@ export const modelNames = (): readonly string[] => Object.keys(models);
 export function modelNamed(name: string): string {
   const [base = name] = name.split(':', 1);
   lookUp<{ readonly name: string }>('model', models, base);
-  return modelFor(name).name;
+  // The state stays in the name even if it is the default, as in semaphore:2, because it is then not assumed.
+  modelFor(name);
+  return name;
 }
 
 /** The seed of a command without --seed: that of the variable HARNESS_SEED, or else a new one. */

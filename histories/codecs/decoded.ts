@@ -55,6 +55,8 @@ export interface Facts {
   readonly files?: readonly { readonly name: string; readonly linesBefore: number }[];
   /** A read of nil found no value. */
   readonly isNilSeen?: true;
+  /** All objects began empty, so no other start state is tried. */
+  readonly beginsEmpty?: true;
   /** The value at which all registers begin. */
   readonly initial?: number;
   /** Why the test seems to promise only that the reads at its end are up to date: `it marks its final reads`. */

@@ -42,6 +42,8 @@ export class Extent {
   #latestReturn: Instant = Number.NEGATIVE_INFINITY;
   /** A call and a return are in one order by their lines, and may be in the other by their times. */
   #isCrossed = false;
+  /** Some operation has a duration, so its checker needs the times themselves, and not only their order. */
+  #hasDurations = false;
   /** No operations overlap in the file, and no process has times that go backwards. */
   #isByOperation = true;
   /** In the order of the lines, each completion follows its invocation. */
@@ -54,7 +56,7 @@ export class Extent {
     this.clock.unitNs = field?.unitNs;
   }
 
-  add({ time, process, processName, type, line }: RawEvent): void {
+  add({ time, process, processName, type, line, value }: RawEvent): void {
     const isClient = process !== 'nemesis';
     if (isClient && process >= this.firstFreeProcess) this.firstFreeProcess = process + 1;
     if (time === undefined) {
@@ -68,6 +70,7 @@ export class Extent {
     this.#time = time;
     if (!isClient) return;
     const isCall = type === 'invoke';
+    this.#hasDurations ||= value instanceof Map && (value.has('ttlMs') || value.has('timeoutMs'));
     this.#isCrossed ||= isCall ? time <= this.#latestReturn : time < this.#latestCall;
     if (isCall && time > this.#latestCall) this.#latestCall = time;
     if (!isCall && time > this.#latestReturn) this.#latestReturn = time;
@@ -100,7 +103,7 @@ export class Extent {
     if (!this.#isPaired) return 'completions do not follow their invocations in the file';
     // Such a file is grouped by client, or got both lines of an operation at its end.
     const isGrouped = this.#isByOperation && this.#field?.isCertain !== false;
-    if (!isGrouped && !this.#isCrossed) return undefined;
+    if (!isGrouped && !this.#isCrossed && !this.#hasDurations) return undefined;
     const why = isGrouped ? 'the file lists one whole operation after the other' : 'that was assumed';
     const doubt: Doubt = isGrouped
       ? { name, subject, meanings: { times: byTimes, lines: byLines }, evidence: `The times counted, because ${why}.` }

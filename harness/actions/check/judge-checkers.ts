@@ -1,23 +1,27 @@
 /** Judges a history file with checkers from the table, for `harness check`. */
 
-import { checkAll, mergeValidity, type Verdict } from '../../../checkers/checker.ts';
+import { type AnyChecker, mergeValidity, type Verdict } from '../../../checkers/checker.ts';
 import { modelFor } from '../../../checkers/models/index.ts';
 import {
+  type CheckerContext,
   type CheckerEntry,
   type CheckerName,
   type CheckerOption,
-  type CheckerOptions,
   checkerNames,
   checkers,
 } from '../../../checkers/table.ts';
+import { unknown } from '../../../checkers/unknown.ts';
 import { unrecordedPollError } from '../../../histories/codecs/dialects/kafka.ts';
 import { threadsOf } from '../../../histories/codecs/dialects/processes.ts';
 import { outcomesIn } from '../../../histories/faults.ts';
 import { type Misfit, misfitOf } from '../../../histories/misfit.ts';
+import type { Op } from '../../../histories/op.ts';
 import { UserError } from '../../core/errors.ts';
+import type { Json } from '../../core/json.ts';
 import { withTimeLimit } from '../../core/time-limit.ts';
 import { notValid } from '../../runner/result.ts';
 import { withDoubt } from '../../runner/verdict/checklist.ts';
+import { assertTakesState, checkFromItsState } from './initial-state.ts';
 import type { FileToJudge, Judgement } from './judgement.ts';
 import { placeText } from './legend.ts';
 
@@ -64,13 +68,12 @@ export function refuse({ name, lineOf, facts }: FileToJudge, misfit: Misfit | un
 /** `linearizable` and `isolation` are judged elsewhere, because files need more care for them. */
 export async function judgeByCheckers(file: FileToJudge, names: readonly CheckerName[]): Promise<Judgement> {
   const startedAt = performance.now();
-  const { history, judging } = file;
-  const lacksPolls =
-    names.includes('log') && history.some((op) => op.type === 'fail' && op.error === unrecordedPollError);
-  const options: CheckerOptions = { ...file.options, ...(lacksPolls ? { unread: true } : {}) };
+  const { history, judging, facts = {} } = file;
   for (const name of names) {
-    const { vocabulary } = entryOf(name);
+    const { vocabulary, withoutRealTime } = entryOf(name);
     if (vocabulary !== undefined) refuse(file, misfitOf(history, vocabulary, `checker ${name}`));
+    if (withoutRealTime === undefined) refuseWithoutRealTime(file, `the checker ${name}`);
+    assertTakesState(file, name);
   }
   const nemeses = [...new Set(outcomesIn(history).map(({ nemesis }) => nemesis))].map((name) => ({
     name,
@@ -81,22 +84,26 @@ export async function judgeByCheckers(file: FileToJudge, names: readonly Checker
     concurrency: threadsOf(history),
     nemeses,
     linearizable: judging,
-    finalEvents: file.facts?.finalEvents,
-    options,
+    finalEvents: facts.finalEvents,
+    lacksRealTime: facts.lacksRealTime,
+    options: file.options ?? {},
   };
-  const chosen = names.map((name) => entryOf(name).create(context));
-  const noFaults = chosen.map((checker) =>
-    checker.name === 'nemesis' && nemeses.length === 0 ? { ...checker, check: async () => NO_FAULTS } : checker,
-  );
-  const { verdicts: found } = await checkAll(noFaults, history, signalOf(judging));
+  const signal = signalOf(judging);
+  const checked = new Map<CheckerName, Awaited<ReturnType<typeof checkFromItsState>>>();
+  for (const name of names) {
+    const checkerFrom = (initial: Json | undefined) => checkerOfFile(name, { ...context, initial }, history);
+    checked.set(name, await checkFromItsState(file, { name, signal }, checkerFrom));
+  }
+  const all = [...checked.values()];
   // `names` is empty if the file is judged only by a model and by levels.
-  const valid = mergeValidity(Object.values(found).map((verdict) => verdict.valid));
-  const verdicts = Object.fromEntries(Object.entries(found).map(([name, verdict]) => [name, forFile(verdict)]));
+  const valid = mergeValidity(all.map(({ verdict }) => verdict.valid));
+  const verdicts = Object.fromEntries(Array.from(checked, ([name, { verdict }]) => [name, forFile(verdict)]));
+  const { legalAs } = (valid === 'unknown' && all.find((one) => one.legalAs)) || {};
   const [, problem] = notValid(verdicts).find(([, verdict]) => verdict.valid === valid) ?? [];
   const reports = Object.values(verdicts).flatMap(({ evidence }) =>
     typeof evidence?.says === 'string' ? evidence.says : [],
   );
-  const notes = [...reports, ...(lacksPolls ? [POLLS_UNKNOWN] : [])];
+  const notes = valid === true ? reports : [...new Set(all.flatMap(({ note }) => note ?? []))];
   return {
     source: file.name,
     valid,
@@ -108,9 +115,42 @@ export async function judgeByCheckers(file: FileToJudge, names: readonly Checker
     ...(problem?.valid === false && problem.finding !== undefined ? { finding: problem.finding } : {}),
     ...(problem?.valid === false && problem.witness !== undefined ? { witness: problem.witness } : {}),
     checkers: verdicts,
-    promises: Object.fromEntries(chosen.map(({ name, summary }) => [name, summary])),
-    ...(notes.length === 0 || valid !== true ? {} : { notes }),
+    promises: Object.fromEntries(names.map((name) => [name, entryOf(name).create(context).summary])),
+    ...(legalAs && { legalAs }),
+    ...(notes.length === 0 ? {} : { notes }),
   };
+}
+
+/** Withdraws the verdicts that need what the file has not recorded. */
+function checkerOfFile(name: CheckerName, context: CheckerContext, history: readonly Op[]): AnyChecker {
+  const { create, withoutRealTime } = entryOf(name);
+  const checker = create(context);
+  if (name === 'nemesis' && context.nemeses.length === 0) return { ...checker, check: async () => NO_FAULTS };
+  const lacksPolls = name === 'log' && history.some((op) => op.type === 'fail' && op.error === unrecordedPollError);
+  return {
+    ...checker,
+    async check(events, signal) {
+      const verdict = await checker.check(events, signal);
+      if (verdict.valid === true)
+        return context.lacksRealTime && withoutRealTime !== 'decides' ? unknown(NO_REAL_TIME) : verdict;
+      if (!lacksPolls) return verdict;
+      const polled = await create({ ...context, options: { ...context.options, unread: true } }).check(events, signal);
+      return polled.valid === true ? unknown(POLLS_UNKNOWN) : polled;
+    },
+  };
+}
+
+const NO_REAL_TIME =
+  'No violation was found, but the file has only completions, so it cannot show that they follow real time. Record the invocations too.';
+
+/** `judge` is what would judge the file, such as `linearizability`. */
+export function refuseWithoutRealTime(file: FileToJudge, judge: string): void {
+  if (!file.facts?.lacksRealTime) return;
+  const others = fittingCheckers(file).filter((name) => entryOf(name).withoutRealTime !== undefined);
+  const advice = others.length === 0 ? '' : `, or use --checker ${others.join(' or ')}`;
+  throw new UserError(
+    `${file.name}: ${judge} needs the invocations, and this file has only completions; record the invocations too${advice}`,
+  );
 }
 
 /** Withdraws a pass if none of the chosen checkers could have found a violation. */
@@ -129,7 +169,7 @@ function forFile(verdict: Verdict): Verdict {
 }
 
 const POLLS_UNKNOWN =
-  'The file does not say what some polls returned. So a record at the end of a log that no other poll returned may be lost.';
+  'The file does not say what some polls returned. So a record at the end of a log that no other poll returned may be lost. To check only the polled records, use --unread.';
 
 /** Ends a check at an interrupt, and at the time limit. */
 function signalOf({ signal, timeLimitMs }: FileToJudge['judging']): AbortSignal {

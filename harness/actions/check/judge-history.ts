@@ -5,6 +5,8 @@
  */
 
 import { mergeValidity, type Verdict } from '../../../checkers/checker.ts';
+import type { NamedState } from '../../../checkers/initial-state/objects.ts';
+import { named } from '../../../checkers/initial-state/rule.ts';
 import { implies } from '../../../checkers/isolation/levels.ts';
 import { models } from '../../../checkers/models/index.ts';
 import { outcomesText } from '../../../checkers/observed.ts';
@@ -14,6 +16,7 @@ import { changedArgument, misfitOf, nearestMisfit } from '../../../histories/mis
 import { unknownReadError } from '../../../histories/nil-reads.ts';
 import { withSharedValues } from '../../../histories/values.ts';
 import { UserError } from '../../core/errors.ts';
+import type { Json } from '../../core/json.ts';
 import { count, duration, number, printable } from '../../core/wording.ts';
 import { type Canvas, labelled, labelledPath, paragraph, table, verdictWord } from '../../report/layout.ts';
 import { problems, reasonLines } from '../../report/witness.ts';
@@ -24,6 +27,7 @@ import {
   fittingCheckers,
   judgeByCheckers,
   refuse,
+  refuseWithoutRealTime,
   withPromiseDemanded,
 } from './judge-checkers.ts';
 import { judgeLevels } from './judge-levels.ts';
@@ -67,11 +71,10 @@ export function withNotes(judged: Judgement, notes: readonly string[]): Judgemen
 async function judgeByDefault(given: FileToJudge): Promise<Judgement> {
   const ofOptions = checkersOfOptions(given);
   const isByModel = given.model !== undefined || given.judging.algorithm !== undefined;
-  const hasOneFirstValue = given.first !== undefined && typeof given.first !== 'object';
   const asked =
     given.levels ??
     (given.nil === undefined && given.judging.algorithm === undefined ? given.facts?.levels : undefined);
-  const needsLevels = asked !== undefined || hasOneFirstValue || given.facts?.lacksRealTime === true;
+  const needsLevels = asked !== undefined || given.initial !== undefined || given.facts?.lacksRealTime === true;
   if (
     (needsLevels || (!isByModel && given.nil === undefined)) &&
     ofOptions.length === 0 &&
@@ -120,8 +123,6 @@ async function otherVerdict(file: FileToJudge, judged: Judgement, name: CheckerN
   // Only a bank has a rule that its model lacks: no account is overdrawn.
   if (judged.valid === true ? name !== 'bank' : file.model !== undefined && judged.valid !== false) return [];
   if (file.counted !== undefined) return [];
-  // These checkers know no start state.
-  if (name !== 'bank' && judged.model?.includes(':')) return [];
   const { valid, because, promises } = await judgeByCheckers(file, [name]);
   if (valid === 'unknown' || valid === judged.valid) return [];
   if (valid)
@@ -133,19 +134,27 @@ async function otherVerdict(file: FileToJudge, judged: Judgement, name: CheckerN
 
 async function judgeAsModel(file: FileToJudge, model: string): Promise<Judgement> {
   if (model !== file.fitting) refuse(file, misfitOf(file.history, model, `model ${model}`));
-  if (file.first !== undefined && typeof file.first !== 'object')
-    throw new UserError(
-      'only the checker isolation takes one start value for all keys: name each key, as in rw-register:{"x":0}',
-    );
-  if (file.facts?.lacksRealTime)
-    throw new UserError(`${file.name}: linearizability needs the invocations, and this file has only completions`);
+  // Identifiers are unique in any order.
+  if (!model.startsWith('unique-ids')) refuseWithoutRealTime(file, 'linearizability');
+  if (file.initial !== undefined) return judgeFromOneValue(file, model, file.initial);
   const judged = await judgeByModel(file, model);
   if (file.model !== undefined) return judged;
   return { ...judged, assumed: `model ${model}, because it fits the operations; change it with --model or --checker` };
 }
 
-function judgeAsTransactions(file: FileToJudge): Judgement {
-  const { name, model, history } = file;
+/** The model `rw-register` takes only a value for each key. */
+async function judgeFromOneValue(file: FileToJudge, model: string, { object, state }: NamedState): Promise<Judgement> {
+  if (object !== model)
+    throw new UserError(`${file.name}: --model names a state of ${object}, and this is a history of ${model}`);
+  const steps = file.history.flatMap(({ type, value }) => (type === 'invoke' ? (value as readonly Json[][]) : []));
+  const ofEachKey = Object.fromEntries(steps.map(([, key]) => [String(key).replace(/^:/, ''), state]));
+  return { ...(await judgeByModel(file, named(model, ofEachKey))), model: named(model, state), hasOtherStart: true };
+}
+
+function judgeAsTransactions(file: FileToJudge): Promise<Judgement> {
+  const { name, model, history, initial } = file;
+  if (initial !== undefined && model === undefined && initial.object !== 'rows')
+    throw new UserError(`${name}: --model names a state of ${initial.object}, and this is a history of transactions`);
   if (file.nil !== undefined || file.judging.algorithm !== undefined)
     throw new UserError(`${name}: --level judges transactions, without --nil and --algorithm`);
   if (model !== undefined) {
@@ -175,10 +184,6 @@ async function judgeBankAtLevels(file: FileToJudge, model: string | undefined): 
       `${name}: the total of a bank may change at ${levels.join(', ')}; to check it all the same, use --checker bank`,
     );
   const note = `Only the balances were judged: transfers do not show what they read, so they cannot prove ${levels.join(', ')}.`;
-  if (model !== 'bank')
-    throw new UserError(
-      `${name}: below strict-serializable only the total of a bank is judged: name it with --total-amount, not with --model`,
-    );
   const judged = await judgeByCheckers(file, ['bank']);
   return withNotes(judged, judged.valid === true ? [note] : []);
 }
@@ -211,8 +216,6 @@ async function judgeAsChosen(file: FileToJudge, names: readonly CheckerName[]): 
     throw new UserError(`an option of the checker ${unused} was given: add ${unused} to --checker`);
   if (file.levels !== undefined && !names.includes('isolation'))
     throw new UserError('--level is an option of the checker isolation: add isolation to --checker');
-  if (!names.includes('linearizable') && file.model?.includes(':') && !names.includes('isolation'))
-    throw new UserError('the start state of --model is an option of the checker linearizable: add it to --checker');
   const others = names.filter((name) => name !== 'linearizable' && name !== 'isolation');
   const sharing = suggestModel(file.history) !== undefined || names.includes('log') ? shared(file) : file;
   const parts: (readonly [CheckerName, Judgement])[] = [];
@@ -225,7 +228,7 @@ async function judgeAsChosen(file: FileToJudge, names: readonly CheckerName[]): 
   if (names.includes('isolation')) {
     if (!hasTransactions(file.history))
       throw new UserError(`${file.name}: the checker isolation needs transactions with :r, :w or :append`);
-    parts.push(['isolation', judgeAsTransactions(file)]);
+    parts.push(['isolation', await judgeAsTransactions(file)]);
   }
   const [only] = parts;
   if (only !== undefined && names.length === 1) return only[1];
@@ -234,7 +237,7 @@ async function judgeAsChosen(file: FileToJudge, names: readonly CheckerName[]): 
 
 /** Adds the judgement of a model or of levels to that of other checkers. */
 function together(all: Judgement, [name, part]: readonly [CheckerName, Judgement]): Judgement {
-  const { valid, because = '', finding, witness, elapsedMs, notes = [] } = part;
+  const { valid, because = '', finding, witness, elapsedMs, notes = [], legalAs } = part;
   const verdict: Verdict =
     valid === true
       ? { valid }
@@ -242,9 +245,12 @@ function together(all: Judgement, [name, part]: readonly [CheckerName, Judgement
   const merged = mergeValidity([all.valid, valid]);
   const promise =
     name === 'isolation' ? `Transactions are ${part.isolation?.level}.` : `It is a linearizable ${part.model}.`;
+  const { legalAs: own, ...others } = all;
+  const fitting = legalAs ?? own;
   const joined = {
-    ...all,
+    ...others,
     ...(merged === all.valid ? {} : verdict),
+    ...(merged === 'unknown' && fitting && { legalAs: fitting }),
     elapsedMs: all.elapsedMs + elapsedMs,
     checkers: { [name]: verdict, ...all.checkers },
     promises: { [name]: promise, ...all.promises },

@@ -4,17 +4,18 @@
  */
 import { implies, type LevelName, type Levels, levelNames } from '../../../checkers/isolation/levels.ts';
 import type { Facts } from '../../../histories/codecs/decoded.ts';
+import { isStateAssumed, namedStateOf } from './initial-state.ts';
 import { judgeTransactions } from './judge-transactions.ts';
 import type { FileToJudge, Judgement } from './judgement.ts';
 
-export function judgeLevels(file: FileToJudge): Judgement {
+export async function judgeLevels(file: FileToJudge): Promise<Judgement> {
   const { facts = {} } = file;
   const given = file.levels ?? facts.levels;
   const asked = given ?? levelNames.filter((level) => canShow(facts, level));
   const strongest = [...new Set(asked)].filter(
     (level) => !asked.some((other) => other !== level && implies(other, level)),
   );
-  const all = strongest.map((level) => judgeLevel(file, level));
+  const all = await Array.fromAsync(strongest, (level) => judgeLevel(file, level));
   const judged = all.find(({ valid }) => valid === false) ?? all.find(({ valid }) => valid !== true) ?? all[0];
   if (judged === undefined) throw new Error('no isolation level to judge');
   if (file.levels !== undefined) return judged;
@@ -23,9 +24,10 @@ export function judgeLevels(file: FileToJudge): Judgement {
   return { ...judged, assumed: `${assumed}; change it with --level` };
 }
 
-function judgeLevel(file: FileToJudge, level: LevelName): Judgement {
-  const { history, name, facts = {}, first = facts.beginsEmpty ? null : facts.initial } = file;
-  const judged = judgeTransactions(history, name, level, { first, timeLimitMs: file.judging.timeLimitMs });
+async function judgeLevel(file: FileToJudge, level: LevelName): Promise<Judgement> {
+  const { history, name, facts = {} } = file;
+  const first = isStateAssumed(file) ? undefined : (namedStateOf(file)?.state ?? facts.initial ?? null);
+  const judged = await judgeTransactions(history, name, level, { first, timeLimitMs: file.judging.timeLimitMs });
   const why = lacking(facts);
   if (why === undefined) return judged;
   const found = judged.isolation.levels;

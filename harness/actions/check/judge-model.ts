@@ -2,16 +2,18 @@
  * Checks a history file for linearizability. A file contains only operations, so this module has to infer the start
  * state of the objects. If the verdict depends on it, it says so and names the flag that decides it.
  */
-import { stateThatFits } from '../../../checkers/assumed-state.ts';
+import { attemptsIn } from '../../../checkers/initial-state/guesses.ts';
+import { type FittingState, stateThatFits } from '../../../checkers/initial-state/of-models.ts';
+import { dependsOnState, named, takenState } from '../../../checkers/initial-state/rule.ts';
 import { checkLinearizable } from '../../../checkers/linearizable/index.ts';
 import { withOrigin } from '../../../checkers/linearizable/kinds/index.ts';
 import { withAllAccounts } from '../../../histories/bank-reads.ts';
 import { operationsOf } from '../../../histories/index.ts';
 import type { Op } from '../../../histories/op.ts';
 import { canonical } from '../../../histories/values.ts';
-import { type Json, objectOf, stringifyJson } from '../../core/json.ts';
-import { shellWord } from '../../core/wording.ts';
+import { type Json, objectOf } from '../../core/json.ts';
 import { type JudgedHistory, judgeFittingHistory } from '../../runner/verdict/judge.ts';
+import { isStateAssumed } from './initial-state.ts';
 import type { FileToJudge, Judgement } from './judgement.ts';
 import { counterThatMayFit, withOtherAnswers } from './other-answers.ts';
 
@@ -47,23 +49,23 @@ export async function judgeByModel(file: FileToJudge, model: string): Promise<Ju
     // A violation that comes later does not blame a holder for acquiring again.
     if (blockedOf(other) > blockedOf(judged)) judged = other;
   }
-  if (judged.valid === false && judged.model === model && !model.includes(':') && file.facts?.beginsEmpty !== true) {
-    const attempts = operationsOf(history.map((op): Op => (op.type === 'fail' ? { ...op, type: 'info' } : op)));
+  if (judged.valid === false && judged.model === model && isStateAssumed(file)) {
     const blocked = blockedOf(judged);
     const fits = await stateThatFits(
-      { operations: operationsOf(history), attempts, blocked, model },
+      { operations: operationsOf(history), attempts: attemptsIn(history), blocked, model },
       (operations, by) => checkLinearizable(operations, by, judging),
     );
-    if (typeof fits === 'string') return { ...undecidedByState(judged, fits), source: name, notes };
+    if (fits !== undefined && 'valid' in fits) return { ...undecidedByState(judged, fits), source: name, notes };
     if (fits !== undefined) {
       const { because, finding, witness } = withOrigin(fits.violation, history);
       judged = { ...judged, because, finding, witness: witness as unknown as Json };
       if (blockedOf(judged) !== blocked) judged = { ...judged, hasOtherStart: true };
-      if (fits.state !== undefined) notes.push(firstStateNote(model, fits.state));
+      if (fits.state !== undefined) notes.push(takenState('linearizable', model, fits.state));
     }
   }
-  const counter = judged.valid === false && model === 'counter' && counterThatMayFit(file.counted ?? []);
-  if (counter && (await judge(history, counter)).valid === true) judged = undecidedByState(judged, counter);
+  const state = judged.valid === false && model === 'counter' ? counterThatMayFit(file.counted ?? []) : undefined;
+  if (state !== undefined && (await judge(history, named(model, state))).valid === true)
+    judged = undecidedByState(judged, { state, valid: true, canBeNamed: true });
   if (judged.valid === true && judged.model === 'bank') notes.push(ANY_BALANCES);
   if (file.model === undefined) notes.push(...(await otherModels(judged, history, judge)));
   return { source: name, ...judged, ...(notes.length === 0 ? {} : { notes }) };
@@ -85,13 +87,6 @@ function readsOnlyEmpty(history: readonly Op[]): boolean {
 const ONLY_EMPTY =
   'The history has only reads that found nothing, so it does not show which object was tested. Run a test with writes, or name the object with --model.';
 
-function firstStateNote(model: string, state: Json): string {
-  const text = stringifyJson(state);
-  if (text.length > 60)
-    return 'The object was taken to begin with what was read before any write. No other start makes it linearizable.';
-  return `The object was taken to begin at ${text}, as with --model ${shellWord(`${model}:${text}`)}, because that was read first. No other start makes it linearizable.`;
-}
-
 const withoutVerdict = (
   { witness: _, finding: _finding, ...judged }: JudgedHistory,
   because: string,
@@ -104,27 +99,13 @@ const withoutVerdict = (
 const ANY_BALANCES =
   'The accounts may have begun with any balances. To name them, use --model as in: --model \'bank:{"0":10,"1":10}\'.';
 
-/**
- * The verdict if the history is linearizable only with another start state. `fits` is the model with that state, such
- * as `cas-register:0`.
- */
-function undecidedByState(judged: JudgedHistory, fits: string): JudgedHistory & Pick<Judgement, 'legalAs'> {
-  const state = fits.slice(fits.indexOf(':') + 1);
-  const shown = state.length > 60 ? `${state.slice(0, 57)}...` : state;
-  const flag = shellWord(fits);
-  const [how, empty] = defaultStateOf(judged.model);
-  const undecided = withoutVerdict(
-    judged,
-    `The history is linearizable if it began at ${shown}; use --model ${flag}. ` +
-      `It is not linearizable if it began ${how}; use --model ${shellWord(`${judged.model}:${empty}`)}.`,
-  );
-  return { ...undecided, legalAs: fits };
-}
-
-/** In words, and as it follows the name of the model. `{}` gives no key another state. */
-function defaultStateOf(model: string): readonly [how: string, state: string] {
-  if (model.endsWith('register')) return ['unset', 'null'];
-  return model === 'counter' ? ['at 0', '0'] : [model.endsWith('mutex') ? 'free' : 'empty', '{}'];
+/** The verdict if the history is linearizable only with another start state, or may be. */
+function undecidedByState(judged: JudgedHistory, fits: FittingState): JudgedHistory & Pick<Judgement, 'legalAs'> {
+  const because = dependsOnState({ claim: 'linearizable', object: judged.model, assumed: false, ...fits });
+  return {
+    ...withoutVerdict(judged, because),
+    ...(fits.valid === true && { legalAs: named(judged.model, fits.state) }),
+  };
 }
 
 /** Notes for other models with the same operations whose verdict differs. */

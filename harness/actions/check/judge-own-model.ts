@@ -6,7 +6,7 @@ import { canonical } from '../../../histories/values.ts';
 import { excerptOf, UserError } from '../../core/errors.ts';
 import { printable } from '../../core/wording.ts';
 import { judgedBy } from '../../runner/verdict/judge.ts';
-import { checkersOfOptions, refuse } from './judge-checkers.ts';
+import { checkersOfOptions, refuse, refuseWithoutRealTime } from './judge-checkers.ts';
 import type { FileToJudge, Judgement } from './judgement.ts';
 import { answeredOperations } from './other-answers.ts';
 
@@ -18,8 +18,7 @@ export async function judgeByOwnModel(file: FileToJudge, model: AnyModel): Promi
     throw new UserError(
       'your own model is checked only for linearizability: remove --level, --checker and the options of checkers',
     );
-  if (file.facts?.lacksRealTime)
-    throw new UserError(`${file.name}: linearizability needs the invocations, and this file has only completions`);
+  refuseWithoutRealTime(file, 'linearizability');
   const operations = answeredOperations(file);
   const other = operations.find(({ f }) => !model.fs.includes(f));
   refuse(

@@ -1,8 +1,10 @@
 /** The isolation levels of transactions in a history, for `harness check`. */
 
+import { attemptsIn, ofLists } from '../../../checkers/initial-state/guesses.ts';
+import { modelAt } from '../../../checkers/initial-state/of-models.ts';
+import { dependsOnState, named, otherState, takenState } from '../../../checkers/initial-state/rule.ts';
 import { fittingFirstValues } from '../../../checkers/isolation/first-values.ts';
 import {
-  type Anomaly,
   checkTransactions,
   heldText,
   type IsolationOptions,
@@ -15,15 +17,8 @@ import { transactionsOf } from '../../../checkers/isolation/transactions.ts';
 import { anomalyAgainst, nameText, verdictOf } from '../../../checkers/isolation/verdict.ts';
 import type { Op } from '../../../histories/op.ts';
 import type { Json } from '../../core/json.ts';
-import { shellWord } from '../../core/wording.ts';
 import { type Canvas, labelled } from '../../report/layout.ts';
-
-export interface IsolationJudgement {
-  /** The level that decides `valid`. */
-  readonly level: LevelName;
-  readonly levels: Levels;
-  readonly anomalies: readonly Anomaly[];
-}
+import type { IsolationJudgement, Judgement } from './judgement.ts';
 
 /** Whether all operations are transactions whose isolation can be judged: Elle's, not those of a store like etcd. */
 export function hasTransactions(history: readonly Op[]): boolean {
@@ -39,14 +34,14 @@ const isMicroOp = (op: Json): boolean =>
   Array.isArray(op) && ['r', 'append', 'w', 'add', 'change'].includes(String(op[0]));
 
 /** `options.first` is what follows the colon in `--model rw-register:0`, as `valueNamed` parses it. */
-export function judgeTransactions(
+export async function judgeTransactions(
   history: readonly Op[],
   name: string,
   level: LevelName,
   options: IsolationOptions = {},
 ) {
   const startedAt = performance.now();
-  const { result, notes } = withFittingFirstValues(history, { ...options, level });
+  const { result, ...onState } = await fromItsState(history, { ...options, level });
   // Every level allows a history in which nothing happened, but none was tested.
   const levels = result.committed === 0 ? new LevelFindings().all() : result.levels;
   return {
@@ -55,44 +50,58 @@ export function judgeTransactions(
     algorithm: 'dependency graph',
     operations: history.filter(({ type }) => type === 'invoke').length,
     ...verdictOf(history, result, level),
-    ...(notes.length === 0 ? {} : { notes }),
+    ...onState,
     elapsedMs: performance.now() - startedAt,
     isolation: { level, levels, anomalies: result.anomalies },
   };
 }
 
 /**
- * A file does not say with which values its registers began. If reads found values that nobody wrote, and registers can
- * have begun with them, a level is violated only if it is violated then too.
+ * A file does not say how its registers and lists began. If reads found values that nobody wrote, and the keys can have
+ * begun with them, a level is violated only if it is violated then too.
  */
-function withFittingFirstValues(
+async function fromItsState(
   history: readonly Op[],
   options: IsolationOptions & { readonly level: LevelName },
-): { readonly result: IsolationResult; readonly notes: readonly string[] } {
-  const startedAt = performance.now();
-  const unset = checkTransactions(history, options);
-  const isOpen = options.first === undefined && unset.anomalies.some(({ name }) => name === 'garbage-read');
-  const fitting = isOpen ? fittingFirstValues(transactionsOf(history)) : undefined;
-  if (fitting === undefined) return { result: unset, notes: [] };
-  const timeLimitMs =
-    options.timeLimitMs === undefined ? undefined : options.timeLimitMs - (performance.now() - startedAt);
-  const fitted = checkTransactions(history, { ...options, first: fitting.first, timeLimitMs });
+): Promise<{ readonly result: IsolationResult } & Pick<Judgement, 'notes' | 'legalAs'>> {
   const { level } = options;
-  const isViolated = fitted.levels[level] === false;
+  const deadlineMs = performance.now() + (options.timeLimitMs ?? Number.POSITIVE_INFINITY);
+  const check = (first: Json | undefined) => {
+    const timeLimitMs = options.timeLimitMs && deadlineMs - performance.now();
+    const result = checkTransactions(history, { ...options, first, timeLimitMs });
+    return { result, valid: result.levels[level], because: anomalyAgainst(level, result.anomalies)?.because };
+  };
+  const assumed = check(options.first);
+  const unset = assumed.result;
+  if (options.first !== undefined || !unset.anomalies.some(({ name }) => name === 'garbage-read'))
+    return { result: unset };
+  const { object, states, isLikely } = firstStatesOf(history);
+  // A level that allows such reads has passed, and the others are still listed.
+  const other = await otherState<typeof assumed>({ ...assumed, valid: false }, () => states, check);
   // One stray value is more likely a wrong answer than a first value.
-  if (isViolated && !fitting.isLikely) return { result: unset, notes: [] };
+  if (other === undefined || (other.result.valid === false && !isLikely)) return { result: unset };
+  const { state } = other;
+  const { result: fitted, valid } = other.result;
   const levels = Object.fromEntries(
     levelNames.map((one) => [one, fitted.levels[one] === unset.levels[one] ? unset.levels[one] : 'unknown']),
   ) as Levels;
   const result = { ...fitted, levels, strongest: strongestOf(levels) };
-  const state = JSON.stringify(fitting.first);
-  const shown = state.length > 60 ? `${state.slice(0, 57)}...` : state;
-  const flag = `--model ${shellWord(`rw-register:${state}`)}`;
-  const note = `The registers were taken to begin at ${shown}, because that was read and nobody wrote it. To say so, use ${flag}.`;
-  if (levels[level] !== 'unknown') return { result, notes: isViolated ? [note] : [] };
-  const verdict = fitted.levels[level] === true ? 'are' : 'may be';
-  const unknownBecause = `The transactions ${verdict} ${level} if the registers began at ${shown}; use ${flag}. They are not if the registers began unset.`;
-  return { result: { ...result, unknownBecause }, notes: [] };
+  if (levels[level] === false) return { result, notes: [takenState(level, object, state)] };
+  if (levels[level] === true) return { result };
+  const unknownBecause = dependsOnState({ claim: level, object, state, valid, assumed: assumed.valid });
+  return { result: { ...result, unknownBecause }, ...(valid === true && { legalAs: named(object, state) }) };
+}
+
+function firstStatesOf(history: readonly Op[]): { object: string; states: readonly Json[]; isLikely: boolean } {
+  const txns = transactionsOf(history);
+  if (txns.kind === 'register') {
+    const fitting = fittingFirstValues(txns);
+    return { object: 'rw-register', states: fitting ? [fitting.first] : [], isLikely: fitting?.isLikely === true };
+  }
+  // The rows of `change` begin as the file says.
+  const states = txns.kind === 'row' ? [] : ofLists(attemptsIn(history));
+  const nameable = states.filter((state) => modelAt('list-append', state) !== undefined);
+  return { object: txns.kind === 'list' ? 'list-append' : 'rows', states: nameable, isLikely: true };
 }
 
 export const levelsText = (isolation: IsolationJudgement, canvas: Canvas): string =>

@@ -1,7 +1,9 @@
 /** What `harness check` is asked about a file, and what it answers. This file contains only types. */
 
 import type { Validity } from '../../../checkers/checker.ts';
-import type { LevelName } from '../../../checkers/isolation/levels.ts';
+import type { NamedState } from '../../../checkers/initial-state/objects.ts';
+import type { Anomaly } from '../../../checkers/isolation/check.ts';
+import type { LevelName, Levels } from '../../../checkers/isolation/levels.ts';
 import type { LinearizableOptions } from '../../../checkers/linearizable/index.ts';
 import type { AnyModel } from '../../../checkers/models/index.ts';
 import type { Outcomes } from '../../../checkers/observed.ts';
@@ -13,7 +15,6 @@ import type { Finding } from '../../../histories/finding.ts';
 import type { NilReading } from '../../../histories/nil-reads.ts';
 import type { Json } from '../../core/json.ts';
 import type { Verdicts } from '../../runner/result.ts';
-import type { IsolationJudgement } from './judge-transactions.ts';
 
 /** The values of the flags. What is undefined is inferred from the operations. */
 export interface Choices {
@@ -26,20 +27,14 @@ export interface Choices {
   readonly assumed?: Assumptions;
   /** The isolation levels that transactions must have. */
   readonly levels?: readonly LevelName[] | undefined;
-  /** The value of registers in transactions before their first write, from `rw-register:0`. */
-  readonly first?: Json | undefined;
+  /** A state of `--model` that no model has, such as `log:5`, or `rw-register:0` for all keys. */
+  readonly initial?: NamedState | undefined;
   readonly checkers?: readonly CheckerName[] | undefined;
   readonly options?: CheckerOptions;
 }
 
-/** What the file, and the directory of its run, say about the test. */
-export interface RunFacts extends Facts {
-  /** All objects began empty, so no other start state is tried. */
-  readonly beginsEmpty?: true;
-}
-
 export interface FileToJudge extends Choices, Pick<Decoded, 'history' | 'lineOf' | 'doubts' | 'reread' | 'peeked'> {
-  readonly facts?: RunFacts;
+  readonly facts?: Facts;
   /** The history with its sizes and counts, if `history` is the one without them. */
   readonly counted?: Decoded['history'];
   /** For messages. */
@@ -51,6 +46,13 @@ export interface FileToJudge extends Choices, Pick<Decoded, 'history' | 'lineOf'
   readonly judging: LinearizableOptions & { readonly signal: AbortSignal; readonly explain?: false };
   /** Nobody reads the notes, so those that take another check may be left out. */
   readonly needsNoNotes?: boolean;
+}
+
+export interface IsolationJudgement {
+  /** The level that decides `valid`. */
+  readonly level: LevelName;
+  readonly levels: Levels;
+  readonly anomalies: readonly Anomaly[];
 }
 
 export interface Judgement {

@@ -11,7 +11,10 @@ import type { FileToJudge, Judgement } from './judgement.ts';
 const MOST_ENTRIES = 12;
 export const ONLY_AN_ORDER = 'The file has no times, so those above show only an order.';
 
-export function legendOf({ facts = {}, lineOf }: FileToJudge, { valid, finding }: Judgement): readonly string[] {
+export function legendOf(
+  { facts = {}, lineOf }: FileToJudge,
+  { valid, finding, isolation }: Judgement,
+): readonly string[] {
   if (valid !== false) return [];
   const shown = finding?.operations.slice(0, MOST_ENTRIES) ?? [];
   // The owner of a lock may be the number of a process.
@@ -22,7 +25,8 @@ export function legendOf({ facts = {}, lineOf }: FileToJudge, { valid, finding }
     const name = facts.processNames?.get(process);
     return name === undefined ? [] : [`client ${process} is ${printable(JSON.stringify(name))}`];
   });
-  const lines = facts.lacksRealTime && lineOf ? shown.map(({ id }) => `T${id} begins on line ${lineOf(id)}`) : [];
+  const lines =
+    facts.lacksRealTime && isolation && lineOf ? shown.map(({ id }) => `T${id} begins on line ${lineOf(id)}`) : [];
   const entries = [...clients, ...lines];
   return [
     ...(entries.length === 0 ? [] : [`In the file, ${entries.join(', ')}.`]),

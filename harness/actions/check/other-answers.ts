@@ -9,7 +9,7 @@ import { describeOperation, partitionByKey } from '../../../checkers/models/text
 import type { Op, Operation } from '../../../histories/op.ts';
 import { operationsOf } from '../../../histories/operations.ts';
 import { withSharedValues } from '../../../histories/values.ts';
-import { type Json, objectOf, stringifyJson } from '../../core/json.ts';
+import { type Json, objectOf } from '../../core/json.ts';
 import type { JudgedHistory } from '../../runner/verdict/judge.ts';
 import type { FileToJudge } from './judgement.ts';
 
@@ -83,8 +83,8 @@ const withCounts = (counter: AnyModel): AnyModel => ({
     counter.describe(one) + (one.f === 'add' && countOf(one) !== undefined ? ` -> now ${countOf(one)}` : ''),
 });
 
-/** The counter that begins with the least count that an increment found. Undefined if that is 0. */
-export function counterThatMayFit(history: readonly Op[]): string | undefined {
+/** The state of counters that begin with the least count that an increment found. Undefined if that is 0. */
+export function counterThatMayFit(history: readonly Op[]): Json | undefined {
   const starts = new Map<string, number>();
   for (const { f, type, value: fields } of history) {
     const { key, value, delta } = objectOf(fields);
@@ -93,7 +93,7 @@ export function counterThatMayFit(history: readonly Op[]): string | undefined {
     starts.set(String(key), (Number(delta) < 0 ? Math.max : Math.min)(found, starts.get(String(key)) ?? found));
   }
   if (![...starts.values()].some((start) => start > 0)) return undefined;
-  return `counter:${starts.size === 1 ? [...starts.values()] : stringifyJson(Object.fromEntries(starts))}`;
+  return starts.size === 1 ? starts.values().next().value : Object.fromEntries(starts);
 }
 
 /** A size counts the keys of a map or the elements of a set, so those are no longer judged one by one. */

@@ -76,6 +76,7 @@ export function datum(value: Edn): Json {
 export function key(value: Edn): Key {
   const plain = toNumber(value);
   if (typeof plain === 'number' || typeof plain === 'string') return plain;
+  if (typeof plain === 'object' && plain !== null && 'sym' in plain) return String(plain.sym);
   // Keys are only compared, so the text of a vector or a boolean can replace it.
   if (typeof plain === 'object' || typeof plain === 'boolean' || typeof plain === 'bigint') {
     if (plain !== null) return typeof plain === 'bigint' ? (plain as unknown as Key) : stringifyJson(toJson(plain));

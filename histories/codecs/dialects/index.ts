@@ -41,7 +41,7 @@ interface Recognised {
 export type Recogniser = typeof recognise;
 
 const SUBSCRIBED =
-  'After :subscribe the broker may move keys between consumers, so records that are skipped between two polls were not checked.';
+  'After :subscribe the broker may move keys between consumers, so a consumer may skip records that another one has polled.';
 
 /** `model` is the name of the model or checker that the user chose. It decides where the events allow two readings. */
 export function recognise(

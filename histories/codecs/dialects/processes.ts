@@ -1,10 +1,11 @@
 /**
  * Completes the events of histories that say less than Jepsen's: processes that have a name or are missing, and
- * transactions without invocations, as in Elle's examples. Nothing is invented: what the file lacks is reported as a
+ * operations without invocations, as in Elle's examples. Nothing is invented: what the file lacks is reported as a
  * fact, so that no level is said to hold that depends on it.
  */
 import { type Facts, malformed } from '../decoded.ts';
 import { type Edn, type RawEvent, UNNUMBERED } from '../edn.ts';
+import { isTagged, untagged } from './independent-keys.ts';
 
 export interface Prepared {
   readonly events: readonly RawEvent[];
@@ -61,23 +62,46 @@ function pairByFunction(events: readonly RawEvent[], file: string): readonly Raw
 }
 
 /**
- * Adds the invocations to a history of transactions that has none. All operations overlap: they get the same time, and
- * intervals are closed. Only the order within each process is left.
+ * Adds the invocations to a history that has none. All operations overlap: they get the same time, and intervals are
+ * closed. Only the order within each process is left, and the final reads and drains at the end come after all others.
  */
 export function addInvocations(events: readonly RawEvent[]): Prepared {
-  if (events.some(({ process, type }) => type === 'invoke' && process !== 'nemesis')) return { events };
-  if (!events.some(({ process, f }) => f === 'txn' && process !== 'nemesis')) return { events };
-  const paired = events.flatMap((event): RawEvent[] => {
-    if (event.process === 'nemesis') return [];
+  const ends = events.filter(({ process }) => process !== 'nemesis');
+  if (ends.length === 0 || ends.some(({ type }) => type === 'invoke')) return { events };
+  const hasKeys =
+    ends.every(({ key, value, f, type }) => key == null && (isPair(value) || (type !== 'ok' && ANSWERS.has(f)))) &&
+    ends.some(({ f }) => !ANSWERS.has(f) && f !== 'txn');
+  const firstFinal = ends.findLastIndex(({ isFinal, f }) => !isFinal && f !== 'drain') + 1;
+  const paired = ends.flatMap((event, at): RawEvent[] => {
     const { error: _, ...call } = event;
+    const time = firstFinal > 0 && at >= firstFinal ? 1 : 0;
     return [
-      { ...call, type: 'invoke', value: withoutResults(event.value), time: 0 },
-      { ...event, time: 0 },
+      { ...call, type: 'invoke', value: inputOf(event, hasKeys), time },
+      { ...event, time },
     ];
   });
   // If all times were equal, the order of the file would count as real time.
-  const last = paired.pop();
-  return { events: last === undefined ? paired : [...paired, { ...last, time: 1 }], facts: { lacksRealTime: true } };
+  const timed = paired.map((event, at) => (at === paired.length - 1 ? { ...event, time: 1 } : event));
+  return { events: timed, facts: { lacksRealTime: true, ...(hasKeys && { notes: [PAIRS_ARE_KEYS] }) } };
+}
+
+const PAIRS_ARE_KEYS = 'Each pair was taken as a key and its value, as in Jepsen.';
+
+/** Functions whose completion has an answer in place of an argument. */
+const ANSWERS: ReadonlySet<string> = new Set(['read', 'get', 'dequeue', 'drain', 'pop', 'poll', 'generate']);
+
+const isPair = (value: Edn): value is readonly [Edn, Edn] =>
+  Array.isArray(value) && value.length === 2 && !Array.isArray(value[0]);
+
+function inputOf({ f, value }: RawEvent, hasKeys: boolean): Edn {
+  const [step] = Array.isArray(value) ? value : [];
+  if (f === 'txn') return withoutResults(value);
+  // The steps of Kafka.
+  if (Array.isArray(step) && step[0] === f)
+    return [f === 'send' && Array.isArray(step[2]) ? [f, step[1], step[2][1]] : f === 'send' ? step : [f]];
+  if (!ANSWERS.has(f)) return value;
+  const pair = untagged(value);
+  return (hasKeys || isTagged(value)) && isPair(pair) ? [pair[0], null] : null;
 }
 
 const READS: ReadonlySet<Edn> = new Set(['r', 'read', 'rp']);

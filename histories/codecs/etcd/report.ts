@@ -75,7 +75,7 @@ export async function decodeEtcdReport(files: ReportFiles): Promise<Decoded> {
     }
   }
   records.finish();
-  return { history: eventsOf(all), warnings: [], facts: { notes: [noteOf(leftOut)] } };
+  return { history: eventsOf(all), warnings: [], facts: { notes: [noteOf(leftOut)], beginsEmpty: true } };
 }
 
 function noteOf(leftOut: number): string {
