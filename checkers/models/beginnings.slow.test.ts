@@ -30,7 +30,6 @@ const states: { readonly [model: string]: readonly string[] } = {
   'fenced-lock': ['["a",1]'],
   'fenced-mutex': ['a'],
   'reentrant-fenced-mutex': ['a'],
-  'list-append': ['{"x":[1]}'],
   'unique-ids': ['[1]'],
   consensus: ['1', '2'],
 };

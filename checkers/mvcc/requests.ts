@@ -31,6 +31,7 @@ export const FIRST_REVISION = 1;
 
 /** A store at the beginning of a history. By default it is empty. */
 export type InitialStore = {
+  /** Default: 1. */
   readonly revision?: number;
   /** The versions of the keys at that revision. */
   readonly keys?: readonly KeyVersion[];

@@ -241,7 +241,7 @@ const JEPSEN_VALUES: readonly Row[] = [
   ['`:insert`, `:poll`', '`priority-queue`.'],
   [
     '`:send`, `:poll`',
-    "Maelstrom's `kafka`. `[[:send key value]]` completes with `[[:send key [offset value]]]`, and `[[:poll]]` with `[[:poll {key [[offset value] ...]}]]`. Transactions of Kafka are refused.",
+    "Maelstrom's `kafka`. `[[:send key value]]` completes with `[[:send key [offset value]]]`, and `[[:poll]]` with `[[:poll {key [[offset value] ...]}]]`. An offset may be nil. Transactions of Kafka are refused.",
   ],
 ];
 
