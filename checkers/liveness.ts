@@ -20,7 +20,7 @@ import {
   isRecoveryOver,
   latenessIn,
 } from './nemesis.ts';
-import { type KeysOf, keysText, type UnservedKey, uncheckedIn, unservedKeys } from './unserved-keys.ts';
+import { doubtAboutKeys, type KeysOf, keysText, type UnservedKey, uncheckedIn, unservedKeys } from './unserved-keys.ts';
 import { invalid, withAdvice, withMore } from './violation.ts';
 
 export interface LivenessOptions extends KindOptions {
@@ -173,6 +173,8 @@ function withUnchecked(verdict: Verdict, history: readonly Op[], attempts: reado
   const { reads, writes, leftOut } = uncheckedIn(history);
   const unseen = [verdict.evidence?.unseen ?? [], leftOut].flat();
   const evidence = { ...verdict.evidence, ...(unseen.length > 0 && { unseen }) };
+  const doubt = doubtAboutKeys(history);
+  if (doubt !== undefined) return { valid: 'unknown', because: doubt, evidence };
   if (reads.length + writes.length === 0) return { ...verdict, evidence };
   const more = reads.length > 1 ? ` and ${reads.length - 1} more reads` : '';
   const because =

@@ -70,6 +70,8 @@ export type UncheckedKeys = {
   readonly writes: readonly string[];
   /** Clauses for `Not tried`, which do not change the verdict. */
   readonly leftOut: readonly string[];
+  /** The reads that did not succeed before a probe wrote their keys. */
+  readonly overwritten: readonly string[];
 };
 
 const UNCHECKED = 'keys-not-read';
@@ -82,7 +84,19 @@ export function uncheckedIn(history: readonly Op[]): UncheckedKeys {
     const list = event && nemesisValue(event)?.[field];
     return Array.isArray(list) ? list.map(String) : [];
   };
-  return { reads: listOf('reads'), writes: listOf('writes'), leftOut: listOf('leftOut') };
+  return {
+    reads: listOf('reads'),
+    writes: listOf('writes'),
+    leftOut: listOf('leftOut'),
+    overwritten: listOf('overwritten'),
+  };
+}
+
+/** Why the run cannot be valid, whatever the system has answered. */
+export function doubtAboutKeys(history: readonly Op[]): string | undefined {
+  const [read] = uncheckedIn(history).overwritten;
+  if (read === undefined) return undefined;
+  return `The last writes were not checked: a bare majority did not serve ${read} within --recovery, so the probe wrote that key unread, and may have hidden a loss. Raise --recovery.`;
 }
 
 const MOST_NAMED = 8;

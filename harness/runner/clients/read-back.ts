@@ -5,6 +5,8 @@
  * A key is due until a read of it succeeds that began after the event. These reads come in addition to the load. While a
  * key is due, operations of the load on it become reads, too, and do not count towards its replacement. The beginning of a
  * kill, pause or partition spares half of the keys: if nobody can read until it ends, no write would otherwise meet it.
+ *
+ * A probe at the end of a run changes a key only after such a read, however old the key is, and also without `--read-back`.
  */
 
 import { faultEventOf } from '../../../histories/faults.ts';
@@ -25,6 +27,8 @@ interface ReadBackOptions {
   primaries(): readonly NodeId[];
   /** While the reads fail, the load moves on to other keys, because logs diverge only through writes during elections. */
   readonly skipsDueKeys?: boolean;
+  /** The load stays as it is until a probe begins. */
+  readonly isOnlyForProbe?: boolean;
 }
 
 /** Keys that were replaced a moment ago may have lost writes, too. So this many times `keyCount` count as in use. */
@@ -38,8 +42,17 @@ const MAX_SKIPPED_IN_PROBE = 5_000;
 /** A key is identified by the text of its read. */
 const idOf = ({ f, value }: Invocation): string => stringifyJson([f, value]);
 
+/** As messages show an operation. */
+export const textOf = ({ f, value }: Invocation): string => `${f} ${stringifyJson(value)}`;
+
 export class ReadBack {
+  /** The reads that a probe has given up, to write their keys. */
+  readonly overwritten = new Set<string>();
   readonly #options: ReadBackOptions;
+  #isIdle: boolean;
+  /** In a probe: all keys that the load has used, and those of them that it has yet to read. */
+  #written: Set<string> | undefined;
+  #unread = new Set<string>();
   /** The reads of the keys that were changed last, the oldest first. */
   readonly #inUse = new Map<string, Invocation>();
   #due = new Map<string, Invocation>();
@@ -57,11 +70,23 @@ export class ReadBack {
 
   constructor(options: ReadBackOptions) {
     this.#options = options;
+    this.#isIdle = options.isOnlyForProbe === true;
   }
 
   /** The reads that have not succeeded yet. */
   get due(): readonly Invocation[] {
     return [...this.#due.values()];
+  }
+
+  /** From now on, the load changes no key of this history before it has read that key. */
+  beginProbe(history: readonly Op[]): void {
+    this.#written = new Set();
+    for (const call of history.filter(({ type }) => type === 'invoke')) {
+      for (const read of this.#options.readsOf(call)) this.#written.add(idOf(read));
+    }
+    this.#unread = new Set(this.#written);
+    this.#reading.clear();
+    this.#isIdle = false;
   }
 
   /**
@@ -80,6 +105,7 @@ export class ReadBack {
 
   /** Call this for each event of the history. */
   record(op: Op): void {
+    if (this.#isIdle) return;
     const { process, type, time } = op;
     if (process === 'nemesis') {
       const event = faultEventOf(op);
@@ -100,7 +126,10 @@ export class ReadBack {
     const read = this.#due.get(id);
     this.#due.delete(id);
     this.#areReadsFailing = type !== 'ok';
-    if (type === 'ok') this.#hasOnlyDueKeys = false;
+    if (type === 'ok') {
+      this.#unread.delete(id);
+      this.#hasOnlyDueKeys = false;
+    }
     if (type === 'ok' || read === undefined) return;
     // To the end, so that a key that cannot be read does not block the others.
     this.#due.set(id, read);
@@ -114,17 +143,19 @@ export class ReadBack {
   guard(load: Generator<Invocation>, undecided = load): Generator<Invocation> {
     return {
       op: (context) => {
-        this.#watchLeaders();
+        if (!this.#isIdle) this.#watchLeaders();
         const next = load.op(context);
         if (next === null) return null;
+        if (this.#isIdle) return withRest(next, this.guard(next.rest));
         if (next.scheduled === 'pending') return withRest(next, this.guard(next.rest, undecided));
-        if (this.#due.size === 0) return withRest(next, this.guard(next.rest));
+        if (this.#due.size + this.#unread.size === 0) return withRest(next, this.guard(next.rest));
         const read = this.#options.readsOf(next.scheduled.op).find((one) => this.#isHeldBack(idOf(one)));
         if (read === undefined) return withRest(next, this.guard(next.rest));
         const other = this.#onOtherKey(next.rest, context);
         if (other !== null) return withRest(other, this.guard(other.rest));
-        if (this.#mayOverwrite) return withRest(next, this.guard(next.rest));
-        return { scheduled: { ...next.scheduled, op: read }, rest: this.guard(undecided) };
+        if (!this.#mayOverwrite) return { scheduled: { ...next.scheduled, op: read }, rest: this.guard(undecided) };
+        if (idOf(next.scheduled.op) !== idOf(read)) this.overwritten.add(textOf(read));
+        return withRest(next, this.guard(next.rest));
       },
       update: (context, event) => {
         const updated = load.update(context, event);
@@ -173,10 +204,11 @@ export class ReadBack {
   #invoked(process: number, operation: Invocation): void {
     const { keyCount, readsOf } = this.#options;
     const own = idOf(operation);
-    if (this.#due.has(own)) this.#reading.set(process, own);
+    if (this.#due.has(own) || this.#unread.has(own)) this.#reading.set(process, own);
     for (const read of readsOf(operation)) {
       const id = idOf(read);
       if (id === own) continue;
+      this.#written?.add(id);
       this.#inUse.delete(id);
       this.#inUse.set(id, read);
     }
@@ -193,7 +225,7 @@ export class ReadBack {
   }
 
   #isHeldBack(id: string): boolean {
-    return this.#due.has(id) && !this.#spared.has(id);
+    return this.#unread.has(id) || (this.#due.has(id) && !this.#spared.has(id));
   }
 
   /** Every second key, and the others at the next fault. Keys that still wait for an earlier read are not among them. */
@@ -207,6 +239,7 @@ export class ReadBack {
   /** The newest first, because their writes are the most likely to be lost. */
   #makeAllDue(spared: ReadonlySet<string> = new Set()): void {
     this.#spared = spared;
+    if (this.#isPutOff) this.#unread = new Set(this.#written);
     // Keys that the load has left during an outage still hold the last acknowledged writes.
     this.#due = new Map([
       ...[...this.#inUse].reverse(),

@@ -7,7 +7,6 @@ import { healedAt } from '../../../checkers/nemesis.ts';
 import { keysText, type UncheckedKeys, unservedKeys } from '../../../checkers/unserved-keys.ts';
 import type { Invocation, Op } from '../../../histories/op.ts';
 import type { Key } from '../../../histories/vocabularies.ts';
-import { stringifyJson } from '../../core/json.ts';
 import { secondsToNs } from '../../core/time.ts';
 import type { Generator, Thread } from '../../generators/generator.ts';
 import type { TestPlan } from '../../plan/plan.ts';
@@ -16,6 +15,7 @@ import { hasWorked, rewrittenValue } from '../../workloads/ending.ts';
 import type { FinalKeys } from '../../workloads/final-keys.ts';
 import { ttlOf } from '../../workloads/lock.ts';
 import { type AnyWorkload, countsAsWrite } from '../../workloads/workload.ts';
+import { textOf } from '../clients/read-back.ts';
 import { KeySweep, type SweptKey } from './key-sweep.ts';
 
 /** The most keys that are read, and the most that are written. */
@@ -33,13 +33,13 @@ interface Run {
   nowNs(): number;
   /** The reads that `ReadBack` still waits for. They come first, and the run is not valid without them. */
   due(): readonly Invocation[];
+  /** See `ReadBack.overwritten`. */
+  readonly overwritten: readonly string[];
   /** Does nothing if the run has been stopped. */
   send(generator: Generator<Invocation>): Promise<void>;
   /** The same within the time limit of `finalGenerator`. */
   sendEnding(generator: Generator<Invocation>): Promise<void>;
 }
-
-const textOf = ({ f, value }: Invocation): string => `${f} ${stringifyJson(value)}`;
 
 /** Undefined if the workload has no keys. With only `readsOf`, the text of a read stands for its key. */
 function finalKeysOf(workload: AnyWorkload): FinalKeys | undefined {
@@ -69,13 +69,15 @@ export async function checkKeys(run: Run): Promise<UncheckedKeys | undefined> {
   const check = new FinalCheck(run, keys);
   const reads = await check.read();
   const writes = reads.length === 0 ? await check.write() : [];
-  const { leftOut } = check;
-  return reads.length + writes.length + leftOut.length === 0 ? undefined : { reads, writes, leftOut };
+  const unchecked = { reads, writes, leftOut: check.leftOut, overwritten: run.overwritten };
+  return Object.values(unchecked).some(({ length }) => length > 0) ? unchecked : undefined;
 }
 
 class FinalCheck {
   readonly leftOut: string[] = [];
   readonly #run: Run;
+  /** A write would hide what has become of these keys. */
+  #unread: ReadonlySet<Key> = new Set();
   readonly #keys: FinalKeys;
   readonly #healed: number;
   readonly #written: ReadonlyMap<Key, Written>;
@@ -98,6 +100,7 @@ class FinalCheck {
       if (read !== undefined) reads.set(key, read);
     }
     const { failed, left } = await this.#sweep([...reads].map(([key, read]) => ({ key, operation: () => read })));
+    this.#unread = new Set(left);
     if (left.length > 0) this.leftOut.push(`a last read of ${left.length} of ${this.#written.size} keys`);
     const hasUnread = this.#keys.lacksRead && [...this.#written.values()].some(({ isRead }) => !isRead);
     if (hasUnread) this.leftOut.push('a last read of the keys of the load');
@@ -130,7 +133,7 @@ class FinalCheck {
 
   #writesOf(keys: readonly Key[]): readonly Omit<SweptKey, 'threads'>[] {
     return keys.flatMap((key) => {
-      const last = this.#written.get(key)?.last;
+      const last = this.#unread.has(key) ? undefined : this.#written.get(key)?.last;
       const write = (attempt: number, owner: string) =>
         last &&
         this.#keys.write?.(key, {

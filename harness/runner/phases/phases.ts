@@ -114,6 +114,7 @@ async function recover(context: RunContext): Promise<void> {
     timeoutSeconds: recovery.timeoutSeconds,
     nowNs: () => clock.now(),
     due: () => (workload.readsAllAtEnd ? [] : (context.readBack?.due ?? [])),
+    overwritten: [...(context.readBack?.overwritten ?? [])],
     send,
     sendEnding: (ending) => send(timeLimit(limitNs, ending)),
   });

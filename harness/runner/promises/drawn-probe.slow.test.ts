@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { decisionsIn, isHealing } from '../../../histories/faults.ts';
 import type { Invocation, Op } from '../../../histories/op.ts';
 import { isProbeStep } from '../../../nemesis/scenarios/probe.ts';
-import type { AnyClient } from '../../../targets/client.ts';
+import { type AnyClient, DidNotHappen } from '../../../targets/client.ts';
 import { raft } from '../../../targets/raft/index.ts';
 import type { Runtime } from '../../../targets/runtime.ts';
 import type { RunOptions } from '../../../targets/target.ts';
@@ -101,17 +101,21 @@ test('a replica that no longer counts is found and shrunk, and the repaired syst
   });
 });
 
-/** With `loses`, reads from the end of the load on find nothing of what was written before. */
-function losingAtEnd(loses: boolean) {
+/** With `loses`, reads from the end of the load on find nothing of what was written before. They fail for `unreadMs`. */
+function losingAtEnd(loses: boolean, unreadMs = 0) {
   const rewritten = new Set<unknown>();
   let startMs: number | undefined;
   const open = (session: { readonly runtime: Runtime }) => {
     const client: AnyClient = Object(raft).open(session);
-    const { clock } = session.runtime;
+    const { clock, timers } = session.runtime;
     startMs ??= clock.wall();
     const endMs = startMs + 1_000 * QUIET.timeLimitSeconds;
     const invoke = async (operation: Invocation) => {
       const [{ key }, isLate] = [Object(operation.value), clock.wall() >= endMs];
+      if (isLate && operation.f === 'read' && clock.wall() < endMs + unreadMs) {
+        await new Promise<void>((resolve) => void timers.after(1, resolve));
+        throw new DidNotHappen('loading');
+      }
       if (isLate && operation.f === 'write') rewritten.add(key);
       const answer = await client.invoke(operation);
       return loses && isLate && !rewritten.has(key) ? { key, value: null } : answer;
@@ -125,6 +129,8 @@ const KEYS = [
   ['keys that last long', { opsPerKey: 1_000 }],
   ['one fixed key', { opsPerKey: 100_000 }],
   ['one fixed key and visitors', { opsPerKey: 100_000, failoverSeconds: 0.1 }],
+  ['no reads after faults', { opsPerKey: 1_000, readBack: false }],
+  ['one fixed key and no reads after faults', { opsPerKey: 100_000, readBack: false }],
 ] as const;
 
 test.each(KEYS)('with %s, the probe does not overwrite a lost write', async (_, keys) => {
@@ -136,6 +142,16 @@ test.each(KEYS)('with %s, the probe does not overwrite a lost write', async (_, 
       checkers: loses ? { linearizable: { valid: false } } : { majority: { valid: true } },
     });
   }
+});
+
+test.each([
+  [3_000, true, false],
+  [3_000, false, true],
+  [8_000, true, 'unknown'],
+])('if the only key cannot be read for %d ms, and its loss is %s, the verdict is %s', async (ms, loses, valid) => {
+  const { result } = await tinyRun(losingAtEnd(loses, ms), { ...QUIET, opsPerKey: 100_000, workload: 'rw-register' });
+  expect(result.valid).toBe(valid);
+  expect(JSON.stringify(result.checkers).includes('wrote that key unread')).toBe(valid === 'unknown');
 });
 
 test.each(KEYS)('with %s, the probe finds a replica that no longer counts', async (_, keys) => {

@@ -22,10 +22,7 @@ const SHARE_WITH_LEADER = 0.5;
 /** Not round, because the history could not tell the order of a request and a node's timer in one instant. */
 const LOOK_MS = 5.003;
 const RETRY_MS = 100;
-/**
- * For this share of the time for recovery, only leaders are asked. A request that gets lost costs its whole timeout. So long,
- * a write also waits for the read that shows what the faults have left of its key. Only writes can prove a standstill.
- */
+/** For this share of the time for recovery, only leaders are asked. A request that gets lost costs its whole timeout. */
 const PATIENCE = 1 / 8;
 
 /** Whether the seed of this run gives it the probe. Limits are about the plain run. */
@@ -59,7 +56,7 @@ export class DrawnProbe {
 
   /** Call this when the load is suspended, and before any fault is healed. */
   async run(): Promise<void> {
-    const [{ plan, readBack }, { cluster, majority }] = [this.#context, this.#probing];
+    const [{ plan, readBack, recorder }, { cluster, majority }] = [this.#context, this.#probing];
     const random = randomOf(plan.seed).fork('majorities');
     const keepsLeader = random.float() < SHARE_WITH_LEADER;
     const needed = new Set<NodeId>();
@@ -73,6 +70,7 @@ export class DrawnProbe {
       const order = random.shuffle(cluster.nodes).toSorted((a, b) => rankOf(a) - rankOf(b));
       const kept = this.#bareMajority(order, keepsLeader || isStuck || needed.size > 0 ? leader : undefined);
       if (kept === undefined || kept.every((node) => needed.has(node))) break;
+      if (needed.size === 0) readBack?.beginProbe(recorder.history);
       readBack?.putOff({ mayOverwrite: false });
       if (!(await this.#round(kept))) break;
       for (const node of kept) needed.add(node);
@@ -116,18 +114,22 @@ export class DrawnProbe {
     return isServed;
   }
 
-  /** The requests get rarer, because each one without an answer makes the history harder to check. */
+  /**
+   * The requests get rarer, because each one without an answer makes the history harder to check. A read that must precede
+   * the write gets the whole time for recovery. Then the writes get it, too, because only they can prove a standstill.
+   */
   async #askUntilJudged(kept: readonly NodeId[], out: readonly NodeId[]): Promise<void> {
     const [{ plan, clock, readBack, recovery }, { majority }] = [this.#context, this.#probing];
     const [beganNs, limitMs] = [clock.now(), plan.recoverySeconds * 1_000];
     const [patienceMs, nextMs] = [limitMs * PATIENCE, new Map<NodeId, number>()];
-    for (let ms = 0; ms < 1.5 * limitMs + 2_000 * recovery.timeoutSeconds;) {
+    for (let ms = 0, readingMs = 0; ms - readingMs < 1.5 * limitMs + 2_000 * recovery.timeoutSeconds;) {
       await this.#sleep(LOOK_MS + Math.min(ms, patienceMs) / 8);
       ms = nsToMs(clock.now() - beganNs);
       if (majority.isServed || !this.#goesOn) return;
       if (ms > patienceMs && majority.doubtWithout(out) !== undefined) return;
       if (ms > 2 * patienceMs && nextMs.size === 0) return;
-      readBack?.putOff({ mayOverwrite: ms >= patienceMs });
+      readBack?.putOff({ mayOverwrite: ms >= limitMs });
+      if (readBack?.needsRead) readingMs = ms;
       for (const node of ms < patienceMs ? this.#likelyServers(kept) : kept) {
         const request = ms < (nextMs.get(node) ?? 0) ? undefined : this.#ask(node);
         if (request === undefined) continue;

@@ -49,6 +49,7 @@ export async function probeFormerVictims(
     return untried();
   };
   if (nextVictim() === undefined) return untried();
+  context.readBack?.beginProbe(context.recorder.history);
   const load = interpreter.resume().finally(() => {
     hasLoad = false;
   });

@@ -8,6 +8,7 @@ import { clientsFindLeader, contactOf, contactsOf, isPrimary } from '../clients/
 import { ReadBack } from '../clients/read-back.ts';
 import { Recovery } from '../clients/recovery.ts';
 import type { Deployment } from '../deployment.ts';
+import { drawsProbe } from '../promises/drawn-probe.ts';
 import { PromiseWatch } from '../promises/watch.ts';
 import { checksTrials, TrialChecks } from '../trials/checks.ts';
 import { allOf, type WatchedRun, type Watcher } from './watcher.ts';
@@ -45,12 +46,14 @@ function recoveryOf(test: Test, cluster: Cluster): Recovery {
 }
 
 /** The operations of a reproduction contain these reads. */
-function readBackOf({ plan, workload }: Test, cluster: Cluster): ReadBack | undefined {
+function readBackOf(test: Test, cluster: Cluster): ReadBack | undefined {
+  const { plan, workload } = test;
   const { readsOf } = workload;
-  if (!plan.readBack || readsOf === undefined || plan.reproduction !== undefined) return undefined;
+  if (readsOf === undefined || plan.reproduction !== undefined) return undefined;
+  if (!plan.readBack && !plan.finalProbe && !drawsProbe(test)) return undefined;
   const primaries = () => cluster.nodes.filter((node) => isPrimary(cluster, node));
   // After a crash point the reads come first, because the next write would sync what the crash has left.
   const skipsDueKeys =
     kindOfRun(plan).hasRealPrograms && workload.independent !== undefined && !namesPoints(plan.nemesis);
-  return new ReadBack({ keyCount: plan.keyCount, readsOf, primaries, skipsDueKeys });
+  return new ReadBack({ keyCount: plan.keyCount, readsOf, primaries, skipsDueKeys, isOnlyForProbe: !plan.readBack });
 }

@@ -271,6 +271,30 @@ const crashingClient = (f: string): string => `open(context) {
     return { invoke: (operation) => client.invoke(operation).finally(() => operation.f === '${f}' && operation.value.value % 100 !== 1 && operation.no.field) };
   },`;
 
+/** With `loses`, a key that nobody has written since the end of the load is empty. Reads fail in the second after that end. */
+const coldAtEnd = (loses: boolean) => {
+  const system = majorities(
+    'true',
+    `open(context) {
+    const [client, { clock, timers }] = [({ ${MESSAGE_CLIENT} }).open(context), context.runtime];
+    const lateMs = () => clock.wall() - state.startMs - 2000;
+    return { async invoke(operation) {
+      state.startMs ??= clock.wall();
+      const [ms, { f, value }] = [lateMs(), operation];
+      if (ms >= 0 && f === 'write') state.rewritten.add(value.key);
+      if (ms >= 0 && ms < 1000 && f === 'read') await new Promise((_, reject) => timers.after(1, () => reject(new DidNotHappen('loading'))));
+      const answer = await client.invoke(operation);
+      return ${loses} && ms >= 0 && !state.rewritten.has(value.key) ? { ...answer, value: null } : answer;
+    } };
+  },`,
+  );
+  return {
+    ...system,
+    code: system.code.replace('const [held, waiting]', 'state = { rewritten: new Set() };\n    $&'),
+    flags: [...system.flags, '--key-count', '1', '--ops-per-key', '100000', '--read-back', 'off'],
+  };
+};
+
 const withChecker = (name: string, result: string, count = 'writes') => ({
   hasOwnCheckers: true as const,
   ...notebook(
@@ -609,6 +633,8 @@ export const SYSTEMS: readonly System[] = [
   },
   { name: 'protocol-whose-majorities-serve', ...majorities('true') },
   { name: 'protocol-whose-third-node-never-counts', fails: 'majority', ...majorities("self !== 'n3'") },
+  { name: 'protocol-that-reads-late-in-a-probe', ...coldAtEnd(false) },
+  { name: 'protocol-that-loses-its-key-before-a-probe', fails: 'linearizable', ...coldAtEnd(true) },
   { name: 'protocol-whose-client-crashes-in-writes', isUnknown: true, ...majorities('true', crashingClient('write')) },
   {
     name: 'protocol-whose-client-crashes-in-a-wait',

@@ -9,7 +9,7 @@ import { withEveryKind } from '../../../checkers/each-kind.ts';
 import { mostFrequentError } from '../../../checkers/exceptions.ts';
 import { healedAt, healingText, nemesisBites } from '../../../checkers/nemesis.ts';
 import { okFraction } from '../../../checkers/ok-fraction.ts';
-import { uncheckedIn } from '../../../checkers/unserved-keys.ts';
+import { doubtAboutKeys, uncheckedIn } from '../../../checkers/unserved-keys.ts';
 import { at, invalid, operationAt, shownWithCulprit, withMore } from '../../../checkers/violation.ts';
 import type { Invocation, Output, Vocabulary } from '../../../histories/op.ts';
 import { traitsOf } from '../../../nemesis/index.ts';
@@ -111,6 +111,8 @@ function withFollowers(liveness: AnyChecker, nodes: number, needsEveryNode: bool
       const last = end.findLast(({ type, process }) => (type === 'fail' || type === 'info') && process !== 'nemesis');
       if (isServed && reads.length > 0 && !(last && isUnavailable(last)))
         return { valid: 'unknown', because: verdict.because, evidence };
+      const doubt = doubtAboutKeys(history);
+      if (isServed && doubt !== undefined) return { valid: 'unknown', because: doubt, evidence };
       const withGaps = { ...evidence, ...(leftOut.length > 0 && { unseen: leftOut }) };
       if (isServed && !(needsEveryNode && isSilent))
         return withEveryKind({ valid: true, evidence: withGaps }, history, {});

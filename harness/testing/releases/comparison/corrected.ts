@@ -11,6 +11,11 @@ const ofOlderForm = (name: string): string => `backend: ${name} in a file of 0.3
 
 export const CORRECTED: readonly Correction[] = [
   {
+    because: 'A probe no longer overwrites a lost write.',
+    differences: ['exit 0 -> 1'],
+    rows: ['system: protocol-that-loses-its-key-before-a-probe'],
+  },
+  {
     because: 'A link inside a folder of logs is read.',
     differences: ['exit 0 -> 1'],
     rows: ['hidden: log of Node.js, link in a folder, faulty'],
