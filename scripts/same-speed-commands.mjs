@@ -6,7 +6,9 @@ import { root } from './other-version.mjs';
 import { runUntil, takeTurns } from './same-speed-turns.mjs';
 
 export const ROWS = [
-  { name: 'readme' },
+  { name: 'readme', flags: '--nemesis partition' },
+  // Each kill starts a simulated process again.
+  { name: 'service', files: 'examples/http-kv', flags: '--target primary.ts --nemesis kill:n2 --nemesis-interval 1' },
   { name: 'raft', runs: 200 },
   { name: 'locks', runs: 100 },
   { name: 'quorum', runs: 100 },
@@ -21,16 +23,17 @@ const CAMPAIGN = 'store/campaigns/speed';
 
 /** Prints a line for each measurement. Returns whether every row did the same work, and none has become slower. */
 export async function compareCommands(rows, { other, folder, signal }) {
-  const sideOf = (checkout, { example }) => {
+  const sideOf = (checkout, { example, files }) => {
     const cwd = mkdtempSync(path.join(folder, 'side-'));
     // Each version runs its own wrapper, under the same name.
     if (example) cpSync(path.dirname(builtWrapper(example, undefined, checkout)), cwd, { recursive: true });
+    if (files) cpSync(path.join(root, files), cwd, { recursive: true });
     return { checkout, cwd };
   };
   const compare = async (row) => {
     const sides = [other, root].map((checkout) => sideOf(checkout, row));
     const [before, now] = await (row.runs === undefined
-      ? measureTest(sides, signal)
+      ? measureTest(sides, row, signal)
       : measureCampaign(sides, row, await headOf(sideOf(other, row), row, signal), signal));
     const problem = problemOf(before, now);
     const work = ['runs', 'operations', 'faults'].map((count) => `${before[count]} and ${now[count]} ${count}`);
@@ -59,9 +62,9 @@ export function problemOf(before, now) {
   return mayHideLoss ? 'NOT COMPARABLE: the runs did less work' : undefined;
 }
 
-/** The README's command. No file fixes its short runs, but they end after a fixed amount of work. */
-async function measureTest(sides, signal) {
-  const ended = await takeTurns(sides, ['test', '--nemesis', 'partition', '--seed', '1', '--json'], signal);
+/** A test. No file fixes its short runs, but they end after a fixed amount of work. */
+async function measureTest(sides, { flags }, signal) {
+  const ended = await takeTurns(sides, ['test', ...flags.split(' '), '--seed', '1', '--json'], signal);
   return ended.map(({ seconds, output }) => {
     const { operations, faults, shortRuns } = JSON.parse(output);
     return {
