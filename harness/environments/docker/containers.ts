@@ -44,6 +44,8 @@ interface StartedContainer {
 /** Tells testcontainers which engine to use, because it searches in fewer places than `findEngine`. */
 export function useEngine({ address }: Pick<Engine, 'address'>): void {
   process.env.DOCKER_HOST = address;
+  // It would rename images that the harness has built or pulled already, and then try to pull them.
+  delete process.env.TESTCONTAINERS_HUB_IMAGE_NAME_PREFIX;
 }
 
 export async function startContainer(spec: ContainerSpec): Promise<StartedContainer> {

@@ -166,14 +166,20 @@ async function ensureImage(docker: Docker, name: string, use: string): Promise<s
   return pulled;
 }
 
+interface ProgressLine {
+  readonly errorDetail?: { readonly message: string };
+  /** Docker has deprecated it. */
+  readonly error?: string;
+}
+
 /** Waits for the end of a pull or build. Rejects with its error. */
 export function waitForProgress(docker: Docker, stream: NodeJS.ReadableStream): Promise<void> {
   return new Promise((resolve, reject) => {
-    docker.modem.followProgress(stream, (error: Error | null, lines: readonly { readonly error?: string }[]) => {
+    docker.modem.followProgress(stream, (error: Error | null, lines: readonly ProgressLine[]) => {
       if (error !== null) return reject(error);
       // The engine has sent its status before the work began, so it reports a failure as a line of the stream.
-      const failure = lines.find((line) => line.error !== undefined);
-      return failure === undefined ? resolve() : reject(new Error(failure.error));
+      const [failure] = lines.flatMap((line) => line.errorDetail?.message ?? line.error ?? []);
+      return failure === undefined ? resolve() : reject(new Error(failure));
     });
   });
 }
