@@ -402,6 +402,11 @@ export interface Deployment {
    */
   readonly worksWithout?: readonly string[] | undefined;
   /**
+   * The simulation runs the Node.js programs as unchanged servers, and answers their system calls. Use it for what the
+   * simulation of Node.js refuses, such as `node:sqlite`, worker threads and child processes.
+   */
+  readonly unchangedServer?: boolean | undefined;
+  /**
    * Your own placeholders. Each one joins a text for every node, such as
    * `n1=http://10.0.0.1:2380,n2=http://10.0.0.2:2380`.
    */

@@ -507,6 +507,7 @@ export const definitionSchema = strictFields({
   files: files.optional(),
   logs: z.array(nonEmptyText, 'expected a list of files or folders').optional(),
   worksWithout: z.array(callOrPath, 'expected a list of system calls, such as [io_uring_setup]').optional(),
+  unchangedServer: flag.optional(),
   lists: lists.optional(),
   sharesAddresses: flag.optional(),
   ready: z.union([ready, code<Code<'ready'>>()]).optional(),

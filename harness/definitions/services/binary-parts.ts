@@ -13,15 +13,14 @@ interface BinaryParts {
 }
 
 /**
- * Node.js programs run in threads, and a database that stands alone runs behind the gate. All other commands, and the
- * servers of a cluster, run unchanged. `folder` is undefined for a built-in target, which is such a cluster.
+ * Node.js programs run in threads, unless the target says `unchangedServer`, and a database that stands alone runs behind
+ * the gate. All other commands, and the servers of a cluster, run unchanged. `folder` is undefined for a built-in target, which is such a cluster.
  */
 export function binaryParts(parts: readonly AnyDefinition[], folder: string | undefined): BinaryParts {
   const isNeeded = (part: AnyDefinition): boolean =>
     commandsIn(part).some(
       (words) => folder === undefined || 'isBinary' in nodeStepsOf(writtenLaunch(part, words, folder)),
-    ) ||
-    (isOwnServer(part) && replicates(part));
+    ) || (isOwnServer(part) ? replicates(part) : part.unchangedServer === true && commandsIn(part).length > 0);
   const needed = parts.filter(isNeeded);
   const chosen = parts.filter((part) => needed.includes(part) || (needed.length > 0 && isOwnServer(part)));
   const obstacles = parts.map((part) =>

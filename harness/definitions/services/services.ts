@@ -58,6 +58,7 @@ function partOf(definition: AnyDefinition, name: string, fields: ServiceFields):
   return {
     ...base,
     ...ownDeployment(name, fields),
+    unchangedServer: definition.unchangedServer,
     environment: { ...Object.fromEntries(shared), ...fields.environment },
   };
 }

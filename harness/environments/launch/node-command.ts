@@ -15,6 +15,8 @@ export interface NodeCommand {
   /** Options of Node.js that change what a program does, and that a thread can have. */
   readonly flags: readonly string[];
   readonly typescript?: TypeScriptTool | undefined;
+  /** The first option of Node.js that a thread cannot have, and that is not known to be harmless. */
+  readonly refusedOption?: string | undefined;
 }
 
 /** A file of `--env-file`, or an optional one of `--env-file-if-exists`. */
@@ -80,15 +82,33 @@ const ENVIRONMENT_FILE = new Set(['--env-file', '--env-file-if-exists']);
 const TSCONFIG = new Set(['--tsconfig', '--project', '-P']);
 const CONDITIONS = new Set(['--conditions', '-C']);
 const THREAD_FLAGS = new Set([
-  '--enable-source-maps',
-  '--experimental-vm-modules',
-  '--insecure-http-parser',
-  '--preserve-symlinks',
-  '--preserve-symlinks-main',
+  ...['--enable-source-maps', '--insecure-http-parser', '--preserve-symlinks', '--preserve-symlinks-main'],
+  ...['--experimental-vm-modules', '--experimental-import-meta-resolve', '--experimental-strip-private-modules'],
+  ...['--no-strip-types', '--no-experimental-strip-types', '--no-network-family-autoselection'],
 ]);
-/** Other options whose value is the next word. They do not matter in the simulation. */
+/** Options for the thread that have a value, and their valid values. */
+const THREAD_SETTINGS = new Map([
+  ['--unhandled-rejections', /^(?:throw|strict|warn|warn-with-error-code|none)$/],
+  ['--dns-result-order', /^(?:verbatim|ipv[46]first)$/],
+  ['--max-http-header-size', /^\d+$/],
+  ['--network-family-autoselection-attempt-timeout', /^\d+$/],
+]);
+/** They tune V8, add diagnostics, choose certificates, or turn on what is on by default. */
+const HARMLESS = new RegExp(
+  `^--(?:${[
+    '(?:max|min)-(?:old-space|semi-space|heap)-size(?:-percentage)?|stack-size|stack-trace-limit|v8-pool-size',
+    'no-opt|no-lazy|nolazy|optimize-for-size|gc-interval|use-largepages|zero-fill-buffers|title|disable-sigusr1',
+    'no-warnings|no-deprecation|pending-deprecation|disable-warning|redirect-warnings|abort-on-uncaught-exception',
+    '(?:trace|inspect|watch|report|cpu-prof|heap-prof|heapsnapshot|perf)(?:-.+)?|diagnostic-dir',
+    'use-(?:openssl|bundled|system)-ca|harmony|strip-types|require-module|(?:es-module|experimental)-specifier-resolution',
+    'experimental-(?:modules|json-modules|wasm-modules|top-level-await|detect-module|require-module|strip-types)',
+    'experimental-(?:fetch|websocket|abortcontroller|global-.+|webstorage|worker|report|sqlite|ffi)',
+  ].join('|')})$`,
+);
+/** Other options whose value is the next word. */
 const WITH_VALUE = ['--title', '--stack-trace-limit', '--disable-warning', '--watch-path', '--include', '--exclude'];
-const TAKES_VALUE = new Set([...MODULE_OPTIONS, ...ENVIRONMENT_FILE, ...TSCONFIG, ...CONDITIONS, ...WITH_VALUE]);
+const READ_HERE = new Set([...MODULE_OPTIONS, ...ENVIRONMENT_FILE, ...TSCONFIG, ...CONDITIONS]);
+const TAKES_VALUE = new Set([...READ_HERE, ...THREAD_SETTINGS.keys(), ...WITH_VALUE]);
 const CODE = new Set(['-e', '--eval', '-p', '--print', '-', '--test', '--run']);
 
 const LOADERS: readonly (readonly [TypeScriptTool['name'], RegExp])[] = [
@@ -101,11 +121,20 @@ function parsedWords(words: readonly string[], runtime: TypeScriptTool['name'] |
   const [preloads, flags, environmentFiles]: [string[], string[], EnvironmentFile[]] = [[], [], []];
   let name = runtime;
   let tsconfig: string | undefined;
+  let refusedOption: string | undefined;
   for (let i = 0; i < words.length; i++) {
     const word = words[i] ?? '';
     if (!word.startsWith('-')) {
       const typescript = name && { name, tsconfig };
-      return { program: word, parameters: words.slice(i + 1), preloads, environmentFiles, flags, typescript };
+      return {
+        program: word,
+        parameters: words.slice(i + 1),
+        preloads,
+        environmentFiles,
+        flags,
+        typescript,
+        refusedOption,
+      };
     }
     const [option = '', given] = word.startsWith('--') ? word.split(/=(.*)/s) : [word];
     if (CODE.has(option)) return undefined;
@@ -121,8 +150,16 @@ function parsedWords(words: readonly string[], runtime: TypeScriptTool['name'] |
     if (TSCONFIG.has(option)) tsconfig = value;
     if (CONDITIONS.has(option)) flags.push(`--conditions=${value}`);
     if (THREAD_FLAGS.has(option)) flags.push(option);
+    else if (THREAD_SETTINGS.get(option)?.test(value)) flags.push(`${option}=${value}`);
+    else if (isRefused(option, runtime !== undefined)) refusedOption ??= option;
   }
   return undefined;
+}
+
+/** tsx and ts-node have options of their own, and pass the others on to Node.js. */
+function isRefused(option: string, hasTool: boolean): boolean {
+  if (option === '--' || READ_HERE.has(option) || HARMLESS.test(option.replaceAll('_', '-'))) return false;
+  return !hasTool || process.allowedNodeEnvironmentFlags.has(option);
 }
 
 /** The runtime with which the shell starts a script, such as those in `node_modules/.bin`. */

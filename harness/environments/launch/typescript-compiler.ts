@@ -3,6 +3,7 @@
  * files. Simulated threads call it through the simulation, so that all nodes and runs share one compiler and its results.
  * It checks no types.
  */
+import { stripTypeScriptTypes } from 'node:module';
 import { dirname } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type { Node, SourceFile } from 'typescript/ast';
@@ -14,7 +15,7 @@ import type { TypeScriptTool } from './node-command.ts';
 
 export type ModuleFormat = 'module' | 'commonjs';
 
-/** `tool` is undefined if the command gives TypeScript to Node.js itself. */
+/** `tool` is undefined for a target file. */
 interface Settings {
   readonly tool: TypeScriptTool['name'] | undefined;
   readonly tsconfig: string | undefined;
@@ -33,12 +34,13 @@ interface Calls {
     readonly given: {
       readonly file: string;
       readonly source: string;
-      /** Undefined if the syntax decides. */
-      readonly format: ModuleFormat | undefined;
+      readonly format: ModuleFormat;
       readonly options: Options;
     };
     readonly answer: Compiled;
   };
+  /** As Node.js itself runs TypeScript. The answer is null if Node.js rejects the code. */
+  readonly strip: { readonly given: { readonly source: string }; readonly answer: string | null };
   /** Keeps the form of each import and export, and reads the imported files to leave out the names of types. */
   readonly emit: { readonly given: { readonly file: string; readonly options: Options }; readonly answer: string };
 }
@@ -88,7 +90,9 @@ function answerOf(call: CompilerCall): string {
   if (call.do === 'configure') return JSON.stringify(configure(call));
   if (call.do === 'emit') return JSON.stringify(emit(call));
   if (answers.size >= MAX_ANSWERS) answers.clear();
-  return answers.getOrInsertComputed(JSON.stringify(call), () => JSON.stringify(compile(call)));
+  return answers.getOrInsertComputed(JSON.stringify(call), () =>
+    JSON.stringify(call.do === 'strip' ? strip(call) : compile(call)),
+  );
 }
 
 const MAX_ANSWERS = 10_000;
@@ -158,8 +162,7 @@ function emitOptions(given: Options, tool: Settings['tool']): Options {
 
 const OUTPUT: Options = { target: ES_2022, inlineSourceMap: true };
 
-function compile({ file, source, format: given, options }: Call<'compile'>): Answer<Compiled> {
-  const format = given ?? (syntaxTreeOf(file, source).externalModuleIndicator ? 'module' : 'commonjs');
+function compile({ file, source, format, options }: Call<'compile'>): Answer<Compiled> {
   const isModule = format === 'module';
   const hasMeta = !isModule && source.includes(IMPORT_META);
   const { outputText, diagnostics = [] } = compiler().transpileModule(
@@ -179,6 +182,19 @@ function compile({ file, source, format: given, options }: Call<'compile'>): Ans
   if (problem !== undefined) return { error: textOf(problem) };
   const code = options.esModuleInterop === false ? withoutInterop(outputText) : outputText;
   return { value: { format, source: hasMeta ? withMetaVariable(code, file) : code } };
+}
+
+function strip({ source }: Call<'strip'>): Answer<string | null> {
+  const { emitWarning } = process;
+  // The function warns that it is experimental, which a user who runs `node main.ts` does not see.
+  process.emitWarning = () => undefined;
+  try {
+    return { value: stripTypeScriptTypes(source) };
+  } catch {
+    return { value: null };
+  } finally {
+    process.emitWarning = emitWarning;
+  }
 }
 
 function emit({ file, options }: Call<'emit'>): Answer<string> {

@@ -2,7 +2,7 @@
  * Stops the calling thread in the code of a node, under the inspector of Node.js. The thread steps by itself to the first
  * statement of that code, and waits there until a debugger is attached.
  */
-import { open, Session, waitForDebugger } from 'node:inspector';
+import inspector from 'node:inspector';
 import type { NodeId } from '../../../targets/runtime.ts';
 
 /** What a debugger needs to know about the run. */
@@ -21,6 +21,9 @@ export type StopMessage = Pick<Stop, 'node' | 'timeNs'>;
 
 /** The real one: in a simulated process, it is replaced by a channel that reaches no other thread. */
 const { BroadcastChannel } = globalThis;
+
+/** A simulated process refuses these. */
+const { open, Session, waitForDebugger } = inspector;
 
 /** Stops at the next statement that this thread executes in a file of a target, or of a user. */
 export function stopInCode({ node, port, timeNs, nodes }: Stop): void {

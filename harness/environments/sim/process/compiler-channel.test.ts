@@ -35,7 +35,13 @@ function asked(call: unknown) {
 }
 
 test('a call is answered after Ctrl-C has ended the compiler', () => {
-  const { channel, answer } = asked({ do: 'compile', file: '/a.ts', source: 'enum Signal { Sent }', options: {} });
+  const { channel, answer } = asked({
+    do: 'compile',
+    file: '/a.ts',
+    source: 'enum Signal { Sent }',
+    format: 'module',
+    options: {},
+  });
   Reflect.get(compiler(), 'client').channel.child.kill('SIGKILL');
   answerCompiler(channel);
   expect(JSON.parse(answer()).value.source).toContain('Signal["Sent"]');

@@ -7,6 +7,7 @@ import { terminate } from '../../../core/terminate.ts';
 import { SLICE_MS } from '../../../core/time-limit.ts';
 import { bundleFile } from './bundle-file.ts';
 import { answerCompiler, type CompilerChannel } from './compiler-channel.ts';
+import { type UnknownOptions, unknownOptions } from './known-options.ts';
 import type { HostState, ResultMessage, Turn, TurnMessage, TurnResult } from './protocol.ts';
 import { countedMs, type ThreadUsage, usageOf } from './thread-time.ts';
 
@@ -21,6 +22,7 @@ export interface ThreadData {
   readonly compiler: CompilerChannel;
   /** Whether the thread may be asked to run another process after its first one. */
   readonly isReusable: boolean;
+  readonly unknownOptions: UnknownOptions;
 }
 
 export const GIVEN = 0;
@@ -80,7 +82,13 @@ export class ProcessThread {
     const calls = new MessageChannel();
     this.#compiler = { port: calls.port1, answers: new Int32Array(new SharedArrayBuffer(4)) };
     const compiler = { ...this.#compiler, port: calls.port2 };
-    const workerData: ThreadData = { turns: this.#turns, port: port2, compiler, isReusable };
+    const workerData: ThreadData = {
+      turns: this.#turns,
+      port: port2,
+      compiler,
+      isReusable,
+      unknownOptions: unknownOptions(),
+    };
     this.#worker = new Worker(bundleFile(`${kind}-thread`), {
       workerData,
       transferList: [port2, calls.port2],

@@ -53,6 +53,8 @@ export interface ProcessEnvironment extends HostEnvironment {
   nodeRequest?(number: number, request: NodeRequest): void;
   clientError?(error: Extract<ProcessEffect, readonly ['clientError', unknown]>[1]): void;
   unknownHost?(name: string): void;
+  /** Takes the place of `undecided` for a call that the simulation has refused. */
+  refused?(reason: string): void;
   /** Receives what the process prints, in place of the log of its node. */
   print?(text: string, isOutput: boolean): void;
   /** Passes a signal to a process of the node. */
@@ -310,7 +312,7 @@ export class SimulatedProcess implements FileObserver {
         this.#environment.clientError?.(effect[1]);
         return;
       case 'unsupported':
-        this.#environment.undecided(`called ${effect[1]}, which cannot be simulated`);
+        (this.#environment.refused ?? this.#environment.undecided)(`called ${effect[1]}, which cannot be simulated`);
         return;
       case 'unknownHost':
         this.#environment.unknownHost?.(effect[1]);

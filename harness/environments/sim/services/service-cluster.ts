@@ -91,8 +91,13 @@ function serviceIn({ program }: DeployRequest): Service {
   return program;
 }
 
-const errorOfStart = (error: unknown): unknown =>
-  error instanceof ClientDefect ? new StartFailure(`the clients did not start: ${error.message}`) : error;
+/** A program may catch a refusal and then fail in words of its own, so the refusal comes first. */
+function errorOfStart(error: unknown, { refusal }: SimulatedService): unknown {
+  if (error instanceof ClientDefect) return new StartFailure(`the clients did not start: ${error.message}`);
+  if (!(error instanceof StartFailure) || refusal === undefined) return error;
+  const failure = new StartFailure(`${refusal}, or choose --env local`, error.message.split('\n', 1));
+  return Object.assign(failure, { node: error.node });
+}
 
 /** The faults that the simulation offers only to protocols and unchanged programs, each with the reason. */
 export const NEVER_FOR_SERVICES = {
@@ -148,7 +153,7 @@ export class ServiceCluster extends SimCluster {
       return cluster;
     } catch (error) {
       await cluster.stop();
-      throw errorOfStart(error);
+      throw errorOfStart(error, cluster.#service);
     }
   }
 
@@ -317,7 +322,7 @@ export class ServiceCluster extends SimCluster {
       const names = services.map(({ name }) => name);
       return servers && { services: names, endNs: this.clock.now(), servers, files, undecided, unknownHosts };
     } catch (error) {
-      throw errorOfStart(error);
+      throw errorOfStart(error, this.#service);
     } finally {
       await this.stop();
     }
@@ -366,7 +371,7 @@ export class ServiceCluster extends SimCluster {
     setLogsAside(this.#request, ++this.#freshStarts);
     this.#erase();
     await this.#supervisor.start(this.#startControl(super.report().crashes.length)).catch((error: unknown) => {
-      throw errorOfStart(error);
+      throw errorOfStart(error, this.#service);
     });
   }
 

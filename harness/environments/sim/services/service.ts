@@ -101,7 +101,11 @@ export function commandsOn(host: Host | undefined): NodeCommands | undefined {
 
 const NO_STATUS: NodeStatus = { role: 'node', primary: false };
 
+const AS_UNCHANGED = 'To simulate it as an unchanged server instead, add "unchangedServer: true" to the target';
+
 export class SimulatedService {
+  /** The first call of a Node.js program that was refused, with the advice. */
+  refusal: string | undefined;
   readonly #options: ServiceOptions;
   readonly #installations = new Map<NodeId, Installation>();
   readonly #ending = new Set<Promise<void>>();
@@ -276,6 +280,11 @@ export class SimulatedService {
       hostNamed: (name) => addresses.find(name),
       addressOf: (name) => addresses.of(name),
       undecided: (reason) => undecided(`${incarnation.host.id} ${reason}`),
+      refused: (reason) => {
+        const refusal = `${incarnation.host.id} ${reason}. ${AS_UNCHANGED}`;
+        this.refusal ??= refusal;
+        undecided(refusal);
+      },
       unknownHost,
     };
   }

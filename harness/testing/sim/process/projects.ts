@@ -194,6 +194,41 @@ export const projects: { readonly [name: string]: Project } = {
       mainModule(command, type),
     ]),
   ),
+  'the rules of Node.js for TypeScript without a tool': {
+    local: { command: 'node main.ts', workingDirectory: '.' },
+    files: {
+      'tsconfig.json': { compilerOptions: { paths: { plugin: ['./plugin.ts'] } } },
+      'plugin.ts': "export const name: string = 'plugin'; Reflect.set(globalThis, 'plugin', true);",
+      'common.cts':
+        "const size: number = 2; module.exports = [size, typeof require.cache, require('./plugin.ts').name];",
+      'enum.ts': 'export enum Level { High }',
+      'types.ts': 'export type Id = string;',
+      'user.ts': "import { Id } from './types.ts';",
+      'data.json': {},
+      'main.ts': `import { name } from './plugin.ts';
+        import common from './common.cts';
+        import './serve.cjs';
+        see(Reflect.get(globalThis, 'plugin'), ...common);
+        for (const other of ['./enum.ts', './plugin', './plugin.js', 'plugin', './data.json', './user.ts'])
+          see(await import(other).then(() => 'loaded', (error: any) => error.code ?? error.name));`,
+    },
+    seen: [
+      'true 2 object plugin',
+      'ERR_UNSUPPORTED_TYPESCRIPT_SYNTAX',
+      ...Array.from({ length: 3 }, () => 'ERR_MODULE_NOT_FOUND'),
+      'ERR_IMPORT_ATTRIBUTE_MISSING',
+      'SyntaxError',
+    ],
+  },
+  'options of Node.js that change what a program does': {
+    local: { command: 'node --unhandled-rejections=none --max-http-header-size 999 main.cjs', workingDirectory: '.' },
+    files: {
+      'main.cjs': `require('./serve.cjs');
+        Promise.reject(new Error('ignored'));
+        setTimeout(() => see(require('node:http').maxHeaderSize), 1);`,
+    },
+    seen: ['999'],
+  },
   'the main module in CommonJS and TypeScript': {
     local: { command: 'tsx main.ts', workingDirectory: '.' },
     files: {

@@ -2,9 +2,12 @@
  * Prepares a thread for a simulated process: replaces clocks, timers, random numbers, network and files of Node.js. This
  * must happen before any module of the process is loaded.
  */
+import crypto from 'node:crypto';
 import fs from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 import { resolve } from 'node:path';
+import hooks from 'node:perf_hooks';
+import timers from 'node:timers/promises';
 import { inspect, parseEnv } from 'node:util';
 import { workerData } from 'node:worker_threads';
 import { NS_PER_MS } from '../../../../core/time.ts';
@@ -15,21 +18,27 @@ import { refusedAddonIn } from '../refused-addons.ts';
 import { ownThreadId } from '../thread-time.ts';
 import { installAddons } from './addons.ts';
 import { installClocks } from './clocks.ts';
+import { simulateContexts } from './contexts.ts';
+import { hideEngine } from './engine.ts';
+import { FileHandle } from './file-handle.ts';
 import type { FilesOptions } from './file-tree.ts';
 import { installFiles } from './files.ts';
+import { simulateInternalClocks } from './internal-clocks.ts';
 import { hideMachine } from './machine.ts';
 import { simulateMeasurements } from './measurements.ts';
 import { installNativeWork } from './native-work.ts';
 import { SimulatedNetwork } from './network.ts';
+import { separateFromOtherThreads } from './own-process.ts';
 import { ProcessKernel } from './process-kernel.ts';
 import { installRandom } from './random.ts';
+import { refuseOptions, refuseUnknownNames } from './refusals.ts';
 import { replace } from './replace.ts';
 import { prepareReuse } from './reuse.ts';
 import { simulateSignals } from './signals.ts';
 import { recordSockets } from './socket-records.ts';
 import { simulateStandardInput, simulateStandardOutput } from './standard-streams.ts';
 import { installTimers } from './timers.ts';
-import { refuseUnsupported } from './unsupported.ts';
+import { refuseChildProcesses } from './unsupported.ts';
 
 /** Below the ids of simulated processes, and not 1, from which a program would conclude that its parent has ended. */
 const PARENT_ID = 999;
@@ -49,18 +58,22 @@ export function boot(start: (options: StartOptions) => unknown): ProcessKernel {
 }
 
 function install(kernel: ProcessKernel, start: (options: StartOptions) => unknown): void {
-  const { isReusable } = workerData as ThreadData;
+  const { isReusable, unknownOptions } = workerData as ThreadData;
   const real = { ...fs, promises: { ...fs.promises } };
   const setSeed = installRandom(kernel.pending);
-  installClocks(kernel);
+  simulateContexts(installClocks(kernel));
   const fetchClock = installTimers(kernel);
+  simulateInternalClocks(kernel);
   simulateMeasurements(kernel);
   installNativeWork(kernel);
   const network = new SimulatedNetwork(kernel);
-  refuseUnsupported(kernel);
+  refuseChildProcesses(kernel);
+  separateFromOtherThreads(kernel);
+  hideEngine();
   installAddons(kernel);
   simulateStandardOutput(kernel);
   endWithProcess(kernel);
+  refuseUnknownNames(kernel);
   syncBuiltinESMExports();
   let restartFiles: ((options: FilesOptions) => void) | undefined;
   kernel.on('start', (options: StartOptions) => {
@@ -84,6 +97,7 @@ function install(kernel: ProcessKernel, start: (options: StartOptions) => unknow
     };
     if (restartFiles === undefined) {
       restartFiles = installFiles(kernel, filesOptions);
+      refuseUnknownOptions(kernel, unknownOptions);
       if (isReusable) prepareReuse({ kernel, network, fetchClock });
     } else restartFiles(filesOptions);
     if (options.hasInput === true) simulateStandardInput(kernel);
@@ -94,6 +108,19 @@ function install(kernel: ProcessKernel, start: (options: StartOptions) => unknow
       recordSockets(kernel, resolve(options.workingDirectory ?? '', options.program ?? ''), options.stacksAfterNs);
     void start(options);
   });
+}
+
+function refuseUnknownOptions(kernel: ProcessKernel, unknown: ThreadData['unknownOptions']): void {
+  const owners = {
+    fs: { fs, 'fs.promises': fs.promises, 'fs.FileHandle': FileHandle.prototype },
+    timers: { timers, scheduler: timers.scheduler },
+    crypto: { crypto },
+    perf_hooks: { perf_hooks: hooks },
+  };
+  for (const [module, options] of Object.entries(unknown)) {
+    for (const [label, owner] of Object.entries(owners[module as keyof typeof unknown]))
+      refuseOptions(kernel, label, owner, options);
+  }
 }
 
 /** What `process` cannot do in a worker thread, or would do to the real process. Returns a getter of the umask. */

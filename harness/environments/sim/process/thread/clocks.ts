@@ -10,23 +10,34 @@ import { replace } from './replace.ts';
 const MAX_CLOCK_READS = 10_000;
 const READS_PER_MS = 1_000;
 
-export function installClocks(kernel: ProcessKernel): void {
+/** The globals of a context that tell the time. */
+export interface Realm {
+  Date?: DateConstructor | undefined;
+  readonly Intl?: typeof Intl | undefined;
+  readonly Temporal?: TemporalNamespace | undefined;
+}
+
+/** Returns a function that replaces the clocks of a further context. */
+export function installClocks(kernel: ProcessKernel): (realm: Realm) => void {
   const read = () => {
     if (++kernel.clockReads > MAX_CLOCK_READS && kernel.clockReads % READS_PER_MS === 0) kernel.block(['sleep', 1]);
     return kernel.now;
   };
   const wallMs = (): number => read().wallMs;
   const elapsedMs = (): number => (read().monotonicNs - kernel.startedNs) / 1e6;
-  replaceDate(wallMs);
-  replaceIntl(wallMs);
-  replaceTemporal(wallMs);
+  const replaceIn = (realm: Realm): void => {
+    if (realm.Date !== undefined) realm.Date = simulatedDate(realm.Date, wallMs);
+    if (realm.Intl !== undefined) replaceIntl(realm.Intl.DateTimeFormat, wallMs);
+    if (realm.Temporal !== undefined) replaceTemporal(realm.Temporal, wallMs);
+  };
+  replaceIn(globalThis as Realm);
   replacePerformance(elapsedMs, wallMs);
   replace(process, { hrtime: hrtimeOf(() => read().monotonicNs), uptime: () => elapsedMs() / 1000 });
   replaceBlockingSleep(kernel);
+  return replaceIn;
 }
 
-function replaceDate(wallMs: () => number): void {
-  const RealDate = Date;
+function simulatedDate(RealDate: DateConstructor, wallMs: () => number): DateConstructor {
   const SimulatedDate: DateConstructor = new Proxy(RealDate, {
     construct: (target, parameters, newTarget) =>
       Reflect.construct(
@@ -38,12 +49,11 @@ function replaceDate(wallMs: () => number): void {
   });
   RealDate.now = wallMs;
   RealDate.prototype.constructor = SimulatedDate;
-  globalThis.Date = SimulatedDate;
+  return SimulatedDate;
 }
 
 /** Without a date, these functions format the present time. */
-function replaceIntl(wallMs: () => number): void {
-  const { prototype } = Intl.DateTimeFormat;
+function replaceIntl({ prototype }: typeof Intl.DateTimeFormat, wallMs: () => number): void {
   const { formatToParts } = prototype;
   const formatOf = Object.getOwnPropertyDescriptor(prototype, 'format')?.get;
   Object.defineProperty(prototype, 'format', {
@@ -64,9 +74,7 @@ interface TemporalNamespace {
 }
 type ZonedDateTime = Record<'toPlainDateTime' | 'toPlainDate' | 'toPlainTime', () => object>;
 
-function replaceTemporal(wallMs: () => number): void {
-  const { Temporal } = globalThis as { readonly Temporal?: TemporalNamespace };
-  if (Temporal === undefined) return;
+function replaceTemporal(Temporal: TemporalNamespace, wallMs: () => number): void {
   const instant = () => Temporal.Instant.fromEpochMilliseconds(wallMs());
   const inZone = (zone = Temporal.Now.timeZoneId()) => instant().toZonedDateTimeISO(zone);
   replace(Temporal.Now, {

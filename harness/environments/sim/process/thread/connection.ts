@@ -97,6 +97,10 @@ export class Connection {
     return this.#writer?.size ?? 0;
   }
 
+  get hasUnread(): boolean {
+    return this.#unread.length > 0;
+  }
+
   /** Runs a callback in the asynchronous context in which the socket was opened. */
   run(callback: () => void): void {
     this.#scope.runInAsyncScope(callback);

@@ -92,7 +92,11 @@ export class Dir {
     );
   }
 
-  async *[Symbol.asyncIterator](): AsyncGenerator<fs.Dirent> {
+  [Symbol.asyncIterator](): AsyncGenerator<fs.Dirent> {
+    return this.entries();
+  }
+
+  async *entries(): AsyncGenerator<fs.Dirent> {
     try {
       for (let entry = await this.read(); entry; entry = await this.read()) yield entry;
     } finally {

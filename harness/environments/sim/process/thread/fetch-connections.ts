@@ -1,4 +1,5 @@
 /** The connections of `fetch`. Node.js keeps them in a global dispatcher, which it creates when it loads `fetch`. */
+import { sourcesOfNode } from '../known-options.ts';
 
 export interface Dispatcher {
   dispatch(options: object, handler: object): boolean;
@@ -29,8 +30,7 @@ let agentOfNode: unknown;
  * Node.js takes 10 MB that are never freed.
  */
 function isOfNode(Agent: { readonly name: string }): boolean {
-  const sources = (process as unknown as { binding(name: 'natives'): { [id: string]: string } }).binding('natives');
-  return Agent.name === 'Agent' && sources['internal/deps/undici/undici']?.includes(String(Agent)) === true;
+  return Agent.name === 'Agent' && sourcesOfNode()['internal/deps/undici/undici']?.includes(String(Agent)) === true;
 }
 
 /** Gives `fetch` a dispatcher that was never used. Returns false if the program has installed one of another class. */

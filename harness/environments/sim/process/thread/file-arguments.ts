@@ -11,6 +11,8 @@ export interface ContentOptions {
   readonly flag?: string | number;
   readonly flush?: boolean;
   readonly signal?: AbortSignal;
+  /** Where `readFile` puts the content. A function gets the size of the file. */
+  readonly buffer?: ArrayBufferView | ((size: number) => ArrayBufferView);
 }
 
 const { O_RDONLY, O_WRONLY, O_RDWR, O_CREAT, O_TRUNC, O_APPEND, O_EXCL, O_SYNC } = constants;
@@ -46,6 +48,27 @@ export function bytesOf(data: ArrayBufferView | string, encoding?: BufferEncodin
   if (typeof data === 'string') return Buffer.from(data, encoding ?? 'utf8');
   return Buffer.from(data.buffer, data.byteOffset, data.byteLength);
 }
+
+/** The part of the option `buffer` that a file of this size fills, or undefined without that option. */
+export function bufferFor({ buffer }: ContentOptions, size: number): Buffer | undefined {
+  if (buffer === undefined) return undefined;
+  const given = typeof buffer === 'function' ? buffer(size) : buffer;
+  const fail = (code: string, text: string) => Object.assign(new TypeError(text), { code });
+  if (!ArrayBuffer.isView(given)) throw fail('ERR_INVALID_ARG_TYPE', 'The "options.buffer" property must be a buffer.');
+  if (given.byteLength >= size) return bytesOf(given).subarray(0, size);
+  const text = `is smaller than the file size of ${size} bytes. Received ${given.byteLength}`;
+  throw fail('ERR_INVALID_ARG_VALUE', `The property 'options.buffer.byteLength' ${text}`);
+}
+
+/** What `readFile` returns for these bytes. */
+export function contentOf(bytes: Buffer, options: ContentOptions): string | Buffer {
+  const target = bufferFor(options, bytes.length);
+  target?.set(bytes);
+  return decoded(target ?? bytes, options);
+}
+
+export const decoded = (bytes: Buffer, { encoding }: Pick<ContentOptions, 'encoding'>): string | Buffer =>
+  encoding && (encoding as string) !== 'buffer' ? bytes.toString(encoding) : bytes;
 
 /** `read` accepts a buffer and numbers, a buffer and options, or only options. */
 export function readParameters(values: readonly unknown[]): [buffer: NodeJS.ArrayBufferView, ...rest: unknown[]] {

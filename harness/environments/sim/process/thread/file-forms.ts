@@ -8,6 +8,12 @@ import { report } from './pending-calls.ts';
 
 type Promising = (...values: unknown[]) => Promise<unknown>;
 
+/** `full` still leads to the directory after a change of the working directory. */
+export interface TemporaryDirectory {
+  readonly path: string | Buffer;
+  readonly full: string;
+}
+
 interface Forms {
   readonly real: typeof fs;
   readonly functions: Calls;
@@ -28,6 +34,9 @@ export function defineAsynchronousForms(names: readonly string[], steps: FileSte
   };
   const composed: { readonly [name: string]: Promising } = {
     readFile: (file, options) => steps.readFile(file, options),
+    stat: (file, options) => steps.look('stat', file, options),
+    lstat: (file, options) => steps.look('lstat', file, options),
+    fstat: (fd, options) => steps.look('fstat', fd, options),
     readdir: (directory, options) => steps.readdir(directory, options),
     copyFile: (from, to, mode) => steps.copyFile(from, to, mode),
     rm: (file, options) => steps.rm(file, options as fs.RmOptions | undefined),
@@ -35,7 +44,8 @@ export function defineAsynchronousForms(names: readonly string[], steps: FileSte
   };
   for (const name of names.filter((one) => one in real)) {
     const call = composed[name] ?? ((...values) => steps.call(name, ...values));
-    functions[name] = withCallback(call);
+    // Linux has `lchmod` only as a promise.
+    if (Reflect.get(real, name) !== undefined) functions[name] = withCallback(call);
     if (name in promises) promises[name] = call;
   }
   for (const [name, flag] of Object.entries({ writeFile: 'w', appendFile: 'a' })) {
@@ -64,11 +74,18 @@ export function defineAsynchronousForms(names: readonly string[], steps: FileSte
     file instanceof FileHandle ? file.readFile(options) : steps.readFile(file, options);
   promises.open = async (...values) =>
     new FileHandle(functions as unknown as typeof fs, steps, await steps.call('open', ...values));
-  if ('glob' in promises) {
-    promises.glob = async function* (...values) {
-      yield* await steps.call<unknown[]>('glob', ...values);
-    };
-  }
+  promises.mkstemp = async (...values) => {
+    const { path, fd } = await steps.call<{ path: unknown; fd: number }>('mkstemp', ...values);
+    return { path, handle: new FileHandle(functions as unknown as typeof fs, steps, fd) };
+  };
+  promises.mkdtempDisposable = async (...values) => {
+    const { path, full } = await steps.call<TemporaryDirectory>('temporaryDirectory', ...values);
+    const remove = () => steps.rm(full, { recursive: true, force: true });
+    return { path, remove, [Symbol.asyncDispose]: remove };
+  };
+  promises.glob = async function* (...values) {
+    yield* await steps.call<unknown[]>('glob', ...values);
+  };
   functions.openAsBlob = async (file, options) =>
     new Blob([(await steps.readFile(file)) as Buffer<ArrayBuffer>], options as { type?: string });
 }

@@ -1,7 +1,7 @@
 /** The object that `open` of `node:fs/promises` returns for a file of a simulated process. */
 import { EventEmitter } from 'node:events';
 import type fs from 'node:fs';
-import readline from 'node:readline';
+import type readline from 'node:readline';
 import { Readable } from 'node:stream';
 import { optionsOf, readParameters } from './file-arguments.ts';
 import type { FileSteps } from './file-steps.ts';
@@ -64,7 +64,7 @@ export class FileHandle extends EventEmitter {
   }
 
   stat(options?: fs.StatOptions): Promise<fs.Stats> {
-    return this.#call('fstat', options);
+    return this.#use('fstat', (fd) => this.#steps.look('fstat', fd, options));
   }
 
   truncate(length?: number): Promise<void> {
@@ -99,12 +99,14 @@ export class FileHandle extends EventEmitter {
     return this.#files.createWriteStream('', this.#streamOptions('write', options));
   }
 
-  readableWebStream(): ReturnType<typeof Readable.toWeb> {
-    return Readable.toWeb(this.createReadStream({ autoClose: false }));
+  readableWebStream({ autoClose = false } = {}): ReturnType<typeof Readable.toWeb> {
+    return Readable.toWeb(this.createReadStream({ autoClose }));
   }
 
   readLines(options?: object): readline.Interface {
-    return readline.createInterface({ input: this.createReadStream(options), crlfDelay: Number.POSITIVE_INFINITY });
+    // An import would load this module with the real clock.
+    const { createInterface } = process.getBuiltinModule('node:readline');
+    return createInterface({ input: this.createReadStream(options), crlfDelay: Number.POSITIVE_INFINITY });
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

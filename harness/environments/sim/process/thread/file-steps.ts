@@ -5,7 +5,16 @@
 import fs from 'node:fs';
 import path from 'node:path';
 import { type ListOptions, listTreeLater } from './directories.ts';
-import { bytesOf, type Calls, checkSignal, nameOf, optionsOf } from './file-arguments.ts';
+import {
+  bufferFor,
+  bytesOf,
+  type Calls,
+  checkSignal,
+  contentOf,
+  decoded,
+  nameOf,
+  optionsOf,
+} from './file-arguments.ts';
 import { systemError } from './file-tree.ts';
 import type { PendingCalls } from './pending-calls.ts';
 
@@ -29,23 +38,38 @@ export class FileSteps {
     return this.#pending.endLater(() => this.#now<T>(name, ...values));
   }
 
-  async readFile(file: unknown, options?: unknown): Promise<string | Buffer> {
-    const { flag = 'r', encoding, signal } = optionsOf(options);
+  /** `stat`, `lstat` or `fstat`. */
+  async look(name: string, file: unknown, options?: unknown): Promise<fs.Stats> {
+    const { signal } = optionsOf(options);
     checkSignal(signal);
-    const bytes = await this.#withFile(file, [flag], async (fd) => {
+    const stats = await this.call<fs.Stats>(name, file, options);
+    checkSignal(signal);
+    return stats;
+  }
+
+  async readFile(file: unknown, options?: unknown): Promise<string | Buffer> {
+    const settings = optionsOf(options);
+    const { flag = 'r', signal } = settings;
+    checkSignal(signal);
+    const content = await this.#withFile(file, [flag], async (fd) => {
       // What is appended after this step is not read. Files of the kernel have the size 0.
       const { size } = await this.call<fs.Stats>('fstat', fd);
+      const target = size === 0 ? undefined : bufferFor(settings, size);
       const parts: Buffer[] = [];
+      let filled = 0;
       for (let left = size || Number.POSITIVE_INFINITY; left > 0;) {
         checkSignal(signal);
-        const part = Buffer.allocUnsafe(Math.min(left, size === 0 ? 65_536 : PART_BYTES));
+        const length = Math.min(left, size === 0 ? 65_536 : PART_BYTES);
+        const part = target?.subarray(filled, filled + length) ?? Buffer.allocUnsafe(length);
         const count = await this.call<number>('read', fd, part, 0, part.length, null);
         parts.push(part.subarray(0, count));
+        filled += count;
         left = count === 0 ? 0 : left - count;
       }
-      return Buffer.concat(parts);
+      return () => (target ? decoded(target.subarray(0, filled), settings) : contentOf(Buffer.concat(parts), settings));
     });
-    return encoding && (encoding as string) !== 'buffer' ? bytes.toString(encoding) : bytes;
+    // Another call with the same buffer can overwrite it until the file is closed.
+    return content();
   }
 
   /** Each element of `chunks` is written by itself, in parts of at most `partBytes`. */

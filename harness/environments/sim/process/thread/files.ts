@@ -12,8 +12,18 @@ import type { FileImage, TimedFileChange } from '../../os/file-changes.ts';
 import type { ByteRange } from '../../os/file-data.ts';
 import { REAL_DIRECTORY } from '../../os/file-system.ts';
 import { Dir, direntOf, type ListOptions, listTree } from './directories.ts';
-import { bytesOf, type Call, type Calls, flagBits, isForReading, nameOf, optionsOf } from './file-arguments.ts';
-import { defineAsynchronousForms } from './file-forms.ts';
+import {
+  bytesOf,
+  type Call,
+  type Calls,
+  contentOf,
+  decoded,
+  flagBits,
+  isForReading,
+  nameOf,
+  optionsOf,
+} from './file-arguments.ts';
+import { defineAsynchronousForms, type TemporaryDirectory } from './file-forms.ts';
 import { FileHandle } from './file-handle.ts';
 import { replaceOperations } from './file-operations.ts';
 import { FileSteps } from './file-steps.ts';
@@ -21,7 +31,7 @@ import { type FilesOptions, FileTree, systemError } from './file-tree.ts';
 import type { Kernel } from './kernel.ts';
 import type { PendingCalls } from './pending-calls.ts';
 import { internalModule, replace } from './replace.ts';
-import { NotSimulated } from './unsupported.ts';
+import { refuseCall } from './unsupported.ts';
 
 interface FileKernel extends Kernel {
   readonly pending: PendingCalls;
@@ -39,12 +49,12 @@ const KNOWN_FLAGS = ['WRONLY', 'RDWR', 'CREAT', 'EXCL', 'TRUNC', 'APPEND', 'DIRE
 const LOOKS = { readdir: true, readlink: false, stat: true, lstat: false };
 /** Functions that use only simulated files. memfs copies real files first. */
 const SIMULATED = [
-  ...['chmod', 'chown', 'copyFile', 'lchmod', 'lchown', 'link', 'lutimes', 'mkdir', 'mkdtemp', 'rename', 'rm', 'rmdir'],
-  ...['cp', 'glob', 'statfs', 'symlink', 'truncate', 'unlink', 'utimes'],
+  ...['chmod', 'chown', 'copyFile', 'lchmod', 'lchown', 'link', 'lutimes', 'mkdir', 'rename', 'rm'],
+  ...['cp', 'statfs', 'symlink', 'truncate', 'unlink', 'utimes'],
 ];
 /** Functions of an open file that change a real file, although it was opened for reading. */
 const CHANGES_OF_OPEN = ['fchmod', 'fchown', 'futimes'];
-const HARMLESS = /^(?:[A-Z]|_|create(?:Read|Write)Stream$)/;
+const NAME_LETTERS = 'abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789';
 
 /** A process that has not used a file keeps so many changes by others before it loads memfs. */
 const MAX_UNSEEN_CHANGES = 1_000;
@@ -70,6 +80,9 @@ export function installFiles(kernel: FileKernel, options: FilesOptions): (next: 
   const changed = Object.entries(functions).filter(([name, value]) => value !== Reflect.get(options.real, name));
   replace(fs, Object.fromEntries(changed));
   replace(fs.promises, files.promises);
+  // The real class has the refusals of methods that this one lacks.
+  const { FileHandle: RealHandle } = internalModule<{ readonly FileHandle: { prototype: object } }>('fs/promises');
+  Object.setPrototypeOf(FileHandle.prototype, RealHandle.prototype);
   // Some versions of Node.js read modules through the thread pool, and others at once. A run is the same in all.
   require('node:fs/promises');
   const readFile = async (...values: unknown[]) => functions.readFileSync?.(...values);
@@ -116,10 +129,11 @@ class Files {
     this.#defineOpenFiles();
     this.#defineDirectories();
     this.#defineContents();
+    this.#defineTemporaryFiles();
     for (const [name, call] of Object.entries(this.#sync)) this.#calls[name.slice(0, -'Sync'.length)] = call;
     this.#defineSyncs();
     this.#defineForcedRemoval();
-    const existing = Object.entries(this.#sync).filter(([name]) => name in this.#real);
+    const existing = Object.entries(this.#sync).filter(([name]) => this.#real[name] !== undefined);
     this.functions = { ...this.#real, ...Object.fromEntries(existing) };
     this.promises = { ...(options.real.promises as unknown as Calls) };
     Object.assign(this.functions, { promises: this.promises });
@@ -128,7 +142,6 @@ class Files {
     defineAsynchronousForms(Object.keys(this.#calls), steps, { real: options.real, functions, promises });
     this.#defineStreams();
     this.#defineWatchers();
-    this.#refuseOthers();
   }
 
   restart(options: FilesOptions): void {
@@ -154,7 +167,8 @@ class Files {
   get #disk(): { readonly tree: FileTree; readonly volume: Volume } {
     if (this.#simulated === undefined) {
       const { directory } = this.#options;
-      const { Volume } = loadMemfs();
+      const { Volume, fs: memory } = loadMemfs();
+      extendStats(memory.Stats);
       const system = { cwd: () => this.workingDirectory, platform: 'linux', emitWarning: () => undefined, env: {} };
       const volume = Volume.fromNestedJSON({}, directory, { process: system });
       const tree = new FileTree(volume._core, this.#kernel, this.#options);
@@ -171,9 +185,7 @@ class Files {
   }
 
   #simulate(name: string, values: readonly unknown[]): unknown {
-    const result = Reflect.apply(Reflect.get(this.#disk.volume, name) as Call, this.#disk.volume, values);
-    const isStats = /^[lf]?statSync$/.test(name) && typeof (result as fs.Stats | undefined)?.size === 'number';
-    return isStats ? Object.setPrototypeOf(result, fs.Stats.prototype) : result;
+    return Reflect.apply(Reflect.get(this.#disk.volume, name) as Call, this.#disk.volume, values);
   }
 
   #callReal(name: string, values: readonly unknown[]): unknown {
@@ -205,6 +217,15 @@ class Files {
       sync[`${name}Sync`] = this.#look(`${name}Sync`, followsLast);
     }
     for (const name of SIMULATED) sync[`${name}Sync`] = (...values) => this.#simulate(`${name}Sync`, values);
+    sync.globSync = (pattern, options) => {
+      this.#refuseOptions('fs.glob', options, ['maxDepth']);
+      return this.#simulate('globSync', [pattern, options]);
+    };
+    sync.rmdirSync = (directory, options) => {
+      // The real function rejects this option before it looks at the path.
+      if (Object(options).recursive !== undefined) this.#callReal('rmdirSync', ['/dev/null', options]);
+      return this.#simulate('rmdirSync', [directory]);
+    };
     const access = this.#look('accessSync', true);
     sync.accessSync = (file, mode = 0) => {
       const isWrite = (Number(mode) & W_OK) !== 0 && nameOf(file) !== undefined;
@@ -343,13 +364,17 @@ class Files {
       }
     };
     sync.readFileSync = (file, options) => {
-      const { flag, encoding } = optionsOf(options);
-      return withFile(file, [flag], (fd) =>
+      const { flag, encoding, buffer } = optionsOf(options);
+      const how = { encoding: buffer === undefined ? encoding : null };
+      const content = withFile(file, [flag], (fd) =>
         fd >= FIRST_SIMULATED
-          ? this.#simulate('readFileSync', [fd, { encoding }])
-          : this.#callReal('readFileSync', [isStandard(fd) ? '/dev/null' : fd, { encoding }]),
+          ? this.#simulate('readFileSync', [fd, how])
+          : this.#callReal('readFileSync', [isStandard(fd) ? '/dev/null' : fd, how]),
       );
+      return buffer === undefined ? content : contentOf(content as Buffer, optionsOf(options));
     };
+    sync.openAsBlobSync = (file, options) =>
+      new Blob([sync.readFileSync?.(file) as Buffer<ArrayBuffer>], options as { type?: string });
     for (const [name, defaultFlag] of Object.entries({ writeFile: 'w', appendFile: 'a' })) {
       sync[`${name}Sync`] = (file, data, options) => {
         // The real function throws the right error for other types.
@@ -363,6 +388,38 @@ class Files {
         });
       };
     }
+  }
+
+  #defineTemporaryFiles(): void {
+    const sync = this.#sync;
+    const asAsked = (name: string, prefix: unknown, options: unknown): string | Buffer => {
+      const { encoding = 'utf8' } = optionsOf(options);
+      return Buffer.isBuffer(prefix) ? Buffer.from(name) : decoded(Buffer.from(name), { encoding: encoding ?? 'utf8' });
+    };
+    const temporaryDirectory = (prefix: unknown, options: unknown): TemporaryDirectory => {
+      const name = this.#simulate('mkdtempSync', [nameOf(prefix) ?? prefix]) as string;
+      return { path: asAsked(name, prefix, options), full: path.resolve(this.workingDirectory, name) };
+    };
+    this.#calls.temporaryDirectory = temporaryDirectory;
+    sync.mkdtempSync = (prefix, options) => temporaryDirectory(prefix, options).path;
+    sync.mkdtempDisposableSync = (prefix, options) => {
+      const { path: name, full } = temporaryDirectory(prefix, options);
+      const remove = () => void sync.rmSync?.(full, { recursive: true, force: true });
+      return { path: name, remove, [Symbol.dispose]: remove };
+    };
+    sync.mkstempSync = (prefix, options) => {
+      // The real function throws the right error for other types.
+      const start = nameOf(prefix) ?? this.#callReal('accessSync', [prefix]);
+      const letter = () => NAME_LETTERS[Math.floor(Math.random() * NAME_LETTERS.length)];
+      const name = `${start}${Array.from({ length: 6 }, letter).join('')}`;
+      try {
+        return { path: asAsked(name, prefix, options), fd: sync.openSync?.(name, 'wx+', 0o600) };
+      } catch (error) {
+        const { code = '', errno } = error as NodeJS.ErrnoException;
+        if (code === 'EEXIST') return sync.mkstempSync?.(prefix, options);
+        throw errno === undefined ? error : systemError(code, 'mkstemp', `${start}XXXXXX`);
+      }
+    };
   }
 
   #defineStreams(): void {
@@ -395,7 +452,10 @@ class Files {
       };
       return watcher;
     };
+    const refuseQueue = (options: unknown) =>
+      this.#refuseOptions('fs.promises.watch', options, ['maxQueue', 'overflow']);
     promises.watch = async function* (file, options) {
+      refuseQueue(options);
       const { signal, ...settings } = optionsOf(options);
       const watcher = functions.watch?.(file, settings) as fs.FSWatcher;
       try {
@@ -407,22 +467,12 @@ class Files {
   }
 
   #refuse(call: string): never {
-    this.#kernel.emit('unsupported', call);
-    throw new NotSimulated(call);
+    return refuseCall(this.#kernel, call);
   }
 
-  /** Functions that a later version of Node.js has added must not change real files. */
-  #refuseOthers(): void {
-    const { functions, promises } = this;
-    for (const [prefix, owner, originals] of [
-      ['fs', functions, this.#real],
-      ['fs.promises', promises, this.#options.real.promises as unknown as Calls],
-    ] as const) {
-      for (const [name, value] of Object.entries(owner)) {
-        if (typeof value !== 'function' || value !== originals[name] || HARMLESS.test(name)) continue;
-        owner[name] = () => this.#refuse(`${prefix}.${name}`);
-      }
-    }
+  #refuseOptions(call: string, options: unknown, names: readonly string[]): void {
+    const given = names.find((name) => Object(options)[name] !== undefined);
+    if (given !== undefined) this.#refuse(`${call} with the option ${given}`);
   }
 
   #print(fd: unknown, bytes: Uint8Array): number {
@@ -462,6 +512,22 @@ function loadMemfs(): typeof import('memfs') {
     return require('memfs') as typeof import('memfs');
   } finally {
     replace(Math, { random });
+  }
+}
+
+/** Gives the class of memfs the members of `fs.Stats`. The real `mtimeInstant` needs private fields. */
+function extendStats({ prototype }: { readonly prototype: object }): void {
+  Object.setPrototypeOf(prototype, fs.Stats.prototype);
+  for (const time of ['atime', 'mtime', 'ctime', 'birthtime']) {
+    Object.defineProperty(prototype, `${time}Instant`, {
+      configurable: true,
+      get(this: object) {
+        return Temporal.Instant.fromEpochMilliseconds(Number(Reflect.get(this, `${time}Ms`)));
+      },
+      set(this: object, value: unknown) {
+        replace(this, { [`${time}Instant`]: value });
+      },
+    });
   }
 }
 

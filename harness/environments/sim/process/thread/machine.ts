@@ -5,17 +5,17 @@ import { replace } from './replace.ts';
 
 const TOTAL_MEMORY = 8e9;
 const FREE_MEMORY = 4e9;
+export const MEMORY = { rss: 5e7, heapTotal: 3e7, heapUsed: 2e7, external: 2e6, arrayBuffers: 1e5 } as const;
 const NO_MAC = '00:00:00:00:00:00';
 const USAGE = Object.fromEntries(Object.keys(process.resourceUsage()).map((name) => [name, 0]));
 
 export function hideMachine(hostName: string, address: string): void {
-  const memory = { rss: 5e7, heapTotal: 3e7, heapUsed: 2e7, external: 2e6, arrayBuffers: 1e5 };
   const cpuUsage = () => ({ user: 0, system: 0 });
   replace(process, {
-    memoryUsage: Object.assign(() => ({ ...memory }), { rss: () => memory.rss }),
+    memoryUsage: Object.assign(() => ({ ...MEMORY }), { rss: () => MEMORY.rss }),
     cpuUsage,
     threadCpuUsage: cpuUsage,
-    resourceUsage: () => ({ ...USAGE, maxRSS: Math.round(memory.rss / 1024) }),
+    resourceUsage: () => ({ ...USAGE, maxRSS: Math.round(MEMORY.rss / 1024) }),
     availableMemory: () => FREE_MEMORY,
     constrainedMemory: () => 0,
   });

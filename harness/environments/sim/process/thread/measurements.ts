@@ -24,13 +24,8 @@ export function simulateMeasurements(kernel: Kernel): void {
     const idle = earlier === undefined ? now() - (later?.idle ?? 0) : (later?.idle ?? 0) - earlier.idle;
     return { idle, active: 0, utilization: 0 };
   };
-  const timerify = () => refuseCall(kernel, 'performance.timerify');
-  replace(performance, { eventLoopUtilization, timerify });
-  if ('timerify' in hooks) replace(hooks, { eventLoopUtilization, timerify });
-  if ('createSlidingWindowHistogram' in hooks)
-    replace(hooks, {
-      createSlidingWindowHistogram: () => refuseCall(kernel, 'perf_hooks.createSlidingWindowHistogram'),
-    });
+  replace(performance, { eventLoopUtilization, nodeTiming: nodeTimingOf(now) });
+  replace(hooks, { eventLoopUtilization });
 
   const lastTimes = new WeakMap<RecordableHistogram, bigint>();
   replace(Object.getPrototypeOf(hooks.createHistogram()), {
@@ -63,6 +58,20 @@ export function simulateMeasurements(kernel: Kernel): void {
     },
   });
   filterObservers(kernel);
+}
+
+/** The start of Node.js takes no virtual time. */
+function nodeTimingOf(now: () => number): object {
+  const start = { name: 'node', entryType: 'node', startTime: 0, nodeStart: 0, v8Start: 0, environment: 0 };
+  const loop = { bootstrapComplete: 0, loopStart: 0, loopExit: -1 };
+  const counts = <T>(zero: T) => ({ loopCount: zero, events: zero, eventsWaiting: zero });
+  const timing = { ...start, ...loop, uvMetricsInfo: counts(0) };
+  return Object.defineProperties(timing, {
+    duration: { get: now, enumerable: true },
+    idleTime: { get: now, enumerable: true },
+    uvMetricsInfoBigInt: { value: counts(0n) },
+    toJSON: { value: () => ({ ...timing }) },
+  });
 }
 
 /** A simulated process never stops for garbage collection, so an observer gets no such entries. */

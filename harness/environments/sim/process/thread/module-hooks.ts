@@ -112,9 +112,10 @@ export class ModuleHooks {
       if (format === 'module') return loaded(format, withHashTime(String(source)));
     }
     // Services do not change their packages.
-    if (url.includes('/node_modules/') || !/\.(?:[cm]?js|json)$/.test(file)) return undefined;
+    if (url.includes('/node_modules/') || !/\.(?:[cm]?[jt]s|json)$/.test(file)) return undefined;
     const source = fs.readFileSync(file, 'utf8');
     const { format } = next(url, { ...context, source });
+    if (format === 'commonjs-typescript' && isOnRealDisk(file)) return undefined;
     if (format !== 'commonjs') return loaded(format, source);
     return isOnRealDisk(file) ? undefined : loaded(format, required(source, COMPILE));
   }

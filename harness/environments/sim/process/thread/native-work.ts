@@ -198,7 +198,7 @@ function hideGarbageCollection(): void {
 
 /** The compiler knows these types only together with those of browsers. */
 interface WebAssemblyNamespace {
-  readonly Module: new (bytes: object) => object;
+  readonly Module: new (bytes: object, options?: object) => object;
   readonly Instance: new (module: object, imports?: object) => object;
 }
 
@@ -206,17 +206,28 @@ interface WebAssemblyNamespace {
 function simulateCompiler(pending: PendingCalls): void {
   const { WebAssembly } = globalThis as unknown as { readonly WebAssembly: WebAssemblyNamespace };
   const { Module, Instance } = WebAssembly;
-  const compile = async (bytes: object): Promise<object> => {
-    const module = new Module(bytes);
+  const compile = async (bytes: object, options?: object): Promise<object> => {
+    const module = new Module(bytes, options);
     // Node.js compiles its own modules once in a thread. A delay would make runs in used threads differ.
     return new Error().stack?.includes('node:internal/deps/') ? module : pending.endLater(() => module);
   };
+  const instantiate = async (source: object, imports?: object, options?: object): Promise<object> => {
+    if (source instanceof Module) return new Instance(source, imports);
+    const module = await compile(source, options);
+    return { module, instance: new Instance(module, imports) };
+  };
+  const bytesOf = async (source: Response | Promise<Response>): Promise<ArrayBuffer> => {
+    const response = await source;
+    if (response.ok && response.headers.get('content-type') === 'application/wasm') return response.arrayBuffer();
+    throw Object.assign(new TypeError('WebAssembly response has an unsupported status code or MIME type'), {
+      code: 'ERR_WEBASSEMBLY_RESPONSE',
+    });
+  };
   replace(WebAssembly, {
     compile,
-    async instantiate(source: object, imports?: object) {
-      if (source instanceof Module) return new Instance(source, imports);
-      const module = await compile(source);
-      return { module, instance: new Instance(module, imports) };
-    },
+    instantiate,
+    compileStreaming: async (source: Response, options?: object) => compile(await bytesOf(source), options),
+    instantiateStreaming: async (source: Response, imports?: object, options?: object) =>
+      instantiate(await bytesOf(source), imports, options),
   });
 }

@@ -9,9 +9,10 @@ import { simulateHttp2Timeouts } from './http-timeouts.ts';
 import { simulateIdleTimeouts } from './idle-timer.ts';
 import { replaceLookups } from './names.ts';
 import type { ProcessKernel } from './process-kernel.ts';
-import { internalModule, replace } from './replace.ts';
+import { internalBinding, internalModule, replace } from './replace.ts';
 import { TcpHandles } from './tcp-handles.ts';
 import { runTlsOverSockets } from './tls.ts';
+import { refuseCall } from './unsupported.ts';
 
 export class SimulatedNetwork {
   readonly #hosts = new Hosts();
@@ -25,6 +26,7 @@ export class SimulatedNetwork {
     simulateDatagrams(kernel, this.#hosts);
     sendSimulatedDates();
     simulateHttp2Timeouts();
+    refuseNativeFileAnswers(kernel);
   }
 
   set hosts(hosts: Pick<Hosts, 'self' | 'addresses' | 'standIns'>) {
@@ -43,6 +45,15 @@ export class SimulatedNetwork {
       connection.close();
     }
   }
+}
+
+/** HTTP/2 would read the file in the real thread pool. It is not loaded yet, so it will take this class. */
+function refuseNativeFileAnswers(kernel: ProcessKernel): void {
+  replace(internalBinding('stream_pipe'), {
+    StreamPipe: function refused(): never {
+      return refuseCall(kernel, 'http2: respondWithFile and respondWithFD');
+    },
+  });
 }
 
 /** The header `Date` of answers comes from a clock that cannot be replaced, so it is written here. */

@@ -26,6 +26,7 @@ type Handler = (...values: never[]) => void;
 const SOON = /^Immediate$|^Worker$|Req/;
 
 const realSetImmediate = globalThis.setImmediate;
+const { getActiveResourcesInfo } = process;
 const { postMessage } = MessagePort.prototype;
 const endThread = Reflect.get(process, 'reallyExit') as (code: number) => void;
 
@@ -179,7 +180,7 @@ export class ProcessKernel implements Kernel {
   }
 
   #finishWhenIdle(): void {
-    const isBusy = this.#pendingWork > 0 || process.getActiveResourcesInfo().some((name) => SOON.test(name));
+    const isBusy = this.#pendingWork > 0 || getActiveResourcesInfo().some((name) => SOON.test(name));
     if (isBusy) {
       realSetImmediate(() => this.#finishWhenIdle());
       return;

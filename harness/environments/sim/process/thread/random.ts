@@ -6,7 +6,7 @@ import crypto from 'node:crypto';
 import { uniformInt } from 'pure-rand/distribution/uniformInt';
 import { xoroshiro128plus } from 'pure-rand/generator/xoroshiro128plus';
 import type { PendingCalls } from './pending-calls.ts';
-import { replace } from './replace.ts';
+import { internalModule, replace } from './replace.ts';
 
 type Done<T> = (error: Error | null, value: T) => void;
 
@@ -50,6 +50,8 @@ export function installRandom(pending: PendingCalls): (seed: number) => void {
     },
     randomBytes,
     pseudoRandomBytes: randomBytes,
+    prng: randomBytes,
+    rng: randomBytes,
     randomInt(...parameters: (number | Done<number>)[]) {
       const done = typeof parameters.at(-1) === 'function' ? (parameters.pop() as Done<number>) : undefined;
       const [first = 0, second] = parameters as number[];
@@ -60,7 +62,12 @@ export function installRandom(pending: PendingCalls): (seed: number) => void {
     randomUUID,
   });
   replace(crypto, { randomUUIDv7: () => uuidOf(bytesOf(16), 7) });
-  replace(crypto.webcrypto, { getRandomValues: (target: ArrayBufferView) => fill(target), randomUUID });
+  replace(Object.getPrototypeOf(crypto.webcrypto), {
+    getRandomValues: (target: ArrayBufferView) => fill(target),
+    randomUUID,
+  });
+  // For `URL.createObjectURL`.
+  replace(internalModule('crypto/random'), { randomUUID });
   return (seed) => {
     generator = xoroshiro128plus(seed);
   };

@@ -13,7 +13,7 @@ import { watchModules } from './module-caches.ts';
 import type { SimulatedNetwork } from './network.ts';
 import { NodeSettings } from './node-settings.ts';
 import type { ProcessKernel } from './process-kernel.ts';
-import { internalModule, replace } from './replace.ts';
+import { type BuiltinModule, builtinModules, replace } from './replace.ts';
 import { Snapshot } from './snapshot.ts';
 import type { FetchClock } from './timers.ts';
 
@@ -22,7 +22,7 @@ const MAX_GROWTH_BYTES = 96 * 2 ** 20;
 /** A program may connect again when its connections fail. */
 const MAX_CLOSING_ROUNDS = 5;
 /** Modules that change the state of Node.js where a snapshot does not see it. */
-const LASTING_MODULES = /^(?:domain|repl|test|trace_events)(?:\/|$)/;
+const LASTING_MODULES = /^(?:domain|repl|test)(?:\/|$)/;
 /** Functions of modules that change a setting which cannot be read, and so cannot be restored. */
 const LASTING_SETTERS: { readonly [module: string]: readonly string[] } = {
   http: ['setMaxIdleHTTPParsers', 'setGlobalProxyFromEnv'],
@@ -90,15 +90,6 @@ async function closeConnections({ kernel, network, fetchClock }: ThreadParts): P
   return false;
 }
 
-interface BuiltinModule {
-  readonly constructor: { readonly map: ReadonlyMap<string, BuiltinModule>; readonly prototype: BuiltinModule };
-  readonly id: string;
-  readonly exports: object;
-  /** Undefined until the module is imported from outside of Node.js. */
-  readonly exportKeys?: readonly string[];
-  compileForPublicLoader(this: BuiltinModule): object;
-}
-
 /** Node.js loads most of its parts on demand. Each is recorded when a program gets it for the first time. */
 function snapshotOfNode(settings: NodeSettings, onLastingChange: () => void): Snapshot {
   const snapshot = new Snapshot(DISPATCHER_PROPERTIES);
@@ -112,8 +103,7 @@ function snapshotOfNode(settings: NodeSettings, onLastingChange: () => void): Sn
     settings.addModule(id, exports);
     snapshot.add(exports);
   };
-  const helpers = internalModule<{ loadBuiltinModule(id: string): BuiltinModule }>('modules/helpers');
-  const { map, prototype } = helpers.loadBuiltinModule('fs').constructor;
+  const { map, prototype } = builtinModules();
   const { compileForPublicLoader } = prototype;
   prototype.compileForPublicLoader = function () {
     const exports = compileForPublicLoader.call(this);
@@ -139,7 +129,7 @@ function watchLastingChanges(onChange: () => void): void {
   const lasting: readonly (readonly [owner: object, ...names: string[]])[] = [
     [asyncHooks, 'createHook'],
     [diagnostics.Channel.prototype, 'subscribe', 'bindStore'],
-    [Module, 'register', 'registerHooks'],
+    [Module, 'registerHooks'],
     [PerformanceObserver.prototype, 'observe'],
     [BroadcastChannel.prototype, 'postMessage'],
     [Object.getPrototypeOf(performance), 'setResourceTimingBufferSize'],

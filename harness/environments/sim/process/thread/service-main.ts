@@ -10,13 +10,20 @@ import { runLogTransportsInThread } from './log-transports.ts';
 import { isPath, ModuleHooks } from './module-hooks.ts';
 import { PackageLoader } from './package-loader.ts';
 import { internalModule } from './replace.ts';
-import { declaredFormat, fileAt, isTypeScript, TypeScriptModules } from './typescript-modules.ts';
+import {
+  declaredFormat,
+  fileAt,
+  isTypeScript,
+  stripTypesInSimulation,
+  TypeScriptModules,
+} from './typescript-modules.ts';
 
 const packages = new PackageLoader();
 packages.install();
 const hooks = new ModuleHooks();
 hooks.install();
 runLogTransportsInThread();
+stripTypesInSimulation();
 const kernel = boot(runProgram);
 packages.reportTo(kernel);
 kernel.run();
@@ -32,10 +39,9 @@ async function runProgram(options: StartOptions): Promise<void> {
   for (const { path, isOptional } of environmentFiles.toReversed()) {
     if (!isOptional || existsSync(path)) process.loadEnvFile(path);
   }
-  const hasTypeScript = options.typescript !== undefined || [program, ...preloads].some(isTypeScript);
-  const typescript = hasTypeScript ? new TypeScriptModules(options.typescript) : undefined;
+  const typescript = options.typescript && new TypeScriptModules(options.typescript);
   hooks.language = typescript;
-  process.setSourceMapsEnabled(hasTypeScript || flags.includes('--enable-source-maps'));
+  process.setSourceMapsEnabled(typescript !== undefined || flags.includes('--enable-source-maps'));
   const require = createRequire(workingDirectory === undefined ? program : join(workingDirectory, 'package.json'));
   for (const preload of [...(typescript?.preloads ?? []), ...preloads]) {
     const isUrl = /^(?:file|data|node):/.test(preload);
@@ -52,9 +58,11 @@ async function runMain(program: string, typescript: TypeScriptModules | undefine
   };
   const isForNode = typescript === undefined && loader._findPath(program, null, true) !== false;
   const found = isForNode ? undefined : fileAt(program, false);
-  if (found === undefined) return Module.runMain(program);
+  // Only the tools of TypeScript find `main.ts` under another name.
+  const isGuess = typescript === undefined && found !== program && isTypeScript(found ?? '');
+  if (found === undefined || isGuess) return Module.runMain(program);
   const file = realpathSync(found);
-  const format = isTypeScript(file) ? typescript?.compiled(file).format : declaredFormat(file);
+  const format = typescript && isTypeScript(file) ? typescript.compiled(file).format : declaredFormat(file);
   if (format === 'module') await importAsMain(pathToFileURL(file).href);
   else loader._load(file, null, true);
 }

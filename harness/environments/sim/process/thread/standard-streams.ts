@@ -1,5 +1,6 @@
 /** The standard streams of a simulated process. What it prints becomes an effect, and its input comes as events. */
 import { Readable } from 'node:stream';
+import { format } from 'node:util';
 import type { ProcessKernel } from './process-kernel.ts';
 import { replace } from './replace.ts';
 
@@ -15,6 +16,7 @@ export function simulateStandardOutput(kernel: ProcessKernel): void {
       },
     });
   }
+  replace(process, { _rawDebug: (...values: unknown[]) => kernel.emit('print', `${format(...values)}\n`, false) });
 }
 
 /** Gives the process a standard input that never ends. As a pipe does, it keeps the process alive while it is read. */

@@ -252,6 +252,7 @@ const METHODS: { readonly [name: string]: Method } = {
     return 0;
   },
   getTypeOfService: (connection) => connection.typeOfService,
+  hasPendingRead: (connection) => connection.hasUnread,
   readStart: (connection) => connection.setReading(true),
   readStop: (connection) => connection.setReading(false),
   useUserBuffer(connection, buffer: Uint8Array) {

@@ -10,6 +10,7 @@ import type { TypeScriptTool } from '../../../launch/node-command.ts';
 import { askCompiler, type Compiled, type ModuleFormat, type Project } from '../../../launch/typescript-compiler.ts';
 import { toSimulation } from './compiler-route.ts';
 import { isFile, isPath, type Language, type Source } from './module-hooks.ts';
+import { builtinModules } from './replace.ts';
 
 export const isTypeScript = (file: string): boolean => /\.(?:[cm]?ts|tsx)$/.test(file);
 
@@ -19,18 +20,38 @@ interface CommonJsModule {
   _compile(source: string, file: string): void;
 }
 
+/** The stripper of Node.js, which takes 0.1 s to start in each thread. */
+const STRIPPER = 'internal/deps/amaro/dist/internal';
+
+interface Stripper {
+  transformSync(source: string, options: object): { readonly code: string };
+}
+
+/**
+ * Without a tool, Node.js loads TypeScript by its own rules. Only the stripping of types moves to the simulation, which
+ * keeps the results. After a mistake the thread strips the file itself, so that the error is the real one.
+ */
+export function stripTypesInSimulation(): void {
+  const module = builtinModules().map.get(STRIPPER);
+  if (module === undefined) return;
+  const real = () => builtinModules().prototype.compileForInternalLoader.call(module) as Stripper;
+  const transformSync: Stripper['transformSync'] = (source, options) => {
+    const code = askCompiler(toSimulation, { do: 'strip', source });
+    return code === null ? real().transformSync(source, options) : { code };
+  };
+  module.compileForInternalLoader = () => ({ transformSync });
+}
+
+/** By the rules of the tool that the command names. */
 export class TypeScriptModules implements Language {
-  readonly #tool: TypeScriptTool | undefined;
   readonly #project: Project;
   readonly #included: ReadonlySet<string> | undefined;
 
-  /** Without a tool, the command has given TypeScript to Node.js itself. */
-  constructor(tool: TypeScriptTool | undefined) {
-    this.#tool = tool;
+  constructor(tool: TypeScriptTool) {
     this.#project = askCompiler(toSimulation, {
       do: 'configure',
-      tool: tool?.name,
-      tsconfig: tool?.tsconfig && resolve(tool.tsconfig),
+      tool: tool.name,
+      tsconfig: tool.tsconfig && resolve(tool.tsconfig),
     });
     this.#included = this.#project.files && new Set(this.#project.files);
     const { _extensions: extensions } = Module as unknown as { _extensions: { [extension: string]: unknown } };
@@ -63,10 +84,10 @@ export class TypeScriptModules implements Language {
 
   /** In the format that its extension and its package give the file. */
   compiled(file: string): Compiled {
-    return this.#compile(file, declaredFormat(file) ?? (this.#tool === undefined ? undefined : 'commonjs'));
+    return this.#compile(file, declaredFormat(file) ?? 'commonjs');
   }
 
-  #compile(file: string, format: ModuleFormat | undefined): Compiled {
+  #compile(file: string, format: ModuleFormat): Compiled {
     const { options, otherOptions } = this.#project;
     const source = fs.readFileSync(file, 'utf8');
     const isIncluded = this.#included?.has(file) ?? true;

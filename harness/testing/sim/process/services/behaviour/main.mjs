@@ -5,8 +5,10 @@
 import { writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { datagrams } from './datagrams.mjs';
+import { files } from './files.mjs';
 import { network } from './network.mjs';
 import { options } from './options.mjs';
+import { platform } from './platform.mjs';
 import { system } from './system.mjs';
 import { time } from './time.mjs';
 
@@ -15,7 +17,15 @@ const isSimulated = process.env.HARNESS_NODE !== undefined;
 const LIMIT_MS = isSimulated ? 2_000 : 120_000;
 
 const seen = {};
-for (const [name, observe] of Object.entries({ ...network, ...options, datagrams, ...time, ...system })) {
+for (const [name, observe] of Object.entries({
+  ...network,
+  ...options,
+  datagrams,
+  ...time,
+  ...system,
+  ...files,
+  ...platform,
+})) {
   let timer;
   const limit = new Promise((resolve) => {
     timer = setTimeout(resolve, LIMIT_MS, 'never ended');

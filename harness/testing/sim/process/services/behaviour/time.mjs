@@ -6,12 +6,12 @@ import { promisify } from 'node:util';
 import zlib from 'node:zlib';
 
 /** Whether `read` gives the time of the clock. */
-function agrees(clock, read) {
+export function agrees(clock, read) {
   const before = clock();
   const value = read();
   return before - 2 <= value && value <= clock() + 2;
 }
-const monotonic = () => performance.now();
+export const monotonic = () => performance.now();
 
 export const time = {
   async 'the order of callbacks'() {
