@@ -5,6 +5,9 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 
+/** Compares the texts, and follows no link. A folder is within itself. */
+export const isWithin = (path: string, folder: string): boolean => join(path, '/').startsWith(join(folder, '/'));
+
 /** The paths are relative to `root`, and those of higher folders come first. */
 export function filesBelow(root: string): readonly string[] {
   const files: string[] = [];

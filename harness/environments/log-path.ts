@@ -1,6 +1,7 @@
 /** Decides which files an entry of `logs` stands for. */
 import { existsSync, lstatSync, readlinkSync, realpathSync } from 'node:fs';
-import { basename, dirname, isAbsolute, join, relative, resolve, sep } from 'node:path';
+import { basename, dirname, isAbsolute, join, relative, resolve } from 'node:path';
+import { isWithin } from '../core/files-below.ts';
 
 /** `/dev/stdout` would be the output of the harness, and not that of the node. */
 export const OF_THE_READER = /^\/(?:dev\/(?:std|fd\/|null|tty)|proc\/)/;
@@ -32,10 +33,14 @@ export interface InnerLink {
 
 export type OnInnerLink = (link: InnerLink) => void;
 
-/** `read`: a node has a file or a folder at this path. `unread`: it may have lines there that the run has not seen. */
-export type OnLogPath = (path: string, state: 'read' | 'unread') => void;
+/**
+ * `read`: a node has a file or a folder at this path. `unread`: it may have lines there that the run has not seen.
+ * `erased`: it may have erased lines there before the run saw them.
+ */
+export type OnLogPath = (path: string, state: 'read' | 'unread' | 'erased') => void;
 
-const isWithin = (path: string, folder: string): boolean => relative(folder, path).split(sep)[0] !== '..';
+/** With a number, it names a folder of a node in the stored run, for lines that its files no longer have. */
+export const LOST_LINES = 'lost-lines-';
 
 const pathBehind = ({ folder, name, target }: InnerLink): string => resolve(folder, dirname(name), target);
 

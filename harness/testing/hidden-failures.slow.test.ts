@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { canExecute } from '../environments/executables.ts';
 import { binariesObstacle } from '../environments/launch/server-command.ts';
+import { findDiskObstacle } from '../environments/local/disk/node-disk.ts';
 import { Sandbox } from './cli.ts';
 import { HIDDEN_FAILURES, REGISTERS } from './hidden-failures.ts';
 import { reasonToSkip } from './optional.ts';
@@ -50,6 +51,16 @@ for (const [name, to] of Object.entries(${JSON.stringify(links)})) fs.symlinkSyn
     );
   const found = { code: 1, text: expect.stringMatching(/false assertion: the books balance(?! \(the first of)/) };
   expect(await withLogs(['logs'])).toEqual(found);
+});
+
+test.skipIf(reasonToSkip('disk', await findDiskObstacle()) !== undefined).each([
+  ['faulty', 1, /false assertion: the books balance(?! \(the first of)/],
+  ['correct', 0, /"it rains", which never held/],
+])('a disk with faults keeps a line that a real process truncates at once: %s', async (twin, code, says) => {
+  const { files = {} } = HIDDEN_FAILURES.find(({ name }) => name === `log of real processes, kept, ${twin}`) ?? {};
+  const target = (files['target.json'] ?? '').replace('"kept"', '"truncated"');
+  const command = 'test --env local --fabric proxy --nemesis disk:lose-unsynced@1 --time-limit 3 --rate 30 --no-shrink';
+  expect(await run({ ...files, 'target.json': target }, command)).toEqual({ code, text: expect.stringMatching(says) });
 });
 
 test.each([

@@ -46,6 +46,9 @@ let requests = 0;
 http.createServer(async (request, response) => {
   if (isFirst && ++requests === 1) fs.appendFileSync(sdk, fs.readFileSync(process.argv[2]));
   if (FATE === 'deleted') fs.rmSync(sdk, { force: true });
+  if (FATE === 'truncated') fs.truncateSync(sdk);
+  if (FATE === 'rotated') fs.appendFileSync(sdk, 'served\\n');
+  if (FATE === 'rotated') fs.renameSync(sdk, sdk + '.' + requests);
   const [key, body] = [request.url, (await request.toArray()).join('')];
   if (request.method === 'PUT') {
     fs.writeSync(file, key + ' ' + body + ';');
@@ -61,7 +64,7 @@ interface Design {
   readonly flags: string;
   /** Without a script of the shell, the system is `SERVER`. */
   readonly script?: string;
-  readonly fate?: 'kept' | 'deleted' | 'linked' | 'in a folder';
+  readonly fate?: 'kept' | 'deleted' | 'rotated' | 'linked' | 'in a folder';
   /** The entries of the faulty twin, if they are others. */
   readonly faultyLogs?: readonly string[];
   readonly logs?: readonly string[];
@@ -113,6 +116,14 @@ const DESIGNS: readonly Design[] = [
   },
   { name: 'log of Node.js, power failure', flags: '--env sim --nemesis disk:lose-unsynced@0.5', fate: 'kept' },
   { name: 'log of real processes, kept', flags: `--env local --fabric proxy ${KILL}`, fate: 'kept' },
+  { name: 'log of real processes, deleted', flags: '--env local --fabric proxy --nemesis none', fate: 'deleted' },
+  { name: 'log of real processes, rotated', flags: '--env local --fabric proxy --nemesis none', fate: 'rotated' },
+  {
+    name: 'log of a binary, link to the project',
+    flags: '--env sim --nemesis none',
+    script: `mkdir logs; ln -s {{folder}}/sdk.jsonl logs/out; cat {{folder}}/lines >>logs/out; ${SERVE}`,
+    logs: ['logs'],
+  },
   {
     name: 'refusal at each start',
     flags: `--env sim ${KILL}`,

@@ -32,7 +32,11 @@ export async function openDisks(
   if (request.neededFaults?.has('disk') !== true) return { ok: false, reason: 'the run was started without them' };
   const obstacle = await whyNoDisks();
   if (obstacle !== undefined) return { ok: false, reason: obstacle };
-  const choice = await chooseDisks(request, (node) => join(folder, node));
+  const choice = await chooseDisks(
+    request,
+    (node) => join(folder, node),
+    (node) => contentOf(node).directory,
+  );
   if (!choice.ok) return choice;
   const disks = [...choice.disks.values()];
   const areVisible = await Promise.all(

@@ -79,6 +79,7 @@ export function machineSetupOf(deployment: LocalDeployment, id: NodeId): Machine
     log: (line) => request.log(id, line),
     logSource: {
       scratch: entry.logFolderOf(id),
+      directory,
       async copy(path, folder, onLink) {
         const { source, options } = copyOf(directory, path, onLink);
         try {

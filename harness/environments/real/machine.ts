@@ -43,6 +43,8 @@ export interface MachineDisk extends WatchedDisk {
   forgetErrors(): Promise<void>;
   /** Makes everything durable that was written before. */
   syncAll(): Promise<void>;
+  /** How often each line was written to a log file since the last call. No process may run. */
+  takeLogLines(): Promise<Map<string, number>>;
 }
 
 export interface MachineOptions {

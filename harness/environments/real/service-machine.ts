@@ -347,6 +347,7 @@ export class ServiceMachine extends Machine {
     const incarnation: Incarnation = { children: [], running: new Set(), isStopping: false, hadDiskFaults };
     this.#incarnation = incarnation;
     this.#hasRunSinceCopy = true;
+    this.#options.logCopies?.follow();
     await this.#prepare();
     const { processes, upgraded = processes } = this.#installation;
     const starting = processesAt(this.#nextStart, this.#version === 'given' ? processes : upgraded);
@@ -355,9 +356,11 @@ export class ServiceMachine extends Machine {
     incarnation.children = started.map(({ child }) => child);
     await Promise.all(started.map(({ ready }) => ready));
     this.#attachClock(incarnation);
-    // A disk with faults could hold the copy, and with it the next power failure.
-    if (this.disk === undefined)
-      void this.#options.logCopies?.updateWhile(() => this.#incarnation === incarnation && this.isUp);
+    void this.#options.logCopies?.updateWhile(() => this.#incarnation === incarnation && this.isUp);
+  }
+
+  clusterStarted(): void {
+    this.#options.logCopies?.clusterStarted();
   }
 
   override async storeLogs(): Promise<void> {

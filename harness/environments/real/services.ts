@@ -100,6 +100,7 @@ export function serviceSoftware(service: Service, request: DeployRequest): NodeS
         loopback: (node, port) => complaintAboutLoopback(node, byId.get(node)?.pids[0], inquiry.listen(node, port)),
         syncDisk: (node) => byId.get(node)?.syncDisk(),
       });
+      for (const machine of byId.values()) machine.clusterStarted();
     },
   };
 }
@@ -158,11 +159,12 @@ const foundersOf = ({ founders }: Service, { request: { nodes } }: DeploymentBas
 function logCopiesOf(
   { logs: paths = [] }: Service,
   { logFolder, onPartFailure, onLogPath }: DeployRequest,
-  { id, log, logSource }: MachineSetup,
+  { id, log, logSource, disk }: MachineSetup,
 ): LogCopies | undefined {
   if (paths.length === 0 || logFolder === undefined) return undefined;
   const onFailure = (why: string) => onPartFailure?.({ part: `the copy of the log files of ${id}`, why });
-  return new LogCopies({ ...logSource, paths, stored: join(logFolder, id), log, onFailure, onLogPath });
+  const takeLogLines = disk?.takeLogLines.bind(disk);
+  return new LogCopies({ ...logSource, paths, stored: join(logFolder, id), takeLogLines, log, onFailure, onLogPath });
 }
 
 /**

@@ -22,7 +22,7 @@ export class LogEntries {
   readonly #entries: readonly string[];
   /** The checker that has failed, if the run follows a reproduction. */
   readonly #reproduced: string | undefined;
-  readonly #paths = { read: new Set<string>(), unread: new Set<string>() };
+  readonly #paths = { read: new Set<string>(), unread: new Set<string>(), erased: new Set<string>() };
 
   constructor(entries: readonly string[], plan: LogPlan) {
     // The entries describe the nodes that the harness starts, so they ask for nothing here.
@@ -37,11 +37,15 @@ export class LogEntries {
   };
 
   items(): readonly NamedVerdict[] {
-    const { read, unread } = this.#paths;
-    return [...new Set([...this.#entries, ...unread])].map((path) => {
+    const { read, unread, erased } = this.#paths;
+    return [...new Set([...this.#entries, ...unread, ...erased])].map((path) => {
       const item = { kind: 'check', name: `log:${printable(path)}` } as const;
       if (unread.has(path)) {
         const because = `The harness could not read all logs at ${path}: look for "was not kept" in the logs of the nodes.`;
+        return { ...item, verdict: unknown(printable(because)) };
+      }
+      if (erased.has(path)) {
+        const because = `A running node has emptied or removed a log at ${path}, and may have erased lines before the harness read them. Let it append to its logs, rotate them by renaming and keep the old files, and list their folder under logs.`;
         return { ...item, verdict: unknown(printable(because)) };
       }
       if (read.has(path)) return { ...item, isOptional: true, verdict: { valid: true } };

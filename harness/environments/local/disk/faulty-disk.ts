@@ -5,6 +5,7 @@
  */
 import type { Random } from '../../../core/random.ts';
 import { type CrashKind, type CrashLoss, DiskWithFaults } from '../../disk-faults.ts';
+import type { LogFiles } from '../../sim/os/log-files.ts';
 import { DiskFiles, FileError } from './files.ts';
 import { DiskWatch } from './watch.ts';
 
@@ -13,16 +14,17 @@ const STOP_MS = 100;
 
 export class FaultyDisk extends DiskWithFaults {
   readonly watch = new DiskWatch();
-  readonly files: DiskFiles = new DiskFiles(Date.now, this, (name) => this.#saw('write', name));
+  readonly files: DiskFiles;
   /** The number of pauses and kills that are under way. */
   #signals = 0;
   #isOff = false;
   /** Each of these aborts a sync that waits. */
   readonly #waiting = new Set<() => void>();
 
-  constructor(random: Random) {
+  constructor(random: Random, logFiles?: LogFiles) {
     super(random, () => performance.now());
     this.hasPageCache = true;
+    this.files = new DiskFiles(Date.now, this, { onWrite: (name) => this.#saw('write', name), logFiles });
   }
 
   /** Syncs a file or a directory. */

@@ -8,6 +8,7 @@ import type { Random } from '../../../core/random.ts';
 import type { CrashKind, CrashLoss, SyncedFile } from '../../disk-faults.ts';
 import type { FileChange, FileEntry, FilePermissions } from '../../sim/os/file-changes.ts';
 import { HostFiles } from '../../sim/os/file-system.ts';
+import type { LogFiles } from '../../sim/os/log-files.ts';
 import { SparseBuffer } from '../../sim/sparse-buffer.ts';
 
 export const ROOT = 1;
@@ -65,6 +66,11 @@ export interface NewFile extends FilePermissions {
   readonly target?: string;
 }
 
+interface Observers {
+  onWrite?(name: string | undefined): void;
+  readonly logFiles?: LogFiles | undefined;
+}
+
 export class DiskFiles {
   readonly #host: HostFiles;
   readonly #onWrite: ((name: string | undefined) => void) | undefined;
@@ -78,11 +84,11 @@ export class DiskFiles {
   readonly #space: { readonly isFull: boolean };
 
   /** `clock` gives the time of changes, in milliseconds. */
-  constructor(clock: () => number, space = { isFull: false }, onWrite?: (name: string | undefined) => void) {
+  constructor(clock: () => number, space = { isFull: false }, { onWrite, logFiles }: Observers = {}) {
     this.#onWrite = onWrite;
     this.#space = space;
     this.#clock = clock;
-    this.#host = new HostFiles('/', clock);
+    this.#host = new HostFiles('/', clock, logFiles);
     this.#restore();
   }
 

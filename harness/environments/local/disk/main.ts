@@ -5,18 +5,24 @@
  */
 import { spawn } from 'node:child_process';
 import { closeSync, openSync, read, writevSync } from 'node:fs';
+import { join } from 'node:path';
 import type { LostWrites } from '../../../../nemesis/faults.ts';
+import { isWithin } from '../../../core/files-below.ts';
 import { randomOf } from '../../../core/random.ts';
 import type { CrashKind } from '../../disk-faults.ts';
 import { DEVICE, MOUNT, UNMOUNT } from '../../real/mounts.ts';
+import { LogFiles } from '../../sim/os/log-files.ts';
 import { FaultyDisk } from './faulty-disk.ts';
 import { MAX_REQUEST, serve } from './fuse.ts';
-import type { DiskCommand, FromDisk, ToDisk } from './node-disk.ts';
+import type { DiskCommand, DiskSetup, FromDisk, ToDisk } from './node-disk.ts';
 
 const RETRIES = new Set<string | undefined>(['ENOENT', 'EINTR', 'EAGAIN']);
 
-const [directory = '', seed = ''] = process.argv.slice(2);
-const disk = new FaultyDisk(randomOf(Number(seed)));
+const [directory = '', setup = ''] = process.argv.slice(2);
+const { seed, logs, seenAt } = JSON.parse(setup) as DiskSetup;
+const logPaths = logs.filter((path) => isWithin(join(seenAt, path), seenAt)).map((path) => join('/', path));
+const logFiles = new LogFiles(logPaths, (logLine) => tell({ logLine }), { mountedAt: seenAt });
+const disk = new FaultyDisk(randomOf(seed), logFiles);
 /** The connection to the kernel. A late request on an earlier one must not change the files. */
 let connection: object | undefined;
 /** Commands are executed one after the other. */
@@ -68,6 +74,9 @@ async function execute(command: DiskCommand): Promise<number | LostWrites> {
       return 0;
     case 'excuses-end':
       return Number(disk.excusesEnd);
+    case 'flush-logs':
+      logFiles.flush();
+      return 0;
     case 'sync-all':
       disk.files.syncAll();
       return 0;

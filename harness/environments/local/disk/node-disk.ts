@@ -23,7 +23,7 @@ const PING_MS = 50;
 const MAX_MISSED_PINGS = 600;
 
 export type DiskCommand =
-  | { readonly do: 'ping' | 'sync-all' | 'power-off' | 'forget-errors' | 'excuses-end' }
+  | { readonly do: 'ping' | 'sync-all' | 'power-off' | 'forget-errors' | 'excuses-end' | 'flush-logs' }
   | { readonly do: 'watch'; readonly waits: readonly DiskWait[] }
   | { readonly do: 'release'; readonly onlyCall: boolean }
   | { readonly do: 'hang'; readonly isHung: boolean }
@@ -39,9 +39,17 @@ export type ToDisk = { readonly id: number; readonly command: DiskCommand };
 export type FromDisk =
   | { readonly isMounted: true }
   | { readonly event: DiskEvent }
+  | { readonly logLine: string }
   /** Why the disk cannot be mounted, or why its process ends. */
   | { readonly problem: string }
   | { readonly id: number; readonly value: number | LostWrites };
+
+export interface DiskSetup {
+  readonly seed: number;
+  /** The entries of `logs`, and the path at which the processes of the node see the disk. */
+  readonly logs: readonly string[];
+  readonly seenAt: string;
+}
 
 export type DiskChoice =
   | { readonly ok: true; readonly disks: ReadonlyMap<NodeId, NodeDisk> }
@@ -53,6 +61,7 @@ export type DiskChoice =
 export async function chooseDisks(
   { program, nodes, neededFaults, random, onPartFailure }: DeployRequest,
   directory: (node: NodeId) => string,
+  seenAt = directory,
 ): Promise<DiskChoice> {
   if (program.kind === 'program') return { ok: false, reason: 'programs simulate their disks themselves' };
   if (neededFaults?.has('disk') !== true) return { ok: false, reason: 'the run was started without them' };
@@ -67,9 +76,10 @@ export async function chooseDisks(
     nodes.map((node) => {
       mkdirSync(directory(node));
       const seed = random.fork(`disk/${node}`).int(2 ** 31);
+      const setup = { seed, logs: program.logs ?? [], seenAt: seenAt(node) };
       return [
         node,
-        new NodeDisk(directory(node), seed, (failure) => onPartFailure?.({ part: `the disk of ${node}`, ...failure })),
+        new NodeDisk(directory(node), setup, (failure) => onPartFailure?.({ part: `the disk of ${node}`, ...failure })),
       ];
     }),
   );
@@ -114,6 +124,7 @@ export class NodeDisk implements MachineDisk {
   readonly #process: ChildProcess;
   readonly #answers = new Map<number, (value: number | LostWrites) => void>();
   #listener: ((event: DiskEvent) => void) | undefined;
+  #logLines = new Map<string, number>();
   #commands = 0;
   #isClosed = false;
   #pings: NodeJS.Timeout | undefined;
@@ -121,10 +132,10 @@ export class NodeDisk implements MachineDisk {
   #workedMs: number | undefined;
 
   /** `onFailure` is called if the mounted disk ends or hangs before `close`. */
-  constructor(directory: string, seed: number, onFailure: (failure: Omit<PartFailure, 'part'>) => void) {
+  constructor(directory: string, setup: DiskSetup, onFailure: (failure: Omit<PartFailure, 'part'>) => void) {
     this.directory = directory;
     const program = compiledFile('harness/environments/local/disk/main.js');
-    this.#process = spawn(process.execPath, [program, directory, String(seed)], {
+    this.#process = spawn(process.execPath, [program, directory, JSON.stringify(setup)], {
       stdio: ['ignore', 'ignore', 'inherit', 'ipc'],
       // Its own session, because Ctrl-C is meant for the runner.
       detached: true,
@@ -145,6 +156,7 @@ export class NodeDisk implements MachineDisk {
           resolve(undefined);
         } else if ('problem' in answer) fail(answer.problem);
         else if ('event' in answer) this.#listener?.(answer.event);
+        else if ('logLine' in answer) this.#logLines.set(answer.logLine, (this.#logLines.get(answer.logLine) ?? 0) + 1);
         else this.#receive(answer);
       });
     });
@@ -218,6 +230,13 @@ export class NodeDisk implements MachineDisk {
 
   async syncAll(): Promise<void> {
     await this.#send({ do: 'sync-all' });
+  }
+
+  async takeLogLines(): Promise<Map<string, number>> {
+    await this.#send({ do: 'flush-logs' });
+    const lines = this.#logLines;
+    this.#logLines = new Map();
+    return lines;
   }
 
   /** From now on the kernel refuses all requests. The disk has to be unmounted afterwards. */

@@ -11,16 +11,22 @@ interface File {
   readonly names: { readonly current: ReadonlyMap<string, File> };
 }
 
+interface Options {
+  onFound?(path: string): void;
+  /** Where the programs see the root. Their absolute links begin with it. */
+  readonly mountedAt?: string;
+}
+
 export class LogFiles {
   readonly #paths: readonly string[];
   readonly #onLine: (line: string) => void;
-  readonly #onFound: ((path: string) => void) | undefined;
+  readonly #options: Options;
   readonly #followed = new Map<File, Lines>();
 
   /** `paths` are those of files and directories, from the root on. They may lead through links. */
-  constructor(paths: readonly string[], onLine: (line: string) => void, onFound?: (path: string) => void) {
+  constructor(paths: readonly string[], onLine: (line: string) => void, options: Options = {}) {
     this.#paths = paths;
-    this.#onFound = onFound;
+    this.#options = options;
     this.#onLine = onLine;
   }
 
@@ -29,13 +35,13 @@ export class LogFiles {
     const tree: Tree<File> = {
       root,
       childOf: (directory, name) => directory.names.current.get(name),
-      targetOf: ({ type, target }) => (type === 'symlink' ? target : undefined),
+      targetOf: ({ type, target }) => (type === 'symlink' ? this.#fromRoot(target) : undefined),
     };
     const paths = new LogPaths(this.#paths);
     for (const entry of paths) {
       const found = resolveIn(tree, entry);
       if (found === undefined) continue;
-      this.#onFound?.(entry);
+      this.#options.onFound?.(entry);
       this.#follow(found.file, '.', (name, target) =>
         paths.onLink({ directory: '/', entry, folder: found.path, name, target }),
       );
@@ -52,8 +58,13 @@ export class LogFiles {
     for (const lines of this.#followed.values()) lines.flush();
   }
 
+  #fromRoot(target: string): string {
+    const { mountedAt = '' } = this.#options;
+    return target.startsWith(`${mountedAt}/`) ? target.slice(mountedAt.length) : target;
+  }
+
   #follow(file: File, path: string, onLink: (path: string, target: string) => void): void {
-    if (file.type === 'symlink') onLink(path, file.target);
+    if (file.type === 'symlink') onLink(path, this.#fromRoot(file.target));
     for (const [name, child] of file.names.current) this.#follow(child, `${path}/${name}`, onLink);
     if (this.#followed.has(file)) return;
     this.#followed.set(file, new Lines(this.#onLine));

@@ -5,6 +5,7 @@ import { basename, join } from 'node:path';
 import type { NodeId } from '../../../../targets/runtime.ts';
 import { StartFailure } from '../../../core/errors.ts';
 import type { Random } from '../../../core/random.ts';
+import { FollowedLogs } from '../../followed-logs.ts';
 import type { Gate } from '../../gate/gate.ts';
 import type { ServerStep } from '../../launch/server-command.ts';
 import { copyOf, LogPaths, type OnLogPath } from '../../log-path.ts';
@@ -35,6 +36,7 @@ interface Home {
   readonly node: NodeId;
   readonly keeper: Keeper;
   readonly directory: RealDirectory;
+  readonly logs: FollowedLogs | undefined;
 }
 
 /** A server that was shut down. Another run can go on with its data. */
@@ -51,6 +53,9 @@ interface Options {
   readonly onServer?: ((name: string, version: string) => void) | undefined;
   readonly turnLimitMs?: number | undefined;
   readonly gate?: Gate | undefined;
+  /** The entries of `logs`. */
+  readonly logs?: readonly string[] | undefined;
+  readonly onLogPath?: OnLogPath | undefined;
   /** Undefined for the address of a client, or of the harness. */
   nodeAt?(address: string): NodeId | undefined;
 }
@@ -107,7 +112,7 @@ export class RunServers {
     const { step, program } = prepared;
     const { node, processId, random } = start;
     const files = start.files();
-    const { keeper, directory } = this.#homeOf(prepared, start, files);
+    const { keeper, directory, logs } = this.#homeOf(prepared, start, files);
     const name = basename(step.program);
     const versions = (this.#versions.get(name) ?? new Set()).add(program.version);
     this.#versions.set(name, versions);
@@ -126,6 +131,7 @@ export class RunServers {
         turnLimitMs: this.#options.turnLimitMs ?? TURN_LIMIT_MS,
         random,
         answered: (connection, bytes) => hash.update(`${connection} ${bytes.length} `).update(bytes),
+        afterTurn: () => logs?.look(),
         gateFor(address, pipes) {
           const from = nodeAt?.(address);
           return from === undefined ? undefined : gate?.open({ from, server: node, protocol }, pipes);
@@ -148,13 +154,21 @@ export class RunServers {
       if (saved !== undefined) directory.restore(saved.directory);
       else for (const template of templates) directory.copyFrom(template);
       directory.write(files.files);
-      const home = { node, keeper, directory };
+      const home = { node, keeper, directory, logs: this.#follow(directory) };
       this.#homes.set(`${node}/${name}`, home);
       return home;
     } catch (error) {
       this.#ending.push(keeper.end());
       throw error;
     }
+  }
+
+  #follow({ path: directory }: RealDirectory): FollowedLogs | undefined {
+    const { logs: entries = [], onLogPath } = this.#options;
+    if (entries.length === 0) return undefined;
+    // The keeper removes its folder even if the harness is killed.
+    const scratch = join(directory, '../followed');
+    return new FollowedLogs({ directory, entries, scratch, onFound: (entry) => onLogPath?.(entry, 'read') });
   }
 
   shutDown(): void {
@@ -177,9 +191,11 @@ export class RunServers {
     return saved;
   }
 
-  /** Copies these paths of each server's directory to the folder of its node. */
+  /** Copies these paths of each server's directory to the folder of its node, and the lines that they have lost. */
   copyLogs(entries: readonly string[], folder: string, onLogPath: OnLogPath | undefined): void {
-    for (const { node, directory } of this.#homes.values()) {
+    for (const { node, directory, logs } of this.#homes.values()) {
+      logs?.look();
+      logs?.finish(join(folder, node));
       const paths = new LogPaths(entries);
       for (const path of paths) {
         if (!existsSync(join(directory.path, path))) continue;
@@ -192,7 +208,10 @@ export class RunServers {
 
   /** The servers must be down. Each gets a new directory at its next start. */
   deleteData(): void {
-    for (const { keeper } of this.#homes.values()) this.#ending.push(keeper.end());
+    for (const { keeper, logs } of this.#homes.values()) {
+      logs?.close();
+      this.#ending.push(keeper.end());
+    }
     this.#homes.clear();
     this.#templates.clear();
   }

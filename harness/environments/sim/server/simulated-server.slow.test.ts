@@ -1,6 +1,6 @@
 /** What only a server in turns does: virtual time, seeded numbers, faults at exact moments, and clear failures. */
 import { once } from 'node:events';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
@@ -197,4 +197,16 @@ describe.each(['redis-server', 'valkey-server'])('%s', (program) => {
     await world.run(() => world.sleep(100));
     expect(world.report().crashes[0]?.error).toMatch(/would outlast the run: keep its data in \{\{directory\}\}/);
   });
+});
+
+test.skipIf(reasonWithout('redis-server'))('the lines of a log that a server replaces are kept', async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'server-logs-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const commands = redisCommands('redis-server', '--logfile', 'log', '--dbfilename', 'log');
+  await new SimulatedWorld(commands, 1, undefined, ['log']).run(async (world) => {
+    await (await Caller.open(world)).ask('save');
+    world.servers.copyLogs(['log'], folder, undefined);
+  });
+  const hasLine = (path: string) => readFileSync(join(folder, 'n1', path), 'latin1').includes('Ready to accept');
+  expect(['log', 'lost-lines-1/log'].map(hasLine)).toEqual([false, true]);
 });

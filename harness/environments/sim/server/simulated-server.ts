@@ -51,6 +51,7 @@ export interface ServerOptions {
   readonly turnLimitMs: number;
   readonly random: Random;
   answered(connection: number, bytes: Uint8Array): void;
+  afterTurn?(): void;
   /** Undefined if the connections from this address have no gate. */
   gateFor(address: string, pipes: Pipes): GateConnection | undefined;
 }
@@ -231,6 +232,7 @@ export class SimulatedServer {
       this.#fail('was killed from outside of the run');
       return;
     }
+    this.#options.afterTurn?.();
     this.#answer(notes);
     for (const note of notes) if (!this.#isEnded) this.#apply(note, process);
   }

@@ -56,7 +56,7 @@ export class HostSystems {
     const files = new LogFiles(
       paths.map((path) => `${DIRECTORY}/${path}`),
       (line) => onLine(host, line),
-      (path) => onFound(path.slice(`${DIRECTORY}/`.length)),
+      { onFound: (path) => onFound(path.slice(`${DIRECTORY}/`.length)) },
     );
     this.#logFiles.get(host)?.flush();
     this.#logFiles.set(host, files);

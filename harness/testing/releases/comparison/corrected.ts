@@ -16,6 +16,11 @@ export const CORRECTED: readonly Correction[] = [
     rows: ['system: protocol-that-loses-its-key-before-a-probe'],
   },
   {
+    because: 'The lines of a log that a real process deletes or rotates away are read.',
+    differences: ['exit 0 -> 1'],
+    rows: ['deleted', 'rotated'].map((fate) => `hidden: log of real processes, ${fate}, faulty`),
+  },
+  {
     because: 'A link inside a folder of logs is read.',
     differences: ['exit 0 -> 1'],
     rows: ['hidden: log of Node.js, link in a folder, faulty'],

@@ -49,8 +49,8 @@ export class SimulatedWorld extends SimCluster implements World {
   readonly undecided: readonly string[];
   readonly #client: TcpStack;
 
-  constructor(commands: Commands, seed: number, turnLimitMs?: number) {
-    const [servers, log, undecided] = [new RunServers({ turnLimitMs }), [] as string[], [] as string[]];
+  constructor(commands: Commands, seed: number, turnLimitMs?: number, logs?: readonly string[]) {
+    const [servers, log, undecided] = [new RunServers({ turnLimitMs, logs }), [] as string[], [] as string[]];
     const steps = commands('10.0.0.1', PORT).map(stepOf);
     let [tcp, processId]: [TcpStack | undefined, number] = [undefined, 1000];
     const start = (incarnation: Incarnation): HostedNode => {
