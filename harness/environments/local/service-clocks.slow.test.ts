@@ -95,7 +95,7 @@ describe.skipIf(reasonToSkip('local', await vdsoObstacle()) !== undefined)('a ne
       process.kill(Number(pid), 'SIGUSR1');
       await logged(/: ran/);
     };
-    return { cluster, clock: faultsOf(cluster, 'clock'), gaps, run, logged };
+    return { cluster, clock: faultsOf(cluster, 'clock'), gaps, run, logged, pid: Number(pid) };
   }
   const PROGRAM = `sh -c 'echo ran; read -r _ <&3'`;
 
@@ -119,6 +119,36 @@ describe.skipIf(reasonToSkip('local', await vdsoObstacle()) !== undefined)('a ne
     await run();
     await clock.reset('n1');
     expect(gaps).toMatchObject([{ gap: 'passed', why: expect.stringMatching(/n1 started .*sh during a drift/) }]);
+  });
+
+  test.each([
+    ['whose parent does not wait for it', ''],
+    ['whose parent ignores its children', 'signal.signal(signal.SIGCHLD, signal.SIG_IGN)'],
+  ])('is a gap in a child %s', async (_name, setup) => {
+    const program = `import os, signal, time
+${setup}
+signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGUSR1])
+print("waits", flush=True)
+signal.sigwait([signal.SIGUSR1])
+os.posix_spawnp("echo", ["echo", "ran"], {})
+time.sleep(1000)`;
+    const { clock, gaps, run, logged, pid } = await deploy(`exec python3 -ISc '${program}'`);
+    process.kill(pid, 'SIGUSR1');
+    await logged(/: waits/);
+    await clock.drift('n1', 100_000);
+    await run();
+    await vi.waitFor(() => expect(gaps).toMatchObject([{ gap: 'passed' }]), 30_000);
+  });
+
+  test.each([
+    ['in the same process', `exec sh -c 'echo ran; exit 3'`],
+    ['in a child', `sh -c 'echo ran'; exit 3`],
+  ])('%s is a gap even if the server ends at once', async (_name, script) => {
+    const { cluster, clock, gaps, run } = await deploy(script);
+    await clock.drift('n1', 100_000);
+    await run();
+    await vi.waitUntil(() => cluster.report().crashes.length > 0, 30_000);
+    expect(gaps).toMatchObject([{ gap: 'passed' }]);
   });
 
   test('is no gap if it ran before the drift, or during a bump', async () => {

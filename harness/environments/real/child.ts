@@ -26,6 +26,8 @@ export interface ChildSetup {
   readonly environment: { readonly [name: string]: string };
   onLine(text: string): void;
   onMessage?(message: unknown): void;
+  /** Node.js waits for an ended process only after it has read the end of its output. */
+  onOutputEnd?(): void;
 }
 
 interface ChildOptions extends ChildSetup {
@@ -47,6 +49,7 @@ export class ForkedChild implements Child {
     this.#process = start(options);
     const child = this.#process.nodeChildProcess;
     child.on('message', (message) => options.onMessage?.(message));
+    child.stdout?.once('end', () => options.onOutputEnd?.());
     this.ended = this.#end();
   }
 

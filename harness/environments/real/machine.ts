@@ -380,6 +380,16 @@ export class MachineClock {
     for (const control of this.#openControls()) control.driftMonotonic(this.#lastRate.ppm, this.#lastRate.atNs);
   }
 
+  /** Called when a process has closed its output, because it is usually a zombie then, which tells what it did last. */
+  outputEnded(): void {
+    this.#newPrograms?.found([]);
+  }
+
+  /** Called when the node has ended without being asked to. */
+  nodeEnded(): void {
+    this.#newPrograms?.ended();
+  }
+
   #applyWallClock(pids: readonly number[]): void {
     this.#closeControls();
     this.#pids = pids;

@@ -409,6 +409,7 @@ export class ServiceMachine extends Machine {
         this.logOutput(`${name}: ${text}`);
         this.#options.supervisor.read(this.id, text);
       },
+      onOutputEnd: () => this.clock?.outputEnded(),
     });
     incarnation.running.add(name);
     void started.child.ended.then((how) => this.#onEnded(name, started.child, { how, incarnation }));
@@ -452,6 +453,7 @@ export class ServiceMachine extends Machine {
       // A fault may have killed or started the node while the disk answered.
       return incarnation === this.#incarnation && !incarnation.isStopping ? this.#endAfterDiskErrors() : undefined;
     }
+    this.clock?.nodeEnded();
     const what = isDaemon ? 'as a daemon' : how;
     const isFailure = isDaemon || how !== 'exit code 0';
     const headline = `${name} ended unexpectedly (${what})`;

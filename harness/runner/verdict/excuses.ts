@@ -17,7 +17,15 @@ import { firstWith } from './decide.ts';
 const ABOUT_ANSWERS = [SERIAL, 'assertions', 'risingTerms', 'oneLeaderPerTerm'];
 const isAboutAnswers = ({ kind, name }: NamedVerdict): boolean => kind === 'checker' || ABOUT_ANSWERS.includes(name);
 
-const ABOUT_RECOVERY = ['liveness', READINESS, 'majorityServes'];
+const ABOUT_RECOVERY = ['liveness', READINESS, 'majorityServes', 'limits'];
+
+/** Whether a system that is only slow has this violation, too. The finding of a rule `in the end` has `waitedMs`. */
+function isAboutTime({ kind, name, verdict }: NamedVerdict): boolean {
+  if (verdict.valid !== false) return false;
+  if (kind !== 'checker' && ABOUT_RECOVERY.includes(name)) return true;
+  const { kind: found, facts } = verdict.finding ?? {};
+  return (facts?.rule !== undefined && facts.waitedMs !== undefined) || found === 'replicas-differ';
+}
 
 /** False if the programs had no occasion, as when --fail-fast ends a run for an assertion of the start. */
 export function hasNeverServed(history: readonly Op[], { lastLines, crashes }: ClusterReport): boolean {
@@ -51,7 +59,7 @@ export function withExcuses(
 
 function withRecoveryDoubts(all: readonly NamedVerdict[], { recoveryDoubts }: ClusterReport): readonly NamedVerdict[] {
   if (recoveryDoubts === undefined) return all;
-  const excused = all.filter((one) => isBroken(one) && one.kind !== 'checker' && ABOUT_RECOVERY.includes(one.name));
+  const excused = all.filter((one) => isBroken(one) && isAboutTime(one));
   const [afterwards] = excused.flatMap(({ verdict }) => (verdict.valid === false ? verdict.because : []));
   if (afterwards === undefined) return all;
   const because = [afterwards, ...recoveryDoubts].join(' ');
