@@ -25,7 +25,8 @@ import { nodeEntryPoint } from '../real/programs.ts';
 import { commandOutput } from '../real/services.ts';
 import type { DeploymentBase, MachineSetup } from '../real/site.ts';
 import type { ClockChoice } from './clock.ts';
-import type { DiskChoice } from './disk/node-disk.ts';
+import type { DiskChoice, NodeDisk } from './disk/node-disk.ts';
+import { isLauncher, VARIABLES, withFilter } from './disk/sync-launch.ts';
 import { damageFile } from './file-damage.ts';
 
 export interface LocalDeployment extends DeploymentBase {
@@ -45,7 +46,7 @@ export function machineSetupOf(deployment: LocalDeployment, id: NodeId): Machine
   mkdirSync(directory, { recursive: true });
   const disk = diskChoice.ok ? diskChoice.disks.get(id) : undefined;
   const onNode: WrapCommand = (words) => fabric.command(id, wrapCommand(words));
-  const services = new ServiceStarter(onNode, directory, () => void disk?.syncAll());
+  const services = new ServiceStarter(onNode, directory, disk);
   const mark = `${entry.run}/${id}`;
   const processes = new NodeProcesses({ mark: `${MARK_VARIABLE}=${mark}`, ...fabric.processCriteria(id) }, (found) =>
     entry.addProcesses(found.map(({ pid, name }) => ({ pid, name: `${id} ${name}` }))),
@@ -151,16 +152,15 @@ function startProgram(onNode: WrapCommand, setup: NodeSetup, { environment, ...c
 class ServiceStarter {
   readonly #onNode: WrapCommand;
   readonly #directory: string;
-  readonly #onWritten: () => void;
+  readonly #disk: NodeDisk | undefined;
   readonly #started = new Set<string>();
   /** Absolute paths of configuration files. */
   readonly writtenFiles = new Set<string>();
 
-  /** `onWritten` is called when files were written. */
-  constructor(onNode: WrapCommand, directory: string, onWritten: () => void) {
+  constructor(onNode: WrapCommand, directory: string, disk: NodeDisk | undefined) {
     this.#onNode = onNode;
     this.#directory = directory;
-    this.#onWritten = onWritten;
+    this.#disk = disk;
   }
 
   start(
@@ -170,13 +170,18 @@ class ServiceStarter {
     if (!this.#started.has(name)) {
       writeFiles(files, this.#directory);
       for (const { path } of files) this.writtenFiles.add(join(this.#directory, path));
-      this.#onWritten();
+      void this.#disk?.syncAll();
     }
     this.#started.add(name);
+    const [words, PATH] = [withPrimaryGroup(command), process.env.PATH ?? ''];
+    const variables = { PATH, ...environment };
+    const isFiltered = this.#disk?.syncs === 'seen';
     const child = new ForkedChild({
       ...childSetup,
-      command: this.#onNode(withPrimaryGroup(command)),
-      environment: { PATH: process.env.PATH ?? '', ...environment },
+      command: this.#onNode(isFiltered ? withFilter(this.#directory, words) : words),
+      environment: isFiltered
+        ? { PATH, [MARK_VARIABLE]: environment[MARK_VARIABLE] ?? '', [VARIABLES]: JSON.stringify(variables) }
+        : variables,
       hasChannel: false,
       directory: workingDirectory ?? this.#directory,
     });
@@ -213,7 +218,7 @@ async function waitForExec(child: Child): Promise<void> {
 
 function isWrapper(pid: number | undefined): boolean {
   try {
-    return WRAPPERS.has(basename(readlinkSync(`/proc/${pid}/exe`)));
+    return WRAPPERS.has(basename(readlinkSync(`/proc/${pid}/exe`))) || isLauncher(pid);
   } catch {
     return false;
   }

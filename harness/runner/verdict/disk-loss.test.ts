@@ -36,7 +36,7 @@ class Store {
     const found = hasFailed
       ? invalid('node-failed', 'It failed.', { nodes: ['n1'], timeNs: msToNs(this.#nowMs) })
       : invalid('stale-read', 'It is stale.', { operations });
-    const usual = { history: this.#history, nodes: ['n1'], isFuse: false, isReproduction: false };
+    const usual = { history: this.#history, nodes: ['n1'], isReproduction: false };
     const verdict = withDiskLosses({ found }, { ...usual, ...run }).found;
     const finding = verdict?.valid === false ? verdict.finding : undefined;
     expect(isFinding(JSON.parse(JSON.stringify(finding)))).toBe(true);
@@ -207,12 +207,6 @@ test('a traced kill is told by its record', () => {
     traced: [{ timeNs, disk: { node: 'n1', ...record } }],
   });
   expect(loss?.sentences[0]).toContain('In the kill at 0.001 s, n1 loses the write to head');
-});
-
-test('FUSE is named only if something was lost', () => {
-  const told = (script: string) => new Store(`put 1, ${script}, get 0`).told({ isFuse: true })?.sentences.join();
-  expect(told(HARMLESS)).toContain('syncfs');
-  expect(told('cut data 0, power keep-last')).not.toContain('syncfs');
 });
 
 test('a record is bounded, and keeps an old loss of data among many text logs', () => {

@@ -23,7 +23,6 @@ import { lastConfirmation } from './lost-write.ts';
 export interface DiskRun {
   readonly history: readonly Op[];
   readonly nodes: readonly string[];
-  readonly isFuse: boolean;
   /** A reproduction mostly has only the faults that its failure needs. */
   readonly isReproduction: boolean;
   /** A kill of a protocol loses writes, too. Only a traced run has these records. */
@@ -133,7 +132,6 @@ function diskLossOf(checker: string, finding: Finding, all: readonly Crash[], ru
     isBetween: isAlone && gap !== undefined && best.isData && !isHarmless,
     isHarmless: isAlone && isHarmless && best.isData,
     others,
-    isFuse: run.isFuse,
   });
   return { ...chosen, sentences, ...disk };
 }

@@ -32,7 +32,6 @@ export interface Choice {
   readonly isHarmless: boolean;
   /** The other nodes that lost something in the same power failure. */
   readonly others: readonly string[];
-  readonly isFuse: boolean;
 }
 
 const MAX_LOSSES = 3;
@@ -79,10 +78,6 @@ export function diskSentences(record: DiskRecord, damage: Damage, choice: Choice
     isReplaced && 'POSIX allows this order, but ext4 avoids it by default (auto_da_alloc).',
     choice.isHarmless && 'A correct program can lose such a change, too: check how the recovery treats it.',
     othersText(record, file, choice),
-    choice.isFuse &&
-      file?.hasDroppedWrites !== true &&
-      file !== undefined &&
-      'This FUSE disk sees no sync() or syncfs(): if the program relies on them, test it with --env sim.',
     choiceText(choice),
   ].filter((text) => typeof text === 'string');
 }

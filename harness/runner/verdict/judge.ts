@@ -170,7 +170,6 @@ function withSurroundings(checkers: Verdicts, { plan }: Test, history: readonly 
   const run = {
     history,
     nodes,
-    isFuse: !kindOfRun(plan).hasVirtualTime,
     isReproduction: plan.reproduction !== undefined,
   };
   return withDiskLosses(withExtents(checkers, history, nodes), run);

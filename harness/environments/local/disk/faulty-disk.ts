@@ -15,6 +15,8 @@ const STOP_MS = 100;
 export class FaultyDisk extends DiskWithFaults {
   readonly watch = new DiskWatch();
   readonly files: DiskFiles;
+  /** Called when a process offers the descriptor that gets its calls of `sync` and `syncfs`. */
+  onListener: ((pid: number, descriptor: number) => Promise<void>) | undefined;
   /** The number of pauses and kills that are under way. */
   #signals = 0;
   #isOff = false;

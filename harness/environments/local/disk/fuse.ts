@@ -4,13 +4,14 @@
  * ENOSYS, and the kernel does without them: it keeps the locks itself, for example.
  *
  * The kernel passes each write on at once, and those to memory-mapped files at `msync` and when the process ends. It
- * does not pass on `sync` and `syncfs`, so files have to be synced one by one.
+ * does not pass on `sync` and `syncfs`: sync-calls.ts gets those.
  */
 import { isUtf8 } from 'node:buffer';
 import { constants as files } from 'node:fs';
 import { constants as system } from 'node:os';
 import type { FaultyDisk } from './faulty-disk.ts';
 import { FileError, type Inode, ROOT } from './files.ts';
+import { LISTENER_NAME } from './sync-launch.ts';
 
 const MAJOR = 7;
 /** The last change of a structure that is used here. */
@@ -89,7 +90,12 @@ function execute(disk: FaultyDisk, request: Request): Reply {
 
 const OPERATIONS: { readonly [operation: number]: Operation } = {
   // LOOKUP
-  1: ({ files }, { inode, body }) => entryOf(files.lookUp(inode, nameIn(body, 0))),
+  1(disk, { inode, thread, body }) {
+    const name = nameIn(body, 0);
+    const lookUp = () => entryOf(disk.files.lookUp(inode, name));
+    if (disk.onListener === undefined || !name.startsWith(LISTENER_NAME)) return lookUp();
+    return disk.onListener(thread, Number(name.slice(LISTENER_NAME.length))).then(lookUp);
+  },
   // GETATTR
   3: ({ files }, { inode }) => attributesOf(files.find(inode)),
   // SETATTR

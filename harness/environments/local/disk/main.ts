@@ -4,7 +4,7 @@
  * the runner uses the files, too, and would wait for itself.
  */
 import { spawn } from 'node:child_process';
-import { closeSync, openSync, read, writevSync } from 'node:fs';
+import { closeSync, openSync, read, realpathSync, writevSync } from 'node:fs';
 import { join } from 'node:path';
 import type { LostWrites } from '../../../../nemesis/faults.ts';
 import { isWithin } from '../../../core/files-below.ts';
@@ -15,6 +15,7 @@ import { LogFiles } from '../../sim/os/log-files.ts';
 import { FaultyDisk } from './faulty-disk.ts';
 import { MAX_REQUEST, serve } from './fuse.ts';
 import type { DiskCommand, DiskSetup, FromDisk, ToDisk } from './node-disk.ts';
+import { SyncCalls } from './sync-calls.ts';
 
 const RETRIES = new Set<string | undefined>(['ENOENT', 'EINTR', 'EAGAIN']);
 
@@ -23,6 +24,8 @@ const { seed, logs, seenAt } = JSON.parse(setup) as DiskSetup;
 const logPaths = logs.filter((path) => isWithin(join(seenAt, path), seenAt)).map((path) => join('/', path));
 const logFiles = new LogFiles(logPaths, (logLine) => tell({ logLine }), { mountedAt: seenAt });
 const disk = new FaultyDisk(randomOf(seed), logFiles);
+const syncCalls = new SyncCalls(disk, realpathSync(directory));
+disk.onListener = (pid, descriptor) => syncCalls.listen(pid, descriptor);
 /** The connection to the kernel. A late request on an earlier one must not change the files. */
 let connection: object | undefined;
 /** Commands are executed one after the other. */

@@ -17,6 +17,7 @@ import type { DiskEvent, DiskWait } from '../../real/disk-events.ts';
 import type { MachineDisk } from '../../real/machine.ts';
 import { DEVICE, MOUNT } from '../../real/mounts.ts';
 import { tryCommand } from '../netns.ts';
+import { WITH_FFI, withFilter } from './sync-launch.ts';
 
 const PING_MS = 50;
 /** Counted and not timed, so that a machine that was suspended does not lose its disks. */
@@ -57,11 +58,12 @@ export type DiskChoice =
 
 /**
  * Mounts a disk at the directory of each node, and creates the directories, if the run needs disk faults of a service.
+ * Containers see it at `inContainer`.
  */
 export async function chooseDisks(
-  { program, nodes, neededFaults, random, onPartFailure }: DeployRequest,
+  { program, nodes, neededFaults, random, isBuiltIn, onPartFailure }: DeployRequest,
   directory: (node: NodeId) => string,
-  seenAt = directory,
+  inContainer?: (node: NodeId) => string,
 ): Promise<DiskChoice> {
   if (program.kind === 'program') return { ok: false, reason: 'programs simulate their disks themselves' };
   if (neededFaults?.has('disk') !== true) return { ok: false, reason: 'the run was started without them' };
@@ -76,7 +78,7 @@ export async function chooseDisks(
     nodes.map((node) => {
       mkdirSync(directory(node));
       const seed = random.fork(`disk/${node}`).int(2 ** 31);
-      const setup = { seed, logs: program.logs ?? [], seenAt: seenAt(node) };
+      const setup = { seed, logs: program.logs ?? [], seenAt: (inContainer ?? directory)(node) };
       return [
         node,
         new NodeDisk(directory(node), setup, (failure) => onPartFailure?.({ part: `the disk of ${node}`, ...failure })),
@@ -85,9 +87,22 @@ export async function chooseDisks(
   );
   const problems = await Promise.all([...disks.values()].map((disk) => disk.mounted));
   const problem = problems.find((one) => one !== undefined);
-  if (problem === undefined) return { ok: true, disks };
+  if (problem === undefined) {
+    const blindness = inContainer === undefined ? await filterObstacle(disks.values().take(1)) : 'in a container';
+    const mayCall = !isBuiltIn && !program.worksWithout?.includes('syncfs');
+    for (const disk of disks.values())
+      disk.syncs = blindness === undefined ? 'seen' : mayCall ? { blindness } : 'unused';
+    return { ok: true, disks };
+  }
   for (const disk of disks.values()) await disk.close();
   return { ok: false, reason: `the disk of a node cannot be mounted: ${problem}` };
+}
+
+/** Completes "does not see sync and syncfs", unless a command can get the filter for these calls. */
+async function filterObstacle([disk]: Iterable<NodeDisk>): Promise<string | undefined> {
+  if (disk === undefined) return undefined;
+  const tried = await tryCommand(['env', '-u', 'NODE_OPTIONS', ...withFilter(disk.directory, ['/bin/sh', '-c', ':'])]);
+  return tried.ok ? undefined : 'without node:ffi, seccomp filters and pidfd_getfd';
 }
 
 /** Tries to mount something, in namespaces that disappear at once. Returns the reason if disk faults do not work here. */
@@ -121,6 +136,9 @@ export class NodeDisk implements MachineDisk {
   readonly mounted: Promise<string | undefined>;
   /** Where it is mounted. */
   readonly directory: string;
+  /** What becomes of the calls `sync` and `syncfs`. They are seen only in commands that have the filter. */
+  syncs: 'seen' | 'unused' | { readonly blindness: string } = 'unused';
+  readonly #onFailure: (failure: Omit<PartFailure, 'part'>) => void;
   readonly #process: ChildProcess;
   readonly #answers = new Map<number, (value: number | LostWrites) => void>();
   #listener: ((event: DiskEvent) => void) | undefined;
@@ -134,8 +152,9 @@ export class NodeDisk implements MachineDisk {
   /** `onFailure` is called if the mounted disk ends or hangs before `close`. */
   constructor(directory: string, setup: DiskSetup, onFailure: (failure: Omit<PartFailure, 'part'>) => void) {
     this.directory = directory;
+    this.#onFailure = onFailure;
     const program = compiledFile('harness/environments/local/disk/main.js');
-    this.#process = spawn(process.execPath, [program, directory, JSON.stringify(setup)], {
+    this.#process = spawn(process.execPath, [WITH_FFI, program, directory, JSON.stringify(setup)], {
       stdio: ['ignore', 'ignore', 'inherit', 'ipc'],
       // Its own session, because Ctrl-C is meant for the runner.
       detached: true,
@@ -180,7 +199,17 @@ export class NodeDisk implements MachineDisk {
 
   async crash(kind: CrashKind): Promise<LostWrites> {
     const lost = await this.#send({ do: 'crash', kind });
-    return typeof lost === 'number' ? { writes: 0, bytes: 0 } : lost;
+    if (typeof lost === 'number') return { writes: 0, bytes: 0 };
+    if (typeof this.syncs === 'object' && lost.writes + lost.bytes > 0) {
+      this.#onFailure({
+        why: `a power failure took writes from a disk that does not see sync and syncfs ${this.syncs.blindness}`,
+        gap: 'passed',
+        remedy: 'put worksWithout: [syncfs] into the target if its programs rely on neither call, or use another --env',
+      });
+      // The first loss excuses all later failures.
+      this.syncs = 'unused';
+    }
+    return lost;
   }
 
   loseFsync(probability: number): Promise<number> {
