@@ -157,12 +157,12 @@ export interface RuleContext<R extends ApiRequests = ApiRequests> extends StandI
   /**
    * Runs a query in a read-only session of PostgreSQL. `values` are its parameters `$1`, `$2`, ... Unlike `pg`, it returns
    * `bigint` and `numeric` as numbers (whole ones beyond 2^53 as `BigInt`), and times as text.
-   * Select `id::text` to compare with an id that an answer has as text.
+   * Select `id::text` to compare with an id that an answer has as text, or to keep more than 15 digits of a fraction.
    */
   sql<Row = Fields>(query: string, values?: readonly Json[]): Promise<Row[]>;
   /**
    * Sends a command to Redis: `redis<string[]>('lrange', 'shipped', 0, -1)`. It may write only to scratch keys, which the
-   * rules have created. Scripts can only read. Both need Redis 7.
+   * rules have created. Scripts can only read. Both need Redis 7. A value that is not UTF-8 has `\x80` for each byte from 128 on.
    */
   redis<Reply = Json>(command: string, ...parameters: readonly (string | number)[]): Promise<Reply>;
   /** Sends a GET to the API. After no answer or a 5xx, the rule is tried again later. */

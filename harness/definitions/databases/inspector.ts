@@ -253,7 +253,8 @@ const JSON_TYPES = [114, 3802];
 /** Rows are stored as JSON. So times and bytes stay the text that the server has sent, and large numbers stay exact. */
 function typesOf(db: Client): CustomTypesConfig {
   const parserOf = (type: number) => (text: string) => {
-    if (EXACT_TYPES.includes(type)) return /^-?\d{1,300}(?:\.\d+)?$/.test(text) ? exactNumber(text) : text;
+    if (EXACT_TYPES.includes(type))
+      return /^-?\d{1,300}(?:\.\d+)?$/.test(text) ? exactNumber(text.replace(/\.0+$/, '')) : text;
     if (JSON_TYPES.includes(type)) return parseJson(text);
     const value: unknown = db.getTypeParser(type)(text);
     if (Array.isArray(value)) return parseJson(stringifyJson(value));

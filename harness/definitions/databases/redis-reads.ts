@@ -3,11 +3,24 @@
  * only read, and a script runs through `EVAL_RO`, in which the server refuses writes. Other commands may change only the
  * keys of redis-scratch.ts.
  */
+import { isUtf8 } from 'node:buffer';
 import type { Redis } from 'ioredis';
+import { isObject } from '../../core/json.ts';
 import { type CommandInfo, redisCommand } from '../../environments/wire/redis-commands.ts';
 import { ScratchKeys, type Words } from './redis-scratch.ts';
 
 export class NotReading extends Error {}
+
+/** Bytes that are not UTF-8 are written as `\x80`, as redis-cli does. The usual decoding would make two bitmaps equal. */
+function decoded(reply: unknown): unknown {
+  if (Buffer.isBuffer(reply)) {
+    if (isUtf8(reply)) return reply.toString();
+    return reply.toString('latin1').replaceAll(/[\x80-\xff]/g, (byte) => `\\x${byte.charCodeAt(0).toString(16)}`);
+  }
+  if (Array.isArray(reply)) return reply.map(decoded);
+  if (!isObject(reply) || reply instanceof Error) return reply;
+  return Object.fromEntries(Object.entries(reply).map(([name, value]) => [name, decoded(value)]));
+}
 
 export class RedisReads {
   /** By command: its description, and that of its variant with `_ro`. */
@@ -28,9 +41,9 @@ export class RedisReads {
     const name = String(first).toLowerCase();
     // The usual reads need no question, so they also work for a user whose ACL lacks COMMAND.
     if (redisCommand([name]).onlyReads && !name.endsWith('_ro'))
-      return this.#turn.then(() => connection.call(String(first), ...rest));
+      return this.#turn.then(() => connection.callBuffer(String(first), ...rest)).then(decoded);
     const reply = this.#turn.then(async () => {
-      const value = await connection.call(await this.#commandFor(name, rest), ...rest);
+      const value = decoded(await connection.callBuffer(await this.#commandFor(name, rest), ...rest));
       if (name === 'select') await (await this.#connect()).select(String(rest[0]));
       if (value !== 'QUEUED') await this.#scratch.noteContents();
       return value;

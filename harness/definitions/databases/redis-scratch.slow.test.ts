@@ -1,24 +1,12 @@
 /** What rules may write, against a real Redis on a Unix socket. */
-import { existsSync } from 'node:fs';
-import { execa } from 'execa';
-import { Redis } from 'ioredis';
-import { expect, onTestFinished, test, vi } from 'vitest';
-import { Sandbox } from '../../testing/cli.ts';
+import { expect, test } from 'vitest';
+import { socketRedis } from '../../testing/servers/socket-redis.ts';
 import { reasonWithout } from '../../testing/sim/server/servers.ts';
 import { NotReading, RedisReads } from './redis-reads.ts';
 
-const sandbox = new Sandbox();
-
 async function connected() {
-  const path = sandbox.path('socket');
-  const server = execa('redis-server', ['--port', '0', '--unixsocket', path, '--save', ''], { reject: false });
-  await vi.waitUntil(() => existsSync(path), 60_000);
-  const [system, own, second] = [new Redis(path), new Redis(path), new Redis(path)];
-  onTestFinished(async () => {
-    for (const connection of [system, own, second]) connection.disconnect();
-    server.kill();
-    await server;
-  });
+  const connect = await socketRedis('redis-server');
+  const [system, own, second] = [connect(), connect(), connect()];
   const reads = new RedisReads(async () => second);
   const rule = (words: string[]) =>
     reads.send(own, words).catch((error) => (error instanceof NotReading ? 'refused' : error));
@@ -35,6 +23,8 @@ withRedis.each([
   ['!zadd a 1 x; zunionstore tmp 1 a; zcard tmp', 1],
   // A restart has brought back an older value.
   ['incr n; incr n; !set n 1; incr n', 2],
+  ['!setbit a 0 1; get a', '\\x80'],
+  ['!set a é; get a', 'é'],
   ['lpop jobs', 'refused'],
   ['lmove jobs tmp left left', 'refused'],
   ['!set a 1; del tmp a', 'refused'],
