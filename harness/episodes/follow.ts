@@ -60,6 +60,7 @@ export async function follow(stage: Stage, reproduction: Reproduction, misfits: 
     if (referee.hasFound || stage.isOver()) break;
   }
   await serial?.catchUpWarm(episodes[0]?.order ?? []);
+  await serial?.checkLargeTables();
   serial?.finish();
   return referee.hasFound;
 }

@@ -166,6 +166,7 @@ export class Catalog {
   readonly database: string;
   readonly defaults: string;
   readonly tables: readonly string[];
+  readonly foreignTables: readonly string[];
   readonly #relations: Index<Relation>;
   readonly #routines: Index<Routine>;
   readonly #implicit: readonly Routine[];
@@ -174,6 +175,7 @@ export class Catalog {
     this.database = database;
     this.defaults = defaults;
     this.tables = relations.filter(({ kind }) => kind !== 'v' && kind !== 'S').map(({ quoted }) => quoted);
+    this.foreignTables = relations.filter(({ kind }) => kind === 'f').map(({ quoted }) => quoted);
     this.#relations = new Index(relations);
     this.#routines = new Index(routines);
     this.#implicit = routines.filter(({ isImplicit }) => isImplicit);

@@ -3,7 +3,7 @@ import type { Command } from '../environments/gate/cutter.ts';
 import type { Connection, Statement } from '../environments/gate/gate.ts';
 import { type SqlKind, type SqlText, statementsIn } from '../environments/wire/sql-text.ts';
 import { withoutComments } from '../environments/wire/sql-tokens.ts';
-import { type Access, ALL_ROWS, type Footprint, type Rows } from './footprint.ts';
+import { type Access, ALL_ROWS, type Destination, type Footprint, type Rows } from './footprint.ts';
 import {
   ADVISORY_LOCKS,
   CATALOG_QUERY,
@@ -80,6 +80,15 @@ export class PostgresFootprints {
     return { reads: named('contents'), writes: named('changes') };
   }
 
+  /** Undefined if it only reads. */
+  async destinationOf(statement: Statement): Promise<Destination | undefined> {
+    if (!statement.commands.some(([sql = '']) => statementsIn(sql)?.some(mayWrite) ?? true)) return undefined;
+    const { catalog, own } = await this.#analyse(statement, []);
+    const changed = catalog?.foreignTables.filter((name) => own.some(({ effects }) => effects.changes.has(name)));
+    const foreignTables = [...(catalog?.plainNames(changed ?? []) ?? [])];
+    return { database: statement.connection.session.database, foreignTables };
+  }
+
   /** Of a statement that is held. */
   async commitOf(statement: Statement): Promise<Commit> {
     const { connection } = statement;
@@ -136,6 +145,11 @@ function isReadable(settings: string, { database }: Catalog): boolean {
   const isSame = login.includes(` ${login.includes(' database ') ? 'database' : 'user'} ${database} `);
   return isSame && !/standard_conforming_strings\W+(?:to\W+)?(?:off|false|no|0)/i.test(settings);
 }
+
+/** By its text alone, which is all that is known in another database. Any function may write, and so may a block. */
+const mayWrite = ({ kind, writes, calls, tokens }: SqlText): boolean =>
+  kind === 'opaque' ||
+  (kind === 'query' && (writes.length + calls.length > 0 || /^(?:do|execute)$/.test(tokens[0]?.text ?? '')));
 
 const isOpaque = ({ kind, effects }: Part): boolean => kind === 'opaque' || effects.isOpaque;
 

@@ -25,9 +25,16 @@ export type Footprint = Touched | 'all';
 
 /**
  * The tables and keys whose contents a statement itself reads and changes, and the host that it calls. They are named as
- * in serial/changes.ts. A plain insert does not read its table.
+ * in serial/copy.ts. A plain insert does not read its table.
  */
 export type Access = { readonly reads: ReadonlySet<string>; readonly writes: ReadonlySet<string> } | 'all';
+
+/** Where a statement to PostgreSQL may write. */
+export interface Destination {
+  /** As its server calls it. */
+  readonly database: string | undefined;
+  readonly foreignTables: readonly string[];
+}
 
 export const NO_ACCESS: Access = { reads: new Set(), writes: new Set() };
 

@@ -5,7 +5,7 @@
 import type { NodeId } from '../../targets/runtime.ts';
 import type { Command } from '../environments/gate/cutter.ts';
 import type { Route, Statement } from '../environments/gate/gate.ts';
-import type { Access, Footprint } from './footprint.ts';
+import type { Access, Destination, Footprint } from './footprint.ts';
 import { type Commit, PostgresFootprints } from './footprint-postgres.ts';
 import { RedisFootprints } from './footprint-redis.ts';
 import { type Stage, serviceOf } from './stage.ts';
@@ -48,9 +48,16 @@ class StageFootprints implements Footprints {
   }
 
   async commitOf(statement: Statement): Promise<Commit> {
-    const { route } = statement.connection;
+    return this.#postgresOf(statement)?.commitOf(statement) ?? 'none';
+  }
+
+  async destinationOf(statement: Statement): Promise<Destination | undefined> {
+    return this.#postgresOf(statement)?.destinationOf(statement);
+  }
+
+  #postgresOf({ connection: { route } }: Statement): PostgresFootprints | undefined {
     const server = route.protocol === 'outside' ? undefined : this.#on(route);
-    return server instanceof PostgresFootprints ? server.commitOf(statement) : 'none';
+    return server instanceof PostgresFootprints ? server : undefined;
   }
 
   #on({ server, protocol }: Route): PostgresFootprints | RedisFootprints {

@@ -10,7 +10,7 @@ import { nsToMs } from '../core/time.ts';
 import type { Command } from '../environments/gate/cutter.ts';
 import type { Connection, GateListener, Statement } from '../environments/gate/gate.ts';
 import { redisCommand } from '../environments/wire/redis-commands.ts';
-import { type Access, conflict, type Footprint, NO_ACCESS, together } from './footprint.ts';
+import { type Access, conflict, type Destination, type Footprint, NO_ACCESS, together } from './footprint.ts';
 import { type Footprints, footprintsOn } from './footprints.ts';
 import { IMPLICIT_COMMIT, isSentAgain, labelOf } from './labels.ts';
 import type { Step } from './orders.ts';
@@ -48,6 +48,7 @@ export interface RacedStep extends Readonly<Pick<Statement, 'error' | 'isEmpty'>
   /** A place in `requests`. */
   readonly request: number;
   readonly access: Access;
+  readonly destination?: Destination | undefined;
 }
 
 export interface Raced {
@@ -185,8 +186,9 @@ export class Race implements GateListener {
     for (const { request, statement: label } of this.#order) {
       const statement = label === START ? undefined : passed.shift();
       const access = statement === undefined ? NO_ACCESS : await footprintsOn(this.#stage).accessOf(statement);
+      const destination = statement && (await footprintsOn(this.#stage).destinationOf(statement));
       const { error, isEmpty } = statement ?? {};
-      steps.push({ request, access, ...(error && { error }), ...(isEmpty !== undefined && { isEmpty }) });
+      steps.push({ request, access, destination, ...(error && { error }), ...(isEmpty !== undefined && { isEmpty }) });
     }
     return steps;
   }

@@ -49,6 +49,8 @@ export interface Cutter {
   readonly backend: number | undefined;
   /** The parameters of the login, and the statements that changed settings for the rest of the connection. */
   readonly settings: readonly string[];
+  /** Of the login to PostgreSQL. */
+  readonly database?: string | undefined;
   /** Why its statements cannot be told apart, as a clause: `uses TLS`. From then on, all bytes pass. */
   readonly obstacle: string | undefined;
 }

@@ -108,7 +108,7 @@ export class Connection {
     this.#cutter = new CUTTERS[route.protocol]();
   }
 
-  get session(): Pick<Cutter, 'backend' | 'isInTransaction' | 'settings'> {
+  get session(): Pick<Cutter, 'backend' | 'isInTransaction' | 'settings' | 'database'> {
     return this.#cutter;
   }
 

@@ -49,6 +49,7 @@ export class PostgresCutter implements Cutter {
   backend: number | undefined;
   obstacle: string | undefined;
   readonly settings: string[] = [];
+  database: string | undefined;
   readonly #prepared = new Map<string, { readonly sql: string; readonly types: readonly number[] }>();
   readonly #portals = new Map<string, { readonly sql: string; readonly parameters: readonly BoundValue[] }>();
   readonly #awaited: Awaited[] = [];
@@ -126,6 +127,13 @@ export class PostgresCutter implements Cutter {
     return { first: Buffer.concat([parse, RUN, FLUSH]), commit, restore: asSimpleAnswer };
   }
 
+  /** Names and values come in turn. Without a database, the server takes the name of the user. */
+  #noteLogin(words: readonly string[]): void {
+    const named = (name: string) => words.find((_, at) => at % 2 === 1 && words[at - 1] === name);
+    this.settings.push(words.join(' '));
+    this.database = named('database') || named('user');
+  }
+
   #cutOf(frames: readonly Frame[], { type, body }: Frame, bytes: Buffer): Cut {
     const commands = frames.flatMap((frame) => this.#commandsIn(frame));
     const isLoneSync = type === 'S' && !this.isInTransaction && this.#awaited.length === 0;
@@ -134,7 +142,7 @@ export class PostgresCutter implements Cutter {
     if (type === '') {
       this.#awaitsLetter = ENCRYPTION.includes(body.readUInt16BE(2));
       this.#hasBegun = !this.#awaitsLetter;
-      if (this.#hasBegun) this.settings.push(body.toString('utf8', 4).replaceAll('\0', ' '));
+      if (this.#hasBegun) this.#noteLogin(body.toString('utf8', 4).split('\0'));
     }
     if (type === '' ? this.#hasBegun : 'QSF'.includes(type)) this.#awaited.push(awaited);
     else if (commands.length > 0) this.#awaited.push({ ...awaited, executes: commands.length });

@@ -8,7 +8,7 @@ import type { SerialCheck } from '../../workloads/workload.ts';
 import type { Group } from '../groups.ts';
 import type { Raced } from '../race.ts';
 import type { Stage } from '../stage.ts';
-import { Unreadable } from './changes.ts';
+import { Unreadable } from './copy.ts';
 import type { Fact } from './facts.ts';
 import { isSameEntry, withEntries } from './ignore.ts';
 import { type Difference, type Nearest, type Order, ordersFor, SerialModel, statusesOf } from './model.ts';
@@ -114,9 +114,7 @@ export class Comparison {
     if (!this.#check.decides || this.#stage.isOver()) return;
     const { changes, outcomes } = this.#player;
     try {
-      const name = (await changes.changedLargeTables()).find((one) => !outcomes.ignores({ kind: 'table', name: one }));
-      if (name === undefined) return;
-      this.#undecided ??= `the table ${name} has changed, and is too large to be compared: start with fewer rows, or name it under ignore.tables`;
+      outcomes.of({ all: [], sent: new Map(), changes: await changes.changedLargeTables() });
     } catch (error) {
       if (!(error instanceof Unreadable)) throw error;
       this.#undecided ??= error.message;
@@ -131,7 +129,9 @@ export class Comparison {
 
   /** Records the result in the history. */
   finish(): ComparedEpisodes {
-    const { changes } = this.#player;
+    const { changes, outcomes } = this.#player;
+    const [unread] = this.#check.decides ? outcomes.unread.values() : [];
+    this.#undecided ??= unread;
     const { races, offers } = this.#races;
     const [changed, compared] = [new Set<string>(), new Set<string>()];
     for (const { model, facts } of this.#known.values()) {
@@ -181,6 +181,7 @@ export class Comparison {
       [...this.#player.outcomes.expiring].map((key) => `the loss of ${key}`),
       'has a lifetime',
     );
+    note(this.#player.outcomes.unread.keys(), 'not read');
     note(this.#player.changes.tooLarge, 'too large');
     const { tables = [], fields = [], keys = [], calls = [], ...narrow } = this.#check.ignore;
     note([...tables, ...fields, ...keys, ...calls], 'ignored');

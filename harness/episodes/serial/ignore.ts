@@ -45,9 +45,9 @@ export const fieldName = (path: string): string => path.replace(EXACT, '').repla
 
 /** The narrowest comes first. `all` are the facts in which the race differs from the same order. */
 export function entriesAllowing(one: DifferingFact, all: readonly DifferingFact[]): readonly IgnoreEntry[] {
-  const { of, path, whole } = one.fact;
+  const { of, part, path, whole } = one.fact;
   const isNew = isOfNewRows(one.fact);
-  const related = all.filter(({ fact }) => fact.of === of && isOfNewRows(fact) === isNew);
+  const related = all.filter(({ fact }) => fact.of === of && fact.part === part && isOfNewRows(fact) === isNew);
   const count = related.find(({ fact }) => fact.about === (isNew ? 'added' : 'removed'));
   const extra = (Number(count?.raced[0] ?? 0) - Number(count?.serial[0] ?? 0)) * (isNew ? 1 : -1);
   const isMissing = extra < 0 && (one === count || without(one.raced, one.serial).length === 0);

@@ -4,7 +4,7 @@ import type { Ignored, SentRequest } from '../../../targets/api-definition.ts';
 import type { Json, JsonObject } from '../../core/json.ts';
 import { shapesOf } from '../../workloads/api/shapes.ts';
 import type { RacedStep } from '../race.ts';
-import type { Change } from './changes.ts';
+import type { Change } from './copy.ts';
 import { entriesFor, withEntries } from './ignore.ts';
 import { type Difference, ordersFor, SerialModel } from './model.ts';
 import { Outcomes, unknownTables } from './outcome.ts';
@@ -103,6 +103,32 @@ test('a shared counter is compared by its change, whatever its name', () => {
   expect(differences(serial, lost, { ignore: { fields: ['other.sum'] } })).toHaveLength(1);
 });
 
+test.each([
+  ['9007199254740993', '9007199254740994', '9007199254740995'],
+  ['0.5', '0.50000001', '0.50000002'],
+  ['7', '7.000000000000000001', '7.000000000000000002'],
+])('the step of a counter from %s to %s is exact', (from, one, two) => {
+  const to = (sum: string) => changing(() => [row('totals', { sum: from }, { sum })]);
+  expect(differences(to(two), to(one))).toContain('change of totals.sum');
+});
+
+test('a changed key or table that was not read is named, unless it is ignored', () => {
+  const outcomes = new Outcomes(SHAPES, { keys: ['cache:*'], tables: ['events_1'] }, new Set());
+  const changes = [
+    key('cart:7', undefined),
+    key('cache:7', undefined),
+    { ...row('events', undefined), partition: 'events_1' },
+  ];
+  outcomes.of({
+    all: [],
+    sent: new Map(),
+    changes: changes.map((change) => ({ ...change, unread: 'is odd: mend it' })),
+  });
+  expect([...outcomes.unread.values()]).toEqual([
+    'the key cart:* has changed, and is odd: mend it, or name it under ignore.keys',
+  ]);
+});
+
 test('numbers that vary must still differ from each other', () => {
   const numbered = (step: number) => changing((n) => [0, step].map((at) => row('bills', undefined, { no: n + at })));
   expect(differences(numbered(1), numbered(0))).toEqual(['duplicate bills.no among new rows']);
@@ -116,6 +142,14 @@ test('a list in Redis is compared by the inputs that it has, whatever its key', 
   expect(differences(whole, reversed)).toEqual([]);
   expect(differences(whole, doubled)).toEqual(['cart:*[] of changed keys']);
   expect(differences(whole, doubled, { ignore: { keys: ['cart:*'] } })).toEqual([]);
+});
+
+test('elements of a list that move are compared by their old positions', () => {
+  const moved = (...to: readonly number[]) =>
+    changing((n) => [row('lists', { songs: [n, n + 1, n + 2] }, { songs: to.map((at) => n + at) })]);
+  expect(differences(moved(2, 1, 0), moved(2, 1, 0))).toEqual([]);
+  expect(differences(moved(2, 1, 0), moved(2, 0, 1))).toEqual(['lists.songs[] (order) of changed rows']);
+  expect(differences(moved(2, 1, 0), moved(2, 0, 1), { ignore: { fields: ['lists.songs (order)'] } })).toEqual([]);
 });
 
 test.each([409, 503])('a request with %i may be left out, but only with its rows', (status) => {

@@ -8,7 +8,7 @@ import type { JsonObject } from '../../core/json.ts';
 import { patternsOf as listedIn, meaningOf } from '../../definitions/services/questions.ts';
 import { type RequestShape, shapeNamed } from '../../workloads/api/shapes.ts';
 import type { RacedStep } from '../race.ts';
-import type { Change } from './changes.ts';
+import type { Change } from './copy.ts';
 import { type Fact, factsOf } from './facts.ts';
 import { Interleaving } from './interleaving.ts';
 import { patternOf, patternsOf, Reader, textOf } from './values.ts';
@@ -52,9 +52,15 @@ export interface Observation {
 export const unknownTables = ({ tables = [] }: Ignored, known: readonly string[]): readonly string[] =>
   tables.filter((name) => !patternsOf(name).some((pattern) => known.some((table) => pattern.test(table))));
 
+/** The second half of such an id only tells whether another entry came in the same millisecond. */
+const generatedIds = (changes: readonly Change[]): readonly (readonly [string, string])[] =>
+  changes.flatMap(({ generatedId }) => (generatedId === undefined ? [] : [[generatedId, '{{time}}-0'] as const]));
+
 export class Outcomes {
   /** The patterns of the keys that were at the end of their lifetime. */
   readonly expiring = new Set<string>();
+  /** What has changed and was not read, each with a clause about it. */
+  readonly unread = new Map<string, string>();
   readonly #shapes: readonly RequestShape[];
   readonly #tables: ReadonlySet<string>;
   readonly #fields: readonly string[];
@@ -74,12 +80,8 @@ export class Outcomes {
     };
   }
 
-  ignores({ kind, name }: Pick<Change, 'kind' | 'name'>): boolean {
-    return this.#ignored[kind].some((pattern) => pattern.test(name));
-  }
-
   of({ all, sent, changes, steps = [] }: Observation): Outcome {
-    const reader = new Reader(this.#freshInputs(all), this.#ignored.field);
+    const reader = new Reader(new Map([...this.#freshInputs(all), ...generatedIds(changes)]), this.#ignored.field);
     const answers = [...sent].map(([place, one]): [number, Answer] => {
       const { name, outcome, status, body } = one;
       const leaves = [...reader.leavesOf(body ?? null, `${name}.body`)];
@@ -87,22 +89,31 @@ export class Outcomes {
       const isIgnored = this.#fields.includes(`${name}.status`);
       return [place, { name, outcome, status, fields, isIgnored, isError: this.#isError(one) }];
     });
-    const things = new Map<string, Change[]>();
+    const things = new Map<string, { readonly name: string; readonly own: Change[] }>();
     for (const change of changes) {
-      if (this.ignores(change)) continue;
+      if (this.#ignores(change)) continue;
       const name = this.#nameOf(change, reader);
+      const { kind, unread, part, database } = change;
+      if (unread !== undefined) {
+        this.unread.set(name, `the ${kind} ${name} has changed, and ${unread}, or name it under ignore.${kind}s`);
+        continue;
+      }
       if (change.endsSoon) this.expiring.add(name);
       // It may have expired.
       if (change.expires && change.after === undefined && !change.isDeleted) continue;
-      things.set(name, [...(things.get(name) ?? []), change]);
+      things.getOrInsert(`${database ?? 0} ${part} ${name}`, { name, own: [] }).own.push(change);
     }
-    const facts = [...things].flatMap(([name, own]) => factsOf(name, own, reader));
+    const facts = [...things.values()].flatMap(({ name, own }) => factsOf(name, own, reader));
     const interleaving = new Interleaving(steps, (name) => (this.#tables.has(name) ? name : reader.nameOf(name)));
     return { answers: new Map(answers), facts: new Map(facts), interleaving };
   }
 
-  #nameOf({ kind, name }: Change, reader: Reader): string {
-    if (kind === 'key') return reader.nameOf(name);
+  #ignores({ kind, name, partition = name }: Change): boolean {
+    return this.#ignored[kind].some((pattern) => pattern.test(name) || pattern.test(partition));
+  }
+
+  #nameOf({ kind, name, isCreated }: Change, reader: Reader): string {
+    if (kind === 'key' || isCreated) return reader.nameOf(name);
     return kind === 'call' && this.#tables.has(name) ? `outside.${name}` : name;
   }
 

@@ -10,10 +10,11 @@ import type { SerialCheck } from '../../workloads/workload.ts';
 import { Following } from '../following.ts';
 import type { FreshStarts } from '../fresh-starts.ts';
 import { type Group, Groups } from '../groups.ts';
-import { type Habits, Race, type Raced } from '../race.ts';
+import { type Habits, Race, type Raced, type RacedStep } from '../race.ts';
 import type { Referee } from '../referee.ts';
 import { type Request, type Stage, sendInTurn, Waiter } from '../stage.ts';
-import { type Change, Changes } from './changes.ts';
+import { Changes } from './changes.ts';
+import type { Change } from './copy.ts';
 import type { Order } from './model.ts';
 import { type Observation, type Outcome, Outcomes, type Sent } from './outcome.ts';
 import { paced, type TimedStep, timing } from './pace.ts';
@@ -98,7 +99,9 @@ export class Player {
     const errors = [...new Set(steps.flatMap(({ error }) => error?.message ?? []))];
     const episode = { before: prepared.before, requests, order, ...(group.fromStart && { fromStart: true as const }) };
     this.#costs.set(group, this.#host.costOf?.(episode) ?? 1);
-    return { group, episode, outcome: this.outcomes.of({ ...observation, steps }), errors, durationMs };
+    const changes = [...observation.changes, ...this.#foreignChangesBy(steps)];
+    this.#noteOtherDatabases(steps);
+    return { group, episode, outcome: this.outcomes.of({ ...observation, changes, steps }), errors, durationMs };
   }
 
   /** Plays this order of statements, and then waits. */
@@ -174,6 +177,21 @@ export class Player {
   async idle(ms: number): Promise<Outcome> {
     await this.#waiter.sleep(ms);
     return this.outcomes.of({ all: [], sent: new Map(), changes: await this.#look() });
+  }
+
+  /** No look shows these changes, so only the statements do. */
+  #foreignChangesBy(steps: readonly RacedStep[]): readonly Change[] {
+    const unread = 'is a foreign table, which the harness does not read: use an ordinary table in the test';
+    const names = steps.flatMap(({ destination }) => destination?.foreignTables ?? []);
+    return names.map((name) => ({ kind: 'table', name, unread }));
+  }
+
+  #noteOtherDatabases(steps: readonly RacedStep[]): void {
+    for (const name of steps.flatMap(({ destination }) => destination?.database ?? [])) {
+      if (this.changes.databases.has(name)) continue;
+      const clause = `a request may have changed the database ${name}, which the harness does not read: add it to the list database of its service`;
+      this.outcomes.unread.set(`the database ${name}`, clause);
+    }
   }
 
   /** A request hangs if no rival was at work long before its timeout. Otherwise it may have waited for the gate. */

@@ -47,9 +47,12 @@ export class Reader {
     return this.#general(name).replaceAll(ID, '*');
   }
 
+  ignores(path: string): boolean {
+    return this.#ignored.some((pattern) => pattern.test(path.replaceAll('[]', '')));
+  }
+
   leavesOf(value: Json | undefined, path: string, leaves: Leaves = new Map()): Leaves {
-    if (value === undefined) return leaves;
-    if (this.#ignored.some((pattern) => pattern.test(path.replaceAll('[]', '')))) return leaves;
+    if (value === undefined || this.ignores(path)) return leaves;
     const content = typeof value === 'string' ? (structureIn(value) ?? value) : value;
     if (Array.isArray(content)) {
       add(leaves, `${path}.length`, [String(content.length)]);
@@ -76,10 +79,24 @@ export class Reader {
   }
 }
 
+/** A double holds every number of this many digits. */
+const SAFE_DIGITS = 15;
+
+/** A longer number stays text, without the zeros at the end of its fraction. */
+export function parseExactly(text: string): Json {
+  // A reviver is slow.
+  if (!/[\d.]{16}|\de[+-]?\d{3}/i.test(text)) return JSON.parse(text) as Json;
+  return JSON.parse(text, (_name, value, { source = '' }) => {
+    if (typeof value !== 'number') return value;
+    const digits = source.replace(/(\.\d*[1-9])0+$|\.0+$/, '$1');
+    return digits.length > SAFE_DIGITS || !Number.isFinite(value) ? digits : value;
+  }) as Json;
+}
+
 /** Redis, and some columns, have JSON as text. */
 function structureIn(text: string): Json | undefined {
   try {
-    return /^[[{]/.test(text) ? (JSON.parse(text) as Json) : undefined;
+    return /^[[{]/.test(text) ? parseExactly(text) : undefined;
   } catch {
     return undefined;
   }

@@ -97,14 +97,16 @@ describe.skipIf(obstacle)(obstacle ?? 'without rules', () => {
   });
 
   const fill = (table: string): string => `insert into ${table} (wallet) select -n from generate_series(1, 20001) n;`;
-  const RENAME = `create function rename() returns trigger language plpgsql as
-    'begin alter table stock rename to store; return new; end';
-    create trigger late before insert on wallets for each row when (new.id = 15) execute function rename();`;
+  const BAD_CAST = `create type odd as enum ('one'); create table odds (value odd);
+    create function fail(odd) returns json language sql as 'select $1::text::json';
+    create cast (odd as json) with function fail;
+    create function spoil() returns trigger language plpgsql as $$begin insert into odds values ('one'); return new; end$$;
+    create trigger late before insert on wallets for each row when (new.id = 15) execute function spoil();`;
   test.each([
     ['a race in a large table', 'a check inside a function', fill('payments'), {}, 'payments has changed'],
     ['a large table that is ignored', 'an upsert', fill('marks'), { tables: ['marks'] }, undefined],
     ['a large table that stays as it is', 'an upsert', fill('payments'), {}, undefined],
-    ['a later look that fails', 'an upsert', RENAME, {}, 'could not be read'],
+    ['a later look that fails', 'an upsert', BAD_CAST, {}, 'could not be read'],
   ])('data that is not compared: %s', async (_, name, sql, ignore, doubt) => {
     const target = { ...targetOf(name), ignore };
     appendFileSync(target.services.db.schema, sql);

@@ -9,7 +9,8 @@ import { callsIn } from '../../../histories/outside-calls.ts';
 import type { Inspector } from '../../../targets/api-definition.ts';
 import { type Json, stringifyJson } from '../../core/json.ts';
 import { randomOf } from '../../core/random.ts';
-import { type Change, Changes, Unreadable } from '../../episodes/serial/changes.ts';
+import { Changes } from '../../episodes/serial/changes.ts';
+import { type Change, Unreadable } from '../../episodes/serial/copy.ts';
 import { Waiter } from '../../episodes/stage.ts';
 import { placeholdersIn } from '../../placeholders/placeholders.ts';
 import { Inputs } from '../../workloads/api/inputs.ts';
@@ -59,7 +60,9 @@ const textsIn = (value: Json | undefined): readonly string[] =>
 const DISTINCT_LENGTH = 5;
 
 /** A refusal may store or renew a session. So a row or key counts only with one of the request's values, if it has any. */
-function isAbout({ name, before, after }: Change, values: readonly string[]): boolean {
+function isAbout({ name, before, after, unread }: Change, values: readonly string[]): boolean {
+  // Only its lifetime has changed.
+  if (before === after && unread === undefined) return false;
   if (values.length === 0) return true;
   const texts = [name, ...name.split(/\W/), ...textsIn(before), ...textsIn(after)];
   return values.some((value) =>

@@ -274,6 +274,16 @@ const FAULTY = {
     },
     { hasRedis },
   ),
+  'a lost update in a stream': backend(
+    ['data'],
+    {
+      async deposit({ redis, id }) {
+        const [last] = await redis('xrevrange', `spent:${id}`, '+', '-', 'count', 1);
+        await redis('xadd', `spent:${id}`, '*', 'sum', Number(last?.[1][1] ?? 0) + 10);
+      },
+    },
+    { hasRedis },
+  ),
   'a session that survives its logout': backend(['data'], sessions(), { hasRedis }),
   'a lost count of refusals': backend(['data'], {
     async guess({ sql, id }) {
@@ -450,6 +460,10 @@ const CORRECT = {
         return watching(own, tools).finally(() => own.disconnect());
       },
     },
+    { hasRedis },
+  ),
+  'an entry in a stream': correct(
+    { deposit: async ({ redis, id }) => void (await redis('xadd', `spent:${id}`, '*', 'sum', 10)) },
     { hasRedis },
   ),
   'a session that is renewed only if it exists': correct(sessions('xx'), { hasRedis }),

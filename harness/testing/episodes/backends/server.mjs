@@ -1,11 +1,12 @@
-// Serves one backend of cases.mjs. /ROUTE/ID calls its route, which returns a body or [status, body].
+// Serves one backend of cases.mjs or contents.mjs. /ROUTE/ID calls its route, which returns a body or [status, body].
 import { createServer } from 'node:http';
 import pg from 'pg';
 import { CASES } from './cases.mjs';
+import { CONTENTS } from './contents.mjs';
 import { renamed, SPELLINGS } from './variants.mjs';
 
 const { CASE, LEVEL, NAMES, SPELLING, DATABASE_URL, REDIS_URL, PORT, HOST } = process.env;
-const { routes, start, around = (_, route) => route() } = CASES[CASE];
+const { routes, start, around = (_, route) => route() } = CASES[CASE] ?? CONTENTS[CASE];
 const rename = (text) => renamed(text, JSON.parse(NAMES));
 const pool = new pg.Pool({ connectionString: DATABASE_URL }).on('error', console.error);
 const client = REDIS_URL && new (await import('ioredis')).Redis(REDIS_URL).on('error', console.error);
