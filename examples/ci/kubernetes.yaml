@@ -1,4 +1,4 @@
-# A campaign in four pods, every night, for Kubernetes 1.28 or newer. Set `image`, and run kubectl apply -f on this file.
+# A campaign in four pods, every night, for Kubernetes 1.33 or newer. Set `image`, and run kubectl apply -f on this file.
 # The image has your project in its working directory, with campaign.yaml and after npm ci. For services that use postgres
 # or redis, its Dockerfile also needs:
 #
@@ -40,9 +40,13 @@ spec:
   jobTemplate:
     spec:
       completionMode: Indexed
-      # Each pod runs one shard, and the last one to finish merges them. Change these two numbers and SHARDS together.
-      parallelism: 4
-      completions: 4
+      # Each pod runs one shard, and the last one to finish merges them. To change their number, edit it here
+      # and in the range below. Kubernetes refuses a range with more shards than pods, which would never be merged.
+      parallelism: &pods 4
+      completions: *pods
+      successPolicy:
+        rules:
+          - succeededIndexes: &indexes '0-3'
       # Longer than all shards and the merge together, because a full cluster runs the pods one after another.
       activeDeadlineSeconds: 21600
       ttlSecondsAfterFinished: 604800
@@ -77,13 +81,13 @@ spec:
                 limits: { memory: 4Gi }
               volumeMounts:
                 - name: store
-                  mountPath: /store
+                  mountPath: &store /store
               # The variables of {{secret.NAME}}, if your target has any.
               envFrom:
                 - secretRef: { name: harness, optional: true }
               env:
-                - { name: STORE, value: /store }
-                - { name: SHARDS, value: '4' }
+                - { name: STORE, value: *store }
+                - { name: INDEXES, value: *indexes }
                 - { name: MINUTES, value: '60' }
                 # For replays, shrinking and reports, in each shard and in the merge.
                 - { name: EXTRA_MINUTES, value: '20' }
@@ -104,9 +108,10 @@ spec:
                   seed=$(printf %s "$JOB_ID" | cksum | cut -d ' ' -f 1)
                   night=$STORE/nights/$JOB_ID
                   shard=$((JOB_COMPLETION_INDEX + 1))
+                  shards=$((${INDEXES#0-} + 1))
                   mkdir -p "$night" "$STORE/results/campaigns" || exit 254
 
-                  set -- campaign.yaml --minutes "$MINUTES" --seed "$seed" --name "night-$seed" --shard "$shard/$SHARDS"
+                  set -- campaign.yaml --minutes "$MINUTES" --seed "$seed" --name "night-$seed" --shard "$shard/$shards"
                   # A pod that replaces a lost one continues its work.
                   for folder in "$night/$shard"/campaigns/*; do
                     if [ -e "$folder/journal.jsonl" ]; then set -- --resume "$folder"; fi
@@ -117,7 +122,7 @@ spec:
                   case $code in 0 | 1 | 2 | 255) ;; *) exit $code ;; esac
 
                   # Each finished shard takes the first free place. Only one pod can create a link, and no place is left for the last.
-                  for place in $(seq $((SHARDS - 1))); do
+                  for place in $(seq $((shards - 1))); do
                     ln -s "shard-$shard" "$night/ended-$place" 2>/dev/null
                     if [ "$(readlink "$night/ended-$place")" = "shard-$shard" ]; then exit 0; fi
                   done

@@ -104,6 +104,8 @@ describe('Kubernetes', () => {
     expect(exitCode).toBeOneOf([1, 2]);
     expect(all).toContain('shard 2 of 4 was not given');
     expect(readdirSync(dirname(old))).toEqual(['monday', 'tuesday']);
+    // More pods than shards.
+    expect(await pod(4, 'wednesday')).toMatchObject({ exitCode: 254 });
     sandbox.write('campaign.yaml', 'entries: []');
     expect(await pod(0, 'wednesday')).toMatchObject({ exitCode: 254 });
   });

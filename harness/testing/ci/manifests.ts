@@ -34,6 +34,7 @@ type Pipeline = {
 interface Job {
   readonly parallelism: number;
   readonly completions: number;
+  readonly successPolicy: { readonly rules: readonly { readonly succeededIndexes: string }[] };
   readonly activeDeadlineSeconds: number;
   readonly template: { readonly spec: { readonly containers: readonly [Container] } };
 }

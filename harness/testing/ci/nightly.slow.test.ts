@@ -74,7 +74,7 @@ const files: readonly (readonly [name: string, check: Check, ...mistakes: (reado
   ['github.yml', (text) => lint(text, 'nightly.yml'), ['matrix.shard', 'matrix.part']],
   ['action/action.yml', checkAction, ['inputs.minutes', 'inputs.hours'], ['steps.campaign', 'steps.test']],
   ['gitlab.yml', checkGitlab, ['expire_in:', 'expires:']],
-  ['kubernetes.yaml', checkKubernetes, ['restartPolicy:', 'restart:'], ['Forbid', 'Never'], ["value: '4'", 'value: 4']],
+  ['kubernetes.yaml', checkKubernetes, ['restartPolicy:', 'restart:'], ['Forbid', 'Never'], ["value: '2'", 'value: 2']],
 ];
 
 test.for(files)('%s is valid, and mistakes in it are found', async ([name, check, ...mistakes]) => {
@@ -148,8 +148,8 @@ test('each job installs the servers and the compiler of a simulated backend befo
 });
 
 test('Kubernetes has a pod for each shard', () => {
-  const shards = Number(podVariables.SHARDS);
-  expect(job).toMatchObject({ parallelism: shards, completions: shards });
+  const all = `0-${job.completions - 1}`;
+  expect([podVariables.INDEXES, job.successPolicy.rules]).toEqual([all, [{ succeededIndexes: all }]]);
 });
 
 test('no script contains an expression, and all files use the same version of an action', () => {

@@ -61,6 +61,15 @@ describe.skipIf(reason)(titled('a night on Kubernetes', reason), () => {
     return { kubectl, logs, volume, id, ended };
   }
 
+  test.each([
+    ['&pods 4', '&pods 3'],
+    ["'0-3'", "'0-4'"],
+    ['completionMode: Indexed', 'completionMode: NonIndexed'],
+  ])('a Job that would complete without a merge is refused: %s becomes %s', async (right, wrong) => {
+    const apply = cluster.kubectl('apply --dry-run=server -f -', manifest('kubernetes.yaml').replace(right, wrong));
+    await expect(apply).rejects.toThrow(/is invalid: .*successPolicy/s);
+  });
+
   test('a correct target completes, and an evicted pod continues its shard', async () => {
     const { kubectl, logs, volume, id, ended } = await start('correct');
     const store = join('nights', id, '1');
