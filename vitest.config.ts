@@ -106,6 +106,8 @@ export default defineConfig({
     ],
     env: {
       HARNESS_IS_BUILT: '1',
+      // The programs of our tests call no real host, so they also run on machines without network namespaces.
+      HARNESS_ALLOW_OPEN_NETWORK: '1',
       // The seed of property tests, and of commands without --seed. Only the full run of CI draws a new one.
       HARNESS_SEED: process.env.HARNESS_SEED || '1',
     },

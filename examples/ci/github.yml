@@ -30,7 +30,7 @@ jobs:
       - run: npm ci
       # For services that use postgres or redis. The harness starts its own servers.
       - run: sudo apt-get update && sudo apt-get install --yes gcc libc6-dev postgresql redis-server nftables
-      # Real processes of a backend need network namespaces, which Ubuntu restricts.
+      # Real processes of your programs need network namespaces, which Ubuntu restricts.
       - run: sudo sysctl --ignore --write kernel.apparmor_restrict_unprivileged_userns=0
       # The exit codes 1 and 2 are results, which the job `result` judges.
       - run: npx --no-install consistency-harness campaign campaign.yaml --minutes 60 --extra-minutes 20 --seed "$SEED" --shard "$SHARD" || [ $? -le 2 ]
@@ -62,7 +62,7 @@ jobs:
       - run: npm ci
       # The merge may repeat a failing run.
       - run: sudo apt-get update && sudo apt-get install --yes gcc libc6-dev postgresql redis-server nftables
-      # Real processes of a backend need network namespaces, which Ubuntu restricts.
+      # Real processes of your programs need network namespaces, which Ubuntu restricts.
       - run: sudo sysctl --ignore --write kernel.apparmor_restrict_unprivileged_userns=0
       - uses: actions/download-artifact@v8
         with:

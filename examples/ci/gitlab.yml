@@ -4,8 +4,8 @@
 #
 #   npx --no-install consistency-harness replay regressions --junit junit.xml
 #
-# The container of a job usually has no network namespaces, so a backend runs only with `env: sim`. To run its real
-# processes, which can then call real hosts, write `fabric: proxy` in campaign.yaml, and set HARNESS_FABRIC_FALLBACK=proxy.
+# The container of a job usually has no network namespaces, so your programs run only with `env: sim`. To run them
+# as real processes, which can then call real hosts, set the variable HARNESS_ALLOW_OPEN_NETWORK=1.
 #
 # For {{secret.TOKEN}} in a target or an address, add the masked variable TOKEN under Settings > CI/CD > Variables. Each
 # job gets it from there. If you protect the variable, the schedule must run on a protected branch.

@@ -163,6 +163,11 @@ export class Values {
     return new Values(this.#typed, this.#config);
   }
 
+  /** Without the configuration file. */
+  get typed(): Values {
+    return new Values(this.#typed, undefined, this.#replaced);
+  }
+
   /** True if a configuration file was found, even if it sets nothing. */
   get isConfigured(): boolean {
     return this.#config !== undefined;

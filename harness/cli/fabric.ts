@@ -29,7 +29,7 @@ export async function prepareFabric(requested: string | undefined): Promise<Prep
   } finally {
     await inner?.kill();
   }
-  // Each run falls back to proxies by itself. In a plan, `proxy` would say that the user has asked for them.
+  // Each run falls back to proxies by itself, or is refused. In a plan, `proxy` would say that somebody has asked for them.
   return name === 'proxy' ? { fabric: requested } : { code: await enterNamespaces(name).begin() };
 }
 

@@ -1,6 +1,6 @@
-/** A backend reaches no real host unless the user has asked for that. The real host is a server of this test. */
+/** A user's program reaches no real host unless the present user allows that. The real host is a server of this test. */
 import { once } from 'node:events';
-import { chmodSync, readFileSync, writeFileSync } from 'node:fs';
+import { chmodSync, globSync, mkdirSync, readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { delimiter, join } from 'node:path';
@@ -24,7 +24,7 @@ beforeEach(async () => {
     'api.mjs',
     `import { createServer } from 'node:http';
     await fetch('http://127.0.0.1:${(provider.address() as AddressInfo).port}').catch(() => {});
-    createServer((_, response) => response.end('{}')).listen(Number(process.env.PORT), process.env.HOST);`,
+    createServer((_, response) => response.end('null')).listen(Number(process.env.PORT), process.env.HOST);`,
   );
   sandbox.write(
     'target.mjs',
@@ -33,11 +33,27 @@ beforeEach(async () => {
       requests: { pay: { request: 'POST /pay' } }, rules: { 'all is paid': { never: ({ ok }) => ok.pay.filter(({ status }) => status !== 200) } },
     };`,
   );
+  // Nothing in this file shows that its program calls a host.
+  sandbox.write(
+    'store.yaml',
+    `{ name: shop, ports: 8080, nodes: [1, 1], local: { command: 'node {{folder}}/api.mjs' }, environment: { PORT: '{{port}}', HOST: '{{host}}' },
+      operations: { read: { request: 'GET /' }, write: { request: 'PUT /', body: '{{value}}' } } }`,
+  );
+  sandbox.write('proxy.json', '{ "fabric": "proxy" }');
+  sandbox.write(
+    'night.yaml',
+    'entries: [{ target: ./target.mjs, env: local, fabric: proxy, nemesis: none, time-limit: 0.3, runs: 1 }]',
+  );
   chmodSync(sandbox.write('unshare', '#!/bin/sh\necho "unshare: Operation not permitted" >&2\nexit 1\n'), 0o755);
 });
 
 const node = (words: readonly string[], env = {}) =>
-  execa('node', words, { cwd: sandbox.path(), env, reject: false, all: true });
+  execa('node', words, {
+    cwd: sandbox.path(),
+    env: { HARNESS_ALLOW_OPEN_NETWORK: '', ...env },
+    reject: false,
+    all: true,
+  });
 const harness = (typed: string, env = {}) => node([join(root, 'bin/harness.js'), ...typed.split(' ')], env);
 const withoutNamespaces = (typed: string, env = {}) =>
   harness(typed, { PATH: `${sandbox.path()}${delimiter}${process.env.PATH}`, ...env });
@@ -45,39 +61,64 @@ const withoutNamespaces = (typed: string, env = {}) =>
 const LOAD = '--env local --nemesis none --time-limit 0.3 --seed 1';
 const SHOP = `--target ./target.mjs ${LOAD}`;
 const REFUSAL = /shop could call real hosts, because .* --fabric proxy/;
+const ALLOWED = { HARNESS_ALLOW_OPEN_NETWORK: '1' };
 
 test.each([
   [`test ${SHOP}`, 254],
   [`test ${SHOP} --test-count 2`, 254],
+  [`test --target ./store.yaml ${LOAD}`, 254],
+  [`test ${SHOP} --config proxy.json`, 254],
   [`campaign ${SHOP} --runs 1`, 2],
+  ['campaign night.yaml', 2],
 ])('without namespaces, %s is refused', async (typed, code) => {
   const { exitCode, all } = await withoutNamespaces(typed);
   expect(all.replaceAll(/\s+/g, ' ')).toMatch(REFUSAL);
   expect([exitCode, calls]).toEqual([code, 0]);
 });
 
-test('a replay keeps what the user has asked for, and not what an older release has chosen', async () => {
+/** A colleague's campaign, whose runs all fail, because the store forgets each write. */
+async function commitBug(): Promise<string> {
+  const flags = `--target ./store.yaml ${LOAD} --rate 100 --key-count 1 --recovery 3 --fabric proxy --runs 1`;
+  const { exitCode, all } = await withoutNamespaces(`campaign ${flags}`);
+  expect([exitCode, calls > 0], all).toEqual([1, true]);
+  calls = 0;
+  const [file = ''] = globSync(sandbox.path('store/campaigns/*/regressions/*.json'));
+  expect(JSON.parse(readFileSync(file, 'utf8')).fabric).toBe('proxy');
+  mkdirSync(sandbox.path('regressions'));
+  return sandbox.write('regressions/bug.json', readFileSync(file, 'utf8'));
+}
+
+test('a stored run does not inherit the permission of the user who has made it', async () => {
   const { stdout } = await withoutNamespaces(`test ${SHOP} --fabric proxy --json`);
   expect([JSON.parse(stdout).replay, calls]).toEqual([expect.stringContaining('--fabric proxy'), 1]);
-  await withoutNamespaces('replay latest');
-  expect(calls).toBe(2);
-  const file = sandbox.path('store/latest/plan.json');
-  writeFileSync(file, JSON.stringify({ ...JSON.parse(readFileSync(file, 'utf8')), targetKind: undefined }));
-  expect([(await withoutNamespaces('replay latest')).stderr, calls]).toEqual([expect.stringMatching(REFUSAL), 2]);
-  await withoutNamespaces('replay latest', { HARNESS_FABRIC_FALLBACK: 'proxy' });
-  expect(calls).toBe(3);
+  expect([(await withoutNamespaces('replay latest')).stderr, calls]).toEqual([expect.stringMatching(REFUSAL), 1]);
+  expect([(await withoutNamespaces('check latest')).exitCode, calls]).toEqual([0, 1]);
+  expect([(await withoutNamespaces('replay latest', ALLOWED)).exitCode, calls]).toEqual([0, 2]);
 });
 
-test('the library refuses a backend that is an object, until it is asked', async () => {
+test('neither does the file of a bug: alone, in a folder or in a night', async () => {
+  const file = await commitBug();
+  for (const typed of [`replay ${file}`, 'replay regressions', `campaign --target ./store.yaml ${LOAD} --runs 1`]) {
+    const { exitCode, all } = await withoutNamespaces(typed);
+    expect(all.replaceAll(/\s+/g, ' ')).toMatch(REFUSAL);
+    expect([exitCode, calls]).toEqual([expect.toBeOneOf([2, 254]), 0]);
+  }
+  expect([(await withoutNamespaces(`replay ${file}`, ALLOWED)).exitCode, calls > 0]).toEqual([1, true]);
+});
+
+test.each([
+  ['run', {}],
+  ['search', { runs: 1 }],
+])('%s() refuses a target that is an object, until it is asked', async (name, limit) => {
   sandbox.write(
     'script.mjs',
-    `import { run } from ${JSON.stringify(join(root, 'dist/harness/index.js'))};
+    `import { ${name} } from ${JSON.stringify(join(root, 'dist/harness/index.js'))};
     import target from './target.mjs';
-    await run(target, { env: 'local', timeLimitSeconds: 0.3, fabric: process.argv[2] });`,
+    await ${name}(target, { env: 'local', nemesis: 'none', timeLimitSeconds: 0.3, fabric: process.argv[2], ...${JSON.stringify(limit)} });`,
   );
-  expect([(await node(['script.mjs', 'auto'])).stderr, calls]).toEqual([expect.stringMatching(REFUSAL), 0]);
-  await node(['script.mjs', 'proxy']);
-  expect(calls).toBe(1);
+  const refusal = expect.stringMatching(/shop could call real hosts, because .* add fabric: 'proxy'/);
+  expect([(await node(['script.mjs', 'auto'])).stderr, calls]).toEqual([refusal, 0]);
+  expect([(await node(['script.mjs', 'proxy'])).exitCode, calls > 0]).toEqual([0, true]);
 });
 
 test('a built-in target falls back to proxies', async () => {
@@ -89,5 +130,10 @@ const reason = await missing('rootless');
 describe.skipIf(reason)(reason ?? 'in namespaces', () => {
   test('a backend runs, and its call does not arrive', async () => {
     expect([(await harness(`test ${SHOP}`)).exitCode, calls]).toEqual([0, 0]);
+  });
+
+  test('the file of a bug that was found behind proxies fails again, and its call does not arrive', async () => {
+    const { exitCode, all } = await harness(`replay ${await commitBug()}`);
+    expect([exitCode, calls, all]).toEqual([1, 0, expect.stringContaining('ignoring --fabric proxy')]);
   });
 });

@@ -6,6 +6,7 @@
 import { UserError } from '../core/errors.ts';
 import { printable } from '../core/wording.ts';
 import { withOwner } from '../runner/ending/error-owner.ts';
+import { allowing } from '../runner/isolation.ts';
 import { interruptedExitCode } from './command.ts';
 import { crashReport } from './crash.ts';
 import { EXIT, type Io } from './io.ts';
@@ -33,7 +34,9 @@ export async function runParsed(words: readonly string[], io: Io, parse: () => P
       isPlain: input.values.isOn('no-color'),
       isVerbose: input.values.isOn('verbose'),
     });
-    const code = await command.run(input, session);
+    const { typed } = input.values;
+    const openings = { fabric: typed.text('fabric'), openNetwork: typed.isOn('open-network') };
+    const code = await allowing(openings, () => command.run(input, session));
     return interruptedExitCode(io.interrupted) ?? code;
   } catch (thrown) {
     const error = withOwner(thrown);

@@ -72,7 +72,7 @@ export interface DeployRequest extends GivenOptions {
   readonly origin?: ProgramOrigin;
   readonly nodes: readonly NodeId[];
   readonly random: Random;
-  /** Whether the target is one of the harness, whose servers need no root. */
+  /** Whether the target is one of the harness, whose servers need no root and call no real host. */
   readonly isBuiltIn?: boolean | undefined;
   /** Tells the user of a risk, such as an open port. The line is also in the node's log, but log rules do not read it. */
   readonly warn?: ((node: NodeId, text: string) => void) | undefined;
@@ -81,8 +81,6 @@ export interface DeployRequest extends GivenOptions {
   readonly console?: ConsoleLog | undefined;
   /** A name from `Environment.fabrics`, or `auto`. */
   readonly fabric?: string | undefined;
-  /** @internal Whether the nodes must not reach other hosts. Namespaces and the simulation never let them. */
-  readonly needsIsolation?: boolean | undefined;
   /** The fault kinds that the nemeses of the run need. Faults that cost something are prepared only if they are here. */
   readonly neededFaults?: ReadonlySet<FaultKind> | undefined;
   /** Called before real nodes start, which can take long. Throws if the run needs a fault that the cluster lacks. */

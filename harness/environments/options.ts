@@ -9,7 +9,7 @@ import { kindOfRun } from '../core/run-kind.ts';
 export interface EnvironmentOptions {
   /** The container image of a service, if it is not the one that the target names. */
   readonly image?: string;
-  /** Lets a backend in containers call real hosts. */
+  /** Lets your programs in containers call real hosts. */
   readonly openNetwork?: boolean;
   /** Addresses of the nodes of an existing cluster, such as `10.0.0.1:8080` or `https://db1.example.com`. */
   readonly addresses?: readonly string[];
@@ -55,7 +55,7 @@ export const ENVIRONMENT_OPTIONS: { readonly [name in keyof Required<Environment
     flag: 'open-network',
     env: 'docker',
     kind: 'switch',
-    describe: 'Let a backend in containers call real hosts',
+    describe: 'Let your programs in containers call real hosts',
   },
   addresses: {
     flag: 'addresses',

@@ -26,6 +26,7 @@ import { replayLine } from '../plan/replay-line.ts';
 import { styleOf } from '../report/layout.ts';
 import { replayLines } from '../report/reproduction.ts';
 import { page } from '../report/terminal/page.ts';
+import { allowing } from '../runner/isolation.ts';
 import { exactText } from '../runner/replay/calls.ts';
 import { COMPLETION, notValid, type TestResult } from '../runner/result.ts';
 import { type RunOptions, warnByNode } from '../runner/run-options.ts';
@@ -95,7 +96,9 @@ export async function run(target: AnyDefinition | string, options: TestOptions =
       };
       // A pool drops a run that is aborted. If it is the first, the part that was judged is all there is to return.
       const staysHere = !isSimulated || (signal !== undefined && number === seed);
-      yield staysHere ? { plan, runHere } : { plan, options: { keepsResult: true, target: carriedBy(plan) } };
+      yield staysHere
+        ? { plan, runHere: () => allowing(options, runHere) }
+        : { plan, options: { keepsResult: true, target: carriedBy(plan) } };
     }
   }
   const pool = runPool(jobs);
@@ -249,7 +252,9 @@ export async function expectValid(
     { signal, warn: (text) => warnings.push(text) },
     { isOn: shrink, timeLimitMs: shrinkSeconds && shrinkSeconds * 1000 },
   );
-  throw new NotValid(errorMessage(result, await finder.find(result, carriedBy(result.plan)), warnings), result);
+  // The plan of a result has only what the user has allowed for its run.
+  const cause = await allowing(result.plan, () => finder.find(result, carriedBy(result.plan)));
+  throw new NotValid(errorMessage(result, cause, warnings), result);
 }
 
 function checkedExpectOptions(options: ExpectOptions) {

@@ -17,6 +17,7 @@ import { kindOfRun } from '../core/run-kind.ts';
 import { count } from '../core/wording.ts';
 import { nemesesOf } from '../definitions/names.ts';
 import { partText } from '../report/campaign/parts.ts';
+import { allowing } from '../runner/isolation.ts';
 import type { TestResult } from '../runner/result.ts';
 import { warnByNode } from '../runner/run.ts';
 import { checklistOf, withDoubt } from '../runner/verdict/checklist.ts';
@@ -103,7 +104,8 @@ export async function search(target: AnyDefinition | string, options: SearchOpti
   const timeMs = seconds === undefined ? undefined : seconds * 1_000;
   const limits = { count: runs, timeMs, signal: AbortSignal.any([storing.signal, found.signal]) };
   try {
-    if (!kindOfRun(first).hasVirtualTime) await runInRealTime(tasks(), { ...storing, ...limits, jobs: pool.jobs }, add);
+    if (!kindOfRun(first).hasVirtualTime)
+      await allowing(fixed, () => runInRealTime(tasks(), { ...storing, ...limits, jobs: pool.jobs }, add));
     else {
       for await (const finished of runMany(tasks(), { pool, ...limits })) {
         add(finished);

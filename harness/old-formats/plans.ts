@@ -7,8 +7,6 @@ import type { JsonObject } from '../../histories/index.ts';
 import { isService, type Target } from '../../targets/target.ts';
 import { isObject, type Json, objectOf } from '../core/json.ts';
 import { kindOfRun } from '../core/run-kind.ts';
-import { needsIsolation } from '../definitions/services/backend.ts';
-import { ANY_FABRIC } from '../environments/environment.ts';
 
 /** The values with which a plan keeps its meaning if it was stored before the option existed. */
 export const IN_OLD_PLANS = { minOkRate: 0.01, failFast: false };
@@ -21,9 +19,6 @@ export function presentPlan(stored: JsonObject, own?: Target): JsonObject {
   const { faultsVersion, wholeSectors, linuxDisks, drawsChoices, checksAllKeys, ...rest } = whole;
   const targetKind = own?.kind ?? (faultsVersion === undefined ? 'program' : 'service');
   const plan: JsonObject = { ...rest, targetKind };
-  // These releases fell back to proxies by themselves, so nobody may have allowed calls to real hosts.
-  if (plan.fabric === 'proxy' && own !== undefined && needsIsolation(own, plan.settings))
-    return { ...plan, fabric: ANY_FABRIC };
   if (!kindOfRun(plan).hasVirtualTime) return plan;
   const chosen = drawsChoices === true ? plan : withoutChoices(plan);
   if (own === undefined || !isService(own)) return chosen;

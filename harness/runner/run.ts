@@ -9,6 +9,7 @@ import { tokens } from '../core/tokens.ts';
 import type { TestPlan } from '../plan/plan.ts';
 import { withOwner } from './ending/error-owner.ts';
 import { withoutEndlessLoops } from './ending/overtime.ts';
+import { asAllowed } from './isolation.ts';
 import { delegateRun } from './namespaces/namespaced-run.ts';
 import { runWithRepeats } from './repeats.ts';
 import type { TestResult } from './result.ts';
@@ -22,7 +23,7 @@ export { warnByNode } from './run-options.ts';
  */
 export async function runTest(plan: TestPlan, options: RunOptions): Promise<TestResult> {
   try {
-    const delegated = await delegateRun(plan, options);
+    const delegated = await delegateRun(asAllowed(plan, options.warn), options);
     const run = (own: TestPlan) => withoutEndlessLoops(() => runWithRepeats(own, options));
     return 'result' in delegated ? delegated.result : await tokens.keepDuring(() => run(delegated.plan));
   } catch (error) {

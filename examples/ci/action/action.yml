@@ -1,5 +1,5 @@
 # Use it after npm ci. The first step is for services that use postgres or redis. The second allows the network
-# namespaces that real processes of a backend need:
+# namespaces that real processes of your programs need:
 #
 #   - run: sudo apt-get update && sudo apt-get install --yes gcc libc6-dev postgresql redis-server nftables
 #   - run: sudo sysctl --ignore --write kernel.apparmor_restrict_unprivileged_userns=0

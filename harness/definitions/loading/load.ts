@@ -18,7 +18,6 @@ import { checkShape } from '../fields/schema.ts';
 import { isComposeFile, schemaProblem } from '../fields/service-checks.ts';
 import { lockstepTarget } from '../lockstep/target.ts';
 import { maelstromTargetOf } from '../maelstrom/maelstrom-file.ts';
-import { definesBackend } from '../services/backend.ts';
 import { secretsOf, type TargetWithSecrets } from '../services/needed-secrets.ts';
 import { targetOf } from '../target.ts';
 import { withCheckedResults } from '../user-code/returned.ts';
@@ -67,11 +66,7 @@ export function checkedTarget(source: DefinitionSource, folder: string): TargetW
   const needsAddresses = (definition.ports ?? definition.start ?? definition.services) === undefined;
   const whole = needsAddresses ? { ...definition, ports: PORT_OF_ADDRESS } : definition;
   const target = targetOf(whole, { folder, source, code: source.code });
-  return {
-    ...(needsAddresses ? onlyExisting(target, source) : target),
-    secrets: secretsOf(definition),
-    isBackend: definesBackend(definition),
-  };
+  return { ...(needsAddresses ? onlyExisting(target, source) : target), secrets: secretsOf(definition) };
 }
 
 /** Stands for the port in each address of an existing cluster, which replaces the first port of a target. */

@@ -7,8 +7,6 @@ import { secretsIn, secretValue } from '../../core/secret-variables.ts';
 export interface TargetWithSecrets extends Target {
   /** The placeholders in its definition. An existing cluster needs only those of the clients. */
   readonly secrets?: { readonly all: readonly string[]; readonly ofClients: readonly string[] };
-  /** See `definesBackend`. Left out for built-in targets, and for nodes that have only pipes. */
-  readonly isBackend?: boolean;
 }
 
 /** Without those of settings, because a plan chooses among them. */

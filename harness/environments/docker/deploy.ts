@@ -66,7 +66,7 @@ export async function deploy(request: DeployRequest): Promise<RealCluster> {
         image: image.node,
         ports: portsOf(request),
         sharesVolumes: program.kind === 'program',
-        isIsolated: request.needsIsolation === true && request.openNetwork !== true,
+        isIsolated: request.isBuiltIn !== true && request.openNetwork !== true,
       }),
     );
     const clocks = chooseContainerClock(first(holders), software.clock);

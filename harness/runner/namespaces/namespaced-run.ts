@@ -1,7 +1,7 @@
 /**
  * Runs a test on real processes in a separate process, inside network namespaces. A program that uses the harness as a
  * library cannot enter namespaces itself, because that changes the whole process. If the run cannot be sent to another
- * process, it runs in this one, on the slower `proxy` network, unless it is a backend. Runs that go on side by side also
+ * process, it runs in this one, on the slower `proxy` network, if the user allows that. Runs that go on side by side also
  * get a process each.
  */
 
@@ -13,7 +13,6 @@ import type { Target } from '../../../targets/target.ts';
 import { CodeMistake, REBUILD, UserError } from '../../core/errors.ts';
 import { kindOfRun } from '../../core/run-kind.ts';
 import { tokens } from '../../core/tokens.ts';
-import { needsIsolation } from '../../definitions/services/backend.ts';
 import { ENDED_IN_LOOP } from '../../definitions/user-code/user-code.ts';
 import { ANY_FABRIC } from '../../environments/environment.ts';
 import type { Traffic } from '../../environments/gate/traffic.ts';
@@ -21,6 +20,7 @@ import type { FabricName } from '../../environments/real/fabric.ts';
 import { currentNamespaces, type NamespaceName } from '../../environments/real/inside.ts';
 import { type TestPlan, withFabric } from '../../plan/plan.ts';
 import { targetIn } from '../../plan/test.ts';
+import { ALLOW_BY_VARIABLE, mayUseProxies } from '../isolation.ts';
 import type { TestResult } from '../result.ts';
 import type { RunOptions, RunProgress } from '../run-options.ts';
 import { errorIn, type SentError } from './sent-error.ts';
@@ -64,27 +64,23 @@ export async function delegateRun(plan: TestPlan, options: RunOptions): Promise<
   const obstacle = delegationObstacle(plan, options);
   if (obstacle !== undefined) {
     if (fabric !== ANY_FABRIC) throw new UserError(`the fabric ${fabric} cannot be used here, because ${obstacle}`);
-    refuseBackend(plan, options, `${obstacle}, so it cannot enter network namespaces: test it as a target file`);
+    refuseUnlessAllowed(plan, `${obstacle}, so it cannot enter network namespaces`);
     options.warn?.(`this run uses the fabric proxy, because ${obstacle}`);
     return { plan: withFabric(plan, 'proxy') };
   }
   const { kind, unavailable } = await chosenFabric(fabric);
   const { name } = kind;
   if (name === 'proxy')
-    refuseBackend(
-      plan,
-      options,
-      `this machine has no network namespaces (${unavailable.at(-1)?.reason}): choose --env sim or --env docker`,
-    );
+    refuseUnlessAllowed(plan, `this machine has no network namespaces (${unavailable.at(-1)?.reason})`);
   const planWithFabric = withFabric(plan, name);
   return name === 'proxy' ? { plan: planWithFabric } : { result: await runInProcess(planWithFabric, name, options) };
 }
 
-/** Behind proxies, nodes have the network of this machine. */
-function refuseBackend(plan: TestPlan, { target = targetIn(plan) }: RunOptions, whyAndAdvice: string): void {
-  if (process.env.HARNESS_FABRIC_FALLBACK === 'proxy' || !needsIsolation(target, plan.settings)) return;
+function refuseUnlessAllowed(plan: TestPlan, obstacle: string): void {
+  if (mayUseProxies(plan)) return;
+  const option = plan.inProgram === true ? "fabric: 'proxy'" : '--fabric proxy';
   throw new UserError(
-    `${target.name} could call real hosts, because ${whyAndAdvice}, or allow such calls with --fabric proxy (for a stored plan, set HARNESS_FABRIC_FALLBACK=proxy)`,
+    `${plan.target} could call real hosts, because ${obstacle}: to allow that, add ${option} (for a replay, ${ALLOW_BY_VARIABLE})`,
   );
 }
 

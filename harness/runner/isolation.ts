@@ -1,0 +1,38 @@
+/**
+ * Decides whether a run may do without network isolation. Plans come from files that teams share, such as those of bugs,
+ * so a plan can only ask for that. The present user allows it: with a typed flag, an option of a call, or a variable.
+ */
+import { AsyncLocalStorage } from 'node:async_hooks';
+import { ANY_FABRIC } from '../environments/environment.ts';
+import type { TestPlan } from '../plan/plan.ts';
+
+/** The options that turn isolation off. */
+interface Openings {
+  readonly fabric?: string | undefined;
+  readonly openNetwork?: boolean | undefined;
+}
+
+export const ALLOW_BY_VARIABLE = 'set HARNESS_ALLOW_OPEN_NETWORK=1';
+
+const ofUser = new AsyncLocalStorage<Openings>();
+
+/** Applies to all runs that `work` makes, also to those whose plans it reads back from files, as shrinking does. */
+export const allowing = <T>(openings: Openings, work: () => T): T => ofUser.run(openings, work);
+
+const allowed = (): Openings =>
+  process.env.HARNESS_ALLOW_OPEN_NETWORK === '1' ? { fabric: 'proxy', openNetwork: true } : (ofUser.getStore() ?? {});
+
+/** Behind proxies, nodes have the network of this machine. Only built-in targets are known to call no real host. */
+export const mayUseProxies = ({ targetFile, inProgram }: TestPlan): boolean =>
+  (targetFile ?? inProgram) === undefined || allowed().fabric === 'proxy';
+
+/** Returns the plan without the openings that the user has not allowed. */
+export function asAllowed(plan: TestPlan, warn?: (text: string) => void): TestPlan {
+  const ignore = (flag: string, rest: TestPlan): TestPlan => {
+    warn?.(`ignoring ${flag}, because a file cannot turn network isolation off: to allow that, ${ALLOW_BY_VARIABLE}`);
+    return asAllowed(rest, warn);
+  };
+  if (plan.fabric === 'proxy' && !mayUseProxies(plan)) return ignore('--fabric proxy', { ...plan, fabric: ANY_FABRIC });
+  const { openNetwork, ...closed } = plan;
+  return openNetwork && !allowed().openNetwork ? ignore('--open-network', closed) : plan;
+}
