@@ -7,7 +7,7 @@
 import { randomUUID } from 'node:crypto';
 import type { NodeId } from '../../../targets/runtime.ts';
 import type { Service, ServiceProcess } from '../../../targets/target.ts';
-import { UserError } from '../../core/errors.ts';
+import { StartFailure, UserError } from '../../core/errors.ts';
 import type { DeployRequest, RunStep } from '../environment.ts';
 import type { DiskChoice } from '../local/disk/node-disk.ts';
 import { cleanUpOnExit, RealCluster } from '../real/cluster.ts';
@@ -25,7 +25,7 @@ import { useEngine } from './containers.ts';
 import { openDisks } from './disks.ts';
 import { type Engine, EngineRun, requireEngine } from './engine.ts';
 import { engineErrorText, prepareImages } from './images.ts';
-import { createNetwork } from './network.ts';
+import { createNetwork, firewallHint } from './network.ts';
 import { type ContainerDeployment, machineSetupOf, PROGRAM_CONTAINER } from './place.ts';
 
 export async function deploy(request: DeployRequest): Promise<RealCluster> {
@@ -116,7 +116,11 @@ export async function deploy(request: DeployRequest): Promise<RealCluster> {
       },
     });
     request.beforeStart?.(cluster);
-    await step('nodes', () => software.startAll([...machines.values()], base));
+    await step('nodes', () => software.startAll([...machines.values()], base)).catch(async (error: unknown) => {
+      const hint = error instanceof StartFailure ? await firewallHint(holders) : undefined;
+      if (error instanceof StartFailure && hint !== undefined) error.message += `\n  ${hint}`;
+      throw error;
+    });
     return cluster;
   } catch (error) {
     await (cluster === undefined ? close() : cluster.stop());

@@ -2,8 +2,9 @@
 import { once } from 'node:events';
 import { execa } from 'execa';
 import { expect, onTestFinished, test } from 'vitest';
+import { UserError } from '../../core/errors.ts';
 import { makePlace, missing, type Place } from '../../testing/environments/namespaces.ts';
-import { isolationScript } from './network.ts';
+import { firewallHint, isolate } from './network.ts';
 
 const [GATEWAY, NODE, PEER, OUTSIDE] = ['10.9.0.1', '10.9.0.2', '10.9.0.3', '192.0.2.7'];
 
@@ -36,6 +37,16 @@ test.skipIf(await missing('netns'))('a node reaches only its run, and still answ
     (await inside(from, process.execPath, '-e', CLIENT, ...hosts)).stdout.split(',');
   const all = ['127.0.0.1', PEER, GATEWAY, OUTSIDE];
   expect(await reached(node, ...all)).toEqual(all);
-  await inside(node, 'sh', '-c', isolationScript('10.9.0.0/24', GATEWAY));
+  const holder = { run: async (script: string) => (await inside(node, 'sh', '-c', script)).stdout };
+  const hint = () => firewallHint(new Map([['n1', holder]]));
+  expect(await hint()).toBeUndefined();
+  await isolate(holder, '10.9.0.0/24', GATEWAY);
+  expect([await reached(node, PEER), await hint()]).toEqual([[PEER], undefined]);
   expect([await reached(node, ...all), await reached(around, NODE)]).toEqual([['127.0.0.1', PEER], [NODE]]);
+  expect(await hint()).toMatch(/^The firewall has stopped a call from n1 .* --open-network/);
+});
+
+test('a kernel that refuses the firewall ends the run, and the message names the flag', async () => {
+  const holder = { run: () => Promise.reject(new UserError('Operation not supported')) };
+  await expect(isolate(holder, '10.9.0.0/24', GATEWAY)).rejects.toThrow(/Operation not supported.* --open-network$/);
 });

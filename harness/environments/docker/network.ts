@@ -229,7 +229,7 @@ export async function createNetwork({ engine, run, nodes, image, ports, sharesVo
     IPAM?: { Config?: { Gateway?: string; Subnet?: string }[] };
   };
   const { Gateway: gateway = '', Subnet: subnet = '' } = IPAM?.Config?.[0] ?? {};
-  if (isIsolated) await waitForAll(started.map(([, holder]) => holder.run(isolationScript(subnet, gateway))));
+  if (isIsolated) await waitForAll(started.map(([, holder]) => isolate(holder, subnet, gateway)));
   const network = new ContainerNetwork(holders, gateway, (to) =>
     Holder.start(docker, {
       name: `${run.name}-${to}-gate`,
@@ -243,16 +243,40 @@ export async function createNetwork({ engine, run, nodes, image, ports, sharesVo
   return { holders, network };
 }
 
+const OPEN_NETWORK = 'to let it call real hosts, add --open-network';
+
+export async function isolate(holder: Pick<Holder, 'run'>, subnet: string, gateway: string): Promise<void> {
+  try {
+    await holder.run(isolationScript(subnet, gateway));
+  } catch (error) {
+    if (!(error instanceof UserError)) throw error;
+    throw new UserError(`cannot set up the firewall of a node (${error.message}): ${OPEN_NETWORK}`);
+  }
+}
+
+/** A sentence about the first node whose firewall has stopped a call, which may be why it has not started. */
+export async function firewallHint(holders: ReadonlyMap<NodeId, Pick<Holder, 'run'>>): Promise<string | undefined> {
+  for (const [node, holder] of holders) {
+    // A holder that has no firewall, or has ended, must not hide why the start has failed.
+    const rules = await holder.run('nft list table inet isolation').catch(() => '');
+    if (/counter packets [1-9]/.test(rules))
+      return `The firewall has stopped a call from ${node} to a host outside of the run: ${OPEN_NETWORK}.`;
+  }
+  return undefined;
+}
+
 /**
  * Lets a node open connections only to other containers of its run. The gateway is the user's machine. An internal
  * network of the engine would also do that, but cannot publish ports.
  */
-export const isolationScript = (subnet: string, gateway: string): string => `nft -f - <<'END'
+const isolationScript = (subnet: string, gateway: string): string => `nft -f - <<'END'
 add table inet isolation
 add chain inet isolation output { type filter hook output priority -1; policy accept; }
 add rule inet isolation output oifname "lo" accept
 add rule inet isolation output ct direction reply accept
 add rule inet isolation output ip daddr ${subnet} ip daddr != ${gateway} accept
+add rule inet isolation output tcp flags syn counter
+add rule inet isolation output udp dport 53 counter
 add rule inet isolation output reject
 END`;
 
