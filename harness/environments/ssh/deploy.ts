@@ -162,7 +162,7 @@ async function checkedNode(
   const copy = new ProjectCopy(machine.channel, {
     folder,
     listed: request.sshCopy?.map((path) => resolve(folder ?? '', path)),
-    onCopy: (paths) => exposure.copied(paths),
+    onWithheld: (paths) => exposure.withheld(paths),
   });
   const programs = await requirePrograms(machine, needed, copy);
   const isBuiltIn = request.isBuiltIn === true || named?.use !== undefined;

@@ -16,7 +16,7 @@ const API = `import os, socket, subprocess, http.server
 host, port = os.environ['CACHE'].split(':')
 def run(*words): return subprocess.run(words, capture_output=True, check=True).stdout.strip()
 run('psql', os.environ['DB'], '-c', 'select 1')
-open('/dev/stdout', 'w').write(open('.env').read())
+open('/dev/stdout', 'w').write('found %s\\n' % [name for name in ['.env', 'config/.env.production'] if os.path.exists(name)])
 debug = 'DEBUG' in os.environ and socket.create_server(('', 9229))
 class Handler(http.server.BaseHTTPRequestHandler):
   def answer(self, text): self.send_response(200 if text else 404); self.end_headers(); self.wfile.write(text)
@@ -85,7 +85,8 @@ describe.skipIf(reason !== undefined)(titled('what a run leaves open', reason), 
       expect(await usersOf('redis-server', 'b')).toEqual(new Set(['65534']));
       expect(await usersOf('python3', 'c')).toEqual(new Set(['1000']));
     });
-    expect(warnings).toMatch(/^copying \S+shop\/\.env, \S+config\/\.env\.production to c until the run ends/m);
+    expect(warnings).toMatch(/^not copying \S+shop\/\.env, \S+config\/\.env\.production to c, because/m);
+    expect(lab.stored('nodes/api.log')).toContain('found []');
     expect(warnings).not.toMatch(/anyone|as root/);
   });
 

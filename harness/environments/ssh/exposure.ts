@@ -1,5 +1,4 @@
-/** Tells the user what a run leaves open on a machine. Each sentence is told once. */
-import { basename, sep } from 'node:path';
+/** Tells the user what runs as root on a machine, and what is kept from it. Each sentence is told once. */
 import type { NodeId } from '../../../targets/runtime.ts';
 import type { DeployRequest } from '../environment.ts';
 
@@ -24,13 +23,9 @@ export class Exposure {
     this.#tell(`${this.#node} runs as root on ${this.#host}, because ${reason}`);
   }
 
-  copied(paths: readonly string[]): void {
-    const files = paths.filter(
-      (path) => /^\.env(?:\.|$)/.test(basename(path)) && !path.split(sep).includes('node_modules'),
-    );
-    if (files.length === 0) return;
+  withheld(paths: readonly string[]): void {
     this.#tell(
-      `copying ${files.join(', ')} to ${this.#host} until the run ends: to leave out secrets, name what nodes need with --ssh-copy`,
+      `not copying ${paths.join(', ')} to ${this.#host}, because such files hold credentials: if nodes need one, name it, as in --ssh-copy .,.env`,
     );
   }
 

@@ -4,7 +4,7 @@
  */
 import { existsSync, lstatSync, readdirSync, statSync } from 'node:fs';
 import { homedir } from 'node:os';
-import { basename, dirname, join, resolve } from 'node:path';
+import { basename, dirname, join, resolve, sep } from 'node:path';
 import { UserError } from '../../core/errors.ts';
 import { ANY_IMPORT, importedBy } from '../launch/imports.ts';
 import { findUp, PACKAGE_MANAGERS } from '../launch/project.ts';
@@ -72,9 +72,15 @@ export function withCopiedPaths(
 const MAX_BYTES = 2 ** 30;
 const MAX_FILES = 200_000;
 
-/** What an archive of the paths contains. Links stay links, except for the paths themselves and `node_modules`. */
-export function entriesOf(paths: readonly string[]): { readonly plain: string[]; readonly followed: string[] } {
-  const entries = { plain: [] as string[], followed: [] as string[] };
+/** The files and folders in which tools keep credentials. */
+const CREDENTIALS = /^\.env(?:rc$|\.|$)|\.env$|^\.(?:npmrc|pypirc|netrc|pgpass|git-credentials|aws|ssh)$/;
+
+/**
+ * What an archive of the paths contains. Links stay links, except for the paths themselves and `node_modules`.
+ * Credentials are withheld, unless `listed` has their own paths.
+ */
+export function entriesOf(paths: readonly string[], listed: readonly string[] = []) {
+  const entries = { plain: [] as string[], followed: [] as string[], withheld: [] as string[] };
   let bytes = 0;
   const add = (path: string, isGiven: boolean): void => {
     const isFollowed = isGiven || basename(path) === 'node_modules';
@@ -82,6 +88,10 @@ export function entriesOf(paths: readonly string[]): { readonly plain: string[];
     if (stats === undefined && isGiven) throw new UserError(`--ssh-copy: ${path} does not exist`);
     if (stats === undefined || !(stats.isFile() || stats.isDirectory() || stats.isSymbolicLink())) return;
     if (!isGiven && stats.isDirectory() && (basename(path) === '.git' || isStore(path))) return;
+    if (CREDENTIALS.test(basename(path)) && !listed.includes(path) && !path.includes(`${sep}node_modules${sep}`)) {
+      entries.withheld.push(path);
+      return;
+    }
     (isFollowed ? entries.followed : entries.plain).push(path);
     bytes += stats.size;
     if (bytes > MAX_BYTES || entries.plain.length > MAX_FILES) {

@@ -74,6 +74,10 @@ describe('files of the project', () => {
     'test/plain.js': 'import "node:http";',
     'test/main.js': 'import "../src/shared.js";',
     'test/.git/HEAD': '',
+    'test/.env': '',
+    'test/.npmrc': '',
+    'test/.aws/credentials': '',
+    'test/config/prod.env': '',
     'test/store/run/plan.json': '{}',
   })) {
     mkdirSync(dirname(join(top, path)), { recursive: true });
@@ -101,8 +105,14 @@ describe('files of the project', () => {
   });
 
   test('an archive has neither the store nor .git, and does not follow links', () => {
-    expect(short(entriesOf([folder]).plain)).toEqual(['test/link', 'test/main.js', 'test/plain.js']);
+    expect(short(entriesOf([folder]).plain)).toEqual(['test/config', 'test/link', 'test/main.js', 'test/plain.js']);
     expect(() => entriesOf([join(folder, 'missing')])).toThrow('missing does not exist');
+  });
+
+  test('an archive has only the credentials that were listed by their own paths', () => {
+    const { plain, withheld } = entriesOf([folder], [folder, join(folder, '.env')]);
+    expect(short(plain)).toContain('test/.env');
+    expect(short(withheld)).toEqual(['test/.aws', 'test/.npmrc', 'test/config/prod.env']);
   });
 
   test.each([

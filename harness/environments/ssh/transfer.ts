@@ -16,8 +16,8 @@ interface Project {
   readonly folder: string | undefined;
   /** The paths of `--ssh-copy`, which replace those that the processes seem to need. */
   readonly listed: readonly string[] | undefined;
-  /** Called with all files and folders, before they are copied. */
-  onCopy(paths: readonly string[]): void;
+  /** Called with the files of credentials that are not copied. */
+  onWithheld(paths: readonly string[]): void;
 }
 
 /** The local files on one machine. Each is copied once, before the first process that needs it. */
@@ -38,11 +38,11 @@ export class ProjectCopy {
     const needed = listed ?? (folder === undefined ? [] : neededPaths(user, folder));
     const missing = needed.filter((path) => !this.#copied.some((copied) => isWithin(path, copied)));
     if (missing.length > 0) {
-      const { plain, followed } = entriesOf(missing);
-      this.#project.onCopy([...plain, ...followed]);
+      const { plain, followed, withheld } = entriesOf(missing, listed);
+      if (withheld.length > 0) this.#project.onWithheld(withheld);
       await this.#run(`mkdir -p ${quoted(places.copy + (folder ?? ''))}`);
       if (plain.length > 0) await this.#upload(plain, [], places.copy);
-      await this.#upload(followed, ['-h'], places.copy);
+      if (followed.length > 0) await this.#upload(followed, ['-h'], places.copy);
       this.#copied.push(...missing);
     }
     const paths = needed.length === 0 || folder === undefined ? needed : [folder, ...needed];
