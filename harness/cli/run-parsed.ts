@@ -35,7 +35,11 @@ export async function runParsed(words: readonly string[], io: Io, parse: () => P
       isVerbose: input.values.isOn('verbose'),
     });
     const { typed } = input.values;
-    const openings = { fabric: typed.text('fabric'), openNetwork: typed.isOn('open-network') };
+    const openings = {
+      fabric: typed.text('fabric'),
+      openNetwork: typed.isOn('open-network'),
+      sshOpenPorts: typed.isOn('ssh-open-ports'),
+    };
     const code = await allowing(openings, () => command.run(input, session));
     return interruptedExitCode(io.interrupted) ?? code;
   } catch (thrown) {

@@ -29,6 +29,8 @@ export interface EnvironmentOptions {
   readonly sshSudo?: boolean;
   /** Allows clock faults, which set the real clocks of the hosts. */
   readonly sshSetClocks?: boolean;
+  /** Lets nodes run on hosts whose firewall the harness cannot set, where anyone can connect to them. */
+  readonly sshOpenPorts?: boolean;
   /** Files and folders that are copied to the hosts, in place of the folder of the target file. */
   readonly sshCopy?: readonly string[];
 }
@@ -91,6 +93,12 @@ export const ENVIRONMENT_OPTIONS: { readonly [name in keyof Required<Environment
     env: 'ssh',
     kind: 'switch',
     describe: 'Allow clock faults, which set the real clocks of the hosts',
+  },
+  sshOpenPorts: {
+    flag: 'ssh-open-ports',
+    env: 'ssh',
+    kind: 'switch',
+    describe: 'Run nodes on hosts without root or nft, although anyone who reaches a host can connect to its node',
   },
   sshCopy: {
     flag: 'ssh-copy',

@@ -33,6 +33,8 @@ test.each([
   expect(asAllowed(own).fabric).toBe(fabric);
 });
 
-test('a built-in target needs no permission', () => {
-  expect(asAllowed(builtIn)).toBe(builtIn);
+test('a built-in target needs no permission for proxies, but one for open ports', () => {
+  const open = { ...builtIn, sshOpenPorts: true };
+  expect(asAllowed(open)).toEqual(builtIn);
+  expect(allowing({ sshOpenPorts: true }, () => asAllowed(open))).toBe(open);
 });

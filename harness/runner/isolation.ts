@@ -4,12 +4,14 @@
  */
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { ANY_FABRIC } from '../environments/environment.ts';
+import { ENVIRONMENT_OPTIONS } from '../environments/options.ts';
 import type { TestPlan } from '../plan/plan.ts';
 
 /** The options that turn isolation off. */
 interface Openings {
   readonly fabric?: string | undefined;
   readonly openNetwork?: boolean | undefined;
+  readonly sshOpenPorts?: boolean | undefined;
 }
 
 export const ALLOW_BY_VARIABLE = 'set HARNESS_ALLOW_OPEN_NETWORK=1';
@@ -20,7 +22,9 @@ const ofUser = new AsyncLocalStorage<Openings>();
 export const allowing = <T>(openings: Openings, work: () => T): T => ofUser.run(openings, work);
 
 const allowed = (): Openings =>
-  process.env.HARNESS_ALLOW_OPEN_NETWORK === '1' ? { fabric: 'proxy', openNetwork: true } : (ofUser.getStore() ?? {});
+  process.env.HARNESS_ALLOW_OPEN_NETWORK === '1'
+    ? { fabric: 'proxy', openNetwork: true, sshOpenPorts: true }
+    : (ofUser.getStore() ?? {});
 
 /** Behind proxies, nodes have the network of this machine. Only built-in targets are known to call no real host. */
 export const mayUseProxies = ({ targetFile, inProgram }: TestPlan): boolean =>
@@ -33,6 +37,8 @@ export function asAllowed(plan: TestPlan, warn?: (text: string) => void): TestPl
     return asAllowed(rest, warn);
   };
   if (plan.fabric === 'proxy' && !mayUseProxies(plan)) return ignore('--fabric proxy', { ...plan, fabric: ANY_FABRIC });
-  const { openNetwork, ...closed } = plan;
-  return openNetwork && !allowed().openNetwork ? ignore('--open-network', closed) : plan;
+  const refused = (['openNetwork', 'sshOpenPorts'] as const).find((name) => plan[name] && !allowed()[name]);
+  if (refused === undefined) return plan;
+  const { [refused]: _, ...closed } = plan;
+  return ignore(`--${ENVIRONMENT_OPTIONS[refused].flag}`, closed);
 }

@@ -1,6 +1,8 @@
 /**
  * Keeps strangers away from the servers of a run, which have no passwords. An nft table on each machine drops packets to
- * the ports of its node, unless they come from a host of the run or from the runner. It has no part in link faults.
+ * the ports of its node, unless they come from a host of the run or from the runner. A node may open more ports than its
+ * target names, such as that of a debugger, so strangers can connect only to those that were open before the run.
+ * The table has no part in link faults.
  */
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
@@ -9,10 +11,11 @@ import { codeOf } from '../../../histories/runs/json-file.ts';
 import { LAST_UNDO, quoted } from './agent.ts';
 import { ScriptFailed } from './channel.ts';
 import type { RemoteMachine } from './machines.ts';
-import { nftObstacle } from './network.ts';
+import { listeningPorts, nftObstacle } from './network.ts';
 
 const TABLE = 'inet harness_admission';
 const DELETE = `add table ${TABLE}; delete table ${TABLE}`;
+const ANY_PORT = 9;
 const KNOCK_TIMEOUT_MS = 2_000;
 
 export interface Admission {
@@ -37,15 +40,14 @@ export async function admit(
   hosts: readonly string[],
 ): Promise<Admission> {
   const [port] = ports;
-  if (port === undefined) return { addresses: [] };
   // Behind a jump host, the clients do not come from where SSH comes from.
-  const known = [...hosts, machine.runnerAddress, await ownAddressFor(machine.address, port)];
+  const known = [...hosts, machine.runnerAddress, await ownAddressFor(machine.address)];
   const obstacle = await nftObstacle(machine);
   if (obstacle !== undefined) return { addresses: ofFamily(4, known), obstacle };
   try {
     await machine.channel.run(`printf '%s\\n' ${quoted(`nft '${DELETE}'`)} >"$folder/${LAST_UNDO}"`);
-    const all = [...known, ...(await seenAddressOfRunner(machine, port))];
-    await replaceTable(machine, admitting(all, ports));
+    const all = [...known, ...(port === undefined ? [] : await seenAddressOfRunner(machine, port))];
+    await replaceTable(machine, admitting(all, ports, await listeningPorts(machine)));
     return { addresses: ofFamily(4, all) };
   } catch (error) {
     if (!(error instanceof ScriptFailed)) throw error;
@@ -56,13 +58,16 @@ export async function admit(
 const ofFamily = (family: number, addresses: readonly string[]): readonly string[] =>
   [...new Set(addresses)].filter((one) => isIP(one) === family && !one.includes('%'));
 
-function admitting(addresses: readonly string[], ports: readonly number[]): string {
+function admitting(addresses: readonly string[], ports: readonly number[], openBefore: readonly number[]): string {
+  const own = [...new Set(ports)].join(', ');
   const sixes = ofFamily(6, addresses);
   return chainOf([
     'iif lo accept',
     `ip saddr { ${ofFamily(4, addresses).join(', ')} } accept`,
     ...(sixes.length === 0 ? [] : [`ip6 saddr { ${sixes.join(', ')} } accept`]),
-    ...['tcp', 'udp'].map((protocol) => `${protocol} dport { ${[...new Set(ports)].join(', ')} } drop`),
+    ...(own === '' ? [] : [`tcp dport { ${own} } drop`, `udp dport { ${own} } drop`]),
+    ...openBefore.map((port) => `tcp dport ${port} accept`),
+    'tcp flags & (syn | ack) == syn drop',
   ]);
 }
 
@@ -73,10 +78,10 @@ const replaceTable = ({ channel }: RemoteMachine, content: string): Promise<stri
   channel.run(`nft -f - <<'END'\n${DELETE}\ntable ${TABLE} {\n${content}\n}\nEND`);
 
 /** Connecting a UDP socket sends nothing, and chooses the address. */
-async function ownAddressFor(host: string, port: number): Promise<string> {
+async function ownAddressFor(host: string): Promise<string> {
   const socket = createSocket('udp4');
   try {
-    socket.connect(port, host);
+    socket.connect(ANY_PORT, host);
     await once(socket, 'connect');
     return socket.address().address;
   } catch {

@@ -6,7 +6,7 @@ import { randomUUID } from 'node:crypto';
 import { resolve } from 'node:path';
 import type { NodeId } from '../../../targets/runtime.ts';
 import type { Service } from '../../../targets/target.ts';
-import { StartFailure } from '../../core/errors.ts';
+import { StartFailure, UserError } from '../../core/errors.ts';
 import type { ClusterReport, DeployRequest, RunStep } from '../environment.ts';
 import { cleanUpOnExit, RealCluster, UNCHECKED_INVARIANTS } from '../real/cluster.ts';
 import { RunEntry } from '../real/leftovers.ts';
@@ -19,7 +19,7 @@ import { clockObstacle, takeOverClock } from './clock.ts';
 import { Exposure } from './exposure.ts';
 import { parseHosts } from './hosts.ts';
 import { closeAll, connectAll, type RemoteMachine } from './machines.ts';
-import { checkPorts, HostNetwork, listeningPorts } from './network.ts';
+import { checkPorts, HostNetwork } from './network.ts';
 import { requirePrograms } from './programs.ts';
 import { machineSetupOf, type RemoteNode } from './site.ts';
 import { ProjectCopy } from './transfer.ts';
@@ -58,7 +58,7 @@ async function clusterOn(remotes: ReadonlyMap<NodeId, RemoteMachine>, service: S
     const versions = new Set(nodes.flatMap(({ programs }) => programs.versions.get(name) ?? []));
     request.onServer?.(name, [...versions].join(', '));
   }
-  const admitted = await admitOnlyRun(nodes);
+  const admitted = await admitOnlyRun(nodes, request);
   const remoteOf = (node: NodeId): RemoteMachine => remotes.get(node) as RemoteMachine;
   const deployment: DeploymentBase = {
     request,
@@ -99,27 +99,26 @@ async function clusterOn(remotes: ReadonlyMap<NodeId, RemoteMachine>, service: S
       release();
     },
   });
-  const start = async (): Promise<void> => {
-    await software.startAll(machines, deployment).catch((error) => explain(error, nodes));
-    await Promise.all(nodes.map(tellOtherPorts));
-  };
+  const start = () => software.startAll(machines, deployment).catch((error) => explain(error, nodes));
   return { cluster, start };
 }
 
-/** Resolves with the addresses that each node admits. */
-async function admitOnlyRun(nodes: readonly CheckedNode[]): Promise<ReadonlyMap<NodeId, readonly string[]>> {
+/** Resolves with the addresses that each node admits. Throws UserError if a node would be open to strangers. */
+async function admitOnlyRun(
+  nodes: readonly CheckedNode[],
+  { sshOpenPorts }: DeployRequest,
+): Promise<ReadonlyMap<NodeId, readonly string[]>> {
   const hosts = await addressesOf(nodes.map(({ machine }) => machine));
-  const entries = nodes.map(async ({ id, machine, ports, restrictsItself, exposure }) => {
-    const { addresses, obstacle } = await admit(machine, ports, hosts);
-    if (obstacle !== undefined && !restrictsItself) exposure.open(ports, obstacle);
-    return [id, addresses] as const;
-  });
-  return new Map(await Promise.all(entries));
-}
-
-async function tellOtherPorts({ machine, ports, exposure }: CheckedNode): Promise<void> {
-  const others = (await listeningPorts(machine)).filter((port) => !ports.includes(port));
-  if (others.length > 0) exposure.open(others, 'only the ports in the target file are restricted');
+  const admissions = await Promise.all(
+    nodes.map(async (node) => ({ ...node, ...(await admit(node.machine, node.ports, hosts)) })),
+  );
+  const open = admissions.find(({ obstacle, restrictsItself }) => obstacle !== undefined && !restrictsItself);
+  if (open !== undefined && sshOpenPorts !== true) {
+    throw new UserError(
+      `anyone who reaches ${open.machine.channel.name} could connect to ${open.id}, because ${open.obstacle}; if you trust its network, add --ssh-open-ports`,
+    );
+  }
+  return new Map(admissions.map(({ id, addresses }) => [id, addresses]));
 }
 
 /** Adds the most frequent reason why a node that works on one machine is not reached on another. */

@@ -75,11 +75,16 @@ describe.skipIf(reason !== undefined)(titled('what a run leaves open', reason), 
     new Set((await lab.on(host, `ps -C ${program} -o ruid=,euid=,egid=`)).trim().split(/\s+/));
 
   test('named services admit only the run, and do not run as root', async () => {
-    lab.write(shop('user: tester'));
+    lab.write(shop('user: tester, environment: { DEBUG: 1 }'));
     const warnings = await during('shop/target.yaml', HOSTS, async () => {
-      const servers = [connects(ADDRESSES.a, 5432), connects(ADDRESSES.b, 6379), connects(ADDRESSES.c, 8080)];
-      expect(await Promise.all(servers.map((one) => lab.from('other', one)))).toEqual(['no', 'no', 'no']);
-      expect(await Promise.all(servers.map((one) => lab.from('runner', one)))).toEqual(['yes', 'yes', 'yes']);
+      const servers = [
+        connects(ADDRESSES.a, 5432),
+        connects(ADDRESSES.b, 6379),
+        connects(ADDRESSES.c, 8080),
+        connects(ADDRESSES.c, 9229),
+      ];
+      expect(await Promise.all(servers.map((one) => lab.from('other', one)))).toEqual(['no', 'no', 'no', 'no']);
+      expect(await Promise.all(servers.map((one) => lab.from('runner', one)))).toEqual(['yes', 'yes', 'yes', 'yes']);
       expect(await lab.from('other', connects(ADDRESSES.a, 22))).toBe('yes');
       expect(await usersOf('postgres', 'a')).toEqual(new Set(['65534']));
       expect(await usersOf('redis-server', 'b')).toEqual(new Set(['65534']));
@@ -90,18 +95,30 @@ describe.skipIf(reason !== undefined)(titled('what a run leaves open', reason), 
     expect(warnings).not.toMatch(/anyone|as root/);
   });
 
-  test('without root PostgreSQL refuses strangers itself, and the run says what stays open', async () => {
-    lab.write(shop('environment: { DEBUG: 1 }'));
-    const warnings = await during('shop/target.yaml', ['tester@a', 'tester@b', 'c'], async () => {
+  test('without root a server is refused, unless it keeps strangers away itself or the user allows it', async () => {
+    lab.write(shop(''));
+    const hosts = ['tester@a', 'tester@b', 'c'];
+    expect(await lab.harness('test', '--target shop/target.yaml --time-limit 1', hosts)).toMatchObject({
+      exitCode: 254,
+      stderr: expect.stringMatching(
+        /^anyone who reaches tester@b could connect to cache, because .* --ssh-open-ports$/m,
+      ),
+    });
+    const warnings = await during('shop/target.yaml --ssh-open-ports --ssh-copy .,.env', hosts, async () => {
       expect(await lab.from('other', QUERY)).toContain('no pg_hba.conf entry for host "192.0.2.66"');
       expect(await lab.from('runner', QUERY)).toBe('1');
+      expect(await lab.from('other', connects(ADDRESSES.b, 6379))).toBe('yes');
     });
-    expect(warnings.split('\n').filter((line) => /^anyone|as root/.test(line))).toEqual([
-      'anyone who reaches tester@b can connect to cache on port 6379, because the user on tester@b is not root: add --ssh-sudo, or log in as root',
-      'api runs as root on c, because the target file names no user: set user, for example to nobody',
-      'anyone who reaches c can connect to api on port 9229, because only the ports in the target file are restricted',
-    ]);
-    expect(lab.stored('nodes/cache.log')).toContain('anyone who reaches');
+    expect(warnings).toContain('api runs as root on c, because the target file names no user');
+    expect(lab.stored('nodes/api.log')).toContain("found ['.env']");
+  });
+
+  test('a program whose user does not exist is refused, and does not run as root', async () => {
+    lab.write(shop('user: absent'));
+    expect(await lab.harness('test', '--target shop/target.yaml --time-limit 1')).toMatchObject({
+      exitCode: 254,
+      stderr: expect.stringContaining('the user absent does not exist there'),
+    });
   });
 
   test.each([

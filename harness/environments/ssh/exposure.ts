@@ -14,11 +14,6 @@ export class Exposure {
     this.#warn = warn;
   }
 
-  open(ports: readonly number[], reason: string): void {
-    const which = `${ports.length === 1 ? 'port' : 'ports'} ${ports.join(', ')}`;
-    this.#tell(`anyone who reaches ${this.#host} can connect to ${this.#node} on ${which}, because ${reason}`);
-  }
-
   root(reason: string): void {
     this.#tell(`${this.#node} runs as root on ${this.#host}, because ${reason}`);
   }

@@ -207,7 +207,7 @@ while True: data, peer = udp.recvfrom(99); print("got", data.decode())'`;
   });
 
   test('a user without root has no network faults, and with sudo has them', async () => {
-    const plain = await deploy(IDLE, { hosts: ['tester@a'] });
+    const plain = await deploy(IDLE, { hosts: ['tester@a'], sshOpenPorts: true });
     expect(plain.unavailableFaults?.network).toBe(
       'the user on tester@a is not root: add --ssh-sudo, or log in as root',
     );

@@ -157,13 +157,9 @@ async function serversOn({ channel }: RemoteMachine, ports: readonly number[]): 
   return parseTcpTable(table).filter(({ localPort }) => ports.includes(localPort));
 }
 
-/** The ports on which processes of the node listen, other than on a loopback address. */
+/** The TCP ports on which the machine listens, other than on a loopback address. */
 export async function listeningPorts({ channel }: RemoteMachine): Promise<readonly number[]> {
-  const script = `for pid in $(process_ids); do ls -l /proc/$pid/fd; done 2>/dev/null | grep -o 'socket:.*'; ${LISTENERS}`;
-  const [own = '', table = ''] = (await unlessLost(channel.run(script), '')).split(/^(?=sockets$)/m);
-  const sockets = parseTcpTable(table).filter(
-    ({ holder, loopback }) => !loopback && own.includes(`socket:[${holder}]`),
-  );
+  const sockets = parseTcpTable(await channel.run(LISTENERS)).filter(({ loopback }) => !loopback);
   return [...new Set(sockets.map(({ localPort }) => localPort))];
 }
 

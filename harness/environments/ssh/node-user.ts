@@ -3,6 +3,7 @@
  * of a target file as their `local.user`. Other commands stay root, because they may need it.
  */
 import { posix } from 'node:path';
+import { UserError } from '../../core/errors.ts';
 import { userOf } from '../launch/as-user.ts';
 import { quoted } from './agent.ts';
 import type { RemoteMachine } from './machines.ts';
@@ -60,8 +61,9 @@ export class NodeUsers {
       echo "$uid $gid $setpriv"`);
     const [, uid, gid, setpriv] = /^(\d+) (\d+) (\/.*)$/.exec(answer) ?? [];
     if (uid === undefined || gid === undefined || setpriv === undefined) {
-      onRoot(answer);
-      return unchanged;
+      throw new UserError(
+        `a node would run as root on ${machine.channel.name}, because ${answer}: correct that on the host`,
+      );
     }
     const handOver = [
       `chgrp ${gid} "$folder" && chmod 710 "$folder" && chmod 711 ${quoted(posix.dirname(directory))}`,
