@@ -100,7 +100,7 @@ test('--bisect finds the bug of a file without a rate that has become rare', asy
   cpSync(fixtureOf('8b5718e9', 'accepted'), sandbox.path(), { recursive: true, verbatimSymlinks: true });
   const rare = readFileSync(sandbox.path('target.mjs'), 'utf8')
     .replace('start() {}', 'start() { runs++; values.clear(); }')
-    .replace('return f', "if (f === 'write' && runs < 1000) values.set(value.key, value.value); return f")
+    .replace('return f', "if (f === 'write' && runs < 300) values.set(value.key, value.value); return f")
     .replace('value: null', 'value: values.get(value.key) ?? null');
   sandbox.write('target.mjs', `let runs = 0; const values = new Map();\n${rare}`);
   const ended = await harness('replay regressions/forgetful-stale-read-a826d3.json --bisect');
