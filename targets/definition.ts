@@ -398,7 +398,7 @@ export interface Deployment {
   readonly logs?: readonly string[] | undefined;
   /**
    * System calls such as `io_uring_setup`, and paths in `/proc`, `/sys` or `/dev`, that the programs do without. If the
-   * simulation refuses one of them, a later failure still counts.
+   * simulation refuses one of them, a later failure still counts. With `syncfs`, so does one after a power failure in a container.
    */
   readonly worksWithout?: readonly string[] | undefined;
   /**
