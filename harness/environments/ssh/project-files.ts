@@ -6,6 +6,7 @@ import { existsSync, lstatSync, readdirSync, statSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { basename, dirname, join, resolve, sep } from 'node:path';
 import { UserError } from '../../core/errors.ts';
+import { isWithin } from '../../core/files-below.ts';
 import { ANY_IMPORT, importedBy } from '../launch/imports.ts';
 import { findUp, PACKAGE_MANAGERS } from '../launch/project.ts';
 
@@ -48,8 +49,6 @@ export function neededPaths({ command, texts }: PathUser, folder: string): reado
   ];
   return [folder, ...new Set(outside.filter((path) => !isWithin(path, folder)))];
 }
-
-export const isWithin = (path: string, folder: string): boolean => join(path, '/').startsWith(join(folder, '/'));
 
 const ancestorsOf = (folder: string): readonly string[] =>
   folder === dirname(folder) ? [] : [dirname(folder), ...ancestorsOf(dirname(folder))];

@@ -3,11 +3,12 @@ import { appendFileSync, mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join, posix } from 'node:path';
 import { execa } from 'execa';
 import { UserError } from '../../core/errors.ts';
+import { isWithin } from '../../core/files-below.ts';
 import type { OnInnerLink } from '../log-path.ts';
 import { AbsentEntry } from '../real/log-copies.ts';
 import { quoted } from './agent.ts';
 import { type Channel, ScriptFailed } from './channel.ts';
-import { entriesOf, isWithin, neededPaths, type PathUser, withCopiedPaths } from './project-files.ts';
+import { entriesOf, neededPaths, type PathUser, withCopiedPaths } from './project-files.ts';
 
 const CHUNK_BYTES = 256 * 1024;
 
