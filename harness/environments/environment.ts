@@ -134,6 +134,8 @@ export interface DeployRequest extends GivenOptions {
   readonly listing?: CallListing | undefined;
   /** Allows a simulated service to use the threads of ended processes, and is called when it does. */
   readonly onThreadReuse?: (() => void) | undefined;
+  /** @internal Whether simulated nodes share the files outside of their directories, and who learns that they need to. */
+  readonly folders?: { readonly areShared: boolean; onMeeting(): void } | undefined;
   /** @internal Gets the clock of simulated services when their start begins. */
   readonly onStartClock?: ((clock: RunClock) => void) | undefined;
   /** Ends the wait for services that are not ready yet, with a StartFailure. */

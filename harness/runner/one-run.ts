@@ -28,6 +28,7 @@ import { LiveRun } from './live-run.ts';
 import { withLockstep, withLockstepDoubt } from './replay/lockstep-run.ts';
 import { START, type TestResult } from './result.ts';
 import { DeploymentSteps, type LiveOptions, warnByNode } from './run-options.ts';
+import { NodesHaveMet, sharingIfNeeded } from './shared-folders.ts';
 import { hiddenHistory, judgeAndHide } from './storing/hidden-run.ts';
 import { RunWriter } from './storing/run-writer.ts';
 import { suspectedTrials } from './trials/blame.ts';
@@ -56,7 +57,14 @@ interface Attempt<Reason> {
 type Outcome<Reason> = TestResult | { readonly discarded: Reason };
 
 export function runOnce<Reason>(test: Test, options: LiveOptions, attempt: Attempt<Reason>): Promise<Outcome<Reason>> {
-  return withLockstep(test, options, (bound, lockstep) => runAndJudge(bound, options, { ...attempt, lockstep }));
+  return withLockstep(test, options, (bound, lockstep) =>
+    sharingIfNeeded(
+      bound,
+      options,
+      (own) => runAndJudge(bound, own, { ...attempt, lockstep }),
+      (own) => recordUnstored(bound, own),
+    ),
+  );
 }
 
 async function runAndJudge<Reason>(
@@ -150,20 +158,25 @@ async function runAndJudge<Reason>(
 export const probeOf =
   ({ signal, abandon }: LiveOptions): Probe =>
   async (test) => {
-    const writer = RunWriter.create(test.plan, null, warnByNode, undefined, test);
-    try {
-      const run = await recordRun(test, { store: null, abandon, ...(signal && { signal }) }, writer);
-      if ('start' in run || signal?.aborted) return undefined;
-      const { valid } = await judgeRun(test, run.history, run.report, new AbortController().signal);
-      return { valid, history: run.history };
-    } catch (error) {
-      // The run itself reports the mistake, with the logs of its nodes.
-      if (error instanceof UserError) return undefined;
-      throw error;
-    } finally {
-      writer.close();
-    }
+    const record = (options: LiveOptions) => recordUnstored(test, options);
+    const run = await sharingIfNeeded(test, { store: null, abandon, ...(signal && { signal }) }, record, record);
+    if (run === undefined || 'start' in run || signal?.aborted) return undefined;
+    const { valid } = await judgeRun(test, run.history, run.report, new AbortController().signal);
+    return { valid, history: run.history };
   };
+
+async function recordUnstored(test: Test, options: LiveOptions) {
+  const writer = RunWriter.create(test.plan, null, warnByNode, undefined, test);
+  try {
+    return await recordRun(test, options, writer);
+  } catch (error) {
+    // The run itself reports the mistake, with the logs of its nodes.
+    if (error instanceof UserError) return undefined;
+    throw error;
+  } finally {
+    writer.close();
+  }
+}
 
 const INTERRUPTED_START: Verdict = {
   valid: 'unknown',
@@ -211,11 +224,20 @@ function endedByMemory(judged: JudgedRun, elapsedMs: number): JudgedRun {
   return withDoubt(judged, 'memory', because);
 }
 
+/** Neither the result nor the error of a run counts if another one replaces it. */
+function recordRun(test: Test, options: LiveOptions, writer: RunWriter) {
+  return runPhases(test, options, writer).finally(() => {
+    if (options.isReplaced?.() !== true) return;
+    writer.discard();
+    throw new NodesHaveMet();
+  });
+}
+
 /**
  * Runs all phases on a cluster. The cluster is garbage when this returns, so judging does not compete with it for
  * memory.
  */
-async function recordRun(test: Test, options: LiveOptions, writer: RunWriter) {
+async function runPhases(test: Test, options: LiveOptions, writer: RunWriter) {
   const steps = new DeploymentSteps(options.onStep);
   const connect = (deployment: Deployment) => new LiveRun(test, options, writer, deployment);
   const run = await deploy({ test, options, writer, steps }, connect).catch(async (error: unknown) => {

@@ -4,6 +4,7 @@
  * | the run | what follows |
  * | --- | --- |
  * | was stopped by a checker that then finds no violation | it runs again, to its end |
+ * | had simulated nodes that met in a folder | it runs again, and they share the folder (`shared-folders.ts`) |
  * | failed in lockstep processes that were used before | it runs again in new processes |
  * | did not pass in threads that were used before | it runs again in new threads |
  * | failed with unchanged programs | a replay shows whether it is exact, and leaves the verdict as it is |

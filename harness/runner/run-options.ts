@@ -63,7 +63,9 @@ export interface RunOptions {
 /** The default of `warn`. */
 export const warnByNode = (text: string): void => process.emitWarning(text);
 
-export interface LiveOptions extends RunOptions, Pick<DeployRequest, 'onThreadReuse' | 'inTurn'> {
+export interface LiveOptions extends RunOptions, Pick<DeployRequest, 'onThreadReuse' | 'inTurn' | 'folders'> {
+  /** @internal Asked when the cluster has stopped. If so, the run ends with `NodesHaveMet`, and nothing of it is stored. */
+  isReplaced?(): boolean;
   /** @internal Called when the cluster has stopped. */
   onCalls?(calls: CallTrace): void;
   /** Ignores `failFast` of the plan. */

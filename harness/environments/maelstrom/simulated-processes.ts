@@ -8,6 +8,8 @@ import type { Incarnation } from '../sim/host.ts';
 import { HostFiles } from '../sim/os/file-system.ts';
 import { ProcessEnded } from '../sim/os/process-ended.ts';
 import type { ProcessHost } from '../sim/os/process-host.ts';
+import { RunFolders } from '../sim/os/run-folders.ts';
+import { temporaryFolderOf } from '../sim/os/shared-disk.ts';
 import { TcpStack } from '../sim/os/tcp.ts';
 import { UdpStack } from '../sim/os/udp.ts';
 import { SimulatedProcess } from '../sim/process/simulated-process.ts';
@@ -29,17 +31,19 @@ export class SimulatedProcesses implements Launcher {
   /** Reasons why the run says nothing about the real program. */
   readonly undecided = new Set<string>();
   readonly #step: NodeStep;
+  readonly #folders: RunFolders;
   readonly #systems = new Map<NodeId, Omit<ProcessHost, 'incarnation'>>();
   readonly #endings: Promise<void>[] = [];
   #nextProcessId = 1000;
 
-  constructor(program: Launch, { onThreadReuse, abandon }: DeployRequest) {
+  constructor(program: Launch, request: DeployRequest) {
     const found = nodeStepsOf(program);
     const [step] = 'steps' in found ? found.steps : [];
     if (step === undefined || 'server' in step)
       throw new Error('the plan should have refused a program that is not for Node.js');
     this.#step = step;
-    this.threads = new RunThreads(onThreadReuse, abandon);
+    this.threads = new RunThreads(request.onThreadReuse, request.abandon);
+    this.#folders = new RunFolders(request, DIRECTORY, true);
   }
 
   start(incarnation: Incarnation, listener: ProcessListener): NodeProcess {
@@ -49,7 +53,12 @@ export class SimulatedProcesses implements Launcher {
     const simulated: SimulatedProcess = new SimulatedProcess(
       {
         ...this.#step,
-        environment: { ...definedVariables(), PWD: DIRECTORY, ...this.#step.environment },
+        environment: {
+          ...definedVariables(),
+          PWD: DIRECTORY,
+          TMPDIR: temporaryFolderOf(host.id),
+          ...this.#step.environment,
+        },
         hostName: host.id,
         hosts: { [host.id]: ADDRESS },
         processId,
@@ -61,6 +70,7 @@ export class SimulatedProcesses implements Launcher {
       },
       {
         threads: this.threads,
+        folders: this.#folders,
         hostOf: () => system,
         hostNamed: () => host.id,
         addressOf: () => ADDRESS,
@@ -90,6 +100,7 @@ export class SimulatedProcesses implements Launcher {
   }
 
   async close(): Promise<void> {
+    this.#folders.erase();
     await Promise.all(this.#endings);
   }
 

@@ -3,7 +3,7 @@
  * program, and with it the run of a seed.
  */
 import { realpathSync } from 'node:fs';
-import { dirname, join, resolve } from 'node:path';
+import { dirname, join, relative, resolve } from 'node:path';
 import { candidatePaths, isExecutable } from '../../executables.ts';
 
 /** Each folder above it shows the real one, so that paths such as `../bin` work. */
@@ -29,6 +29,13 @@ export class HostPaths {
   /** A word of a command, a variable or a file of the target, as a node gets it. */
   shown(text: string): string {
     return this.#inTexts === undefined ? text : text.replaceAll(this.#inTexts, PROJECT);
+  }
+
+  /** The path on this machine for one of a node. */
+  real(path: string): string {
+    return this.project !== undefined && path.startsWith('/host/_/')
+      ? resolve(this.project, relative(PROJECT, path))
+      : path;
   }
 
   programNamed(name: string): string | undefined {

@@ -2,13 +2,14 @@
 import type { NodeId } from '../../../../targets/runtime.ts';
 import type { Service } from '../../../../targets/target.ts';
 import type { DeployRequest } from '../../environment.ts';
+import type { FileUse } from '../os/file-uses.ts';
+import { RunFolders } from '../os/run-folders.ts';
 import { BinaryNode, type NodeOptions } from './binary-node.ts';
 import { compiledLayer } from './compiled-layer.ts';
 import { fileHash, processorName } from './fingerprints.ts';
 import { HostPaths, PROJECT, RANDOM_DEVICE, TEMPORARY } from './host-paths.ts';
 import type { Inode } from './inode.ts';
 import { NodeCommands } from './node-commands.ts';
-import { type FileUse, SharedFiles } from './shared-files.ts';
 import { RunStalls } from './stalls.ts';
 import { RecordedCalls } from './trace.ts';
 
@@ -16,12 +17,13 @@ const SHOWN_GAPS = 10;
 /** Each start has other numbers for its processes, so that none takes an old lock file for its own. */
 const IDS = { perStart: 65_536, starts: 60, first: 100 } as const;
 
-type Request = Pick<DeployRequest, 'onPartFailure' | 'onMachine' | 'onStall' | 'listing'>;
+type Request = Pick<DeployRequest, 'onPartFailure' | 'folders' | 'onMachine' | 'onStall' | 'listing'>;
 
 export class RunBinaries {
   readonly calls = new RecordedCalls();
   readonly paths: HostPaths;
   readonly stalls: RunStalls;
+  readonly folders: RunFolders;
   /** What programs have used although it is not simulated, with the call or file if they got an error. */
   readonly gaps = new Map<string, string | undefined>();
   /** Why a node could not go on. */
@@ -29,7 +31,6 @@ export class RunBinaries {
   readonly #compiled = compiledLayer();
   readonly #request: Request;
   readonly #directory: string;
-  readonly #files: SharedFiles;
   readonly #loaded = new Set<string>();
   readonly #worksWithout: readonly string[];
   #starts = 0;
@@ -41,7 +42,7 @@ export class RunBinaries {
     this.#request = request;
     this.#worksWithout = service.worksWithout ?? [];
     this.#directory = directory;
-    this.#files = new SharedFiles([directory, '/proc', TEMPORARY]);
+    this.folders = new RunFolders(request, directory, false);
     request.onMachine?.('the processor', processorName());
   }
 
@@ -50,8 +51,10 @@ export class RunBinaries {
     const { id } = start.network.hostOf('').incarnation.host;
     const part = `the simulation of ${id}`;
     const gap = (what: string, refused?: string): void => this.gap(id, what, refused);
+    // Each real node has these for itself, too. Each JVM has a file in the last one, and lists it to clean up.
+    const own = [this.#directory, '/proc', TEMPORARY, `/tmp/hsperfdata_${start.userName}`];
     const used = (path: string, use: FileUse): void => {
-      if (this.#files.note(id, path, use)) gap(`a file that nodes share (${path})`);
+      if (!own.some((folder) => `${path}/`.startsWith(`${folder}/`))) this.folders.note(id, this.paths.real(path), use);
     };
     const node = new BinaryNode({
       ...start,

@@ -10,7 +10,7 @@ import type { Inode } from './inode.ts';
 import { fail } from './linux.ts';
 import type { Objects } from './objects.ts';
 import type { Processes } from './processes.ts';
-import type { FileUse } from './shared-files.ts';
+import type { FileUse } from '../os/file-uses.ts';
 
 /** What a node tells its run. */
 export interface RunWatch {

@@ -25,7 +25,7 @@ export const REAL_DIRECTORY = '/real';
 /** A name with this inode hides the real file with the same name. The inode has no entry in an image. */
 export const HIDDEN = 0;
 
-const ROOT = 1;
+export const ROOT = 1;
 
 /** Linux writes data back by itself when it is 30 s old. It looks every 5 s. */
 const [WRITE_BACK_MS, LOOK_MS] = [30_000, 5_000];

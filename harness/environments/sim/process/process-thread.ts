@@ -67,7 +67,7 @@ export class ProcessThread {
   readonly #compiler: CompilerChannel;
   /** The number of turns that were given. */
   #given = 0;
-  /** `stuck`: the thread is in the middle of the code of its process, such as `process.exit`. `syncing`: in `fsyncSync`. */
+  /** `stuck`: the thread is in the middle of the code of its process, such as `process.exit`. `syncing`: it waits for a disk. */
   #state: 'idle' | 'working' | 'syncing' | 'stuck' = 'idle';
   #now: HostState | undefined;
   /** Infinite as soon as a debugger can stop the thread. */
@@ -170,7 +170,7 @@ export class ProcessThread {
     if (received === undefined) throw new Error('a simulated process finished its turn without a result');
     const [effects, next, turns, request] = received.message;
     if (next === 'events' || next === 'immediates') this.#state = 'idle';
-    else if (request?.[0] === 'sync') this.#state = 'syncing';
+    else if (request?.[0] === 'sync' || request?.[0] === 'sharedFile') this.#state = 'syncing';
     return { effects, next, turns, request };
   }
 

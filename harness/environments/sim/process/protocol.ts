@@ -9,6 +9,7 @@ import type { EnvironmentFile, TypeScriptTool } from '../../launch/node-command.
 import type { ProcessRecord } from '../../service-records.ts';
 import type { FileChange, FileImage, TimedFileChange } from '../os/file-changes.ts';
 import type { ByteRange } from '../os/file-data.ts';
+import type { FileUse } from '../os/file-uses.ts';
 import type { SystemEvent } from '../os/process-host.ts';
 import type { ConnectionEffect, DatagramEffect, SocketRequest } from '../os/sockets.ts';
 import type { Stop } from '../stop-in-code.ts';
@@ -35,7 +36,7 @@ export type ProcessEvent =
   /** The time of the effect `alarm` has come. `client` is empty for a service. */
   | readonly ['alarm', client: string]
   | SystemEvent
-  /** Other processes of the host have changed files. Comes before all events that could tell the process about it. */
+  /** Other processes have changed files. Comes before all events that could tell the process about it. */
   | readonly ['files', changes: readonly TimedFileChange[]]
   /** Text on standard input. Only with the option `hasInput`. */
   | readonly ['input', text: string]
@@ -58,6 +59,8 @@ export type ProcessEffect =
   | readonly ['signal', processId: number, name: string]
   | DatagramEffect
   | readonly ['file', change: FileChange]
+  /** The first use of this kind of a file outside of the directory, of which each node has a copy. */
+  | readonly ['fileUse', path: string, use: FileUse]
   /** Asks for the event `files` as soon as another process changes a file. */
   | readonly ['watchFiles']
   /** The full disk has refused a write. */
@@ -97,6 +100,8 @@ export type WorkKind = 'quick' | 'slow';
 export type BlockingRequest =
   | readonly ['sync', inode: number, written?: ByteRange | undefined]
   | readonly ['sleep', ms: number]
+  /** Comes before a system call on a file that nodes share. No other process runs from the answer to the next request. */
+  | readonly ['sharedFile']
   /** Work in the main thread, which takes as long as in the thread pool. */
   | readonly ['compute', kind: WorkKind]
   | SocketRequest;
@@ -161,6 +166,8 @@ export interface StartOptions {
   /** A 32-bit number. */
   readonly seed: number;
   readonly files: FileImage;
+  /** Present if the nodes share the files outside of their directories. */
+  readonly firstSharedInode?: number | undefined;
   readonly directory: string;
   /** The process records its requests and their lines of code, because the run is explained. */
   readonly isRecorded?: boolean;

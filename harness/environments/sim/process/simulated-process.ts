@@ -7,14 +7,15 @@ import type { Timer } from '../../../../targets/runtime.ts';
 import type { Random } from '../../../core/random.ts';
 import { NS_PER_MS, NS_PER_S, NS_PER_US } from '../../../core/time.ts';
 import { DISK } from '../../choice.ts';
-import type { SyncedFile } from '../../disk-faults.ts';
 import type { Incarnation } from '../host.ts';
-import type { TimedFileChange } from '../os/file-changes.ts';
+import type { FileChange, TimedFileChange } from '../os/file-changes.ts';
 import { type ByteRange, wholePages } from '../os/file-data.ts';
 import type { FileObserver } from '../os/file-system.ts';
 import { ProcessConnections } from '../os/process-connections.ts';
 import { ProcessDatagrams } from '../os/process-datagrams.ts';
 import type { HostEnvironment, ProcessHost } from '../os/process-host.ts';
+import type { RunFolders } from '../os/run-folders.ts';
+import { isSharedInode, type SharedDisk } from '../os/shared-disk.ts';
 import type { Stop } from '../stop-in-code.ts';
 import { type PackageCache, packageCacheOf } from './package-cache.ts';
 import { EndlessTurn, type ProcessThread } from './process-thread.ts';
@@ -38,6 +39,12 @@ const MAX_TURN_NS = 50 * NS_PER_US;
 /** The time of one step in the thread pool is log-uniform between these limits. */
 const WORK_NS = { quick: [20 * NS_PER_US, 2 * NS_PER_MS], slow: [NS_PER_MS, 30 * NS_PER_MS] } as const;
 
+/**
+ * Before a call on a shared file, a process loses the processor with these probabilities, for as long as such work takes.
+ * Otherwise two nodes would hardly ever be within the same few microseconds.
+ */
+const LATE_CALLS = { quick: 1 / 4, slow: 1 / 32 } as const;
+
 /** An answer to something that the process has sent cannot arrive earlier. */
 const MAX_TURNS_AT_ONCE = 5;
 /** A process that needs more turns is in an endless loop of messages or timers, and would take hours of real time. */
@@ -47,6 +54,7 @@ const MAX_READ_SIZE = 65_536;
 /** What a process of Node.js needs from the cluster. */
 export interface ProcessEnvironment extends HostEnvironment {
   readonly threads: RunThreads;
+  readonly folders: RunFolders;
   /** See `HostState`. Undefined if no clock of a client was changed. */
   clientLeadsNs?(): { readonly [client: string]: number } | undefined;
   result?(request: number, result: CallResult): void;
@@ -84,6 +92,7 @@ export class SimulatedProcess implements FileObserver {
   #stopObserving = (): void => undefined;
   /** Another process of the host must see what this one has written in its last turn. */
   #sharesFiles = false;
+  #sharedDisk: SharedDisk | undefined;
   /** Events that wait for the end of the present turn. */
   #waiting: ProcessEvent[] = [];
   /** The alarm that a pause has held back. It ends its turn, because libuv runs all overdue timers before it reads. */
@@ -102,10 +111,16 @@ export class SimulatedProcess implements FileObserver {
   }
 
   start(): void {
-    this.#stopObserving = this.#host.files.observe(this);
+    const { scheduler } = this.#main.host.context;
+    this.#sharedDisk = this.#environment.folders.disk(() => scheduler.now / NS_PER_MS);
+    const stops = [this.#host.files.observe(this), this.#sharedDisk?.files.observe(this)];
+    this.#stopObserving = () => {
+      for (const stop of stops) stop?.();
+    };
+    const shared = this.#sharedDisk?.join(this.#options.files);
     this.#sharesFiles = this.#options.processIds.length > 1;
     const tellsRealFiles = this.#environment.threads.realFiles !== undefined;
-    this.deliver(['start', { ...this.#options, tellsRealFiles, packages: this.#packages.modules }]);
+    this.deliver(['start', { ...this.#options, ...shared, tellsRealFiles, packages: this.#packages.modules }]);
   }
 
   /** Lets the process handle the event, now or in a later turn. Must be called as an event of its incarnation. */
@@ -159,7 +174,8 @@ export class SimulatedProcess implements FileObserver {
     if (!this.#isEnded) this.#give(events);
   }
 
-  #give(given: readonly ProcessEvent[]): void {
+  /** `isAlone`: no other process runs before the effects of this turn have taken place. */
+  #give(given: readonly ProcessEvent[], isAlone = this.#sharesFiles): void {
     const events = this.#fileChanges.length === 0 ? given : [['files', this.#fileChanges] as const, ...given];
     this.#fileChanges = [];
     const { stop } = this;
@@ -167,9 +183,9 @@ export class SimulatedProcess implements FileObserver {
     this.#thread.begin({ now: this.#hostState(), events, maxTurns: this.#quietTurns(), stop });
     const durationNs = this.#random.between(MIN_TURN_NS, MAX_TURN_NS);
     this.#thread.dueNs = this.#main.host.context.scheduler.now + durationNs;
-    if (this.#sharesFiles) this.#finishTurn(events, durationNs);
+    if (isAlone) this.#finishTurn(events, durationNs, true);
     // The thread works while the simulation handles other events.
-    else this.#main.handleAfter(durationNs, () => this.#finishTurn(events, durationNs));
+    else this.#main.handleAfter(durationNs, () => this.#finishTurn(events, durationNs, false));
   }
 
   /** The number of turns that end before the next event of the tested system. */
@@ -202,7 +218,7 @@ export class SimulatedProcess implements FileObserver {
     };
   }
 
-  #finishTurn(events: readonly ProcessEvent[], durationNs: number): void {
+  #finishTurn(events: readonly ProcessEvent[], durationNs: number, isEarly: boolean): void {
     if (this.#isEnded) return;
     let result: TurnResult;
     try {
@@ -230,7 +246,7 @@ export class SimulatedProcess implements FileObserver {
       if (next === 'immediates') this.#waiting.push(['immediates']);
       if (this.#waiting.length > 0) this.#runTurn();
     };
-    const leftNs = (this.#sharesFiles ? turns : turns - 1) * durationNs;
+    const leftNs = (isEarly ? turns : turns - 1) * durationNs;
     if (leftNs > 0) this.#main.handleAfter(leftNs, goOn);
     else goOn();
   }
@@ -245,19 +261,28 @@ export class SimulatedProcess implements FileObserver {
     const unblock = (code?: string): void => {
       if (this.#isEnded) return;
       this.#state = 'busy';
-      this.#give([['unblocked', code]]);
+      this.#give([['unblocked', code]], this.#sharesFiles || request[0] === 'sharedFile');
     };
     if (request[0] === 'bind') unblock(this.#datagrams.bind(request));
     else if (request[0] === 'choosePort') unblock(this.#connections.choosePort(request));
     else if (request[0] === 'listen') unblock(this.#connections.listen(request));
     else if (request[0] === 'sleep') this.#main.runtime.timers.after(request[1], () => unblock());
     else if (request[0] === 'compute') this.#main.handleAfter(this.#workNs(request[1]), () => unblock());
-    else this.#main.sync(this.#beginSync(request[1], request[2]), (error) => unblock(codeOf(error)));
+    else if (request[0] === 'sharedFile') this.#main.handleAfter(this.#sharedCallNs(), () => unblock());
+    else this.#sync(request[1], request[2], unblock);
+  }
+
+  #sharedCallNs(): number {
+    const drawn = this.#random.float();
+    if (drawn < LATE_CALLS.quick) return this.#workNs(drawn < LATE_CALLS.slow ? 'slow' : 'quick');
+    return this.#random.between(MIN_TURN_NS, MAX_TURN_NS);
   }
 
   /** `written` is the range of a write with O_DSYNC or O_SYNC. */
-  #beginSync(inode: number, written: ByteRange | undefined): SyncedFile {
-    return this.#host.files.file(inode, written && wholePages(written));
+  #sync(inode: number, written: ByteRange | undefined, done: (code?: string) => void): void {
+    if (this.#sharedDisk !== undefined && isSharedInode(inode))
+      this.#main.handleAfter(this.#workNs('quick'), () => done());
+    else this.#main.sync(this.#host.files.file(inode, written && wholePages(written)), (error) => done(codeOf(error)));
   }
 
   #apply(effect: ProcessEffect): void {
@@ -281,8 +306,10 @@ export class SimulatedProcess implements FileObserver {
         this.#datagrams.close(effect[1]);
         return;
       case 'file':
-        this.#host.files.applyFrom(this, [this.#main.host.clock.wall(), effect[1]]);
-        this.#main.host.usedFile('write', this.#host.files.nameOf(effect[1]));
+        this.#changeFile(effect[1]);
+        return;
+      case 'fileUse':
+        this.#environment.folders.note(this.#main.host.id, effect[1], effect[2]);
         return;
       case 'noSpace':
         this.#main.host.disk.countRefusal();
@@ -292,7 +319,7 @@ export class SimulatedProcess implements FileObserver {
         return;
       case 'sync': {
         const [, request, inode, written] = effect;
-        this.#main.sync(this.#beginSync(inode, written), (error) => this.deliver(['synced', request, codeOf(error)]));
+        this.#sync(inode, written, (code) => this.deliver(['synced', request, code]));
         return;
       }
       case 'work':
@@ -335,6 +362,12 @@ export class SimulatedProcess implements FileObserver {
       default:
         this.#connections.apply(effect);
     }
+  }
+
+  #changeFile(change: FileChange): void {
+    const { files } = this.#sharedDisk?.has(change) ? this.#sharedDisk : this.#host;
+    files.applyFrom(this, [this.#main.host.clock.wall(), change]);
+    this.#main.host.usedFile('write', files.nameOf(change));
   }
 
   #deliverTo(incarnation: Incarnation, event: ProcessEvent): void {

@@ -20,6 +20,7 @@ import type { Json } from '../../../core/json.ts';
 import { knownSecrets } from '../../../core/secrets.ts';
 import type { ClientOpening, ProgramOrigin, Readiness } from '../../environment.ts';
 import type { ProcessHost } from '../os/process-host.ts';
+import type { RunFolders } from '../os/run-folders.ts';
 import type { CallResult, ClientCall, NodeAnswer, NodeRequest } from '../process/protocol.ts';
 import { SimulatedProcess } from '../process/simulated-process.ts';
 import type { RunThreads } from '../process/thread-pool.ts';
@@ -29,6 +30,7 @@ interface ClientsOptions {
   readonly origin: ProgramOrigin;
   readonly nodes: readonly NodeId[];
   readonly threads: RunThreads;
+  readonly folders: RunFolders;
   readonly addresses: HostAddresses;
   /** The host of the thread itself, which no fault affects. */
   readonly host: ProcessHost;
@@ -63,7 +65,7 @@ export class SimulatedClients {
   /** The first call also starts the thread. */
   start(): SimulatedProcess {
     if (this.#process !== undefined) return this.#process;
-    const { origin, nodes, threads, addresses, host: main, undecided, answer } = this.#options;
+    const { origin, nodes, threads, folders, addresses, host: main, undecided, answer } = this.#options;
     const { host, runtime } = main.incarnation;
     this.#process = new SimulatedProcess(
       {
@@ -82,6 +84,7 @@ export class SimulatedClients {
       },
       {
         threads,
+        folders,
         hostOf: (client) => this.#hosts.get(client) ?? main,
         hostNamed: (name) => addresses.find(name),
         addressOf: (name) => addresses.of(name),

@@ -32,6 +32,7 @@ import type { RunBinaries } from '../binaries/run-binaries.ts';
 import { OBSERVER, SimCluster } from '../cluster.ts';
 import { isLoopback } from '../os/bindings.ts';
 import { filesBelow, linksBelow, realPathIn } from '../os/file-image.ts';
+import { RunFolders } from '../os/run-folders.ts';
 import { SegmentPool } from '../os/tcp.ts';
 import type { RealFiles } from '../process/real-files.ts';
 import { RefusedAddons } from '../process/refused-addons.ts';
@@ -52,6 +53,8 @@ const POLL_MS = { ready: 20, status: 500 };
 const POLL_MS_OF_BINARIES = { ...POLL_MS, status: 100 };
 const SHUTDOWN_LIMIT_MS = 30_000;
 
+const SHARED_FOLDERS = 'nodes share files outside of their directories, and disk faults do not reach any file there';
+
 /** A service can make a new name for each request. */
 const MAX_UNKNOWN_HOSTS = 20;
 
@@ -59,6 +62,7 @@ interface ClusterParts {
   readonly systems: HostSystems;
   readonly service: SimulatedService;
   readonly threads: RunThreads;
+  readonly folders: RunFolders;
   readonly servers: RunServers;
   readonly undecided: string[];
   readonly unknownHosts: ReadonlySet<string>;
@@ -123,6 +127,7 @@ export class ServiceCluster extends SimCluster {
   readonly #unknownHosts: ReadonlySet<string>;
   readonly #supervisor: Supervisor;
   readonly #servers: RunServers;
+  readonly #folders: RunFolders;
   readonly #migrated: Migrated | undefined;
   readonly #standIns: StandIns | undefined;
   /** The stored log files that come from simulated disks, each after the name of its node. */
@@ -173,6 +178,7 @@ export class ServiceCluster extends SimCluster {
       binaries && program.checksOverHttp ? new SegmentPool() : undefined,
     );
     const threads = new RunThreads(request.onThreadReuse, request.abandon, realFiles);
+    const folders = binaries?.folders ?? new RunFolders(request, DIRECTORY, true);
     const gate = request.needsGate ? new Gate(request.onPartFailure) : undefined;
     const nodeAt = (address: string) => nodes.find((node) => address.endsWith(systems.addresses.of(node)));
     const servers = new RunServers({ saved: migrated?.servers, onServer: request.onServer, gate, nodeAt });
@@ -182,6 +188,7 @@ export class ServiceCluster extends SimCluster {
       service: program,
       nodes,
       threads,
+      folders,
       servers,
       binaries,
       mayBeDaemon: (node) => supervisor.mayBeDaemon(node),
@@ -217,7 +224,20 @@ export class ServiceCluster extends SimCluster {
     };
     return new ServiceCluster(
       { ...request, log },
-      { systems, service, undecided, unknownHosts, threads, servers, supervisor, migrated, gate, binaries, records },
+      {
+        systems,
+        service,
+        undecided,
+        unknownHosts,
+        threads,
+        folders,
+        servers,
+        supervisor,
+        migrated,
+        gate,
+        binaries,
+        records,
+      },
     );
   }
 
@@ -230,7 +250,8 @@ export class ServiceCluster extends SimCluster {
       },
       { supervisor: records ?? parts.supervisor },
     );
-    const { undecided, unknownHosts, threads, servers, supervisor, migrated, gate } = parts;
+    const { undecided, unknownHosts, threads, folders, servers, supervisor, migrated, gate } = parts;
+    this.#folders = folders;
     this.#records = records;
     this.gate = gate;
     this.#binaries = binaries;
@@ -265,6 +286,7 @@ export class ServiceCluster extends SimCluster {
       ...observer,
       origin,
       threads,
+      folders,
       undecided: (reason) => undecided.push(reason),
       answer: serviceNodes && ((asked) => serviceNodes.answer(asked)),
     });
@@ -305,10 +327,11 @@ export class ServiceCluster extends SimCluster {
     this.#standIns?.watch(listener);
   }
 
-  /** Starts only these services, saves what they leave, and stops. Undefined if the servers cannot be saved. */
+  /** Starts only these services, saves what they leave, and stops. Undefined if the servers or files cannot be saved. */
   async #migrate(services: readonly ServiceStart[]): Promise<Migrated | undefined> {
     try {
       await this.#driveStart(this.#supervisor.startInOrder(this.#startControl(), services));
+      if (this.#folders.hasChanges) return undefined;
       this.#servers.shutDown();
       for (let ms = 0; ms < SHUTDOWN_LIMIT_MS && !this.#servers.areShutDown; ms += POLL_MS.ready) {
         await this.#runUntil(this.clock.now() + POLL_MS.ready * NS_PER_MS);
@@ -322,6 +345,8 @@ export class ServiceCluster extends SimCluster {
       const names = services.map(({ name }) => name);
       return servers && { services: names, endNs: this.clock.now(), servers, files, undecided, unknownHosts };
     } catch (error) {
+      // The services may have needed each other's files, which the run itself can give them.
+      if (this.#folders.hasChanges) return undefined;
       throw errorOfStart(error, this.#service);
     } finally {
       await this.stop();
@@ -379,6 +404,7 @@ export class ServiceCluster extends SimCluster {
     for (const host of this.hosts.values()) host.kill('kill');
     for (const host of this.hosts.values()) this.#systems.deleteFiles(host);
     this.#servers.deleteData();
+    this.#folders.erase();
     for (const node of this.nodes) this.#service.forget(node);
     this.#standIns?.forgetKeys();
   }
@@ -459,6 +485,7 @@ export class ServiceCluster extends SimCluster {
       ...(this.#serverDisks ? [this.#serverDisks.notReached] : []),
       ...(this.#binaries?.notReached ?? []),
       ...(this.#firstStarts?.notReached ?? []),
+      ...(this.#folders.areShared ? [SHARED_FOLDERS] : []),
     ];
     return {
       ...report,
@@ -474,6 +501,7 @@ export class ServiceCluster extends SimCluster {
     if (this.#isStopped) return;
     this.#isStopped = true;
     this.#keepLogs();
+    this.#folders.erase();
     await super.stop();
     await Promise.all([this.#service.stop(), this.#clientThread.end()]);
   }
@@ -542,7 +570,7 @@ export class ServiceCluster extends SimCluster {
       },
       isStopped: () => this.#isStopped,
       start: (node) => hosts.get(node)?.start(),
-      crash: () => super.report().crashes[earlierCrashes] ?? this.#binaries?.stuck,
+      crash: () => super.report().crashes[earlierCrashes] ?? this.#binaries?.stuck ?? this.#folders.meeting,
       loopback(node, port) {
         const addresses = (systems.tcpOf(node)?.listeners.on(port) ?? []).map(({ address }) => address);
         return addresses.every(isLoopback) ? addresses[0] && loopbackComplaint(node, addresses[0], port) : undefined;

@@ -16,6 +16,8 @@ import { isLoopback } from '../os/bindings.ts';
 import { filesBelow } from '../os/file-image.ts';
 import { ProcessEnded } from '../os/process-ended.ts';
 import type { ProcessHost } from '../os/process-host.ts';
+import type { RunFolders } from '../os/run-folders.ts';
+import { temporaryFolderOf } from '../os/shared-disk.ts';
 import type { StartOptions } from '../process/protocol.ts';
 import { type ProcessEnvironment, SimulatedProcess } from '../process/simulated-process.ts';
 import type { RunThreads } from '../process/thread-pool.ts';
@@ -38,6 +40,7 @@ export interface ServiceOptions {
   /** Default: all nodes. */
   readonly founders?: readonly NodeId[] | undefined;
   readonly threads: RunThreads;
+  readonly folders: RunFolders;
   readonly servers: RunServers;
   /** Present if some nodes run unchanged programs. */
   readonly binaries?: RunBinaries | undefined;
@@ -272,10 +275,11 @@ export class SimulatedService {
   }
 
   #environmentOf(incarnation: Incarnation): Omit<ProcessEnvironment, 'exited'> {
-    const { addresses, undecided, unknownHost, hostOf, threads } = this.#options;
+    const { addresses, undecided, unknownHost, hostOf, threads, folders } = this.#options;
     const system = hostOf(incarnation);
     return {
       threads,
+      folders,
       hostOf: () => system,
       hostNamed: (name) => addresses.find(name),
       addressOf: (name) => addresses.of(name),
@@ -294,7 +298,7 @@ export class SimulatedService {
     const { host, runtime } = incarnation;
     return {
       ...step,
-      environment: { HARNESS_NODE: host.id, ...step.environment },
+      environment: { HARNESS_NODE: host.id, TMPDIR: temporaryFolderOf(host.id), ...step.environment },
       hostName: host.id,
       hosts: addresses.all(),
       standIns: Object.keys(this.#options.service.outside ?? {}),

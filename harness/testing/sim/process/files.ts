@@ -4,6 +4,7 @@ import path from 'node:path';
 import { type Random, randomOf } from '../../../core/random.ts';
 import type { TimedFileChange } from '../../../environments/sim/os/file-changes.ts';
 import { type FileObserver, HostFiles } from '../../../environments/sim/os/file-system.ts';
+import { isSharedInode, SharedDisk } from '../../../environments/sim/os/shared-disk.ts';
 import type { BlockingRequest, ProcessEffect, ProcessEvent } from '../../../environments/sim/process/protocol.ts';
 import type { SharedBy } from '../../../environments/sim/process/thread/file-tree.ts';
 import { createFiles } from '../../../environments/sim/process/thread/files.ts';
@@ -23,6 +24,9 @@ class TestKernel implements FileObserver {
   references = 0;
   now = { wallMs: 0, monotonicNs: 0, isDiskFull: false };
   syncError: string | undefined;
+  sharedDisk: SharedDisk | undefined;
+  /** Stands for other nodes, which run while this one pauses before a call on a shared file. */
+  duringPause = (): void => undefined;
   readonly pending: PendingCalls;
   readonly #random: Random;
   #synced: Synced = () => undefined;
@@ -50,7 +54,10 @@ class TestKernel implements FileObserver {
 
   emit(...effect: ProcessEffect): void {
     this.effects.push(effect[0] === 'file' ? effect[1][0] : effect[0]);
-    if (effect[0] === 'file') this.host.applyFrom(this, [this.now.wallMs, effect[1]]);
+    if (effect[0] === 'file') {
+      const files = this.sharedDisk?.has(effect[1]) ? this.sharedDisk.files : this.host;
+      files.applyFrom(this, [this.now.wallMs, effect[1]]);
+    }
     if (effect[0] === 'print') this.printed.push(effect[1]);
     if (effect[0] === 'work') this.#endWork(effect[1]);
     if (effect[0] === 'sync') {
@@ -66,6 +73,7 @@ class TestKernel implements FileObserver {
   }
 
   block(request: BlockingRequest): string | undefined {
+    if (request[0] === 'sharedFile') this.duringPause();
     return request[0] === 'sync' ? this.#sync(request[1]) : undefined;
   }
 
@@ -75,6 +83,7 @@ class TestKernel implements FileObserver {
   }
 
   #sync(inode: number): string | undefined {
+    if (this.sharedDisk !== undefined && isSharedInode(inode)) return undefined;
     const file = this.host.file(inode);
     if (this.syncError === undefined) file.makeDurable(file.lastWrite);
     return this.syncError;
@@ -89,6 +98,16 @@ export function startProcess(host = new HostFiles(), directory = '/data', shared
     host,
     fs: createFiles(kernel, { real, image: host.image(), directory, sharedBy, umask: () => 0o022 }),
   };
+}
+
+/** Starts the process of a node that shares all but /data with other nodes. */
+export function startNode(disk = new SharedDisk('/data'), host = new HostFiles()) {
+  const kernel = new TestKernel(host, 1);
+  kernel.sharedDisk = disk;
+  disk.files.observe(kernel);
+  const { files: image, firstSharedInode } = disk.join(host.image());
+  const options = { real, image, firstSharedInode, directory: '/data', umask: () => 0o022 };
+  return { kernel, host, disk, fs: createFiles(kernel, options) };
 }
 
 export type Files = typeof fs;

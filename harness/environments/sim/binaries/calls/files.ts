@@ -73,12 +73,13 @@ function allocate(system: System, call: Call): 0 {
   return 0;
 }
 
-function list({ objects, tree }: System, call: Call): number {
+function list({ objects, tree, used }: System, call: Call): number {
   const file = objects.of(call, OpenFile, 'ENOTDIR');
   const { inode } = file;
   if (inode.type !== S.DIR) fail('ENOTDIR');
   if (inode.links === 0) fail('ENOENT');
   call.isQuiet = !inode.isOwn;
+  used(inode.path, 'list');
   if (file.position === 0 || file.listing === undefined)
     file.listing = [['.', inode], ['..', inode.parent ?? inode], ...inode.list(call)];
   const records: Buffer[] = [];

@@ -91,6 +91,8 @@ function install(kernel: ProcessKernel, start: (options: StartOptions) => unknow
       real: options.tellsRealFiles ? watched(real, (...file) => kernel.emit('realFile', ...file)) : real,
       image: files,
       sharedBy,
+      firstSharedInode: options.firstSharedInode,
+      watchesFolders: options.firstSharedInode === undefined,
       directory,
       umask: actAsMainThread(),
       hasInput: options.hasInput,

@@ -149,7 +149,8 @@ class NameOperations {
   mkdir(file: string, mode: number): void {
     const { parent, name } = this.#locate(file, 'mkdir');
     if (name === '' || parent.getChild(name) !== undefined) throw systemError('EEXIST', 'mkdir', file);
-    if (this.#kernel.now.isDiskFull) throw systemError('ENOSPC', 'mkdir', file);
+    if (this.#kernel.now.isDiskFull && !this.#tree.isSharedName(parent, name))
+      throw systemError('ENOSPC', 'mkdir', file);
     this.#tree.create(parent, name, S_IFDIR | mode);
   }
 

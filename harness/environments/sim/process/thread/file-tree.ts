@@ -1,7 +1,8 @@
 /**
  * The tree of the files that a process sees: those of its simulated host, and below them the real files of the machine.
  * It extends the tree of memfs, and sends each change to the simulation. Real files are read only when somebody looks at
- * them, and copied to the simulated host before they change.
+ * them, and copied to the simulated host before they change. If nodes share folders, all but the directory of the process
+ * is on their shared disk, and the number of an inode tells where it is.
  */
 import fs from 'node:fs';
 import path from 'node:path';
@@ -9,6 +10,7 @@ import { getSystemErrorMap } from 'node:util';
 import type { Volume } from 'memfs';
 import type { FileChange, FileEntry, FileImage, TimedFileChange } from '../../os/file-changes.ts';
 import { HIDDEN, REAL_DIRECTORY } from '../../os/file-system.ts';
+import { isInTemporaryFolder, isSharedInode, isSharedName } from '../../os/shared-disk.ts';
 import type { Kernel } from './kernel.ts';
 
 export type Core = Volume['_core'];
@@ -38,6 +40,10 @@ export interface FilesOptions {
   readonly image: FileImage;
   /** Only this process uses the files if left out. */
   readonly sharedBy?: SharedBy | undefined;
+  /** Present if the nodes share the files outside of their directories. */
+  readonly firstSharedInode?: number | undefined;
+  /** The process emits `fileUse` for those files, because its node has a copy of them. */
+  readonly watchesFolders?: boolean | undefined;
   /** The working directory of the process. It has no real files. */
   readonly directory: string;
   readonly umask: () => number;
@@ -59,6 +65,10 @@ interface RealDirectory {
 export class FileTree {
   /** The position behind the last write of this process. */
   writtenEnd = 0;
+  /** Without any, a path below the directory of the process stays there. */
+  hasSymlinks = false;
+  /** Called before a real file is copied to the shared disk. It may receive changes. */
+  beforeSharedCopy = (): void => undefined;
   readonly core: Core;
   readonly #kernel: Kernel;
   readonly #real: typeof fs;
@@ -71,22 +81,27 @@ export class FileTree {
   /** Each process numbers its new files with a step, so that no two processes use the same number. */
   readonly #inodeStep: number;
   #nextInode: number;
+  #nextSharedInode: number | undefined;
+  readonly #home: string;
   /** The inodes on the simulated host, if other processes can change them. */
   readonly #shared: Map<number, SharedInode> | undefined;
   /** The changes come from other processes, so the simulation knows them. */
   #isReceiving = false;
 
-  constructor(core: Core, kernel: Kernel, { real, image, umask, sharedBy = { index: 0, count: 1 } }: FilesOptions) {
+  constructor(core: Core, kernel: Kernel, options: FilesOptions) {
+    const { real, image, umask, firstSharedInode, sharedBy = { index: 0, count: 1 } } = options;
     this.core = core;
     this.#kernel = kernel;
     this.#real = real;
     this.#umask = umask;
-    const first = image.reduce((last, { inode }) => Math.max(last, inode), 1) + 1;
+    this.#home = options.directory;
+    this.#nextSharedInode = firstSharedInode;
+    const first = image.reduce((last, { inode }) => (isSharedInode(inode) ? last : Math.max(last, inode)), 1) + 1;
     this.#inodeStep = sharedBy.count;
     this.#nextInode = first + ((sharedBy.index + sharedBy.count - (first % sharedBy.count)) % sharedBy.count);
-    if (sharedBy.count > 1) this.#shared = new Map();
+    if (sharedBy.count > 1 || firstSharedInode !== undefined) this.#shared = new Map();
     this.#Inode = recordingInode(core.root.node.constructor as InodeClass, {
-      isDiskFull: () => kernel.now.isDiskFull && !this.#isReceiving,
+      isDiskFull: (inode) => kernel.now.isDiskFull && !this.#isReceiving && !this.#isShared(inode),
       refused: () => kernel.emit('noSpace'),
       record: (change) => this.#record(change),
     });
@@ -117,12 +132,24 @@ export class FileTree {
   findUnchanged(file: string, followsLast: boolean): string | undefined {
     if (file.split('/').some(isTooLong)) return undefined;
     const found = this.core.walk(file, followsLast, false, false);
-    return found.ok && found.value ? this.#unchanged.get(found.value.node)?.path : undefined;
+    const real = found.ok && found.value ? this.#unchanged.get(found.value.node)?.path : undefined;
+    return real === undefined || isInTemporaryFolder(real) ? undefined : real;
+  }
+
+  /** Whether this is a real directory. With a name: whether it would show a real file with that name. */
+  showsReal(directory: Link, name = ''): boolean {
+    return this.#realDirectories.get(directory.node)?.hidden.has(name) === false;
+  }
+
+  /** Whether a file with this name is on the disk that the nodes share. */
+  isSharedName(parent: Link, name: string): boolean {
+    return this.#nextSharedInode !== undefined && isSharedName(parent.ino, name, this.#home);
   }
 
   create(parent: Link, name: string, mode: number, target = ''): Link {
     this.save(parent);
-    const inode = new this.#Inode(this.#takeNumber(), target === '' ? mode & ~this.#umask() : USUAL_MODES.symlink);
+    const number = this.#takeNumber(parent, name);
+    const inode = new this.#Inode(number, target === '' ? mode & ~this.#umask() : USUAL_MODES.symlink);
     if (target !== '') inode.symlink = target;
     this.#create(inode);
     const link = this.#addName(parent, name, inode);
@@ -133,6 +160,7 @@ export class FileTree {
 
   /** Adds a name for an inode that is on the simulated host. */
   link(parent: Link, name: string, inode: Inode): void {
+    if (this.#isShared(inode.ino) !== this.isSharedName(parent, name)) this.#refuseCrossing('fs.link');
     this.save(parent);
     this.#announce(CREATED, this.#addName(parent, name, inode));
   }
@@ -150,8 +178,39 @@ export class FileTree {
   rename(link: Link, parent: Link, name: string): void {
     this.save(link);
     this.save(parent);
+    if (this.#isShared(link.ino) !== this.isSharedName(parent, name)) {
+      this.#moveToOtherDisk(link, parent, name);
+      return;
+    }
     this.#record(['rename', [parentOf(link).ino, link.name], [parent.ino, name]]);
     this.#move(link, parent, name);
+  }
+
+  /** Both are on one disk of a real machine. Here the file is copied, which only an open file or a second name can tell. */
+  #moveToOtherDisk(link: Link, parent: Link, name: string): void {
+    const { node } = link;
+    if (!node.isFile() || node.nlink > 1 || this.#filesOf(node).length > 0 || parent === this.core.root)
+      this.#refuseCrossing('fs.rename of a folder or an open file');
+    const copy = new this.#Inode(this.#takeNumber(parent, name), node.mode);
+    this.#create(copy);
+    const content = node.getBuffer();
+    copy.setBuffer(content);
+    this.#record(['write', copy.ino, 0, new Uint8Array(content)]);
+    this.rename(this.#addName(parent, `.moved-${copy.ino}`, copy), parent, name);
+    this.unlink(link);
+  }
+
+  #refuseCrossing(call: string): never {
+    this.#kernel.emit('unsupported', `${call} between the directory of a node and a folder that nodes share`);
+    throw systemError('EXDEV', call);
+  }
+
+  #isShared(inode: number): boolean {
+    return this.#nextSharedInode !== undefined && isSharedInode(inode);
+  }
+
+  #filesOf(inode: Inode): Core['fds'][number][] {
+    return Object.values(this.core.fds).filter((file) => file?.node === inode);
   }
 
   #move(link: Link, parent: Link, name: string): void {
@@ -176,20 +235,25 @@ export class FileTree {
 
   /** Copies a real file, or the entry of a real directory, to the simulated host. */
   save(link: Link): void {
+    if (this.isUnchanged(link) && this.#isShared(link.ino)) this.beforeSharedCopy();
+    this.#copy(link);
+  }
+
+  #copy(link: Link): void {
     const source = this.#unchanged.get(link.node);
     if (source === undefined) return;
     const parent = parentOf(link);
-    this.save(parent);
+    this.#copy(parent);
     this.#unchanged.delete(link.node);
     const { ino } = link.node;
     this.#create(link.node);
     this.#share(link.node, link);
     if (link.node.isDirectory()) {
-      const marker = this.#takeNumber();
+      const marker = this.#takeNumber(link, REAL_DIRECTORY);
       this.#record(['create', marker, 'symlink', source.path]);
       this.#record(['link', ino, REAL_DIRECTORY, marker]);
     } else if (link.node.isFile()) {
-      const content = this.#real.readFileSync(source.path);
+      const content = this.#readReal(source.path);
       link.node.setBuffer(content);
       this.#record(['write', ino, 0, new Uint8Array(content)]);
     }
@@ -203,7 +267,17 @@ export class FileTree {
   /** Reads the content of a real file, which stays where it is. */
   load(link: Link): void {
     const source = this.#unchanged.get(link.node);
-    if (source !== undefined && link.node.isFile()) link.node.setBuffer(this.#real.readFileSync(source.path));
+    if (source !== undefined && link.node.isFile()) link.node.setBuffer(this.#readReal(source.path));
+  }
+
+  /** With a path, the real `readFileSync` would open the file through the simulated `openSync`. */
+  #readReal(file: string): Buffer {
+    const fd = this.#real.openSync(file, 'r');
+    try {
+      return this.#real.readFileSync(fd);
+    } finally {
+      this.#real.closeSync(fd);
+    }
   }
 
   /** Adds all real files of a directory to the tree. */
@@ -213,7 +287,8 @@ export class FileTree {
     for (const name of this.#real.readdirSync(real.path)) directory.getChild(name);
   }
 
-  #takeNumber(): number {
+  #takeNumber(parent: Link, name: string): number {
+    if (this.#nextSharedInode !== undefined && this.isSharedName(parent, name)) return this.#nextSharedInode++;
     const number = this.#nextInode;
     this.#nextInode += this.#inodeStep;
     return number;
@@ -244,7 +319,7 @@ export class FileTree {
   /** A deleted file stays known while this process has it open, because other processes may still write to it. */
   #forgetUnused(inode: Inode): void {
     if (this.#shared === undefined || (inode.nlink > 0 && !inode.isDirectory())) return;
-    if (!Object.values(this.core.fds).some((file) => file?.node === inode)) this.#shared.delete(inode.ino);
+    if (this.#filesOf(inode).length === 0) this.#shared.delete(inode.ino);
   }
 
   #receive(change: FileChange, time: Date): void {
@@ -292,11 +367,21 @@ export class FileTree {
       return;
     }
     const directoryLink = this.#directory(directory);
-    // The other process has copied a real file, which this one may know.
-    const isCopy = directoryLink.children.delete(name);
+    const known = directoryLink.children.get(name);
+    if (known !== undefined && this.isUnchanged(known)) {
+      this.#receiveCopy(known, inode);
+      return;
+    }
     if (child.link !== undefined) inode.nlink++;
-    const link = this.#attach(directoryLink, name, inode);
-    if (!isCopy) this.#announce(CREATED, link);
+    this.#announce(CREATED, this.#attach(directoryLink, name, inode));
+  }
+
+  /** The other process has copied a real file that this one knows. Watchers and open files go on with the copy. */
+  #receiveCopy(link: Link, copy: Inode): void {
+    for (const file of this.#filesOf(link.node)) Object.assign(file, { node: copy });
+    copy.nlink = link.node.nlink;
+    link.setNode(copy);
+    this.#share(copy, link);
   }
 
   #receiveRemoval(directory: Link, name: string): void {
@@ -327,6 +412,7 @@ export class FileTree {
     const link = new this.#Link(this.core, parent, name);
     link.setNode(inode);
     parent.children.set(name, link);
+    this.hasSymlinks ||= inode.isSymlink();
     if (this.#shared?.has(inode.ino)) this.#share(inode, link);
     if (inode.isDirectory()) {
       link.children.set('.', link).set('..', parent);
@@ -350,13 +436,15 @@ export class FileTree {
     const directory = this.#realDirectories.get(parent.node);
     if (directory === undefined || directory.hidden.has(name)) return undefined;
     const file = path.join(directory.path, name);
-    const stats = lstat(this.#real, file);
+    const isTemporary = isInTemporaryFolder(file) && !isInTemporaryFolder(directory.path);
+    const stats = lstat(this.#real, isTemporary ? directory.path : file);
     if (stats === undefined) return undefined;
-    const inode = new this.#Inode(this.#takeNumber(), stats.mode);
+    const inode = new this.#Inode(this.#takeNumber(parent, name), stats.mode);
     if (stats.isSymbolicLink()) inode.symlink = this.#real.readlinkSync(file);
     if (stats.isDirectory()) this.#realDirectories.set(inode, { path: file, hidden: new Set() });
     const link = this.#attach(parent, name, inode);
-    [inode.atime, inode.mtime, inode.ctime, inode.btime] = [stats.atime, stats.mtime, stats.ctime, stats.birthtime];
+    if (!isTemporary)
+      [inode.atime, inode.mtime, inode.ctime, inode.btime] = [stats.atime, stats.mtime, stats.ctime, stats.birthtime];
     this.#unchanged.set(inode, { link, path: file });
     return link;
   }
@@ -407,7 +495,7 @@ function setTimes(inode: Inode, time: Date): void {
 }
 
 interface Recorder {
-  isDiskFull(): boolean;
+  isDiskFull(inode: number): boolean;
   refused(): void;
   record(change: FileChange): void;
 }
@@ -417,7 +505,7 @@ function recordingInode(Base: InodeClass, recorder: Recorder): InodeClass {
   return class extends Base {
     override write(buffer: Parameters<Inode['write']>[0], offset = 0, length = buffer.length, position = 0): number {
       const end = position + Math.min(length, buffer.length - offset);
-      if (recorder.isDiskFull() && end > this.getSize()) {
+      if (recorder.isDiskFull(this.ino) && end > this.getSize()) {
         recorder.refused();
         throw systemError('ENOSPC', 'write');
       }

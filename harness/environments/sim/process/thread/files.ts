@@ -29,6 +29,7 @@ import { replaceOperations } from './file-operations.ts';
 import { FileSteps } from './file-steps.ts';
 import { type FilesOptions, FileTree, systemError } from './file-tree.ts';
 import type { Kernel } from './kernel.ts';
+import { OutsideFiles } from './outside-files.ts';
 import type { PendingCalls } from './pending-calls.ts';
 import { internalModule, replace } from './replace.ts';
 import { refuseCall } from './unsupported.ts';
@@ -97,6 +98,7 @@ class Files {
   workingDirectory: string;
   readonly #kernel: FileKernel;
   #options: FilesOptions;
+  #outside: OutsideFiles;
   readonly #real: Calls;
   readonly #sync: Calls = {};
   /** The system calls of asynchronous functions. Those that wait for the disk return a promise. */
@@ -114,6 +116,7 @@ class Files {
   constructor(kernel: FileKernel, options: FilesOptions) {
     this.#kernel = kernel;
     this.#options = options;
+    this.#outside = new OutsideFiles(kernel, options);
     this.workingDirectory = options.directory;
     this.#real = options.real as unknown as Calls;
     this.#hasOtherChanges = hasOtherChanges(options.image, options.directory);
@@ -148,6 +151,7 @@ class Files {
     // memfs numbers the open files of all its volumes with one counter.
     if (this.#simulated !== undefined) Object.assign(this.#simulated.volume._core.constructor, { fd: 2 ** 31 - 1 });
     this.#options = options;
+    this.#outside = new OutsideFiles(this.#kernel, options);
     this.workingDirectory = options.directory;
     this.#hasOtherChanges = hasOtherChanges(options.image, options.directory);
     this.#simulated = undefined;
@@ -175,6 +179,7 @@ class Files {
       replaceOperations(volume._core, tree, this.#kernel);
       this.#simulated = { tree, volume };
       volume.mkdirSync(directory, { recursive: true });
+      this.#outside.watch(tree, () => void this.#disk);
     }
     if (this.#unseen.length > 0) {
       const changes = this.#unseen;
@@ -189,6 +194,7 @@ class Files {
   }
 
   #callReal(name: string, values: readonly unknown[]): unknown {
+    this.#outside.sawReal(name, values[0]);
     return this.#real[name]?.(...values);
   }
 
@@ -200,7 +206,7 @@ class Files {
     const full = path.resolve(this.workingDirectory, name);
     if (DEVICES.test(full) || KERNEL_FILES.test(full)) return full;
     const isFresh = this.#simulated === undefined && !this.#hasOtherChanges && this.#unseen.length === 0;
-    if (isFresh && !isWithin(this.#options.directory, full)) return path.isAbsolute(name) ? file : full;
+    if (isFresh && !this.#outside.isSimulated(full)) return path.isAbsolute(name) ? file : full;
     return this.#disk.tree.findUnchanged(full, followsLast);
   }
 
@@ -251,7 +257,8 @@ class Files {
       const bits = flagBits(flags) ?? Number(this.#callReal('openSync', ['/dev/null', flags]));
       const isReading = isForReading(bits);
       if (KERNEL_FILES.test(full) && !isReading) throw systemError('EACCES', 'open', name);
-      const real = isReading || DEVICES.test(full) ? this.#realPath(file) : undefined;
+      const real =
+        (isReading && !this.#outside.mayChangeWhileOpen(full)) || DEVICES.test(full) ? this.#realPath(file) : undefined;
       if (name === undefined || real !== undefined) return this.#callReal('openSync', [real ?? file, flags, mode]);
       const unknown = bits & ~KNOWN_FLAGS;
       if (unknown !== 0) this.#refuse(`fs.open with ${flagName(unknown)}`);
@@ -541,10 +548,6 @@ function hasOtherChanges(image: FileImage, directory: string): boolean {
     entry = entries.get(names[0]?.[1] ?? 0);
   }
   return false;
-}
-
-function isWithin(directory: string, file: string): boolean {
-  return file === directory || file.startsWith(`${directory}/`);
 }
 
 function flagName(bits: number): string {

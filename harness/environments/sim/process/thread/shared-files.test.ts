@@ -1,4 +1,4 @@
-/** Checks that processes of one host share its files as on a real machine. */
+/** Checks that processes of one host share its files, and nodes their other folders, as on a real machine. */
 import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
@@ -11,6 +11,7 @@ import {
   type Files,
   outcomeOf,
   real,
+  startNode,
   startProcess,
 } from '../../../../testing/sim/process/files.ts';
 import { HostFiles } from '../../os/file-system.ts';
@@ -24,6 +25,16 @@ function startTogether(count: number, directory = '/data') {
   return Array.from({ length: count }, (_, index) => startProcess(host, directory, { index, count }));
 }
 
+function twoOfOneHost(directory: string) {
+  const [a, b] = startTogether(2, directory);
+  return { processes: [a?.fs, b?.fs] as Files[], restarted: () => startProcess(a?.host, directory).fs };
+}
+
+function twoNodes() {
+  const { disk, host, fs: first } = startNode();
+  return { processes: [first, startNode(disk).fs], restarted: () => startNode(disk, host).fs };
+}
+
 const name = fc.constantFrom('a', 'b', 'd', 'd/a', 'd/e', 'd/e/a');
 const call: fc.Arbitrary<Call> = fc.oneof(
   fc.tuple(fc.constantFrom('writeFile', 'appendFile'), name, fc.constantFrom('', 'x', 'long text')),
@@ -35,31 +46,69 @@ const call: fc.Arbitrary<Call> = fc.oneof(
 );
 
 // Sequences of 15 calls on 5 names contain each pair of calls on one file, by the same process and by two.
-test.runIf(process.platform === 'linux')('two processes get the same results as one real process', async () => {
+test.runIf(process.platform === 'linux').each([
+  ['processes', twoOfOneHost],
+  ['nodes', twoNodes],
+])('two %s get the same results as one real process', async (_, start) => {
   const steps = fc.array(fc.tuple(fc.nat(1), call), { maxLength: 15 });
   await fc.assert(
     fc.property(steps, async (given) => {
       const directory = fs.mkdtempSync(path.join(parent, 'run-'));
-      const processes = startTogether(2, directory);
+      const { processes, restarted } = start(directory);
       const run = (files: Files, [form, ...values]: Call) => {
         const paths = form === 'rename' || form === 'link' ? 2 : 1;
         const placed = values.map((value, index) => (index < paths ? path.join(directory, String(value)) : value));
         return (Reflect.get(files, `${form}Sync`) as AnyFunction)(...placed);
       };
-      for (const [index, one] of given) {
-        const simulated = processes[index]?.fs as Files;
-        expect(await outcomeOf(() => run(simulated, one)), one.join(' ')).toEqual(
-          await outcomeOf(() => run(real as Files, one)),
-        );
-      }
-      const expected = contentOf(real as Files, directory);
-      for (const { fs: files } of processes) expect(contentOf(files, directory)).toEqual(expected);
-      const [{ host } = startProcess()] = processes;
-      expect(contentOf(startProcess(host, directory).fs, directory), 'after a restart').toEqual(expected);
+      // The real calls come last, because nodes would see the files that they leave.
+      const outcomes: unknown[] = [];
+      for (const [index, one] of given) outcomes.push(await outcomeOf(() => run(processes[index] as Files, one)));
+      const contents = [...processes, restarted()].map((files) => contentOf(files, directory));
+      for (const [at, [, one]] of given.entries())
+        expect(outcomes[at], one.join(' ')).toEqual(await outcomeOf(() => run(real as Files, one)));
+      expect(contents).toEqual(Array(3).fill(contentOf(real as Files, directory)));
       fs.rmSync(directory, { recursive: true });
     }),
     { numRuns: 100 },
   );
+});
+
+test('each node keeps its own directory, and a file can move out of it and back', () => {
+  const { processes, restarted } = twoNodes();
+  const [a, b] = processes as [Files, Files];
+  const file = path.join(parent, 'moved');
+  a.writeFileSync('file', 'x');
+  expect(b.existsSync('file')).toBe(false);
+  a.renameSync('file', file);
+  expect([a.existsSync('file'), b.readFileSync(file, 'utf8')]).toEqual([false, 'x']);
+  b.appendFileSync(file, 'y');
+  a.renameSync(file, 'back');
+  expect([b.existsSync(file), contentOf(restarted(), '/data')]).toEqual([false, { back: 'xy' }]);
+});
+
+test('another node can see each step of a synchronous call', () => {
+  const { kernel, disk, fs: a } = startNode();
+  const { fs: b } = startNode(disk);
+  const folder = path.join(parent, 'steps');
+  a.mkdirSync(folder);
+  a.writeFileSync(`${folder}/file`, 'old');
+  const seen = new Set<string>();
+  kernel.duringPause = () => void seen.add(JSON.stringify(contentOf(b, folder)));
+  a.writeFileSync(`${folder}/file`, 'new');
+  a.rmSync(folder, { recursive: true });
+  expect([...seen]).toEqual(['{"file":"old"}', '{"file":""}', '{"file":"new"}', '{}']);
+});
+
+test('a node that has opened or watches a real file sees what another node appends', async () => {
+  const file = path.join(parent, 'log');
+  fs.writeFileSync(file, 'real');
+  const [a, b] = twoNodes().processes as [Files, Files];
+  const reader = b.openSync(file, 'r');
+  const { promise, resolve } = Promise.withResolvers();
+  const watcher = b.watch(file, resolve);
+  a.appendFileSync(file, ' and simulated');
+  expect([b.readFileSync(reader, 'utf8'), await promise]).toEqual(['real and simulated', 'change']);
+  watcher.close();
 });
 
 test('only one process creates a lock file', () => {
