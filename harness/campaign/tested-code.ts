@@ -1,5 +1,6 @@
 /** Finds out which code a campaign tests, and tells whether its shards have tested the same. */
 import { basename, dirname } from 'node:path';
+import { storedVariables } from '../core/variables.ts';
 import { harnessVersions } from '../core/versions.ts';
 import { targetNamed } from '../definitions/names.ts';
 import { settingsOf } from '../definitions/settings.ts';
@@ -23,6 +24,9 @@ export async function testedCode({ entries }: Campaign, { cwd, env }: Surroundin
     const target = targetNamed(entry.target);
     return Object.entries(madeWith({ env: entry.env, settings: settingsOf(target, {}) }, target).code ?? {});
   });
+  const read = entries.flatMap(({ target }) =>
+    Object.entries(storedVariables(targetNamed(target).location).variables ?? {}),
+  );
   const [file] = entries.flatMap(({ target }) => targetNamed(target).location ?? []);
   const folder = file === undefined ? cwd : dirname(file);
   const { execa } = await import('execa');
@@ -39,7 +43,11 @@ export async function testedCode({ entries }: Campaign, { cwd, env }: Surroundin
     ((await status('--untracked-files=no')) !== '' ||
       (file !== undefined && (await status('--untracked-files=all', '--', basename(file))) !== ''));
   return {
-    madeWith: { ...harnessVersions(), ...(hashes.length > 0 && { code: Object.fromEntries(hashes) }) },
+    madeWith: {
+      ...harnessVersions(),
+      ...(hashes.length > 0 && { code: Object.fromEntries(hashes) }),
+      ...(read.length > 0 && { variables: Object.fromEntries(read) }),
+    },
     ...(commit !== undefined && { commit }),
     ...(hasLocalChanges && { hasLocalChanges }),
   };
@@ -48,6 +56,9 @@ export async function testedCode({ entries }: Campaign, { cwd, env }: Surroundin
 /** A clause. What only one side knows is not compared. */
 export function codeDifference(one: TestedCode, other: TestedCode): string | undefined {
   if (one.commit && other.commit && one.commit !== other.commit) return `commits ${one.commit} and ${other.commit}`;
+  const [a, b] = [one.madeWith?.variables, other.madeWith?.variables];
+  const variable = Object.keys({ ...a, ...b }).find((name) => a?.[name] !== b?.[name]);
+  if (variable !== undefined) return `two values of the environment variable ${variable}`;
   return isOneCleanCommit(one, other) ? undefined : byteDifference(one, other);
 }
 

@@ -3,6 +3,7 @@
  * They never decide whether a file can be read: the field `version` of each format does.
  */
 import { isObject } from './json.ts';
+import { changedVariables } from './variables.ts';
 
 /** The same as in package.json. */
 export const PACKAGE_VERSION = '0.6.0';
@@ -24,6 +25,8 @@ export type MadeWith = {
   readonly code?: Versions;
   /** What unchanged programs saw of the machine in the simulation: the processor, and hashes of programs and libraries. */
   readonly machine?: Versions;
+  /** The environment variables that a target file in code has read. One that may be a secret has a placeholder. */
+  readonly variables?: { readonly [name: string]: string };
 };
 
 export const harnessVersions = (): MadeWith => ({
@@ -44,6 +47,7 @@ export function changesSince(stored: unknown, now: MadeWith): readonly string[] 
     ...differingNames(stored.code, now.code).map((file) => `the code of ${file} or of its imports has changed`),
     ...namesOnlyIn(stored.code, now.code).map((file) => `${file} is no longer used`),
     ...namesOnlyIn(now.code, stored.code).map((file) => `${file} is new`),
+    ...changedVariables(stored.variables, now.variables),
     ...differingNames(stored.machine, now.machine).map((name) => `${name} is another one now`),
     ...differingNames(before, after).map((name) => `${name} was ${before[name]} and is ${after[name]} now`),
   ];
@@ -65,8 +69,15 @@ const namesOnlyIn = (one: Versions = {}, other: Versions = {}): readonly string[
 /** Allows other fields, which later versions may add. */
 export function isMadeWith(value: unknown): value is MadeWith {
   if (!isObject(value)) return false;
-  const { simulation = 0, servers = {}, code = {}, machine = {} } = value;
-  if (typeof simulation !== 'number' || !isObject(servers) || !isObject(code) || !isObject(machine)) return false;
-  const texts = [value.package, value.node, ...[servers, code, machine].flatMap(Object.values)];
+  const { simulation = 0, servers = {}, code = {}, machine = {}, variables = {} } = value;
+  if (
+    typeof simulation !== 'number' ||
+    !isObject(servers) ||
+    !isObject(code) ||
+    !isObject(machine) ||
+    !isObject(variables)
+  )
+    return false;
+  const texts = [value.package, value.node, ...[servers, code, machine, variables].flatMap(Object.values)];
   return texts.every((text) => typeof text === 'string');
 }

@@ -8,6 +8,7 @@ import { findingIn } from '../campaign/bugs/bug-file.ts';
 import { UserError } from '../core/errors.ts';
 import { HARNESS } from '../core/wording.ts';
 import { planIn, replayLineOf } from '../plan/stored-plan.ts';
+import { forgetRestoredVariables } from '../plan/stored-variables.ts';
 import { loadTargetOfPlan } from '../plan/target-file.ts';
 import { targetIn } from '../plan/test.ts';
 import type { TestResult } from '../runner/result.ts';
@@ -38,7 +39,12 @@ const OPTIONS = Object.keys({
  * Does what `harness replay FILE` does. The result is valid only if the schedules near the reproduction pass, too.
  * Rejects with a UserError if the file or its target cannot be read.
  */
-export async function replay(reproduction: string | URL, options: ReplayOptions = {}): Promise<TestResult> {
+export function replay(reproduction: string | URL, options: ReplayOptions = {}): Promise<TestResult> {
+  // Later runs of the program must not get the variables of this one.
+  return replayFile(reproduction, options).finally(forgetRestoredVariables);
+}
+
+async function replayFile(reproduction: string | URL, options: ReplayOptions): Promise<TestResult> {
   refuseUnknownOptions('replay', options, { known: OPTIONS, renamed: new Map() });
   const { target, exact = false, store = './store', signal } = options;
   if (typeof exact !== 'boolean') throw new UserError(`replay(): exact must be true or false, got ${exact}`);

@@ -2,6 +2,7 @@
 import { basename } from 'node:path';
 import type { Target } from '../../targets/target.ts';
 import { kindOfRun } from '../core/run-kind.ts';
+import { storedVariables } from '../core/variables.ts';
 import { harnessVersions, type MadeWith } from '../core/versions.ts';
 import { codeHash } from '../definitions/loading/code-hash.ts';
 import type { TestPlan } from './plan.ts';
@@ -17,6 +18,7 @@ export function madeWith(plan: Pick<TestPlan, 'env' | 'settings'>, target: Targe
   return {
     ...(kindOfRun(plan).hasVirtualTime ? harnessVersions() : outside),
     ...(Object.keys(code).length > 0 && { code }),
+    ...storedVariables(location),
   };
 }
 

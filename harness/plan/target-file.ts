@@ -13,6 +13,7 @@ import type { MaelstromFile } from '../definitions/maelstrom/maelstrom-file.ts';
 import { withVersions } from './made-with.ts';
 import { formatReproduction } from './reproduction/reproduction.ts';
 import { targetFileIn } from './stored-plan.ts';
+import { type Purpose, refuseForeignVariables, restoreVariables } from './stored-variables.ts';
 import type { Targeted } from './test.ts';
 
 /** `answers` are those of the result of a run with this plan. */
@@ -59,17 +60,22 @@ export interface OwnTarget {
  * and `remark` says so. A file in the working directory always wins, because `harness serve` permits only that one.
  */
 export const loadTargetOfRun = ({ plan, path }: Pick<OpenedRun, 'plan' | 'path'>, cwd: string): Promise<OwnTarget> =>
-  load(plan, { holder: join(path, planFile), cwd, prefersCwd: true });
+  load(plan, { holder: join(path, planFile), cwd, prefersCwd: true, purpose: 'replay' });
 
 /** The same for a reproduction. */
-export const loadTargetOfPlan = (plan: JsonObject, file: string, cwd: string): Promise<OwnTarget> =>
-  load(plan, { holder: file, cwd, prefersCwd: false });
+export const loadTargetOfPlan = (
+  plan: JsonObject,
+  file: string,
+  cwd: string,
+  purpose: Purpose = 'replay',
+): Promise<OwnTarget> => load(plan, { holder: file, cwd, prefersCwd: false, purpose });
 
 interface Origin {
   /** The file that contains the plan. */
   readonly holder: string;
   readonly cwd: string;
   readonly prefersCwd: boolean;
+  readonly purpose: Purpose;
 }
 
 async function load(plan: JsonObject, origin: Origin): Promise<OwnTarget> {
@@ -82,6 +88,7 @@ async function load(plan: JsonObject, origin: Origin): Promise<OwnTarget> {
   }
   const stored = targetFileIn(plan, holder);
   if (stored === undefined) return {};
+  restoreVariables(plan, holder, origin.purpose);
   const asTyped = resolve(cwd, stored.path);
   const files = filesNamed({ path: stored.path, ...placesIn(plan) }, origin);
   const candidates = origin.prefersCwd && files.includes(asTyped) ? [] : files;
@@ -106,6 +113,7 @@ async function load(plan: JsonObject, origin: Origin): Promise<OwnTarget> {
     break;
   }
   own ??= await loadAt(asTyped);
+  refuseForeignVariables(plan, holder, own.location ?? asTyped);
   const path = own.file?.path;
   const isElsewhere = placesIn(plan).fromFile === undefined && isAbsolute(pathFrom(cwd, resolve(holder)));
   const other = path === stored.path ? (isElsewhere ? candidates[1] : undefined) : files.find((one) => one === asTyped);

@@ -9,6 +9,7 @@ import type { Verdict } from '../../checkers/checker.ts';
 import { ProgramMistake, StartFailure, UserError } from '../core/errors.ts';
 import { kindOfRun } from '../core/run-kind.ts';
 import { hideSecretsIn } from '../core/secrets.ts';
+import { storedVariables } from '../core/variables.ts';
 import { InterruptedStart } from '../environments/launch/interrupted-start.ts';
 import type { LockstepRun } from '../environments/lockstep/run.ts';
 import { netOf } from '../environments/maelstrom/net.ts';
@@ -82,6 +83,7 @@ async function runAndJudge<Reason>(
       lockstep ? { ...options, signal: lockstep.interruption.signal } : options,
       writer,
     );
+    if (versions !== undefined) writer.addVariables(storedVariables(test.target.location));
     if ('start' in recorded) return resultOfStart(recorded.start, { plan, options, writer, startedAt });
     const { history, report, elapsedMs, mismatches, coverage, takeovers, steps, isOutOfMemory } = recorded;
     options.onHistory?.(hiddenHistory(history, nodeNames(plan)));

@@ -2,9 +2,11 @@
  * Worker processes that answer requests one after the other. They are processes and not threads, because a crash or
  * a full heap then ends nothing else. This module knows nothing about runs.
  */
+
 import { type ChildProcess, fork } from 'node:child_process';
 import type { Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { expectedFields } from '../core/variables.ts';
 
 /** What a worker receives: new requests, and the ids of earlier ones whose answers are no longer needed. */
 export interface Batch<Request> {
@@ -133,6 +135,7 @@ class Worker<Request, Answer> {
   constructor(file: string, { onAnswer, onEnd }: WorkerEvents<Request, Answer>) {
     const child = fork(file, [], {
       execArgv: inheritedFlags(process.execArgv),
+      env: { ...process.env, ...expectedFields('worker') },
       serialization: 'advanced',
       stdio: ['ignore', 'inherit', 'pipe', 'ipc'],
     });

@@ -136,7 +136,7 @@ const orRefusal = <T>(work: () => Promise<T>): Promise<T | UserError> =>
 
 async function targetOfRun({ plan, path }: OpenedRun, { cwd, warn }: Context): Promise<Target> {
   const file = join(path, planFile);
-  const { own, remark } = await loadTargetOfPlan(plan, file, cwd);
+  const { own, remark } = await loadTargetOfPlan(plan, file, cwd, 'check');
   if (own === undefined || own.name !== plan.target)
     throw new UserError(`${file}: ${own?.file?.path} is not the target ${plan.target}: check the run in its project`);
   if (remark !== undefined) warn(`${remark}. ${KEPT}`);

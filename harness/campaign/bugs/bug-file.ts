@@ -50,7 +50,7 @@ export async function readBugFile(file: string, cwd: string): Promise<ReadBugFil
   if (accepted !== null && (typeof accepted !== 'string' || accepted.trim() === '')) {
     throw new UserError(`${file}: expected accepted to be null or the reason as a text, got ${excerptOf(accepted)}`);
   }
-  const plan = planIn(stored, file, (await loadTargetOfPlan(stored, file, cwd)).own);
+  const plan = planIn(stored, file, (await loadTargetOfPlan(stored, file, cwd, 'among-others')).own);
   const { assertApplicable } = await import('../../search/applicable.ts');
   if (plan.reproduction !== undefined) await assertApplicable({ plan, target: targetIn(plan) }, file);
   const rest = { target: targetNameIn(plan), plan, accepted, file, answers: answers as Versions | undefined };

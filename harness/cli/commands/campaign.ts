@@ -194,7 +194,7 @@ function offerSimulation({ entries }: Campaign, session: Session): void {
 function warnOfChanges(journals: readonly { readonly campaign: Campaign }[], session: Session): void {
   const changes = new Set(
     journals.flatMap(({ campaign: { madeWith } }) =>
-      changesSince(madeWith && { ...madeWith, code: {} }, harnessVersions()),
+      changesSince(madeWith && { ...madeWith, code: {}, variables: {} }, harnessVersions()),
     ),
   );
   if (changes.size > 0) session.warn(`the earlier runs of this campaign may not repeat: ${[...changes].join('; ')}`);

@@ -27,12 +27,15 @@ interface CodeOptions {
   readonly text: string;
   /** The module that the file gets when it imports `consistency-harness`. Undefined if it does not, which loads faster. */
   readonly harness: object | undefined;
+  /** With a higher number than before, the file and the user's modules that it imports are evaluated again. */
+  readonly evaluation?: number;
 }
 
-export async function codeFile({ file, path, text, harness }: CodeOptions): Promise<CodeFile> {
+export async function codeFile(options: CodeOptions): Promise<CodeFile> {
+  const { file, path, text } = options;
   const code = new UserCode({ file, path, lineOf: (name) => lineIn(text, [name]) });
   const loaded = await code
-    .call('top level', () => exportedBy(path, harness))
+    .call('top level', () => exportedBy(options))
     .catch((error: unknown) => {
       throw new UserError(problemIn(error, file, path));
     });
@@ -41,18 +44,18 @@ export async function codeFile({ file, path, text, harness }: CodeOptions): Prom
 
 type Exported = { readonly default?: unknown };
 
-async function importFile(path: string, harness: object | undefined): Promise<Exported> {
+async function importFile({ path, harness, evaluation }: CodeOptions): Promise<Exported> {
   const entries = harness && {
     '': harness,
     '/checkers': await import('../../../checkers/index.ts'),
     '/histories': await import('../../../histories/index.ts'),
   };
   const given = Object.entries(entries ?? {}).map(([entry, module]) => [`${OWN_PACKAGE}${entry}`, module] as const);
-  return installUserModules().importFile(path, new Map(given));
+  return installUserModules().importFile(path, new Map(given), evaluation);
 }
 
-async function exportedBy(path: string, harness: object | undefined): Promise<Pick<CodeFile, 'value' | 'exported'>> {
-  const exported = await importFile(path, harness);
+async function exportedBy(options: CodeOptions): Promise<Pick<CodeFile, 'value' | 'exported'>> {
+  const exported = await importFile(options);
   if (Object.hasOwn(exported, 'default')) return { value: await exported.default, exported };
   // `module.exports = ...` is the default export of CommonJS.
   const isModule = Object.hasOwn(exported, '__esModule') || Symbol.toStringTag in exported;

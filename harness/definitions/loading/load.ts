@@ -103,7 +103,10 @@ async function read({ file, path, text, harness }: ReadOptions): Promise<LoadedS
     throw new UserError(`${file}: the name of a target file must end in one of ${endings}: rename it`);
   }
   const { codeFile } = await import('./code-file.ts');
-  const code = await codeFile({ file, path, text, harness: await harness() });
+  const [{ evaluated }, given] = await Promise.all([import('./evaluation.ts'), harness()]);
+  const code = await evaluated({ file, path }, (evaluation) =>
+    codeFile({ file, path, text, harness: given, evaluation }),
+  );
   return Object.assign(code, { advice: 'write export default defineTarget({ ... })' });
 }
 

@@ -11,7 +11,8 @@ const PACKAGE_ENTRY = new URL(import.meta.url.endsWith('.ts') ? '../../index.ts'
   .href;
 
 /**
- * Loads and registers a target file. Changes of a file in TypeScript or JavaScript have no effect after its first load.
+ * Loads and registers a target file. Changes of a file in TypeScript or JavaScript have no effect after its first load,
+ * unless an environment variable that it reads has changed, too.
  */
 export async function loadTargetFile(file: string, cwd: string): Promise<Target> {
   const { loadTarget } = await import('./load.ts');

@@ -71,10 +71,14 @@ class UserModules {
   }
 
   /** Returns the exports of an ES module, or `module.exports`. */
-  async importFile(path: string, given: GivenModules): Promise<object> {
+  async importFile(path: string, given: GivenModules, evaluation = 0): Promise<object> {
     for (const [name, module] of given) this.#given.set(name, module);
     const failures = this.#failures.get(path) ?? 0;
-    const url = `${pathToFileURL(realpathSync(path)).href}${failures === 0 ? '' : `?attempt=${failures + 1}`}`;
+    const attempt = failures + evaluation;
+    const url = `${pathToFileURL(realpathSync(path)).href}${attempt === 0 ? '' : `?attempt=${attempt + 1}`}`;
+    // The cache of CommonJS ignores the query of a URL.
+    if (evaluation > 0 && !this.#files.has(url))
+      for (const known of this.#files.keys()) Reflect.deleteProperty(require.cache, fileURLToPath(known));
     this.#files.getOrInsert(url, new Map());
     // A test runner may have replaced `import()` in this module with its own loader.
     const { load } = require(written('export const load = (url) => import(url);'));
@@ -109,9 +113,13 @@ class UserModules {
       if (file === undefined) throw conditions.includes('require') ? error : withPlace(error, request, parent);
       found = { url: pathToFileURL(realpathSync(file)).href, shortCircuit: true };
     }
-    const { url, format } = found;
-    if (!url.startsWith('file:') || /\.(?:node|wasm)$/.test(url)) return found;
-    const isPackage = url.includes('/node_modules/') && isJavaScript(url) && !request.startsWith('.');
+    const { url: plain, format } = found;
+    if (!plain.startsWith('file:') || /\.(?:node|wasm)$/.test(plain)) return found;
+    const isPackage = plain.includes('/node_modules/') && isJavaScript(plain) && !request.startsWith('.');
+    // The user's modules are evaluated again together with the file that imports them.
+    const isKept = conditions.includes('require') || /\/node_modules\/|\.json$|\?/.test(plain);
+    const url = isKept ? plain : plain + new URL(parentURL).search;
+    found = { ...found, url };
     if (!isPackage) this.#files.getOrInsert(url, new Map());
     const names = imports.get(request);
     // A later question for the same module comes from `import()`, `require` or `import.meta.resolve`.

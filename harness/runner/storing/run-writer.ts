@@ -109,11 +109,17 @@ export class RunWriter {
   }
 
   /** Stores the version of a tested server with the plan, so that a killed run has it, too. */
-  addServer(name: string, version: string, field: 'servers' | 'machine' = 'servers'): void {
+  addServer(name: string, version: string, field: 'servers' | 'machine' | 'variables' = 'servers'): void {
     const { madeWith } = this;
     if (madeWith === undefined) return;
     this.#plan = { ...this.#plan, madeWith: { ...madeWith, [field]: { ...madeWith[field], [name]: version } } };
     this.#tryTo(() => this.#directory?.writeJson('plan.json', this.#plan as unknown as Json));
+  }
+
+  /** Adds the variables that the clients have read during the run. */
+  addVariables({ variables = {} }: Pick<MadeWith, 'variables'>): void {
+    for (const [name, value] of Object.entries(variables))
+      if (this.madeWith?.variables?.[name] !== value) this.addServer(name, value, 'variables');
   }
 
   /** Stores a version that a node has reported, unless it is known. After an upgrade the name has several. */

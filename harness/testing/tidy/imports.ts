@@ -241,7 +241,7 @@ const ALLOWED_FILES: readonly RegExp[] = [
   /^checkers\/linearizable\/(?:platform|worker-pool)\.ts$/,
   // Reads target files and scripts, asks a user's service whether it is ready, and runs the thread that detects endless loops in
   // user code.
-  /^harness\/definitions\/(?:loading\/(?:load|code-hash|user-modules)|user-code\/user-code|services\/questions)\.ts$/,
+  /^harness\/definitions\/(?:loading\/(?:load|code-hash|evaluation|user-modules)|user-code\/user-code|services\/questions)\.ts$/,
   // Reads the schema file of the built-in service postgres.
   /^harness\/definitions\/databases\/schema-files\.ts$/,
   // Looks at the project of a service: its scripts, tools, packages and working directory.

@@ -1,6 +1,7 @@
 /** What the handlers of system calls can use: the parts of their node, its clocks, and its simulated host. */
 import type { Timer } from '../../../../targets/runtime.ts';
 import type { Random } from '../../../core/random.ts';
+import type { FileUse } from '../os/file-uses.ts';
 import type { HostNetwork, ProcessHost } from '../os/process-host.ts';
 import type { Channel } from './channel.ts';
 import type { FileLocks } from './file-locks.ts';
@@ -10,7 +11,6 @@ import type { Inode } from './inode.ts';
 import { fail } from './linux.ts';
 import type { Objects } from './objects.ts';
 import type { Processes } from './processes.ts';
-import type { FileUse } from '../os/file-uses.ts';
 
 /** What a node tells its run. */
 export interface RunWatch {

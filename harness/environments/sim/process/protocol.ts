@@ -81,6 +81,8 @@ export type ProcessEffect =
     ]
   /** The process called a function that cannot be simulated, such as `child_process.spawn`. */
   | readonly ['unsupported', call: string]
+  /** The clients have read this environment variable. */
+  | readonly ['variable', name: string]
   /** The process looked up a name that no host of the cluster has. */
   | readonly ['unknownHost', name: string]
   /** The process depends on this real file. See real-files.ts. */

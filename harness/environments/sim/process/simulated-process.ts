@@ -63,6 +63,7 @@ export interface ProcessEnvironment extends HostEnvironment {
   unknownHost?(name: string): void;
   /** Takes the place of `undecided` for a call that the simulation has refused. */
   refused?(reason: string): void;
+  readVariable?(name: string): void;
   /** Receives what the process prints, in place of the log of its node. */
   print?(text: string, isOutput: boolean): void;
   /** Passes a signal to a process of the node. */
@@ -340,6 +341,9 @@ export class SimulatedProcess implements FileObserver {
         return;
       case 'unsupported':
         (this.#environment.refused ?? this.#environment.undecided)(`called ${effect[1]}, which cannot be simulated`);
+        return;
+      case 'variable':
+        this.#environment.readVariable?.(effect[1]);
         return;
       case 'unknownHost':
         this.#environment.unknownHost?.(effect[1]);

@@ -18,6 +18,7 @@ import {
 import { ClientMistake, StartFailure } from '../../../core/errors.ts';
 import type { Json } from '../../../core/json.ts';
 import { knownSecrets } from '../../../core/secrets.ts';
+import { evaluations, variablesOfClients } from '../../../core/variables.ts';
 import type { ClientOpening, ProgramOrigin, Readiness } from '../../environment.ts';
 import type { ProcessHost } from '../os/process-host.ts';
 import type { RunFolders } from '../os/run-folders.ts';
@@ -67,12 +68,14 @@ export class SimulatedClients {
     if (this.#process !== undefined) return this.#process;
     const { origin, nodes, threads, folders, addresses, host: main, undecided, answer } = this.#options;
     const { host, runtime } = main.incarnation;
+    const evaluation = 'file' in origin ? evaluations.get(origin.file) : undefined;
     this.#process = new SimulatedProcess(
       {
         parameters: [],
         preloads: [],
         environmentFiles: [],
-        environment: knownSecrets(),
+        environment: { ...(evaluation && variablesOfClients(evaluation)), ...knownSecrets() },
+        workingDirectory: evaluation?.cwd,
         hostName: host.id,
         hosts: addresses.all(),
         processId: 1,
@@ -97,6 +100,7 @@ export class SimulatedClients {
         clientError: (error) => {
           for (const listener of this.#listeners) listener(error);
         },
+        readVariable: (name) => evaluation?.readLater().add(name),
         clientLeadsNs: () => this.#clientLeadsNs(),
         undecided: (reason) => undecided(`the client ${reason}`),
         exited: (code, error = `exit code ${code}`) => {

@@ -1,11 +1,11 @@
 /** The calls that open, make, move and remove names. */
 import { accessSync, constants } from 'node:fs';
+import type { FileUse } from '../../os/file-uses.ts';
 import { type Answer, type Call, type CallTable, withPaths } from '../call.ts';
 import { Inode, symbolicLink } from '../inode.ts';
 import { AT, fail, O, padded, S, unsupported } from '../linux.ts';
 import { checkWritable, freePlaceOf, inodeOf, type Lookup, placeOf } from '../lookup.ts';
 import { mayRead, mayWrite, OpenFile } from '../open-file.ts';
-import type { FileUse } from '../../os/file-uses.ts';
 import { type System, takeRoom } from '../system.ts';
 
 const RENAME_NOREPLACE = 1;
