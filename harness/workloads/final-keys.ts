@@ -2,7 +2,6 @@
 import type { KeysOf } from '../../checkers/unserved-keys.ts';
 import type { Invocation, Op } from '../../histories/op.ts';
 import type { Key } from '../../histories/vocabularies.ts';
-import type { Json } from '../core/json.ts';
 import type { Generator } from '../generators/generator.ts';
 
 export interface FinalKeys {
@@ -15,10 +14,6 @@ export interface FinalKeys {
   write?(key: Key, rewrite: Rewrite): Invocation | undefined;
   /** Whether this history allows such writes. Default: true. */
   mayWrite?(history: readonly Op[]): boolean;
-  /** Whether an `ok` with this answer has changed nothing, as a compare-and-set that did not match. */
-  isIneffective?(answer: Json): boolean;
-  /** Each key gets a write, because only its answer shows the state. */
-  readonly writesAll?: true;
   /** A write may hold its key for the setting `ttl-ms`. */
   readonly hasLeases?: true;
   /** The reads that the checkers need after the last write. */
@@ -28,7 +23,7 @@ export interface FinalKeys {
 }
 
 export interface Rewrite {
-  /** The last write of the key that did not succeed, or else its first one. */
+  /** The last write of the load to the key. */
   readonly last: Invocation;
   /** No other operation of the run writes this value. */
   readonly value: number;
@@ -51,7 +46,7 @@ export const keyIn =
 export function withKeys(
   read: string,
   writes: readonly string[],
-  rest: Pick<FinalKeys, 'write' | 'isIneffective'>,
+  rest: Pick<FinalKeys, 'write'>,
 ): { readsOf(operation: Invocation): readonly Invocation[]; readonly finalKeys: FinalKeys } {
   const readsOf = ({ value }: Invocation): readonly Invocation[] =>
     typeof value === 'object' && value !== null && 'key' in value ? [{ f: read, value: { key: value.key } }] : [];

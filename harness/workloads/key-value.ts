@@ -33,8 +33,6 @@ const finalKeys: FinalKeys = {
     const { success, failure } = operation.value as MvccOps['txn']['input'];
     return { write: [...success, ...failure].filter(([f]) => f !== 'get').map(([, key]) => key) };
   },
-  // A transaction writes the keys of only one branch.
-  isIneffective: (answer) => 'succeeded' in Object(answer),
   write: (key, { value }) => ({ f: 'put', value: { key, value: String(value) } }),
 };
 

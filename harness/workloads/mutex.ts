@@ -26,7 +26,6 @@ export interface MutexOptions {
  */
 const finalKeys: FinalKeys = {
   keysOf: keyIn('key', { writes: ['acquire'] }),
-  writesAll: true,
   mayWrite: (history) =>
     history.some(({ type, f, value }) => type === 'ok' && f === 'acquire' && isRefusal(Object(value))),
   write: (key, { value }) => ({ f: 'acquire', value: { key, owner: String(value) } }),

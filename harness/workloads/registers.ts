@@ -50,7 +50,6 @@ const registerKeys = withKeys('read', ['write', 'cas'], {
     // A copy of the workload with another generator may write to a system that takes no numbers.
     return written === null || typeof written === 'number' ? { f: 'write', value: { ...rest, key, value } } : undefined;
   },
-  isIneffective: (answer) => objectOf(answer).applied === false,
 });
 
 const casRegisters = (name: string): Workload<RegisterOps> => ({

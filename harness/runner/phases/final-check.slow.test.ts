@@ -22,7 +22,15 @@ import { runTest } from '../run.ts';
 import { demandedKeys } from './final-check.ts';
 
 type Habit =
-  'none' | 'forgets-old' | 'locks-old' | 'hides-first' | 'refuses-odd' | 'unlocks-late' | 'cold' | 'fails-cas';
+  | 'none'
+  | 'forgets-old'
+  | 'locks-old'
+  | 'hides-first'
+  | 'refuses-odd'
+  | 'unlocks-late'
+  | 'cold'
+  | 'fails-cas'
+  | 'locks-first';
 
 /** Registers of one node. The habit begins with its first restart. */
 function desk(habit: Habit, workload: AnyWorkload = registers()): Target {
@@ -47,7 +55,9 @@ function desk(habit: Habit, workload: AnyWorkload = registers()): Target {
       async invoke({ f, value: input }: Invocation) {
         const { key, from, to, value = to } = Object(input);
         const isLocking = habit === 'locks-old' || (habit === 'unlocks-late' && clock.wall() - firstMs < 30_000);
-        const hangs = old.has(key) && (f === 'read' ? habit === 'hides-first' && key === 0 : isLocking);
+        const isFirstLocked = habit === 'locks-first' && key === 0 && clock.wall() - firstMs > 5_000;
+        const hangs =
+          old.has(key) && (f === 'read' ? habit === 'hides-first' && key === 0 : isLocking || isFirstLocked);
         // One disk serves the reads in turn, also those that their clients have given up.
         const isCold = habit === 'cold' && f === 'read' && key < old.size - 12;
         if (isCold) busyUntilMs = Math.max(busyUntilMs, clock.wall()) + 3_000;
@@ -86,6 +96,7 @@ test.each<[Habit, boolean | 'unknown', RegExp]>([
   ['unlocks-late', true, /^$/],
   ['forgets-old', false, /key \d/],
   ['locks-old', false, /^Key \d+ did not recover: none of \d writes .* The last write of keys? \d/],
+  ['locks-first', false, /^Key 0 did not recover: none of \d+ writes/],
   ['hides-first', false, /^Key 0 did not recover: none of \d+ reads/],
   ['refuses-odd', 'unknown', /every write of key \d*[13579] was refused/],
 ])('a store with the habit %s: %s', async (habit, valid, words) => {

@@ -1,6 +1,6 @@
 /**
- * Checks all data at the end of a run: reads each key that the load has written, and then writes again to those whose last
- * write did not succeed. The checkers of the workload judge the answers, and `liveness` the keys that get none.
+ * Checks all data at the end of a run: reads each key that the load has written, and then writes to each once
+ * more. The checkers of the workload judge the answers, and `liveness` the keys that get none.
  */
 import { functionOf } from '../../../checkers/each-kind.ts';
 import { healedAt } from '../../../checkers/nemesis.ts';
@@ -109,8 +109,8 @@ class FinalCheck {
 
   /** Resolves with the keys that have still no successful write, if one was tried in vain. */
   async write(): Promise<readonly string[]> {
-    const [{ plan, history }, { keysOf, writesAll, afterWrites, mayWrite }] = [this.#run, this.#keys];
-    const wanted = [...this.#written].flatMap(([key, { hasFailed }]) => (hasFailed || writesAll ? [key] : []));
+    const [{ plan, history }, { keysOf, afterWrites, mayWrite }] = [this.#run, this.#keys];
+    const wanted = [...this.#written.keys()];
     if (wanted.length === 0) return [];
     const isAllowed = demandedKeys(this.#run) !== undefined && mayWrite?.(history) !== false;
     const writes = isAllowed ? this.#writesOf(spread(wanted)) : [];
@@ -165,18 +165,13 @@ class FinalCheck {
 }
 
 interface Written {
-  last: Op;
-  /** The position of the latest end of a write without a success. */
-  failedAt: number;
-  /** No write that began after that has succeeded. */
-  hasFailed: boolean;
-  /** Whether a read and a write have succeeded after the healing. */
+  readonly last: Op;
+  /** Whether a read has succeeded after the healing. */
   isRead: boolean;
-  isWritten: boolean;
 }
 
 /** The keys of the load, the oldest first. */
-function writtenKeys(history: readonly Op[], healed: number, { keysOf, isIneffective }: FinalKeys): Map<Key, Written> {
+function writtenKeys(history: readonly Op[], healed: number, { keysOf }: FinalKeys): Map<Key, Written> {
   const written = new Map<Key, Written>();
   const calls = new Map<Op['process'], Op>();
   for (const op of history) {
@@ -184,15 +179,7 @@ function writtenKeys(history: readonly Op[], healed: number, { keysOf, isIneffec
     const call = calls.get(op.process);
     if (call === undefined || call === op) continue;
     const { read = [], write = [] } = keysOf(call);
-    for (const key of write) {
-      if (call.index < healed && !written.has(key))
-        written.set(key, { last: call, failedAt: -1, hasFailed: false, isRead: false, isWritten: false });
-      const state = written.get(key);
-      if (state === undefined || state.isWritten) continue;
-      state.isWritten = op.type === 'ok' && call.index > healed;
-      if (op.type !== 'ok') Object.assign(state, { last: call, failedAt: op.index, hasFailed: true });
-      else if (state.isWritten || (call.index > state.failedAt && !isIneffective?.(op.value))) state.hasFailed = false;
-    }
+    for (const key of call.index < healed ? write : []) written.set(key, { last: call, isRead: false });
     for (const key of op.type === 'ok' && call.index > healed ? read : []) {
       const state = written.get(key);
       if (state !== undefined) state.isRead = true;

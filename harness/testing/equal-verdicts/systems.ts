@@ -337,8 +337,8 @@ const agingKeys = (habit: string) => ({
   ),
 });
 
-const keyLockedUntil = (seconds: number) =>
-  agingKeys(`if (f === 'write' && value.key === 12 && seconds < ${seconds}) throw new Error('lock wait timeout');`);
+const keyLockedUntil = (seconds: number, key = 12) =>
+  agingKeys(`if (f === 'write' && value.key === ${key} && seconds < ${seconds}) throw new Error('lock wait timeout');`);
 
 const keysWithTombstones = (exists: string) =>
   inMemory(
@@ -558,6 +558,8 @@ export const SYSTEMS: readonly System[] = [
   { name: 'set-with-outage-and-loss', fails: 'set', ...setWithOutage('value.element !== 3') },
   { name: 'key-that-is-unlocked-late', ...keyLockedUntil(5) },
   { name: 'key-that-stays-locked', fails: 'liveness', ...keyLockedUntil(Number.POSITIVE_INFINITY) },
+  { name: 'idle-key-that-is-unlocked-late', ...keyLockedUntil(5, 0) },
+  { name: 'idle-key-that-stays-locked', fails: 'liveness', ...keyLockedUntil(Number.POSITIVE_INFINITY, 0) },
   {
     name: 'key-that-stays-refused',
     isUnknown: true,

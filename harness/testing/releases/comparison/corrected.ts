@@ -11,6 +11,11 @@ const ofOlderForm = (name: string): string => `backend: ${name} in a file of 0.3
 
 export const CORRECTED: readonly Correction[] = [
   {
+    because: 'The end of a run writes to every key.',
+    differences: ['exit 0 -> 1'],
+    rows: ['system: idle-key-that-stays-locked'],
+  },
+  {
     because: 'A probe no longer overwrites a lost write.',
     differences: ['exit 0 -> 1'],
     rows: ['system: protocol-that-loses-its-key-before-a-probe'],
