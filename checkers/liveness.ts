@@ -87,7 +87,8 @@ export const liveness = ({
       healing: healingText(history),
     });
     const recoveryNs = secondsToNs(recoverySeconds);
-    const unserved = keysOf && isOver ? unservedKeys(history, { healed, keysOf, recoveryNs }) : [];
+    const hadTurns = isOver && uncheckedIn(history).late.length === 0;
+    const unserved = keysOf && hadTurns ? unservedKeys(history, { healed, keysOf, recoveryNs }) : [];
     const { verdict, attempts } = withKeys({ verdict: onClients, attempts: ofClients }, unserved, history, counting);
     if (verdict.valid === true) return withUnchecked(withEveryKind(verdict, history, { kindOf }), history, attempts);
     if (verdict.valid !== false) return verdict;
@@ -126,7 +127,7 @@ export const liveness = ({
   },
 });
 
-const SLOW_KEYS = 'If old keys are only slow, raise --op-timeout or --recovery.';
+const SLOW_KEYS = 'If old keys are only slow, raise --recovery.';
 
 interface Judged {
   readonly verdict: Verdict;

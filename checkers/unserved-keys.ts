@@ -43,7 +43,9 @@ export function unservedKeys(
     return [...byKey].flatMap(([key, attempts]) => {
       const [first, last] = [attempts[0]?.call, attempts.at(-1)?.end ?? history.at(-1)];
       if (first === undefined || last === undefined || attempts.some(({ end }) => end?.type === 'ok')) return [];
-      const isStuck = attempts.length >= ATTEMPTS_ON_KEY && last.time - first.time >= recoveryNs * WAITED_SHARE;
+      // In a reproduction, a client that still waits for a slow key holds back its next attempt.
+      const tries = attempts.length + Number(attempts.at(-1)?.end === undefined);
+      const isStuck = tries >= ATTEMPTS_ON_KEY && last.time - first.time >= recoveryNs * WAITED_SHARE;
       return { key, access, attempts, isStuck };
     });
   });
@@ -70,6 +72,8 @@ export type UncheckedKeys = {
   readonly writes: readonly string[];
   /** Clauses for `Not tried`, which do not change the verdict. */
   readonly leftOut: readonly string[];
+  /** The same for what the time did not allow, which makes the run unknown. */
+  readonly late: readonly string[];
   /** The reads that did not succeed before a probe wrote their keys. */
   readonly overwritten: readonly string[];
 };
@@ -88,13 +92,17 @@ export function uncheckedIn(history: readonly Op[]): UncheckedKeys {
     reads: listOf('reads'),
     writes: listOf('writes'),
     leftOut: listOf('leftOut'),
+    late: listOf('late'),
     overwritten: listOf('overwritten'),
   };
 }
 
 /** Why the run cannot be valid, whatever the system has answered. */
 export function doubtAboutKeys(history: readonly Op[]): string | undefined {
-  const [read] = uncheckedIn(history).overwritten;
+  const { late, overwritten } = uncheckedIn(history);
+  if (late.length > 0)
+    return `Not all keys were checked: the time was over before ${late.join(' and ')}. Raise --recovery, or use fewer keys with a higher --ops-per-key.`;
+  const [read] = overwritten;
   if (read === undefined) return undefined;
   return `The last writes were not checked: a bare majority did not serve ${read} within --recovery, so the probe wrote that key unread, and may have hidden a loss. Raise --recovery.`;
 }

@@ -120,7 +120,12 @@ export function once<O>(generator: Generator<O>): Generator<O> {
  * Example: in `phases(a, timeLimit(5e9, b))`, b has 5 s, no matter how long a takes.
  */
 export function timeLimit<O>(ns: number, generator: Generator<O>): Generator<O> {
-  return new TimeLimit(ns, null, generator);
+  return new TimeLimit(() => ns, null, generator);
+}
+
+/** @internal The same with a limit that can grow while the generator runs. */
+export function growingTimeLimit<O>(nsOf: () => number, generator: Generator<O>): Generator<O> {
+  return new TimeLimit(nsOf, null, generator);
 }
 
 /**
@@ -179,44 +184,45 @@ class Limit<O> implements Generator<O> {
 }
 
 class TimeLimit<O> implements Generator<O> {
-  private readonly ns: number;
+  private readonly nsOf: () => number;
   /** Null before the first call. */
-  private readonly deadline: number | null;
+  private readonly began: number | null;
   private readonly generator: Generator<O>;
 
-  constructor(ns: number, deadline: number | null, generator: Generator<O>) {
-    this.ns = ns;
-    this.deadline = deadline;
+  constructor(nsOf: () => number, began: number | null, generator: Generator<O>) {
+    this.nsOf = nsOf;
+    this.began = began;
     this.generator = generator;
   }
 
   op(context: GeneratorContext): Next<O> {
-    const deadline = this.deadline ?? context.time + this.ns;
+    const began = this.began ?? context.time;
+    const deadline = began + this.nsOf();
     if (context.time >= deadline) return null;
     const next = this.generator.op(context);
     if (next === null) return null;
     if (next.scheduled === 'pending') {
-      return { scheduled: 'pending', until: Math.min(next.until, deadline), rest: this.with(deadline, next.rest) };
+      return { scheduled: 'pending', until: Math.min(next.until, deadline), rest: this.with(began, next.rest) };
     }
     // An operation after the deadline does not end the generator yet: after an event it may offer an earlier one.
     if (next.scheduled.time >= deadline) {
-      return { scheduled: 'pending', until: deadline, rest: this.with(deadline, this.generator) };
+      return { scheduled: 'pending', until: deadline, rest: this.with(began, this.generator) };
     }
     // The caller drops a future operation if an event comes first, and the deadline in `rest` would be lost with it. It
     // always keeps `rest` of a pending result, so the first call stores the deadline there.
-    if (this.deadline === null && next.scheduled.time > context.time) {
-      return { scheduled: 'pending', until: next.scheduled.time, rest: this.with(deadline, this.generator) };
+    if (this.began === null && next.scheduled.time > context.time) {
+      return { scheduled: 'pending', until: next.scheduled.time, rest: this.with(began, this.generator) };
     }
-    return withRest(next, this.with(deadline, next.rest));
+    return withRest(next, this.with(began, next.rest));
   }
 
   update(context: GeneratorContext, event: GeneratorEvent<O>): Generator<O> {
-    return this.with(this.deadline, this.generator.update(context, event));
+    return this.with(this.began, this.generator.update(context, event));
   }
 
-  private with(deadline: number | null, generator: Generator<O>): Generator<O> {
-    const same = deadline === this.deadline && generator === this.generator;
-    return same ? this : new TimeLimit(this.ns, deadline, generator);
+  private with(began: number | null, generator: Generator<O>): Generator<O> {
+    const same = began === this.began && generator === this.generator;
+    return same ? this : new TimeLimit(this.nsOf, began, generator);
   }
 }
 

@@ -46,6 +46,8 @@ export function lastTransactions({ history = [], hasWaitedInVain }: FinalOptions
   return clients(
     eachThread(
       sequence(
+        // An answer for a new key shows that the node serves, so that old keys may take longer.
+        readUntilRight((thread) => [ownKey(thread)], wrongKeysIn),
         // The newest keys first, because their writes are the most likely to be lost.
         readUntilRight(() => used.toReversed(), wrongKeysIn),
         retryIf(mayWrite, lastWrites),

@@ -417,7 +417,7 @@ export class Interpreter {
 
   #dispatch(thread: Thread, invocation: Invocation): Promise<Outcome['type']> {
     if (thread === 'nemesis') throw new Error('the nemesis is not driven by the interpreter');
-    const left = this.#moveClient(thread);
+    const left = this.#moveClient(thread) ?? this.#renewClient(thread);
     const process = this.#workers.process(thread) as number;
     const former = left ?? this.#options.recorded?.closedAt(process, 'invoke');
     const closes = former !== undefined && this.#clients.has(former) ? former : undefined;
@@ -440,6 +440,16 @@ export class Interpreter {
     const contact = this.#contactFor(thread, failover);
     if (failover.contactOf(process) === contact) return undefined;
     this.#workers.replace(thread, failover.nextProcess(thread, contact));
+    return process;
+  }
+
+  /** Gives a free thread a client that waits for slow keys, unless its client may hold a lock. Returns the former process. */
+  #renewClient(thread: number): number | undefined {
+    const { recovery, failover, reads, readsOf, concurrency } = this.#options;
+    const process = this.#workers.process(thread) as number;
+    if (this.#mayLeave || !recovery?.isImpatient(process) || (reads ?? readsOf) === undefined) return undefined;
+    const next = failover?.nextProcess(thread, this.#contactFor(thread, failover)) ?? process + concurrency;
+    this.#workers.replace(thread, next);
     return process;
   }
 

@@ -3,6 +3,8 @@
  *
  * - They wait at least a second for an answer. With a timeout of 1 ms, no cluster would seem to recover. After a timeout
  *   they wait twice as long, because clients that give up and ask again can keep a slow cluster overloaded for ever.
+ * - If a node serves again, but lets a request for a key of the load time out, that key may only be slow. From then on,
+ *   they wait for the whole time for recovery. This follows from the history alone, so a replay does the same.
  * - Each stays with its own node, because every node must serve again. But in some systems only the leader serves, and
  *   the others refuse. If the run has shown that for a kind of operation, a client that is refused tries the next node.
  */
@@ -19,6 +21,9 @@ import { secondsToNs } from '../../core/time.ts';
 interface RecoveryOptions extends KindOptions {
   readonly concurrency: number;
   readonly opTimeoutSeconds: number;
+  readonly recoverySeconds: number;
+  /** Whether the operation reads or writes a key that the load has written. */
+  usesOldKey(operation: Invocation): boolean;
   /** The nodes that a refused client may try. Empty if clients find the leader themselves. */
   readonly contacts: readonly NodeId[];
   /** The node that a process contacts according to the plan. */
@@ -29,7 +34,12 @@ interface RecoveryOptions extends KindOptions {
 /** Timeouts stop growing here, so that several attempts fit into the time for recovery. */
 const LONGEST_TIMEOUT_SECONDS = 4;
 
+/** The timer of a real client can fire a little early. */
+const TIMED_OUT_SHARE = 0.9;
+
 export class Recovery {
+  /** Whether clients that are opened now wait for the whole time for recovery, because of a slow key. */
+  waitsForKeys = false;
   /** The timeout of clients that are opened now. */
   timeoutSeconds: number;
   readonly #options: RecoveryOptions;
@@ -37,9 +47,11 @@ export class Recovery {
   readonly #invokedAt = new Map<number, number>();
   /** The threads that have left their node, with their new one. */
   readonly #moved = new Map<number, NodeId>();
-  /** The timeouts of the processes whose clients wait longer than those of the load. */
-  readonly #patient = new Map<number, number>();
+  /** The timeouts of the clients, by process. */
+  readonly #timeouts = new Map<number, number>();
   #begunAtNs = Number.POSITIVE_INFINITY;
+  /** When each node first served after the healing. Undefined before that, and during a probe. */
+  #servedAtNs: Map<NodeId, number> | undefined;
 
   constructor(options: RecoveryOptions) {
     this.#options = options;
@@ -48,6 +60,11 @@ export class Recovery {
 
   /** Call this when all faults are healed. */
   begin(nowNs: number): void {
+    this.#servedAtNs = new Map();
+    this.#beginWaiting(nowNs);
+  }
+
+  #beginWaiting(nowNs: number): void {
     this.#begunAtNs = nowNs;
     this.timeoutSeconds = recoveryTimeoutSeconds(this.#options.opTimeoutSeconds);
   }
@@ -55,7 +72,7 @@ export class Recovery {
   /** Call this for each new client. Returns its timeout, and its node if that is not the one of the plan. */
   open(process: number): { readonly timeoutSeconds: number; readonly movedTo: NodeId | undefined } {
     const { timeoutSeconds } = this;
-    if (timeoutSeconds > this.#options.opTimeoutSeconds) this.#patient.set(process, timeoutSeconds);
+    this.#timeouts.set(process, timeoutSeconds);
     return { timeoutSeconds, movedTo: this.movedTo(this.#threadOf(process)) };
   }
 
@@ -69,17 +86,41 @@ export class Recovery {
     if (isCallEvent(op) || isRestartEvent(op)) return;
     if (process === 'nemesis') {
       for (const servers of this.#servers.values()) servers.faultHappened();
-      if (isProbeStep(faultEventOf(op)?.decision)) this.begin(time);
+      if (isProbeStep(faultEventOf(op)?.decision)) this.#beginWaiting(time);
     } else if (type === 'invoke') this.#invokedAt.set(process, time);
     else {
       const invokedAtNs = this.#invokedAt.get(process) ?? time;
       this.#invokedAt.delete(process);
+      if (invokedAtNs >= this.#begunAtNs) this.#watchKeys(op, process, invokedAtNs);
       if (type !== 'ok' && invokedAtNs >= this.#begunAtNs) this.#backOff(time - invokedAtNs);
       if (this.#options.contacts.length < 2) return;
       const servers = this.#serversOf(op);
       if (type === 'ok') servers.served(this.#contactOf(process), invokedAtNs, time);
       else servers.refused(this.#contactOf(process));
     }
+  }
+
+  #watchKeys(end: Op, process: number, invokedAtNs: number): void {
+    const { recoverySeconds, usesOldKey } = this.#options;
+    if (this.#servedAtNs === undefined || this.timeoutSeconds >= recoverySeconds) return;
+    const node = this.#contactOf(process);
+    if (end.type === 'ok') {
+      this.#servedAtNs.getOrInsert(node, end.time);
+      return;
+    }
+    const hasTimedOut = end.time - invokedAtNs >= secondsToNs(this.#timeoutOf(process)) * TIMED_OUT_SHARE;
+    if (!hasTimedOut || invokedAtNs < (this.#servedAtNs.get(node) ?? Infinity) || !usesOldKey(end)) return;
+    this.waitsForKeys = true;
+    this.timeoutSeconds = recoverySeconds;
+  }
+
+  /** Whether the client of this process is open, and gives up too early for a slow key. */
+  isImpatient(process: number): boolean {
+    return this.waitsForKeys && (this.#timeouts.get(process) ?? Infinity) < this.timeoutSeconds;
+  }
+
+  #timeoutOf(process: number): number {
+    return this.#timeouts.get(process) ?? this.#options.opTimeoutSeconds;
   }
 
   #backOff(waitedNs: number): void {
@@ -89,9 +130,9 @@ export class Recovery {
 
   /** Call this if an operation of the recovery did not succeed. Returns whether its thread needs a new client. */
   replacesClient(process: number, operation: Invocation, elapsedNs: number): boolean {
-    const { contacts, isPrimary, opTimeoutSeconds } = this.#options;
+    const { contacts, isPrimary } = this.#options;
     const thread = this.#threadOf(process);
-    if ((this.#patient.get(process) ?? opTimeoutSeconds) < this.timeoutSeconds) return true;
+    if (this.#timeoutOf(process) < this.timeoutSeconds) return true;
     const contact = this.#contactOf(process);
     // A node that does not answer at all has not recovered, whatever its role.
     const isAnswer = elapsedNs < secondsToNs(this.timeoutSeconds) / 2;

@@ -30,7 +30,8 @@ type Habit =
   | 'unlocks-late'
   | 'cold'
   | 'fails-cas'
-  | 'locks-first';
+  | 'locks-first'
+  | 'drowsy';
 
 /** Registers of one node. The habit begins with its first restart. */
 function desk(habit: Habit, workload: AnyWorkload = registers()): Target {
@@ -61,7 +62,8 @@ function desk(habit: Habit, workload: AnyWorkload = registers()): Target {
         // One disk serves the reads in turn, also those that their clients have given up.
         const isCold = habit === 'cold' && f === 'read' && key < old.size - 12;
         if (isCold) busyUntilMs = Math.max(busyUntilMs, clock.wall()) + 3_000;
-        const ms = hangs ? timeoutMs : isCold ? busyUntilMs - clock.wall() : 1;
+        const isAsleep = habit === 'drowsy' && typeof key === 'number' && clock.wall() - firstMs > 6_000;
+        const ms = hangs ? timeoutMs : isCold ? busyUntilMs - clock.wall() : isAsleep ? 6_000 : 1;
         await new Promise<void>((resolve) => void timers.after(Math.min(ms, timeoutMs), resolve));
         if (ms >= timeoutMs) throw new Error('no answer');
         if (!isReady) throw new DidNotHappen('starting');
@@ -106,14 +108,19 @@ test.each<[Habit, boolean | 'unknown', RegExp]>([
   expect(result.checkers.liveness?.evidence?.unseen).toBeUndefined();
 });
 
-test.each<[string, Habit, Partial<PlanOptions>]>([
-  ['a slow store', 'cold', {}],
-  ['a huge run', 'none', { rate: 3_000, opsPerKey: 1 }],
-])('%s stays valid, and names what was left out', async (_, habit, options) => {
+test.each<[string, Habit, Partial<PlanOptions>, RegExp]>([
+  ['keys that are slower than the timeout', 'drowsy', {}, /^$/],
+  ['the same with a short timeout', 'drowsy', { opTimeoutSeconds: 0.3 }, /^$/],
+  ['too many slow keys', 'drowsy', { opsPerKey: 1, rate: 200 }, /^Not all keys .* a last read of \d+ of \d+ keys/],
+  ['a slow disk', 'cold', { recoverySeconds: 60 }, /^$/],
+  ['a slow disk and too little time', 'cold', { recoverySeconds: 10 }, /^Not all keys were checked/],
+  ['a huge run', 'none', { rate: 3_000, opsPerKey: 1 }, /^$/],
+])('a correct store with %s is valid, unless the time ends', async (_, habit, options, words) => {
   const target = desk(habit);
-  const { because, checkers } = await runOn(target, planFor(target, options));
-  expect(because).toBe('');
-  expect(checkers.liveness?.evidence?.unseen).toEqual([expect.stringMatching(/^a last read of \d+ of \d+ keys$/)]);
+  const { because, valid, checkers } = await runOn(target, planFor(target, options));
+  expect(because).toMatch(words);
+  expect(valid).toBe(because === '' || 'unknown');
+  expect(checkers.liveness?.evidence?.unseen).toBeUndefined();
 });
 
 test.each<Habit>(['forgets-old', 'locks-old'])('%s shrinks, and the correct twin passes its replay', async (habit) => {

@@ -3,6 +3,7 @@
  * more. The checkers of the workload judge the answers, and `liveness` the keys that get none.
  */
 import { functionOf } from '../../../checkers/each-kind.ts';
+import { recoveryTimeoutSeconds } from '../../../checkers/liveness.ts';
 import { healedAt } from '../../../checkers/nemesis.ts';
 import { keysText, type UncheckedKeys, unservedKeys } from '../../../checkers/unserved-keys.ts';
 import type { Invocation, Op } from '../../../histories/op.ts';
@@ -16,10 +17,11 @@ import type { FinalKeys } from '../../workloads/final-keys.ts';
 import { ttlOf } from '../../workloads/lock.ts';
 import { type AnyWorkload, countsAsWrite } from '../../workloads/workload.ts';
 import { textOf } from '../clients/read-back.ts';
+import type { Recovery } from '../clients/recovery.ts';
 import { KeySweep, type SweptKey } from './key-sweep.ts';
 
-/** The most keys that are read, and the most that are written. */
-const MOST_KEYS = 10_000;
+/** An answer is slow after this share of the usual timeout. */
+const SLOW_SHARE = 0.25;
 
 /** A lease may end late, and then a failed attempt may hold the next one. */
 const LEASES_PER_RECOVERY = 4;
@@ -29,7 +31,7 @@ interface Run {
   readonly workload: AnyWorkload;
   /** It grows. */
   readonly history: readonly Op[];
-  readonly timeoutSeconds: number;
+  readonly recovery: Pick<Recovery, 'timeoutSeconds' | 'isImpatient'>;
   nowNs(): number;
   /** The reads that `ReadBack` still waits for. They come first, and the run is not valid without them. */
   due(): readonly Invocation[];
@@ -62,19 +64,32 @@ export function demandedKeys({ plan, workload }: Pick<Run, 'plan' | 'workload'>)
   return mayStayTaken ? undefined : keys;
 }
 
+/** Returns a test for operations on the keys that the load has written. Call that only after the healing. */
+export function oldKeysIn(history: readonly Op[], workload: AnyWorkload): (operation: Invocation) => boolean {
+  let written: ReadonlyMap<Key, Written> | undefined;
+  return (operation) => {
+    const keys = finalKeysOf(workload);
+    if (keys === undefined) return false;
+    written ??= writtenKeys(history, healedAt(history) ?? history.length, keys);
+    const { read = [], write = [] } = keys.keysOf(operation);
+    return [...read, ...write].some((key) => written?.has(key));
+  };
+}
+
 /** Call this after the end of the workload. */
 export async function checkKeys(run: Run): Promise<UncheckedKeys | undefined> {
   const keys = finalKeysOf(run.workload);
   if (keys === undefined) return undefined;
   const check = new FinalCheck(run, keys);
   const reads = await check.read();
-  const writes = reads.length === 0 ? await check.write() : [];
-  const unchecked = { reads, writes, leftOut: check.leftOut, overwritten: run.overwritten };
+  const writes = reads.length + check.late.length === 0 ? await check.write() : [];
+  const unchecked = { reads, writes, leftOut: check.leftOut, late: check.late, overwritten: run.overwritten };
   return Object.values(unchecked).some(({ length }) => length > 0) ? unchecked : undefined;
 }
 
 class FinalCheck {
   readonly leftOut: string[] = [];
+  readonly late: string[] = [];
   readonly #run: Run;
   /** A write would hide what has become of these keys. */
   #unread: ReadonlySet<Key> = new Set();
@@ -99,9 +114,12 @@ class FinalCheck {
       const read = isRead ? undefined : this.#keys.read?.(key, last);
       if (read !== undefined) reads.set(key, read);
     }
-    const { failed, left } = await this.#sweep([...reads].map(([key, read]) => ({ key, operation: () => read })));
+    const { failed, left, isLate } = await this.#sweep(
+      [...reads].map(([key, read]) => ({ key, operation: () => read })),
+    );
     this.#unread = new Set(left);
-    if (left.length > 0) this.leftOut.push(`a last read of ${left.length} of ${this.#written.size} keys`);
+    const gaps = isLate ? this.late : this.leftOut;
+    if (left.length > 0) gaps.push(`a last read of ${left.length} of ${this.#written.size} keys`);
     const hasUnread = this.#keys.lacksRead && [...this.#written.values()].some(({ isRead }) => !isRead);
     if (hasUnread) this.leftOut.push('a last read of the keys of the load');
     return [...new Set([...failed.flatMap((key) => reads.get(key) ?? []), ...due()].map(textOf))];
@@ -114,8 +132,9 @@ class FinalCheck {
     if (wanted.length === 0) return [];
     const isAllowed = demandedKeys(this.#run) !== undefined && mayWrite?.(history) !== false;
     const writes = isAllowed ? this.#writesOf(spread(wanted)) : [];
-    const { failed, left } = await this.#sweep(writes);
-    if (isAllowed && failed.length === 0) {
+    const { failed, left, isLate } = await this.#sweep(writes);
+    if (isLate) this.late.push(`a last write to ${left.length} of ${wanted.length} keys`);
+    if (isAllowed && !isLate && failed.length === 0) {
       // A transfer that has waited for one account was also an attempt on another, which needs a turn of its own.
       const others = unservedKeys(history, {
         healed: this.#healed,
@@ -126,7 +145,7 @@ class FinalCheck {
     }
     if (afterWrites && left.length < writes.length) await this.#run.sendEnding(afterWrites(history));
     if (failed.length > 0) return [...new Set([...failed, ...left])].map(String);
-    if (left.length > 0) this.leftOut.push(`a last write to ${keysText(left)}`);
+    if (left.length > 0 && !isLate) this.leftOut.push(`a last write to ${keysText(left)}`);
     if (writes.length < wanted.length) this.leftOut.push('a last write to the keys of the load');
     return [];
   }
@@ -147,21 +166,30 @@ class FinalCheck {
     });
   }
 
-  /** It may take as long as the load, which had the time to write all these keys. */
-  async #sweep(all: readonly Omit<SweptKey, 'threads'>[]): Promise<Record<'failed' | 'left', readonly Key[]>> {
-    const { plan, nowNs, send, timeoutSeconds } = this.#run;
+  /** It may take as long as the load, which had the time to write all these keys, and longer for slow ones. */
+  async #sweep(all: readonly Omit<SweptKey, 'threads'>[]): Promise<Swept> {
+    const { plan, nowNs, send, recovery } = this.#run;
     const chosen = all
-      .slice(0, MOST_KEYS)
       .map((one) => ({ ...one, threads: this.#threadsFor(one.operation(1, '')) }))
       .filter(({ threads }) => threads.length > 0);
     const sweep = new KeySweep(chosen, {
-      untilNs: nowNs() + secondsToNs(plan.recoverySeconds + plan.timeLimitSeconds),
+      untilNs: nowNs() + secondsToNs(2 * plan.recoverySeconds + plan.timeLimitSeconds),
       recoveryNs: secondsToNs(plan.recoverySeconds),
-      timeoutNs: secondsToNs(timeoutSeconds),
+      timeoutNs: () => secondsToNs(recovery.timeoutSeconds),
+      isImpatient: (process) => recovery.isImpatient(process),
+      slowNs: secondsToNs(recoveryTimeoutSeconds(plan.opTimeoutSeconds) * SLOW_SHARE),
     });
     if (chosen.length > 0) await send(sweep);
-    return { failed: sweep.failed, left: all.map(({ key }) => key).filter((key) => !sweep.served.has(key)) };
+    const left = all.map(({ key }) => key).filter((key) => !sweep.served.has(key));
+    return { failed: sweep.failed, left, isLate: !sweep.hasGivenUp && sweep.served.size < chosen.length };
   }
+}
+
+interface Swept {
+  readonly failed: readonly Key[];
+  readonly left: readonly Key[];
+  /** The time was over before each key had its turn. */
+  readonly isLate: boolean;
 }
 
 interface Written {

@@ -1,6 +1,6 @@
 /**
- * Sends one operation for each of many keys, until it succeeds. It must not overload a slow system, so it begins with two at
- * a time, and adds more only while answers are quick. A key that times out, or fails twice, is retried alone. If it fails
+ * Sends one operation for each of many keys, until it succeeds. It must not overload a slow system, so it begins with four at
+ * a time, and adds more only while answers come in time. A key that times out, or fails twice, is retried alone. If it fails
  * for the whole time for recovery, the sweep ends, because the run cannot be valid any more.
  */
 import { ATTEMPTS_ON_KEY } from '../../../checkers/unserved-keys.ts';
@@ -22,19 +22,26 @@ interface SweepOptions {
   /** After this time no further key is begun. */
   readonly untilNs: number;
   readonly recoveryNs: number;
-  readonly timeoutNs: number;
+  /** Of the clients that are opened now. It grows after a timeout. */
+  timeoutNs(): number;
+  /** See `Recovery.isImpatient`. */
+  isImpatient(process: number): boolean;
+  /** A failure after this time is no refusal. */
+  readonly slowNs: number;
 }
 
 interface Task extends SweptKey {
   attempts: number;
   invokedAtNs: number;
+  /** Its last attempt was slow, and has failed. */
+  isSlow?: boolean;
   /** Since when it is retried alone. */
   aloneSinceNs?: number;
 }
 
-/** An answer is quick within this share of the timeout. */
-const QUICK_SHARE = 0.25;
-const MOST_OPEN = 4;
+const FIRST_WIDTH = 4;
+/** A quick answer does not show that slow keys are served side by side, so it adds only this much to the width. */
+const QUICK_GROWTH = 0.05;
 
 /** Unlike other generators it changes itself in `update`, so only the interpreter can run it. */
 export class KeySweep implements Generator<Invocation> {
@@ -44,7 +51,7 @@ export class KeySweep implements Generator<Invocation> {
   readonly #refused: Task[] = [];
   readonly #suspects: Task[] = [];
   readonly #open = new Map<Thread, Task>();
-  #width = 2;
+  #width = FIRST_WIDTH;
   #turn = 0;
   #hasGivenUp = false;
   #retryAtNs = 0;
@@ -52,6 +59,11 @@ export class KeySweep implements Generator<Invocation> {
   constructor(keys: readonly SweptKey[], options: SweepOptions) {
     this.#options = options;
     this.#untried = keys.map((key) => ({ ...key, attempts: 0, invokedAtNs: 0 }));
+  }
+
+  /** Whether a key has failed for the whole time for recovery. */
+  get hasGivenUp(): boolean {
+    return this.#hasGivenUp;
   }
 
   /** The keys that were tried without a success. */
@@ -64,8 +76,10 @@ export class KeySweep implements Generator<Invocation> {
     if (task === undefined && this.#open.size === 0) return null;
     const isAlone = this.#suspects.length > 0;
     const free = task?.threads.filter((thread) => context.free.includes(thread)) ?? [];
-    const thread = free[this.#turn % free.length];
-    if (task === undefined || thread === undefined || this.#open.size >= (isAlone ? 1 : this.#width))
+    const patient = task?.isSlow ? free.filter((one) => !this.#options.isImpatient(Number(context.process(one)))) : [];
+    const fitting = patient.length > 0 ? patient : free;
+    const thread = fitting[this.#turn % fitting.length];
+    if (task === undefined || thread === undefined || this.#open.size >= (isAlone ? 1 : Math.floor(this.#width)))
       return { scheduled: 'pending', until: Number.POSITIVE_INFINITY, rest: this };
     const op = task.operation(task.attempts + 1, String(context.process(thread)));
     return { scheduled: { thread, time: Math.max(context.time, isAlone ? this.#retryAtNs : 0), op }, rest: this };
@@ -101,18 +115,28 @@ export class KeySweep implements Generator<Invocation> {
   }
 
   #complete(task: Task, isOk: boolean, timeNs: number): void {
-    const { recoveryNs, timeoutNs } = this.#options;
-    const isQuick = timeNs - task.invokedAtNs < timeoutNs * QUICK_SHARE;
-    this.#width = isQuick ? Math.min(this.#width + 1, MOST_OPEN) : Math.ceil(this.#width / 2);
+    const { recoveryNs, timeoutNs, slowNs } = this.#options;
+    const isQuick = timeNs - task.invokedAtNs < slowNs;
     if (isOk) {
+      if (timeNs - task.invokedAtNs < timeoutNs() / 2) this.#width += isQuick ? QUICK_GROWTH : 1;
       this.served.add(task.key);
-      if (task === this.#suspects[0]) this.#suspects.shift();
+      if (task === this.#suspects[0]) this.#clearSuspects();
       return;
     }
+    task.isSlow = !isQuick;
+    if (!isQuick) this.#width = Math.max(this.#width / 2, Math.min(this.#width, 2));
     // The system may still work on each request that has timed out, and a retry would wait behind all of them.
     const backlogNs = isQuick || task.aloneSinceNs !== undefined ? 0 : timeNs - task.invokedAtNs;
     this.#retryAtNs = Math.max(this.#retryAtNs, timeNs + msToNs(RETRY_DELAY_MS)) + backlogNs;
     if (task.aloneSinceNs === undefined) (isQuick && task.attempts === 1 ? this.#refused : this.#suspects).push(task);
     else this.#hasGivenUp = task.attempts >= ATTEMPTS_ON_KEY && timeNs - task.aloneSinceNs >= recoveryNs;
+  }
+
+  /** The first suspect was only slow, so those that have timed out once may try side by side again. */
+  #clearSuspects(): void {
+    for (const task of this.#suspects.splice(0).slice(1)) {
+      if (task.attempts === 1) this.#untried.unshift(task);
+      else this.#suspects.push(task);
+    }
   }
 }

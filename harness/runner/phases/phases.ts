@@ -7,7 +7,7 @@ import { secondsToNs } from '../../core/time.ts';
 import type { RunClock } from '../../environments/environment.ts';
 import type { Generator } from '../../generators/generator.ts';
 import { clients } from '../../generators/threads.ts';
-import { stagger, timeLimit } from '../../generators/timing.ts';
+import { growingTimeLimit, stagger, timeLimit } from '../../generators/timing.ts';
 import type { TestPlan } from '../../plan/plan.ts';
 import { targetNameIn } from '../../plan/test.ts';
 import type { AnyWorkload, Companion, LoadOptions } from '../../workloads/workload.ts';
@@ -103,20 +103,22 @@ async function recover(context: RunContext): Promise<void> {
   const send = async (generator: Generator<Invocation>): Promise<void> => {
     if (!isStopped()) await interpreter.run(generator, { atHome: true });
   };
-  const limitNs = secondsToNs(plan.recoverySeconds + (workload.quietSeconds ?? 0));
+  // One request for a slow key may take the whole time, and must not use up that of the others.
+  const limitNs = (): number =>
+    secondsToNs(plan.recoverySeconds * (recovery.waitsForKeys ? 2 : 1) + (workload.quietSeconds ?? 0));
   const options = { ...context.load, history, hasWaitedInVain: context.checks?.hasWaitedInVain };
   recovery.begin(clock.now());
-  await send(timeLimit(limitNs, workload.finalGenerator(options)));
+  await send(growingTimeLimit(limitNs, workload.finalGenerator(options)));
   const unchecked = await checkKeys({
     plan,
     workload,
     history,
-    timeoutSeconds: recovery.timeoutSeconds,
+    recovery,
     nowNs: () => clock.now(),
     due: () => (workload.readsAllAtEnd ? [] : (context.readBack?.due ?? [])),
     overwritten: [...(context.readBack?.overwritten ?? [])],
     send,
-    sendEnding: (ending) => send(timeLimit(limitNs, ending)),
+    sendEnding: (ending) => send(growingTimeLimit(limitNs, ending)),
   });
   if (isStopped()) return;
   if (unchecked !== undefined) recorder.record({ process: 'nemesis', type: 'info', ...uncheckedKeys(unchecked) });

@@ -8,6 +8,7 @@ import { clientsFindLeader, contactOf, contactsOf, isPrimary } from '../clients/
 import { ReadBack } from '../clients/read-back.ts';
 import { Recovery } from '../clients/recovery.ts';
 import type { Deployment } from '../deployment.ts';
+import { oldKeysIn } from '../phases/final-check.ts';
 import { drawsProbe } from '../promises/drawn-probe.ts';
 import { PromiseWatch } from '../promises/watch.ts';
 import { checksTrials, TrialChecks } from '../trials/checks.ts';
@@ -25,7 +26,7 @@ export interface Watchers {
 export function watchersOf(run: WatchedRun, deployment: Deployment): Watchers {
   const { test, cluster } = run;
   const { coverage, script, logs, restartRules, leaders } = deployment;
-  const recovery = recoveryOf(test, cluster);
+  const recovery = recoveryOf(run);
   const readBack = readBackOf(test, cluster);
   const checks = checksTrials(test) ? new TrialChecks(run) : undefined;
   const promises = new PromiseWatch(deployment, { ...run, recovery, readBack, checks });
@@ -34,7 +35,7 @@ export function watchersOf(run: WatchedRun, deployment: Deployment): Watchers {
   return { all, recovery, readBack, promises, checks };
 }
 
-function recoveryOf(test: Test, cluster: Cluster): Recovery {
+function recoveryOf({ test, cluster, history }: WatchedRun): Recovery {
   const { plan } = test;
   return new Recovery({
     ...plan,
@@ -42,6 +43,7 @@ function recoveryOf(test: Test, cluster: Cluster): Recovery {
     contactOf: (process) => contactOf(test, process),
     isPrimary: (node) => isPrimary(cluster, node),
     kindOf: test.workload.kindOf,
+    usesOldKey: oldKeysIn(history, test.workload),
   });
 }
 

@@ -340,6 +340,12 @@ const agingKeys = (habit: string) => ({
 const keyLockedUntil = (seconds: number, key = 12) =>
   agingKeys(`if (f === 'write' && value.key === ${key} && seconds < ${seconds}) throw new Error('lock wait timeout');`);
 
+/** The harness gives up a client after twice `--op-timeout`. */
+function slowKey(seconds: number) {
+  const system = agingKeys(`if (value.key === 0) await new Promise((done) => timers.after(${1_000 * seconds}, done));`);
+  return { ...system, flags: [...system.flags, '--op-timeout', '1'] };
+}
+
 const keysWithTombstones = (exists: string) =>
   inMemory(
     "'exists'",
@@ -558,6 +564,8 @@ export const SYSTEMS: readonly System[] = [
   { name: 'set-with-outage-and-loss', fails: 'set', ...setWithOutage('value.element !== 3') },
   { name: 'key-that-is-unlocked-late', ...keyLockedUntil(5) },
   { name: 'key-that-stays-locked', fails: 'liveness', ...keyLockedUntil(Number.POSITIVE_INFINITY) },
+  { name: 'idle-key-that-is-slow', ...slowKey(3) },
+  { name: 'idle-key-that-never-answers', fails: 'liveness', ...slowKey(1_000) },
   { name: 'idle-key-that-is-unlocked-late', ...keyLockedUntil(5, 0) },
   { name: 'idle-key-that-stays-locked', fails: 'liveness', ...keyLockedUntil(Number.POSITIVE_INFINITY, 0) },
   {

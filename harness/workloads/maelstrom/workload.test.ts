@@ -12,7 +12,13 @@ const SILENCE = { ms: 1_000, error: 'no answer' };
 
 /** A client reads key 0 after the healing. Then each of its reads of key 1 fails in the given way. */
 function verdictAfter(failures: readonly (typeof REFUSAL)[]) {
-  const unchecked = uncheckedKeys({ reads: ['read {"key":1}'], writes: [], leftOut: [LEFT_OUT], overwritten: [] });
+  const unchecked = uncheckedKeys({
+    reads: ['read {"key":1}'],
+    writes: [],
+    leftOut: [LEFT_OUT],
+    late: [],
+    overwritten: [],
+  });
   const history = historyFrom([
     ...[0, 1].flatMap((key): EventLine[] => [
       [2 * key, 0, 'invoke', 'write', { key, value: 1 }],

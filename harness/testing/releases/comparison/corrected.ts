@@ -11,6 +11,11 @@ const ofOlderForm = (name: string): string => `backend: ${name} in a file of 0.3
 
 export const CORRECTED: readonly Correction[] = [
   {
+    because: 'A slow key gets the whole time for recovery.',
+    differences: ['exit 1 -> 0'],
+    rows: ['system: idle-key-that-is-slow'],
+  },
+  {
     because: 'The end of a run writes to every key.',
     differences: ['exit 0 -> 1'],
     rows: ['system: idle-key-that-stays-locked'],
