@@ -43,7 +43,13 @@ import {
   type TestPlan,
   threadsOf,
 } from './plan.ts';
-import { asksForFinalProbe, showsSteps, withPromisedMeans, withPromisedTrials } from './survived-faults.ts';
+import {
+  asksForFinalProbe,
+  showsSteps,
+  withPromisedFaults,
+  withPromisedMeans,
+  withPromisedTrials,
+} from './survived-faults.ts';
 
 /** Checks the options and returns the plan. Throws UserError. */
 export function planOf(options: PlanOptions): TestPlan {
@@ -71,7 +77,8 @@ export function planOf(options: PlanOptions): TestPlan {
     settings,
     nodes: options.nodes,
   };
-  const withTrials = { ...options, nemesis: withPromisedTrials(options.nemesis, target, run) };
+  const named = withPromisedFaults(options.nemesis, target, { ...run, ...zones });
+  const withTrials = { ...options, nemesis: withPromisedTrials(named, target, run) };
   const nemesis = withPromisedMeans(checkedNemeses({ target, environment, options: withTrials }), target, run);
   const isOwn = target.file !== undefined || !isBuiltIn(target.name);
   // The probe needs new clients at the nodes that are left, which only independent operations allow. Other runs
@@ -193,8 +200,7 @@ interface Parts {
 
 /** Returns the plan's field `nemesis`. Throws UserError if one of the nemeses cannot run. */
 function checkedNemeses({ target, environment, options }: Parts): string {
-  const { upgradeTo } = options;
-  const listed = possibleForAll(options.nemesis, target, environment);
+  const { upgradeTo, nemesis: listed } = options;
   const nemeses = parseNemeses(listed, nemesesOf(target));
   if (options.reproduction === undefined) refuseUnusedUpgrade(upgradeTo, [listed], target);
   if (nemeses.filter(({ needsThreads }) => needsThreads).length > 1)
@@ -395,14 +401,6 @@ export function refuseUnknownNodes(nemesis: string, nodes: number, protocol: Pro
   throw new UserError(
     `nemesis ${nemesis}: there is no node ${unknown}, because a cluster of ${nodes} has ${names[0]} to ${names.at(-1)}`,
   );
-}
-
-/** `all` stands for the nemeses that the environment supports. The plan names them if it lacks some. */
-function possibleForAll(nemesis: string, target: Target, { offers }: Environment): string {
-  if (nemesis.trim() !== 'all') return nemesis;
-  const all = parseNemeses(nemesis, nemesesOf(target));
-  const possible = all.filter(({ needs }) => needs.every((kind) => offers.has(kind)));
-  return possible.length === 0 || possible.length === all.length ? nemesis : possible.map(({ name }) => name).join();
 }
 
 function refuseProgram(target: Target, { name, runsOnlyServices }: Environment): void {

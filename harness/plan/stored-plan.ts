@@ -14,6 +14,7 @@ import { ROWS, valuesOf } from '../core/options.ts';
 import { changesSince, harnessVersions, type MadeWith } from '../core/versions.ts';
 import { HARNESS, shellWord } from '../core/wording.ts';
 import { targetOfStoredRun } from '../definitions/loading/target-files.ts';
+import { environmentOf, targetNamed } from '../definitions/names.ts';
 import { promiseIn } from '../definitions/promises/promise.ts';
 import type { Protocol } from '../environments/maelstrom/protocol.ts';
 import { readOptions } from '../environments/options.ts';
@@ -21,6 +22,7 @@ import { presentPlan } from '../old-formats/plans.ts';
 import type { PlanOptions, TestPlan } from './plan.ts';
 import { planOf } from './plan-of.ts';
 import { parseReproduction } from './reproduction/read.ts';
+import { ALL, faultsOfAll, usualNemeses } from './survived-faults.ts';
 
 /** A plan does not store these values, although their options may have other defaults. */
 const LEFT_OUT = { failoverSeconds: 0, readBack: false };
@@ -93,10 +95,18 @@ export function standInOf(plan: JsonObject, file: string): Target | undefined {
 
 function checkedPlan(options: PlanOptions, where: string): TestPlan {
   try {
-    return planOf(options);
+    return options.nemesis === ALL ? planWithAll(options) : planOf(options);
   } catch (error) {
     throw error instanceof UserError ? new UserError(`${where}: ${error.message}`) : error;
   }
+}
+
+/** A plan says `all` only if its run had all usual nemeses. It keeps them, whatever its target promises today. */
+function planWithAll(options: PlanOptions): TestPlan {
+  const target = typeof options.target === 'string' ? targetNamed(options.target) : options.target;
+  const { offers } = environmentOf(target, options.env, options);
+  const plan = planOf({ ...options, nemesis: usualNemeses(target, offers).join() || ALL });
+  return faultsOfAll(target, { ...plan, offers }) === ALL ? { ...plan, nemesis: ALL } : plan;
 }
 
 /** The target file that a stored plan names; undefined for a built-in target. */

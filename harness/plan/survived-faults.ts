@@ -1,16 +1,17 @@
 /** Tells which faults a target promises to survive, and keeps the adversary and the trials within them. */
 import { ADVERSARY, isAdversary, meansFor } from '../../nemesis/adversary/index.ts';
 import { MEANS, type Means, nemesesFor, ORDINARY_FAULTS } from '../../nemesis/adversary/means.ts';
+import { needsZones } from '../../nemesis/aiming/victims.ts';
 import { familyOf } from '../../nemesis/decisions/decision.ts';
 import { classesOfNemesis, RESTART } from '../../nemesis/decisions/fault-class.ts';
-import { traitsOf } from '../../nemesis/index.ts';
+import { parseNemeses, resolveNemesis, traitsOf } from '../../nemesis/index.ts';
 import { KILL } from '../../nemesis/processes/kill.ts';
 import { PROBE_FAULT } from '../../nemesis/scenarios/probe.ts';
 import { isTrials, NO_PROBE, TRIALS, trialsWith, wordsOfTrials } from '../../nemesis/scenarios/trials.ts';
 import { isService, type Target, type Variant } from '../../targets/target.ts';
 import { UserError } from '../core/errors.ts';
 import { kindOfRun } from '../core/run-kind.ts';
-import { nemesesOf } from '../definitions/names.ts';
+import { isBuiltIn, nemesesOf } from '../definitions/names.ts';
 import type { Environment } from '../environments/environment.ts';
 import { speaksMaelstrom } from '../environments/maelstrom/protocol.ts';
 import { DEFAULTS, type TestPlan } from './plan.ts';
@@ -33,6 +34,49 @@ export function survives({ faults, fatal }: Partial<Variant>, name: string): boo
   const equals = Object.entries(traitsOf(name).sharpens ?? {});
   const named = equals.filter(([word]) => name.split(/[:+]/).includes(word));
   return equals.length > 0 && (named.length > 0 ? named : equals).every(([, fault]) => isListed(fault));
+}
+
+/** The faults of campaigns and of `--nemesis all`: those that the variant lists, or else the `usual` ones that it survives. */
+export const promisedFaults = (variant: Partial<Variant>, usual: readonly string[]): readonly string[] =>
+  variant.faults ?? usual.filter((name) => survives(variant, name));
+
+/** The nemeses that `all` has for a target that promises to survive everything. */
+export function usualNemeses(target: Target, offers: Room['offers']): readonly string[] {
+  const all = parseNemeses(ALL, nemesesOf(target));
+  return all.filter(({ needs }) => needs.every((kind) => offers.has(kind))).map(({ name }) => name);
+}
+
+export const ALL = 'all';
+
+type Planned = Promised & Room & Pick<TestPlan, 'zones'>;
+
+/** Replaces `all` by its faults. Throws UserError. */
+export function withPromisedFaults(nemesis: string, target: Target, plan: Planned): string {
+  if (nemesis.trim() !== ALL) return nemesis;
+  const faults = faultsOfAll(target, plan);
+  if (faults !== '') return faults;
+  throw new UserError(
+    `${target.name} promises to survive no fault with these options, so "all" selects none: name the nemeses, as in --nemesis partition`,
+  );
+}
+
+/** The list of the promised faults that can run side by side here. It is `all` if no nemesis is left out or added. */
+export function faultsOfAll(target: Target, plan: Planned): string {
+  const [usual, families] = [usualNemeses(target, plan.offers), nemesesOf(target)];
+  if (usual.length === 0) return ALL;
+  const fits = (name: string): boolean => {
+    const one = resolveNemesis(name, families);
+    if (one === undefined || one.scenario || one.needsUpgradeTo || aimsOrdinaryFaults(name)) return false;
+    if (isAdversary(name, target.nemeses) || (needsZones(name) && plan.zones === undefined)) return false;
+    return one.needs.every((kind) => plan.offers.has(kind));
+  };
+  // The variants of the built-in targets list faults to aim a search, and their claims are about all of them.
+  const promising = target.file === undefined && isBuiltIn(target.name) ? { ...target, variants: [] } : target;
+  const faults = promised(promising, plan, (variant) =>
+    promisedFaults(variant, usual).filter((name) => usual.includes(name) || fits(name)),
+  );
+  const every = parseNemeses(ALL, families);
+  return every.length === faults.length && every.every(({ name }) => faults.includes(name)) ? ALL : faults.join();
 }
 
 /** Whether the variants that are nearest to this plan allow any fault that restarts a node. */

@@ -26,7 +26,7 @@ export function startOptions(targetFile?: string): StartOptions {
     environments: Object.entries(environments).map(([name, { summary }]) => ({ name, summary })),
     nemeses: [
       { name: 'none', summary: 'no faults' },
-      { name: 'all', summary: 'every nemesis that the environment supports, one after another' },
+      { name: 'all', summary: 'the faults that the target promises to survive, one after another' },
       ...Object.entries<NemesisFamily>(nemeses).flatMap(([name, { summary, shapes }]): NamedOption[] => [
         { name, summary },
         ...Object.entries(shapes).map(([shape, about]) => ({ name: `${name}:${shape}`, summary: about })),

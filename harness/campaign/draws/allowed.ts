@@ -8,7 +8,7 @@ import { POINTS, pointsWithin } from '../../../nemesis/storage/crash-points.ts';
 import { FAILED_SYNC } from '../../../nemesis/storage/disk.ts';
 import { isService, type Target, type Variant } from '../../../targets/target.ts';
 import type { Environment } from '../../environments/environment.ts';
-import { aimsOrdinaryFaults, meansWithin, survives } from '../../plan/survived-faults.ts';
+import { aimsOrdinaryFaults, meansWithin, promisedFaults, survives } from '../../plan/survived-faults.ts';
 import { type Entry, isFixed } from '../entry.ts';
 import type { Profile } from './profile.ts';
 
@@ -47,7 +47,7 @@ export function drawableShapes(family: string, all: NemesisFamilies, hasZones: b
 /** The faults to draw from. */
 export function faultsOf(entry: Entry, variant: Variant): readonly string[] {
   const { faults } = variant;
-  if (!isFixed(entry, 'nemeses')) return faults ?? entry.nemeses.filter((name) => survives(variant, name));
+  if (!isFixed(entry, 'nemeses')) return promisedFaults(variant, entry.nemeses);
   if (faults === undefined) return entry.nemeses;
   const narrower = faults.filter((fault) =>
     entry.nemeses.some((name) => fault.startsWith(`${name}:`) || (fault !== name && includesStalls(name, fault))),

@@ -35,7 +35,7 @@ import {
   refuseUnknownNodes,
   refuseUnusedUpgrade,
 } from '../../plan/plan-of.ts';
-import { survives } from '../../plan/survived-faults.ts';
+import { promisedFaults, survives } from '../../plan/survived-faults.ts';
 import {
   AMOUNTS,
   amountsOf,
@@ -198,9 +198,7 @@ function nemesesIn(target: Target, environment: Environment, names: readonly str
   const families = nemesesOf(target);
   if (names === undefined || isAll(names)) {
     const ordinary = variantsOf(target).filter(({ isExtreme }) => !isExtreme);
-    const faults = ordinary.map(
-      (variant) => variant.faults ?? drawableNemeses(environment, families).filter((name) => survives(variant, name)),
-    );
+    const faults = ordinary.map((variant) => promisedFaults(variant, drawableNemeses(environment, families)));
     const all = faults.flat();
     const failsSyncs = target.promises?.survivesFailedSync && survives({ faults: all }, FAILED_SYNC);
     return [...new Set([...all, ...(failsSyncs ? [FAILED_SYNC] : [])])];
