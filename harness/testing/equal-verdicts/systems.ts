@@ -346,6 +346,17 @@ function slowKey(seconds: number) {
   return { ...system, flags: [...system.flags, '--op-timeout', '1'] };
 }
 
+/** It promises to survive these faults, and is tested with `all`. */
+function forgetsAtRestart(faults: readonly string[]) {
+  const { code, data } = notebook('held', 'writes');
+  return {
+    seconds: 10,
+    flags: ['--nemesis', 'all', '--nemesis-interval', '0.3', '--rate', '30'],
+    data: { ...data, variants: [{ workloads: ['rw-register'], settings: {}, faults: [...faults] }] },
+    code: code.replace("disk.read('state') ?? ", ''),
+  };
+}
+
 const keysWithTombstones = (exists: string) =>
   inMemory(
     "'exists'",
@@ -574,6 +585,8 @@ export const SYSTEMS: readonly System[] = [
     ...agingKeys("if (f === 'write' && value.key === 12) throw new DidNotHappen('read-only');"),
   },
   { name: 'register-that-drops-old-keys', fails: 'linearizable', ...agingKeys('state.lists.delete(0);') },
+  { name: 'memory-that-promises-no-restart', ...forgetsAtRestart(['pause']) },
+  { name: 'memory-that-promises-restarts', fails: 'linearizable', ...forgetsAtRestart(['pause', 'kill']) },
   { name: 'keys-with-tombstones', ...keysWithTombstones('(held ?? null) !== null') },
   { name: 'tombstones-that-exist', fails: 'linearizable', ...keysWithTombstones('held !== undefined') },
   { name: 'reentrant-locks', ...reentrantLocks('holds.pop()') },

@@ -11,19 +11,24 @@ const ofOlderForm = (name: string): string => `backend: ${name} in a file of 0.3
 
 export const CORRECTED: readonly Correction[] = [
   {
+    because: '--nemesis all has only the faults that the target promises to survive.',
+    differences: ['exit 1 -> 0'],
+    rows: ['new system: memory-that-promises-no-restart, test'],
+  },
+  {
     because: 'A slow key gets the whole time for recovery.',
     differences: ['exit 1 -> 0'],
-    rows: ['system: idle-key-that-is-slow'],
+    rows: ['new system: idle-key-that-is-slow, test'],
   },
   {
     because: 'The end of a run writes to every key.',
     differences: ['exit 0 -> 1'],
-    rows: ['system: idle-key-that-stays-locked'],
+    rows: ['new system: idle-key-that-stays-locked, test'],
   },
   {
     because: 'A probe no longer overwrites a lost write.',
     differences: ['exit 0 -> 1'],
-    rows: ['system: protocol-that-loses-its-key-before-a-probe'],
+    rows: ['new system: protocol-that-loses-its-key-before-a-probe, test'],
   },
   {
     because: 'The lines of a log that a real process deletes or rotates away are read.',
