@@ -181,7 +181,14 @@ export class ServiceCluster extends SimCluster {
     const folders = binaries?.folders ?? new RunFolders(request, DIRECTORY, true);
     const gate = request.needsGate ? new Gate(request.onPartFailure) : undefined;
     const nodeAt = (address: string) => nodes.find((node) => address.endsWith(systems.addresses.of(node)));
-    const servers = new RunServers({ saved: migrated?.servers, onServer: request.onServer, gate, nodeAt });
+    const servers = new RunServers({
+      saved: migrated?.servers,
+      onServer: request.onServer,
+      gate,
+      nodeAt,
+      logs: logPaths,
+      onLogPath: request.onLogPath,
+    });
     const founders = binaries && (program.founders?.(nodes) ?? nodes);
     const service = new SimulatedService({
       founders,
