@@ -50,6 +50,11 @@ export const CORRECTED: readonly Correction[] = [
     differences: ['exit 0 -> 2'],
     rows: ['identity: the accepted kind'],
   },
+  {
+    because: 'The entries of a stream are compared.',
+    differences: ['exit 0 -> 1'],
+    rows: ['new backend: a lost update in a stream'],
+  },
   { because: OLDER_FORM, differences: ['exit 0 -> 254'], rows: [ofOlderForm('a 503')] },
   {
     because: OLDER_FORM,
