@@ -20,6 +20,11 @@ test.each([
   expect(warn).toHaveBeenCalledTimes(warnings);
 });
 
+test('a plan that names no fabric is isolated, too', () => {
+  const { fabric: _, ...without } = own;
+  expect([asAllowed(without).fabric, asAllowed({ ...without, env: 'sim' }).fabric]).toEqual(['auto', undefined]);
+});
+
 test('a permission does not reach other runs that go on at the same time', async () => {
   const later = async () => asAllowed(await Promise.resolve(own)).fabric;
   expect(await Promise.all([allowing({ fabric: 'proxy' }, later), later()])).toEqual(['proxy', 'auto']);

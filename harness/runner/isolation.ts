@@ -3,6 +3,7 @@
  * so a plan can only ask for that. The present user allows it: with a typed flag, an option of a call, or a variable.
  */
 import { AsyncLocalStorage } from 'node:async_hooks';
+import { kindOfRun } from '../core/run-kind.ts';
 import { ANY_FABRIC } from '../environments/environment.ts';
 import { ENVIRONMENT_OPTIONS } from '../environments/options.ts';
 import type { TestPlan } from '../plan/plan.ts';
@@ -36,6 +37,9 @@ export function asAllowed(plan: TestPlan, warn?: (text: string) => void): TestPl
     warn?.(`ignoring ${flag}, because a file cannot turn network isolation off: to allow that, ${ALLOW_BY_VARIABLE}`);
     return asAllowed(rest, warn);
   };
+  // Without a fabric, the nodes would get proxies. Those of Maelstrom have only pipes.
+  const needsFabric = kindOfRun(plan).hasLocalProcesses && plan.protocol === undefined && !mayUseProxies(plan);
+  if (plan.fabric === undefined && needsFabric) return asAllowed({ ...plan, fabric: ANY_FABRIC }, warn);
   if (plan.fabric === 'proxy' && !mayUseProxies(plan)) return ignore('--fabric proxy', { ...plan, fabric: ANY_FABRIC });
   const refused = (['openNetwork', 'sshOpenPorts'] as const).find((name) => plan[name] && !allowed()[name]);
   if (refused === undefined) return plan;
