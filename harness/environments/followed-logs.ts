@@ -42,7 +42,6 @@ interface Options {
   onSeen?(place: LogPlace, id: string, isFirstTime: boolean): void;
   /** The file no longer has what was read from it. */
   onShrunk?(file: FollowedFile): void;
-  onGrown?(file: FollowedFile): void;
 }
 
 const CHUNK_BYTES = 2 ** 16;
@@ -103,7 +102,6 @@ export class FollowedLogs {
       file.tail = Buffer.concat([file.tail, bytes.subarray(-TAIL_BYTES)]).subarray(-TAIL_BYTES);
     }
     file.modifiedNs = mtimeNs;
-    if (file.length > before) this.#options.onGrown?.(file);
     return hasShrunk || file.length > before;
   }
 

@@ -42,6 +42,9 @@ interface Options extends LogSource {
 const POLL_MS = 1_000;
 /** Large logs are copied less often, so that this takes at most a twentieth of the time. */
 const PAUSE_FACTOR = 20;
+/** Nobody asks a node that was started again whether it is ready. It gets so much more time than the first start took. */
+const START_FACTOR = 3;
+const SHORTEST_START_MS = 1_000;
 const CHUNK_BYTES = 2 ** 16;
 
 export class LogCopies {
@@ -51,6 +54,10 @@ export class LogCopies {
   #losses = 0;
   #last: Promise<void> = Promise.resolve();
   #watch: LogWatch | undefined;
+  #startedAtMs = performance.now();
+  /** How long a start may take, and when the latest one is over. The first lasts until the cluster is ready. */
+  #startMs = Infinity;
+  #startingUntilMs = Infinity;
   /** The files of the latest copy that have not changed since the node was down. */
   #settled: ReadonlySet<string> = new Set();
   /** Those that had not changed since the copy before, while others had. */
@@ -69,17 +76,27 @@ export class LogCopies {
     const { directory, takeLogLines, paths: entries, scratch, onLogPath, onFailure } = this.#options;
     if (directory === undefined || takeLogLines !== undefined) return;
     const given = { directory, entries, scratch: join(scratch, 'followed'), onLogPath };
-    this.#watch ??= new LogWatch({ ...given, onFailure: (error) => onFailure(textOf(error)) });
+    const isStarting = (): boolean => performance.now() < this.#startingUntilMs;
+    this.#watch ??= new LogWatch({ ...given, isStarting, onFailure: (error) => onFailure(textOf(error)) });
     this.#watch.settle();
+    this.#startedAtMs = performance.now();
+    this.#startingUntilMs = this.#startedAtMs + this.#startMs;
   }
 
   clusterStarted(): void {
-    this.#watch?.clusterStarted();
+    this.#watch?.look();
+    this.#startMs = Math.max(SHORTEST_START_MS, START_FACTOR * (performance.now() - this.#startedAtMs));
+    this.#startingUntilMs = 0;
   }
 
   /** Call this while the node is down, before the files may lose lines. Like the other methods, it never rejects. */
   update(): Promise<void> {
-    return this.#enqueue(async () => (this.#watch ? this.#watch.settle() : this.#copy('down')));
+    return this.#enqueue(async () => {
+      if (this.#watch === undefined) return this.#copy('down');
+      this.#watch.settle();
+      // A power failure may shorten the files now.
+      this.#startingUntilMs = Infinity;
+    });
   }
 
   /** For programs that rotate their logs while they run. */

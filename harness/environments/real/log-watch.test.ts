@@ -3,7 +3,7 @@ import fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { filesBelow } from '../../core/files-below.ts';
 import { LogCopies } from './log-copies.ts';
 
@@ -13,6 +13,9 @@ async function watched(entry: string, steps: readonly string[]) {
   const [directory, stored, reported] = [join(root, 'node'), join(root, 'stored'), new Set<string>()];
   const at = (name = ''): string => join(directory, name);
   for (const folder of [at('logs'), stored]) fs.mkdirSync(folder, { recursive: true });
+  let nowMs = 0;
+  const clock = vi.spyOn(performance, 'now').mockImplementation(() => nowMs);
+  onTestFinished(() => clock.mockRestore());
   const copies = new LogCopies({
     paths: [entry],
     directory,
@@ -42,6 +45,9 @@ async function watched(entry: string, steps: readonly string[]) {
     remove: (name) => fs.rmSync(at(name)),
     ready: () => copies.clusterStarted(),
     restart: () => copies.follow(),
+    wait() {
+      nowMs += 1_100;
+    },
   };
   copies.follow();
   for (const step of steps) {
@@ -82,6 +88,16 @@ onLinux.each<[string, string, string[]]>([
     ['write log a', 'ready', 'write log b, restart, empty log', 'empty log', 'write log c'],
   ],
   [
+    'a script that writes before its program empties the log',
+    'log',
+    ['write log a', 'empty log', 'ready', 'write log b', 'write log c'],
+  ],
+  [
+    'a slow start that empties the log',
+    'log',
+    ['write log a, wait', 'ready', 'write log b, restart, wait, wait', 'empty log', 'write log c'],
+  ],
+  [
     'new data beside the log',
     'app.log',
     ['ready', 'write app.log a, write app.db x', 'write app.log b, write app.log c'],
@@ -94,7 +110,16 @@ onLinux.each<[string, string, string[]]>([
   ['a truncation', 'log', ['write log a', 'ready', 'write log b, empty log']],
   ['a truncation and longer lines', 'log', ['write log a', 'ready', 'write log b, empty log, write log longer']],
   ['a truncation of an empty log', 'log', ['empty log, age log', 'ready', 'write log b, empty log']],
-  ['a truncation long after a start', 'log', ['ready', 'empty log, restart', 'write log a', 'write log b, empty log']],
+  [
+    'a truncation long after a start',
+    'log',
+    ['ready', 'empty log, restart', 'write log a, wait', 'write log b, empty log'],
+  ],
+  [
+    'a truncation of a quiet log after a start',
+    'log',
+    ['write log a', 'ready', 'restart, wait', 'write log b, empty log'],
+  ],
   ['the deletion of an unseen file', 'logs', ['ready', 'write logs/1 b, remove logs/1, write logs/2 c']],
   ['two rotations to one name', 'log', ['ready', 'write log b, move log log.1, write log c, move log log.1']],
 ])('a line that escapes is reported after %s', async (_, entry, steps) => {

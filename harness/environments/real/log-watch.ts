@@ -14,6 +14,8 @@ interface Options {
   readonly entries: readonly string[];
   readonly scratch: string;
   readonly onLogPath?: OnLogPath | undefined;
+  /** A start script and its program may both empty a log. */
+  isStarting(): boolean;
   onFailure(error: unknown): void;
 }
 
@@ -31,8 +33,6 @@ interface Name {
 
 /** For writes through a mapping, and for links to other folders, which give no events. */
 const POLL_MS = 1_000;
-/** A start script and its program may both empty a log. */
-const EMPTYING_MS = 1_000;
 
 export class LogWatch {
   readonly #options: Options;
@@ -42,12 +42,9 @@ export class LogWatch {
   readonly #names = new Map<string, Name>();
   /** Where a rotation has put files, outside of the entries. */
   readonly #rotated = new Map<string, LogPlace>();
-  /** Until when these files may be emptied without a loss, because they were read while the node was down. */
-  readonly #emptyingUntilMs = new Map<FollowedFile, number>();
   /** The path that a written file has left with the last event. */
   #left: LogPlace | undefined;
   #due: { readonly written: Set<string>; hasNewNames: boolean } | undefined;
-  #isReady = false;
   #isClosed = false;
   readonly #poll = setInterval(() => this.#guard(() => this.#readAll()), POLL_MS).unref();
 
@@ -63,7 +60,6 @@ export class LogWatch {
         name.seenFirst += Number(isFirstTime);
       },
       onShrunk: (file) => this.#emptied(file),
-      onGrown: (file) => this.#emptyingUntilMs.delete(file),
     });
   }
 
@@ -72,16 +68,11 @@ export class LogWatch {
     this.#guard(() => {
       this.#readAll();
       this.#logs.releaseDeleted();
-      this.#emptyingUntilMs.clear();
-      for (const file of this.#logs.files) this.#emptyingUntilMs.set(file, Infinity);
     });
   }
 
-  /** The first start of the cluster is over. */
-  clusterStarted(): void {
+  look(): void {
     this.#guard(() => this.#readAll());
-    this.#isReady = true;
-    this.#emptyingUntilMs.clear();
   }
 
   /** The node must be down. See `FollowedLogs.finish`. */
@@ -196,8 +187,8 @@ export class LogWatch {
     if (hasNewNames || [...paths].some((path) => this.#logs.at(path) === undefined))
       this.#logs.look(this.#rotated.values());
     else for (const file of [...paths].flatMap((path) => this.#logs.at(path) ?? [])) this.#logs.read(file);
-    // A write and a truncation leave only a new time. During the first start, programs open their logs in this way.
-    for (const { file, modifiedNs } of this.#isReady ? empty : [])
+    // A write and a truncation leave only a new time.
+    for (const { file, modifiedNs } of empty)
       if (file.modifiedNs !== modifiedNs && fstatSync(file.descriptor).size === 0) this.#emptied(file);
   }
 
@@ -209,9 +200,7 @@ export class LogWatch {
   }
 
   #emptied(file: FollowedFile): void {
-    const [nowMs, untilMs = 0] = [performance.now(), this.#emptyingUntilMs.get(file)];
-    if (nowMs < untilMs) this.#emptyingUntilMs.set(file, Math.min(untilMs, nowMs + EMPTYING_MS));
-    else if (file.isListed) this.#options.onLogPath?.(file.place.entry, 'erased');
+    if (file.isListed && !this.#options.isStarting()) this.#options.onLogPath?.(file.place.entry, 'erased');
   }
 
   /** The places at which more files were written than seen, unless as many were first seen under their next names. */
