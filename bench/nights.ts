@@ -51,6 +51,8 @@ const size = z
 using scratch = mkdtempDisposableSync(join(tmpdir(), 'harness-nights-'));
 const copy = join(scratch.path, 'copy');
 const results: { readonly figure: string; readonly half: string; readonly holds: boolean }[] = [];
+/** The first night of each mistake alone. */
+const firstNights = new Map<Mistake, Night>();
 let nights = 0;
 
 plant();
@@ -87,8 +89,7 @@ function measure(accepted: Mistake): void {
       `${accepted.name}, ${figure}: exit ${exitCode} ${red.flatMap((bug) => [bug.name, ...bug.notes]).join(' ')}`,
     );
   };
-  mkdirSync(join(scratch.path, accepted.name));
-  const first = night([accepted], 1, []);
+  const first = firstNightOf(accepted);
   note('found', first.red.length > 0, first);
   if (first.red.length === 0) return;
   for (const { regression } of first.red) harness([accepted], ['accept', `${regression}`, '--reason=ticket']);
@@ -100,11 +101,21 @@ function measure(accepted: Mistake): void {
   }
   const others = MISTAKES.filter((other) => other !== accepted && other.target === accepted.target);
   for (const other of others.slice(0, size.pairs)) {
+    // It is judged alone, because the accepted mistake could end each run before it shows.
+    if (firstNightOf(other).symptoms.isSubsetOf(first.symptoms)) {
+      console.log(`${accepted.name}: ${other.name} fails no other check`);
+      continue;
+    }
     const both = night([accepted, other], 1);
-    // The journals say what the runs broke, whatever the acceptances make of it.
-    if (both.symptoms.isSubsetOf(first.symptoms)) console.log(`${accepted.name}: ${other.name} fails no other check`);
-    else note('second', both.exitCode === 1, both, other.half === 'tuning' ? accepted.half : other.half);
+    note('second', both.exitCode === 1, both, other.half === 'tuning' ? accepted.half : other.half);
   }
+}
+
+function firstNightOf(one: Mistake): Night {
+  return firstNights.getOrInsertComputed(one, () => {
+    mkdirSync(join(scratch.path, one.name));
+    return night([one], 1, []);
+  });
 }
 
 interface Night {
