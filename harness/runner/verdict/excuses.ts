@@ -17,13 +17,14 @@ import { firstWith } from './decide.ts';
 const ABOUT_ANSWERS = [SERIAL, 'assertions', 'risingTerms', 'oneLeaderPerTerm'];
 const isAboutAnswers = ({ kind, name }: NamedVerdict): boolean => kind === 'checker' || ABOUT_ANSWERS.includes(name);
 
-const ABOUT_RECOVERY = ['liveness', READINESS, 'majorityServes', 'limits'];
+const ABOUT_RECOVERY = ['liveness', READINESS, 'majorityServes'];
 
 /** Whether a system that is only slow has this violation, too. The finding of a rule `in the end` has `waitedMs`. */
 function isAboutTime({ kind, name, verdict }: NamedVerdict): boolean {
   if (verdict.valid !== false) return false;
   if (kind !== 'checker' && ABOUT_RECOVERY.includes(name)) return true;
   const { kind: found, facts } = verdict.finding ?? {};
+  if (kind !== 'checker' && name === 'limits') return String(facts?.name).endsWith('Ms');
   return (facts?.rule !== undefined && facts.waitedMs !== undefined) || found === 'replicas-differ';
 }
 
