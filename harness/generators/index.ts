@@ -4,4 +4,4 @@ export * from './composition.ts';
 export type * from './generator.ts';
 export * from './keys.ts';
 export * from './threads.ts';
-export * from './timing.ts';
+export { delay, limit, nothing, once, sleep, stagger, timeLimit, until, untilOk } from './timing.ts';

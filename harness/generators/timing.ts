@@ -123,7 +123,7 @@ export function timeLimit<O>(ns: number, generator: Generator<O>): Generator<O> 
   return new TimeLimit(() => ns, null, generator);
 }
 
-/** @internal The same with a limit that can grow while the generator runs. */
+/** The same with a limit that can grow while the generator runs. */
 export function growingTimeLimit<O>(nsOf: () => number, generator: Generator<O>): Generator<O> {
   return new TimeLimit(nsOf, null, generator);
 }
