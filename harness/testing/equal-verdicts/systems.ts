@@ -340,10 +340,10 @@ const agingKeys = (habit: string) => ({
 const keyLockedUntil = (seconds: number, key = 12) =>
   agingKeys(`if (f === 'write' && value.key === ${key} && seconds < ${seconds}) throw new Error('lock wait timeout');`);
 
-/** The harness gives up a client after twice `--op-timeout`. */
+/** The harness gives up a client after twice `--op-timeout`, which is 10 s. The recovery has 30 s. */
 function slowKey(seconds: number) {
   const system = agingKeys(`if (value.key === 0) await new Promise((done) => timers.after(${1_000 * seconds}, done));`);
-  return { ...system, flags: [...system.flags, '--op-timeout', '1'] };
+  return { ...system, flags: system.flags.with(-1, '30') };
 }
 
 /** It promises to survive these faults, and is tested with `all`. */
@@ -575,7 +575,7 @@ export const SYSTEMS: readonly System[] = [
   { name: 'set-with-outage-and-loss', fails: 'set', ...setWithOutage('value.element !== 3') },
   { name: 'key-that-is-unlocked-late', ...keyLockedUntil(5) },
   { name: 'key-that-stays-locked', fails: 'liveness', ...keyLockedUntil(Number.POSITIVE_INFINITY) },
-  { name: 'idle-key-that-is-slow', ...slowKey(3) },
+  { name: 'idle-key-that-is-slow', ...slowKey(12) },
   { name: 'idle-key-that-never-answers', fails: 'liveness', ...slowKey(1_000) },
   { name: 'idle-key-that-is-unlocked-late', ...keyLockedUntil(5, 0) },
   { name: 'idle-key-that-stays-locked', fails: 'liveness', ...keyLockedUntil(Number.POSITIVE_INFINITY, 0) },
