@@ -90,7 +90,10 @@ export async function run(target: AnyDefinition | string, options: TestOptions =
       const keeping = { ...storing, store: isSimulated ? null : store, keepsValid: true, keepsCutShort: true };
       const runHere = async (): Promise<RunOutcome> => {
         let history: UnstoredRun['history'] = [];
-        const made = await runAndReport(plan, { ...keeping, onHistory: (recorded) => void (history = recorded) });
+        const onHistory = (recorded: typeof history): void => {
+          history = recorded;
+        };
+        const made = await runAndReport(plan, { ...keeping, onHistory });
         const result = keepOrDrop(made, keeping);
         return { ...outcomeWith(result), ...(result.valid === false && { unstored: { result, history } }) };
       };

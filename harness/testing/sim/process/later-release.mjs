@@ -41,7 +41,7 @@ async function ofLaterRelease() {
   globalThis.polyfilled = () => 'own';
   const looks = [
     [typeof ask, typeof { ...util }.clock.now, util.clock.MAX, util.LIMIT, {} instanceof util.Pool],
-    [typeof Cache, Boolean(navigator.deviceMemory), polyfilled(), typeof require('querystring').parse],
+    [typeof Cache, Boolean(navigator.deviceMemory), polyfilled(), typeof require('node:querystring').parse],
     [files.read('a', { retries: 1, lock: undefined }), calls.length],
   ];
   const uses = [
@@ -49,6 +49,7 @@ async function ofLaterRelease() {
     () => util.clock.now(),
     () => new (class extends util.Pool {})(),
     () => util.promisify(util.sleep)(),
+    // biome-ignore lint/style/useNodejsImportProtocol: the name without the prefix must be refused, too
     () => require('os').fixed(),
     () => navigator.deviceMemory * 2,
     () => stream.promises.spool(),

@@ -17,7 +17,8 @@ export function simulateContexts(replaceClocks: (realm: Realm) => void): void {
       Object(context),
     );
     // The program may have given the context other values for these names.
-    const own = <T>(value: T) => (Object.getPrototypeOf(plain).isPrototypeOf(value) ? value : undefined);
+    const own = <T>(value: T) =>
+      Object.prototype.isPrototypeOf.call(Object.getPrototypeOf(plain), value) ? value : undefined;
     const realm = { Date: own(global.Date), Intl: own(global.Intl), Temporal: own(global.Temporal) };
     replaceClocks(realm);
     if (realm.Date !== undefined) replace(global, { Date: realm.Date });

@@ -37,14 +37,23 @@ const MODES = {
   mkdir: () => locked(mkdir),
   wx: () => locked(wx, () => count(counter, `${tmpdir()}/next`)),
   'moves-from-directory': () => locked(mkdir, () => count(counter, 'next')),
-  'unique-names': () => (count(), ownId()),
-  log: () => (fs.appendFileSync(`${FOLDER}/log`, `${node}\n`), ownId()),
+  'unique-names'() {
+    count();
+    return ownId();
+  },
+  log() {
+    fs.appendFileSync(`${FOLDER}/log`, `${node}\n`);
+    return ownId();
+  },
   'own-tmpdir': () => `${node}-${count(`${tmpdir()}/counter`, `${tmpdir()}/next`)}`,
   'own-file': () => `${node}-${count(`${FOLDER}/${node}`)}`,
   // The mistakes.
   'no-lock': () => count(),
   'checks-then-locks': () => locked(() => !fs.existsSync(lock) && fs.writeFileSync(lock, node)),
-  'one-name-sync': () => (count(counter, `${FOLDER}/next`), ownId()),
+  'one-name-sync'() {
+    count(counter, `${FOLDER}/next`);
+    return ownId();
+  },
   async 'one-name-async'() {
     last = last.then(() => fs.promises.writeFile(lock, node)).then(() => fs.promises.rename(lock, counter));
     await last;
