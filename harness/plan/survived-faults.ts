@@ -56,7 +56,7 @@ export function withPromisedFaults(nemesis: string, target: Target, plan: Planne
   const faults = faultsOfAll(target, plan);
   if (faults !== '') return faults;
   throw new UserError(
-    `${target.name} promises to survive no fault with these options, so "all" selects none: name the nemeses, as in --nemesis partition`,
+    `${target.name} promises to survive no fault that "all" can select with these options: name the nemeses, as in --nemesis partition`,
   );
 }
 
