@@ -13,10 +13,14 @@ export type Access = 'read' | 'write';
 export type KeysOf = (operation: Invocation) => { readonly [access in Access]?: readonly Key[] };
 
 /** Fewer attempts may fail by chance. */
-export const ATTEMPTS_ON_KEY = 3;
+const ATTEMPTS_ON_KEY = 3;
 
-/** Below 1, because shrinking rounds times. */
-const WAITED_SHARE = 0.9;
+/** Below 1, because shrinking rounds times, and the timer of a real client can fire a little early. */
+export const WAITED_SHARE = 0.9;
+
+/** A retry that has waited for the whole time for recovery is the last one, because a later success would be too late. */
+export const hasTriedEnough = (attempts: number, lastWaitNs: number, recoveryNs: number): boolean =>
+  attempts >= ATTEMPTS_ON_KEY || (attempts > 1 && lastWaitNs >= recoveryNs * WAITED_SHARE);
 
 export interface UnservedKey {
   readonly key: Key;
@@ -45,7 +49,10 @@ export function unservedKeys(
       if (first === undefined || last === undefined || attempts.some(({ end }) => end?.type === 'ok')) return [];
       // In a reproduction, a client that still waits for a slow key holds back its next attempt.
       const tries = attempts.length + Number(attempts.at(-1)?.end === undefined);
-      const isStuck = tries >= ATTEMPTS_ON_KEY && last.time - first.time >= recoveryNs * WAITED_SHARE;
+      const lastWaitNs = last.time - (attempts.at(-1)?.call ?? first).time;
+      const isStuck =
+        (tries >= ATTEMPTS_ON_KEY || hasTriedEnough(attempts.length, lastWaitNs, recoveryNs)) &&
+        last.time - first.time >= recoveryNs * WAITED_SHARE;
       return { key, access, attempts, isStuck };
     });
   });

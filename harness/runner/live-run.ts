@@ -49,8 +49,6 @@ import { type WatchedRun, withNotes } from './watchers/watcher.ts';
 
 /** How often the history and the logs are flushed, and progress is reported. */
 const TICK_NS = secondsToNs(1);
-/** A client that does not return within this many operation timeouts is given up. */
-const CLIENT_TIMEOUT_FACTOR = 2;
 const SHORTEST_LOAD_NS = secondsToNs(5);
 const MAX_CLIENT_ERRORS = 100;
 
@@ -130,7 +128,7 @@ export class LiveRun {
       recorder: this.#recorder,
       concurrency: script?.threads ?? plan.concurrency,
       random: random.fork('generator'),
-      clientTimeoutNs: () => secondsToNs(recovery.timeoutSeconds * CLIENT_TIMEOUT_FACTOR),
+      clientTimeoutNs: () => secondsToNs(recovery.timeoutSeconds + recovery.graceSeconds),
       recovery,
       failover,
       recorded: script?.clients,

@@ -58,6 +58,14 @@ export class Recovery {
     this.timeoutSeconds = options.opTimeoutSeconds;
   }
 
+  /**
+   * How long the runner waits for a client that overruns its timeout. That of a slow key does not double, because the key
+   * could then be stuck for twice the time for recovery.
+   */
+  get graceSeconds(): number {
+    return this.waitsForKeys ? recoveryTimeoutSeconds(this.#options.opTimeoutSeconds) : this.timeoutSeconds;
+  }
+
   /** Call this when all faults are healed. */
   begin(nowNs: number): void {
     this.#servedAtNs = new Map();

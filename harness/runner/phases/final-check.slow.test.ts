@@ -26,6 +26,7 @@ type Habit =
   | 'forgets-old'
   | 'locks-old'
   | 'hides-first'
+  | 'shows-first-late'
   | 'refuses-odd'
   | 'unlocks-late'
   | 'cold'
@@ -57,8 +58,8 @@ function desk(habit: Habit, workload: AnyWorkload = registers()): Target {
         const { key, from, to, value = to } = Object(input);
         const isLocking = habit === 'locks-old' || (habit === 'unlocks-late' && clock.wall() - firstMs < 30_000);
         const isFirstLocked = habit === 'locks-first' && key === 0 && clock.wall() - firstMs > 5_000;
-        const hangs =
-          old.has(key) && (f === 'read' ? habit === 'hides-first' && key === 0 : isLocking || isFirstLocked);
+        const isHiding = habit === 'hides-first' || (habit === 'shows-first-late' && clock.wall() - firstMs < 50_000);
+        const hangs = old.has(key) && (f === 'read' ? isHiding && key === 0 : isLocking || isFirstLocked);
         // One disk serves the reads in turn, also those that their clients have given up.
         const isCold = habit === 'cold' && f === 'read' && key < old.size - 12;
         if (isCold) busyUntilMs = Math.max(busyUntilMs, clock.wall()) + 3_000;
@@ -100,6 +101,7 @@ test.each<[Habit, boolean | 'unknown', RegExp]>([
   ['locks-old', false, /^Key \d+ did not recover: none of \d writes .* The last write of keys? \d/],
   ['locks-first', false, /^Key 0 did not recover: none of \d+ writes/],
   ['hides-first', false, /^Key 0 did not recover: none of \d+ reads/],
+  ['shows-first-late', false, /^Key 0 did not recover: none of \d+ reads/],
   ['refuses-odd', 'unknown', /every write of key \d*[13579] was refused/],
 ])('a store with the habit %s: %s', async (habit, valid, words) => {
   const result = await runOn(desk(habit));

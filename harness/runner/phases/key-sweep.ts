@@ -3,7 +3,7 @@
  * a time, and adds more only while answers come in time. A key that times out, or fails twice, is retried alone. If it fails
  * for the whole time for recovery, the sweep ends, because the run cannot be valid any more.
  */
-import { ATTEMPTS_ON_KEY } from '../../../checkers/unserved-keys.ts';
+import { hasTriedEnough, WAITED_SHARE } from '../../../checkers/unserved-keys.ts';
 import type { Invocation } from '../../../histories/op.ts';
 import type { Key } from '../../../histories/vocabularies.ts';
 import { msToNs } from '../../core/time.ts';
@@ -129,7 +129,10 @@ export class KeySweep implements Generator<Invocation> {
     const backlogNs = isQuick || task.aloneSinceNs !== undefined ? 0 : timeNs - task.invokedAtNs;
     this.#retryAtNs = Math.max(this.#retryAtNs, timeNs + msToNs(RETRY_DELAY_MS)) + backlogNs;
     if (task.aloneSinceNs === undefined) (isQuick && task.attempts === 1 ? this.#refused : this.#suspects).push(task);
-    else this.#hasGivenUp = task.attempts >= ATTEMPTS_ON_KEY && timeNs - task.aloneSinceNs >= recoveryNs;
+    else
+      this.#hasGivenUp =
+        hasTriedEnough(task.attempts, timeNs - task.invokedAtNs, recoveryNs) &&
+        timeNs - task.aloneSinceNs >= recoveryNs * WAITED_SHARE;
   }
 
   /** The first suspect was only slow, so those that have timed out once may try side by side again. */
