@@ -125,6 +125,32 @@ test.each<[string, Habit, Partial<PlanOptions>, RegExp]>([
   expect(checkers.liveness?.evidence?.unseen).toBeUndefined();
 });
 
+test.each([
+  [8_000, true],
+  [80_000, false],
+])('a set whose last read takes %i ms is valid: %s', async (readMs, valid) => {
+  const elements: Json[] = [];
+  let firstMs: number | undefined;
+  const target = targetOf({
+    name: 'shelf',
+    workloads: [workloads.set()],
+    nodes: [1, 1],
+    start: () => ({}),
+    open: ({ timers, clock, timeoutMs }) => ({
+      async invoke({ f, value }: Invocation) {
+        firstMs ??= clock.wall();
+        const ms = f === 'read' && clock.wall() - firstMs > 5_000 ? readMs : 1;
+        await new Promise<void>((resolve) => void timers.after(Math.min(ms, timeoutMs), resolve));
+        if (ms >= timeoutMs) throw new Error('no answer');
+        if (f === 'read') return { elements: [...elements] };
+        elements.push(Object(value).element);
+        return value;
+      },
+    }),
+  });
+  expect((await runOn(target, planFor(target, { nemesis: 'none' }))).valid).toBe(valid);
+});
+
 test.each<Habit>(['forgets-old', 'locks-old'])('%s shrinks, and the correct twin passes its replay', async (habit) => {
   const target = desk(habit);
   const run = await runOn(

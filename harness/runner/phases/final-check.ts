@@ -69,7 +69,8 @@ export function oldKeysIn(history: readonly Op[], workload: AnyWorkload): (opera
   let written: ReadonlyMap<Key, Written> | undefined;
   return (operation) => {
     const keys = finalKeysOf(workload);
-    if (keys === undefined) return false;
+    // Each operation on a set, a queue or a backend may need the data of the load.
+    if (keys === undefined) return true;
     written ??= writtenKeys(history, healedAt(history) ?? history.length, keys);
     const { read = [], write = [] } = keys.keysOf(operation);
     return [...read, ...write].some((key) => written?.has(key));
