@@ -152,6 +152,27 @@ const cases: readonly Case[] = [
   ],
   ['completions of a set', edn(`0 ok add 1 | 1 ok read [] | 1 ok read [1] ${FINAL}`), '', 0, 'passes'],
   ['the same, with a loss', edn(`0 ok add 1 | 1 ok read [] ${FINAL}`), '', 1, 'Element 1 is lost'],
+  [
+    'the same, sorted by process',
+    edn(`0 ok add 1 | 0 ok read [1] ${FINAL} | 1 ok add 2 | 1 ok read [1 2] ${FINAL}`),
+    '',
+    1,
+    'Element 2 is lost',
+  ],
+  [
+    'the same, without a loss',
+    edn(`0 ok add 1 | 0 ok read [1 2] ${FINAL} | 1 ok add 2 | 1 ok read [1 2] ${FINAL}`),
+    '',
+    0,
+    'passes',
+  ],
+  [
+    'the same, with a late line of another process',
+    edn(`0 ok add 1 | 1 ok read [] ${FINAL} | 2 info add 2 | 0 ok read [1] ${FINAL}`),
+    '',
+    1,
+    'Element 1 is lost',
+  ],
   ['the same, if the read may be early', edn('0 ok add 1 | 1 ok read []'), '--checker set', 2, 'not read at the end'],
   ['completions of a counter', edn(`0 ok add 1 | 2 info add 2 | 1 ok read 2 ${FINAL}`), '', 1, 'found 2'],
   ['completions of a queue', edn('0 ok enqueue 1 | 1 ok drain [1]'), '--checker total-queue', 0, 'passes'],
@@ -161,6 +182,20 @@ const cases: readonly Case[] = [
     '--checker total-queue',
     1,
     'is lost',
+  ],
+  [
+    'a drain on the first line',
+    edn('1 ok drain [2] | 0 ok enqueue 1 | 0 ok enqueue 2'),
+    '--checker total-queue',
+    1,
+    'is lost',
+  ],
+  [
+    'a drain before more work',
+    edn('0 ok drain [] | 0 ok enqueue 1 | 0 ok drain [1]'),
+    '--checker total-queue',
+    0,
+    'passes',
   ],
   ['completions of identifiers', edn('0 ok generate 1 | 1 ok generate 1'), '', 1, 'twice'],
   [
@@ -464,6 +499,14 @@ test.each(cases)('%s', async (_what, text, flags, code, says) => {
   expect(result.out).not.toContain('--recovery');
 });
 
+test('invented invocations reach neither the library nor an export', async () => {
+  const transactions = edn('0 ok txn [[:append 1 5]] | 1 ok txn [[:r 1 []]]');
+  expect(() => decodeHistory(sessions, 'h')).toThrow('h:1: expected invocations, got only completions');
+  expect(decodeHistory(transactions, 'h').facts).toMatchObject({ lacksRealTime: true });
+  for (const line of [`${sandbox.write('a', sessions)} --at-least causal`, sandbox.write('b', transactions)])
+    expectRefusal(await sandbox.run(`export ${line} --format edn`), 'has no invocations');
+});
+
 test('a run of a built-in workload has no other initial state', async () => {
   const event = (type: string, index: number) =>
     `${JSON.stringify({ index, time: index, process: 0, type, f: 'dequeue', value: index === 0 ? {} : { value: 7 } })}\n`;
@@ -497,6 +540,7 @@ describe('refusals', () => {
     [staleList, '--model log:1', /names a state of log, and this is a history of transactions/],
     [all(...sent), '--model log:x', /--model log takes its next offset/],
     [sessions, '', /needs the invocations.* use --checker consistency/],
+    [edn(`0 ok read [] ${FINAL} | 0 ok add 1`), '', /:2: .* after the final read of line 1 in its process, got add/],
     [sessions, '--checker liveness', /the checker liveness needs the invocations/],
     [all(send(0, 7), poll('{"a" [[nil 8]]}')), '', /:4: .*an offset for 8, which was sent 0 times/],
     [staleList, '--anomalies G1c', /use --level read-committed/],

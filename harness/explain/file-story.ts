@@ -36,6 +36,8 @@ export interface JudgedFile {
   readonly isAmbiguous?: boolean;
   /** Set if the verdict also rests on answers that no built-in model has, such as a size. */
   readonly hasOtherAnswers?: boolean;
+  /** Set if the file has no invocations, so that those in `history` only make all operations overlap. */
+  readonly lacksRealTime?: boolean | undefined;
   /** A built-in model that gives this verdict by itself, so that the page may use it. */
   readonly model: string | undefined;
   /** The texts that a user's model has for the operations, by the index of the invocation. */

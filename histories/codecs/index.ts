@@ -75,7 +75,15 @@ export interface DecodeOptions {
 export function decodeHistory(text: string, file: string, options: DecodeOptions = {}): DecodedHistory {
   const decoder = new HistoryDecoder(file, options);
   decoder.push(text.startsWith('\uFEFF') ? text.slice(1) : text);
-  return decoder.end();
+  const decoded = decoder.end();
+  // Checkers get only the events, and would pass a stale read among operations that all overlap.
+  if (decoded.facts?.lacksRealTime && !decoded.history.some(({ f }) => f === 'txn'))
+    throw malformed(
+      file,
+      decoded.lineOf?.(0) ?? 1,
+      'expected invocations, got only completions; record the invocations too, or judge the file with harness check',
+    );
+  return decoded;
 }
 
 /** The format is detected from this many characters, or from twice as many, and so on, if they do not show it. */
@@ -83,7 +91,7 @@ const START_LENGTH = 2 ** 17;
 /** This harness writes it into EDN for a read of an unset register. */
 const OBSERVED = ':observed true';
 
-/** Decodes a history whose text arrives in pieces, without a byte order mark. */
+/** Decodes a history whose text arrives in pieces, without a byte order mark. The caller must respect `facts.lacksRealTime`. */
 export class HistoryDecoder {
   readonly #file: string;
   readonly #options: DecodeOptions;

@@ -47,6 +47,7 @@ export function judgedFileOf(
     warnings: [],
     isAmbiguous: (judgement.dependsOn ?? judgement.unreadFields) !== undefined,
     hasOtherAnswers,
+    lacksRealTime: facts.lacksRealTime,
     // The page has the code of the built-in models only.
     model: isModelEnough && !ownModel ? (model ?? undefined) : undefined,
     texts: ownModel && textsOf(history, ownModel),

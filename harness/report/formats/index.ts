@@ -40,6 +40,10 @@ export const formats = {
         throw new UserError(
           `${run.name} has counts, sizes or answers of deletes, which Jepsen's EDN would lose: share the file itself`,
         );
+      if (run.lacksRealTime)
+        throw new UserError(
+          `${run.name} has no invocations, and with invented ones the EDN would pass checks of real time: share the file itself`,
+        );
       return encodeEdn(run.history);
     },
   },

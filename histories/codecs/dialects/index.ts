@@ -56,7 +56,7 @@ export function recognise(
     facts = { ...facts, ...prepared.facts };
     return prepared.events;
   };
-  let events = learn(addInvocations(renameLongFork(learn(numberProcesses(given, file)), model)));
+  let events = learn(addInvocations(renameLongFork(learn(numberProcesses(given, file)), model), file));
   if (hasOwnCalls(events))
     return {
       events: withKeysOfCompletions(events, guesses),

@@ -63,18 +63,18 @@ function pairByFunction(events: readonly RawEvent[], file: string): readonly Raw
 
 /**
  * Adds the invocations to a history that has none. All operations overlap: they get the same time, and intervals are
- * closed. Only the order within each process is left, and the final reads and drains at the end come after all others.
+ * closed. Only the order within each process is left, and final reads and drains come after all others.
  */
-export function addInvocations(events: readonly RawEvent[]): Prepared {
+export function addInvocations(events: readonly RawEvent[], file: string): Prepared {
   const ends = events.filter(({ process }) => process !== 'nemesis');
   if (ends.length === 0 || ends.some(({ type }) => type === 'invoke')) return { events };
   const hasKeys =
     ends.every(({ key, value, f, type }) => key == null && (isPair(value) || (type !== 'ok' && ANSWERS.has(f)))) &&
     ends.some(({ f }) => !ANSWERS.has(f) && f !== 'txn');
-  const firstFinal = ends.findLastIndex(({ isFinal, f }) => !isFinal && f !== 'drain') + 1;
-  const paired = ends.flatMap((event, at): RawEvent[] => {
+  const { work, finals } = splitFinals(ends, file);
+  const paired = [...work, ...finals].flatMap((event, at): RawEvent[] => {
     const { error: _, ...call } = event;
-    const time = firstFinal > 0 && at >= firstFinal ? 1 : 0;
+    const time = work.length > 0 && at >= work.length ? 1 : 0;
     return [
       { ...call, type: 'invoke', value: inputOf(event, hasKeys), time },
       { ...event, time },
@@ -83,6 +83,27 @@ export function addInvocations(events: readonly RawEvent[]): Prepared {
   // If all times were equal, the order of the file would count as real time.
   const timed = paired.map((event, at) => (at === paired.length - 1 ? { ...event, time: 1 } : event));
   return { events: timed, facts: { lacksRealTime: true, ...(hasKeys && { notes: [PAIRS_ARE_KEYS] }) } };
+}
+
+/** Each process decides for itself, because the order of the lines of different processes means nothing. */
+function splitFinals(ends: readonly RawEvent[], file: string) {
+  const [work, finals]: [RawEvent[], RawEvent[]] = [[], []];
+  const nextWork = new Map<RawEvent['process'], RawEvent>();
+  for (const event of ends.toReversed()) {
+    const next = nextWork.get(event.process);
+    if (event.isFinal && next !== undefined)
+      throw malformed(
+        file,
+        next.line,
+        `expected only final operations after the final ${event.f} of line ${event.line} in its process, got ${next.f}; remove that mark, or record the invocations too`,
+      );
+    if (next === undefined && (event.isFinal || event.f === 'drain')) finals.push(event);
+    else {
+      work.push(event);
+      nextWork.set(event.process, event);
+    }
+  }
+  return { work: work.reverse(), finals: finals.reverse() };
 }
 
 const PAIRS_ARE_KEYS = 'Each pair was taken as a key and its value, as in Jepsen.';
