@@ -126,14 +126,21 @@ export const ofCountedAdds: Guess = (part) => {
   const likely = exact.includes(0n) ? 0n : exact.at(-1);
   const others = [above, below, ...exact].filter((start) => start !== 0n && start !== likely);
   const starts = [...new Set(others), likely ?? 0n];
-  return starts.map((start) => (Number.isSafeInteger(Number(start)) ? Number(start) : start));
+  return starts.map(asCount);
 };
 
+const asCount = (count: bigint): Json => (Number.isSafeInteger(Number(count)) ? Number(count) : count);
+
+/** In a table, an add may answer with the new count. */
+function countFoundBy(operation: Operation): Json | undefined {
+  const { value } = outputOf(operation);
+  if (operation.f !== 'add') return value;
+  const isWhole = typeof value === 'bigint' || Number.isInteger(value);
+  return isWhole ? asCount(BigInt(value as number) - BigInt(objectOf(operation.input).delta as number)) : undefined;
+}
+
 export const ofCounter: Guess = (part) =>
-  distinct([
-    ...beforeFirstChange(part, ({ f }) => f === 'add').map((one) => outputOf(one).value),
-    ...ofCountedAdds(part),
-  ]);
+  distinct([...beforeFirstChange(part, ({ f }) => f === 'add').map(countFoundBy), ...ofCountedAdds(part)]);
 
 /** Elements that were read or taken before any operation had tried to add them. */
 function unexplained(part: readonly Operation[], put: string, seen: (operation: Operation) => readonly Json[]): Json[] {

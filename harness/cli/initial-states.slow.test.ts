@@ -486,3 +486,18 @@ test('more than a thousand registers may begin at one value', async () => {
   const file = { name: 'h', history, isNilSeen: true, nil: undefined, model: undefined, judging: { signal } };
   expect(await judgeFile(file)).toMatchObject({ valid: 'unknown', legalAs: 'cas-register:3' });
 });
+
+test.each([
+  ['a,6 a,7', {}, 'unknown', 'counter:5'],
+  ['a,-4 a,-3', {}, 'unknown', 'counter:-5'],
+  ['a,6 b,1 c,3', {}, 'unknown', 'counter:{"a":5,"c":2}'],
+  ['a,6 a,7', { beginsEmpty: true }, false, undefined],
+  ['a,6 a,6', {}, false, undefined],
+  ['a,1 a,2', {}, true, undefined],
+] as const)('increments that answer %s, with the facts %j', async (counts, facts, valid, legalAs) => {
+  const rows = counts.split(' ').map((one, at) => `incrementAndGet,${one},${2 * at},${2 * at + 1}`);
+  const decoded = decodeHistory(['op,key,result,start,end', ...rows].join('\n'), 'h');
+  const file = { ...decoded, name: 'h', nil: undefined, judging: { signal } };
+  const judged = await judgeFile({ ...file, facts: { ...decoded.facts, ...facts } });
+  expect([judged.valid, judged.legalAs], judged.because).toEqual([valid, legalAs]);
+});

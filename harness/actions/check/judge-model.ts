@@ -15,7 +15,7 @@ import { type Json, objectOf } from '../../core/json.ts';
 import { type JudgedHistory, judgeFittingHistory } from '../../runner/verdict/judge.ts';
 import { isStateAssumed } from './initial-state.ts';
 import type { FileToJudge, Judgement } from './judgement.ts';
-import { counterThatMayFit, withOtherAnswers } from './other-answers.ts';
+import { checkWithCounts, withOtherAnswers } from './other-answers.ts';
 
 /** Other models that have the same operations as the inferred one. The verdict can differ between them. */
 const ALTERNATIVES: { readonly [model: string]: readonly string[] } = {
@@ -51,9 +51,11 @@ export async function judgeByModel(file: FileToJudge, model: string): Promise<Ju
   }
   if (judged.valid === false && judged.model === model && isStateAssumed(file)) {
     const blocked = blockedOf(judged);
+    const counted = model === 'counter' ? file.counted : undefined;
+    const events = counted ?? history;
     const fits = await stateThatFits(
-      { operations: operationsOf(history), attempts: attemptsIn(history), blocked, model },
-      (operations, by) => checkLinearizable(operations, by, judging),
+      { operations: operationsOf(events), attempts: attemptsIn(events), blocked, model },
+      (operations, by) => (counted ? checkWithCounts : checkLinearizable)(operations, by, judging),
     );
     if (fits !== undefined && 'valid' in fits) return { ...undecidedByState(judged, fits), source: name, notes };
     if (fits !== undefined) {
@@ -63,9 +65,6 @@ export async function judgeByModel(file: FileToJudge, model: string): Promise<Ju
       if (fits.state !== undefined) notes.push(takenState('linearizable', model, fits.state));
     }
   }
-  const state = judged.valid === false && model === 'counter' ? counterThatMayFit(file.counted ?? []) : undefined;
-  if (state !== undefined && (await judge(history, named(model, state))).valid === true)
-    judged = undecidedByState(judged, { state, valid: true, canBeNamed: true });
   if (judged.valid === true && judged.model === 'bank') notes.push(ANY_BALANCES);
   if (file.model === undefined) notes.push(...(await otherModels(judged, history, judge)));
   return { source: name, ...judged, ...(notes.length === 0 ? {} : { notes }) };

@@ -3,7 +3,7 @@
  * a size. The model first judges the history without them, because it is faster and explains more. Then a second search
  * checks all answers.
  */
-import { checkLinearizable } from '../../../checkers/linearizable/index.ts';
+import { checkLinearizable, type LinearizabilityResult } from '../../../checkers/linearizable/index.ts';
 import { type AnyModel, modelFor } from '../../../checkers/models/index.ts';
 import { describeOperation, partitionByKey } from '../../../checkers/models/texts.ts';
 import type { Op, Operation } from '../../../histories/op.ts';
@@ -83,17 +83,19 @@ const withCounts = (counter: AnyModel): AnyModel => ({
     counter.describe(one) + (one.f === 'add' && countOf(one) !== undefined ? ` -> now ${countOf(one)}` : ''),
 });
 
-/** The state of counters that begin with the least count that an increment found. Undefined if that is 0. */
-export function counterThatMayFit(history: readonly Op[]): Json | undefined {
-  const starts = new Map<string, number>();
-  for (const { f, type, value: fields } of history) {
-    const { key, value, delta } = objectOf(fields);
-    if (f !== 'add' || type !== 'ok' || value === undefined) continue;
-    const found = Number(value) - Number(delta);
-    starts.set(String(key), (Number(delta) < 0 ? Math.max : Math.min)(found, starts.get(String(key)) ?? found));
-  }
-  if (![...starts.values()].some((start) => start > 0)) return undefined;
-  return starts.size === 1 ? starts.values().next().value : Object.fromEntries(starts);
+/** Checks some operations of `file.counted` from one state of a counter, in the same two steps. */
+export async function checkWithCounts(
+  operations: readonly Operation[],
+  counter: AnyModel,
+  judging: FileToJudge['judging'],
+): Promise<LinearizabilityResult> {
+  const plain = operations.map((one) =>
+    one.f === 'add' && one.outcome === 'ok' ? { ...one, output: one.input } : one,
+  );
+  const result = await checkLinearizable(plain, counter, judging);
+  if (result.valid !== true) return result;
+  const { begins: _, ...model } = counter;
+  return checkLinearizable(operations, withCounts(model), { ...judging, needsEvidence: false });
 }
 
 /** A size counts the keys of a map or the elements of a set, so those are no longer judged one by one. */
