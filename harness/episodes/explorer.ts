@@ -86,8 +86,8 @@ class Explorer {
       await referee.afterRound();
     }
     this.#isOutOfTime = this.#stage.isLate();
-    await serial?.checkLargeTables();
     await this.#playFromStart();
+    await serial?.checkLargeTables();
     this.#stage.record(TRIED_EVENT, this.#tried());
     return referee.hasFound;
   }

@@ -86,7 +86,7 @@ export class PostgresFootprints {
     const { catalog, own } = await this.#analyse(statement, []);
     const changed = catalog?.foreignTables.filter((name) => own.some(({ effects }) => effects.changes.has(name)));
     const foreignTables = [...(catalog?.plainNames(changed ?? []) ?? [])];
-    return { database: statement.connection.session.database, foreignTables };
+    return { service: this.#database, database: statement.connection.session.database, foreignTables };
   }
 
   /** Of a statement that is held. */

@@ -31,6 +31,8 @@ export type Access = { readonly reads: ReadonlySet<string>; readonly writes: Rea
 
 /** Where a statement to PostgreSQL may write. */
 export interface Destination {
+  /** The service of its server. */
+  readonly service: string | undefined;
   /** As its server calls it. */
   readonly database: string | undefined;
   readonly foreignTables: readonly string[];

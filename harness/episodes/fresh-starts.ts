@@ -8,6 +8,8 @@ import { type Stage, Waiter } from './stage.ts';
 
 export class FreshStarts {
   count = 0;
+  /** Each gets a last look at the data before a fresh start deletes it. */
+  readonly lastLooks: (() => Promise<void>)[] = [];
   readonly #stage: Stage;
   readonly #referee: Referee;
   readonly #aftermathMs: () => number;
@@ -32,6 +34,7 @@ export class FreshStarts {
       // The rules must see the data before it is deleted.
       await this.#referee.afterRound();
       if (this.#referee.hasFound) return 'a rule was broken first';
+      for (const look of this.lastLooks) await look();
       this.count++;
       this.#failure = await this.#stage.startAfresh();
       // The first system also had time for the work that follows its start, such as seeding.

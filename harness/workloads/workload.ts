@@ -250,7 +250,11 @@ export interface SerialCheck {
   /** A difference is a violation, as in a target without rules. Otherwise it is a warning. */
   readonly decides: boolean;
   readonly ignore: Ignored;
-  readonly databases: readonly { readonly name: string; readonly kind: 'sql' | 'redis' }[];
+  readonly databases: readonly {
+    readonly name: string;
+    readonly kind: 'sql' | 'redis';
+    readonly service?: string | undefined;
+  }[];
   /** The target has a rule that must always hold. */
   readonly hasInvariants?: boolean;
 }

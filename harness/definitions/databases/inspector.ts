@@ -18,7 +18,7 @@ import { type Json, stringifyJson } from '../../core/json.ts';
 import { percentDecoded } from '../../core/secret-parts.ts';
 import { withSecrets, withSecretValues } from '../../core/secret-variables.ts';
 import { contactsIn, loginOf, postgresUrl, serviceEntries } from '../../placeholders/named-services.ts';
-import { NodePlaceholders, portNamed, portsOf } from '../../placeholders/placeholders.ts';
+import { NodePlaceholders, placeholdersIn, portNamed, portsOf } from '../../placeholders/placeholders.ts';
 import { isHeaderText } from '../clients/api-client.ts';
 import { textOf } from '../user-code/user-code.ts';
 import { NotReading, RedisReads } from './redis-reads.ts';
@@ -28,25 +28,40 @@ export interface Database {
   readonly kind: 'sql' | 'redis';
   /** With placeholders. Missing for a service without a user or database of its own. */
   readonly url?: string;
+  /** The service that has it, if its URL names one. */
+  readonly service?: string | undefined;
 }
 
 /** Those of the field `databases`, and the services that are one. */
 export function databasesOf(definition: AnyDefinition): readonly Database[] {
   const own = Object.entries(definition.databases ?? {}).map(
-    ([name, url]): Database => ({ name, url, kind: url.startsWith('redis') ? 'redis' : 'sql' }),
+    ([name, url]): Database => ({
+      name,
+      url,
+      kind: url.startsWith('redis') ? 'redis' : 'sql',
+      service: serviceIn(url, definition),
+    }),
   );
   const ofServices = serviceEntries(definition).flatMap(([name, fields]): Database[] => {
     if (fields.use === undefined) return [];
-    if (fields.use !== 'postgres') return [{ name, kind: 'redis' }];
-    if (fields.user === undefined && fields.database === undefined) return [{ name, kind: 'sql' }];
+    if (fields.use !== 'postgres') return [{ name, kind: 'redis', service: name }];
+    if (fields.user === undefined && fields.database === undefined) return [{ name, kind: 'sql', service: name }];
     const { user, database, others } = loginOf(fields);
     return [database, ...others].map((one) => ({
       name: one === database ? name : `${name}.${one}`,
       kind: 'sql',
+      service: name,
       url: postgresUrl(user, `{{${name}.address}}`, one),
     }));
   });
   return [...own, ...ofServices.filter(({ name }) => !own.some((one) => one.name === name))];
+}
+
+function serviceIn(url: string, definition: AnyDefinition): string | undefined {
+  const names = serviceEntries(definition).map(([name]) => name);
+  const used = placeholdersIn(url);
+  if (used.some((one) => /^first(?:\.|$)/.test(one))) return names[0];
+  return names.find((name) => used.some((one) => one.startsWith(`${name}.address`) || one.startsWith(`${name}.host`)));
 }
 
 /** The database of this kind that a rule reads, or why there is none. A rule may name one of the other kind. */

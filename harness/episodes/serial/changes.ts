@@ -12,16 +12,18 @@ export class Changes implements Names {
   readonly tooLarge = new Set<string>();
   readonly tables = new Set<string>();
   readonly sequenced = new Set<string>();
-  readonly databases = new Set<string>();
+  readonly databases = new Map<string | undefined, Set<string>>();
+  readonly isIgnored: Names['isIgnored'];
   readonly #emptyCopies: () => readonly Copy[];
   #copies: readonly Copy[];
   /** The tables of the first look. */
   #firstTables: ReadonlySet<string> | undefined;
 
-  constructor(inspector: Inspector, databases: SerialCheck['databases']) {
+  constructor(inspector: Inspector, databases: SerialCheck['databases'], isIgnored: Names['isIgnored'] = () => false) {
+    this.isIgnored = isIgnored;
     this.#emptyCopies = () =>
-      databases.map(({ name, kind }) =>
-        kind === 'sql' ? new PostgresCopy(inspector, name, this) : new RedisCopy(inspector, name),
+      databases.map(({ name, kind, service }) =>
+        kind === 'sql' ? new PostgresCopy(inspector, { name, service }, this) : new RedisCopy(inspector, name),
       );
     this.#copies = this.#emptyCopies();
   }

@@ -56,6 +56,7 @@ export class Comparison {
     this.#check = check;
     this.#host = host;
     this.#player = new Player(stage, check, host);
+    host.freshStarts.lastLooks.push(() => this.checkLargeTables());
   }
 
   /** In episodes. The repetitions of a confirmed race are free, so that a known race takes nothing from the search. */
@@ -109,12 +110,11 @@ export class Comparison {
     }
   }
 
-  /** A race can hide in a table that is too large to be compared, but only if that table changes. Call this before a fresh start. */
+  /** A race can hide in a table that is too large to be compared, but only if that table changes. Call this for the last system. */
   async checkLargeTables(): Promise<void> {
     if (!this.#check.decides || this.#stage.isOver()) return;
-    const { changes, outcomes } = this.#player;
     try {
-      outcomes.of({ all: [], sent: new Map(), changes: await changes.changedLargeTables() });
+      await this.#player.noteLargeTables();
     } catch (error) {
       if (!(error instanceof Unreadable)) throw error;
       this.#undecided ??= error.message;

@@ -15,6 +15,9 @@ interface Content extends Omit<Case, 'races' | 'needs'> {
   /** Of the services. */
   readonly options?: object;
   readonly database?: readonly string[];
+  readonly environment?: object;
+  /** A second server of PostgreSQL. */
+  readonly other?: { readonly database: readonly string[]; readonly schema: string };
 }
 
 const FOLDER = fileURLToPath(new URL('../../testing/episodes/backends', import.meta.url));
@@ -23,7 +26,7 @@ const sandbox = new Sandbox();
 
 const obstacle = reasonWithout('postgres') ?? reasonWithout('redis-server');
 describe.skipIf(obstacle)(obstacle ?? 'contents', () => {
-  for (const [name, { needs, because, options, database, ...one }] of Object.entries(CONTENTS)) {
+  for (const [name, { needs, because, options, database, environment, other, ...one }] of Object.entries(CONTENTS)) {
     test(`${name} exits with ${one.code}`, async ({ skip }) => {
       const reason = needs && (await reasonWithoutCommand('redis-server', needs));
       if (reason) skip(reason);
@@ -32,9 +35,13 @@ describe.skipIf(obstacle)(obstacle ?? 'contents', () => {
       const services = {
         ...target.services,
         db: { ...target.services.db, database },
+        ...(other && { other: { use: 'postgres', ...other, schema: sandbox.write('other.sql', other.schema) } }),
         ...(options && { kv: { use: 'redis', options } }),
       };
-      const file = sandbox.write('contents.json', JSON.stringify({ ...target, services }));
+      const file = sandbox.write(
+        'contents.json',
+        JSON.stringify({ ...target, services, environment: { ...target.environment, ...environment } }),
+      );
       const { code, result } = await sandbox.json(`test --target ${file} --episodes 20 --no-shrink`);
       const { races = [], doubt } = result.tested?.episodes?.serial ?? {};
       expect([code, races[0]?.kind, doubt], JSON.stringify(races)).toEqual([

@@ -91,7 +91,7 @@ export class Outcomes {
     });
     const things = new Map<string, { readonly name: string; readonly own: Change[] }>();
     for (const change of changes) {
-      if (this.#ignores(change)) continue;
+      if (this.ignores(change)) continue;
       const name = this.#nameOf(change, reader);
       const { kind, unread, part, database } = change;
       if (unread !== undefined) {
@@ -108,7 +108,7 @@ export class Outcomes {
     return { answers: new Map(answers), facts: new Map(facts), interleaving };
   }
 
-  #ignores({ kind, name, partition = name }: Change): boolean {
+  ignores({ kind, name, partition = name }: Change): boolean {
     return this.#ignored[kind].some((pattern) => pattern.test(name) || pattern.test(partition));
   }
 

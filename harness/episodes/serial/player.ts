@@ -83,7 +83,7 @@ export class Player {
     this.#ledger = new Ledger(stage.history);
     this.#waiter = new Waiter(stage.clock);
     this.groups = host.groups ?? new Groups(stage.shapes, stage.random.fork('serial'));
-    this.changes = new Changes(stage.inspector, check.databases);
+    this.changes = new Changes(stage.inspector, check.databases, (table) => this.outcomes.ignores(table));
     this.outcomes = new Outcomes(stage.shapes, check.ignore, this.changes.tables);
   }
 
@@ -179,6 +179,17 @@ export class Player {
     return this.outcomes.of({ all: [], sent: new Map(), changes: await this.#look() });
   }
 
+  /** Adds the large tables that have changed in the present system to `outcomes.unread`. Throws `Unreadable`. */
+  async noteLargeTables(): Promise<void> {
+    // Nothing was compared in a system at which it has not looked.
+    if (this.#isNewSystem) return;
+    this.outcomes.of({ all: [], sent: new Map(), changes: await this.changes.changedLargeTables() });
+  }
+
+  get #isNewSystem(): boolean {
+    return this.#stage.history.slice(this.#seen).some(isFreshStart);
+  }
+
   /** No look shows these changes, so only the statements do. */
   #foreignChangesBy(steps: readonly RacedStep[]): readonly Change[] {
     const unread = 'is a foreign table, which the harness does not read: use an ordinary table in the test';
@@ -187,10 +198,11 @@ export class Player {
   }
 
   #noteOtherDatabases(steps: readonly RacedStep[]): void {
-    for (const name of steps.flatMap(({ destination }) => destination?.database ?? [])) {
-      if (this.changes.databases.has(name)) continue;
-      const clause = `a request may have changed the database ${name}, which the harness does not read: add it to the list database of its service`;
-      this.outcomes.unread.set(`the database ${name}`, clause);
+    for (const { service, database } of steps.flatMap(({ destination }) => destination ?? [])) {
+      if (database === undefined || this.changes.databases.get(service)?.has(database)) continue;
+      const name = `the database ${database} of ${service}`;
+      const clause = `a request may have changed ${name}, which the harness does not read: add it to the list database of that service`;
+      this.outcomes.unread.set(name, clause);
     }
   }
 
@@ -215,7 +227,7 @@ export class Player {
   }
 
   async #look(): Promise<readonly Change[]> {
-    if (this.#stage.history.slice(this.#seen).some(isFreshStart)) this.changes.forget();
+    if (this.#isNewSystem) this.changes.forget();
     this.spent += this.changes.cost;
     const stored = await this.changes.look();
     const calls = callsIn(this.#stage.history.slice(this.#seen)).filter(({ outcome }) => outcome === 'ok');

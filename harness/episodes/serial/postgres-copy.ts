@@ -15,8 +15,10 @@ export interface Names {
   readonly tooLarge: Set<string>;
   /** The columns that a sequence fills, such as `orders.id`. */
   readonly sequenced: Set<string>;
-  /** The databases, as their servers call them. */
-  readonly databases: Set<string>;
+  /** The databases of each service, as its server calls them. */
+  readonly databases: Map<string | undefined, Set<string>>;
+  /** Such a table is listed, but not read. */
+  readonly isIgnored: (table: Change) => boolean;
 }
 
 /** Each look reads all rows inside the server. */
@@ -53,6 +55,17 @@ const LIST_TABLES = `with named as (
     or c.oid in ('pg_largeobject'::regclass, 'pg_largeobject_metadata'::regclass) and ${HAS_LARGE_OBJECTS}
   order by 1`;
 
+const LARGE_OBJECTS = 'pg_catalog.pg_largeobject';
+
+/**
+ * The rows of `pg_largeobject` for a role that may read the objects, but not that table, as their owner usually is. These
+ * rows have no `xmin`, so each look fetches all of them.
+ */
+const PAGES = `(with recursive pages as (
+    select oid as loid, 0 as pageno, lo_get(oid, 0, 2048) as data from pg_largeobject_metadata
+    union all select loid, pageno + 1, lo_get(loid, (pageno + 1) * 2048::bigint, 2048) from pages where length(data) = 2048
+  ) select * from pages where length(data) > 0)`;
+
 /** The table in which each object of the schema is a row. */
 const CATALOG = 'pg_catalog';
 
@@ -81,13 +94,17 @@ interface Table {
   /** The columns of its primary key. */
   readonly key: string | null;
   readonly sequenced: readonly string[];
+  /** The query that stands in for it. */
+  readonly query?: string;
 }
+
+type Database = { readonly name: string; readonly service: string | undefined };
 
 type Found = { readonly at: number; readonly n: number; readonly rows: readonly [key: string, row: string][] | null };
 
 export class PostgresCopy implements Copy {
   readonly #inspector: Inspector;
-  readonly #database: string;
+  readonly #database: Database;
   readonly #names: Names;
   /** By source, as are the large ones. */
   #tables = new Map<string, { readonly table: Table; readonly rows: Rows }>();
@@ -98,7 +115,7 @@ export class PostgresCopy implements Copy {
   /** All transactions before this one had ended at the last look. */
   #horizon: string | null = null;
 
-  constructor(inspector: Inspector, database: string, names: Names) {
+  constructor(inspector: Inspector, database: Database, names: Names) {
     this.#inspector = inspector;
     this.#database = database;
     this.#names = names;
@@ -113,7 +130,7 @@ export class PostgresCopy implements Copy {
   async changes(): Promise<readonly Change[]> {
     const [now] = await this.#ask<{ database: string; version: string; horizon: string }>(STATE);
     if (now === undefined) throw new RangeError('PostgreSQL has not told its state');
-    this.#names.databases.add(now.database);
+    this.#names.databases.getOrInsert(this.#database.service, new Set()).add(now.database);
     const changes = now.version === this.#version ? await this.#update() : await this.#readAll();
     [this.#version, this.#horizon] = [now.version, now.horizon];
     return changes;
@@ -165,15 +182,17 @@ export class PostgresCopy implements Copy {
 
   /** A table that it reads already stays in the copy, however it grows. */
   async #list(): Promise<readonly Table[]> {
-    const all = await this.#ask<Table>(LIST_TABLES);
+    const listed = await this.#ask<Table>(LIST_TABLES);
+    const all: Table[] = [];
+    for (const table of listed) if (!this.#names.isIgnored(placeOf(table))) all.push(await this.#readable(table));
     const unknown = all.filter(({ source }) => !this.#tables.has(source));
     const counts = await this.#askEach(
       unknown.map(
-        ({ source }, at) => `select ${at} as at, count(*)::int as n from (select from only ${source} limit $1) t`,
+        (table, at) => `select ${at} as at, count(*)::int as n from (select from ${rowsIn(table)} limit $1) t`,
       ),
       MAX_ROWS + 1,
     );
-    for (const { name, partition, sequenced } of all) {
+    for (const { name, partition, sequenced } of listed) {
       this.#names.tables.add(name).add(partition ?? name);
       for (const column of sequenced) this.#names.sequenced.add(`${name}.${column}`);
     }
@@ -181,6 +200,12 @@ export class PostgresCopy implements Copy {
     for (const [at, { name, partition }] of unknown.entries())
       if (counts.some((one) => one.at === at && one.n > MAX_ROWS)) this.#names.tooLarge.add(partition ?? name);
     return all;
+  }
+
+  async #readable(table: Table): Promise<Table> {
+    if (table.source !== LARGE_OBJECTS) return table;
+    const granted = await this.#ask(`select where has_table_privilege('${LARGE_OBJECTS}', 'select')`);
+    return granted.length > 0 ? table : { ...table, key: 't.loid, t.pageno', query: PAGES };
   }
 
   #isLarge({ source, name, partition }: Table): boolean {
@@ -192,20 +217,22 @@ export class PostgresCopy implements Copy {
   }
 
   /** Each write gives its row the number of a later transaction. */
-  async #fingerprintOf({ source }: Table): Promise<string> {
+  async #fingerprintOf(table: Table): Promise<string> {
+    const version = table.query === undefined ? 'xmin::text::bigint' : 'hashtextextended(t::text, 0)';
     return stringifyJson(
-      await this.#ask<Json>(`select count(*)::text as n, sum(xmin::text::bigint)::text from only ${source}`),
+      await this.#ask<Json>(`select count(*)::text as n, sum(${version})::text from ${rowsIn(table)}`),
     );
   }
 
   /** The number of rows of each table, and those that were written since the horizon. A table without a key is read whole. */
   async #read(tables: readonly Table[], horizon: string | null) {
-    const queries = tables.map(
-      ({ source, key }, at) => `select ${at} as at, count(*)::int as n,
-        json_agg(json_build_array(json_build_array(${key ?? ''})::text, to_json(t.*)::text))
-          filter (where ${key === null} or $1::text is null or age(t.xmin) <= age($1::text::xid)) as rows
-        from only ${source} t`,
-    );
+    const queries = tables.map((table, at) => {
+      const isNew = table.key === null || table.query !== undefined ? 'true' : 'age(t.xmin) <= age($1::text::xid)';
+      return `select ${at} as at, count(*)::int as n,
+        json_agg(json_build_array(json_build_array(${table.key ?? ''})::text, to_json(t.*)::text))
+          filter (where $1::text is null or ${isNew}) as rows
+        from ${rowsIn(table)}`;
+    });
     const found = await this.#askEach(queries, horizon);
     return found.flatMap(({ at, n, rows }) =>
       tables
@@ -219,9 +246,11 @@ export class PostgresCopy implements Copy {
   }
 
   #ask<Row>(query: string, ...values: Json[]): Promise<readonly Row[]> {
-    return ask(this.#inspector, { kind: 'sql', database: this.#database, query, values });
+    return ask(this.#inspector, { kind: 'sql', database: this.#database.name, query, values });
   }
 }
+
+const rowsIn = ({ source, query = `only ${source}` }: Table): string => `${query} t`;
 
 type Named = Pick<Table, 'name' | 'partition' | 'key'>;
 

@@ -193,6 +193,21 @@ describe.skipIf(obstacle)(obstacle ?? 'without rules', () => {
     expect(result.checkers.serial?.valid).toBe(false);
   });
 
+  test('its replay is unknown if the race has changed a large table before a fresh start', async () => {
+    const target = { ...targetOf('two first users'), name: 'two-first', ignore: { tables: ['members'] } };
+    const payTwice = `create function pay() returns trigger language plpgsql as $$begin
+        insert into payments (wallet) select 0 from members where leads offset 1; return new; end$$;
+      create trigger paid after insert on members for each row execute function pay();`;
+    appendFileSync(target.services.db.schema, fill('payments') + payTwice);
+    cpSync(join(FOLDER, 'first-users-0.4.0.json'), sandbox.path('kept.json'));
+    sandbox.write('two-first.json', JSON.stringify(target));
+    const { result } = await sandbox.json(`replay ${sandbox.path('kept.json')} --exact`);
+    expect(result.checkers.serial).toMatchObject({
+      valid: 'unknown',
+      because: expect.stringContaining('payments has changed'),
+    });
+  });
+
   // The new names are those that suggest logs, sessions, caches, counters and times.
   test('no name, method or spelling changes a verdict', async () => {
     const old =

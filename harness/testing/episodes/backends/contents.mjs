@@ -53,6 +53,16 @@ const inCounter = (type, first, step) =>
     { step: (text) => text },
   );
 
+const LARGE_OBJECT = [
+  "select lo_from_bytea(100000 + $1::int, '100')",
+  "select convert_from(lo_get(100000 + $1::int), 'utf8')",
+  "select lo_put(100000 + $1::int, 0, convert_to($2, 'utf8'))",
+];
+const OWNER =
+  'create role owner login; grant all on all tables in schema public to owner; grant all on all sequences in schema public to owner;';
+const OWNER_URL = 'postgres://owner@{{db.address}}/postgres';
+const asOwner = { fields: { databases: { db: OWNER_URL } }, environment: { DATABASE_URL: OWNER_URL } };
+
 const PLACES = {
   'a stream': inKey(stream),
   'a stream that all share': inKey({ ...stream, shared: 'ledger', make: () => undefined }),
@@ -85,11 +95,8 @@ const PLACES = {
       'update accounts set balance = $2 where id = $1',
     ],
   ),
-  'a large object': inRows('', [
-    "select lo_from_bytea(100000 + $1::int, '100')",
-    "select convert_from(lo_get(100000 + $1::int), 'utf8')",
-    "select lo_put(100000 + $1::int, 0, convert_to($2, 'utf8'))",
-  ]),
+  'a large object': inRows('', LARGE_OBJECT),
+  'a large object of a role that is no superuser': inRows(OWNER, LARGE_OBJECT, asOwner),
   'a table for each account': {
     make: ({ sql, id }) => sql(`create table account_${id} as select 100 as balance`),
     get: ({ sql, id }) => sql(`select balance from account_${id}`),
@@ -147,12 +154,31 @@ async function consume({ client }) {
 
 let billing;
 function bill({ id }) {
-  billing ??= new pg.Pool({ connectionString: process.env.DATABASE_URL.replace(/\w+$/, 'billing') });
+  billing ??= new pg.Pool({
+    connectionString: process.env.BILLING_URL ?? process.env.DATABASE_URL.replace(/\w+$/, 'billing'),
+  });
   return billing.query('insert into bills values ($1)', [id]).then(() => ({}));
 }
 const BILLING = 'create database billing;\n\\connect billing\ncreate table bills (wallet int);';
 const FOREIGN =
   'create foreign data wrapper none_at_all; create server far foreign data wrapper none_at_all; create foreign table remote (id int) server far';
+
+const onOtherServer = (database) => ({
+  schema: 'create database billing;',
+  database: ['postgres', 'billing'],
+  other: { database, schema: BILLING },
+  environment: { BILLING_URL: 'postgres://postgres@{{other.address}}/billing' },
+});
+
+/** Only the loser of a race for the first row runs this statement. */
+const enrolling = (ofLoser) => ({
+  async enrol({ sql }) {
+    if (await sql('select count(*) > 0 from marks')) return;
+    const made = await sql('insert into marks values (0) on conflict do nothing returning wallet');
+    if (made === undefined) await sql(ofLoser);
+  },
+});
+const MANY_PAYMENTS = 'insert into payments (wallet) select -n from generate_series(1, 20001) n';
 
 const CLERK = 'create role clerk login in role pg_read_all_data;';
 const asClerk = { databases: { db: 'postgres://clerk@{{db.address}}/postgres' } };
@@ -181,6 +207,35 @@ export const CONTENTS = {
   ),
   'a database that is not listed': single({ bill }, { schema: BILLING, because: 'changed the database billing' }),
   'a database that is listed': single({ bill }, { schema: BILLING, database: ['postgres', 'billing'] }),
+  'a database that is listed only for another server': single(
+    { bill },
+    { ...onOtherServer(['postgres']), because: 'changed the database billing of other' },
+  ),
+  'a database that is listed for both servers': single({ bill }, onOtherServer(['postgres', 'billing'])),
+  'a large table that changes only after a fresh start': single(enrolling('insert into payments default values'), {
+    schema: MANY_PAYMENTS,
+    because: 'the table payments has changed',
+  }),
+  'a large table that stays as it is after a fresh start': single(enrolling('select 1'), { schema: MANY_PAYMENTS }),
+  'a large object of another role': single(
+    {},
+    { ...asOwner, schema: `${OWNER} select lo_create(1)`, because: 'permission denied' },
+  ),
+  'an ignored large object of another role': single(
+    {},
+    { schema: `${OWNER} select lo_create(1)`, fields: { ...asOwner.fields, ignore: { tables: ['pg_largeobject'] } } },
+  ),
+  'a large object that is too large': single(
+    {
+      stamp: ({ sql, id }) =>
+        sql("select lo_put(1, 30000000, convert_to($1, 'utf8')) from pg_advisory_xact_lock(0)", id).then(() => ({})),
+    },
+    {
+      ...asOwner,
+      schema: `${OWNER} set role owner; select lo_put(lo_create(1), 41000000, 'end')`,
+      because: 'the table pg_largeobject has changed',
+    },
+  ),
   'a write to a foreign table': single(
     { send: ({ sql, id }) => sql('insert into remote values ($1)', id).catch(() => ({})) },
     { schema: FOREIGN, because: 'the table remote has changed, and is a foreign table' },
