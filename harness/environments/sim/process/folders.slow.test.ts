@@ -32,6 +32,7 @@ const runMode = (mode: string, options: TestOptions = {}) =>
 test.each([
   ['mkdir', true, 'shared'],
   ['wx', true, 'shared'],
+  ['process-id', true, 'shared'],
   ['moves-from-directory', true, 'shared'],
   ['unique-names', true, 'shared'],
   ['log', true, 'apart'],
@@ -46,6 +47,23 @@ test.each([
   expect([result.valid, result.checkers]).toEqual([valid, expect.anything()]);
   expect(/nodes share files/.test(String(result.tested?.notReached))).toBe(files === 'shared');
   expect(existsSync(FOLDER)).toBe(false);
+});
+
+test.each([
+  ['process-id', true],
+  ['never-stale', false],
+])('a lock that names its holder, with %s, gets the verdict %s under kills', async (mode, valid) => {
+  const result = await runMode(mode, { nemesis: 'kill:one@0.2', opTimeoutSeconds: 0.5 });
+  expect([result.valid, result.checkers]).toEqual([valid, expect.anything()]);
+});
+
+test('a signal to a process of another node is refused', async () => {
+  const { valid, checkers } = await runMode('ends-holder', {
+    timeLimitSeconds: 0.3,
+    opTimeoutSeconds: 0.5,
+  });
+  expect(valid).toBe('unknown');
+  expect(JSON.stringify(checkers)).toContain('process.kill with SIGTERM for a process of another node');
 });
 
 test('a power failure takes what a node has not synced to its own file outside of its directory', async () => {

@@ -104,6 +104,8 @@ export type BlockingRequest =
   | readonly ['sleep', ms: number]
   /** Comes before a system call on a file that nodes share. No other process runs from the answer to the next request. */
   | readonly ['sharedFile']
+  /** Asks whether a process runs on any node. If not, the answer is ESRCH. */
+  | readonly ['findProcess', processId: number]
   /** Work in the main thread, which takes as long as in the thread pool. */
   | readonly ['compute', kind: WorkKind]
   | SocketRequest;

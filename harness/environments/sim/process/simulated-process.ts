@@ -68,6 +68,8 @@ export interface ProcessEnvironment extends HostEnvironment {
   print?(text: string, isOutput: boolean): void;
   /** Passes a signal to a process of the node. */
   signal?(processId: number, name: string): void;
+  /** Whether this process runs on any node. */
+  isRunning?(processId: number): boolean;
 }
 
 export class SimulatedProcess implements FileObserver {
@@ -267,6 +269,7 @@ export class SimulatedProcess implements FileObserver {
     if (request[0] === 'bind') unblock(this.#datagrams.bind(request));
     else if (request[0] === 'choosePort') unblock(this.#connections.choosePort(request));
     else if (request[0] === 'listen') unblock(this.#connections.listen(request));
+    else if (request[0] === 'findProcess') unblock(this.#environment.isRunning?.(request[1]) ? undefined : 'ESRCH');
     else if (request[0] === 'sleep') this.#main.runtime.timers.after(request[1], () => unblock());
     else if (request[0] === 'compute') this.#main.handleAfter(this.#workNs(request[1]), () => unblock());
     else if (request[0] === 'sharedFile') this.#main.handleAfter(this.#sharedCallNs(), () => unblock());

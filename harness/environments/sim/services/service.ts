@@ -114,6 +114,8 @@ export class SimulatedService {
   readonly #ending = new Set<Promise<void>>();
   /** A restarted process has a new number, so that it does not take a lock file for its own. */
   #nextProcessId = 1000;
+  /** The processes that each node has started last. */
+  readonly #started = new Map<NodeId, { incarnation: Incarnation; processIds: readonly number[] }>();
   #recorders = 0;
 
   constructor(options: ServiceOptions) {
@@ -150,6 +152,7 @@ export class SimulatedService {
       if (commands !== undefined) return;
       const numbered = together.map((process) => [this.#nextProcessId++, process] as const);
       const processIds = numbered.map(([processId]) => processId);
+      this.#started.set(node, { incarnation, processIds });
       const signal = (processId: number, name: string): void =>
         incarnation.handleAfter(0, () => running.get(processId)?.deliver(['signal', name]));
       // The programs of a script such as `node migrate.js && node server.js` run one after the other.
@@ -290,6 +293,8 @@ export class SimulatedService {
         undecided(refusal);
       },
       unknownHost,
+      isRunning: (processId) =>
+        this.#started.values().some((one) => !one.incarnation.retired && one.processIds.includes(processId)),
     };
   }
 

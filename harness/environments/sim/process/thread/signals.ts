@@ -1,6 +1,7 @@
 /**
  * Replaces `process.kill`, which would send signals to processes of the machine. A simulated process can send signals to
- * itself and to the other processes of its node.
+ * itself and to the other processes of its node. With the signal 0, it also finds those of other nodes, because a lock
+ * in a shared folder is often taken for stale if the process that it names is gone.
  */
 import os from 'node:os';
 import type { Kernel } from './kernel.ts';
@@ -44,7 +45,8 @@ export function simulateSignals(kernel: SignalKernel, processIds: readonly numbe
       if (isOutside && name === undefined && processId >= -1) return true;
       if (isOutside) refuseCall(kernel, 'process.kill for a process group or the parent process');
       if (name !== undefined && STOPPING.has(name)) refuseCall(kernel, `process.kill with ${name}`);
-      if (!processIds.includes(processId)) {
+      const isOnNode = processIds.includes(processId);
+      if (!isOnNode && kernel.block(['findProcess', processId]) !== undefined) {
         throw Object.assign(new Error('kill ESRCH'), {
           errno: -os.constants.errno.ESRCH,
           code: 'ESRCH',
@@ -52,6 +54,7 @@ export function simulateSignals(kernel: SignalKernel, processIds: readonly numbe
         });
       }
       if (name === undefined) return true;
+      if (!isOnNode) refuseCall(kernel, `process.kill with ${name} for a process of another node`);
       // A process that ends itself does not return from this call.
       if (processId === process.pid && (name === 'SIGKILL' || process.listenerCount(name) === 0)) receive(name);
       else kernel.emit('signal', processId, name);

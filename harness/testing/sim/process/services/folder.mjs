@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 const { MODE, FOLDER, HARNESS_NODE: node, HOST, PORT } = process.env;
 fs.mkdirSync(FOLDER, { recursive: true });
 const [counter, lock] = [`${FOLDER}/counter`, `${FOLDER}/lock`];
-const sleep = () => new Promise((resolve) => setTimeout(resolve, 2));
+const sleep = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
 const ownId = () => `${node}-${process.pid}-${process.hrtime.bigint()}-${Math.random()}`;
 
 function count(file = counter, temporary = `${file}.${node}`) {
@@ -16,8 +16,8 @@ function count(file = counter, temporary = `${file}.${node}`) {
   return next;
 }
 
-async function locked(take, work = count) {
-  for (; ; await sleep()) {
+async function locked(take, work = count, retryMs = 2) {
+  for (; ; await sleep(retryMs)) {
     try {
       if (take() !== false) break;
     } catch (error) {
@@ -32,10 +32,35 @@ async function locked(take, work = count) {
 const mkdir = () => fs.mkdirSync(lock);
 const wx = () => fs.writeFileSync(lock, node, { flag: 'wx' });
 
+/** Takes a lock that names its holder, or removes it if `isStale` says so about that process. */
+function takeWithId(isStale) {
+  fs.writeFileSync(`${lock}.${node}`, String(process.pid));
+  try {
+    return fs.linkSync(`${lock}.${node}`, lock);
+  } catch {
+    const holder = attempt(() => fs.readFileSync(lock, 'utf8'));
+    if (holder !== undefined && isStale(holder)) fs.rmSync(lock, { force: true });
+    return false;
+  } finally {
+    fs.rmSync(`${lock}.${node}`);
+  }
+}
+
+const lockedWithId = (isStale) => locked(() => takeWithId(isStale), count, 100);
+
+function attempt(call) {
+  try {
+    return call();
+  } catch (error) {
+    if (error.code !== 'ENOENT' && error.code !== 'ESRCH') throw error;
+  }
+}
+
 let last = Promise.resolve();
 const MODES = {
   mkdir: () => locked(mkdir),
   wx: () => locked(wx, () => count(counter, `${tmpdir()}/next`)),
+  'process-id': () => lockedWithId((holder) => !attempt(() => process.kill(holder, 0))),
   'moves-from-directory': () => locked(mkdir, () => count(counter, 'next')),
   'unique-names'() {
     count();
@@ -48,6 +73,8 @@ const MODES = {
   'own-tmpdir': () => `${node}-${count(`${tmpdir()}/counter`, `${tmpdir()}/next`)}`,
   'own-file': () => `${node}-${count(`${FOLDER}/${node}`)}`,
   // The mistakes.
+  'never-stale': () => lockedWithId(() => false),
+  'ends-holder': () => lockedWithId((holder) => process.kill(holder)),
   'no-lock': () => count(),
   'checks-then-locks': () => locked(() => !fs.existsSync(lock) && fs.writeFileSync(lock, node)),
   'one-name-sync'() {
