@@ -74,7 +74,7 @@ function judge(
     if (isPossible !== false) continue;
     const others =
       open.length === 0 ? '' : `, and no choice among the ${open.length} of unknown outcome makes up for it`;
-    const because = `Client ${read.process}'s final read${of} found ${read.output.value} at ${returned(read)}, but the acknowledged adds sum to ${sum}${others}.${began}`;
+    const because = `Client ${read.process}'s final read${of} found ${read.output.value} at ${returned(read)}, but the acknowledged adds sum to ${sum}${others}.${start === 0n ? '' : ` The counter began at ${start}, so they leave it at ${start + sum}.`}`;
     const wrong = final.filter((one) => isSumOfSome(openAt(one), BigInt(one.output.value) - start - sum) === false);
     const verdict = violation('wrong-count', because, counter.describe, acknowledged.at(-1), read);
     return { verdict: affecting(verdict, 'wrong', idsOf(wrong)), counts };
