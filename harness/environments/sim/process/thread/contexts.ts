@@ -18,7 +18,7 @@ export function simulateContexts(replaceClocks: (realm: Realm) => void): void {
     );
     // The program may have given the context other values for these names.
     const own = <T>(value: T) =>
-      Object.prototype.isPrototypeOf.call(Object.getPrototypeOf(plain), value) ? value : undefined;
+      Object.prototype.isPrototypeOf.call(Object.getPrototypeOf(plain), Object(value)) ? value : undefined;
     const realm = { Date: own(global.Date), Intl: own(global.Intl), Temporal: own(global.Temporal) };
     replaceClocks(realm);
     if (realm.Date !== undefined) replace(global, { Date: realm.Date });
