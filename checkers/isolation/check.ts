@@ -15,7 +15,15 @@ import { Budget, unlessGivenUp } from './budget.ts';
 import type { CycleText } from './explanation.ts';
 import { findMissingElements, withFirstElements } from './first-elements.ts';
 import { judge } from './judgement.ts';
-import { type AnomalyName, LevelFindings, type LevelName, type Levels, levelNames, strongestOf } from './levels.ts';
+import {
+  type AnomalyName,
+  implies,
+  LevelFindings,
+  type LevelName,
+  type Levels,
+  levelNames,
+  strongestOf,
+} from './levels.ts';
 import { scheduleStrictly } from './order/schedule.ts';
 import { COMMITTED, transactionsOf, Unjudgeable } from './transactions.ts';
 
@@ -66,7 +74,22 @@ export function checkTransactions(history: readonly Op[], options: IsolationOpti
   const deadlineMs = performance.now() + (options.timeLimitMs ?? Number.POSITIVE_INFINITY);
   const [first, second] = ordersOf(history);
   const result = checkInOrder(first, options, deadlineMs);
+  if (lacksRealTime(history)) return withoutRealTime(result, options.level);
   return second === undefined ? result : inCommon(result, checkInOrder(second, options, deadlineMs));
+}
+
+/** Whether all events but the last have one time, as those of a decoded file with only completions do. */
+function lacksRealTime(history: readonly Op[]): boolean {
+  const [first, last] = [history.find(({ type }) => type === 'invoke'), history.at(-1)];
+  if (first === undefined || last === undefined || last.time === first.time) return false;
+  return history.every((op) => op === last || op.time === first.time) && history.length > 2;
+}
+
+function withoutRealTime(result: IsolationResult, level: LevelName = 'strict-serializable'): IsolationResult {
+  const open = levelNames.filter((name) => result.levels[name] === true && implies(name, 'strong-read-uncommitted'));
+  const levels = { ...result.levels, ...Object.fromEntries(open.map((name) => [name, 'unknown' as const])) };
+  const unknownBecause = `No anomaly was found, but the history has no real time, so it cannot show ${level}. Choose a level that held.`;
+  return { ...result, levels, strongest: strongestOf(levels), ...(open.includes(level) && { unknownBecause }) };
 }
 
 /** What holds for both orders of the events. */
