@@ -31,6 +31,7 @@ test.each([
   ['node --unhandled-rejections warn a.js', { ...plain, program: 'a.js', flags: ['--unhandled-rejections=warn'] }],
   ['node --unhandled-rejections=never a.js', { ...plain, program: 'a.js', refusedOption: '--unhandled-rejections' }],
   ['node --of-a-later-release a.js', { ...plain, program: 'a.js', refusedOption: '--of-a-later-release' }],
+  ['node --inspect=9229 --report-on-fatalerror --cpu-prof --trace-gc a.js', { ...plain, program: 'a.js' }],
   ['tsx --no-cache a.ts', { ...plain, program: 'a.ts', typescript }],
   ['tsx --permission a.ts', { ...plain, program: 'a.ts', typescript, refusedOption: '--permission' }],
   ['node -e 1', undefined],
@@ -38,6 +39,13 @@ test.each([
   ['python3 server.py', undefined],
 ])('%s', (command, expected) => {
   expect(nodeCommandOf(command.split(' '))).toEqual(expected);
+});
+
+test.each([
+  ...['--abort-on-uncaught-exception', '--report-on-signal', '--report-signal=SIGHUP', '--heapsnapshot-signal=SIGUSR2'],
+  ...['--inspect-brk', '--inspect-wait', '--stack-size=100', '--zero-fill-buffers', '--trace-of-a-later-release'],
+])('%s needs a real process', (option) => {
+  expect(nodeCommandOf(['node', option, 'a.js'])?.refusedOption).toBe(option.replace(/=.*/, ''));
 });
 
 test('recognizes a script that the shell starts with node', () => {

@@ -93,14 +93,21 @@ const THREAD_SETTINGS = new Map([
   ['--max-http-header-size', /^\d+$/],
   ['--network-family-autoselection-attempt-timeout', /^\d+$/],
 ]);
-/** They tune V8, add diagnostics, choose certificates, or turn on what is on by default. */
+/**
+ * They tune V8, add diagnostics, choose certificates, or turn on what is on by default. Not among them are those that
+ * change what a signal or an error does, such as `--report-on-signal`, or that hold the start, such as `--inspect-brk`.
+ */
 const HARMLESS = new RegExp(
   `^--(?:${[
-    '(?:max|min)-(?:old-space|semi-space|heap)-size(?:-percentage)?|stack-size|stack-trace-limit|v8-pool-size',
-    'no-opt|no-lazy|nolazy|optimize-for-size|gc-interval|use-largepages|zero-fill-buffers|title|disable-sigusr1',
-    'no-warnings|no-deprecation|pending-deprecation|disable-warning|redirect-warnings|abort-on-uncaught-exception',
-    '(?:trace|inspect|watch|report|cpu-prof|heap-prof|heapsnapshot|perf)(?:-.+)?|diagnostic-dir',
-    'use-(?:openssl|bundled|system)-ca|harmony|strip-types|require-module|(?:es-module|experimental)-specifier-resolution',
+    '(?:max|min)-(?:old-space|semi-space|heap)-size(?:-percentage)?|stack-trace-limit|v8-pool-size',
+    'no-opt|no-lazy|nolazy|optimize-for-size|gc-interval|use-largepages|title',
+    'no-warnings|no-deprecation|pending-deprecation|disable-warning|redirect-warnings',
+    'trace-(?:warnings|deprecation|uncaught|exit|sync-io|tls|promises|require-module|env(?:-js-stack|-native-stack)?)',
+    'trace-(?:gc|gc-verbose|opt|deopt|events-enabled|event-categories|event-file-pattern)',
+    'report-(?:compact|dir|directory|filename|exclude-env|exclude-network|on-fatalerror|uncaught-exception)',
+    'inspect(?:-port|-publish-uid)?|watch(?:-path|-preserve-output|-kill-signal)?|heapsnapshot-near-heap-limit',
+    '(?:cpu|heap)-prof(?:-dir|-interval|-name)?|perf-(?:basic-)?prof(?:-only-functions)?|diagnostic-dir',
+    'use-(?:openssl|bundled|system)-ca|strip-types|require-module|(?:es-module|experimental)-specifier-resolution',
     'experimental-(?:modules|json-modules|wasm-modules|top-level-await|detect-module|require-module|strip-types)',
     'experimental-(?:fetch|websocket|abortcontroller|global-.+|webstorage|worker|report|sqlite|ffi)',
   ].join('|')})$`,

@@ -28,6 +28,7 @@ async function ofLaterRelease() {
   Object.assign(readline, { ask: real });
   Object.assign(util, { sleep: real, clock: { now: real, MAX: 7 }, LIMIT: 3, Pool: class {} });
   Object.defineProperty(os, 'fixed', { get: () => real, enumerable: true });
+  Object.defineProperties(os, { table: { value: { now: real } }, load: { get: () => 3 } });
   Object.defineProperty(Navigator.prototype, 'deviceMemory', { get: () => 8, configurable: true });
   Object.assign(stream.promises, { spool: real });
   Object.assign(globalThis, { Cache: class {}, polyfilled: real });
@@ -51,6 +52,8 @@ async function ofLaterRelease() {
     () => util.promisify(util.sleep)(),
     // biome-ignore lint/style/useNodejsImportProtocol: the name without the prefix must be refused, too
     () => require('os').fixed(),
+    () => require('node:os').table.now(),
+    () => require('node:os').load * 2,
     () => navigator.deviceMemory * 2,
     () => stream.promises.spool(),
     () => new Cache(),
@@ -62,4 +65,13 @@ async function ofLaterRelease() {
   return { looks, codes: [...new Set(codes)], calls };
 }
 
-console.log(JSON.stringify(process.argv[2] === 'later' ? await ofLaterRelease() : unclassified()));
+/** A global that cannot be replaced. */
+async function ofFixedGlobal() {
+  Object.defineProperty(globalThis, 'storage', { value: { read: () => 'real' } });
+  const calls = [];
+  const kernel = { emit: (_effect, call) => calls.push(call) };
+  return [await Promise.try(refuseUnknownNames, kernel).catch((error) => error.code), calls];
+}
+
+const MODES = { now: unclassified, later: ofLaterRelease, fixed: ofFixedGlobal };
+console.log(JSON.stringify(await MODES[process.argv[2]]()));

@@ -7,7 +7,7 @@ import { fileOf } from '../../../../testing/sim/process/services.ts';
 import { OPTIONS, sourcesOfNode, unknownOptions, unknownOptionsIn } from '../known-options.ts';
 import { MODULES, type Names, wordsIn } from './known-names.ts';
 
-async function printed(mode: 'now' | 'later'): Promise<unknown> {
+async function printed(mode: 'now' | 'later' | 'fixed'): Promise<unknown> {
   const nodeOptions = ['--expose-internals', '--no-warnings'];
   return JSON.parse((await execaNode(fileOf('later-release.mjs'), [mode], { nodeOptions, ipc: false })).stdout);
 }
@@ -25,10 +25,20 @@ test('a program may look at the names of a later release, and is refused when it
     ],
     codes: ['ERR_NOT_SIMULATED'],
     calls: [
-      ...['readline.ask', 'util.clock.now', 'util.Pool', 'util.sleep', 'os.fixed', 'navigator.deviceMemory'],
-      ...['stream/promises.spool', 'Cache', 'querystring.parse', 'fs.read with the option lock'],
+      ...['readline.ask', 'util.clock.now', 'util.Pool', 'util.sleep', 'os.fixed', 'os.table.now', 'os.load'],
+      ...[
+        'navigator.deviceMemory',
+        'stream/promises.spool',
+        'Cache',
+        'querystring.parse',
+        'fs.read with the option lock',
+      ],
     ],
   });
+});
+
+test('an unknown global that cannot be replaced is refused at once', async () => {
+  expect(await printed('fixed')).toEqual(['ERR_NOT_SIMULATED', ['globalThis with the unknown member storage']]);
 });
 
 test('no function of node:fs that is listed as simulated is the real one', () => {

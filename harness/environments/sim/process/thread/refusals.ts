@@ -99,9 +99,8 @@ function refuseMembers(kernel: Emitter, label: string, owner: object, { pure, si
     const call = label === 'globalThis' ? name : `${label}.${name}`;
     const property = lazily(name, enumerable, (self) => standIn(kernel, call, get ? get.call(self) : value));
     if (Reflect.defineProperty(owner, name, property)) return [];
-    // Such as a frozen table of constants, or a setting.
-    if (typeof Reflect.get(owner, name) !== 'function') return [];
-    if (label in OBJECTS || typeof owner === 'function') throw new Error(`${call} is unknown, and cannot be replaced`);
+    // No copy can stand for these owners, so nothing would notice a use.
+    if (label in OBJECTS || typeof owner === 'function') refuseCall(kernel, `${label} with the unknown member ${name}`);
     return [[name, property] as const];
   });
 }
