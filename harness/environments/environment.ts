@@ -353,6 +353,8 @@ export interface ClusterReport {
    * unknown.
    */
   readonly undecided?: readonly string[];
+  /** @internal A file that a disk fault has missed because the nodes share folders, as a clause. The run cannot pass. */
+  readonly sparedFile?: string | undefined;
   /** @internal The first part of the harness that failed. Nothing from that time on is judged. The runner adds this. */
   readonly failedPart?: FailedPart | undefined;
   /** @internal The calls that the simulation refused before the cluster was ready. The runner adds this. */

@@ -12,6 +12,7 @@ import { randomOf } from '../../core/random.ts';
 import type { DeployRequest } from '../environment.ts';
 import { pathWith } from '../executables.ts';
 import { withPrimaryGroup } from '../launch/as-user.ts';
+import { nodeVariables } from '../launch/node-variables.ts';
 import { behindLink, copyOf } from '../log-path.ts';
 import { type Child, type ChildSetup, ForkedChild, type StartedChild } from '../real/child.ts';
 import type { Fabric } from '../real/fabric.ts';
@@ -53,14 +54,11 @@ export function machineSetupOf(deployment: LocalDeployment, id: NodeId): Machine
   );
   deployment.processes.set(id, processes);
   // The files of programs are on their simulated disks.
-  const temporary = request.program.kind === 'service' && {
-    TMPDIR: entry.createTemporaryFolder(),
-  };
+  const temporary = request.program.kind === 'service' ? entry.createTemporaryFolder() : undefined;
   const marked = (childSetup: ChildSetup): ChildSetup => ({
     ...childSetup,
     environment: {
-      HARNESS_NODE: id,
-      ...temporary,
+      ...nodeVariables(id, temporary),
       ...pathOf(request, id),
       ...childSetup.environment,
       [MARK_VARIABLE]: mark,
@@ -121,7 +119,7 @@ export function machineSetupOf(deployment: LocalDeployment, id: NodeId): Machine
     },
     async renew(data) {
       services.renew(data);
-      if (data === 'deleted' && temporary) empty(temporary.TMPDIR);
+      if (data === 'deleted' && temporary) empty(temporary);
     },
   };
 }

@@ -119,10 +119,12 @@ export class MaelstromCluster extends SimCluster {
   override report(): ClusterReport {
     const report = super.report();
     const { traffic } = this.#members;
+    const { undecided = [], folders } = this.#machinery.simulated ?? {};
     return {
       ...report,
       counts: { ...report.counts, ...traffic.counts },
-      undecided: [...(this.#machinery.simulated?.undecided ?? [])],
+      undecided: [...undecided, ...(folders?.undecided ?? [])],
+      sparedFile: folders?.sparedFile,
     };
   }
 

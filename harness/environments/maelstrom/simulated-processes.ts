@@ -31,7 +31,7 @@ export class SimulatedProcesses implements Launcher {
   /** Reasons why the run says nothing about the real program. */
   readonly undecided = new Set<string>();
   readonly #step: NodeStep;
-  readonly #folders: RunFolders;
+  readonly folders: RunFolders;
   readonly #systems = new Map<NodeId, Omit<ProcessHost, 'incarnation'>>();
   readonly #endings: Promise<void>[] = [];
   #nextProcessId = 1000;
@@ -43,7 +43,7 @@ export class SimulatedProcesses implements Launcher {
       throw new Error('the plan should have refused a program that is not for Node.js');
     this.#step = step;
     this.threads = new RunThreads(request.onThreadReuse, request.abandon);
-    this.#folders = new RunFolders(request, DIRECTORY, true);
+    this.folders = new RunFolders(request, DIRECTORY, true);
   }
 
   start(incarnation: Incarnation, listener: ProcessListener): NodeProcess {
@@ -70,7 +70,7 @@ export class SimulatedProcesses implements Launcher {
       },
       {
         threads: this.threads,
-        folders: this.#folders,
+        folders: this.folders,
         hostOf: () => system,
         hostNamed: () => host.id,
         addressOf: () => ADDRESS,
@@ -100,7 +100,7 @@ export class SimulatedProcesses implements Launcher {
   }
 
   async close(): Promise<void> {
-    this.#folders.erase();
+    this.folders.erase();
     await Promise.all(this.#endings);
   }
 

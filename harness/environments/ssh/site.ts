@@ -2,6 +2,7 @@
 import { posix } from 'node:path';
 import type { NodeId } from '../../../targets/runtime.ts';
 import type { ServiceProcess } from '../../../targets/target.ts';
+import { nodeVariables } from '../launch/node-variables.ts';
 import type { ChildSetup, StartedChild } from '../real/child.ts';
 import type { RunEntry } from '../real/leftovers.ts';
 import { commandOutput } from '../real/services.ts';
@@ -99,8 +100,7 @@ async function startScript(
   });
   const variables = [
     `PATH=${programs.path}`,
-    `HARNESS_NODE=${id}`,
-    `TMPDIR=${machine.channel.folder}${TEMPORARY}`,
+    ...Object.entries(nodeVariables(id, `${machine.channel.folder}${TEMPORARY}`)).map((pair) => pair.join('=')),
     ...Object.entries(environment).map(([name, value]) => `${name}=${withCopies(value)}`),
   ];
   return [

@@ -12,14 +12,22 @@ import type { Failure } from '../../plan/reproduction/reproduction.ts';
 import type { Verdicts } from '../result.ts';
 
 /** `recorded` is the failure of a reproduction. */
-export function clusterVerdicts({ violations, crashes, counts, logs }: ClusterReport, recorded?: Failure): Verdicts {
+export function clusterVerdicts(report: ClusterReport, recorded?: Failure): Verdicts {
+  const { violations, crashes, counts, logs, sparedFile } = report;
   const wantedKind = recorded?.checker === 'invariants' ? kindNamed(recorded.shape) : undefined;
   return {
     invariants: brokenInvariants(violations, wantedKind) ?? { valid: true, evidence: { steps: counts.events ?? 0 } },
     nodes: failedNodes(crashes) ?? { valid: true },
     ...logs,
+    ...(sparedFile !== undefined && { simulation: missedByDiskFault(sparedFile) }),
   };
 }
+
+/** A violation still counts, because a real fault may spare the file, too. */
+const missedByDiskFault = (file: string): Verdict => ({
+  valid: 'unknown',
+  because: `A disk fault did not reach ${file}, because the nodes share the folders outside of their directories. Keep that file in {{directory}}, or give each node its own name for the files in which they meet.`,
+});
 
 /** Under Maelstrom's protocol a node that has failed ends the run. The history up to then is judged, too. */
 export const hasLostNode = ({ protocol }: Protocol, { crashes }: ClusterReport): boolean =>

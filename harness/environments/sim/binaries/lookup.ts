@@ -22,9 +22,12 @@ export interface Lookup {
   readonly path?: string;
   /** AT.NOFOLLOW and AT.EMPTY_PATH count. */
   readonly flags?: number;
+  /** `pass` if the program cannot learn whether the file exists. Default: `look`. */
+  readonly use?: 'look' | 'pass';
 }
 
-export function placeOf(system: System, call: Call, { at, path = call.path(), flags = 0 }: Lookup): Place {
+export function placeOf(system: System, call: Call, lookup: Lookup): Place {
+  const { at, path = call.path(), flags = 0, use = 'look' } = lookup;
   if (path === '' && !(flags & AT.EMPTY_PATH)) fail('ENOENT');
   const needsDirectory = path.endsWith('/');
   const names = namesIn(path);
@@ -33,7 +36,7 @@ export function placeOf(system: System, call: Call, { at, path = call.path(), fl
     const inode = entryOf(parent, name, call);
     const isLast = names.length === 0;
     call.isQuiet = !(inode ?? parent).isOwn;
-    if (isLast || inode === undefined) system.used([parent.pathOf(name), ...names].join('/'), 'look');
+    if (isLast || inode === undefined) system.used([parent.pathOf(name), ...names].join('/'), use);
     if (inode === undefined && parent.isVolatile) noteMiss(system, [parent.path, name, ...names].join('/'));
     if (inode?.type === S.LNK && (!isLast || needsDirectory || !(flags & AT.NOFOLLOW))) {
       if (++links > MAX_LINKS) fail('ELOOP');

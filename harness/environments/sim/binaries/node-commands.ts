@@ -1,6 +1,8 @@
 /** Runs the commands of a target on a node with unchanged programs: their variables, their output, and their end. */
+import type { NodeId } from '../../../../targets/runtime.ts';
 import type { ServiceProcess } from '../../../../targets/target.ts';
 import { userOf } from '../../launch/as-user.ts';
+import { nodeVariables } from '../../launch/node-variables.ts';
 import { OutputTail } from '../../launch/output-tail.ts';
 import type { BinaryNode } from './binary-node.ts';
 import { PROGRAMS, RANDOM_DEVICE, TEMPORARY } from './host-paths.ts';
@@ -10,7 +12,6 @@ import type { Command, Process } from './processes.ts';
 /** The variables of the target win. */
 const USUAL_VARIABLES = {
   PATH: PROGRAMS,
-  TMPDIR: TEMPORARY,
   // These two keep libraries from the random numbers of the processor, which cannot be trapped.
   LD_PRELOAD: RANDOM_DEVICE,
   OPENSSL_ia32cap: '~0x4000000000000000:~0x40000',
@@ -38,11 +39,13 @@ export interface CommandWatch {
 
 export class NodeCommands {
   readonly #node: BinaryNode;
+  readonly #id: NodeId;
   readonly #directory: string;
   #isTerminating = false;
 
-  constructor(node: BinaryNode, directory: string) {
+  constructor(node: BinaryNode, id: NodeId, directory: string) {
     this.#node = node;
+    this.#id = id;
     this.#directory = directory;
   }
 
@@ -52,9 +55,11 @@ export class NodeCommands {
     let phase: 'running' | 'daemon' | 'ended' = 'running';
     const command: Command = {
       words: userOf(given.command).command.map((word) => paths.shown(word)),
-      variables: Object.entries({ ...USUAL_VARIABLES, ...given.environment }).map(
-        ([name, value]) => `${name}=${paths.shown(value)}`,
-      ),
+      variables: Object.entries({
+        ...USUAL_VARIABLES,
+        ...nodeVariables(this.#id, TEMPORARY),
+        ...given.environment,
+      }).map(([name, value]) => `${name}=${paths.shown(value)}`),
       workingDirectory: paths.shown(given.workingDirectory ?? this.#directory),
       print(line) {
         tail.add(line);

@@ -70,7 +70,7 @@ export class RunBinaries {
         this.#request.onPartFailure?.({ part, why: `on ${id}, ${why}`, gap: 'stuck' });
       },
     });
-    return new NodeCommands(node, this.#directory);
+    return new NodeCommands(node, id, this.#directory);
   }
 
   /** The run goes on. Only the first use counts, so a call of the start is no new gap at a restart. */

@@ -2,17 +2,20 @@
 import type { NodeId } from '../../../../targets/runtime.ts';
 
 /**
- * With what another node's use conflicts. A log to which all nodes append is harmless while none reads it. `make` creates
- * a folder that may exist, as `mkdir -p` does. `watch` waits for changes anywhere below a path.
+ * With what another node's use conflicts. A log to which all nodes append is harmless while none reads it or looks at its
+ * path. `pass` is the way to a file, on which a program learns nothing. `make` creates a folder that may exist, as
+ * `mkdir -p` does. `watch` waits for changes anywhere below a path. `search` lists a folder to find modules.
  */
 const CONFLICTS = {
-  look: ['change'],
+  pass: ['change'],
   list: ['change'],
+  search: ['change'],
   make: ['change'],
+  look: ['change', 'append'],
   read: ['change', 'append'],
   watch: ['change', 'append'],
-  append: ['change', 'read', 'watch'],
-  change: ['change', 'append', 'read', 'watch', 'look', 'list', 'make'],
+  append: ['change', 'look', 'read', 'watch'],
+  change: ['change', 'append', 'read', 'watch', 'look', 'pass', 'list', 'search', 'make'],
 } as const;
 
 export type FileUse = keyof typeof CONFLICTS;
@@ -22,9 +25,9 @@ export const isChange = (use: FileUse): boolean => use === 'change' || use === '
 /** `fill`: a change of a file in this folder. */
 type Users = { [use in FileUse | 'fill']?: Set<NodeId> };
 
-/** `certain`: a node can see what another one has done. `possible`: it lists a folder in which another one has a file. */
+/** `file`: a node uses what another one changes. Otherwise it lists or searches a folder in which another one has a file. */
 export interface Meeting {
-  readonly kind: 'certain' | 'possible';
+  readonly kind: 'file' | 'list' | 'search';
   readonly path: string;
 }
 
@@ -37,27 +40,27 @@ export class FileUses {
     if (users === undefined) return undefined;
     const folder = folderOf(path);
     // The way to a file depends on each folder above it, which another node may rename or remove.
-    const above = folder === path ? undefined : this.note(node, folder, 'look');
+    const above = folder === path ? undefined : this.note(node, folder, 'pass');
     const filled = isChange(use) ? this.#add(node, folder, 'fill') : undefined;
-    if (CONFLICTS[use].some((other) => hasOther(users[other], node))) return { kind: 'certain', path };
+    if (CONFLICTS[use].some((other) => hasOther(users[other], node))) return { kind: 'file', path };
     if (above !== undefined) return above;
-    if (use === 'list' && hasOther(users.fill, node)) return { kind: 'possible', path };
-    return hasOther(filled?.list, node) ? { kind: 'possible', path: folder } : undefined;
+    if ((use === 'list' || use === 'search') && hasOther(users.fill, node)) return { kind: use, path };
+    const kind = (['list', 'search'] as const).find((listing) => hasOther(filled?.[listing], node));
+    return kind && { kind, path: folder };
   }
 
   /**
-   * Whether a node has waited for a sign of another one: it has watched a folder above its files, or looked at a file that
-   * only the other one creates. This is known only at the end, because a node also looks at a log before it appends to it.
+   * A folder at which a node has waited for a sign of another one: only the other one makes it, or has files below it while
+   * this one watches. This is known only at the end, because a node also looks for a folder before it makes it.
    */
-  get hasAwaitedOther(): boolean {
+  get awaitedFolder(): string | undefined {
     const all = [...this.#users];
-    return all.some(([path, { look = [], watch = [], append, make }]) => {
-      const makers = new Set([...(append ?? []), ...(make ?? [])]);
-      if (makers.size > 0 && [...look].some((node) => !makers.has(node))) return true;
+    return all.find(([path, { look = [], pass = [], watch = [], make }]) => {
+      if (make !== undefined && [...look, ...pass].some((node) => !make.has(node))) return true;
       return [...watch].some((node) =>
         all.some(([other, { fill }]) => `${other}/`.startsWith(`${path}/`) && hasOther(fill, node)),
       );
-    });
+    })?.[0];
   }
 
   /** Undefined if the use is known. */

@@ -7,6 +7,7 @@ import type { NodeId } from '../../../../targets/runtime.ts';
 import type { DeployRequest } from '../../environment.ts';
 import { type FileUse, FileUses, isChange } from './file-uses.ts';
 import { isInTemporaryFolder, SharedDisk } from './shared-disk.ts';
+import { SparedFiles } from './spared-files.ts';
 
 type Request = Pick<DeployRequest, 'folders' | 'onPartFailure'>;
 
@@ -15,12 +16,17 @@ export class RunFolders {
   meeting: { readonly node: NodeId; readonly error: string } | undefined;
   /** Whether a node has changed a file that another one could use. */
   hasChanges = false;
+  /** Follows the files of `disk`. */
+  spared = new SparedFiles();
   readonly #request: Request;
   readonly #home: string;
   readonly #canShare: boolean;
   #uses = new FileUses();
   #disk: SharedDisk | undefined;
   #hasDoubt = false;
+  /** What was found before the files were last erased. */
+  #awaitedBefore: string | undefined;
+  #sparedBefore: string | undefined;
 
   /** `home` is the directory of each node. `canShare`: no node runs an unchanged program. */
   constructor(request: Request, home: string, canShare: boolean) {
@@ -31,6 +37,21 @@ export class RunFolders {
 
   get areShared(): boolean {
     return this.#request.folders?.areShared === true;
+  }
+
+  /** The reason why the run says nothing, if a node has waited in vain for a sign of another one. */
+  get undecided(): readonly string[] {
+    const folder = this.#awaitedFolder;
+    return folder === undefined ? [] : [`the nodes used a folder that they share (${folder}), which is not simulated`];
+  }
+
+  /** See `ClusterReport`. */
+  get sparedFile(): string | undefined {
+    return this.#sparedBefore ?? this.spared.first;
+  }
+
+  get #awaitedFolder(): string | undefined {
+    return this.#awaitedBefore ?? this.#uses.awaitedFolder;
   }
 
   /** Undefined while each node has its own copy. `clock` is in milliseconds. */
@@ -45,9 +66,9 @@ export class RunFolders {
     const met = this.#uses.note(node, path, use);
     if (met === undefined || this.meeting !== undefined) return;
     // Python lists the folder of its script, and is not looking for the log of another node there.
-    const goesOn = met.kind === 'possible' && !this.#canShare;
+    const goesOn = met.kind === 'search' && !this.#canShare;
     if (goesOn && this.#hasDoubt) return;
-    const error = `used a ${met.kind === 'possible' ? 'folder' : 'file'} that nodes share (${met.path}), which is not simulated`;
+    const error = `used a ${met.kind === 'file' ? 'file' : 'folder'} that nodes share (${met.path}), which is not simulated`;
     if (goesOn) this.#hasDoubt = true;
     else this.meeting = { node, error };
     const gap = goesOn ? 'passed' : 'stuck';
@@ -57,7 +78,10 @@ export class RunFolders {
 
   /** Call this when the files of all nodes are deleted, and when the run ends. */
   erase(): void {
-    if (this.#canShare && this.#uses.hasAwaitedOther) this.#request.folders?.onMeeting();
+    this.#awaitedBefore = this.#awaitedFolder;
+    this.#sparedBefore = this.sparedFile;
+    if (this.#canShare && this.#awaitedBefore !== undefined) this.#request.folders?.onMeeting();
+    this.spared = new SparedFiles();
     this.#uses = new FileUses();
     this.#disk = undefined;
   }

@@ -116,6 +116,9 @@ export class SimulatedProcess implements FileObserver {
   start(): void {
     const { scheduler } = this.#main.host.context;
     this.#sharedDisk = this.#environment.folders.disk(() => scheduler.now / NS_PER_MS);
+    const { disk, id } = this.#main.host;
+    const { folders } = this.#environment;
+    disk.onPowerFailure = () => folders.spared.powerFailed(id);
     const stops = [this.#host.files.observe(this), this.#sharedDisk?.files.observe(this)];
     this.#stopObserving = () => {
       for (const stop of stops) stop?.();
@@ -284,9 +287,11 @@ export class SimulatedProcess implements FileObserver {
 
   /** `written` is the range of a write with O_DSYNC or O_SYNC. */
   #sync(inode: number, written: ByteRange | undefined, done: (code?: string) => void): void {
-    if (this.#sharedDisk !== undefined && isSharedInode(inode))
+    if (this.#sharedDisk !== undefined && isSharedInode(inode)) {
+      this.#environment.folders.spared.synced(inode, this.#main.host.disk.hasErrors);
       this.#main.handleAfter(this.#workNs('quick'), () => done());
-    else this.#main.sync(this.#host.files.file(inode, written && wholePages(written)), (error) => done(codeOf(error)));
+    } else
+      this.#main.sync(this.#host.files.file(inode, written && wholePages(written)), (error) => done(codeOf(error)));
   }
 
   #apply(effect: ProcessEffect): void {
@@ -373,6 +378,8 @@ export class SimulatedProcess implements FileObserver {
 
   #changeFile(change: FileChange): void {
     const { files } = this.#sharedDisk?.has(change) ? this.#sharedDisk : this.#host;
+    const { id, disk } = this.#main.host;
+    if (files === this.#sharedDisk?.files) this.#environment.folders.spared.changed(id, change, disk.hasErrors);
     files.applyFrom(this, [this.#main.host.clock.wall(), change]);
     this.#main.host.usedFile('write', files.nameOf(change));
   }

@@ -223,7 +223,7 @@ export class ServiceCluster extends SimCluster {
     const log = (node: NodeId, line: string): void => {
       request.log(node, line);
       const addon = addons?.neededIn(line);
-      if (addon !== undefined) undecided.push(`${node} needed ${addon}, which cannot be simulated`);
+      if (addon !== undefined) service.refuse(node, `needed ${addon}, which cannot be simulated`);
       // Each line begins with its time.
       const text = line.slice(line.indexOf(' ') + 1);
       supervisor.read(node, text);
@@ -488,6 +488,7 @@ export class ServiceCluster extends SimCluster {
 
   override report(): ClusterReport {
     const report = super.report();
+    const { sparedFile } = this.#folders;
     const notReached = [
       ...(this.#serverDisks ? [this.#serverDisks.notReached] : []),
       ...(this.#binaries?.notReached ?? []),
@@ -497,7 +498,8 @@ export class ServiceCluster extends SimCluster {
     return {
       ...report,
       counts: { ...report.counts, ...this.#supervisor.counts },
-      undecided: [...this.#undecided],
+      undecided: [...this.#undecided, ...this.#folders.undecided],
+      ...(sparedFile !== undefined && { sparedFile }),
       ...(this.#unknownHosts.size > 0 && { unknownHosts: [...this.#unknownHosts] }),
       ...(this.#serverDisks && { answers: this.#servers.answers() }),
       ...(notReached.length > 0 && { notReached }),

@@ -8,6 +8,7 @@ import type { NodeId } from '../../../../targets/runtime.ts';
 import type { NodeStatus, RunningNode, Service, ServiceContext, ServiceProcess } from '../../../../targets/target.ts';
 import { StartFailure } from '../../../core/errors.ts';
 import { type NodeStep, nodeStepsOf, type Step } from '../../launch/node-steps.ts';
+import { nodeVariables } from '../../launch/node-variables.ts';
 import type { ProcessRecord, ServiceRecord } from '../../service-records.ts';
 import type { NodeCommands } from '../binaries/node-commands.ts';
 import type { RunBinaries } from '../binaries/run-binaries.ts';
@@ -120,6 +121,13 @@ export class SimulatedService {
 
   constructor(options: ServiceOptions) {
     this.#options = options;
+  }
+
+  /** `reason` is a clause about what a Node.js program of the node has needed. */
+  refuse(node: NodeId, reason: string): void {
+    const refusal = `${node} ${reason}. ${AS_UNCHANGED}`;
+    this.refusal ??= refusal;
+    this.#options.undecided(refusal);
   }
 
   installationOf(node: NodeId): Installation {
@@ -287,11 +295,7 @@ export class SimulatedService {
       hostNamed: (name) => addresses.find(name),
       addressOf: (name) => addresses.of(name),
       undecided: (reason) => undecided(`${incarnation.host.id} ${reason}`),
-      refused: (reason) => {
-        const refusal = `${incarnation.host.id} ${reason}. ${AS_UNCHANGED}`;
-        this.refusal ??= refusal;
-        undecided(refusal);
-      },
+      refused: (reason) => this.refuse(incarnation.host.id, reason),
       unknownHost,
       isRunning: (processId) =>
         this.#started.values().some((one) => !one.incarnation.retired && one.processIds.includes(processId)),
@@ -303,7 +307,7 @@ export class SimulatedService {
     const { host, runtime } = incarnation;
     return {
       ...step,
-      environment: { HARNESS_NODE: host.id, TMPDIR: temporaryFolderOf(host.id), ...step.environment },
+      environment: { ...nodeVariables(host.id, temporaryFolderOf(host.id)), ...step.environment },
       hostName: host.id,
       hosts: addresses.all(),
       standIns: Object.keys(this.#options.service.outside ?? {}),

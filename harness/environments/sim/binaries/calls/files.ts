@@ -1,10 +1,12 @@
 /** The calls on open files that the native layer leaves to the simulation: sizes, listings and locks. */
+import { posix } from 'node:path';
 import { type Answer, type Call, type CallTable, WAIT, withPaths } from '../call.ts';
 import type { FileLock } from '../file-locks.ts';
 import type { Inode } from '../inode.ts';
 import { fail, O, PAGE, pack, padded, readLong, roundUp, S, unsupported } from '../linux.ts';
 import { inodeOf } from '../lookup.ts';
 import { mayRead, mayWrite, OpenFile } from '../open-file.ts';
+import type { Process } from '../processes.ts';
 import { type System, takeRoom } from '../system.ts';
 import { checkOpening } from './names.ts';
 
@@ -73,13 +75,20 @@ function allocate(system: System, call: Call): 0 {
   return 0;
 }
 
-function list({ objects, tree, used }: System, call: Call): number {
+/** Python lists the folder of its script to find modules. For `-m app`, that is the working directory. */
+function scriptFolderOf({ program, words, directory }: Process): string | undefined {
+  if (!program?.name.startsWith('python')) return undefined;
+  const script = words.find((word, i) => i > 0 && !word.startsWith('-') && !/^-[WX]$/.test(words[i - 1] ?? ''));
+  return script && posix.dirname(posix.resolve(directory.path, Buffer.from(script, 'latin1').toString()));
+}
+
+function list({ objects, processes, tree, used }: System, call: Call): number {
   const file = objects.of(call, OpenFile, 'ENOTDIR');
   const { inode } = file;
   if (inode.type !== S.DIR) fail('ENOTDIR');
   if (inode.links === 0) fail('ENOENT');
   call.isQuiet = !inode.isOwn;
-  used(inode.path, 'list');
+  used(inode.path, inode.path === scriptFolderOf(processes.of(call)) ? 'search' : 'list');
   if (file.position === 0 || file.listing === undefined)
     file.listing = [['.', inode], ['..', inode.parent ?? inode], ...inode.list(call)];
   const records: Buffer[] = [];

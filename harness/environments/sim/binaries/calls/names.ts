@@ -16,9 +16,8 @@ export function nameCalls(system: System): CallTable {
     const { parent, name, needsDirectory } = freePlaceOf(system, call, lookup);
     if (needsDirectory && inode.type !== S.DIR) fail('ENOENT');
     if (!parent.isVolatile) takeRoom(system);
-    // All nodes may make the same folder above their own ones.
     if (inode.type === S.DIR) inode.mode &= ~processes.of(call).umask;
-    else system.used(parent.pathOf(name), 'change');
+    system.used(parent.pathOf(name), inode.type === S.DIR ? 'make' : 'change');
     tree.create(parent, name, inode);
     return 0;
   };
@@ -74,7 +73,8 @@ function open(system: System, call: Call, { at, flags, mode }: Opening): Answer 
     );
   }
   const isExclusive = flags & O.CREAT && flags & O.EXCL;
-  const place = placeOf(system, call, { at, flags: isExclusive || flags & O.NOFOLLOW ? AT.NOFOLLOW : 0 });
+  const use = useOf(flags) === 'append' && flags & O.CREAT ? 'pass' : 'look';
+  const place = placeOf(system, call, { at, flags: isExclusive || flags & O.NOFOLLOW ? AT.NOFOLLOW : 0, use });
   const { parent, name, inode } = place;
   if ((inode?.type ?? S.REG) === S.REG) system.used(parent.pathOf(name), useOf(flags));
   if (inode === undefined) {
@@ -94,7 +94,7 @@ function open(system: System, call: Call, { at, flags, mode }: Opening): Answer 
 }
 
 function useOf(flags: number): FileUse {
-  if (flags & O.APPEND && !mayRead(flags)) return 'append';
+  if (flags & O.APPEND && !(flags & (O.EXCL | O.TRUNC)) && !mayRead(flags)) return 'append';
   return mayWrite(flags) || flags & O.CREAT ? 'change' : 'read';
 }
 

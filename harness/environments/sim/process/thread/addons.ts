@@ -45,8 +45,7 @@ export function installAddons(kernel: ProcessKernel): void {
 
 /** Most packages then use a replacement in JavaScript, so this alone does not make the verdict unknown. */
 function refuseAddon(kernel: ProcessKernel, file: string): never {
-  const advice = 'if the service needs it, run this target with --env local';
-  kernel.emit('print', `the native addon ${file} was not loaded, because it cannot be simulated: ${advice}`);
+  kernel.emit('print', `the native addon ${file} was not loaded, because it cannot be simulated`);
   throw Object.assign(new NotSimulated(`the native addon ${markOfRefused(file)}`), { code: 'ERR_DLOPEN_FAILED' });
 }
 

@@ -11,7 +11,7 @@ import { type Call, isForReading, nameOf } from './file-arguments.ts';
 import type { Core, FilesOptions, FileTree, Link } from './file-tree.ts';
 import type { Kernel } from './kernel.ts';
 
-const { O_APPEND, O_EXCL, O_RDWR, O_TRUNC } = constants;
+const { O_APPEND, O_CREAT, O_EXCL, O_RDWR, O_TRUNC } = constants;
 
 type PathUses = readonly (readonly [file: unknown, use: FileUse])[];
 
@@ -159,7 +159,7 @@ export class OutsideFiles {
     const full = path.resolve(tree.core.process.cwd(), file);
     if (!tree.hasSymlinks && this.#isAtHome(full)) return false;
     let mustPause = false;
-    if (!this.#areShared) this.#report(full, 'look');
+    if (!this.#areShared) this.#report(full, 'pass');
     for (const place of placesOf(tree.core, full)) {
       if (this.#isAtHome(place.path)) continue;
       const use = wanted === 'make' && place.link !== undefined ? 'look' : wanted;
@@ -193,7 +193,9 @@ export class OutsideFiles {
 function usesOfOpen(flags: number): readonly FileUse[] {
   if (isForReading(flags)) return ['read'];
   if ((flags & (O_APPEND | O_EXCL | O_TRUNC)) !== O_APPEND) return ['change'];
-  return (flags & O_RDWR) === 0 ? ['append'] : ['append', 'read'];
+  if ((flags & O_RDWR) !== 0) return ['append', 'read'];
+  // Without O_CREAT, the call tells whether the file exists.
+  return (flags & O_CREAT) === 0 ? ['append', 'look'] : ['append'];
 }
 
 function placeOf(core: Core, file: string): Place {

@@ -8,11 +8,12 @@ import { promisify } from 'node:util';
 import type { Kernel } from './kernel.ts';
 import { replace } from './replace.ts';
 
+/** It has no advice, because that depends on whose process it is. The verdict gives it. */
 export class NotSimulated extends Error {
   readonly code = 'ERR_NOT_SIMULATED';
 
   constructor(call: string) {
-    super(`${call} cannot be simulated: run this target with --env local`);
+    super(`${call} cannot be simulated`);
   }
 }
 
