@@ -81,7 +81,7 @@ export function mixedCode(shards: readonly ShardResult[]): readonly string[] {
     shards.flatMap(({ campaign: other }) => {
       const difference = codeDifference(one, other);
       return difference
-        ? `shards ${one.shard.index} and ${other.shard.index} tested different code: ${difference}; run all shards on one commit, without local changes`
+        ? `shards ${one.shard.index} and ${other.shard.index} tested different code: ${difference}; run all shards on one commit, without local changes, and with the same variables`
         : [];
     }),
   );

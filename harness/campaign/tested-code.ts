@@ -53,7 +53,10 @@ export async function testedCode({ entries }: Campaign, { cwd, env }: Surroundin
   };
 }
 
-/** A clause. What only one side knows is not compared. */
+/**
+ * A clause. A commit or a file that only one side knows is not compared. A variable that only one side has is a
+ * difference, because it was not set on the other side.
+ */
 export function codeDifference(one: TestedCode, other: TestedCode): string | undefined {
   if (one.commit && other.commit && one.commit !== other.commit) return `commits ${one.commit} and ${other.commit}`;
   const [a, b] = [one.madeWith?.variables, other.madeWith?.variables];

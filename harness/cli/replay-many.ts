@@ -42,6 +42,7 @@ export async function replayMany(
     positionals.map((path) => resolve(cwd, path)),
     cwd,
     (text) => session.warn(printable(text)),
+    'replay',
   );
   if (known.length === 0 && unreadable.length === 0)
     throw new UserError(

@@ -1,12 +1,23 @@
 import { afterEach, expect, test } from 'vitest';
-import { evaluations, storedVariables, watchedVariables } from './variables.ts';
+import { evaluations, storedVariables } from './variables.ts';
 
 afterEach(() => void evaluations.delete('/target.ts'));
 
 test.each([
   ['READS', 'any', true],
+  ['MODES', 'fast,safe', true],
   ['BUGS', 'no-fsync,stale-read', true],
-  ['ENDPOINT', 'http://localhost:8080/api', true],
+  ['BUGS', 'correct-horse', false],
+  ['ENDPOINT', 'http://localhost:8080/api', false],
+  ['PORT', '8080', true],
+  ['NUM_KEYS', '5', true],
+  ['USE_AUTH', 'true', true],
+  ['CARD_PIN_2', '4711', false],
+  ['DB_PASS_PROD', 'Summer2026', false],
+  ['DB_PW_PROD', 'summer', false],
+  ['API_KEY_2', 'no-fsync', false],
+  ['REDIS_AUTH_STRING', 'hunter22', false],
+  ['REDIS', 'hunter22', false],
   ['API_TOKEN', '', true],
   ['API_TOKEN', 'word', false],
   ['PGPASSWORD', 'word', false],
@@ -16,12 +27,7 @@ test.each([
 ])('%s=%s is stored: %s', (name, value, isStored) => {
   const env = { [name]: value, UNREAD: 'x' };
   const read = { readAtLoad: new Set([name]), readLater: () => new Set<string>() };
-  evaluations.set('/target.ts', { number: 0, before: env, after: env, cwd: '/', fields: {}, ...read });
+  const sources = () => ({ words: new Set<string>(), literals: new Set(['no-fsync', 'stale-read']) });
+  evaluations.set('/target.ts', { number: 0, before: env, after: env, cwd: '/', fields: {}, sources, ...read });
   expect(storedVariables('/target.ts')).toEqual({ variables: { [name]: isStored ? value : `{{secret.${name}}}` } });
-});
-
-test('a copy of all variables reads none of them', () => {
-  const read: string[] = [];
-  const env = watchedVariables({ A: '1', B: '2' }, (name) => read.push(name));
-  expect([{ ...env }, env.A, read]).toEqual([{ A: '1', B: '2' }, '1', ['A']]);
 });

@@ -2,10 +2,17 @@
  * The environment variables that target files read. A file is evaluated in the command, in its workers and in the thread of
  * the simulated clients, and again for a replay. This module remembers what the command saw, and what of it may be stored.
  */
-import { namesCredential, partsOf } from './secret-parts.ts';
+import { namesCredential } from './secret-parts.ts';
 import { hideSecrets, knownSecrets } from './secrets.ts';
 
 export type Variables = { readonly [name: string]: string };
+
+/** What the text of a target file and of its imports shows. */
+export interface Sources {
+  readonly words: ReadonlySet<string>;
+  /** The texts in quotes. */
+  readonly literals: ReadonlySet<string>;
+}
 
 /** One evaluation of a target file in this thread. */
 export interface Evaluation {
@@ -15,12 +22,17 @@ export interface Evaluation {
   readonly before: NodeJS.ProcessEnv;
   readonly after: NodeJS.ProcessEnv;
   readonly cwd: string;
+  sources(): Sources;
+  /** This set and the next one may have `ALL_VARIABLES`. */
   readonly readAtLoad: ReadonlySet<string>;
   /** Those that its source names, and those that its clients have read so far. */
   readLater(): Set<string>;
   /** A hash for each field of the definition. */
   readonly fields: Variables;
 }
+
+/** Stands for a copy or a list of all variables. Nobody sees which of them the code takes from it. */
+export const ALL_VARIABLES = '*';
 
 /** By the absolute path of the file. */
 export const evaluations = new Map<string, Evaluation>();
@@ -45,39 +57,45 @@ const OF_MACHINE = /^(?:_|PATH|HOME|PWD|TMPDIR|USER|LOGNAME|SHELL|HOSTNAME|HARNE
 const OF_TOOLS = /^(?:CI|LANG|TZ|\w*COLOR\w*|TERM\w*|(?:NODE(?!_ENV)|UV|LC|XDG|GITHUB|npm)_\w+|\w+_(?:proxy|PROXY))$/;
 /** The simulated network has no proxy, and the size of the thread pool would change the run of a seed. */
 const NOT_SIMULATED = /^(?:\w+_proxy|UV_THREADPOOL_SIZE)$/i;
-const SECRET_NAME = /secret|token|passw|credential|private|cookie/i;
 
-/** Returns `env` with a listener for each variable that code asks for. A copy of all variables asks for none. */
-export function watchedVariables(env: NodeJS.ProcessEnv, onRead: (name: string) => void): NodeJS.ProcessEnv {
-  // A copy reads the variables in the order of their list, and may read each of them twice.
-  let listed: readonly string[] = [];
-  let copied = 0;
-  return new Proxy(env, {
-    get(_, name) {
-      if (name === listed[copied]) copied++;
-      else if (typeof name === 'string' && name !== listed[copied - 1] && !OF_TOOLS.test(name)) onRead(name);
-      return Reflect.get(env, name);
-    },
-    set: (_, name, value) => Reflect.set(env, name, value),
-    ownKeys() {
-      listed = Object.keys(env);
-      copied = 0;
-      queueMicrotask(() => {
-        listed = [];
-      });
-      return Reflect.ownKeys(env);
-    },
-  });
+export const isOfTools = (name: string): boolean => OF_TOOLS.test(name);
+
+/**
+ * Carries the values that come from stored files to workers and nodes, as JSON. They are never set under their own
+ * names, because the harness and its programs would obey them. See definitions/loading/watched-variables.ts.
+ */
+const RESTORED = 'HARNESS_RESTORED_VARIABLES';
+
+export const restoredVariables = (): Variables => JSON.parse(process.env[RESTORED] ?? '{}');
+
+export function setRestoredVariables(variables: Variables): void {
+  if (Object.keys(variables).length > 0) process.env[RESTORED] = JSON.stringify(variables);
+  else Reflect.deleteProperty(process.env, RESTORED);
 }
 
-export const readsVariable = ({ readAtLoad, readLater }: Evaluation, name: string): boolean =>
-  !OF_MACHINE.test(name) && (readAtLoad.has(name) || readLater().has(name));
+/** Those that a run of a file with these sources could have recorded. */
+export function restoredFor(sources: () => Sources): Variables {
+  const isGiven = (name: string): boolean => !OF_MACHINE.test(name) && (!isOfTools(name) || sources().words.has(name));
+  return Object.fromEntries(Object.entries(restoredVariables()).filter(([name]) => isGiven(name)));
+}
+
+/** The environment as a file with these sources sees it. */
+export function environmentFor(sources: () => Sources): NodeJS.ProcessEnv {
+  const { [RESTORED]: _, ...own } = process.env;
+  return { ...own, ...restoredFor(sources) };
+}
+
+const isAmong = (read: ReadonlySet<string>, name: string, sources: () => Sources): boolean =>
+  read.has(name) || (read.has(ALL_VARIABLES) && sources().words.has(name));
+
+export const readsVariable = ({ readAtLoad, readLater, sources }: Evaluation, name: string): boolean =>
+  !OF_MACHINE.test(name) && (isAmong(readAtLoad, name, sources) || isAmong(readLater(), name, sources));
 
 /** The variables that were given to the file: as they were when it read them at its top level, and else as they are now. */
-function givenTo({ before, after, readAtLoad }: Evaluation): (readonly [name: string, value: string])[] {
-  const now = { ...process.env };
+function givenTo({ before, after, readAtLoad, sources }: Evaluation): (readonly [name: string, value: string])[] {
+  const now = environmentFor(sources);
   return Object.keys({ ...before, ...now }).flatMap((name) => {
-    const value = readAtLoad.has(name) || before[name] !== after[name] ? before[name] : now[name];
+    const value = isAmong(readAtLoad, name, sources) || before[name] !== after[name] ? before[name] : now[name];
     return value === undefined ? [] : [[name, value] as const];
   });
 }
@@ -90,24 +108,38 @@ export function variablesOfClients(evaluation: Evaluation): Variables {
 
 export const placeholderOf = (name: string): string => `{{secret.${name}}}`;
 
-/** The variables that the file reads and that are set. */
-export function variablesReadBy(file: string): Variables {
-  const evaluation = evaluations.get(file);
-  return Object.fromEntries(evaluation ? givenTo(evaluation).filter(([name]) => readsVariable(evaluation, name)) : []);
+const variablesReadIn = (evaluation: Evaluation | undefined) =>
+  evaluation ? givenTo(evaluation).filter(([name]) => readsVariable(evaluation, name)) : [];
+
+/** The environment of a container in which the file is evaluated again. */
+export function variablesOfContainer(file: string): Variables {
+  const restored = restoredVariables();
+  const own = variablesReadIn(evaluations.get(file)).filter(([name]) => !Object.hasOwn(restored, name));
+  return { ...Object.fromEntries(own), [RESTORED]: JSON.stringify(restored) };
 }
 
-/** The same, with a placeholder for each that may be a secret. */
+/** The variables that the file reads and that are set, with a placeholder for each value that is not known to be harmless. */
 export function storedVariables(file: string | undefined): { readonly variables?: Variables } {
-  const read = file === undefined ? [] : Object.entries(variablesReadBy(file));
-  const stored = read.map(([name, value]) => [name, maybeSecret(name, value) ? placeholderOf(name) : value]);
+  const evaluation = file === undefined ? undefined : evaluations.get(file);
+  if (evaluation === undefined) return {};
+  const stored = variablesReadIn(evaluation).map(([name, value]) => [
+    name,
+    isHarmless(name, value, evaluation.sources()) ? value : placeholderOf(name),
+  ]);
   return stored.length === 0 ? {} : { variables: Object.fromEntries(stored.sort()) };
 }
 
-function maybeSecret(name: string, value: string): boolean {
-  if (value === '') return false;
-  if (Object.hasOwn(knownSecrets(), name) || hideSecrets(value) !== value) return true;
-  // `partsOf` leaves out the whole text, so a value that looks random is found only as a field.
-  return namesCredential(name) || SECRET_NAME.test(name) || [value, `value=${value}`].flatMap(partsOf).length > 0;
+/** Too few values for a secret, whatever the name is. A PIN has more digits. */
+const FLAG_OR_COUNT = /^(?:true|false|yes|no|on|off|\d{0,3})$/i;
+const WORD_OR_NUMBER = /^(?:[a-z]{1,12}|-?\d{1,5}(?:\.\d{1,3})?)$/;
+/** Also inside a word, as in `PGPASSWORD`. */
+const CREDENTIAL = /pass|secret|token|key|auth|cred|private|cookie|session|login|bearer|hmac|jwt/i;
+
+function isHarmless(name: string, value: string, { literals }: Sources): boolean {
+  if (Object.hasOwn(knownSecrets(), name) || hideSecrets(value) !== value) return false;
+  if (FLAG_OR_COUNT.test(value)) return true;
+  if (CREDENTIAL.test(name) || name.split(/[^a-z]+/i).some(namesCredential)) return false;
+  return literals.has(value) || value.split(',').every((item) => WORD_OR_NUMBER.test(item) || literals.has(item));
 }
 
 /** One clause for each variable that differs, such as `the variable READS was "any" and is not set now`. */

@@ -15,6 +15,7 @@ import { presentCondition, presentFinding } from '../../old-formats/findings.ts'
 import { neededSettings, untriedSettings } from '../../plan/drawn-settings.ts';
 import type { TestPlan } from '../../plan/plan.ts';
 import { planIn } from '../../plan/stored-plan.ts';
+import type { Purpose } from '../../plan/stored-variables.ts';
 import { loadTargetOfPlan, storeReproduction } from '../../plan/target-file.ts';
 import { targetIn, targetNameIn } from '../../plan/test.ts';
 import { symptomOf } from '../../runner/bug/symptom.ts';
@@ -43,14 +44,14 @@ export function writeBugFile(file: string, bug: BugFile): void {
 export type ReadBugFile = BugFile & { readonly target: string; readonly file: string };
 
 /** Loads its target file. Throws UserError. */
-export async function readBugFile(file: string, cwd: string): Promise<ReadBugFile> {
+export async function readBugFile(file: string, cwd: string, purpose: Purpose = 'replay'): Promise<ReadBugFile> {
   const stored = openReproduction(file);
   if (stored === undefined) throw new UserError(`${file}: no such file; name a reproduction, or a folder of them`);
   const { accepted = null, answers } = stored;
   if (accepted !== null && (typeof accepted !== 'string' || accepted.trim() === '')) {
     throw new UserError(`${file}: expected accepted to be null or the reason as a text, got ${excerptOf(accepted)}`);
   }
-  const plan = planIn(stored, file, (await loadTargetOfPlan(stored, file, cwd, 'among-others')).own);
+  const plan = planIn(stored, file, (await loadTargetOfPlan(stored, file, cwd, purpose)).own);
   const { assertApplicable } = await import('../../search/applicable.ts');
   if (plan.reproduction !== undefined) await assertApplicable({ plan, target: targetIn(plan) }, file);
   const rest = { target: targetNameIn(plan), plan, accepted, file, answers: answers as Versions | undefined };
@@ -107,12 +108,14 @@ export interface Regressions {
 
 /**
  * Takes files and folders. One bad file does not keep the others from being read. A project may use a folder for other
- * tests, too, so `warn` names the foreign files in it.
+ * tests, too, so `warn` names the foreign files in it. A command without runs of its own passes `replay` as `ofFirst`, so
+ * that the first file chooses the environment variables.
  */
 export async function readRegressions(
   paths: readonly string[],
   cwd: string,
   warn?: (text: string) => void,
+  ofFirst: Purpose = 'among-others',
 ): Promise<Regressions> {
   const [bugs, unreadable]: [ReadBugFile[], string[]] = [[], []];
   const files = [...new Set(paths.flatMap((path) => (isFolder(path) ? filesIn(path) : path)))];
@@ -122,7 +125,7 @@ export async function readRegressions(
   if (foreign.length > MOST_NAMED) warn?.(`the same holds for ${foreign.length - MOST_NAMED} more`);
   for (const file of files.filter((one) => !foreign.includes(one))) {
     try {
-      const bug = await readBugFile(file, cwd);
+      const bug = await readBugFile(file, cwd, bugs.length === 0 ? ofFirst : 'among-others');
       bugs.push({ ...bug, name: freeName(bug.name, bugs) });
     } catch (error) {
       if (!(error instanceof UserError)) throw error;

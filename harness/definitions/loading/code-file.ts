@@ -8,7 +8,7 @@ import { UserError } from '../../core/errors.ts';
 import { OWN_PACKAGE } from '../../environments/launch/imports.ts';
 import { olderImportIn } from '../../old-formats/target-files.ts';
 import type { FieldPath, Source } from '../fields/problems.ts';
-import { framesOf, UserCode } from '../user-code/user-code.ts';
+import { framesOf, TOP_LEVEL, UserCode } from '../user-code/user-code.ts';
 import { installUserModules } from './user-modules.ts';
 
 interface CodeFile extends Source {
@@ -35,7 +35,7 @@ export async function codeFile(options: CodeOptions): Promise<CodeFile> {
   const { file, path, text } = options;
   const code = new UserCode({ file, path, lineOf: (name) => lineIn(text, [name]) });
   const loaded = await code
-    .call('top level', () => exportedBy(options))
+    .call(TOP_LEVEL, () => exportedBy(options))
     .catch((error: unknown) => {
       throw new UserError(problemIn(error, file, path));
     });

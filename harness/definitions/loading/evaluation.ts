@@ -4,32 +4,40 @@
  */
 import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
+import { syncBuiltinESMExports } from 'node:module';
 import { UserError } from '../../core/errors.ts';
 import {
+  ALL_VARIABLES,
   type Evaluation,
   EXPECTED_FIELDS,
+  environmentFor,
   evaluations,
   readsVariable,
+  restoredVariables,
+  type Sources,
   type Variables,
-  watchedVariables,
 } from '../../core/variables.ts';
 import { ANY_IMPORT, importedBy } from '../../environments/launch/imports.ts';
+import { watchedVariables } from './watched-variables.ts';
 
 /** `load` gets the number of the evaluation, and must evaluate the file only once for each. */
 export async function evaluated<T extends { readonly value: unknown }>(
   { file, path }: { readonly file: string; readonly path: string },
   load: (evaluation: number) => Promise<T>,
 ): Promise<T> {
-  const [before, readAtLoad] = [{ ...process.env }, new Set<string>()];
+  let scanned: Scanned | undefined;
+  const sources = (): Scanned => (scanned ??= scan(path));
+  files.set(path, sources);
+  const [before, readAtLoad] = [environmentFor(sources), new Set<string>()];
   const last = evaluations.get(path);
   const isCurrent = last !== undefined && !hasChanged(last, before);
   const number = last === undefined ? 0 : last.number + Number(!isCurrent);
+  if (!isCurrent) assigned.clear();
   const loaded = await watching(readAtLoad, () => load(number));
   const fields = fieldsOf(loaded.value);
-  let readLater: Set<string> | undefined;
   if (!isCurrent) {
-    const seen = { before, after: { ...process.env }, cwd: process.cwd(), readAtLoad };
-    evaluations.set(path, { number, ...seen, readLater: () => (readLater ??= namesInSources(path)), fields });
+    const seen = { before, after: environmentFor(sources), cwd: process.cwd(), sources, readAtLoad };
+    evaluations.set(path, { number, ...seen, readLater: () => sources().read, fields });
   }
   const expected: Variables = JSON.parse(process.env[EXPECTED_FIELDS] ?? '{}')[path] ?? {};
   const other = Object.keys(expected).find((name) => expected[name] !== (fields[name] ?? ''));
@@ -48,13 +56,23 @@ const hasChanged = (evaluation: Evaluation, now: NodeJS.ProcessEnv): boolean =>
 /** The loads that are in progress. The first one changes `process`, and the last one restores it. */
 const loading = new Set<Set<string>>();
 let original: Pick<typeof process, 'env' | 'argv'> | undefined;
+let watched: NodeJS.ProcessEnv | undefined;
+const files = new Map<string, () => Sources>();
+const assigned = new Set<string | symbol>();
+
+function onRead(name: string): void {
+  for (const names of loading) names.add(name);
+}
 
 async function watching<T>(read: Set<string>, load: () => Promise<T>): Promise<T> {
   if (loading.size === 0) {
-    original = { env: process.env, argv: process.argv };
-    process.env = watchedVariables(process.env, (name) => {
-      for (const names of loading) names.add(name);
-    });
+    const { env, argv } = process;
+    if (env !== watched) watched = watchedVariables(env, { onRead, files, assigned });
+    process.env = watched;
+    // Real clients read restored variables after the load, and maybe through `import { env } from 'node:process'`.
+    const isKept = Object.keys(restoredVariables()).length > 0;
+    if (isKept) syncBuiltinESMExports();
+    original = { env: isKept ? watched : env, argv };
     // Workers and replays have other command lines than the command that made the run.
     process.argv = [process.execPath, 'harness'];
   }
@@ -70,11 +88,31 @@ async function watching<T>(read: Set<string>, load: () => Promise<T>): Promise<T
 /** `env.NAME`, `env['NAME']` and `const { NAME } = process.env`. */
 const NAMED = /\benv(?:\??\.(\w+)|(?:\?\.)?\[["'`](\w+))|\{([^{}]*)\}\s*=\s*(?:process\.)?env\b(?![.[?])/g;
 
+/** Any other use, such as `{ ...process.env }`, `parse(process.env)` or `process.env[name]`. */
+const AS_A_WHOLE =
+  /\bprocess\.env\b(?!\s*(?:\??\.\w|(?:\?\.)?\[["'`]\w+["'`]\]))|\benv\b[^{}]*\}\s*from\s*["'](?:node:)?process["']/;
+const WITHOUT_REST = /\{(?:(?!\.\.\.)[^{}])*\}\s*=\s*process\.env\b/g;
+const COMMENT_LINE = /^[ \t]*(?:\/\/.*|\/\*[\s\S]*?\*\/)/gm;
+const LITERAL = /(?<=(["'`]))[^"'`\n]+(?=\1)/g;
+
+interface Scanned extends Sources {
+  /** The variables that the code asks for. */
+  readonly read: Set<string>;
+}
+
 /** A client may read a variable only in another process, or in an operation that one run does not have. */
-function namesInSources(path: string): Set<string> {
+function scan(path: string): Scanned {
   const sources = [...importedBy(path, ANY_IMPORT).files].map((file) => readFileSync(file, 'utf8'));
-  const found = sources.flatMap((source) => [...source.matchAll(NAMED)]);
-  return new Set(found.flatMap(([, name, quoted, list]) => name ?? quoted ?? list?.match(/(?<=(?:^|,)\s*)\w+/g) ?? []));
+  const text = sources.map((source) => source.replaceAll(COMMENT_LINE, '')).join('\n');
+  const names = [...text.matchAll(NAMED)].flatMap(
+    ([, name, quoted, list]) => name ?? quoted ?? list?.match(/(?<=(?:^|,)\s*)\w+/g) ?? [],
+  );
+  const all = AS_A_WHOLE.test(text.replaceAll(WITHOUT_REST, '')) ? [ALL_VARIABLES] : [];
+  return {
+    read: new Set([...names, ...all]),
+    words: new Set(text.match(/\w+/g)),
+    literals: new Set(text.match(LITERAL)),
+  };
 }
 
 /** Their absence is compared, too. */

@@ -139,6 +139,26 @@ function placeAmong(frames: readonly Frame[]): string | undefined {
   return frames.map((frame) => code?.placeOf(frame)).find(Boolean);
 }
 
+/** The name of the call in which a file is evaluated. */
+export const TOP_LEVEL = 'top level';
+const DEEPEST_FRAME = 100;
+
+/**
+ * Whether users' code has called this function, which must be running, directly or through packages and Node.js. A
+ * package that runs on its own counts only if the top level of a file has started it.
+ */
+export function isCalledByUser(called: (...all: never[]) => unknown): boolean {
+  const [trace, limit] = [{ stack: '' }, Error.stackTraceLimit];
+  Error.stackTraceLimit = DEEPEST_FRAME;
+  Error.captureStackTrace(trace, called);
+  Error.stackTraceLimit = limit;
+  for (const frame of framesIn(trace.stack.replace(/^\s+at async .*/ms, ''))) {
+    if (loaded.values().some((code) => code.placeOf(frame) !== undefined)) return true;
+    if (isOfHarness(frame.path)) return false;
+  }
+  return calls.getStore()?.name === TOP_LEVEL;
+}
+
 /** This module is two folders deep in the sources and in a bundle, and three in dist/harness. */
 function isOfHarness(path: string): boolean {
   const root = fileURLToPath(new URL('../../../', import.meta.url).href.replace(/\/dist\/$/, '/'));

@@ -4,7 +4,7 @@ import { pipeline } from 'node:stream/promises';
 import type { Headers } from 'tar-fs';
 import type { NodeId } from '../../../targets/runtime.ts';
 import type { ServiceContainer, ServiceProcess } from '../../../targets/target.ts';
-import { variablesReadBy } from '../../core/variables.ts';
+import { variablesOfContainer } from '../../core/variables.ts';
 import type { ProgramOrigin } from '../environment.ts';
 import type { NodeDisk } from '../local/disk/node-disk.ts';
 import { OF_THE_READER } from '../log-path.ts';
@@ -172,7 +172,7 @@ function programContainer(
     image: containerAt(id).image,
     name: `${run.name}-${id}`,
     entrypoint: ['node', `${IN_IMAGE.app}/dist/${isUserFile ? USER_FILE_MAIN : NODE_MAIN}`],
-    environment: isUserFile ? variablesReadBy(String(origin.file)) : {},
+    environment: isUserFile ? variablesOfContainer(String(origin.file)) : {},
     // No more rights than an ordinary user.
     capabilities: [],
     volume: { name: volumeOf(run, id), at: PROGRAM_CONTAINER.directory },
