@@ -234,7 +234,8 @@ describe('systems that deliver late', () => {
   ])('%s: values that come within the time for recovery are not lost', async (checker, workload) => {
     const inTime = await runOn(late(8), options, workload);
     expect([inTime.valid, inTime.because]).toEqual([true, '']);
-    expect(inTime.virtualMs).toBeLessThan(13_000);
+    // The last append to a partition comes as late as the others.
+    expect(inTime.virtualMs).toBeLessThan(checker === 'log' ? 21_000 : 13_000);
     if (checker !== 'log') expect(inTime.checkers[checker]?.evidence?.completeAfterMs).toBeGreaterThanOrEqual(7_990);
     const tooLate = await runOn(late(60), options, workload);
     expect([tooLate.valid, tooLate.because]).toEqual([false, expect.stringMatching(/ lost.* raise --recovery/)]);
