@@ -37,6 +37,8 @@ export function withHints(verdicts: readonly NamedVerdict[], { test, history, re
 function withHintAtNodes({ plan, target }: Test, verdict: Verdict): Verdict {
   if (verdict.valid !== false || !target.areNodesApart || plan.nodes === 1 || kindOfRun(plan).nodes === 'running')
     return verdict;
+  // A target that demands several nodes has a reason, such as a folder that they share.
+  if (target.minimumNodes > 1) return verdict;
   const hint = `Nothing in the target connects its ${plan.nodes} nodes: if it is a single server, run it with --nodes 1.`;
   return withAdvice(verdict, hint);
 }
