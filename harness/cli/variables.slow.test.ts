@@ -47,6 +47,7 @@ test('clients and replays get the variables of the command, and a variable that 
   writeTarget('mode');
   expect(await harness(TEST, { READS: 'any', UNREAD: 'other' })).toEqual([1, expect.stringContaining('INVALID')]);
   expect(JSON.parse(storedPlan()).madeWith.variables).toEqual({ READS: 'any' });
+  expect(readFileSync(sandbox.path('store/latest/results.json'), 'utf8')).toContain('"READS=any npx --no-install');
   // The configuration makes the command load the file before it knows the run.
   sandbox.write('harness.config.json', '{ "target": "./target.ts" }');
   expect(await harness('replay latest')).toEqual([1, expect.not.stringContaining('READS')]);

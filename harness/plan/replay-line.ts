@@ -3,8 +3,9 @@
 import { inspect } from 'node:util';
 import { changedRows, type Field, type Fields, flagText, otherOptions, ROWS } from '../core/options.ts';
 import { kindOfRun } from '../core/run-kind.ts';
-import { HARNESS } from '../core/wording.ts';
-import { targetNamed, workloadOf } from '../definitions/names.ts';
+import { placeholderOf, storedVariables } from '../core/variables.ts';
+import { HARNESS, shellWord } from '../core/wording.ts';
+import { isLoaded, targetNamed, workloadOf } from '../definitions/names.ts';
 import { chosenSettings } from '../definitions/settings.ts';
 import { ANY_FABRIC } from '../environments/environment.ts';
 import { ENVIRONMENT_OPTIONS, listedNodes, optionFlags } from '../environments/options.ts';
@@ -45,6 +46,7 @@ export function replayLine(plan: TestPlan): string {
       return text ?? [];
     });
   return [
+    ...assignmentsOf(plan),
     `${HARNESS} test`,
     ...take('seed', 'target', 'workload'),
     ...chosenSettings(plan).map(([flag, value]) => flagText({ flag, kind: 'text' }, value)),
@@ -53,6 +55,15 @@ export function replayLine(plan: TestPlan): string {
     ...take('upgradeTo'),
     ...unsaid.values(),
   ].join(' ');
+}
+
+/** Without its variables, a target file could test another branch and pass. The shell stops if a secret one is not set. */
+function assignmentsOf({ targetFile }: TestPlan): readonly string[] {
+  if (targetFile === undefined || !isLoaded(targetFile.path)) return [];
+  const { variables = {} } = storedVariables(targetNamed(targetFile.path).location);
+  return Object.entries(variables).map(
+    ([name, value]) => `${name}=${value === placeholderOf(name) ? `"\${${name}:?}"` : shellWord(value)}`,
+  );
 }
 
 /** What `planOf` makes of the options that have no constant default, if they are left out. */
