@@ -50,7 +50,7 @@ test('clients and replays get the variables of the command, and a variable that 
   expect(readFileSync(sandbox.path('store/latest/results.json'), 'utf8')).toContain('"READS=any npx --no-install');
   // The configuration makes the command load the file before it knows the run.
   sandbox.write('harness.config.json', '{ "target": "./target.ts" }');
-  expect(await harness('replay latest')).toEqual([1, expect.not.stringContaining('READS')]);
+  expect(await harness('replay latest')).toEqual([1, expect.not.stringContaining('variable READS')]);
   const changed = 'the variable READS was "any" and is "primary" now';
   expect(await harness('replay latest', { READS: 'primary' })).toEqual([0, expect.stringContaining(changed)]);
 });
@@ -66,7 +66,7 @@ test('a variable that only a client reads is recorded, and a secret is asked for
 test('a replay gives a copy of the environment its variables, and HARNESS_UNSET takes them away', async () => {
   writeTarget("({ WHERE: 'primary', ...process.env }).WHERE");
   expect(await harness(TEST, { WHERE: 'any' })).toEqual([1, expect.anything()]);
-  expect(await harness('replay latest')).toEqual([1, expect.not.stringContaining('WHERE')]);
+  expect(await harness('replay latest')).toEqual([1, expect.not.stringContaining('variable WHERE')]);
   const changed = 'the variable WHERE was "any" and is not set now';
   expect(await harness('replay latest', { HARNESS_UNSET: 'WHERE' })).toEqual([0, expect.stringContaining(changed)]);
 });

@@ -98,12 +98,7 @@ describe('harness replay of a reproduction', () => {
 
   const event = '{"afterMs":1,"from":"n1","to":"c0","name":"gossip","fate":"drop"}';
   test.each<[string, edit: (text: string) => string, code: number, result: string]>([
-    [
-      'of a fixed bug',
-      (text) => text.replace(/"bug": "[\w-]+"/, '"bug": null'),
-      0,
-      'it does not fail in this way any more',
-    ],
+    ['of a fixed bug', (text) => text.replace(/"bug": "[\w-]+"/, '"bug": null'), 0, 'the failure did not show again'],
     [
       'of older code',
       (text) => text.replace(/"bug": "[\w-]+"/, '"bug": null').replace('"messages": []', `"messages": [${event}]`),

@@ -95,7 +95,9 @@ describe('harness verdicts', () => {
       'alone not as expected Alone is fine. raft, workload register, nemesis partition: unknown in',
     );
     expect(text).toContain('unknown in 2 of 2 runs, which does not count as valid seed 5, nemesis: ');
-    expect(text).toContain('npx --no-install harness test --seed 5 --nemesis partition --nodes 1 --time-limit 1');
+    expect(text.replaceAll(' \\ ', ' ')).toContain(
+      'harness test --seed 5 --nemesis partition --nodes 1 --time-limit 1',
+    );
     expect(text).toMatch(/1 of 3 claims as expected, with 2 seeds each, in [^;]+; not as expected: alone, wishful $/);
   });
 
