@@ -72,7 +72,7 @@ const KNOWN = {
 export async function search(target: AnyDefinition | string, options: SearchOptions): Promise<SearchResult> {
   const { seconds, runs, seed = 1, bug, store = './store', jobs, signal, ...fixed } = checked(options);
   const definedTarget = await targetFrom(target);
-  const draws = new FixedDraws(definedTarget, { ...fixed, bug: bug === undefined ? [] : [bug] });
+  const draws = new FixedDraws(definedTarget, { ...fixed, bug: bug === undefined ? [] : [bug] }, { runs });
   const [first] = draws.plans(seed);
   if (first === undefined) throw new Error('no plan was drawn');
   refuseObjectOnRealNodes(definedTarget, first);

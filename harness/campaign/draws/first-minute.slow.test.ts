@@ -12,7 +12,7 @@ import { fitsCluster } from './allowed.ts';
 import { secondsOf } from './cost.ts';
 import { entriesOf, withAllMinutes } from './entries.ts';
 import { kindsIn } from './first-minute.ts';
-import { type DrawnRun, drawRun } from './index.ts';
+import { type DrawnPlan, type DrawnRun, drawRun, FixedDraws } from './index.ts';
 
 const SEEDS = [1, 2, 3, 4, 5];
 const STALLS = ['stall:kill', 'stall:freeze', 'stall:late'];
@@ -86,6 +86,14 @@ test.each<[EntryRequest, number]>([
   const etcd = targetNamed('etcd');
   const run = campaignOf(etcd, { env: ['local'], ...request }).runs(number + 1)[number];
   expect(wordsOfTrials(run?.plan.nemesis ?? '').names).toEqual(etcd.trials?.().trials.map(({ name }) => name));
+});
+
+test.each([1, 20, undefined])('a search of a real cluster with %s runs has the plans of such a campaign', (runs) => {
+  const etcd = targetNamed('etcd');
+  const nemesesOf = (some: readonly DrawnPlan[]) => some.map(({ plan }) => plan.nemesis);
+  const searched = new FixedDraws(etcd, { env: 'local' }, { runs }).runs(1).take(20).toArray();
+  const campaign = campaignOf(etcd, { env: ['local'], ...(runs && { runs: 20 }) });
+  expect(nemesesOf(searched)).toEqual(nemesesOf(campaign.runs(20)));
 });
 
 test('a real cluster gets power failures of single nodes before its long runs', () => {

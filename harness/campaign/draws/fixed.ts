@@ -12,7 +12,7 @@ import { planOf } from '../../plan/plan-of.ts';
 import { survives } from '../../plan/survived-faults.ts';
 import type { Entry } from '../entry.ts';
 import type { EntryRequest } from '../plan-file.ts';
-import { entriesOf } from './entries.ts';
+import { entriesOf, withAllMinutes } from './entries.ts';
 import { drawInterval } from './faults.ts';
 import { withRoomForScenario, withStepLimit } from './length.ts';
 import { type DrawnPlan, Mix } from './mix.ts';
@@ -21,6 +21,13 @@ import type { Profile } from './profile.ts';
 import { drawRun } from './runs.ts';
 
 export type FixedOptions = Partial<Omit<PlanOptions, 'target' | 'seed' | 'reproduction'>>;
+
+interface Sequence {
+  /** They take turns, in place of the mix of a campaign. */
+  readonly profiles?: readonly Profile[];
+  /** Set if the caller ends after so many runs, as `--real-runs` does. Only the first runs of a real cluster depend on it. */
+  readonly runs?: number | undefined;
+}
 
 /** A fixed option may not fit what was drawn. After this many such draws in a row, assume that it fits nothing. */
 const MAX_REFUSALS = 100;
@@ -34,8 +41,8 @@ export class FixedDraws {
   /** Replaces the mix of a campaign if the nemesis is fixed. */
   readonly #mix: Mix | undefined;
 
-  /** `profiles` take turns, in place of the mix of a campaign. Throws UserError. */
-  constructor(target: Target, options: FixedOptions, profiles: readonly Profile[] = []) {
+  /** Throws UserError. */
+  constructor(target: Target, options: FixedOptions, { profiles = [], runs }: Sequence = {}) {
     this.#profiles = profiles;
     const nodes = options.nodes ?? nodesInZones(options.zones) ?? listedNodes(options);
     const fixed = Object.entries({ ...options, nodes }).filter(([, value]) => value !== undefined);
@@ -44,7 +51,7 @@ export class FixedDraws {
     const [entry] = entriesOf(requestOf(target, this.#fixed), () => '', this.#target);
     if (entry === undefined) throw new Error(`there is no entry for ${target.name}`);
     this.entry = entry;
-    this.#entries = [{ ...entry, usesAllMinutes: true }];
+    this.#entries = withAllMinutes([entry], { ...(runs !== undefined && { runs }) });
     const hasGivenFaults = (options.nemesis ?? DEFAULTS.nemesis) !== DEFAULTS.nemesis;
     this.#mix = hasGivenFaults ? new Mix(entry, this.#target, { hasGivenFaults }) : undefined;
   }

@@ -77,11 +77,12 @@ function realBaselines(entries: readonly Entry[], last: number, baselinesOf: Bas
   return baselines;
 }
 
-/** After the rounds of the entries that have a number of runs, the others take turns. */
+/** After the rounds of the entries that have a number of runs, the others take turns. Without others, the rounds repeat. */
 function realEntry(entries: readonly Entry[], number: number): number | undefined {
   const counted = countedRounds(entries);
   const endless = entries.flatMap((entry, i) => (entry.usesAllMinutes ? [i] : []));
-  return counted[number] ?? endless[(number - counted.length) % endless.length];
+  const later = endless.length > 0 ? endless : counted;
+  return counted[number] ?? later[(number - counted.length) % later.length];
 }
 
 const simulatedEntry = (entries: readonly Entry[], random: Random): number | undefined =>

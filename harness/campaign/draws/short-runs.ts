@@ -100,8 +100,8 @@ export function* shortPlans(first: Targeted, given: FixedOptions): Generator<Tes
   const variants = mayVary ? promisingVariants(first, fixed) : [];
   const plansOf = (options: FixedOptions, profiles: readonly Profile[]): Generator<TestPlan> =>
     (variants.some(({ isExtreme }) => !isExtreme)
-      ? new FixedDraws({ ...target, variants }, options, profiles)
-      : new FixedDraws({ ...target, variants: [] }, { ...options, workload, settings, nodes }, profiles)
+      ? new FixedDraws({ ...target, variants }, options, { profiles })
+      : new FixedDraws({ ...target, variants: [] }, { ...options, workload, settings, nodes }, { profiles })
     ).plans(plan.seed);
   const aimed = given.nemesisIntervalSeconds === undefined ? aimedNemeses(first) : undefined;
   const restarts = parseNemeses(nemesis, nemesesOf(target)).some(({ name }) => traitsOf(name).isCostly);
