@@ -107,6 +107,14 @@ test('the short run of trials knows those that it leaves to the long one', () =>
   expect(short?.allTrials).toEqual(wordsOfTrials(long?.plan.nemesis ?? '').names);
 });
 
+withBinaries('the first trials of an unchanged server know those that come minutes later', () => {
+  const runs = campaignOf(targetNamed('etcd'), { env: ['sim'] }).runs(30);
+  const inOrder = runs.filter(({ profile }) => profile.trials === 'in order');
+  const played = inOrder.flatMap(({ plan }) => wordsOfTrials(plan.nemesis).names);
+  expect(inOrder.length).toBeGreaterThan(2);
+  expect(runs[0]?.allTrials?.toSorted()).toEqual(played.toSorted());
+});
+
 withBinaries('runs that aim at storage or threads have cheap workloads, and other runs have all', () => {
   const etcd = targetNamed('etcd');
   const runs = campaignOf(etcd, { env: ['sim'] }).runs(400);

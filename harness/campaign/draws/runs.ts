@@ -16,7 +16,7 @@ export interface DrawnRun extends DrawnPlan {
   readonly entry: number;
   /** What the run is drawn without, because a frequent or accepted finding needs it. */
   readonly leftOut?: Need | undefined;
-  /** Set if it is the short form of a run with all these trials, which a short campaign must report as not tried. */
+  /** Set if it is a baseline run with a part of these trials. A short campaign must report the others as not tried. */
   readonly allTrials?: readonly string[];
 }
 
@@ -40,7 +40,7 @@ export function drawRun(
   const target = targetOf(entry);
   if (baseline) {
     const { someTrials, ...whole } = baseline.profile;
-    const allTrials = someTrials === 'each kind' && wordsOfTrials(drawPlan(entry, whole, random, target).nemesis).names;
+    const allTrials = someTrials && wordsOfTrials(drawPlan(entry, whole, random, target).nemesis).names;
     return { ...baseline, plan: drawPlan(entry, baseline.profile, random, target), ...(allTrials && { allTrials }) };
   }
   const draw = (stream: Random): DrawnPlan => mixOf(entry, target).draw({ seed, number: inMix }, stream);
