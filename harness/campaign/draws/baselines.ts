@@ -19,7 +19,9 @@ import { choices, isFixed, range } from '../entry.ts';
 import { beginsWithShortRuns, kindsIn } from './first-minute.ts';
 import { isDrawable, samplePlan } from './plan.ts';
 import type { Pace, Profile, Subject } from './profile.ts';
-import { type Load, OVERLAPPING, rowsFor, SHORT_TRIALS, steady, TRIALS } from './profiles.ts';
+import { rowsFor } from './profiles.ts';
+import { OVERLAPPING, SHORT_TRIALS, TRIALS } from './rows/clusters.ts';
+import { type Load, steady } from './rows/searches.ts';
 
 type Size = Load & Pace;
 type Sizes = { readonly calm: Size; readonly brief: Size; readonly plain: Size } & {

@@ -51,7 +51,7 @@ import { onExistingCluster } from '../existing.ts';
 import type { EntryRequest, LocationOf } from '../plan-file.ts';
 import { drawableNemeses } from './allowed.ts';
 import { drawPlan } from './plan.ts';
-import { LONG } from './profiles.ts';
+import { LONG } from './rows/row.ts';
 
 const REAL_RUNS = 3;
 const RANDOM = 'random';

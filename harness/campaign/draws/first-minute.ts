@@ -17,7 +17,7 @@ import { secondsOf } from './cost.ts';
 import { kindsOfTrial } from './faults.ts';
 import { samplePlan } from './plan.ts';
 import type { Profile, Subject } from './profile.ts';
-import { LOST_SYNC } from './profiles.ts';
+import { LOST_SYNC } from './rows/searches.ts';
 
 const MINUTE = 60;
 /** What a short run may cost beyond its start. The first limit with which all kinds fit into the minute applies. */

@@ -16,7 +16,8 @@ import { secondsOf, secondsOfSteps } from './cost.ts';
 import { withKindsFirst } from './first-minute.ts';
 import { drawPlan, isDrawable } from './plan.ts';
 import type { Kind, Profile, Subject } from './profile.ts';
-import { LONG, rowsFor } from './profiles.ts';
+import { rowsFor } from './profiles.ts';
+import { LONG } from './rows/row.ts';
 
 /** The number of plans from which the mean cost of a profile is estimated. */
 const SAMPLES = 12;

@@ -16,7 +16,7 @@ import { drawableNemeses, drawableShapes } from './allowed.ts';
 import { adversaryOf, RESTARTING_DECISIONS } from './faults.ts';
 import { FixedDraws, type FixedOptions, fits } from './fixed.ts';
 import type { Profile } from './profile.ts';
-import { ADVERSARIAL } from './profiles.ts';
+import { ADVERSARIAL } from './rows/adversarial.ts';
 
 const SHORT = {
   maxCost: 500,

@@ -5,7 +5,7 @@
 import { isService, type Target } from '../../../../targets/target.ts';
 import { entriesOf } from '../../../campaign/draws/index.ts';
 import { drawPlan } from '../../../campaign/draws/plan.ts';
-import { LONG } from '../../../campaign/draws/profiles.ts';
+import { LONG } from '../../../campaign/draws/rows/row.ts';
 import { randomOf } from '../../../core/random.ts';
 import { targets } from '../../../definitions/names.ts';
 import type { TestPlan } from '../../../plan/plan.ts';
