@@ -3,9 +3,11 @@
  * events after the last `heal-all`. A client thread that keeps trying a function and never succeeds is a violation.
  * There are three exceptions: every request was refused, which can be correct (another client holds the lock), the run
  * ended early, or the node of the client has ended because its files were damaged. A timeout is no refusal.
- * The same holds for each key of the load that the recovery has tried.
+ * The same holds for each key of the load that the recovery has tried. A node that has served reads beside others may not
+ * refuse them.
  */
 import { nsToSeconds, secondsToNs } from '../harness/core/time.ts';
+import { joinNames } from '../harness/core/wording.ts';
 import type { Op, Vocabulary } from '../histories/op.ts';
 import type { Checker, Verdict } from './checker.ts';
 import { functionOf, type KindOptions, withEveryKind } from './each-kind.ts';
@@ -20,6 +22,7 @@ import {
   isRecoveryOver,
   latenessIn,
 } from './nemesis.ts';
+import { type AskedNodes, type StuckNode, stuckNodes } from './stuck-nodes.ts';
 import { doubtAboutKeys, type KeysOf, keysText, type UnservedKey, uncheckedIn, unservedKeys } from './unserved-keys.ts';
 import { invalid, withAdvice, withMore } from './violation.ts';
 
@@ -33,6 +36,8 @@ export interface LivenessOptions extends KindOptions {
   readonly opTimeoutSeconds?: number;
   /** @internal With this, each key of the load must be served within `recoverySeconds`. */
   readonly keysOf?: KeysOf | undefined;
+  /** @internal With this, a node that has served reads beside others must do so again within `recoverySeconds`. */
+  readonly askedNodes?: AskedNodes | undefined;
   /** @internal */
   readonly recoverySeconds?: number | undefined;
   /** @internal The run ends at a fixed time, although its clients may need longer. */
@@ -79,7 +84,7 @@ export const liveness = ({
     const ofClients = attemptsAfter(history.slice(healed + 1), counting);
     const spanNs = (history.at(-1)?.time ?? 0) - (history[healed]?.time ?? 0);
     // Not among the parameters, because the declarations leave out internal fields.
-    const { keysOf, recoverySeconds = 0, endsTooSoon = false } = internal;
+    const { keysOf, askedNodes, recoverySeconds = 0, endsTooSoon = false } = internal;
     const isOver = isRecoveryOver(history) && !endsTooSoon;
     const onClients = verdictOf(ofClients, nsToSeconds(spanNs), {
       isOver,
@@ -89,7 +94,11 @@ export const liveness = ({
     const recoveryNs = secondsToNs(recoverySeconds);
     const hadTurns = isOver && uncheckedIn(history).late.length === 0;
     const unserved = keysOf && hadTurns ? unservedKeys(history, { healed, keysOf, recoveryNs }) : [];
-    const { verdict, attempts } = withKeys({ verdict: onClients, attempts: ofClients }, unserved, history, counting);
+    const isRefusalInDoubt = onClients.valid === 'unknown' && isOver && !hadDamage(history);
+    const stuck =
+      askedNodes && isRefusalInDoubt ? stuckNodes(history, { ...askedNodes, healed, recoveryNs, kindOf }) : [];
+    const onNodes = withNodes(onClients, stuck, history);
+    const { verdict, attempts } = withKeys({ verdict: onNodes, attempts: ofClients }, unserved, history, counting);
     if (verdict.valid === true) return withUnchecked(withEveryKind(verdict, history, { kindOf }), history, attempts);
     if (verdict.valid !== false) return verdict;
     if (attempts.some(({ succeeded, errors }) => succeeded === 0 && errors.every(isUnexplained) && errors.length > 0)) {
@@ -126,6 +135,23 @@ export const liveness = ({
     );
   },
 });
+
+const STUCK_NODES =
+  'If a node is only slow to catch up, raise --recovery. If it may stay out until an operator comes, write promises: { nodesReturn: false } in the target.';
+
+function withNodes(ofClients: Verdict, stuck: readonly StuckNode[], history: readonly Op[]): Verdict {
+  const kind = stuck[0]?.kind;
+  const alike = stuck.filter((one) => one.kind === kind);
+  if (alike.length === 0) return ofClients;
+  const nodes = alike.map(({ node }) => node).sort();
+  const attempts = alike.flatMap((one) => one.attempts);
+  const headline =
+    `${joinNames(nodes)} did not recover: ${kind} had succeeded there, but failed in all ${attempts.length} attempts ` +
+    `after ${healingText(history)}, while another node served it.`;
+  const error = mostFrequentError(attempts.flatMap(({ end }) => end ?? [])).trim();
+  const verdict = withAdvice(withMore(invalid('clients-not-served', headline, { nodes }), error), STUCK_NODES);
+  return { ...verdict, evidence: { ...ofClients.evidence } };
+}
 
 const SLOW_KEYS = 'If old keys are only slow, raise --recovery.';
 

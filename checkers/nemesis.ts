@@ -112,7 +112,7 @@ export function endedAfterDamage<V extends Vocabulary>(history: readonly Op<V>[]
   const minorities = events
     .map(({ decision }) => fieldsIn(decision)?.minority)
     .filter((one) => typeof one === 'number');
-  const damaged = new Set(events.flatMap(({ outcome }) => Object.keys(fieldsIn(outcome.detail.changed) ?? {})));
+  const damaged = changedNodes(history);
   const areFew = minorities.length > 0 && minorities.every((size) => damaged.size <= size);
   return {
     nodes: [...new Set(reports.flatMap(({ nodes }) => nodes))],
@@ -120,10 +120,15 @@ export function endedAfterDamage<V extends Vocabulary>(history: readonly Op<V>[]
   };
 }
 
+const changedNodes = <V extends Vocabulary>(history: readonly Op<V>[]): ReadonlySet<string> =>
+  new Set(outcomesIn(history).flatMap(({ outcome }) => Object.keys(fieldsIn(outcome.detail.changed) ?? {})));
+
+/** The nodes whose synced files a nemesis has changed. */
+export const damagedNodes = <V extends Vocabulary>(history: readonly Op<V>[]): ReadonlySet<string> =>
+  changedNodes(history).union(new Set(endedAfterDamage(history).nodes));
+
 /** Whether a nemesis has changed files that were synced. */
-export const hadDamage = <V extends Vocabulary>(history: readonly Op<V>[]): boolean =>
-  endedAfterDamage(history).nodes.length > 0 ||
-  outcomesIn(history).some(({ outcome }) => Object.keys(fieldsIn(outcome.detail.changed) ?? {}).length > 0);
+export const hadDamage = <V extends Vocabulary>(history: readonly Op<V>[]): boolean => damagedNodes(history).size > 0;
 
 /** The events before the last healing began. Later successes show nothing about the behaviour under faults. */
 export function underLoad<V extends Vocabulary>(history: readonly Op<V>[]): readonly Op<V>[] {

@@ -22,11 +22,16 @@ export const WAITED_SHARE = 0.9;
 export const hasTriedEnough = (attempts: number, lastWaitNs: number, recoveryNs: number): boolean =>
   attempts >= ATTEMPTS_ON_KEY || (attempts > 1 && lastWaitNs >= recoveryNs * WAITED_SHARE);
 
+export interface Attempt {
+  readonly call: Op;
+  /** Undefined if it is still open. */
+  end: Op | undefined;
+}
+
 export interface UnservedKey {
   readonly key: Key;
   readonly access: Access;
-  /** An attempt that is still open has no end. */
-  readonly attempts: readonly { readonly call: Op; readonly end: Op | undefined }[];
+  readonly attempts: readonly Attempt[];
   /** It was tried repeatedly, for the whole time for recovery. */
   readonly isStuck: boolean;
 }
@@ -40,27 +45,33 @@ export function unservedKeys(
   if (all.every(({ end }) => end?.type === 'ok')) return [];
   const ofLoad = new Set(history.slice(0, healed).flatMap((op) => (op.type === 'invoke' && keysOf(op).write) || []));
   return (['read', 'write'] as const).flatMap((access) => {
-    const byKey = new Map<Key, typeof all>();
+    const byKey = new Map<Key, Attempt[]>();
     for (const attempt of all) {
       for (const key of keysOf(attempt.call)[access] ?? []) if (ofLoad.has(key)) addTo(byKey, key, attempt);
     }
     return [...byKey].flatMap(([key, attempts]) => {
-      const [first, last] = [attempts[0]?.call, attempts.at(-1)?.end ?? history.at(-1)];
-      if (first === undefined || last === undefined || attempts.some(({ end }) => end?.type === 'ok')) return [];
-      // In a reproduction, a client that still waits for a slow key holds back its next attempt.
-      const tries = attempts.length + Number(attempts.at(-1)?.end === undefined);
-      const lastWaitNs = last.time - (attempts.at(-1)?.call ?? first).time;
-      const isStuck =
-        (tries >= ATTEMPTS_ON_KEY || hasTriedEnough(attempts.length, lastWaitNs, recoveryNs)) &&
-        last.time - first.time >= recoveryNs * WAITED_SHARE;
-      return { key, access, attempts, isStuck };
+      if (attempts.some(({ end }) => end?.type === 'ok')) return [];
+      return { key, access, attempts, isStuck: hasFailedThroughout(attempts, history, recoveryNs) };
     });
   });
 }
 
-function attemptsIn(events: readonly Op[]) {
-  const attempts: { readonly call: Op; end: Op | undefined }[] = [];
-  const open = new Map<Op['process'], (typeof attempts)[number]>();
+/** Whether these attempts without a success were repeated for the whole time for recovery. */
+export function hasFailedThroughout(attempts: readonly Attempt[], history: readonly Op[], recoveryNs: number): boolean {
+  const [first, last] = [attempts[0]?.call, attempts.at(-1)?.end ?? history.at(-1)];
+  if (first === undefined || last === undefined) return false;
+  // In a reproduction, a client that still waits for a slow key holds back its next attempt.
+  const tries = attempts.length + Number(attempts.at(-1)?.end === undefined);
+  const lastWaitNs = last.time - (attempts.at(-1)?.call ?? first).time;
+  return (
+    (tries >= ATTEMPTS_ON_KEY || hasTriedEnough(attempts.length, lastWaitNs, recoveryNs)) &&
+    last.time - first.time >= recoveryNs * WAITED_SHARE
+  );
+}
+
+export function attemptsIn(events: readonly Op[]): readonly Attempt[] {
+  const attempts: Attempt[] = [];
+  const open = new Map<Op['process'], Attempt>();
   for (const op of events) {
     const attempt = op.type === 'invoke' ? { call: op, end: undefined } : open.get(op.process);
     if (attempt === undefined) continue;

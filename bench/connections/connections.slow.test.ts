@@ -21,3 +21,13 @@ test('a stream that resumes at its head gives a stale read, and one that resumes
   expect(run?.failure).toMatchObject({ checker: 'linearizable', shape: 'stale-read' });
   expect((await tinyRun(target, optionsOf('ok', nemesis))).result.valid).toBe(true);
 });
+
+test('a mirror that stays on a dropped connection does not recover, although the primary serves', async () => {
+  const target = join(ROOT, PROGRAMS, 'mirror.yaml');
+  const livenessOf = async (mode: string) => {
+    const options = { ...optionsOf(mode, 'connection:drop+now+peers'), nemesisIntervalSeconds: 1, recoverySeconds: 8 };
+    return (await tinyRun(target, options)).result.checkers.liveness;
+  };
+  expect(await livenessOf('never-reconnects')).toMatchObject({ valid: false, finding: { nodes: ['n2', 'n3'] } });
+  expect(await livenessOf('ok')).toMatchObject({ valid: true });
+});

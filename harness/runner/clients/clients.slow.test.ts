@@ -6,7 +6,7 @@ import { describe, expect, test } from 'vitest';
 import type { Invocation, Op } from '../../../histories/op.ts';
 import type { AnyDefinition } from '../../../targets/definition.ts';
 import type { NodeId } from '../../../targets/runtime.ts';
-import { DidNotHappen } from '../../../targets/target.ts';
+import { DidNotHappen, type Promises } from '../../../targets/target.ts';
 import type { Json } from '../../core/json.ts';
 import { targetOf } from '../../definitions/target.ts';
 import type { PlanOptions } from '../../plan/plan.ts';
@@ -24,6 +24,7 @@ interface Store {
   started?(node: NodeId): void;
   isPrimary?(node: NodeId): boolean;
   onOp?(op: Op): void;
+  readonly promises?: Promises;
 }
 
 async function runOn(store: Store, options: Partial<PlanOptions>, workload: AnyWorkload = workloads.registers()) {
@@ -31,6 +32,7 @@ async function runOn(store: Store, options: Partial<PlanOptions>, workload: AnyW
   const definition: AnyDefinition = {
     name: 'in-memory',
     workloads: [workload],
+    promises: store.promises,
     start({ self }) {
       store.started?.(self);
       return { status: () => ({ role: 'node', primary: store.isPrimary?.(self) ?? false }) };
@@ -206,6 +208,68 @@ describe.each([0, 0.5])('with --failover %d', (failoverSeconds) => {
   ])('%s', async (_name, verdictOf, valid, because) => {
     const result = await runOn(served(verdictOf), { failoverSeconds, opTimeoutSeconds: 1 });
     expect([result.valid, result.because]).toEqual([valid, expect.stringMatching(because)]);
+  });
+});
+
+describe.each([0, 0.5])('a primary with replicas that serve reads, with --failover %d', (failoverSeconds) => {
+  interface Mistake {
+    /** What n3 does with reads from its first fault on, and for how long. Default: for ever. */
+    readonly reads?: 'fail' | 'hang';
+    readonly forSeconds?: number;
+    /** n3 is the primary until then. */
+    readonly isDeposed?: true;
+    readonly promises?: Promises;
+  }
+
+  function replicas({ reads, forSeconds = Infinity, isDeposed, promises }: Mistake): Store {
+    const store = new Registers();
+    let [isHit, hitSeconds] = [false, Infinity];
+    return {
+      ...(promises && { promises }),
+      onOp: ({ f }) => void (isHit ||= f.startsWith('start-')),
+      answer(f, input, { node, seconds }) {
+        if (isHit) hitSeconds = Math.min(hitSeconds, seconds);
+        if (f !== 'read' && node !== (isDeposed && !isHit ? 'n3' : 'n1')) throw new DidNotHappen('read-only');
+        const isStuck = f === 'read' && node === 'n3' && isHit && seconds < hitSeconds + forSeconds;
+        if (isStuck && reads === 'fail') throw new DidNotHappen('answered 503');
+        return isStuck && reads === 'hang' ? 'hang' : store.answer(f, input);
+      },
+    };
+  }
+
+  const FAILS = /^liveness: n3 did not recover: read had succeeded there, but failed in all \d+ attempts.*answered 503/;
+  const HANGS = /^liveness: The cluster did not recover for 2 of 6 clients: client [25] \(read\), client [25] \(read\)/;
+
+  test.each<[name: string, Mistake, valid: boolean | 'unknown', because: RegExp]>([
+    ['all go on', {}, true, /^$/],
+    ['a replica refuses for ever', { reads: 'fail' }, false, FAILS],
+    ['a replica hangs for ever', { reads: 'hang' }, false, HANGS],
+    ['a replica refuses until it has caught up', { reads: 'fail', forSeconds: 4 }, true, /^$/],
+    ['a replica hangs until it has caught up', { reads: 'hang', forSeconds: 4 }, true, /^$/],
+    ['the former primary is a replica now', { isDeposed: true }, true, /^$/],
+    ['the former primary hangs for ever', { isDeposed: true, reads: 'hang' }, false, HANGS],
+    ['the former primary refuses for ever', { isDeposed: true, reads: 'fail' }, 'unknown', /was refused/],
+    ['a node need not return', { reads: 'fail', promises: { nodesReturn: false } }, true, /^$/],
+  ])('%s', async (_name, mistake, valid, because) => {
+    for (const nemesis of ['kill:n3@0.6', 'pause:n3@0.6']) {
+      const result = await runOn(replicas(mistake), { nemesis, failoverSeconds, opTimeoutSeconds: 1 });
+      const found = result.because.replace(/\n?nemesis: These nemeses had no effect.*/, '');
+      expect([result.checkers.liveness?.valid, found]).toEqual([valid, expect.stringMatching(because)]);
+    }
+  });
+
+  test('a deposed leader that has served reads beside its successor is no replica', async () => {
+    const store = new Registers();
+    let faults = 0;
+    const onOp = ({ f }: Op) => void (faults += Number(/^(start|stop)-/.test(f)));
+    const answer: Store['answer'] = (f, input, { node }) => {
+      const isStale = f === 'read' && node === 'n3' && faults < 4;
+      if (node !== (faults === 0 ? 'n3' : 'n1') && !isStale) throw new DidNotHappen('not the leader');
+      return store.answer(f, input);
+    };
+    const options = { nemesis: 'kill:n2@0.8', timeLimitSeconds: 3, rate: 200, failoverSeconds };
+    const { valid, because } = await runOn({ answer, onOp }, options);
+    expect([valid, because]).toEqual([true, '']);
   });
 });
 

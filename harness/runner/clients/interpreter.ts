@@ -417,7 +417,7 @@ export class Interpreter {
 
   #dispatch(thread: Thread, invocation: Invocation): Promise<Outcome['type']> {
     if (thread === 'nemesis') throw new Error('the nemesis is not driven by the interpreter');
-    const left = this.#moveClient(thread) ?? this.#renewClient(thread);
+    const left = this.#renewClient(thread, invocation) ?? this.#moveClient(thread);
     const process = this.#workers.process(thread) as number;
     const former = left ?? this.#options.recorded?.closedAt(process, 'invoke');
     const closes = former !== undefined && this.#clients.has(former) ? former : undefined;
@@ -443,11 +443,15 @@ export class Interpreter {
     return process;
   }
 
-  /** Gives a free thread a client that waits for slow keys, unless its client may hold a lock. Returns the former process. */
-  #renewClient(thread: number): number | undefined {
+  /**
+   * Gives a free thread the client that the recovery needs for this operation: one at another node, or one that waits for
+   * slow keys. A client that may hold a lock stays. Returns the former process.
+   */
+  #renewClient(thread: number, invocation: Invocation): number | undefined {
     const { recovery, failover, reads, readsOf, concurrency } = this.#options;
     const process = this.#workers.process(thread) as number;
-    if (this.#mayLeave || !recovery?.isImpatient(process) || (reads ?? readsOf) === undefined) return undefined;
+    if (this.#mayLeave || recovery === undefined || (reads ?? readsOf) === undefined) return undefined;
+    if (!recovery.moveFor(process, invocation) && !recovery.isImpatient(process)) return undefined;
     const next = failover?.nextProcess(thread, this.#contactFor(thread, failover)) ?? process + concurrency;
     this.#workers.replace(thread, next);
     return process;

@@ -7,13 +7,14 @@
  *   they wait for the whole time for recovery. This follows from the history alone, so a replay does the same.
  * - Each stays with its own node, because every node must serve again. But in some systems only the leader serves, and
  *   the others refuse. If the run has shown that for a kind of operation, a client that is refused tries the next node.
+ *   It returns for each kind that its own node has served side by side with others, such as the reads of a replica.
  */
 
 import { functionOf, type KindOptions } from '../../../checkers/each-kind.ts';
 import { recoveryTimeoutSeconds } from '../../../checkers/liveness.ts';
-import { faultEventOf, isRestartEvent } from '../../../histories/faults.ts';
+import { Servers } from '../../../checkers/servers.ts';
+import { faultEventOf } from '../../../histories/faults.ts';
 import type { Invocation, Op } from '../../../histories/op.ts';
-import { isCallEvent } from '../../../histories/outside-calls.ts';
 import { isProbeStep } from '../../../nemesis/scenarios/probe.ts';
 import type { NodeId } from '../../../targets/runtime.ts';
 import { secondsToNs } from '../../core/time.ts';
@@ -28,7 +29,11 @@ interface RecoveryOptions extends KindOptions {
   readonly contacts: readonly NodeId[];
   /** The node that a process contacts according to the plan. */
   contactOf(process: number): NodeId;
+  /** The node of its thread. */
+  homeOf(process: number): NodeId;
   isPrimary(node: NodeId): boolean;
+  /** Whether a node may rightly stay out after the healing. */
+  mayStayOut(node: NodeId): boolean;
 }
 
 /** Timeouts stop growing here, so that several attempts fit into the time for recovery. */
@@ -43,18 +48,21 @@ export class Recovery {
   /** The timeout of clients that are opened now. */
   timeoutSeconds: number;
   readonly #options: RecoveryOptions;
-  readonly #servers = new Map<string, Servers>();
+  readonly #servers: Servers;
   readonly #invokedAt = new Map<number, number>();
-  /** The threads that have left their node, with their new one. */
+  /** The threads that their node has refused, with the one that they try in its place. */
+  readonly #leaders = new Map<number, NodeId>();
+  /** The node at which each of these threads is now. */
   readonly #moved = new Map<number, NodeId>();
-  /** The timeouts of the clients, by process. */
-  readonly #timeouts = new Map<number, number>();
+  /** The timeouts and the nodes of the clients, by process. */
+  readonly #clients = new Map<number, { readonly timeoutSeconds: number; readonly node: NodeId }>();
   #begunAtNs = Number.POSITIVE_INFINITY;
   /** When each node first served after the healing. Undefined before that, and during a probe. */
   #servedAtNs: Map<NodeId, number> | undefined;
 
   constructor(options: RecoveryOptions) {
     this.#options = options;
+    this.#servers = new Servers(options.kindOf ?? functionOf, (process) => this.#contactOf(process));
     this.timeoutSeconds = options.opTimeoutSeconds;
   }
 
@@ -80,7 +88,7 @@ export class Recovery {
   /** Call this for each new client. Returns its timeout, and its node if that is not the one of the plan. */
   open(process: number): { readonly timeoutSeconds: number; readonly movedTo: NodeId | undefined } {
     const { timeoutSeconds } = this;
-    this.#timeouts.set(process, timeoutSeconds);
+    this.#clients.set(process, { timeoutSeconds, node: this.#contactOf(process) });
     return { timeoutSeconds, movedTo: this.movedTo(this.#threadOf(process)) };
   }
 
@@ -88,12 +96,23 @@ export class Recovery {
     return this.#moved.get(thread);
   }
 
+  /** Chooses the node for the next operation of a thread. Returns whether the client of this process is open at another one. */
+  moveFor(process: number, operation: Invocation): boolean {
+    const { homeOf, mayStayOut } = this.#options;
+    const thread = this.#threadOf(process);
+    const leader = this.#leaders.get(thread);
+    if (leader === undefined) return false;
+    const home = homeOf(process);
+    const node = this.#servers.isPeer(home, operation) && !mayStayOut(home) ? home : leader;
+    this.#moved.set(thread, node);
+    return (this.#clients.get(process)?.node ?? node) !== node;
+  }
+
   /** Call this for each event of the history. */
   record(op: Op): void {
     const { process, type, time } = op;
-    if (isCallEvent(op) || isRestartEvent(op)) return;
+    if (this.#options.contacts.length > 1) this.#servers.record(op);
     if (process === 'nemesis') {
-      for (const servers of this.#servers.values()) servers.faultHappened();
       if (isProbeStep(faultEventOf(op)?.decision)) this.#beginWaiting(time);
     } else if (type === 'invoke') this.#invokedAt.set(process, time);
     else {
@@ -101,10 +120,6 @@ export class Recovery {
       this.#invokedAt.delete(process);
       if (invokedAtNs >= this.#begunAtNs) this.#watchKeys(op, process, invokedAtNs);
       if (type !== 'ok' && invokedAtNs >= this.#begunAtNs) this.#backOff(time - invokedAtNs);
-      if (this.#options.contacts.length < 2) return;
-      const servers = this.#serversOf(op);
-      if (type === 'ok') servers.served(this.#contactOf(process), invokedAtNs, time);
-      else servers.refused(this.#contactOf(process));
     }
   }
 
@@ -124,11 +139,11 @@ export class Recovery {
 
   /** Whether the client of this process is open, and gives up too early for a slow key. */
   isImpatient(process: number): boolean {
-    return this.waitsForKeys && (this.#timeouts.get(process) ?? Infinity) < this.timeoutSeconds;
+    return this.waitsForKeys && (this.#clients.get(process)?.timeoutSeconds ?? Infinity) < this.timeoutSeconds;
   }
 
   #timeoutOf(process: number): number {
-    return this.#timeouts.get(process) ?? this.#options.opTimeoutSeconds;
+    return this.#clients.get(process)?.timeoutSeconds ?? this.#options.opTimeoutSeconds;
   }
 
   #backOff(waitedNs: number): void {
@@ -144,16 +159,13 @@ export class Recovery {
     const contact = this.#contactOf(process);
     // A node that does not answer at all has not recovered, whatever its role.
     const isAnswer = elapsedNs < secondsToNs(this.timeoutSeconds) / 2;
-    if (!isAnswer || !this.#serversOf(operation).isOnlyLeader || isPrimary(contact)) return false;
+    if (!isAnswer || !this.#servers.isOnlyLeader(operation) || isPrimary(contact)) return false;
     const at = contacts.indexOf(contact);
     const others = [...contacts.slice(at + 1), ...contacts.slice(0, at)];
-    this.#moved.set(thread, others.find(isPrimary) ?? others[0] ?? contact);
+    const next = others.find(isPrimary) ?? others[0] ?? contact;
+    this.#leaders.set(thread, next);
+    this.#moved.set(thread, next);
     return true;
-  }
-
-  #serversOf(operation: Invocation): Servers {
-    const kind = (this.#options.kindOf ?? functionOf)(operation);
-    return this.#servers.getOrInsertComputed(kind, () => new Servers());
   }
 
   #threadOf(process: number): number {
@@ -162,43 +174,5 @@ export class Recovery {
 
   #contactOf(process: number): NodeId {
     return this.movedTo(this.#threadOf(process)) ?? this.#options.contactOf(process);
-  }
-}
-
-/** Between two faults, leaders hardly change so often. Nodes that all serve take turns all the time. */
-const TURNS_OF_PEERS = 3;
-
-/**
- * Tells from the answers to one kind of operation whether only the leader serves it. It does not use the status of nodes, because
- * many targets have none, and a new leader serves before its status is polled.
- */
-class Servers {
-  readonly #haveServed = new Set<NodeId>();
-  #latest: { readonly node: NodeId; readonly timeNs: number } | undefined;
-  /** How often another node than before has served, since the last fault began or ended. */
-  #turns = 0;
-  #doFollowersServe = false;
-  #hasFollowerRefused = false;
-
-  get isOnlyLeader(): boolean {
-    return this.#hasFollowerRefused && !this.#doFollowersServe;
-  }
-
-  served(node: NodeId, invokedAtNs: number, timeNs: number): void {
-    this.#haveServed.add(node);
-    // A late answer of a former leader is no turn.
-    if (this.#latest !== undefined && invokedAtNs < this.#latest.timeNs) return;
-    if (this.#latest !== undefined && this.#latest.node !== node) this.#turns++;
-    if (this.#turns >= TURNS_OF_PEERS) this.#doFollowersServe = true;
-    this.#latest = { node, timeNs };
-  }
-
-  /** A node that has served before may be broken now, so its refusal shows nothing. */
-  refused(node: NodeId): void {
-    if (!this.#haveServed.has(node)) this.#hasFollowerRefused = true;
-  }
-
-  faultHappened(): void {
-    this.#turns = 0;
   }
 }

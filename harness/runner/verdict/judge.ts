@@ -47,7 +47,7 @@ import { episodesChecker } from '../../episodes/verdict.ts';
 import { hasEpisodes, nodeNames } from '../../plan/plan.ts';
 import type { Test } from '../../plan/test.ts';
 import { failuresByTime, findingOf, needsFinalReads, provenAtNs } from '../bug/failure.ts';
-import { contactOf, homeOf } from '../clients/contacts.ts';
+import { clientsFindLeader, contactOf, homeOf } from '../clients/contacts.ts';
 import { OWN_PARTS, verdictOnPart } from '../ending/failed-part.ts';
 import { punctual } from '../ending/overtime.ts';
 import { demandedNemeses } from '../faults/impossible.ts';
@@ -326,13 +326,18 @@ function generalCheckers(test: Test): readonly AnyChecker[] {
   ];
 }
 
-const livenessOf = ({ plan, workload }: Test): AnyChecker =>
-  liveness({
+function livenessOf(test: Test): AnyChecker {
+  const { plan, target, workload } = test;
+  const reads = workload.independent?.reads;
+  const mustEachServe = !clientsFindLeader(test) && !target.followsLeader && target.promises?.nodesReturn !== false;
+  return liveness({
     ...plan,
     kindOf: workload.kindOf,
-    keysOf: demandedKeys({ plan, workload })?.keysOf,
+    keysOf: demandedKeys(test)?.keysOf,
+    askedNodes: mustEachServe && reads ? { reads, contactOf: (process) => contactOf(test, process) } : undefined,
     endsTooSoon: hasShortRecovery(plan),
   });
+}
 
 /**
  * A reproduction ends when the clients of its run had been served, which can be at once. After an edit, a correct cluster may

@@ -1,10 +1,11 @@
 /** The watchers of a run. To add a check, write a `Watcher` in this folder, and add it to `all`. */
 
+import { damagedNodes } from '../../../checkers/nemesis.ts';
 import { namesPoints } from '../../../nemesis/storage/crash-points.ts';
 import { kindOfRun } from '../../core/run-kind.ts';
 import type { Cluster } from '../../environments/environment.ts';
 import type { Test } from '../../plan/test.ts';
-import { clientsFindLeader, contactOf, contactsOf, isPrimary } from '../clients/contacts.ts';
+import { clientsFindLeader, contactOf, contactsOf, homeOf, isPrimary } from '../clients/contacts.ts';
 import { ReadBack } from '../clients/read-back.ts';
 import { Recovery } from '../clients/recovery.ts';
 import type { Deployment } from '../deployment.ts';
@@ -36,12 +37,18 @@ export function watchersOf(run: WatchedRun, deployment: Deployment): Watchers {
 }
 
 function recoveryOf({ test, cluster, history }: WatchedRun): Recovery {
-  const { plan } = test;
+  const { plan, target } = test;
+  let damaged: ReadonlySet<string> | undefined;
   return new Recovery({
     ...plan,
     contacts: clientsFindLeader(test) ? [] : contactsOf(test),
     contactOf: (process) => contactOf(test, process),
+    homeOf: (process) => homeOf(test, process),
     isPrimary: (node) => isPrimary(cluster, node),
+    mayStayOut(node) {
+      damaged ??= damagedNodes(history);
+      return target.promises?.nodesReturn === false || damaged.has(node);
+    },
     kindOf: test.workload.kindOf,
     usesOldKey: oldKeysIn(history, test.workload),
   });
