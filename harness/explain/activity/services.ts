@@ -1,6 +1,7 @@
 /** What is special in the activity of simulated services: packets of TCP and UDP, statements, and calls of `node:fs`. */
 import type { ServiceRecord } from '../../environments/service-records.ts';
-import { dataOf, segmentName } from '../../environments/sim/os/tcp.ts';
+import { segmentName } from '../../environments/sim/os/segment-names.ts';
+import { dataOf } from '../../environments/sim/os/tcp-segment.ts';
 import { datagramName, datagramPayload, isDatagram } from '../../environments/sim/os/udp.ts';
 import { exchangesOf } from '../cause/services/exchanges.ts';
 import type { ActivityStep, Entry } from './activity.ts';

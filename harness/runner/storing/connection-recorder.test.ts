@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest';
 import { randomOf } from '../../core/random.ts';
 import { msToNs } from '../../core/time.ts';
-import { type ConnectionListener, TcpStack } from '../../environments/sim/os/tcp.ts';
+import { TcpStack } from '../../environments/sim/os/tcp.ts';
+import type { ConnectionListener } from '../../environments/sim/os/tcp-connection.ts';
 import { Scheduler, scheduleAt } from '../../environments/sim/scheduler.ts';
 import { connectionActivity, connectionSteps } from '../../explain/connections.ts';
 import { ConnectionRecorder } from './connection-recorder.ts';

@@ -5,7 +5,7 @@
 import type { ConnectionEvent, ConnectionLog } from '../../../histories/runs/connections.ts';
 import { msToNs } from '../../core/time.ts';
 import { OBSERVER } from '../../environments/sim/cluster.ts';
-import { decodeSegment, portsOf } from '../../environments/sim/os/tcp.ts';
+import { decodeSegment, portsOf } from '../../environments/sim/os/tcp-segment.ts';
 
 /** TCP sends a segment again after this time. */
 const HELD_NS = msToNs(200);

@@ -5,7 +5,8 @@ import { randomOf } from '../../../core/random.ts';
 import { msToNs } from '../../../core/time.ts';
 import { Scheduler, scheduleAt } from '../scheduler.ts';
 import { ConnectionBreaks } from './connection-breaks.ts';
-import { type ConnectionListener, type TcpConnection, TcpStack } from './tcp.ts';
+import { TcpStack } from './tcp.ts';
+import type { ConnectionListener, TcpConnection } from './tcp-connection.ts';
 
 const GET = 'GET /kv/7 HTTP/1.1\r\n\r\n';
 

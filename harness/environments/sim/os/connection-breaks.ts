@@ -1,6 +1,6 @@
 /**
  * Breaks connections of the simulated TCP, as a proxy between the hosts would. It sees each piece of data when it arrives
- * in order, so a retransmission counts once. `tcp.ts` says how an end behaves after its break.
+ * in order, so a retransmission counts once. `tcp-connection.ts` says how an end behaves after its break.
  */
 import {
   type BrokenConnection,
@@ -12,7 +12,10 @@ import {
 } from '../../../../nemesis/network/connection-faults.ts';
 import type { NodeId } from '../../../../targets/runtime.ts';
 import { type HalfOpenEnd, waitsForEver } from '../../half-open.ts';
-import { type BreakableEnd, nameOf, type Segment, type TcpStack } from './tcp.ts';
+import { nameOf } from './segment-names.ts';
+import type { TcpStack } from './tcp.ts';
+import type { BreakableEnd } from './tcp-connection.ts';
+import type { Segment } from './tcp-segment.ts';
 
 interface Layer {
   readonly fault: ConnectionFault;

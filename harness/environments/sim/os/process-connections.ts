@@ -4,7 +4,7 @@ import { NS_PER_S } from '../../../core/time.ts';
 import type { Incarnation } from '../host.ts';
 import type { HostNetwork } from './process-host.ts';
 import type { ConnectionEffect, SocketEvent, SocketRequest } from './sockets.ts';
-import type { ConnectionListener, TcpConnection } from './tcp.ts';
+import type { ConnectionListener, TcpConnection } from './tcp-connection.ts';
 
 /** Linux gives up an address of its network at which nobody answers after this time. */
 const UNREACHABLE_NS = 3 * NS_PER_S;

@@ -4,7 +4,9 @@ import { describe, expect, test } from 'vitest';
 import { randomOf } from '../../../core/random.ts';
 import { msToNs, secondsToNs } from '../../../core/time.ts';
 import { Scheduler, scheduleAt } from '../scheduler.ts';
-import { type ConnectionListener, segmentName, type TcpConnection, TcpStack } from './tcp.ts';
+import { segmentName } from './segment-names.ts';
+import { TcpStack } from './tcp.ts';
+import type { ConnectionListener, TcpConnection } from './tcp-connection.ts';
 
 interface Faults {
   readonly loss?: number;

@@ -9,7 +9,8 @@ import { HostFiles } from '../os/file-system.ts';
 import { LogFiles } from '../os/log-files.ts';
 import { NetworkCard } from '../os/network-card.ts';
 import type { ProcessHost } from '../os/process-host.ts';
-import { type SegmentPool, TcpStack } from '../os/tcp.ts';
+import { TcpStack } from '../os/tcp.ts';
+import type { SegmentPool } from '../os/tcp-segment.ts';
 import { isDatagram, UdpStack } from '../os/udp.ts';
 import { DIRECTORY, HostAddresses } from './service.ts';
 

@@ -7,7 +7,8 @@ import { DidNotHappen } from '../../../../targets/target.ts';
 import { randomOf } from '../../../core/random.ts';
 import { idle, sleepOf } from '../../../testing/sim/sim.ts';
 import { SimCluster } from '../cluster.ts';
-import { type TcpConnection, TcpStack } from '../os/tcp.ts';
+import { TcpStack } from '../os/tcp.ts';
+import type { TcpConnection } from '../os/tcp-connection.ts';
 import { scheduleAt } from '../scheduler.ts';
 import { HttpSession } from './http-session.ts';
 

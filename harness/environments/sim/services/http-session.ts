@@ -16,7 +16,7 @@ import type { NodeId } from '../../../../targets/runtime.ts';
 import { DidNotHappen } from '../../../../targets/target.ts';
 import { msToNs } from '../../../core/time.ts';
 import type { ProcessHost } from '../os/process-host.ts';
-import type { TcpConnection } from '../os/tcp.ts';
+import type { TcpConnection } from '../os/tcp-connection.ts';
 
 /** As in Node.js: an idle connection is used for so long, and not in the last second before the server closes it. */
 const MAX_IDLE_MS = 5_000;

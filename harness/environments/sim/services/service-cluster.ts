@@ -34,7 +34,7 @@ import { OBSERVER, SimCluster } from '../cluster.ts';
 import { isLoopback } from '../os/bindings.ts';
 import { filesBelow, linksBelow, realPathIn } from '../os/file-image.ts';
 import { RunFolders } from '../os/run-folders.ts';
-import { SegmentPool } from '../os/tcp.ts';
+import { SegmentPool } from '../os/tcp-segment.ts';
 import type { RealFiles } from '../process/real-files.ts';
 import { RefusedAddons } from '../process/refused-addons.ts';
 import { RunThreads } from '../process/thread-pool.ts';

@@ -2,7 +2,7 @@
  * Names the arrows of a service by the messages that their TCP segments carry: `PUT /4 17` in place of `DATA`. A message
  * of several segments is one arrow. Segments of TCP itself, and encrypted ones, keep their names.
  */
-import { decodeSegment } from '../../../environments/sim/os/tcp.ts';
+import { decodeSegment } from '../../../environments/sim/os/tcp-segment.ts';
 import { isDatagram } from '../../../environments/sim/os/udp.ts';
 import type { TracedMessage } from '../trace.ts';
 import { type Conversation, chunkFinder } from './databases/conversation.ts';
