@@ -7,12 +7,15 @@ import { Scheduler, scheduleAt } from '../scheduler.ts';
 import { ConnectionBreaks } from './connection-breaks.ts';
 import { TcpStack } from './tcp.ts';
 import type { ConnectionListener, TcpConnection } from './tcp-connection.ts';
+import { dataOf } from './tcp-segment.ts';
 
 const GET = 'GET /kv/7 HTTP/1.1\r\n\r\n';
 
 class World {
   readonly breaks = new ConnectionBreaks(['n1', 'n2'], (host) => this.#stacks.get(host));
   readonly seen = { caller: [] as string[], node: [] as string[] };
+  /** The data that counts as lost in diagrams. */
+  readonly lost: string[] = [];
   answers = true;
   copies = 1;
   readonly #scheduler = new Scheduler();
@@ -65,7 +68,9 @@ class World {
           arriving: (end, segment) => this.breaks.arriving(host, end, segment),
           send: (to, bytes) => {
             for (let copy = 0; copy < this.copies; copy++)
-              scheduleAt(scheduler, scheduler.now + msToNs(1), () => this.#host(to).receive(host, bytes));
+              scheduleAt(scheduler, scheduler.now + msToNs(1), () => {
+                if (!this.#host(to).receive(host, bytes)) this.lost.push(Buffer.from(dataOf(bytes) ?? []).toString());
+              });
           },
         }),
     );
@@ -185,4 +190,16 @@ test('a stream without answers breaks after its data has arrived', async () => {
   await world.set({ moment: 'after' });
   for (const text of 'abcde') world.send(connection, text);
   expect(world.seen).toEqual({ caller: ['ECONNRESET'], node: [...'abcd', 'ECONNRESET'] });
+});
+
+test.each([
+  ['before', ['xy']],
+  ['within', []],
+  ['after', ['done']],
+] as const)('a break %s a request counts %j as lost', async (moment, lost) => {
+  const world = new World();
+  const connection = world.connect();
+  await world.set({ moment });
+  world.send(connection, 'xy');
+  expect(world.lost).toEqual(lost);
 });

@@ -19,7 +19,8 @@ interface CardOptions {
   readonly scheduler: Scheduler;
   /** Sends a message over the network. It leaves the host after `delayNs`. */
   send(to: NodeId, bytes: Uint8Array, delayNs: number): void;
-  receive(from: NodeId, bytes: Uint8Array): void;
+  /** Returns false if the message counts as lost. */
+  receive(from: NodeId, bytes: Uint8Array): boolean;
 }
 
 export class NetworkCard {
@@ -31,8 +32,8 @@ export class NetworkCard {
     this.#options = options;
   }
 
-  receive(from: NodeId, bytes: Uint8Array): void {
-    this.#options.receive(from, bytes);
+  receive(from: NodeId, bytes: Uint8Array): boolean {
+    return this.#options.receive(from, bytes);
   }
 
   send(to: NodeId, bytes: Uint8Array): void {

@@ -111,6 +111,8 @@ export class Connection implements TcpConnection, BreakableEnd {
   unanswered = 0;
   #request: Segment | undefined;
   #isSevered = false;
+  /** The sequence number of the last data of which the process has got any bytes. */
+  #lastPassed = 0;
   readonly #options: ConnectionOptions;
   #isConnected = false;
   /** Hands an incoming connection to the process. Called when the peer has acknowledged it, as in Linux. */
@@ -185,6 +187,11 @@ export class Connection implements TcpConnection, BreakableEnd {
     if (manner === 'reset' || this.#isAbandoned) this.#meetReset();
     this.#removeAcknowledged(Number.POSITIVE_INFINITY);
     this.#sendWaiting();
+  }
+
+  /** Whether a break has kept the data of this segment, which has just been received, from the process. */
+  hasLost({ type, sequence }: Segment): boolean {
+    return this.#isSevered && type === 'DATA' && sequence > this.#lastPassed;
   }
 
   #meetReset(): void {
@@ -361,6 +368,7 @@ export class Connection implements TcpConnection, BreakableEnd {
     if (type !== 'DATA' || this.#isAbandoned) return;
     const payload = this.#options.arriving?.(this, segment) ?? segment.payload;
     if (payload.length === 0) return;
+    this.#lastPassed = segment.sequence;
     if (this.unanswered++ === 0 && !this.isCaller) this.#request = segment;
     this.#unreadBytes += payload.length;
     this.listener?.data(payload, () => this.#release(payload.length));

@@ -73,16 +73,15 @@ export class TcpStack {
     return connection;
   }
 
-  receive(from: NodeId, bytes: Uint8Array): void {
+  /** Returns false for data that a break of its connection has taken. */
+  receive(from: NodeId, bytes: Uint8Array): boolean {
     const segment = decodeSegment(bytes);
     const { type, fromPort, toPort } = segment;
     const connection = this.#connections.get(from)?.get(keyOf(fromPort, toPort));
-    if (connection !== undefined) {
-      connection.receive(segment);
-      return;
-    }
-    if (type === 'SYN') this.#accept(from, segment);
+    if (connection !== undefined) connection.receive(segment);
+    else if (type === 'SYN') this.#accept(from, segment);
     else if (type !== 'RST') this.#reset(from, toPort, fromPort);
+    return !connection?.hasLost(segment);
   }
 
   /** As a power failure does. A peer learns of it only when it sends something after the boot, which gets a reset. */

@@ -86,7 +86,12 @@ export class HostSystems {
         host: host.id,
         scheduler,
         send: (to, bytes, delayNs) => host.send(to, bytes, delayNs),
-        receive: (from, bytes) => void (host.hasPower && (isDatagram(bytes) ? udp : tcp).receive(from, bytes)),
+        receive(from, bytes) {
+          if (!host.hasPower) return false;
+          if (!isDatagram(bytes)) return tcp.receive(from, bytes);
+          udp.receive(from, bytes);
+          return true;
+        },
       });
       const send = (to: NodeId, bytes: Uint8Array): void => card.send(to, bytes);
       const tcp = new TcpStack({
