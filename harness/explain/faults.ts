@@ -5,6 +5,7 @@
 import { type Fault, fieldsIn } from '../../histories/faults.ts';
 import type { Op } from '../../histories/op.ts';
 import { hasFinished, type StateChange } from '../../histories/states.ts';
+import { classOf, POWER } from '../../nemesis/decisions/fault-class.ts';
 import { traitsOf } from '../../nemesis/index.ts';
 import { byInjection, faultsWithSentences, type ToldFault } from '../../nemesis/told-faults.ts';
 import type { ClusterEvent } from './story-data.ts';
@@ -27,6 +28,10 @@ export const endText = ({ lasts, key, event, toNs, over }: ToldFault, faults: re
   lasts && !faults.some((other) => other.key === key && other.fromNs === toNs && other.event.index > event.index)
     ? over
     : undefined;
+
+/** For the step in which the nodes of this fault start again. Only the simulation boots a node. */
+export const bootText = ({ event }: Fault): string | undefined =>
+  classOf({ f: event.f, value: event.decision ?? null }) === POWER ? 'The monotonic clock starts again.' : undefined;
 
 export interface Window {
   readonly fromNs: number;

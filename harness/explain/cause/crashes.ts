@@ -2,8 +2,10 @@
 import { hasFinished } from '../../../histories/states.ts';
 import { joinNames } from '../../core/wording.ts';
 import { crashesIn } from '../../runner/bug/failure.ts';
+import { bootText } from '../faults.ts';
 import { type Candidate, candidateOf, candidateOfEvent, candidateOfTurn, repeated } from './candidates.ts';
 import type { Event } from './events.ts';
+import { withSentence } from './moment.ts';
 import type { Telling } from './operations.ts';
 import type { Turn } from './turns.ts';
 import { failureText } from './violation.ts';
@@ -31,11 +33,16 @@ export function crashesAmong(turns: readonly Turn[], events: readonly Event[], t
   );
   // A node that fails after each restart would fill the story.
   const again = new Set([...unforced.values()].flatMap((same) => same.slice(1)));
-  const restarts = crashes
-    .filter((turn) => !again.has(turn))
-    .flatMap(
-      ({ host, id }) => turns.find((one) => one.host === host && one.id > id && one.trigger.kind === 'start') ?? [],
-    );
+  const restartAfter = ({ host, id }: Turn) =>
+    turns.find((one) => one.host === host && one.id > id && one.trigger.kind === 'start');
+  const restarts = crashes.filter((turn) => !again.has(turn)).flatMap((turn) => restartAfter(turn) ?? []);
+  const withBoot = (candidate: Candidate): Candidate => {
+    const [boot] = crashes.flatMap((crash) => {
+      const [restart, fault] = [restartAfter(crash), faultOf(crash)?.fault];
+      return (restart && fault && candidate.tells.has(restart) && bootText(fault)) || [];
+    });
+    return boot === undefined ? candidate : { ...candidate, moment: withSentence(candidate.moment, boot) };
+  };
   const ends = events.filter(
     ({ kind, ends }) => kind === 'end of fault' && faults.some(({ fault }) => fault?.event.index === ends),
   );
@@ -47,7 +54,7 @@ export function crashesAmong(turns: readonly Turn[], events: readonly Event[], t
         .map(({ host, timeNs, id }) => repeated(candidateOf({ node: host, timeNs, place: id, text }), same)),
     ),
     ...[...Map.groupBy([...new Set(restarts)], ({ timeNs }) => timeNs).values()].flatMap((group) =>
-      restartOf(group, ends, telling),
+      restartOf(group, ends, telling).map(withBoot),
     ),
   ].sort((a, b) => a.moment.place - b.moment.place);
 }

@@ -22,7 +22,7 @@ import { lossOf } from '../../runner/verdict/lost-write.ts';
 import { type Reign, Reigns, roleText } from '../../runner/verdict/reigns.ts';
 import { type Attempt, attemptsOf } from '../attempts.ts';
 import { connectionSteps } from '../connections.ts';
-import { endText, type ToldFault, toldFaults } from '../faults.ts';
+import { bootText, endText, type ToldFault, toldFaults } from '../faults.ts';
 import { logSteps } from '../log-lines.ts';
 import type { Story } from '../story-data.ts';
 import { capitalize } from '../telling.ts';
@@ -345,7 +345,7 @@ const faultAt = (timeNs: number, { faults, span }: Surroundings): ToldFault | un
   faults.findLast((fault) => fault.fromNs <= span.toNs && fault.decidedNs <= timeNs);
 
 function faultSteps(fault: ToldFault, { faults, span, states, threads, connections }: Surroundings): ObservedStep[] {
-  const { decidedNs, fromNs, endingNs, toNs, text, event } = fault;
+  const { decidedNs, fromNs, endingNs, toNs, text } = fault;
   const stall = stallText(fault, threads);
   if (stall !== undefined) return [{ timeNs: decidedNs, text: stall.whole }];
   const nodes = states.map(({ node }) => node);
@@ -355,10 +355,8 @@ function faultSteps(fault: ToldFault, { faults, span, states, threads, connectio
   if (fault.lasts && fromNs > decidedNs && endingNs > span.toNs)
     return [{ ...start, text: `${start.text} This fault is still active after the violation.` }];
   if (over === undefined || toNs > span.toNs) return [start];
-  // Only the simulation boots a node.
-  const boots = connections !== undefined && classOf({ f: event.f, value: event.decision ?? null }) === POWER;
-  const clock = boots ? ' The monotonic clock starts again.' : '';
-  return [start, { timeNs: endingNs, untilNs: toNs, text: `${sentence(over)}${clock}` }];
+  const boot = connections && bootText(fault);
+  return [start, { timeNs: endingNs, untilNs: toNs, text: boot ? `${sentence(over)} ${boot}` : sentence(over) }];
 }
 
 function reignStep(reign: Reign): ObservedStep {
