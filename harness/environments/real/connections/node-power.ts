@@ -8,12 +8,14 @@ import { synCommand } from './node-connections.ts';
 
 const TABLE = 'inet harness_power';
 const POWER_ON = `add table ${TABLE}\ndelete table ${TABLE}\n`;
-/** The sockets of killed processes would repeat their FIN until the power is back, so their own stack resets them. */
-const POWER_OFF = `${POWER_ON}table ${TABLE} {
+const offWith = (rule: string): string => `${POWER_ON}table ${TABLE} {
 chain input { type filter hook input priority -2; iif != lo drop; }
-chain output { type filter hook output priority -2; oif lo accept; tcp flags & rst == 0 reject with tcp reset; drop; }
+chain output { type filter hook output priority -2; oif lo accept; ${rule}drop; }
 }
 `;
+const SILENT = offWith('');
+/** The sockets of killed processes would repeat their FIN until the power is back, so their own stack resets them. */
+const POWER_OFF = offWith('tcp flags & rst == 0 reject with tcp reset; ');
 
 type PowerSite = Stack & { readonly injector: string };
 
@@ -42,8 +44,11 @@ export class NodePower {
   /** The processes of the node must still be there when the power goes off. */
   async set(isOn: boolean): Promise<void> {
     const site = this.#site;
-    await site.filter(nftScript(isOn ? POWER_ON : POWER_OFF));
-    const sockets = isOn ? [] : await socketsAt(site);
+    await site.filter(nftScript(isOn ? POWER_ON : SILENT));
+    if (isOn) return;
+    // Before the resets: a socket that sends meanwhile would be missing, and its peer would never be told.
+    const sockets = await socketsAt(site);
+    await site.filter(nftScript(POWER_OFF));
     for (const { isEstablished, loopback, localPort, remoteAddress, remotePort } of sockets) {
       if (!isEstablished || loopback || remoteAddress === undefined || remoteAddress === site.address) continue;
       this.#halfOpen.add({
