@@ -82,6 +82,11 @@ test.for([
   ['a file that was emptied can stay empty', `${OLD}, empty a, append a n, sync .`, ['a=', 'a=n']],
   ['unless a commit follows its close', `${OLD}, empty a, append a n, close a, sync .`, ['a=n']],
   ['an overwrite can overtake a name', `${OLD}, create b, put a n`, ['a=n', 'a=n b=', 'a=o', 'a=o b=']],
+  [
+    'and a truncation',
+    `${OLD}, create b, append b o, sync b, empty b, put a n`,
+    ['a=n b=', 'a=n b=o', 'a=o b=', 'a=o b=o'],
+  ],
   ['an append cannot', `${OLD}, create b, append a n`, ['a=o', 'a=o b=', 'a=on b=']],
   ['an append ends with a page', `${OLD}, append a xy`, ['a=o', 'a=ox', 'a=oxy']],
 ] as const)('%s', ([, script, states]) => {

@@ -26,6 +26,7 @@ export class Ext4Journal {
   readonly #nowMs: () => number;
   readonly #files = new WeakMap<FileData, FileState>();
   #committed = 0;
+  #truncations: number[] = [];
   /** The changes up to these numbers are committed by these times, even without a sync. */
   readonly #due: { readonly atMs: number; upTo: number }[] = [];
 
@@ -44,6 +45,12 @@ export class Ext4Journal {
 
   commit(upTo: number): void {
     this.#committed = Math.max(this.#committed, upTo);
+    if ((this.#truncations[0] ?? Infinity) <= upTo) this.#truncations = this.truncationsAfter(upTo);
+  }
+
+  /** The journal can end before each of them, although all names survive. */
+  truncationsAfter(change: number): number[] {
+    return this.#truncations.filter((number) => number > change);
   }
 
   /**
@@ -69,6 +76,7 @@ export class Ext4Journal {
 
   truncated(number: number, file: FileData, { empties }: { readonly empties: boolean }): void {
     this.#add(number);
+    this.#truncations.push(number);
     if (empties) this.#stateOf(file).isEmptied = true;
   }
 

@@ -291,8 +291,16 @@ export class HostFiles {
     const { committed } = this.#ext4;
     const drawn = kind === 'lose-names' && this.#isExt4 ? [] : this.#survivingChanges(kind, random);
     const isWhole = kind !== 'lose' && kind !== 'lose-names' && drawn.length === this.#journal.length;
-    const end = isWhole ? this.#lastChange : Math.max(committed, drawn.findLast(({ isCopy }) => !isCopy)?.number ?? 0);
+    const named = Math.max(committed, drawn.findLast(({ isCopy }) => !isCopy)?.number ?? 0);
+    const end = isWhole ? this.#drawEndAfter(named, random) : named;
     return { kept: this.#isExt4 ? this.#journal.filter(({ number }) => number <= end) : drawn, end };
+  }
+
+  /** Only an overwrite can overtake a truncation. Without one, a shorter journal is the state of an earlier power failure. */
+  #drawEndAfter(change: number, random: Random): number {
+    const truncations = this.#isExt4 ? this.#ext4.truncationsAfter(change) : [];
+    const mayEnd = truncations.length > 0 && this.#dirty.values().some((data) => data.hasOverwrites);
+    return mayEnd && random.chance(0.5) ? random.pick(truncations) - 1 : this.#lastChange;
   }
 
   #survivingChanges(kind: CrashKind, random: Random): DirectoryChange[] {
