@@ -154,6 +154,8 @@ export interface PointContext extends Pick<ReactionContext, 'random' | 'view' | 
   readonly threads?: ThreadFaults | undefined;
   nowMs(): number;
   isOver(): boolean;
+  /** When the oldest operation in progress was invoked. Infinity if there is none. */
+  oldestCallMs(): number;
   /** Whether clients have read their keys since the last fault. */
   isReadBack(): boolean;
   /** `choose` sees each write, sync and send, and returns the crash for it, if any. */

@@ -10,7 +10,7 @@ import { settingsOf } from '../definitions/settings.ts';
 import { findBinary, problemWith } from '../environments/executables.ts';
 import { environments } from '../environments/index.ts';
 import type { EnvironmentOptions } from '../environments/options.ts';
-import { probeLayer } from '../environments/sim/binaries/probe.ts';
+import { probeDisassembler, probeLayer } from '../environments/sim/binaries/probe.ts';
 import { probeServer, SERVER_PROGRAMS } from '../environments/sim/server/probe.ts';
 import { type Canvas, paragraph } from '../report/layout.ts';
 import { judgeHistory } from '../runner/verdict/judge.ts';
@@ -35,9 +35,10 @@ export async function diagnose(options: EnvironmentOptions = {}): Promise<Diagno
     SERVER_PROGRAMS.map((program) => finding(program.replace('-server', ''), async () => probeServer(program))),
   );
   const layer = await finding('layer', probeLayer);
+  const disassembler = await finding('objdump', async () => probeDisassembler());
   const hosts = options.hosts && (await diagnoseHosts(options));
   const ok = checker.ok && found.some((one) => one.ok) && (hosts ?? []).every((host) => host.ok);
-  return { ok, node, checker, environments: found, systems, databases, layer, ...(hosts && { hosts }) };
+  return { ok, node, checker, environments: found, systems, databases, layer, disassembler, ...(hosts && { hosts }) };
 }
 
 async function diagnoseHosts(options: EnvironmentOptions): Promise<readonly Finding[]> {
@@ -102,13 +103,15 @@ interface Findings {
   readonly databases?: readonly Finding[];
   /** What runs unchanged programs in the simulation. */
   readonly layer?: Finding;
+  /** What finds their locks for the nemesis `stall`. */
+  readonly disassembler?: Finding;
   /** The machines of `--hosts`. */
   readonly hosts?: readonly Finding[];
 }
 
 /** Formats the diagnosis as text. */
 export function diagnosisReport(findings: Findings, canvas: Canvas): string {
-  const { node, checker, environments, systems, databases, layer, hosts } = findings;
+  const { node, checker, environments, systems, databases, layer, disassembler, hosts } = findings;
   const { bold } = canvas.style;
   return [
     ...[node, checker].map((finding) => line(finding, canvas)),
@@ -122,6 +125,7 @@ export function diagnosisReport(findings: Findings, canvas: Canvas): string {
       ? []
       : ['', bold('Databases in the simulation'), ...databases.map((finding) => line(finding, canvas))]),
     ...(layer === undefined ? [] : ['', bold('Unchanged servers in the simulation'), line(layer, canvas)]),
+    ...(disassembler === undefined ? [] : [line(disassembler, canvas)]),
     ...(hosts === undefined ? [] : ['', bold('Hosts'), ...hosts.map((finding) => line(finding, canvas))]),
   ].join('\n');
 }

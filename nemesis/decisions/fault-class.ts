@@ -27,6 +27,7 @@ const MEMBERS: { readonly [faultClass: string]: readonly string[] } = {
     'stall:late',
     'stall:kill',
     'stall:freeze',
+    'stall:brief',
     'disk:slow-sync',
     'disk:hang',
     'operator:snapshot',

@@ -12,6 +12,7 @@ const KIND_WEIGHTS: { readonly [kind in PlaceKind]: number } = {
   'monotonic clock': 1,
   'wake-up': 1,
   call: 3,
+  lock: 4,
 };
 /** The mean time until some place is due. Most places are passed in it, so the frequent ones have no advantage. */
 const MEAN_WAIT_MS = 150;
@@ -48,8 +49,8 @@ export class PlaceOrder {
   }
 
   /** It stalls nothing, and learns which places are common. */
-  firstRound(): Round {
-    return this.#round(PLACE_KINDS, (place) => {
+  firstRound(kinds: readonly PlaceKind[]): Round {
+    return this.#round(kinds, (place) => {
       place.isCommon = true;
       return Infinity;
     });

@@ -1,28 +1,28 @@
 /**
  * Stalls one thread after the other, at the places that place-order.ts chooses. After each stall it waits until the cluster
- * serves and the keys are read back, so the last stall before a violation is mostly its cause.
+ * serves and the keys are read back, so the last stall before a violation is mostly its cause. Brief stalls do not wait:
+ * brief-stalls.ts makes them, in rounds of a second.
  */
 import type { Fields } from '../../histories/faults.ts';
 import type { NodeId } from '../../targets/runtime.ts';
 import { logUniform } from '../aiming/victims.ts';
 import type { PointContext } from '../nemesis.ts';
+import { type BriefOptions, BriefStalls } from './brief-stalls.ts';
 import { PlaceOrder, type Round } from './place-order.ts';
-import type { StalledThread, ThreadFaults } from './threads.ts';
+import { kindsFor, type Stall, type ThreadFaults } from './threads.ts';
 
-export const FORMS = ['late', 'kill', 'freeze'] as const;
+export const FORMS = ['late', 'kill', 'freeze', 'brief'] as const;
 export type StallForm = (typeof FORMS)[number];
 
-export interface RoundOptions {
+type SingleForm = Exclude<StallForm, 'brief'>;
+
+export interface RoundOptions extends BriefOptions {
   /** If empty, all that fit the cluster. */
   readonly forms: readonly StallForm[];
-  readonly place: number | undefined;
-  readonly ms: number | undefined;
 }
 
-type Stall = StalledThread & { readonly node: NodeId; readonly place: number };
-
 /** How long a round waits for a thread. */
-const ROUND_MS = { first: 700, usual: 800, rare: 2_000 };
+const ROUND_MS = { first: 700, usual: 800, rare: 2_000, brief: 1_000 };
 /** The shares of rounds for rare places. Freezes and kills take so long that they get to few of the common ones. */
 const RARE_SHARES = { late: 0.2, kill: 0.1, freeze: 0.05 };
 /** Most stalls outlast a few requests and a periodic flush. The long ones also outlast timeouts. */
@@ -39,34 +39,53 @@ export class StallRounds {
   readonly #context: PointContext;
   readonly #threads: ThreadFaults;
   readonly #order: PlaceOrder;
+  readonly #brief: BriefStalls;
 
   constructor(options: RoundOptions, context: PointContext, threads: ThreadFaults) {
     this.#options = options;
     this.#context = context;
     this.#threads = threads;
     this.#order = new PlaceOrder(context.random.fork('places'));
+    this.#brief = new BriefStalls(options, context, {
+      threads,
+      sleep: (ms) => this.#sleep(ms),
+      record: (phase, { node, ...stall }) =>
+        context.inject({
+          f: `${phase}-stall`,
+          value: { nemesis: context.name, form: 'brief', ...(phase === 'start' && stall), nodes: [node] },
+        }),
+    });
   }
 
   /** Never resolves, because no wait ends after the load. */
   async run(): Promise<never> {
     const { random, victims, everyMs = 0, nowMs, hasFiles } = this.#context;
-    const { forms: named } = this.#options;
-    const fits = { late: true, kill: hasFiles || named.length > 0, freeze: victims.length > 1 || named.length === 1 };
+    const { forms: named, place } = this.#options;
+    const fits = {
+      late: true,
+      brief: true,
+      kill: hasFiles || named.length > 0,
+      freeze: victims.length > 1 || named.length === 1,
+    };
     const forms = (named.length > 0 ? named : FORMS).filter((form) => fits[form]);
     await this.#awaitService();
-    await this.#awaitStall(this.#order.firstRound(), victims, ROUND_MS.first);
+    if (forms.join() === 'brief' && everyMs === 0) await this.#brief.run(Infinity);
+    await this.#awaitStall(this.#order.firstRound(kindsFor(place)), victims, ROUND_MS.first);
     for (;;) {
       const [form, sinceMs] = [random.pick(forms), nowMs()];
-      const stall = await this.#nextStall(form);
-      if (stall === undefined) continue;
-      this.#order.stalled(stall.place, form);
-      await this.#carryOut(form, stall);
+      if (form === 'brief') await this.#brief.run(everyMs === 0 ? ROUND_MS.brief : 0);
+      else {
+        const stall = await this.#nextStall(form);
+        if (stall === undefined) continue;
+        this.#order.stalled(stall.place, form);
+        await this.#carryOut(form, stall);
+      }
       await this.#awaitService();
       await this.#sleep(sinceMs + everyMs * (0.5 + random.float()) - nowMs());
     }
   }
 
-  #nextStall(form: StallForm): Promise<Stall | undefined> {
+  #nextStall(form: SingleForm): Promise<Stall | undefined> {
     const [{ random, victims, view }, { place }] = [this.#context, this.#options];
     const [{ primaries }, wantsLeader] = [view(), random.chance(LEADER_SHARES[form])];
     const withRole = victims.filter((node) => primaries.includes(node) === wantsLeader);
@@ -87,9 +106,11 @@ export class StallRounds {
       this.#threads.watch({
         nodes,
         kinds,
+        onlyPlace: this.#options.place,
         passed({ node, place, stall }) {
           const waitMs = stalled !== undefined || isOver() ? Infinity : startMs + dueMs(place) - nowMs();
-          if (waitMs > 0) return waitMs;
+          // The node takes a breakpoint away if its places are not due in this round.
+          if (waitMs > 0) return waitMs > limitMs ? Infinity : waitMs;
           stalled = { ...stall(), node, place };
           after(0, resolve);
           return Infinity;
@@ -100,7 +121,7 @@ export class StallRounds {
     return stalled;
   }
 
-  async #carryOut(form: StallForm, { node, ...stall }: Stall): Promise<void> {
+  async #carryOut(form: SingleForm, { node, ...stall }: Stall): Promise<void> {
     const { name, random, inject, view, victims } = this.#context;
     const record = (f: string, fields: Fields): void => inject({ f, value: { ...fields, nodes: [node] } });
     const during = async (nemesis: 'kill' | 'pause', wait: () => Promise<void>): Promise<void> => {

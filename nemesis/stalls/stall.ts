@@ -12,24 +12,30 @@ import { KILL, killNemesis } from '../processes/kill.ts';
 import { pauseNemesis } from '../processes/pause.ts';
 import type { BuiltInFamily } from '../traits.ts';
 import { FORMS, type RoundOptions, type StallForm, StallRounds } from './stall-rounds.ts';
+import { LOCK_PLACES } from './threads.ts';
 
 export const STALL = 'stall';
 
 const NEEDS = ['event', 'process', 'pause'] as const;
 type Needs = (typeof NEEDS)[number];
-const NUMBERS = { ms: [0, 600_000, 'milliseconds'], place: [1, 2 ** 30, 'the number of a place'] } as const;
+const NUMBERS = {
+  ms: [0, 600_000, 'milliseconds'],
+  place: [1, LOCK_PLACES.last, 'the number of a place'],
+  turn: [0, 1_000_000_000, 'the number of a run'],
+} as const;
 /** The thread resumes at once, so only the kills and pauses remain. */
 const NO_TIME = 'ms=0';
-const ORDINARY = { late: ['pause'], kill: ['pause', KILL], freeze: ['pause'] };
+const ORDINARY = { late: ['pause'], kill: ['pause', KILL], freeze: ['pause'], brief: ['pause'] };
 
 export const stall: BuiltInFamily<Needs> = {
-  summary: 'stalls one thread at a call or at a look at the clock (unchanged programs in the simulation)',
+  summary: 'stalls one thread at a lock, a call or a look at the clock (unchanged programs in the simulation)',
   needs: NEEDS,
   mustBeNamed: true,
   shapes: {
     late: 'the thread resumes after 0.1 to 3 s',
     kill: 'the node is killed just before the thread would resume, and restarted',
     freeze: 'the whole leader is paused until another one is elected, and the thread resumes last',
+    brief: 'the thread resumes after a few operations, and the next stall follows at once',
     'late+kill+ms=500': 'several of these, and the thread is 500 ms late',
   },
   describe(op) {
@@ -48,8 +54,10 @@ export const stall: BuiltInFamily<Needs> = {
   },
   of(text) {
     const shape = parseShape(text, { family: STALL, words: FORMS, numbers: NUMBERS });
-    const { place, ms } = shape?.numbers ?? {};
-    return shape && stallNemesis(text === undefined ? STALL : `${STALL}:${text}`, { forms: shape.words, place, ms });
+    const { place, ms, turn } = shape?.numbers ?? {};
+    return (
+      shape && stallNemesis(text === undefined ? STALL : `${STALL}:${text}`, { forms: shape.words, place, ms, turn })
+    );
   },
 };
 
@@ -82,7 +90,7 @@ function stallNemesis(name: string, options: RoundOptions): Nemesis<Needs> {
     async heal({ process }) {
       process.threads?.watch(undefined);
       process.threads?.release();
-      return { bites: 0 };
+      return { bites: 0, ...(process.threads && { detail: { places: process.threads.places } }) };
     },
   };
 }
@@ -125,6 +133,10 @@ export function stallIn({ family, nemesis, decision }: FaultEvent): RecordedStal
   return { number, node: String(nodes), where: String(where), place, alone, control };
 }
 
+/** For its start and its end. */
+export const isBriefStall = ({ family, decision }: FaultEvent): boolean =>
+  family === STALL && fieldsIn(decision)?.form === 'brief';
+
 /** Leaves out the stalls of a control, which can be no cause. */
 export const lastingStallIn = (event: FaultEvent): RecordedStall | undefined =>
   wordsOf(event.nemesis).includes(NO_TIME) ? undefined : stallIn(event);
@@ -134,9 +146,11 @@ const nameWith = (...words: readonly string[]): string => `${STALL}:${words.join
 const formsIn = (name: string): readonly string[] =>
   FORMS.filter((form) => isStall(name) && wordsOf(name).includes(form));
 
-/** Without forms and place. */
+/** Without forms, place and turn. */
 const otherWords = (name: string, dropsTime: boolean): readonly string[] =>
-  wordsOf(withAnyPlace(name)).filter((word) => !formsIn(name).includes(word) && !(dropsTime && word.startsWith('ms=')));
+  wordsOf(withAnyPlace(name)).filter(
+    (word) => !formsIn(name).includes(word) && !word.startsWith('turn=') && !(dropsTime && word.startsWith('ms=')),
+  );
 
 /** Takes an entry of `--nemesis`. */
 export const isStall = (entry: string): boolean => familyOf(entry.replace(/@.*/, '')) === STALL;

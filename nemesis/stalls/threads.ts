@@ -2,11 +2,25 @@
 import type { NodeId } from '../../targets/runtime.ts';
 
 /** In the order of the native layer. */
-export const PLACE_KINDS = ['wall clock', 'monotonic clock', 'wake-up', 'call'] as const;
+export const PLACE_KINDS = ['wall clock', 'monotonic clock', 'wake-up', 'call', 'lock'] as const;
 export type PlaceKind = (typeof PLACE_KINDS)[number];
 
-/** A place is a call or a look at the clock, with its callers. Its number holds for all nodes and runs of one build. */
-export const kindOfPlace = (place: number): PlaceKind => PLACE_KINDS[place % PLACE_KINDS.length] ?? 'call';
+/** From the first number on, places are locks, channel operations and atomic instructions. Below it, four kinds take turns. */
+export const LOCK_PLACES = { first: 2 ** 30, last: 2 ** 39 } as const;
+
+/** A place is a step of a thread, with its callers. Its number holds for all nodes and runs of one build. */
+export const kindOfPlace = (place: number): PlaceKind =>
+  place >= LOCK_PLACES.first ? 'lock' : (PLACE_KINDS[place % PLACE_KINDS.indexOf('lock')] ?? 'call');
+
+/** What a watch needs for this place, or else for all. */
+export const kindsFor = (place: number | undefined): readonly PlaceKind[] =>
+  place === undefined ? PLACE_KINDS : [kindOfPlace(place)];
+
+/** The numbers of the places that threads have passed while they were watched, and of those that had a stall. They ascend. */
+export type Places = { readonly reached: readonly number[]; readonly tried: readonly number[] };
+
+/** Begins the clause of a run in which some code got no breakpoints. */
+export const UNTRIED_LOCKS = 'stalls at the locks and atomic instructions of';
 
 export interface Passage {
   readonly node: NodeId;
@@ -22,14 +36,19 @@ export interface StalledThread {
   readonly where: string;
 }
 
+export type Stall = StalledThread & Pick<Passage, 'node' | 'place'>;
+
 export interface PlaceWatch {
   readonly nodes: readonly NodeId[];
   readonly kinds: readonly PlaceKind[];
+  /** The nodes report no other place then, which saves their breakpoints. */
+  readonly onlyPlace: number | undefined;
   /** Returns the milliseconds for which this node need not report this place again. */
   passed(passage: Passage): number;
 }
 
 export interface ThreadFaults {
+  readonly places: Places;
   /** Replaces the previous watch. Undefined ends it. */
   watch(watch: PlaceWatch | undefined): void;
   /** Lets the stalled threads resume. */

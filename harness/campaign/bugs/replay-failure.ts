@@ -4,6 +4,7 @@
  */
 
 import type { Op } from '../../../histories/op.ts';
+import { UNTRIED_LOCKS } from '../../../nemesis/stalls/threads.ts';
 import { kindOfRun } from '../../core/run-kind.ts';
 import { mayContain } from '../../episodes/serial/race-list.ts';
 import { isComplete } from '../../episodes/verdict.ts';
@@ -100,7 +101,7 @@ export async function replayFailure(sought: Sought, options: Replaying): Promise
   const mayBeOther = symptom === 'own' && repeatsOnlyBySeed(plan) && !provingFailure(result, sought);
   if (failure !== undefined && !mayBeOther) return { ...seen, failure };
   if (failure !== undefined && (isExact || mostHits === 1)) return { ...seen, doubt: HIDDEN };
-  const gap = excused ?? gapIn(result);
+  const gap = excused ?? gapIn(result) ?? untriedLocksIn(result);
   if (gap !== undefined) return { ...seen, doubt: gap };
   if (isTimed) return { ...seen, doubt: counts.passed > 0 ? undefined : doubtOf(result, sought) };
   if (isExact) {
@@ -118,6 +119,12 @@ export async function replayFailure(sought: Sought, options: Replaying): Promise
 function excusedFailureIn({ checkers }: TestResult): string | undefined {
   const verdict = checkers[OWN_PARTS];
   return verdict?.valid === 'unknown' && verdict.evidence?.afterwards !== undefined ? verdict.because : undefined;
+}
+
+/** The failure may need a stall at a lock. A program that never gets breakpoints did not have them then, either. */
+function untriedLocksIn({ tested }: TestResult): string | undefined {
+  const clause = tested?.notReached.find((one) => one.startsWith(UNTRIED_LOCKS) && one.includes('because objdump'));
+  return clause && `Its run had no ${clause}.`;
 }
 
 async function runOnce(plan: TestPlan, { run, onInvalid }: Replaying): Promise<ExactRun | undefined> {

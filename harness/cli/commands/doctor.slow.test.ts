@@ -49,6 +49,7 @@ describe('harness doctor', () => {
           /^redis-server needs (?:Linux|a C compiler) .*: choose --env local or --env docker$/,
         ),
       });
+      expect(result.disassembler).toMatchObject({ ok: false, reason: expect.stringContaining('install binutils') });
       expect(result.layer).toMatchObject({ ok: false, reason: expect.stringMatching(/need (?:Linux|a C compiler) /) });
       expect(result.checker).toMatchObject({ ok: true });
     } finally {

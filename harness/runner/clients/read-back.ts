@@ -13,7 +13,7 @@ import { faultEventOf } from '../../../histories/faults.ts';
 import type { Invocation, Op } from '../../../histories/op.ts';
 import { traitsOf } from '../../../nemesis/index.ts';
 import { isProbeStep } from '../../../nemesis/scenarios/probe.ts';
-import { stallIn } from '../../../nemesis/stalls/stall.ts';
+import { isBriefStall, stallIn } from '../../../nemesis/stalls/stall.ts';
 import type { NodeId } from '../../../targets/runtime.ts';
 import { stringifyJson } from '../../core/json.ts';
 import { msToNs } from '../../core/time.ts';
@@ -112,6 +112,8 @@ export class ReadBack {
       if (event === undefined || isProbeStep(event.decision)) return;
       // A stalled thread does harm only if writes overtake it.
       if (event.phase === 'start' && stallIn(event) !== undefined) return;
+      // These follow each other so closely that the load would consist of reads.
+      if (isBriefStall(event)) return;
       if (event.phase !== 'start' || !traitsOf(event.family).mayStopReads) this.#makeAllDue();
       else this.#makeAllDue(event.outcome === undefined ? this.#nextHalf() : this.#spared);
       return;

@@ -371,6 +371,7 @@ export class NemesisLoop {
       hasFiles: this.#options.recoversFromFiles,
       threads: cluster.faults.process?.threads,
       isOver: () => this.#stopped || this.#unhealed !== undefined,
+      oldestCallMs: oldestCallIn(recorder),
       isReadBack,
       intercept: (choose) =>
         this.#triggered.intercept((event, unsynced) => {
@@ -442,4 +443,19 @@ export class NemesisLoop {
       if (this.#stopped) this.#wakeUp();
     });
   }
+}
+
+/** Each call reads only the events that are new. */
+function oldestCallIn(recorder: Recorder): () => number {
+  const invokedNs = new Map<number, number>();
+  let seen = 0;
+  return () => {
+    for (const { process, type, time } of recorder.history.slice(seen)) {
+      if (typeof process !== 'number') continue;
+      if (type === 'invoke') invokedNs.set(process, time);
+      else invokedNs.delete(process);
+    }
+    seen = recorder.history.length;
+    return nsToMs(invokedNs.values().next().value ?? Infinity);
+  };
 }

@@ -2,6 +2,7 @@
 
 import type { Op } from '../../../histories/op.ts';
 import { trialAt, trialsIn } from '../../../histories/trials.ts';
+import type { Places } from '../../../nemesis/stalls/threads.ts';
 import { merged } from '../../core/lists.ts';
 import type { Takeover } from '../watchers/leader-changes.ts';
 
@@ -31,6 +32,7 @@ export function trialCounts(
 type Evidence = {
   readonly trials?: TrialCounts;
   readonly crashPoints?: { readonly [point: string]: number };
+  readonly places?: Places;
   readonly losses?: AllowedLosses;
   readonly sometimes?: { readonly [assertion: string]: number };
   readonly leaderChanges?: number;
@@ -45,7 +47,7 @@ export type AllowedLosses = {
   readonly oldReads: number;
 };
 
-/** The trials, crash points, losses, assertions and leader changes of several runs together, and the first warning of each kind. */
+/** The trials, crash points, places, losses, assertions and leader changes of several runs together, and the first warning of each kind. */
 export function trialsAndWarningsIn(runs: readonly Evidence[]): Evidence {
   const all = runs.flatMap(({ trials }) => trials ?? []);
   const sum = (field: 'begun' | 'failovers'): number => all.reduce((total, one) => total + one[field], 0);
@@ -53,6 +55,9 @@ export function trialsAndWarningsIn(runs: readonly Evidence[]): Evidence {
   const warnings = runs.flatMap((one) => Object.entries(one.warnings ?? {})).reverse();
   const changes = runs.flatMap(({ leaderChanges }) => leaderChanges ?? []);
   const points = runs.flatMap(({ crashPoints }) => (crashPoints ? [crashPoints] : []));
+  const places = runs.flatMap((one) => one.places ?? []);
+  const union = (field: keyof Places): number[] =>
+    [...new Set(places.flatMap((one) => one[field]))].sort((one, other) => one - other);
   const held = runs.flatMap(({ sometimes }) => (sometimes ? [sometimes] : []));
   const losses = runs.flatMap((one) => one.losses ?? []);
   const addLosses = (a: AllowedLosses, b: AllowedLosses): AllowedLosses => ({
@@ -63,6 +68,7 @@ export function trialsAndWarningsIn(runs: readonly Evidence[]): Evidence {
     ...(losses.length > 0 && { losses: losses.reduce(addLosses) }),
     ...(held.length > 0 && { sometimes: merged(held, (one, other) => one + other) }),
     ...(points.length > 0 && { crashPoints: merged(points, (one, other) => one + other) }),
+    ...(places.length > 0 && { places: { reached: union('reached'), tried: union('tried') } }),
     ...(changes.length > 0 && { leaderChanges: changes.reduce((total, one) => total + one) }),
     ...(all.length > 0 && { trials: { names, begun: sum('begun'), failovers: sum('failovers') } }),
     ...(warnings.length > 0 && { warnings: Object.fromEntries(warnings) }),

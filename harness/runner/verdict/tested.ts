@@ -8,6 +8,7 @@ import { countsUnderLoad } from '../../../checkers/stats.ts';
 import { failedIn, type TriedEpisodes, triedIn } from '../../../histories/episodes.ts';
 import { beginsFault, fieldsIn, outcomesIn } from '../../../histories/faults.ts';
 import type { Op } from '../../../histories/op.ts';
+import { listOf, object, whole } from '../../../histories/shape.ts';
 import { rolesIn } from '../../../nemesis/aiming/roles.ts';
 import { gentleFaults } from '../../../nemesis/aiming/services.ts';
 import { familyOf } from '../../../nemesis/decisions/decision.ts';
@@ -15,6 +16,7 @@ import { aimsAtLeader, traitsOf } from '../../../nemesis/index.ts';
 import { PROBE_FAULT, probePause } from '../../../nemesis/scenarios/probe.ts';
 import { withSteps } from '../../../nemesis/scenarios/scenario.ts';
 import { STALL } from '../../../nemesis/stalls/stall.ts';
+import type { Places } from '../../../nemesis/stalls/threads.ts';
 import { type Json, numbersIn } from '../../core/json.ts';
 import { merged } from '../../core/lists.ts';
 import { kindOfRun } from '../../core/run-kind.ts';
@@ -54,6 +56,8 @@ export interface Tested {
   readonly trials?: TrialCounts;
   /** The number of crashes at each point of the write path that `crash` has seen. */
   readonly crashPoints?: { readonly [point: string]: number };
+  /** The places that the threads have passed under the nemesis `stall`, and those at which one was stalled. */
+  readonly places?: Places;
   /** What the promise `powerFailureLosesSeconds` has allowed in the runs that tested it. */
   readonly losses?: AllowedLosses;
   /** How often each `sometimes` or `reachable` assertion of the nodes has held. */
@@ -137,7 +141,7 @@ export function testedBy(test: Test, history: readonly Op[], verdicts: Verdicts,
     ...(episodes && {
       episodes: failedIn(history) && !episodes.serial?.decides ? { ...episodes, hasBrokenRule: true } : episodes,
     }),
-    ...trialsAndWarningsIn([observed, ...crashPointsIn(history), lossesIn(verdicts)]),
+    ...trialsAndWarningsIn([observed, ...crashPointsIn(history), ...placesIn(history), lossesIn(verdicts)]),
     ...(trials && { trials }),
     ...warningOf(served, trials),
     ...gentleFaultsOf(test.plan),
@@ -153,6 +157,13 @@ const crashPointsIn = (history: readonly Op[]): readonly Pick<Tested, 'crashPoin
   outcomesIn(history).flatMap(({ outcome: { detail } }) =>
     detail.crashPoints === undefined ? [] : { crashPoints: numbersIn(detail.crashPoints) },
   );
+
+const placesIn = (history: readonly Op[]): readonly Pick<Tested, 'places'>[] =>
+  outcomesIn(history).flatMap(({ outcome: { detail } }) =>
+    arePlaces(detail.places) ? { places: detail.places as Places } : [],
+  );
+
+const arePlaces = object({ reached: listOf(whole), tried: listOf(whole) });
 
 function gentleFaultsOf(plan: TestPlan): Pick<Tested, 'gentleFaults'> {
   if (plan.services !== undefined) return { gentleFaults: gentleFaults(plan.services) };

@@ -217,6 +217,7 @@ const OUTPUTS: { readonly [output: string]: Fields } = {
     systems: 'Which real systems are installed, in the same form',
     databases: 'Which database servers can run in the simulation, in the same form',
     layer: 'Whether unchanged servers can run in the simulation, in the same form',
+    disassembler: 'Whether their threads can stall at locks and atomic instructions, in the same form',
     hosts: 'Whether each machine of `--hosts` can be used, in the same form',
   },
   clean: {

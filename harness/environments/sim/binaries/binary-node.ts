@@ -75,7 +75,7 @@ export class BinaryNode {
     this.#host = options.network.hostOf('');
     this.system = this.#systemWith(new Channel(options.layer, (note) => this.#take(note)));
     this.#internet = new Internet(this.system);
-    this.#calls = new SystemCalls(this.system, this.#internet, (call) => options.stalls.answer(this.system, call));
+    this.#calls = new SystemCalls(this.system, this.#internet, options.stalls.callsOf(this.system));
     if (options.listing?.nodes.includes(this.system.name)) this.#list = new CallList(this.system, options.listing);
     mountMachineFiles(this.system, options);
     const { random, firstId } = options;

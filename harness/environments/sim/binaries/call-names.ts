@@ -36,7 +36,7 @@ const FROM_424 = `
   fspick pidfd_open clone3 close_range openat2 pidfd_getfd faccessat2 process_madvise epoll_pwait2 mount_setattr
   quotactl_fd landlock_create_ruleset landlock_add_rule landlock_restrict_self memfd_secret process_mrelease
   futex_waitv set_mempolicy_home_node cachestat fchmodat2`;
-const OF_LAYER = 'start forked exited settle yield refused place';
+const OF_LAYER = 'start forked exited settle yield refused place sites';
 
 const numbered = (first: number, names: string) =>
   names
@@ -46,7 +46,7 @@ const numbered = (first: number, names: string) =>
 
 const NAMES = new Map([...numbered(0, FROM_0), ...numbered(424, FROM_424), ...numbered(500, OF_LAYER)]);
 
-export const CALL_COUNT = 507;
+export const CALL_COUNT = 508;
 export const isCallName = (name: string): boolean =>
   [...NAMES.values()].includes(name) || /^system call \d+$/.test(name);
 export const callName = (number: number): string => NAMES.get(number) ?? `system call ${number}`;

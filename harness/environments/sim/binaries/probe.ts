@@ -9,6 +9,7 @@ import { Channel, LayerStuck } from './channel.ts';
 import { compiledLayer } from './compiled-layer.ts';
 import { MAP, PAGE, PROT } from './linux.ts';
 import { textOf } from './protocol.ts';
+import { disassemblerObstacle } from './sites/disassembly.ts';
 
 /** `mov $231, %eax; syscall`, which is exit_group(0). */
 const PROGRAM = Buffer.from('b8e70000000f05', 'hex');
@@ -20,6 +21,13 @@ export async function probeLayer() {
   return obstacle === undefined
     ? ({ ok: true, detail: 'compiles, and answers the system calls of a program' } as const)
     : ({ ok: false, reason: `in the simulation, ${obstacle}: choose --env local or --env docker` } as const);
+}
+
+export function probeDisassembler() {
+  const obstacle = disassemblerObstacle();
+  return obstacle === undefined
+    ? ({ ok: true, detail: 'finds the locks and atomic instructions at which threads can stall' } as const)
+    : ({ ok: false, reason: `threads cannot stall at locks and atomic instructions, because ${obstacle}` } as const);
 }
 
 async function obstacleOf(layer: string): Promise<string | undefined> {

@@ -84,14 +84,15 @@ export class RunBinaries {
     this.#request.onPartFailure?.({ part: `the simulation of ${node}`, why, gap: 'passed', refusal });
   }
 
-  /** The gaps in clauses. The first form of each call comes first, because one call may have many. */
+  /** The gaps and the code without breakpoints, in clauses. The first form of each call comes first, because one call may have many. */
   get notReached(): readonly string[] {
     const all = [...this.gaps.keys()];
     const first = [...Map.groupBy(all, (what) => this.gaps.get(what) ?? what).values()].flatMap((forms) =>
       forms.slice(0, 1),
     );
     const shown = [...new Set([...first, ...all])].slice(0, SHOWN_GAPS).map((what) => `${what} is not simulated`);
-    return all.length > SHOWN_GAPS ? [...shown, 'more calls that are not simulated'] : shown;
+    const more = all.length > SHOWN_GAPS ? ['more calls that are not simulated'] : [];
+    return [...shown, ...more, ...this.stalls.sites.notReached];
   }
 
   #noteLoaded({ realPath, path }: Inode): void {

@@ -1,5 +1,5 @@
 /** All system calls that the simulation answers. native/table.c has the others. A call in neither is a gap. */
-import { Call, type Handler } from '../call.ts';
+import { Call, type CallTable, type Handler } from '../call.ts';
 import { CALL_COUNT, callName } from '../call-names.ts';
 import { CallFailed, unsupported } from '../linux.ts';
 import type { Note } from '../protocol.ts';
@@ -33,9 +33,10 @@ export class SystemCalls {
   readonly #system: System;
   readonly #handlers: readonly (Handler | undefined)[];
 
-  constructor(system: System, internet: Internet, place: Handler) {
-    const byName = new Map(SUBJECTS.flatMap((callsOf) => Object.entries(callsOf(system, internet))));
-    byName.set('place', place);
+  constructor(system: System, internet: Internet, ofStalls: CallTable) {
+    const byName = new Map(
+      [...SUBJECTS.map((callsOf) => callsOf(system, internet)), ofStalls].flatMap((calls) => Object.entries(calls)),
+    );
     this.#system = system;
     this.#handlers = Array.from({ length: CALL_COUNT }, (_, number) => byName.get(callName(number)));
   }

@@ -102,8 +102,11 @@ static long carry_out(const struct message *command) {
                 (struct pending_signal){values[1], values[2], values[3], values[4], values[5], 0});
     break;
   case DO_WAKE: wake_process(process_with(values[0])); break;
-  case DO_WATCH_PLACES: watch_places(values[0], values[1]); break;
+  case DO_WATCH_PLACES: watch_places(values[0], values[1], values[2]); break;
   case DO_RELEASE_THREAD: release_thread(values[0]); break;
+  case DO_ADD_SITES:
+    add_sites(values[0], values[1], values[2], (struct site_record *)bytes, command->size / sizeof(struct site_record));
+    break;
   case DO_SYNCED:
     if (values[0] < 0) finish_async_sync(values[0], values[1]);
     else release_hold(values[0], values[1]);

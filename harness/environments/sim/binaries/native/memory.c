@@ -41,6 +41,8 @@ long map(long address, long size, int protection, int flags, struct object *file
     return flags & MAP_FIXED ? gap("at the address %", address, ENOMEM) : -EEXIST;
   if (flags & MAP_32BIT) return gap("with MAP_32BIT", 0, ENOMEM);
   if (file && offset + size > 1L << SLOT_BITS) return gap("for % bytes of a file", offset + size, ENOMEM);
+  if (is_fixed) spare_range(address, size);
+  if (file && !file->slot && protection & PROT_EXEC) note_new_code();
   long fd = file ? file->fd : -1, position = file ? (file->slot << SLOT_BITS) + offset : offset;
   flags = (flags & ~(MAP_LOCKED | MAP_POPULATE)) | MAP_NORESERVE;
   long start = is_fixed ? REAL(mmap, address, size, protection, flags, fd, position)
@@ -70,6 +72,7 @@ long sys_mmap(long address, long size, int protection, int flags, int fd, long o
 }
 
 long sys_munmap(long address, long size) {
+  spare_range(address, size);
   long error = is_outside(address, size) ? -EINVAL : REAL(munmap, address, size);
   if (!error) remove_mappings(address, address + ROUND_UP(size, PAGE));
   return error;
@@ -78,6 +81,7 @@ long sys_munmap(long address, long size) {
 long sys_mprotect(long address, long size, int protection) {
   const struct mapping *mapping = mapping_at(address);
   if (mapping && mapping->is_shared && protection & PROT_WRITE && !(mapping->file->state & WRITES_HERE)) return -EACCES;
+  spare_range(address, size);
   long error = is_outside(address, size) ? -ENOMEM : REAL(mprotect, address, size, protection & ~PROT_GROWSDOWN);
   if (!error) protect_mappings(address, address + ROUND_UP(size, PAGE), protection);
   return error;
@@ -94,6 +98,8 @@ static long remap(long address, long size, long new_size, int flags, long wanted
 
 long sys_mremap(long address, long size, long new_size, int flags, long wanted) {
   if (flags & ~(MREMAP_MAYMOVE | MREMAP_FIXED)) return gap("with the flags %", flags, EINVAL);
+  spare_range(address, size);
+  if (flags & MREMAP_FIXED) spare_range(wanted, new_size);
   long start = is_outside(address, size) ? -EFAULT : remap(address, size, new_size, flags, wanted);
   if (start < 0) return start;
   const struct mapping *found = mapping_at(address);
@@ -112,6 +118,7 @@ long sys_mremap(long address, long size, long new_size, int flags, long wanted) 
 
 long sys_madvise(long address, long size, int advice) {
   if (is_outside(address, size)) return -ENOMEM;
+  spare_range(address, size);
   switch (advice) {
   /* After MADV_FREE, the content would depend on the free memory of the machine. */
   case MADV_FREE: return REAL(madvise, address, size, MADV_DONTNEED);

@@ -198,7 +198,7 @@ long sys_rseq(struct rseq *area, int size, int flags) {
   return 0;
 }
 
-/* A restartable sequence has no calls, so only the preemption of a spinner can interrupt one. */
+/* A restartable sequence has no calls, so only a breakpoint or the preemption of a spinner can interrupt one. */
 void abort_sequence(void) {
   struct rseq_cs sequence;
   void *address = nullptr;

@@ -17,6 +17,7 @@ export interface FrameRule {
 const REGISTER = { frame: 6, stack: 7, returnAddress: 16 } as const;
 /** Version 1 with addresses of four bytes, which all linkers write for x86-64. */
 const INDEX = { usualStart: 0x3b031b01, countAt: 8, headerSize: 12, entrySize: 8 } as const;
+const RELATIVE_FOUR_BYTES = 0x1b;
 const NO_RULE: FrameRule = { base: 'unknown', size: 0, savedFrameAt: undefined };
 
 /** `index` is the address of the section .eh_frame_hdr. Undefined if no entry has this code. */
@@ -37,6 +38,30 @@ export function frameRuleAt(code: number, index: number, peek: Peek): FrameRule 
     program.run(record);
   }
   return program.rule;
+}
+
+/** The code of each entry of the section .eh_frame at this address. An entry with an unusual kind of pointer is left out. */
+export function unwoundRanges(section: Buffer, address: number): readonly { start: number; end: number }[] {
+  const ranges: { start: number; end: number }[] = [];
+  const usual = new Set<number>();
+  for (let at = 0; at + 8 <= section.length && section.readUInt32LE(at) > 0; at += 4 + section.readUInt32LE(at)) {
+    const toCommon = section.readUInt32LE(at + 4);
+    if (toCommon === 0 && hasUsualPointers(new Reader(section.subarray(at + 9)))) usual.add(at);
+    if (toCommon === 0 || !usual.has(at + 4 - toCommon)) continue;
+    const start = address + at + 8 + section.readInt32LE(at + 8);
+    ranges.push({ start, end: start + section.readUInt32LE(at + 12) });
+  }
+  return ranges;
+}
+
+/** Their kind is the last byte of the augmentation. That of a signal frame ends with S, and begins before its code. */
+function hasUsualPointers(common: Reader): boolean {
+  if (!/^z\w*R$/.test(common.text())) return false;
+  common.unsigned();
+  common.signed();
+  common.skip(1);
+  common.skip(common.unsigned() - 1);
+  return common.fixed(1) === RELATIVE_FOUR_BYTES;
 }
 
 function entryBefore(code: number, index: number, peek: Peek): { start: number; entry: number } | undefined {
