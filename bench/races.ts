@@ -12,9 +12,18 @@ import { CACHE, install } from './field/install.ts';
 import { harnessVersion, readResults, saveResult } from './field/results.ts';
 import { ROOT } from './mutants/mutant.ts';
 import { builtCheckout } from './mutants/side.ts';
-import { BEGINNING, namedIn, type Progress, search, shrunk } from './races/measure.ts';
-import { type Row, SETS, SIDES, type Side, subjectOf } from './races/rows.ts';
-import { tableOf } from './races/table.ts';
+import {
+  BEGINNING,
+  type Failure,
+  type Goal,
+  isPublishedRace,
+  type Progress,
+  passesRepaired,
+  search,
+  shrink,
+} from './races/measure.ts';
+import { causeOf, type Row, SETS, SIDES, type Side, subjectOf } from './races/rows.ts';
+import { alikeIn, tableOf } from './races/table.ts';
 
 interface Saved extends Progress {
   readonly harness: string;
@@ -72,17 +81,22 @@ if (!values.install) printTable();
 
 /** The sides take turns, so that all have the same load of the machine. */
 function tasksOf(set: string) {
-  const { rows, seeds, seconds, sides } =
+  const { rows, seeds, seconds, sides, until } =
     SETS[set] ?? refuse(`Unknown set ${set}. Available: ${Object.keys(SETS).join(', ')}.`);
   const chosen = available.filter((side) => (wanted ?? sides).includes(side));
   const limitSeconds = Number(values.seconds ?? seconds);
+  const goalOf = ({ symptom }: Row, side: Side): Goal => ({
+    limitSeconds,
+    until: side === 'repaired' && until === 'published race' ? 'limit' : until,
+    ...(symptom && { symptom }),
+  });
   return (values.seeds?.split(',').map(Number) ?? seeds).flatMap((seed) =>
     rows
       .filter(({ name }) => only.test(name))
       .flatMap((row) =>
         chosen
           .filter((side) => side !== 'repaired' || row.repaired)
-          .map((side) => ({ ...taskOf(row, side, seed), limitSeconds })),
+          .map((side) => ({ ...taskOf(row, side, seed), goal: goalOf(row, side) })),
       ),
   );
 }
@@ -123,36 +137,59 @@ function save({ key, conditions }: Task, progress: Progress): void {
 }
 
 async function run(task: Task): Promise<void> {
-  const { key, flags, harness, limitSeconds } = task;
+  const { key, flags, harness, goal } = task;
   const place = { ...(await install(task.subject, task.program, cache)), harness, store: join(folder, key) };
   if (values.install) return console.log(`# ${key}\n${campaignLine([...flags, '--jobs', '1'], place)}`);
-  const from = values.again ? BEGINNING : savedOf(task);
-  const goesOn = from.isOpen || from.failures.length === 0 || values['past-failure'];
-  if (goesOn && Math.max(from.seconds, from.reachedSeconds) < limitSeconds) {
+  if (values.again) save(task, BEGINNING);
+  await examineFailures(task, place);
+  for (let isForced = values['past-failure']; goesOn(task, isForced); isForced = false) {
+    const from = savedOf(task);
     console.error(`${key}: searching from ${from.seconds.toFixed(0)} s`);
-    await search(flags, place, { from, limitSeconds, isTimeOver, save: (progress) => save(task, progress) });
+    await search(flags, place, { from, goal, isTimeOver, save: (progress) => save(task, progress) });
+    if (task.side === 'control' && savedOf(task).stalled > 0) {
+      save(task, BEGINNING);
+      throw new Error('the control had stalls: adapt bench/races/without-stalls.ts to the campaign');
+    }
+    await examineFailures(task, place);
   }
-  if (task.side === 'control' && savedOf(task).stalled > 0) {
-    save(task, BEGINNING);
-    throw new Error('the control had stalls: adapt bench/races/without-stalls.ts to the campaign');
-  }
-  if (values.shrink) await shrinkFailures(task, place);
 }
 
-async function shrinkFailures(task: Task, place: Place): Promise<void> {
-  for (const [index, failure] of savedOf(task).failures.entries()) {
-    if (failure.named !== undefined || isTimeOver()) continue;
-    console.error(`${task.key}: shrinking run ${failure.number} in ${place.store}`);
-    const named = namedIn(await shrunk(failure, place), task.row.cause ?? []);
+function goesOn(task: Task, isForced: boolean): boolean {
+  const { limitSeconds, until } = task.goal;
+  const { seconds, reachedSeconds, isOpen, failures } = savedOf(task);
+  const isDone = until === 'first violation' ? failures.length > 0 : failures.some(isPublishedRace);
+  const wantsMore = isOpen || isForced || until === 'limit' || !isDone;
+  return wantsMore && Math.max(seconds, reachedSeconds) < limitSeconds && !isTimeOver();
+}
+
+/** The clock of the row stands still meanwhile. */
+async function examineFailures(task: Task, place: Place): Promise<void> {
+  const amend = (number: number, fields: Partial<Failure>): void => {
     const saved = savedOf(task);
-    save(task, { ...saved, failures: saved.failures.with(index, { ...failure, named }) });
+    const failures = saved.failures.map((one) => (one.number === number ? { ...one, ...fields } : one));
+    save(task, { ...saved, failures });
+  };
+  for (const [failure] of alikeIn(savedOf(task).failures)) {
+    if (failure === undefined || isTimeOver()) return;
+    const { number, hasStopped, hasSymptom } = failure;
+    if (hasStopped && hasSymptom && failure.passesRepaired === undefined) {
+      console.error(`${task.key}: repeating run ${number} with the repaired version`);
+      const repaired = { ...place, ...(await install(task.subject, 'repaired', cache)) };
+      amend(number, { passesRepaired: await passesRepaired(failure, place, repaired) });
+    }
+    if (values.shrink && failure.shrunk === undefined) {
+      console.error(`${task.key}: shrinking run ${number} in ${place.store}`);
+      amend(number, { shrunk: await shrink(failure, place, causeOf(task.row, ROOT)) });
+    }
   }
 }
 
 function printTable(): void {
   const results = readResults<Saved>(resultsFile);
-  const cells = tasks.flatMap(({ key, row, side, seed }) =>
-    results[key] ? { name: row.name, side, seed, result: results[key] } : [],
+  const cells = tasks.flatMap(({ key, row, side, seed, goal }) =>
+    results[key]
+      ? { name: row.name, side, seed, result: results[key], seeksRace: goal.until === 'published race' }
+      : [],
   );
   const builds = new Set(cells.map(({ side, result }) => `${side}: ${result.harness}`));
   console.log(`${[`${cells.length} of ${tasks.length} begun`, ...builds].join('; ')}\n\n${tableOf(cells)}`);

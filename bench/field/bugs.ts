@@ -94,7 +94,10 @@ export type Bug = z.infer<typeof bug> &
 export type Subject = Pick<
   Bug,
   'name' | 'folder' | 'base' | 'dependencies' | 'installScripts' | 'target' | 'env' | 'nodes' | 'workload' | Side
->;
+> & {
+  /** A command of the shell that compiles a program without libraries. */
+  readonly build?: string;
+};
 
 export const SIDES = ['affected', 'repaired'] as const;
 export type Side = (typeof SIDES)[number];

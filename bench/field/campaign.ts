@@ -49,7 +49,7 @@ export interface Place extends Installed {
   readonly harness?: string;
 }
 
-type Kinds = Pick<Bug, 'findings' | 'quote' | 'accepted' | 'leaderLog'>;
+export type Kinds = Pick<Bug, 'findings' | 'quote' | 'accepted' | 'leaderLog'>;
 
 interface SearchOptions {
   readonly bug: Kinds;
@@ -135,7 +135,7 @@ type Run = Pick<RunRecord, 'outcome' | 'cause' | 'atMs' | 'trials'> & {
 };
 
 /** One run lists each of its races. Without a race, the other failures mostly follow from the first one. */
-function failuresOf({ outcome, cause, circumstances }: Run): Failure[] {
+export function failuresOf({ outcome, cause, circumstances }: Omit<Run, 'atMs'>): Failure[] {
   if (outcome !== 'invalid' || cause === null) return [];
   const all = [cause, ...(circumstances?.others ?? [])];
   return all.some(({ race }) => race !== undefined) ? all : [cause];
@@ -194,13 +194,8 @@ export const flagsIn = (replay: string): string[] =>
     .slice('npx --no-install harness test'.split(' ').length)
     .map((word) => word.replace(/^'(.*)'$/, '$1'));
 
-export function harness(
-  words: string[],
-  { project, programs, store, harness = HARNESS }: Place,
-  timeout: number,
-  format: '--json' | '--no-color' = '--json',
-) {
-  return execa(process.execPath, [harness, ...words, '--store', store, '--no-config', format], {
+export function harness(words: string[], { project, programs, store, harness = HARNESS }: Place, timeout: number) {
+  return execa(process.execPath, [harness, ...words, '--store', store, '--no-config', '--json'], {
     cwd: project,
     env: { PATH: [...programs, process.env.PATH].join(delimiter), DO_NOT_TRACK: '1' },
     reject: false,

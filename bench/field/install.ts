@@ -40,16 +40,17 @@ export async function install(bug: Subject, side: Side, cache: string): Promise<
     );
     programs.push(join(folder, 'env', 'bin'));
   }
-  const { installScripts } = bug;
+  const { installScripts, build } = bug;
   const dependencies = { ...bug.dependencies, ...npm };
-  const hasWrapper = Object.values(libraries).some(hasAny);
+  const isCompiled = build !== undefined || Object.values(libraries).some(hasAny);
   const folders = bug.base === undefined ? [bug.folder] : [join(bug.folder, bug.base), bug.folder];
-  const wrapper = hasWrapper ? [libraries, folders.flatMap(compiledSources), ...(patch ? [patch] : [])] : [];
+  const wrapper = isCompiled ? [libraries, folders.flatMap(compiledSources), ...[patch ?? [], build ?? []].flat()] : [];
   const content = [dependencies, installScripts, ...wrapper];
   const project = await once(folderFor(cache, basename(bug.folder), content), async (cwd) => {
     for (const folder of folders) copy(folder, cwd);
     if (patch !== undefined) await run(cwd, 'patch', '-p1', '-i', patch);
     await buildWrapper(cwd, libraries, cache);
+    if (build !== undefined) await run(cwd, 'sh', '-c', build);
     if (!hasAny(dependencies)) return;
     writeFileSync(join(cwd, 'package.json'), JSON.stringify({ private: true, dependencies }));
     await run(cwd, 'npm', 'install', '--ignore-scripts', '--no-audit', '--no-fund', '--no-update-notifier');
@@ -71,7 +72,7 @@ const filesIn = (folder: string, pattern: RegExp): string[] =>
     .filter((path) => pattern.test(path))
     .sort();
 const compiledSources = (folder: string): string[] =>
-  filesIn(folder, /^(?!target\/).*\.(?:go|java|rs|toml|patch)$/).map((path) =>
+  filesIn(folder, /^(?!target\/).*\.(?:c|h|go|java|rs|toml|patch)$/).map((path) =>
     readFileSync(join(folder, path), 'utf8'),
   );
 

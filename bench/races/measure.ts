@@ -1,12 +1,14 @@
-/** Runs or resumes the campaign of one row until a violation or its limit of processor time, and shrinks the failing run. */
+/** Runs or resumes the campaign of one row until a violation or its limit of processor time, and examines failing runs. */
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Bug } from '../../harness/campaign/bugs/bug.ts';
 import type { Finding } from '../../harness/campaign/findings.ts';
 import type { RunRecord } from '../../harness/campaign/record.ts';
+import type { StallFields } from '../../harness/explain/cause/stalled-threads.ts';
 import { type Outcome, outcomeOf, type Run } from '../disks/measure.ts';
-import { flagsIn, folderIn, harness, NAME, type Place, recordsIn } from '../field/campaign.ts';
+import { failuresOf, flagsIn, folderIn, harness, isPublished, NAME, type Place, recordsIn } from '../field/campaign.ts';
 import { measured } from '../measuring/processor-time.ts';
+import type { Row, Until } from './rows.ts';
 
 export interface Failure {
   readonly seconds: number;
@@ -14,9 +16,27 @@ export interface Failure {
   readonly number: number;
   readonly way?: string | undefined;
   readonly headline: string;
-  /** The functions of the cause that shrinking has printed. Missing if the run was not shrunk. */
-  readonly named?: readonly string[];
+  /** The checker and the kind of its finding. */
+  readonly kind: string;
+  /** Missing if the row has no symptom. */
+  readonly hasSymptom?: boolean | undefined;
+  /** Whether the search has stopped at this run. */
+  readonly hasStopped: boolean;
+  /** Whether the repaired version passes the same plan. Missing if it was not tried. */
+  readonly passesRepaired?: boolean;
+  /** Missing if the run was not shrunk. */
+  readonly shrunk?: Shrunk;
 }
+
+interface Shrunk {
+  /** The functions or lines of the cause that the stall of the shrunk run names. */
+  readonly named: readonly string[];
+  /** Whether shrinking has confirmed the place of that stall. */
+  readonly isConfirmed: boolean;
+}
+
+export const namesCause = ({ shrunk }: Failure): boolean => shrunk?.isConfirmed === true && shrunk.named.length > 0;
+export const isPublishedRace = (failure: Failure): boolean => namesCause(failure) || failure.passesRepaired === true;
 
 export interface Progress extends Pick<Outcome, 'verdict' | 'runs'> {
   /** Until the end of the last run. */
@@ -42,9 +62,14 @@ export const BEGINNING: Progress = {
   isOpen: true,
 };
 
+export interface Goal extends Pick<Row, 'symptom'> {
+  readonly limitSeconds: number;
+  readonly until: Until;
+}
+
 interface Search {
   readonly from: Progress;
-  readonly limitSeconds: number;
+  readonly goal: Goal;
   readonly isTimeOver: () => boolean;
   readonly save: (progress: Progress) => void;
 }
@@ -52,10 +77,10 @@ interface Search {
 /** Processor time ends a row. This real time only ends one that hangs. */
 const HANG_MINUTES = 240;
 const HANG_MS = HANG_MINUTES * 60_000;
-const INVALID = 1;
+const [VALID, INVALID, UNKNOWN] = [0, 1, 2];
 
 export async function search(flags: readonly string[], place: Place, options: Search): Promise<void> {
-  const { from, limitSeconds, isTimeOver, save } = options;
+  const { from, goal, isTimeOver, save } = options;
   let progress = { ...from, isOpen: true };
   save(progress);
   if (from.runs === 0) rmSync(place.store, { recursive: true, force: true });
@@ -63,7 +88,7 @@ export async function search(flags: readonly string[], place: Place, options: Se
     from.runs === 0 ? [...flags, '--minutes', String(HANG_MINUTES), '--name', NAME] : ['--resume', folderIn(place)];
   const running = harness(['campaign', ...words, '--jobs', '1', '--most-kept', '0'], place, HANG_MS);
   await measured(running, (used) => {
-    const next = advanced(progress, recordsIn(place), { seconds: from.seconds + used, limitSeconds });
+    const next = advanced(progress, recordsIn(place), from.seconds + used, goal);
     if (next !== progress) save(next);
     progress = next;
     return !progress.isOpen || isTimeOver();
@@ -74,20 +99,16 @@ export async function search(flags: readonly string[], place: Place, options: Se
     throw new Error(`the campaign ended early with code ${exitCode}: ${stderr || stdout}`);
 }
 
-export type NumberedRun = Run & Pick<RunRecord, 'number' | 'held'>;
+export type NumberedRun = Run & Pick<RunRecord, 'number' | 'held' | 'circumstances'>;
 
 /** Returns the same object if nothing has happened. A run that ends after the limit does not count. */
-export function advanced(
-  before: Progress,
-  records: readonly NumberedRun[],
-  { seconds, limitSeconds }: { readonly seconds: number; readonly limitSeconds: number },
-): Progress {
-  if (seconds > limitSeconds) return { ...before, reachedSeconds: limitSeconds, isOpen: false };
+export function advanced(before: Progress, records: readonly NumberedRun[], seconds: number, goal: Goal): Progress {
+  if (seconds > goal.limitSeconds) return { ...before, reachedSeconds: goal.limitSeconds, isOpen: false };
   if (records.length <= before.runs) return before;
-  const failed = records.slice(before.runs).find(({ outcome }) => outcome === 'invalid');
-  const counted = failed ? records.slice(0, records.indexOf(failed) + 1) : records;
+  const stop = records.findIndex((run, index) => index >= before.runs && failureIn(run, seconds, goal)?.hasStopped);
+  const counted = stop < 0 ? records : records.slice(0, stop + 1);
   const { verdict, because } = outcomeOf(counted);
-  const headline = failed?.cause?.because.split('\n', 1)[0] ?? '';
+  const failures = counted.slice(before.runs).flatMap((run) => failureIn(run, seconds, goal) ?? []);
   return {
     ...before,
     verdict,
@@ -95,21 +116,45 @@ export function advanced(
     seconds,
     runs: counted.length,
     stalled: counted.filter(({ held = [] }) => held.some((item) => /^nemesis stall(?!.*ms=0)/.test(item))).length,
-    failures: [...before.failures, ...(failed ? [{ seconds, number: failed.number, way: failed.way, headline }] : [])],
-    isOpen: failed === undefined,
+    failures: [...before.failures, ...failures],
+    isOpen: stop < 0,
   };
 }
 
-/** Returns what `harness shrink` prints, and keeps it in the store. An interrupted campaign stores no run, so this repeats it. */
-export async function shrunk({ number }: Failure, place: Place): Promise<string> {
+function failureIn(run: NumberedRun, seconds: number, { symptom, until }: Goal): Failure | undefined {
+  const { outcome, number, way, cause } = run;
+  if (outcome !== 'invalid') return undefined;
+  const hasSymptom = symptom && failuresOf(run).some((one) => isPublished(symptom, one));
+  const hasStopped = until === 'first violation' || (until === 'published race' && hasSymptom === true);
+  const headline = cause?.because.split('\n', 1)[0] ?? '';
+  return { seconds, number, way, headline, kind: `${cause?.checker}: ${cause?.shape}`, hasSymptom, hasStopped };
+}
+
+/** An interrupted campaign stores no run, so this repeats it. Returns its flags. */
+async function repeated(number: number, place: Place): Promise<readonly string[]> {
   const replay = replayOf(number, place);
-  const test = await harness(['test', ...flagsIn(replay), '--no-shrink'], place, HANG_MS);
-  if (test.exitCode !== INVALID) throw new Error(`run ${number} did not fail again: ${replay}\n${test.stderr}`);
-  const { exitCode, stdout, stderr } = await harness(['shrink', 'latest'], place, HANG_MS, '--no-color');
-  writeFileSync(join(place.store, `shrink-${number}.txt`), `${replay}\n\n${stdout}\n`);
+  const flags = [...flagsIn(replay), '--no-shrink'];
+  const { exitCode, stderr } = await harness(['test', ...flags], place, HANG_MS);
+  if (exitCode !== INVALID) throw new Error(`run ${number} did not fail again: ${replay}\n${stderr}`);
+  return flags;
+}
+
+export async function passesRepaired({ number }: Failure, place: Place, repaired: Place): Promise<boolean> {
+  const { exitCode, stdout, stderr } = await harness(['test', ...(await repeated(number, place))], repaired, HANG_MS);
+  if (exitCode === undefined || exitCode > UNKNOWN)
+    throw new Error(`the repaired version did not make run ${number}: ${stderr || stdout}`);
+  return exitCode === VALID;
+}
+
+/** Keeps what `harness shrink` prints in the store. */
+export async function shrink({ number }: Failure, place: Place, cause: readonly string[]): Promise<Shrunk> {
+  await repeated(number, place);
+  const { exitCode, stdout, stderr } = await harness(['shrink', 'latest'], place, HANG_MS);
   if (exitCode === undefined || exitCode > INVALID)
     throw new Error(`run ${number} was not shrunk: ${stderr || stdout}`);
-  return stdout;
+  writeFileSync(join(place.store, `shrink-${number}.txt`), `${replayOf(number, place)}\n\n${stdout}\n`);
+  const { stalledThread, lastStall } = JSON.parse(stdout) as StallFields;
+  return { named: namedIn(stalledThread ?? lastStall ?? '', cause), isConfirmed: stalledThread !== undefined };
 }
 
 function replayOf(number: number, place: Place): string {
@@ -125,8 +170,9 @@ function replayOf(number: number, place: Place): string {
   return found.replay;
 }
 
-/** Go prints the method `Type.name` as `(*Type).name`. */
-export function namedIn(output: string, functions: readonly string[]): readonly string[] {
-  const words = (output.replaceAll(').', '.').match(/[\w.]+/g) ?? []).map((word) => `.${word}.`);
-  return functions.filter((name) => words.some((word) => word.includes(`.${name}.`)));
+/** Go prints the method `Type.name` as `(*Type).name`, or as `(*Type[...]).name`. */
+export function namedIn(stall: string, cause: readonly string[]): readonly string[] {
+  const plain = stall.replaceAll(/\[[^\]]*\]/g, '').replaceAll(').', '.');
+  const words = (plain.match(/[\w.]+(?::\d+)?/g) ?? []).map((word) => `.${word}.`);
+  return cause.filter((name) => words.some((word) => word.includes(`.${name}.`)));
 }

@@ -1,0 +1,7 @@
+name: moka
+nodes: [1, 1]
+ports: 8080
+promises: { survivesRestart: false }
+local: { command: "{{folder}}/lib/bin/wrapper {{host}} {{port}}" }
+workloads: [consensus]
+wrapper: { request: POST /invoke, fail: 409 }
