@@ -10,7 +10,8 @@ fn parsed(stored: Option<UserValue>) -> Value {
 }
 
 fn main() {
-    let db = OptimisticTxDatabase::builder("data").open().unwrap();
+    // With several workers, the first one spins while it passes a compaction on. The simulation cannot run that.
+    let db = OptimisticTxDatabase::builder("data").worker_threads(1).open().unwrap();
     let values = db.keyspace("registers", || KeyspaceCreateOptions::default().max_memtable_size(4096)).unwrap();
     wrapper::serve(|f, input| {
         let key = input["key"].to_string();
