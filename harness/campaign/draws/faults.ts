@@ -91,10 +91,14 @@ function randomFaults(draw: FaultDraw, random: Random): readonly string[] {
 const SECONDS_BETWEEN_REQUESTS = 1.5;
 
 function ownRequests({ entry, target, variant, profile }: FaultDraw, random: Random): readonly string[] {
-  const [share, families] = [profile.onlyFault?.ownRequests, nemesesOf(target)];
-  const own = faultsOf(entry, variant).filter(
-    (name) => isOwn(name) && !isStall(name) && !families[familyOf(name)]?.isCombination,
-  );
+  const [{ ownRequests: share, keepsMembers } = {}, families] = [profile.onlyFault, nemesesOf(target)];
+  const withSameMembers = (name: string): readonly string[] =>
+    tasksWithSameMembers(target)
+      .map((task) => `${OPERATOR}:${task}`)
+      .filter((shape) => name === OPERATOR || name === shape);
+  const own = faultsOf(entry, variant)
+    .filter((name) => isOwn(name) && !isStall(name) && !families[familyOf(name)]?.isCombination)
+    .flatMap((name) => (keepsMembers && familyOf(name) === OPERATOR ? withSameMembers(name) : name));
   return share && own.length > 0 && random.chance(share) ? [`${random.pick(own)}@${SECONDS_BETWEEN_REQUESTS}`] : [];
 }
 
@@ -172,11 +176,13 @@ function offeredFaults(draw: FaultDraw, random: Random): readonly string[] {
 function operatorFaults({ target, nodes }: FaultDraw, random: Random): readonly string[] {
   const shares = SHARES.operator;
   if (random.chance(nodes > 3 ? shares.ofMoreNodes : shares.ofFewNodes)) return [OPERATOR];
-  const offered = shapesOf(OPERATOR, target.nemeses);
-  return (['snapshot', 'transfer'] as const)
-    .filter((task) => offered.includes(task) && random.chance(shares[task]))
+  return tasksWithSameMembers(target)
+    .filter((task) => random.chance(shares[task]))
     .map((task) => `${OPERATOR}:${task}`);
 }
+
+const tasksWithSameMembers = ({ nemeses }: Target) =>
+  (['snapshot', 'transfer'] as const).filter((task) => shapesOf(OPERATOR, nemeses).includes(task));
 
 /** Each strategy lasts long enough for several elections with timeouts of seconds. */
 export const adversaryOf = (means: readonly Means[], { adversarySteps }: Profile, named: readonly string[]): string =>

@@ -132,3 +132,21 @@ withBinaries('the first runs of stalls have compare-and-set', () => {
   const stalls = SEEDS.flatMap((seed) => runs(10, seed)).filter(({ plan }) => plan.nemesis.startsWith('stall'));
   expect(new Set(stalls.map(({ plan }) => plan.workload))).toEqual(new Set(['register']));
 });
+
+withBinaries.each([
+  [{}, 40, 50],
+  [{ nodes: '1' }, 20, 100],
+])('with %j, the runs of an unchanged server with crash points have %i s at a rate of %i', (request, seconds, rate) => {
+  const runs = campaignOf(targetNamed('etcd'), { env: ['sim'], ...request }).runs(60);
+  const plans = runs.flatMap(({ plan, profile }) => (/(crashing|crash points)$/.test(profile.name) ? plan : []));
+  expect(plans.length).toBeGreaterThan(1);
+  for (const plan of plans) expect(plan).toMatchObject({ timeLimitSeconds: seconds, rate });
+});
+
+withBinaries('runs with frozen leaders keep their members, and other runs with stalls change them', () => {
+  const runs = campaignOf(targetNamed('etcd'), { env: ['sim'] }).runs(300);
+  const requestsBeside = (stall: string) =>
+    new Set(runs.flatMap(({ plan }) => plan.nemesis.match(`^${stall},(.*)@`)?.[1] ?? []));
+  expect(requestsBeside('stall:freeze')).toEqual(new Set(['operator:snapshot', 'operator:transfer']));
+  expect(requestsBeside('stall:late')).toEqual(new Set(['operator']));
+});

@@ -56,6 +56,8 @@ export interface Profile {
     readonly name: string;
     /** The share of runs that also have a nemesis of the target, such as its compactions. */
     readonly ownRequests?: number;
+    /** Of the operator's requests, those runs get only snapshots and transfers. */
+    readonly keepsMembers?: boolean;
   };
   /** Only variants that allow a fault of `family`, or that shape, are drawn. An adversary has only the `means` of one of these lists. */
   readonly focus?: { readonly family: string; readonly shape?: string; readonly means?: readonly (readonly Means[])[] };

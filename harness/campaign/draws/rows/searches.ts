@@ -6,7 +6,7 @@ import { POINTS } from '../../../../nemesis/storage/crash-points.ts';
 import { isService } from '../../../../targets/target.ts';
 import { nemesesOf } from '../../../definitions/names.ts';
 import { speaksMaelstrom } from '../../../environments/maelstrom/protocol.ts';
-import { type Amount, choices, range } from '../../entry.ts';
+import { type Amount, choices, isFixed, range } from '../../entry.ts';
 import type { Subject } from '../profile.ts';
 import { FEW_NODES, type Row, SMALL } from './row.ts';
 
@@ -18,6 +18,13 @@ const keepsOwnFiles = ({ target }: Subject): boolean =>
   !target.prefersProcesses &&
   !speaksMaelstrom(target) &&
   !target.services?.some(({ use }) => use !== undefined);
+
+function isSimulatedWithReplicas({ kind, entry, target }: Subject): boolean {
+  const { services, maximumNodes, defaultNodes = maximumNodes } = target;
+  const asked = 'choices' in entry.nodes ? Math.max(...entry.nodes.choices) : entry.nodes.high;
+  const sizes = services?.map(({ nodes }) => nodes.length) ?? [isFixed(entry, 'nodes') ? asked : defaultNodes];
+  return kind === 'binaries' && sizes.some((size) => size > 2);
+}
 
 export interface Load {
   readonly seconds: Amount;
@@ -112,7 +119,8 @@ const stalls = (name: string, { form, rate, seconds, ownRequests }: Stalls) =>
       opsPerKey: choices(50, 200),
       opTimeoutSeconds: choices(1),
     },
-    onlyFault: { name: `${STALL}:${form}`, ownRequests },
+    // Two members cannot replace a frozen leader, so each of its stalls would last until the limit.
+    onlyFault: { name: `${STALL}:${form}`, ownRequests, keepsMembers: form === 'freeze' },
     cheapWorkloads: CHEAP,
     // A thread that is late between its comparison and its write harms no plain write.
     racingWorkloads: 0.5,
@@ -128,7 +136,13 @@ export const SEARCH_ROWS: readonly Row[] = [
   {
     ...crashPoints({ seconds: choices(20), rate: 100, hasRealPrograms: true }),
     shares: { real: 200, binaries: 450 },
-    when: ({ target }) => !speaksMaelstrom(target),
+    when: (subject) => !speaksMaelstrom(subject.target) && !isSimulatedWithReplicas(subject),
+  },
+  // Replicas may need seconds for each series of crashes, so they get the same operations in twice the time.
+  {
+    ...crashPoints({ seconds: choices(40), rate: 50, hasRealPrograms: true }),
+    shares: { binaries: 450 },
+    when: (subject) => !speaksMaelstrom(subject.target) && isSimulatedWithReplicas(subject),
   },
   { ...breaks({ seconds: choices(20), rate: 60, hasRealPrograms: true }, 60), shares: { real: 150, binaries: 350 } },
   { ...crashPoints({ seconds: choices(6), rate: 150 }), shares: { services: 200, plain: 200 }, when: keepsOwnFiles },
