@@ -82,7 +82,7 @@ function wantedNamesOf(name: string, wanted: readonly string[]): readonly string
   const family = familyOf(name);
   const { sharpens, lastsWholeRun } = traitsOf(name);
   const ordinary = lastsWholeRun ? undefined : sharpens?.[name.slice(family.length + 1)];
-  const names = [name, family, ordinary, ordinary && familyOf(ordinary)];
+  const names = [name.replace(/\+turn=\d+$/, ''), family, ordinary, ordinary && familyOf(ordinary)];
   const direct = wanted.filter((one) => names.includes(one) || (isAdversary(one) && showsEffectOf(name, one)));
   // Trials are drawn in other orders, and a record without a checklist has only families.
   const isVague = direct.length === 0 && (name === family || !isAdversary(name));

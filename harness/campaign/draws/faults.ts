@@ -50,7 +50,8 @@ export function drawNemeses(draw: FaultDraw, random: Random): string {
     const name = onlyFaultOf(draw, profile);
     if (name === undefined || !fitsCluster(entry, name, nodes))
       throw new UserError(`nemesis ${profile.onlyFault.name} is not allowed`);
-    return [name + intervalOf(profile.onlyFault, draw, random), ...ownRequests(draw, random)].join(',');
+    const turn = profile.onlyFault.turn === undefined ? '' : `+turn=${profile.onlyFault.turn}`;
+    return [name + turn + intervalOf(profile.onlyFault, draw, random), ...ownRequests(draw, random)].join(',');
   }
   if (profile.focus && !focusOf(entry, variant, profile).some((name) => fitsCluster(entry, name, nodes)))
     throw new UserError(`nemesis ${profile.focus.family} is not allowed`);

@@ -15,7 +15,7 @@ import { kindsIn } from './first-minute.ts';
 import { type DrawnPlan, type DrawnRun, drawRun, FixedDraws } from './index.ts';
 
 const SEEDS = [1, 2, 3, 4, 5];
-const STALLS = ['stall:kill', 'stall:freeze', 'stall:late'];
+const STALLS = ['stall:kill', 'stall:freeze', 'stall:brief'];
 const POWER_OF_ONE = 'disk:lose-unsynced+one';
 const withBinaries = test.skipIf(binariesObstacle());
 
@@ -124,6 +124,18 @@ withBinaries('runs that aim at storage or threads have cheap workloads, and othe
   expect(dear.length).toBeLessThan(aimed.length / 8);
   expect(dear.filter(({ profile }) => profile.name.startsWith('classic'))).toEqual([]);
   expect(new Set(runs.map(({ plan }) => plan.workload)).size).toBe(etcd.workloads.length);
+});
+
+withBinaries('brief stalls come second, and each of their runs has the next turn', () => {
+  const firstTurns = SEEDS.slice(0, 2).map((seed) => {
+    const runs = campaignOf(targetNamed('etcd'), { env: ['sim'] }).runs(120, seed);
+    expect(runs[1]?.plan.nemesis).toMatch(/^stall:brief/);
+    const turns = runs.flatMap(({ plan }) => /turn=(\d+)/.exec(plan.nemesis)?.[1] ?? []).map(Number);
+    expect(turns.length).toBeGreaterThan(8);
+    expect(turns).toEqual(turns.map((_, at) => Number(turns[0]) + at));
+    return turns[0];
+  });
+  expect(new Set(firstTurns).size).toBe(2);
 });
 
 withBinaries('the first runs of stalls have compare-and-set', () => {

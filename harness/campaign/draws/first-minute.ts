@@ -17,7 +17,7 @@ import { secondsOf } from './cost.ts';
 import { kindsOfTrial } from './faults.ts';
 import { samplePlan } from './plan.ts';
 import type { Profile, Subject } from './profile.ts';
-import { LOST_SYNC } from './rows/searches.ts';
+import { BRIEF_STALLS, LOST_SYNC } from './rows/searches.ts';
 
 const MINUTE = 60;
 /** What a short run may cost beyond its start. The first limit with which all kinds fit into the minute applies. */
@@ -38,7 +38,9 @@ export function kindsIn({ nemesis }: Pick<TestPlan, 'nemesis'>, target: Target):
     const name = text.replace(/@.*/, '');
     if (isTrials(name, target.nemeses)) return wordsOfTrials(name).names.flatMap((one) => kindsOfTrial(one, target));
     if (name.startsWith(POINTS)) return POINTS;
-    if (isStall(name) || name === LOST_SYNC || name === POWER_OF_ONE) return name;
+    // Brief and late stalls differ only in their length, so one run in the first minute is enough for both.
+    if (isStall(name)) return name.replace(/^stall:(?:brief|late)\b.*/, BRIEF_STALLS);
+    if (name === LOST_SYNC || name === POWER_OF_ONE) return name;
     const family = nemesesOf(target)[familyOf(name)];
     return family?.isCombination && !family.of()?.scenario ? [] : familyOf(name);
   });

@@ -24,6 +24,7 @@ const SAMPLES = 12;
 /** Its multiples are spread evenly, so every profile gets its part of any few runs in a row, also in a shard. */
 const GOLDEN_RATIO = (Math.sqrt(5) - 1) / 2;
 const RUNS_PER_TURN = 5;
+const FIRST_TURNS = 1_000;
 /** The first runs are cheap, so that none of them takes a large part of a short campaign. */
 const EARLY_COST = { first: 600, perRun: 20 };
 
@@ -60,10 +61,27 @@ export class Mix {
     const due = (number + 1) % RUNS_PER_TURN === 0 ? this.#turns[turns % this.#turns.length] : undefined;
     if (due !== undefined) return { plan: drawPlan(entry, due, random, target), profile: due };
     this.#weights ??= weightsOf(this.#subject);
-    const position = (randomOf(seed).fork('ways').float() + (number - turns) * GOLDEN_RATIO) % 1;
-    const profile = weightedAt(position, this.#weights) ?? LONG;
-    return { plan: drawPlan(entry, withEarlyCost(entry, profile, number), random, target), profile };
+    const [weights, start] = [this.#weights, randomOf(seed).fork('ways').float()];
+    const profileAt = (index: number): Profile => weightedAt((start + index * GOLDEN_RATIO) % 1, weights) ?? LONG;
+    const profile = profileAt(number - turns);
+    const earlier = () => [...this.baselines, ...Array.from({ length: number - turns }, (_, at) => profileAt(at))];
+    const drawn = withTurn(withEarlyCost(entry, profile, number), seed, earlier);
+    return { plan: drawPlan(entry, drawn, random, target), profile };
   }
+
+  /** Takes one of `baselines`. */
+  baselineFor(profile: Profile, seed: number): Profile {
+    return withTurn(profile, seed, () => this.baselines.slice(0, this.baselines.indexOf(profile)));
+  }
+}
+
+/** The seed chooses the first turn, so that short campaigns do not try the same places every night. */
+function withTurn(profile: Profile, seed: number, earlier: () => readonly Profile[]): Profile {
+  const { onlyFault } = profile;
+  if (!onlyFault?.countsTurns) return profile;
+  const first = randomOf(seed).fork('first turn').int(FIRST_TURNS);
+  const turn = first + earlier().filter((one) => one.onlyFault?.countsTurns).length;
+  return { ...profile, onlyFault: { ...onlyFault, turn } };
 }
 
 const mixes = new WeakMap<Entry, Mix>();

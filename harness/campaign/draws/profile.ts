@@ -54,6 +54,10 @@ export interface Profile {
   /** The one nemesis of each run. The profile applies only if the user and a variant allow it. */
   readonly onlyFault?: Pace & {
     readonly name: string;
+    /** Its runs get the word `turn=` with rising numbers, so that each begins at other places. */
+    readonly countsTurns?: true;
+    /** The mix sets it. */
+    readonly turn?: number;
     /** The share of runs that also have a nemesis of the target, such as its compactions. */
     readonly ownRequests?: number;
     /** Of the operator's requests, those runs get only snapshots and transfers. */

@@ -50,7 +50,11 @@ test('a campaign has the same profiles, stalls and slow commits, and its short b
       .map(({ plan }) => wordsOfTrials(plan.nemesis).names),
   }));
   const stalls = [...(simulated?.profiles ?? [])].filter((name) => name?.includes('stalls'));
-  expect(stalls.slice(0, 3)).toEqual(['classic: stalls and kills', 'classic: stalls of leaders', 'classic: stalls']);
+  expect(stalls.slice(0, 3)).toEqual([
+    'classic: brief stalls',
+    'classic: stalls and kills',
+    'classic: stalls of leaders',
+  ]);
   expect(simulated?.profiles).toEqual(new Set([...(real?.profiles ?? []), ...stalls, 'congested']));
   expect(simulated?.trials[0]).toHaveLength(4);
   expect([simulated?.trials.flat().toSorted()]).toEqual(real?.trials.map((names) => names.toSorted()));

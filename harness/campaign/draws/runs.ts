@@ -41,7 +41,8 @@ export function drawRun(
   if (baseline) {
     const { someTrials, ...whole } = baseline.profile;
     const allTrials = someTrials && wordsOfTrials(drawPlan(entry, whole, random, target).nemesis).names;
-    return { ...baseline, plan: drawPlan(entry, baseline.profile, random, target), ...(allTrials && { allTrials }) };
+    const profile = mixOf(entry, target).baselineFor(baseline.profile, seed);
+    return { ...baseline, plan: drawPlan(entry, profile, random, target), ...(allTrials && { allTrials }) };
   }
   const draw = (stream: Random): DrawnPlan => mixOf(entry, target).draw({ seed, number: inMix }, stream);
   const without = leftOut && drawWithout(leftOut, target, (attempt) => draw(random.fork(`without/${attempt}`)));

@@ -96,6 +96,9 @@ const breaks = (load: Load, decisions: number) => ({
   countingWorkloads: 0.75,
 });
 
+// A target may have its own nemesis of this name.
+const stallsThreads = ({ target }: Subject): boolean => resolveNemesis(STALL, nemesesOf(target))?.needsThreads === true;
+
 interface Stalls {
   readonly form: string;
   readonly rate: Amount;
@@ -108,8 +111,7 @@ const stalls = (name: string, { form, rate, seconds, ownRequests }: Stalls) =>
   ({
     name,
     baseline: name,
-    // A target may have its own nemesis of this name.
-    when: ({ target }: Subject) => resolveNemesis(STALL, nemesesOf(target))?.needsThreads === true,
+    when: stallsThreads,
     amounts: {
       nodes: choices(3),
       clients: range(6, 9),
@@ -130,8 +132,35 @@ const stalls = (name: string, { form, rate, seconds, ownRequests }: Stalls) =>
     isSmall: true,
   }) as const;
 
+export const BRIEF_STALLS = `${STALL}:brief`;
+
+/** A stall lasts for a few operations, so these have to collide. Keys change often, because some races need a new one. */
+const BRIEF: Row = {
+  name: 'brief stalls',
+  summary: 'with brief stalls',
+  baseline: 'brief stalls',
+  shares: { binaries: 450 },
+  when: stallsThreads,
+  amounts: {
+    nodes: choices(3),
+    clients: range(7, 9),
+    rate: choices(100),
+    timeLimitSeconds: choices(30),
+    keyCount: choices(2),
+    opsPerKey: choices(10),
+    opTimeoutSeconds: choices(1),
+  },
+  onlyFault: { name: BRIEF_STALLS, ownRequests: 0.5, countsTurns: true },
+  cheapWorkloads: CHEAP,
+  racingWorkloads: 0.75,
+  countingWorkloads: 0.5,
+  readBack: 1,
+  isSmall: true,
+};
+
 /** The rows with a `baseline` get their first runs in this order. */
 export const SEARCH_ROWS: readonly Row[] = [
+  BRIEF,
   { ...breaks({ seconds: choices(8, 8, 20), rate: 50 }, 60), shares: { services: 40, plain: 40 } },
   {
     ...crashPoints({ seconds: choices(20), rate: 100, hasRealPrograms: true }),
@@ -209,6 +238,6 @@ export const SEARCH_ROWS: readonly Row[] = [
   {
     ...stalls('stalls', { form: 'late', rate: range(30, 60), seconds: 40, ownRequests: 0.8 }),
     summary: 'with stalled threads',
-    shares: { binaries: 350 },
+    shares: { binaries: 100 },
   },
 ];
