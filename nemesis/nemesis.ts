@@ -45,6 +45,8 @@ export interface ClusterView {
   readonly services?: readonly NamedService[];
   /** Nodes whose syncs can be slow, but whose disks have no other faults: database servers in the simulation. */
   readonly realDisks?: readonly NodeId[];
+  /** @internal Nodes that a power failure by the clock has to spare now, because the run could not be judged after it. */
+  readonly keepingPower?: () => readonly NodeId[];
   /** The zones of the run. If missing, it has none. */
   readonly zones?: readonly Zone[];
   /** The link effects that the environment supports. If missing, all are supported. */

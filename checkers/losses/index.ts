@@ -6,21 +6,17 @@ import type { Op, Operation } from '../../histories/op.ts';
 import { operationsOf } from '../../histories/operations.ts';
 import type { AnyChecker, Verdict } from '../checker.ts';
 import type { LinearizableOptions } from '../linearizable/index.ts';
-import { unknown } from '../unknown.ts';
 import type { LossRules, PowerFailure } from './rules.ts';
 import { survivingTimeline, timelineUntil } from './timelines.ts';
 
 /** These cannot decide before the final reads, so only their violations count in a timeline that ends at a failure. */
 const NEED_THE_END = ['set', 'total-queue', 'log', 'durability', 'bank'];
 
-const NO_RULES =
-  'This workload cannot tell whether the promise powerFailureLosesSeconds allows that: run it without power failures, or use a workload of registers, counters, sets, queues, logs, transactions or revisions.';
-
 /** One history with its power failures. Its events must have their positions as indexes. */
 export class LossyHistory {
   readonly #history: readonly Op[];
   readonly #failures: readonly PowerFailure[];
-  readonly #rules: LossRules | undefined;
+  readonly #rules: LossRules;
   readonly #bounds: LinearizableOptions;
   #operations: readonly Operation[] | undefined;
   /** Set once a checker has not passed the history as it is. */
@@ -29,7 +25,7 @@ export class LossyHistory {
   constructor(
     history: readonly Op[],
     failures: readonly PowerFailure[],
-    rules: LossRules | undefined,
+    rules: LossRules,
     bounds: LinearizableOptions = {},
   ) {
     this.#history = history;
@@ -49,12 +45,10 @@ export class LossyHistory {
     if (strict?.valid === false) {
       const before = await checker.check(timelineUntil({ history, operations, undoneBy: new Map() }, first, 0), signal);
       if (before.valid === false) return before;
-      if (this.#rules === undefined) return unknown(`After a power failure: ${strict.because} ${NO_RULES}`);
     }
-    this.#found ??= await this.#rules?.find(operations, { failures, bounds: this.#bounds, signal });
+    this.#found ??= await this.#rules.find(operations, { failures, bounds: this.#bounds, signal });
     const found = this.#found;
-    if (found === undefined || 'valid' in found)
-      return strict?.valid === 'unknown' ? strict : (found ?? unknown(NO_RULES));
+    if ('valid' in found) return strict?.valid === 'unknown' ? strict : found;
     const story = { history, operations, ...found };
     const harmful = new Set(found.provenFor?.includes(checker.name) ? [] : found.undoneBy.values());
     let doubt: Verdict | undefined;
@@ -79,7 +73,7 @@ export class LossyHistory {
     const [writtenNs, overwrittenNs] = [new Map<string, number>(), new Map<string, number>()];
     let oldReads = 0;
     for (const operation of this.#paired) {
-      if (operation.outcome !== 'ok' || this.#rules === undefined) continue;
+      if (operation.outcome !== 'ok') continue;
       const { reads, writes, overwrites } = this.#rules.accessOf(operation);
       const failure = this.#failures.findLast(({ shownUntilNs }) => shownUntilNs < operation.callTime);
       const isOld = (key: string): boolean =>

@@ -47,7 +47,7 @@ export interface Access {
   readonly overwrites?: boolean;
 }
 
-/** How the losses of one kind of data are found. A workload without such rules cannot be judged after a loss. */
+/** How the losses of one kind of data are found. The load of a workload without such rules rests before a power failure. */
 export interface LossRules {
   accessOf(operation: Operation): Access;
   /** A verdict says that no losses explain the history, or that the search has given up. */

@@ -36,6 +36,7 @@ import { NemesisLoop } from './faults/nemesis-loop.ts';
 import { runEpisodes } from './phases/episode-phases.ts';
 import { probePages } from './phases/page-probe.ts';
 import { type RunContext, runGeneratedPhases, runScript } from './phases/phases.ts';
+import { loadRestOf } from './promises/load-rest.ts';
 import { lastingHistory, lostSecondsIn } from './promises/loss-bound.ts';
 import { runRecording } from './replay/recorded-phases.ts';
 import type { Script } from './replay/script.ts';
@@ -168,6 +169,7 @@ export class LiveRun {
       hasDrawnProbe,
       isReadBack: () => !this.#watchers.readBack?.due.length,
       holdLoad: (untilNs) => this.#interpreter.holdUntil(untilNs),
+      rest: loadRestOf(test, { clock, history: this.history, interpreter: this.#interpreter }),
       visit: test.workload.independent && ((node, access) => this.#interpreter.visit(node, access)),
     });
   }

@@ -170,7 +170,7 @@ export interface AnyWorkload {
   readonly readsAllAtEnd?: true;
   /** @internal How the keys of the load are checked after `finalGenerator`. Default: by the reads of `readsOf`. */
   readonly finalKeys?: FinalKeys | undefined;
-  /** @internal Set if it can be judged under the promise `powerFailureLosesSeconds`. */
+  /** @internal Set if it can be judged after the losses that the promise `powerFailureLosesSeconds` allows. */
   readonly losses?: LossRules;
   /** @internal Its checkers look only at the last value of each key. */
   readonly judgesFinalState?: true;

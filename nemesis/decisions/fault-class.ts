@@ -91,9 +91,6 @@ export function restartsNode(op: Op): boolean {
   return Array.isArray(started) && started.length > 0;
 }
 
-/** The families that a variant without power failures leaves out. Trials as a whole are fatal, so each is judged by its faults. */
-export const CUTTING_POWER = ['disk', 'trials'];
-
 const HINDERING_SYNCS = ['kill', 'pause', 'compound', 'stall', 'crash', 'upgrade', 'disk'];
 
 /** How long a fault can keep a node from syncing by its timer. Faults of the network, and a target's own, cannot. */

@@ -26,6 +26,8 @@ export interface FaultSchedule {
   peek(): ScheduledFault | undefined;
   /** Removes the next fault. `nowNs` is the time at which it was carried out. */
   take(nowNs: number): void;
+  /** Makes all faults so much later. */
+  postpone?(delayNs: number): void;
 }
 
 export interface RandomScheduleOptions {
@@ -84,6 +86,10 @@ export class RandomFaultSchedule implements FaultSchedule {
     const delayNs = this.#followUpMs === undefined ? first.drawDelayNs() : msToNs(this.#followUpMs);
     first.timeNs = Math.max(first.timeNs, nowNs) + delayNs;
     this.#followUpMs = undefined;
+  }
+
+  postpone(delayNs: number): void {
+    for (const timer of this.#timers) timer.timeNs += delayNs;
   }
 
   #decide(timer: Timer, view: ClusterView): FaultOp | undefined {

@@ -194,7 +194,10 @@ function diskNemesis(name: string, summary: string, kinds: typeof KINDS, spec?: 
     const fault = random.pick(kinds);
     // Only running nodes: a power failure of a stopped node would be counted but have no effect.
     const onlyDelays = fault === 'slow-sync' || fault === 'hang';
-    const possible = view.up.filter((node) => onlyDelays || !view.realDisks?.includes(node));
+    const spared = FAULTS[fault].ends === POWER_IS_BACK ? view.keepingPower?.() : undefined;
+    const possible = view.up.filter(
+      (node) => (onlyDelays || !view.realDisks?.includes(node)) && !spared?.includes(node),
+    );
     const nodes = drawVictims(fault.endsWith('+all') ? 'all' : spec, view, possible, random);
     return { fault, nodes, ...FAULTS[fault].draw(random, view) };
   };

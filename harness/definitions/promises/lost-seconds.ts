@@ -1,11 +1,9 @@
 /** Reads and checks the promise `powerFailureLosesSeconds`. runner/promises/loss-bound.ts judges runs by it. */
 import type { AnyDefinition } from '../../../targets/definition.ts';
 import type { Settings } from '../../../targets/settings.ts';
-import type { Promises, Target, Variant } from '../../../targets/target.ts';
+import type { Promises } from '../../../targets/target.ts';
 import { didYouMean } from '../../core/input.ts';
-import { builtInWorkload } from '../../workloads/index.ts';
 import type { Problem } from '../fields/problems.ts';
-import { chosenWorkload } from './chosen-workloads.ts';
 
 export const LOST_SECONDS = 'powerFailureLosesSeconds';
 /** The name of the promise's verdict in `checkers`. */
@@ -27,36 +25,14 @@ export function mostLostSeconds(promises: Promises | undefined): number | undefi
   return typeof promised === 'object' ? Math.max(...Object.values(promised).flatMap(Object.values)) : promised;
 }
 
-const judgesLosses = (workload: Target['workloads'][number]): boolean =>
-  (typeof workload === 'string' ? builtInWorkload(workload) : workload)?.losses !== undefined;
-
-/** The workloads of a variant that could not be judged after a power failure. */
-export function unjudgedAfterLoss(
-  { workloads: names, settings: drawn }: Variant,
-  { promises, settings, workloads }: Pick<Target, 'promises' | 'settings' | 'workloads'>,
-): readonly string[] {
-  const mayLose =
-    typeof promises?.[LOST_SECONDS] === 'number' ||
-    Object.entries(settings).some(([name, { fallback }]) =>
-      (drawn[name] ?? [fallback]).some((value) => lostSecondsOf(promises, { [name]: value }) !== undefined),
-    );
-  const judged = workloads.filter(judgesLosses).map((one) => (typeof one === 'string' ? one : one.name));
-  return mayLose ? names.filter((name) => !judged.includes(name)) : [];
-}
-
 export function* lostSecondsProblems(definition: AnyDefinition): Generator<Problem> {
-  const { promises, settings = {}, workloads, operations } = definition;
+  const { promises, settings = {} } = definition;
   if (typeof promises !== 'object' || promises[LOST_SECONDS] === undefined) return;
   const [promised, path] = [promises[LOST_SECONDS], ['promises', LOST_SECONDS]];
   if (promises.survivesPowerFailure !== undefined)
     yield { path, text: 'this says what a power failure may take: remove survivesPowerFailure' };
   if (promises.survivesRestart === false)
     yield { path, text: 'with survivesRestart: false, a power failure may take everything: remove one of the two' };
-  if (!(workloads?.map(chosenWorkload).some(judgesLosses) ?? operations !== undefined)) {
-    const text =
-      'no workload of this target can be judged after a loss: add one of registers, counters, sets, queues, logs, transactions or revisions, or say survivesPowerFailure: false instead';
-    yield { path, text };
-  }
   if (typeof promised !== 'object') return;
   if (mostLostSeconds(promises) === -Infinity)
     yield { path, text: 'expected seconds, or those for a setting, as in { sync: { everysec: 2 } }' };

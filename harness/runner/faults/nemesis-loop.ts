@@ -35,6 +35,7 @@ import { msToNs, nsToMs } from '../../core/time.ts';
 import type { Cluster } from '../../environments/environment.ts';
 import { endLabel } from '../../plan/reproduction/recording.ts';
 import type { Interpreter, Recorder } from '../clients/interpreter.ts';
+import type { LoadRest } from '../promises/load-rest.ts';
 import type { ClusterProgress } from './progress.ts';
 import { type TriggeredFault, TriggeredFaults } from './triggered-faults.ts';
 
@@ -63,6 +64,7 @@ interface NemesisLoopOptions extends RandomScheduleOptions {
   readonly hasDrawnProbe?: boolean;
   readonly isReadBack?: () => boolean;
   readonly holdLoad?: (untilNs: number) => void;
+  readonly rest?: LoadRest | undefined;
   /** In a replay: resolves when the event with this label has its turn. Undefined if it need not wait. */
   readonly turnOf?: (label: string) => Promise<void> | undefined;
 }
@@ -227,7 +229,7 @@ export class NemesisLoop {
   }
 
   async #inject(fault: ScheduledFault): Promise<void> {
-    const { cluster, zones, schedule, progress, replicas, hasRealPrograms } = this.#options;
+    const { cluster, zones, schedule, progress, replicas, hasRealPrograms, rest } = this.#options;
     const { nemesis, decide, missed } = fault;
     const fromFiles = this.#options.recoversFromFiles && { recoversFromFiles: true };
     const op = decide(
@@ -238,12 +240,15 @@ export class NemesisLoop {
         progress && { progress },
         replicas && { replicas },
         fromFiles,
+        rest && { keepingPower: () => rest.unready() },
       ),
     );
     if (op === undefined || this.#recordsNotes(nemesis, op)) return;
     if (this.#unhealed === undefined && isProbeStep(op.value)) await this.#healBefore(nemesis);
     this.#unhealed?.set(nemesis.name, nemesis);
     if (this.#injectsAtEvent(nemesis, op, { missed })) return;
+    const resting = rest?.precedes(op) ? rest : undefined;
+    if (resting && !(await resting.hold((timeNs) => this.#restUntil(timeNs)))) return;
     // The reproduction of a protocol or a Node.js service could not repeat this instant.
     const writer = hasRealPrograms ? nemesis.scenario?.victimOf?.(op, AT_WRITE) : undefined;
     if (writer !== undefined) await this.#triggered.nextWrite(writer);
@@ -252,10 +257,18 @@ export class NemesisLoop {
     const turn = this.#options.turnOf?.(endLabel(op.f));
     if (turn !== undefined) await turn;
     this.#recordOutcome(nemesis, op, outcome);
+    resting?.release();
     const flooded = nemesis.scenario?.victimOf?.(op, WITH_BURST);
     if (flooded !== undefined) this.#burst(flooded, BURST.writes);
     // A given schedule has the reactions among its faults.
     if (schedule === undefined) this.#reactorOf(nemesis)?.(op);
+  }
+
+  /** The schedule rests, too. Otherwise all faults that became due meanwhile would hit nodes without power. */
+  async #restUntil(timeNs: number): Promise<boolean> {
+    this.#schedule.postpone?.(timeNs - this.#options.cluster.clock.now());
+    await this.#wait(timeNs);
+    return !this.#stopped;
   }
 
   /** In parts, so that the first writes arrive before the node notices its fault. */

@@ -27,7 +27,7 @@ interface Disturbance {
 
 export function powerFailuresIn(history: readonly Op[], promise: LossPromise): readonly PowerFailure[] {
   const { nodes, killsLoseWrites } = promise;
-  const ends = crashesIn({ history, nodes, isReproduction: false }).toSorted((a, b) => a.decidedNs - b.decidedNs);
+  const ends = endsIn(history, nodes);
   const crashes = ends.filter((crash) => (crash.cutsPower || killsLoseWrites) && crash.nodes.length > 0);
   if (crashes.length === 0) return [];
   const faults = faultsIn(history);
@@ -48,6 +48,15 @@ export function powerFailuresIn(history: readonly Op[], promise: LossPromise): r
     return { windowNs, earliestNs: decidedNs, latestNs: doneNs, shownUntilNs };
   });
 }
+
+/** The nodes that may be unable to sync at the end of this history. */
+export function disturbedNodes(history: readonly Op[], promise: LossPromise): readonly string[] {
+  const all = disturbancesIn(history, faultsIn(history), endsIn(history, promise.nodes), promise);
+  return all.filter(({ toNs }) => toNs === Infinity).map(({ node }) => node);
+}
+
+const endsIn = (history: readonly Op[], nodes: readonly string[]) =>
+  crashesIn({ history, nodes, isReproduction: false }).toSorted((a, b) => a.decidedNs - b.decidedNs);
 
 /** The latest comes first. Each lasts until a new write has succeeded, because a node may need long to start. */
 function disturbancesIn(

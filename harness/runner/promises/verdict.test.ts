@@ -85,7 +85,7 @@ test('a write that is older than the bound is compared with the promise, which r
   const { run, history, verdict } = staleRead(2.8, { powerFailureLosesSeconds: 2 });
   expect(sentencesOf(withBrokenBound(run, verdict, history) as Violation)).toEqual([
     'It is wrong.',
-    'The write was acknowledged 2.100 s before the power failure, but the promise powerFailureLosesSeconds allows 2 s.',
+    'The write was acknowledged 2.100 s before the power failure. The promise powerFailureLosesSeconds allows a power failure to take only the last 2 s.',
   ]);
 });
 

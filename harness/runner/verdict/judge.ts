@@ -114,16 +114,18 @@ async function judgeTrusted(
   const breakdown = report && firstBreakdown(test, report);
   if (breakdown?.timeNs === -Infinity) return undecidedRun(history, breakdown.verdicts);
   const ofCluster: Verdicts = report === undefined ? {} : clusterVerdicts(report, plan.reproduction?.failure);
-  const watched = [...ofHarness(ofCluster), ...(report?.watched ?? [])].sort(optionalLast);
   const trusted = breakdown ? asStopped(historyBefore(history, breakdown.timeNs)) : history;
   const judged = historyToJudge(test, beforeLostNode(plan, ofCluster.nodes, trusted));
   const ofCheckers: NamedVerdict[] = [];
   const [planned, lossBound] = [checkersOf(test, bounds), new LossBound(test, judged, bounds)];
+  const watched = [...ofHarness(ofCluster), ...(report?.watched ?? [])]
+    .map((one) => lossBound.excused(one))
+    .sort(optionalLast);
   const isAsked = ({ checker }: Planned): boolean => only === undefined || mayBeNamed(checker.name, only);
   const check = async (some: readonly Planned[]): Promise<void> => {
     for (const { checker, ...item } of some) {
       const verdict = await checkSafely(item.kind === 'checker' ? lossBound.lenient(checker) : checker, judged, signal);
-      ofCheckers.push({ ...item, name: String(checker.name), verdict });
+      ofCheckers.push(lossBound.excused({ ...item, name: String(checker.name), verdict }));
     }
   };
   await check(planned.filter(isAsked));

@@ -5,7 +5,6 @@ import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { openRun } from '../../../histories/store.ts';
 import { rejudgeRun } from '../../actions/check/judge-run.ts';
-import { drawRun, entriesOf } from '../../campaign/draws/index.ts';
 import { storedAdvice } from '../../explain/stored-failure.ts';
 import { run, type TestOptions, targetFrom } from '../../library/library.ts';
 import { notValid } from '../../runner/result.ts';
@@ -39,7 +38,7 @@ function fileOf({
 } = {}) {
   const file = join(mkdtempSync(join(store, 'target-')), 'target.json');
   const command = `node "${join(import.meta.dirname, 'server.mjs')}" {{address}} {{directory}} ${syncMs} ${flaw}`;
-  const [workloads, wrapper] = [[...WORKLOADS, 'unique-ids'], { request: 'POST /invoke', fail: 409 }];
+  const [workloads, wrapper] = [WORKLOADS, { request: 'POST /invoke', fail: 409 }];
   const definition = { name: 'late-sync', nodes: [1, 1], ports: 8080, local: { command }, workloads, wrapper };
   writeFileSync(file, JSON.stringify({ ...definition, promises: PROMISE, recovery: 4, ...fields }));
   return file;
@@ -106,19 +105,6 @@ test('a stored run keeps its verdict without the target file', async () => {
   expect(judged.checkers?.['loss-bound']).toEqual(result.checkers['loss-bound']);
 });
 
-test('a workload that cannot be judged after a loss is unknown, and campaigns cut no power under it', async () => {
-  expect((await runWith(fileOf(), { workload: 'unique-ids' })).valid).toBe('unknown');
-  const target = await targetFrom(fileOf({ workloads: ['register', 'unique-ids'] }));
-  const entries = entriesOf({}, () => '', target);
-  const plans = Array.from(
-    { length: 60 },
-    (_, number) => drawRun({ seed: 1, entries }, { lane: 'simulated', number }, target).plan,
-  );
-  const withPower = plans.filter(({ nemesis }) => /disk|crash(?:$|[@,])|power|torn/.test(nemesis));
-  expect(new Set(withPower.map(({ workload }) => workload))).toEqual(new Set(['register']));
-  expect(plans.some(({ workload }) => workload === 'unique-ids')).toBe(true);
-});
-
 test.each([
   [{ promises: { powerFailureLosesSeconds: 0 } }, 'above 0'],
   [{ promises: { ...PROMISE, survivesPowerFailure: false } }, 'remove survivesPowerFailure'],
@@ -127,7 +113,6 @@ test.each([
     { promises: { powerFailureLosesSeconds: { sync: { lat: 2 } } }, settings: { sync: ['late'] } },
     'only the values late',
   ],
-  [{ workloads: ['unique-ids'] }, 'no workload of this target can be judged'],
 ])('%j is refused', async (fields, message) => {
   await expect(targetFrom(fileOf(fields))).rejects.toThrow(message);
 });

@@ -23,6 +23,13 @@ const answerTo = {
   dequeue: () => ({ value: listAt('queue').shift() ?? null }),
   append: ({ key, value }) => ({ offset: listAt(key).push(value) - 1 }),
   poll: ({ key, from }) => ({ records: [...listAt(key).entries()].slice(from) }),
+  acquire({ key, owner }) {
+    if (data.has(key)) return { token: null };
+    const token = listAt('tokens').push(0);
+    data.set(key, `${owner} ${token}`);
+    return { token };
+  },
+  release: ({ key, owner, token }) => ({ released: data.get(key) === `${owner} ${token}` && data.delete(key) }),
   generate: () => ({ id: listAt('ids').push(0) }),
   txn: (steps) =>
     steps.map(([f, key, value]) => {
