@@ -5,7 +5,7 @@
  */
 import type { Invocation, Op } from '../histories/op.ts';
 import { Servers } from './servers.ts';
-import { type Attempt, attemptsIn, hasFailedThroughout } from './unserved-keys.ts';
+import { type Attempt, attemptsIn, hasFailedThroughout, WAITED_SHARE } from './unserved-keys.ts';
 
 export interface AskedNodes {
   /** The node that a process contacts according to the plan. */
@@ -27,6 +27,9 @@ interface Options extends AskedNodes {
   kindOf(operation: Invocation): string;
 }
 
+/** The reads have to last only for this share of the time, because the writes before them may wait for an election. */
+const ASKED_SHARE = 0.5;
+
 export function stuckNodes(history: readonly Op[], options: Options): readonly StuckNode[] {
   const { healed, recoveryNs, reads, kindOf, contactOf } = options;
   const [load, ending] = [history.slice(0, healed), history.slice(healed + 1)];
@@ -37,14 +40,16 @@ export function stuckNodes(history: readonly Op[], options: Options): readonly S
     new Set(events.flatMap((op) => (op.type === 'ok' && !reads.includes(op.f) ? [op.node ?? unnamed?.(op)] : [])));
   // Its role has changed, so it may be a primary that has fenced itself. A client of the recovery may have left its contact.
   const formerWriters = writersIn(load, contactIn).difference(writersIn(ending));
+  const dueNs = (history[healed]?.time ?? 0) + recoveryNs * WAITED_SHARE;
   const lastReads = attemptsIn(ending).filter(({ call }) => reads.includes(call.f));
   const isOk = ({ end }: Attempt): boolean => end?.type === 'ok';
   return [...Map.groupBy(lastReads, ({ call }) => kindOf(call))].flatMap(([kind, ofKind]) => {
     if (!ofKind.some(isOk)) return [];
     return [...Map.groupBy(ofKind, ({ call }) => contactIn(call))].flatMap(([node, attempts]) => {
       const isOwed = !formerWriters.has(node) && attempts.every(({ call }) => servers.isPeer(node, call));
-      const isStuck = !attempts.some(isOk) && hasFailedThroughout(attempts, history, recoveryNs);
-      return isOwed && isStuck ? { node, kind, attempts } : [];
+      const lastNs = Math.max(...attempts.map(({ call, end = history.at(-1) ?? call }) => end.time));
+      const hadTime = lastNs >= dueNs && hasFailedThroughout(attempts, history, recoveryNs * ASKED_SHARE);
+      return isOwed && hadTime && !attempts.some(isOk) ? { node, kind, attempts } : [];
     });
   });
 }

@@ -218,10 +218,12 @@ describe.each([0, 0.5])('a primary with replicas that serve reads, with --failov
     readonly forSeconds?: number;
     /** n3 is the primary until then. */
     readonly isDeposed?: true;
+    /** Nobody takes writes for so long after the first fault. */
+    readonly electionSeconds?: number;
     readonly promises?: Promises;
   }
 
-  function replicas({ reads, forSeconds = Infinity, isDeposed, promises }: Mistake): Store {
+  function replicas({ reads, forSeconds = Infinity, electionSeconds = 0, isDeposed, promises }: Mistake): Store {
     const store = new Registers();
     let [isHit, hitSeconds] = [false, Infinity];
     return {
@@ -230,6 +232,7 @@ describe.each([0, 0.5])('a primary with replicas that serve reads, with --failov
       answer(f, input, { node, seconds }) {
         if (isHit) hitSeconds = Math.min(hitSeconds, seconds);
         if (f !== 'read' && node !== (isDeposed && !isHit ? 'n3' : 'n1')) throw new DidNotHappen('read-only');
+        if (f !== 'read' && isHit && seconds < hitSeconds + electionSeconds) throw new DidNotHappen('no leader');
         const isStuck = f === 'read' && node === 'n3' && isHit && seconds < hitSeconds + forSeconds;
         if (isStuck && reads === 'fail') throw new DidNotHappen('answered 503');
         return isStuck && reads === 'hang' ? 'hang' : store.answer(f, input);
@@ -243,6 +246,7 @@ describe.each([0, 0.5])('a primary with replicas that serve reads, with --failov
   test.each<[name: string, Mistake, valid: boolean | 'unknown', because: RegExp]>([
     ['all go on', {}, true, /^$/],
     ['a replica refuses for ever', { reads: 'fail' }, false, FAILS],
+    ['a replica refuses for ever, and the writes wait', { reads: 'fail', electionSeconds: 2.8 }, false, FAILS],
     ['a replica hangs for ever', { reads: 'hang' }, false, HANGS],
     ['a replica refuses until it has caught up', { reads: 'fail', forSeconds: 4 }, true, /^$/],
     ['a replica hangs until it has caught up', { reads: 'hang', forSeconds: 4 }, true, /^$/],
