@@ -24,6 +24,8 @@ const ABSENCE = {
 };
 /** Longer outages get at most this share of the time, because a run that is mostly an outage says little. */
 const OUTAGE = { shortMs: 200, share: 0.4 };
+/** Replicas recover slowly if such outages have taken more than this share of the time. */
+const SLOW_SHARE = OUTAGE.share / 2;
 
 export const hasOnlyPoints = ({ words }: Pick<CrashShape, 'words'>): boolean =>
   words.includes('points') || words.includes('kill-then-power');
@@ -74,9 +76,11 @@ class Search {
   /** The number of successes when this phase began. */
   #successes = 0;
   #successesAtRestart = 0;
+  #restarts = 0;
   #outageSinceMs = 0;
-  /** The calm before the next crash counts from this time on. */
-  #earliestMs: number;
+  readonly #startMs: number;
+  /** The sum of the longer outages. */
+  #outagesMs = 0;
   #absent: readonly NodeId[] = [];
   #needsAllNodes = false;
   #awaitsPowerFailure = false;
@@ -84,11 +88,11 @@ class Search {
   constructor(options: Options, context: PointContext) {
     this.#options = options;
     this.#context = context;
-    this.#earliestMs = context.nowMs();
+    this.#startMs = context.nowMs();
   }
 
   choose(event: NodeEvent, unsynced: Unsynced): ChosenCrash | undefined {
-    const { shape, order } = this.#options;
+    const { shape, order, isReplicated } = this.#options;
     const isSelected =
       this.#context.victims.includes(event.node) &&
       namedOrAll(shape.words, NODE_ACTIONS).includes(event.action) &&
@@ -101,7 +105,8 @@ class Search {
     const hasRead = this.#phase === 'serving' || (!isRecovering && event.action === 'write');
     if (this.#awaitsPowerFailure) return hasRead ? this.#crash(event, 'power') : undefined;
     const served = this.#context.successes() - this.#successesAtRestart;
-    const fault = order.pass({ event, unsynced, isRecovering, calm, served });
+    const isSlow = isReplicated && this.#outagesExceed(SLOW_SHARE);
+    const fault = order.pass({ event, unsynced, isRecovering, calm, served, isSlow });
     return fault && this.#crash(event, fault);
   }
 
@@ -109,11 +114,16 @@ class Search {
     const { successes, isReadBack, nowMs } = this.#context;
     if (this.#phase === 'recovering' && successes() > this.#successes) {
       const outageMs = nowMs() - this.#outageSinceMs;
-      if (outageMs > OUTAGE.shortMs) this.#earliestMs += outageMs / OUTAGE.share;
+      if (outageMs > OUTAGE.shortMs) this.#outagesMs += outageMs;
       this.#enter('reading back');
     }
-    if (this.#phase === 'serving' && nowMs() < this.#earliestMs) this.#successes = successes();
+    // The calm before the next crash counts only once the outages are within their share.
+    if (this.#phase === 'serving' && this.#outagesExceed(OUTAGE.share)) this.#successes = successes();
     if (this.#phase === 'reading back' && isReadBack()) this.#enter('serving');
+  }
+
+  #outagesExceed(share: number): boolean {
+    return this.#outagesMs > share * (this.#context.nowMs() - this.#startMs);
   }
 
   #enter(phase: 'recovering' | 'reading back' | 'serving'): void {
@@ -169,12 +179,13 @@ class Search {
   }
 
   #limitAbsence(): void {
-    const absent = this.#absent;
+    const [absent, restart] = [this.#absent, ++this.#restarts];
     if (absent.length === 0) return;
     this.#context.after(ABSENCE.limitMs, () => {
       if (absent !== this.#absent || this.#phase === 'down') return;
       this.#advance();
-      this.#needsAllNodes = this.#phase !== 'serving';
+      // After further crashes in a row, the cluster has not had the whole time.
+      this.#needsAllNodes = this.#phase !== 'serving' && restart === this.#restarts;
       this.#leaveOut([]);
     });
   }

@@ -7,13 +7,19 @@ const RECOVERY = [...'abcdefghij'].map((letter) => `recover-${letter}`);
 const COMPACTION = [...'abcdef'].map((letter) => `compact-${letter}`);
 
 /** A node that appends for each operation, and compacts after 50 operations of one process. */
-function crashesIn(operations: number, seed: number, named: readonly CrashFault[] = []) {
+function crashesIn(operations: number, seed: number, named: readonly CrashFault[] = [], isSlow = false) {
   const order = new PointOrder(named, randomOf(seed));
   const crashes: { kind: string; fault: CrashFault; calm: number }[] = [];
   const crashesAt = (kinds: readonly string[], calm: number) =>
     kinds.some((kind) => {
       const event = { node: 'n1', action: 'write', kind, skip: 0, leadMs: 0 } as const;
-      const fault = order.pass({ event, unsynced: { data: true, names: false }, isRecovering: calm === 0, calm });
+      const fault = order.pass({
+        event,
+        unsynced: { data: true, names: false },
+        isRecovering: calm === 0,
+        calm,
+        isSlow,
+      });
       return fault !== undefined && crashes.push({ kind, fault, calm }) > 0;
     });
   for (let done = 0, calm = 1; done < operations; done++, calm++) {
@@ -74,4 +80,41 @@ test('replicas get each state three times after a longer calm, and their clean s
   });
   expect(crashes.filter(({ fault }) => fault === 'torn')).toHaveLength(3);
   expect(crashes.filter(({ calm }) => calm >= 10).length).toBeGreaterThan(8);
+});
+
+const COMMON = ['log', ...'abcde'];
+
+/** The first crashes of replicas that pass `log` twenty times for each operation, and the other points once. */
+function commonCrashes(seed: number, isSlow: boolean): readonly string[] {
+  const order = new PointOrder(['power'], randomOf(seed), { isReplicated: true });
+  const crashesAt = (kind: string, calm: number) => {
+    // The name of a point has no earlier send.
+    const [unsynced, event] = [
+      { data: true, names: false },
+      { node: 'n1', action: 'send', kind, skip: 0, leadMs: 0 } as const,
+    ];
+    return order.pass({ event, unsynced, isRecovering: false, calm, isSlow }) !== undefined;
+  };
+  const operation = [...Array<string>(19).fill('log'), ...COMMON];
+  return COMMON.map(() => {
+    for (let calm = 1; ; calm++) {
+      const kind = operation.find((one) => crashesAt(one, calm));
+      if (kind !== undefined) return kind;
+    }
+  });
+}
+
+test('slow replicas get each common point before one comes again, in another order in each run', () => {
+  const runsOf = (isSlow: boolean) => Array.from({ length: 40 }, (_, seed) => commonCrashes(seed, isSlow));
+  const runs = runsOf(true);
+  for (const kinds of runs) expect(new Set(kinds)).toEqual(new Set(COMMON));
+  expect(new Set(runs.map(([, second]) => second))).toEqual(new Set('abcde'));
+  expect(new Set(runsOf(false).map(String))).toEqual(new Set([String(COMMON)]));
+});
+
+test('slow replicas get up to six crashes in a row', () => {
+  const text = crashesIn(2_000, 2, [], true)
+    .map(({ calm }) => (calm === 0 ? 'r' : 'l'))
+    .join('');
+  expect([text.includes('rrrrr'), text.includes('rrrrrr')]).toEqual([true, false]);
 });

@@ -29,11 +29,18 @@ const MAX_IN_A_ROW = 3;
  * and each state with un-synced data gets several tries. To pay for that, all sends with a clean disk are one point.
  */
 const REPLICATED = { calm: 10, tries: 3 };
+/**
+ * Replicas that recover slowly leave a run the time for only a few of their points. A series of crashes mostly costs one
+ * election, however long it is, so more come in a row. A common point waits some operations for each rank that it is behind.
+ */
+const SLOW = { inARow: 6, operationsPerRank: 10 };
 
 interface Point {
   /** In the order in which they are tried. */
   readonly faults: readonly CrashFault[];
   readonly isOfRecovery: boolean;
+  /** In [0, 1). It orders points with equally many crashes, so that each run begins with other ones. */
+  readonly tieBreak: number;
   crashes: number;
   isCommon: boolean;
 }
@@ -46,10 +53,13 @@ export interface Moment {
   readonly calm: number;
   /** The same since the recovery, so with the time in which clients read their keys back. Default: `calm`. */
   readonly served?: number;
+  /** The cluster has replicas, and its outages take much of the run. */
+  readonly isSlow?: boolean;
 }
 
 const hasUntriedState = ({ faults, crashes }: Point): boolean => crashes < faults.length;
 const weightOf = (point: Point): number => (hasUntriedState(point) ? 1 / (1 + point.crashes) : 0);
+const rankOf = ({ crashes, tieBreak }: Point): number => crashes + tieBreak;
 
 export class PointOrder {
   readonly #named: readonly CrashFault[];
@@ -88,7 +98,7 @@ export class PointOrder {
     this.#passes.set(point, passes);
     point.isCommon ||= !isRecovering && passes >= COMMON.passes && calm <= passes * COMMON.apart;
     const followsUp = served >= this.#followUp && !this.#needsLongCalm;
-    if ((isRecovering && passes > 1) || !(followsUp || this.#isDue(point, calm))) return undefined;
+    if ((isRecovering && passes > 1) || !(followsUp || this.#isDue(point, moment))) return undefined;
     this.#inARow = calm < CALM.least ? this.#inARow + 1 : 1;
     if (!hasUntriedState(point) && !followsUp) this.#repeats++;
     if (!isRecovering) this.#recovery = [...this.#passes.keys()].filter(({ isOfRecovery }) => isOfRecovery);
@@ -118,20 +128,35 @@ export class PointOrder {
     this.#before.set(node, action === 'send' ? '' : `${action} ${kind} > `);
     const known = this.#points.get(name);
     if (known !== undefined) return known;
-    const point = { faults: this.#faultsAt(moment), isOfRecovery: moment.isRecovering, crashes: 0, isCommon: false };
+    const point = {
+      faults: this.#faultsAt(moment),
+      isOfRecovery: moment.isRecovering,
+      tieBreak: this.#random.fork(name).float(),
+      crashes: 0,
+      isCommon: false,
+    };
     this.#points.set(name, point);
     return point;
   }
 
   /** Each crash at a point makes it wait longer, or less likely, so that those which were tried least come first. */
-  #isDue(point: Point, calm: number): boolean {
+  #isDue(point: Point, { calm, isSlow }: Moment): boolean {
     if (this.#needsLongCalm && calm < CALM.long) return false;
     if (!hasUntriedState(point)) return calm >= this.#patience + point.crashes;
-    if (point.isCommon) return calm >= (this.#isReplicated ? REPLICATED.calm : CALM.least) + point.crashes;
-    if (this.#inARow >= MAX_IN_A_ROW && calm < CALM.least) return false;
+    if (point.isCommon) {
+      const waited = calm - (this.#isReplicated ? REPLICATED.calm : CALM.least) - point.crashes;
+      return waited >= 0 && (!isSlow || waited >= SLOW.operationsPerRank * this.#ranksBehind(point));
+    }
+    if (this.#inARow >= (isSlow ? SLOW.inARow : MAX_IN_A_ROW) && calm < CALM.least) return false;
     const phase = point.isOfRecovery ? 'recovery' : 'load';
     this.#skips[phase] -= weightOf(point);
     return this.#skips[phase] < 0;
+  }
+
+  /** Among the common points that were passed since the last crash. Otherwise each run would take the most frequent ones. */
+  #ranksBehind(point: Point): number {
+    const rivals = this.#passes.keys().filter((one) => one.isCommon && hasUntriedState(one));
+    return rankOf(point) - Math.min(...rivals.map(rankOf));
   }
 
   #beginAgain(): void {
