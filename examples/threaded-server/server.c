@@ -68,12 +68,28 @@ static void apply(struct record record) {
   pthread_mutex_unlock(&table_lock);
 }
 
-static void put(struct record record) {
-  pthread_mutex_lock(&log_lock);
+/* The caller has the lock of the log. */
+static void append(struct record record) {
   require(pwrite(log_file, &record, sizeof record, table.applied * sizeof record) == sizeof record);
   require(!fdatasync(log_file));
   apply(record);
+}
+
+static void put(struct record record) {
+  pthread_mutex_lock(&log_lock);
+  append(record);
   pthread_mutex_unlock(&log_lock);
+}
+
+static int compare_and_set(struct record record, const char *expected) {
+  int is_split = !strcmp(mistake, "split-cas");
+  pthread_mutex_lock(&log_lock);
+  int holds = !strcmp(get(record.key).value, strcmp(expected, "null") ? expected : "");
+  if (holds && !is_split) append(record);
+  pthread_mutex_unlock(&log_lock);
+  /* split-cas: another write may come before put has the lock again. */
+  if (holds && is_split) put(record);
+  return holds;
 }
 
 static void *write_checkpoints(void *unused) {
@@ -101,7 +117,7 @@ static void recover(void) {
   while (pread(log_file, &record, sizeof record, table.applied * sizeof record) == sizeof record) apply(record);
 }
 
-/* GET /KEY and PUT /KEY/VALUE */
+/* GET /KEY, PUT /KEY/VALUE and POST /KEY/EXPECTED/VALUE */
 static void *serve(void *argument) {
   int peer = (long)argument;
   FILE *requests = fdopen(peer, "r");
@@ -109,10 +125,14 @@ static void *serve(void *argument) {
     while (fgets(header, sizeof header, requests) && *header != '\r') continue;
     if (feof(requests) || ferror(requests)) break;
     struct record record = {0};
+    char expected[TEXT];
+    int status = 200;
     if (sscanf(line, "PUT /%31[^/]/%31s", record.key, record.value) == 2) put(record);
+    else if (sscanf(line, "POST /%31[^/]/%31[^/]/%31s", record.key, expected, record.value) == 3)
+      status = compare_and_set(record, expected) ? 200 : 409;
     else if (sscanf(line, "GET /%31s", record.key) == 1) record = get(record.key);
     const char *body = *record.value ? record.value : "null";
-    int size = sprintf(answer, "HTTP/1.1 200 OK\r\ncontent-length: %zu\r\n\r\n%s", strlen(body), body);
+    int size = sprintf(answer, "HTTP/1.1 %d \r\ncontent-length: %zu\r\n\r\n%s", status, strlen(body), body);
     send(peer, answer, size, MSG_NOSIGNAL);
   }
   fclose(requests);
