@@ -26,7 +26,7 @@ import { type DrawnRun, drawRun } from './draws/index.ts';
 import { drawsVictims, hasSimulatedRuns } from './entry.ts';
 import type { Journal } from './journal.ts';
 import { RealLane, type RealTask, withoutNemeses } from './real-lane.ts';
-import { crashRecord, type RunRecord, recordOf, storedPlanOf } from './record.ts';
+import { crashRecord, type RunRecord, recordOf, storedPlanOf, withNewPlaces } from './record.ts';
 import { leastPlayedFirst } from './trial-order.ts';
 
 interface DriveOptions {
@@ -280,7 +280,7 @@ class CampaignDriver {
     const done = { ...runNumber, drawn, plan: made, run: stored?.run ?? null, atMs: this.#atMs };
     if (finished.outcome !== undefined) {
       const outcome = drawsVictims(finished.task) ? outcomeWithAnyVictim(finished.outcome) : finished.outcome;
-      const record = recordOf(done, outcome, this.#watched.situations);
+      const record = withNewPlaces(recordOf(done, outcome, this.#watched.situations), this.#options.journal.records);
       this.#record({ ...record, ...(stored && { without: stored.without }) }, outcome.unstored);
       return;
     }

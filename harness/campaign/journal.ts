@@ -363,6 +363,7 @@ const isRecordShape = object({
   trials: optional(object({ names: listOf(text), begun: whole, failovers: whole })),
   sometimes: optional(byName(whole)),
   crashPoints: optional(byName(whole)),
+  places: optional(object({ reached: listOf(whole), tried: listOf(whole) })),
   losses: optional(object({ lostWrites: whole, oldReads: whole })),
   plannedTrials: optional(texts),
   leaderChanges: optional(whole),

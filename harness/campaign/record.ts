@@ -6,6 +6,7 @@
 import type { Item } from '../../checkers/checker.ts';
 import { familyOf } from '../../nemesis/decisions/decision.ts';
 import { wordsOfTrials } from '../../nemesis/scenarios/trials.ts';
+import type { Places } from '../../nemesis/stalls/threads.ts';
 import { unlessRefused } from '../core/errors.ts';
 import { type JsonObject, stringifyJson } from '../core/json.ts';
 import { targetNamed } from '../definitions/names.ts';
@@ -64,6 +65,8 @@ export interface RunRecord extends RunNumber {
   readonly trials?: TrialCounts;
   /** The number of crashes at each point of the write path that `crash` has seen. */
   readonly crashPoints?: { readonly [point: string]: number };
+  /** The places that threads have passed or were stalled at. A journal leaves out those that its earlier records have. */
+  readonly places?: Places;
   /** What the promise `powerFailureLosesSeconds` has allowed in the runs that tested it. */
   readonly losses?: AllowedLosses;
   /** How often each `sometimes` or `reachable` assertion of the nodes has held. */
@@ -121,6 +124,17 @@ export function shareNames(record: RunRecord): RunRecord {
     held && { held: held.map(sharedName) },
     notReached && { notReached: notReached.map(sharedName) },
   );
+}
+
+/** Each run of a large server reaches thousands of places, and the totals need only their union. */
+export function withNewPlaces(record: RunRecord, earlier: readonly RunRecord[]): RunRecord {
+  const { places } = record;
+  if (places === undefined) return record;
+  const added = (field: keyof Places): readonly number[] => {
+    const known = new Set(earlier.flatMap((one) => one.places?.[field] ?? []));
+    return places[field].filter((place) => !known.has(place));
+  };
+  return { ...record, places: { reached: added('reached'), tried: added('tried') } };
 }
 
 export interface FinishedRun extends RunNumber {

@@ -10,7 +10,13 @@ import { isService } from '../../targets/target.ts';
 import { kindOfRun } from '../core/run-kind.ts';
 import { targetNamed } from '../definitions/names.ts';
 import type { Failure } from '../plan/reproduction/reproduction.ts';
-import { type AllowedLosses, type TrialCounts, trialsAndWarningsIn } from '../runner/trials/trial-counts.ts';
+import {
+  type AllowedLosses,
+  type PlaceCounts,
+  placeCounts,
+  type TrialCounts,
+  trialsAndWarningsIn,
+} from '../runner/trials/trial-counts.ts';
 import { decide } from '../runner/verdict/decide.ts';
 import type { Part } from '../runner/verdict/parts.ts';
 import type { Campaign } from './campaign.ts';
@@ -63,6 +69,8 @@ export interface DrawnTotals {
   readonly trials?: TrialCounts;
   /** The number of crashes at each point of the write path that `crash` has seen. */
   readonly crashPoints?: { readonly [point: string]: number };
+  /** The number of places that the threads have passed under the nemesis `stall`, and of those at which one was stalled. */
+  readonly places?: PlaceCounts;
   /** What the promise `powerFailureLosesSeconds` has allowed in the runs that tested it. */
   readonly losses?: AllowedLosses;
   /** How often each `sometimes` or `reachable` assertion of the nodes has held. */
@@ -133,6 +141,7 @@ export function totalsOf(campaign: Campaign, all: readonly RunRecord[], missing:
   const { parts } = decide(checklistsOf(campaign, records, 'drawn'), demandsOf(campaign, records.length));
   const unjudged = parts.filter(({ kind, state }) => kind === 'nemesis' && state === 'not judged');
   const toothless = [...new Set(unjudged.map(({ name }) => familyOf(name)))];
+  const { places, ...evidence } = trialsAndWarningsIn(records);
   return {
     runs: records.length,
     outcomes,
@@ -155,7 +164,8 @@ export function totalsOf(campaign: Campaign, all: readonly RunRecord[], missing:
     notTried: untriedFamilies(campaign, records, toothless),
     hardlyRun: hardlyRunIn(campaign, records),
     notReached: [...notReachedIn(records), ...missedByTrials(campaign, records)],
-    ...trialsAndWarningsIn(records),
+    ...evidence,
+    ...(places && { places: placeCounts(places) }),
     toothless,
     parts,
     planted: plantedIn(campaign, records),

@@ -6,6 +6,7 @@ import type { MadeWith } from '../core/versions.ts';
 import { count, duration, number, printable, wordsOf } from '../core/wording.ts';
 import { serialWarnings } from '../episodes/serial/verdict.ts';
 import { episodeLines, groupLines, limitLines } from '../episodes/verdict.ts';
+import { type PlaceCounts, placeCounts } from '../runner/trials/trial-counts.ts';
 import { byFamily, hasEffect, type InjectedFaults, type Served, type Tested } from '../runner/verdict/tested.ts';
 import { type AnswerForms, mostFrequent } from '../workloads/api/answer-forms.ts';
 import { type Canvas, labelled, paragraph } from './layout.ts';
@@ -109,6 +110,7 @@ function loadRows(tested: Tested, mark: (text: string) => string): readonly Row[
     ...trialRows(tested.trials),
     ['Faults', did.length === 0 ? 'none' : [...did, ...leaders].join('; ')],
     ...pointRows(tested.crashPoints),
+    ...placeRows(tested.places && placeCounts(tested.places)),
     ...lossRows(tested.losses),
     ['Served', served === undefined ? '' : servedText(served)],
   ];
@@ -141,6 +143,9 @@ export function pointRows(crashPoints: Tested['crashPoints']): readonly Row[] {
   const made = `${number(total)} ${total === 1 ? 'crash' : 'crashes'}`;
   return [['Points', `${count(crashes.length, 'crash points')} seen, ${number(tried)} tried with ${made}`]];
 }
+
+export const placeRows = (places: PlaceCounts | undefined): readonly Row[] =>
+  places ? [['Places', `the load reached ${number(places.reached)}, and stalls tried ${number(places.tried)}`]] : [];
 
 const SHOWN_FORMS = 4;
 

@@ -9,6 +9,7 @@ import type { Item, Validity } from '../../checkers/checker.ts';
 import type { LevelName } from '../../checkers/consistency/levels.ts';
 import { heldLevels } from '../../checkers/consistency/levels.ts';
 import type { Op } from '../../histories/op.ts';
+import type { Places } from '../../nemesis/stalls/threads.ts';
 import { kindOfRun } from '../core/run-kind.ts';
 import { totalProcessorMs } from '../environments/sim/process/thread-time.ts';
 import { serialWarnings } from '../episodes/serial/verdict.ts';
@@ -59,6 +60,8 @@ export interface RunOutcome {
   readonly trials?: TrialCounts;
   /** The number of crashes at each point of the write path that `crash` has seen. */
   readonly crashPoints?: { readonly [point: string]: number };
+  /** The places that the threads have passed under the nemesis `stall`, and those at which one was stalled. */
+  readonly places?: Places;
   /** What the promise `powerFailureLosesSeconds` has allowed in the runs that tested it. */
   readonly losses?: AllowedLosses;
   /** How often each `sometimes` or `reachable` assertion of the nodes has held. */

@@ -124,6 +124,7 @@ const summarySchema = object({
     leaderChanges: number.optional(),
     sometimes: z.record(text, number).optional(),
     crashPoints: z.record(text, number).optional(),
+    places: object({ reached: number, tried: number }).optional(),
     losses: z.object({ lostWrites: number, oldReads: number }).optional(),
     trials: object({ names: z.array(text), begun: number, failovers: number }).optional(),
     warnings: z.record(text, text).optional(),

@@ -17,7 +17,7 @@ import type { Part } from '../../runner/verdict/parts.ts';
 import { shrunkCauseLines } from '../cause.ts';
 import { fitted } from '../episode-fit.ts';
 import { type Canvas, labelled, labelledCommand, labelledPath, paragraph, table } from '../layout.ts';
-import { episodeRows, leaderChangesText, lossRows, neverHeld, pointRows, trialRows } from '../tested.ts';
+import { episodeRows, leaderChangesText, lossRows, neverHeld, placeRows, pointRows, trialRows } from '../tested.ts';
 import { bugCommands, bugCounts, bugFacts, bugRemarks, bugTitle, present, type Row, shortCommit } from './bug-text.ts';
 import { partlyJudgedTexts, partName, type UnjudgedPart, unjudgedParts, untriedParts } from './parts.ts';
 
@@ -208,12 +208,13 @@ function runsText({ outcomes, environments, targets, idleEnvironments }: Totals)
   return [parts.join(', ') || 'none', ...groups].join('; ');
 }
 
-function profileRows({ ways, trials, crashPoints, runsWithout }: Totals, hasDetails: boolean): readonly Row[] {
+function profileRows({ ways, trials, crashPoints, places, runsWithout }: Totals, hasDetails: boolean): readonly Row[] {
   const baselines = new Set(Object.keys(ways).flatMap((way) => baselineName(way)?.replace(IN_REAL_TIME, '') ?? []));
   return present([
     ['First runs', hasDetails && [...baselines].join(', ')],
     ...trialRows(trials),
     ...pointRows(crashPoints),
+    ...placeRows(places),
     ['Mix', hasDetails && mixText(Object.entries(ways).filter(([way]) => baselineName(way) === undefined))],
     [
       'Around',

@@ -39,6 +39,13 @@ type Evidence = {
   readonly warnings?: { readonly [kind: string]: string };
 };
 
+export type PlaceCounts = { readonly [field in keyof Places]: number };
+
+export const placeCounts = ({ reached, tried }: Places): PlaceCounts => ({
+  reached: reached.length,
+  tried: tried.length,
+});
+
 /** The counts of runs under the promise `powerFailureLosesSeconds`. */
 export type AllowedLosses = {
   /** Acknowledged writes that power failures took. */
