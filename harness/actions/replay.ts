@@ -64,7 +64,7 @@ export async function replayAndStore(sought: Sought, options: ReplayOptions): Pr
     .finally(() => pool.close());
   const { counts, nearby, found, failure, passed } = replay;
   if (kept === undefined || counts === undefined) throw new Error('a replay has made no run');
-  if (nearby && found) return concludeWithFound(found, { ...kept, nearby }, options);
+  if (nearby && found) return concludeWithFound({ ...found, hitRate: sought.hitRate }, { ...kept, nearby }, options);
   const shown = withAnyVictim(kept);
   // An unknown run already has the reasons of its own checkers.
   const isTold = Object.values(shown.checkers).some((one) => one.valid !== true && one.because === replay.doubt);
@@ -89,7 +89,7 @@ const weightOf = ({ valid, interrupted }: TestResult): number =>
 
 /** Stores the failing run that the search has found, with its reproduction, in place of the exact run. */
 async function concludeWithFound(
-  { plan, result: first }: Pick<Sought, 'plan'> & { readonly result: TestResult },
+  { plan, result: first, hitRate: earlier }: Pick<Sought, 'plan' | 'hitRate'> & { readonly result: TestResult },
   exact: TestResult & { readonly nearby: Nearby },
   options: ReplayOptions,
 ): Promise<TestResult> {
@@ -114,7 +114,7 @@ async function concludeWithFound(
   }
   const file = run === null ? undefined : reproductionPath(run, placeOfFailure(checkers, failure));
   // The rate in the old file is that of another build, in which the bug may have been much more frequent.
-  const hitRate = { of: 'seed', hits: 1, runs: nearby.seeds } as const;
+  const hitRate = { ...earlier, of: 'seed', hits: 1, runs: nearby.seeds } as const;
   const write = (path: string): void =>
     repeatsOnlyBySeed(plan)
       ? storeSeededFile(path, fileOf({ ...near, history }, failure, hitRate), options)

@@ -115,6 +115,8 @@ export interface DeployRequest extends GivenOptions {
   readonly onMachine?: ((name: string, fingerprint: string) => void) | undefined;
   /** @internal Receives the callers of each stalled thread, the innermost first. */
   readonly onStall?: ((callers: readonly CodeAddress[]) => void) | undefined;
+  /** @internal Receives each watched place once, with its callers. The look at them changes the run. */
+  readonly onPlace?: ((place: number, callers: readonly CodeAddress[]) => void) | undefined;
   /** Receives the status of a running node, at least whenever it has changed. */
   readonly onStatus?: ((node: NodeId, status: NodeStatus) => void) | undefined;
   /** @internal Nothing waits for a status or times it, so the nodes of a calm cluster need not be asked at each look. */

@@ -3,6 +3,7 @@
 import type { Cause, CauseFields, Step } from '../explain/cause/steps.ts';
 import { isOfShrunkRun } from '../explain/cause/stored-cause.ts';
 import { cutTo, fitted, shorterInterleavings } from './episode-fit.ts';
+import { sourcePart } from './held-thread.ts';
 import { interleavingLines, interleavingText } from './interleaving.ts';
 import { type Canvas, paragraph, table } from './layout.ts';
 import { leftOut, listPart, type Part, type Parts, RANK, SCREEN, textPart } from './screen.ts';
@@ -27,6 +28,7 @@ function wholeText(cause: Cause, canvas: Canvas, isVerbose: boolean): string {
   return [
     causeHead(cause, canvas),
     table(STEP_HEAD, rows, { indent: 2 }, canvas),
+    ...(sourcePart(cause.thread, canvas)?.forms.slice(0, 1) ?? []),
     ...(interleaving === undefined ? [] : ['', interleavingText(interleaving, canvas)]),
   ].join('\n');
 }
@@ -61,6 +63,7 @@ export function causeParts(cause: Cause, canvas: Canvas): Parts {
   return [
     textPart(RANK.untested, causeHead(cause, canvas), canvas, 3),
     stepsPart(cause, 'add --verbose', canvas),
+    sourcePart(cause.thread, canvas),
     actions && { rank: RANK.story, forms: [...actions, leftOut('the actions of each request are', canvas)] },
   ];
 }
@@ -81,6 +84,7 @@ export function stepParts(cause: Cause, canvas: Canvas): Parts {
   return [
     paragraph(`${canvas.style.bold('Why it happened')}, in ${run}${proof}`, canvas.width),
     stepsPart(cause, 'see harness inspect', canvas),
+    sourcePart(cause.thread, canvas),
     cause.untold ? paragraph(untoldText(cause.untold), canvas.width, 2) : undefined,
     listPart(RANK.tested, 'statements of the race', marked, canvas),
   ];

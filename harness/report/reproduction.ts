@@ -141,7 +141,7 @@ export function seededShrinkReport(
     runsLine(shrunk, canvas),
     labelled('Fails as', printable(`${failure.checker}: ${failure.because.split('\n', 1)}`), canvas),
     ...(shrunk.stalledThread === undefined ? [] : [labelled('Cause', shrunk.stalledThread, canvas)]),
-    ...(shrunk.lastStall === undefined ? [] : [labelled('Last stall', shrunk.lastStall, canvas)]),
+    ...(shrunk.lastStall === undefined ? [] : [labelled('Likely stall', shrunk.lastStall, canvas)]),
     ...exactLines(shrunk, canvas),
     labelled('Other seeds', `${number(hitRate.hits)} of ${number(hitRate.runs)} fail`, canvas),
     labelledCommand('Replay', replay, canvas),

@@ -37,6 +37,8 @@ export interface RunOptions {
   onHistory?(history: readonly Op[]): void;
   /** @internal Receives the statements and answers of real processes in a run with episodes. */
   readonly onTraffic?: DeployRequest['onTraffic'];
+  /** @internal */
+  readonly onPlace?: DeployRequest['onPlace'];
   /** @internal Texts for which a line of a log counts as a situation, because an acceptance names them. */
   readonly watchedLogs?: readonly string[] | undefined;
   /** @internal A value of `Date.now()` at which the load of a run with trials ends. */

@@ -31,12 +31,12 @@ test.skipIf(reasonWithoutPython())('only a control that fails twice takes the st
   for (const [failingControls, nemesis] of [
     [0, /^stall:late\+place=\d+$/],
     [1, /^stall:late$/],
-    [2, /^stall:late\+ms=0\+place=\d+$/],
+    [2, /^none$/],
   ] as const) {
     let controls = 0;
     vi.mocked(tryRun).mockImplementation(async (tried, _, options) => {
       options?.onHistory?.(history);
-      const passes = tried.nemesis.includes('ms=0') && controls++ >= failingControls;
+      const passes = tried.nemesis === 'none' && controls++ >= failingControls;
       return { ...failed, plan: tried, ...(passes && { valid: true, checkers: {} }) };
     });
     const shrunk = await shrinkSeeded({ ...failed, history }, { target, failure, budget: 0, isFresh: true });

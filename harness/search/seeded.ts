@@ -6,7 +6,7 @@
 import { faultsIn, isHealing } from '../../histories/faults.ts';
 import type { Op } from '../../histories/op.ts';
 import { withSteps } from '../../nemesis/scenarios/scenario.ts';
-import { isStall, lastingStallIn, withAnyPlace } from '../../nemesis/stalls/stall.ts';
+import { isStall, lastingStallIn, placesIn, type RecordedStall } from '../../nemesis/stalls/stall.ts';
 import { StartFailure, unlessRefused } from '../core/errors.ts';
 import type { JsonObject } from '../core/json.ts';
 import { randomOf } from '../core/random.ts';
@@ -16,6 +16,7 @@ import { type Failure, type Size, sizeOf } from '../plan/reproduction/reproducti
 import { planIn } from '../plan/stored-plan.ts';
 import { resolve } from '../plan/test.ts';
 import { failsAs, failureLike, findingOf, provenAtNs } from '../runner/bug/failure.ts';
+import { suspectedStalls, witnessOf } from '../runner/bug/suspected-stalls.ts';
 import { TOLERANCES } from '../runner/bug/symptom.ts';
 import { type Calls, unrepeated } from '../runner/replay/calls.ts';
 import type { TestResult } from '../runner/result.ts';
@@ -53,8 +54,12 @@ export interface ShrunkSeeded {
 /** A cut that leaves more of the load is not worth two more runs. */
 const WORTHWHILE_SHARE = 0.8;
 const SEEDS_OF_SHORT_PLAN = 12;
-/** The length of a run at one place, the places that are tried whatever the effort is, and the controls that must pass. */
-const STALLS = { seconds: 20, sureSuspects: 3, controls: 2 };
+/** The length of a run at one place, the trials that are made whatever the effort is, and the runs that must fail and pass. */
+const STALLS = { seconds: 20, sureTrials: 5, hits: 3, controls: 2 };
+/** Brief stalls hit one place dozens of times in a short run. So the likeliest places get one before any gets a long run. */
+const BRIEF = { seconds: 4, likeliest: 8, triedLonger: 3 };
+
+type FailsWith = (entries: readonly string[], attempt: number, seconds?: number) => Promise<boolean>;
 
 /** Undefined if no run of the present code has failed. */
 export async function shrinkSeeded(original: SeededRun, options: SeededOptions): Promise<ShrunkSeeded | undefined> {
@@ -69,6 +74,21 @@ export async function shrinkSeeded(original: SeededRun, options: SeededOptions):
   await search.verify();
   const isWorse = search.best.calls?.isExact === false && isFresh && original.calls?.isExact === true;
   return { ...search.result, ...(isWorse && { smallest: original }) };
+}
+
+/** Takes the stalls in the order of suspicion. */
+function placeTrials(stalls: readonly RecordedStall[]) {
+  const suspects = [...Map.groupBy(stalls, ({ alone }) => alone).values()].flatMap((same) => same.slice(0, 1));
+  const first = suspects.map((stall) => ({
+    stall,
+    seconds: stall.form === 'brief' ? BRIEF.seconds : STALLS.seconds,
+    firstSeed: 0,
+  }));
+  const longer = first
+    .slice(0, BRIEF.triedLonger)
+    .filter(({ seconds }) => seconds < STALLS.seconds)
+    .map(({ stall }) => ({ stall, seconds: STALLS.seconds, firstSeed: 2 * STALLS.hits }));
+  return first.toSpliced(BRIEF.likeliest, 0, ...longer);
 }
 
 class SeededSearch {
@@ -104,50 +124,62 @@ class SeededSearch {
     while (seconds >= 1 && (await cut(seconds)) && this.#mayGoOn()) seconds /= 2;
   }
 
-  /**
-   * Looks for one place whose stalls are enough, from the last stall backwards. It must fail with two seeds, and two runs
-   * with the same kills or pauses but without stalls must pass, because a failure that needs none would blame any place.
-   * Returns whether the plan has to keep its stalls.
-   */
+  /** Looks for one place whose stalls are enough. Returns whether the plan has to keep its stalls. */
   async findsStall(): Promise<boolean> {
     const original = this.best;
-    const { plan } = original;
-    const hasStall = (): boolean => this.#faults.some(({ event }) => lastingStallIn(event));
-    if (withAnyPlace(plan.nemesis) !== plan.nemesis) return hasStall();
-    const stalls = this.#faults.flatMap(({ event }) => lastingStallIn(event) ?? []).reverse();
+    const { plan, checkers } = original;
+    if (placesIn(plan.nemesis).length === 1) return this.#hasStall;
+    const ranked = suspectedStalls(this.#faults, witnessOf(findingOf(checkers, this.#options.failure)));
     const others = plan.nemesis.split(',').filter((entry) => !isStall(entry));
-    const failsWith = (entries: readonly string[], attempt = 0): Promise<boolean> => {
-      const timeLimitSeconds = Math.min(plan.timeLimitSeconds, STALLS.seconds);
-      const wanted = { nemesis: entries.join(',') || 'none', seed: plan.seed + attempt, timeLimitSeconds };
-      return this.fails({ ...plan, ...wanted, failFast: true }, { mayGrow: true });
-    };
-    const suspects = stalls.filter(({ alone }, at) => stalls.findIndex((one) => one.alone === alone) === at);
-    for (const [tried, { alone: suspect, control }] of suspects.entries()) {
-      if (tried >= STALLS.sureSuspects && !this.#mayGoOn()) break;
-      const hits = async (attempt: number) => (await failsWith([suspect, ...others], attempt)) && hasStall();
-      if (!((await hits(0)) && ((await hits(1)) || (await hits(2))))) {
+    for (const [tried, trial] of placeTrials(ranked.flatMap(({ event }) => lastingStallIn(event) ?? [])).entries()) {
+      if (tried >= STALLS.sureTrials && !this.#mayGoOn()) break;
+      const { stall, seconds, firstSeed } = trial;
+      const failsWith: FailsWith = (entries, attempt, most = seconds) => {
+        const timeLimitSeconds = Math.min(plan.timeLimitSeconds, most);
+        const wanted = { nemesis: entries.join(',') || 'none', seed: plan.seed + firstSeed + attempt };
+        return this.fails({ ...plan, ...wanted, timeLimitSeconds, failFast: true }, { mayGrow: true });
+      };
+      if (!(await this.#failsOften([stall.alone, ...others], failsWith))) {
         this.best = original;
         continue;
       }
-      const [aimed, passes] = [this.best, this.#passes + STALLS.controls];
-      for (let attempt = 0; attempt < 2 * STALLS.controls && this.#passes < passes; attempt++) {
-        if (!(await failsWith([control, ...others], attempt))) continue;
+      const [aimed, control] = [this.best, await this.#control([...stall.control, ...others], failsWith)];
+      if (control === 'fails') return false;
+      if (control !== 'passes') {
+        this.best = original;
         // A race can also happen by chance. A plan that hits it so rarely could never confirm a repair.
-        if (await failsWith([control, ...others], attempt + 1)) return false;
-        this.best = original;
-        return true;
+        return control === 'fails once';
       }
-      if (this.#passes < passes) {
-        this.best = original;
-        return false;
-      }
-      if (others.length > 0 && (await failsWith([suspect])) && !hasStall()) this.best = aimed;
-      // The run still ends at its violation. Other seeds search all places again, and need the whole time for that.
-      if (plan.timeLimitSeconds > STALLS.seconds)
+      if (others.length > 0 && (await failsWith([stall.alone], 0)) && !this.#hasStall) this.best = aimed;
+      // The run still ends at its violation. Other seeds search more places, and need the whole time for that.
+      if (plan.timeLimitSeconds > seconds)
         await this.fails({ ...this.best.plan, timeLimitSeconds: plan.timeLimitSeconds });
       return true;
     }
     return false;
+  }
+
+  /** The first seed has to fail, because most places are innocent. */
+  async #failsOften(entries: readonly string[], failsWith: FailsWith): Promise<boolean> {
+    for (let [hits, misses] = [0, 0]; hits < STALLS.hits;) {
+      if ((await failsWith(entries, hits + misses)) && this.#hasStall) hits++;
+      else if (hits === 0 || ++misses === STALLS.hits) return false;
+    }
+    return true;
+  }
+
+  /** Runs the same kills or pauses without stalls, because a failure that needs none would blame any place. */
+  async #control(entries: readonly string[], failsWith: FailsWith) {
+    const passes = this.#passes + STALLS.controls;
+    for (let attempt = 0; attempt < 2 * STALLS.controls && this.#passes < passes; attempt++) {
+      if (await failsWith(entries, attempt, STALLS.seconds))
+        return (await failsWith(entries, attempt + 1, STALLS.seconds)) ? 'fails' : 'fails once';
+    }
+    return this.#passes < passes ? 'undecided' : 'passes';
+  }
+
+  get #hasStall(): boolean {
+    return this.#faults.some(({ event }) => lastingStallIn(event));
   }
 
   /** Tries the nemeses of the last faults alone, in half of the time. The same seed comes first. */

@@ -14,12 +14,15 @@ export interface Frame {
   readonly function?: string;
   readonly file?: string;
   readonly line?: number;
+  /** The source at this line, and for the innermost frame of the user's code also around it. */
+  readonly excerpt?: { readonly firstLine: number; readonly lines: readonly string[] };
 }
 
 /** In the order of the stalls. Each begins with its innermost frame. */
 export type Stacks = readonly (readonly Frame[])[];
 
-const source = { function: optional(text), file: optional(text), line: optional(whole) };
+const excerpt = optional(object({ firstLine: whole, lines: listOf(text) }));
+const source = { function: optional(text), file: optional(text), line: optional(whole), excerpt };
 const isFile = object({ stacks: listOf(listOf(object({ program: text, address: text, ...source }))) });
 
 const pathOf = (run: string): string => join(run, 'stalls.json');

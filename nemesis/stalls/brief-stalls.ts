@@ -5,10 +5,11 @@
 import { logUniform } from '../aiming/victims.ts';
 import type { PointContext } from '../nemesis.ts';
 import { BriefOrder, startOfTurn } from './brief-order.ts';
-import { kindOfPlace, kindsFor, type Passage, type Stall, type ThreadFaults } from './threads.ts';
+import { kindOfPlace, kindsFor, onlyOf, type Passage, type Stall, type ThreadFaults } from './threads.ts';
 
 export interface BriefOptions {
-  readonly place: number | undefined;
+  /** If empty, all. */
+  readonly places: readonly number[];
   readonly ms: number | undefined;
   readonly turn: number | undefined;
 }
@@ -77,18 +78,21 @@ export class BriefStalls {
   }
 
   #watch(): void {
-    const { place } = this.#options;
+    const { places } = this.#options;
+    const passed = (passage: Passage): number => this.#passed(passage);
     this.#means.threads.watch({
       nodes: this.#context.victims,
-      kinds: kindsFor(place),
-      onlyPlace: place,
-      passed: (passage) => this.#passed(passage),
+      kinds: kindsFor(places),
+      onlyPlace: onlyOf(places),
+      passed,
     });
   }
 
   #passed({ node, place, stall }: Passage): number {
     const { random, victims, isOver } = this.#context;
-    if (isOver() || (this.#options.place === undefined && !this.#order.isDue(place))) return Infinity;
+    const { places } = this.#options;
+    if (isOver() || (places.length > 0 && !places.includes(place))) return Infinity;
+    if (places.length !== 1 && !this.#order.isDue(place)) return Infinity;
     // The node that passes a place first would always be the leader.
     if (this.#take === undefined || (victims.length > 1 && random.chance(0.5))) return POLL_MS;
     this.#take({ ...stall(), node, place });
@@ -124,7 +128,7 @@ export class BriefStalls {
   async #maybeOutlastTimers(place: number, startMs: number): Promise<void> {
     const { random, nowMs, oldestCallMs } = this.#context;
     // Shrinking must be able to confirm a place that needs a long stall.
-    const isAimed = this.#options.place !== undefined;
+    const isAimed = this.#options.places.length > 0;
     const hasTime = (kind: keyof typeof LONG_SHARES): boolean =>
       this.#longMs[kind] + FIRST_LONG_MS <= LONG_SHARES[isAimed ? 'unnoticed' : kind] * this.#spentMs;
     const turns = this.#unnoticed.get(place) ?? 0;

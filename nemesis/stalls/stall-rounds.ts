@@ -9,7 +9,7 @@ import { logUniform } from '../aiming/victims.ts';
 import type { PointContext } from '../nemesis.ts';
 import { type BriefOptions, BriefStalls } from './brief-stalls.ts';
 import { PlaceOrder, type Round } from './place-order.ts';
-import { kindsFor, type Stall, type ThreadFaults } from './threads.ts';
+import { kindsFor, onlyOf, type Stall, type ThreadFaults } from './threads.ts';
 
 export const FORMS = ['late', 'kill', 'freeze', 'brief'] as const;
 export type StallForm = (typeof FORMS)[number];
@@ -60,7 +60,7 @@ export class StallRounds {
   /** Never resolves, because no wait ends after the load. */
   async run(): Promise<never> {
     const { random, victims, everyMs = 0, nowMs, hasFiles } = this.#context;
-    const { forms: named, place } = this.#options;
+    const { forms: named, places } = this.#options;
     const fits = {
       late: true,
       brief: true,
@@ -70,7 +70,7 @@ export class StallRounds {
     const forms = (named.length > 0 ? named : FORMS).filter((form) => fits[form]);
     await this.#awaitService();
     if (forms.join() === 'brief' && everyMs === 0) await this.#brief.run(Infinity);
-    await this.#awaitStall(this.#order.firstRound(kindsFor(place)), victims, ROUND_MS.first);
+    await this.#awaitStall(this.#order.firstRound(kindsFor(places)), victims, ROUND_MS.first);
     for (;;) {
       const [form, sinceMs] = [random.pick(forms), nowMs()];
       if (form === 'brief') await this.#brief.run(everyMs === 0 ? ROUND_MS.brief : 0);
@@ -86,7 +86,8 @@ export class StallRounds {
   }
 
   #nextStall(form: SingleForm): Promise<Stall | undefined> {
-    const [{ random, victims, view }, { place }] = [this.#context, this.#options];
+    const [{ random, victims, view }, { places }] = [this.#context, this.#options];
+    const place = places.length > 1 ? random.pick(places) : places[0];
     const [{ primaries }, wantsLeader] = [view(), random.chance(LEADER_SHARES[form])];
     const withRole = victims.filter((node) => primaries.includes(node) === wantsLeader);
     const fitting = withRole.length > 0 ? withRole : victims;
@@ -106,7 +107,7 @@ export class StallRounds {
       this.#threads.watch({
         nodes,
         kinds,
-        onlyPlace: this.#options.place,
+        onlyPlace: onlyOf(this.#options.places),
         passed({ node, place, stall }) {
           const waitMs = stalled !== undefined || isOver() ? Infinity : startMs + dueMs(place) - nowMs();
           // The node takes a breakpoint away if its places are not due in this round.

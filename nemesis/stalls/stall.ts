@@ -23,6 +23,8 @@ const NUMBERS = {
   place: [1, LOCK_PLACES.last, 'the number of a place'],
   turn: [0, 1_000_000_000, 'the number of a run'],
 } as const;
+/** As in `place=12/345`. */
+const FURTHER_PLACES = /(?<=place=\d+)(?:\/[1-9]\d*)+/;
 /** The thread resumes at once, so only the kills and pauses remain. */
 const NO_TIME = 'ms=0';
 const ORDINARY = { late: ['pause'], kill: ['pause', KILL], freeze: ['pause'], brief: ['pause'] };
@@ -53,11 +55,10 @@ export const stall: BuiltInFamily<Needs> = {
     return named.length === 0 ? undefined : named.flatMap((form) => ORDINARY[form]);
   },
   of(text) {
-    const shape = parseShape(text, { family: STALL, words: FORMS, numbers: NUMBERS });
-    const { place, ms, turn } = shape?.numbers ?? {};
-    return (
-      shape && stallNemesis(text === undefined ? STALL : `${STALL}:${text}`, { forms: shape.words, place, ms, turn })
-    );
+    const shape = parseShape(text?.replace(FURTHER_PLACES, ''), { family: STALL, words: FORMS, numbers: NUMBERS });
+    const name = text === undefined ? STALL : `${STALL}:${text}`;
+    const { ms, turn } = shape?.numbers ?? {};
+    return shape && stallNemesis(name, { forms: shape.words, places: placesIn(name), ms, turn });
   },
 };
 
@@ -71,7 +72,7 @@ function stallNemesis(name: string, options: RoundOptions): Nemesis<Needs> {
     ...(options.forms.join() === 'freeze' && { fewestNodes: 2 }),
     bites: 'threads stalled',
     noEffectAdvice:
-      options.place === undefined
+      options.places.length === 0
         ? 'Stalls begin after a second of load: raise --time-limit.'
         : 'The number of a place holds only for one build: leave out place.',
     points: {
@@ -100,9 +101,11 @@ export interface RecordedStall {
   readonly node: string;
   readonly where: string;
   readonly place: number;
-  /** The nemesis that makes only such stalls, and the one with the same faults but no stall. */
+  readonly form: StallForm;
+  /** The nemesis that makes only such stalls. */
   readonly alone: string;
-  readonly control: string;
+  /** The one with the same kills or pauses but no stall, if the form has any. */
+  readonly control: readonly string[];
 }
 
 /**
@@ -129,8 +132,9 @@ export function stallIn({ family, nemesis, decision }: FaultEvent): RecordedStal
   if (family !== STALL || form === undefined || typeof number !== 'number' || typeof place !== 'number')
     return undefined;
   const alone = nameWith(form, ...otherWords(nemesis, false), `place=${place}`);
-  const control = nameWith(form, ...otherWords(nemesis, true), NO_TIME, `place=${place}`);
-  return { number, node: String(nodes), where: String(where), place, alone, control };
+  const hasOtherFaults = form === 'kill' || form === 'freeze';
+  const control = hasOtherFaults ? [nameWith(form, ...otherWords(nemesis, true), NO_TIME, `place=${place}`)] : [];
+  return { number, node: String(nodes), where: String(where), place, form, alone, control };
 }
 
 /** For its start and its end. */
@@ -159,9 +163,28 @@ export const isStall = (entry: string): boolean => familyOf(entry.replace(/@.*/,
 export const isLastingStall = (entry: string): boolean =>
   isStall(entry) && !wordsOf(entry.replace(/@.*/, '')).includes(NO_TIME);
 
-/** Takes the value of `--nemesis`. The result also tests another build, whose places have other numbers. */
-export const withAnyPlace = (nemeses: string): string =>
+/** These functions take the value of `--nemesis`. */
+export const placesIn = (nemeses: string): readonly number[] =>
   nemeses
     .split(',')
-    .map((entry) => (isStall(entry) ? entry.replace(/place=\d+\+|[:+]place=\d+(?=@|$)/, '') : entry))
+    .filter(isStall)
+    .flatMap((entry) => /[:+]place=([^+@]+)/.exec(entry)?.[1]?.split('/').map(Number) ?? []);
+
+/** The result also tests another build, whose places have other numbers. */
+export const withAnyPlace = (nemeses: string): string =>
+  changed(nemeses, (entry) => entry.replace(/place=[\d/]+\+|[:+]place=[\d/]+(?=@|$)/, ''));
+
+export const withPlaces = (nemeses: string, places: readonly number[]): string =>
+  changed(withAnyPlace(nemeses), (entry) =>
+    entry.replace(/^[^@]+/, (name) => nameWith(...wordsOf(name), `place=${places.join('/')}`)),
+  );
+
+/** Only brief stalls watch all places all the time. */
+export const surveyOf = (nemeses: string): string =>
+  changed(nemeses, (entry) => nameWith('brief', ...otherWords(entry.replace(/@.*/, ''), true)));
+
+const changed = (nemeses: string, change: (stall: string) => string): string =>
+  nemeses
+    .split(',')
+    .map((entry) => (isStall(entry) ? change(entry) : entry))
     .join(',');

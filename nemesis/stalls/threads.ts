@@ -12,9 +12,11 @@ export const LOCK_PLACES = { first: 2 ** 30, last: 2 ** 39 } as const;
 export const kindOfPlace = (place: number): PlaceKind =>
   place >= LOCK_PLACES.first ? 'lock' : (PLACE_KINDS[place % PLACE_KINDS.indexOf('lock')] ?? 'call');
 
-/** What a watch needs for this place, or else for all. */
-export const kindsFor = (place: number | undefined): readonly PlaceKind[] =>
-  place === undefined ? PLACE_KINDS : [kindOfPlace(place)];
+/** What a watch needs for these places, or for all if the list is empty. */
+export const kindsFor = (places: readonly number[]): readonly PlaceKind[] =>
+  PLACE_KINDS.filter((kind) => places.length === 0 || places.some((place) => kindOfPlace(place) === kind));
+
+export const onlyOf = (places: readonly number[]): number | undefined => (places.length === 1 ? places[0] : undefined);
 
 /** The numbers of the places that threads have passed while they were watched, and of those that had a stall. They ascend. */
 export type Places = { readonly reached: readonly number[]; readonly tried: readonly number[] };

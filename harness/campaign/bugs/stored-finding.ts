@@ -54,7 +54,9 @@ const isFinding = object({
   seed: optional(number),
   beside: optional(text),
   isSuccessor: optional(boolean),
-  hitRate: optional(object({ of: (value) => value === 'seed', hits: whole, runs: whole })),
+  hitRate: optional(
+    object({ of: (value) => value === 'seed', hits: whole, runs: whole, stalledIn: optional(listOf(text)) }),
+  ),
   calls: optional(areCalls),
 });
 

@@ -65,6 +65,7 @@ test.each([
   ['stall:late+kill', 'stall:kill+place=7', true],
   ['stall:late+kill', 'stall:kill+ms=0', true],
   ['stall', 'stall:freeze+place=7', true],
+  ['stall:brief', 'stall:brief+place=7/8/9', true],
   ['stall:late', 'stall:late+ms=9000', false],
   ['stall:late', 'stall:kill+place=7', false],
   ['partition', 'stall:late', false],

@@ -32,7 +32,7 @@ import { type Observation, observationOf, type Told } from './observed-title.ts'
 import { type Evidence, faultsAt, type Trail, trailOf } from './observed-trail.ts';
 import { unknownOutcomeText } from './operation-text.ts';
 import { faultsUntil, type PictureMessage, type PictureState, statesUntil } from './picture.ts';
-import { neededStall, type StalledThreads, stallText, withStall } from './stalled-threads.ts';
+import { overtakenText, type StalledThreads, type Suspect, stallText, suspectOf } from './stalled-threads.ts';
 import type { Cause } from './steps.ts';
 import { witnessPhrase } from './witness-phrase.ts';
 
@@ -102,7 +102,8 @@ export function observedCause(recorded: Recorded): Cause | undefined {
   );
   // Messages show what became of a write. Without them, the faults at its time are the best clue.
   const missed = wrong && !messages ? shown.find(({ attempt }) => attempt.toNs < wrong.fromNs)?.attempt : undefined;
-  const ofCluster = clusterSteps({ ...run, span, seen, faults: effective, lossesNs, missed });
+  const suspect = suspectBefore(span.toNs, run, attempts);
+  const ofCluster = clusterSteps({ ...run, span, suspect, seen, faults: effective, lossesNs, missed });
   const events = [
     ...ofCluster,
     ...quotes(
@@ -122,13 +123,17 @@ export function observedCause(recorded: Recorded): Cause | undefined {
   const steps = [...events, ...ofOperations, ...ofMessages];
   const arrivals = ofMessages.flatMap(({ arrows = [] }) => arrows.map(({ sentNs, arrivedNs = sentNs }) => arrivedNs));
   const endNs = Math.max(1, ...times.filter(Number.isFinite), ...arrivals);
-  return causeOf(run, steps, seen, endNs);
+  return causeOf({ ...run, suspect }, steps, seen, endNs);
 }
+
+const suspectBefore = (endNs: number, { faults, story, threads }: Run, attempts: readonly Attempt[]) =>
+  suspectOf({ faults: faults.filter(({ fromNs }) => fromNs <= endNs), witness: story.witness, attempts, threads });
 
 interface Run extends Recorded {
   readonly nodes: readonly string[];
   readonly reigns: Reigns;
   readonly faults: readonly ToldFault[];
+  readonly suspect?: Suspect<ToldFault> | undefined;
 }
 
 /** For a violation without operations, such as a failed node or a cluster that does not recover. */
@@ -151,7 +156,8 @@ function causeInLogs(run: Run): Cause | undefined {
     { operations: [], reigns: [], timesNs },
   ];
   const quoted = quotes(run, span, named);
-  const hasPlace = story.diskLoss !== undefined || run.faults.some(({ event }) => lastingStallIn(event));
+  const suspect = suspectBefore(timeNs, run, attemptsOf(history));
+  const hasPlace = story.diskLoss !== undefined || suspect !== undefined;
   if (quoted.length === 0 && timesNs.length === 0 && !hasPlace) return undefined;
   const violation = { timeNs, node: named[0], text: story.headline, isViolation: true } as const;
   const stuck = run.states.findLast(
@@ -159,8 +165,8 @@ function causeInLogs(run: Run): Cause | undefined {
   );
   const states = run.states.map((state) => (state === stuck ? { ...state, role: 'not ready' } : state));
   return causeOf(
-    { ...run, states },
-    [...clusterSteps({ ...run, span, seen, lossesNs: [] }), ...quoted, violation],
+    { ...run, states, suspect },
+    [...clusterSteps({ ...run, span, suspect, seen, lossesNs: [] }), ...quoted, violation],
     seen,
     timeNs,
   );
@@ -205,16 +211,14 @@ function quotes(
 function causeOf(run: Run, chosen: readonly ObservedStep[], seen: Observation, endNs: number): Cause {
   const { story, nodes, states, reigns, faults } = run;
   const steps = chosen.toSorted((a, b) => a.timeNs - b.timeNs);
-  const stall = neededStall(
-    faults.filter(({ decidedNs }) => decidedNs < endNs),
-    run.threads,
-  );
+  const { thread } = run.suspect ?? {};
   return {
-    cause: (stall && stallText(stall, run.threads)?.short) ?? seen.title ?? seen.symptom ?? story.headline,
+    cause: thread?.isConfirmed ? thread.sentence : (seen.title ?? seen.symptom ?? story.headline),
     kind: seen.kind ?? story.kind,
     symptom: seen.symptom ?? story.headline,
     isRecorded: true,
     ...(story.diskLoss && { diskLoss: story.diskLoss }),
+    ...(thread && { thread }),
     ...(run.connections && { isSeeded: true }),
     steps: steps.map(({ timeNs, untilNs = timeNs, node, text, isViolation, isBackground }) => ({
       timeMs: nsToMs(timeNs),
@@ -282,7 +286,7 @@ function follow(evidence: Evidence): Followed {
   return { operations, steps: [...steps, ...notes], lossesNs };
 }
 
-interface Surroundings extends Pick<Run, 'states' | 'story' | 'nodes' | 'threads' | 'connections'> {
+interface Surroundings extends Pick<Run, 'states' | 'story' | 'nodes' | 'suspect' | 'connections'> {
   /** From the first operation that is shown to the wrong answer. */
   readonly span: { readonly fromNs: number; readonly toNs: number };
   readonly seen: Observation;
@@ -311,8 +315,13 @@ function clusterSteps(surroundings: Surroundings): readonly ObservedStep[] {
   // Beside the power failure that fits, the earlier crashes of a single node would only distract.
   const isEarlier = ({ toNs }: ToldFault): boolean =>
     nodes.length === 1 && fitting.some(({ decidedNs }) => toNs < decidedNs);
-  const shown = withStall([...near.filter((fault) => !isEarlier(fault)), ...fitting], begun, surroundings.threads);
-  const untold = missed === undefined ? [] : during.filter((fault) => !shown.includes(fault));
+  const shown = withStall(
+    [...near.filter((fault) => !isEarlier(fault)), ...fitting],
+    begun,
+    surroundings.suspect?.fault,
+  );
+  const untold =
+    missed === undefined ? [] : during.filter((fault) => !shown.includes(fault) && !lastingStallIn(fault.event));
   const sinceNs = Math.min(span.fromNs, ...shown.map(({ fromNs }) => fromNs));
   const isWithin = (timeNs: number): boolean => timeNs >= sinceNs && timeNs <= span.toNs;
   const elected = reigns.all.filter(({ isPromoted, fromNs }) => isPromoted && isWithin(fromNs));
@@ -332,6 +341,12 @@ function clusterSteps(surroundings: Surroundings): readonly ObservedStep[] {
   ];
 }
 
+/** A run has hundreds of stalls. Only the suspect is told, with its kill or pause. */
+function withStall(shown: readonly ToldFault[], all: readonly ToldFault[], stall?: ToldFault): readonly ToldFault[] {
+  const during = all.filter(({ decidedNs }) => stall && decidedNs >= stall.decidedNs && decidedNs <= stall.toNs);
+  return [...new Set([...during, ...shown])].filter((fault) => fault === stall || !lastingStallIn(fault.event));
+}
+
 /** The faults in force during a write, the next one, and the next that stops nodes, which may forget the write. */
 function faultsOfWrite(write: Attempt, faults: readonly ToldFault[]): readonly ToldFault[] {
   const active = faults.filter(({ decidedNs, toNs }) => decidedNs <= write.toNs && toNs >= write.fromNs);
@@ -344,10 +359,13 @@ function faultsOfWrite(write: Attempt, faults: readonly ToldFault[]): readonly T
 const faultAt = (timeNs: number, { faults, span }: Surroundings): ToldFault | undefined =>
   faults.findLast((fault) => fault.fromNs <= span.toNs && fault.decidedNs <= timeNs);
 
-function faultSteps(fault: ToldFault, { faults, span, states, threads, connections }: Surroundings): ObservedStep[] {
+function faultSteps(fault: ToldFault, { faults, span, states, suspect, connections }: Surroundings): ObservedStep[] {
   const { decidedNs, fromNs, endingNs, toNs, text } = fault;
-  const stall = stallText(fault, threads);
-  if (stall !== undefined) return [{ timeNs: decidedNs, text: stall.whole }];
+  if (fault === suspect?.fault) {
+    const [start, overtaken] = [{ timeNs: decidedNs, text: stallText(suspect.thread) }, overtakenText(suspect.thread)];
+    const end = { timeNs: toNs, text: `The thread resumes. ${overtaken}`, isBackground: true } as const;
+    return overtaken && toNs <= span.toNs ? [start, end] : [start];
+  }
   const nodes = states.map(({ node }) => node);
   const sentence = (clause: string): string => `${capitalize(clause, nodes)}.`;
   const [start, over] = [{ timeNs: decidedNs, untilNs: fromNs, text: sentence(text) }, endText(fault, faults)];

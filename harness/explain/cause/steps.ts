@@ -22,6 +22,7 @@ import { operationsOf, type Telling, tellingOf } from './operations.ts';
 import { type Picture, pictureOf } from './picture.ts';
 import { choose } from './rules.ts';
 import { type Interleaving, interleavingOf } from './services/interleaving.ts';
+import type { HeldThread } from './stalled-threads.ts';
 import { stuckIn } from './stuck.ts';
 import { standstill, standstillOfMajority, titleOf, type WrongState } from './title.ts';
 import { type Trace, trace } from './trace.ts';
@@ -48,6 +49,8 @@ export interface Cause {
   readonly picture: Picture;
   /** The power failure that fits the violation best, in the run of the steps. */
   readonly diskLoss?: DiskLoss;
+  /** @internal For unchanged programs: the stall that fits the violation best. */
+  readonly thread?: HeldThread;
   /** For a Node.js service: what its code did for each request. */
   readonly interleaving?: Interleaving | undefined;
   /** The steps were recorded from real processes, so nothing proves that the failure needs each one. */

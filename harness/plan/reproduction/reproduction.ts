@@ -74,6 +74,8 @@ export interface HitRate {
   readonly of: 'schedule' | 'seed';
   readonly hits: number;
   readonly runs: number;
+  /** For a confirmed stall: its function, and then its callers. Most seeds had their stalls there, and those of a replay do, too. */
+  readonly stalledIn?: readonly string[];
 }
 
 /** The fields of a plan that shrinking changes. */

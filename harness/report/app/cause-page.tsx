@@ -19,6 +19,7 @@ import { Command, SchemeButton } from './parts.tsx';
 import { savePicture } from './save-picture.tsx';
 import { StateLegend, signsOf } from './state-legend.tsx';
 import { Stalled } from './story-lists.tsx';
+import { ThreadFigure } from './thread-figure.tsx';
 import { replayOf } from './verdicts-panel.tsx';
 import { RecordedViolation, ViolationFigure } from './violation-figure.tsx';
 import { count, lengthOf, number } from './words.ts';
@@ -91,6 +92,7 @@ export function CausePage({ report, cause, onWholeRun }: CausePageProps) {
         </div>
         {interleaving !== undefined && !hasStatements && violation}
         {interleaving !== undefined && <InterleavingTable interleaving={interleaving} />}
+        <ThreadFigure thread={cause.thread} />
         <div class="story">
           <div>
             {(interleaving === undefined || hasStatements) && violation}

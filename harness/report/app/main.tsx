@@ -6,6 +6,7 @@ import './style.css';
 import './cause.css';
 import './violation.css';
 import './disk.css';
+import './thread.css';
 import './node-panel.css';
 import type { Report } from '../html/data.ts';
 import { CausePage } from './cause-page.tsx';

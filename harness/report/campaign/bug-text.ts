@@ -62,7 +62,7 @@ export function bugNeeds(bug: Bug): readonly Row[] {
   const needed = [...settingTexts(settings), ...(isShrunk ? faultsOf(bug) : [])];
   return present([
     ['Stall', bug.stalledThread],
-    ['Last stall', bug.lastStall],
+    ['Likely stall', bug.lastStall],
     ['Disk', bug.diskLoss?.sentences.join(' ')],
     ['Needs', needed.length > 0 && joinNames(needed)],
   ]);

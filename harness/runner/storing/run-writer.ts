@@ -39,7 +39,7 @@ import type { MadeWith } from '../../core/versions.ts';
 import { AS_REQUESTED } from '../../core/wording.ts';
 import { promiseOf } from '../../definitions/promises/promise.ts';
 import type { ClusterObserver, CodeAddress, DropReason, RunClock } from '../../environments/environment.ts';
-import { symbolized } from '../../environments/sim/binaries/stack/symbols.ts';
+import { withExcerpts } from '../../environments/sim/binaries/stack/excerpts.ts';
 import { longestRttMs } from '../../environments/zones.ts';
 import { nodeNames, type TestPlan } from '../../plan/plan.ts';
 import type { Test } from '../../plan/test.ts';
@@ -294,7 +294,7 @@ export class RunWriter {
     const connections = this.#trace?.connections?.log();
     if (connections !== undefined) this.#tryTo(() => writeConnections(directory.path, connections));
     if (this.#stalls.length > 0 && result.valid !== true)
-      this.#tryTo(() => writeStalls(directory.path, symbolized(this.#stalls)));
+      this.#tryTo(() => writeStalls(directory.path, withExcerpts(this.#stalls)));
   }
 
   close(): void {

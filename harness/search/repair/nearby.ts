@@ -26,6 +26,7 @@ import { checkingOptions, tryCandidate } from '../search.ts';
 import { CALM_GAP_MS, calmPlan, type Ending, endingsIn, suspects, tookEffect } from './calm-run.ts';
 import { type Measuring, measureHitRate } from './hit-rate.ts';
 import { doubtOfUnserved } from './late-recovery.ts';
+import { type AimedStalls, aimedStalls, lostPlaceDoubt } from './stall-places.ts';
 import { timedPlan } from './timed-faults.ts';
 import { type Found, type NearbyOptions, type PlanAt, Tries } from './tries.ts';
 import { type Pace, variationOf } from './variations.ts';
@@ -106,14 +107,23 @@ const variationsOf =
     return { ...variationOf(of, pace, random), ...(stream === 'hit rate' && { seed: random.int(2 ** 31) }) };
   };
 
+/** Half a repair can move a race to another function, so every fourth seed has its stalls at all places. */
 const seedsOf =
-  (plan: TestPlan, first = 0): PlanAt =>
-  (index) => ({ ...plan, nemesis: withAnyPlace(plan.nemesis), seed: nextSeed(plan.seed, first + index) });
+  (plan: TestPlan, first = 0, aimed?: AimedStalls): PlanAt =>
+  (index) => ({
+    ...(aimed && index % 4 < 3 ? aimed.plan : { ...plan, nemesis: withAnyPlace(plan.nemesis) }),
+    seed: nextSeed(plan.seed, first + index),
+  });
 
 /** How often the search near a simulated run finds its failure while the bug is there. */
 export async function hitRateNear(plan: TestPlan, failure: Failure, options: Measuring): Promise<HitRate> {
-  const ofTest = (test: TestPlan | undefined) => (test ? [{ of: 'seed', planAt: seedsOf(test, 1) } as const] : []);
-  if (plan.reproduction === undefined) return measureHitRate(ofTest(plan), failure, options);
+  const ofTest = (test: TestPlan | undefined, aimed?: AimedStalls) =>
+    test ? [{ of: 'seed', planAt: seedsOf(test, 1, aimed) } as const] : [];
+  if (plan.reproduction === undefined) {
+    const aimed = await aimedStalls(plan, options);
+    const rate = await measureHitRate(ofTest(plan, aimed), failure, options);
+    return { ...rate, ...(aimed && { stalledIn: aimed.stalledIn }) };
+  }
   const own = { plan: { ...plan, reproduction: plan.reproduction }, target: options.target };
   const history = await historyOf(own.plan, options);
   const { pace } = await tryCalmly(own.plan, { history }, options);
@@ -148,9 +158,12 @@ function lacksOccasion(result: TestResult, { checker }: Failure): boolean {
 /** The same for a failing run that was not shrunk, and that has passed now. Only other seeds are near it. */
 export async function searchOtherSeeds(plan: TestPlan, failure: Failure, options: NearbyOptions): Promise<Searched> {
   const tries = new Tries(failure, options);
-  const found = await tries.among('seed', seedsOf(plan, 1));
+  const stalledIn = options.hitRate?.stalledIn;
+  const aimed = stalledIn && (await aimedStalls(plan, options, stalledIn));
+  const found = await tries.among('seed', seedsOf(plan, 1, aimed));
+  const lost = stalledIn && !aimed ? lostPlaceDoubt(stalledIn) : undefined;
   const { nearby, passed, passing } = tries;
-  const doubt = found === undefined ? (tries.doubt ?? interruption(options)) : undefined;
+  const doubt = found === undefined ? (tries.doubt ?? interruption(options) ?? lost) : undefined;
   return { nearby, passed, doubt, ...(found && { found }), ...(passing && { passing }) };
 }
 

@@ -82,7 +82,7 @@ const CAMPAIGN: Fields = {
   campaign: 'What was asked for, and the `commit` that was tested',
   valid: VALID,
   totals:
-    'The sums of the drawn runs; `cpuMs` is the processor time of the simulated ones, on Linux with their servers; `parts` has [what some or all runs have not judged](verdict-rules.md#the-parts-of-a-night); `failedReplays` lists the invalid runs among the replays of earlier failures',
+    'The sums of the drawn runs; `cpuMs` is the processor time of the simulated ones, on Linux with their servers; `places` counts those that were `reached` and `tried` by stalls; `parts` has [what some or all runs have not judged](verdict-rules.md#the-parts-of-a-night); `failedReplays` lists the invalid runs among the replays of earlier failures',
   ...BUGS,
   notReplayed: 'A sentence for each known bug that the campaign has left out',
   findings: 'The drawn runs that are not valid, in one group for each bug or doubt',
@@ -129,10 +129,12 @@ const OUTPUTS: { readonly [output: string]: Fields } = {
     passesWithoutBug: 'Whether the shrunk run passes without the planted bug',
     answers: 'The hashes of what the databases have answered',
     calls: CALLS,
-    stalledThread: 'For these programs: a sentence about the one place whose stalls cause the failure',
+    stalledThread:
+      'For these programs: sentences about the one place whose stalls cause the failure, with its callers, its line of source and the operations that overtook the thread',
     lastStall:
-      'If stalls remain, but no such place is confirmed: the last stall before the violation of the original run',
-    hitRate: 'For these programs: the `hits` among so many `runs` with other seeds',
+      'If stalls remain, but no such place is confirmed: the same for [the likeliest stall](explanations.md#stalled-threads) of the original run',
+    hitRate:
+      'For these programs: the `hits` among so many `runs` with other seeds. After a confirmed stall, `stalledIn` lists its function and callers',
     file: 'The file of the reproduction',
     run: 'For real processes: the folder of the shrunk run',
     replay: 'The command that repeats it',

@@ -11,7 +11,7 @@ import { reasonWithoutPython } from './machine.ts';
 
 const sandbox = new Sandbox();
 const TEST = 'test --env sim --seed 1 --rate 40 --key-count 1 --fail-fast';
-const EXAMPLE = `${TEST} --target target.yaml --time-limit 20`;
+const EXAMPLE = `${TEST} --target target.yaml --workload rw-register --time-limit 20`;
 
 async function compileExample(...flags: readonly string[]) {
   cpSync(join(root, 'examples/threaded-server'), sandbox.path(), { recursive: true });
@@ -25,7 +25,7 @@ const shrink = (run: string) =>
 describe.skipIf(reasonWithoutPython())('stall', () => {
   test.for([
     ['stale-fill', 'late', 'pause@0.3', /in get \(server\.c:47\), after reading the wall clock\. Callers: serve /],
-    ['early-index', 'kill', 'kill@0.3', /in apply \(server\.c:63\).* Callers: put \(server\.c:75\), serve /],
+    ['early-index', 'kill', 'kill@0.3', /in apply \(server\.c:63\).* Callers: append \(server\.c:75\), /],
   ] as const)('finds %s as stall:%s, which %s misses, and names its line', async ([mistake, form, control, place]) => {
     await compileExample('-g', '-O2');
     expect((await sandbox.json(`${EXAMPLE} --mistake ${mistake} --nemesis ${control}`)).code).toBe(0);
@@ -63,14 +63,16 @@ describe.skipIf(reasonWithoutPython())('stall', () => {
     expect([code, result.nemesis.kill?.bites ?? 0]).toEqual([0, 0]);
   });
 
-  test('names the call of a program without symbols', async () => {
+  test('names the address and the call of a program without symbols', async () => {
     await compileExample('-O1', '-s');
     const { result } = await sandbox.json(`${EXAMPLE} --mistake stale-fill --nemesis stall:late`);
     const told = inOneLine(await sandbox.run(`inspect ${result.run}`));
-    expect(told).toMatch(/A thread of n1 stands still for [\d.]+ m?s after reading the wall clock\./);
+    expect(told).toMatch(
+      /A thread of n1 stands still for [\d.]+ m?s at server\+0x[\da-f]+, [^.]+\. For its line, build with debug symbols/,
+    );
   });
 
-  test('an unshrunk failure has its last stall as a hint, and the name of its file', async () => {
+  test('an unshrunk failure has its likeliest stall as a hint, and the name of its file', async () => {
     await compileExample('-g', '-O1');
     const { result } = await sandbox.json(`${EXAMPLE} --mistake stale-fill --nemesis stall:late`, {
       isExplained: true,
@@ -99,11 +101,11 @@ describe.skipIf(reasonWithoutPython())('stall', () => {
 
   test('is among the first runs of a campaign, and the next night replays its bug', async () => {
     await compileExample('-g', '-O1');
-    const flags = '--env sim --setting mistake=stale-fill --seed 1 --runs 5 --jobs 1 --effort 1';
+    const flags = '--env sim --setting mistake=split-cas --seed 2 --runs 2 --jobs 1 --effort 1';
     const night = await sandbox.run(`campaign --target target.yaml ${flags} --store ${sandbox.path('store')}`);
-    expect(inOneLine(night)).toMatch(/stands still for .* in get \(server\.c:47\)/);
+    expect(inOneLine(night)).toMatch(/stands still for .* in (?:compare_and_set \(server\.c:89|put \(server\.c:79)\)/);
     expect(night.code).toBe(1);
-    const next = flags.replace('--seed 1 --runs 5', '--seed 2 --runs 1');
+    const next = flags.replace('--seed 2 --runs 2', '--seed 3 --runs 1');
     expect((await sandbox.run(`campaign --target target.yaml ${next} --store ${sandbox.path('store')}`)).code).toBe(1);
   });
 

@@ -17,7 +17,7 @@ const SHOWN_GAPS = 10;
 /** Each start has other numbers for its processes, so that none takes an old lock file for its own. */
 const IDS = { perStart: 65_536, starts: 60, first: 100 } as const;
 
-type Request = Pick<DeployRequest, 'onPartFailure' | 'folders' | 'onMachine' | 'onStall' | 'listing'>;
+type Request = Pick<DeployRequest, 'onPartFailure' | 'folders' | 'onMachine' | 'onStall' | 'onPlace' | 'listing'>;
 
 export class RunBinaries {
   readonly calls = new RecordedCalls();
@@ -38,7 +38,7 @@ export class RunBinaries {
   /** Throws StartFailure. */
   constructor(service: Pick<Service, 'folder' | 'worksWithout'>, directory: string, request: Request) {
     this.paths = new HostPaths(service.folder);
-    this.stalls = new RunStalls(request.onStall);
+    this.stalls = new RunStalls(request);
     this.#request = request;
     this.#worksWithout = service.worksWithout ?? [];
     this.#directory = directory;

@@ -17,7 +17,7 @@ export function symbolized(stacks: readonly (readonly CodeAddress[])[]): readonl
   const known = new Map<string, readonly Source[] | undefined>();
   for (const [file, all] of Map.groupBy(stacks.flat(), (one) => one.file)) {
     const addresses = [...new Set(all.map(hexOf))];
-    const sources = sourcesIn(file, `${addresses.join('\n')}\n`);
+    const sources = sourcesIn(file, addresses);
     for (const [at, address] of addresses.entries()) known.set(file + address, sources[at]);
   }
   const framesOf = (code: CodeAddress): readonly Frame[] => {
@@ -30,7 +30,8 @@ export function symbolized(stacks: readonly (readonly CodeAddress[])[]): readonl
 
 const hexOf = ({ address }: CodeAddress): string => `0x${address.toString(16)}`;
 
-function sourcesIn(file: string, addresses: string): Sources {
+function sourcesIn(file: string, all: readonly string[]): Sources {
+  const addresses = `${all.join('\n')}\n`;
   const sections = (outputOf(['readelf', '--sections', '--wide', file]) ?? '').split(/\s+/);
   const flags = ['--addresses', '--functions', '--inlines', '--demangle', `--exe=${file}`];
   const ofLlvm = outputOf(['llvm-symbolizer', '--output-style=GNU', ...flags], addresses);
@@ -41,9 +42,30 @@ function sourcesIn(file: string, addresses: string): Sources {
     .slice(1)
     .map((text) => pairsIn(text).filter((one) => one.function !== undefined && (trustsNames || one.line)));
   if (sources.flat().some(({ line }) => line) || !sections.some((name) => name.endsWith('.gopclntab'))) return sources;
-  // A stripped Go program still has the table for its own stack traces.
-  const ofGo = outputOf(['go', 'tool', 'addr2line', file], addresses);
-  return ofGo === undefined ? sources : pairsIn(ofGo).map((source) => [source]);
+  return sourcesOfGo(file, all) ?? sources;
+}
+
+const INLINED_BY_GO = /(?:^|\/src\/)(?:internal\/)?(?:sync|time)\/(?:atomic\/)?\w+\.go$/;
+const LONGEST_INLINED_BYTES = 64;
+
+/**
+ * A stripped Go program still has the table for its own stack traces. For inlined code, the tool names the outer function and
+ * the inner line, such as `main.get (mutex.go:63)`. An instruction with the line of the call precedes such code.
+ */
+function sourcesOfGo(file: string, addresses: readonly string[]): Sources | undefined {
+  const ask = (some: readonly string[]) =>
+    pairsIn(outputOf(['go', 'tool', 'addr2line', file], `${some.join('\n')}\n`) ?? '');
+  const sources = ask(addresses);
+  if (sources.length === 0) return undefined;
+  const isInlined = ({ file: source = '' }: Source): boolean => INLINED_BY_GO.test(source);
+  const before = (address: string): readonly string[] =>
+    Array.from({ length: LONGEST_INLINED_BYTES }, (_, back) => (Number(address) - back - 1).toString(16));
+  const inlined = addresses.filter((_, at) => isInlined(sources[at] ?? {}));
+  const earlier = inlined.length === 0 ? [] : [...ask(inlined.flatMap(before))];
+  return sources.map((source) => {
+    const near = isInlined(source) ? earlier.splice(0, LONGEST_INLINED_BYTES) : [];
+    return [near.find((one) => one.function === source.function && !isInlined(one)) ?? source];
+  });
 }
 
 /** All three print a line with the function, and one with `FILE:LINE`. Question marks stand for what is unknown. */
