@@ -4,7 +4,7 @@ import type { Item } from '../../checkers/checker.ts';
 import { isAdversary, meansFor } from '../../nemesis/adversary/index.ts';
 import { nemesesFor } from '../../nemesis/adversary/means.ts';
 import { familyOf } from '../../nemesis/decisions/decision.ts';
-import { traitsOf } from '../../nemesis/index.ts';
+import { nemeses as builtIn, type NemesisFamilies, traitsOf } from '../../nemesis/index.ts';
 import { kindOfRun } from '../core/run-kind.ts';
 import { crashed, undecided } from '../runner/verdict/checklist.ts';
 import type { Checklist } from '../runner/verdict/decide.ts';
@@ -24,8 +24,15 @@ export const demandsOf = ({ entries, shard }: Campaign, runs: number): readonly 
     hasRealPrograms: kindOfRun(entry).hasRealPrograms,
   }));
 
-const demandedNemeses = (entry: Entry): readonly string[] =>
-  wantedNemeses(entry).filter((name) => isFixed(entry, 'nemeses') || !traitsOf(name).mayFindNothing);
+/** A combination such as `compound` has no first run, so hundreds of runs can go by without it. Its parts are demanded. */
+function demandedNemeses(entry: Entry): readonly string[] {
+  const wanted = wantedNemeses(entry);
+  if (isFixed(entry, 'nemeses')) return wanted;
+  const effective = wanted.filter((name) => !traitsOf(name).mayFindNothing);
+  const families: NemesisFamilies = builtIn;
+  const simple = effective.filter((name) => !families[name]?.isCombination);
+  return simple.length > 0 ? simple : effective;
+}
 
 /** The nemeses that the user has named, or else the families to draw from. A single node has no links to disturb. */
 export function wantedNemeses(entry: Entry): readonly string[] {

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import type { Item } from '../../checkers/checker.ts';
 import { unjudgedOutcome } from '../search/run-pool.ts';
 import type { Campaign } from './campaign.ts';
-import { withWantedNames } from './checklists.ts';
+import { wantedNemeses, withWantedNames } from './checklists.ts';
 import { drawRun, entriesOf } from './draws/index.ts';
 import { mergeShards } from './merge.ts';
 import { crashRecord, type RunRecord, recordOf } from './record.ts';
@@ -64,6 +64,20 @@ test.each<[what: string, verdict: unknown, campaign: Campaign, ends: End[], miss
   const records = recordsOf(campaign, ends);
   const old = records.map(({ held: _held, notHeld: _notHeld, workload: _workload, ...rest }) => rest);
   expect([records, old].map((some) => nightOf(campaign, some, missing).valid)).toEqual([verdict, verdict]);
+});
+
+test.each([
+  ['compound', undefined, true],
+  ['pause', undefined, 'unknown'],
+  ['compound', ['kill', 'compound'], 'unknown'],
+])('a long night without %s, for which the user has named %j, is %s', (undrawn, nemesis, verdict) => {
+  const campaign = campaignOf({ nemesis, workload: ['register'] });
+  const drawn = wantedNemeses(campaign.entries[0]).filter((name) => name !== undrawn);
+  const [first] = recordsOf(campaign, ['held']);
+  const held = [...first.held, ...drawn.map((name) => `nemesis ${name}`)];
+  const records = Array.from({ length: 250 }, (_, number) => ({ ...first, number, held, faults: 1, bit: drawn }));
+  expect(nightOf(campaign, records).valid).toBe(verdict);
+  expect(totalsOf(campaign, records).notTried).toEqual([undrawn]);
 });
 
 test('the verdict and its parts do not change with the division into shards', async () => {
