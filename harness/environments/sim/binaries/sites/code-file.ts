@@ -88,6 +88,10 @@ export class CodeFile {
     );
   }
 
+  get isOfGo(): boolean {
+    return this.#sections.some(({ name }) => /^\.(?:note\.)?go[.p]/.test(name));
+  }
+
   /** Where linkers put the symbol `etext`. */
   get codeEnd(): number | undefined {
     const last = this.#segments.findLast(({ isCode }) => isCode);

@@ -9,7 +9,7 @@ import type { CodeFile, CodeFunction } from './code-file.ts';
 const MAGIC = Buffer.from('ffffff00000108', 'hex');
 const VERSIONS = [0xf0, 0xf1];
 const HEADER = { size: 72, countAt: 8, namesAt: 32, functionsAt: 64 } as const;
-const TEXT_IN_MODULE = 176;
+const MODULE = { firstCodeAt: 160, textAt: 176 } as const;
 
 /** Empty for any other program. It searches the bytes, because the table has no section of its own in some programs. */
 export function goFunctions(file: CodeFile): readonly CodeFunction[] {
@@ -22,8 +22,10 @@ export function goFunctions(file: CodeFile): readonly CodeFunction[] {
     // The module begins with pointers to the table and to its names. Since Go 1.26, only it has the start of the code.
     const module = names > 0 && names < bytes.length ? bytes.indexOf(longs(address, address + names)) : -1;
     if (module < 0) continue;
-    const text = readLong(bytes, module + TEXT_IN_MODULE);
+    const text = readLong(bytes, module + MODULE.textAt);
     const word = (offset: number): number => bytes.readUInt32LE(header + functions + offset);
+    // A later release may move these fields, and breakpoints at wrong addresses would break the program.
+    if (readLong(bytes, module + MODULE.firstCodeAt) !== text + word(0)) continue;
     return Array.from({ length: readLong(bytes, header + HEADER.countAt) }, (_, index) => ({
       start: text + word(8 * index),
       end: text + word(8 * index + 8),

@@ -11,16 +11,20 @@ import { CodeFile, type CodeFunction } from './code-file.ts';
 import { CannotDisassemble, type Instruction, reachableCode } from './disassembly.ts';
 import { goFunctions } from './go-functions.ts';
 
+const LOCK = 'a lock operation';
 /** What a thread does at a site. The step of a site is twice the index, plus 1 if the site comes after it. */
-export const ACTIONS = ['an atomic instruction', 'a lock operation', 'a channel operation', 'starting a goroutine'];
+export const ACTIONS = ['an atomic instruction', LOCK, 'a channel operation', 'starting a goroutine'];
 
 /** `struct site_record` in native/protocol.h. */
 export const RECORD = { size: 16, keyAt: 4, stepAt: 8, bytesAt: 9 } as const;
 /** Increase it if a file gets other records. */
-const VERSION = '1';
+const VERSION = '2';
+const KEYS = 2 ** 30;
 
 /** An `xchg` with memory is atomic without the prefix. */
 const ATOMIC = /(?:^| )lock |^xchg.*\(/;
+/** A function with an atomic instruction on this is a lock, whatever its name is, and also in a stripped file. */
+const FIRST_ARGUMENT = /[ ,]\(%rdi\)/;
 const LOCKS = [
   /^_*pthread_(?:(?:mutex|rwlock|spin)_\w*lock|cond_(?:\w*wait|signal|broadcast))(?:@|$)/,
   /^_*(?:sem_(?:\w*wait|post)|mtx_\w*lock|cnd_(?:\w*wait|signal|broadcast))(?:@|$)/,
@@ -47,7 +51,7 @@ const OF_GO = new RegExp(`^(?:${GO_PACKAGES.split(/\s+/).join('|')})[./:]`);
 export function sitesOf(path: string): Buffer {
   try {
     const inputs = [VERSION, contentHash(path).digest()];
-    const fill = (folder: string): void => writeFileSync(join(folder, 'sites'), recordsOf(new CodeFile(path), folder));
+    const fill = (folder: string): void => writeFileSync(join(folder, 'sites'), recordsIn(new CodeFile(path), folder));
     return readFileSync(join(cached({ name: 'sites', inputs }, fill), 'sites'));
   } catch (error) {
     if (!(error instanceof RangeError || Object(error).syscall)) throw error;
@@ -55,32 +59,41 @@ export function sitesOf(path: string): Buffer {
   }
 }
 
-function recordsOf(file: CodeFile, folder: string): Buffer {
+function recordsIn(file: CodeFile, folder: string): Buffer {
   const { own, callees } = functionsOf(file);
-  const { codeEnd } = file;
-  const candidates = own.filter((one) => mayHaveSite(file.from(one.start), one, { callees, codeEnd }));
+  const { codeEnd = -1 } = file;
   const records = new Map<number, Buffer>();
-  for (const [code, instructions] of reachableCode(file, candidates, folder)) {
-    if (instructions.some(({ operand, text }) => operand === codeEnd || text.includes(`$0x${codeEnd?.toString(16)},`)))
-      throw new CannotDisassemble('it seems to read its own code, which breakpoints would change');
-    for (const [index, [address, step]] of [...stepsIn(instructions, callees)].entries()) {
-      const record = Buffer.alloc(RECORD.size);
-      record.writeUInt32LE(file.offsetOf(address));
+  const unnamedLocks = new Set<number>();
+  const add = (functions: readonly CodeFunction[]): void => {
+    for (const [code, instructions] of reachableCode(file, functions, folder)) {
+      if (instructions.some(({ operand, text }) => operand === codeEnd || text.includes(`$0x${codeEnd.toString(16)},`)))
+        throw new CannotDisassemble('it seems to read its own code, which breakpoints would change');
+      if (!callees.has(code.start) && instructions.some(({ text }) => ATOMIC.test(text) && FIRST_ARGUMENT.test(text)))
+        unnamedLocks.add(code.start);
       // With a name, the key stays the same when other functions change.
-      record.writeUInt32LE(
-        hash('sha1', `${code.name ?? code.start} ${index}`, 'buffer').readUInt32LE() >>> 2,
-        RECORD.keyAt,
-      );
-      record.writeUInt8(step, RECORD.stepAt);
-      file.from(address).copy(record, RECORD.bytesAt);
-      records.set(address, record);
+      for (const [index, [address, step]] of [...stepsIn(instructions, callees)].entries())
+        records.set(address, recordOf(file, { address, step, name: `${code.name ?? code.start} ${index}` }));
     }
-  }
+  };
+  const wanted = new Set([...callees.keys(), codeEnd]);
+  add(own.filter((one) => mayBeAtomic(codeOf(file, one)) || mayUse(codeOf(file, one), one.start, wanted)));
+  // Two calls of one lock function can have the same depth of the stack, so each needs a site of its own.
+  for (const start of unnamedLocks) callees.set(start, ACTIONS.indexOf(LOCK));
+  if (unnamedLocks.size > 0) add(own.filter((one) => mayUse(codeOf(file, one), one.start, unnamedLocks)));
   return Buffer.concat([...records].toSorted(([one], [other]) => one - other).map(([, record]) => record));
 }
 
+function recordOf(file: CodeFile, site: { address: number; step: number; name: string }): Buffer {
+  const record = Buffer.alloc(RECORD.size);
+  record.writeUInt32LE(file.offsetOf(site.address));
+  record.writeUInt32LE(hash('sha1', site.name, 'buffer').readUInt32LE() % KEYS, RECORD.keyAt);
+  record.writeUInt8(site.step, RECORD.stepAt);
+  file.from(site.address).copy(record, RECORD.bytesAt);
+  return record;
+}
+
 /** `callees` has the index in ACTIONS for the address of a function, a stub or a slot. */
-function functionsOf(file: CodeFile): { own: readonly CodeFunction[]; callees: ReadonlyMap<number, number> } {
+function functionsOf(file: CodeFile): { own: readonly CodeFunction[]; callees: Map<number, number> } {
   const ofGo = goFunctions(file);
   const all = [...ofGo, ...file.functions()];
   if (all.length === 0) throw new CannotDisassemble('it has neither symbols nor an unwind table');
@@ -93,38 +106,47 @@ function functionsOf(file: CodeFile): { own: readonly CodeFunction[]; callees: R
   // Some assembly functions of the runtime have no package.
   for (const { start, name } of ofGo) if (!name?.includes('.')) byStart.delete(start);
   const isGo = all.some(({ name }) => name === 'runtime.main');
+  if (file.isOfGo && !isGo)
+    throw new CannotDisassemble('it is stripped, and its release of Go is older than 1.18 or too new');
   return { own: [...byStart.values()].filter(({ name = '' }) => !(isGo && OF_GO.test(name))), callees };
 }
 
-const BYTE = { lock: 0xf0, escape: 0x0f, call: 0xe8, jump: 0xe9, callBySlot: 0x15, jumpBySlot: 0x25 } as const;
+const BYTE = { lock: 0xf0, escape: 0x0f, call: 0xe8, jump: 0xe9 } as const;
+/** The byte that describes an operand relative to `%rip`. */
+const OPERAND = { mask: 0xc7, relative: 0x05 } as const;
 /** The opcodes that can be locked, after prefixes. Those behind the escape byte count as one. */
 const LOCKABLE = new Set(Buffer.from('00010809101118192021282930318081838687f6f7feff0f', 'hex'));
 const isPrefix = (byte: number): boolean => byte >> 4 === 4 || (byte >= 0x64 && byte <= 0x67);
 const isExchange = (byte: number): boolean => byte >> 1 === 0x86 >> 1;
+/** The byte before the number of a `mov` or `cmp`, which is how code at fixed addresses names one. */
+const mayTakeNumber = (byte: number): boolean => byte >> 3 === 0xb8 >> 3 || byte >> 3 === 0xf8 >> 3 || byte === 0x3d;
 const FIRST_REGISTER_OPERAND = 0xc0;
 
-/** Looks at each byte as if an instruction began there. It also finds the functions that use the end of the code. */
-function mayHaveSite(
-  bytes: Buffer,
-  { start, end }: CodeFunction,
-  { callees, codeEnd }: { readonly callees: ReadonlyMap<number, number>; readonly codeEnd: number | undefined },
-): boolean {
-  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
-  const size = Math.min(end - start, bytes.length);
-  for (let at = 0, previous = 0; at + 1 < size; previous = view.getUint8(at++)) {
-    const [byte, next] = [view.getUint8(at), view.getUint8(at + 1)];
-    if (isExchange(byte) && previous !== BYTE.escape && next < FIRST_REGISTER_OPERAND) return true;
-    if (byte === BYTE.lock) {
-      let opcode = at + 1;
-      while (opcode + 1 < size && isPrefix(view.getUint8(opcode))) opcode++;
-      if (LOCKABLE.has(view.getUint8(opcode))) return true;
-    }
-    if (at + 5 > size) continue;
-    const value = view.getInt32(at + 1, true);
-    const target = start + at + 5 + value;
-    if (value === codeEnd || target === codeEnd) return true;
-    const leaves = byte === BYTE.call || byte === BYTE.jump || byte === BYTE.callBySlot || byte === BYTE.jumpBySlot;
-    if (leaves && callees.has(target)) return true;
+function codeOf(file: CodeFile, { start, end }: CodeFunction): DataView {
+  const bytes = file.from(start);
+  return new DataView(bytes.buffer, bytes.byteOffset, Math.min(end - start, bytes.length));
+}
+
+/** This function and the next one look at each byte as if an instruction began there. */
+function mayBeAtomic(code: DataView): boolean {
+  const size = code.byteLength;
+  for (let at = 0, previous = 0; at + 1 < size; previous = code.getUint8(at++)) {
+    const byte = code.getUint8(at);
+    if (isExchange(byte) && previous !== BYTE.escape && code.getUint8(at + 1) < FIRST_REGISTER_OPERAND) return true;
+    if (byte !== BYTE.lock) continue;
+    let opcode = at + 1;
+    while (opcode + 1 < size && isPrefix(code.getUint8(opcode))) opcode++;
+    if (LOCKABLE.has(code.getUint8(opcode))) return true;
+  }
+  return false;
+}
+
+function mayUse(code: DataView, start: number, addresses: ReadonlySet<number>): boolean {
+  for (let at = 0; at + 5 <= code.byteLength; at++) {
+    const byte = code.getUint8(at);
+    const isRelative = byte === BYTE.call || byte === BYTE.jump || (byte & OPERAND.mask) === OPERAND.relative;
+    if (isRelative && addresses.has(start + at + 5 + code.getInt32(at + 1, true))) return true;
+    if (mayTakeNumber(byte) && addresses.has(code.getInt32(at + 1, true))) return true;
   }
   return false;
 }
