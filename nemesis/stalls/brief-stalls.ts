@@ -2,10 +2,10 @@
  * Makes the stalls of the form `brief`: each lasts for a few operations of other clients, and the next one follows at once.
  * The watch goes on during a stall, so that the nodes need not report their thousands of places again after each.
  */
-import { logUniform } from '../aiming/victims.ts';
 import type { PointContext } from '../nemesis.ts';
 import { BriefOrder, startOfTurn } from './brief-order.ts';
-import { kindOfPlace, kindsFor, onlyOf, type Passage, type Stall, type ThreadFaults } from './threads.ts';
+import { LongStalls } from './long-stalls.ts';
+import { kindsFor, onlyOf, type Passage, type Stall, type ThreadFaults } from './threads.ts';
 
 export interface BriefOptions {
   /** If empty, all. */
@@ -24,15 +24,7 @@ const BRIEF = { mostSuccesses: 6, limitMs: 100 };
 /** The limit of the order rises if no due place has come during so many operations, or in this time. */
 const IDLE = { successes: 8, limitMs: 150 };
 /** A long stall outlasts a timer of one second. */
-const LONG_MS = [1_100, 2_200] as const;
-/**
- * The shares of the time for long stalls. Those for which no client waits cost no operations, and they are the ones that
- * only a timer can overtake. Any other stall is long by chance.
- */
-const LONG_SHARES = { unnoticed: 0.45, any: 0.1 };
-const LONG_CHANCE = 0.05;
-/** The share must have grown to this before the first long stall, so a short run has time for its brief ones. */
-const FIRST_LONG_MS = 500;
+const LONG_MS = [1_050, 1_400] as const;
 /** An operation of this age probably waits for the stalled thread. */
 const WAITING_MS = 150;
 /** A released thread must get past its place first. Go would preempt it there, and it would stall again. */
@@ -44,9 +36,7 @@ export class BriefStalls {
   readonly #context: PointContext;
   readonly #means: Means;
   readonly #order: BriefOrder;
-  readonly #longMs = { unnoticed: 0, any: 0 };
-  /** The long stalls at each place for which no client has waited. */
-  readonly #unnoticed = new Map<number, number>();
+  readonly #long: LongStalls;
   #spentMs = 0;
   /** Set while the next due place stalls its thread. */
   #take: ((stall: Stall) => void) | undefined;
@@ -55,7 +45,8 @@ export class BriefStalls {
     this.#options = options;
     this.#context = context;
     this.#means = means;
-    const { turn } = options;
+    const { turn, places } = options;
+    this.#long = new LongStalls(context.random.fork('long stalls'), { isAimed: places.length > 0 });
     this.#order = new BriefOrder(turn === undefined ? context.random.fork('ring').float() : startOfTurn(turn));
   }
 
@@ -89,10 +80,14 @@ export class BriefStalls {
   }
 
   #passed({ node, place, stall }: Passage): number {
-    const { random, victims, isOver } = this.#context;
+    const { random, victims, isOver, nowMs } = this.#context;
     const { places } = this.#options;
     if (isOver() || (places.length > 0 && !places.includes(place))) return Infinity;
-    if (places.length !== 1 && !this.#order.isDue(place)) return Infinity;
+    this.#long.passed(place, nowMs());
+    if (places.length !== 1 && !this.#order.isDue(place)) {
+      if (!this.#long.isWaiting(place)) return Infinity;
+      if (!this.#long.hasTime('unnoticed', this.#spentMs)) return BRIEF.limitMs;
+    }
     // The node that passes a place first would always be the leader.
     if (this.#take === undefined || (victims.length > 1 && random.chance(0.5))) return POLL_MS;
     this.#take({ ...stall(), node, place });
@@ -127,21 +122,12 @@ export class BriefStalls {
 
   async #maybeOutlastTimers(place: number, startMs: number): Promise<void> {
     const { random, nowMs, oldestCallMs } = this.#context;
-    // Shrinking must be able to confirm a place that needs a long stall.
-    const isAimed = this.#options.places.length > 0;
-    const hasTime = (kind: keyof typeof LONG_SHARES): boolean =>
-      this.#longMs[kind] + FIRST_LONG_MS <= LONG_SHARES[isAimed ? 'unnoticed' : kind] * this.#spentMs;
-    const turns = this.#unnoticed.get(place) ?? 0;
-    // A place of another kind is mostly one of a runtime, and `late` gives those long stalls.
-    const isUnnoticed = kindOfPlace(place) === 'lock' && oldestCallMs() > startMs;
-    const isNext = isAimed || random.chance(8 ** -turns);
-    const kind = isUnnoticed && isNext && hasTime('unnoticed') ? 'unnoticed' : 'any';
-    if (kind === 'any' && !(hasTime(kind) && random.chance(LONG_CHANCE))) return;
-    const [sinceMs, endMs] = [nowMs(), startMs + logUniform(LONG_MS[0], LONG_MS[1], random)];
+    const kind = this.#long.kindOf(place, { isUnnoticed: oldestCallMs() > startMs, spentMs: this.#spentMs });
+    if (kind === undefined) return;
+    const [sinceMs, endMs] = [nowMs(), startMs + random.between(LONG_MS[0], LONG_MS[1])];
     const holdsUpClient = (): boolean => kind === 'unnoticed' && oldestCallMs() < nowMs() - WAITING_MS;
     while (nowMs() < endMs && !holdsUpClient()) await this.#means.sleep(WAITING_MS / 3);
-    this.#longMs[kind] += nowMs() - sinceMs;
-    if (kind === 'unnoticed') this.#unnoticed.set(place, turns + 1);
+    this.#long.spend(kind, nowMs() - sinceMs);
   }
 
   async #awaitSuccesses(count: number, limitMs: number, isDone = (): boolean => false): Promise<void> {
