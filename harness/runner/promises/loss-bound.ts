@@ -7,7 +7,7 @@ import { type AnyChecker, checkSafely } from '../../../checkers/checker.ts';
 import type { LinearizableOptions } from '../../../checkers/linearizable/index.ts';
 import { LossyHistory } from '../../../checkers/losses/index.ts';
 import { mayUndo, type PowerFailure } from '../../../checkers/losses/rules.ts';
-import { nothingToJudge } from '../../../checkers/unknown.ts';
+import { nothingToJudge, unknown } from '../../../checkers/unknown.ts';
 import type { NamedVerdict, Verdict } from '../../../checkers/verdict.ts';
 import { at, withAdvice, withMore } from '../../../checkers/violation.ts';
 import { isFinding } from '../../../histories/finding.ts';
@@ -24,7 +24,7 @@ import { START } from '../result.ts';
 import { READINESS } from '../trials/readiness.ts';
 import { NOT_TRIED } from '../verdict/checklist.ts';
 import { crashesIn, gapsOf } from '../verdict/disk-loss.ts';
-import { type LossPromise, powerFailuresIn } from './power-failures.ts';
+import { type LossPromise, powerFailuresIn, type RecentLoss, recentLossIn } from './power-failures.ts';
 
 type Run = Pick<Test, 'plan' | 'target' | 'workload'>;
 
@@ -60,6 +60,8 @@ export class LossBound {
   readonly #lossy: LossyHistory | undefined;
   /** Without such rules: when the first failure came that may have taken what a client had seen. */
   readonly #unjudgedFromNs: number | undefined;
+  /** Without such rules: the first loss of what the system has written by itself during a rest. */
+  readonly #ownLoss: RecentLoss | undefined;
 
   constructor(run: Run, history: readonly Op[], bounds: LinearizableOptions, seconds = lostSecondsIn(run)) {
     const { workload } = run;
@@ -79,6 +81,7 @@ export class LossBound {
       answered.some((one) => mayUndo(failure, one, true)) ||
       refusals.some(({ time }) => time >= failure.windowNs && time <= failure.latestNs);
     this.#unjudgedFromNs = this.#failures.find((failure) => !canRest(workload) || mayHaveTaken(failure))?.earliestNs;
+    this.#ownLoss = recentLossIn(history, nodeNames(run.plan), this.#failures);
   }
 
   get hasFailures(): boolean {
@@ -105,10 +108,17 @@ export class LossBound {
 
   #excuse(verdict: Verdict): Verdict {
     const fromNs = this.#unjudgedFromNs;
-    if (fromNs === undefined || verdict.valid === true) return verdict;
-    const stands =
-      verdict.valid === false ? provenAtNs(verdict.finding) < fromNs : verdict.nothingToJudge || verdict.isMalformed;
-    if (stands) return verdict;
+    if (verdict.valid === true) return verdict;
+    if (verdict.valid === false && (fromNs === undefined || provenAtNs(verdict.finding) < fromNs)) {
+      const loss = this.#ownLoss;
+      if (loss === undefined || provenAtNs(verdict.finding) < loss.timeNs) return verdict;
+      // No other run makes up for this one, because each rest may end like this.
+      return unknown(
+        `This may be a loss that ${LOST_SECONDS} allows, because ${loss.node} changed ${loss.path} while the load rested, and lost that at ${at(loss.timeNs)}: turn off the work that the system does without requests, or let it sync at once. After that: ${verdict.because}`,
+      );
+    }
+    if (fromNs === undefined || (verdict.valid !== false && (verdict.nothingToJudge || verdict.isMalformed)))
+      return verdict;
     const { workload } = this.#run;
     const other = canRest(workload) ? 'use the nemesis disk, before which the load rests' : 'leave out power failures';
     return nothingToJudge(

@@ -9,7 +9,7 @@ import type { Op, Operation } from '../../../histories/op.ts';
 import { operationsOf } from '../../../histories/operations.ts';
 import { hindersSyncs } from '../../../nemesis/decisions/fault-class.ts';
 import { msToNs, secondsToNs } from '../../core/time.ts';
-import { crashesIn } from '../verdict/disk-loss.ts';
+import { crashesIn, showsAllLosses } from '../verdict/disk-loss.ts';
 
 export interface LossPromise {
   readonly seconds: number;
@@ -47,6 +47,33 @@ export function powerFailuresIn(history: readonly Op[], promise: LossPromise): r
     const shownUntilNs = hitsAll(crash) ? doneNs : Math.min(backNs, lastNs);
     return { windowNs, earliestNs: decidedNs, latestNs: doneNs, shownUntilNs };
   });
+}
+
+export interface RecentLoss {
+  readonly timeNs: number;
+  readonly node: string;
+  readonly path: string;
+}
+
+/** The first file that has lost changes of a window, and no older one. A store that never syncs loses older ones, too. */
+export function recentLossIn(
+  history: readonly Op[],
+  nodes: readonly string[],
+  failures: readonly PowerFailure[],
+): RecentLoss | undefined {
+  for (const { decidedNs, doneNs, disks } of endsIn(history, nodes)) {
+    const windowNs = failures.find(({ earliestNs }) => earliestNs === decidedNs)?.windowNs ?? Infinity;
+    for (const { node, files } of disks) {
+      const file = files.find((one) => {
+        const oldest = one.calls.find(({ fate }) => fate === 'lost');
+        if (oldest === undefined || doneNs - msToNs(oldest.ageMs) < windowNs) return false;
+        // A record has only the last calls. Those before them are old if nothing has ever synced the file.
+        return !one.isLikeTextLog || showsAllLosses(one);
+      });
+      if (file !== undefined) return { timeNs: decidedNs, node, path: file.path };
+    }
+  }
+  return undefined;
 }
 
 /** The nodes that may be unable to sync at the end of this history. */

@@ -240,12 +240,13 @@ function emptiedEarly(disk: DiskRecord, crash: Crash, { confirmedNs }: Gap): rea
   });
 }
 
+export const showsAllLosses = ({ lost, calls }: FileRecord): boolean =>
+  calls.filter(({ fate }) => fate === 'lost').length >= lost.reduce((sum, { times }) => sum + times, 0);
+
 /** When the oldest lost change was made. It may be older than all recorded calls. */
-function lostSinceNs({ lost, calls }: FileRecord, { decidedNs }: Crash): number {
-  const shown = calls.filter(({ fate }) => fate === 'lost');
-  const [first] = shown;
-  const isComplete = shown.length >= lost.reduce((sum, { times }) => sum + times, 0);
-  return first && isComplete ? decidedNs - msToNs(first.ageMs) : -Infinity;
+function lostSinceNs(file: FileRecord, { decidedNs }: Crash): number {
+  const first = file.calls.find(({ fate }) => fate === 'lost');
+  return first && showsAllLosses(file) ? decidedNs - msToNs(first.ageMs) : -Infinity;
 }
 
 /** The rename of the file itself says most. The writes to a file that has lost its name are gone with it. */

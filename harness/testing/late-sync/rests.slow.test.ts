@@ -50,6 +50,15 @@ describe.each(['numbers', 'fenced-lock'])('%s', (workload) => {
   });
 });
 
+test('the loss of what a worker has done during the rest is unknown, unless older writes are lost, too', async () => {
+  const { valid, checkers } = await runWith(storeOf('numbers', { flaw: 'works' }));
+  expect([valid, checkers.once]).toMatchObject([
+    'unknown',
+    { nothingToJudge: false, because: expect.stringContaining('n1 changed log while the load rested') },
+  ]);
+  expect((await runWith(storeOf('numbers', { ...NEVER, flaw: 'works' }))).valid).toBe(false);
+});
+
 test('without the promise, the failure offers it', async () => {
   const { checkers } = await runWith(storeOf('numbers', { promises: {} }));
   expect(notValid(checkers)[0]?.[1].because).toContain('promises: { powerFailureLosesSeconds: 2 }');

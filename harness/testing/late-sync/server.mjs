@@ -1,5 +1,7 @@
 // A store that logs each change, and syncs that log by a timer. Its flaws: `strict-tail` cannot open a log whose last record
 // is cut off, `buffers` also writes by that timer, so that a kill loses data, and `forgets` loses its oldest records at a start.
+// `works` is no flaw: a worker then sends messages without any request, and logs that. If it has lost such a record, it sends
+// the message again, which the number 0 shows to the clients.
 import fs from 'node:fs';
 import { createServer } from 'node:http';
 import { text } from 'node:stream/consumers';
@@ -31,6 +33,7 @@ const answerTo = {
   },
   release: ({ key, owner, token }) => ({ released: data.get(key) === `${owner} ${token}` && data.delete(key) }),
   generate: () => ({ id: listAt('ids').push(0) }),
+  work: () => listAt('work').push(0),
   txn: (steps) =>
     steps.map(([f, key, value]) => {
       if (f === 'append') listAt(key).push(value);
@@ -68,6 +71,16 @@ setInterval(() => {
   flush();
   fs.fsyncSync(log);
 }, Number(syncMs));
+
+if (flaw === 'works') {
+  const sent = fs.openSync(`${directory}/sent`, 'a');
+  if (fs.fstatSync(sent).size > listAt('work').length) answerTo.generate = () => ({ id: 0 });
+  setInterval(() => {
+    fs.writeSync(sent, '.');
+    fs.fsyncSync(sent);
+    fs.writeSync(log, '{"f":"work"}\n');
+  }, 30);
+}
 
 const [host, port] = address.split(':');
 createServer(async (request, response) => {
