@@ -5,7 +5,6 @@
 
 import type { Item } from '../../checkers/checker.ts';
 import { familyOf } from '../../nemesis/decisions/decision.ts';
-import { wordsOfTrials } from '../../nemesis/scenarios/trials.ts';
 import type { Places } from '../../nemesis/stalls/threads.ts';
 import { unlessRefused } from '../core/errors.ts';
 import { type JsonObject, stringifyJson } from '../core/json.ts';
@@ -23,6 +22,7 @@ import { doubtIn, isIdle, itemsIn, type RunOutcome } from '../search/run-pool.ts
 import type { RunNumber } from './campaign.ts';
 import type { DrawnRun, Need } from './draws/index.ts';
 import { featuresIn } from './features.ts';
+import { plannedTrialsOf } from './trial-order.ts';
 
 /**
  * `idle`: no violation, but some checkers had nothing to judge, for example because no fault had an effect. This is
@@ -176,7 +176,7 @@ export function recordOf(
     features: featuresIn(targetIn(plan), plan.settings),
     ...checklist,
     ...trialsAndWarningsIn([outcome]),
-    ...(drawn.profile.trials && { plannedTrials: drawn.allTrials ?? wordsOfTrials(plan.nemesis).names }),
+    ...(drawn.profile.trials && { plannedTrials: plannedTrialsOf({ ...drawn, plan }) }),
     ...(outcome.notReached && { notReached: outcome.notReached }),
     ...(outcome.untriedPromises && { untriedPromises: outcome.untriedPromises }),
     ...(outcome.episodes && { episodes: outcome.episodes }),

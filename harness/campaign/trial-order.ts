@@ -4,6 +4,7 @@ import { trialsWith, wordsOfTrials } from '../../nemesis/scenarios/trials.ts';
 import { kindOfRun } from '../core/run-kind.ts';
 import { count } from '../core/wording.ts';
 import type { Campaign } from './campaign.ts';
+import type { DrawnPlan } from './draws/index.ts';
 import type { RunRecord } from './record.ts';
 
 /** The same trials, those first that these runs have played least. A frequent bug then hides no other trial. */
@@ -14,6 +15,17 @@ export function leastPlayedFirst(nemesis: string, earlier: readonly RunRecord[])
   return sorted.join() === names.join() ? nemesis : trialsWith([...sorted, ...options]);
 }
 
+/** For a run whose profile has trials. */
+export const plannedTrialsOf = ({ plan, allTrials }: Pick<DrawnPlan, 'plan' | 'allTrials'>): readonly string[] =>
+  allTrials ?? wordsOfTrials(plan.nemesis).names;
+
+export type TrialsOfRun = Pick<RunRecord, 'trials' | 'plannedTrials'>;
+
+export function unplayedTrials(runs: readonly TrialsOfRun[]): readonly string[] {
+  const played = new Set(runs.flatMap(({ trials }) => trials?.names ?? []));
+  return [...new Set(runs.flatMap(({ plannedTrials = [] }) => plannedTrials)).difference(played)];
+}
+
 const NAMED = 2;
 
 /** Clauses for "Not tried". */
@@ -22,10 +34,7 @@ export function missedByTrials({ entries }: Campaign, records: readonly RunRecor
     if (kindOfRun(own).aimsFaultsBy !== 'trials') return [];
     const runs = records.filter(({ entry }) => entry === index);
     const changes = runs.flatMap(({ leaderChanges }) => leaderChanges ?? []);
-    const played = new Set(runs.flatMap(({ trials }) => trials?.names ?? []));
-    const left = [...new Set(runs.flatMap(({ plannedTrials = [] }) => plannedTrials))].filter(
-      (name) => !played.has(name),
-    );
+    const left = unplayedTrials(runs);
     const of = entries.length === 1 ? '' : ` of ${own.target}`;
     const hasNoFailover = changes.length > 0 && changes.every((count) => count === 0);
     return [

@@ -4,6 +4,7 @@
  */
 
 import { parseNemeses } from '../../nemesis/index.ts';
+import { TRIALS } from '../../nemesis/scenarios/trials.ts';
 import type { AnyDefinition } from '../../targets/definition.ts';
 import { addReport } from '../actions/test.ts';
 import { wantedNemeses, withWantedNames } from '../campaign/checklists.ts';
@@ -12,6 +13,7 @@ import { FixedDraws } from '../campaign/draws/index.ts';
 import type { Entry } from '../campaign/entry.ts';
 import { RealLane, type RealLaneOptions, type RealTask } from '../campaign/real-lane.ts';
 import { type Outcome, outcomeOf } from '../campaign/record.ts';
+import { plannedTrialsOf, type TrialsOfRun, unplayedTrials } from '../campaign/trial-order.ts';
 import { UserError } from '../core/errors.ts';
 import { kindOfRun } from '../core/run-kind.ts';
 import { count } from '../core/wording.ts';
@@ -20,6 +22,7 @@ import { partText } from '../report/campaign/parts.ts';
 import { allowing } from '../runner/isolation.ts';
 import type { TestResult } from '../runner/result.ts';
 import { warnByNode } from '../runner/run.ts';
+import { trialsAndWarningsIn } from '../runner/trials/trial-counts.ts';
 import { checklistOf, withDoubt } from '../runner/verdict/checklist.ts';
 import { type Checklist, type Decision, decide } from '../runner/verdict/decide.ts';
 import type { Demands, Part } from '../runner/verdict/parts.ts';
@@ -89,6 +92,8 @@ export async function search(target: AnyDefinition | string, options: SearchOpti
     const judged = outcomeOrThrow(finished);
     const outcome = fixed.nemesis === undefined ? outcomeWithAnyVictim(judged) : judged;
     searched.add(resultOf(finished.task.plan, outcome), outcomeOf(outcome));
+    if (fixed.nemesis === undefined && finished.task.profile.trials)
+      searched.addTrials({ ...trialsAndWarningsIn([outcome]), plannedTrials: plannedTrialsOf(finished.task) });
     unstored ??= outcome.unstored;
     if (outcome.valid === false) found.abort();
   };
@@ -174,6 +179,7 @@ class SearchedRuns {
   readonly counts = { runs: 0, valid: 0 };
   readonly #demands: Demands;
   readonly #lists: Checklist[] = [];
+  readonly #trials: TrialsOfRun[] = [];
   /** The last valid run, and the first of each other outcome. */
   readonly #byOutcome = new Map<Outcome, TestResult>();
   /** The first runs that have not judged all, by their numbers. */
@@ -197,12 +203,21 @@ class SearchedRuns {
     if (outcome === 'valid' || !this.#byOutcome.has(outcome)) this.#byOutcome.set(outcome, result);
   }
 
+  addTrials(run: TrialsOfRun): void {
+    this.#trials.push(run);
+  }
+
   conclude(): Decision & { readonly shown: TestResult | undefined } {
     const decision = decide(this.#lists, [this.#demands]);
     const unjudged = decision.parts.find(({ state }) => state === 'not judged');
     const [invalid, unknown, valid, idle] = (['invalid', 'unknown', 'valid', 'idle'] as const).map((one) =>
       this.#byOutcome.get(one),
     );
-    return { ...decision, shown: invalid ?? unknown ?? this.#incomplete.get(unjudged?.run ?? null) ?? valid ?? idle };
+    const because = 'The search ended before this trial: raise seconds, or give runs.';
+    const untried = unplayedTrials(this.#trials).map((trial): Part => {
+      return { kind: 'nemesis', name: `${TRIALS}:${trial}`, entry: 0, state: 'not tried', runs: 0, because, run: null };
+    });
+    const shown = invalid ?? unknown ?? this.#incomplete.get(unjudged?.run ?? null) ?? valid ?? idle;
+    return { ...decision, parts: [...decision.parts, ...untried], shown };
   }
 }

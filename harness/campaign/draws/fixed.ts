@@ -85,7 +85,7 @@ export class FixedDraws {
   }
 
   #draw(seed: number, number: number): DrawnPlan {
-    const { plan, profile } = this.#drawFreely(seed, number);
+    const { plan, profile, allTrials } = this.#drawFreely(seed, number);
     const { nemesis, nemesisIntervalSeconds, zones } = this.#fixed;
     const intervals = profile.amounts?.nemesisIntervalSeconds ?? this.entry.nemesisIntervalSeconds;
     const options: PlanOptions = {
@@ -106,7 +106,11 @@ export class FixedDraws {
     const variant = this.#target.variants.length > 0 ? { nodes: [options.nodes] } : {};
     const context = { entry: this.entry, target: this.#target, variant };
     const changed = planOf(nemesis === undefined ? options : { ...withRoomForScenario(options, context), nemesis });
-    return { plan: withStepLimit(changed, this.entry, this.#target, profile), profile };
+    return {
+      plan: withStepLimit(changed, this.entry, this.#target, profile),
+      profile,
+      ...(allTrials && { allTrials }),
+    };
   }
 }
 

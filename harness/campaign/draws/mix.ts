@@ -31,6 +31,8 @@ const EARLY_COST = { first: 600, perRun: 20 };
 export interface DrawnPlan {
   readonly plan: TestPlan;
   readonly profile: Profile;
+  /** Set if it is a baseline run with a part of these trials. A short campaign must report the others as not tried. */
+  readonly allTrials?: readonly string[];
 }
 
 export class Mix {

@@ -16,8 +16,6 @@ export interface DrawnRun extends DrawnPlan {
   readonly entry: number;
   /** What the run is drawn without, because a frequent or accepted finding needs it. */
   readonly leftOut?: Need | undefined;
-  /** Set if it is a baseline run with a part of these trials. A short campaign must report the others as not tried. */
-  readonly allTrials?: readonly string[];
 }
 
 /** `own` replaces the target that the entries name. Throws UserError. */

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { execa } from 'execa';
 import { beforeAll, describe, expect, test } from 'vitest';
 import { findDiskObstacle } from '../../environments/local/disk/node-disk.ts';
+import { search } from '../../index.ts';
 import { build, root } from '../built.ts';
 import { Sandbox } from '../cli.ts';
 import { Lab, titled, whyNoLab } from '../environments/lab.ts';
@@ -53,6 +54,14 @@ for (const [fabric, reason] of [
     );
   });
 }
+
+test('a search that ends after its first run names the trials that it has not reached', async () => {
+  const options = { env: 'local', fabric: 'proxy', seconds: 0.001, jobs: 1, store: sandbox.path('store') } as const;
+  const { parts = [], tested } = await search(join(import.meta.dirname, 'cache.yaml'), options);
+  const named = parts.filter(({ state, name }) => state === 'not tried' && name.startsWith('trials:'));
+  expect(named.length).toBeGreaterThan(0);
+  expect(named.filter(({ name }) => tested?.trials?.names.includes(name.slice('trials:'.length)))).toEqual([]);
+}, 300_000);
 
 test('all does without the fault where it is not possible, but its name is refused', async () => {
   cpSync(import.meta.dirname, sandbox.path(), { recursive: true });
