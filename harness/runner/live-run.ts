@@ -137,6 +137,7 @@ export class LiveRun {
       turnOfEnd: script?.clients && ((process) => script.turns.of(clock, endLabel(invocationLabel(process)))),
       reads: test.workload.independent?.reads,
       readsOf: test.workload.readsOf,
+      hasReplaceableClients: test.workload.hasReplaceableClients,
       awaited: test.workload.awaited,
       answerFields: test.workload.answerFields,
       openClient: (process) => openClient(clients, process, recovery.open(process)),

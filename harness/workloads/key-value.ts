@@ -47,6 +47,7 @@ export const keyValue: Workload<MvccOps> = {
   finalKeys,
   answerFields: ANSWER_FIELDS,
   countsChanges: true,
+  hasReplaceableClients: true,
   comparesAndSets: true,
   losses: lossesOfRevisions,
   checkers: (options) => [revisionsWith(writersOf(options)), leasesWith(writersOf(options))],
@@ -62,6 +63,7 @@ export const watch: Workload<MvccOps> = {
   finalKeys,
   answerFields: ANSWER_FIELDS,
   countsChanges: true,
+  hasReplaceableClients: true,
   comparesAndSets: true,
   losses: lossesOfRevisions,
   checkers: (options) => [

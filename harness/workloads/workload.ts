@@ -176,6 +176,8 @@ export interface AnyWorkload {
   readonly judgesFinalState?: true;
   /** @internal Each answer counts all changes so far, so a replica that has missed one shows at once. */
   readonly countsChanges?: true;
+  /** @internal Set if a new client may go on with what another one has begun. `independent` and `readsOf` imply it. */
+  readonly hasReplaceableClients?: true;
   /** @internal Some of its writes depend on a comparison, which the system must make in the same atomic step. */
   readonly comparesAndSets?: true;
   /** @internal What an operation that reaches the store costs, with its polls and waits, in plain reads or writes. Default: 1. */

@@ -39,6 +39,7 @@ interface InterpreterOptions {
   readonly recovery?: Recovery | undefined;
   /** The reads of the workload, if its operations do not depend on each other (`AnyWorkload.independent`). */
   readonly reads?: readonly string[] | undefined;
+  readonly hasReplaceableClients?: true | undefined;
   /** See `AnyWorkload.readsOf`. */
   readonly readsOf?: ((invocation: Invocation) => readonly Invocation[]) | undefined;
   /** See `AnyWorkload.awaited`. The generator never gets the answer to a call that its thread has left. */
@@ -448,9 +449,9 @@ export class Interpreter {
    * slow keys. A client that may hold a lock stays. Returns the former process.
    */
   #renewClient(thread: number, invocation: Invocation): number | undefined {
-    const { recovery, failover, reads, readsOf, concurrency } = this.#options;
+    const { recovery, failover, reads, readsOf, hasReplaceableClients, concurrency } = this.#options;
     const process = this.#workers.process(thread) as number;
-    if (this.#mayLeave || recovery === undefined || (reads ?? readsOf) === undefined) return undefined;
+    if (this.#mayLeave || recovery === undefined || !(reads ?? readsOf ?? hasReplaceableClients)) return undefined;
     if (!recovery.moveFor(process, invocation) && !recovery.isImpatient(process)) return undefined;
     const next = failover?.nextProcess(thread, this.#contactFor(thread, failover)) ?? process + concurrency;
     this.#workers.replace(thread, next);
