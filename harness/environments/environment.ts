@@ -31,7 +31,7 @@ import type { CausalEvent } from './causality.ts';
 import type { Choice, MadeChoice } from './choice.ts';
 import type { Gate } from './gate/gate.ts';
 import type { Traffic } from './gate/traffic.ts';
-import type { HalfOpenEnd } from './half-open.ts';
+import type { HalfOpenEnd, WhichEnds } from './half-open.ts';
 import type { OnLogPath } from './log-path.ts';
 import type { EnvironmentOptions, GivenOptions } from './options.ts';
 import type { ServiceRecord } from './service-records.ts';
@@ -313,10 +313,10 @@ export interface Cluster {
   /** @internal As in its report. The run then ends early. */
   readonly stormNs?: number | undefined;
   /**
-   * @internal Called when all faults are healed, and at the end. Resets the half-open ends that TCP would tell sooner or
+   * @internal Called after power failures, at the healing and at the end. Resets the half-open ends that TCP would tell sooner or
    * later, and returns those that wait for ever. half-open.ts has the rule.
    */
-  probeHalfOpenEnds?(): readonly HalfOpenEnd[] | Promise<readonly HalfOpenEnd[]>;
+  probeHalfOpenEnds?(only?: WhichEnds): readonly HalfOpenEnd[] | Promise<readonly HalfOpenEnd[]>;
   /** Faults since the last call that did not have their effect, each described in one sentence. */
   takeIneffectiveFaults?(): readonly string[];
   /** @internal Present if unchanged programs have run in the simulation. */

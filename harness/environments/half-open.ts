@@ -14,6 +14,14 @@ export interface HalfOpenEnd {
   readonly cause: 'drop' | 'power';
 }
 
+/** Chooses the ends that a probe looks at. */
+export type WhichEnds = (end: Pick<HalfOpenEnd, 'peer' | 'cause'>) => boolean;
+
+export const wasDropped: WhichEnds = ({ cause }) => cause === 'drop';
+
+/** How long TCP keep-alive needs at most to notice the power failure of a peer that is back. */
+export const KEEP_ALIVE_MS = 5_000;
+
 export interface SocketState {
   readonly keepsAlive: boolean;
   readonly hasUnacknowledged: boolean;
@@ -21,7 +29,7 @@ export interface SocketState {
 
 /**
  * Whether an end is never told. Linux would tell any other one sooner or later, but that can take two hours, so it gets its
- * reset at the healing. `socket` is undefined if the end is not under test, as that of a client, or if it is gone.
+ * reset early. `socket` is undefined if the end is not under test, as that of a client, or if it is gone.
  */
 export const waitsForEver = (socket: SocketState | undefined): boolean =>
   socket !== undefined && !socket.keepsAlive && !socket.hasUnacknowledged;

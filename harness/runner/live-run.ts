@@ -149,6 +149,7 @@ export class LiveRun {
       replicas: target.replicas,
       hasRealPrograms: kindOfRun(plan).hasRealPrograms,
       recoversFromFiles: recoversFromFiles(test),
+      recoverySeconds: plan.recoverySeconds,
       zones: zonesOf(plan, cluster.nodes),
       // Also in a reproduction, because visits delay the end of a fault. Its operations contain the visits.
       faults: plan.failoverSeconds

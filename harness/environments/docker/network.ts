@@ -9,6 +9,7 @@ import type { NodeId } from '../../../targets/runtime.ts';
 import type { Endpoint } from '../../../targets/target.ts';
 import { UserError } from '../../core/errors.ts';
 import type { OnPartFailure } from '../../core/own-parts.ts';
+import type { WhichEnds } from '../half-open.ts';
 import { HalfOpenEnds, socketsAt } from '../real/connections/half-open-ends.ts';
 import {
   type ConnectionSite,
@@ -141,8 +142,8 @@ class ContainerNetwork implements ClusterNetwork {
     return socketsAt(this.#stackOf(node));
   }
 
-  probeHalfOpenEnds() {
-    return this.#halfOpen.probe();
+  probeHalfOpenEnds(only?: WhichEnds) {
+    return this.#halfOpen.probe(only);
   }
 
   async close(): Promise<void> {

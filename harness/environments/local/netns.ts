@@ -10,6 +10,7 @@ import { createInterface } from 'node:readline';
 import type { NodeId } from '../../../targets/runtime.ts';
 import { UserError } from '../../core/errors.ts';
 import { isInstalled, systemPath } from '../executables.ts';
+import type { WhichEnds } from '../half-open.ts';
 import { namespacesObstacle, thisPlatform, userNamespaceFailure } from '../platform.ts';
 import { compiledFile } from '../real/closure.ts';
 import { HalfOpenEnds, socketsAt } from '../real/connections/half-open-ends.ts';
@@ -284,8 +285,8 @@ class NamespaceFabric implements Fabric {
     return socketsAt(this.#stackOf(node));
   }
 
-  probeHalfOpenEnds() {
-    return this.#halfOpen.probe();
+  probeHalfOpenEnds(only?: WhichEnds) {
+    return this.#halfOpen.probe(only);
   }
 
   async close(): Promise<void> {

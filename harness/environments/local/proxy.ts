@@ -12,6 +12,7 @@ import type { NodeId } from '../../../targets/runtime.ts';
 import { UserError } from '../../core/errors.ts';
 import { type OnPartFailure, OwnPart } from '../../core/own-parts.ts';
 import { freshSeed, type Random, randomOf } from '../../core/random.ts';
+import type { WhichEnds } from '../half-open.ts';
 import { type Carry, type Piece, type Side, StreamBreaks } from '../real/connections/stream-breaks.ts';
 import {
   type Accept,
@@ -169,8 +170,8 @@ class ProxyFabric implements Fabric {
     return tcpSockets();
   }
 
-  probeHalfOpenEnds() {
-    return this.#breaks.probeHalfOpenEnds();
+  probeHalfOpenEnds(only?: WhichEnds) {
+    return this.#breaks.probeHalfOpenEnds(only);
   }
 
   async close(): Promise<void> {

@@ -14,7 +14,7 @@ import type { ConnectionFaults } from '../../../nemesis/network/connection-fault
 import type { NodeId, Runtime } from '../../../targets/runtime.ts';
 import { type Endpoints, membersIn, type NodeStatus } from '../../../targets/target.ts';
 import type { ClientHostParts, Cluster, ClusterReport, DeployRequest, Readiness, RunClock } from '../environment.ts';
-import type { HalfOpenEnd } from '../half-open.ts';
+import type { HalfOpenEnd, WhichEnds } from '../half-open.ts';
 import { setLogsAside } from '../launch/earlier-logs.ts';
 import { ClientEndpoint } from './client-endpoint.ts';
 import { DiskEvents } from './disk-events.ts';
@@ -193,9 +193,9 @@ export class RealCluster implements Cluster {
     await software.startAll(machines, deployment);
   }
 
-  async probeHalfOpenEnds(): Promise<readonly HalfOpenEnd[]> {
+  async probeHalfOpenEnds(only?: WhichEnds): Promise<readonly HalfOpenEnd[]> {
     const { fabric, gateProxy } = this.#parts.deployment;
-    return [...(await fabric.probeHalfOpenEnds()), ...((await gateProxy?.breaks.probeHalfOpenEnds()) ?? [])];
+    return [...(await fabric.probeHalfOpenEnds(only)), ...((await gateProxy?.breaks.probeHalfOpenEnds(only)) ?? [])];
   }
 
   takeIneffectiveFaults(): readonly string[] {

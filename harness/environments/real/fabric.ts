@@ -11,7 +11,7 @@ import type { NodeId } from '../../../targets/runtime.ts';
 import { UserError } from '../../core/errors.ts';
 import type { OnPartFailure } from '../../core/own-parts.ts';
 import type { Random } from '../../core/random.ts';
-import type { HalfOpenEnd } from '../half-open.ts';
+import type { HalfOpenEnd, WhichEnds } from '../half-open.ts';
 import type { ProcessCriteria } from './processes.ts';
 import type { TcpSocket } from './reach.ts';
 
@@ -63,7 +63,7 @@ export interface ClusterNetwork {
   /** The TCP sockets in the network stack of a node. A network with `intercept` must have it. */
   socketsOf?(node: NodeId): Promise<readonly TcpSocket[]>;
   /** See `Cluster`. */
-  probeHalfOpenEnds(): Promise<readonly HalfOpenEnd[]>;
+  probeHalfOpenEnds(only?: WhichEnds): Promise<readonly HalfOpenEnd[]>;
   /** Removes the network. Calling it again has no effect. */
   close(): Promise<void>;
 }

@@ -2,11 +2,13 @@
  * The network between the hosts, which is theirs: nodes listen at the addresses of their machines. Faults are nft
  * tables and a queue of `tc` on each machine. They spare SSH, and the agent removes them when it heals.
  */
+
 import { isIPv4 } from 'node:net';
 import type { Link } from '../../../nemesis/faults.ts';
 import type { NodeId } from '../../../targets/runtime.ts';
 import { UserError } from '../../core/errors.ts';
 import { loopbackComplaint } from '../executables.ts';
+import type { WhichEnds } from '../half-open.ts';
 import { CONNECTION_TABLES } from '../real/connections/connection-rules.ts';
 import { HalfOpenEnds } from '../real/connections/half-open-ends.ts';
 import { type ConnectionSite, NodeConnections } from '../real/connections/node-connections.ts';
@@ -137,8 +139,8 @@ export class HostNetwork implements ClusterNetwork {
     return [opened];
   }
 
-  probeHalfOpenEnds() {
-    return this.#halfOpen.probe();
+  probeHalfOpenEnds(only?: WhichEnds) {
+    return this.#halfOpen.probe(only);
   }
 
   async close(): Promise<void> {

@@ -7,7 +7,7 @@
 import { fieldsIn, HEAL_ALL, LOAD_OVER } from '../../../histories/faults.ts';
 import { isReaction, triggerOf } from '../../../nemesis/aiming/cue.ts';
 import type { Halt } from '../../../nemesis/aiming/node-event.ts';
-import { textOf } from '../../../nemesis/decisions/decision.ts';
+import { isStop, textOf } from '../../../nemesis/decisions/decision.ts';
 import {
   type FaultSchedule,
   RandomFaultSchedule,
@@ -33,6 +33,7 @@ import type { Json } from '../../core/json.ts';
 import type { Random } from '../../core/random.ts';
 import { msToNs, nsToMs } from '../../core/time.ts';
 import type { Cluster } from '../../environments/environment.ts';
+import { KEEP_ALIVE_MS } from '../../environments/half-open.ts';
 import { endLabel } from '../../plan/reproduction/recording.ts';
 import type { Interpreter, Recorder } from '../clients/interpreter.ts';
 import type { LoadRest } from '../promises/load-rest.ts';
@@ -41,6 +42,9 @@ import { type TriggeredFault, TriggeredFaults } from './triggered-faults.ts';
 
 /** More writes than a successor commits during a trial, so that the log of the deposed leader is the longer one. */
 const BURST = { writes: 200, atOnce: 10 };
+
+/** TCP keep-alive takes at most this share of the time for recovery. */
+const KEEP_ALIVE_SHARE = 0.25;
 
 interface NemesisLoopOptions extends RandomScheduleOptions {
   readonly cluster: Cluster;
@@ -52,6 +56,7 @@ interface NemesisLoopOptions extends RandomScheduleOptions {
   readonly replicas?: ClusterView['replicas'];
   readonly hasRealPrograms?: boolean;
   readonly recoversFromFiles?: boolean | undefined;
+  readonly recoverySeconds?: number;
   readonly zones?: readonly Zone[] | undefined;
   /** Default: a schedule that is drawn from `random`. */
   readonly schedule?: FaultSchedule | undefined;
@@ -88,6 +93,7 @@ export class NemesisLoop {
   #wakeUp: (() => void) | undefined;
   #stopped = false;
   #loadHeldUntilNs = 0;
+  #hasCutPower = false;
   /** Set when a probe has begun the healing: the nemeses that still have to heal, by name. */
   #unhealed: Map<string, Nemesis> | undefined;
 
@@ -427,6 +433,24 @@ export class NemesisLoop {
     this.#rounds.get(nemesis.name)?.add(op, outcome);
     const { name } = nemesis.scenario?.stepOf(op) ?? nemesis;
     this.#record(op.f, { nemesis: name, decision: op.value, ...this.#outcomeFields(outcome) });
+    this.#hasCutPower ||= fieldsIn(outcome.detail)?.writesLost !== undefined;
+    // Also at the end of other faults, because a partition may have lost the last probe.
+    if (this.#hasCutPower && isStop(op)) this.#probeLater();
+  }
+
+  /**
+   * Plays the part of TCP keep-alive for the peers of the nodes that run now. Trials and promises demand service long before
+   * the last healing. A reset at once would hide what a peer does until it notices the power failure.
+   */
+  #probeLater(): void {
+    const { cluster, recoverySeconds = Infinity } = this.#options;
+    if (cluster.probeHalfOpenEnds === undefined) return;
+    const back = cluster.view().up;
+    this.#after(Math.floor(Math.min(KEEP_ALIVE_MS, 1_000 * recoverySeconds * KEEP_ALIVE_SHARE)), () => {
+      const still = cluster.view().up.filter((node) => back.includes(node));
+      const probing = cluster.probeHalfOpenEnds?.(({ cause, peer }) => cause === 'power' && still.includes(peer));
+      if (probing instanceof Promise) this.#triggered.track(probing.then(() => undefined));
+    });
   }
 
   /**

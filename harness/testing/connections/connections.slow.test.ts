@@ -94,6 +94,20 @@ describe.for(SILENT_FAULTS)('a worker that only reads, under $nemesis,', ({ neme
   });
 });
 
+test.for([
+  ['keep-alive', true],
+  ['none', false],
+] as const)('a worker with the guard %s serves again long before the last healing: %s', async ([guard, expected]) => {
+  appendFileSync(
+    sandbox.path('worker.yaml'),
+    'scenarios: { outage: [disk:lose-unsynced+n1, wait 0.5, heal disk, wait 8] }\n',
+  );
+  const { result } = await sandbox.json(
+    `test --target worker.yaml --seed 1 --time-limit 12 --rate 10 --concurrency 1 --op-timeout 1 --recovery 4 --nemesis outage@1 --at-most longestOutageMs=5000 --no-shrink --guard ${guard}`,
+  );
+  expect(result.checkers.limits?.valid).toBe(expected);
+});
+
 test('a system without TCP passes all, but not the nemesis by name', async () => {
   const server = "require('node:dgram').createSocket('udp4').bind(8080); setInterval(() => {}, 50);";
   sandbox.write('server.cjs', server);

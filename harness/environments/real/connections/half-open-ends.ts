@@ -4,7 +4,7 @@
  */
 import { CLIENTS } from '../../../../nemesis/network/connection-faults.ts';
 import type { NodeId } from '../../../../targets/runtime.ts';
-import { type HalfOpenEnd, waitsForEver } from '../../half-open.ts';
+import { type HalfOpenEnd, type WhichEnds, waitsForEver } from '../../half-open.ts';
 import type { Endpoint } from '../fabric.ts';
 import type { RuleSite } from '../node-rules.ts';
 import { parseTcpTable, type TcpSocket } from '../reach.ts';
@@ -37,9 +37,9 @@ export class HalfOpenEnds {
     this.#ends.add(end);
   }
 
-  /** See `Cluster.probeHalfOpenEnds`. With a `cause`, it leaves the other ends alone. */
-  async probe(cause?: HalfOpenEnd['cause']): Promise<readonly HalfOpenEnd[]> {
-    const ends = [...this.#ends].filter((end) => cause === undefined || end.cause === cause);
+  /** See `Cluster.probeHalfOpenEnds`. */
+  async probe(only: WhichEnds = () => true): Promise<readonly HalfOpenEnd[]> {
+    const ends = [...this.#ends].filter(({ from, cause }) => only({ peer: this.#nodeAt(from) ?? CLIENTS, cause }));
     const [waiting, told]: [HalfOpenEnd[], End[]] = [[], []];
     for (const [node, atNode] of Map.groupBy(ends, ({ to }) => this.#nodeAt(to))) {
       const stack = node === undefined ? undefined : this.#stacks.get(node);

@@ -2,6 +2,7 @@
  * Connection faults for nodes that each have a network stack of their own, with the rules of connection-rules.ts. Each
  * node counts `skip` and `times` for the connections that it has accepted.
  */
+
 import {
   type BrokenConnection,
   CLIENTS,
@@ -11,6 +12,7 @@ import {
 } from '../../../../nemesis/network/connection-faults.ts';
 import type { NodeId } from '../../../../targets/runtime.ts';
 import { hostAndPort } from '../../../../targets/target.ts';
+import { wasDropped } from '../../half-open.ts';
 import { nftScript } from '../packet-rules.ts';
 import {
   type Aim,
@@ -113,7 +115,7 @@ export class NodeConnections implements ConnectionFaults {
         }));
       });
       const broken = (await Promise.all(atNodes)).flat();
-      if (fault === undefined) await this.#halfOpen.probe('drop');
+      if (fault === undefined) await this.#halfOpen.probe(wasDropped);
       return broken;
     });
     this.#last = change.catch(() => undefined);

@@ -14,7 +14,7 @@ import {
   sizeOfPart,
 } from '../../../../nemesis/network/connection-faults.ts';
 import type { NodeId } from '../../../../targets/runtime.ts';
-import { type HalfOpenEnd, waitsForEver } from '../../half-open.ts';
+import { type HalfOpenEnd, type WhichEnds, waitsForEver, wasDropped } from '../../half-open.ts';
 import type { TcpSocket } from '../reach.ts';
 import { isOwnConnection } from './own-connections.ts';
 
@@ -80,7 +80,7 @@ export class StreamBreaks implements ConnectionFaults {
     const { broken = [] } = this.#layers.get(name) ?? {};
     if (fault === undefined) {
       this.#layers.delete(name);
-      await this.probeHalfOpenEnds('drop');
+      await this.probeHalfOpenEnds(wasDropped);
       return broken;
     }
     const layer: Layer = { fault, broken: [], messages: 0 };
@@ -101,16 +101,17 @@ export class StreamBreaks implements ConnectionFaults {
     }
   }
 
-  /** See `Cluster`. With `only`, it leaves the ends of the other cause alone. */
-  async probeHalfOpenEnds(only?: HalfOpenEnd['cause']): Promise<readonly HalfOpenEnd[]> {
+  /** See `Cluster`. */
+  async probeHalfOpenEnds(only: WhichEnds = () => true): Promise<readonly HalfOpenEnd[]> {
     const tables = new Map<NodeId, Promise<readonly TcpSocket[]>>();
     const waiting: HalfOpenEnd[] = [];
     for (const { link, sockets, callerPort, cause } of [...this.#streams]) {
-      if (cause === undefined || (only !== undefined && cause !== only)) continue;
+      if (cause === undefined) continue;
       for (const [side, peer] of [
         ['caller', link.node],
         ['node', link.caller],
       ] as const) {
+        if (!only({ peer, cause })) continue;
         const [own, node] = [sockets[side], link[side]];
         const [local, remote] =
           side === 'caller' && callerPort !== undefined ? [callerPort, link.port] : [own.remotePort, own.localPort];

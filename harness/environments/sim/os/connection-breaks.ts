@@ -11,7 +11,7 @@ import {
   sizeOfPart,
 } from '../../../../nemesis/network/connection-faults.ts';
 import type { NodeId } from '../../../../targets/runtime.ts';
-import { type HalfOpenEnd, waitsForEver } from '../../half-open.ts';
+import { type HalfOpenEnd, type WhichEnds, waitsForEver, wasDropped } from '../../half-open.ts';
 import { nameOf } from './segment-names.ts';
 import type { TcpStack } from './tcp.ts';
 import type { BreakableEnd } from './tcp-connection.ts';
@@ -53,7 +53,7 @@ export class ConnectionBreaks implements ConnectionFaults {
   async set(name: string, fault: ConnectionFault | undefined): Promise<readonly BrokenConnection[]> {
     const { broken = [] } = this.#layers.get(name) ?? {};
     if (fault === undefined) {
-      this.probeHalfOpenEnds('drop');
+      this.probeHalfOpenEnds(wasDropped);
       this.#layers.delete(name);
       return broken;
     }
@@ -72,15 +72,15 @@ export class ConnectionBreaks implements ConnectionFaults {
     tcp?.forgetConnections();
   }
 
-  /** See `Cluster`. With `only`, it leaves the ends of the other cause alone. */
-  probeHalfOpenEnds(only?: HalfOpenEnd['cause']): readonly HalfOpenEnd[] {
+  /** See `Cluster`. */
+  probeHalfOpenEnds(only: WhichEnds = () => true): readonly HalfOpenEnd[] {
     const waiting: HalfOpenEnd[] = [];
     for (const [end, { host, cause }] of this.#halfOpen) {
-      if (only !== undefined && cause !== only) continue;
+      const peer = this.#nodes.includes(end.peer) ? end.peer : CLIENTS;
+      if (!only({ peer, cause })) continue;
       // A caller that was still connecting has reached its peer after the boot.
       const isLost = end.seemsOpen && (cause === 'drop' || this.#otherEnd(host, end) === undefined);
       if (isLost && waitsForEver(this.#nodes.includes(host) ? end : undefined)) {
-        const peer = this.#nodes.includes(end.peer) ? end.peer : CLIENTS;
         waiting.push({ node: host, peer, isCaller: end.isCaller, port: this.#linkOf(host, end).port, cause });
         continue;
       }

@@ -12,7 +12,7 @@ import { StartFailure } from '../../../core/errors.ts';
 import type { Random } from '../../../core/random.ts';
 import { msToNs } from '../../../core/time.ts';
 import type { RunClock } from '../../environment.ts';
-import type { HalfOpenEnd } from '../../half-open.ts';
+import { type HalfOpenEnd, KEEP_ALIVE_MS } from '../../half-open.ts';
 import { type FirstStartCrash, InterruptedStart } from '../../launch/interrupted-start.ts';
 import type { StartControl } from '../../launch/supervisor.ts';
 import type { NodeHost } from '../node.ts';
@@ -23,8 +23,6 @@ const MORE_TEARS = 2;
 const DOWN_MS = 5;
 /** A program may open its port before it reads its files. */
 const SETTLING_MS = 200;
-/** A start has no healing. So this is how long TCP keep-alive needs to notice the power failure of a peer. */
-const SILENCE_MS = 5_000;
 
 interface Parts {
   readonly hosts: ReadonlyMap<NodeId, NodeHost>;
@@ -136,7 +134,7 @@ export class FirstStarts {
     const files = host?.kill(FIRST_START_STATES[fault])?.record?.files ?? [];
     this.#crash = { node, fault, when, files };
     const count = this.#count;
-    clock.at(clock.now() + msToNs(SILENCE_MS), () => {
+    clock.at(clock.now() + msToNs(KEEP_ALIVE_MS), () => {
       if (this.#count === count && this.#phase === 'recovering') this.#parts.probeHalfOpenEnds();
     });
     this.#uncountedMs += control.nowMs() - this.#beganMs + DOWN_MS;

@@ -24,7 +24,7 @@ import { printable } from '../../../core/wording.ts';
 import type { CallTrace, ClientOpening, ClusterReport, DeployRequest, Readiness } from '../../environment.ts';
 import { loopbackComplaint, requireBinaries } from '../../executables.ts';
 import { Gate } from '../../gate/gate.ts';
-import type { HalfOpenEnd } from '../../half-open.ts';
+import type { HalfOpenEnd, WhichEnds } from '../../half-open.ts';
 import { pathBeforeSetAside, setLogsAside } from '../../launch/earlier-logs.ts';
 import { type StartControl, Supervisor } from '../../launch/supervisor.ts';
 import { LogPaths } from '../../log-path.ts';
@@ -473,8 +473,8 @@ export class ServiceCluster extends SimCluster {
     };
   }
 
-  probeHalfOpenEnds(): readonly HalfOpenEnd[] {
-    return this.#systems.breaks.probeHalfOpenEnds();
+  probeHalfOpenEnds(only?: WhichEnds): readonly HalfOpenEnd[] {
+    return this.#systems.breaks.probeHalfOpenEnds(only);
   }
 
   takeIneffectiveFaults(): readonly string[] {
