@@ -72,10 +72,11 @@ test.each([
   ['compound', ['kill', 'compound'], 'unknown'],
 ])('a long night without %s, for which the user has named %j, is %s', (undrawn, nemesis, verdict) => {
   const campaign = campaignOf({ nemesis, workload: ['register'] });
-  const drawn = wantedNemeses(campaign.entries[0]).filter((name) => name !== undrawn);
-  const [first] = recordsOf(campaign, ['held']);
-  const held = [...first.held, ...drawn.map((name) => `nemesis ${name}`)];
-  const records = Array.from({ length: 250 }, (_, number) => ({ ...first, number, held, faults: 1, bit: drawn }));
+  const drawn = campaign.entries.flatMap(wantedNemeses).filter((name) => name !== undrawn);
+  const records = recordsOf(campaign, ['held']).flatMap((first) => {
+    const held = [...(first.held ?? []), ...drawn.map((name) => `nemesis ${name}`)];
+    return Array.from({ length: 250 }, (_, number) => ({ ...first, number, held, faults: 1, bit: drawn }));
+  });
   expect(nightOf(campaign, records).valid).toBe(verdict);
   expect(totalsOf(campaign, records).notTried).toEqual([undrawn]);
 });
