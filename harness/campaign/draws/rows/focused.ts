@@ -1,5 +1,6 @@
 /** The rows of protocols for one family of faults that is too rare in other runs, such as pauses or changes of members. */
 import { choices, range } from '../../entry.ts';
+import type { Subject } from '../profile.ts';
 import { ADVERSARIAL } from './adversarial.ts';
 import { choosesFaults, type Row, SMALL } from './row.ts';
 
@@ -33,6 +34,40 @@ const CONTENDED = {
   readBack: 0,
 };
 
+/** A drift needs seconds to use up a margin, which the steps of an adversarial run do not last. */
+const DRIFTING: Omit<Row, 'shares'> = {
+  ...CONTENDED,
+  name: 'drifting',
+  summary: 'with clock drift',
+  focus: { family: 'clock' },
+  sureFaults: [{ oneOf: ['clock:drift', 'clock:drift', 'clock'], decisions: 5 }],
+};
+
+/** The adversary does not see the steps of clients, so only many pauses hit one between its check and its write. */
+const STUTTERING: Omit<Row, 'shares'> = {
+  ...CONTENDED,
+  name: 'stuttering',
+  summary: 'with many short pauses',
+  focus: { family: 'pause' },
+  sureFaults: [{ oneOf: ['pause:clients', 'pause:clients', 'pause'], decisions: 50 }],
+};
+
+const SHARE_WITH_LEASES = 28;
+
+/** A target that asks for paused clients has clients that hold leases. Their mistakes show only in such long runs. */
+function aroundLeases(row: Omit<Row, 'shares'>, share: number): readonly Row[] {
+  const hasLeases = ({ target }: Subject): boolean =>
+    target.variants.some(({ faults }) => faults?.includes('pause:clients'));
+  return [
+    { ...row, shares: { protocol: share }, when: (subject) => choosesFaults(subject) && !hasLeases(subject) },
+    {
+      ...row,
+      shares: { protocol: SHARE_WITH_LEASES },
+      when: (subject) => choosesFaults(subject) && hasLeases(subject),
+    },
+  ];
+}
+
 export const FOCUSED_ROWS: readonly Row[] = [
   // Among all means of the adversary, pauses and clocks are rare.
   {
@@ -55,24 +90,8 @@ export const FOCUSED_ROWS: readonly Row[] = [
     shares: { protocol: 10 },
     focus: { family: 'clock', means: [['clock', 'partition']] },
   },
-  // A drift needs seconds to use up a margin, which the steps of an adversarial run do not last.
-  {
-    ...CONTENDED,
-    name: 'drifting',
-    summary: 'with clock drift',
-    shares: { protocol: 14 },
-    focus: { family: 'clock' },
-    sureFaults: [{ oneOf: ['clock:drift', 'clock:drift', 'clock'], decisions: 5 }],
-  },
-  // The adversary does not see the steps of clients, so only many pauses hit one between its check and its write.
-  {
-    ...CONTENDED,
-    name: 'stuttering',
-    summary: 'with many short pauses',
-    shares: { protocol: 8 },
-    focus: { family: 'pause' },
-    sureFaults: [{ oneOf: ['pause:clients', 'pause:clients', 'pause'], decisions: 50 }],
-  },
+  ...aroundLeases(DRIFTING, 14),
+  ...aroundLeases(STUTTERING, 8),
   // An adversarial run completes about two changes of members. Dozens in a row also reach the smallest clusters.
   {
     ...CONTENDED,
