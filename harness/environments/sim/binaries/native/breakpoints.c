@@ -95,6 +95,14 @@ static struct site *site_at(long address) {
   return site_count && (long)site->code == address ? site : nullptr;
 }
 
+/* Makes a copy of the code at `address` what it would be without breakpoints. */
+void hide_breakpoints(uint8_t *copy, long address, long size) {
+  for (long i = 0; are_set && i < size; i++) {
+    const struct site *site = copy[i] == INT3 ? site_at(address + i) : nullptr;
+    if (site) copy[i] = site->real_byte;
+  }
+}
+
 /* Just before `self` goes on with its own code. */
 void update_breakpoints(void) {
   long passed = self->passed_site;
