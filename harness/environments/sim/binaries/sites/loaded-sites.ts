@@ -10,6 +10,8 @@ import { RECORD, sitesOf } from './sites.ts';
 const SYSTEM_FOLDER = /^(?:\/usr)?\/lib(?:64)?(?:\/x86_64-linux-\w+)?$/;
 /** Compilers and runtimes also bring these in folders of their own. */
 const RUNTIME = /^(?:ld|lib(?:c|m|pthread|stdc\+\+|c\+\+|gcc_s|atomic|jvm|coreclr|clrjit|python[\d.]*))[.-]/;
+/** Many builds of Python have the runtime in the program, and .NET maps its assemblies as code. */
+const INTERPRETED = /^python[\d.]*t?$|\.dll$/;
 
 export class LoadedSites {
   /** The files that got no breakpoints, by the reason. */
@@ -24,7 +26,8 @@ export class LoadedSites {
   /** For the process that has made the present call. */
   send(system: System): void {
     for (const { start, end, offset, access, path } of mappedFiles(system)) {
-      if (access !== 'r-xp' || SYSTEM_FOLDER.test(dirname(path)) || RUNTIME.test(basename(path))) continue;
+      const isOfRuntime = [RUNTIME, INTERPRETED].some((names) => names.test(basename(path)));
+      if (access !== 'r-xp' || SYSTEM_FOLDER.test(dirname(path)) || isOfRuntime) continue;
       const all = this.#records.getOrInsertComputed(path, () => this.#read(path));
       const records = all.subarray(firstFrom(all, offset), firstFrom(all, offset + end - start));
       for (let at = 0; at < records.length; at += LIMITS.chunk)

@@ -18,7 +18,7 @@ export const ACTIONS = ['an atomic instruction', LOCK, 'a channel operation', 's
 /** `struct site_record` in native/protocol.h. */
 export const RECORD = { size: 16, keyAt: 4, stepAt: 8, bytesAt: 9 } as const;
 /** Increase it if a file gets other records. */
-const VERSION = '2';
+const VERSION = '3';
 const KEYS = 2 ** 30;
 
 /** An `xchg` with memory is atomic without the prefix. */
@@ -46,6 +46,9 @@ const GO_PACKAGES = `archive bufio bytes compress container context crypto datab
   flag fmt go hash html image internal io iter log maps math mime net os path reflect regexp runtime slices sort strconv
   strings sync syscall text time type unicode unique vendor weak`;
 const OF_GO = new RegExp(`^(?:${GO_PACKAGES.split(/\s+/).join('|')})[./:]`);
+
+/** Node.js defines it. V8 may copy its built-in functions, and would copy their breakpoints. A user's program may be called `node`, too. */
+const OF_NODE = 'napi_module_register';
 
 /** Returns the records, by ascending offset in the file. Throws CannotDisassemble. */
 export function sitesOf(path: string): Buffer {
@@ -97,6 +100,7 @@ function functionsOf(file: CodeFile): { own: readonly CodeFunction[]; callees: M
   const ofGo = goFunctions(file);
   const all = [...ofGo, ...file.functions()];
   if (all.length === 0) throw new CannotDisassemble('it has neither symbols nor an unwind table');
+  if (all.some(({ name }) => name === OF_NODE)) return { own: [], callees: new Map() };
   const callees = new Map<number, number>();
   for (const [address, name] of [...file.imports, ...all.map(({ start, name }) => [start, name] as const)]) {
     const action = name === undefined ? -1 : CALLEES.findIndex((names) => names.some((one) => one.test(name)));
