@@ -121,9 +121,12 @@ function excusedFailureIn({ checkers }: TestResult): string | undefined {
   return verdict?.valid === 'unknown' && verdict.evidence?.afterwards !== undefined ? verdict.because : undefined;
 }
 
+/** The reasons that lie in this machine: objdump, and errors such as ENOSPC in the cache. */
+const OF_MACHINE = /because objdump|\(E[A-Z]+\)$/;
+
 /** The failure may need a stall at a lock. A program that never gets breakpoints did not have them then, either. */
 function untriedLocksIn({ tested }: TestResult): string | undefined {
-  const clause = tested?.notReached.find((one) => one.startsWith(UNTRIED_LOCKS) && one.includes('because objdump'));
+  const clause = tested?.notReached.find((one) => one.startsWith(UNTRIED_LOCKS) && OF_MACHINE.test(one));
   return clause && `Its run had no ${clause}.`;
 }
 

@@ -1,5 +1,5 @@
 /** Stalls at locks, channels and atomic instructions find the races in races/, and change nothing in correct programs. */
-import { cpSync, existsSync, mkdirSync, readFileSync, symlinkSync } from 'node:fs';
+import { cpSync, existsSync, globSync, mkdirSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { execa, execaSync } from 'execa';
 import { afterEach, describe, expect, type TestContext, test, vi } from 'vitest';
@@ -7,6 +7,7 @@ import { kindOfPlace } from '../../../nemesis/stalls/threads.ts';
 import { canExecute } from '../../environments/executables.ts';
 import { binariesObstacle, findCompiler } from '../../environments/launch/server-command.ts';
 import { disassemblerObstacle } from '../../environments/sim/binaries/sites/disassembly.ts';
+import { sitesOf } from '../../environments/sim/binaries/sites/sites.ts';
 import { root } from '../built.ts';
 import { Sandbox, type StoredResult } from '../cli.ts';
 import { reasonToSkip } from '../optional.ts';
@@ -79,6 +80,22 @@ describe.skipIf(reasonToSkip('servers', binariesObstacle() ?? disassemblerObstac
     expect(locksIn((await run('none', 2)).result.tested?.places?.reached)).toEqual(locksIn(before));
   });
 
+  test('do not change the numbers of the places within a lock operation', async (context) => {
+    await build(context, `${C} -O0 -o server registers.c file-lock.c`);
+    const history = readFileSync(join((await run('none', 6)).result.run, 'history.jsonl'), 'utf8').split('\n');
+    const within = history.flatMap((line) =>
+      /after \w*stat\w*\(\)/.test(line) ? Number(/"place":(\d+)/.exec(line)?.[1]) : [],
+    );
+    // These two are calls, so this run watches all calls and has no breakpoints.
+    const { result } = await run('none', 2, 'stall:brief+place=3/7');
+    expect(within).not.toEqual([]);
+    expect(result.tested?.places?.reached).toEqual(expect.arrayContaining(within));
+  });
+
+  test('are left out of Node.js, which copies its code', () => {
+    expect(sitesOf(process.execPath)).toHaveLength(0);
+  });
+
   test('leave the tables of a static OpenSSL alone', async (context) => {
     context.skip(!existsSync('/usr/include/openssl/ec.h'), 'libssl-dev is not installed');
     await build(context, `${C} -s -o server registers.c with-openssl.c -l:libcrypto.a`);
@@ -123,6 +140,17 @@ describe.skipIf(reasonToSkip('servers', binariesObstacle() ?? disassemblerObstac
     expect(await sandbox.run(`replay ${failed.run}`)).toMatchObject({
       code: 2,
       out: expect.stringContaining('objdump'),
+    });
+  });
+
+  test('that a damaged cache has lost let no replay pass', async (context) => {
+    await build(context, `${C} -o server registers.c`);
+    vi.stubEnv('XDG_CACHE_HOME', sandbox.path('cache'));
+    const failed = (await run('split-cas', 20)).result;
+    for (const file of globSync(sandbox.path('cache/*/sites-*/sites'))) rmSync(file);
+    expect(await sandbox.run(`replay ${failed.run}`)).toMatchObject({
+      code: 2,
+      out: expect.stringContaining('ENOENT'),
     });
   });
 });
