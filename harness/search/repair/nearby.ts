@@ -161,7 +161,7 @@ export async function searchOtherSeeds(plan: TestPlan, failure: Failure, options
   const stalledIn = options.hitRate?.stalledIn;
   const aimed = stalledIn && (await aimedStalls(plan, options, stalledIn));
   const found = await tries.among('seed', seedsOf(plan, 1, aimed));
-  const lost = stalledIn && !aimed ? lostPlaceDoubt(stalledIn) : undefined;
+  const lost = stalledIn && (aimed?.isOnlyCaller ?? true) ? lostPlaceDoubt(stalledIn) : undefined;
   const { nearby, passed, passing } = tries;
   const doubt = found === undefined ? (tries.doubt ?? interruption(options) ?? lost) : undefined;
   return { nearby, passed, doubt, ...(found && { found }), ...(passing && { passing }) };

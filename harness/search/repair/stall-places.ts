@@ -16,6 +16,8 @@ export interface AimedStalls {
   readonly stalledIn: readonly string[];
   /** The same faults, with stalls only in the first of these functions that the load reaches. */
   readonly plan: TestPlan;
+  /** The load has not reached the function itself. A caller may hold none of the window, so a pass shows nothing. */
+  readonly isOnlyCaller: boolean;
 }
 
 const SECONDS = { survey: 10, aimed: 20 };
@@ -36,7 +38,8 @@ export async function aimedStalls(
     const places = [...functions].flatMap(([id, own]) => (own.slice(0, INNER_FRAMES).includes(name) ? id : []));
     if (places.length === 0) continue;
     const timeLimitSeconds = Math.min(plan.timeLimitSeconds, SECONDS.aimed);
-    return { stalledIn, plan: { ...plan, nemesis: withPlaces(plan.nemesis, places), timeLimitSeconds } };
+    const nemesis = withPlaces(plan.nemesis, places);
+    return { stalledIn, plan: { ...plan, nemesis, timeLimitSeconds }, isOnlyCaller: name !== stalledIn[0] };
   }
   return undefined;
 }
@@ -54,5 +57,5 @@ async function functionsOfPlaces(plan: TestPlan, trying: Trying): Promise<Readon
 }
 
 export const lostPlaceDoubt = ([name]: readonly string[]): string =>
-  `The failure needed a stall in ${name}, and the load reaches no place in that function or its callers. ` +
-  'Build the program with symbols. If the functions have other names now, edit finding.hitRate.stalledIn.';
+  `The failure needed a stall in ${name}, and the load reaches no place in that function. ` +
+  'Build the program with symbols. If another function has its code now, put that name first in finding.hitRate.stalledIn.';

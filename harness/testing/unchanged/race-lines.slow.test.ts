@@ -70,13 +70,12 @@ describe.skipIf(reasonWithoutPython())('a race between two locks', () => {
     const repaired = SOURCE.replace('!strcmp(mistake, "split-cas")', '0');
     await build('-g -O1', repaired);
     expect((await sandbox.json(`replay ${file}`)).code).toBe(0);
-    // Without symbols, the tries cannot be those whose hit rate was measured.
-    await build('-s -O1', repaired);
-    const stripped = await sandbox.run(`replay ${file}`);
-    expect([stripped.code, stripped.out.replaceAll(/\s+/g, ' ')]).toEqual([
-      2,
-      expect.stringContaining('needed a stall in'),
-    ]);
+    // Without the function's name, the tries cannot be those whose hit rate was measured.
+    for (const flags of ['-s -O1', '-g -O1 -Dput=store -Dcompare_and_set=swap']) {
+      await build(flags, repaired);
+      const { code, out } = await sandbox.run(`replay ${file}`);
+      expect([code, out.replaceAll(/\s+/g, ' ')]).toEqual([2, expect.stringContaining('needed a stall in')]);
+    }
   });
 
   test('a source that was edited after the build is not quoted', async () => {
