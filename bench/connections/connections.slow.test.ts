@@ -28,6 +28,10 @@ test('a mirror that stays on a dropped connection does not recover, although the
     const options = { ...optionsOf(mode, 'connection:drop+now+peers'), nemesisIntervalSeconds: 1, recoverySeconds: 8 };
     return (await tinyRun(target, options)).result.checkers.liveness;
   };
-  expect(await livenessOf('never-reconnects')).toMatchObject({ valid: false, finding: { nodes: ['n2', 'n3'] } });
+  expect(await livenessOf('never-reconnects')).toMatchObject({
+    valid: false,
+    finding: { nodes: ['n2', 'n3'] },
+    because: expect.stringMatching(/still waits on a connection.*The most frequent error/),
+  });
   expect(await livenessOf('ok')).toMatchObject({ valid: true });
 });

@@ -2,11 +2,12 @@
 import type { Verdict } from '../../../checkers/checker.ts';
 import { convergence } from '../../../checkers/replication.ts';
 import { isBroken, type NamedVerdict } from '../../../checkers/verdict.ts';
-import { withAdvice, withMore } from '../../../checkers/violation.ts';
+import { withAdvice } from '../../../checkers/violation.ts';
 import { outcomesIn } from '../../../histories/faults.ts';
 import type { Op } from '../../../histories/op.ts';
 import { CLIENTS } from '../../../nemesis/network/connection-faults.ts';
 import { PROBE_FAULT } from '../../../nemesis/scenarios/probe.ts';
+import { printable } from '../../core/wording.ts';
 import type { HalfOpenEnd } from '../../environments/half-open.ts';
 import type { Test } from '../../plan/test.ts';
 import { PROMISE_CHECKERS } from '../promises/verdict.ts';
@@ -32,7 +33,7 @@ function hinted({ name, verdict }: NamedVerdict, { test, history, halfOpen = [] 
   // Most servers leak the connections of peers that are gone, and that rarely explains a wrong answer.
   const ends = halfOpen.filter(({ isCaller }) => isCaller || isStandstill);
   const [first] = likeliestFirst(ends);
-  const told = first === undefined ? verdict : withMore(verdict, halfOpenText(ends));
+  const told = first === undefined ? verdict : withCause(verdict, halfOpenText(ends));
   const cause = first?.cause ?? (isStandstill && hadOnlyBreaks(test, history) ? 'drop' : undefined);
   if (cause === undefined || test.target.file === undefined) return told;
   const promise = PROMISES[cause];
@@ -44,6 +45,13 @@ function hinted({ name, verdict }: NamedVerdict, { test, history, halfOpen = [] 
       ? `The only faults were broken connections: if the system never reconnects by design, ${line}.`
       : `If the timeout is only longer than the run has waited, raise --recovery. If the system need not survive this fault, ${line}.`,
   );
+}
+
+/** Summaries cut a long verdict, so the cause follows the headline. */
+function withCause<T extends Extract<Verdict, { valid: false }>>(verdict: T, cause: string): T {
+  const { because, finding } = verdict;
+  const headline = finding !== undefined && because.startsWith(finding.headline) ? finding.headline : because;
+  return { ...verdict, because: `${headline} ${printable(cause)}${because.slice(headline.length)}` };
 }
 
 function hadOnlyBreaks({ nemeses }: Test, history: readonly Op[]): boolean {

@@ -62,7 +62,7 @@ export class RecentStates {
       return { kind: 'replica-behind', sentence, behind };
     }
     return servesSome
-      ? { kind: 'request-hangs', sentence: `A request never ends, although ${leader} leads and others succeed.` }
+      ? { kind: 'request-hangs', sentence: `Some requests never succeed, although ${leader} leads and others do.` }
       : { kind: 'no-commit', sentence: `The leader ${leader} commits nothing.` };
   }
 }
