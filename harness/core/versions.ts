@@ -9,7 +9,7 @@ import { changedVariables } from './variables.ts';
 export const PACKAGE_VERSION = '0.6.0';
 
 /** Increase this number when a seed gives another run than before. simulation-version.slow.test.ts notices that. */
-export const SIMULATION_VERSION = 20;
+export const SIMULATION_VERSION = 21;
 
 export type Versions = { readonly [name: string]: string };
 
