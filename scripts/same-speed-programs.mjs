@@ -96,7 +96,12 @@ export const PROGRAMS = {
     failing: '--env sim --nemesis kill@1 --rate 10 --key-count 1 --time-limit 4 --fail-fast',
     isSeeded: true,
   },
-  real: { ...booking, env: 'local', runs: 1, failing: `--env local ${booking.failing}` },
+  real: {
+    ...booking,
+    env: 'local',
+    runs: 1,
+    failing: '--env local --rate 200 --key-count 1 --time-limit 20 --fail-fast',
+  },
   booking,
   primary: { files: 'examples/http-kv', target: 'primary.ts', isTuned: true },
   etcd: { target: 'etcd', env: 'sim', isTuned: true },
