@@ -5,6 +5,7 @@
 
 import type { Item } from '../../checkers/checker.ts';
 import { familyOf } from '../../nemesis/decisions/decision.ts';
+import { wordsOfTrials } from '../../nemesis/scenarios/trials.ts';
 import type { Places } from '../../nemesis/stalls/threads.ts';
 import { unlessRefused } from '../core/errors.ts';
 import { type JsonObject, stringifyJson } from '../core/json.ts';
@@ -20,9 +21,8 @@ import type { Calls } from '../runner/replay/calls.ts';
 import { type AllowedLosses, type TrialCounts, trialsAndWarningsIn } from '../runner/trials/trial-counts.ts';
 import { doubtIn, isIdle, itemsIn, type RunOutcome } from '../search/run-pool.ts';
 import type { RunNumber } from './campaign.ts';
-import type { DrawnRun, Need } from './draws/index.ts';
+import type { DrawnPlan, DrawnRun, Need } from './draws/index.ts';
 import { featuresIn } from './features.ts';
-import { plannedTrialsOf } from './trial-order.ts';
 
 /**
  * `idle`: no violation, but some checkers had nothing to judge, for example because no fault had an effect. This is
@@ -282,3 +282,7 @@ export function heldItem(text: string): Item {
     state: 'held',
   }));
 }
+
+/** For a run whose profile has trials. */
+export const plannedTrialsOf = ({ plan, allTrials }: Pick<DrawnPlan, 'plan' | 'allTrials'>): readonly string[] =>
+  allTrials ?? wordsOfTrials(plan.nemesis).names;

@@ -4,7 +4,6 @@ import { trialsWith, wordsOfTrials } from '../../nemesis/scenarios/trials.ts';
 import { kindOfRun } from '../core/run-kind.ts';
 import { count } from '../core/wording.ts';
 import type { Campaign } from './campaign.ts';
-import type { DrawnPlan } from './draws/index.ts';
 import type { RunRecord } from './record.ts';
 
 /** The same trials, those first that these runs have played least. A frequent bug then hides no other trial. */
@@ -14,10 +13,6 @@ export function leastPlayedFirst(nemesis: string, earlier: readonly RunRecord[])
   const sorted = names.toSorted((a, b) => timesOf(a) - timesOf(b));
   return sorted.join() === names.join() ? nemesis : trialsWith([...sorted, ...options]);
 }
-
-/** For a run whose profile has trials. */
-export const plannedTrialsOf = ({ plan, allTrials }: Pick<DrawnPlan, 'plan' | 'allTrials'>): readonly string[] =>
-  allTrials ?? wordsOfTrials(plan.nemesis).names;
 
 export type TrialsOfRun = Pick<RunRecord, 'trials' | 'plannedTrials'>;
 

@@ -12,6 +12,7 @@ import type { ClusterView, Nemesis } from '../nemesis.ts';
 import { type BuiltInFamily, ofNodes, outages } from '../traits.ts';
 
 const CLIENTS = 'clients';
+export const PAUSED_CLIENTS = `pause:${CLIENTS}`;
 
 export const pause: BuiltInFamily<'pause'> = {
   summary: 'pauses nodes and resumes them',

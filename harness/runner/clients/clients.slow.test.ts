@@ -228,7 +228,9 @@ describe.each([0, 0.5])('a primary with replicas that serve reads, with --failov
     let [isHit, hitSeconds] = [false, Infinity];
     return {
       ...(promises && { promises }),
-      onOp: ({ f }) => void (isHit ||= f.startsWith('start-')),
+      onOp({ f }) {
+        isHit ||= f.startsWith('start-');
+      },
       answer(f, input, { node, seconds }) {
         if (isHit) hitSeconds = Math.min(hitSeconds, seconds);
         if (f !== 'read' && node !== (isDeposed && !isHit ? 'n3' : 'n1')) throw new DidNotHappen('read-only');
@@ -265,7 +267,9 @@ describe.each([0, 0.5])('a primary with replicas that serve reads, with --failov
   test('a deposed leader that has served reads beside its successor is no replica', async () => {
     const store = new Registers();
     let faults = 0;
-    const onOp = ({ f }: Op) => void (faults += Number(/^(start|stop)-/.test(f)));
+    const onOp = ({ f }: Op) => {
+      faults += Number(/^(start|stop)-/.test(f));
+    };
     const answer: Store['answer'] = (f, input, { node }) => {
       const isStale = f === 'read' && node === 'n3' && faults < 4;
       if (node !== (faults === 0 ? 'n3' : 'n1') && !isStale) throw new DidNotHappen('not the leader');

@@ -1,4 +1,5 @@
 /** The rows of protocols for one family of faults that is too rare in other runs, such as pauses or changes of members. */
+import { PAUSED_CLIENTS } from '../../../../nemesis/processes/pause.ts';
 import { choices, range } from '../../entry.ts';
 import type { Subject } from '../profile.ts';
 import { ADVERSARIAL } from './adversarial.ts';
@@ -57,7 +58,7 @@ const SHARE_WITH_LEASES = 28;
 /** A target that asks for paused clients has clients that hold leases. Their mistakes show only in such long runs. */
 function aroundLeases(row: Omit<Row, 'shares'>, share: number): readonly Row[] {
   const hasLeases = ({ target }: Subject): boolean =>
-    target.variants.some(({ faults }) => faults?.includes('pause:clients'));
+    target.variants.some(({ faults }) => faults?.includes(PAUSED_CLIENTS));
   return [
     { ...row, shares: { protocol: share }, when: (subject) => choosesFaults(subject) && !hasLeases(subject) },
     {
