@@ -221,8 +221,9 @@ describe('the profiles', () => {
     const combined = plans.filter(
       ({ nemesis, failoverSeconds }) => /^compound@[\d.]+$/.test(nemesis) && failoverSeconds,
     );
-    expect(plans.slice(0, 4).map(({ nemesis }) => nemesis.split(/[:@]/)[0])).toEqual([
+    expect(plans.slice(0, 5).map(({ nemesis }) => nemesis.split(/[:@]/)[0])).toEqual([
       'trials',
+      'disk',
       'crash',
       'connection',
       'compound',
