@@ -95,13 +95,16 @@ export function bugParts(bugs: readonly Bug[], canvas: Canvas): Parts {
     );
   // The command of a replay can take a third of the screen, so it goes before any bug does.
   const withCommands = [causes(['replay', 'accept']), causes(['accept'])].flatMap(({ forms }) => forms.slice(0, 1));
+  // The path of a bug's file can take three lines, and the report has it. So it goes before the last cause does.
+  const withoutFiles = bugs.filter(isOpen).map((bug) => openBugText({ ...bug, regression: null }, [], canvas));
+  const shortest = listPart(RANK.story, 'causes of bugs', withoutFiles, canvas).forms.slice(-2);
   const others = bugs
     .filter((bug) => !isOpen(bug) && bugRemarks(bug).length > 0)
     .toSorted((a, b) => Number(b.isUnjudged === true) - Number(a.isUnjudged === true));
   // The reader should see which later rules an acceptance covers, and a note says why a replay makes the night unknown.
   const mattersMore = bugs.some(({ later = [], isUnjudged }) => later.length > 0 || isUnjudged);
   return [
-    { rank: RANK.story, forms: [...withCommands, ...causes([]).forms] },
+    { rank: RANK.story, forms: [...withCommands, ...causes([]).forms.slice(0, -1), ...shortest] },
     listPart(
       mattersMore ? RANK.story : RANK.tested,
       'notes on known bugs',
