@@ -12,6 +12,8 @@ const TURNS_OF_PEERS = 3;
 
 interface OfKind {
   readonly haveServed: Set<string>;
+  /** Those of them that then refused it before any fault. */
+  readonly selective: Set<string>;
   latest?: { readonly node: string; readonly timeNs: number };
   /** How often another node than before has served, since the last fault began or ended. */
   turns: number;
@@ -48,6 +50,11 @@ export class Servers {
     );
   }
 
+  /** Whether this node refuses some operations of this kind while it is healthy, as a shard does for the keys of others. */
+  isSelective(node: string, operation: Invocation): boolean {
+    return this.#of(operation).selective.has(node);
+  }
+
   /** Takes every event of the history. */
   record(op: Op): void {
     const { process, type, time } = op;
@@ -61,6 +68,7 @@ export class Servers {
       if (type === 'ok') this.#served(kind, node, this.#invokedAt.get(process) ?? time, time);
       // A node that has served before may be broken now, so its refusal shows nothing.
       else if (!kind.haveServed.has(node)) kind.hasFollowerRefused = true;
+      else if (type === 'fail' && !this.#hasHadFault) kind.selective.add(node);
       this.#invokedAt.delete(process);
     }
   }
@@ -76,7 +84,7 @@ export class Servers {
   }
 
   #of(operation: Invocation): OfKind {
-    const empty = (): OfKind => ({ haveServed: new Set(), turns: 0, hasFollowerRefused: false });
+    const empty = (): OfKind => ({ haveServed: new Set(), selective: new Set(), turns: 0, hasFollowerRefused: false });
     return this.#kinds.getOrInsertComputed(this.#kindOf(operation), empty);
   }
 }

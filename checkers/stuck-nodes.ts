@@ -46,7 +46,9 @@ export function stuckNodes(history: readonly Op[], options: Options): readonly S
   return [...Map.groupBy(lastReads, ({ call }) => kindOf(call))].flatMap(([kind, ofKind]) => {
     if (!ofKind.some(isOk)) return [];
     return [...Map.groupBy(ofKind, ({ call }) => contactIn(call))].flatMap(([node, attempts]) => {
-      const isOwed = !formerWriters.has(node) && attempts.every(({ call }) => servers.isPeer(node, call));
+      const isOwed =
+        !formerWriters.has(node) &&
+        attempts.every(({ call }) => servers.isPeer(node, call) && !servers.isSelective(node, call));
       const lastNs = Math.max(...attempts.map(({ call, end = history.at(-1) ?? call }) => end.time));
       const hadTime = lastNs >= dueNs && hasFailedThroughout(attempts, history, recoveryNs * ASKED_SHARE);
       return isOwed && hadTime && !attempts.some(isOk) ? { node, kind, attempts } : [];

@@ -218,13 +218,23 @@ describe.each([0, 0.5])('a primary with replicas that serve reads, with --failov
     readonly forSeconds?: number;
     /** n3 is the primary until then. */
     readonly isDeposed?: true;
+    /** Until then, n3 refuses every second read. */
+    readonly isShard?: true;
     /** Nobody takes writes for so long after the first fault. */
     readonly electionSeconds?: number;
     readonly promises?: Promises;
   }
 
-  function replicas({ reads, forSeconds = Infinity, electionSeconds = 0, isDeposed, promises }: Mistake): Store {
+  function replicas({
+    reads,
+    forSeconds = Infinity,
+    electionSeconds = 0,
+    isDeposed,
+    isShard,
+    promises,
+  }: Mistake): Store {
     const store = new Registers();
+    let asked = 0;
     let [isHit, hitSeconds] = [false, Infinity];
     return {
       ...(promises && { promises }),
@@ -235,6 +245,7 @@ describe.each([0, 0.5])('a primary with replicas that serve reads, with --failov
         if (isHit) hitSeconds = Math.min(hitSeconds, seconds);
         if (f !== 'read' && node !== (isDeposed && !isHit ? 'n3' : 'n1')) throw new DidNotHappen('read-only');
         if (f !== 'read' && isHit && seconds < hitSeconds + electionSeconds) throw new DidNotHappen('no leader');
+        if (isShard && f === 'read' && node === 'n3' && asked++ % 2 === 1) throw new DidNotHappen('moved');
         const isStuck = f === 'read' && node === 'n3' && isHit && seconds < hitSeconds + forSeconds;
         if (isStuck && reads === 'fail') throw new DidNotHappen('answered 503');
         return isStuck && reads === 'hang' ? 'hang' : store.answer(f, input);
@@ -255,6 +266,7 @@ describe.each([0, 0.5])('a primary with replicas that serve reads, with --failov
     ['the former primary is a replica now', { isDeposed: true }, true, /^$/],
     ['the former primary hangs for ever', { isDeposed: true, reads: 'hang' }, false, HANGS],
     ['the former primary refuses for ever', { isDeposed: true, reads: 'fail' }, 'unknown', /was refused/],
+    ['a shard refuses the keys of others', { isShard: true, reads: 'fail' }, 'unknown', /was refused/],
     ['a node need not return', { reads: 'fail', promises: { nodesReturn: false } }, true, /^$/],
   ])('%s', async (_name, mistake, valid, because) => {
     for (const nemesis of ['kill:n3@0.6', 'pause:n3@0.6']) {
