@@ -56,7 +56,7 @@ interface Near extends Window {
 export function logSteps(
   lines: readonly LogLine[],
   { fromNs, toNs, calmUntilNs, nodes, answeredBy, outage }: Near,
-): readonly LogLine[] {
+): readonly (LogLine & { readonly kind?: 'log' })[] {
   const known = lines.filter(({ timeNs, isUntimed, text }) => !isUntimed && timeNs <= toNs && !SAYS_NOTHING.test(text));
   const kinds = [...Map.groupBy(known, kindOfLine).values()].flatMap((all) => {
     const near = all.filter(({ timeNs }) => timeNs >= fromNs);
@@ -79,9 +79,11 @@ export function logSteps(
     .slice(-MAX_LAST_LINES)
     .filter((line) => !chosen.some(({ first }) => first === line))
     .map((first) => ({ first, count: 1, writers: [first.node] }));
-  return [...chosen, ...last].map(({ first: { timeNs, node, text }, count, writers }) => {
+  return [...chosen, ...last].map(({ first, count, writers }) => {
+    const { timeNs, node, text } = first;
     const more =
       count === 1 ? '' : ` (${number(count)} such lines${writers.length > 1 ? `, on ${joinNames(writers)}` : ''})`;
-    return { timeNs, node, text: `${node} logs "${shownLine(text, MAX_QUOTE_LENGTH)}"${more}.` };
+    const step = { timeNs, node, text: `${node} logs "${shownLine(text, MAX_QUOTE_LENGTH)}"${more}.` };
+    return levelOf(first) === PLAIN ? { ...step, kind: 'log' } : step;
   });
 }

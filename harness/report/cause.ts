@@ -1,5 +1,6 @@
 /** Formats the cause of a failure: for the terminal, and as plain text for reports of many runs. */
 
+import { count } from '../core/wording.ts';
 import type { Cause, CauseFields, Step } from '../explain/cause/steps.ts';
 import { isOfShrunkRun } from '../explain/cause/stored-cause.ts';
 import { cutTo, fitted, shorterInterleavings } from './episode-fit.ts';
@@ -27,7 +28,7 @@ function wholeText(cause: Cause, canvas: Canvas, isVerbose: boolean): string {
   const rows = steps.map((step, at) => stepRow(step, at, (isVerbose && step.detail) || step.text));
   return [
     causeHead(cause, canvas),
-    table(STEP_HEAD, rows, { indent: 2 }, canvas),
+    ...(rows.length === 0 ? [] : [table(STEP_HEAD, rows, { indent: 2 }, canvas)]),
     ...(sourcePart(cause.thread, canvas)?.forms.slice(0, 1) ?? []),
     ...(interleaving === undefined ? [] : ['', interleavingText(interleaving, canvas)]),
   ].join('\n');
@@ -81,9 +82,9 @@ export function stepParts(cause: Cause, canvas: Canvas): Parts {
       : steps.some(({ isNeeded }) => isNeeded)
         ? ' (* the failure needs this step)'
         : '';
+  const heading = paragraph(`${canvas.style.bold('Why it happened')}, in ${run}${proof}`, canvas.width);
   return [
-    paragraph(`${canvas.style.bold('Why it happened')}, in ${run}${proof}`, canvas.width),
-    stepsPart(cause, 'see harness inspect', canvas),
+    stepsPart(cause, 'see harness inspect', canvas, heading) ?? (marked.length > 0 ? heading : undefined),
     sourcePart(cause.thread, canvas),
     cause.untold ? paragraph(untoldText(cause.untold), canvas.width, 2) : undefined,
     listPart(RANK.tested, 'statements of the race', marked, canvas),
@@ -93,20 +94,51 @@ export function stepParts(cause: Cause, canvas: Canvas): Parts {
 /** In characters. */
 const LONGEST_STEP = 200;
 
-/** Leaves out extra steps and the background first, then steps without a star, and the violation last. Otherwise the earliest steps go first. */
-function stepsPart({ steps }: Cause, advice: string, canvas: Canvas): Part {
-  const optional = [...steps.filter(({ isExtra }) => isExtra), ...steps.filter(({ isBackground }) => isBackground)];
-  const isMarked = steps.some(({ isViolation }) => isViolation);
-  const others = isMarked ? steps.filter(({ isViolation }) => !isViolation) : steps.slice(0, -1);
-  const order = [...new Set([...optional, ...others.filter(({ isNeeded }) => !isNeeded), ...others, ...steps])];
+/** A screen leaves out steps in this order. Those before `other` are not essential. */
+const CUTS = ['log', 'extra', 'background', 'other', 'needed', 'cause', 'needed cause', 'violation'] as const;
+
+function cutOf({ kind, isExtra, isBackground, isNeeded }: Step): (typeof CUTS)[number] {
+  if (kind === 'log') return kind;
+  if (isExtra) return 'extra';
+  if (kind !== undefined) return isNeeded ? 'needed cause' : 'cause';
+  return isNeeded ? 'needed' : isBackground ? 'background' : 'other';
+}
+
+/**
+ * Causes are usually early, so the first fault and the first operation stay longest, and neither kind pushes out the other.
+ * Of all other steps, those near the violation stay.
+ */
+function inOrderOfCuts(steps: readonly Step[]): readonly { readonly step: Step; readonly rank: number }[] {
+  const last = steps.some(({ isViolation }) => isViolation) ? undefined : steps.at(-1);
+  const ranked = steps.map((step) => ({
+    step,
+    rank: CUTS.indexOf(step.isViolation || step === last ? 'violation' : cutOf(step)),
+  }));
+  const alike = Map.groupBy(ranked, ({ step, rank }) => `${rank} ${step.kind}`);
+  return [...alike.values()]
+    .flatMap((all) => all.map((one, at) => ({ ...one, lateness: latenessOf(one.step, at) })))
+    .sort((a, b) => a.rank - b.rank || b.lateness - a.lateness || a.step.timeMs - b.step.timeMs);
+}
+
+/** `at` counts the steps that are like this one. An operation goes before the fault with the same count. */
+const latenessOf = ({ kind }: Step, at: number): number =>
+  kind === 'fault' ? at : kind === 'operation' ? at + 0.5 : 0;
+
+/** Every screen that cuts steps uses this. If none fits, one line takes the place of the table and of its `heading`. */
+function stepsPart({ steps }: Cause, advice: string, canvas: Canvas, heading?: string): Part | undefined {
+  if (steps.length === 0) return undefined;
+  const order = inOrderOfCuts(steps);
   const draw = (cut: number, length: number): string => {
-    const shown = new Set(order.slice(cut));
+    if (cut === steps.length)
+      return paragraph(`(${count(cut, 'steps')} not shown: ${advice})`, canvas.width, heading === undefined ? 2 : 0);
+    const shown = new Set(order.slice(cut).map(({ step }) => step));
     const rows = steps.flatMap((step, at) => (shown.has(step) ? [stepRow(step, at, cutTo(length, step.text))] : []));
     const title = cut === 0 ? 'step' : `step (${cut} of ${steps.length} not shown: ${advice})`;
-    return table(STEP_HEAD.with(-1, title), rows, { indent: 2 }, canvas);
+    return [heading ?? [], table(STEP_HEAD.with(-1, title), rows, { indent: 2 }, canvas)].flat().join('\n');
   };
   const cuts = Array.from({ length: steps.length + 1 }, (_, cut) => cut).slice(-2 * SCREEN.rows);
   const forms = [draw(0, Number.POSITIVE_INFINITY), ...cuts.map((cut) => draw(cut, LONGEST_STEP))];
+  const optional = order.filter(({ rank }) => rank < CUTS.indexOf('other'));
   return { rank: RANK.story, forms, essential: draw(optional.length, LONGEST_STEP) };
 }
 

@@ -1,10 +1,12 @@
 /** Results of any size fit one screen, and say what they leave out. */
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import type { Cause } from '../explain/cause/steps.ts';
+import type { Cause, Step } from '../explain/cause/steps.ts';
 import type { TestResult } from '../runner/result.ts';
 import { isMadeUpFor, type Tested } from '../runner/verdict/tested.ts';
 import { rowsOnScreen } from '../testing/cli.ts';
 import { canvas, result } from '../testing/report.ts';
+import { causeParts, causeText, stepParts } from './cause.ts';
 import { openingText, runParts } from './run-screen.ts';
 import { fit, listPart, rowsOf } from './screen.ts';
 
@@ -95,4 +97,62 @@ test('extra steps do not push other steps off the screen', () => {
   const picture = { nodes: [], endNs: 1, states: [], faults: [], messages: [], contacts: [] };
   const text = screenOf({}, { cause: 'n1 forgets.', symptom: 'A write is lost.', steps, picture });
   expect(text).toMatch(/of 21 not shown.*n1 leads/s);
+});
+
+const causeWith = (steps: readonly Step[]): Cause => ({
+  cause: 'n1 forgets.',
+  symptom: 'A write is lost.',
+  steps,
+  picture: { nodes: [], endNs: 1, states: [], faults: [], messages: [], contacts: [] },
+});
+
+const KINDS = {
+  routine: { kind: 'log' },
+  extra: { isExtra: true, isNeeded: true },
+  background: { isBackground: true },
+  other: {},
+  needed: { isNeeded: true },
+  operation: { kind: 'operation' },
+  fault: { kind: 'fault' },
+} as const satisfies { [name: string]: Partial<Step> };
+const NAMES = Object.keys(KINDS) as (keyof typeof KINDS)[];
+
+// Any pair of kinds, in either order, meets in a list of up to 40 steps, and each height cuts at another place.
+test('at any height, a screen cuts by the kind of step, and has no empty table', () => {
+  const drawn = fc.record({ name: fc.constantFrom(...NAMES), words: fc.nat(50) });
+  const screens = fc.constantFrom(stepParts, causeParts);
+  const rankOf = (name: keyof typeof KINDS): number => NAMES.indexOf(name === 'fault' ? 'operation' : name);
+  fc.assert(
+    fc.property(fc.array(drawn, { maxLength: 40, size: 'max' }), fc.nat(29), screens, (all, used, partsOf) => {
+      const steps = all.map(({ name, words }, at) => ({
+        timeMs: at,
+        text: `<${at}>${' and'.repeat(words)}`,
+        ...KINDS[name],
+      }));
+      const cause = causeWith([...steps, { timeMs: all.length, text: 'The end.', isViolation: true }]);
+      const text = fit(partsOf(cause, canvas(80)), { width: 80, used });
+      const shown = all.filter((_, at) => text.includes(`<${at}>`));
+      const cut = all.filter((one) => !shown.includes(one));
+      const [lowest, highest] = [
+        Math.min(...shown.map(({ name }) => rankOf(name))),
+        Math.max(...cut.map(({ name }) => rankOf(name))),
+      ];
+      expect(highest, text).toBeLessThanOrEqual(lowest);
+      expect(text.includes('at (s)'), text).toBe(text.includes('The end.'));
+      if (!text.includes('The end.')) expect(text).toContain(`(${all.length + 1} step`);
+      if (shown.length > 0) expect(text).toContain('The end.');
+      // Neither kind of cause pushes out the first step of the other.
+      for (const kind of shown.length > 1 ? ['fault', 'operation'] : []) {
+        const first = all.find(({ name }) => name === kind);
+        if (first !== undefined) expect(shown, text).toContain(first);
+      }
+    }),
+    { numRuns: 100 },
+  );
+});
+
+test('a cause without steps has no table', () => {
+  const cause = causeWith([]);
+  expect(fit(stepParts(cause, canvas(80)), { width: 80 })).toBe('');
+  expect(fit(causeParts(cause, canvas(80)), { width: 80 }) + causeText(cause, canvas(80))).not.toContain('at (s)');
 });

@@ -51,7 +51,9 @@ export const candidateOf = (moment: Omit<Moment, 'messages'>): Candidate => ({
 });
 
 export function candidateOfEvent(event: Event): Candidate {
-  const { moment, operation } = event;
+  const { kind, operation } = event;
+  const moment: Moment =
+    kind === 'operation' || kind === 'end of fault' ? event.moment : { ...event.moment, isFault: true };
   return { moment, halves: operation?.halves, tells: new Set([event, operation?.decision ?? event]) };
 }
 
@@ -61,6 +63,7 @@ export function candidateOfTurn(turn: Turn, events: readonly Event[], { traced, 
   const { id, host, timeNs, untilNs, received, cause } = turn;
   const { text, messages } = words.deeds(turn);
   const request = received && cause?.received;
+  const told = events.filter((event) => isToldBy(event, turn, messages));
   const moment: Moment = {
     timeNs,
     untilNs,
@@ -71,8 +74,9 @@ export function candidateOfTurn(turn: Turn, events: readonly Event[], { traced, 
     brief: (briefing) => briefing.turn(turn),
     messages,
     context: request?.from === host ? [request] : [],
+    isFault: told.length > 0 || undefined,
   };
-  return { moment, tells: new Set([turn, ...events.filter((event) => isToldBy(event, turn, messages))]) };
+  return { moment, tells: new Set([turn, ...told]) };
 }
 
 function isToldBy({ effect, moment }: Event, turn: Turn, named: readonly TracedMessage[]): boolean {

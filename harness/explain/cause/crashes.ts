@@ -51,7 +51,9 @@ export function crashesAmong(turns: readonly Turn[], events: readonly Event[], t
     ...[...unforced].flatMap(([text, same]) =>
       same
         .slice(0, 1)
-        .map(({ host, timeNs, id }) => repeated(candidateOf({ node: host, timeNs, place: id, text }), same)),
+        .map(({ host, timeNs, id }) =>
+          repeated(candidateOf({ node: host, timeNs, place: id, text, isFault: true }), same),
+        ),
     ),
     ...[...Map.groupBy([...new Set(restarts)], ({ timeNs }) => timeNs).values()].flatMap((group) =>
       restartOf(group, ends, telling).map(withBoot),

@@ -36,7 +36,13 @@ export function episodeCause(run: RecordedRun, plan: ReproductionPlan): Cause {
     .map(({ id, process }): Step => {
       const [{ text, fromNs, toNs = fromNs }, node] = [shownWithError(id, history), contactOf(run, process)];
       const sentence = printable(`Client ${process} to ${node}: ${text}`).replaceAll('\n', ' ');
-      return { timeMs: nsToMs(fromNs), untilMs: nsToMs(toNs), node, text: sentence };
+      return {
+        timeMs: nsToMs(fromNs),
+        untilMs: nsToMs(toNs),
+        node,
+        text: sentence,
+        ...(isDuring(fromNs) && { kind: 'operation' }),
+      };
     });
   // After the history, the run stops all nodes.
   const states = run.states.filter(({ time }) => time < Math.min(untilNs, history.at(-1)?.time ?? 0));
@@ -45,7 +51,13 @@ export function episodeCause(run: RecordedRun, plan: ReproductionPlan): Cause {
   const kills = episodes.flatMap(({ kill }) => kill ?? []);
   const steps: readonly Step[] = [
     ...requests,
-    ...faults.map(({ decidedNs, text }, at) => ({ timeMs: nsToMs(decidedNs), text: `${killText(text, kills[at])}.` })),
+    ...faults.map(
+      ({ decidedNs, text }, at): Step => ({
+        timeMs: nsToMs(decidedNs),
+        text: `${killText(text, kills[at])}.`,
+        kind: 'fault',
+      }),
+    ),
   ].sort((a, b) => a.timeMs - b.timeMs);
   const endNs = Math.max(1, ...steps.map(({ timeMs, untilMs = timeMs }) => msToNs(untilMs)));
   const { kind, headline = failure.because } = findingOf(result.checkers, failure) ?? {};

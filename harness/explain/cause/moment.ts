@@ -27,6 +27,7 @@ export interface Moment {
   readonly begins?: NodeId | undefined;
   /** The turn that it tells, or that decided its operation. */
   readonly turn?: Turn | undefined;
+  readonly isFault?: true | undefined;
   readonly isViolation?: true | undefined;
   readonly isNeeded?: true | undefined;
   readonly isBackground?: true | undefined;

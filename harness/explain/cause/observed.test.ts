@@ -7,8 +7,11 @@ import type { Op } from '../../../histories/op.ts';
 import type { ConnectionLog } from '../../../histories/runs/connections.ts';
 import type { LogLine } from '../../../histories/runs/merged-log.ts';
 import type { StateChange } from '../../../histories/states.ts';
+import { stepParts } from '../../report/cause.ts';
+import { fit } from '../../report/screen.ts';
 import { withLostWrite } from '../../runner/verdict/lost-write.ts';
 import { expectObserved } from '../../testing/explain/observed.ts';
+import { canvas } from '../../testing/report.ts';
 import { observedCause } from './observed.ts';
 
 const S = 1e9;
@@ -71,6 +74,18 @@ test('begins with the fault, and names the outdated primary whose write is lost'
     'n2 c0 null',
   ]);
   expect(cause?.picture.states.filter(({ isOutdated }) => isOutdated)).toMatchObject([{ node: 'n1', time: 2 * S }]);
+});
+
+test('a short screen keeps the partition and the lost write, and drops routine log lines before an error', () => {
+  const texts = ['sent a heartbeat', 'ERROR cannot reach the replica', 'took a snapshot', 'opened a segment'];
+  const lines = texts.map((text, at) => ({ timeNs: (3.2 + at / 10) * S, node: 'n2', text }));
+  const cause = causeFrom([...partition, ...write(3, 3.1, 'n1'), ...read(4, 4.1, 'n2')], failover, lines);
+  const within = (rows: number) =>
+    fit(stepParts(cause ?? expect.unreachable(), canvas(80)), { width: 80, used: 29 - rows });
+  expect(within(20)).toContain('took a snapshot');
+  expect(within(8)).toMatch(/3 of 8 not shown.*n1 is partitioned.*n2 becomes primary.*write 9.*ERROR.*returns null/s);
+  expect(within(6)).toMatch(/5 of 8 not shown.*n1 is partitioned.*write 9.*returns null/s);
+  expect(within(2)).toBe('(8 steps not shown: see harness inspect)');
 });
 
 test('a fault is told before an operation that it may have hit while it was carried out', () => {

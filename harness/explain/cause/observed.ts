@@ -33,7 +33,7 @@ import { type Evidence, faultsAt, type Trail, trailOf } from './observed-trail.t
 import { unknownOutcomeText } from './operation-text.ts';
 import { faultsUntil, type PictureMessage, type PictureState, statesUntil } from './picture.ts';
 import { overtakenText, type StalledThreads, type Suspect, stallText, suspectOf } from './stalled-threads.ts';
-import type { Cause } from './steps.ts';
+import type { Cause, Step } from './steps.ts';
 import { witnessPhrase } from './witness-phrase.ts';
 
 interface Recorded {
@@ -53,6 +53,7 @@ interface ObservedStep {
   readonly untilNs?: number;
   readonly node?: string | undefined;
   readonly text: string;
+  readonly kind?: Step['kind'];
   readonly isViolation?: true | undefined;
   readonly isBackground?: true;
   readonly arrows?: readonly Omit<PictureMessage, 'step'>[];
@@ -118,7 +119,9 @@ export function observedCause(recorded: Recorded): Cause | undefined {
     ...operations.flatMap(({ attempt }) => [attempt.fromNs, attempt.toNs]),
   ];
   const ofOperations = operations.flatMap((one) =>
-    operationSteps(one, times, { isWrong: one.attempt === wrong, messages }),
+    operationSteps(one, times, { isWrong: one.attempt === wrong, messages }).map(
+      (step): ObservedStep => ({ ...step, kind: 'operation' }),
+    ),
   );
   const steps = [...events, ...ofOperations, ...ofMessages];
   const arrivals = ofMessages.flatMap(({ arrows = [] }) => arrows.map(({ sentNs, arrivedNs = sentNs }) => arrivedNs));
@@ -204,7 +207,7 @@ function quotes(
     }),
     ...connectionSteps(connections?.events ?? [], { fromNs, toNs: span.toNs, nodes: all, suspect: nodes.at(-1) }),
   ];
-  // Together they would push the faults off the screen.
+  // Together they would push all else off the screen.
   return connections ? steps.map((step) => ({ ...step, isBackground: true })) : steps;
 }
 
@@ -220,11 +223,12 @@ function causeOf(run: Run, chosen: readonly ObservedStep[], seen: Observation, e
     ...(story.diskLoss && { diskLoss: story.diskLoss }),
     ...(thread && { thread }),
     ...(run.connections && { isSeeded: true }),
-    steps: steps.map(({ timeNs, untilNs = timeNs, node, text, isViolation, isBackground }) => ({
+    steps: steps.map(({ timeNs, untilNs = timeNs, node, text, kind, isViolation, isBackground }) => ({
       timeMs: nsToMs(timeNs),
       ...(untilNs > timeNs && { untilMs: nsToMs(untilNs) }),
       node,
       text,
+      ...(kind && { kind }),
       isViolation,
       ...(isBackground && { isBackground }),
     })),
@@ -327,7 +331,9 @@ function clusterSteps(surroundings: Surroundings): readonly ObservedStep[] {
   const elected = reigns.all.filter(({ isPromoted, fromNs }) => isPromoted && isWithin(fromNs));
   const successor = elected.filter(({ fromNs }) => missed !== undefined && fromNs >= missed.fromNs).slice(0, 1);
   return [
-    ...shown.flatMap((fault) => faultSteps(fault, surroundings)),
+    ...shown.flatMap((fault) =>
+      faultSteps(fault, surroundings).map((step, at): ObservedStep => (at === 0 ? { ...step, kind: 'fault' } : step)),
+    ),
     ...untold.slice(0, 1).map(({ decidedNs }) => ({
       timeNs: decidedNs,
       text: `From here on, the steps leave out ${count(untold.length, 'faults')}. The report has all.`,
@@ -395,7 +401,7 @@ function crashes({ states, faults }: Surroundings): readonly (readonly ObservedS
     if (stopping.some((fault) => time <= fault.toNs && time >= fault.decidedNs)) return [];
     const restart = states.slice(at).find((state) => state.node === node && state.up);
     const back = restart === undefined ? [] : [{ timeNs: restart.time, node, text: `${node} is up again.` }];
-    return [[{ timeNs: time, node, text: `${node} goes down.` }, ...back]];
+    return [[{ timeNs: time, node, text: `${node} goes down.`, kind: 'fault' }, ...back]];
   });
 }
 

@@ -129,7 +129,8 @@ function folded(delays: readonly Event[]): readonly Candidate[] {
   if (first === undefined || second === undefined) return delays.map(candidateOfEvent);
   const longest = duration(Math.max(...delays.map(({ delayMs = 0 }) => delayMs)));
   const text = `From here on, ${count(delays.length, 'messages')} are delayed by up to ${longest}.`;
-  return [{ ...candidateOf({ timeNs: first.moment.timeNs, place: first.moment.place, text }), tells: new Set(delays) }];
+  const { timeNs, place } = first.moment;
+  return [{ ...candidateOf({ timeNs, place, text, isFault: true }), tells: new Set(delays) }];
 }
 
 /**

@@ -149,9 +149,9 @@ export const withoutSecrets = (cause: Cause, plan: ReproductionPlan): Cause =>
   hideSecretsIn(cause, namesIn(cause, plan));
 
 /** Readers of a cause compare these, so they stay if a secret happens to be one of them. */
-function namesIn({ kind = '', interleaving }: Cause, { reproduction }: ReproductionPlan): ReadonlySet<string> {
+function namesIn({ kind = '', steps, interleaving }: Cause, { reproduction }: ReproductionPlan): ReadonlySet<string> {
   const kinds = interleaving?.actions.flatMap(({ kind, statement }) => [kind, statement?.state ?? '']) ?? [];
-  return new Set([kind, ...kinds, ...reproduction.nodes]);
+  return new Set([kind, ...steps.map((step) => step.kind ?? ''), ...kinds, ...reproduction.nodes]);
 }
 
 /** Whether the failure is gone after a change of the reproduction. */

@@ -106,6 +106,7 @@ const SHAPE: Shape = {
       'nodes?': ['text'],
       text: 'text',
       detail: 'text?',
+      kind: 'text?',
       isViolation: 'flag?',
       isNeeded: 'flag?',
       isBackground: 'flag?',

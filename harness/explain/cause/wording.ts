@@ -29,13 +29,18 @@ export interface Step {
   readonly text: string;
   /** The same with the other fields, writes and syncs. Missing if `text` leaves nothing out. */
   readonly detail?: string | undefined;
+  /**
+   * `fault`: a fault begins, a node goes down, or a message is lost or late. `operation`: an operation of the proof.
+   * `log`: a line of a log that is no warning and no error. Other steps have no kind.
+   */
+  readonly kind?: 'fault' | 'operation' | 'log' | undefined;
   /** It broke an invariant, or its answer was wrong. Without such a step, the last one is the violation. */
   readonly isViolation?: true | undefined;
   /** The run was repeated without its operation, fault or message event, and did not fail in this way. */
   readonly isNeeded?: true | undefined;
   /** It is told only because there was room. */
   readonly isBackground?: true | undefined;
-  /** An operation that does not fit one screen. The page shows it, and a terminal leaves it out first. */
+  /** An operation that does not fit one screen. The page shows it, and a terminal leaves it out early. */
   readonly isExtra?: true | undefined;
 }
 
@@ -101,6 +106,7 @@ export function stepsOf(moments: readonly Moment[], violation: Violation, tellin
   return moments.map((moment) => {
     const { timeNs, untilNs = timeNs, node, nodes, text: detail, brief, isViolation, isNeeded, isBackground } = moment;
     const text = brief === undefined ? detail : capitalize(briefing.step(brief, moment), plan.reproduction.nodes);
+    const kind = kindOf(moment);
     return {
       timeMs: nsToMs(timeNs),
       ...(untilNs > timeNs && { untilMs: nsToMs(untilNs) }),
@@ -108,9 +114,16 @@ export function stepsOf(moments: readonly Moment[], violation: Violation, tellin
       ...(nodes && { nodes }),
       text,
       ...(text !== detail && { detail }),
+      ...(kind && { kind }),
       ...(isViolation && { isViolation }),
       ...(isNeeded ? { isNeeded } : isBackground && { isBackground }),
       ...(moment.isExtra && { isExtra: true }),
     };
   });
+}
+
+/** An operation that only fills the room is no part of the proof. */
+function kindOf({ isFault, attempt, isBackground, isExtra }: Moment): Step['kind'] {
+  if (isFault) return 'fault';
+  return attempt === undefined || isBackground || isExtra ? undefined : 'operation';
 }
