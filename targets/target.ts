@@ -221,6 +221,14 @@ export interface Variant {
   readonly limits?: Limits;
 }
 
+/** @internal */
+export interface Uncheckable {
+  /** A clause, such as `the target has no status`. */
+  readonly because: string;
+  /** What would make the promise checkable, if anything does. */
+  readonly remedy?: string;
+}
+
 /** Options of a run that searches for a planted bug or tests a claim. */
 export interface HuntOptions extends Partial<Pick<RunValues, FieldIn<'hunts'> & keyof RunValues>> {
   /** As `--workload`. */
@@ -306,6 +314,10 @@ export interface Target {
   trials?(): TrialsFamily;
   /** @internal */
   readonly promises?: Promises;
+  /** @internal The promises that no run of this target could check, whether it makes them or not. */
+  readonly uncheckable?: { readonly [promise in keyof Promises]?: Uncheckable };
+  /** @internal A sentence about a field of the definition, with its file and line. */
+  sentenceAt?(path: readonly (string | number)[], text: string): string;
   /** True for the settings, sizes and workloads for which the promise `majorityServes` is not made. */
   waivesMajority?(settings: Settings, plan: RefusedPlan): boolean;
   /** The nodes that clients contact. The default is all of them. */

@@ -44,7 +44,10 @@ test.for([
 test('a workload without finalGenerator is a mistake of its target file', async () => {
   sandbox.write('short.mjs', FAULTY_DESK.replace('export default', 'delete workload.finalGenerator;\n$&'));
   const ended = await harness(`test --target short.mjs ${SMALL}`, { FLAW: 'none:none' });
-  expect(ended).toEqual([254, expect.stringMatching(/short\.mjs: the workload audited has no finalGenerator/)]);
+  expect(ended).toEqual([
+    254,
+    expect.stringMatching(/short\.mjs:\d+: workloads\.0: the workload audited has no finalGenerator/),
+  ]);
 });
 
 test.for([

@@ -25,7 +25,7 @@ import { namedValue } from '../definitions/settings.ts';
 import { shellWords } from '../environments/launch/shell-words.ts';
 import { ENVIRONMENT_OPTIONS } from '../environments/options.ts';
 import { defaultsFor, type PlanOptions, type TestPlan } from '../plan/plan.ts';
-import { planOf } from '../plan/plan-of.ts';
+import { recordedPlanOf } from '../plan/plan-of.ts';
 import type { Failure } from '../plan/reproduction/reproduction.ts';
 import { parseLimits } from '../runner/verdict/limits.ts';
 import { withPresentCommands } from './commands.ts';
@@ -120,7 +120,7 @@ function planOfLine(line: string | null, record: RunRecord, campaign: Campaign):
   if (!line?.startsWith(COMMAND)) return undefined;
   try {
     const options = optionsIn(line.slice(COMMAND.length), record, campaign);
-    const plan = planOf(options);
+    const plan = recordedPlanOf(options);
     const { target, env, nodes, bug, workload = plan.workload } = record;
     const isSame = isDeepStrictEqual(
       [options.target, plan.env, plan.nodes, plan.bug, plan.workload],

@@ -51,11 +51,22 @@ import {
   withPromisedMeans,
   withPromisedTrials,
 } from './survived-faults.ts';
+import { refuseUndecidable } from './undecidable.ts';
 
 /** Checks the options and returns the plan. Throws UserError. */
 export function planOf(options: PlanOptions): TestPlan {
-  const { target: requested, bug: bugs = [], limits = {}, upgradeTo } = options;
-  const target = typeof requested === 'string' ? targetNamed(requested) : requested;
+  const plan = recordedPlanOf(options);
+  const target = targetOf(options);
+  if (plan.reproduction === undefined) refuseUndecidable({ plan, target }, workloadOf(target, plan.workload));
+  return plan;
+}
+
+const targetOf = ({ target }: PlanOptions): Target => (typeof target === 'string' ? targetNamed(target) : target);
+
+/** The same for a run that has taken place. It opens and repeats even if it can never pass. */
+export function recordedPlanOf(options: PlanOptions): TestPlan {
+  const { bug: bugs = [], limits = {}, upgradeTo } = options;
+  const target = targetOf(options);
   const workload = workloadOf(target, options.workload);
   checkNumbers(target, options);
   const bug = onlyBug(target, bugs);

@@ -20,7 +20,7 @@ import type { Protocol } from '../environments/maelstrom/protocol.ts';
 import { readOptions } from '../environments/options.ts';
 import { presentPlan } from '../old-formats/plans.ts';
 import type { PlanOptions, TestPlan } from './plan.ts';
-import { planOf } from './plan-of.ts';
+import { recordedPlanOf } from './plan-of.ts';
 import { parseReproduction } from './reproduction/read.ts';
 import { ALL, faultsOfAll, usualNemeses } from './survived-faults.ts';
 
@@ -95,7 +95,7 @@ export function standInOf(plan: JsonObject, file: string): Target | undefined {
 
 function checkedPlan(options: PlanOptions, where: string): TestPlan {
   try {
-    return options.nemesis === ALL ? planWithAll(options) : planOf(options);
+    return options.nemesis === ALL ? planWithAll(options) : recordedPlanOf(options);
   } catch (error) {
     throw error instanceof UserError ? new UserError(`${where}: ${error.message}`) : error;
   }
@@ -105,7 +105,7 @@ function checkedPlan(options: PlanOptions, where: string): TestPlan {
 function planWithAll(options: PlanOptions): TestPlan {
   const target = typeof options.target === 'string' ? targetNamed(options.target) : options.target;
   const { offers } = environmentOf(target, options.env, options);
-  const plan = planOf({ ...options, nemesis: usualNemeses(target, offers).join() || ALL });
+  const plan = recordedPlanOf({ ...options, nemesis: usualNemeses(target, offers).join() || ALL });
   return faultsOfAll(target, { ...plan, offers }) === ALL ? { ...plan, nemesis: ALL } : plan;
 }
 

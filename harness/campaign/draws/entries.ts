@@ -36,6 +36,7 @@ import {
   refuseUnusedUpgrade,
 } from '../../plan/plan-of.ts';
 import { promisedFaults, survives } from '../../plan/survived-faults.ts';
+import { refuseWithoutEnding } from '../../plan/undecidable.ts';
 import {
   AMOUNTS,
   amountsOf,
@@ -182,7 +183,11 @@ function workloadsOf(target: Target, names: readonly string[] | undefined, level
   const all = (names ?? workloadNames(target)).map((name) => workloadOf(target, name));
   const withLevels = level === undefined || names !== undefined ? [] : all.filter(({ hasLevels }) => hasLevels);
   const chosen = withLevels.length > 0 ? withLevels : all;
-  for (const workload of chosen) levelOf(workload, level);
+  for (const workload of chosen) {
+    levelOf(workload, level);
+    // A refused plan is drawn again, which would leave this workload out.
+    refuseWithoutEnding(target, workload);
+  }
   return chosen.map(({ name }) => name);
 }
 

@@ -2,7 +2,7 @@
 
 import { CONNECTION } from '../../../nemesis/network/connection.ts';
 import type { AnyDefinition } from '../../../targets/definition.ts';
-import type { Promises, Target, Variant } from '../../../targets/target.ts';
+import type { Promises, Target, Uncheckable, Variant } from '../../../targets/target.ts';
 
 const ofConsensus = (holds: boolean): Promises => ({
   risingTerms: holds,
@@ -14,6 +14,34 @@ const ofConsensus = (holds: boolean): Promises => ({
 export function promisesOf({ promises, start }: AnyDefinition, isBuiltIn: boolean): Promises {
   if (promises === 'consensus') return { ...ofConsensus(true), survivesRestart: true, survivesPowerFailure: true };
   return promises ?? (isBuiltIn && start !== undefined ? ofConsensus(false) : {});
+}
+
+/** What the definition alone shows. A plan with such a promise is refused, and a run that is made all the same is unknown. */
+export function uncheckablePromises(
+  definition: AnyDefinition,
+  parts: readonly AnyDefinition[],
+): NonNullable<Target['uncheckable']> {
+  // A protocol reports its terms in code.
+  if (definition.start !== undefined) return {};
+  const [ofTerms, majorityServes] = [lackOfTerms(parts), lackOfMajority(definition)];
+  return {
+    ...(ofTerms && { risingTerms: ofTerms, oneLeaderPerTerm: ofTerms }),
+    ...(majorityServes && { majorityServes }),
+  };
+}
+
+function lackOfTerms(parts: readonly AnyDefinition[]): Uncheckable | undefined {
+  const statuses = parts.flatMap(({ status }) => status ?? []);
+  if (statuses.length === 0)
+    return { because: 'the target has no status', remedy: 'add a status with primary and term' };
+  if (statuses.some((status) => typeof status === 'function' || status.term !== undefined)) return undefined;
+  return { because: 'the status of the target has no term', remedy: 'add term to it' };
+}
+
+function lackOfMajority({ services, local, docker }: AnyDefinition): Uncheckable | undefined {
+  if (services !== undefined) return { because: 'the nodes of a target with services form no majority' };
+  if ((local ?? docker) !== undefined) return undefined;
+  return { because: 'the harness can take out only nodes that it has started', remedy: 'add local.command' };
 }
 
 /**

@@ -10,6 +10,7 @@ import { clients } from '../../generators/threads.ts';
 import { growingTimeLimit, stagger, timeLimit } from '../../generators/timing.ts';
 import type { TestPlan } from '../../plan/plan.ts';
 import { targetNameIn } from '../../plan/test.ts';
+import { lackOfEnding } from '../../plan/undecidable.ts';
 import type { AnyWorkload, Companion, LoadOptions } from '../../workloads/workload.ts';
 import type { Interpreter, Recorder } from '../clients/interpreter.ts';
 import type { ReadBack } from '../clients/read-back.ts';
@@ -96,10 +97,8 @@ export async function healAndRecover(context: RunContext, outcomes: PromiseSettl
 /** Runs the end of the workload, and then checks the keys of the load. */
 async function recover(context: RunContext): Promise<void> {
   const { plan, workload, clock, interpreter, recorder, recovery } = context;
-  if (typeof workload.finalGenerator !== 'function') {
-    const lack = `the workload ${workload.name} has no finalGenerator: add a function that returns its last operations`;
-    throw new CodeMistake(`${targetNameIn(plan)}: ${lack}`);
-  }
+  const lack = lackOfEnding(workload);
+  if (lack !== undefined) throw new CodeMistake(`${targetNameIn(plan)}: ${lack}`);
   const { history } = recorder;
   const isStopped = (): boolean => context.isInterrupted() || context.hasFailed();
   const send = async (generator: Generator<Invocation>): Promise<void> => {

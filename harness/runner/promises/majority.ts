@@ -23,6 +23,7 @@ import { duration, joinNames } from '../../core/wording.ts';
 import type { Cluster } from '../../environments/environment.ts';
 import { longestRttMs } from '../../environments/zones.ts';
 import type { Test } from '../../plan/test.ts';
+import { obstacleIn } from '../../plan/undecidable.ts';
 import { countsAsWrite } from '../../workloads/workload.ts';
 import { clientsFindLeader, contactsOf } from '../clients/contacts.ts';
 import type { ClusterProgress } from '../faults/progress.ts';
@@ -303,7 +304,8 @@ export class MajorityService {
 
 /** Why no run of this target in this environment can show that a majority serves, and what to change. */
 export function obstacleToMajority({ plan, target, environment }: Test): string | undefined {
-  if (target.services) return 'the nodes of a target with services form no majority: remove the promise';
+  const ofTarget = obstacleIn(target, 'majorityServes');
+  if (ofTarget !== undefined) return ofTarget;
   if ((['network', 'process', 'pause'] as const).some((fault) => environment.offers.has(fault))) return undefined;
   return `--env ${plan.env} cannot take a node out: use another environment, or remove the promise`;
 }

@@ -111,7 +111,7 @@ test('without a fault, the promise of a majority is not tried', async () => {
 });
 
 test.each([
-  [{ services: {} }, sim, 'services'],
+  [{ uncheckable: { majorityServes: { because: 'of its services' } } }, sim, 'services'],
   [{}, existing, '--env existing'],
 ])('it cannot be checked for some targets and environments (%#)', (target, environment, reason) => {
   expect(obstacleToMajority({ target, environment, plan: { env: environment.name } } as Test)).toContain(reason);

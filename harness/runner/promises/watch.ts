@@ -7,6 +7,7 @@ import type { Op } from '../../../histories/op.ts';
 import { msToNs, nsToMs } from '../../core/time.ts';
 import { hasEpisodes } from '../../plan/plan.ts';
 import { promisesIn, type Test } from '../../plan/test.ts';
+import { obstacleIn } from '../../plan/undecidable.ts';
 import { contactOf, contactsOf } from '../clients/contacts.ts';
 import type { Deployment } from '../deployment.ts';
 import { ClusterProgress } from '../faults/progress.ts';
@@ -76,8 +77,10 @@ export class PromiseWatch implements Watcher {
   conclude(): Notes {
     const { terms, findings, script } = this.#deployment;
     terms?.conclude();
+    const [{ target }, seen] = [this.#test, terms?.obstacles({ needsLeader: script === undefined })];
     findings.conclude({
-      ...terms?.obstacles({ needsLeader: script === undefined }),
+      risingTerms: obstacleIn(target, 'risingTerms') ?? seen?.risingTerms,
+      oneLeaderPerTerm: obstacleIn(target, 'oneLeaderPerTerm') ?? seen?.oneLeaderPerTerm,
       majorityServes: obstacleToMajority(this.#test),
     });
     return {
