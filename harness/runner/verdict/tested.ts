@@ -4,6 +4,7 @@
  */
 
 import type { Verdict } from '../../../checkers/checker.ts';
+import { healedAt, isRecoveryOver } from '../../../checkers/nemesis.ts';
 import { countsUnderLoad } from '../../../checkers/stats.ts';
 import { failedIn, type TriedEpisodes, triedIn } from '../../../histories/episodes.ts';
 import { beginsFault, fieldsIn, outcomesIn } from '../../../histories/faults.ts';
@@ -20,10 +21,12 @@ import type { Places } from '../../../nemesis/stalls/threads.ts';
 import { type Json, numbersIn } from '../../core/json.ts';
 import { merged } from '../../core/lists.ts';
 import { kindOfRun } from '../../core/run-kind.ts';
+import { joinNames } from '../../core/wording.ts';
 import { nemesesOf } from '../../definitions/names.ts';
 import { LOSS_BOUND } from '../../definitions/promises/lost-seconds.ts';
 import { nodeNames, type TestPlan } from '../../plan/plan.ts';
 import type { Test } from '../../plan/test.ts';
+import { clientsFindLeader, contactOf, contactsOf } from '../clients/contacts.ts';
 import { type AllowedLosses, type TrialCounts, trialCounts, trialsAndWarningsIn } from '../trials/trial-counts.ts';
 import type { Takeover } from '../watchers/leader-changes.ts';
 import { callCounts, standInAdvice, unansweredCalls } from './outside-calls.ts';
@@ -125,6 +128,7 @@ export function testedBy(test: Test, history: readonly Op[], verdicts: Verdicts,
     ...(served && { served }),
     notTried: notTried(test, faults),
     notReached: [
+      ...unaskedNodes(test, history),
       ...unknownHosts.map((host) => `calls to ${host}, a host that the run does not have (${standInAdvice(host)})`),
       ...unansweredCalls(history),
       ...notReached,
@@ -146,6 +150,23 @@ export function testedBy(test: Test, history: readonly Op[], verdicts: Verdicts,
     ...warningOf(served, trials),
     ...gentleFaultsOf(test.plan),
   };
+}
+
+/** Only a node that clients ask has to serve again. Clients that look for the leader have no node of their own. */
+function unaskedNodes(test: Test, history: readonly Op[]): readonly string[] {
+  const [{ plan, target }, contacts, healed] = [test, contactsOf(test), healedAt(history)];
+  if (clientsFindLeader(test) || target.followsLeader || plan.reproduction !== undefined) return [];
+  if (healed === undefined || !isRecoveryOver(history)) return [];
+  const asked = new Set(
+    history.slice(healed + 1).flatMap((op) => {
+      if (op.process === 'nemesis') return [];
+      return op.type === 'invoke' ? contactOf(test, op.process) : ('node' in op && op.node) || [];
+    }),
+  );
+  const unasked = contacts.filter((node) => !asked.has(node));
+  if (unasked.length === 0) return [];
+  const advice = plan.concurrency < contacts.length ? ` (raise --concurrency to ${contacts.length})` : '';
+  return [`${joinNames(unasked)}, which no client asked at the end${advice}`];
 }
 
 function lossesIn(verdicts: Verdicts): Pick<Tested, 'losses'> {
