@@ -3,7 +3,7 @@ import { episodeLines } from '../episodes/verdict.ts';
 import { testedRows, trialRows } from './tested.ts';
 
 test.each([
-  [0, '3, with no failover seen: kill-all'],
+  [0, '3: kill-all'],
   [2, '3, of which 2 changed the leader: kill-all'],
 ])('trials speak of a leader only if one has changed: %i', (failovers, text) => {
   expect(trialRows({ names: ['kill-all'], begun: 3, failovers })).toEqual([['Trials', text]]);

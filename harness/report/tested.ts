@@ -130,9 +130,9 @@ export function trialRows(trials: Tested['trials']): readonly Row[] {
     failedIn === undefined
       ? ''
       : `. The violation showed in ${failedIn}; --nemesis trials:${failedIn} repeats it alone`;
-  // The count is 0, too, if the system has no leader or does not report it.
-  const effect = failovers === 0 ? 'with no failover seen' : `of which ${number(failovers)} changed the leader`;
-  return [['Trials', `${number(begun)}, ${effect}: ${names.join(', ')}${failure}`]];
+  // The count is 0, too, for a single node, and if the system has no leader or does not report it.
+  const effect = failovers === 0 ? '' : `, of which ${number(failovers)} changed the leader`;
+  return [['Trials', `${number(begun)}${effect}: ${names.join(', ')}${failure}`]];
 }
 
 export function pointRows(crashPoints: Tested['crashPoints']): readonly Row[] {
