@@ -16,3 +16,8 @@ test.each([
   const deadline = new Deadline({ searchMs: 60_000, extraMs: minutes && minutes * 60_000 }, campaign, bugs);
   expect(deadline.announcement(0)).toContain(`UTC: ${phases} for shrinking`);
 });
+
+test.each([undefined, 0.5, 1, 20])('with %s extra minutes, the last runs end before the printed limit', (minutes) => {
+  const deadline = new Deadline({ searchMs: 60_000, extraMs: minutes && minutes * 60_000 }, campaign, []);
+  expect(deadline.cutoffMs).toBeLessThan(deadline.totalMs);
+});

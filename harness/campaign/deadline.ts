@@ -64,6 +64,11 @@ export class Deadline implements Overtime {
     return Math.max(LEAST_GRACE_MS, this.#reserveMs / 4);
   }
 
+  /** Until the runs must have ended that keep the results of an ended search. Half of the reserve is then left. */
+  get cutoffMs(): number {
+    return this.leftMs + 2 * this.graceMs;
+  }
+
   /** The part of one bug in the time that is left for it and the later ones. */
   replayMs(bug: KnownBug, later: readonly KnownBug[]): number {
     return (

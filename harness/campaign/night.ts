@@ -237,7 +237,10 @@ export class NightOfCampaign {
     const [{ earlier }, { deadline }] = [this.#history, this];
     const timeLeftMs = (): number | undefined => (deadline.leftMs === Infinity ? undefined : deadline.leftMs);
     const interrupted = this.#options.signal;
-    const options = { ...this.#options, signal: within(deadline.leftMs, interrupted), interrupted, timeLeftMs };
+    const signal = within(deadline.leftMs, interrupted);
+    // An interruption leaves the usual grace.
+    const cutoff = within(deadline.cutoffMs, new AbortController().signal);
+    const options = { ...this.#options, signal, cutoff, interrupted, timeLeftMs };
     const drawn = drawnSightings(records);
     for (const one of keptByShard ? drawn : []) {
       const kept = one.record && keptByShard?.(one.record);

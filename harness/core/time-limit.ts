@@ -31,8 +31,20 @@ const GRACE_MS = 10_000;
 /** A night has one signal for many searches, which would each add a listener. */
 const graces = new WeakMap<AbortSignal, AbortSignal>();
 
-/** Aborts ten seconds after the signal or this call, whichever is later, for work that keeps the result of an interrupted search. */
-export function withGrace(signal: AbortSignal | undefined): AbortSignal | undefined {
+export interface Ending {
+  /** Ends a search early. It then makes a few more runs, to keep what it has found. */
+  readonly signal?: AbortSignal | undefined;
+  /** Ends those runs, too. Each has its own grace, so together they could outlast the time of a campaign. */
+  readonly cutoff?: AbortSignal | undefined;
+}
+
+/** For work that keeps the result of an ended search. Aborts at the cutoff, or ten seconds after the signal or this call, whichever is later. */
+export function withGrace({ signal, cutoff }: Ending): AbortSignal | undefined {
+  const grace = graceOf(signal);
+  return grace && cutoff ? AbortSignal.any([grace, cutoff]) : (grace ?? cutoff);
+}
+
+function graceOf(signal: AbortSignal | undefined): AbortSignal | undefined {
   if (signal?.aborted === true) return withTimeLimit(GRACE_MS);
   if (signal === undefined || graces.has(signal)) return signal && graces.get(signal);
   const later = new AbortController();

@@ -14,7 +14,7 @@ import type { Target } from '../../targets/target.ts';
 import { UserError, unlessRefused, warnIfRefused } from '../core/errors.ts';
 import { objectOf } from '../core/json.ts';
 import { kindOfRun } from '../core/run-kind.ts';
-import { withGrace, withTimeLimit } from '../core/time-limit.ts';
+import { type Ending, withGrace, withTimeLimit } from '../core/time-limit.ts';
 import { count, duration, HARNESS, shellWord } from '../core/wording.ts';
 import { hasEpisodes, type ReproductionPlan } from '../plan/plan.ts';
 import type { Failure } from '../plan/reproduction/reproduction.ts';
@@ -42,9 +42,7 @@ import { type FirstReplay, firstReplay, isBackend, modulesIn, modulesOfStart, un
 import { storedFailure } from './stored-failure.ts';
 import { shellPath, storyOf } from './story.ts';
 
-export interface SearchContext {
-  /** Ends the search early. */
-  readonly signal?: AbortSignal | undefined;
+export interface SearchContext extends Ending {
   warn(text: string): void;
   /** Called when shrinking begins. */
   showProgress?(): { update(progress: ShrinkProgress): void; end(): void };
@@ -215,7 +213,7 @@ async function shrunkCause(search: LaterSearch, context: SearchContext): Promise
   // One replay tells less than the stored cause of the same reproduction.
   const stored = shrunk?.kept && proving?.aborted ? causeOfStory(plan.reproduction.failure, search.run) : undefined;
   if (stored !== undefined) return { ...nothing, cause: stored };
-  const told = await causeOfSmallest(plan, search, { trying: { target, signal: withGrace(context.signal) }, proving });
+  const told = await causeOfSmallest(plan, search, { trying: { target, signal: withGrace(context) }, proving });
   if (told === undefined) return nothing;
   // The known reproduction of a backend may be its first replay.
   const isSmaller = shrunk !== undefined || (known !== undefined && first === undefined);
@@ -308,6 +306,7 @@ async function shrinkStored(
       original: verdictsOf(run),
       runCost: costOfModules(modules) + (search.runCost ?? 0),
       signal: context.signal,
+      cutoff: context.cutoff,
       onProgress: (at) => progress?.update(at),
     },
   ).finally(() => progress?.end());

@@ -9,7 +9,7 @@ import { runInNewContext } from 'node:vm';
 import { expect, onTestFinished, test } from 'vitest';
 import type { Op } from '../../histories/op.ts';
 import { defineTarget } from '../../targets/definition.ts';
-import { withTimeLimit } from '../core/time-limit.ts';
+import { withGrace, withTimeLimit } from '../core/time-limit.ts';
 import { checkedTarget } from '../definitions/loading/load.ts';
 import { DEFAULTS } from '../plan/plan.ts';
 import { planOf } from '../plan/plan-of.ts';
@@ -77,4 +77,12 @@ test('a time limit survives a garbage collection', async () => {
   runInNewContext('gc')();
   await later;
   expect(signal.aborted).toBe(true);
+});
+
+test('the cutoff ends each grace, however late it begins', () => {
+  const [signal, cut] = [AbortSignal.abort(), new AbortController()];
+  const early = withGrace({ signal, cutoff: cut.signal });
+  expect(early?.aborted).toBe(false);
+  cut.abort();
+  expect([early?.aborted, withGrace({ signal, cutoff: cut.signal })?.aborted]).toEqual([true, true]);
 });

@@ -12,7 +12,7 @@ import { isService } from '../../targets/target.ts';
 import { ProgramMistake, UserError } from '../core/errors.ts';
 import { type Json, stringifyJson } from '../core/json.ts';
 import { type Random, randomOf } from '../core/random.ts';
-import { withGrace } from '../core/time-limit.ts';
+import { type Ending, withGrace } from '../core/time-limit.ts';
 import type { ReproductionPlan, TestPlan } from '../plan/plan.ts';
 import { planOf } from '../plan/plan-of.ts';
 import type { Failure, Reproduction } from '../plan/reproduction/reproduction.ts';
@@ -24,7 +24,7 @@ import type { CheckingOptions, Trying } from '../runner/run-options.ts';
 import { isSameBug } from './same-bug.ts';
 import { missingLateRequests, requestsOfWait, withRecovery } from './short-recovery.ts';
 
-interface SearchOptions extends Trying {
+interface SearchOptions extends Trying, Pick<Ending, 'cutoff'> {
   /** The cost limit of the whole search, in events of the simulation. */
   readonly budget: number;
   /** What each run costs beside its events. */
@@ -190,21 +190,21 @@ export class Search {
 
   /**
    * Runs the best plan as a replay does: with the whole recovery, and in new threads. If it does not fail then, the search
-   * goes back to an earlier one that does, and this returns false. A short recovery proves nothing, so no signal ends
-   * the run that confirms one. Any other plan has failed already, and stays if there is no time to confirm it.
+   * goes back to an earlier one that does, and this returns false. A short recovery proves nothing, so only the cutoff
+   * ends the run that confirms one. Any other plan has failed already, and stays if there is no time to confirm it.
    */
   async confirm(): Promise<boolean> {
     if (this.#recoverySeconds === undefined && !reusesProcesses(this.target)) return true;
     const plans = [...this.#accepted.filter((plan) => plan !== this.best), this.best];
-    const grace = withGrace(this.signal);
-    const trying = { target: this.target, signal: this.#recoverySeconds === undefined ? grace : undefined };
+    const [grace, hasFailed] = [withGrace(this.#options), this.#recoverySeconds === undefined];
+    const trying = { target: this.target, signal: hasFailed ? grace : this.#options.cutoff };
     let [failing, passing] = [-1, plans.length];
     for (let at = passing - 1; at > failing; at = Math.floor((failing + passing) / 2)) {
       const best = plans[at] ?? this.best;
       const result = await tryCandidate(best, trying, { judging: comparingOptions(best) });
       if (result !== undefined && this.#showsBug(result) && askedShareOf(result) >= askedShareOf(this.#original))
         [failing, this.#confirmed] = [at, { best, result }];
-      else if (result === undefined && trying.signal?.aborted === true && best === this.best)
+      else if (result === undefined && hasFailed && grace?.aborted === true && best === this.best)
         this.#confirmed = { best, result: this.result };
       else passing = at;
       if (grace?.aborted === true) break;

@@ -10,6 +10,7 @@ import type { Op } from '../../histories/op.ts';
 import { isCallEvent } from '../../histories/outside-calls.ts';
 import type { Json } from '../core/json.ts';
 import { hideReversibly } from '../core/secrets.ts';
+import type { Ending } from '../core/time-limit.ts';
 import { type FailedEpisodes, failedEpisodesIn } from '../episodes/reproduction.ts';
 import { DEFAULTS, nodeNames, type ReproductionPlan } from '../plan/plan.ts';
 import { recordingOf } from '../plan/reproduction/recording.ts';
@@ -65,14 +66,13 @@ import { isSameBug } from './same-bug.ts';
 import { Search, tryCandidate } from './search.ts';
 import { shortRecoveries } from './short-recovery.ts';
 
-interface ShrinkOptions {
+interface ShrinkOptions extends Ending {
   /** The verdicts of the stored run. The search begins with a repetition that shows the same bug, if there is one. */
   readonly original?: Verdicts;
   /** The cost limit, in events of the simulation. */
   readonly budget?: number;
   /** What each run costs beside its events. */
   readonly runCost?: number;
-  readonly signal?: AbortSignal | undefined;
   onProgress?(progress: ShrinkProgress): void;
 }
 
@@ -160,7 +160,7 @@ const DEFAULT_BUDGET = 12_000_000;
  */
 export async function shrink(
   { plan, target, history, failure }: Targeted & { history: readonly Op[]; failure: Failure },
-  { budget = DEFAULT_BUDGET, runCost, signal, onProgress, original = {} }: ShrinkOptions = {},
+  { budget = DEFAULT_BUDGET, runCost, signal, cutoff, onProgress, original = {} }: ShrinkOptions = {},
 ): Promise<Shrunk | undefined> {
   const complete = toReproductionPlan({ plan, target }, history, failure);
   const searchFrom = (start: ReproductionPlan) =>
@@ -169,6 +169,7 @@ export async function shrink(
       budget,
       runCost,
       signal,
+      cutoff,
       onRun: ({ pass, runs, events, reproduction }) =>
         onProgress?.({ pass, runs, spent: Math.min(1, events / budget), size: sizeOf(reproduction) }),
     });

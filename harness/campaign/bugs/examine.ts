@@ -3,7 +3,7 @@
 import { type OpenedRun, openRun } from '../../../histories/index.ts';
 import { UserError } from '../../core/errors.ts';
 import { kindOfRun } from '../../core/run-kind.ts';
-import { withGrace } from '../../core/time-limit.ts';
+import { type Ending, withGrace } from '../../core/time-limit.ts';
 import { count } from '../../core/wording.ts';
 import { stackOf } from '../../environments/stack.ts';
 import { keepActivity } from '../../explain/activity/keeping.ts';
@@ -32,7 +32,7 @@ export interface Storing {
   warn(text: string): void;
 }
 
-export interface ExamineOptions extends Storing {
+export interface ExamineOptions extends Storing, Pick<Ending, 'cutoff'> {
   /** The limit for shrinking one failure, in millions of simulated events. */
   readonly effort: number;
   readonly timeLimitMs?: number | undefined;
@@ -49,7 +49,7 @@ const RUN_COST = 1_500;
  */
 export async function examine(sighting: Sighting, options: ExamineOptions, ofShard?: string): Promise<void> {
   const { plan, failure, proves } = sighting;
-  const { effort, timeLimitMs, signal, warn } = options;
+  const { effort, timeLimitMs, signal, cutoff, warn } = options;
   sighting.isExamined = true;
   try {
     await keepRun(sighting, options);
@@ -78,7 +78,7 @@ export async function examine(sighting: Sighting, options: ExamineOptions, ofSha
       runCost: RUN_COST,
       shrinks: 'if-cheap',
     } as const;
-    const found = kept ? undefined : await searchCause(search, { signal, warn });
+    const found = kept ? undefined : await searchCause(search, { signal, cutoff, warn });
     const { shrunk, doubt } = found ?? {};
     if (doubt !== undefined && (isRace(sighting) || (shrunk === undefined && !kindOfRun(plan).hasVirtualTime)))
       warn(doubt);
@@ -122,11 +122,11 @@ async function examineSeeded(
 /** A smaller run can break more rules than the original one, which has ended at its first violation. */
 export async function violationsOf(
   plan: TestPlan,
-  { signal, interrupted = signal }: Pick<ExamineOptions, 'signal' | 'interrupted'>,
+  { signal, cutoff, interrupted = signal }: Pick<ExamineOptions, 'signal' | 'cutoff' | 'interrupted'>,
 ): Promise<readonly Failure[]> {
   if (!kindOfRun(plan).hasVirtualTime || interrupted.aborted) return [];
   // An acceptance needs this run also when the time is over. After an interruption, the resumed campaign makes it.
-  const ending = AbortSignal.any([interrupted, withGrace(signal) ?? signal]);
+  const ending = AbortSignal.any([interrupted, withGrace({ signal, cutoff }) ?? signal]);
   const failures = await closerLook(plan, { target: targetIn(plan), signal: ending }, async (trying) => {
     const found = failuresOf((await tryCandidate(plan, trying))?.checkers ?? {});
     // New threads have shown only the recorded failure, so they decide about any other.

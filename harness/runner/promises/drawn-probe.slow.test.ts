@@ -227,3 +227,21 @@ test('a short recovery gives up no request that is needed with the whole one', a
     await search?.confirm(),
   ]).toEqual([true, false, true]);
 });
+
+test.each([false, true])(
+  'only the cutoff keeps an ended search from confirming its short recovery: %s',
+  async (isCut) => {
+    const played = await tinyRun(withDeaf('n3'), QUIET);
+    const whole = toReproductionPlan(played, played.history, failureOf(played.result.checkers) ?? expect.unreachable());
+    const [stop, cut] = [new AbortController(), new AbortController()];
+    const options = { target: played.target, budget: Infinity, signal: stop.signal, cutoff: cut.signal };
+    const search = (await Search.from(whole, options)) ?? expect.unreachable();
+    expect(await search.shortenRecovery(2)).toBe(true);
+    const untilMs = whole.reproduction.untilMs + 1;
+    expect(await search.try({ untilMs }, { budgetFactor: 0 })).toBe(true);
+    stop.abort();
+    if (isCut) cut.abort();
+    expect(await search.confirm()).toBe(!isCut);
+    expect(search.reproduction.untilMs).toBe(isCut ? whole.reproduction.untilMs : untilMs);
+  },
+);
