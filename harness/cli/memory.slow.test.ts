@@ -11,8 +11,8 @@ import { Sandbox } from '../testing/cli.ts';
 const sandbox = new Sandbox();
 beforeAll(build);
 
-const harness = (typed: string, input = '', heapMiB = 96) =>
-  execa('node', [`--max-old-space-size=${heapMiB}`, join(root, 'bin', 'harness.js'), ...typed.split(' ')], {
+const harness = (typed: string, input = '') =>
+  execa('node', ['--max-old-space-size=96', join(root, 'bin', 'harness.js'), ...typed.split(' ')], {
     cwd: sandbox.path(),
     reject: false,
     input,
@@ -82,11 +82,4 @@ test('diff compares runs whose events would not fit into the heap as sentences',
   await sandbox.run(`test --nemesis partition --time-limit 60 --seed 1 --store ${sandbox.path('store')}`);
   const stdout = expect.stringContaining('Both runs have the same events.');
   expect(await harness('diff latest latest')).toMatchObject({ exitCode: 0, stdout });
-});
-
-test('a table with two million columns is refused before their roles are searched', async () => {
-  const names = Array.from({ length: 2_000_000 }, (_, at) => `c${at}`);
-  sandbox.write('wide.csv', `op,value,start,end,${names}\nput,1,1,2\n`);
-  const stderr = expect.stringContaining('wide.csv:1: expected at most 1,000 columns');
-  expect(await harness('check wide.csv', '', 256)).toMatchObject({ exitCode: 254, stderr });
 });

@@ -158,6 +158,8 @@ test.each([
   ['op,value,start,duration\nput,1,5,1\n', /^f:2: expected units/],
   ['get,1,1,2\nop,value,start,end\nput,1,1,2\n', /^f:1: expected the header of line 2 above this row/],
   [`op,value,start,end${',x'.repeat(1_000)}\n`, /^f:1: expected at most 1,000 columns/],
+  // The limit comes before the roles of the columns, which would show the misplaced row, and take minutes for millions.
+  [`get,1,1,2${',x'.repeat(1_000)}\nop,value,start,end${',x'.repeat(1_000)}\n`, /^f:2: expected at most 1,000 columns/],
 ])('refuses table %#', (text, sentence) => {
   expect(() => historyOf(text)).toThrow(sentence);
 });
