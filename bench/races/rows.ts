@@ -89,7 +89,7 @@ const wrapped = (program: string, language: 'go' | 'rust', library: string, vers
 
 const APPLIER = { program: SMALL_PROGRAMS, build: 'go build -o server applier.go wire.go' };
 
-/** A language model wrote the first five after common kinds of published races. The three of `applier` have one twin. */
+/** A language model wrote the first six after common kinds of published races. The three of `applier` have one twin. */
 const SMALL: readonly Row[] = [
   {
     name: 'split-cas',
@@ -125,6 +125,14 @@ const SMALL: readonly Row[] = [
     affected: flaw('lost-copy'),
     repaired: flaw('none'),
     window: { file: 'snapshots.rs', from: 'let base =', to: 'self.current.write' },
+  },
+  {
+    name: 'threaded-server',
+    program: 'examples/threaded-server',
+    build: 'cc -g -O1 -pthread -o server server.c',
+    affected: release.parse({ settings: { mistake: 'split-cas' } }),
+    repaired: release.parse({ settings: { mistake: 'none' } }),
+    window: { file: 'server.c', from: 'if (holds && !is_split)', to: 'put(record)' },
   },
   // Store has linked a new node and not yet marked it. Another Store returns at once, and Load does not see its value.
   {
