@@ -5,9 +5,9 @@
 import { stripVTControlCharacters } from 'node:util';
 import type { LogLine } from '../../histories/runs/merged-log.ts';
 import { shortened } from '../core/errors.ts';
+import { withoutPasswords } from '../core/passwords.ts';
 import { AS_REQUESTED, joinNames, number, printable } from '../core/wording.ts';
 import { errorIn, reasonIn } from '../environments/launch/failure-reason.ts';
-import { withoutPasswords } from './cause/services/passwords.ts';
 import type { Window } from './faults.ts';
 
 const MAX_QUOTES = 4;

@@ -1,10 +1,10 @@
 /** The rules of a node's list and of a loop, on steps that the test makes. */
 import { expect, test } from 'vitest';
+import { contentIn, plainData } from '../../core/contents.ts';
 import type { Json } from '../../core/json.ts';
 import { msToNs } from '../../core/time.ts';
 import { type Activity, type ActivityStep, type Entry, inOrder } from './activity.ts';
 import { Arrivals } from './arrivals.ts';
-import { contentIn, plainData } from './contents.ts';
 import { listOf } from './list.ts';
 import { loopIn } from './loop.ts';
 import { linesOf, standstillSections } from './words.ts';

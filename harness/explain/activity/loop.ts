@@ -3,11 +3,11 @@
  * messages has no exact period. Each kind of message on each link has its own, and the slowest one is that of the loop.
  */
 import { hasFinished, type StateChange } from '../../../histories/states.ts';
+import { plainData } from '../../core/contents.ts';
 import { isObject, type Json, type JsonObject, objectOf, stringifyJson } from '../../core/json.ts';
 import { NS_PER_S, nsToMs } from '../../core/time.ts';
 import { PROGRESS_CHECKERS } from '../../runner/watchers/last-statuses.ts';
 import type { Activity, Entry, Loop, LoopMessage, Standstill } from './activity.ts';
-import { plainData } from './contents.ts';
 import { statusAt } from './list.ts';
 import { flatStatus, type Told } from './outline.ts';
 

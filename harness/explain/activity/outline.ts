@@ -2,11 +2,11 @@
 
 import type { Op } from '../../../histories/op.ts';
 import { nodesIn, type StateChange, sinceFirstStart } from '../../../histories/states.ts';
+import { plainData } from '../../core/contents.ts';
 import { type JsonObject, stringifyJson } from '../../core/json.ts';
 import { endText, toldFaults } from '../faults.ts';
 import type { Story } from '../story-data.ts';
 import { type Activity, type ActivityStep, type Entry, inOrder } from './activity.ts';
-import { plainData } from './contents.ts';
 
 export type Told = Pick<Story, 'verdict' | 'checker' | 'headline' | 'witness'> & {
   readonly behind?: readonly string[] | undefined;

@@ -1,5 +1,6 @@
 /** Turns the events that a replay has recorded into steps, and decodes their messages. */
 import type { Program, Service } from '../../../targets/target.ts';
+import { contentIn, namedContent, plainData, plainText } from '../../core/contents.ts';
 import type { JsonObject } from '../../core/json.ts';
 import { count } from '../../core/wording.ts';
 import type { CausalEvent } from '../../environments/causality.ts';
@@ -7,7 +8,6 @@ import { messageKindOf } from '../../environments/sim/message-kind.ts';
 import { decodedBy } from '../cause/trace.ts';
 import { type ActivityStep, type Entry, inOrder } from './activity.ts';
 import type { Content } from './arrivals.ts';
-import { contentIn, namedContent, plainData, plainText } from './contents.ts';
 import { flatStatus, statusChange, type Told } from './outline.ts';
 import type { ActivityRecorder, Packet } from './recorder.ts';
 import { serviceActivity } from './services.ts';

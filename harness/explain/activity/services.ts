@@ -1,4 +1,6 @@
 /** What is special in the activity of simulated services: packets of TCP and UDP, statements, and calls of `node:fs`. */
+
+import { contentIn, plainText } from '../../core/contents.ts';
 import type { ServiceRecord } from '../../environments/service-records.ts';
 import { segmentName } from '../../environments/sim/os/segment-names.ts';
 import { dataOf } from '../../environments/sim/os/tcp-segment.ts';
@@ -6,7 +8,6 @@ import { datagramName, datagramPayload, isDatagram } from '../../environments/si
 import { exchangesOf } from '../cause/services/exchanges.ts';
 import type { ActivityStep, Entry } from './activity.ts';
 import type { Content, Sent } from './arrivals.ts';
-import { contentIn, plainText } from './contents.ts';
 
 export const SERVICE_NOTE =
   'Not listed: HTTP headers, the acknowledgements of TCP, encrypted data, the contents of files, and file calls outside of requests. File calls after the first await of a request may be missing, too.';

@@ -6,6 +6,7 @@ import { type OpenedRun, openRun, reproductionOf } from '../../../histories/runs
 import { type Frame, readStalls, type Stacks } from '../../../histories/runs/stalls.ts';
 import { isLastingStall, lastingStallIn } from '../../../nemesis/stalls/stall.ts';
 import { unlessRefused } from '../../core/errors.ts';
+import { withoutPasswords } from '../../core/passwords.ts';
 import { nsToMs } from '../../core/time.ts';
 import { count, duration, joinNames, printable } from '../../core/wording.ts';
 import type { Failure } from '../../plan/reproduction/reproduction.ts';
@@ -14,7 +15,6 @@ import { suspectedStalls, witnessOf } from '../../runner/bug/suspected-stalls.ts
 import { type Attempt, attemptsOf } from '../attempts.ts';
 import { storedViolations } from '../stored-failure.ts';
 import type { WitnessOperation } from '../story-data.ts';
-import { withoutPasswords } from './services/passwords.ts';
 import { witnessPhrase } from './witness-phrase.ts';
 
 export interface StalledThreads {

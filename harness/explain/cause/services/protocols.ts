@@ -5,9 +5,9 @@
  */
 
 import { HTTPParser } from 'http-parser-js';
+import { withoutPasswords } from '../../../core/passwords.ts';
 import { hideSecrets } from '../../../core/secrets.ts';
 import { count } from '../../../core/wording.ts';
-import { withoutPasswords } from './passwords.ts';
 import { type Found, mailsIn, repliesIn } from './smtp.ts';
 
 /** A message within a list of chunks. All numbers are indexes of that list. */

@@ -3,8 +3,8 @@ import { readFileSync } from 'node:fs';
 import { SourceMap, type SourceMapPayload } from 'node:module';
 import { isAbsolute, relative } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
+import { withoutPasswords } from '../../../core/passwords.ts';
 import type { Frame } from '../../../environments/service-records.ts';
-import { withoutPasswords } from './passwords.ts';
 import { returningLine } from './returned-query.ts';
 
 export interface SourceLine {

@@ -4,7 +4,7 @@
  */
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { withoutPasswords } from '../passwords.ts';
+import { withoutPasswords } from '../../../../core/passwords.ts';
 import type { Conversation } from './conversation.ts';
 import { databaseReader } from './index.ts';
 import { statementText } from './postgres-text.ts';

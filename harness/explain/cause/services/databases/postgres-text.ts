@@ -1,8 +1,9 @@
 /** Puts the statements of PostgreSQL and their results into one short line each. */
+
+import { HIDDEN, namesPassword } from '../../../../core/passwords.ts';
 import { count } from '../../../../core/wording.ts';
 import { errorFields, Fields, type Frame } from '../../../../environments/wire/postgres-frames.ts';
 import { TOKEN } from '../../../../environments/wire/sql-tokens.ts';
-import { HIDDEN, namesPassword } from '../passwords.ts';
 import { shortened } from '../protocols.ts';
 import type { ShownCell, WireResult } from './conversation.ts';
 import { isNumber, VOID, valueText } from './postgres-values.ts';

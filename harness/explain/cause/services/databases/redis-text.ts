@@ -1,8 +1,8 @@
 /** Puts the commands of Redis and their replies into one short line each. */
 import { createHash } from 'node:crypto';
+import { HIDDEN, namesPassword } from '../../../../core/passwords.ts';
 import { count } from '../../../../core/wording.ts';
 import { itemsOf, type RespValue } from '../../../../environments/wire/resp.ts';
-import { HIDDEN, namesPassword } from '../passwords.ts';
 import { shortened } from '../protocols.ts';
 
 /** The texts of scripts, by their SHA-1. */

@@ -3,9 +3,9 @@
  * MULTI, for subscriptions, and after CLIENT REPLY. Messages of channels come in between.
  */
 
+import { HIDDEN } from '../../../../core/passwords.ts';
 import { redisCommand } from '../../../../environments/wire/redis-commands.ts';
 import { itemsOf, leavesOf, type RespValue, respValues } from '../../../../environments/wire/resp.ts';
-import { HIDDEN } from '../passwords.ts';
 import type { Conversation, WireResult, WireStatement } from './conversation.ts';
 import { commandText, isError, isPasswordKey, replyText, type Scripts, shaOf } from './redis-text.ts';
 

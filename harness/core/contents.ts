@@ -1,11 +1,17 @@
 /** Turns what nodes send, write and report into JSON, without secrets and passwords. It shortens no text. */
 import { isUtf8 } from 'node:buffer';
-import { parseJson } from '../../core/input.ts';
-import { isObject, type Json } from '../../core/json.ts';
-import { hideSecrets } from '../../core/secrets.ts';
-import { count } from '../../core/wording.ts';
-import { HIDDEN, namesPassword, withoutPasswords } from '../cause/services/passwords.ts';
-import type { Content } from './arrivals.ts';
+import { parseJson } from './input.ts';
+import { isObject, type Json } from './json.ts';
+import { HIDDEN, namesPassword, withoutPasswords } from './passwords.ts';
+import { hideSecrets } from './secrets.ts';
+import { count } from './wording.ts';
+
+/** What a message or a write has in it. */
+export interface Contents {
+  readonly name?: string | undefined;
+  readonly fields?: Json | undefined;
+  readonly text?: string | undefined;
+}
 
 export const plainText = (text: string): string => withoutPasswords(hideSecrets(text));
 
@@ -37,7 +43,7 @@ export function textIn(bytes: Uint8Array): string | undefined {
 const bytesText = (bytes: Uint8Array): string => plainText(textIn(bytes) ?? `(${count(bytes.length, 'bytes')})`);
 
 /** Fields for JSON, also with one value in each line. Otherwise the text, or the size of binary data. */
-export function contentIn(bytes: Uint8Array, name?: string): Content {
+export function contentIn(bytes: Uint8Array, name?: string): Contents {
   const text = textIn(bytes)?.trim() ?? '';
   try {
     const values = /^[[{]/.test(text) ? text.split(/(?<=[\]}])\n(?=[[{])/).map((line) => parseJson(line)) : [];
@@ -49,7 +55,7 @@ export function contentIn(bytes: Uint8Array, name?: string): Content {
 }
 
 /** A `type` that only repeats the name is left out. */
-export function namedContent(value: unknown, name: string | undefined): Content {
+export function namedContent(value: unknown, name: string | undefined): Contents {
   const fields = plainData(value);
   if (!isObject(fields)) return { name, fields };
   const { type, ...others } = fields;
