@@ -407,6 +407,11 @@ export interface Deployment {
    */
   readonly fileSystem?: 'posix' | 'ext4' | undefined;
   /**
+   * The `.proto` files of its gRPC services, or folders with them, from the folder of the target file. Explanations of
+   * simulated runs then show the fields of each call.
+   */
+  readonly proto?: string | readonly string[] | undefined;
+  /**
    * The simulation runs the Node.js programs as unchanged servers, and answers their system calls. Use it for what the
    * simulation of Node.js refuses, such as `node:sqlite`, worker threads and child processes.
    */

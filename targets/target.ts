@@ -441,6 +441,8 @@ export interface Service extends NodeStart {
   readonly worksWithout?: readonly string[];
   /** @internal See the field of a definition. */
   readonly fileSystem?: FileSystem | undefined;
+  /** @internal Reads the messages of gRPC, if the definition has `proto`. */
+  readonly decodeCall?: DecodeCall | undefined;
   /** The folder of its target file, whose files its commands may name. */
   readonly folder?: string;
   /** Programs that must be installed on the PATH, except in containers. */
@@ -494,6 +496,9 @@ export interface Service extends NodeStart {
   /** Reads the databases and the API, for the rules of a target file. */
   inspector?(inquiry: Inquiry): Inspector;
 }
+
+/** @internal `path` names the method. Returns undefined if that is unknown, or if the bytes are no message of it. */
+export type DecodeCall = (message: { path: string; isAnswer: boolean; bytes: Uint8Array }) => unknown;
 
 /** A named service as environments start it. */
 export interface ServiceStart extends NamedService {

@@ -32,6 +32,7 @@ import { isSameBug } from '../search/same-bug.ts';
 import { costOf, costOfModules, repeated } from '../search/search.ts';
 import { type ShrinkProgress, type Shrunk, shrink, toReproductionPlan } from '../search/shrink.ts';
 import { witnessEpisode, witnessRun } from '../search/witness-run.ts';
+import { storedCalls } from './activity/stored.ts';
 import { observedCause } from './cause/observed.ts';
 import { replayedCause, toldFrom } from './cause/replayed.ts';
 import { stalledThreadsOf } from './cause/stalled-threads.ts';
@@ -377,11 +378,17 @@ export const recordedCause = (run: OpenedRun, checker: string | undefined): Caus
     story: storyOf(run, { checker }),
     history: run.history().history,
     states: run.states() ?? [],
-    messages: kindOfRun(run.plan).records === 'connections' ? undefined : run.messages(),
+    ...(kindOfRun(run.plan).records === 'connections' ? { calls: storedCalls(run) } : { messages: messagesOf(run) }),
     connections: unlessRefused(() => readConnections(run.path)),
     threads: stalledThreadsOf(run),
     lines: kindOfRun(run.plan).records === 'messages' ? [] : readMergedLog(run.path).lines,
   });
+
+/** The steps follow values only through the bodies of Maelstrom's protocol. */
+function messagesOf(run: OpenedRun) {
+  const log = run.messages();
+  return log && run.plan.protocol === undefined ? { ...log, bodies: undefined } : log;
+}
 
 /**
  * Repeats the run to find its failure. The stored results are not enough, because a killed run has none and older code

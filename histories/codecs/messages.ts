@@ -29,11 +29,11 @@ export interface MessageLog {
   readonly duplicates: readonly { readonly message: number; readonly timeNs: number }[];
   /** `checksumOf` the bytes. They have their own file, which a run may lack. */
   readonly checksums?: Uint16Array | undefined;
-  /** Only under Maelstrom's protocol. They have their own file, which a run may lack. */
+  /** Only under Maelstrom's protocol, and for the calls of HTTP/2 in a run that does not pass. They have their own file, which a run may lack. */
   readonly bodies?: Bodies | undefined;
 }
 
-/** The JSON texts of the first messages of a run, one in each line. */
+/** One line for each message: its JSON text under Maelstrom's protocol, or else the `Contents` of its calls, if any. */
 export interface Bodies {
   /** Empty if the file is damaged. */
   lines(): Uint8Array;

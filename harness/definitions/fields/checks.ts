@@ -114,6 +114,7 @@ const SERVICE_FIELDS = [
   'status',
   'followsLeader',
   'fileSystem',
+  'proto',
   'operations',
   'wrapper',
   'requests',

@@ -503,6 +503,11 @@ export const definitionSchema = strictFields({
   followsLeader: flag.optional(),
   sharesFiles: flag.optional(),
   fileSystem: z.enum(['posix', 'ext4'], 'expected ext4, or posix for any other file system').optional(),
+  proto: z
+    .union([nonEmptyText, z.array(nonEmptyText).min(1, 'expected at least one path')], {
+      error: 'expected the path of a .proto file or of a folder, or a list of such paths',
+    })
+    .optional(),
   local: local.optional(),
   docker: docker.optional(),
   environment: environment.optional(),

@@ -6,8 +6,10 @@
 import { resolve } from 'node:path';
 import { WORDS_OF_SHAPES } from '../../../nemesis/families/named-families.ts';
 import type { AnyDefinition, DatabaseService, OwnService } from '../../../targets/definition.ts';
+import { UserError } from '../../core/errors.ts';
 import { didYouMean } from '../../core/input.ts';
 import { isFile } from '../../environments/executables.ts';
+import { readProtoFiles } from '../../environments/wire/proto-files.ts';
 import {
   contactsIn,
   portsOfService,
@@ -220,4 +222,15 @@ export function schemaProblem(definition: AnyDefinition, folder: string): Proble
     return { path: ['services', name, 'schema'], text };
   }
   return undefined;
+}
+
+/** A `.proto` file that is missing or wrong. */
+export function protoProblem({ proto }: AnyDefinition, folder: string): Problem | undefined {
+  try {
+    if (proto !== undefined) readProtoFiles([proto].flat(), folder);
+    return undefined;
+  } catch (error) {
+    if (!(error instanceof UserError)) throw error;
+    return { path: ['proto'], text: error.message };
+  }
 }

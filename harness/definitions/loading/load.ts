@@ -15,7 +15,7 @@ import { olderFormIn } from '../../old-formats/target-files.ts';
 import { firstProblem } from '../fields/checks.ts';
 import { errorAt, type Source } from '../fields/problems.ts';
 import { checkShape } from '../fields/schema.ts';
-import { isComposeFile, schemaProblem } from '../fields/service-checks.ts';
+import { isComposeFile, protoProblem, schemaProblem } from '../fields/service-checks.ts';
 import { lockstepTarget } from '../lockstep/target.ts';
 import { maelstromTargetOf } from '../maelstrom/maelstrom-file.ts';
 import { secretsOf, type TargetWithSecrets } from '../services/needed-secrets.ts';
@@ -61,7 +61,7 @@ export function checkedTarget(source: DefinitionSource, folder: string): TargetW
   if ('problem' in checked) throw errorAt(source, checked.problem);
   const definition = withCheckedResults(checked.definition, source);
   if (definition.lockstep !== undefined) return lockstepTarget(definition, definition.lockstep, { folder, source });
-  const problem = firstProblem(definition) ?? schemaProblem(definition, folder);
+  const problem = firstProblem(definition) ?? schemaProblem(definition, folder) ?? protoProblem(definition, folder);
   if (problem !== undefined) throw errorAt(source, problem);
   const needsAddresses = (definition.ports ?? definition.start ?? definition.services) === undefined;
   const whole = needsAddresses ? { ...definition, ports: PORT_OF_ADDRESS } : definition;

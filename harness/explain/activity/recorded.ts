@@ -7,8 +7,8 @@ import { Arrivals, type Content, type Sent } from './arrivals.ts';
 interface Records {
   readonly messages: MessageLog | undefined;
   readonly lines: readonly LogLine[];
-  /** By the number of a message, if its body was stored. */
-  readonly contentOf?: ((message: number, name: string | undefined) => Content) | undefined;
+  /** By the number of a message, with its body if that was stored. Undefined for a message that lists leave out. */
+  readonly contentOf?: ((message: number, name: string | undefined) => Content | undefined) | undefined;
 }
 
 /** Adds them to an outline, within its times. `node` default: all nodes. */
@@ -20,27 +20,28 @@ export function withRecords(outline: Activity, { messages, lines, contentOf }: R
     .filter((line) => isWanted(line.node, line.timeNs))
     .map(({ timeNs, node, text }): ActivityStep => ({ timeNs, node, entries: [{ kind: 'log', text }] }));
   if (messages === undefined) return { ...outline, steps: inOrder(outline.steps, logs) };
-  const content = (message: number): Content => {
+  const content = (message: number): Content | undefined => {
     const name = messages.names[messages.name[message] ?? -1] || undefined;
-    return contentOf?.(message, name) ?? { name };
+    return contentOf === undefined ? { name } : contentOf(message, name);
   };
   const { sent, deliveries } = trafficIn(messages, nodes);
   const arrivals = new Arrivals();
   const received = deliveries
     .map((one) => arrivals.add(one.sent, one.timeNs))
     .filter((one) => isWanted(one.sent.to, one.timeNs))
-    .map((one) => ({
-      timeNs: one.timeNs,
-      node: one.sent.to,
-      entries: [arrivals.entryOf(one, content(one.sent.message))],
-    }));
+    .flatMap((one) => {
+      const known = content(one.sent.message);
+      return known ? { timeNs: one.timeNs, node: one.sent.to, entries: [arrivals.entryOf(one, known)] } : [];
+    });
   const sends = sent
     .filter(({ from, sentNs }) => isWanted(from, sentNs))
-    .map(({ message, from, to, sentNs }): ActivityStep => {
+    .flatMap(({ message, from, to, sentNs }): ActivityStep[] => {
+      const known = content(message);
+      if (known === undefined) return [];
       const fate = FATES[messages.fate[message] ?? 0];
       const lost = fate === 'delivered' || fate === 'in flight' ? undefined : fate;
-      const entry: Entry = { kind: 'out', peer: to, message, ...content(message), ...(lost && { lost }) };
-      return { timeNs: sentNs, node: from, entries: [entry] };
+      const entry: Entry = { kind: 'out', peer: to, message, ...known, ...(lost && { lost }) };
+      return [{ timeNs: sentNs, node: from, entries: [entry] }];
     });
   return { ...outline, steps: joined(inOrder(received, outline.steps, logs, sends)) };
 }

@@ -17,7 +17,7 @@ export type Reader = (bytes: Uint8Array, packet: Packet) => Content | undefined;
 
 export function replayedSteps(recorder: ActivityRecorder, program: Program | Service, told: Told): ActivityStep[] {
   const { read, steps: others } =
-    program.kind === 'service' ? serviceActivity(recorder.records) : { read: readerOf(program), steps: [] };
+    program.kind === 'service' ? serviceActivity(recorder, program) : { read: readerOf(program), steps: [] };
   const contents = new Map<Packet, Content | undefined>();
   const contentOf = (packet: Packet): Content | undefined => {
     if (!contents.has(packet)) contents.set(packet, read(Buffer.from(packet.body, 'latin1'), packet));

@@ -1,18 +1,21 @@
 /** What is special in the activity of simulated services: packets of TCP and UDP, statements, and calls of `node:fs`. */
 
+import type { Service } from '../../../targets/target.ts';
 import { contentIn, plainText } from '../../core/contents.ts';
-import type { ServiceRecord } from '../../environments/service-records.ts';
+import { Http2Segments } from '../../environments/sim/os/http2-segments.ts';
 import { segmentName } from '../../environments/sim/os/segment-names.ts';
 import { dataOf } from '../../environments/sim/os/tcp-segment.ts';
 import { datagramName, datagramPayload, isDatagram } from '../../environments/sim/os/udp.ts';
+import { pieceContents } from '../../environments/wire/http2-text.ts';
 import { exchangesOf } from '../cause/services/exchanges.ts';
 import type { ActivityStep, Entry } from './activity.ts';
-import type { Content, Sent } from './arrivals.ts';
+import type { Content } from './arrivals.ts';
+import type { ActivityRecorder, Packet } from './recorder.ts';
 
 export const SERVICE_NOTE =
   'Not listed: HTTP headers, the acknowledgements of TCP, encrypted data, the contents of files, and file calls outside of requests. File calls after the first await of a request may be missing, too.';
 
-export function serviceActivity(records: readonly ServiceRecord[]) {
+export function serviceActivity({ records, packets, toNs }: ActivityRecorder, { decodeCall }: Service) {
   const statements = exchangesOf(records).filter(({ statement }) => statement !== undefined);
   const links = new Set(statements.flatMap(({ from, to }) => [`${from} ${to}`, `${to} ${from}`]));
   const steps = statements.flatMap(({ from, to, text, sent, received, answer }) => {
@@ -30,12 +33,18 @@ export function serviceActivity(records: readonly ServiceRecord[]) {
       ? [{ timeNs, node, entries: [{ kind: 'file', name: record.name, text: plainText(record.files.join(', ')) }] }]
       : [],
   );
-  return {
-    steps: [...steps, ...files],
+  // From the start of the run, because the headers of HTTP/2 depend on all earlier ones.
+  const segments = new Http2Segments();
+  const pieces = packets.map((one) =>
+    one && one.sentNs <= toNs ? segments.read(one.from, one.to, Buffer.from(one.body, 'latin1')) : undefined,
+  );
+  const read = (bytes: Uint8Array, { from, to, message }: Packet): Content | undefined => {
+    const piece = pieces[message];
+    if (piece !== undefined) return pieceContents(piece, decodeCall);
     // The bytes for a database have passwords, which its statements hide.
-    read: (bytes: Uint8Array, { from, to }: Sent) =>
-      links.has(`${from} ${to}`) && dataOf(bytes) !== undefined ? undefined : packetContent(bytes),
+    return links.has(`${from} ${to}`) && dataOf(bytes) !== undefined ? undefined : packetContent(bytes);
   };
+  return { steps: [...steps, ...files], read };
 }
 
 const HTTP_START = /^(?:([A-Z]+ \S+) HTTP\/1\.\d|HTTP\/1\.\d ([^\r]+))\r\n/;

@@ -1,5 +1,6 @@
 /** Reads the activity and the standstill of a run from its folder. It runs no code of the target. */
-import { checksumOf, type MessageLog } from '../../../histories/codecs/messages.ts';
+
+import { checksumOf, FATES, type MessageLog } from '../../../histories/codecs/messages.ts';
 import type { OpenedRun } from '../../../histories/index.ts';
 import { readConnections } from '../../../histories/runs/connections.ts';
 import { readMergedLog } from '../../../histories/runs/merged-log.ts';
@@ -7,13 +8,18 @@ import { nodesWithEvents, readNodeEvents } from '../../../histories/runs/node-ev
 import { nodesIn } from '../../../histories/states.ts';
 import { contentIn, plainText } from '../../core/contents.ts';
 import { unlessRefused, warnIfRefused } from '../../core/errors.ts';
+import { parseJson } from '../../core/input.ts';
 import { objectOf } from '../../core/json.ts';
 import { countWhile } from '../../core/lists.ts';
 import { kindOfRun } from '../../core/run-kind.ts';
+import { isControlName } from '../../environments/wire/http2-text.ts';
+import { presentPlan } from '../../old-formats/plans.ts';
+import type { StoredCall } from '../calls.ts';
 import { connectionActivity } from '../connections.ts';
 import type { RunRecords } from '../stored-run.ts';
 import { instant } from '../telling.ts';
 import { type Activity, inOrder, type Standstill } from './activity.ts';
+import type { Content } from './arrivals.ts';
 import { keptPart, toldSubject } from './kept.ts';
 import { loopIn, statusesAtEnd } from './loop.ts';
 import { answerSteps, outlineOf, type Told } from './outline.ts';
@@ -28,16 +34,15 @@ export function storedOutline(
 ): Activity {
   const outline = outlineOf(told, history, states);
   if (kindOfRun(run.plan).records === 'connections')
-    return withConnections(run, { ...outline, steps: inOrder(answerSteps(history, told), outline.steps) });
+    return withConnections(run, { ...outline, steps: inOrder(answerSteps(history, told), outline.steps) }, messages);
   const steps = messages ? outline.steps : inOrder(answerSteps(history, told), outline.steps);
   return { ...outline, steps, notes: storeNotes(messages) };
 }
 
 /** The lists of unchanged programs have these in place of the segments of TCP. */
-function withConnections({ path }: OpenedRun, outline: Activity): Activity {
-  const notes = [
-    'Not listed: the data on the connections, timers, writes and syncs. With --verbose, a replay lists the data.',
-  ];
+function withConnections({ path }: OpenedRun, outline: Activity, messages: MessageLog | undefined): Activity {
+  const data = messages?.bodies ? 'data other than the last calls of HTTP/2' : 'the data on the connections';
+  const notes = [`Not listed: ${data}, timers, writes and syncs. With --verbose, a replay lists the data.`];
   const log = warnIfRefused(
     () => readConnections(path),
     (text) => notes.push(`${text}.`),
@@ -61,20 +66,42 @@ function storeNotes(messages: MessageLog | undefined): readonly string[] {
 export function storedActivity(run: OpenedRun, told: Told, records: RunRecords, node?: string): Activity {
   const notes = [...records.missing];
   const attempt = <T>(read: () => T) => warnIfRefused(read, (text) => notes.push(text));
-  const messages = kindOfRun(run.plan).records === 'connections' ? undefined : attempt(() => run.messages());
+  const hasConnections = kindOfRun(run.plan).records === 'connections';
+  const log = hasConnections ? logWithCalls(run) : attempt(() => run.messages());
   const { lines: all = [], gaps = [] } = attempt(() => readMergedLog(run.path)) ?? {};
   const lines = all
     .filter((line) => line.node === (node ?? line.node))
     .map((line) => ({ ...line, text: plainText(line.text) }));
   if (lines.some(({ isUntimed }) => isUntimed))
     notes.push('Lines of the log without a time have that of the line before.');
-  const outline = storedOutline(run, told, records, messages);
+  const outline = storedOutline(run, told, records, log);
   const whole = {
     ...outline,
     nodes: nodesIn([...outline.nodes.map((name) => ({ node: name })), ...all]),
     notes: [...outline.notes, ...gaps, ...notes],
   };
-  return withRecords(whole, { messages, lines, contentOf: messages && storedContents(run, messages) }, node);
+  const contentOf = log && (hasConnections ? callsIn(log) : storedContents(run, log));
+  return withRecords(whole, { messages: log, lines, contentOf }, node);
+}
+
+const logWithCalls = (run: OpenedRun): MessageLog | undefined =>
+  [unlessRefused(() => run.messages())].find((log) => log?.bodies !== undefined);
+
+/** The calls of HTTP/2 that a run of a service has stored, in the order of sending. */
+export function storedCalls(run: OpenedRun): readonly StoredCall[] {
+  const log = logWithCalls(run);
+  return linesOf(log).flatMap((line, at) =>
+    log === undefined || line === ''
+      ? []
+      : {
+          from: log.endpoints[log.from[at] ?? -1] ?? '',
+          to: log.endpoints[log.to[at] ?? -1] ?? '',
+          sentNs: log.sentNs[at] ?? 0,
+          endNs: log.endNs[at] ?? 0,
+          fate: FATES[log.fate[at] ?? 0],
+          contents: () => callIn(line) ?? {},
+        },
+  );
 }
 
 const MESSAGES_BEFORE_STANDSTILL = 10_000;
@@ -105,13 +132,42 @@ function recordedStandstill(run: OpenedRun, told: Told, { history, states = [] }
   };
 }
 
-/** Runs under Maelstrom's protocol store their bodies, and nodes in lockstep all that they have read. */
-function storedContents(run: OpenedRun, log: MessageLog) {
-  const bodies = log.bodies ? Buffer.from(log.bodies.lines()).toString().split('\n') : lockstepBodies(run, log);
-  return (message: number, name: string | undefined) => {
+/** Undefined for a message that only serves its connection, such as an acknowledgement or a ping. */
+type ContentOf = (message: number, name: string | undefined) => Content | undefined;
+
+/**
+ * Runs under Maelstrom's protocol store their bodies, services their calls of HTTP/2, and nodes in lockstep all that they
+ * have read.
+ */
+function storedContents(run: OpenedRun, log: MessageLog): ContentOf {
+  if (presentPlan(run.plan).targetKind === 'service' && run.plan.protocol === undefined) {
+    const callOf = callsIn(log);
+    return (message, name = '') =>
+      callOf(message, name) ?? (name === 'ACK' || name === 'SYN-ACK' || isControlName(name) ? undefined : { name });
+  }
+  const bodies = log.bodies ? linesOf(log) : lockstepBodies(run, log);
+  return (message, name) => {
     const body = bodies[message];
     return body ? contentIn(Buffer.from(body), name) : { name };
   };
+}
+
+const linesOf = (log: MessageLog | undefined): readonly string[] =>
+  log?.bodies ? Buffer.from(log.bodies.lines()).toString().split('\n') : [];
+
+function callsIn(log: MessageLog): ContentOf {
+  const lines = linesOf(log);
+  return (message) => callIn(lines[message]);
+}
+
+function callIn(line: string | undefined): Content | undefined {
+  try {
+    const { name, fields, text } = line ? objectOf(parseJson(line)) : {};
+    return typeof name === 'string' ? { name, fields, text: typeof text === 'string' ? text : undefined } : undefined;
+  } catch {
+    // The file was edited.
+    return undefined;
+  }
 }
 
 const MESSAGE_EVENT = /^\{"event":"message","from":"([^"]+)","body":(.*),"step":\d+,[^{}]*\}$/s;

@@ -69,6 +69,9 @@ function markOf({ copy, isLate, isOvertaken, sentNs = 0, lost }: Entry): string 
   return marks.some(Boolean) ? `[${marks.filter(Boolean).join(', ')}, sent at ${timeText(sentNs)}]` : '';
 }
 
+/** `KV/Put key=a value=1` */
+export const contentsText = (contents: Pick<Entry, 'name' | 'fields' | 'text'>): string => entryText(contents, false);
+
 function entryText({ name, ms, text = '', fields }: Omit<Entry, 'kind'>, isWhole: boolean): string {
   const parts = [name, ms !== undefined && `after ${duration(ms)}`, cut(text, isWhole), fieldsText(fields, isWhole)];
   return oneLine(parts.filter(Boolean).join(' '));

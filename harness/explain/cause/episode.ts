@@ -13,6 +13,7 @@ import { toldFaults } from '../faults.ts';
 import { killText } from './events.ts';
 import { faultsUntil, statesUntil } from './picture.ts';
 import type { Exchange } from './services/exchange.ts';
+import { exchangesOf } from './services/exchanges.ts';
 import { focusedInterleaving } from './services/interleaving.ts';
 import { type Cause, type Step, withoutSecrets } from './steps.ts';
 import type { Trace } from './trace.ts';
@@ -25,7 +26,9 @@ export interface RecordedRun extends Targeted, Pick<Trace, 'result' | 'history' 
 
 /** `plan` is the reproduction of the episode. If no single episode is to blame, the whole run is told. */
 export function episodeCause(run: RecordedRun, plan: ReproductionPlan): Cause {
-  const { history, result, records, exchanges } = run;
+  const { history, result, records, target } = run;
+  const program = target.run({ bug: plan.bug ?? undefined, settings: plan.settings });
+  const exchanges = run.exchanges ?? exchangesOf(records, program.kind === 'service' ? program.decodeCall : undefined);
   const { failure } = plan.reproduction;
   const witnessed = witnessedIn({ plan, result, history }, true);
   const { fromNs = 0, untilNs = Number.POSITIVE_INFINITY } = witnessed.episode ?? {};

@@ -21,6 +21,7 @@ import { type Moment, placeOf } from './moment.ts';
 import type { Operation, Telling } from './operations.ts';
 import { shortened } from './services/protocols.ts';
 import type { Trace, TracedMessage } from './trace.ts';
+import { nameForFaults } from './trace.ts';
 import { hostName, isLate, LENGTH } from './turn-text.ts';
 import type { Turn, Turns } from './turns.ts';
 
@@ -231,8 +232,10 @@ function effectOf({ fate }: MessageEvent, message: TracedMessage, turns: Turns):
   return isLate(first) && [message.from, message.to].some((host) => turns.of(host).some(isChange)) ? 'late' : 'order';
 }
 
-const isMeant = (event: MessageEvent, { from, to, name, sentNs }: TracedMessage): boolean =>
-  from === event.from && to === event.to && isKind(event.name ?? name, name) && sentNs >= nsOf(event.afterMs);
+function isMeant(event: MessageEvent, message: TracedMessage): boolean {
+  const [{ from, to, sentNs }, name] = [message, nameForFaults(message)];
+  return from === event.from && to === event.to && isKind(event.name ?? name, name) && sentNs >= nsOf(event.afterMs);
+}
 
 function fateText({ fate, delayMs = 0 }: MessageEvent): string {
   if (fate === 'drop') return 'is lost';

@@ -21,6 +21,7 @@ import { NOT_READY } from '../../runner/trials/readiness.ts';
 import { lossOf } from '../../runner/verdict/lost-write.ts';
 import { type Reign, Reigns, roleText } from '../../runner/verdict/reigns.ts';
 import { type Attempt, attemptsOf } from '../attempts.ts';
+import { callSteps, type StoredCall } from '../calls.ts';
 import { connectionSteps } from '../connections.ts';
 import { bootText, endText, type ToldFault, toldFaults } from '../faults.ts';
 import { logSteps } from '../log-lines.ts';
@@ -44,6 +45,7 @@ interface Recorded {
   readonly messages?: MessageLog | undefined;
   /** Of unchanged programs in the simulation. */
   readonly connections?: ConnectionLog | undefined;
+  readonly calls?: readonly StoredCall[] | undefined;
   readonly threads?: StalledThreads | undefined;
   readonly lines?: readonly LogLine[] | undefined;
 }
@@ -107,6 +109,7 @@ export function observedCause(recorded: Recorded): Cause | undefined {
   const ofCluster = clusterSteps({ ...run, span, suspect, seen, faults: effective, lossesNs, missed });
   const events = [
     ...ofCluster,
+    ...ofCalls(run, span, last.node, operations),
     ...quotes(
       run,
       span,
@@ -158,7 +161,7 @@ function causeInLogs(run: Run): Cause | undefined {
     { fromNs: timesNs[0] ?? timeNs, toNs: timeNs },
     { operations: [], reigns: [], timesNs },
   ];
-  const quoted = quotes(run, span, named);
+  const quoted = [...quotes(run, span, named), ...ofCalls(run, span, named[0], [])];
   const suspect = suspectBefore(timeNs, run, attemptsOf(history));
   const hasPlace = story.diskLoss !== undefined || suspect !== undefined;
   if (quoted.length === 0 && timesNs.length === 0 && !hasPlace) return undefined;
@@ -209,6 +212,16 @@ function quotes(
   ];
   // Together they would push all else off the screen.
   return connections ? steps.map((step) => ({ ...step, isBackground: true })) : steps;
+}
+
+function ofCalls(
+  { calls = [], nodes }: Run,
+  span: Surroundings['span'],
+  suspect: string | undefined,
+  told: readonly Told[],
+): readonly ObservedStep[] {
+  const operations = told.map(({ attempt }) => attempt);
+  return callSteps(calls, { ...span, nodes, suspect, operations }).map((step) => ({ ...step, isBackground: true }));
 }
 
 function causeOf(run: Run, chosen: readonly ObservedStep[], seen: Observation, endNs: number): Cause {

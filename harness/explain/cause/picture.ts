@@ -117,7 +117,7 @@ function messagesOf(
   const data = traced.hasConnections ? dataBetween(steps[0]?.timeNs ?? 0, steps.at(-1)?.timeNs ?? 0, among) : [];
   for (const message of data) add(message, steps.findLastIndex(({ timeNs }) => timeNs <= message.sentNs) + 1);
   const arrows = [...shown].sort(([a], [b]) => a.number - b.number);
-  return traced.hasConnections ? serviceArrows(arrows, traced.messages) : arrows.map(([, arrow]) => arrow);
+  return traced.hasConnections ? serviceArrows(arrows, traced) : arrows.map(([, arrow]) => arrow);
 }
 
 /** Without the changes of clocks: a strobing clock changes thousands of times. */

@@ -2,6 +2,7 @@
  * Tells why a backend has failed from one replay: the requests of the violation with their statements side by side, and
  * the faults at that time. It makes no further runs, so it does not know which steps the failure needs.
  */
+
 import { failedIn } from '../../../histories/episodes.ts';
 import { msToNs } from '../../core/time.ts';
 import type { ReproductionPlan } from '../../plan/plan.ts';
@@ -13,6 +14,7 @@ import { candidateOfEvent } from './candidates.ts';
 import { type Event, eventsOf } from './events.ts';
 import { operationsOf, tellingOf } from './operations.ts';
 import { pictureOf } from './picture.ts';
+import { exchangesOf } from './services/exchanges.ts';
 import { focusedInterleaving } from './services/interleaving.ts';
 import { type Cause, failingTrace, withoutSecrets } from './steps.ts';
 import type { Trace } from './trace.ts';
@@ -37,7 +39,13 @@ const MAX_FAULT_STEPS = 4;
 
 export function toldFrom(traced: Trace): Replayed {
   const violation = violationOf(traced);
-  const { interleaving, focus } = focusedInterleaving(traced.records, traced.states, witnessedIn(traced, false));
+  const exchanges = exchangesOf(traced.records, traced.decodeCall);
+  const { interleaving, focus } = focusedInterleaving(
+    traced.records,
+    traced.states,
+    witnessedIn(traced, false),
+    exchanges,
+  );
   const attempts = attemptsOf(traced.history);
   const ids = (focus?.requests ?? []).flatMap(
     ({ from, received }) =>

@@ -214,7 +214,12 @@ async function explain(traced: Trace, { bugs }: Target, passes: Passes | undefin
     steps: stepsOf(moments, violation, telling),
     untold: passes && needed.filter((event) => !isTold(event)).length,
     focus: focusOf(moments, traced, sources.again),
-    interleaving: interleavingOf(traced.records, traced.states, witnessedIn(traced, passes !== undefined)),
+    interleaving: interleavingOf(
+      traced.records,
+      traced.states,
+      witnessedIn(traced, passes !== undefined),
+      traced.decodeCall,
+    ),
     ...(violation.diskLoss && { diskLoss: violation.diskLoss }),
     picture: pictureOf(moments, traced),
   };

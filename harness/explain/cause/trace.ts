@@ -3,12 +3,15 @@
 import type { Op } from '../../../histories/op.ts';
 import type { StateChange } from '../../../histories/states.ts';
 import type { NodeId } from '../../../targets/runtime.ts';
-import type { Program, Service } from '../../../targets/target.ts';
+import type { DecodeCall, Program, Service } from '../../../targets/target.ts';
 import type { CausalEvent } from '../../environments/causality.ts';
 import type { MadeChoice } from '../../environments/choice.ts';
 import type { ClusterObserver } from '../../environments/environment.ts';
 import type { ServiceRecord } from '../../environments/service-records.ts';
 import { messageNameOf } from '../../environments/sim/message-name.ts';
+import { Http2Segments, http2Name } from '../../environments/sim/os/http2-segments.ts';
+import type { Http2Piece } from '../../environments/wire/http2.ts';
+import { isControl, pieceContents } from '../../environments/wire/http2-text.ts';
 import type { ReproductionPlan, TestPlan } from '../../plan/plan.ts';
 import type { TestResult } from '../../runner/result.ts';
 import { runTest, tryRun } from '../../runner/run.ts';
@@ -25,6 +28,8 @@ export interface TracedMessage {
   readonly to: NodeId;
   /** The target's name for the type of the message. */
   readonly name: string | undefined;
+  /** What a segment of HTTP/2 carries. Faults know such a segment as `DATA`. */
+  readonly http2?: Http2Piece | undefined;
   readonly sentNs: number;
   /** When its first copy arrived. Undefined if it was lost, or still on its way at the end. */
   readonly arrivedNs: number | undefined;
@@ -46,6 +51,7 @@ export interface Trace {
   readonly messages: readonly TracedMessage[];
   /** The messages are the packets of a service. */
   readonly hasConnections: boolean;
+  readonly decodeCall?: DecodeCall | undefined;
   readonly states: readonly StateChange[];
   readonly choices: readonly TracedChoice[];
   /** What the processes of a service read and wrote. */
@@ -60,6 +66,8 @@ export interface Trace {
   contentOf(message: TracedMessage): string | undefined;
 }
 
+export const nameForFaults = ({ name, http2 }: TracedMessage): string | undefined => (http2 ? 'DATA' : name);
+
 const TCP_PACKETS = new Set(['SYN', 'SYN-ACK', 'ACK', 'FIN']);
 
 /** Rejects as soon as the signal aborts. Before `stacksFromNs`, most lines of code are not recorded. */
@@ -69,7 +77,7 @@ export async function trace(
   stacksFromNs = 0,
 ): Promise<Trace> {
   const program = target.run({ bug: plan.bug ?? undefined, settings: plan.settings });
-  const observer = new Recorder(messageNameOf(program), stacksFromNs);
+  const observer = new Recorder(program, stacksFromNs);
   const eventsBefore = new Map<number, number>();
   let history: readonly Op[] = [];
   const result = await runTest(plan, {
@@ -88,17 +96,20 @@ export async function trace(
   // The harness stops every node at the end.
   const states = observer.states.filter(({ time, up }) => time < endNs || up);
   const known = new Map<string, unknown>();
-  const decoded = ({ key, bytes }: TracedMessage): unknown => {
+  const decodeCall = program.kind === 'service' ? program.decodeCall : undefined;
+  const decoded = ({ key, bytes, http2 }: TracedMessage): unknown => {
+    if (http2 !== undefined) return pieceContents(http2, decodeCall)?.fields;
     if (!known.has(key)) known.set(key, decodedBy(program, bytes));
     return known.get(key);
   };
   const contentOf = (message: TracedMessage): string | undefined => contentText(decoded(message));
   const hasConnections = program.kind === 'service';
-  // TCP's own packets would hide the requests. They explain something only if they were lost or delayed.
+  // TCP's own packets and the pings of HTTP/2 would hide the requests. They explain something only if they were lost or delayed.
   const changed = new Set(plan.reproduction.messages.map(({ name }) => name));
+  const isNoise = ({ name = '', http2 }: TracedMessage): boolean =>
+    hasConnections && (http2 === undefined ? TCP_PACKETS.has(name) : isControl(http2));
   const messages = observer.messages.filter(
-    ({ name = '', arrivedNs }) =>
-      !(hasConnections && TCP_PACKETS.has(name)) || arrivedNs === undefined || changed.has(name),
+    (one) => !isNoise(one) || one.arrivedNs === undefined || changed.has(nameForFaults(one)),
   );
   return {
     plan,
@@ -106,6 +117,7 @@ export async function trace(
     history,
     messages,
     hasConnections,
+    decodeCall,
     states,
     choices: observer.choices,
     events: observer.events,
@@ -156,19 +168,23 @@ class Recorder implements ClusterObserver {
   readonly stacksFromNs: number;
   readonly #latest = new Map<NodeId, number>();
   readonly #nameOf: (bytes: Uint8Array) => string | undefined;
+  readonly #http2: Http2Segments | undefined;
 
-  constructor(nameOf: (bytes: Uint8Array) => string | undefined, stacksFromNs: number) {
+  constructor(program: Program | Service, stacksFromNs: number) {
     this.stacksFromNs = stacksFromNs;
-    this.#nameOf = nameOf;
+    this.#nameOf = messageNameOf(program);
+    this.#http2 = program.kind === 'service' ? new Http2Segments() : undefined;
   }
 
   sent(sentNs: number, message: number, from: NodeId, to: NodeId, bytes: Uint8Array): void {
+    const http2 = this.#http2?.read(from, to, bytes);
     this.messages[message] = {
       number: message,
       sentBy: this.#latest.get(from) ?? 0,
       from,
       to,
-      name: this.#nameOf(bytes),
+      name: http2 === undefined ? this.#nameOf(bytes) : http2Name(http2),
+      http2,
       sentNs,
       arrivedNs: undefined,
       isLost: false,

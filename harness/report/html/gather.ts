@@ -18,6 +18,7 @@ import { kindOfRun } from '../../core/run-kind.ts';
 import { NS_PER_US } from '../../core/time.ts';
 import { count } from '../../core/wording.ts';
 import { targets } from '../../definitions/names.ts';
+import { storedCalls } from '../../explain/activity/stored.ts';
 import { withDebugStep } from '../../explain/cause/debug-step.ts';
 import { observedCause } from '../../explain/cause/observed.ts';
 import { stalledThreadsOf } from '../../explain/cause/stalled-threads.ts';
@@ -122,7 +123,11 @@ function reportedCause({ run, story, stored, history, changes, messages, lines }
   if (kindOfRun(run.plan).replaysBy === 'script') return undefined;
   const traffic =
     kindOfRun(run.plan).records === 'connections'
-      ? { connections: unlessRefused(() => readConnections(run.path)), threads: stalledThreadsOf(run) }
+      ? {
+          connections: unlessRefused(() => readConnections(run.path)),
+          threads: stalledThreadsOf(run),
+          calls: storedCalls(run),
+        }
       : { messages };
   const observed = observedCause({ story, history, states: changes, lines, ...traffic });
   return observed && { ...observed, smallest: undefined };

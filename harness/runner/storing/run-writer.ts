@@ -30,6 +30,7 @@ import {
   removeRun,
 } from '../../../histories/store.ts';
 import type { NodeId } from '../../../targets/runtime.ts';
+import type { Service } from '../../../targets/target.ts';
 import { StartFailure } from '../../core/errors.ts';
 import type { Json } from '../../core/json.ts';
 import { kindOfRun } from '../../core/run-kind.ts';
@@ -45,6 +46,7 @@ import { nodeNames, type TestPlan } from '../../plan/plan.ts';
 import type { Test } from '../../plan/test.ts';
 import type { TestResult } from '../result.ts';
 import type { RunOptions } from '../run-options.ts';
+import { CallRecorder } from './call-recorder.ts';
 import { ConnectionRecorder } from './connection-recorder.ts';
 import { HiddenEvents } from './hidden-run.ts';
 
@@ -227,7 +229,7 @@ export class RunWriter {
   }
 
   /** Returns an observer that stores node states and messages, if the run needs one. Bodies must be lines of text. */
-  createObserver(nameOf: MessageNameOf, { withBodies = false } = {}): ClusterObserver | undefined {
+  createObserver(nameOf: MessageNameOf, { withBodies = false, service }: Observed = {}): ClusterObserver | undefined {
     const directory = this.#directory;
     const hasConnections = kindOfRun(this.#plan).records === 'connections';
     if (directory === undefined) return hasConnections ? this.#observerOfStates() : undefined;
@@ -241,8 +243,11 @@ export class RunWriter {
         if (!this.#closed) this.#tryToRecord(() => this.#states?.write(encodeState(change)));
       },
       nameOf,
-      withBodies ? new BodyRecorder() : undefined,
-      hasConnections ? new ConnectionRecorder(latencyMs + (longestRttMs(this.#plan) ?? 0)) : undefined,
+      {
+        bodies: withBodies ? new BodyRecorder() : undefined,
+        calls: service && !withBodies ? new CallRecorder(service.decodeCall) : undefined,
+        connections: hasConnections ? new ConnectionRecorder(latencyMs + (longestRttMs(this.#plan) ?? 0)) : undefined,
+      },
     );
     return this.#trace;
   }
@@ -289,7 +294,7 @@ export class RunWriter {
     // A write failed earlier. The whole history is in memory, so try again: there may be space now.
     // Also, an event may have a token that only a later answer or a rule has shown to be one.
     if (this.#hasFailed || hasSecrets()) this.#tryTo(() => directory.writeHistory(history));
-    const messages = this.#trace?.messages();
+    const messages = this.#trace?.messages(result.valid !== true);
     if (messages !== undefined) this.#tryTo(() => directory.writeMessages(messages));
     const connections = this.#trace?.connections?.log();
     if (connections !== undefined) this.#tryTo(() => writeConnections(directory.path, connections));
@@ -341,6 +346,18 @@ type StoredPlan = TestPlan & { readonly madeWith: MadeWith | undefined };
 /** The target's name for the type of a message, such as `appendEntries`. */
 type MessageNameOf = (bytes: Uint8Array) => string | undefined;
 
+interface Observed {
+  readonly withBodies?: boolean;
+  /** If the messages are the packets of a service. */
+  readonly service?: Pick<Service, 'decodeCall'> | undefined;
+}
+
+interface Recorders {
+  readonly bodies: BodyRecorder | undefined;
+  readonly calls: CallRecorder | undefined;
+  readonly connections: ConnectionRecorder | undefined;
+}
+
 /**
  * Observes the cluster of a stored run: writes each change of a node's state at once, and collects messages until the
  * run ends.
@@ -351,23 +368,21 @@ class RunTrace implements ClusterObserver {
   readonly #nameOf: MessageNameOf;
   readonly #messages = new MessageRecorder();
   readonly #bodies: BodyRecorder | undefined;
+  readonly #calls: CallRecorder | undefined;
   #hasMessages = false;
 
-  constructor(
-    write: (change: StateChange) => void,
-    nameOf: MessageNameOf,
-    bodies: BodyRecorder | undefined,
-    connections: ConnectionRecorder | undefined,
-  ) {
+  constructor(write: (change: StateChange) => void, nameOf: MessageNameOf, { bodies, calls, connections }: Recorders) {
     this.connections = connections;
     this.#bodies = bodies;
+    this.#calls = calls;
     this.#write = write;
     this.#nameOf = nameOf;
   }
 
   sent(timeNs: number, message: number, from: NodeId, to: NodeId, bytes: Uint8Array): void {
     this.#hasMessages = true;
-    this.#messages.sent(timeNs, from, to, { name: this.#nameOf(bytes) ?? '', bytes });
+    const call = message < MAX_MESSAGES ? this.#calls?.sent(message, from, to, bytes) : undefined;
+    this.#messages.sent(timeNs, from, to, { name: call ?? this.#nameOf(bytes) ?? '', bytes });
     this.#bodies?.add(bytes);
     this.connections?.sent(timeNs, message, from, to, bytes);
   }
@@ -387,8 +402,9 @@ class RunTrace implements ClusterObserver {
   }
 
   /** Undefined if the environment reports no messages: only the simulation does. */
-  messages(): MessageLog | undefined {
-    return this.#hasMessages ? { ...this.#messages.log(), bodies: this.#bodies } : undefined;
+  messages(withCalls: boolean): MessageLog | undefined {
+    const bodies = this.#bodies ?? (withCalls ? this.#calls?.bodies() : undefined);
+    return this.#hasMessages ? { ...this.#messages.log(), bodies } : undefined;
   }
 }
 

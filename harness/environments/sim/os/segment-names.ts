@@ -39,7 +39,7 @@ function isNameless(bytes: Uint8Array): boolean {
 }
 
 /** Faults select messages by their names, so a number has the same name if it happens to be a secret. */
-function pathName(path: string): string {
+export function pathName(path: string): string {
   const nameOf = (text: string): string => text.slice(0, MAX_PATH).replaceAll(/\d+/g, '#');
   const hidden = hideSecrets(path);
   const withoutNumbers = path.replaceAll(/(?<=\/)\d+(?=\/|$)/g, '#');

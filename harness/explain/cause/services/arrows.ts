@@ -2,9 +2,12 @@
  * Names the arrows of a service by the messages that their TCP segments carry: `PUT /4 17` in place of `DATA`. A message
  * of several segments is one arrow. Segments of TCP itself, and encrypted ones, keep their names.
  */
+
 import { decodeSegment } from '../../../environments/sim/os/tcp-segment.ts';
 import { isDatagram } from '../../../environments/sim/os/udp.ts';
-import type { TracedMessage } from '../trace.ts';
+import { isControl, pieceContents } from '../../../environments/wire/http2-text.ts';
+import { contentsText } from '../../activity/words.ts';
+import type { Trace, TracedMessage } from '../trace.ts';
 import { type Conversation, chunkFinder } from './databases/conversation.ts';
 import { databaseReader } from './databases/index.ts';
 import { protocolOf, shortened, textOf, type WireMessage } from './protocols.ts';
@@ -27,22 +30,28 @@ const MAX_SEGMENTS = 40;
 /** The segments with data that were sent in this time, unless they are too many. A race needs the reads of all requests. */
 export function dataBetween(fromNs: number, toNs: number, all: readonly TracedMessage[]): readonly TracedMessage[] {
   const found = all.filter(
-    ({ from, to, sentNs, bytes }) =>
+    ({ from, to, sentNs, bytes, http2 }) =>
       sentNs >= fromNs &&
       sentNs <= toNs &&
       ![from, to].includes('harness') &&
+      !(http2 && isControl(http2)) &&
       !isDatagram(bytes) &&
       decodeSegment(bytes).type === 'DATA',
   );
   return found.length > MAX_SEGMENTS ? [] : found;
 }
 
-/** `all` are the messages of the run. The arrows keep their order. */
+/** The arrows keep their order. */
 export function serviceArrows<Drawn extends Arrow>(
   arrows: readonly (readonly [TracedMessage, Drawn])[],
-  all: readonly TracedMessage[],
+  { messages, decodeCall }: Pick<Trace, 'messages' | 'decodeCall'>,
 ): readonly Drawn[] {
-  const carried = carriedBy(all, new Set(arrows.map(([message]) => message)));
+  const others = messages.filter(({ http2 }) => http2 === undefined);
+  const carried = carriedBy(others, new Set(arrows.map(([message]) => message)));
+  for (const [message] of arrows) {
+    const contents = message.http2 && pieceContents(message.http2, decodeCall);
+    if (contents) carried.set(message, { text: shortened(contentsText(contents), MAX_CONTENT_LENGTH) });
+  }
   const lastArrivals = new Map<Carried | undefined, Drawn>();
   for (const [message, arrow] of arrows) {
     const own = carried.get(message);
@@ -59,10 +68,7 @@ export function serviceArrows<Drawn extends Arrow>(
   });
 }
 
-function carriedBy(
-  all: readonly TracedMessage[],
-  drawn: ReadonlySet<TracedMessage>,
-): ReadonlyMap<TracedMessage, Carried> {
+function carriedBy(all: readonly TracedMessage[], drawn: ReadonlySet<TracedMessage>): Map<TracedMessage, Carried> {
   const streams = new Map<string, { readonly back: string; readonly segments: Stream }>();
   for (const message of all.filter(({ bytes }) => !isDatagram(bytes))) {
     const { type, fromPort, toPort, sequence, payload } = decodeSegment(message.bytes);

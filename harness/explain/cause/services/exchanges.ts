@@ -2,13 +2,16 @@
  * Joins the records of both ends of each connection to exchanges: a message, when it was sent and received, and its
  * answer. Clients record nothing, so their messages are known from the nodes that read them.
  */
+
+import type { DecodeCall } from '../../../../targets/target.ts';
 import type { ServiceRecord } from '../../../environments/service-records.ts';
 import { bytesOf, type End, endsOf, type Read, type RequestKey, type Written } from './connections.ts';
 import { StatementExchanges } from './databases/statement-exchanges.ts';
 import type { Exchange } from './exchange.ts';
+import { http2Exchanges } from './http2-exchanges.ts';
 import { bytesText, protocolOf, type WireMessage, type WireProtocol } from './protocols.ts';
 
-export function exchangesOf(records: readonly ServiceRecord[]): readonly Exchange[] {
+export function exchangesOf(records: readonly ServiceRecord[], decode?: DecodeCall): readonly Exchange[] {
   const ends = endsOf(records);
   const accepted = new Map(ends.filter((end) => end.isAccepted).map((end) => [end.connection, end]));
   const callers = ends.filter((end) => !end.isAccepted);
@@ -17,7 +20,9 @@ export function exchangesOf(records: readonly ServiceRecord[]): readonly Exchang
   const between = (caller: End | undefined, server: End | undefined): readonly Exchange[] =>
     caller === undefined || server === undefined
       ? []
-      : (statements.between(caller, server) ?? exchangesBetween(caller, server));
+      : (statements.between(caller, server) ??
+        http2Exchanges(caller, server, decode) ??
+        exchangesBetween(caller, server));
   const ofClients = [...accepted.values()].filter(({ connection }) => !called.has(connection));
   return [
     ...callers.flatMap((caller) => between(caller, accepted.get(caller.connection) ?? unrecordedPeer(caller))),

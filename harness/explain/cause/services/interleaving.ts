@@ -6,6 +6,7 @@
 
 import { hasFinished, type StateChange } from '../../../../histories/states.ts';
 import type { NodeId } from '../../../../targets/runtime.ts';
+import type { DecodeCall } from '../../../../targets/target.ts';
 import { nsToMs } from '../../../core/time.ts';
 import type { ServiceRecord } from '../../../environments/service-records.ts';
 import { Attribution, isClient } from './attribution.ts';
@@ -58,7 +59,9 @@ export const interleavingOf = (
   records: readonly ServiceRecord[],
   states: readonly StateChange[] = [],
   witnessed?: Witnessed,
-): Interleaving | undefined => focusedInterleaving(records, states, witnessed).interleaving;
+  decode?: DecodeCall,
+): Interleaving | undefined =>
+  focusedInterleaving(records, states, witnessed, exchangesOf(records, decode)).interleaving;
 
 /** With `witnessed`, it has only the requests and statements of the violation. */
 export function focusedInterleaving(

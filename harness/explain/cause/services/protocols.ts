@@ -1,7 +1,7 @@
 /**
  * Divides the bytes of a connection into messages, and puts them into words. To name the messages of another protocol,
- * add it to `PROTOCOLS`. Databases are read in the folder `databases`. The bytes of all others are shown as text, one
- * message for each write.
+ * add it to `PROTOCOLS`. Databases are read in the folder `databases`, and HTTP/2 in `http2-exchanges.ts`. The bytes of
+ * all others are shown as text, one message for each write.
  */
 
 import { HTTPParser } from 'http-parser-js';
