@@ -10,7 +10,7 @@ const sandbox = new Sandbox();
 const fixture = (name: string): string =>
   fileURLToPath(new URL(`../testing/explain/fixtures/grpc/${name}`, import.meta.url));
 const TOKEN = 'kept-from-every-file';
-const TEST = 'test --target target.json --nodes 2 --time-limit 0.5 --rate 20 --key-count 1 --seed 1';
+const TEST = 'test --target target.json --nodes 2 --time-limit 0.5 --rate 60 --key-count 1 --seed 1';
 const TIMEOUT = { timeout: 300_000 };
 
 function writeTarget(): void {

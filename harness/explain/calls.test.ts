@@ -2,17 +2,25 @@ import { expect, test } from 'vitest';
 import type { Fate } from '../../histories/codecs/messages.ts';
 import type { Json } from '../core/json.ts';
 import type { Attempt } from './attempts.ts';
-import { callSteps, type StoredCall } from './calls.ts';
+import { type CallSegment, callSteps } from './calls.ts';
 
-function call(sentNs: number, link: string, name: string, fields?: Json, fate: Fate = 'delivered'): StoredCall {
+function call(sentNs: number, link: string, name: string, fields?: Json, fate: Fate = 'delivered'): CallSegment {
   const [from = '', to = ''] = link.split(' ');
-  return { from, to, sentNs, endNs: sentNs + 1, fate, contents: () => ({ name, fields }) };
+  return { from, to, sentNs, endNs: sentNs + 1, fate, calls: () => [{ name, fields }] };
 }
 
-const write = { process: 0, node: 'n1', fromNs: 10, toNs: 20, input: { key: 0, value: 47 } };
-const read = { process: 1, node: 'n2', fromNs: 30, toNs: 40, input: { key: 0 }, output: { key: 0, value: 11 } };
-const operations = [write, read] as unknown as Attempt[];
-const textsOf = (...calls: StoredCall[]): readonly string[] =>
+const write = { process: 0, node: 'n1', outcome: 'ok', fromNs: 10, toNs: 20, input: { key: 0, value: 47 } };
+const read = {
+  process: 1,
+  node: 'n2',
+  outcome: 'ok',
+  fromNs: 30,
+  toNs: 40,
+  input: { key: 0 },
+  output: { key: 0, value: 11 },
+};
+const operations = [read, write] as unknown as Attempt[];
+const textsOf = (...calls: CallSegment[]): readonly string[] =>
   callSteps(calls, { fromNs: 10, toNs: 40, nodes: ['n1', 'n2', 'n3'], suspect: 'n2', operations }).map(
     ({ text }) => text,
   );
@@ -25,13 +33,15 @@ test('the steps tell the lost call with the value, the last one that arrived, an
       call(11, 'n1 n2', 'Raft/Beat', { term: 1 }, 'cut'),
       call(12, 'n1 n2', 'Raft/Append', { value: 47 }, 'cut'),
       call(13, 'n1 n3', 'Raft/Append', { value: 47 }, 'cut'),
+      call(18, 'n1 c0', 'KV/Put OK', {}),
+      call(33, 'n3 n2', 'Raft/Append', { value: 11 }, 'cut'),
       call(35, 'n2 c1', 'KV/Get reply', { header, value: '11' }),
       call(36, 'n2 c1', 'KV/Get OK'),
       call(50, 'n1 n2', 'Raft/Append', { value: 47 }),
     ),
   ).toEqual([
     'n2 answers client 1: KV/Get reply (header {cluster_id 16145319980486462152, revision 12, raft_term 3}, value 11, ...).',
-    'n2 gets its last message before the violation from n1: Raft/Append (value 11).',
+    'n1 sends to n2: Raft/Append (value 11).',
     'n1 sends to n2, but a partition drops it: Raft/Append (value 47).',
   ]);
 });
@@ -40,5 +50,4 @@ test('on a connection that clients share, an answer is told only if no other one
   const [one, other] = [call(35, 'n2 c9', 'KV/Get OK', { value: 11 }), call(36, 'n2 c9', 'KV/Get OK', { value: 5 })];
   expect(textsOf(one)).toEqual(['n2 answers client 1: KV/Get OK (value 11).']);
   expect(textsOf(one, other)).toEqual([]);
-  expect(textsOf(call(35, 'n2 c1', 'KV/Get OK', [{ value: 11 }, { value: 5 }]))).toEqual([]);
 });

@@ -7,58 +7,89 @@ import { contentText, type Field, fieldsOf, isOpaque } from './cause/content.ts'
 import { shortened } from './cause/services/protocols.ts';
 import type { Window } from './faults.ts';
 
-/** A stored segment that carries a call or its answer. */
-export interface StoredCall {
+/** A stored segment that carries calls or their answers. */
+export interface CallSegment {
   readonly from: string;
   readonly to: string;
   readonly sentNs: number;
   /** When it arrived or was lost. */
   readonly endNs: number;
   readonly fate: Fate | undefined;
-  contents(): Contents;
+  /** Parses them, so most segments are never asked. */
+  calls(): readonly Contents[];
 }
+
+type Call = Contents & { readonly segment: CallSegment };
 
 interface Near extends Window {
   readonly nodes: readonly string[];
   /** The node of the violation, if it is known. */
   readonly suspect: string | undefined;
-  /** The operations that the steps tell. */
+  /** The operations that the steps tell. The first one is the wrong one. */
   readonly operations: readonly Attempt[];
 }
 
 const [MAX_FIELDS_LENGTH, MAX_LENGTH] = [80, 160];
 
 /**
- * What the nodes have answered to the operations, one call of another node that has not reached the suspect, and the last
- * one that has. Calls with a value of the operations come first.
+ * What the nodes have answered to the operations, the last call of another node that has reached the suspect, and one
+ * that has not. Of those, it prefers a call with a value that the wrong operation has missed.
  */
-export function callSteps(calls: readonly StoredCall[], { fromNs, toNs, nodes, suspect, operations }: Near) {
-  const values = new Set(operations.flatMap(valuesOf));
-  const isWanted = ({ value }: Field): boolean => values.has(String(value));
-  const hasValue = (call: StoredCall): boolean => fieldsOf(call.contents().fields).some(isWanted);
-  const stepOf = (call: StoredCall, start: string) => {
-    const { from, to, sentNs, endNs, fate } = call;
-    const [label, content] = [call.contents().name, textOf(call.contents(), isWanted)];
-    const arrows = [{ from, to, label, content, sentNs, arrivedNs: fate === 'delivered' ? endNs : undefined }];
-    return { timeNs: sentNs, node: from, text: `${start}: ${content}.`, arrows };
+export function callSteps(segments: readonly CallSegment[], { fromNs, toNs, nodes, suspect, operations }: Near) {
+  const values = operations.flatMap(valuesOf);
+  const stepOf = ({ segment, ...contents }: Call, start: string, timeNs = segment.sentNs) => {
+    const { from, to, sentNs, endNs, fate } = segment;
+    const content = textOf(contents, values);
+    const arrow = {
+      from,
+      to,
+      label: contents.name,
+      content,
+      sentNs,
+      arrivedNs: fate === 'delivered' ? endNs : undefined,
+    };
+    return { timeNs, node: from, text: `${start}: ${content}.`, arrows: [arrow] };
   };
-  const ofClients = calls.filter(({ to }) => !nodes.includes(to));
-  const steps = operations.flatMap((attempt) => {
+  const ofClients = segments.filter(({ to }) => !nodes.includes(to));
+  const steps = operations.flatMap((attempt, at) => {
     const answer = answerTo(attempt, ofClients);
-    return answer ? stepOf(answer, `${answer.from} answers client ${attempt.process}`) : [];
+    // A step within an operation divides it in two.
+    const timeNs = at === 0 ? undefined : attempt.toNs;
+    return answer ? stepOf(answer, `${answer.segment.from} answers client ${attempt.process}`, timeNs) : [];
   });
-  const inner = calls.filter(
+  const inner = segments.filter(
     ({ from, to, sentNs }) =>
       sentNs <= toNs && from !== to && nodes.includes(from) && nodes.includes(to) && to === (suspect ?? to),
   );
-  const dropped = inner.filter(({ sentNs, fate }) => sentNs >= fromNs && (fate === 'cut' || fate === 'loss'));
   const heard = suspect ? inner.filter(({ fate, endNs }) => fate === 'delivered' && endNs <= toNs) : [];
-  // The value that should have arrived is that of a late operation, and earlier ones may have had the same.
-  const lost = dropped.findLast(hasValue) ?? dropped.find(hasBody) ?? dropped[0];
-  const last = heard.findLast(hasBody) ?? heard.at(-1);
-  if (last) steps.push(stepOf(last, `${last.to} gets its last message before the violation from ${last.from}`));
-  const fate = lost?.fate === 'cut' ? 'a partition drops it' : 'it is lost';
-  return lost ? [...steps, stepOf(lost, `${lost.from} sends to ${lost.to}, but ${fate}`)] : steps;
+  const lastOnes = callsIn(heard.toSorted((a, b) => a.endNs - b.endNs).slice(-LAST_SEGMENTS));
+  const last = lastOnes.findLast(hasBody) ?? lastOnes.at(-1);
+  if (last) steps.push(stepOf(last, `${last.segment.from} sends to ${last.segment.to}`));
+  const dropped = inner.filter(({ sentNs, fate }) => sentNs >= fromNs && (fate === 'cut' || fate === 'loss'));
+  const lost = missedIn(callsIn(dropped), operations);
+  if (lost === undefined) return steps;
+  const { from, to, fate } = lost.segment;
+  return [
+    ...steps,
+    stepOf(lost, `${from} sends to ${to}, but ${fate === 'cut' ? 'a partition drops it' : 'it is lost'}`),
+  ];
+}
+
+/** Headers, messages and trailers can have segments of their own. */
+const LAST_SEGMENTS = 3;
+
+const callsIn = (segments: readonly CallSegment[]): readonly Call[] =>
+  segments.flatMap((segment) => segment.calls().map((one) => ({ ...one, segment })));
+
+function missedIn(calls: readonly Call[], [wrong, ...others]: readonly Attempt[]): Call | undefined {
+  const seen = wrong === undefined ? [] : valuesOf(wrong);
+  const carrying = others.flatMap((attempt) => {
+    const missed = valuesOf(attempt).filter((value) => !seen.includes(value));
+    const carries = ({ segment, fields }: Call): boolean =>
+      segment.sentNs >= attempt.fromNs && fieldsOf(fields).some(({ value }) => missed.includes(String(value)));
+    return calls.find(carries) ?? [];
+  });
+  return carrying[0] ?? calls.find(hasBody) ?? calls[0];
 }
 
 /** Without the key, which many calls have. */
@@ -66,23 +97,25 @@ const valuesOf = ({ input, output }: Attempt): readonly string[] =>
   fieldsOf([input, output]).flatMap(({ path, value }) => (path.includes('key') || value === null ? [] : String(value)));
 
 /** `KV/Put (key a, value 1)` */
-function textOf({ name = '', fields, text }: Contents, isWanted: (field: Field) => boolean): string {
-  const importanceOf = (field: Field): number => (isWanted(field) ? 2 : isOpaque(field.value) ? 0 : 1);
+function textOf({ name = '', fields, text }: Contents, values: readonly string[]): string {
+  const importanceOf = ({ value }: Field): number => (values.includes(String(value)) ? 2 : isOpaque(value) ? 0 : 1);
   const shown = contentText(fields, { maxLength: MAX_FIELDS_LENGTH, importanceOf });
   return shortened([name, shown === undefined ? text : `(${shown})`].filter(Boolean).join(' '), MAX_LENGTH);
 }
 
-/** Headers, messages and trailers can have segments of their own. */
-function hasBody(call: StoredCall): boolean {
-  const { fields, text } = call.contents();
-  return (fields ?? text) !== undefined;
-}
+const hasBody = ({ fields, text }: Contents): boolean => (fields ?? text) !== undefined;
 
-/** Clients may share a connection, so an answer counts only if no other one fits. */
-function answerTo({ process, node, fromNs, toNs }: Attempt, calls: readonly StoredCall[]): StoredCall | undefined {
-  const during = calls.filter(({ sentNs, endNs, fate }) => sentNs >= fromNs && endNs <= toNs && fate === 'delivered');
+/** Clients may share a connection, so an answer counts only if no other one fits. An empty one tells nothing new. */
+function answerTo(
+  { process, node, fromNs, toNs, outcome }: Attempt,
+  segments: readonly CallSegment[],
+): Call | undefined {
+  const during = segments.filter(
+    ({ sentNs, endNs, fate }) => sentNs >= fromNs && endNs <= toNs && fate === 'delivered',
+  );
   const own = during.filter(({ to }) => to === `c${process}`);
-  const fitting = own.length > 0 ? own : during.filter(({ from, to }) => from === node && to !== OBSERVER);
+  const fitting = callsIn(own.length > 0 ? own : during.filter(({ from, to }) => from === node && to !== OBSERVER));
   const [answer, other] = fitting.length === 1 ? fitting : fitting.filter(hasBody);
-  return other === undefined && !Array.isArray(answer?.contents().fields) ? answer : undefined;
+  const isNews = outcome !== 'ok' || fieldsOf(answer?.fields).length > 0;
+  return other === undefined && isNews ? answer : undefined;
 }

@@ -33,7 +33,7 @@ export interface MessageLog {
   readonly bodies?: Bodies | undefined;
 }
 
-/** One line for each message: its JSON text under Maelstrom's protocol, or else the `Contents` of its calls, if any. */
+/** One line for each message: its JSON text under Maelstrom's protocol, or else a list of its calls, if it has any. */
 export interface Bodies {
   /** Empty if the file is damaged. */
   lines(): Uint8Array;

@@ -47,10 +47,17 @@ export class HpackReader {
 
   /** Texts have one character for each byte. Undefined for a damaged block, after which the table must not be used. */
   read(block: Buffer): ReadonlyMap<string, string> | undefined {
-    const decoder = this.#library.decoder.create();
     const headers = new Map<string, string>();
-    decoder.push(block);
     try {
+      // Most headers are one byte with their index, and most blocks need no decoder.
+      let at = 0;
+      for (let byte = block[at] ?? 0; byte >= 0x80 && byte < 0xff; byte = block[++at] ?? 0) {
+        const { name, value } = this.#table.lookup(byte - 0x80);
+        headers.set(name, value);
+      }
+      if (at === block.length) return headers;
+      const decoder = this.#library.decoder.create();
+      decoder.push(block.subarray(at));
       while (!decoder.isEmpty()) {
         const header = this.#next(decoder);
         if (header !== undefined) headers.set(header.name, header.value);

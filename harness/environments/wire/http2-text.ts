@@ -6,7 +6,8 @@ import { unescape as unescaped } from 'node:querystring';
 import { gunzipSync, inflateSync, zstdDecompressSync } from 'node:zlib';
 import type { DecodeCall } from '../../../targets/target.ts';
 import { type Contents, contentIn, plainData, plainText } from '../../core/contents.ts';
-import { isObject, type Json } from '../../core/json.ts';
+import { isObject } from '../../core/json.ts';
+import { hideSecrets } from '../../core/secrets.ts';
 import { count } from '../../core/wording.ts';
 import { type Body, type Http2Piece, MAX_BODY_BYTES, type Request, type StreamPart } from './http2.ts';
 
@@ -31,9 +32,11 @@ export const isControl = ({ parts, goAway }: Http2Piece): boolean => parts.lengt
 type PathText = (path: string) => string;
 
 /** `pathText` gets the paths that are no methods of gRPC. */
-export function pieceName(piece: Http2Piece, pathText: PathText = plainText): string {
+export function pieceName(piece: Http2Piece, pathText: PathText): string {
   const { parts, goAway, frame = 'part' } = piece;
   if (isControl(piece)) return `${CONTROL}${frame}`;
+  const [only, second] = parts;
+  if (only !== undefined && second === undefined && goAway === undefined) return partName(only, pathText);
   const names = [...new Set(parts.map((part) => partName(part, pathText)))].sort();
   if (goAway !== undefined) names.unshift(goAwayName(goAway.code));
   return names.length > MAX_JOINED_NAMES ? `${names[0]} + others` : names.join(' + ');
@@ -41,12 +44,15 @@ export function pieceName(piece: Http2Piece, pathText: PathText = plainText): st
 
 const goAwayName = (code: number): string => `GOAWAY ${ERRORS[code] ?? code}`;
 
-const partName = (part: StreamPart, pathText: PathText): string =>
-  [part.request && callName(part.request, pathText), outcomeOf(part)].filter(Boolean).join(' ') || 'DATA';
+function partName(part: StreamPart, pathText: PathText): string {
+  const call = part.request && callName(part.request, pathText);
+  const outcome = outcomeOf(part);
+  return call && outcome ? `${call} ${outcome}` : (call ?? outcome ?? 'DATA');
+}
 
 /** A method of gRPC is named without its package. */
 export const callName = ({ method, path, isGrpc }: Request, pathText: PathText = plainText): string =>
-  isGrpc ? plainText(path.replace(/^\/(?:\w+\.)*/, '')) : `${method} ${pathText(path)}`;
+  isGrpc ? hideSecrets(path).replace(/^\/(?:\w+\.)*/, '') : `${method} ${pathText(path)}`;
 
 /** `reply` is a message of gRPC whose status is still to come. */
 export function outcomeOf({ isAnswer, status, grpcStatus, reset }: StreamPart): string | undefined {
@@ -55,29 +61,31 @@ export function outcomeOf({ isAnswer, status, grpcStatus, reset }: StreamPart): 
   return isAnswer ? (status ?? 'reply') : undefined;
 }
 
-/** Undefined if it tells nothing about a call. Several calls become a list, with the name of each. */
-export function pieceContents(piece: Http2Piece, decode: DecodeCall | undefined): Contents | undefined {
-  const { parts, goAway } = piece;
-  const all = parts.map((part): Contents => ({ name: partName(part, plainText), ...partContents(part, decode) }));
-  if (goAway !== undefined) all.push(contentIn(goAway.reason, goAwayName(goAway.code)));
-  if (all.length <= 1) return all[0];
-  const isAlike = new Set(all.map(({ name }) => name)).size === 1;
-  const fields = all.map((one) => (isAlike ? valueIn(one) : { [one.name ?? '']: valueIn(one) }));
-  return { name: pieceName(piece), fields };
+/** One for each message, and one for a stream of which it has only headers, a reset or the middle of a message. */
+export function callsIn({ parts, goAway }: Http2Piece, decode: DecodeCall | undefined): readonly Contents[] {
+  const calls = parts
+    .flatMap(messagesIn)
+    .map((part) => ({ name: partName(part, plainText), ...partContents(part, decode) }));
+  return goAway === undefined ? calls : [...calls, contentIn(goAway.reason, goAwayName(goAway.code))];
 }
 
-/** Without a name. Several messages of one stream become a list. */
+/** The status belongs to the last one. */
+const messagesIn = (part: StreamPart): readonly StreamPart[] => [
+  ...part.bodies.slice(0, -1).map((body) => ({ ...part, ...UNFINISHED, bodies: [body] })),
+  { ...part, bodies: part.bodies.slice(-1) },
+];
+
+const UNFINISHED = { grpcStatus: undefined, grpcMessage: undefined, reset: undefined };
+
+/** For a part with at most one message. It has no name. */
 export function partContents(part: StreamPart, decode: DecodeCall | undefined): Contents {
-  const all = part.bodies.map((body) => bodyContents(body, part, decode));
-  const [only = {}] = all;
-  const contents = all.length > 1 ? { fields: all.map(valueIn) } : only;
+  const [body] = part.bodies;
+  const contents = body === undefined ? {} : bodyContents(body, part, decode);
   if (!part.grpcMessage) return contents;
   const message = plainText(unescaped(Buffer.from(part.grpcMessage, 'latin1').toString()));
   const { fields = {} } = contents;
-  return { ...contents, fields: { 'grpc-message': message, ...(isObject(fields) ? fields : { messages: fields }) } };
+  return { ...contents, fields: { 'grpc-message': message, ...(isObject(fields) ? fields : { value: fields }) } };
 }
-
-const valueIn = ({ fields, text }: Contents): Json => fields ?? (text || {});
 
 function bodyContents(body: Body, { request, isAnswer }: StreamPart, decode: DecodeCall | undefined): Contents {
   const { size, grpcType, compression } = body;

@@ -29,8 +29,6 @@ export interface StreamPart {
   readonly request: Request | undefined;
   readonly isAnswer: boolean;
   readonly bodies: Body[];
-  /** It has the headers that begin a request. */
-  opens?: true;
   status?: string | undefined;
   grpcStatus?: string | undefined;
   /** As it was sent, with percent signs. */
@@ -57,6 +55,7 @@ const FULL_FRAME_BYTES = 16_384;
 export const MAX_BODY_BYTES = 2 ** 20;
 /** Frames may be under way when the other side ends their stream, so the last ones that have ended stay known. */
 const ENDED_STREAMS = 1_000;
+const NOTHING = Buffer.alloc(0);
 const GRPC = /^application\/grpc(?:$|[+;])/i;
 
 interface Stream {
@@ -114,7 +113,7 @@ export class Http2Side {
   constructor(streams: Streams, isServer: boolean) {
     this.#streams = streams;
     this.#isServer = isServer;
-    this.#preface = isServer ? Buffer.alloc(0) : PREFACE;
+    this.#preface = isServer ? NOTHING : PREFACE;
   }
 
   get hasPreface(): boolean {
@@ -141,8 +140,7 @@ export class Http2Side {
   }
 
   #readFrames(piece: Http2Piece): void {
-    const [only, second] = this.#pending;
-    const bytes = only !== undefined && second === undefined ? only : Buffer.concat(this.#pending);
+    const bytes = joined(this.#pending);
     let at = Math.min(bytes.length, this.#preface.length);
     if (at > 0 && bytes.compare(this.#preface, 0, at, 0, at) !== 0) throw new RangeError('no preface');
     if (at > 0) this.#preface = this.#preface.subarray(at);
@@ -187,37 +185,42 @@ export class Http2Side {
   #takeHeaders(first: Frame, piece: Http2Piece): void {
     const isPromise = first.type === 'PUSH_PROMISE';
     const start = unpadded(first);
-    const fragment = start.subarray(isPromise ? 4 : first.flags & PRIORITY ? PRIORITY_BYTES : 0);
+    const fragment = isPromise ? start.subarray(4) : first.flags & PRIORITY ? start.subarray(PRIORITY_BYTES) : start;
     const rest = this.#block.slice(1).map(({ payload }) => payload);
     this.#block = [];
     this.#hpack ??= new HpackReader();
     const headers = this.#hpack.read(rest.length === 0 ? fragment : Buffer.concat([fragment, ...rest]));
     if (headers === undefined) throw new RangeError('a header block is damaged');
     const id = isPromise ? streamAt(start, 0) : first.stream;
-    const [method, status, type = ''] = [headers.get(':method'), headers.get(':status'), headers.get('content-type')];
-    const bodies = (): Bodies => new Bodies(GRPC.test(type) ? type : undefined, headers.get('grpc-encoding'));
+    const method = headers.get(':method');
+    const status = headers.get(':status');
+    const type = headers.get('content-type');
+    const isGrpc = type !== undefined && GRPC.test(type);
+    const bodies = (): Bodies => new Bodies(isGrpc ? type : undefined, headers.get('grpc-encoding'));
     if (method !== undefined) {
       const path = headers.get(':path') ?? headers.get(':authority') ?? '';
-      this.#streams.set(id, { request: { method, path, isGrpc: GRPC.test(type) }, requestBodies: bodies() });
-      if (!isPromise) this.#partOf(id, piece).opens = true;
+      this.#streams.set(id, { request: { method, path, isGrpc }, requestBodies: bodies() });
+      if (!isPromise) this.#partOf(id, piece);
       return;
     }
     const stream = this.#streams.getOrInsert(id, { request: undefined });
     if (status !== undefined) {
       stream.answerBodies = bodies();
       // gRPC has its own status, in the trailers.
-      stream.status = status === '200' && GRPC.test(type) ? undefined : status;
+      stream.status = status === '200' && isGrpc ? undefined : status;
       if (stream.status !== undefined) this.#partOf(id, piece).status = status;
     }
     const grpcStatus = headers.get('grpc-status');
     if (grpcStatus !== undefined)
       Object.assign(this.#partOf(id, piece), { grpcStatus, grpcMessage: headers.get('grpc-message') });
-    if (first.flags & END_STREAM) this.#takeData({ ...first, flags: END_STREAM, payload: Buffer.alloc(0) }, piece);
+    if (first.flags & END_STREAM)
+      this.#takeData({ type: 'DATA', flags: END_STREAM, stream: id, payload: NOTHING }, piece);
   }
 
   #takeData(frame: Frame, piece: Http2Piece): void {
     const stream = this.#streams.get(frame.stream);
-    const [data, isEnd] = [unpadded(frame), (frame.flags & END_STREAM) !== 0];
+    const data = unpadded(frame);
+    const isEnd = (frame.flags & END_STREAM) !== 0;
     const reader = this.#isServer ? stream?.answerBodies : stream?.requestBodies;
     const bodies = reader?.add(data, isEnd || frame.payload.length < FULL_FRAME_BYTES) ?? [];
     if (data.length + bodies.length > 0) {
@@ -248,7 +251,15 @@ export class Http2Side {
   }
 }
 
+const joined = (pieces: readonly Buffer[]): Buffer =>
+  pieces.length > 1 ? Buffer.concat(pieces) : (pieces[0] ?? NOTHING);
+
 const streamAt = (bytes: Buffer, at: number): number => bytes.readUInt32BE(at) & 0x7fff_ffff;
+
+const grpcHeaderAt = (bytes: Buffer, at: number) => ({
+  isCompressed: bytes[at] === 1,
+  size: bytes.readUInt32BE(at + 1),
+});
 
 function unpadded({ flags, payload }: Frame): Buffer {
   if (!(flags & PADDED)) return payload;
@@ -287,7 +298,7 @@ class Bodies {
       at += missing;
       if (at > data.length) return messages;
       const bytes = this.#taken();
-      this.#header = header ? undefined : bytes && { isCompressed: bytes[0] === 1, size: bytes.readUInt32BE(1) };
+      this.#header = header ? undefined : bytes && grpcHeaderAt(bytes, 0);
       const compression = header?.isCompressed ? (this.#encoding ?? 'an unknown method') : undefined;
       if (header !== undefined) messages.push({ size: header.size, bytes, grpcType, compression });
     }
@@ -300,8 +311,7 @@ class Bodies {
   }
 
   #taken(): Buffer | undefined {
-    const [only, second] = this.#pieces;
-    const bytes = only !== undefined && second === undefined ? only : Buffer.concat(this.#pieces);
+    const bytes = joined(this.#pieces);
     const isKept = this.#size <= MAX_BODY_BYTES;
     this.#pieces = [];
     this.#size = 0;

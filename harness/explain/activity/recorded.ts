@@ -7,12 +7,12 @@ import { Arrivals, type Content, type Sent } from './arrivals.ts';
 interface Records {
   readonly messages: MessageLog | undefined;
   readonly lines: readonly LogLine[];
-  /** By the number of a message, with its body if that was stored. Undefined for a message that lists leave out. */
-  readonly contentOf?: ((message: number, name: string | undefined) => Content | undefined) | undefined;
+  /** By the number of a message, with its body if that was stored. Nothing for one that lists leave out. */
+  readonly contentsOf?: ((message: number, name: string | undefined) => readonly Content[]) | undefined;
 }
 
 /** Adds them to an outline, within its times. `node` default: all nodes. */
-export function withRecords(outline: Activity, { messages, lines, contentOf }: Records, node?: string): Activity {
+export function withRecords(outline: Activity, { messages, lines, contentsOf }: Records, node?: string): Activity {
   const { fromNs, toNs } = outline;
   const nodes = node === undefined ? outline.nodes : [node];
   const isWanted = (host: string, timeNs: number) => timeNs >= fromNs && timeNs <= toNs && nodes.includes(host);
@@ -20,30 +20,36 @@ export function withRecords(outline: Activity, { messages, lines, contentOf }: R
     .filter((line) => isWanted(line.node, line.timeNs))
     .map(({ timeNs, node, text }): ActivityStep => ({ timeNs, node, entries: [{ kind: 'log', text }] }));
   if (messages === undefined) return { ...outline, steps: inOrder(outline.steps, logs) };
-  const content = (message: number): Content | undefined => {
+  const contents = (message: number): readonly Content[] => {
     const name = messages.names[messages.name[message] ?? -1] || undefined;
-    return contentOf === undefined ? { name } : contentOf(message, name);
+    return contentsOf?.(message, name) ?? [{ name }];
   };
   const { sent, deliveries } = trafficIn(messages, nodes);
   const arrivals = new Arrivals();
   const received = deliveries
     .map((one) => arrivals.add(one.sent, one.timeNs))
     .filter((one) => isWanted(one.sent.to, one.timeNs))
-    .flatMap((one) => {
-      const known = content(one.sent.message);
-      return known ? { timeNs: one.timeNs, node: one.sent.to, entries: [arrivals.entryOf(one, known)] } : [];
-    });
+    .map((one) => ({
+      timeNs: one.timeNs,
+      node: one.sent.to,
+      entries: contents(one.sent.message).map((content) => arrivals.entryOf(one, content)),
+    }));
   const sends = sent
     .filter(({ from, sentNs }) => isWanted(from, sentNs))
-    .flatMap(({ message, from, to, sentNs }): ActivityStep[] => {
-      const known = content(message);
-      if (known === undefined) return [];
+    .map(({ message, from, to, sentNs }): ActivityStep => {
       const fate = FATES[messages.fate[message] ?? 0];
       const lost = fate === 'delivered' || fate === 'in flight' ? undefined : fate;
-      const entry: Entry = { kind: 'out', peer: to, message, ...known, ...(lost && { lost }) };
-      return [{ timeNs: sentNs, node: from, entries: [entry] }];
+      const entryOf = (content: Content): Entry => ({
+        kind: 'out',
+        peer: to,
+        message,
+        ...content,
+        ...(lost && { lost }),
+      });
+      return { timeNs: sentNs, node: from, entries: contents(message).map(entryOf) };
     });
-  return { ...outline, steps: joined(inOrder(received, outline.steps, logs, sends)) };
+  const steps = inOrder(received, outline.steps, logs, sends).filter(({ entries }) => entries.length > 0);
+  return { ...outline, steps: joined(steps) };
 }
 
 /** The messages from and to these nodes, and each copy of them that has arrived. Both are in the order of time. */

@@ -12,23 +12,22 @@ import { flatStatus, statusChange, type Told } from './outline.ts';
 import type { ActivityRecorder, Packet } from './recorder.ts';
 import { serviceActivity } from './services.ts';
 
-/** Undefined for a message that the list leaves out. */
-export type Reader = (bytes: Uint8Array, packet: Packet) => Content | undefined;
+/** Nothing for a message that the list leaves out. A packet may have several calls. */
+export type Reader = (bytes: Uint8Array, packet: Packet) => readonly Content[];
 
 export function replayedSteps(recorder: ActivityRecorder, program: Program | Service, told: Told): ActivityStep[] {
   const { read, steps: others } =
     program.kind === 'service' ? serviceActivity(recorder, program) : { read: readerOf(program), steps: [] };
-  const contents = new Map<Packet, Content | undefined>();
-  const contentOf = (packet: Packet): Content | undefined => {
-    if (!contents.has(packet)) contents.set(packet, read(Buffer.from(packet.body, 'latin1'), packet));
-    const content = contents.get(packet);
-    return content && isOfWitness(packet, told) ? { ...content, isWitness: true } : content;
+  const contents = new Map<Packet, readonly Content[]>();
+  const contentsOf = (packet: Packet): readonly Content[] => {
+    const all = contents.getOrInsertComputed(packet, () => read(Buffer.from(packet.body, 'latin1'), packet));
+    return isOfWitness(packet, told) ? all.map((one) => ({ ...one, isWitness: true })) : all;
   };
   const sent = (message: number): Entry[] => {
     const packet = recorder.packets[message];
-    const content = packet && contentOf(packet);
-    const lost = packet?.copies === 0 && packet.lost;
-    return packet && content ? [{ kind: 'out', peer: packet.to, message, ...content, ...(lost && { lost }) }] : [];
+    if (packet === undefined) return [];
+    const lost = packet.copies === 0 && packet.lost;
+    return contentsOf(packet).map((one) => ({ kind: 'out', peer: packet.to, message, ...one, ...(lost && { lost }) }));
   };
   const statuses = new Map<string, JsonObject>();
   const changeIn = ({ host, status, trigger }: CausalEvent): readonly Entry[] => {
@@ -40,9 +39,9 @@ export function replayedSteps(recorder: ActivityRecorder, program: Program | Ser
   };
   const earlier = [...recorder.earlier.values()].map((event) => stepOf(event, changeIn(event)));
   const steps = recorder.events.map(({ event, arrival }) => {
-    const content = arrival && contentOf(arrival.sent);
+    const received = arrival ? contentsOf(arrival.sent).map((one) => recorder.arrivals.entryOf(arrival, one)) : [];
     return stepOf(event, [
-      ...(arrival && content ? [recorder.arrivals.entryOf(arrival, content)] : triggerOf(event)),
+      ...(received.length > 0 ? received : triggerOf(event)),
       ...effectsOf(event),
       ...event.sent.flatMap(sent),
       ...changeIn(event),
@@ -60,7 +59,7 @@ function readerOf(program: Program): Reader {
   const kindOf = messageKindOf(program);
   return (bytes) => {
     const [name, value] = [plainText(kindOf(bytes) ?? ''), decodedBy(program, bytes)];
-    return value === undefined ? contentIn(bytes, name) : namedContent(value, name);
+    return [value === undefined ? contentIn(bytes, name) : namedContent(value, name)];
   };
 }
 

@@ -6,7 +6,7 @@ import { Http2Segments } from '../../environments/sim/os/http2-segments.ts';
 import { segmentName } from '../../environments/sim/os/segment-names.ts';
 import { dataOf } from '../../environments/sim/os/tcp-segment.ts';
 import { datagramName, datagramPayload, isDatagram } from '../../environments/sim/os/udp.ts';
-import { pieceContents } from '../../environments/wire/http2-text.ts';
+import { callsIn } from '../../environments/wire/http2-text.ts';
 import { exchangesOf } from '../cause/services/exchanges.ts';
 import type { ActivityStep, Entry } from './activity.ts';
 import type { Content } from './arrivals.ts';
@@ -38,11 +38,12 @@ export function serviceActivity({ records, packets, toNs }: ActivityRecorder, { 
   const pieces = packets.map((one) =>
     one && one.sentNs <= toNs ? segments.read(one.from, one.to, Buffer.from(one.body, 'latin1')) : undefined,
   );
-  const read = (bytes: Uint8Array, { from, to, message }: Packet): Content | undefined => {
+  const read = (bytes: Uint8Array, { from, to, message }: Packet): readonly Content[] => {
     const piece = pieces[message];
-    if (piece !== undefined) return pieceContents(piece, decodeCall);
+    if (piece !== undefined) return callsIn(piece, decodeCall);
     // The bytes for a database have passwords, which its statements hide.
-    return links.has(`${from} ${to}`) && dataOf(bytes) !== undefined ? undefined : packetContent(bytes);
+    const content = links.has(`${from} ${to}`) && dataOf(bytes) !== undefined ? undefined : packetContent(bytes);
+    return content === undefined ? [] : [content];
   };
   return { steps: [...steps, ...files], read };
 }

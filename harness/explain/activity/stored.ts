@@ -14,9 +14,10 @@ import { countWhile } from '../../core/lists.ts';
 import { kindOfRun } from '../../core/run-kind.ts';
 import { isControlName } from '../../environments/wire/http2-text.ts';
 import { presentPlan } from '../../old-formats/plans.ts';
-import type { StoredCall } from '../calls.ts';
+import type { CallSegment } from '../calls.ts';
 import { connectionActivity } from '../connections.ts';
 import type { RunRecords } from '../stored-run.ts';
+import { objectsOf, textOf } from '../stored-verdicts.ts';
 import { instant } from '../telling.ts';
 import { type Activity, inOrder, type Standstill } from './activity.ts';
 import type { Content } from './arrivals.ts';
@@ -80,15 +81,15 @@ export function storedActivity(run: OpenedRun, told: Told, records: RunRecords, 
     nodes: nodesIn([...outline.nodes.map((name) => ({ node: name })), ...all]),
     notes: [...outline.notes, ...gaps, ...notes],
   };
-  const contentOf = log && (hasConnections ? callsIn(log) : storedContents(run, log));
-  return withRecords(whole, { messages: log, lines, contentOf }, node);
+  const contentsOf = log && (hasConnections ? callsOf(log) : storedContents(run, log));
+  return withRecords(whole, { messages: log, lines, contentsOf }, node);
 }
 
 const logWithCalls = (run: OpenedRun): MessageLog | undefined =>
   [unlessRefused(() => run.messages())].find((log) => log?.bodies !== undefined);
 
-/** The calls of HTTP/2 that a run of a service has stored, in the order of sending. */
-export function storedCalls(run: OpenedRun): readonly StoredCall[] {
+/** The segments with calls of HTTP/2 that a run of a service has stored, in the order of sending. */
+export function storedCalls(run: OpenedRun): readonly CallSegment[] {
   const log = logWithCalls(run);
   return linesOf(log).flatMap((line, at) =>
     log === undefined || line === ''
@@ -99,7 +100,7 @@ export function storedCalls(run: OpenedRun): readonly StoredCall[] {
           sentNs: log.sentNs[at] ?? 0,
           endNs: log.endNs[at] ?? 0,
           fate: FATES[log.fate[at] ?? 0],
-          contents: () => callIn(line) ?? {},
+          calls: () => callsIn(line),
         },
   );
 }
@@ -128,45 +129,47 @@ function recordedStandstill(run: OpenedRun, told: Told, { history, states = [] }
   const last = { ...outline, fromNs, toNs };
   return {
     ...standstill,
-    loop: loopIn(withRecords(last, { messages, lines: [], contentOf: storedContents(run, messages) })),
+    loop: loopIn(withRecords(last, { messages, lines: [], contentsOf: storedContents(run, messages) })),
   };
 }
 
-/** Undefined for a message that only serves its connection, such as an acknowledgement or a ping. */
-type ContentOf = (message: number, name: string | undefined) => Content | undefined;
+/** Nothing for a message that only serves its connection, such as an acknowledgement or a ping. */
+type ContentsOf = (message: number, name: string | undefined) => readonly Content[];
 
 /**
  * Runs under Maelstrom's protocol store their bodies, services their calls of HTTP/2, and nodes in lockstep all that they
  * have read.
  */
-function storedContents(run: OpenedRun, log: MessageLog): ContentOf {
+function storedContents(run: OpenedRun, log: MessageLog): ContentsOf {
   if (presentPlan(run.plan).targetKind === 'service' && run.plan.protocol === undefined) {
-    const callOf = callsIn(log);
-    return (message, name = '') =>
-      callOf(message, name) ?? (name === 'ACK' || name === 'SYN-ACK' || isControlName(name) ? undefined : { name });
+    const stored = callsOf(log);
+    return (message, name = '') => {
+      const calls = stored(message, name);
+      return calls.length > 0 || name === 'ACK' || name === 'SYN-ACK' || isControlName(name) ? calls : [{ name }];
+    };
   }
   const bodies = log.bodies ? linesOf(log) : lockstepBodies(run, log);
   return (message, name) => {
     const body = bodies[message];
-    return body ? contentIn(Buffer.from(body), name) : { name };
+    return [body ? contentIn(Buffer.from(body), name) : { name }];
   };
 }
 
 const linesOf = (log: MessageLog | undefined): readonly string[] =>
   log?.bodies ? Buffer.from(log.bodies.lines()).toString().split('\n') : [];
 
-function callsIn(log: MessageLog): ContentOf {
+function callsOf(log: MessageLog): ContentsOf {
   const lines = linesOf(log);
-  return (message) => callIn(lines[message]);
+  return (message) => callsIn(lines[message]);
 }
 
-function callIn(line: string | undefined): Content | undefined {
+function callsIn(line: string | undefined): readonly Content[] {
   try {
-    const { name, fields, text } = line ? objectOf(parseJson(line)) : {};
-    return typeof name === 'string' ? { name, fields, text: typeof text === 'string' ? text : undefined } : undefined;
+    const calls = line ? objectsOf(parseJson(line)) : [];
+    return calls.map(({ name, fields, text }) => ({ name: textOf(name), fields, text: textOf(text) }));
   } catch {
     // The file was edited.
-    return undefined;
+    return [];
   }
 }
 

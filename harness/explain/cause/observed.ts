@@ -21,7 +21,7 @@ import { NOT_READY } from '../../runner/trials/readiness.ts';
 import { lossOf } from '../../runner/verdict/lost-write.ts';
 import { type Reign, Reigns, roleText } from '../../runner/verdict/reigns.ts';
 import { type Attempt, attemptsOf } from '../attempts.ts';
-import { callSteps, type StoredCall } from '../calls.ts';
+import { type CallSegment, callSteps } from '../calls.ts';
 import { connectionSteps } from '../connections.ts';
 import { bootText, endText, type ToldFault, toldFaults } from '../faults.ts';
 import { logSteps } from '../log-lines.ts';
@@ -45,7 +45,7 @@ interface Recorded {
   readonly messages?: MessageLog | undefined;
   /** Of unchanged programs in the simulation. */
   readonly connections?: ConnectionLog | undefined;
-  readonly calls?: readonly StoredCall[] | undefined;
+  readonly calls?: readonly CallSegment[] | undefined;
   readonly threads?: StalledThreads | undefined;
   readonly lines?: readonly LogLine[] | undefined;
 }

@@ -11,7 +11,7 @@ import type { ServiceRecord } from '../../environments/service-records.ts';
 import { messageNameOf } from '../../environments/sim/message-name.ts';
 import { Http2Segments, http2Name } from '../../environments/sim/os/http2-segments.ts';
 import type { Http2Piece } from '../../environments/wire/http2.ts';
-import { isControl, pieceContents } from '../../environments/wire/http2-text.ts';
+import { callsIn, isControl } from '../../environments/wire/http2-text.ts';
 import type { ReproductionPlan, TestPlan } from '../../plan/plan.ts';
 import type { TestResult } from '../../runner/result.ts';
 import { runTest, tryRun } from '../../runner/run.ts';
@@ -98,7 +98,10 @@ export async function trace(
   const known = new Map<string, unknown>();
   const decodeCall = program.kind === 'service' ? program.decodeCall : undefined;
   const decoded = ({ key, bytes, http2 }: TracedMessage): unknown => {
-    if (http2 !== undefined) return pieceContents(http2, decodeCall)?.fields;
+    if (http2 !== undefined) {
+      const all = callsIn(http2, decodeCall).flatMap(({ fields }) => (fields === undefined ? [] : [fields]));
+      return all.length > 1 ? all : all[0];
+    }
     if (!known.has(key)) known.set(key, decodedBy(program, bytes));
     return known.get(key);
   };

@@ -2,12 +2,12 @@
  * Names the segments of HTTP/2 in a stored run, and keeps what the latest ones carry. Only a run that does not pass
  * decodes that, and stores it as the bodies of its messages.
  */
-import type { Bodies } from '../../../histories/codecs/messages.ts';
+import { type Bodies, FATES, type MessageLog } from '../../../histories/codecs/messages.ts';
 import type { DecodeCall } from '../../../targets/target.ts';
 import { stringifyJson } from '../../core/json.ts';
 import { Http2Segments, http2Name } from '../../environments/sim/os/http2-segments.ts';
 import type { Http2Piece } from '../../environments/wire/http2.ts';
-import { isControl, pieceContents } from '../../environments/wire/http2-text.ts';
+import { callsIn, isControl } from '../../environments/wire/http2-text.ts';
 
 /** Decoding this much takes about a second. The latest ones stay, because a violation is mostly near the end. */
 const KEPT = { segments: 50_000, bytes: 16 * 2 ** 20 };
@@ -43,13 +43,18 @@ export class CallRecorder {
     this.#first = 0;
   }
 
-  /** One line for each message: its name and contents as JSON, or nothing. Undefined for a run without calls. */
-  bodies(): Bodies | undefined {
+  /** One line for each message: a list of its calls as JSON, or nothing. Undefined for a run without calls. */
+  bodies({ fate }: Pick<MessageLog, 'fate'>): Bodies | undefined {
     if (this.#kept.length === 0) return undefined;
     const lines = (): Uint8Array => {
       const texts: string[] = [];
-      for (const { message, piece } of this.#kept.slice(this.#first))
-        texts[message] = stringifyJson(pieceContents(piece, this.#decode));
+      const sent = new Set<Http2Piece>();
+      for (const { message, piece } of this.#kept.slice(this.#first)) {
+        // A partition drops each retransmission, which would bury the calls themselves.
+        if (sent.has(piece) && FATES[fate[message] ?? 0] !== 'delivered') continue;
+        sent.add(piece);
+        texts[message] = stringifyJson(callsIn(piece, this.#decode));
+      }
       return Buffer.from(`${texts.join('\n')}\n`);
     };
     return { lines };

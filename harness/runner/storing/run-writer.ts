@@ -403,8 +403,9 @@ class RunTrace implements ClusterObserver {
 
   /** Undefined if the environment reports no messages: only the simulation does. */
   messages(withCalls: boolean): MessageLog | undefined {
-    const bodies = this.#bodies ?? (withCalls ? this.#calls?.bodies() : undefined);
-    return this.#hasMessages ? { ...this.#messages.log(), bodies } : undefined;
+    if (!this.#hasMessages) return undefined;
+    const log = this.#messages.log();
+    return { ...log, bodies: this.#bodies ?? (withCalls ? this.#calls?.bodies(log) : undefined) };
   }
 }
 

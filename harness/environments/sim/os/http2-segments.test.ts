@@ -8,7 +8,7 @@ import { contentsText } from '../../../explain/activity/words.ts';
 import { frame, grpcMessage, headerBlock, recordedSession, TYPE, uint32 } from '../../../testing/explain/http2.ts';
 import { SEED } from '../../../testing/seed.ts';
 import { MAX_BODY_BYTES, PREFACE } from '../../wire/http2.ts';
-import { pieceContents } from '../../wire/http2-text.ts';
+import { callsIn } from '../../wire/http2-text.ts';
 import { Http2Segments, http2Name } from './http2-segments.ts';
 import { EMPTY, encode, HEADER_SIZE, type SegmentType } from './tcp-segment.ts';
 
@@ -37,8 +37,7 @@ class Link {
 
   text(side: 'client' | 'server', payload: Uint8Array, sequence?: number): string | undefined {
     const piece = this.piece(side, payload, sequence);
-    const contents = piece && pieceContents(piece, decode);
-    return contents ? contentsText(contents) : piece && http2Name(piece);
+    return piece && (callsIn(piece, decode).map(contentsText).join('; ') || http2Name(piece));
   }
 
   client = (...frames: readonly Uint8Array[]) => this.text('client', Buffer.concat(frames));
@@ -66,13 +65,24 @@ function opened(link = new Link()): Link {
 test('an answer is named by the method of its request, in any order', () => {
   const { client, server } = opened();
   expect(client(call(1, 'Put'), data(1, message('a')))).toBe('KV/Put in=a');
-  expect(client(call(3, 'Get'), data(3, message('b')), again(5), data(5, message('c')))).toBe('KV/Get [{in=b} {in=c}]');
+  expect(client(call(3, 'Get'), data(3, message('b')), again(5), data(5, message('c')))).toBe(
+    'KV/Get in=b; KV/Get in=c',
+  );
   expect(server(head(3), data(3, message('x')), trailers(3))).toBe('KV/Get OK out=x');
   const refusal = { ':status': '200', ...GRPC, 'grpc-status': '14', 'grpc-message': 'no leader %E2%9C%97 100%' };
   expect(server(trailers(1, refusal), head(5), data(5, message('y')))).toBe(
-    'KV/Get reply + KV/Put UNAVAILABLE [{KV/Put UNAVAILABLE={grpc-message="no leader ✗ 100%"}} {KV/Get reply={out=y}}]',
+    'KV/Put UNAVAILABLE grpc-message="no leader ✗ 100%"; KV/Get reply out=y',
   );
   expect(server(trailers(5))).toBe('KV/Get OK');
+});
+
+test('a segment with several calls has a short name', () => {
+  const link = opened();
+  const nameOf = (...methods: readonly string[]) => {
+    const piece = link.piece('client', Buffer.concat(methods.map((method, at) => call(2 * at + 1, method))));
+    return piece && http2Name(piece);
+  };
+  expect([nameOf('B', 'B'), nameOf('B', 'A'), nameOf('B', 'A', 'C')]).toEqual(['KV/B', 'KV/A + KV/B', 'KV/A + others']);
 });
 
 test('a stream has messages that share a frame, and messages that span frames and segments', () => {
@@ -80,7 +90,9 @@ test('a stream has messages that share a frame, and messages that span frames an
   const [long, second] = [message('long'), data(1, message('two'))];
   expect(client(call(1, 'Watch'))).toBe('KV/Watch');
   expect(server(head(1))).toBe('HTTP/2 HEADERS');
-  expect(server(data(1, message('a'), message(''), long.subarray(0, 3)))).toBe('KV/Watch reply [{out=a} {out=""}]');
+  expect(server(data(1, message('a'), message(''), long.subarray(0, 3)))).toBe(
+    'KV/Watch reply out=a; KV/Watch reply out=""',
+  );
   expect(server(data(1, long.subarray(3, 7)))).toBe('KV/Watch reply');
   expect(server(data(1, long.subarray(7)), second.subarray(0, 4))).toBe('KV/Watch reply out=long');
   expect(server(second.subarray(4))).toBe('KV/Watch reply out=two');
@@ -140,7 +152,7 @@ test('other traffic has its method, path, status and body, and no passwords', ()
   ];
   expect(link.client(...request)).toBe('PUT /kv/17?password=*** secret="***" a=2');
   const piece = link.piece('server', Buffer.concat([headers(1, { ':status': '409' }), data(1, Buffer.from('taken'))]));
-  expect(piece && [http2Name(piece), pieceContents(piece, undefined)?.text]).toEqual(['PUT /kv/# 409', 'taken']);
+  expect(piece && [http2Name(piece), callsIn(piece, undefined)[0]?.text]).toEqual(['PUT /kv/# 409', 'taken']);
   link.client(call(3, 'Put'));
   expect(link.server(headers(3, { ':status': '503' }), data(3, Buffer.from('no upstream')))).toBe(
     'KV/Put 503 no upstream',

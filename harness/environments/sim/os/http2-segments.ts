@@ -88,7 +88,7 @@ function follow(flow: Flow, { sequence, payload }: Segment, offset = 0): Http2Pi
   const { recent, firstSequence, side, connection, back } = flow;
   const at = sequence - firstSequence;
   if (at !== recent.length) return recent[at]?.size === payload.length ? recent[at].piece : undefined;
-  const read = side?.read(payload.subarray(offset));
+  const read = side?.read(offset === 0 ? payload : payload.subarray(offset));
   // A few bytes may also begin another protocol. The whole preface is the proof, or settings that stand alone.
   flow.isProven ||= side === connection.client && read !== undefined && side.hasPreface;
   const isSettings = at === 0 && read?.frame === 'SETTINGS' && read.parts.length === 0;

@@ -5,7 +5,7 @@
 
 import { decodeSegment } from '../../../environments/sim/os/tcp-segment.ts';
 import { isDatagram } from '../../../environments/sim/os/udp.ts';
-import { isControl, pieceContents } from '../../../environments/wire/http2-text.ts';
+import { callsIn, isControl } from '../../../environments/wire/http2-text.ts';
 import { contentsText } from '../../activity/words.ts';
 import type { Trace, TracedMessage } from '../trace.ts';
 import { type Conversation, chunkFinder } from './databases/conversation.ts';
@@ -49,8 +49,8 @@ export function serviceArrows<Drawn extends Arrow>(
   const others = messages.filter(({ http2 }) => http2 === undefined);
   const carried = carriedBy(others, new Set(arrows.map(([message]) => message)));
   for (const [message] of arrows) {
-    const contents = message.http2 && pieceContents(message.http2, decodeCall);
-    if (contents) carried.set(message, { text: shortened(contentsText(contents), MAX_CONTENT_LENGTH) });
+    const text = message.http2 && callsIn(message.http2, decodeCall).map(contentsText).join('; ');
+    if (text) carried.set(message, { text: shortened(text, MAX_CONTENT_LENGTH) });
   }
   const lastArrivals = new Map<Carried | undefined, Drawn>();
   for (const [message, arrow] of arrows) {
