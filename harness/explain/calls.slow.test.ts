@@ -3,6 +3,7 @@ import { readdirSync, readFileSync, rmSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { expect, test, vi } from 'vitest';
 import { openRun } from '../../histories/index.ts';
+import { binariesObstacle } from '../environments/launch/server-command.ts';
 import { Sandbox } from '../testing/cli.ts';
 import { storedCause } from './cause/stored-cause.ts';
 
@@ -13,7 +14,7 @@ const TOKEN = 'kept-from-every-file';
 const TEST = 'test --target target.json --nodes 2 --time-limit 0.5 --rate 60 --key-count 1 --seed 1';
 const TIMEOUT = { timeout: 300_000 };
 
-function writeTarget(): void {
+function writeTarget(more = {}): void {
   vi.stubEnv('TOKEN', TOKEN);
   sandbox.write('store.proto', readFileSync(fixture('store.proto'), 'utf8'));
   const target = {
@@ -27,7 +28,7 @@ function writeTarget(): void {
       write: { request: 'PUT /{{key}}', body: '{{value}}' },
     },
   };
-  sandbox.write('target.json', JSON.stringify(target));
+  sandbox.write('target.json', JSON.stringify({ ...target, ...more }));
 }
 
 const SAVE = /Replica\/Save key=key0 value=\d+ password="\*\*\*" token="\{\{secret\.TOKEN\}\}"/;
@@ -60,12 +61,24 @@ test('the steps, the diagram and the lists name the calls, also without the .pro
 });
 
 test('a run that passes names its calls, and stores no fields', TIMEOUT, async () => {
-  writeTarget();
   // The first node alone answers correctly.
-  const target = JSON.parse(readFileSync(sandbox.path('target.json'), 'utf8'));
-  sandbox.write('target.json', JSON.stringify({ ...target, contacts: ['n1'] }));
+  writeTarget({ contacts: ['n1'] });
   const { code, result } = await sandbox.json(TEST);
   expect(code).toBe(0);
   expect(openRun(result.run).messages()?.names).toContain('Replica/Save UNAVAILABLE');
   expect(readdirSync(result.run)).not.toContain('bodies.jsonl.gz');
+});
+
+test.skipIf(binariesObstacle())('an unchanged server has its calls in the steps and in the list', TIMEOUT, async () => {
+  writeTarget({ unchangedServer: true });
+  const { code, result } = await sandbox.json(`${TEST} --env sim`);
+  expect(code).toBe(1);
+  rmSync(sandbox.path('store.proto'));
+  const inspected = async (flags: string) =>
+    (await sandbox.run(`inspect ${result.run} ${flags}`)).out.replaceAll(/\s+/g, ' ');
+  expect(await inspected('--verbose')).toMatch(/n\d sends to n\d: Replica\/Save /);
+  const list = await inspected('--node n1 --from 0');
+  expect(list).toMatch(SAVE);
+  expect(list).toContain(`Replica/Save ${REFUSAL}`);
+  expect(list).not.toMatch(/HTTP\/2 [A-Z]|ACK|sesame/);
 });

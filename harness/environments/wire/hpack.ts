@@ -28,6 +28,7 @@ interface Library {
   readonly decoder: { create(): Decoder };
 }
 
+const require = createRequire(import.meta.url);
 let library: Library | undefined;
 
 const FIRST_TABLE_BYTES = 4_096;
@@ -39,7 +40,7 @@ export class HpackReader {
   readonly #table: Table;
 
   constructor() {
-    library ??= createRequire(import.meta.url)('hpack.js') as Library;
+    library ??= require('hpack.js') as Library;
     this.#library = library;
     this.#table = library.table.create({ maxSize: MAX_TABLE_BYTES });
     this.#table.updateSize(FIRST_TABLE_BYTES);

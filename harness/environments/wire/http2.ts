@@ -292,9 +292,14 @@ class Bodies {
   #messagesIn(data: Buffer, grpcType: string): readonly Body[] {
     const messages: Body[] = [];
     for (let at = 0; ;) {
+      // A view of each header would cost more than the rest.
+      if (this.#header === undefined && this.#size === 0 && at + GRPC_HEADER_BYTES <= data.length) {
+        this.#header = grpcHeaderAt(data, at);
+        at += GRPC_HEADER_BYTES;
+      }
       const header = this.#header;
       const missing = (header?.size ?? GRPC_HEADER_BYTES) - this.#size;
-      this.#keep(data.subarray(at, at + missing));
+      if (at < data.length) this.#keep(data.subarray(at, at + missing));
       at += missing;
       if (at > data.length) return messages;
       const bytes = this.#taken();

@@ -100,6 +100,17 @@ test('a loop has each kind once, a request before its answer, and no burst that 
   ]);
 });
 
+test('a segment with a part of a call does not make its fields vary', () => {
+  const vote = (at: number): Entry => ({
+    kind: 'out',
+    peer: 'n2',
+    name: 'Raft/Vote',
+    fields: at % 2 ? { term: at, index: 4 } : undefined,
+  });
+  const { messages } = loopIn(activityOf(times(100, (at) => step(100 * at, 'n1', vote(at)))));
+  expect(messages).toMatchObject([{ fields: { index: 4 }, growing: ['term'], varying: [] }]);
+});
+
 test('a cluster may also send nothing', () => {
   const [{ lines }] = standstillSections({ of: 'original', atNs: END_NS, nodes: [], loop: loopIn(activityOf()) });
   expect(lines).toEqual(['Nothing is sent for 6.7 s.']);

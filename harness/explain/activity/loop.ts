@@ -115,16 +115,20 @@ function periodStart(kinds: readonly (readonly Seen[])[], seen: readonly Seen[])
 }
 
 function messageOf(all: readonly Seen[], startNs: number): readonly LoopMessage[] {
-  const shown = all.find(({ timeNs }) => timeNs >= startNs);
+  // A segment with only the headers or the middle of a call has no contents, which is no sign that they vary.
+  const isWhole = ({ entry }: Seen): boolean => (entry.fields ?? entry.text) !== undefined;
+  const whole = all.filter(isWhole);
+  const later = all.filter(({ timeNs }) => timeNs >= startNs);
+  const shown = later.find(isWhole) ?? later[0];
   if (shown === undefined) return [];
   const { timeNs, from, to, entry } = shown;
-  const leaves = all.flatMap((one) => leavesOf(one.entry.fields ?? one.entry.text, ''));
+  const leaves = whole.flatMap((one) => leavesOf(one.entry.fields ?? one.entry.text, ''));
   const [growing, varying]: [string[], string[]] = [[], []];
   for (const [path, ofPath] of Map.groupBy(leaves, ([path]) => path)) {
     const values = ofPath.map(([, value]) => value);
-    if (values.length === all.length && new Set(values.map((value) => stringifyJson(value))).size === 1) continue;
+    if (values.length === whole.length && new Set(values.map((value) => stringifyJson(value))).size === 1) continue;
     const grows = values.every((value, at) => typeof value === 'number' && value >= Number(values[at - 1] ?? value));
-    (grows && values.length === all.length ? growing : varying).push(path || 'content');
+    (grows && values.length === whole.length ? growing : varying).push(path || 'content');
   }
   const everyMs = nsToMs(timeAt(all, -1) - timeAt(all, 0)) / (all.length - 1);
   const { name, fields = entry.text || undefined, lost } = entry;
