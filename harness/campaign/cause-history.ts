@@ -1,5 +1,6 @@
 /** Words for the states of the causes that a stored campaign has found or missed. */
 
+import { number } from '../core/wording.ts';
 import type { KnownCause } from './database.ts';
 
 export type { KnownCause };
@@ -22,4 +23,11 @@ export function causeCounts(causes: readonly KnownCause[]): string {
 
 export const stateText = ({ state, bugState, stillFails }: KnownCause): string =>
   bugState ?? (stillFails ? `${state}, still fails` : state);
-export const isSeen = ({ state }: KnownCause): boolean => state === 'new' || state === 'known';
+
+/** The runs and the sentence that the report of its campaign has. Empty if no run failed. */
+export function timesText({ state, times, bugTimes }: KnownCause): string {
+  const runs = bugTimes ?? (state === 'new' || state === 'known' ? times : 0);
+  return runs === 0 ? '' : number(runs);
+}
+
+export const causeSentence = ({ cause, because }: KnownCause): string => cause ?? because.split('\n', 1).join();

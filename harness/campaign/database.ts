@@ -24,7 +24,7 @@ import { hasFinding, type StoredFinding } from './bugs/stored-finding.ts';
 import type { Campaign } from './campaign.ts';
 import { testsCorrectSystem } from './entry.ts';
 import type { RunRecord } from './record.ts';
-import type { Totals } from './totals.ts';
+import { processorMsOf, type Totals } from './totals.ts';
 
 interface CampaignRow {
   /** Name and shard of the campaign, which stay the same when it is resumed. */
@@ -49,7 +49,7 @@ interface CampaignRow {
   readonly causes: number;
 }
 
-/** Runs of one target. `virtualMs` divided by `wallMs` is the speed relative to real time. */
+/** Runs of one target. */
 export interface TargetRow {
   readonly target: string;
   readonly runs: number;
@@ -78,6 +78,10 @@ export interface KnownCause extends CauseRow {
   /** The name and the state of its bug. A stored campaign may lack them. */
   readonly name?: string;
   readonly bugState?: BugState;
+  /** The `times` of its bug, which also count failed replays. A stored campaign may lack it. */
+  readonly bugTimes?: number;
+  /** The sentence of its cause, if that was found. */
+  readonly cause?: string;
   /**
    * `not seen`: an earlier campaign had it, and the drawn runs of this one do not. `gone`: its failing run was also
    * tried again, and passed.
@@ -123,6 +127,8 @@ interface NightFields {
   /** Without those that had an undecided run, which may have shown a bug. */
   readonly testedTargets: readonly string[];
   readonly failedReplays: number;
+  /** The processor time of the runs of each target. */
+  readonly cpuMs: { readonly [target: string]: number };
   readonly bugs: readonly BugRow[];
   readonly knownCauses: readonly KnownCause[];
 }
@@ -179,8 +185,8 @@ export function addCampaign(store: string, campaign: StoredCampaign): void {
     if (!existsSync(path)) writeFileSync(path, '', { flag: 'a' });
     for (const needed of [store, path]) accessSync(needed, constants.W_OK);
   });
-  const { id, seed, commit, isShard, testedTargets, failedReplays, bugs, knownCauses } = campaign;
-  const fields = JSON.stringify({ seed, commit, isShard, testedTargets, failedReplays, bugs, knownCauses });
+  const { id, seed, commit, isShard, testedTargets, failedReplays, cpuMs, bugs, knownCauses } = campaign;
+  const fields = JSON.stringify({ seed, commit, isShard, testedTargets, failedReplays, cpuMs, bugs, knownCauses });
   inTransaction(path, 'write', (database) => {
     const insert = <Row>(table: string, columns: readonly (keyof Row & string)[], rows: readonly Row[]): void => {
       const statement = database.prepare(
@@ -355,6 +361,9 @@ export function toStoredCampaign(
     isShard: shard.of > 1,
     testedTargets: [...new Set(tested.map(({ target }) => target))],
     failedReplays: totals.failedReplays.length,
+    cpuMs: Object.fromEntries(
+      [...Map.groupBy(records, ({ target }) => target)].map(([target, own]) => [target, processorMsOf(own)]),
+    ),
     plan: hashOfEntries(campaign),
     machine: `${cpus()[0]?.model ?? 'unknown'}, ${availableParallelism()} cores`,
     runs: totals.runs,

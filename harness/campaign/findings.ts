@@ -201,7 +201,7 @@ export function listsOf(
     bugs: own.map(({ bug }) => bug),
     findings: findings.toSorted((a, b) => Number(a.failing.bug !== null) - Number(b.failing.bug !== null)),
     failures: findings.map(({ failing }) => failing),
-    causes: own.flatMap(({ tracked }) => causeOf(tracked, store) ?? []),
+    causes: own.flatMap((one) => causeOf(one, store) ?? []),
     rows: own.map(({ tracked }) => rowOf(tracked, store)),
   };
 }
@@ -287,7 +287,7 @@ function latestDrawn(bug: TrackedBug, store: string): Pick<KnownCause, 'times' |
 }
 
 /** A bug in the terms of the JSON field `causes`, whose states tell whether the drawn runs had it. */
-function causeOf(bug: TrackedBug, store: string): KnownCause | undefined {
+function causeOf({ tracked: bug, bug: reported }: StoredBug, store: string): KnownCause | undefined {
   const { name, target, failure, state: bugState, firstNight, group, known } = bug;
   if (bugState === 'passed' && known?.latest?.hasPassed) return undefined;
   const times = drawnRuns(bug);
@@ -295,6 +295,8 @@ function causeOf(bug: TrackedBug, store: string): KnownCause | undefined {
   return {
     name,
     bugState,
+    bugTimes: reported.times,
+    ...(reported.cause && { cause: reported.cause.cause }),
     target,
     ...failure,
     shape: preciseKindOf(failure) ?? failure.shape,

@@ -146,7 +146,7 @@ export function totalsOf(campaign: Campaign, all: readonly RunRecord[], missing:
     runs: records.length,
     outcomes,
     virtualMs: sum(({ virtualMs }) => virtualMs),
-    cpuMs: sum(({ cpuMs, wallMs }) => cpuMs ?? wallMs, simulated),
+    cpuMs: processorMsOf(records),
     elapsedMs: Math.max(0, ...latest(all).map(({ atMs }) => atMs)),
     operations: sum(({ operations }) => operations),
     faults: sum(({ faults }) => faults),
@@ -173,6 +173,10 @@ export function totalsOf(campaign: Campaign, all: readonly RunRecord[], missing:
     missing: [...new Set([...missing, ...records.flatMap(({ otherCode }) => otherCode ?? [])])],
   };
 }
+
+/** The time of a core that the simulated ones among these runs took. Every speed on a core is measured by it. */
+export const processorMsOf = (records: readonly RunRecord[]): number =>
+  records.reduce((sum, { lane, cpuMs, wallMs }) => sum + (lane === 'simulated' ? (cpuMs ?? wallMs) : 0), 0);
 
 const hardlyRunIn = ({ entries }: Campaign, records: readonly RunRecord[]): readonly FeatureRuns[] =>
   entries.flatMap((entry, index) => {

@@ -69,7 +69,7 @@ function point(campaign: StoredCampaign, earlier: readonly StoredCampaign[]): Ca
     pairs: campaign.pairs,
     runsPerSecond: elapsedMs === 0 ? 0 : runs / (elapsedMs / 1000),
     virtualHours: virtualMs / 3_600_000,
-    speeds: Object.fromEntries(targets.map((row) => [row.target, speedOf(row)])),
+    speeds: Object.fromEntries(targets.map((row) => [row.target, speedOf(row, campaign)])),
     failing: causesOf(campaign, earlier),
     course: samples.map(({ atMs, runs: done, failures: failed, reached: seen }) => {
       return { atMs, runs: done, failures: failed, reached: seen };
@@ -91,23 +91,29 @@ function remarks(stored: readonly StoredCampaign[]): readonly string[] {
   const before = stored
     .slice(0, -1)
     .filter(({ plan, machine, jobs }) => plan === last.plan && machine === last.machine && jobs === last.jobs)
+    .filter(({ cpuMs }) => (cpuMs === undefined) === (last.cpuMs === undefined))
     .slice(-MAX_COMPARED);
-  return last.targets.flatMap((row) => slowdownRemark(row, before));
+  return last.targets.flatMap((row) => slowdownRemark(row, speedOf(row, last), before));
 }
 
-function slowdownRemark(now: TargetRow, before: readonly StoredCampaign[]): readonly string[] {
-  const rows = before.flatMap(({ targets }) =>
-    targets.filter(({ target, runs }) => target === now.target && runs >= MIN_RUNS),
+function slowdownRemark(now: TargetRow, speed: number, before: readonly StoredCampaign[]): readonly string[] {
+  const speeds = before.flatMap((campaign) =>
+    campaign.targets.flatMap((row) =>
+      row.target === now.target && row.runs >= MIN_RUNS ? speedOf(row, campaign) : [],
+    ),
   );
-  if (rows.length < MIN_COMPARED || now.runs < MIN_RUNS) return [];
-  const medianSpeed = median(rows.map(speedOf)) || 0;
-  const speed = speedOf(now);
+  if (speeds.length < MIN_COMPARED || now.runs < MIN_RUNS) return [];
+  const medianSpeed = median(speeds) || 0;
   if (speed >= medianSpeed * SLOWDOWN) return [];
   const percent = Math.round((1 - speed / medianSpeed) * 100);
   return [
     `${now.target} ran ${percent} % slower than before: ${speed.toFixed(0)} times real time on a core, ` +
-      `against ${medianSpeed.toFixed(0)} in the median of the ${rows.length} campaigns with the same plan.`,
+      `against ${medianSpeed.toFixed(0)} in the median of the ${speeds.length} campaigns with the same plan.`,
   ];
 }
 
-const speedOf = ({ virtualMs, wallMs }: TargetRow): number => (wallMs === 0 ? 0 : virtualMs / wallMs);
+/** A stored campaign may have only the real time of its runs, which is longer on a busy machine. */
+function speedOf({ target, virtualMs, wallMs }: TargetRow, { cpuMs }: StoredCampaign): number {
+  const ms = cpuMs?.[target] ?? wallMs;
+  return ms === 0 ? 0 : virtualMs / ms;
+}

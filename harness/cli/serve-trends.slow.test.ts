@@ -51,7 +51,7 @@ describe.skipIf(!hasChromium)('trends in Chromium', () => {
     expect(rows.map(([name]) => name)).toEqual(['night-4', 'night-3', 'night-2', 'night-1']);
     const [, ended, ...numbers] = rows[3] ?? [];
     expect(ended).toMatch(/^1 Oct 2026/);
-    expect(numbers).toEqual(['100', '10.0', '0.14', '300', '1', '1', '15/19', 'raft 50']);
+    expect(numbers).toEqual(['100', '10.0', '0.14', '300', '1', '1', '15/19', 'raft 50 times']);
   });
 
   test('selects a campaign with keys, with a click on a chart, and with a link', async () => {

@@ -6,13 +6,13 @@
 
 import { relative } from 'node:path';
 import { levelSentences } from '../../checkers/isolation/index.ts';
-import { isHealing } from '../../histories/faults.ts';
+import { beginsFault, isHealing, outcomesIn } from '../../histories/faults.ts';
 import type { OpenedRun } from '../../histories/index.ts';
 import { nodesWithEvents } from '../../histories/runs/node-events.ts';
 import { nodesIn } from '../../histories/states.ts';
 import { UserError, warnIfRefused } from '../core/errors.ts';
 import { didYouMean } from '../core/input.ts';
-import { type JsonObject, objectOf } from '../core/json.ts';
+import { type Json, type JsonObject, objectOf } from '../core/json.ts';
 import { otherOptions } from '../core/options.ts';
 import { kindOfRun } from '../core/run-kind.ts';
 import { NS_PER_MS, NS_PER_S, nsToMs } from '../core/time.ts';
@@ -29,7 +29,15 @@ import { attemptsOf } from './attempts.ts';
 import { clusterEventsIn, toldFaults, type Window } from './faults.ts';
 import { stallOf } from './stall.ts';
 import { type RunRecords, readRecords } from './stored-run.ts';
-import { type StoredVerdict, scalarOf, storedReplay, storedVerdict, textOf, toldVerdicts } from './stored-verdicts.ts';
+import {
+  numberOf,
+  type StoredVerdict,
+  scalarOf,
+  storedReplay,
+  storedVerdict,
+  textOf,
+  toldVerdicts,
+} from './stored-verdicts.ts';
 import type { NextStep, Story, WitnessOperation } from './story-data.ts';
 import type { Explanation } from './telling.ts';
 import { explanationOf } from './violation.ts';
@@ -51,7 +59,7 @@ export function storyOf(run: OpenedRun, { checker }: StoryOptions = {}): Story {
   const explanation =
     chosen?.valid === false
       ? explainViolation(run.plan, chosen, records)
-      : withoutViolation({ verdict, chosen, verdicts, records });
+      : withoutViolation({ verdict, chosen, verdicts, records, tested: objectOf(run.results).tested });
   const window = windowOf(explanation.witness) ?? (chosen?.valid === false ? recoveryWindow(records) : undefined);
   const culprit = explanation.witness.find(({ isCulprit }) => isCulprit);
   const focusNs = culprit?.fromNs ?? window?.toNs ?? 0;
@@ -243,12 +251,13 @@ interface WithoutViolation {
   readonly chosen: StoredVerdict | undefined;
   readonly verdicts: readonly StoredVerdict[];
   readonly records: RunRecords;
+  readonly tested: Json | undefined;
 }
 
 /** The story of a run that is valid, unknown, or not judged. */
-function withoutViolation({ verdict, chosen, verdicts, records }: WithoutViolation): Explanation {
+function withoutViolation({ verdict, chosen, verdicts, records, tested }: WithoutViolation): Explanation {
   const [headline, ...sentences] = verdictLines(verdict, chosen, verdicts);
-  return { headline, sentences: [...sentences, ...operationSummary(records)], witness: [] };
+  return { headline, sentences: [...sentences, ...operationSummary(records, tested)], witness: [] };
 }
 
 function verdictLines(
@@ -275,15 +284,22 @@ function verdictLines(
 }
 
 /** Shows how much the run did, because a valid verdict means little if few operations succeeded. */
-function operationSummary({ history }: RunRecords): readonly string[] {
+function operationSummary({ history }: RunRecords, tested: Json | undefined): readonly string[] {
   if (history.length === 0) return [];
   const attempts = attemptsOf(history);
   const of = (outcome: string): number => attempts.filter((attempt) => attempt.outcome === outcome).length;
-  const faults = toldFaults(history).length;
+  const faults = faultCount(history, tested);
   const outcomes = `${number(of('ok'))} succeeded, ${number(of('fail'))} failed, ${number(of('info'))} had an unknown outcome`;
   return [
     `Clients invoked ${count(attempts.length, 'operations')} in ${duration(nsToMs(history.at(-1)?.time ?? 0))}: ${outcomes}. ${faults === 0 ? 'There were no faults.' : `The nemesis injected ${count(faults, 'faults')}.`}`,
   ];
+}
+
+/** The sum of the line `Faults`, in which a partition that moves is one fault. Stored results may lack its figures. */
+function faultCount(history: RunRecords['history'], tested: Json | undefined): number {
+  const { faults } = objectOf(tested);
+  if (faults === undefined) return outcomesIn(history).filter(beginsFault).length;
+  return Object.values(objectOf(faults)).reduce<number>((sum, one) => sum + (numberOf(objectOf(one).times) ?? 0), 0);
 }
 
 /** The plan in one line: `raft, workload register, environment sim, seed 3`. Reads the fields as they are stored. */

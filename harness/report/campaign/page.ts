@@ -93,6 +93,9 @@ function warningsOf(report: CampaignReport): readonly string[] {
   const missed = totals.planted.filter(({ found }) => found === 0).map(({ bug }) => bug);
   return [
     ...(campaignWord(report) === 'ACCEPTED' ? ['Only accepted bugs failed. The system still has them.'] : []),
+    ...(campaignWord(report) === 'VALID' && totals.planted.length > 0
+      ? ['The campaign is valid because it has found each planted bug. Its invalid runs are those that found one.']
+      : []),
     ...(interrupted ? [`The campaign was interrupted. Continue it with ${resume}`] : []),
     ...(missed.length === 0 ? [] : [`Planted bugs that were not found: ${missed.join(', ')}`]),
     ...totals.missing,
@@ -131,16 +134,22 @@ function ofBug(bug: Bug, links: Links): PageFinding {
 function ofFinding(finding: Finding, links: Links): PageFinding {
   const { target, bug, checker, outcome, times, because } = finding.failing;
   const [headline = '', ...rest] = because.split('\n');
+  const sentence = finding.cause?.cause ?? headline;
+  const original = rowIf('Original run', sentence === headline ? null : headline);
   const isExpected = bug !== null && outcome === 'invalid';
   return {
     name: [target, ...(bug === null ? [] : [bug]), checker].join(', '),
     state: isExpected ? 'found' : outcome,
     tone: isExpected ? 'neutral' : (TONES[outcome.toUpperCase()] ?? 'unknown'),
     times: count(times, 'runs'),
-    headline,
+    headline: sentence,
     commands: [['Replay', finding.replay ?? NO_REPLAY]],
     otherRuns: null,
-    ...evidenceOf(finding, [...rowIf('Details', rest.join('\n')), ...rowIf('Shrunk', finding.shrunk)], links),
+    ...evidenceOf(
+      finding,
+      [...original, ...rowIf('Details', rest.join('\n')), ...rowIf('Shrunk', finding.shrunk)],
+      links,
+    ),
   };
 }
 

@@ -1,6 +1,6 @@
 /** Shows the trends of campaigns on the terminal: charts of speed, failures and coverage, a table, and remarks. */
 import { plot } from 'asciichart';
-import { causeCounts, isSeen, type KnownCause, stateText } from '../../campaign/cause-history.ts';
+import { causeCounts, causeSentence, type KnownCause, stateText, timesText } from '../../campaign/cause-history.ts';
 import type { CampaignPoint, Trends } from '../../campaign/trends.ts';
 import { HARNESS, number } from '../../core/wording.ts';
 import type { Canvas } from '../layout.ts';
@@ -32,12 +32,7 @@ export function trendsReport({ campaigns, remarks }: Trends, canvas: Canvas): st
 /** The failures of the last campaign. */
 function causes(failing: readonly KnownCause[], canvas: Canvas): readonly string[] {
   if (failing.length === 0) return [];
-  const rows = failing.map((cause) => [
-    stateText(cause),
-    cause.target,
-    isSeen(cause) ? number(cause.times) : '',
-    cause.because.split('\n')[0] ?? '',
-  ]);
+  const rows = failing.map((cause) => [stateText(cause), cause.target, timesText(cause), causeSentence(cause)]);
   const options = { align: ['left', 'left', 'right'] } as const;
   return [
     `${canvas.style.bold('Causes of failures in the last campaign')}: ${causeCounts(failing)}\n\n${table(['', 'target', 'runs', ''], rows, options, canvas)}`,

@@ -1,9 +1,9 @@
 /** The trends of all campaigns in the store: remarks, charts and a table, and the course of a single campaign. */
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import uPlot from 'uplot';
-import { causeCounts, isSeen, stateText } from '../../campaign/cause-history.ts';
+import { causeCounts, causeSentence, stateText, timesText } from '../../campaign/cause-history.ts';
 import type { CoursePoint } from '../../campaign/trends.ts';
-import { HARNESS } from '../../core/wording.ts';
+import { HARNESS, speed } from '../../core/wording.ts';
 import { Legend, type Tip, TipBox } from '../../report/app/parts.tsx';
 import { axisLook, keepWidth, widthOf } from '../../report/app/plot-frame.ts';
 import { Observable, useObservable } from '../../report/app/store.ts';
@@ -23,7 +23,7 @@ export function TrendsView({ chosen }: { readonly chosen: string | undefined }) 
   return (
     <>
       <section aria-labelledby="trends">
-        <h1 id="trends">Trends</h1>
+        <h1 id="trends">Campaigns and trends</h1>
         {problem !== undefined && <Problem>{problem}</Problem>}
         {data === undefined && problem === undefined && <p class="loading">Reading the campaigns.</p>}
         {data !== undefined && campaigns.length === 0 && (
@@ -79,12 +79,13 @@ function Causes({ campaign }: { readonly campaign: Campaign }) {
         </thead>
         <tbody>
           {campaign.failing.map((cause) => {
-            const { state, target, checker, shape, times, sinceMs, because, run } = cause;
+            const { state, target, checker, shape, sinceMs, run } = cause;
+            const because = causeSentence(cause);
             return (
               <tr key={`${target}/${checker}/${shape}`}>
                 <th scope="row">{state === 'new' ? <strong>new</strong> : stateText(cause)}</th>
                 <td>{target}</td>
-                <td>{isSeen(cause) ? number(times) : ''}</td>
+                <td>{timesText(cause)}</td>
                 <td>{new Date(sinceMs).toLocaleDateString('en-GB', { day: 'numeric', month: 'short' })}</td>
                 <td>{run === null ? because : <Link to={runAddress(refOf(run))}>{because}</Link>}</td>
               </tr>
@@ -328,7 +329,7 @@ function CampaignTable({ campaigns, shown }: CampaignTableProps) {
                   {name}
                 </th>
               ))}
-              <th scope="col">speed, times real time on a core</th>
+              <th scope="col">speed on a core, against real time</th>
             </tr>
           </thead>
           <tbody>
@@ -372,7 +373,7 @@ function CampaignTable({ campaigns, shown }: CampaignTableProps) {
 
 const speedText = ({ speeds }: Campaign): string =>
   Object.entries(speeds)
-    .map(([target, speed]) => `${target} ${decimal(speed)}`)
+    .map(([target, ratio]) => `${target} ${speed(ratio, 1)}`)
     .join(', ');
 
 interface TrendLine {
