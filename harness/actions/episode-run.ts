@@ -13,10 +13,13 @@ import type { Targeted } from '../plan/test.ts';
 import type { EpisodeRun, TestResult } from '../runner/result.ts';
 import { checklistOf, overturns } from '../runner/verdict/checklist.ts';
 
+export const hasEpisodeRun = ({ plan, target }: Targeted): boolean =>
+  obstacleToEpisodes(plan.workload, target, environmentOf(target, plan.env, plan)) === undefined;
+
 /** Undefined if the target can have no episodes. Of the faults that the user has `given`, only kills fit into them. */
 export function episodePlanAfter({ plan, target }: Targeted, given: FixedOptions): TestPlan | undefined {
-  const { workload, env, fabric, seed } = plan;
-  if (obstacleToEpisodes(workload, target, environmentOf(target, env, plan)) !== undefined) return undefined;
+  if (!hasEpisodeRun({ plan, target })) return undefined;
+  const { env, fabric, seed } = plan;
   const { upgradeTo: _ofUpgrades, ...kept } = given;
   return planOf({
     ...defaultsFor(target),

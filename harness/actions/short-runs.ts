@@ -52,6 +52,7 @@ export async function makeShortRuns(first: TestResult, options: ShortRunOptions)
   let work = 0;
   let undecided: AfterShortRuns | undefined;
   try {
+    options.onRun?.(0, 0);
     for await (const finished of runMany(tasksOf(first.plan, options), { pool, signal, lookahead: 2 * pool.jobs })) {
       const { task, outcome } = finished;
       if (outcome === undefined && finished.error instanceof ProgramMistake) {

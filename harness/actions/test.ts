@@ -1,9 +1,10 @@
 /** Runs a test and writes report.html into its stored run. The runner itself writes no report. */
 
 import { writeResults } from '../../histories/runs/opened-run.ts';
-import { openRun } from '../../histories/store.ts';
+import { hasReport, openRun } from '../../histories/store.ts';
 import { warnIfRefused } from '../core/errors.ts';
 import type { Json } from '../core/json.ts';
+import { hideSecretsIn } from '../core/secrets.ts';
 import { runKeepingEpisodes } from '../explain/episode-traffic.ts';
 import type { TestPlan } from '../plan/plan.ts';
 import { MemoryWatch, moreMemoryAdvice } from '../runner/ending/memory-watch.ts';
@@ -22,7 +23,7 @@ export async function runAndReport(plan: TestPlan, options: RunOptions): Promise
 
 export interface HeldRun {
   readonly result: TestResult;
-  /** Stores the verdict that the run has after the work that followed it. Does nothing for the result of another run. */
+  /** Stores the result of the whole test with the run that shows it, which may be a later one. */
   conclude(judged: TestResult): Promise<void>;
 }
 
@@ -32,10 +33,17 @@ export async function runAndHold(plan: TestPlan, options: RunOptions): Promise<H
   if (result.valid !== true) await report();
   return {
     result,
-    async conclude({ shortRuns: _short, episodeRun: _episodes, ...judged }) {
-      if (result.valid !== true || judged.run === null || judged.run !== result.run) return;
-      storeResult(judged, options);
-      await report();
+    async conclude(judged) {
+      const { run, shortRuns, episodeRun } = judged;
+      const isHeld = result.valid === true && run === result.run;
+      if (run === null || (judged === result && !isHeld)) return;
+      // Their reasons may be the messages of errors.
+      storeResult(
+        { ...judged, ...hideSecretsIn({ ...(shortRuns && { shortRuns }), ...(episodeRun && { episodeRun }) }) },
+        options,
+      );
+      if (isHeld) await report();
+      else if (hasReport(run)) await addReport(run, options.warn ?? warnByNode);
     },
   };
 }

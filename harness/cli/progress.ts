@@ -4,6 +4,7 @@
  * instead.
  */
 import { SingleBar } from 'cli-progress';
+import type { TestResult } from '../runner/result.ts';
 import type { OnStep, RunProgress, StartProgress } from '../runner/run-options.ts';
 import { AS_LINES, PROGRESS_VARIABLE, progressLine } from '../serve/progress-lines.ts';
 import type { Session } from './command.ts';
@@ -12,17 +13,28 @@ import type { Output } from './io.ts';
 /** Milliseconds between two lines of JSON within a phase. */
 const JSON_INTERVAL_MS = 100;
 
+/** The part of a command that one `Progress` shows, as shares from 0 to 1. */
+export interface Stage {
+  /** Left out for the run that was asked for. */
+  readonly step?: string;
+  readonly from: number;
+  readonly to: number;
+}
+
 export class Progress {
+  readonly #stage: Stage;
   readonly #bar: SingleBar | undefined;
   readonly #textWidth: number;
   readonly #interrupted: AbortSignal;
   readonly #end = () => this.end();
   readonly #jsonOutput: Output | undefined;
   #lastLineAt = Number.NEGATIVE_INFINITY;
-  #phase: RunProgress['phase'] | undefined;
+  #phase: string | undefined;
+  #done = 0;
   #isStarted = false;
 
-  constructor({ io, isJson, width }: Session) {
+  constructor({ io, isJson, width }: Session, stage: Stage = { from: 0, to: 1 }) {
+    this.#stage = stage;
     this.#interrupted = io.interrupted;
     this.#jsonOutput = io.env[PROGRESS_VARIABLE] === AS_LINES ? io.stderr : undefined;
     this.#textWidth = 0;
@@ -46,20 +58,35 @@ export class Progress {
 
   update(text: string, value: number, total: number): void {
     if (this.#bar === undefined || this.#interrupted.aborted) return;
-    const payload = { text: text.slice(0, this.#textWidth) };
-    if (!this.#isStarted) this.#bar.start(total, 0, payload);
+    const { step } = this.#stage;
+    const payload = { text: `${step === undefined ? '' : `${step}: `}${text}`.slice(0, this.#textWidth) };
+    if (!this.#isStarted) this.#bar.start(1, this.#stage.from, payload);
     this.#isStarted = true;
-    this.#bar.setTotal(total);
-    this.#bar.update(Math.min(value, total), payload);
+    this.#bar.update(this.#doneAt(value, total), payload);
   }
 
-  /** Writes a line of JSON when a phase begins, and at most every 100 ms in between. */
-  writeJson(at: RunProgress): void {
-    const isDue = at.phase !== this.#phase || performance.now() - this.#lastLineAt >= JSON_INTERVAL_MS;
+  #doneAt(value: number, total: number): number {
+    const { from, to } = this.#stage;
+    return value >= total ? to : from + ((to - from) * value) / total;
+  }
+
+  /** Writes a line of JSON when a phase or a step begins, and at most every 100 ms in between. */
+  writeJson(at: RunProgress, step = this.#stage.step): void {
+    const phase = `${step} ${at.phase}`;
+    const isDue = phase !== this.#phase || performance.now() - this.#lastLineAt >= JSON_INTERVAL_MS;
     if (this.#jsonOutput === undefined || !isDue) return;
     this.#lastLineAt = performance.now();
-    this.#phase = at.phase;
-    this.#jsonOutput.write(progressLine(at));
+    this.#phase = phase;
+    // A run can begin again, for example to confirm its failure.
+    const done = at.spent === undefined ? this.#doneAt(at.nowSeconds, at.totalSeconds) : this.#doneAt(at.spent, 1);
+    this.#done = Math.max(this.#done, done);
+    this.#jsonOutput.write(progressLine({ ...at, done: this.#done, ...(step !== undefined && { step }) }));
+  }
+
+  /** For work that follows a run and has no clock of its own. The line keeps the last figures of that run. */
+  writeStep(step: string, spent: number, { plan, operations }: TestResult): void {
+    const totalSeconds = plan.timeLimitSeconds;
+    this.writeJson({ phase: 'checking', nowSeconds: totalSeconds, totalSeconds, operations, spent }, step);
   }
 
   end(): void {

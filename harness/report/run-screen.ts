@@ -30,6 +30,7 @@ import {
   shortRunsLine,
 } from './summary.ts';
 import { standstillForms } from './terminal/activity.ts';
+import { laterRunName } from './test-runs.ts';
 import {
   episodeParts,
   episodeWarnings,
@@ -45,7 +46,7 @@ import { problems } from './witness.ts';
 /** What is known before shrinking begins. The replay line has the rest of the plan of a failure. */
 export function openingText(result: TestResult, canvas: Canvas): string {
   const { valid, plan, shortRuns, episodeRun } = result;
-  const later = shortRuns ? `, short run ${shortRuns.runs}` : episodeRun ? ', second run' : '';
+  const later = (shortRuns ?? episodeRun) ? `, ${laterRunName(result, valid)}` : '';
   const about =
     valid === false
       ? `${plan.target}, workload ${plan.workload}, environment ${plan.env}, seed ${plan.seed}${later}`

@@ -17,7 +17,6 @@ import {
   counter,
   duration,
   HARNESS,
-  joinNames,
   milliseconds,
   number,
   printable,
@@ -49,6 +48,7 @@ import {
   verdictWord,
 } from './layout.ts';
 import { reproductionLines, sizeText } from './reproduction.ts';
+import { passedRunsText, shortRunsText } from './test-runs.ts';
 import { durationRows, LOSSES, rowLines, serverRows, testedRows, warningLines } from './tested.ts';
 import { problems } from './witness.ts';
 
@@ -138,18 +138,8 @@ export function reminder(text: string): string {
   return line.length > LONGEST_REMINDER ? `${line.slice(0, LONGEST_REMINDER).replace(/ \S*$/, '')} ...` : line;
 }
 
-function passedText({ shortRuns, episodeRun, nearby, repeats }: TestResult): string {
-  if (nearby !== undefined || repeats !== undefined) return 'the failure did not show again';
-  const others = [
-    ...(episodeRun?.valid === true ? ['1 run with episodes'] : []),
-    ...(shortRuns?.valid ? [count(shortRuns.valid, 'short runs')] : []),
-  ];
-  const unknown = (shortRuns?.unknown ?? 0) + Number(episodeRun?.valid === 'unknown');
-  return [
-    `no violation in ${others.length === 0 ? '1 run' : joinNames(['1 long run', ...others])}`,
-    ...(unknown === 0 ? [] : [`${count(unknown, 'other runs')} could not be judged`]),
-  ].join('; ');
-}
+const passedText = (result: TestResult): string =>
+  (result.nearby ?? result.repeats) === undefined ? passedRunsText(result) : 'the failure did not show again';
 
 export function episodeRunLines(
   { episodeRun, interrupted, shortRuns }: TestResult,
@@ -173,15 +163,11 @@ export function episodeRunLines(
 
 export function shortRunsLine({ shortRuns, valid: verdict }: TestResult, canvas: Canvas): string | undefined {
   if (shortRuns === undefined) return undefined;
-  const { runs, valid, unknown, operations, faults, doubt, interrupted } = shortRuns;
-  const work = `${count(operations, 'operations')} and ${count(faults, 'faults')}`;
-  const undecided = unknown === 0 ? '' : `, ${number(unknown)} unknown`;
+  const { runs, doubt, interrupted } = shortRuns;
   const text =
     verdict === false || shortRuns.isLast
       ? `the first run showed no violation; this is short run ${number(runs)} after it`
-      : runs === 0
-        ? 'none'
-        : `${number(runs)} more with other loads and timing, ${work} in all: ${number(valid)} valid${undecided}`;
+      : shortRunsText(shortRuns);
   return lines(
     labelled('Short runs', interrupted ? `${text}; interrupted` : text, canvas),
     doubt && labelled('  Unknown', doubt.because.split('\n', 1).join(), canvas),

@@ -88,14 +88,13 @@ export interface TestResult {
   readonly tries?: { readonly passed: number; readonly hitRate?: HitRate | undefined };
   /**
    * If `harness test` has made short runs after its first one. If one was invalid, it was the last, and this is its
-   * result. `results.json` does not have this field.
+   * result.
    */
   readonly shortRuns?: ShortRuns;
-  /**
-   * If `harness test` has made a run with episodes after its first one. If that has changed the verdict, this is its result.
-   * `results.json` does not have this field.
-   */
+  /** If `harness test` has made a run with episodes after its first one. If that has changed the verdict, this is its result. */
   readonly episodeRun?: EpisodeRun;
+  /** If this is the result of a short run or of the run with episodes: the run that `harness test` was asked for. */
+  readonly firstRun?: FirstRun;
   /** If a replay has repeated a failure of real processes. */
   readonly repeats?: Repeats;
   /** For each node with a database server in the simulation, a hash of all that it has answered. */
@@ -124,6 +123,15 @@ export interface Nearby {
   /** Set if the last of these runs failed. The result is then the one of that run, and `file` is its reproduction. */
   readonly foundBy?: 'schedule' | 'seed';
   readonly file?: string | undefined;
+}
+
+interface FirstRun {
+  /** The seed of the test. */
+  readonly seed: number;
+  /** The nemesis of the test. */
+  readonly nemesis: string;
+  /** The folders of the earlier runs of the test that stay in the store, because they could not decide. */
+  readonly keptRuns: readonly string[];
 }
 
 export interface EpisodeRun {

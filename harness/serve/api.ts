@@ -36,8 +36,15 @@ export interface RunRow extends RunRef {
   readonly timeLimitSeconds?: number;
   readonly operations?: number;
   readonly isInterrupted?: boolean;
+  /** About the other runs of its test, if there were any. */
+  readonly testText?: string;
+  /** Set if this later run has the result of a test: what the test was asked for, and its other runs in the store. */
+  readonly firstRun?: { readonly nemesis: string; readonly seed: string; readonly keptRuns: readonly RunRef[] };
+  /** Then also which run it is, such as `short run 2`. */
+  readonly laterRun?: string;
   /**
-   * The first checker that is not valid, and its reason. For an unreadable run, `because` says why it cannot be read.
+   * The first checker that is not valid, and its reason in the run that tells the cause. For an unreadable run, `because`
+   * says why it cannot be read.
    */
   readonly checker?: string;
   readonly because?: string;
@@ -59,6 +66,8 @@ export interface RunPage {
   /** The number of runs in the store, and how many of them have been read so far. */
   readonly total: number;
   readonly read: number;
+  /** The folders of the latest campaigns. */
+  readonly campaigns?: readonly string[];
   /** The possible values of each filter, among the runs that have been read. */
   readonly choices: { readonly [name in FilterName]?: readonly Choice[] };
 }
@@ -84,7 +93,11 @@ export interface RunDetails {
   /** The fields of the plan. Nested fields have names such as `settings.consistency`. */
   readonly plan: readonly { readonly what: string; readonly value: string }[];
   readonly replay?: string;
+  /** That of the run which tells the cause, as in the terminal. All other fields are about the stored run. */
   readonly story?: Story;
+  readonly cause?: { readonly sentence: string; readonly steps: readonly string[] };
+  /** How the stored run differs from that of the story, if they are two. */
+  readonly otherRun?: string;
   readonly checkers: readonly CheckerVerdict[];
   /** For each function the number of events by type: invoke, ok, fail, info. */
   readonly ops: readonly { readonly f: string; readonly counts: { readonly [type: string]: number } }[];
@@ -97,6 +110,14 @@ export interface RunDetails {
   /** One sentence for each part of the run that cannot be read. */
   readonly notes: readonly string[];
 }
+
+/** The words of all pages for the types of events. */
+export const EVENT_WORDS: { readonly [type: string]: string } = {
+  invoke: 'invoked',
+  ok: 'ok',
+  fail: 'failed',
+  info: 'unknown',
+};
 
 /** A line of a comparison. `a` or `b` is left out if that run does not have the value. */
 export interface Difference {
@@ -133,6 +154,8 @@ export interface Job {
   readonly verdict?: 'valid' | 'invalid' | 'unknown';
   readonly isInterrupted?: boolean;
   readonly run?: RunRef;
+  /** As in the row of that run. */
+  readonly testText?: string;
   /** For a finished replay: whether its history is identical to the original one, byte by byte. */
   readonly isIdentical?: boolean;
   /** Why it failed. */
@@ -144,6 +167,10 @@ export interface JobProgress {
   readonly nowSeconds: number;
   readonly totalSeconds: number;
   readonly operations: number;
+  /** The share of the whole test, from 0 to 1. It never falls. */
+  readonly done: number;
+  /** The work after the first run, such as `short run 3`. */
+  readonly step?: string;
 }
 
 /** A request to start a run. */

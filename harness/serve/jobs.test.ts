@@ -45,7 +45,7 @@ test('runs one job at a time', async () => {
 
 test('reports progress', async () => {
   await jobs.add(request);
-  const progress = { phase: 'running', nowSeconds: 3, totalSeconds: 60, operations: 299 };
+  const progress = { phase: 'running', nowSeconds: 3, totalSeconds: 60, operations: 299, done: 0.05 };
   starter.runs[0]?.report(progress);
   expect(changes.at(-1)).toMatchObject({ state: 'running', progress });
 });

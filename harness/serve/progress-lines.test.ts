@@ -2,7 +2,14 @@
 import { expect, test } from 'vitest';
 import { progressIn, progressLine } from './progress-lines.ts';
 
-const progress = { phase: 'recovering', nowSeconds: 61.5, totalSeconds: 60, operations: 6203 };
+const progress = {
+  phase: 'recovering',
+  nowSeconds: 61.5,
+  totalSeconds: 60,
+  operations: 6203,
+  done: 0.75,
+  step: 'short run 3',
+};
 
 test('reads a progress line', () => {
   expect(progressIn(progressLine(progress).trimEnd())).toEqual(progress);

@@ -9,8 +9,8 @@ import type { JobProgress } from './api.ts';
 export const PROGRESS_VARIABLE = 'HARNESS_PROGRESS';
 export const AS_LINES = 'json';
 
-export function progressLine({ phase, nowSeconds, totalSeconds, operations }: JobProgress): string {
-  return `${JSON.stringify({ phase, nowSeconds, totalSeconds, operations })}\n`;
+export function progressLine({ phase, nowSeconds, totalSeconds, operations, done, step }: JobProgress): string {
+  return `${JSON.stringify({ phase, nowSeconds, totalSeconds, operations, done, step })}\n`;
 }
 
 /** Undefined if the line is not a progress line. */
@@ -20,8 +20,10 @@ export function progressIn(line: string): JobProgress | undefined {
   const nowSeconds = numberOf(fields.nowSeconds);
   const totalSeconds = numberOf(fields.totalSeconds);
   const operations = numberOf(fields.operations);
+  const [done, step] = [numberOf(fields.done), textOf(fields.step)];
   const isWhole = nowSeconds !== undefined && totalSeconds !== undefined && operations !== undefined;
-  return phase !== undefined && isWhole ? { phase, nowSeconds, totalSeconds, operations } : undefined;
+  if (phase === undefined || done === undefined || !isWhole) return undefined;
+  return { phase, nowSeconds, totalSeconds, operations, done, ...(step !== undefined && { step }) };
 }
 
 export function jsonIn(text: string): Json | undefined {

@@ -1,6 +1,6 @@
 /** `harness test`: runs one test and perhaps episodes and short runs after it, or a series with consecutive seeds, and prints the result. */
 
-import { episodePlanAfter, episodeRunOf, episodesOverturn } from '../../actions/episode-run.ts';
+import { episodePlanAfter, episodeRunOf, episodesOverturn, hasEpisodeRun } from '../../actions/episode-run.ts';
 import type { CauseFinder } from '../../actions/explain.ts';
 import type { ShortRunOptions } from '../../actions/short-runs.ts';
 import { type HeldRun, runAndHold } from '../../actions/test.ts';
@@ -24,7 +24,7 @@ import { harderSearch } from '../harder-search.ts';
 import { writableStoreOf } from '../output-file.ts';
 import { loadOwnTarget, openLoadFrom, PLAN_FLAGS, planFrom, replayLineWithConfig } from '../plan-flags.ts';
 import { printRun } from '../print-result.ts';
-import { Progress, runProgress, startProgress, stepList } from '../progress.ts';
+import { Progress, runProgress, type Stage, startProgress, stepList } from '../progress.ts';
 import { JOBS_FLAG, jobsOf } from '../shared-flags.ts';
 
 export const test: Command = {
@@ -106,10 +106,21 @@ interface OneRun extends Pick<RunOptions, 'console'> {
   readonly short?: ShortRunOptions | undefined;
 }
 
+/** The runs of a test share one scale of progress. Each kind that can follow gets an equal part. */
+function stagesOf({ plan, short }: OneRun): Record<'first' | 'episodes' | 'short', Stage> {
+  const episodes = Number(short !== undefined && hasEpisodeRun({ plan, target: short.target }));
+  const share = 1 / (1 + episodes + Number(short !== undefined && !kindOfRun(plan).hasRealPrograms));
+  return {
+    first: { from: 0, to: share },
+    episodes: { step: 'second run, with episodes', from: share, to: 2 * share },
+    short: { from: (1 + episodes) * share, to: 1 },
+  };
+}
+
 export async function runOne(run: OneRun, session: Session): Promise<number> {
-  const { result: first, conclude } = await runAndStore(run, session);
+  const { result: first, conclude } = await runAndStore(run, session, stagesOf(run).first);
   const result = await withEpisodes(first, run, session)
-    .then((soFar) => withShortRuns({ main: first, soFar }, run, session))
+    .then(async (soFar) => withFirstRun(await withShortRuns({ main: first, soFar }, run, session), [first, soFar]))
     .catch(async (error: unknown) => {
       await conclude(
         asUnfinished(first, 'The test was not checked to the end, because a later run ended with an error.'),
@@ -117,6 +128,7 @@ export async function runOne(run: OneRun, session: Session): Promise<number> {
       throw error;
     });
   await conclude(result);
+  if (result.valid === false) new Progress(session).writeStep('searching for the cause', 1, result);
   const explain = () => run.causes.find(result);
   const { cause, standstill } = await printRun(result, { harder: harderSearch(result), explain }, session);
   session.printJson({
@@ -128,9 +140,17 @@ export async function runOne(run: OneRun, session: Session): Promise<number> {
   return run.outputs.exitCode(exitCodeOf(result.valid));
 }
 
-function runAndStore(run: OneRun, session: Session, signal = session.io.interrupted): Promise<HeldRun> {
+/** A later run has another seed or nemesis than the user has asked for. */
+function withFirstRun(shown: TestResult, earlier: readonly [TestResult, TestResult]): TestResult {
+  const [{ plan }] = earlier;
+  if (shown.plan === plan) return shown;
+  const kept = earlier.flatMap(({ valid, run }) => (valid === true || run === null || run === shown.run ? [] : run));
+  return { ...shown, firstRun: { seed: plan.seed, nemesis: plan.nemesis, keptRuns: [...new Set(kept)] } };
+}
+
+function runAndStore(run: OneRun, session: Session, stage: Stage, signal = session.io.interrupted): Promise<HeldRun> {
   const { plan, store, replay } = run;
-  const progress = new Progress(session);
+  const progress = new Progress(session, stage);
   return guardedRun(run, () =>
     runAndHold(plan, {
       store,
@@ -156,7 +176,7 @@ async function withEpisodes(first: TestResult, run: OneRun, session: Session): P
   if (plan === undefined) return first;
   const [replay, keeping] = [short.replayOf(plan), { store, warn: (text: string) => session.warn(text) }];
   try {
-    const { result: second } = await runAndStore({ ...run, plan, replay }, session);
+    const { result: second } = await runAndStore({ ...run, plan, replay }, session, stagesOf(run).episodes);
     const isShown = second.interrupted ? second.valid === false : episodesOverturn(second, first);
     if (isShown) keepOrDrop(first, keeping);
     else discard(second, keeping);
@@ -182,12 +202,15 @@ async function withShortRuns(
     return soFar;
   const { makeShortRuns } = await import('../../actions/short-runs.ts');
   const signal = session.io.interrupted;
-  const progress = new Progress(session);
+  const progress = new Progress(session, stagesOf(run).short);
   const { shortRuns, failure, unstored } = await makeShortRuns(main, {
     ...short,
     signal,
     crashOf: (error, plan) => crashOf(error, short.replayOf(plan)),
-    onRun: (runs, done) => progress.update(`short run ${runs + 1}`, done, 1),
+    onRun(runs, done) {
+      progress.update(`short run ${runs + 1}`, done, 1);
+      progress.writeStep(`short run ${runs + 1}`, done, main);
+    },
   }).finally(() => progress.end());
   const { isLast: _isShown, ...withoutLast } = shortRuns;
   if (shortRuns.interrupted) return { ...interruptedBefore('its short runs', soFar), shortRuns };
@@ -198,8 +221,9 @@ async function withShortRuns(
   const keeping = { store, unstored, warn: (text: string) => session.warn(text) };
   const { plan, replay } = failure;
   // The run is short, so an interruption waits until it is stored.
+  const storing = { step: `storing short run ${shortRuns.runs}`, from: 1, to: 1 };
   const repeat = async () =>
-    (await runAndStore({ ...run, plan, replay }, session, new AbortController().signal)).result;
+    (await runAndStore({ ...run, plan, replay }, session, storing, new AbortController().signal)).result;
   const stored = await keepByRepeating(failure, keeping, repeat);
   keepOrDrop(soFar, keeping);
   return { ...stored, shortRuns, ...(soFar.episodeRun && { episodeRun: soFar.episodeRun }) };
