@@ -66,10 +66,12 @@ interface DiagramProps extends Drawn {
   /** The current step. Later ones are pale. */
   readonly step: number;
   readonly sight: Sight;
+  readonly selected?: PictureMessage | undefined;
+  onSelect?(message: PictureMessage): void;
   onHover?(tip: Tip | undefined): void;
 }
 
-export function Diagram({ layout, colours, step, sight, onHover }: DiagramProps) {
+export function Diagram({ layout, colours, step, sight, selected, onSelect, onHover }: DiagramProps) {
   const { rows, bars, faults, arrows, marks } = layout;
   const labels = layout.labels.filter(({ x, width }) => isInSight(x, width, sight));
   const bottom = (rows.at(-1)?.y ?? 0) + BAR_HEIGHT;
@@ -114,7 +116,14 @@ export function Diagram({ layout, colours, step, sight, onHover }: DiagramProps)
       ))}
       {arrows.map((arrow) => (
         <g key={keyOf(arrow.message)} opacity={opacityAt(arrow.message.step)}>
-          <ArrowLine arrow={arrow} colours={colours} isCurrent={arrow.message.step === step} onHover={onHover} />
+          <ArrowLine
+            arrow={arrow}
+            colours={colours}
+            isCurrent={arrow.message.step === step}
+            isSelected={arrow.message === selected}
+            onSelect={onSelect}
+            onHover={onHover}
+          />
         </g>
       ))}
       {bars.map((bar) => (
@@ -128,6 +137,7 @@ export function Diagram({ layout, colours, step, sight, onHover }: DiagramProps)
           fill={isWrong ? colours.dropped : colours.text}
           font-weight={isWrong ? '700' : '400'}
           opacity={opacityAt(one)}
+          pointer-events="none"
           {...haloOf(colours.surface)}
         >
           {text}
@@ -201,10 +211,12 @@ interface ArrowProps {
   readonly arrow: Arrow;
   readonly colours: Palette;
   readonly isCurrent: boolean;
+  readonly isSelected: boolean;
+  onSelect?: ((message: PictureMessage) => void) | undefined;
   onHover?: ((tip: Tip | undefined) => void) | undefined;
 }
 
-function ArrowLine({ arrow, colours, isCurrent, onHover }: ArrowProps) {
+function ArrowLine({ arrow, colours, isCurrent, isSelected, onSelect, onHover }: ArrowProps) {
   const { message, start, end, isLost, isWrong } = arrow;
   const colour = isWrong ? colours.dropped : isLost ? colours.muted : colours.link;
   const width = isWrong ? 3.2 : isCurrent ? 2.2 : 1.5;
@@ -213,10 +225,15 @@ function ArrowLine({ arrow, colours, isCurrent, onHover }: ArrowProps) {
     <>
       <line {...line} stroke={colour} stroke-width={width} stroke-dasharray={isLost ? '4 3' : undefined} />
       {isLost ? <Cross at={end} colour={colours.dropped} /> : <Head arrow={arrow} colour={colour} size={5 + width} />}
+      {/* biome-ignore lint/a11y/noStaticElementInteractions: for keys, the buttons below the diagram do the same */}
       <line
         {...line}
-        stroke="transparent"
+        stroke={isSelected ? colours.selected : 'transparent'}
+        stroke-opacity={0.22}
+        stroke-linecap="round"
         stroke-width={14}
+        cursor="pointer"
+        onClick={() => onSelect?.(message)}
         onPointerMove={({ clientX, clientY }) => onHover?.({ clientX, clientY, lines: messageLines(message) })}
         onPointerLeave={() => onHover?.(undefined)}
       />
@@ -235,7 +252,7 @@ function Cross({ at: { x, y }, colour }: { at: Arrow['end']; colour: string }) {
   return <path d={`M${x - 4} ${y - 4}l8 8m0 -8l-8 8`} stroke={colour} stroke-width={2.2} fill="none" />;
 }
 
-function messageLines({ from, to, label, content, sentNs, arrivedNs }: PictureMessage): readonly string[] {
+export function messageLines({ from, to, label, content, sentNs, arrivedNs }: PictureMessage): readonly string[] {
   return [
     label ?? 'message',
     ...(content === undefined ? [] : [content]),

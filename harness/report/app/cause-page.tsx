@@ -5,19 +5,21 @@
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { sinceFirstStart } from '../../../histories/states.ts';
 import { msToNs } from '../../core/time.ts';
-import type { Contact } from '../../explain/cause/picture.ts';
+import type { Contact, PictureMessage } from '../../explain/cause/picture.ts';
 import type { Report, ReportedCause } from '../html/data.ts';
 import { stepTime } from '../step-text.ts';
-import { Diagram, RowNames, sheetOf } from './cause-diagram.tsx';
+import { Diagram, messageLines, RowNames, sheetOf } from './cause-diagram.tsx';
 import { type Layout, layoutOf, newerLeaderAt, stateText, violationAmong } from './cause-layout.ts';
 import { headingsOf } from './cause-words.ts';
 import { DiskFigure } from './disk-figure.tsx';
 import { InterleavingTable } from './interleaving-table.tsx';
+import { MessagePanel } from './message-panel.tsx';
 import { NodeButton } from './node-panel.tsx';
-import { usePage, usePalette } from './page.ts';
-import { Command, SchemeButton } from './parts.tsx';
+import { goTo, usePage, usePalette } from './page.ts';
+import { Command, ListLink, SchemeButton } from './parts.tsx';
 import { savePicture } from './save-picture.tsx';
 import { StateLegend, signsOf } from './state-legend.tsx';
+import { useObservable } from './store.ts';
 import { Stalled } from './story-lists.tsx';
 import { ThreadFigure } from './thread-figure.tsx';
 import { replayOf } from './verdicts-panel.tsx';
@@ -27,16 +29,16 @@ import { count, lengthOf, number } from './words.ts';
 interface CausePageProps {
   readonly report: Report;
   readonly cause: ReportedCause;
-  /** Shows the report of the whole run. */
-  onWholeRun(): void;
 }
 
-export function CausePage({ report, cause, onWholeRun }: CausePageProps) {
+export function CausePage({ report, cause }: CausePageProps) {
   const { steps, interleaving } = cause;
-  const [step, setStep] = useState(steps.length);
-  const go = (by: number): void => setStep((now) => Math.min(steps.length, Math.max(1, now + by)));
+  const page = usePage();
+  const within = (wanted: number): number => Math.min(steps.length, Math.max(1, wanted));
+  const step = within(useObservable(page.step) ?? steps.length);
+  const setStep = (wanted: number): void => page.step.set(within(wanted));
+  const go = (by: number): void => setStep(within(page.step.value ?? steps.length) + by);
   useArrowKeys(go);
-  const { scheme } = usePage();
   const { standstill } = report.story;
   const { kind, title, symptom } = headingsOf(cause);
   const debug = report.story.next.find(({ kind }) => kind === 'debug');
@@ -52,11 +54,12 @@ export function CausePage({ report, cause, onWholeRun }: CausePageProps) {
   return (
     <>
       <header>
+        <ListLink />
         <div class="title">
-          <h1>
+          <h1 id="cause">
             <span class="verdict invalid">{kind}</span> {title}
           </h1>
-          <SchemeButton scheme={scheme} />
+          <SchemeButton scheme={page.scheme} />
         </div>
         <p>
           {symptom !== undefined && `${symptom} `}
@@ -84,8 +87,8 @@ export function CausePage({ report, cause, onWholeRun }: CausePageProps) {
           <button type="button" disabled={step === steps.length} onClick={() => go(1)}>
             Step ▶
           </button>
-          <span class="muted size">{sizeText(cause)}</span>
-          <button type="button" onClick={onWholeRun}>
+          <span class="muted size">{sizeText(cause, report)}</span>
+          <button type="button" onClick={() => goTo(page, 'whole')}>
             Whole run
           </button>
           <SaveButtons report={report} cause={cause} />
@@ -133,12 +136,11 @@ function Violation({ report, cause: { picture, smallest } }: Pick<CausePageProps
   );
 }
 
-function sizeText({ smallest, isReplayed, isRecorded, isSeeded }: ReportedCause): string {
+function sizeText({ smallest, isReplayed, isRecorded, isSeeded }: ReportedCause, { operations }: Report): string {
   if (smallest === undefined) return `${isSeeded ? 'Unchanged programs' : 'Real processes'}: one recorded run`;
-  const { size, whole } = smallest;
-  const part = (some: number, all: number, noun: string): string => `${number(some)} of ${count(all, noun)}`;
-  const faults = size.faults === undefined ? '' : `, ${part(size.faults, whole.faults, 'faults')}`;
-  return `${isReplayed ? 'One replay' : isRecorded ? 'One episode' : 'Shrunk run'}: ${part(size.operations, whole.operations, 'operations')}${faults}`;
+  const faults = smallest.faults === undefined ? '' : `, and ${count(smallest.faults, 'faults')}`;
+  const part = `${number(smallest.operations)} of ${count(operations?.count ?? 0, 'operations')}`;
+  return `${isReplayed ? 'One replay' : isRecorded ? 'One episode' : 'Shrunk run'}: ${part}${faults}`;
 }
 
 /** The left and right arrow keys go from step to step, also if nothing has the focus. */
@@ -197,7 +199,9 @@ function SaveButtons({ report, cause }: Pick<CausePageProps, 'report' | 'cause'>
 }
 
 function ScrolledDiagram({ cause, step }: { readonly cause: ReportedCause; readonly step: number }) {
-  const { tip, nodeTrail } = usePage();
+  const { tip, nodeTrail, message, step: currentStep } = usePage();
+  const { messages } = cause.picture;
+  const selected = messages[useObservable(message) ?? -1];
   const colours = usePalette();
   const [whole, frame] = [useRef<HTMLDivElement>(null), useRef<HTMLElement>(null)];
   const [left, setLeft] = useState(0);
@@ -206,6 +210,15 @@ function ScrolledDiagram({ cause, step }: { readonly cause: ReportedCause; reado
   useLayoutEffect(() => setLeft(scrollTo(frame.current, layout, step)), [layout, step]);
   const { width, height, namesWidth, room } = layout;
   const sight = { left, right: left + room };
+  const select = (one: PictureMessage | undefined): void => {
+    if (one === undefined) return;
+    message.set(messages.indexOf(one));
+    currentStep.set(one.step);
+  };
+  const selectNext = (by: number): void => {
+    const now = message.value;
+    select(now === undefined || now >= messages.length ? messages.at(by > 0 ? 0 : -1) : messages[now + by]);
+  };
   return (
     <div class="diagram" ref={whole}>
       <svg width={namesWidth} height={height} aria-hidden="true">
@@ -224,10 +237,27 @@ function ScrolledDiagram({ cause, step }: { readonly cause: ReportedCause; reado
         onScroll={({ currentTarget }) => setLeft(currentTarget.scrollLeft)}
       >
         <svg width={width} height={height} role="img" aria-label={`${cause.cause} The steps are listed beside it.`}>
-          <Diagram layout={layout} colours={colours} step={step} sight={sight} onHover={(shown) => tip.set(shown)} />
+          <Diagram
+            layout={layout}
+            colours={colours}
+            step={step}
+            sight={sight}
+            selected={selected}
+            onSelect={select}
+            onHover={(shown) => tip.set(shown)}
+          />
         </svg>
       </section>
       <StateLegend shown={signsOf(layout)} />
+      {messages.length > 0 && (
+        <MessagePanel lines={selected && messageLines({ ...selected, content: undefined })} onStep={selectNext}>
+          {selected?.content === undefined ? (
+            <p class="empty">No contents of it were recorded.</p>
+          ) : (
+            <pre>{selected.content}</pre>
+          )}
+        </MessagePanel>
+      )}
     </div>
   );
 }

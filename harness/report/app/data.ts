@@ -10,6 +10,7 @@ import { type Json, objectOf, stringifyJson } from '../../core/json.ts';
 import { NS_PER_S, nsToMs, nsToSeconds } from '../../core/time.ts';
 import type { Attempt } from '../../explain/attempts.ts';
 import { descriptionFor, type ObjectDescription } from '../../explain/objects/index.ts';
+import type { WitnessOperation } from '../../explain/story-data.ts';
 import {
   type Block,
   elementOf,
@@ -20,6 +21,7 @@ import {
   type ReportedActivity,
 } from '../html/data.ts';
 import { type Operations, type OperationValues, readOperations, readValues } from '../html/operations.ts';
+import type { Interval } from './violation-layout.ts';
 
 /** The data of the run. The larger blocks are decoded on first use. */
 export interface Run {
@@ -86,6 +88,7 @@ export class OperationList {
   readonly #values: OperationValues;
   readonly #given: { readonly [id: number]: string } | undefined;
   readonly #texts = new Map<number, string>();
+  readonly #witness: ReadonlyMap<number, WitnessOperation>;
 
   static async of({ report, operations, values }: Run): Promise<OperationList | undefined> {
     const all = await values();
@@ -95,6 +98,7 @@ export class OperationList {
   private constructor(operations: Operations, values: OperationValues, report: Report) {
     const model = modelNamed(report.model);
     this.#given = report.file?.texts;
+    this.#witness = exactOperations(report);
     this.operations = operations;
     this.#values = values;
     const isKnown = operations.fs.every((f) => model?.fs.includes(f));
@@ -126,8 +130,13 @@ export class OperationList {
     return this.#values.errors[at];
   }
 
+  timesOf(at: number): Interval {
+    return timesOf(this.operations, at, this.#witness);
+  }
+
   operation(at: number): Operation {
     const { operations } = this;
+    const { fromNs, toNs } = this.timesOf(at);
     const output = this.#values.outputs[at];
     const shared = {
       id: operations.id[at] ?? 0,
@@ -135,7 +144,7 @@ export class OperationList {
       f: operations.fs[operations.f[at] ?? 0] ?? '',
       input: parseJson(this.#values.inputs[at] ?? 'null') as Json,
       call: operations.callAt[at] ?? 0,
-      callTime: operations.callNs[at] ?? 0,
+      callTime: fromNs,
     };
     if (output === undefined) {
       const open = Number.POSITIVE_INFINITY;
@@ -144,7 +153,7 @@ export class OperationList {
     return {
       ...shared,
       return: operations.endAt[at] ?? 0,
-      returnTime: operations.endNs[at] ?? 0,
+      returnTime: toNs,
       outcome: 'ok',
       output: parseJson(output) as Json,
     };
@@ -172,6 +181,20 @@ export class OperationList {
       ? `${operation.f} ${input} -> ${stringifyJson(operation.output)}`
       : `${operation.f} ${input}`;
   }
+}
+
+/** By their ids. */
+export const exactOperations = ({ story }: Report): ReadonlyMap<number, WitnessOperation> =>
+  new Map(story.witness.filter(({ kind }) => kind === undefined).map((one) => [one.id, one]));
+
+/** The columns have rounded times. The witness keeps those of the story, or else the page would give two lengths of one gap. */
+export function timesOf(
+  { id, callNs, endNs }: Operations,
+  at: number,
+  exact: ReadonlyMap<number, WitnessOperation>,
+): Interval {
+  const known = exact.get(id[at] ?? -1);
+  return { fromNs: known?.fromNs ?? callNs[at] ?? 0, toNs: known?.toNs ?? endNs[at] ?? 0 };
 }
 
 function modelNamed(name: string | undefined): AnyModel | undefined {

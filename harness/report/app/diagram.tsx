@@ -1,7 +1,7 @@
 /**
  * A space-time diagram of the messages (Lamport 1978): a row per node and client, and a line from the sending to the
  * receiving of each message. A dropped message ends in a cross. If too many messages are visible, only the dropped ones
- * are drawn.
+ * are drawn, and the selected one.
  */
 
 import { useEffect, useMemo, useState } from 'preact/hooks';
@@ -10,11 +10,13 @@ import { FATES, type Fate, type MessageLog } from '../../../histories/codecs/mes
 import { countWhile } from '../../core/lists.ts';
 import { nsToSeconds, secondsToNs } from '../../core/time.ts';
 import { TextField, useChosenMessages } from './filter-bar.tsx';
+import type { ChosenMessages } from './filters.ts';
 import { type Page, usePage } from './page.ts';
 import { NO_LINES, Plot, type PlotSpec, rowAxis, rowGeometry, rowScale, timeOf, xOf } from './plot.tsx';
+import { messageLines, SelectedMessage } from './selected-message.tsx';
 import { usePromise } from './store.ts';
 import type { Palette } from './theme.ts';
-import { count, instant, lengthOf } from './words.ts';
+import { count, instant } from './words.ts';
 
 const TALLEST = 560;
 const AXIS_HEIGHT = 36;
@@ -37,7 +39,7 @@ function Messages({ log: all }: { readonly log: MessageLog }) {
   const log = useChosenMessages(all);
   const [hasClients, setHasClients] = useState(true);
   const rows = useMemo(() => rowsOf(log, page, hasClients), [log, page, hasClients]);
-  const spec = useMemo(() => diagramSpec(log, rows), [log, rows]);
+  const spec = useMemo(() => diagramSpec(log, rows, page), [log, rows, page]);
   const pitch = pitchOf(rows);
   return (
     <>
@@ -59,6 +61,7 @@ function Messages({ log: all }: { readonly log: MessageLog }) {
         </li>
       </ul>
       <Plot label="Messages between nodes and clients" height={rows.labels.length * pitch + AXIS_HEIGHT} spec={spec} />
+      <SelectedMessage all={all} chosen={log} />
     </>
   );
 }
@@ -116,8 +119,10 @@ function rowsOf({ endpoints }: MessageLog, { run }: Page, hasClients: boolean): 
 
 const pitchOf = ({ labels }: Rows): number => Math.min(44, Math.max(14, TALLEST / Math.max(1, labels.length)));
 
-function diagramSpec(log: MessageLog, rows: Rows): PlotSpec {
+function diagramSpec(log: ChosenMessages, rows: Rows, { message: selected }: Page): PlotSpec {
   const arrows = new Arrows();
+  const find = (u: uPlot, x: number, y: number): number | undefined =>
+    arrows.at(canvasX(u, x), canvasY(u, y), REACH_PIXELS * devicePixelRatio);
   return {
     ...NO_LINES,
     y: rowScale(rows.labels.length),
@@ -137,11 +142,12 @@ function diagramSpec(log: MessageLog, rows: Rows): PlotSpec {
       const [first, to] = sentWithin(log, timeOf(u));
       const isCrowded = to - first > MAX_DRAWN;
       const [from] = rangeOf(log, timeOf(u));
+      const marked = log.numbers.indexOf(selected.value ?? -1);
       arrows.clear();
       for (let message = from; message < to; message++) {
         const fate = FATES[log.fate[message] ?? 0] ?? 'in flight';
         const isDropped = fate === 'cut' || fate === 'loss' || fate === 'nobody';
-        if (isCrowded && !isDropped) continue;
+        if (isCrowded && !isDropped && message !== marked) continue;
         const [sender, receiver] = [log.from[message] ?? 0, log.to[message] ?? 0];
         if ((rows.of[sender] ?? -1) < 0 || (rows.of[receiver] ?? -1) < 0) continue;
         const sentX = x(nsToSeconds(log.sentNs[message] ?? 0));
@@ -158,35 +164,18 @@ function diagramSpec(log: MessageLog, rows: Rows): PlotSpec {
         arrows.add({ message, kind: log.name[message] ?? 0, fate: 'delivered', start, end });
       }
       arrows.draw(u.ctx, colours, pixelRatio);
+      arrows.mark(u.ctx, marked, colours, pixelRatio);
     },
     hover(u, x, y) {
-      const message = arrows.at(canvasX(u, x), canvasY(u, y), REACH_PIXELS * devicePixelRatio);
+      const message = find(u, x, y);
       return message === undefined ? undefined : messageLines(log, message);
     },
+    tap: (u, x, y) => selected.set(log.numbers[find(u, x, y) ?? -1]),
   };
 }
 
 const canvasX = ({ bbox }: uPlot, x: number): number => bbox.left + x * devicePixelRatio;
 const canvasY = ({ bbox }: uPlot, y: number): number => bbox.top + y * devicePixelRatio;
-
-const FATE_WORDS = {
-  delivered: 'arrived',
-  'in flight': 'was still in flight when the run ended',
-  cut: 'was dropped by a partition',
-  loss: 'was lost on an unreliable link',
-  nobody: 'was dropped because the receiver was down',
-} as const;
-
-function messageLines(log: MessageLog, message: number): readonly string[] {
-  const [sent, end] = [log.sentNs[message] ?? 0, log.endNs[message] ?? 0];
-  const name = log.names[log.name[message] ?? 0];
-  const fate = FATES[log.fate[message] ?? 0] ?? 'in flight';
-  return [
-    `${name === '' || name === undefined ? 'message' : name}, ${log.endpoints[log.from[message] ?? 0]} to ${log.endpoints[log.to[message] ?? 0]}`,
-    `sent at ${instant(sent)}`,
-    fate === 'delivered' ? `arrived at ${instant(end)}, after ${lengthOf(sent, end)}` : FATE_WORDS[fate],
-  ];
-}
 
 function sentWithin(log: MessageLog, { min, max }: { min: number; max: number }): [from: number, to: number] {
   return [lowerBound(log.sentNs, secondsToNs(min)), lowerBound(log.sentNs, secondsToNs(max))];
@@ -262,6 +251,15 @@ class Arrows {
     ctx.beginPath();
     for (const { end } of dropped) cross(ctx, end, 4 * pixelRatio);
     ctx.stroke();
+  }
+
+  mark(ctx: CanvasRenderingContext2D, message: number, colours: Palette, pixelRatio: number): void {
+    const own = this.#arrows.filter((arrow) => arrow.message === message);
+    ctx.strokeStyle = colours.selected;
+    ctx.fillStyle = colours.selected;
+    ctx.lineWidth = 3 * pixelRatio;
+    stroke(ctx, own);
+    for (const arrow of own) if (!isDropped(arrow)) head(ctx, arrow.start, arrow.end, 12 * pixelRatio);
   }
 
   at(x: number, y: number, reach: number): number | undefined {

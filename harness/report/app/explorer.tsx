@@ -109,7 +109,8 @@ function Toolbar() {
         <p>
           Drag to move. Use Ctrl and the wheel, or two fingers, to zoom. Drag with Shift to zoom to a part. Double-click
           to zoom in. When this toolbar has the focus: <kbd>←</kbd> <kbd>→</kbd> move, <kbd>+</kbd> <kbd>−</kbd> zoom,{' '}
-          <kbd>Home</kbd> shows the whole run, <kbd>n</kbd> <kbd>p</kbd> select the next or previous operation
+          <kbd>Home</kbd> shows the whole run, <kbd>n</kbd> <kbd>p</kbd> select the next or previous operation,{' '}
+          <kbd>Esc</kbd> ends a selection
           {witness.size > 0 && (
             <>
               , <kbd>w</kbd> shows the violation
@@ -147,9 +148,7 @@ function handleKey(key: string, page: Page): boolean {
     const next = selected.value === undefined ? Math.max(0, first) : selected.value + by;
     const at = Math.min(Math.max(next, 0), operations.count - 1);
     selected.set(at);
-    const seconds = (operations.callNs[at] ?? 0) / 1e9;
-    const half = (view.max - view.min) / 2;
-    if (seconds < view.min || seconds > view.max) view.show(seconds - half, seconds + half);
+    view.bringIntoSight(nsToSeconds(operations.callNs[at] ?? 0));
   };
   const keys: { readonly [key: string]: () => void } = {
     ArrowLeft: () => view.pan(-0.2),
@@ -161,7 +160,6 @@ function handleKey(key: string, page: Page): boolean {
     w: () => page.showWitness?.(),
     n: () => step(1),
     p: () => step(-1),
-    Escape: () => selected.set(undefined),
   };
   const act = Object.hasOwn(keys, key) ? keys[key] : undefined;
   act?.();

@@ -6,7 +6,7 @@ import { objectOf } from '../../core/json.ts';
 import { nameText } from '../../explain/telling.ts';
 import type { Operations } from '../html/operations.ts';
 import type { OperationList } from './data.ts';
-import { chosenMessages, chosenOperations, EVERYTHING, type Filter } from './filters.ts';
+import { type ChosenMessages, chosenMessages, chosenOperations, EVERYTHING, type Filter } from './filters.ts';
 import { useOperationList, usePage } from './page.ts';
 import { useObservable, usePromise } from './store.ts';
 
@@ -25,7 +25,7 @@ export function FilterBar() {
       <Choice name="key" values={keys} />
       <Choice name="client" values={clients} labels={run.operations?.clients?.labels} />
       <Choice name="node" values={nodes} />
-      {now !== EVERYTHING && (
+      {Object.values(now).some(Boolean) && (
         <button type="button" onClick={() => filter.set(EVERYTHING)}>
           Show everything
         </button>
@@ -80,8 +80,7 @@ export function TextField() {
 }
 
 function change(filter: ReturnType<typeof usePage>['filter'], part: Partial<Filter>): void {
-  const changed = { ...filter.value, ...part };
-  filter.set(Object.values(changed).every((value) => value === '') ? EVERYTHING : changed);
+  filter.set({ ...filter.value, ...part });
 }
 
 function keyIn(list: OperationList, at: number): string {
@@ -108,8 +107,11 @@ export function useChosenOperations(operations: Operations, list: OperationList 
   }, [operations, now, list, log, run]);
 }
 
-export function useChosenMessages(log: MessageLog): MessageLog {
+export function useChosenMessages(log: MessageLog): ChosenMessages {
   const { run, filter } = usePage();
   const now = useObservable(filter);
-  return useMemo(() => chosenMessages(log, now, run.operations?.rows ?? 1), [log, now, run]);
+  return useMemo(
+    () => chosenMessages(log, now, run.operations?.rows ?? 1, run.report.messages?.first),
+    [log, now, run],
+  );
 }

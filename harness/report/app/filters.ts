@@ -44,10 +44,24 @@ export function chosenOperations(
   return { ...operations, ofRow, count: ofRow.reduce((sum, { length }) => sum + length, 0) };
 }
 
-/** `rows` is the number of client threads: process 47 of 10 threads is in the row of client 7. */
-export function chosenMessages(log: MessageLog, { client, node, text }: Filter, rows: number): MessageLog {
+export interface ChosenMessages extends MessageLog {
+  /** The number of each message in the run. */
+  readonly numbers: Uint32Array;
+}
+
+/**
+ * `rows` is the number of client threads: process 47 of 10 threads is in the row of client 7. `first` is the number of
+ * the first message of the log.
+ */
+export function chosenMessages(
+  log: MessageLog,
+  { client, node, text }: Filter,
+  rows: number,
+  first = 0,
+): ChosenMessages {
   const words = text.toLowerCase().split(/\s+/).filter(Boolean);
-  if (client === '' && node === '' && words.length === 0) return log;
+  if (client === '' && node === '' && words.length === 0)
+    return { ...log, numbers: new Uint32Array(log.count).map((_, at) => first + at) };
   const labels = log.endpoints.map((name) =>
     name.replace(/^c(\d+)$/, (_, process) => `client ${Number(process) % rows}`),
   );
@@ -72,6 +86,7 @@ export function chosenMessages(log: MessageLog, { client, node, text }: Filter, 
   return {
     ...log,
     count: chosen.length,
+    numbers: Uint32Array.from(chosen, (at) => first + at),
     from: Uint16Array.from(chosen, (at) => log.from[at] ?? 0),
     to: Uint16Array.from(chosen, (at) => log.to[at] ?? 0),
     name: Uint16Array.from(chosen, (at) => log.name[at] ?? 0),

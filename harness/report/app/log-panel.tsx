@@ -3,12 +3,16 @@ import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { countWhile } from '../../core/lists.ts';
 import type { Report } from '../html/data.ts';
 import { chosenRows, type LogRow, logRows } from './log-rows.ts';
+import { usePage } from './page.ts';
+import { useObservable } from './store.ts';
 import { count, instant, number } from './words.ts';
 
 export function LogPanel({ report }: { readonly report: Report }) {
   const { lines, notes, focusNs } = report.log;
-  const [node, setNode] = useState('');
-  const [filter, setFilter] = useState('');
+  const { logFilter } = usePage();
+  const { node, text: filter } = useObservable(logFilter);
+  const setNode = (node: string): void => logFilter.set({ ...logFilter.value, node });
+  const setFilter = (text: string): void => logFilter.set({ ...logFilter.value, text });
   const all = useMemo(() => logRows(report), [report]);
   const rows = chosenRows(all, node, filter);
   return (

@@ -1,6 +1,6 @@
 /** The entry point of `report.html`: reads the data that is embedded in the page, and renders all sections. */
 import { render } from 'preact';
-import { useState } from 'preact/hooks';
+import { useEffect, useLayoutEffect } from 'preact/hooks';
 import 'uplot/dist/uPlot.min.css';
 import './style.css';
 import './cause.css';
@@ -8,50 +8,62 @@ import './violation.css';
 import './disk.css';
 import './thread.css';
 import './node-panel.css';
-import type { Report } from '../html/data.ts';
+import { keepInAddress } from './address.ts';
 import { CausePage } from './cause-page.tsx';
 import { Charts } from './charts.tsx';
 import { Explorer } from './explorer.tsx';
+import { focusOn, keepFocus } from './focus.ts';
 import { LogPanel } from './log-panel.tsx';
 import { NodePanel } from './node-panel.tsx';
-import { type Page, PageProvider, readPage, usePage } from './page.ts';
-import { SchemeButton, TipBox, VerdictWord } from './parts.tsx';
+import { goTo, type Page, PageProvider, partsOf, readPage, usePage } from './page.ts';
+import { ListLink, SchemeButton, TipBox, VerdictWord } from './parts.tsx';
+import { useObservable } from './store.ts';
 import { StoryPanel } from './story-panel.tsx';
 import { PlanPanel, TestedPanel, VerdictsPanel } from './verdicts-panel.tsx';
 
-/** Begins with the cause of the failure if it is known, unless the address names a part of the whole report. */
 function ReportPage() {
-  const { run, tip, nodeTrail } = usePage();
+  const page = usePage();
+  const { run, tip } = page;
   const { cause } = run.report;
-  const [isWhole, setWhole] = useState(location.hash !== '');
-  const show = (whole: boolean): void => {
-    setWhole(whole);
-    nodeTrail.set([]);
-    scrollTo(0, 0);
-  };
+  const section = useObservable(page.section);
+  useLayoutEffect(() => {
+    const heading = section.isAsked ? document.getElementById(section.id) : null;
+    if (heading === null) return;
+    if (heading.tagName === 'H1') scrollTo({ top: 0, behavior: 'instant' });
+    else heading.scrollIntoView({ behavior: 'instant' });
+    focusOn(heading);
+  }, [section]);
+  useEscape(page);
   return (
     <>
-      {cause === undefined || isWhole ? (
-        <WholeRun onCause={cause === undefined ? undefined : () => show(false)} />
-      ) : (
-        <CausePage report={run.report} cause={cause} onWholeRun={() => show(true)} />
-      )}
+      {cause !== undefined && section.id === 'cause' ? <CausePage report={run.report} cause={cause} /> : <WholeRun />}
       <NodePanel />
       <TipBox tip={tip} />
     </>
   );
 }
 
-interface WholeRunProps {
-  /** Shows the cause of the failure. */
-  readonly onCause: (() => void) | undefined;
+/** Escape closes the list of a node, or else ends the selections. */
+function useEscape({ nodeTrail, message, selected, tip }: Page): void {
+  useEffect(() => {
+    const pressed = ({ key, target }: KeyboardEvent): void => {
+      // There it empties the field.
+      if (key !== 'Escape' || (target instanceof HTMLInputElement && target.type === 'search')) return;
+      tip.set(undefined);
+      if (nodeTrail.value.length > 0) nodeTrail.set([]);
+      else for (const selection of [message, selected]) selection.set(undefined);
+    };
+    addEventListener('keydown', pressed);
+    return () => removeEventListener('keydown', pressed);
+  }, [nodeTrail, message, selected, tip]);
 }
 
-function WholeRun({ onCause }: WholeRunProps) {
-  const { report, operations } = usePage().run;
+function WholeRun() {
+  const { run, sections } = usePage();
+  const { report, operations } = run;
   return (
     <>
-      <Header onCause={onCause} />
+      <Header />
       <main>
         {report.notes.length > 0 && (
           <ul class="notes">
@@ -63,8 +75,8 @@ function WholeRun({ onCause }: WholeRunProps) {
         <StoryPanel story={report.story} />
         <TestedPanel tested={report.tested} />
         <Explorer />
-        {hasSection(report, 'log') && <LogPanel report={report} />}
-        {hasSection(report, 'charts') && (
+        {sections.includes('log') && <LogPanel report={report} />}
+        {sections.includes('charts') && (
           <section aria-labelledby="charts">
             <h2 id="charts">Charts of the whole run</h2>
             {operations === undefined ? (
@@ -75,50 +87,49 @@ function WholeRun({ onCause }: WholeRunProps) {
           </section>
         )}
         <VerdictsPanel verdicts={report.verdicts} />
-        {hasSection(report, 'plan') && <PlanPanel report={report} />}
+        {sections.includes('plan') && <PlanPanel report={report} />}
       </main>
     </>
   );
 }
 
-const SECTIONS = [
-  ['story', 'Story'],
-  ['timeline', 'Timeline'],
-  ['messages', 'Messages'],
-  ['log', 'Log'],
-  ['charts', 'Charts'],
-  ['checkers', 'Checkers'],
-  ['plan', 'Plan'],
-] as const;
-
-function hasSection({ file }: Report, id: (typeof SECTIONS)[number][0]): boolean {
-  if (file === undefined) return true;
-  return id === 'charts' ? file.hasClock : id !== 'messages' && id !== 'log' && id !== 'plan';
-}
-
-function Header({ onCause }: WholeRunProps) {
-  const { run, scheme } = usePage();
-  const { story, summary } = run.report;
+function Header() {
+  const page = usePage();
+  const { report } = page.run;
+  const { story, summary, cause, otherRun, test, warning } = report;
+  const follow = (event: MouseEvent, id: string): void => {
+    if (event.metaKey || event.ctrlKey || event.shiftKey) return;
+    // The link alone would drop the rest of the address.
+    event.preventDefault();
+    goTo(page, id);
+  };
   return (
     <header>
+      <ListLink />
       <div class="title">
-        <h1>
+        <h1 id="whole">
           <VerdictWord valid={story.verdict} /> {story.headline}
         </h1>
-        {onCause !== undefined && (
-          <button type="button" class="primary" onClick={onCause}>
+        <SchemeButton scheme={page.scheme} />
+      </div>
+      {cause !== undefined && (
+        <div class={otherRun === undefined ? 'toolbar' : 'toolbar notice'}>
+          <button type="button" class="primary" onClick={() => goTo(page, 'cause')}>
             Why it happened
           </button>
-        )}
-        <SchemeButton scheme={scheme} />
-      </div>
-      {run.report.story.exact !== undefined && <p class="prose">{run.report.story.exact}</p>}
-      {run.report.warning !== undefined && <p class="prose">{run.report.warning}</p>}
+          {otherRun !== undefined && <p>{otherRun}</p>}
+        </div>
+      )}
+      {[test, story.exact, warning].filter(Boolean).map((text) => (
+        <p key={text} class="prose">
+          {text}
+        </p>
+      ))}
       <p class="muted">{summary}</p>
-      <p class="muted">{run.report.run}</p>
+      <p class="muted">{report.run}</p>
       <nav aria-label="Parts of this report">
-        {SECTIONS.filter(([id]) => hasSection(run.report, id)).map(([id, name]) => (
-          <a key={id} href={`#${id}`}>
+        {partsOf(report).map(([id, name]) => (
+          <a key={id} href={`#${id}`} onClick={(event) => follow(event, id)}>
             {name}
           </a>
         ))}
@@ -131,6 +142,8 @@ function show(root: HTMLElement, page: Page): void {
   const { story, run } = page.run.report;
   document.title = `${story.verdict === true ? 'Valid' : story.verdict === false ? 'Invalid' : 'Unknown'}: ${run}`;
   root.textContent = '';
+  keepInAddress(page);
+  keepFocus(root);
   render(
     <PageProvider value={page}>
       <ReportPage />

@@ -31,6 +31,12 @@ function OpenPanel({ place }: { readonly place: NodePlace }) {
   );
   const placed = useMemo(() => source?.listAt(place), [source, place]);
   const [isWhole, setWhole] = useState(false);
+  useLayoutEffect(() => {
+    const opener = document.activeElement;
+    return () => {
+      if (opener instanceof HTMLElement && document.activeElement?.closest('.activity')) opener.focus();
+    };
+  }, []);
   // The panel may cover what was clicked.
   useLayoutEffect(() => void document.querySelector('button:focus')?.scrollIntoView({ block: 'nearest' }), [source]);
   if (source === undefined || placed === undefined) return null;

@@ -1,7 +1,8 @@
-/** The state that all parts of the report share: the run, the visible time, the selected operation and the tooltip. */
+/** The state that all parts of the report share: the run, the reader's place in it, and the tooltip. */
 import { createContext } from 'preact';
 import { useContext, useMemo } from 'preact/hooks';
 import { msToNs, nsToSeconds } from '../../core/time.ts';
+import type { Report } from '../html/data.ts';
 import { OperationList, type Run, readRun } from './data.ts';
 import { EVERYTHING, type Filter } from './filters.ts';
 import type { NodePlace } from './node-source.ts';
@@ -11,6 +12,14 @@ import { type Palette, palette, type Scheme, schemeOfPage } from './theme.ts';
 
 export interface Page {
   readonly run: Run;
+  /** The ids of the headings that the reader can go to, from the top. The report opens at the first one. */
+  readonly sections: readonly [string, ...string[]];
+  /** `cause` is the first screen, and all others are in the whole run. If `isAsked`, the page scrolls there. */
+  readonly section: Observable<{ readonly id: string; readonly isAsked: boolean }>;
+  /** The step of the cause, from 1. Default: the last one. */
+  readonly step: Observable<number | undefined>;
+  /** The number of a message in the whole run, or its index in the picture of the cause. */
+  readonly message: Observable<number | undefined>;
   readonly view: TimeWindow;
   readonly scheme: Observable<Scheme>;
   /** The index of an operation in the columns. */
@@ -20,6 +29,8 @@ export interface Page {
   readonly nodeTrail: Observable<readonly NodePlace[]>;
   /** What the plots show. */
   readonly filter: Observable<Filter>;
+  /** The log uses only the node and the text. */
+  readonly logFilter: Observable<Filter>;
   /** The witness: indexes of operations in the columns, and whether each one is the violation. */
   readonly witness: ReadonlyMap<number, boolean>;
   /** The operations that the violation affects, such as lost writes: indexes in the columns. */
@@ -36,6 +47,25 @@ export function usePage(): Page {
   if (page === undefined) throw new Error('usePage needs a PageProvider');
   return page;
 }
+
+/** The message and the list of a node belong to the run of their view. */
+export function goTo({ section, message, nodeTrail }: Page, id: string): void {
+  if ((id === 'cause') !== (section.value.id === 'cause')) {
+    message.set(undefined);
+    nodeTrail.set([]);
+  }
+  section.set({ id, isAsked: true });
+}
+
+/** The sections of the whole run that this report has, with their names. */
+export const partsOf = ({ file }: Report): readonly (readonly [id: string, name: string])[] =>
+  [
+    ...['Story', 'Timeline'],
+    ...(file === undefined ? ['Messages', 'Log'] : []),
+    ...(file?.hasClock === false ? [] : ['Charts']),
+    'Checkers',
+    ...(file === undefined ? ['Plan'] : []),
+  ].map((name) => [name.toLowerCase(), name]);
 
 /** The colours of the current scheme. */
 export const usePalette = (): Palette => useMemo(palette, [useObservable(usePage().scheme)]);
@@ -62,14 +92,21 @@ export async function readPage(): Promise<Page> {
     const isCulprit = byId.get(id);
     if (isCulprit !== undefined) marked.set(index, isCulprit);
   });
+  const whole = ['whole', ...partsOf(report).map(([id]) => id)] as const;
+  const sections = report.cause === undefined ? whole : (['cause', ...whole] as const);
   const shared = {
     run,
+    sections,
+    section: new Observable<Page['section']['value']>({ id: sections[0], isAsked: false }),
+    step: new Observable<number | undefined>(undefined),
+    message: new Observable<number | undefined>(undefined),
     view,
     scheme: schemeOfPage(),
     selected: new Observable<number | undefined>(undefined),
     tip: new Observable<Tip | undefined>(undefined),
     nodeTrail: new Observable<readonly NodePlace[]>([]),
     filter: new Observable<Filter>(EVERYTHING),
+    logFilter: new Observable<Filter>(EVERYTHING),
     witness: marked,
     affected,
   };
@@ -127,6 +164,12 @@ export class TimeWindow {
 
   showAll(): void {
     this.show(this.first, this.last);
+  }
+
+  /** Moves this instant to the middle, unless it is visible. */
+  bringIntoSight(seconds: number): void {
+    const half = (this.#max - this.#min) / 2;
+    if (seconds < this.#min || seconds > this.#max) this.show(seconds - half, seconds + half);
   }
 
   /** Multiplies the length by `factor`. The instant `at` keeps its place on the screen. */

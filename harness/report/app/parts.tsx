@@ -99,6 +99,13 @@ export function VerdictWord({ valid }: { readonly valid: Validity | 'none' }) {
   return <span class={`verdict ${name}`}>{word}</span>;
 }
 
+/** Only `harness serve` has a list. It sends a report from such a path, in a sandbox without an origin. */
+export function ListLink() {
+  const isServed =
+    location.protocol === 'http:' && origin === 'null' && /^\/(?:runs|campaigns)\//.test(location.pathname);
+  return isServed ? <a href="/">All runs</a> : null;
+}
+
 /** Switches between the light and the dark scheme. */
 export function SchemeButton({ scheme }: { readonly scheme: Observable<Scheme> }) {
   const other = useObservable(scheme) === 'dark' ? 'light' : 'dark';

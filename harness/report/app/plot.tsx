@@ -112,7 +112,7 @@ function mount(element: HTMLElement, { height, spec }: Pick<PlotProps, 'height' 
  * Redraws the plot when the visible time or the selection changes. A plot outside the viewport is redrawn when it
  * appears.
  */
-function follow(u: uPlot, element: HTMLElement, { view, selected }: Page): () => void {
+function follow(u: uPlot, element: HTMLElement, { view, selected, message }: Page): () => void {
   let isVisible = true;
   let isStale = false;
   const show = (): void => {
@@ -124,7 +124,7 @@ function follow(u: uPlot, element: HTMLElement, { view, selected }: Page): () =>
     if (isStale) show();
   });
   observer.observe(element);
-  const ends = [view.subscribe(show), selected.subscribe(show), () => observer.disconnect()];
+  const ends = [...[view, selected, message].map((source) => source.subscribe(show)), () => observer.disconnect()];
   return () => {
     for (const end of ends) end();
   };

@@ -40,7 +40,7 @@ export function SelectionPanel() {
 function Selected({ list, at }: { readonly list: OperationList; readonly at: number }) {
   const { operations } = list;
   const node = useAnsweringNode(list, at);
-  const [callNs, endNs] = [operations.callNs[at] ?? 0, operations.endNs[at] ?? 0];
+  const { fromNs: callNs, toNs: endNs } = list.timesOf(at);
   const outcome = list.outcome(at);
   const error = list.error(at);
   return (

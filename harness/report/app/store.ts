@@ -1,5 +1,5 @@
 /** An observable value for the state that several components share, and hooks to use it. */
-import { useEffect, useState } from 'preact/hooks';
+import { useEffect, useLayoutEffect, useState } from 'preact/hooks';
 
 export class Observable<T> {
   #value: T;
@@ -28,7 +28,8 @@ export class Observable<T> {
 
 export function useObservable<T>(store: Observable<T>): T {
   const [, redraw] = useState(0);
-  useEffect(() => store.subscribe(() => redraw((n) => n + 1)), [store]);
+  // A later effect would miss a change right after the first rendering.
+  useLayoutEffect(() => store.subscribe(() => redraw((n) => n + 1)), [store]);
   return store.value;
 }
 

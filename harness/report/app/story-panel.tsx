@@ -3,7 +3,7 @@
  */
 import type { Story } from '../../explain/story.ts';
 import { DiskFigure } from './disk-figure.tsx';
-import { usePage } from './page.ts';
+import { goTo, usePage } from './page.ts';
 import { Around, Next, Stalled, WitnessTable } from './story-lists.tsx';
 import { RecordedViolation } from './violation-figure.tsx';
 import { clientText, instant } from './words.ts';
@@ -36,7 +36,8 @@ export function StoryPanel({ story }: { readonly story: Story }) {
 }
 
 function Witness({ story }: { readonly story: Story }) {
-  const { showWitness, selected, run } = usePage();
+  const page = usePage();
+  const { showWitness, selected, run } = page;
   const rows = run.operations?.rows ?? Number.POSITIVE_INFINITY;
   const placeOf = (id: number): number | undefined => {
     const place = run.operations?.id.indexOf(id) ?? -1;
@@ -45,7 +46,7 @@ function Witness({ story }: { readonly story: Story }) {
   const show = (id: number): void => {
     selected.set(placeOf(id));
     showWitness?.();
-    scrollToTimeline();
+    goTo(page, 'timeline');
   };
   return (
     <>
@@ -74,16 +75,15 @@ function Witness({ story }: { readonly story: Story }) {
   );
 }
 
-const scrollToTimeline = (): void => document.getElementById('timeline')?.scrollIntoView({ block: 'start' });
-
 export function WitnessButton() {
-  const { showWitness, selected, witness, run } = usePage();
+  const page = usePage();
+  const { showWitness, selected, witness, run } = page;
   if (showWitness === undefined || run.operations === undefined) return null;
   const show = (): void => {
     showWitness();
     const culprit = [...witness].find(([, isCulprit]) => isCulprit)?.[0];
     if (culprit !== undefined) selected.set(culprit);
-    scrollToTimeline();
+    goTo(page, 'timeline');
   };
   return (
     <button type="button" class="primary" onClick={show}>
@@ -117,11 +117,12 @@ function Tried({ tried }: Pick<Story, 'tried'>) {
 
 /** The cluster events, each with a button that shows its time on the timeline. */
 function AroundOnTimeline({ around }: Pick<Story, 'around'>) {
-  const { view } = usePage();
+  const page = usePage();
+  const { view } = page;
   const show = (timeNs: number): void => {
     const half = (view.max - view.min) / 2;
     view.show(timeNs / 1e9 - half, timeNs / 1e9 + half);
-    scrollToTimeline();
+    goTo(page, 'timeline');
   };
   return (
     <Around

@@ -10,7 +10,7 @@ import { nsToSeconds, secondsToNs } from '../../core/time.ts';
 import type { Story } from '../../explain/story.ts';
 import { KINDS } from '../html/data.ts';
 import type { Operations } from '../html/operations.ts';
-import { type OperationList, OUTCOME_WORDS } from './data.ts';
+import { type OperationList, OUTCOME_WORDS, timesOf } from './data.ts';
 import { useChosenOperations } from './filter-bar.tsx';
 import { type Page, useOperationList, usePage } from './page.ts';
 import { NO_LINES, Plot, type PlotSpec, rowAt, rowAxis, rowGeometry, rowScale, textIn, timeOf, xOf } from './plot.tsx';
@@ -42,7 +42,7 @@ export function Timeline({ operations }: { readonly operations: Operations }) {
 }
 
 export function operationLines(list: OperationList | undefined, operations: Operations, at: number): string[] {
-  const [from, to] = [operations.callNs[at] ?? 0, operations.endNs[at] ?? 0];
+  const { fromNs: from, toNs: to } = list?.timesOf(at) ?? timesOf(operations, at, new Map());
   const kind = KINDS[operations.kind[at] ?? 0] ?? 'invoke';
   const end = kind === 'invoke' ? 'never returned' : `${instant(to)}, ${lengthOf(from, to)}`;
   const error = list?.error(at);

@@ -5,6 +5,7 @@
 import { Fragment } from 'preact';
 import { useMemo } from 'preact/hooks';
 import { KINDS } from '../html/data.ts';
+import { exactOperations, timesOf } from './data.ts';
 import { type Page, usePage } from './page.ts';
 import { Legend } from './parts.tsx';
 import {
@@ -31,14 +32,11 @@ export function RecordedViolation({ title, isSizeOnly }: { readonly title?: stri
 /** Undefined if the witness has all of them, because it then shows them with their values. A loss is always named. */
 function affectedTimes({ run: { report, operations }, affected, witness }: Page): AffectedTimes | undefined {
   if (operations === undefined || report.affected === undefined) return undefined;
-  const { id, f, kind, callNs, endNs } = operations;
+  const { f, kind } = operations;
   const places = [...affected];
   if (report.affected.how !== 'lost' && places.every((at) => witness.has(at))) return undefined;
-  const intervalAt = (at: number): Interval => {
-    // The columns have rounded times, which would be other instants on the axis than those of the witness.
-    const exact = report.story.witness.find((one) => one.id === id[at] && one.kind === undefined);
-    return { fromNs: exact?.fromNs ?? callNs[at] ?? 0, toNs: exact?.toNs ?? endNs[at] ?? 0 };
-  };
+  const exact = exactOperations(report);
+  const intervalAt = (at: number): Interval => timesOf(operations, at, exact);
   const fs = new Set(places.map((at) => f[at]));
   const isOther = (at: number): boolean => fs.has(f[at]) && KINDS[kind[at] ?? 0] === 'ok' && !affected.has(at);
   return {

@@ -57,9 +57,58 @@ test('many lost writes are one row, which ends at the fault that came next', () 
     'client 1 txn T1: read 1: 1',
     'fault kill at 2001: 1',
     'fault kill at 3000: 1',
-    '2 faults later in this time: 2',
+    '2 faults also in this time: 2',
   ]);
   expect(rows[0]?.spans[0]?.to).toBeLessThan(rows[3]?.spans[0]?.from ?? 0);
+});
+
+test.each([
+  [
+    'the last one',
+    [
+      [100, 200],
+      [300, 400],
+      [500, 600],
+      [900, 2_000],
+    ],
+    [500, 900],
+  ],
+  [
+    'the first one',
+    [
+      [0, 2_000],
+      [100, 200],
+      [300, 400],
+      [500, 600],
+    ],
+    [0, 500],
+  ],
+  [
+    'one that begins during the read',
+    [
+      [100, 200],
+      [300, 400],
+      [500, 600],
+      [1_005, 1_006],
+    ],
+    [500, 1_005],
+  ],
+  [
+    'three',
+    [
+      [10, 20],
+      [30, 40],
+      [50, 2_000],
+      [60, 2_000],
+      [70, 2_000],
+    ],
+    [50, 60, 70],
+  ],
+])('names the faults that are active at the violation: %s', (_which, times, named) => {
+  const faults = times.map(([from = 0, to = 0]) => ({ ...during(from, to), text: String(from) }));
+  const { rows } = violationLayout({ witness: [operation(1, 0, 5), operation(2, 1_000, 1_010, true)], faults });
+  expect(rows.filter(({ who }) => who === 'fault').map(({ text }) => Number(text))).toEqual(named);
+  expect(rows.at(-1)?.who).toBe('2 faults');
 });
 
 test.each([

@@ -62,6 +62,8 @@ export const AFFECTED_WORDS: Readonly<Record<Affected['how'], string>> = {
 
 const MAX_OPERATIONS = 7;
 const MAX_FAULT_ROWS = 3;
+/** Faults that are active at the violation get rows beyond that number, up to this one. */
+const MAX_ACTIVE_FAULT_ROWS = 8;
 
 export function violationLayout({
   witness,
@@ -77,9 +79,12 @@ export function violationLayout({
   if (times.length === 0) return { rows: [], omitted, focus: undefined };
   const [firstNs, lastNs] = [Math.min(...times), Math.max(...times)];
   const during = faults.filter(({ fromNs, toNs }) => fromNs <= lastNs && toNs >= firstNs);
-  const fitting = diskLoss && during.find(({ fromNs }) => fromNs >= diskLoss.timeNs);
-  const few = fitting ? [fitting] : during.slice(0, MAX_FAULT_ROWS - 1);
-  const named = during.length > MAX_FAULT_ROWS ? few : during;
+  const focus = cycle.length === 0 ? focusOf(shown) : undefined;
+  const wrong = cycle.length === 0 ? shown.filter(({ isCulprit }) => isCulprit) : cycle.map(({ one }) => one);
+  // Two locks are held together for less time than each is, and a wrong answer can have its cause after the invocation.
+  const [violation = { fromNs: lastNs, toNs: lastNs }] =
+    focus !== undefined && focus.toNs > focus.fromNs ? [focus] : hullOf(wrong.map(intervalOf));
+  const named = namedAmong(during, violation, diskLoss?.timeNs ?? whole[0]?.toNs);
   const ofFaults = named.flatMap(({ fromNs, toNs }) => [fromNs, toNs]).filter((ns) => ns > firstNs && ns < lastNs);
   const place = scaleOf([...times, ...ofFaults]);
   const spanOf = ({ fromNs, toNs }: Interval): Span => ({ from: place(fromNs), to: place(toNs) });
@@ -113,7 +118,7 @@ export function violationLayout({
       dependency,
     };
   };
-  const later = during.filter((fault) => !named.includes(fault));
+  const folded = during.filter((fault) => !named.includes(fault));
   const { how = 'lost', atLeast, operations = [], others: unaffected = [] } = affected ?? {};
   const rows = [
     ...cycle.map(({ one, dependency }) => operationRow(one, dependency)),
@@ -126,10 +131,28 @@ export function violationLayout({
     ...rowOf('ok', count(unaffected.length, 'others'), 'succeeded', unaffected),
     ...others.map((one) => operationRow(one)),
     ...named.flatMap((fault) => rowOf('fault', 'fault', fault.text, [fault])),
-    ...rowOf('fault', count(later.length, 'faults'), `${fitting ? 'also' : 'later'} in this time`, later),
+    ...rowOf('fault', count(folded.length, 'faults'), 'also in this time', folded),
   ];
-  const focus = cycle.length === 0 ? focusOf(shown) : undefined;
   return { rows, omitted, focus: focus && spanOf(focus) };
+}
+
+/**
+ * The faults with a row of their own: those that are active at the violation, the one that has followed a loss at
+ * `lostNs`, and then the next ones after the loss, or else the nearest ones to the violation.
+ */
+function namedAmong<Fault extends Interval>(
+  faults: readonly Fault[],
+  violation: Interval,
+  lostNs?: number,
+): readonly Fault[] {
+  if (faults.length <= MAX_FAULT_ROWS) return faults;
+  const gap = ({ fromNs, toNs }: Interval, to: Interval): number => Math.max(0, fromNs - to.toNs, to.fromNs - toNs);
+  const active = faults.filter((fault) => gap(fault, violation) === 0).slice(-MAX_ACTIVE_FAULT_ROWS);
+  const afterLoss = faults.filter(({ fromNs }) => lostNs !== undefined && fromNs >= lostNs);
+  const needed = new Set([...active, ...afterLoss.slice(0, 1)]);
+  const nearest = faults.toSorted((a, b) => gap(a, violation) - gap(b, violation));
+  const named = [...new Set([...needed, ...afterLoss, ...nearest])].slice(0, Math.max(needed.size, MAX_FAULT_ROWS - 1));
+  return named.length + 1 >= faults.length ? faults : faults.filter((fault) => named.includes(fault));
 }
 
 const intervalOf = ({ fromNs, toNs = fromNs }: WitnessOperation): Interval => ({ fromNs, toNs });

@@ -30,7 +30,7 @@ export function packActivity(run: OpenedRun, { story, messages, ...records }: Ga
   const shrunk = told.shrunk && keptPart(told, 'activity');
   const original =
     (kindOfRun(run.plan).records === 'connections' ? undefined : keptPart({ run, checker }, 'activity')) ??
-    (verdict === false && messages?.bodies && !shrunk ? storedActivity(run, story, records) : undefined);
+    (verdict === false && messages?.bodies ? storedActivity(run, story, records) : undefined);
   for (let most = MOST_STEPS; ; most = Math.floor(most / 2)) {
     const reported: ReportedActivity = {
       outline: nearFocus(outline, most),

@@ -22,6 +22,10 @@ export interface Report {
   readonly summary: string;
   /** How hard the system was tested, and the versions of its servers. Stored results may lack all of this. */
   readonly tested: readonly (readonly [label: string, text: string])[];
+  /** About the other runs of its test, if there were any. */
+  readonly test?: string | undefined;
+  /** How the run differs from the one that the cause tells, if that is another. */
+  readonly otherRun?: string | undefined;
   /** Why a verdict without a violation says little. */
   readonly warning: string | undefined;
   readonly plan: { readonly [name: string]: Json | undefined };
@@ -88,10 +92,10 @@ export interface ReportedCause extends Cause {
   readonly smallest: SmallestRun | undefined;
 }
 
-/** The simulation tells the cause with the smallest run that fails. `whole` is the size of the recorded run. */
+/** The simulation tells the cause with the smallest run that fails. */
 interface SmallestRun {
-  readonly size: { readonly operations: number; readonly faults: StoredCause['faults'] };
-  readonly whole: { readonly operations: number; readonly faults: number };
+  readonly operations: number;
+  readonly faults: StoredCause['faults'];
 }
 
 interface ReportedVerdict {
@@ -152,6 +156,8 @@ export interface OperationsHead {
 }
 
 export interface MessagesHead {
+  /** The number that its first message has in the run. */
+  readonly first: number;
   readonly count: number;
   /** The number of messages in the run. Some of them are left out if the report would get too large. */
   readonly of: number;

@@ -5,7 +5,7 @@
 
 import { deflateRawSync } from 'node:zlib';
 import { encodeMessages, type MessageLog } from '../../../histories/codecs/messages.ts';
-import { decisionsIn, isHealing, outcomesIn } from '../../../histories/faults.ts';
+import { isHealing, outcomesIn } from '../../../histories/faults.ts';
 import { type OpenedRun, RUN_VERSION } from '../../../histories/index.ts';
 import type { Op } from '../../../histories/op.ts';
 import { readConnections } from '../../../histories/runs/connections.ts';
@@ -23,11 +23,12 @@ import { withDebugStep } from '../../explain/cause/debug-step.ts';
 import { observedCause } from '../../explain/cause/observed.ts';
 import { stalledThreadsOf } from '../../explain/cause/stalled-threads.ts';
 import { type StoredCause, storedCause } from '../../explain/cause/stored-cause.ts';
+import { otherRunText } from '../../explain/cause/told-run.ts';
 import { decidedFaults } from '../../explain/faults.ts';
 import { numberOf, storedReplay, textOf, toldVerdicts } from '../../explain/stored-verdicts.ts';
 import { type Story, secondsText, storyOf } from '../../explain/story.ts';
-import { countsAsFault } from '../../plan/reproduction/reproduction.ts';
 import { builtInWorkload } from '../../workloads/index.ts';
+import { testText } from '../test-runs.ts';
 import type { FaultBand, MessagesHead, NodeInterval, NodeLane, Report, ReportedCause } from './data.ts';
 import { reportedLog } from './log.ts';
 import { reportedTested } from './tested.ts';
@@ -67,6 +68,8 @@ export function gatherReport(run: OpenedRun): GatheredRun {
     report: {
       run: `${run.test}/${run.name}`,
       summary: planSentence(run.plan),
+      test: testText(run.results),
+      otherRun: otherRunText(isOwn ? stored : undefined, story.headline),
       ...reportedTested(run),
       plan: run.plan,
       replay: storedReplay(run.results),
@@ -114,11 +117,8 @@ interface Told {
 }
 
 function reportedCause({ run, story, stored, history, changes, messages, lines }: Told): ReportedCause | undefined {
-  if (stored !== undefined) {
-    const operations = history.filter(({ process, type }) => process !== 'nemesis' && type === 'invoke').length;
-    const whole = { operations, faults: decisionsIn(history).filter(countsAsFault).length };
-    return { ...stored, smallest: { size: { operations: stored.size.operations, faults: stored.faults }, whole } };
-  }
+  if (stored !== undefined)
+    return { ...stored, smallest: { operations: stored.size.operations, faults: stored.faults } };
   // The cause of a simulated run is searched with more runs, which show more.
   if (kindOfRun(run.plan).replaysBy === 'script') return undefined;
   const traffic =
@@ -251,6 +251,7 @@ export function packMessages(log: MessageLog, aroundNs: number, roomBytes: numbe
 function headOf(log: MessageLog, from: number, to: number): MessagesHead {
   const isWhole = to - from === log.count;
   return {
+    first: from,
     count: to - from,
     of: log.count + log.omitted,
     fromNs: isWhole ? 0 : (log.sentNs[from] ?? 0),

@@ -134,7 +134,14 @@ describe('packs the messages', () => {
 
   test('completely, if they fit', () => {
     const packed = packMessages(log, 0, 1_000_000);
-    expect(packed?.head).toEqual({ count: COUNT, of: COUNT + 7, fromNs: 0, toNs: 4_999 * SPACING_NS, unitNs: 1_000 });
+    expect(packed?.head).toEqual({
+      first: 0,
+      count: COUNT,
+      of: COUNT + 7,
+      fromNs: 0,
+      toNs: 4_999 * SPACING_NS,
+      unitNs: 1_000,
+    });
     expect(inflated(packed?.bytes ?? new Uint8Array())).toMatchObject({
       count: COUNT,
       duplicates: [{ message: 2_500, timeNs: 250_005 }],

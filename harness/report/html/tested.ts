@@ -5,6 +5,7 @@ import { type Json, objectOf } from '../../core/json.ts';
 import { isMadeWith } from '../../core/versions.ts';
 import { numberOf, storedVerdict } from '../../explain/stored-verdicts.ts';
 import type { Tested } from '../../runner/verdict/tested.ts';
+import { shortRunsText, storedTestRuns } from '../test-runs.ts';
 import { durationRows, serverRows, testedRows, warningsOf } from '../tested.ts';
 import type { Report } from './data.ts';
 
@@ -16,9 +17,11 @@ export function reportedTested({
   const times = areDurations(durations) ? durationRows(durations) : [];
   const tested = isTested(stored) ? stored : undefined;
   const servers = isMadeWith(plan.madeWith) ? serverRows(plan.madeWith.servers) : [];
+  const { shortRuns, firstRun } = storedTestRuns(results);
+  const short = shortRuns && !firstRun ? [['Short runs', shortRunsText(shortRuns)] as const] : [];
   return {
-    tested: [...(tested === undefined ? [] : testedRows(tested)), ...times, ...servers],
-    warning: warningsOf(storedVerdict(results), tested).join(' ') || undefined,
+    tested: [...(tested === undefined ? [] : testedRows(tested)), ...short, ...times, ...servers],
+    warning: warningsOf(storedVerdict(results), tested, shortRuns?.servedEnough).join(' ') || undefined,
   };
 }
 

@@ -6,6 +6,7 @@
 import { printable } from '../../core/wording.ts';
 import type { Cause } from '../../explain/cause/steps.ts';
 import { isOfShrunkRun } from '../../explain/cause/stored-cause.ts';
+import { storyOfCause } from '../../explain/cause/told-run.ts';
 import type { ClusterEvent, NextStep, Story } from '../../explain/story-data.ts';
 import { cutLines, instant } from '../../explain/telling.ts';
 import { causeParts, causeText } from '../cause.ts';
@@ -102,16 +103,6 @@ function standstillPart(standstill: NonNullable<Story['standstill']>, whole: str
   const essential = shortLoopWithAllStatuses(standstill, canvas);
   const forms = [whole, essential, ...standstillForms(standstill, canvas)].map((text) => `\n${text}`);
   return { rank: RANK.story, forms, essential: `\n${essential}` };
-}
-
-/** The steps tell the faults and elections, so the list of those is left out. */
-function storyOfCause(story: Story, cause: Cause | undefined): Story {
-  if (cause === undefined) return story;
-  if (cause.isRecorded) return { ...story, around: [] };
-  // An episode is replayed with other times and numbers, but it has the same differences.
-  if (!isOfShrunkRun(cause) && cause.picture.violation === undefined) return { ...story, witness: [], around: [] };
-  const { witness = [], dependencies = [], sentences = [], tried = [] } = cause.picture.violation ?? {};
-  return { ...story, headline: cause.symptom, witness, dependencies, sentences, tried, around: [] };
 }
 
 const withoutShrinking = (next: readonly NextStep[], cause: Cause | undefined): readonly NextStep[] =>

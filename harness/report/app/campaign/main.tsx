@@ -4,7 +4,7 @@ import '../style.css';
 import './campaign.css';
 import { shellWord } from '../../../core/wording.ts';
 import { CAMPAIGN_ELEMENT, type CampaignPage, type PageFinding, type Rows } from '../../campaign/page-data.ts';
-import { Command, SchemeButton } from '../parts.tsx';
+import { Command, ListLink, SchemeButton } from '../parts.tsx';
 import { schemeOfPage } from '../theme.ts';
 
 function Campaign({ word, tone, title, about, warnings, groups, tested, untested }: CampaignPage) {
@@ -12,6 +12,7 @@ function Campaign({ word, tone, title, about, warnings, groups, tested, untested
   return (
     <>
       <header>
+        <ListLink />
         <div class="title">
           <h1>
             <span class={`verdict ${tone}`}>{word}</span> {title}
