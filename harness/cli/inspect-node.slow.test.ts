@@ -196,7 +196,8 @@ test.skipIf(!hasChromium)(
 
     copyFileSync(STALE_READ, latest('reproduction.json'));
     await inspect('');
-    await page.reload();
+    await page.goto('about:blank');
+    await page.goto(url());
     await page.locator('.steps .bad button').click();
     expect(await current.textContent()).toMatch(/from c\d+ read .+to c\d+ /);
     expect(await panel.getByRole('heading').textContent()).toMatch(/^n1 in the shrunk run/);

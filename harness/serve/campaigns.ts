@@ -1,10 +1,10 @@
 /** The pages of the campaigns in a store. They are made for each request, because their links differ from those on disk. */
-import { basename, dirname } from 'node:path';
+import { basename } from 'node:path';
 import { reportFile } from '../../histories/index.ts';
 import { campaignHtml } from '../report/campaign/page.ts';
 import { openCampaign } from '../report/campaign/stored.ts';
 import { type Campaign, campaignAddress, runPath } from './api.ts';
-import { campaignDirectory, regressionOf, runDirectory } from './run-place.ts';
+import { campaignDirectory, refAt, regressionOf, runDirectory } from './run-place.ts';
 
 /** Undefined if the store has no such folder. */
 export function campaignPage(store: string, folder: string): string | undefined {
@@ -12,7 +12,7 @@ export function campaignPage(store: string, folder: string): string | undefined 
   if (directory === undefined) return undefined;
   return campaignHtml(openCampaign(directory).report, {
     report(run) {
-      const ref = { test: basename(dirname(run)), name: basename(run) };
+      const ref = refAt(run);
       return runDirectory(store, ref) === undefined ? null : `/runs/${runPath(ref)}/${reportFile}`;
     },
     regression(path) {

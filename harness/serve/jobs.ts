@@ -2,14 +2,15 @@
  * The queue of runs that were started from the page. They run one at a time, each in its own process, because runs in
  * real time would disturb each other. The latest finished runs are kept for the page.
  */
-import { basename, dirname } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { execa } from 'execa';
 import { UserError } from '../core/errors.ts';
 import { type Json, objectOf } from '../core/json.ts';
 import { storedVerdict, textOf } from '../explain/stored-verdicts.ts';
-import type { Job, JobProgress, JobRequest, RunRef } from './api.ts';
+import { testText } from '../report/test-runs.ts';
+import type { Job, JobProgress, JobRequest } from './api.ts';
 import { AS_LINES, jsonIn, PROGRESS_VARIABLE, progressIn } from './progress-lines.ts';
+import { refAt } from './run-place.ts';
 import { optionalField, verdictWord } from './store-index.ts';
 
 /** A valid request, ready to start. */
@@ -142,18 +143,14 @@ function outcomeOf({ code, output, errors }: RunEnd, { isCancelling }: Job): Par
       state: 'done',
       verdict: verdictWord(verdict),
       isInterrupted: interrupted === true,
-      ...optionalField('run', runIn(run)),
+      ...(typeof run === 'string' && { run: refAt(run) }),
+      ...optionalField('testText', testText(output)),
       ...(typeof identical === 'boolean' ? { isIdentical: identical } : {}),
     };
   }
   if (isCancelling) return { state: 'cancelled' };
   const problem = textOf(error) ?? (errors || `the run ended with exit code ${code ?? 'none'} and printed no error`);
   return { state: 'failed', problem };
-}
-
-function runIn(path: Json | undefined): RunRef | undefined {
-  const found = textOf(path);
-  return found === undefined ? undefined : { test: basename(dirname(found)), name: basename(found) };
 }
 
 async function endsWithin(work: Promise<void>, timeoutMs: number): Promise<boolean> {

@@ -6,8 +6,9 @@ import { lstatSync, type Stats, statSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { join } from 'node:path';
 import { ReadableStream as FileStream } from 'node:stream/web';
-import { type Context, Hono } from 'hono';
+import { type Context, Hono, type MiddlewareHandler } from 'hono';
 import { bodyLimit } from 'hono/body-limit';
+import { html } from 'hono/html';
 import { HTTPException } from 'hono/http-exception';
 import { streamSSE } from 'hono/streaming';
 import { z } from 'zod';
@@ -17,15 +18,18 @@ import { duration, number, wordsOf } from '../core/wording.ts';
 import { differenceIfReadable } from '../explain/difference.ts';
 import { planDifferences } from '../explain/plan-fields.ts';
 import { writeReport } from '../report/html/index.ts';
-import type {
-  CampaignCourse,
-  CampaignTrends,
-  Comparison,
-  Difference,
-  JobRequest,
-  RunDetails,
-  RunRef,
-  ServerEvents,
+import {
+  type CampaignCourse,
+  type CampaignTrends,
+  type Comparison,
+  type Difference,
+  type ErrorBody,
+  EVENT_WORDS,
+  type JobRequest,
+  type RunDetails,
+  type RunPage,
+  type RunRef,
+  type ServerEvents,
 } from './api.ts';
 import { campaignPage, withPages } from './campaigns.ts';
 import {
@@ -40,7 +44,7 @@ import {
 } from './guard.ts';
 import type { JobQueue } from './jobs.ts';
 import type { PageFiles } from './page-files.ts';
-import { campaignDirectory, fileOf, isPlainName, regressionOf, runDirectory } from './run-place.ts';
+import { campaignDirectory, campaignFolders, fileOf, isPlainName, regressionOf, runDirectory } from './run-place.ts';
 import { detailsOf, runPage } from './runs.ts';
 import { startOptions } from './start-options.ts';
 import type { StoreIndex } from './store-index.ts';
@@ -63,12 +67,15 @@ const LARGEST_REQUEST = 64 * 1024;
 /** The URLs of the page's views. All of them get the same document, whose script reads the URL. */
 const VIEWS = ['/', '/run/:test/:name', '/compare', '/trends', '/start'];
 
+/** The list of runs links to so many campaigns, and the trends to all. */
+const LISTED_CAMPAIGNS = 3;
+
 const AS_TEXT = { type: 'text/plain; charset=utf-8', policy: FILE_POLICY };
 
 export function routesOf(served: ServerContext): Hono {
   const { store, token, index, jobs, events, page } = served;
   const app = new Hono();
-  app.use(securityHeaders, requireLocalHost, requireToken(token));
+  app.use(securityHeaders, requireLocalHost, requireToken(token), errorsAsPages);
   app.onError((error, context) => {
     if (error instanceof HTTPException) return context.json(errorBody(error.message), error.status);
     return context.json(errorBody(problemText(error, store)), error instanceof UserError ? 400 : 500);
@@ -91,7 +98,10 @@ export function routesOf(served: ServerContext): Hono {
   });
 
   app.use('/api/*', requireOwnPage);
-  app.get('/api/runs', (context) => context.json(runPage(index, new URL(context.req.url).searchParams)));
+  app.get('/api/runs', (context) => {
+    const campaigns = campaignFolders(store).slice(0, LISTED_CAMPAIGNS);
+    return context.json({ ...runPage(index, new URL(context.req.url).searchParams), campaigns } satisfies RunPage);
+  });
   app.get('/api/runs/:test/:name', (context) => {
     const opened = openStoredRun(store, refOf(context));
     if ('problem' in opened) return context.json(errorBody(opened.problem), 404);
@@ -120,6 +130,29 @@ export function routesOf(served: ServerContext): Hono {
   return app;
 }
 
+/** A browser that has followed a link, such as to a deleted run, gets a page in place of JSON. */
+const errorsAsPages: MiddlewareHandler = async (context, next) => {
+  await next();
+  const { status } = context.res;
+  if (status < 400 || context.req.header('sec-fetch-mode') !== 'navigate') return;
+  const { error } = (await context.res.json()) as ErrorBody;
+  const page = await html`<!doctype html>
+    <html lang="en">
+      <meta name="viewport" content="width=device-width" />
+      <meta name="color-scheme" content="light dark" />
+      <link rel="icon" href="data:," />
+      <title>This page cannot be shown: harness</title>
+      <main>
+        <h1>This page cannot be shown</h1>
+        <p>${error}</p>
+        <p><a href="/">All runs</a></p>
+      </main>
+    </html>`;
+  // Otherwise the new response would inherit the headers of the old one.
+  context.res = undefined;
+  context.res = new Response(String(page), { status, headers: { 'Content-Type': 'text/html; charset=utf-8' } });
+};
+
 function refOf(context: Context): RunRef {
   return { test: context.req.param('test') ?? '', name: context.req.param('name') ?? '' };
 }
@@ -142,7 +175,7 @@ function compare(context: Context, store: string): Response {
 function runFile(context: Context, store: string): Response | Promise<Response> {
   const directory = runDirectory(store, refOf(context));
   const name = context.req.param('file') ?? '';
-  if (directory === undefined) return context.notFound();
+  if (directory === undefined) return context.json(errorBody('there is no such run in the store'), 404);
   if (name === reportFile) {
     const opened = openStoredRun(store, refOf(context));
     if ('problem' in opened) return context.json(errorBody(opened.problem), 404);
@@ -288,7 +321,9 @@ function sideBySide([a, b]: readonly [RunDetails, RunDetails], of: (run: RunDeta
 function numbersOf({ row, ops, faults, counts, virtualMs, wallMs }: RunDetails): Named {
   return [
     ...some('operations', row.operations, number),
-    ...ops.flatMap(({ f, counts }) => Object.entries(counts).map(([type, n]) => [`${f}, ${type}`, number(n)] as const)),
+    ...ops.flatMap(({ f, counts }) =>
+      Object.entries(counts).map(([type, n]) => [`${f}, ${EVENT_WORDS[type] ?? type}`, number(n)] as const),
+    ),
     ...faults.map(({ nemesis, decisions, bites }) => [nemesis, `${decisions}, ${bites}`] as const),
     ...Object.entries(counts).map(([name, n]) => [wordsOf(name), number(n)] as const),
     ...some('duration of the run', virtualMs, duration),

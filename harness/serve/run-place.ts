@@ -4,7 +4,7 @@
  * contain runs from other people.
  */
 import { type Dirent, lstatSync, readdirSync } from 'node:fs';
-import { join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { reproductionFile } from '../../histories/runs/opened-run.ts';
 import {
   causeFile,
@@ -37,6 +37,8 @@ const LOGS = 'nodes';
 
 export const isPlainName = (word: string): boolean => PLAIN_NAME.test(word);
 
+export const refAt = (path: string): RunRef => ({ test: basename(dirname(path)), name: basename(path) });
+
 /** The directory of a run; undefined if it does not exist. */
 export function runDirectory(store: string, { test, name }: RunRef): string | undefined {
   if (!isPlainName(test) || !isPlainName(name)) return undefined;
@@ -49,6 +51,18 @@ export function runDirectory(store: string, { test, name }: RunRef): string | un
 export function campaignDirectory(store: string, name: string): string | undefined {
   const directory = runDirectory(store, { test: CAMPAIGNS, name });
   return directory === undefined || lstat(join(directory, SUMMARY))?.isFile() === false ? undefined : directory;
+}
+
+/** The folders of the campaigns that have ended, the latest first. */
+export function campaignFolders(store: string): readonly string[] {
+  const place = join(store, CAMPAIGNS);
+  return (isDirectory(place) ? namesIn(place) : [])
+    .flatMap((name) => {
+      const summary = campaignDirectory(store, name) && lstat(join(place, name, SUMMARY));
+      return summary ? { name, endedMs: summary.mtimeMs } : [];
+    })
+    .sort((a, b) => b.endedMs - a.endedMs)
+    .map(({ name }) => name);
 }
 
 /** The path of a regression file in the directory of a campaign; undefined if it does not exist. */
@@ -70,11 +84,12 @@ export function fileOf(directory: string, file: string): string | undefined {
 /** The paths of the node logs, relative to the run directory. */
 export function nodeLogs(directory: string): readonly string[] {
   const place = join(directory, LOGS);
-  if (!isDirectory(place)) return [];
+  return (isDirectory(place) ? namesIn(place) : []).map((log) => `${LOGS}/${log}`);
+}
+
+function namesIn(place: string): readonly string[] {
   try {
-    return readdirSync(place)
-      .sort()
-      .map((log) => `${LOGS}/${log}`);
+    return readdirSync(place).sort();
   } catch {
     return [];
   }

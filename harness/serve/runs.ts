@@ -6,9 +6,13 @@ import { statSync } from 'node:fs';
 import type { OpenedRun } from '../../histories/index.ts';
 import { type Json, numbersIn, objectOf } from '../core/json.ts';
 import { count } from '../core/wording.ts';
+import { withDebugStep } from '../explain/cause/debug-step.ts';
+import { causeOfStory } from '../explain/cause/stored-cause.ts';
+import { otherRunText, storyOfCause } from '../explain/cause/told-run.ts';
 import { fieldsOf } from '../explain/plan-fields.ts';
 import { numberOf, storedReplay, storedVerdicts, textOf } from '../explain/stored-verdicts.ts';
-import { type Story, storyOf } from '../explain/story.ts';
+import { storyOf } from '../explain/story.ts';
+import { shrunkCauseLines, stepText } from '../report/cause.ts';
 import {
   type Choice,
   FILTERS,
@@ -17,6 +21,7 @@ import {
   type RunDetails,
   type RunPage,
   type RunRow,
+  runText,
   VERDICTS,
 } from './api.ts';
 import { fileOf, nodeLogs, RUN_FILES } from './run-place.ts';
@@ -27,7 +32,9 @@ const LARGEST_PAGE = 200;
 
 export function runPage(index: StoreIndex, query: URLSearchParams): RunPage {
   index.refresh();
-  const { runs } = index;
+  // A test is one row, which links to its other runs.
+  const earlier = new Set(index.runs.flatMap(({ row }) => row?.firstRun?.keptRuns.map(runText) ?? []));
+  const runs = index.runs.filter((run) => !earlier.has(runText(run)));
   const filters = filtersOf(query);
   const isMatch = ({ row }: IndexedRun): boolean => row !== undefined && matches(row, filters);
   // Without filters the list needs only names, so the first page is available before the runs have been read.
@@ -55,15 +62,17 @@ function wholeNumber(text: string | null, fallback: number, high: number): numbe
 /** By the names of the filters, which are also the names of the query parameters. */
 type Filters = { readonly [name in FilterName]?: string };
 
-/** The values of a row that match each filter. A run with two nemeses is found by both names. */
+/** The values of a row that match each filter. A run with two nemeses is found by both names, and a later run also as its test. */
 const VALUES: { readonly [name in FilterName]: (row: RunRow) => readonly (string | undefined)[] } = {
   verdict: ({ verdict }) => [verdict],
   target: ({ target }) => [target],
   workload: ({ workload }) => [workload],
-  nemesis: ({ nemesis }) => [...new Set(nemesis?.split(',').map(familyOf))],
+  nemesis: ({ nemesis, firstRun }) => [
+    ...new Set([nemesis, firstRun?.nemesis].flatMap((names) => names?.split(',').map(familyOf) ?? [])),
+  ],
   bug: ({ bug }) => [bug],
   env: ({ env }) => [env],
-  seed: ({ seed }) => [seed],
+  seed: ({ seed, firstRun }) => [seed, firstRun?.seed],
 };
 
 /** Filters without a list of choices. Nearly every run has its own seed, so the user types it. */
@@ -117,12 +126,11 @@ export function detailsOf(run: OpenedRun, store: string): RunDetails {
   const { plan, results } = run;
   const { ops, nemesis, counts, wallMs, virtualMs } = objectOf(results);
   const verdicts = storedVerdicts(results);
-  const { story, notes } = storyIn(run, store);
   return {
     row: rowOf(run),
     plan: fieldsOf(plan),
     ...optionalField('replay', storedReplay(results)),
-    ...optionalField('story', story),
+    ...storyIn(run, store),
     checkers: verdicts.map(({ checker, valid, because }) => ({
       checker,
       verdict: verdictWord(valid),
@@ -135,13 +143,21 @@ export function detailsOf(run: OpenedRun, store: string): RunDetails {
     ...optionalField('wallMs', numberOf(wallMs)),
     ...optionalField('virtualMs', numberOf(virtualMs)),
     files: filesOf(run.path),
-    notes: [...notes, ...(story?.missing ?? [])],
   };
 }
 
-function storyIn(run: OpenedRun, store: string): { readonly story?: Story; readonly notes: readonly string[] } {
+function storyIn(run: OpenedRun, store: string): Pick<RunDetails, 'story' | 'cause' | 'otherRun' | 'notes'> {
   try {
-    return { story: storyOf(run), notes: [] };
+    const stored = storyOf(run);
+    const cause = stored.verdict === false ? causeOfStory(stored, run) : undefined;
+    if (cause === undefined) return { story: stored, notes: stored.missing };
+    const [sentence = cause.cause] = cause.isRecorded ? [] : shrunkCauseLines(cause);
+    return {
+      story: { ...storyOfCause(stored, cause), next: withDebugStep(stored.next, run, cause) },
+      cause: { sentence, steps: cause.steps.map(stepText) },
+      ...optionalField('otherRun', otherRunText(cause, stored.headline)),
+      notes: stored.missing,
+    };
   } catch (error) {
     return { notes: [`This run cannot be explained: ${problemText(error, store)}`] };
   }

@@ -7,13 +7,16 @@ import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { setImmediate as eventLoopTurn } from 'node:timers/promises';
 import { latestName } from '../../histories/runs/latest.ts';
+import { causeFile } from '../../histories/runs/run-directory.ts';
 import { type OpenedRun, openRun, planFile, resultsFile } from '../../histories/store.ts';
 import { CAMPAIGNS } from '../campaign/journal.ts';
 import { UserError } from '../core/errors.ts';
 import { type Json, objectOf } from '../core/json.ts';
+import { causeOfStory } from '../explain/cause/stored-cause.ts';
 import { numberOf, storedVerdict, storedVerdicts, textOf } from '../explain/stored-verdicts.ts';
+import { laterRunName, storedTestRuns, testText } from '../report/test-runs.ts';
 import type { RunRef, RunRow, RunVerdict } from './api.ts';
-import { directoryProblem, isPlainName, runDirectory } from './run-place.ts';
+import { directoryProblem, isPlainName, refAt, runDirectory } from './run-place.ts';
 
 export interface IndexedRun extends RunRef {
   /** Undefined until the run has been read. */
@@ -43,6 +46,8 @@ const MTIME_MARGIN_MS = 2_000;
  * change.
  */
 const UNFINISHED = 200;
+/** So many of the newest runs are also read again with a verdict, because their test adds its other runs and the cause later. */
+const NEWEST = 20;
 
 export class StoreIndex {
   readonly #store: string;
@@ -72,7 +77,9 @@ export class StoreIndex {
     const before = this.#entries;
     this.#list();
     let isChanged = before !== this.#entries;
-    const unfinished = this.#entries.filter(({ row }) => row?.verdict === 'none' || row?.verdict === 'unreadable');
+    const unfinished = this.#entries.filter(
+      ({ row }, at) => row !== undefined && (at < NEWEST || row.verdict === 'none' || row.verdict === 'unreadable'),
+    );
     for (const entry of unfinished.slice(0, UNFINISHED)) isChanged = this.#reread(entry) || isChanged;
     if (isChanged) this.#changed();
     void this.#readOn();
@@ -171,7 +178,7 @@ function foldersIn(path: string): readonly string[] {
 }
 
 function stampOf(directory: string): string {
-  return [planFile, resultsFile]
+  return [planFile, resultsFile, causeFile]
     .map((file) => {
       try {
         const stat = statSync(join(directory, file), { throwIfNoEntry: false });
@@ -228,9 +235,11 @@ export function problemText(error: unknown, store: string): string {
   return (error instanceof UserError ? text : `cannot be read: ${text}`).replaceAll(`${store}/`, '');
 }
 
-export function rowOf({ test, name, plan, results }: OpenedRun): RunRow {
+export function rowOf(run: OpenedRun): RunRow {
+  const { test, name, plan, results } = run;
   const [worst] = storedVerdicts(results);
   const blamed = worst?.valid === true ? undefined : worst;
+  const cause = blamed?.valid === false ? causeOfStory({ checker: blamed.checker }, run) : undefined;
   const { operations, interrupted } = objectOf(results);
   return {
     ...named({ test, name }),
@@ -245,8 +254,25 @@ export function rowOf({ test, name, plan, results }: OpenedRun): RunRow {
     ...optionalField('timeLimitSeconds', numberOf(plan.timeLimitSeconds)),
     ...optionalField('operations', numberOf(operations)),
     ...(interrupted === true ? { isInterrupted: true } : {}),
+    ...testFields(results),
     ...optionalField('checker', blamed && shortened(blamed.checker)),
-    ...optionalField('because', text(blamed?.because)),
+    ...optionalField('because', text(cause?.symptom ?? blamed?.because)),
+  };
+}
+
+function testFields(results: Json | undefined): Pick<RunRow, 'testText' | 'firstRun' | 'laterRun'> {
+  const runs = storedTestRuns(results);
+  const { firstRun } = runs;
+  return {
+    ...optionalField('testText', text(testText(results))),
+    ...(firstRun && {
+      firstRun: {
+        nemesis: shortened(firstRun.nemesis),
+        seed: String(firstRun.seed),
+        keptRuns: firstRun.keptRuns.map(refAt),
+      },
+      laterRun: laterRunName(runs, storedVerdict(results)),
+    }),
   };
 }
 

@@ -88,37 +88,60 @@ export interface Live {
 
 const RECONNECT_MS = 2_000;
 
+/** What the tab with the event stream tells all tabs. */
+type News =
+  | { readonly kind: 'store' }
+  | { readonly kind: 'job'; readonly job: Job }
+  | { readonly kind: Live['connection']['value'] };
+
+const SHARED = 'harness-events';
+
+/**
+ * A browser opens at most six connections to a server, and an event stream holds one. So only the tab that has the lock
+ * listens, and passes the events on. When it closes, another tab gets the lock.
+ */
 export function listen(client: Client): Live {
   const live: Live = {
     version: new Observable(0),
     jobs: new Observable<readonly Job[]>([]),
     connection: new Observable<'open' | 'lost' | 'refused'>('open'),
   };
-  connect(client, live);
-  return live;
-}
-
-function connect(client: Client, live: Live): void {
-  const source = new EventSource('/api/events');
-  const on = <K extends keyof ServerEvents>(event: K, take: (data: ServerEvents[K]) => void): void => {
-    source.addEventListener(event, ({ data }) => take(JSON.parse(data) as ServerEvents[K]));
-  };
-  on('store', () => live.version.set(live.version.value + 1));
-  on('job', (job) => live.jobs.set(withJob(live.jobs.value, job)));
-  source.addEventListener('open', () => {
-    live.connection.set('open');
-    // Events are lost while the page is disconnected, so everything is requested again.
-    live.version.set(live.version.value + 1);
+  const readJobs = (): void => {
     client.get<readonly Job[]>('/api/jobs').then(
       (jobs) => live.jobs.set(jobs),
       () => undefined,
     );
+  };
+  const take = (news: News): void => {
+    if (news.kind === 'job') live.jobs.set(withJob(live.jobs.value, news.job));
+    else if (news.kind !== 'store') live.connection.set(news.kind);
+    // Events are lost while no tab is connected, so everything is requested again.
+    if (news.kind === 'store' || news.kind === 'open') live.version.set(live.version.value + 1);
+    if (news.kind === 'open') readJobs();
+  };
+  const tabs = new BroadcastChannel(SHARED);
+  tabs.addEventListener('message', ({ data }) => take(data as News));
+  void navigator.locks.request(SHARED, () => {
+    connect((news) => {
+      take(news);
+      tabs.postMessage(news);
+    });
+    return new Promise(() => {});
   });
+  readJobs();
+  return live;
+}
+
+function connect(tell: (news: News) => void): void {
+  const source = new EventSource('/api/events');
+  source.addEventListener('store', () => tell({ kind: 'store' }));
+  source.addEventListener('job', ({ data }) => tell({ kind: 'job', job: JSON.parse(data) as ServerEvents['job'] }));
+  source.addEventListener('open', () => tell({ kind: 'open' }));
   source.addEventListener('error', () => {
     // After a refusal the browser gives up, but another tab may soon bring the new cookie.
     const isRefused = source.readyState === EventSource.CLOSED;
-    live.connection.set(isRefused ? 'refused' : 'lost');
-    if (isRefused) setTimeout(() => connect(client, live), RECONNECT_MS);
+    tell({ kind: isRefused ? 'refused' : 'lost' });
+    if (isRefused) setTimeout(() => connect(tell), RECONNECT_MS);
   });
 }
 

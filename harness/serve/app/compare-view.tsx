@@ -23,7 +23,11 @@ export function CompareView({ a, b }: { readonly a: string; readonly b: string }
     <>
       <section aria-labelledby="compared">
         <h1 id="compared">Two runs side by side</h1>
-        <p>{historyText(data)}</p>
+        <p>
+          {historyText(data)}
+          {(data.a.otherRun ?? data.b.otherRun) !== undefined &&
+            ' A failure is told by the run of its steps, and the tables below compare the whole runs.'}
+        </p>
         <div class="sides">
           <Side run={data.a} name="A" />
           <Side run={data.b} name="B" />
@@ -44,7 +48,7 @@ function historyText({ sameHistory, plan }: Comparison): string {
   return plan.length === 0 ? 'The plans are the same, but the histories differ.' : 'The histories differ.';
 }
 
-function Side({ run: { row, story, notes }, name }: { readonly run: RunDetails; readonly name: string }) {
+function Side({ run: { row, story, cause, notes }, name }: { readonly run: RunDetails; readonly name: string }) {
   return (
     <article aria-label={`Run ${name}`}>
       <h2>
@@ -61,7 +65,7 @@ function Side({ run: { row, story, notes }, name }: { readonly run: RunDetails; 
           <p class="prose">
             <strong>{story.headline}</strong>
           </p>
-          <StoryText story={{ ...story, next: [] }} />
+          <StoryText story={{ ...story, next: [] }} cause={cause} />
         </>
       )}
       {notes.map((note) => (

@@ -3,7 +3,7 @@ import { useId, useState } from 'preact/hooks';
 import { useObservable } from '../../report/app/store.ts';
 import type { Job } from '../api.ts';
 import { usePage, type View } from './page.ts';
-import { Link, Problem } from './words.tsx';
+import { Link, Problem, progressText } from './words.tsx';
 
 const DISCONNECTED = {
   lost: 'The server does not respond.',
@@ -24,7 +24,7 @@ export function Header({ view }: { readonly view: View }) {
             Runs
           </Link>
           <Link to="/trends" isCurrent={view.kind === 'trends'}>
-            Trends
+            Campaigns and trends
           </Link>
           <Link to="/start" isCurrent={view.kind === 'start'}>
             Start a run
@@ -48,11 +48,9 @@ function RunningJob({ jobs }: { readonly jobs: readonly Job[] }) {
   const running = jobs.find(({ state }) => state === 'running');
   const waiting = jobs.filter(({ state }) => state === 'queued').length;
   if (running === undefined) return null;
-  const { progress } = running;
-  const state = progress === undefined ? 'starting' : `${progress.phase}, ${progress.nowSeconds.toFixed(0)} s`;
   return (
     <p class="muted">
-      A run is in progress: {state}
+      A run is in progress: {progressText(running.progress)}
       {waiting > 0 && `, ${waiting} more in the queue`}. <Link to="/start">Show it</Link>
     </p>
   );

@@ -4,6 +4,7 @@ import { HARNESS } from '../../core/wording.ts';
 import { useObservable } from '../../report/app/store.ts';
 import {
   type Choice,
+  campaignAddress,
   FILTERS,
   type FilterName,
   type RunPage,
@@ -27,6 +28,7 @@ export function ListView({ query }: { readonly query: URLSearchParams }) {
       {problem !== undefined && <Problem>{problem}</Problem>}
       {data !== undefined && (
         <>
+          <Campaigns {...data} />
           <FilterBar query={query} choices={data.choices} />
           <Comparing />
           {data.rows.length === 0 ? <Empty page={data} /> : <Rows rows={data.rows} />}
@@ -34,6 +36,20 @@ export function ListView({ query }: { readonly query: URLSearchParams }) {
         </>
       )}
     </section>
+  );
+}
+
+function Campaigns({ campaigns = [] }: RunPage) {
+  if (campaigns.length === 0) return null;
+  return (
+    <nav class="latest" aria-label="Latest campaigns">
+      Latest campaigns:
+      {campaigns.map((folder) => (
+        <a key={folder} href={campaignAddress(folder)}>
+          {folder}
+        </a>
+      ))}
+    </nav>
   );
 }
 
@@ -57,7 +73,7 @@ function Rows({ rows }: { readonly rows: readonly RunRow[] }) {
     <table class="runs">
       <thead>
         <tr>
-          {['Compare', 'Verdict', 'Run', 'Nemesis', 'Bug', 'Seed', 'Operations', 'Violation'].map((name) => (
+          {['Compare', 'Verdict', 'Run', 'Nemesis', 'Bug', 'Seed', 'Operations', 'Result'].map((name) => (
             <th key={name} scope="col">
               {name}
             </th>
@@ -74,7 +90,8 @@ function Rows({ rows }: { readonly rows: readonly RunRow[] }) {
 }
 
 function Row({ row }: { readonly row: RunRow }) {
-  const { verdict, nemesis, bug, seed, operations, checker, because } = row;
+  const { verdict, bug, operations, checker, because, testText, firstRun, laterRun } = row;
+  const { nemesis, seed } = firstRun ?? row;
   return (
     <tr>
       <td class="mark">{verdict !== 'unreadable' && <Mark row={row} />}</td>
@@ -94,6 +111,7 @@ function Row({ row }: { readonly row: RunRow }) {
       <td class="operations">{operations !== undefined && number(operations)}</td>
       <td class="found">
         {checker !== undefined && <strong>{checker}</strong>} {because}
+        <div class="muted">{laterRun === undefined ? testText : `In its ${laterRun}, with seed ${row.seed}.`}</div>
       </td>
     </tr>
   );

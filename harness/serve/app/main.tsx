@@ -4,6 +4,7 @@ import { useEffect, useRef } from 'preact/hooks';
 import 'uplot/dist/uPlot.min.css';
 import '../../report/app/style.css';
 import './style.css';
+import { keepFocus } from '../../report/app/focus.ts';
 import { Observable, useObservable } from '../../report/app/store.ts';
 import { schemeOfPage } from '../../report/app/theme.ts';
 import type { RunRef } from '../api.ts';
@@ -30,7 +31,7 @@ const TITLES: { readonly [kind in View['kind']]: string } = {
   list: 'Runs',
   run: 'A run',
   compare: 'Two runs',
-  trends: 'Trends',
+  trends: 'Campaigns and trends',
   start: 'Start a run',
   nowhere: 'Not found',
 };
@@ -72,5 +73,6 @@ if (root !== null) {
     </PageProvider>,
     root,
   );
+  keepFocus(root);
   root.dataset.ready = 'true';
 }

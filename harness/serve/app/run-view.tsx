@@ -3,19 +3,19 @@ import { useRef, useState } from 'preact/hooks';
 import { wordsOf } from '../../core/wording.ts';
 import { Command } from '../../report/app/parts.tsx';
 import { useObservable } from '../../report/app/store.ts';
-import { type RunDetails, type RunRef, runPath, runText } from '../api.ts';
+import { EVENT_WORDS, type RunDetails, type RunRef, runPath, runText } from '../api.ts';
 import { TokenField } from './header.tsx';
-import { fileAddress, go, reportAddress, useAnswer, usePage, useRefusal } from './page.ts';
+import { fileAddress, go, reportAddress, runAddress, useAnswer, usePage, useRefusal } from './page.ts';
 import { StoryText } from './story-text.tsx';
 import { Badge, duration, Link, number, Problem, remarksOn, Started, titleOf } from './words.tsx';
 
 export function RunView({ reference }: { readonly reference: RunRef }) {
   const { live } = usePage();
   const version = useObservable(live.version);
-  // A run with a verdict does not change. Until then it is requested again whenever the store has changed.
+  // Until a run has passed or has its cause, it is requested again whenever the store has changed.
   const settled = useRef<number | undefined>(undefined);
   const { data, problem } = useAnswer<RunDetails>(`/api/runs/${runPath(reference)}`, settled.current ?? version);
-  if (data !== undefined && data.row.verdict !== 'none') settled.current ??= version;
+  if (data?.row.verdict === 'valid' || data?.cause !== undefined) settled.current ??= version;
   if (problem !== undefined) {
     return (
       <section aria-labelledby="run">
@@ -31,7 +31,7 @@ export function RunView({ reference }: { readonly reference: RunRef }) {
 }
 
 function Details({ run }: { readonly run: RunDetails }) {
-  const { row, story, notes, checkers, replay } = run;
+  const { row, story, cause, otherRun, notes, checkers, replay } = run;
   return (
     <>
       <section aria-labelledby="run">
@@ -42,6 +42,12 @@ function Details({ run }: { readonly run: RunDetails }) {
           {titleOf(row)}, {remarksOn(row)}, seed {row.seed ?? 'unknown'}, <Started row={row} />
         </p>
         <p class="muted">{runText(row)}</p>
+        {row.testText !== undefined && <p>{row.testText}</p>}
+        {row.firstRun?.keptRuns.map((ref) => (
+          <p key={ref.name}>
+            An earlier run of the test could not decide: <Link to={runAddress(ref)}>{runText(ref)}</Link>
+          </p>
+        ))}
         <Actions run={row} />
         {notes.length > 0 && (
           <ul class="notes">
@@ -54,11 +60,12 @@ function Details({ run }: { readonly run: RunDetails }) {
       {story !== undefined && (
         <section aria-labelledby="story">
           <h2 id="story">{story.verdict === false ? 'What went wrong' : 'Result'}</h2>
-          <StoryText story={story} />
+          <StoryText story={story} cause={cause} />
         </section>
       )}
       <section aria-labelledby="checkers">
         <h2 id="checkers">Checkers</h2>
+        {otherRun !== undefined && <p class="notice">{otherRun}</p>}
         {checkers.length === 0 && (
           <p class="empty">There are no verdicts: the run is still running, or it ended before it was judged.</p>
         )}
@@ -136,7 +143,7 @@ function Numbers({ run }: { readonly run: RunDetails }) {
         <table>
           <thead>
             <tr>
-              {['operation', 'invoked', 'ok', 'failed', 'unknown', 'median', 'p95', 'p99', 'longest'].map((name) => (
+              {['operation', ...Object.values(EVENT_WORDS), 'median', 'p95', 'p99', 'longest'].map((name) => (
                 <th key={name} scope="col">
                   {name}
                 </th>
@@ -149,7 +156,7 @@ function Numbers({ run }: { readonly run: RunDetails }) {
               return (
                 <tr key={f}>
                   <th scope="row">{f}</th>
-                  {['invoke', 'ok', 'fail', 'info'].map((type) => (
+                  {Object.keys(EVENT_WORDS).map((type) => (
                     <td key={type} class="number">
                       {number(types[type] ?? 0)}
                     </td>

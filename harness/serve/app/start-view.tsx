@@ -2,12 +2,12 @@
  * The form that starts a test, and the list of runs that were started from this server. A link can fill in the form,
  * but only the user can submit it.
  */
-import { useId, useState } from 'preact/hooks';
+import { useId, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { useObservable } from '../../report/app/store.ts';
 import type { Job, NamedOption, SettingOption, StartOptions, TargetOption } from '../api.ts';
 import { TokenField } from './header.tsx';
 import { reportAddress, runAddress, useAnswer, usePage, useRefusal } from './page.ts';
-import { Badge, Link, number, Problem } from './words.tsx';
+import { Badge, Link, Problem, progressText } from './words.tsx';
 
 export function StartView({ query }: { readonly query: URLSearchParams }) {
   const { client } = usePage();
@@ -28,8 +28,9 @@ export function StartView({ query }: { readonly query: URLSearchParams }) {
         <h1 id="start">Start a run</h1>
         {token === '' && <TokenField />}
         {problem !== undefined && <Problem>{problem}</Problem>}
-        {data !== undefined && <StartForm options={data} query={query} isAllowed={token !== ''} start={start} />}
-        {refused !== undefined && <Problem>{refused}</Problem>}
+        {data !== undefined && (
+          <StartForm options={data} query={query} isAllowed={token !== ''} refused={refused} start={start} />
+        )}
       </section>
       <JobList />
     </>
@@ -43,13 +44,30 @@ interface StartFormProps {
   readonly options: StartOptions;
   readonly query: URLSearchParams;
   readonly isAllowed: boolean;
+  /** Why the server has not started the run. */
+  readonly refused: string | undefined;
   start(options: { readonly [flag: string]: string | true }): Promise<void>;
 }
 
 /** The fields that are always shown. The others are under "Load and timing". */
 const MAIN = ['nodes', 'time-limit', 'seed'];
 
-function StartForm({ options, query, isAllowed, start }: StartFormProps) {
+/** Marks the field whose flag the error names first, and moves there. Returns a function that removes the mark. */
+function markField(form: HTMLFormElement | null, error = ''): (() => void) | undefined {
+  const words = error.match(/[\w-]+/g) ?? [];
+  const field = [...words.filter((word) => word.startsWith('--')).map((flag) => flag.slice(2)), ...words]
+    .map((name) => form?.elements.namedItem(name))
+    .find((named) => named instanceof HTMLElement);
+  if (field === undefined) return undefined;
+  field.closest('details')?.setAttribute('open', '');
+  field.ariaInvalid = 'true';
+  field.focus();
+  return () => field.removeAttribute('aria-invalid');
+}
+
+function StartForm({ options, query, isAllowed, refused, start }: StartFormProps) {
+  const form = useRef<HTMLFormElement>(null);
+  useLayoutEffect(() => markField(form.current, refused), [refused]);
   const [chosen, setChosen] = useState<Chosen>(() => Object.fromEntries(query));
   const [isSending, setSending] = useState(false);
   const { targets, fields } = options;
@@ -70,6 +88,7 @@ function StartForm({ options, query, isAllowed, start }: StartFormProps) {
   return (
     <form
       class="start"
+      ref={form}
       onSubmit={(event) => {
         event.preventDefault();
         void send();
@@ -78,7 +97,7 @@ function StartForm({ options, query, isAllowed, start }: StartFormProps) {
       <div class="grid">
         <label>
           Target
-          <select value={target.name} onChange={(event) => setTarget(event.currentTarget.value)}>
+          <select name="target" value={target.name} onChange={(event) => setTarget(event.currentTarget.value)}>
             {targets.map(({ name }) => (
               <option key={name}>{name}</option>
             ))}
@@ -100,6 +119,7 @@ function StartForm({ options, query, isAllowed, start }: StartFormProps) {
           Start
         </button>
       </p>
+      {refused !== undefined && <Problem>{refused}</Problem>}
     </form>
   );
 }
@@ -153,6 +173,7 @@ function SwitchField({ flag, label, chosen, set }: FieldProps & { readonly flag:
     <label class="switch">
       <input
         type="checkbox"
+        name={flag}
         checked={chosen[flag] === 'true'}
         onChange={(event) => set(flag, event.currentTarget.checked ? 'true' : '')}
       />{' '}
@@ -288,7 +309,7 @@ function JobList() {
 }
 
 function JobItem({ job }: { readonly job: Job }) {
-  const { verdict, run, isInterrupted, isIdentical, problem, command } = job;
+  const { verdict, run, isInterrupted, isIdentical, problem, command, testText } = job;
   return (
     <li>
       <div role="status">
@@ -298,6 +319,7 @@ function JobItem({ job }: { readonly job: Job }) {
       </div>
       <code>{command}</code>
       <Progress job={job} />
+      {testText !== undefined && <p>{testText}</p>}
       {run !== undefined && (
         <p>
           <Link to={runAddress(run)}>Show the run</Link>{' '}
@@ -315,12 +337,10 @@ function JobItem({ job }: { readonly job: Job }) {
 function Progress({ job: { state, progress } }: { readonly job: Job }) {
   if (state !== 'running') return null;
   if (progress === undefined) return <p class="muted">The run is starting.</p>;
-  const { phase, nowSeconds, totalSeconds, operations } = progress;
-  const text = `${phase}, ${nowSeconds.toFixed(0)} of ${totalSeconds} s, ${number(operations)} operations`;
   return (
     <div class="progress">
-      <progress max={totalSeconds} value={Math.min(nowSeconds, totalSeconds)} aria-label="Progress of the run" />
-      <span>{text}</span>
+      <progress value={progress.done} aria-label="Progress of the test" />
+      <span>{progressText(progress)}</span>
     </div>
   );
 }
@@ -328,7 +348,7 @@ function Progress({ job: { state, progress } }: { readonly job: Job }) {
 function Cancel({ job: { id, state, isCancelling } }: { readonly job: Job }) {
   const { client } = usePage();
   const token = useObservable(client.token);
-  const [problem, setProblem] = useState<string>();
+  const [problem, setProblem] = useRefusal();
   if ((state !== 'queued' && state !== 'running') || token === '') return null;
   const cancel = (): void => {
     client.cancel(id).catch((error: unknown) => setProblem(error instanceof Error ? error.message : String(error)));

@@ -1,8 +1,11 @@
 /** The story of a run: the explanation, the witness, the cluster events around it and the next steps. */
-import type { Story } from '../../explain/story.ts';
 import { Around, Next, Stalled, WitnessTable } from '../../report/app/story-lists.tsx';
+import type { RunDetails } from '../api.ts';
 
-export function StoryText({ story }: { readonly story: Story }) {
+export function StoryText({
+  story,
+  cause,
+}: Required<Pick<RunDetails, 'story'>> & { readonly cause: RunDetails['cause'] }) {
   const { sentences, witness, around, next } = story;
   return (
     <>
@@ -15,6 +18,17 @@ export function StoryText({ story }: { readonly story: Story }) {
         <>
           <h3>Operations that show the violation</h3>
           <WitnessTable story={story} />
+        </>
+      )}
+      {cause !== undefined && (
+        <>
+          <h3>Why it happened</h3>
+          <p class="prose">{cause.sentence}</p>
+          <ol class="prose">
+            {cause.steps.map((step, at) => (
+              <li key={at}>{step}</li>
+            ))}
+          </ol>
         </>
       )}
       <Stalled {...story} />

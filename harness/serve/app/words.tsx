@@ -1,6 +1,7 @@
 /** Small components that all views share: verdict badges, start times, error messages and links. */
 import type { ComponentChildren } from 'preact';
-import type { RunRow, RunVerdict } from '../api.ts';
+import { count } from '../../core/wording.ts';
+import type { JobProgress, RunRow, RunVerdict } from '../api.ts';
 import { go, usePage } from './page.ts';
 
 export { count, duration, number } from '../../core/wording.ts';
@@ -32,6 +33,12 @@ export const titleOf = ({ target, workload, test }: RunRow): string =>
 export function remarksOn({ env, nodes, isInterrupted }: RunRow): string {
   const parts = [env, nodes === undefined ? undefined : `${nodes} nodes`, isInterrupted ? 'interrupted' : undefined];
   return parts.filter((part) => part !== undefined).join(', ');
+}
+
+export function progressText(progress: JobProgress | undefined): string {
+  if (progress === undefined) return 'starting';
+  const { step, phase, nowSeconds, totalSeconds, operations } = progress;
+  return step ?? `${phase}, ${nowSeconds.toFixed(0)} of ${totalSeconds} s, ${count(operations, 'operations')}`;
 }
 
 export function Problem({ children }: { readonly children: ComponentChildren }) {
