@@ -262,6 +262,26 @@ describe.skipIf(!hasChromium)('one story in Chromium', () => {
     await expect.poll(() => text('.message p')).toBe('');
   });
 
+  test('a message of gRPC shows its call', async () => {
+    const fixture = join(root, 'harness/testing/explain/fixtures/grpc');
+    const target = {
+      name: 'replicas',
+      ports: 8080,
+      proto: join(fixture, 'store.proto'),
+      local: { command: ['node', join(fixture, 'server.mjs')] },
+      environment: { ADDRESS: '{{address}}', PEERS: '{{peers}}', TOKEN: 'none' },
+      operations: {
+        read: { request: 'GET /{{key}}', absent: 404 },
+        write: { request: 'PUT /{{key}}', body: '{{value}}' },
+      },
+    };
+    writeFileSync(join(store.outside, 'grpc.json'), JSON.stringify(target));
+    const line = 'test --target grpc.json --nodes 2 --time-limit 0.5 --rate 60 --key-count 1 --seed 1 --json';
+    await open(`${reportOf(JSON.parse(await harness(line)).run)}#messages&text=Replica/Save`);
+    await click('Next message');
+    await expect.poll(() => text('.message pre')).toMatch(/^Replica\/Save key=key0 value=\d+ password="\*\*\*"/);
+  });
+
   test('a message of a passing run offers the command that lists its contents', async () => {
     await open(`${reportOf(passed.run)}#messages&message=200`);
     await page.waitForSelector('.message code');

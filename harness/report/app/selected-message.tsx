@@ -5,7 +5,7 @@ import { countWhile } from '../../core/lists.ts';
 import { kindOfRun } from '../../core/run-kind.ts';
 import { NS_PER_MS, nsToSeconds, secondsToNs } from '../../core/time.ts';
 import { shellWord } from '../../core/wording.ts';
-import type { Activity } from '../../explain/activity/activity.ts';
+import type { Activity, Entry } from '../../explain/activity/activity.ts';
 import { linesOf } from '../../explain/activity/words.ts';
 import type { ChosenMessages } from './filters.ts';
 import { MessagePanel } from './message-panel.tsx';
@@ -91,12 +91,14 @@ function Contents({ log, at, number }: { readonly log: MessageLog; readonly at: 
   );
 }
 
-function contentsIn({ steps }: Activity, number: number): string | undefined {
-  for (const step of steps) {
-    const entry = step.entries.find(
-      ({ message, fields, text }) => message === number && (fields ?? text) !== undefined,
-    );
-    if (entry !== undefined) return linesOf({ steps: [{ ...step, entries: [entry] }], isFolded: false }, true)[0]?.text;
-  }
-  return undefined;
+/** One line for each call, because a segment of HTTP/2 can have several. The store may know only the name of a message. */
+function contentsIn({ steps, source }: Activity, number: number): string | undefined {
+  const isOwn = ({ message, fields, text }: Entry): boolean =>
+    message === number && (source === 'replay' || (fields ?? text) !== undefined);
+  const step = steps.find(({ entries }) => entries.some(isOwn));
+  return step?.entries
+    .filter(isOwn)
+    .flatMap((entry) => linesOf({ steps: [{ ...step, entries: [entry] }], isFolded: false }, true))
+    .map(({ text }) => text)
+    .join('\n');
 }
