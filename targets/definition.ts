@@ -621,6 +621,14 @@ export interface Wrapper extends Omit<HttpRequest, 'body'> {
   readonly request: string;
   /** The actions of the nemesis `operator` that this request carries, too: `transfer`, `snapshot`, `changeMembers`. */
   readonly operator?: readonly ('transfer' | 'snapshot' | 'changeMembers')[] | undefined;
+  /**
+   * Starts the wrapper as a client program, which calls the cluster with your own driver. One copy runs for each node, on a
+   * machine of the clients. It listens on `{{listen}}`, which is `{{listen.host}}:{{listen.port}}`, and has the placeholders of
+   * its node, such as `{{address}}` and `{{addresses}}`. The body of its requests also has `node` and `timeoutMs`.
+   */
+  readonly command?: CommandLine | undefined;
+  /** The variables of `command`. It does not get those of the nodes. */
+  readonly environment?: Deployment['environment'];
 }
 
 /** The field `lockstep`. The program gets the variables of your shell, and those of `environment`. */

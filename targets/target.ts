@@ -491,6 +491,12 @@ export interface Service extends NodeStart {
     readonly except: readonly string[];
     open(opening: Omit<Opening, 'settings'>): AnyClient;
   };
+  /** @internal The program of `wrapper.command`, to which `httpClient` sends its requests. */
+  readonly clientProgram?: {
+    /** The nodes that have one. The default is all. */
+    readonly only?: readonly NodeId[] | undefined;
+    process(context: ClientProgramContext): ServiceProcess;
+  };
   /** @internal Whether `ready`, `complaint` and `status` can use simulated endpoints. */
   readonly checksOverHttp?: boolean;
   /** Reads the databases and the API, for the rules of a target file. */
@@ -499,6 +505,17 @@ export interface Service extends NodeStart {
 
 /** @internal `path` names the method. Returns undefined if that is unknown, or if the bytes are no message of it. */
 export type DecodeCall = (message: { path: string; isAnswer: boolean; bytes: Uint8Array }) => unknown;
+
+/** @internal What the client program of one node knows. */
+interface ClientProgramContext {
+  readonly node: NodeId;
+  readonly nodes: readonly NodeId[];
+  /** Where the program has to listen. */
+  readonly listen: Endpoint;
+  readonly directory: string;
+  /** Where clients reach a node. */
+  route(to: NodeId, port: number): Endpoint;
+}
 
 /** A named service as environments start it. */
 export interface ServiceStart extends NamedService {

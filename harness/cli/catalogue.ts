@@ -58,6 +58,7 @@ export const RUN_CHECKERS: readonly CatalogueItem[] = Object.entries({
   promise: 'Unknown: nothing that was checked could have found a wrong answer.',
   simulation: 'Unknown: a program did something that cannot be simulated, or a part of the simulation failed.',
   'own-parts': 'Unknown: a disk, a proxy or a stand-in of the harness failed.',
+  'client-program': 'Unknown: the program of wrapper.command crashed, or did not answer.',
   machines: 'Unknown: a machine was lost during the run.',
   memory: 'Unknown: memory ran out before the end of the run.',
   worker: 'Unknown: the worker that made the run has died.',

@@ -9,6 +9,8 @@ export interface PartFailure {
   readonly part: string;
   /** A clause without a full stop. Further lines may have a stack. */
   readonly why: string;
+  /** The part is a client program of the user. */
+  readonly isClient?: true;
   /** How long ago the part last worked for certain, if its failure was not seen at once. */
   readonly agoMs?: number;
   /** The part lacks what the system needs. If the system has `passed` the gap, the run goes on, and can be valid. */

@@ -278,6 +278,8 @@ export interface Cluster {
   endpoints?(name: NodeId): Endpoints;
   /** Opens a client of a service inside the simulation, in place of `endpoints`. */
   openClient?(name: NodeId, opening: ClientOpening): AnyClient;
+  /** @internal Present if the target has `wrapper.command`. They take the place of `endpoints` and `openClient`. */
+  readonly clientPrograms?: ClientPrograms | undefined;
   /** Reads the databases and the API inside the simulation, in place of `Service.inspector`. */
   readonly inspector?: Inspector | undefined;
   /** @internal All connections from nodes to the built-in databases pass it. Present if the request needs it. */
@@ -330,6 +332,14 @@ export interface Cluster {
   report(): ClusterReport;
   /** Stops every node. Calling it again has no effect. */
   stop(): Promise<void>;
+}
+
+/** @internal The clients of `view()` are these programs, and `hostOf` takes their names. */
+export interface ClientPrograms {
+  /** Opens a client that sends its operations to the program of its node. */
+  open(opening: ClientOpening): AnyClient;
+  /** Resolves when each request has its answer, also those that have timed out, or when a program has failed. */
+  settle(): Promise<void>;
 }
 
 export interface Isolation {

@@ -307,6 +307,7 @@ export class LiveRun {
         this.#companion?.stop();
         this.#inspector?.close();
         await this.#closeClients();
+        await this.#awaitClientPrograms();
       } finally {
         this.#areClientsClosed = true;
         await this.#cluster.stop();
@@ -354,6 +355,13 @@ export class LiveRun {
       clock.at(clock.now() + secondsToNs(this.#test.plan.opTimeoutSeconds), resolve);
     });
     await this.#cluster.drive(Promise.race([closed, timeout]));
+  }
+
+  /** A request that never gets an answer shows that the program was to blame for the timeouts, and not the cluster. */
+  async #awaitClientPrograms(): Promise<void> {
+    const { clientPrograms } = this.#cluster;
+    if (clientPrograms === undefined || this.#hasGivenUp || this.#isInterrupted) return;
+    await this.#cluster.drive(clientPrograms.settle());
   }
 
   /**

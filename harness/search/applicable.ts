@@ -12,6 +12,7 @@ import type { NodeId } from '../../targets/runtime.ts';
 import { excerptOf, UserError } from '../core/errors.ts';
 import { didYouMean } from '../core/input.ts';
 import { nemesesOf } from '../definitions/names.ts';
+import { clientProgramOf } from '../environments/launch/client-programs.ts';
 import { services as maelstromServices } from '../environments/maelstrom/services.ts';
 import { OBSERVER } from '../environments/sim/cluster.ts';
 import type { TestPlan } from '../plan/plan.ts';
@@ -98,7 +99,8 @@ function checkTimes({ operations, faults, messages, untilMs, healAtMs = 0 }: Rep
 const CLIENT = /^c\d+$/;
 
 function checkNode(nodes: readonly NodeId[], name: string, reject: (text: string) => void): void {
-  if (nodes.includes(name) || CLIENT.test(name) || name === NEMESIS) return;
+  if (nodes.some((node) => name === node || name === clientProgramOf(node)) || CLIENT.test(name) || name === NEMESIS)
+    return;
   reject(`unknown node ${name}; this run has ${nodes.join(', ')}`);
 }
 

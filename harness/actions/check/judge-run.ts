@@ -20,7 +20,7 @@ import { foundIn } from '../../old-formats/verdicts.ts';
 import { planOfRun, standInOf } from '../../plan/stored-plan.ts';
 import { loadTargetOfPlan } from '../../plan/target-file.ts';
 import { resolve, type Test } from '../../plan/test.ts';
-import { OWN_PARTS } from '../../runner/ending/failed-part.ts';
+import { CLIENT_PROGRAM, OWN_PARTS } from '../../runner/ending/failed-part.ts';
 import { PROMISE_CHECKERS } from '../../runner/promises/verdict.ts';
 import { notValid, type Verdicts } from '../../runner/result.ts';
 import { checklistOf, validityOf, withDoubt } from '../../runner/verdict/checklist.ts';
@@ -168,7 +168,7 @@ const without = (verdicts: Verdicts, names: readonly Json[]): Verdicts =>
 
 function merged(stored: Verdicts, judged: Verdicts): Verdicts {
   // The history does not show that a machine, the simulation or another part has failed, and the system would be blamed.
-  if ('machines' in stored || 'simulation' in stored || OWN_PARTS in stored) return stored;
+  if (['machines', 'simulation', OWN_PARTS, CLIENT_PROGRAM].some((name) => name in stored)) return stored;
   // Nor does it show that the faults of the leader hit other nodes.
   const { nemesis } = stored;
   // A run that a violation has stopped does not list the checkers that needed its end.

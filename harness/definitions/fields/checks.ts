@@ -3,7 +3,14 @@
  * needs, and fields that contradict each other. Every problem is reported before anything starts.
  */
 
-import type { Answers, AnyDefinition, Commands, HttpRequest, Operations } from '../../../targets/definition.ts';
+import type {
+  Answers,
+  AnyDefinition,
+  Commands,
+  HttpRequest,
+  Operations,
+  Wrapper,
+} from '../../../targets/definition.ts';
 import { excerptOf } from '../../core/errors.ts';
 import { didYouMean } from '../../core/input.ts';
 import { isSecret } from '../../core/secret-variables.ts';
@@ -28,6 +35,7 @@ import { commandsOf, joined } from '../services/service.ts';
 import { partsOf, pathInFile } from '../services/services.ts';
 import { wrapperProblems } from '../wrapper/checks.ts';
 import { WRAPPER_NAMES } from '../wrapper/client.ts';
+import { clientPartOf, LISTEN, servedServices } from '../wrapper/program.ts';
 import { apiProblems } from './api-checks.ts';
 import { outsideProblems } from './outside-checks.ts';
 import type { FieldPath, Problem } from './problems.ts';
@@ -57,6 +65,7 @@ function* problems(definition: AnyDefinition): Generator<Problem> {
   if (wrapper !== undefined) {
     yield* wrapperProblems(definition, wrapper);
     yield* requestProblems(definition, ['wrapper'], wrapper, WRAPPER_NAMES);
+    yield* clientProgramProblems(definition, wrapper);
   }
   yield* leaderProblems(definition);
   yield* lostSecondsProblems(definition);
@@ -216,7 +225,7 @@ function* nodeProblems(definition: AnyDefinition): Generator<Problem> {
   for (const [path, text] of [...localTexts, ...dockerTexts.filter(([[field]]) => field === 'docker')]) {
     // The words of a list are not split.
     if (typeof path.at(-1) === 'number' || !hasOpenQuote(text)) continue;
-    yield { path, text: 'a quote is not closed: close it, or write the command as a list of words' };
+    yield { path, text: OPEN_QUOTE };
   }
   for (const file of Object.keys(files)) {
     if (!/^(?!\/)(?!.*(?:^|\/)\.\.(?:\/|$))/.test(file)) {
@@ -229,6 +238,25 @@ function* nodeProblems(definition: AnyDefinition): Generator<Problem> {
   if (typeof ready === 'object') yield* unknownPort(['ready', 'port'], ready.port, definition);
   if (typeof status === 'object') yield* unknownPort(['status', 'port'], status.port, definition);
 }
+
+function* clientProgramProblems(definition: AnyDefinition, { command, environment = {} }: Wrapper): Generator<Problem> {
+  if (command === undefined) return;
+  const path = ['wrapper', 'command'];
+  const texts = [
+    ...commandTexts(path, command),
+    ...Object.entries(environment).map(([name, value]): Text => [['wrapper', 'environment', name], String(value)]),
+  ];
+  for (const node of servedServices(definition) ?? [undefined]) {
+    const known = [...Object.keys(LISTEN), ...new NodePlaceholders(clientPartOf(definition, node) ?? {}, '').names];
+    for (const [where, text] of texts) yield* unknownPlaceholders(where, text, known);
+  }
+  if (typeof command === 'string' && hasOpenQuote(command)) yield { path, text: OPEN_QUOTE };
+  if (!texts.some(([, text]) => placeholdersIn(text).some((name) => name === 'listen' || name === 'listen.port'))) {
+    yield { path, text: 'the client program does not learn where to listen: give it {{listen}} or {{listen.port}}' };
+  }
+}
+
+const OPEN_QUOTE = 'a quote is not closed: close it, or write the command as a list of words';
 
 /** Arguments that would reach no process. */
 function* foundingProblems({ name, founding, local, docker }: AnyDefinition): Generator<Problem> {

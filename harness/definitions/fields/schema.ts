@@ -207,6 +207,11 @@ const operationsSchema = strictFields({
   cas: strictFields({ ...request, refused: answers.optional(), applied: inBody.optional() }).optional(),
 });
 
+const environment = byName(
+  z.union([z.string(), z.number(), z.boolean()], { error: 'expected text, a number, true or false' }),
+  'expected variables such as { LOG_LEVEL: debug }',
+);
+
 const { body: _body, ...withoutBody } = request;
 const ACTIONS = 'expected a list of transfer, snapshot or changeMembers';
 
@@ -217,6 +222,8 @@ const wrapper = strictFields({
     .array(z.enum(['transfer', 'snapshot', 'changeMembers'], ACTIONS), ACTIONS)
     .min(1, ACTIONS)
     .optional(),
+  command: words.optional(),
+  environment: environment.optional(),
 });
 
 const lockstep = strictFields({
@@ -248,11 +255,6 @@ const setting = z.union(
     }),
   ],
   { error: 'expected a list of values, the default first, such as [low, high]' },
-);
-
-const environment = byName(
-  z.union([z.string(), z.number(), z.boolean()], { error: 'expected text, a number, true or false' }),
-  'expected variables such as { LOG_LEVEL: debug }',
 );
 
 const local = strictFields({

@@ -17,6 +17,7 @@ import { contentHash } from '../../environments/program-file.ts';
 import { FOLDER, fill, wordsOf } from '../../placeholders/placeholders.ts';
 import { localCommands, programOf, writtenLaunch } from '../services/service.ts';
 import { schemaFiles, partsOf as servicePartsOf } from '../services/services.ts';
+import { clientPartOf } from '../wrapper/program.ts';
 import { TARGET_FILES } from './target-files.ts';
 
 /** The hashes of the programs and other files that the local commands name, by their paths from the target file. */
@@ -43,7 +44,8 @@ export function commandFiles(
   for (const file of schemaFiles(definition, folder)) files.set(relative(folder, file), file);
   // The versions of built-in services are recorded.
   const own = servicePartsOf(definition).filter(({ services, local }) => !(services && local?.requires));
-  for (const [part, command] of own.flatMap((one) => localCommands(one).map((words) => [one, words] as const))) {
+  const parts = [...own, clientPartOf(definition) ?? []].flat();
+  for (const [part, command] of parts.flatMap((one) => localCommands(one).map((words) => [one, words] as const))) {
     const [first = '', ...words] = wordsOf(command).map(withValues);
     const program = programOf(first, folder);
     // Relative arguments begin at the directory of a node, which has no code.

@@ -1,5 +1,7 @@
 /** Checks of the field `wrapper` against the other fields. ../checks.ts checks its request. */
 import type { AnyDefinition, Wrapper } from '../../../targets/definition.ts';
+import { clientProgramOf } from '../../environments/launch/client-programs.ts';
+import { contactsIn, serviceNamed } from '../../placeholders/named-services.ts';
 import type { Problem } from '../fields/problems.ts';
 import { chosenWorkload, nameOfEntry } from '../promises/chosen-workloads.ts';
 import { rulesOf } from './answers.ts';
@@ -11,6 +13,7 @@ export function* wrapperProblems(definition: AnyDefinition, wrapper: Wrapper): G
     yield { path: ['wrapper'], text: `there are two clients: remove either wrapper or ${field}` };
   }
   yield* servedWorkloadProblems(definition, 'wrapper');
+  yield* commandProblems(definition, wrapper);
   for (const [i, action] of (wrapper.operator ?? []).entries()) {
     const path = ['wrapper', 'operator', i];
     if (services !== undefined) {
@@ -18,6 +21,22 @@ export function* wrapperProblems(definition: AnyDefinition, wrapper: Wrapper): G
     }
     if (operator?.[action] !== undefined)
       yield { path, text: `operator.${action} does this already: remove one of them` };
+  }
+}
+
+function* commandProblems(definition: AnyDefinition, { command, environment, port }: Wrapper): Generator<Problem> {
+  if (command === undefined) {
+    const text = 'these variables are for wrapper.command: add it, or move them to the environment of the nodes';
+    if (environment !== undefined) yield { path: ['wrapper', 'environment'], text };
+    return;
+  }
+  if (port !== undefined) {
+    const text = 'requests go to the client program: remove port, and give the program {{address.NAME}}';
+    yield { path: ['wrapper', 'port'], text };
+  }
+  for (const node of contactsIn(definition) ?? []) {
+    const [name] = serviceNamed(definition, clientProgramOf(node)) ?? [];
+    if (name !== undefined) yield { path: ['services', name], text: 'a client program has this name: choose another' };
   }
 }
 

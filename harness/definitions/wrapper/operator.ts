@@ -14,7 +14,7 @@ import { portsOf } from '../../placeholders/placeholders.ts';
 import { unexplained } from '../clients/http-answers.ts';
 import { HttpSender } from '../clients/http-sender.ts';
 import { textOf } from '../user-code/user-code.ts';
-import { callWrapper } from './client.ts';
+import { callWrapper, routesToWrapper } from './client.ts';
 
 /** The field `operator`, with the actions that `wrapper.operator` names. */
 export function operatorIn(definition: AnyDefinition): OperatorDefinition | undefined {
@@ -107,11 +107,10 @@ class WrapperOperator {
   }
 
   async #call(node: NodeId, f: string, value: Json) {
-    const sender = new HttpSender(this.#context, node, {
-      definition: this.#definition,
-      timeoutMs: this.#context.timeoutMs,
-    });
-    const answer = await callWrapper(sender, this.#wrapper, { node, workload: 'operator', f, value });
+    const { timeoutMs } = this.#context;
+    const routes = routesToWrapper(this.#context, this.#wrapper);
+    const sender = new HttpSender(routes, node, { definition: this.#definition, timeoutMs });
+    const answer = await callWrapper(sender, this.#wrapper, { node, workload: 'operator', f, value, timeoutMs });
     return { answer, via: sender.answeredBy };
   }
 }

@@ -28,6 +28,10 @@ test.each([
   ['workloads: [set]', 'wrapper: { request: "POST /{{key}}" }', 'unknown placeholder {{key}}'],
   ['workloads: [set]', 'wrapper: { request: POST /, fail: 500, unknown: 500 }', 'already listed under fail'],
   ['workloads: [set]', 'wrapper: { request: POST /, operator: [backup] }', 'expected a list of transfer'],
+  ['workloads: [set]', 'wrapper: { request: POST /, command: client }', 'give it {{listen}} or {{listen.port}}'],
+  ['workloads: [set]', 'wrapper: { request: POST /, command: "a {{listn}}" }', 'did you mean listen?'],
+  ['workloads: [set]', 'wrapper: { request: POST /, command: "a {{listen}}", port: main }', 'remove port'],
+  ['workloads: [set]', 'wrapper: { request: POST /, environment: { A: 1 } }', 'are for wrapper.command'],
   ['requests: { a: { request: GET / } }', WRAPPER, 'remove either wrapper or requests'],
 ])('refuses %j with %j', (first, second, message) => {
   expect(() => load(first, second)).toThrow(message);
@@ -37,16 +41,26 @@ test.each(['scheduler', 'discovery', 'watch'])('%s gets the setting ttl-ms', (na
   expect(load(`workloads: [${name}]`, WRAPPER).settings).toHaveProperty('ttl-ms');
 });
 
+test.each([
+  ['docker', 'environment docker does not start client programs'],
+  ['ssh', 'environment ssh does not start client programs'],
+  ['existing', 'environment existing does not start client programs'],
+  ['local', '/no/client does not exist'],
+])('a client program that cannot run is refused in %s', (env, message) => {
+  const target = load('workloads: [set]', 'wrapper: { request: POST /, command: "no/client {{listen}}" }');
+  expect(target.refuse({}, { env, workload: 'set', nodes: 1 })).toMatch(`my.yaml:2: wrapper.command: ${message}`);
+});
+
 type Seen = { node: string; workload: string; f: string; value: Json };
 let seen: Seen[] = [];
 /** The status 0 breaks the connection. */
-let reply: (request: Seen) => readonly [status: number, text: string];
+let reply: (request: Seen) => readonly [status: number, text: string, headers?: object];
 const server = createServer(async (request, response) => {
   const one: Seen = { node: request.url?.slice(1), ...Object(await json(request)) };
   seen.push(one);
-  const [status, text] = reply(one);
+  const [status, text, headers] = reply(one);
   if (status === 0) response.destroy();
-  else response.writeHead(status, { connection: 'close' }).end(text);
+  else response.writeHead(status, { connection: 'close', ...headers }).end(text);
 });
 beforeAll(() => once(server.listen(0, '127.0.0.1'), 'listening'));
 afterAll(() => once(server.close(), 'close'));
@@ -112,6 +126,26 @@ test.each([
   expect(await outcomeOf(operation, status, text)).toMatch(outcome);
   const sent = seen.map(({ node, workload, f, value }) => [node, `${workload} ${f} ${JSON.stringify(value)}`]);
   expect(sent).toEqual([[operation.includes('n2') ? 'n2' : 'n1', operation]]);
+});
+
+test.each([
+  ['{{address}}', undefined, 'n1'],
+  ['{{addresses}}', undefined, undefined],
+  ['{{addresses}}', 'n3', 'n3'],
+  ['{{address}}', 'n2:80', 'n2'],
+  ['{{address}}', 'n4', 'mistake'],
+])('a client program with %s and the header Answered-By: %s is answered by %s', async (word, header, expected) => {
+  reply = () => [200, '{}', header ? { 'answered-by': header } : {}];
+  const route: Endpoints['route'] = (from, to, port) =>
+    to === 'client-n1' ? endpoints.route(from, to, port) : endpoints.listen(to, port);
+  const target = load('workloads: [set]', `wrapper: { request: POST /, command: "client {{listen}} ${word}" }`);
+  const client = target.open({ node: 'n1', endpoints: { ...endpoints, route }, timeoutMs, settings: {} });
+  const node = await client.invoke({ f: 'add', value: { element: 1 } }).then(
+    () => client.answeredBy,
+    (error: unknown) => (error instanceof ClientMistake ? 'mistake' : error),
+  );
+  expect(node).toBe(expected);
+  expect(seen).toEqual([{ node: 'n1', workload: 'set', f: 'add', value: { element: 1 }, timeoutMs }]);
 });
 
 describe('the operator', () => {

@@ -10,6 +10,7 @@ import type { NodeId } from '../../../targets/runtime.ts';
 import { UserError } from '../../core/errors.ts';
 import type { DeployRequest } from '../environment.ts';
 import { requireBinaries } from '../executables.ts';
+import { nodesWithClientPrograms, RunningClients } from '../launch/client-programs.ts';
 import { killWithParent } from '../real/child.ts';
 import { cleanUpOnExit, RealCluster } from '../real/cluster.ts';
 import type { Fabric, FabricName, FabricOptions } from '../real/fabric.ts';
@@ -23,6 +24,8 @@ import type { NodeProcesses } from '../real/processes.ts';
 import { programSoftware } from '../real/programs.ts';
 import { RealClock } from '../real/run-clock.ts';
 import { checkedDisks, openConnectionFaults, serviceSoftware } from '../real/services.ts';
+import { addressesOf } from '../real/site.ts';
+import { clientSites } from './client-sites.ts';
 import { chooseClock } from './clock.ts';
 import { chooseDisks, type DiskChoice } from './disk/node-disk.ts';
 import { fabrics } from './fabrics.ts';
@@ -39,8 +42,9 @@ export async function deploy(request: DeployRequest): Promise<RealCluster> {
   let outsidePorts: OutsidePorts | undefined;
   let diskChoice: DiskChoice | undefined;
   const machines = new Map<NodeId, Machine>();
+  const clientMachines = new Map<NodeId, Machine>();
   const release = cleanUpOnExit(entry, () => {
-    for (const machine of machines.values()) machine.killNow();
+    for (const machine of [...machines.values(), ...clientMachines.values()]) machine.killNow();
   });
   const close = async (): Promise<void> => {
     bypasses?.close();
@@ -94,6 +98,7 @@ export async function deploy(request: DeployRequest): Promise<RealCluster> {
       deployment,
       software,
       machines,
+      clientMachines,
       clocks: clockChoice,
       disks: program.kind === 'program' ? { ok: true } : await checkedDisks(diskChoice, deployment),
       connections,
@@ -103,6 +108,13 @@ export async function deploy(request: DeployRequest): Promise<RealCluster> {
     });
     request.beforeStart?.(cluster);
     await software.startAll([...machines.values()], deployment);
+    const served = nodesWithClientPrograms(program, nodes);
+    if (program.kind === 'service' && served.length > 0) {
+      const sites = await clientSites(served, { deployment, cluster, machines: clientMachines });
+      const addresses = addressesOf(nodes, fabric);
+      cluster.clientPrograms = new RunningClients({ service: program, request, clock, addresses, sites });
+      await cluster.clientPrograms.start();
+    }
     return cluster;
   } catch (error) {
     await (cluster === undefined ? close() : cluster.stop());

@@ -510,7 +510,7 @@ const MAX_TRIES = 1_000;
  * outgoing connections, so they stay free until a node starts, and between restarts. The ports do not depend on the
  * seed of the run, so that two runs with the same seed can run at the same time.
  */
-async function freePorts(count: number): Promise<readonly number[]> {
+export async function freePorts(count: number): Promise<readonly number[]> {
   const random = randomOf(freshSeed());
   const found = new Set<number>();
   for (let tries = 0; found.size < count; tries++) {

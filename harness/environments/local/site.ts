@@ -41,18 +41,21 @@ export interface LocalDeployment extends DeploymentBase {
   wrapCommand(command: readonly string[]): readonly string[];
 }
 
+/** `id` is a node, or a client program, which stays in the network of the runner. */
 export function machineSetupOf(deployment: LocalDeployment, id: NodeId): MachineSetup {
   const { request, fabric, clockChoice, diskChoice, crashes, entry, wrapCommand } = deployment;
   const directory = deployment.directory(id);
   mkdirSync(directory, { recursive: true });
   const disk = diskChoice.ok ? diskChoice.disks.get(id) : undefined;
-  const onNode: WrapCommand = (words) => fabric.command(id, wrapCommand(words));
+  const isNode = request.nodes.includes(id);
+  const onNode: WrapCommand = isNode ? (words) => fabric.command(id, wrapCommand(words)) : wrapCommand;
   const services = new ServiceStarter(onNode, directory, disk);
   const mark = `${entry.run}/${id}`;
-  const processes = new NodeProcesses({ mark: `${MARK_VARIABLE}=${mark}`, ...fabric.processCriteria(id) }, (found) =>
+  const criteria = { mark: `${MARK_VARIABLE}=${mark}`, ...(isNode && fabric.processCriteria(id)) };
+  const processes = new NodeProcesses(criteria, (found) =>
     entry.addProcesses(found.map(({ pid, name }) => ({ pid, name: `${id} ${name}` }))),
   );
-  deployment.processes.set(id, processes);
+  if (isNode) deployment.processes.set(id, processes);
   // The files of programs are on their simulated disks.
   const temporary = request.program.kind === 'service' ? entry.createTemporaryFolder() : undefined;
   const marked = (childSetup: ChildSetup): ChildSetup => ({

@@ -15,6 +15,7 @@ import type { NodeId, Runtime } from '../../../targets/runtime.ts';
 import { type Endpoints, membersIn, type NodeStatus } from '../../../targets/target.ts';
 import type { ClientHostParts, Cluster, ClusterReport, DeployRequest, Readiness, RunClock } from '../environment.ts';
 import type { HalfOpenEnd, WhichEnds } from '../half-open.ts';
+import type { RunningClients } from '../launch/client-programs.ts';
 import { setLogsAside } from '../launch/earlier-logs.ts';
 import { ClientEndpoint } from './client-endpoint.ts';
 import { DiskEvents } from './disk-events.ts';
@@ -36,6 +37,8 @@ interface ClusterParts {
   readonly deployment: DeploymentBase;
   readonly software: NodeSoftware;
   readonly machines: ReadonlyMap<NodeId, Machine>;
+  /** Those of the client programs, once they have started. */
+  readonly clientMachines?: ReadonlyMap<NodeId, Machine>;
   /** Whether the clocks of nodes can be set. */
   readonly clocks: { readonly ok: true } | { readonly ok: false; readonly reason: string };
   /** Whether disk faults are possible. */
@@ -58,6 +61,7 @@ export class RealCluster implements Cluster {
   readonly membership: Membership | undefined;
   readonly unavailableFaults: Cluster['unavailableFaults'];
   readonly gate: Cluster['gate'];
+  clientPrograms: RunningClients | undefined;
   readonly #parts: ClusterParts;
   readonly #clients = new Map<NodeId, ClientEndpoint>();
   readonly #events: DiskEvents | undefined;
@@ -89,6 +93,7 @@ export class RealCluster implements Cluster {
       {
         machines,
         clients: this.#clients,
+        clientMachines: parts.clientMachines,
         fabric,
         bypasses,
         event,
@@ -138,7 +143,8 @@ export class RealCluster implements Cluster {
     const { fabric, request } = this.#parts.deployment;
     const clock = new ProcessClock(new NodeCounters());
     const random = request.random.fork(`client/${name}`);
-    const addresses = addressesOf(this.nodes, fabric);
+    const ofNodes = addressesOf(this.nodes, fabric);
+    const addresses = { ...ofNodes, route: this.clientPrograms?.route ?? ofNodes.route };
     const outside = this.#parts.deployment.outsidePorts?.addressesFor(RUNNER, addresses);
     return { ...addresses, ...outside, clock, timers: clock, random };
   }
@@ -226,7 +232,7 @@ export class RealCluster implements Cluster {
       crashes: [...deployment.crashes],
     };
     if (programs.length > 0) return { counts: { ...counts }, ...found, notReached: [UNCHECKED_INVARIANTS] };
-    const limits = clockLimits([...machines.values()]);
+    const limits = clockLimits([...machines.values(), ...(this.#parts.clientMachines?.values() ?? [])]);
     const lacks = Object.entries(this.faults.connection?.lacks ?? {});
     const notReached = [
       ...(limits.notReached ?? []),
@@ -247,8 +253,10 @@ export class RealCluster implements Cluster {
   }
 
   async #stop(): Promise<void> {
-    const { machines, close } = this.#parts;
+    const { machines, clientMachines, close } = this.#parts;
+    this.clientPrograms?.close();
     for (const client of this.#clients.values()) client.release();
+    await Promise.all([...(clientMachines?.values() ?? [])].map((machine) => machine.shutDown()));
     await Promise.all([...machines.values()].map((machine) => machine.shutDown()));
     await Promise.all([...machines.values()].map((machine) => machine.storeLogs()));
     this.#unwatch();

@@ -20,6 +20,8 @@ interface FaultTargets {
   readonly machines: ReadonlyMap<NodeId, Machine>;
   /** Includes released clients: the events that were held back for them still count. */
   readonly clients: ReadonlyMap<NodeId, ClientEndpoint>;
+  /** The processes of those clients that are programs. */
+  readonly clientMachines?: ReadonlyMap<NodeId, Machine> | undefined;
   readonly fabric: ClusterNetwork;
   /** Set if connections can bypass the fabric. */
   readonly bypasses?: BypassWatch | undefined;
@@ -34,7 +36,7 @@ export function realFaults(
   targets: FaultTargets,
   unavailableFaults: { readonly [kind in FaultKind]?: string },
 ): Partial<Faults> {
-  const { machines, clients, event, connections } = targets;
+  const { machines, clients, clientMachines = new Map<NodeId, Machine>(), event, connections } = targets;
   const inTurn: InTurn = event === undefined ? (act) => act : oneAtATime();
   const machine = (id: NodeId): Machine => findMachine(machines, id);
   const stopFirst = stopsTogether();
@@ -59,10 +61,19 @@ export function realFaults(
       start: inTurn((id) => machine(id).start()),
     },
     pause: {
-      pause: inTurn(async (id) => (clients.get(id) ?? machine(id)).pause()),
-      resume: inTurn(async (id) => (clients.get(id) ?? machine(id)).resume()),
+      pause: inTurn(async (id) => {
+        const [isPaused] = await Promise.all([
+          (clients.get(id) ?? machine(id)).pause(),
+          clientMachines.get(id)?.pause(),
+        ]);
+        return isPaused;
+      }),
+      resume: inTurn(async (id) => {
+        const ofProgram = (await clientMachines.get(id)?.resume()) ?? 0;
+        return ofProgram + (await (clients.get(id) ?? machine(id)).resume());
+      }),
     },
-    clock: clockFaults(machines, clients),
+    clock: clockFaults((id) => clientMachines.get(id) ?? (clients.has(id) ? undefined : machine(id)), clients),
     disk: {
       powerFailure,
       loseUnsynced: async (id) => (await powerFailure(id, 'lose')).writes,

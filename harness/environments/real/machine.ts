@@ -492,27 +492,28 @@ export class MachineClock {
 
 type ChangeableClock = Pick<MachineClock, 'bump' | 'drift' | 'strobe' | 'reset'>;
 
+/** A client has a clock in the runner, a node has a machine, and a client program has both. */
 export function clockFaults(
-  machines: ReadonlyMap<NodeId, Machine>,
+  machineOf: (id: NodeId) => Machine | undefined,
   clients: ReadonlyMap<NodeId, { readonly clock: ChangeableClock }>,
 ): ClockFaults {
-  const clock = (id: NodeId): ChangeableClock => {
-    const client = clients.get(id)?.clock;
-    if (client === undefined) findMachine(machines, id).findClocks();
-    const found = client ?? findMachine(machines, id).clock;
-    if (found === undefined) throw new Error(`the clock of ${id} cannot be set`);
-    return found;
+  const change = (id: NodeId, act: (clock: ChangeableClock) => void): void => {
+    const machine = machineOf(id);
+    machine?.findClocks();
+    const clocks = [clients.get(id)?.clock ?? [], machine?.clock ?? []].flat();
+    if (clocks.length === 0) throw new Error(`the clock of ${id} cannot be set`);
+    for (const clock of clocks) act(clock);
   };
   return {
-    bump: async (id, deltaMs) => clock(id).bump(deltaMs),
+    bump: async (id, deltaMs) => change(id, (clock) => clock.bump(deltaMs)),
     async drift(id, ppm) {
-      clock(id).drift(ppm);
-      await machines.get(id)?.drift(ppm);
+      change(id, (clock) => clock.drift(ppm));
+      await machineOf(id)?.drift(ppm);
     },
-    strobe: async (id, deltaMs, periodMs) => clock(id).strobe(deltaMs, periodMs),
+    strobe: async (id, deltaMs, periodMs) => change(id, (clock) => clock.strobe(deltaMs, periodMs)),
     async reset(id) {
-      clock(id).reset();
-      await machines.get(id)?.drift(0);
+      change(id, (clock) => clock.reset());
+      await machineOf(id)?.drift(0);
     },
   };
 }

@@ -24,8 +24,10 @@ export interface Installation {
   readonly prepare?: ServiceProcess | undefined;
 }
 
+export type StartRules = Pick<Supervisor, 'mayStart' | 'mayBeDaemon' | 'hasFinished' | 'read' | 'ended'>;
+
 interface ServiceOptions extends MachineOptions {
-  readonly supervisor: Supervisor;
+  readonly supervisor: StartRules;
   readonly logCopies: LogCopies | undefined;
   readonly onRestart: DeployRequest['onRestart'];
   /** Whether the node belongs to the new cluster. Otherwise it does not run until it joins. */

@@ -9,8 +9,10 @@ import { ClientMistake } from '../../core/errors.ts';
 import { type Json, type JsonObject, objectOf } from '../../core/json.ts';
 import { interned, memoized } from '../../core/memoized.ts';
 import { workloadNamed } from '../../definitions/names.ts';
-import type { Cluster, Isolation, ProgramOrigin } from '../../environments/environment.ts';
+import type { ClientHostParts, Cluster, Isolation, ProgramOrigin } from '../../environments/environment.ts';
+import { clientProgramOf } from '../../environments/launch/client-programs.ts';
 import { longestRttMs, nearestFirst, zoneOf, zonesOf } from '../../environments/zones.ts';
+import { repeatsOnlyBySeed } from '../../plan/plan.ts';
 import type { Test } from '../../plan/test.ts';
 import type { Companion, RecipeHost } from '../../workloads/workload.ts';
 import { contactOf, homeOf } from './contacts.ts';
@@ -61,7 +63,9 @@ function openAtNode(
     timeoutMs: recipe?.timeoutMs(settings) ?? timeoutSeconds * 1000,
     model: (recipe === undefined ? workload : workloadNamed(recipe.on)).model,
   };
+  const machine = cluster.clientPrograms === undefined ? name : clientProgramOf(opening.node);
   const client =
+    cluster.clientPrograms?.open(opening) ??
     cluster.openClient?.(name, opening) ??
     target.open({
       settings,
@@ -74,7 +78,7 @@ function openAtNode(
       zones: zonesOf(plan, cluster.nodes),
     });
   // The connections of a service's client cannot be paused. So a paused client begins and ends no operation.
-  const host = isService(target) && cluster.openClient === undefined ? cluster.hostOf(name) : undefined;
+  const host = isService(target) && cluster.openClient === undefined ? cluster.hostOf(machine) : undefined;
   const isolated: AnyClient = {
     async invoke(invocation) {
       await host?.resumed?.();
@@ -88,13 +92,13 @@ function openAtNode(
     },
     close: () => client.close(),
   };
-  const user = recipe?.open(isolated, hostOf(test, cluster, name)) ?? isolated;
-  const isReal = isService(target) && cluster.openClient === undefined;
+  const user = recipe?.open(isolated, recipeHostOf(test, cluster.hostOf(machine), name)) ?? isolated;
+  const namesAnyNode = isService(target) && (cluster.openClient === undefined || repeatsOnlyBySeed(plan));
   return {
     invoke: (invocation) => user.invoke(invocation),
     get answeredBy() {
-      // Shrinking reads the node of a simulated client as its contact, so another one is left out. The messages show it.
-      return isReal || client.answeredBy === opening.node ? client.answeredBy : movedTo;
+      // Shrinking by a script reads the node of a client as its contact, so another one is left out. The messages show it.
+      return namesAnyNode || client.answeredBy === opening.node ? client.answeredBy : movedTo;
     },
     close() {
       const closing = user.close();
@@ -121,8 +125,7 @@ function endpointsOf(cluster: Cluster, client: NodeId): Endpoints | undefined {
   return { ...endpoints, clock, timers };
 }
 
-function hostOf({ plan }: Test, cluster: Cluster, client: NodeId): RecipeHost {
-  const { clock, timers, random, reached } = cluster.hostOf(client);
+function recipeHostOf({ plan }: Test, { clock, timers, random, reached }: ClientHostParts, client: NodeId): RecipeHost {
   const { settings, bug } = plan;
   return { self: client, clock, timers, random, ...(reached && { reached }), settings, bug: bug ?? undefined };
 }

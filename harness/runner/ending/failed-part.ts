@@ -14,6 +14,9 @@ import type { Watcher } from '../watchers/watcher.ts';
 /** The name of the verdict in real time. In the simulation it is `simulation`. */
 export const OWN_PARTS = 'own-parts';
 
+/** The name of the verdict if the part is a client program. */
+export const CLIENT_PROGRAM = 'client-program';
+
 export class PartWatch {
   #first: FailedPart | undefined;
   /** The gaps that excuse each later failure. */
@@ -84,6 +87,7 @@ export function verdictOnPart({
   part,
   why,
   timeNs,
+  isClient,
   gap,
   remedy,
   afterwards,
@@ -95,12 +99,13 @@ export function verdictOnPart({
     ? ` If the program does without it, put worksWithout: [${worksWithout.join(', ')}] into the target. Otherwise that`
     : ' That';
   const shortfall = remedy === undefined ? 'The simulation fell short' : 'The harness fell short';
-  const because = gap
+  const ofClient = `The client program ${part} failed ${when}: ${why.split('\n', 1)}. What followed says nothing about the cluster: read its log ${part}.log, and correct it.`;
+  const ofHarness = gap
     ? `${shortfall} ${when}: ${why.split('\n', 1)}.${offer} can be the cause of what went wrong afterwards${quote}: ${remedy ?? 'run it with --env local'}.`
     : `A part of the harness failed ${when}, ${part}: ${why.split('\n', 1)}. What followed says nothing about the system: run it again, or with another --env.`;
   return {
     valid: 'unknown',
-    because,
+    because: isClient ? ofClient : ofHarness,
     evidence: {
       part,
       timeNs,

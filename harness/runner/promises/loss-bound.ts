@@ -19,7 +19,7 @@ import { nodeNames } from '../../plan/plan.ts';
 import type { Test } from '../../plan/test.ts';
 import { countsAsWrite } from '../../workloads/workload.ts';
 import { provenAtNs } from '../bug/failure.ts';
-import { OWN_PARTS } from '../ending/failed-part.ts';
+import { CLIENT_PROGRAM, OWN_PARTS } from '../ending/failed-part.ts';
 import { START } from '../result.ts';
 import { READINESS } from '../trials/readiness.ts';
 import { NOT_TRIED } from '../verdict/checklist.ts';
@@ -163,7 +163,7 @@ export class LossBound {
 }
 
 /** No loss excuses a node that does not start again or breaks an invariant, or a run in which the harness has failed. */
-const NEVER_EXCUSED = ['nodes', READINESS, START, 'invariants', 'nemesis', 'simulation', OWN_PARTS];
+const NEVER_EXCUSED = ['nodes', READINESS, START, 'invariants', 'nemesis', 'simulation', OWN_PARTS, CLIENT_PROGRAM];
 
 /** Compares a violation with the promise. Undefined without the promise, or if no power failure lies within the violation. */
 export function withBrokenBound(run: Run, verdict: Verdict, history: readonly Op[]): Verdict | undefined {

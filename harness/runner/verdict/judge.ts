@@ -48,7 +48,7 @@ import { hasEpisodes, nodeNames } from '../../plan/plan.ts';
 import type { Test } from '../../plan/test.ts';
 import { failuresByTime, findingOf, needsFinalReads, provenAtNs } from '../bug/failure.ts';
 import { clientsFindLeader, contactOf, homeOf } from '../clients/contacts.ts';
-import { OWN_PARTS, verdictOnPart } from '../ending/failed-part.ts';
+import { CLIENT_PROGRAM, OWN_PARTS, verdictOnPart } from '../ending/failed-part.ts';
 import { punctual } from '../ending/overtime.ts';
 import { demandedNemeses } from '../faults/impossible.ts';
 import { demandedKeys } from '../phases/final-check.ts';
@@ -288,7 +288,8 @@ function firstBreakdown({ plan }: Test, report: ClusterReport): { timeNs: number
   const undecided = undecidedVerdicts(report);
   if (undecided !== undefined) return { timeNs: -Infinity, verdicts: undecided };
   if (failedPart !== undefined && failedPart.timeNs <= (stormNs ?? Infinity)) {
-    const name = kindOfRun(plan).hasVirtualTime ? 'simulation' : OWN_PARTS;
+    const ofHarness = kindOfRun(plan).hasVirtualTime ? 'simulation' : OWN_PARTS;
+    const name = failedPart.isClient ? CLIENT_PROGRAM : ofHarness;
     return { timeNs: failedPart.timeNs, verdicts: { [name]: verdictOnPart(failedPart) } };
   }
   return stormNs === undefined ? undefined : { timeNs: stormNs, verdicts: { simulation: verdictOnStorm(stormNs) } };

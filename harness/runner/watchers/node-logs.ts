@@ -73,6 +73,8 @@ interface NodeLogsOptions {
   /** A line with one of these texts reaches the situation that `situationOfLog` names. */
   readonly watchedLogs?: readonly string[] | undefined;
   readonly keepsLastLines?: boolean;
+  /** The defects that client programs log are not those of the system. */
+  readonly clients?: { readonly names: readonly string[]; onDefect(name: string, line: string): void };
 }
 
 export const situationOfLog = (text: string): string => `logged: ${text}`;
@@ -83,6 +85,7 @@ export class NodeLogs implements Watcher {
   readonly #allowed: readonly RegExp[];
   readonly #reached: (situation: string) => void;
   readonly #watchedLogs: readonly string[];
+  readonly #clients: NodeLogsOptions['clients'];
   readonly #folder: string | undefined;
   readonly #temporary: string | undefined;
   readonly #defects = new Findings();
@@ -103,7 +106,9 @@ export class NodeLogs implements Watcher {
     reached,
     watchedLogs = [],
     keepsLastLines,
+    clients,
   }: NodeLogsOptions) {
+    this.#clients = clients;
     this.#lastLines = keepsLastLines ? new Map() : undefined;
     this.#watchedLogs = watchedLogs;
     this.#folder = stored;
@@ -131,7 +136,8 @@ export class NodeLogs implements Watcher {
     this.#lastLines?.set(node, [...(this.#lastLines.get(node) ?? []).slice(1 - LAST_LINES.kept), line]);
     const pattern = this.#forbidden.find((one) => one.test(line));
     if (pattern === undefined || this.#allowed.some((one) => one.test(line))) return;
-    this.#defects.add({ node, message: line.trim(), invariant: pattern.source }, timeNs);
+    if (this.#clients?.names.includes(node)) this.#clients.onDefect(node, line.trim());
+    else this.#defects.add({ node, message: line.trim(), invariant: pattern.source }, timeNs);
   }
 
   #countError(node: NodeId, line: string): void {

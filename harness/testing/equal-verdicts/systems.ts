@@ -53,6 +53,19 @@ createServer(async (request, response) => {
   response.end('{}');
 }).listen(Number(PORT), HOST);
 `,
+  'client.mjs': `import { createServer } from 'node:http';
+import { json } from 'node:stream/consumers';
+const { FLAW, HOST, PORT, ADDRESS } = process.env;
+let count = 0;
+createServer(async (request, response) => {
+  const { f, value, timeoutMs } = await json(request);
+  if (++count === 30 && FLAW === 'dies') throw new Error('out of order');
+  const write = f === 'write' && { method: 'PUT', body: JSON.stringify(value.value) };
+  await fetch('http://' + ADDRESS + '/' + value.key, { ...write, signal: AbortSignal.timeout(timeoutMs) })
+    .then((answer) => answer.text())
+    .then((text) => response.end(write ? '{}' : '{"value":' + (text || null) + '}'), () => response.writeHead(500).end());
+}).listen(Number(PORT), HOST);
+`,
   'api.mjs': `import { createServer } from 'node:http';
 import pg from 'pg';
 const db = new pg.Pool({ connectionString: process.env.DATABASE_URL, keepAlive: true }).on('error', () => {});
@@ -175,6 +188,20 @@ const registers = (flaw: string) => ({
     operations: {
       read: { request: 'GET /{{key}}', absent: 404 },
       write: { request: 'PUT /{{key}}', body: '{{value}}' },
+    },
+  },
+});
+
+const behindClientProgram = (flaw: string, ofClient = 'none') => ({
+  seconds: 1,
+  flags: ['--env', 'local'],
+  data: {
+    ...server(flaw),
+    workloads: ['rw-register'],
+    wrapper: {
+      command: 'node {{folder}}/client.mjs',
+      environment: { FLAW: ofClient, HOST: '{{listen.host}}', PORT: '{{listen.port}}', ADDRESS: '{{address}}' },
+      request: 'POST /invoke',
     },
   },
 });
@@ -512,6 +539,9 @@ export const SYSTEMS: readonly System[] = [
   { name: 'wrapper', ...wrapped('none', true) },
   { name: 'wrapper-that-must-not-repeat', fails: 'total-queue', ...wrapped('none', false) },
   { name: 'wrapper-that-keeps-refused-values', fails: 'total-queue', ...wrapped('refuses', true) },
+  { name: 'client-program', ...behindClientProgram('none') },
+  { name: 'client-program-whose-server-forgets', fails: 'linearizable', ...behindClientProgram('forgets') },
+  { name: 'client-program-that-dies', isUnknown: true, ...behindClientProgram('none', 'dies') },
   { name: 'protocol', ...notebook('held', 'writes') },
   { name: 'protocol-that-forgets', fails: 'linearizable', ...notebook("f === 'read' ? null : held", 'writes') },
   { name: 'protocol-whose-count-falls', fails: 'invariants', ...notebook('held', 'writes % 8') },

@@ -102,7 +102,8 @@ const way = (name: string, { setting = {}, run = test, fits }: Parts): Way => ({
 });
 
 const isServer = ({ data }: System): boolean => data.local !== undefined;
-const keepsRegisters = ({ data }: System): boolean => String(Object(data.local).command).endsWith('registers.mjs');
+const keepsRegisters = ({ data }: System): boolean =>
+  data.operations !== undefined && String(Object(data.local).command).endsWith('registers.mjs');
 /** It has the same flaws as registers.mjs. */
 const IN_PYTHON = {
   fields: { local: { command: ['python3', '-IS', join(import.meta.dirname, '../unchanged/registers.py')] } },

@@ -25,6 +25,7 @@ import type { CallTrace, ClientOpening, ClusterReport, DeployRequest, Readiness 
 import { loopbackComplaint, requireBinaries } from '../../executables.ts';
 import { Gate } from '../../gate/gate.ts';
 import type { HalfOpenEnd, WhichEnds } from '../../half-open.ts';
+import { nodesWithClientPrograms, RunningClients } from '../../launch/client-programs.ts';
 import { pathBeforeSetAside, setLogsAside } from '../../launch/earlier-logs.ts';
 import { type StartControl, Supervisor } from '../../launch/supervisor.ts';
 import { LogPaths } from '../../log-path.ts';
@@ -40,13 +41,14 @@ import { RefusedAddons } from '../process/refused-addons.ts';
 import { RunThreads } from '../process/thread-pool.ts';
 import { RunServers } from '../server/run-servers.ts';
 import { ServerDisks } from '../server/server-disks.ts';
+import { ClientHosts } from './client-hosts.ts';
 import { SimulatedClients } from './clients.ts';
 import { directChecks, type NodeChecks, openClient } from './direct-clients.ts';
 import { FirstStarts } from './first-starts.ts';
 import { HostSystems } from './host-systems.ts';
 import { type Migrated, migratedFor } from './migrations.ts';
 import { serveStandIns } from './outside-hosts.ts';
-import { commandsOn, DIRECTORY, isServiceNode, logPathsOf, SimulatedService } from './service.ts';
+import { commandsOn, contextOf, DIRECTORY, isServiceNode, logPathsOf, SimulatedService } from './service.ts';
 import { NodeRecords, ServiceNodes } from './service-nodes.ts';
 
 const POLL_MS = { ready: 20, status: 500 };
@@ -116,6 +118,7 @@ export class ServiceCluster extends SimCluster {
   readonly inspector: Inspector = { ask: (question) => this.#clientThread.ask(question), close: () => undefined };
   unavailableFaults: { readonly version?: string; readonly twins?: string; readonly file?: string };
   readonly calls: CallTrace | undefined;
+  clientPrograms: RunningClients | undefined;
   readiness?: () => Promise<readonly Readiness[]>;
   readonly #records: NodeRecords | undefined;
   readonly #binaries: RunBinaries | undefined;
@@ -134,6 +137,7 @@ export class ServiceCluster extends SimCluster {
   /** The stored log files that come from simulated disks, each after the name of its node. */
   readonly #simulatedLogs = new Set<string>();
   #serverDisks: ServerDisks | undefined;
+  #clientHosts: ClientHosts | undefined;
   #firstStarts: FirstStarts | undefined;
   #isStopped = false;
   #freshStarts = 0;
@@ -154,6 +158,7 @@ export class ServiceCluster extends SimCluster {
       if (migrated !== undefined) await cluster.#runUntil(migrated.endNs);
       for (const host of cluster.hosts.values()) if (host.hasFinished) host.reportState();
       await cluster.#driveStart(cluster.#start());
+      if (cluster.clientPrograms !== undefined) await cluster.#driveStart(cluster.clientPrograms.start());
       addons.isStarting = false;
       cluster.#spareServers();
       return cluster;
@@ -288,6 +293,7 @@ export class ServiceCluster extends SimCluster {
     this.#unknownHosts = unknownHosts;
     this.#standIns = this.#openStandIns();
     systems.addresses.add(OBSERVER);
+    if (binaries !== undefined) this.#addClientPrograms(binaries);
     const { clock, hosts } = this;
     const logs = program.kind === 'service' ? logPathsOf(program) : undefined;
     const own = { clock, hosts, logs, systems, service, clients: () => this.#clientThread, checks: () => this.#checks };
@@ -310,6 +316,17 @@ export class ServiceCluster extends SimCluster {
       healNemesis: (name, failed) => clients.healNemesis(name, failed),
     };
     if (serviceNodes !== undefined) this.#offer(serviceNodes);
+  }
+
+  #addClientPrograms(binaries: RunBinaries): void {
+    const [request, systems, { nodes, clock }] = [this.#request, this.#systems, this];
+    const served = nodesWithClientPrograms(request.program, nodes);
+    if (served.length === 0) return;
+    const hosts = new ClientHosts({ nodes, systems, binaries, addClient: (...client) => this.addClient(...client) });
+    const sites = served.map((node) => hosts.add(node));
+    const addresses = contextOf(OBSERVER, { nodes, addresses: systems.addresses });
+    this.#clientHosts = hosts;
+    this.clientPrograms = new RunningClients({ service: serviceIn(request), request, clock, addresses, sites });
   }
 
   #offer(nodes: ServiceNodes): void {
@@ -518,10 +535,11 @@ export class ServiceCluster extends SimCluster {
   override async stop(): Promise<void> {
     if (this.#isStopped) return;
     this.#isStopped = true;
+    this.clientPrograms?.close();
     this.#keepLogs();
     this.#folders.erase();
     await super.stop();
-    await Promise.all([this.#service.stop(), this.#clientThread.end()]);
+    await Promise.all([this.#service.stop(), this.#clientThread.end(), this.#clientHosts?.end()]);
   }
 
   hasReportedLines(node: NodeId, path: string): boolean {

@@ -1,0 +1,85 @@
+/** A client program in Python, in the simulation and as a real process: which faults reach it, and whose its failures are. */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, test } from 'vitest';
+import type { Op } from '../../../histories/op.ts';
+import { root } from '../built.ts';
+import { Sandbox } from '../cli.ts';
+import { reasonWithoutPython } from '../unchanged/machine.ts';
+
+const sandbox = new Sandbox();
+const TARGET = join(root, 'harness/testing/client-programs/target.yaml');
+const stored = (name: string): string => readFileSync(sandbox.path('store/latest', name), 'utf8');
+const history = (): readonly Op[] =>
+  stored('history.jsonl')
+    .trim()
+    .split('\n')
+    .map((line) => JSON.parse(line) as Op);
+const logOf = (...names: readonly string[]): string => names.map((name) => stored(`nodes/${name}.log`)).join('');
+const CLIENTS = ['client-n1', 'client-n2'];
+
+describe.skipIf(reasonWithoutPython()).for(['sim', 'local --fabric proxy'])('with --env %s', (env) => {
+  const line = (words: string, { nodes = 2, seconds = 2, interval = 0.5 } = {}): string =>
+    `test --target ${TARGET} --env ${env} --nodes ${nodes} --rate 20 --time-limit ${seconds} --nemesis-interval ${interval} --seed 1 ${words}`;
+
+  test('faults of nodes spare it, and it carries the operator', async () => {
+    const { result } = await sandbox.json(line('--nemesis kill:all,upgrade,operator', { nodes: 3, seconds: 5 }));
+    expect(result.valid).toBe(true);
+    expect(logOf('n1', 'n2', 'n3')).toMatch(/version 2/);
+    expect(logOf('n1', 'n2', 'n3')).toMatch(/takes a snapshot/);
+    for (const name of [...CLIENTS, 'client-n3']) expect(logOf(name).match(/started/g)).toHaveLength(1);
+  });
+
+  test('faults of clients reach it', async () => {
+    const ofNetwork = env === 'sim' ? ',partition:one+clients' : '';
+    const nemeses = `pause:clients,clock:bump-clients,connection:clients${ofNetwork}`;
+    const { result } = await sandbox.json(line(`--nemesis ${nemeses}`, { seconds: 5, interval: 1 }));
+    expect(result.valid).toBe(true);
+    expect(logOf(...CLIENTS)).toMatch(/was paused/);
+    expect(logOf(...CLIENTS)).toMatch(/clock jumped/);
+    expect(result.nemesis['connection:clients']?.bites).toBeGreaterThan(0);
+  });
+
+  test('a node that does not serve again is to blame', async () => {
+    const { result } = await sandbox.json(line('--node-flaw stays-out --nemesis kill:n2 --recovery 3'));
+    expect(result.checkers.liveness?.valid).toBe(false);
+  });
+
+  test('the history has the node that the program names', async () => {
+    expect((await sandbox.run(line('--flaw names-node', { seconds: 1 }))).code).toBe(0);
+    expect(new Set(history().flatMap((op) => (op.type === 'ok' ? [op.node] : [])))).toEqual(new Set(['n1']));
+  });
+
+  test.for([
+    ['crashes', /ended unexpectedly \(exit code 3\).*out of order/],
+    ['drops', /did not answer a request/],
+    ['logs-defect', /logged a defect: .*DATA RACE/],
+    ['hangs', /so it hangs/],
+    ['hangs-once', /so it hangs/],
+  ] as const)('a program that %s makes the run unknown', async ([flaw, why]) => {
+    // The cluster's time for recovery is over before a hang is certain.
+    const { code, result } = await sandbox.json(line(`--flaw ${flaw} --recovery 2 --nemesis kill:n2`));
+    const verdict = result.checkers['client-program'];
+    expect([code, verdict?.valid === 'unknown' && verdict.because]).toEqual([2, expect.stringMatching(why)]);
+    expect((await sandbox.run(`check ${sandbox.path('store/latest')}`)).code).toBe(2);
+  });
+
+  test('a program that ends at once is named', async () => {
+    const { code, err } = await sandbox.run(line('--flaw ends'));
+    expect(code).toBe(254);
+    expect(err).toMatch(/the client program client-n\d did not start: .*exit code 1.*no such driver/s);
+  });
+
+  test.runIf(env === 'sim')('so is one that never listens', async () => {
+    const { code, err } = await sandbox.run(line('--flaw deaf'));
+    expect(code).toBe(254);
+    expect(err).toMatch(/the client program client-n\d did not start: after 30 s it accepts no connection/);
+  });
+
+  test.runIf(env === 'sim')('a seed repeats its calls', async () => {
+    const calls = async () => (await sandbox.json(line('--nemesis pause:clients,partition'))).result.calls;
+    const first = await calls();
+    expect(first?.count).toBeGreaterThan(0);
+    expect(await calls()).toEqual(first);
+  });
+});

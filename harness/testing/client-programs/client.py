@@ -1,0 +1,75 @@
+"""The client program of node.py. FLAW makes it fail in some way, and it logs the pauses and the jumps of its clock."""
+import itertools
+import json
+import os
+import socket
+import sys
+import threading
+import time
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+
+host, port, address = sys.argv[1:]
+flaw = os.environ['FLAW']
+counter = itertools.count()
+
+
+def call(line, seconds):
+    node_host, node_port = address.split(':')
+    with socket.create_connection((node_host, int(node_port)), seconds) as node:
+        node.sendall(line.encode() + b'\n')
+        answer = node.makefile('rb').readline()
+        if not answer.endswith(b'\n'):
+            raise ConnectionError('no answer')
+        return json.loads(answer)
+
+
+class Handler(BaseHTTPRequestHandler):
+    def do_POST(self):
+        op = json.loads(self.rfile.read(int(self.headers['content-length'])))
+        f, value, count = op['f'], op['value'], next(counter)
+        if flaw == 'crashes' and count == 5:
+            sys.stderr.write('out of order\n')
+            os._exit(3)
+        if (flaw == 'hangs' and count >= 5) or (flaw == 'hangs-once' and count == 5):
+            time.sleep(3600)
+        if flaw == 'drops' and count >= 5:
+            return
+        if flaw == 'logs-defect' and count == 5:
+            print('WARNING: DATA RACE', flush=True)
+        try:
+            line = f if f == 'snapshot' else json.dumps([f, value['key'], value.get('value')])
+            result = call(line, op['timeoutMs'] / 1000)
+            status, body = 200, {'value': result} if f == 'read' else {}
+        except ConnectionRefusedError:
+            status, body = 503, 'refused'
+        except OSError as error:
+            status, body = 500, str(error)
+        self.send_response(status)
+        if flaw == 'names-node':
+            self.send_header('Answered-By', os.environ['FIRST'])
+        self.end_headers()
+        self.wfile.write(json.dumps(body).encode())
+
+    def log_message(self, *_):
+        pass
+
+
+def watch_clocks():
+    while True:
+        wall, monotonic = time.time(), time.monotonic()
+        time.sleep(0.1)
+        passed = time.monotonic() - monotonic
+        if passed > 0.3:
+            print('was paused', flush=True)
+        if abs(time.time() - wall - passed) > 0.003:
+            print('clock jumped', flush=True)
+
+
+print('started', flush=True)
+if flaw == 'ends':
+    sys.exit('no such driver')
+if flaw == 'deaf':
+    time.sleep(3600)
+threading.Thread(target=watch_clocks, daemon=True).start()
+ThreadingHTTPServer.request_queue_size = 64
+ThreadingHTTPServer((host, int(port)), Handler).serve_forever()
