@@ -11,6 +11,8 @@ packages_of_full_run() {
   command -v containerd >/dev/null || echo containerd
   # For the examples in lockstep. Go fetches the version of itself that an example names.
   command -v go >/dev/null || echo golang-go
+  # For the example with gRPC.
+  echo protobuf-compiler
   command -v cargo >/dev/null || echo cargo
   command -v mvn >/dev/null || echo maven default-jdk-headless
 }
