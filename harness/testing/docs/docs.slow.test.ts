@@ -56,7 +56,7 @@ describe.skipIf(withoutPostgres)(withoutPostgres ?? 'with PostgreSQL', () => {
 testGeneratedParts([
   ['README.md', ['Stale read', 'Cause', 'loses the write to snapshot.tmp']],
   ['docs/test-a-service.md', ['request: GET /kv/{{key}}', 'Stale read']],
-  ['docs/write-a-wrapper.md', ['request: POST /invoke']],
+  ['docs/write-a-wrapper.md', ['request: POST /invoke', 'bin/client {{listen}}']],
   ['docs/test-a-sql-database.md', ['sqlClient(pg)']],
   ['docs/test-a-library.md', ['python3 -B node.py']],
   ['docs/etcd.md', ['Lost change', 'from revision 57 -> [key-4=319@60']],
