@@ -1,7 +1,7 @@
-# Build the programs first: sh build.sh
 name: grpc-store
 nodes: 3
 ports: 7000
+proto: store.proto
 settings: { mistake: [none, local-fallback] }
 local:
   command: bin/server -listen {{address}} -nodes {{addresses}} -mistake {{settings.mistake}}
