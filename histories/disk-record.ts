@@ -8,6 +8,8 @@ import { isObject, type Json } from '../harness/core/json.ts';
 export type DiskLoss = DiskRecord & {
   /** When the power failure was decided. */
   readonly timeNs: number;
+  /** When it had happened. Missing in the runs of 0.6.0. */
+  readonly doneNs?: number;
   /** The number of kills and power failures among which it was chosen. */
   readonly crashes: number;
   /** The loss and the missing sync, and then remarks. */

@@ -9,7 +9,7 @@ import { hideSecrets } from '../core/secrets.ts';
 import { NS_PER_S, NS_PER_US, secondsToNs } from '../core/time.ts';
 import { tokens } from '../core/tokens.ts';
 import type { TimedSignal } from '../environments/environment.ts';
-import { keyOf } from '../explain/activity/replayed.ts';
+import { Divergence } from '../explain/divergence.ts';
 import type { Targeted } from '../plan/test.ts';
 import { tryRun } from '../runner/run.ts';
 import type { RunOptions } from '../runner/run-options.ts';
@@ -46,7 +46,7 @@ export const replayWithSignal = (signalling: Signalling): Promise<Signalled> =>
     const passTime = (nowNs: number): void => {
       if ([...listeners.values()].every(({ untilNs }) => nowNs > untilNs)) stop.abort();
     };
-    let [differsNs, ops] = [Infinity, 0];
+    const divergence = new Divergence(history);
     const trying = { target, signal: AbortSignal.any([stop.signal, interrupted]) };
     await tryRun(plan, trying, {
       signals: nodes.map((node) => ({ node, name, atNs })),
@@ -57,11 +57,7 @@ export const replayWithSignal = (signalling: Signalling): Promise<Signalled> =>
         state: (timeNs, node, state) => listeners.get(node)?.see(timeNs, state),
       },
       onLog: (node, line) => listeners.get(node)?.read(line),
-      onOp(op) {
-        const stored = history[ops++];
-        if (stored?.time !== op.time || keyOf(stored) !== keyOf(op))
-          differsNs = Math.min(differsNs, op.time, stored?.time ?? Infinity);
-      },
+      onOp: (op) => divergence.op(op),
       onProgress(at) {
         signalling.onProgress?.(at);
         passTime(secondsToNs(at.nowSeconds));
@@ -71,7 +67,7 @@ export const replayWithSignal = (signalling: Signalling): Promise<Signalled> =>
       // The signal has ended a program that was still starting.
       if (!(error instanceof StartFailure) || atNs > (history[0]?.time ?? Infinity)) throw error;
     });
-    differsNs = Math.min(differsNs, history[ops]?.time ?? Infinity);
+    const differsNs = Math.min(divergence.fromNs, divergence.nextNs);
     const printed = [...listeners.values()].map(({ printed: one }) => ({ ...one, lines: one.lines.map(hideSecrets) }));
     return { printed, differsNs: differsNs < atNs ? differsNs : undefined };
   });

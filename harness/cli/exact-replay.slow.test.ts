@@ -70,11 +70,11 @@ describe.skipIf(!canRun)('a failure of an unchanged program', () => {
     const list = (await sandbox.json<object>(`inspect ${path} --node n2`)).result;
     for (const told of [story.steps, report.cause?.steps, list])
       expect(JSON.stringify(told)).toMatch(/is held up.*the first node is silent/);
-    expectRefusal(await sandbox.run(`debug ${path}`), '--signal QUIT');
+    expectRefusal(await sandbox.run(`debug ${path}`), '--stacks');
 
-    const offered = story.next.find(({ kind }) => kind === 'debug')?.command ?? '';
+    expect(story.next.find(({ kind }) => kind === 'debug')?.command).toMatch(/ replay .* --stacks$/);
     const runs = readdirSync(dirname(path));
-    const { code, out } = await sandbox.run(`replay ${path} ${offered.slice(offered.indexOf('--signal'))}`);
+    const { code, out } = await sandbox.run(`replay ${path} --signal QUIT`);
     expect({ code, runs: readdirSync(dirname(path)) }).toEqual({ code: 0, runs });
     expect(out).toMatch(/n2 +printed.*stack of main/s);
     for (const [flags, reason] of [
@@ -83,7 +83,7 @@ describe.skipIf(!canRun)('a failure of an unchanged program', () => {
       ['--signal QUIT --node n7', 'this run has n1, n2'],
       ['--signal QUIT --at 999', 'the end of the run'],
       ['--signal QUIT --exact', 'remove --exact'],
-      ['--at 1', 'add --signal'],
+      ['--at 1', 'add --files'],
     ] as const)
       expectRefusal(await sandbox.run(`replay ${path} ${flags}`), reason);
   });

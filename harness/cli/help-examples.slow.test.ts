@@ -60,6 +60,7 @@ const SETUPS: { readonly [example: string]: Setup } = {
   'check latest': { ...FAILING, ...INVALID },
   'replay latest': { ...FAILING, ...INVALID },
   'replay store/latest/reproduction.json': { ...FAILING, ...INVALID },
+  'replay latest --files --at 0.1': { ...FAILING, flags: '--out files', prints: /Directory/ },
   'accept store/latest/reproduction.json --reason TICKET-12': FAILING,
   'shrink latest': FAILING,
   'shrink latest --checker linearizable': FAILING,

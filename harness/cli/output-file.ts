@@ -59,7 +59,8 @@ export function appendOutput(path: string, text: string, flag: string): void {
 export const temporaryOutput = (name: string, flag: string): string =>
   attempt(join(tmpdir(), name), flag, () => join(mkdtempSync(join(tmpdir(), 'harness-page-')), name));
 
-function attempt<T>(path: string, flag: string, work: () => T): T {
+/** Turns the errors of `work` that a user can repair into one sentence. */
+export function attempt<T>(path: string, flag: string, work: () => T): T {
   try {
     return work();
   } catch (cause) {
@@ -79,6 +80,8 @@ const REASONS: { readonly [code: string]: string | undefined } = {
   ENOSPC: 'the disk is full',
   EDQUOT: 'the disk quota is used up',
   ENAMETOOLONG: 'the name is too long',
+  EEXIST: 'a name exists already',
+  EFBIG: 'a file is too large for this file system',
 };
 
 /** The store that the user named, or the default one. */

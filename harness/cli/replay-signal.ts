@@ -67,7 +67,8 @@ function outcomeText({ state, takenNs, lines }: Printed, whenUp: string): string
 
 function signalIn(values: Values): NodeJS.Signals {
   const given = values.text('signal');
-  if (given === undefined) throw new UserError('--node and --at say where to look: add --signal QUIT or --calls');
+  if (given === undefined)
+    throw new UserError('nothing says what to look at: add --files, --stacks, --calls or --signal');
   const name = `SIG${given.toUpperCase().replace(/^SIG/, '')}`;
   if (Object.hasOwn(constants.signals, name) && name !== 'SIGKILL' && name !== 'SIGSTOP') return name as NodeJS.Signals;
   throw new UserError(

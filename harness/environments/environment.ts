@@ -35,6 +35,7 @@ import type { HalfOpenEnd, WhichEnds } from './half-open.ts';
 import type { OnLogPath } from './log-path.ts';
 import type { EnvironmentOptions, GivenOptions } from './options.ts';
 import type { ServiceRecord } from './service-records.ts';
+import type { CodeAddress, SnapshotRequest } from './snapshot.ts';
 
 /** Where clusters run. It deploys them, and says which faults it offers. */
 export interface Environment {
@@ -137,6 +138,8 @@ export interface DeployRequest extends GivenOptions {
   readonly signals?: readonly TimedSignal[] | undefined;
   /** @internal The run is the same with it and without. */
   readonly listing?: CallListing | undefined;
+  /** @internal Only the simulation takes one. */
+  readonly snapshot?: SnapshotRequest | undefined;
   /** Allows a simulated service to use the threads of ended processes, and is called when it does. */
   readonly onThreadReuse?: (() => void) | undefined;
   /** @internal Whether simulated nodes share the files outside of their directories, and who learns that they need to. */
@@ -521,8 +524,4 @@ export interface Readiness {
   readonly error?: string | undefined;
 }
 
-/** @internal An address in a program or library of this machine. */
-export interface CodeAddress {
-  readonly file: string;
-  readonly address: number;
-}
+export type { CodeAddress };

@@ -90,7 +90,7 @@ export interface Stall {
 
 export interface NextStep {
   /** Set for the steps that a page may replace, move or leave out. */
-  readonly kind?: 'replay' | 'rerun' | 'shrink' | 'debug' | 'other-violation';
+  readonly kind?: 'replay' | 'rerun' | 'shrink' | 'debug' | 'files' | 'other-violation';
   readonly what: string;
   readonly command: string;
 }

@@ -9,6 +9,7 @@ import { levelSentences } from '../../checkers/isolation/index.ts';
 import { beginsFault, isHealing, outcomesIn } from '../../histories/faults.ts';
 import type { OpenedRun } from '../../histories/index.ts';
 import { nodesWithEvents } from '../../histories/runs/node-events.ts';
+import { hasReproduction } from '../../histories/runs/opened-run.ts';
 import { nodesIn } from '../../histories/states.ts';
 import { UserError, warnIfRefused } from '../core/errors.ts';
 import { didYouMean } from '../core/input.ts';
@@ -27,6 +28,7 @@ import { storedStandstill } from './activity/stored.ts';
 import { nodeThatAnswered } from './answers.ts';
 import { attemptsOf } from './attempts.ts';
 import { clusterEventsIn, toldFaults, type Window } from './faults.ts';
+import { filesStep, stacksStep } from './snapshot-step.ts';
 import { stallOf } from './stall.ts';
 import { type RunRecords, readRecords } from './stored-run.ts';
 import {
@@ -74,8 +76,14 @@ export function storyOf(run: OpenedRun, { checker }: StoryOptions = {}): Story {
     behind: chosen?.finding?.behind,
   };
   const calls = verdict === false ? callsIn(results) : undefined;
-  const debugStep = (): NextStep =>
-    kindOfRun(run.plan).replaysBy === 'seed' ? signalStep(run, told, records) : debuggerStep(run, focusNs, culprit);
+  const diskLoss = chosen?.finding?.diskLoss;
+  const closerLooks = (): readonly NextStep[] => {
+    const path = shellPath(run.path);
+    if (kindOfRun(run.plan).replaysBy === 'seed')
+      return [runsJava(run) ? signalStep(run, told, records) : stacksStep(path), filesStep(path, diskLoss)];
+    const files = diskLoss ? [filesStep(hasReproduction(run) ? `${path} --original` : path, diskLoss)] : [];
+    return [debuggerStep(run, focusNs, culprit), ...files];
+  };
   return {
     verdict,
     headline: explanation.headline,
@@ -94,11 +102,11 @@ export function storyOf(run: OpenedRun, { checker }: StoryOptions = {}): Story {
         ? []
         : clusterEventsIn(window, toldFaults(records.history, nodesIn(records.states)), records.states ?? [], focusNs),
     ...(stall && { stall }),
-    ...(chosen?.finding?.diskLoss && { diskLoss: chosen.finding.diskLoss }),
+    ...(diskLoss && { diskLoss }),
     ...(isStandstill(told) && { standstill: storedStandstill(run, told, records) }),
     ...(calls && { exact: printable(`Exact: ${exactText(calls)}.`) }),
     window,
-    next: nextSteps(run, verdict, { others, debugStep }),
+    next: nextSteps(run, verdict, { others, closerLooks }),
     missing: records.missing,
   };
 }
@@ -152,7 +160,7 @@ function recoveryWindow({ history }: RunRecords): Window | undefined {
 function nextSteps(
   run: OpenedRun,
   verdict: Story['verdict'],
-  { others, debugStep }: { others: readonly StoredVerdict[]; debugStep(): NextStep },
+  { others, closerLooks }: { others: readonly StoredVerdict[]; closerLooks(): readonly NextStep[] },
 ): readonly NextStep[] {
   const path = shellPath(run.path);
   const replay = storedReplay(run.results);
@@ -171,7 +179,7 @@ function nextSteps(
     ...(canShrink
       ? [{ kind: 'shrink' as const, what: 'Shrink it to a minimal failing run', command: `${HARNESS} shrink ${path}` }]
       : []),
-    ...(isBad && kindOfRun(run.plan).hasVirtualTime ? [debugStep()] : []),
+    ...(isBad && kindOfRun(run.plan).hasVirtualTime ? closerLooks() : []),
     page,
     ...(verdict === 'none' || verdict === 'unknown'
       ? [{ what: 'Judge the recorded history', command: `${HARNESS} check ${path}` }]
@@ -204,11 +212,15 @@ function debuggerStep(run: OpenedRun, focusNs: number, culprit: WitnessOperation
   };
 }
 
+/** Only Java itself can name its methods. */
+const runsJava = ({ plan }: OpenedRun): boolean =>
+  Object.keys(objectOf(objectOf(plan.madeWith).machine)).some((path) => path.endsWith('/libjvm.so'));
+
 function signalStep(run: OpenedRun, told: Told, { history }: RunRecords): NextStep {
   const { node, atNs } = signalPlaceOf(run, told, history.at(-1)?.time ?? 0);
   return {
     kind: 'debug',
-    what: `Print the stacks of ${node ?? 'all nodes'} just before the violation (Go and Java)`,
+    what: `Print the stacks of ${node ?? 'all nodes'} just before the violation`,
     command: `${HARNESS} replay ${shellPath(run.path)} --signal QUIT --node ${shellWord(node ?? 'all')} --at ${atNs / NS_PER_S}`,
   };
 }
@@ -216,11 +228,16 @@ function signalStep(run: OpenedRun, told: Told, { history }: RunRecords): NextSt
 /** A program needs some time to print its stacks. */
 const BEFORE_END_NS = 20 * NS_PER_MS;
 
-/** A whole millisecond just before the violation, and its node if the run shows it. */
+/** A whole millisecond just before the violation. */
+export function justBefore(told: Told, endNs: number): number {
+  const beforeNs = Math.min(focusOf(told, endNs) ?? endNs, endNs - BEFORE_END_NS) - NS_PER_MS;
+  return Math.max(0, Math.floor(beforeNs / NS_PER_MS) * NS_PER_MS);
+}
+
+/** The same, and the node of the violation if the run shows it. */
 export function signalPlaceOf(run: OpenedRun, told: Told, endNs: number) {
   const culprit = told.witness.find(({ isCulprit }) => isCulprit);
-  const beforeNs = Math.min(focusOf(told, endNs) ?? endNs, endNs - BEFORE_END_NS) - NS_PER_MS;
-  return { node: culprit && nodeOf(culprit, run), atNs: Math.max(0, Math.floor(beforeNs / NS_PER_MS) * NS_PER_MS) };
+  return { node: culprit && nodeOf(culprit, run), atNs: justBefore(told, endNs) };
 }
 
 function nodeOf({ node, process, fromNs, toNs, kind }: WitnessOperation, run: OpenedRun): string | undefined {

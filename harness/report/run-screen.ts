@@ -5,9 +5,12 @@
 
 import { join } from 'node:path';
 import { reportFile } from '../../histories/store.ts';
+import { kindOfRun } from '../core/run-kind.ts';
 import { count, HARNESS, joinNames, printable } from '../core/wording.ts';
 import type { Standstill } from '../explain/activity/activity.ts';
+import { isStandstill } from '../explain/activity/loop.ts';
 import type { Cause } from '../explain/cause/steps.ts';
+import { filesFlags } from '../explain/snapshot-step.ts';
 import { shellPath } from '../explain/story.ts';
 import { racesIn } from '../runner/bug/failure.ts';
 import { notValid, type TestResult } from '../runner/result.ts';
@@ -100,9 +103,27 @@ function optional(part: Parts[number]): Parts[number] {
 }
 
 /** The flags of a short run take the room of several steps. Its folder replays it, too. */
-function replayPart({ replay, run }: TestResult, cause: Cause | undefined, canvas: Canvas): Part {
-  const commands = cause === undefined || run === null ? [replay] : [replay, `${HARNESS} replay ${shellPath(run)}`];
-  return { rank: RANK.tested, forms: commands.map((command) => labelledCommand('Replay', command, canvas)) };
+function replayPart(result: TestResult, cause: Cause | undefined, canvas: Canvas): Part {
+  const [{ replay, run }, look] = [result, closerLookAt(result, cause)];
+  const first = labelledCommand('Replay', replay, canvas);
+  if (run === null || (cause ?? look) === undefined) return { rank: RANK.tested, forms: [first] };
+  const ofFolder = `${HARNESS} replay ${shellPath(run)}`;
+  const short = labelledCommand('Replay', ofFolder, canvas);
+  if (look === undefined) return { rank: RANK.tested, forms: [first, short] };
+  const whole = labelledCommand(look.label, `${ofFolder} ${look.flags}`, canvas);
+  const inOneLine = labelled(look.label, `add ${look.flags} to that command`, canvas);
+  return { rank: RANK.tested, forms: [`${first}\n${whole}`, `${short}\n${inOneLine}`] };
+}
+
+/** Only for the failures whose cause is in the files or in the stacks. */
+function closerLookAt({ plan, checkers }: TestResult, cause: Cause | undefined) {
+  const { hasVirtualTime, hasRealPrograms } = kindOfRun(plan);
+  const [checker, verdict] = notValid(checkers)[0] ?? [];
+  if (!hasVirtualTime || verdict?.valid !== false || plan.inProgram) return undefined;
+  if (cause?.diskLoss) return { label: 'Files', flags: filesFlags(cause.diskLoss) };
+  return hasRealPrograms && isStandstill({ verdict: false, checker })
+    ? { label: 'Stacks', flags: '--stacks' }
+    : undefined;
 }
 
 function problemParts({ valid, checkers }: TestResult, canvas: Canvas): Parts {

@@ -51,6 +51,8 @@ export interface RunOptions {
   readonly signals?: DeployRequest['signals'];
   /** @internal */
   readonly listing?: DeployRequest['listing'];
+  /** @internal */
+  readonly snapshot?: DeployRequest['snapshot'];
   /** @internal Receives each line of a log. Secrets are not hidden. */
   readonly onLog?: DeployRequest['log'];
   /** Limits which checkers judge the run, and how much they may cost. */

@@ -22,11 +22,12 @@ const isStandard = ({ function: name = '', file }: Frame): boolean =>
     ? STANDARD.goPackage.test(goNameOf(name, file))
     : name.startsWith('std::') || (file === undefined ? STANDARD.rustCrate.test(name) : STANDARD.folder.test(file));
 
+export const isOwnFrame = (frame: Frame): boolean => !SYSTEM_LIBRARY.test(frame.program) && !isStandard(frame);
+
 /** Every stack begins in a standard library, and ends in one. These frames are left out if it has others. */
 export function ownFrames(stack: readonly Frame[]): readonly Frame[] {
-  const ofProgram = stack.filter(({ program }) => !SYSTEM_LIBRARY.test(program));
-  const own = ofProgram.filter((frame) => !isStandard(frame));
-  return own.length > 0 ? own : ofProgram;
+  const own = stack.filter(isOwnFrame);
+  return own.length > 0 ? own : stack.filter(({ program }) => !SYSTEM_LIBRARY.test(program));
 }
 
 const RUST_SIGNS: { readonly [code: string]: string } = {

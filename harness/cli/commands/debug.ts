@@ -45,7 +45,7 @@ export const debug: Command = {
     }
     if (kindOfRun(plan).hasRealPrograms) {
       throw new UserError(
-        `${positional} runs unchanged programs, which the debugger of Node.js cannot stop: print their stacks with harness replay RUN --signal QUIT`,
+        `${positional} runs unchanged programs, which the debugger of Node.js cannot stop: print their stacks with harness replay RUN --stacks`,
       );
     }
     const breakpoint = breakpointIn(values, plan);

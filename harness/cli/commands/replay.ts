@@ -53,17 +53,38 @@ import { JOBS_FLAG, jobsOf } from '../shared-flags.ts';
 const MAX_RUNS = 10_000;
 const SEARCHING = 'the exact schedule did not reproduce it; searching near it (--exact skips this)';
 
-const OF_BINARIES = { group: 'Unchanged programs in the simulation:', isConfigurable: false } as const;
-const SIGNAL_FLAGS = {
+const OF_INSTANT = { group: 'One instant of a simulated run:', isConfigurable: false } as const;
+const INSTANT_FLAGS = {
+  files: {
+    ...OF_INSTANT,
+    describe: 'Write out the files of each node, and for unchanged programs also the stacks',
+    isSwitch: true,
+  },
+  stacks: {
+    ...OF_INSTANT,
+    describe: 'Print the stacks of all threads and goroutines of unchanged programs',
+    isSwitch: true,
+  },
+  calls: {
+    ...OF_INSTANT,
+    describe: 'List the system calls of unchanged programs around it, as strace does',
+    isSwitch: true,
+  },
   signal: {
-    ...OF_BINARIES,
-    describe: 'Send this signal, and show what the node prints; with QUIT, Go and Java print their stacks',
+    ...OF_INSTANT,
+    describe: 'Send this signal to unchanged programs, and show what they print; with QUIT, Java prints its stacks',
   },
+  at: { ...OF_INSTANT, describe: 'The second of the run, as the steps print it; default: just before the violation' },
   node: {
-    ...OF_BINARIES,
-    describe: 'The node for --signal or --calls, or "all"; default: the node of the violation, or else all',
+    ...OF_INSTANT,
+    describe: 'One node, or "all"; default: all, but for --signal and --calls the node of the violation',
   },
-  at: { ...OF_BINARIES, describe: 'The second of the run for --signal or --calls; default: just before the violation' },
+  original: {
+    ...OF_INSTANT,
+    describe: 'Take the files from the original run, and not from the shrunk one',
+    isSwitch: true,
+  },
+  out: { ...OF_INSTANT, describe: 'A new or empty folder for the files and stacks; default: a temporary one' },
 } as const;
 
 export const replay: Command = {
@@ -94,12 +115,7 @@ export const replay: Command = {
       isSwitch: true,
       isConfigurable: false,
     },
-    calls: {
-      ...OF_BINARIES,
-      describe: 'List the system calls of a node around the violation, as strace does',
-      isSwitch: true,
-    },
-    ...SIGNAL_FLAGS,
+    ...INSTANT_FLAGS,
     ...JOBS_FLAG,
     ...CAUSE_FLAGS,
     ...CONFIG_FLAGS,
@@ -111,11 +127,14 @@ export const replay: Command = {
   examples: [
     ['latest', 'Repeat the newest run'],
     ['store/latest/reproduction.json', 'Check whether the failure that harness shrink wrote is still there'],
+    ['latest --files --at 0.1', 'Write out the files that the nodes had after 0.1 s'],
   ],
   async run(input, session) {
     const { positionals, values } = input;
+    if (values.isOn('files') || values.isOn('stacks'))
+      return (await import('../replay-snapshot.ts')).replaySnapshot(input, session);
     if (values.isOn('calls')) return (await import('../replay-calls.ts')).replayCalls(input, session);
-    if (Object.keys(SIGNAL_FLAGS).some((flag) => values.has(flag)))
+    if (Object.keys(INSTANT_FLAGS).some((flag) => values.has(flag)))
       return (await import('../replay-signal.ts')).replaySignal(input, session);
     const [first = ''] = positionals;
     const isMany = positionals.length > 1 || (isFolder(first) && !isRun(first, values) && hasRegressions(first));

@@ -11,7 +11,8 @@ import { NS_PER_S, secondsToNs } from '../../core/time.ts';
 import { type Body, type MaelstromWorkload, maelstromWorkloads } from '../../workloads/maelstrom/index.ts';
 import type { ClientOpening, ClusterReport, DeployRequest } from '../environment.ts';
 import { SimCluster } from '../sim/cluster.ts';
-import type { Incarnation } from '../sim/host.ts';
+import type { Host, Incarnation } from '../sim/host.ts';
+import type { DiskFiles } from '../snapshot.ts';
 import { clientOf } from './client.ts';
 import { type Launcher, MaelstromNode, type NodeSurroundings } from './node.ts';
 import type { RealTimeScheduler } from './real-time.ts';
@@ -126,6 +127,10 @@ export class MaelstromCluster extends SimCluster {
       undecided: [...undecided, ...(folders?.undecided ?? [])],
       sparedFile: folders?.sparedFile,
     };
+  }
+
+  protected override filesOf(host: Host): DiskFiles {
+    return this.#machinery.simulated?.folders.withShared(super.filesOf(host)) ?? new Map();
   }
 
   override stop(): Promise<void> {

@@ -8,6 +8,12 @@ export class SparseBuffer {
   /** By their number. All bytes behind `length` are zero. */
   readonly #pages = new Map<number, Uint8Array>();
 
+  static of(bytes: Uint8Array): SparseBuffer {
+    const buffer = new SparseBuffer();
+    buffer.write(0, bytes);
+    return buffer;
+  }
+
   write(position: number, bytes: Uint8Array): void {
     for (let done = 0; done < bytes.length;) {
       const [number, offset] = [Math.floor((position + done) / PAGE), (position + done) % PAGE];

@@ -3,16 +3,16 @@
  * a stored run must repeat its history and its messages, and that of a shrunk run must fail in its way.
  */
 
-import { checksumOf } from '../../../histories/codecs/messages.ts';
 import type { Op, OpenedRun } from '../../../histories/index.ts';
 import { UserError, unlessRefused } from '../../core/errors.ts';
-import { type Json, stringifyJson } from '../../core/json.ts';
+import type { Json } from '../../core/json.ts';
 import { NS_PER_MS, NS_PER_S } from '../../core/time.ts';
 import { tokens } from '../../core/tokens.ts';
 import { nodeNames, type TestPlan } from '../../plan/plan.ts';
 import { tryRun } from '../../runner/run.ts';
 import type { Trying } from '../../runner/run-options.ts';
 import { checkingOnly } from '../../search/search.ts';
+import { Divergence } from '../divergence.ts';
 import { toldVerdicts } from '../stored-verdicts.ts';
 import { explainViolation } from '../story.ts';
 import { instant } from '../telling.ts';
@@ -44,35 +44,26 @@ export const replayOriginal = (run: OpenedRun, told: Told, replay: Replay): Prom
     const toNs = (focusOf(told, history.at(-1)?.time ?? 0) ?? ALL) + AFTER_VIOLATION_NS;
     const wanted = replay.wanted ?? { nodes: nodeNames(plan), toNs, mostEvents: EVENTS_BEFORE_VIOLATION };
     // The bytes of TLS differ between two runs of one seed.
-    const checksums = programOf(replay).kind === 'service' ? undefined : log?.checksums;
-    const stop = new AbortController();
-    let [differsNs, ops] = [ALL, 0];
-    const compare = (timeNs: number, storedNs: number, isSame: boolean): void => {
+    const messages = log && programOf(replay).kind === 'service' ? { sentNs: log.sentNs } : log;
+    const [stop, divergence] = [new AbortController(), new Divergence(history, messages)];
+    const follow = (timeNs: number, compare: () => void): void => {
       if (stop.signal.aborted) return;
-      if (!isSame || timeNs !== storedNs) differsNs = Math.min(timeNs, storedNs);
-      if (differsNs < ALL || timeNs > recorder.toNs + OVERRUN_NS || ops === history.length) stop.abort();
+      compare();
+      if (divergence.fromNs < ALL || timeNs > recorder.toNs + OVERRUN_NS || divergence.nextNs === ALL) stop.abort();
     };
-    const recorder = new ActivityRecorder(wanted, (timeNs, message, _from, _to, bytes) => {
-      const checksum = checksums?.[message];
-      compare(timeNs, log?.sentNs[message] ?? timeNs, checksum === undefined || checksum === checksumOf(bytes));
-    });
-    const onOp = (op: Op): void => {
-      const stored = history[ops++];
-      compare(op.time, stored?.time ?? op.time, stored === undefined || keyOf(stored) === keyOf(op));
-    };
+    const recorder = new ActivityRecorder(wanted, (timeNs, message, _from, _to, bytes) =>
+      follow(timeNs, () => divergence.sent(timeNs, message, bytes)),
+    );
+    const onOp = (op: Op): void => follow(op.time, () => divergence.op(op));
     const ending = AbortSignal.any([stop.signal, ...(signal ? [signal] : [])]);
     await tryRun(plan, { ...replay, signal: ending }, { observer: recorder, onOp });
     if (signal?.aborted) throw new UserError('the replay was interrupted');
-    if (!stop.signal.aborted) differsNs = history[ops]?.time ?? ALL;
+    const differsNs = stop.signal.aborted ? divergence.fromNs : divergence.nextNs;
     if (differsNs < ALL && differsNs <= Math.min(recorder.toNs, replay.wanted ? ALL : toNs - AFTER_VIOLATION_NS))
       throw new UserError(`a replay differs from the stored run from ${instant(differsNs)} on`);
     recorder.toNs = Math.min(recorder.toNs, differsNs - 1);
     return resultOf(replay, { of: 'original', recorder, history, told });
   });
-
-/** Releases describe the same fault with other fields. */
-export const keyOf = ({ process, type, f, value }: Op): string =>
-  stringifyJson([process, type, f, process === 'nemesis' ? null : value]);
 
 /** For the plan of a reproduction or of a bug's file. Throws a UserError if it does not fail. */
 export const replayFailing = (replay: Replay): Promise<Replayed> =>

@@ -5,18 +5,23 @@ import type { OpenedRun } from '../../../histories/index.ts';
 import { hasReproduction, reproductionFile } from '../../../histories/runs/opened-run.ts';
 import { msToNs, NS_PER_S } from '../../core/time.ts';
 import { HARNESS } from '../../core/wording.ts';
+import { filesStep } from '../snapshot-step.ts';
 import { shellPath } from '../story.ts';
 import type { NextStep } from '../story-data.ts';
 import type { Action } from './services/interleaving.ts';
 import type { Cause, Focus, Step } from './steps.ts';
+import { isOfShrunkRun } from './stored-cause.ts';
 
 /** The next steps of a run whose cause is known. They are unchanged if there is no smallest run. */
 export function withDebugStep(
-  next: readonly NextStep[],
+  steps: readonly NextStep[],
   run: Pick<OpenedRun, 'path'>,
   cause: Cause | undefined,
 ): readonly NextStep[] {
-  if (cause === undefined || cause.isReplayed || cause.isRecorded || !hasReproduction(run)) return next;
+  if (cause === undefined || !isOfShrunkRun(cause) || !hasReproduction(run)) return steps;
+  const files = cause.diskLoss ? [filesStep(shellPath(run.path), cause.diskLoss)] : [];
+  const next = steps.flatMap((one) => (one.kind === 'files' ? [] : one.kind === 'debug' ? [one, ...files] : one));
+  if (cause.isReplayed) return next;
   const { step, node, atNs } = firstRequestIn(cause) ?? cause.focus ?? violationIn(cause);
   // With all digits, because the run stops at the first event from then on.
   const seconds = (atNs / NS_PER_S).toFixed(9).replace(/\.?0+$/, '');

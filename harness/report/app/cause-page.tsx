@@ -41,7 +41,7 @@ export function CausePage({ report, cause }: CausePageProps) {
   useArrowKeys(go);
   const { standstill } = report.story;
   const { kind, title, symptom } = headingsOf(cause);
-  const debug = report.story.next.find(({ kind }) => kind === 'debug');
+  const looks = report.story.next.filter(({ kind }) => kind === 'debug' || (kind === 'files' && cause.diskLoss));
   // Statements show a race better than the requests that sent them, so they come first.
   const hasStatements = interleaving?.actions.some(({ statement }) => statement !== undefined) === true;
   const violation = <Violation report={report} cause={cause} />;
@@ -107,12 +107,12 @@ export function CausePage({ report, cause }: CausePageProps) {
         <Nodes cause={cause} step={step} />
         {standstill !== undefined && <Stalled standstill={standstill} />}
         <Command line={replayOf(report)} what="the command that replays the run" label="Copy command" />
-        {debug !== undefined && (
-          <>
-            <p class="muted">{debug.what}:</p>
-            <Command line={debug.command} what="the command that stops there" label="Copy command" />
-          </>
-        )}
+        {looks.map(({ what, command }) => (
+          <div key={what}>
+            <p class="muted">{what}:</p>
+            <Command line={command} what="the command that stops there" label="Copy command" />
+          </div>
+        ))}
       </main>
     </>
   );

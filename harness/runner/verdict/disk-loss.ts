@@ -133,14 +133,15 @@ function diskLossOf(checker: string, finding: Finding, all: readonly Crash[], ru
     isHarmless: isAlone && isHarmless && best.isData,
     others,
   });
-  return { ...chosen, sentences, ...disk };
+  return { ...chosen, doneNs: crash.doneNs, sentences, ...disk };
 }
 
 /** A kill leaves no record of the disk, but one at a write names its file. */
 function interruptedChange(crashes: readonly Crash[]): DiskLoss | undefined {
-  const { cue, decidedNs: timeNs = 0, nodes: [node] = [] } = crashes.findLast((one) => one.cue !== undefined) ?? {};
+  const crash = crashes.findLast((one) => one.cue !== undefined);
+  const { cue, decidedNs: timeNs = 0, doneNs = 0, nodes: [node] = [] } = crash ?? {};
   if (cue === undefined || node === undefined) return undefined;
-  return { timeNs, crashes: crashes.length, sentences: killSentences(timeNs, cue), node, files: [] };
+  return { timeNs, doneNs, crashes: crashes.length, sentences: killSentences(timeNs, cue), node, files: [] };
 }
 
 /** A reproduction with no more crashes probably needs them all. */

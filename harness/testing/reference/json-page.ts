@@ -65,6 +65,8 @@ const REPLAY: Fields = {
   sameCalls: 'For unchanged programs in the simulation: true if the hash of their calls is the stored one',
   signal:
     'With `--signal`, the only field: its `name`, `atSeconds`, `isSameRun`, and the `nodes` with the `lines` that each has printed',
+  snapshot:
+    'With `--files` or `--stacks`, the only field: `atSeconds`, `isShrunkRun`, `isSameRun`, `changed`, `folder`, and the `nodes`. Each has its `state`, the paths `folder`, `outside` and `stacksFile`, the numbers `files` and `bytes`, the grouped `stacks`, and `missingStacks`',
   listedCalls:
     'With `--calls`, the only field: `atSeconds`, `isSameRun`, and the `nodes` with their `file` and `calls`. Each call has `startSeconds`, `endSeconds`, `thread`, `threadName`, `call`, `subject` and `result`',
   changed: 'What has changed since the original run, such as code or versions',

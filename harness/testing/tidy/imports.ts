@@ -257,7 +257,7 @@ const ALLOWED_FILES: readonly RegExp[] = [
   // Loads the bundle that checks files, and looks at their size.
   /^harness\/cli\/check-bundle\.ts$/,
   // Files that a user names on the command line.
-  /^harness\/cli\/(?:campaign-flags|config|etcd-report|history-source|jepsen-run|output-file)\.ts$/,
+  /^harness\/cli\/(?:campaign-flags|config|etcd-report|history-source|jepsen-run|output-file|snapshot-folder)\.ts$/,
   // Writes the example files of `harness init` and starts the test runner.
   /^harness\/cli\/commands\/init\.ts$/,
   // Looks at the folders that a Compose file mounts.

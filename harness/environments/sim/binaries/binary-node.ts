@@ -6,6 +6,7 @@ import type { Timer } from '../../../../targets/runtime.ts';
 import type { Random } from '../../../core/random.ts';
 import { NS_PER_MS, NS_PER_US } from '../../../core/time.ts';
 import type { CallListing } from '../../environment.ts';
+import type { ProcessStacks } from '../../snapshot.ts';
 import type { FileChange } from '../os/file-changes.ts';
 import type { ProcessHost } from '../os/process-host.ts';
 import { CallList } from './call-list.ts';
@@ -19,6 +20,7 @@ import { Objects } from './objects.ts';
 import { type Command, Processes } from './processes.ts';
 import { type Note, textOf } from './protocol.ts';
 import { Internet } from './sockets/internet.ts';
+import { stacksOf } from './stack/threads.ts';
 import type { RunStalls } from './stalls.ts';
 import type { RunWatch, System } from './system.ts';
 import type { RecordedCalls } from './trace.ts';
@@ -92,6 +94,11 @@ export class BinaryNode {
     processes.spawn(id, command, tree.root);
     this.#wake();
     return id;
+  }
+
+  /** They are those at the end of its last turn, which can be ahead by half a millisecond. */
+  stacks(): readonly ProcessStacks[] {
+    return this.#state === 'ended' ? [] : stacksOf(this.system);
   }
 
   /** Resolves when no real process is left. */

@@ -79,6 +79,16 @@ export class Channel {
     }
   }
 
+  /** Asks between two turns. The unsent commands stay unsent, because they decide when the next turn begins. */
+  askAhead<Kind extends keyof Commands>(kind: Kind, values: Commands[Kind]): Note {
+    const [unsent, end] = [this.#out, this.#outEnd];
+    [this.#out, this.#outEnd] = [Buffer.alloc(HEADER_SIZE), 0];
+    this.send(kind, values);
+    const reply = this.until('reply');
+    [this.#out, this.#outEnd] = [unsent, end];
+    return reply;
+  }
+
   /** Resolves when no process of the node is left. */
   async end(): Promise<void> {
     closeSync(this.#commands);

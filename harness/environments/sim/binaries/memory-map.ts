@@ -23,7 +23,7 @@ const LINE = /^(\w+)-(\w+) (\S+) (\w+) \S+ \d+ *(.*)$/gm;
 export function memoryMap(system: System, randomDevice: string): string {
   const regions: Region[] = [];
   const library = realpathSync(randomDevice);
-  for (const { start, end, access, offset: position, path: real } of realRegions(system)) {
+  for (const { start, end, access, offset: position, path: real } of realRegions(realMap(system))) {
     const own = real === STORE ? system.tree.inSlot(Math.floor(position / LIMITS.fileSize)) : undefined;
     const file = own?.path ?? (real === library ? RANDOM_DEVICE : system.paths.shown(real));
     const [path, last] = [end === STACK.end ? '[stack]' : file, regions.at(-1)];
@@ -40,11 +40,14 @@ export function memoryMap(system: System, randomDevice: string): string {
 }
 
 /** The regions of the calling process that show files of this machine, with their real paths. */
-export const mappedFiles = (system: System): readonly Region[] =>
-  realRegions(system).filter(({ path }) => path.startsWith('/') && path !== STORE);
+export const mappedFiles = (system: System): readonly Region[] => mappedFilesIn(realMap(system));
 
-const realRegions = (system: System): readonly Region[] =>
-  [...realMap(system).matchAll(LINE)]
+/** The same for the text of any /proc/PID/maps. */
+export const mappedFilesIn = (map: string): readonly Region[] =>
+  realRegions(map).filter(({ path }) => path.startsWith('/') && path !== STORE);
+
+const realRegions = (map: string): readonly Region[] =>
+  [...map.matchAll(LINE)]
     .map(([, from = '', to = '', access = '', at = '', path = '']) => ({
       start: Number.parseInt(from, 16),
       end: Number.parseInt(to, 16),

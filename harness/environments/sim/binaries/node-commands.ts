@@ -4,6 +4,7 @@ import type { ServiceProcess } from '../../../../targets/target.ts';
 import { userOf } from '../../launch/as-user.ts';
 import { nodeVariables } from '../../launch/node-variables.ts';
 import { OutputTail } from '../../launch/output-tail.ts';
+import type { ProcessStacks } from '../../snapshot.ts';
 import type { BinaryNode } from './binary-node.ts';
 import { PROGRAMS, RANDOM_DEVICE, TEMPORARY } from './host-paths.ts';
 import { SIGNALS } from './linux.ts';
@@ -87,6 +88,10 @@ export class NodeCommands {
       name,
       running.filter((one) => !running.some(({ parent }) => parent === one)),
     );
+  }
+
+  stacks(): readonly ProcessStacks[] {
+    return this.#node.stacks();
   }
 
   end(): Promise<void> {

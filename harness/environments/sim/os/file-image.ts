@@ -1,5 +1,7 @@
 /** Reads the image of the files of a host. */
 import { posix } from 'node:path';
+import type { DiskEntry, DiskFiles } from '../../snapshot.ts';
+import { SparseBuffer } from '../sparse-buffer.ts';
 import type { FileEntry, FileImage } from './file-changes.ts';
 import { REAL_DIRECTORY } from './file-system.ts';
 import { resolveIn, type Tree } from './real-path.ts';
@@ -16,6 +18,34 @@ export function realPathIn<Content>(image: readonly FileEntry<Content>[], path: 
     targetOf: (file) => (file?.type === 'symlink' ? file.target : undefined),
   };
   return resolveIn(tree, path)?.path;
+}
+
+const MODE = { type: 0o170000, ofFile: 0o100000, permissions: 0o777 } as const;
+
+/** Leaves out the real files that show through, and sockets and pipes. */
+export function filesOfImage(image: readonly FileEntry<SparseBuffer | Uint8Array>[], directoryMode = 0o755): DiskFiles {
+  const inodes = new Map(image.map((entry) => [entry.inode, { entry, shown: diskEntryOf(entry, directoryMode) }]));
+  const files = new Map<string, DiskEntry>();
+  const add = (folder: string, directory: (typeof image)[number] | undefined): void => {
+    for (const [name, inode] of directory?.type === 'directory' ? directory.entries : []) {
+      const { entry, shown } = inodes.get(inode) ?? {};
+      if (shown === undefined || name === REAL_DIRECTORY) continue;
+      files.set(`${folder}/${name}`, shown);
+      add(`${folder}/${name}`, entry);
+    }
+  };
+  add('', image[0]);
+  return files;
+}
+
+function diskEntryOf(entry: FileEntry<SparseBuffer | Uint8Array>, directoryMode: number): DiskEntry | undefined {
+  const { type, permissions, modifiedMs } = entry;
+  if (type === 'symlink') return { type, target: entry.target };
+  if (type === 'directory') return { type, mode: (permissions?.mode ?? directoryMode) & MODE.permissions, modifiedMs };
+  const mode = permissions?.mode ?? 0o644;
+  if ((mode & MODE.type || MODE.ofFile) !== MODE.ofFile) return undefined;
+  const content = entry.content instanceof SparseBuffer ? entry.content : SparseBuffer.of(entry.content);
+  return { type, mode: mode & MODE.permissions, modifiedMs, content };
 }
 
 /** The file at this path, or all files in the directory at this path. */

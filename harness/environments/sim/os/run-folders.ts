@@ -5,6 +5,8 @@
  */
 import type { NodeId } from '../../../../targets/runtime.ts';
 import type { DeployRequest } from '../../environment.ts';
+import type { DiskFiles } from '../../snapshot.ts';
+import { filesOfImage } from './file-image.ts';
 import { type FileUse, FileUses, isChange } from './file-uses.ts';
 import { isInTemporaryFolder, SharedDisk } from './shared-disk.ts';
 import { SparedFiles } from './spared-files.ts';
@@ -58,6 +60,12 @@ export class RunFolders {
   disk(clock: () => number): SharedDisk | undefined {
     if (this.areShared) this.#disk ??= new SharedDisk(this.#home, clock);
     return this.#disk;
+  }
+
+  /** Adds the shared files to those of a node. */
+  withShared(own: DiskFiles): DiskFiles {
+    const shared = filesOfImage(this.#disk?.files.sparseImage() ?? []);
+    return new Map([...own, ...shared.entries().filter(([path]) => !`${path}/`.startsWith(`${this.#home}/`))]);
   }
 
   /** `path` is that on this machine. */

@@ -12,11 +12,14 @@ import {
   mkdirSync,
   readdirSync,
   readFileSync,
+  readlinkSync,
   writeFileSync,
 } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { StartFailure } from '../../../core/errors.ts';
 import type { ServerStep } from '../../launch/server-command.ts';
+import { type DiskEntry, type DiskFiles, HOME } from '../../snapshot.ts';
+import { SparseBuffer } from '../sparse-buffer.ts';
 import { cached } from './cache.ts';
 import { Keeper } from './keeper.ts';
 import type { NativePrograms } from './native-programs.ts';
@@ -94,6 +97,25 @@ export class RealDirectory {
     if (entries.some(({ status }) => status.isSymbolicLink())) return undefined;
     if (entries.reduce((sum, { status }) => sum + status.size, 0) > maxBytes) return undefined;
     return entries.map(({ path, status }) => (status.isFile() ? [path, readFileSync(join(this.path, path))] : [path]));
+  }
+
+  /** By the paths that the simulated node has for them. Sockets are left out. */
+  files(): DiskFiles {
+    const [files, byInode] = [new Map<string, DiskEntry>(), new Map<number, DiskEntry>()];
+    const add = (path: string): void => {
+      const real = this.path + path;
+      const status = lstatSync(real);
+      const attributes = { mode: status.mode & 0o777, modifiedMs: status.mtimeMs };
+      const read = (): DiskEntry => ({ type: 'file', ...attributes, content: SparseBuffer.of(readFileSync(real)) });
+      if (status.isFile()) files.set(HOME + path, byInode.getOrInsertComputed(status.ino, read));
+      if (status.isSymbolicLink())
+        files.set(HOME + path, { type: 'symlink', target: readlinkSync(real).replace(this.path, HOME) });
+      if (!status.isDirectory()) return;
+      files.set(HOME + path, { type: 'directory', ...attributes });
+      for (const name of readdirSync(real)) add(`${path}/${name}`);
+    };
+    add('');
+    return files;
   }
 
   restore(saved: SavedDirectory): void {

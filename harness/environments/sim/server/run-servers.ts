@@ -9,6 +9,7 @@ import { FollowedLogs } from '../../followed-logs.ts';
 import type { Gate } from '../../gate/gate.ts';
 import type { ServerStep } from '../../launch/server-command.ts';
 import { copyOf, LogPaths, type OnLogPath } from '../../log-path.ts';
+import type { DiskFiles } from '../../snapshot.ts';
 import type { HostEnvironment, SystemEvent } from '../os/process-host.ts';
 import { type NodeFiles, RealDirectory, type SavedDirectory, templateOf, userFor } from './folders.ts';
 import { Keeper } from './keeper.ts';
@@ -189,6 +190,11 @@ export class RunServers {
       saved.set(home.node, { directory, answers });
     }
     return saved;
+  }
+
+  /** The directories of the node's servers. All their processes wait, so the files are those of one instant. */
+  filesOf(node: NodeId): DiskFiles {
+    return new Map(this.#homes.values().flatMap((home) => (home.node === node ? home.directory.files() : [])));
   }
 
   /** Copies these paths of each server's directory to the folder of its node, and the lines that they have lost. */

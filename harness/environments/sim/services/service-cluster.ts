@@ -30,10 +30,12 @@ import { pathBeforeSetAside, setLogsAside } from '../../launch/earlier-logs.ts';
 import { type StartControl, Supervisor } from '../../launch/supervisor.ts';
 import { LogPaths } from '../../log-path.ts';
 import { StandIns } from '../../outside/stand-ins.ts';
+import type { DiskFiles } from '../../snapshot.ts';
 import type { RunBinaries } from '../binaries/run-binaries.ts';
 import { OBSERVER, SimCluster } from '../cluster.ts';
+import type { Host } from '../host.ts';
 import { isLoopback } from '../os/bindings.ts';
-import { filesBelow, linksBelow, realPathIn } from '../os/file-image.ts';
+import { filesBelow, filesOfImage, linksBelow, realPathIn } from '../os/file-image.ts';
 import { RunFolders } from '../os/run-folders.ts';
 import { SegmentPool } from '../os/tcp-segment.ts';
 import type { RealFiles } from '../process/real-files.ts';
@@ -152,7 +154,12 @@ export class ServiceCluster extends SimCluster {
           ServiceCluster.#create(own, { realFiles }).#migrate(services),
         );
     const addons = new RefusedAddons();
-    const cluster = ServiceCluster.#create(request, { migrated, addons, binaries });
+    // Only the result of the migrations is kept.
+    const snapshot = request.snapshot && {
+      ...request.snapshot,
+      atNs: Math.max(request.snapshot.atNs, migrated?.endNs ?? 0),
+    };
+    const cluster = ServiceCluster.#create({ ...request, snapshot }, { migrated, addons, binaries });
     try {
       // The clocks must not be behind the times in the data.
       if (migrated !== undefined) await cluster.#runUntil(migrated.endNs);
@@ -532,8 +539,15 @@ export class ServiceCluster extends SimCluster {
     };
   }
 
+  protected override filesOf({ id, disk }: Host): DiskFiles {
+    const image = this.#migrated?.files.get(id) ?? disk.fileSystem?.sparseImage() ?? [];
+    const own = filesOfImage(image, serviceIn(this.#request).binaryUserOn?.(id) === undefined ? undefined : 0o700);
+    return this.#folders.withShared(new Map([...own, ...this.#servers.filesOf(id)]));
+  }
+
   override async stop(): Promise<void> {
     if (this.#isStopped) return;
+    this.beforeStop();
     this.#isStopped = true;
     this.clientPrograms?.close();
     this.#keepLogs();

@@ -10,6 +10,7 @@ import { StartFailure } from '../../../core/errors.ts';
 import { type NodeStep, nodeStepsOf, type Step } from '../../launch/node-steps.ts';
 import { nodeVariables } from '../../launch/node-variables.ts';
 import type { ProcessRecord, ServiceRecord } from '../../service-records.ts';
+import { HOME } from '../../snapshot.ts';
 import type { NodeCommands } from '../binaries/node-commands.ts';
 import type { RunBinaries } from '../binaries/run-binaries.ts';
 import type { Host, HostedNode, Incarnation } from '../host.ts';
@@ -27,7 +28,7 @@ import type { NodeProcess, RunServers } from '../server/run-servers.ts';
 import { Installation } from './installation.ts';
 
 /** The working directory of every node. Each node has its own, because each has its own disk. */
-export const DIRECTORY = '/data';
+export const DIRECTORY = HOME;
 
 /** The entries of `logs` as the simulated disk names them: `./app.log` is `app.log`, and `logs/` is `logs`. Those outside of the directory are left out. */
 export const logPathsOf = ({ logs }: Pick<Service, 'logs'>): readonly string[] | undefined =>
@@ -215,6 +216,7 @@ export class SimulatedService {
         status = value;
       },
       commands: () => commands,
+      stacks: () => commands?.stacks() ?? [],
       stopInCode: (stop) => {
         for (const process of running.values()) if (process instanceof SimulatedProcess) process.stop = stop;
       },

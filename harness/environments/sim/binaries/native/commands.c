@@ -116,6 +116,7 @@ static long carry_out(const struct message *command) {
   case DO_POKE: return try_copy((void *)values[0], bytes, command->size) ? 0 : -EFAULT;
   case DO_LIST_DESCRIPTORS: list_descriptors(); break;
   case DO_LIST_THREADS: list_threads(values[0]); break;
+  case DO_LIST_REGISTERS: tell_threads(); break;
   case DO_LIST_CALLS: node->lists_calls = true; break;
   case DO_SLOW_CLOCK: node->has_slow_clock = true; break;
   case DO_LIMIT_DESCRIPTORS: self->process->fd_limit = values[0]; break;

@@ -14,6 +14,7 @@ struct space *new_space(void) {
 void enter_space(struct space *space) {
   struct itimerval watchdog = {{0, WATCHDOG_MS * 1000L}, {0, WATCHDOG_MS * 1000L}};
   own = space;
+  own->real_process = REAL(getpid, 0);
   REAL(setitimer, ITIMER_VIRTUAL, &watchdog);
 }
 

@@ -18,11 +18,18 @@ const ELF = { headerSize: 64, segmentsAt: 32, countAt: 56, segmentSize: 56, addr
 const SEGMENT = { LOAD: 1, UNWIND_INDEX: 0x6474e550 } as const;
 
 /** The innermost comes first. The list ends at code without a file, such as that of a just-in-time compiler. */
-export function callersOf(system: System, regions: readonly Region[], innermost: Registers): readonly CodeAddress[] {
-  const peek = peekIn(system);
+export const callersOf = (system: System, regions: readonly Region[], innermost: Registers): readonly CodeAddress[] =>
+  walk(peekIn(system), regions, innermost, MAX_CALLERS);
+
+export function walk(
+  peek: Peek,
+  regions: readonly Region[],
+  innermost: Registers,
+  most: number,
+): readonly CodeAddress[] {
   const callers: CodeAddress[] = [];
   try {
-    for (let registers = innermost; callers.length < MAX_CALLERS;) {
+    for (let registers = innermost; callers.length < most;) {
       const code = registers.code - 1;
       const region = regions.find(({ start, end, access }) => code >= start && code < end && access.includes('x'));
       const first = regions.findLast(({ path, start, offset }) => path === region?.path && start <= code && !offset);
@@ -45,17 +52,25 @@ export function callersOf(system: System, regions: readonly Region[], innermost:
 
 const MAX_PEEKED = 2 ** 16;
 
-const peekIn =
-  ({ channel }: System): Peek =>
+const peekIn = ({ channel }: System): Peek =>
+  checkedPeek((address, size) => {
+    channel.send('peek', [address, size]);
+    return channel.until('reply').bytes;
+  });
+
+export const checkedPeek =
+  (peek: Peek): Peek =>
   (address, size) => {
     if (!Number.isSafeInteger(address) || address <= 0 || size < 0 || size > MAX_PEEKED)
       throw new RangeError(`${size} bytes at ${address} are not part of a stack or table`);
-    channel.send('peek', [address, size]);
-    return channel.until('reply').bytes;
+    return peek(address, size);
   };
 
 /** `bias` is the distance between the addresses in memory and those in the file. */
-function layoutOf(start: number, peek: Peek): { readonly bias: number; readonly unwindIndex: number | undefined } {
+export function layoutOf(
+  start: number,
+  peek: Peek,
+): { readonly bias: number; readonly unwindIndex: number | undefined } {
   const header = peek(start, ELF.headerSize);
   const length = header.readUInt16LE(ELF.countAt);
   const table = peek(start + readLong(header, ELF.segmentsAt), length * ELF.segmentSize);

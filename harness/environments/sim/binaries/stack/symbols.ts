@@ -1,17 +1,18 @@
 /** Asks the symbolizers of this machine for the functions and lines of addresses. A missing one costs only the names. */
 import { spawnSync } from 'node:child_process';
 import { basename } from 'node:path';
+import { codeOf } from '../../../../../histories/runs/json-file.ts';
 import type { Frame } from '../../../../../histories/runs/stalls.ts';
 import type { CodeAddress } from '../../../environment.ts';
+import { CodeFile } from '../sites/code-file.ts';
+import { GoTable, type Source } from './go-table.ts';
 
-type Source = Pick<Frame, 'function' | 'file' | 'line'>;
 /** For each address: its function, after those that were inlined there. */
 type Sources = readonly (readonly Source[])[];
 
-/** `go tool` compiles its symbolizer at the first use. */
 const TIME_LIMIT_MS = 60_000;
-/** Both would download files otherwise. */
-const OFFLINE = { DEBUGINFOD_URLS: '', GOTOOLCHAIN: 'local' };
+/** The tools would download files otherwise. */
+const OFFLINE = { DEBUGINFOD_URLS: '' };
 
 export function symbolized(stacks: readonly (readonly CodeAddress[])[]): readonly (readonly Frame[])[] {
   const known = new Map<string, readonly Source[] | undefined>();
@@ -41,34 +42,23 @@ function sourcesIn(file: string, all: readonly string[]): Sources {
     .split(/^0x[\da-f]+\n/m)
     .slice(1)
     .map((text) => pairsIn(text).filter((one) => one.function !== undefined && (trustsNames || one.line)));
-  if (sources.flat().some(({ line }) => line) || !sections.some((name) => name.endsWith('.gopclntab'))) return sources;
-  return sourcesOfGo(file, all) ?? sources;
+  if (sources.flat().some(({ line }) => line)) return sources;
+  return sourcesOfGo(file, all)?.map((own, at) => (own.length > 0 ? own : (sources[at] ?? []))) ?? sources;
 }
 
-const INLINED_BY_GO = /(?:^|\/src\/)(?:internal\/)?(?:sync|time)\/(?:atomic\/)?\w+\.go$/;
-const LONGEST_INLINED_BYTES = 64;
-
-/**
- * A stripped Go program still has the table for its own stack traces. For inlined code, the tool names the outer function and
- * the inner line, such as `main.get (mutex.go:63)`. An instruction with the line of the call precedes such code.
- */
+/** A stripped Go program still has the table for its own stack traces. */
 function sourcesOfGo(file: string, addresses: readonly string[]): Sources | undefined {
-  const ask = (some: readonly string[]) =>
-    pairsIn(outputOf(['go', 'tool', 'addr2line', file], `${some.join('\n')}\n`) ?? '');
-  const sources = ask(addresses);
-  if (sources.length === 0) return undefined;
-  const isInlined = ({ file: source = '' }: Source): boolean => INLINED_BY_GO.test(source);
-  const before = (address: string): readonly string[] =>
-    Array.from({ length: LONGEST_INLINED_BYTES }, (_, back) => (Number(address) - back - 1).toString(16));
-  const inlined = addresses.filter((_, at) => isInlined(sources[at] ?? {}));
-  const earlier = inlined.length === 0 ? [] : [...ask(inlined.flatMap(before))];
-  return sources.map((source) => {
-    const near = isInlined(source) ? earlier.splice(0, LONGEST_INLINED_BYTES) : [];
-    return [near.find((one) => one.function === source.function && !isInlined(one)) ?? source];
-  });
+  try {
+    const table = GoTable.of(new CodeFile(file));
+    return table && addresses.map((address) => table.sourcesAt(Number(address)));
+  } catch (error) {
+    // The file is damaged, or gone.
+    if (error instanceof RangeError || codeOf(error) !== undefined) return undefined;
+    throw error;
+  }
 }
 
-/** All three print a line with the function, and one with `FILE:LINE`. Question marks stand for what is unknown. */
+/** Both tools print a line with the function, and one with `FILE:LINE`. Question marks stand for what is unknown. */
 const pairsIn = (text: string): readonly Source[] =>
   [...text.matchAll(/^(.*)\n(.*):(\d+|\?).*\n/gm)].map(([, name = '?', file = '?', line]) => ({
     ...(!name.startsWith('?') && { function: name }),
