@@ -30,6 +30,7 @@ test('the steps tell the lost call with the value, the last one that arrived, an
   expect(
     textsOf(
       call(5, 'n1 n2', 'Raft/Append', { value: 11 }),
+      call(8, 'n1 n2', 'Raft/Append reset CANCEL'),
       call(11, 'n1 n2', 'Raft/Beat', { term: 1 }, 'cut'),
       call(12, 'n1 n2', 'Raft/Append', { value: 47 }, 'cut'),
       call(13, 'n1 n3', 'Raft/Append', { value: 47 }, 'cut'),

@@ -48,7 +48,7 @@ export function callSteps(segments: readonly CallSegment[], { fromNs, toNs, node
       sentNs,
       arrivedNs: fate === 'delivered' ? endNs : undefined,
     };
-    return { timeNs, node: from, text: `${start}: ${content}.`, arrows: [arrow] };
+    return { timeNs, node: from, text: `${start}: ${content}.`, arrows: [arrow], isBackground: true };
   };
   const ofClients = segments.filter(({ to }) => !nodes.includes(to));
   const steps = operations.flatMap((attempt, at) => {
@@ -63,20 +63,20 @@ export function callSteps(segments: readonly CallSegment[], { fromNs, toNs, node
   );
   const heard = suspect ? inner.filter(({ fate, endNs }) => fate === 'delivered' && endNs <= toNs) : [];
   const lastOnes = callsIn(heard.toSorted((a, b) => a.endNs - b.endNs).slice(-LAST_SEGMENTS));
-  const last = lastOnes.findLast(hasBody) ?? lastOnes.at(-1);
+  const last = lastOnes.findLast(hasBody);
   if (last) steps.push(stepOf(last, `${last.segment.from} sends to ${last.segment.to}`));
   const dropped = inner.filter(({ sentNs, fate }) => sentNs >= fromNs && (fate === 'cut' || fate === 'loss'));
-  const lost = missedIn(callsIn(dropped), operations);
+  const lostOnes = callsIn(dropped);
+  const missed = missedIn(lostOnes, operations);
+  const lost = missed ?? lostOnes.find(hasBody) ?? lostOnes[0];
   if (lost === undefined) return steps;
   const { from, to, fate } = lost.segment;
-  return [
-    ...steps,
-    stepOf(lost, `${from} sends to ${to}, but ${fate === 'cut' ? 'a partition drops it' : 'it is lost'}`),
-  ];
+  const step = stepOf(lost, `${from} sends to ${to}, but ${fate === 'cut' ? 'a partition drops it' : 'it is lost'}`);
+  return [...steps, { ...step, isBackground: missed === undefined }];
 }
 
-/** Headers, messages and trailers can have segments of their own. */
-const LAST_SEGMENTS = 3;
+/** Headers, trailers and the resets after a partition have segments without a message. */
+const LAST_SEGMENTS = 1_000;
 
 const callsIn = (segments: readonly CallSegment[]): readonly Call[] =>
   segments.flatMap((segment) => segment.calls().map((one) => ({ ...one, segment })));
@@ -89,7 +89,7 @@ function missedIn(calls: readonly Call[], [wrong, ...others]: readonly Attempt[]
       segment.sentNs >= attempt.fromNs && fieldsOf(fields).some(({ value }) => missed.includes(String(value)));
     return calls.find(carries) ?? [];
   });
-  return carrying[0] ?? calls.find(hasBody) ?? calls[0];
+  return carrying[0];
 }
 
 /** Without the key, which many calls have. */

@@ -74,6 +74,12 @@ test('a long list loses its middle, and no field after it', () => {
   expect(linesOf(row, true)[0]?.text).toContain('[0 1 2 3 4 5 6 7 8]');
 });
 
+test('equal messages share a line only if they go to different peers', () => {
+  const entries = ['n2', 'n3', 'n2'].map((peer): Entry => ({ kind: 'out', peer, name: 'beat' }));
+  const lines = linesOf({ steps: [step(0, 'n1', ...entries)], isFolded: false });
+  expect(lines.map(({ label }) => label)).toEqual(['to n2,n3', 'to n2']);
+});
+
 test('reads any value and any bytes', () => {
   const value: { [name: string]: unknown } = { map: new Map([[1, new Set([2n])]]), bytes: new Uint8Array(2) };
   value.self = value;

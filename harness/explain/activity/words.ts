@@ -46,7 +46,8 @@ export function linesOf({ steps, isFolded }: Row, isWhole = false): readonly Lin
   for (const entry of entries.flatMap(byLines)) {
     const [last, mark, text] = [lines.at(-1), markOf(entry), entryText(entry, isWhole)];
     const isBroadcast = entry.kind === 'out' && last?.entry?.kind === 'out' && last.text === text && last.mark === mark;
-    if (isBroadcast) lines[lines.length - 1] = { ...last, label: oneLine(`${last.label},${entry.peer}`) };
+    const isNewPeer = last?.label.split(/[ ,]/).includes(entry.peer ?? '') === false;
+    if (isBroadcast && isNewPeer) lines[lines.length - 1] = { ...last, label: oneLine(`${last.label},${entry.peer}`) };
     else lines.push({ time: last ? '' : time, label: oneLine(labelOf(entry)), mark, text, entry });
   }
   return lines;

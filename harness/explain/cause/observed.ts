@@ -221,7 +221,8 @@ function ofCalls(
   told: readonly Told[],
 ): readonly ObservedStep[] {
   const operations = told.map(({ attempt }) => attempt);
-  return callSteps(calls, { ...span, nodes, suspect, operations }).map((step) => ({ ...step, isBackground: true }));
+  const steps = callSteps(calls, { ...span, nodes, suspect, operations });
+  return steps.map(({ isBackground, ...step }) => ({ ...step, ...(isBackground && { isBackground }) }));
 }
 
 function causeOf(run: Run, chosen: readonly ObservedStep[], seen: Observation, endNs: number): Cause {
