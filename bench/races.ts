@@ -16,7 +16,7 @@ import {
   BEGINNING,
   type Failure,
   type Goal,
-  isPublishedRace,
+  isFinished,
   type Progress,
   passesRepaired,
   search,
@@ -155,11 +155,7 @@ async function run(task: Task): Promise<void> {
 }
 
 function goesOn(task: Task, isForced: boolean): boolean {
-  const { limitSeconds, until } = task.goal;
-  const { seconds, reachedSeconds, isOpen, failures } = savedOf(task);
-  const isDone = until === 'first violation' ? failures.length > 0 : failures.some(isPublishedRace);
-  const wantsMore = isOpen || isForced || until === 'limit' || !isDone;
-  return wantsMore && Math.max(seconds, reachedSeconds) < limitSeconds && !isTimeOver();
+  return !isFinished(savedOf(task), { ...task.goal, ...(isForced && { until: 'limit' }) }) && !isTimeOver();
 }
 
 /** The clock of the row stands still meanwhile. */
@@ -186,11 +182,13 @@ async function examineFailures(task: Task, place: Place): Promise<void> {
 
 function printTable(): void {
   const results = readResults<Saved>(resultsFile);
-  const cells = tasks.flatMap(({ key, row, side, seed, goal }) =>
-    results[key]
-      ? { name: row.name, side, seed, result: results[key], seeksRace: goal.until === 'published race' }
-      : [],
-  );
+  const cells = tasks.flatMap(({ key, row, side, seed, goal, conditions }) => {
+    const saved = results[key];
+    // The title names the builds, but nothing would show that a result is that of another program or other flags.
+    if (saved?.definition !== conditions.definition) return [];
+    const result = { ...saved, isOpen: !isFinished(saved, goal) };
+    return { name: row.name, side, seed, result, seeksRace: goal.until === 'published race' };
+  });
   const builds = new Set(cells.map(({ side, result }) => `${side}: ${result.harness}`));
   console.log(`${[`${cells.length} of ${tasks.length} begun`, ...builds].join('; ')}\n\n${tableOf(cells)}`);
 }

@@ -67,6 +67,15 @@ export interface Goal extends Pick<Row, 'symptom'> {
   readonly until: Until;
 }
 
+/** Whether it has reached this goal, which may be a longer one than that of its search. */
+export function isFinished(
+  { seconds, reachedSeconds, isOpen, failures }: Progress,
+  { limitSeconds, until }: Goal,
+): boolean {
+  const isFound = until === 'first violation' ? failures.length > 0 : failures.some(isPublishedRace);
+  return Math.max(seconds, reachedSeconds) >= limitSeconds || (!isOpen && until !== 'limit' && isFound);
+}
+
 interface Search {
   readonly from: Progress;
   readonly goal: Goal;
@@ -170,9 +179,15 @@ function replayOf(number: number, place: Place): string {
   return found.replay;
 }
 
-/** Go prints the method `Type.name` as `(*Type).name`, or as `(*Type[...]).name`. */
+/**
+ * Only the frames count, because the quoted line may call a function in which the thread is not. Go prints the method
+ * `Type.name` as `(*Type).name`, or as `(*Type[...]).name`.
+ */
 export function namedIn(stall: string, cause: readonly string[]): readonly string[] {
-  const plain = stall.replaceAll(/\[[^\]]*\]/g, '').replaceAll(').', '.');
+  const plain = stall
+    .replace(/ (?:Line \d+ is `|It was overtaken by ).*/s, '')
+    .replaceAll(/\[[^\]]*\]/g, '')
+    .replaceAll(').', '.');
   const words = (plain.match(/[\w.]+(?::\d+)?/g) ?? []).map((word) => `.${word}.`);
   return cause.filter((name) => words.some((word) => word.includes(`.${name}.`)));
 }

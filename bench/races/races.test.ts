@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { ROOT } from '../../harness/testing/tidy/source.ts';
 import { flagsOf } from '../field/campaign.ts';
-import { advanced, BEGINNING, type Failure, type Goal, type NumberedRun, namedIn } from './measure.ts';
+import { advanced, BEGINNING, type Failure, type Goal, isFinished, type NumberedRun, namedIn } from './measure.ts';
 import { causeOf, SETS, subjectOf } from './rows.ts';
 import { tableOf } from './table.ts';
 import { withoutStalls } from './without-stalls.ts';
@@ -34,6 +34,17 @@ test('a campaign passes only at its limit, after which no run counts', () => {
   const results = [open, advanced(open, RUNS, 11, FIRST), advanced(BEGINNING, RUNS, 11, FIRST)];
   const table = tableOf(results.map((result, seed) => ({ name: 'a', side: 'own', seed, result })));
   expect(table).toContain('of 2 finished, 1 passed, 0 failed');
+});
+
+test('a campaign that has passed a short limit is not finished for a longer one', () => {
+  const passed = advanced(advanced(BEGINNING, RUNS.slice(0, 1), 3, FIRST), RUNS, 11, FIRST);
+  expect([10, 30].map((limitSeconds) => isFinished(passed, { ...FIRST, limitSeconds }))).toEqual([true, false]);
+});
+
+test('a function that only the quoted line calls is not named', () => {
+  const stall =
+    'in get (a.go:4), before a lock. Callers: serve (a.go:9). Line 4 is `s.Load(k)`. It was overtaken by put.';
+  expect(namedIn(stall, ['serve', 'Load', 'put'])).toEqual(['serve']);
 });
 
 const MIXED = ['standstill', 'standstill', 'stale-read', 'standstill'].map(
