@@ -34,6 +34,14 @@ test('names a lost update if two clients replaced the same value', async () => {
   expect(other.because).toMatch(/^Lost update: client 4 replaced 5, but 7 had been written/);
 });
 
+test('says why the value of a compare-and-set cannot be read after a write that has overtaken it', async () => {
+  const overtaken: Line<RegisterOps> = ['cas', { from: 5, to: 6 }, { from: 5, to: 6, applied: true }, 2, 9];
+  const result = await refute([write(5, 0), overtaken, write(7, 4), read(6, 10)]);
+  expect(result.because).toBe(
+    'Client 3 read 6, but 7 had been written 5 ns earlier, and the compare-and-set from 5 to 6 could only succeed before that write.',
+  );
+});
+
 test('does not delete a legal write to explain a violation', async () => {
   // Without the second write of 1, the read of 1 would also look stale. Only the read of 5 is wrong.
   const result = await refute([write(1, 0), write(2, 2), write(1, 4), read(1, 6), read(5, 8)]);

@@ -124,13 +124,16 @@ function classified(
 ): (Classified & { readonly culprit: Operation }) | undefined {
   const answered = shown.filter(({ outcome }) => outcome === 'ok').toReversed();
   const suspects = answered.toSorted((a, b) => Number(b.id === blocked) - Number(a.id === blocked));
+  let general: (Classified & { readonly culprit: Operation }) | undefined;
   for (const culprit of suspects.slice(0, MAX_SUSPECTS)) {
     const found = classify({ culprit, all, shown });
     // No client sent the operations that make the initial state, so a headline must not tell of them.
     const isTrue = Object.entries(found?.roles ?? {}).every(([role, one]) => role === 'source' || (one?.id ?? 0) >= 0);
-    if (found !== undefined && isTrue) return { ...found, culprit };
+    if (found === undefined || !isTrue) continue;
+    if (found.kind !== GENERAL_KIND) return { ...found, culprit };
+    general ??= { ...found, culprit };
   }
-  return undefined;
+  return general;
 }
 
 /** Says where a value that nobody wrote may come from. The check of one key sees neither failed writes nor other keys. */

@@ -4,6 +4,7 @@ import type { Json } from '../../../harness/core/json.ts';
 import type { Operation } from '../../../histories/op.ts';
 import { precedes } from '../../../histories/operations.ts';
 import { type RegisterOps, tellsPrevious } from '../../../histories/vocabularies.ts';
+import { GENERAL_KIND } from '../../kinds.ts';
 import { exactSum } from '../../models/counter.ts';
 import { valueSeenBy } from '../../models/registers.ts';
 import { valueText } from '../../models/texts.ts';
@@ -64,7 +65,7 @@ export const register =
         verb: 'written',
         sent: writtenBy,
       });
-    return replacedTwice(sighting) ?? overwritten(sighting) ?? seenReplaced(sighting);
+    return replacedTwice(sighting) ?? overwritten(sighting) ?? seenReplaced(sighting) ?? setTooLate(sighting);
   };
 
 function sawText(culprit: Operation, value: Json): string {
@@ -190,6 +191,32 @@ function replacedTwice({ culprit, all, shown, value, isInitial }: Sighting): Cla
     headline: `Lost update: ${who} replaced ${valueText(value)}${onKey(culprit, 'in key')}, by ${valueText(writtenBy(culprit))} and by ${valueText(writtenBy(other))}.`,
     details: [`The register held ${valueText(value)} only once, so one of them had to be refused.`],
     roles: { source: sources[0], 'other-update': other },
+    value,
+  };
+}
+
+/**
+ * The value comes from a compare-and-set, and a write has replaced the value that it compared. Either the write is lost or the
+ * read is stale, so the kind stays the general one.
+ */
+function setTooLate(sighting: Sighting): Classified | undefined {
+  const { culprit, all, value, saw, sources, isInitial } = sighting;
+  const [cas, ...others] = sources;
+  if (cas?.f !== 'cas' || others.length > 0 || isInitial) return undefined;
+  const { from = null } = inputOf(cas);
+  const isAfterCompared = afterAll(all.filter((one) => isSame(writtenBy(one), from) && !precedes(cas, one)));
+  const isOther = (written: Json | undefined): boolean =>
+    written !== undefined && !isSame(written, from) && !isSame(written, value);
+  const write = lastOf(
+    sighting,
+    (one) => one.outcome === 'ok' && isOther(writtenBy(one)) && precedes(one, culprit) && isAfterCompared(one),
+  );
+  if (write === undefined) return undefined;
+  const what = `the compare-and-set from ${valueText(from)} to ${valueText(value)}`;
+  return {
+    kind: GENERAL_KIND,
+    headline: `Client ${culprit.process} ${saw}, but ${newestText(write, culprit)}, and ${what} could only succeed before that write.`,
+    roles: { source: cas, 'newer-write': write },
     value,
   };
 }
