@@ -3,6 +3,7 @@
 import { existsSync, mkdirSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
 import { withStoreError } from '../../histories/runs/json-file.ts';
+import { placesIn } from '../../nemesis/stalls/stall.ts';
 import { warnIfRefused } from '../core/errors.ts';
 import { stringifyJson } from '../core/json.ts';
 import { kindOfRun } from '../core/run-kind.ts';
@@ -104,7 +105,7 @@ export async function storeBug(tracked: TrackedBug, options: FindingsOptions): P
     run: shown?.run ?? null,
     replay:
       shown?.record && !isRace(shown)
-        ? replayOf(shown)
+        ? replayOf(withPlace(shown))
         : path
           ? replayLineOf(near(path))
           : shown
@@ -129,6 +130,12 @@ export async function storeBug(tracked: TrackedBug, options: FindingsOptions): P
 
 const replayOf = ({ plan, run }: Sighting): string =>
   plan.reproduction && run !== null ? replayLineOf(run) : replayLine(plan);
+
+/** The drawn plan has its stalls at all places, and the shrunk one only at the cause. */
+const withPlace = (sighting: Sighting): Sighting =>
+  sighting.seeded && placesIn(sighting.seeded.plan.nemesis).length > 0
+    ? { ...sighting, plan: sighting.seeded.plan }
+    : sighting;
 
 function laterIn({ members }: Group): readonly LaterViolation[] {
   const all = members.flatMap((sighting) => sighting.later.map((failure) => besides(sighting, failure)));

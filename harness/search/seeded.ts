@@ -69,7 +69,7 @@ export async function shrinkSeeded(original: SeededRun, options: SeededOptions):
   if (original.calls?.isExact === false) return search.result;
   if (earlier === undefined || !(await search.fails(earlier))) await search.cutEnd();
   if (search.best === original && !isFresh && !(await search.fails(original.plan))) return undefined;
-  if (!(await search.findsStall())) while (await search.findsShortPlan());
+  if (!(await search.findsStall(original.plan))) while (await search.findsShortPlan());
   if (search.best === original) return search.result;
   await search.verify();
   const isWorse = search.best.calls?.isExact === false && isFresh && original.calls?.isExact === true;
@@ -125,10 +125,11 @@ class SeededSearch {
   }
 
   /** Looks for one place whose stalls are enough. Returns whether the plan has to keep its stalls. */
-  async findsStall(): Promise<boolean> {
+  async findsStall(tested: TestPlan): Promise<boolean> {
     const original = this.best;
     const { plan, checkers } = original;
-    if (placesIn(plan.nemesis).length === 1) return this.#hasStall;
+    // An earlier search has confirmed its place. One that the test itself names has had no control.
+    if (placesIn(plan.nemesis).length === 1 && plan.nemesis !== tested.nemesis) return this.#hasStall;
     const ranked = suspectedStalls(this.#faults, witnessOf(findingOf(checkers, this.#options.failure)));
     const others = plan.nemesis.split(',').filter((entry) => !isStall(entry));
     for (const [tried, trial] of placeTrials(ranked.flatMap(({ event }) => lastingStallIn(event) ?? [])).entries()) {
@@ -159,12 +160,14 @@ class SeededSearch {
     return false;
   }
 
-  /** The first seed has to fail, because most places are innocent. */
+  /** Keeps the shortest of the failing runs. The first seed has to fail, because most places are innocent. */
   async #failsOften(entries: readonly string[], failsWith: FailsWith): Promise<boolean> {
-    for (let [hits, misses] = [0, 0]; hits < STALLS.hits;) {
-      if ((await failsWith(entries, hits + misses)) && this.#hasStall) hits++;
-      else if (hits === 0 || ++misses === STALLS.hits) return false;
+    const hits: SeededRun[] = [];
+    for (let misses = 0; hits.length < STALLS.hits;) {
+      if ((await failsWith(entries, hits.length + misses)) && this.#hasStall) hits.push(this.best);
+      else if (hits.length === 0 || ++misses === STALLS.hits) return false;
     }
+    this.best = hits.reduce((shortest, one) => (one.history.length < shortest.history.length ? one : shortest));
     return true;
   }
 

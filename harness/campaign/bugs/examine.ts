@@ -175,8 +175,14 @@ async function identify({ symptom, proves }: Sighting, plan: ReproductionPlan, t
   };
 }
 
-function shrunkText(sizes: { readonly before: Size; readonly after: Size }): string {
+function shrunkText(sizes: { readonly before: Size; readonly after: Size; readonly plan: TestPlan }): string {
   const [before, after] = [eventsText(sizes.before), eventsText(sizes.after)];
+  // Stalls at one place need other seeds, which may fail later than the original did.
+  if (
+    repeatsOnlyBySeed(sizes.plan) &&
+    (sizes.after.operations > sizes.before.operations || sizes.after.faults > sizes.before.faults)
+  )
+    return `to the nemesis ${sizes.plan.nemesis}, whose run has ${after}`;
   return before === after ? `no, it has ${after}` : `from ${before} to ${after}`;
 }
 

@@ -6,6 +6,7 @@ import { type OpenedRun, openRun, reproductionOf } from '../../../histories/runs
 import { type Frame, readStalls, type Stacks } from '../../../histories/runs/stalls.ts';
 import { isLastingStall, lastingStallIn } from '../../../nemesis/stalls/stall.ts';
 import { unlessRefused } from '../../core/errors.ts';
+import { objectOf } from '../../core/json.ts';
 import { withoutPasswords } from '../../core/passwords.ts';
 import { nsToMs } from '../../core/time.ts';
 import { count, duration, joinNames, printable } from '../../core/wording.ts';
@@ -21,6 +22,8 @@ export interface StalledThreads {
   readonly stacks: Stacks;
   /** The entries of `--nemesis` that shrinking has left. */
   readonly needed: readonly string[];
+  /** The file of a test that was not shrunk has the nemesis of that test, which may name a place, too. */
+  readonly isShrunk: boolean;
 }
 
 /** The one stall that the report of a failure shows. */
@@ -56,10 +59,14 @@ interface Evidence<One extends Fault> {
 
 const MAX_OVERTAKERS = 8;
 
-export const stalledThreadsOf = (run: OpenedRun): StalledThreads => ({
-  stacks: unlessRefused(() => readStalls(run.path)) ?? [],
-  needed: String(unlessRefused(() => reproductionOf(run))?.nemesis).split(','),
-});
+export function stalledThreadsOf(run: OpenedRun): StalledThreads {
+  const { nemesis, finding } = unlessRefused(() => reproductionOf(run)) ?? {};
+  return {
+    stacks: unlessRefused(() => readStalls(run.path)) ?? [],
+    needed: String(nemesis).split(','),
+    isShrunk: Number(objectOf(objectOf(finding).hitRate).runs) > 0,
+  };
+}
 
 /** The likeliest stall at the place that shrinking has confirmed, or else the likeliest of all. */
 export function suspectOf<One extends Fault>(evidence: Evidence<One>): Suspect<One> | undefined {
@@ -74,7 +81,11 @@ export function suspectOf<One extends Fault>(evidence: Evidence<One>): Suspect<O
   const place = own === undefined ? '' : ` ${own.function === undefined ? 'at' : 'in'} ${frameText(own)},`;
   const frames = [own ?? [], callers.filter((frame) => frame.function !== undefined)].flat().slice(0, SHOWN_FRAMES);
   const sentence = `A thread of ${stall.node} stands still${length}${place} ${stall.where}.`;
-  const thread = { sentence, isConfirmed: needed !== undefined, frames: frames.map(shownFrame) };
+  const thread = {
+    sentence,
+    isConfirmed: needed !== undefined && threads?.isShrunk === true,
+    frames: frames.map(shownFrame),
+  };
   return { fault, thread: { ...thread, ...overtakersOf(fault, evidence) } };
 }
 

@@ -26,7 +26,11 @@ async function build(flags: string, source = SOURCE) {
 }
 
 const shrink = async (run: string) =>
-  (await sandbox.json<{ stalledThread: string; file: string; hitRate: HitRate }>(`shrink ${run} --effort 1`)).result;
+  (
+    await sandbox.json<{ stalledThread: string; replay: string; file: string; hitRate: HitRate }>(
+      `shrink ${run} --effort 1`,
+    )
+  ).result;
 
 describe.skipIf(reasonWithoutPython())('a race between two locks', () => {
   test('the test quotes its line, and shrinking confirms it among many stalls', async () => {
@@ -34,12 +38,15 @@ describe.skipIf(reasonWithoutPython())('a race between two locks', () => {
     const { code, out } = await sandbox.run(TEST, { isExplained: true });
     expect(code).toBe(1);
     expect(out).toMatch(/^ {2}> (?:89|79) \| +pthread_mutex_(?:un)?lock\(&log_lock\); \/\* password="\*{3}"/m);
-    const { stalledThread, hitRate } = await shrink(sandbox.path('store/latest'));
+    const { stalledThread, hitRate, replay } = await shrink(sandbox.path('store/latest'));
     expect(stalledThread).toMatch(WINDOW);
     expect(stalledThread).toMatch(
       /Line \d+ is `pthread_mutex_\w+\(&log_lock\);.*`\. It was overtaken by .*(?:write|cas) /,
     );
     expect(hitRate.stalledIn).toContain('compare_and_set');
+    // A test may name any place, so only its own shrinking confirms one.
+    const flags = `${replay.replace(/^.*? test /, 'test ')} --store ${sandbox.path('aimed')}`;
+    expect((await sandbox.run(flags, { isExplained: true })).out).toContain('The likeliest stall');
     if (!hasChromium) return;
 
     expect((await sandbox.run(`report ${sandbox.path('store/latest')}`)).code).toBe(0);
