@@ -5,7 +5,7 @@ PARTS=(suites package processes containers simulation release fuzz)
 # Each part gets all packages, because some tests skip themselves without a program.
 packages_of_full_run() {
   packages_of_merge_check
-  echo zookeeper nats-server g++ nginx openssh-server openssl sudo curl clang-tidy-22 containernetworking-plugins
+  echo zookeeper nats-server g++ libssl-dev nginx openssh-server openssl sudo curl clang-tidy-22 containernetworking-plugins
   # docker.io conflicts with the packages of Docker CE, which GitHub's machines have.
   has_engine || echo docker.io
   command -v containerd >/dev/null || echo containerd

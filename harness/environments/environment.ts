@@ -12,6 +12,7 @@ import type { NodeState, Standstill } from '../../histories/states.ts';
 import type { FirstStartFault } from '../../nemesis/aiming/node-event.ts';
 import type { FaultKind, Faults, LinkEffect, Membership, SimulatedAccess } from '../../nemesis/faults.ts';
 import type { ClusterView } from '../../nemesis/nemesis.ts';
+import type { Breakpoints } from '../../nemesis/stalls/threads.ts';
 import type { Inspector } from '../../targets/api-definition.ts';
 import type { NodeId, Runtime, Timer, Zone } from '../../targets/runtime.ts';
 import type { Settings } from '../../targets/settings.ts';
@@ -118,6 +119,8 @@ export interface DeployRequest extends GivenOptions {
   readonly onStall?: ((callers: readonly CodeAddress[]) => void) | undefined;
   /** @internal Receives each watched place once, with its callers. The look at them changes the run. */
   readonly onPlace?: ((place: number, callers: readonly CodeAddress[]) => void) | undefined;
+  /** @internal The run repeats these without breakpoints. With `none`, it has no stalls at locks. With `each`, it records every trap. */
+  readonly traps?: Traps | 'none' | 'each' | undefined;
   /** Receives the status of a running node, at least whenever it has changed. */
   readonly onStatus?: ((node: NodeId, status: NodeStatus) => void) | undefined;
   /** @internal Nothing waits for a status or times it, so the nodes of a calm cluster need not be asked at each look. */
@@ -202,9 +205,15 @@ export interface ListedCall {
 export interface CallTrace {
   readonly count: number;
   readonly hash: string;
+  readonly breakpoints?: Breakpoints | undefined;
+  /** Undefined if no breakpoint was set. */
+  readonly traps?: Traps | undefined;
   /** A clause such as `at 1.203 s, write of thread 12 on n1 had other data or another result`. Undefined if there is none. */
   firstDifference(replay: CallTrace): string | undefined;
 }
+
+/** @internal The traps at the breakpoints of a run, for each boot of a node. */
+export type Traps = readonly (readonly Uint8Array[])[];
 
 /** Where a run stops under the inspector of Node.js: at the next event of the node, or of any node, from this time on. */
 export interface Breakpoint {

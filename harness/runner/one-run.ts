@@ -10,6 +10,7 @@ import { ProgramMistake, StartFailure, UserError } from '../core/errors.ts';
 import { kindOfRun } from '../core/run-kind.ts';
 import { hideSecretsIn } from '../core/secrets.ts';
 import { storedVariables } from '../core/variables.ts';
+import type { CallTrace } from '../environments/environment.ts';
 import { InterruptedStart } from '../environments/launch/interrupted-start.ts';
 import type { LockstepRun } from '../environments/lockstep/run.ts';
 import { netOf } from '../environments/maelstrom/net.ts';
@@ -45,14 +46,18 @@ export interface RunToReview {
   readonly judged: JudgedRun;
   readonly isStoppedByChecker: boolean;
   readonly lockstep: LockstepRun | undefined;
+  readonly calls: Omit<CallTrace, 'firstDifference'> | undefined;
 }
+
+/** The verdict that counts, or else a reason why the run does not. The store then keeps nothing of it. */
+export type Reviewed<Reason> =
+  { readonly judged: JudgedRun; readonly isExact?: boolean } | { readonly discarded: Reason };
 
 interface Attempt<Reason> {
   readonly plan: TestPlan;
   /** A value of `performance.now()`, from which the duration counts. */
   readonly startedAt: number;
-  /** Returns a reason if the run does not count. The store then keeps nothing of it. */
-  review(run: RunToReview): Promise<Reason | undefined>;
+  review(run: RunToReview): Promise<Reviewed<Reason>>;
 }
 
 type Outcome<Reason> = TestResult | { readonly discarded: Reason };
@@ -85,20 +90,26 @@ async function runAndJudge<Reason>(
     );
     if (versions !== undefined) writer.addVariables(storedVariables(test.target.location));
     if ('start' in recorded) return resultOfStart(recorded.start, { plan, options, writer, startedAt });
-    const { history, report, elapsedMs, mismatches, coverage, takeovers, steps, isOutOfMemory } = recorded;
+    const { history, report, elapsedMs, mismatches, coverage, takeovers, steps, isOutOfMemory, calls } = recorded;
     options.onHistory?.(hiddenHistory(history, nodeNames(plan)));
     // An interrupted run is judged too, so the judge does not get its signal.
     const signal = options.abandon ?? new AbortController().signal;
     const shown = await judgeAndHide(recorded, nodeNames(plan), (run) =>
       judgeRun(test, run.history, run.report, signal, options.judging),
     );
-    const { judged: part, judgedWithSecrets } = shown;
+    const { judgedWithSecrets } = shown;
     options.abandon?.throwIfAborted();
-    const discarded = await review({ judged: part, isStoppedByChecker: recorded.isStoppedByChecker, lockstep });
-    if (discarded !== undefined) {
+    const reviewed = await review({
+      judged: shown.judged,
+      isStoppedByChecker: recorded.isStoppedByChecker,
+      lockstep,
+      calls,
+    });
+    if ('discarded' in reviewed) {
       writer.discard();
-      return { discarded };
+      return reviewed;
     }
+    const { judged: part, isExact } = reviewed;
     const whole = isOutOfMemory ? endedByMemory(part, elapsedMs) : part;
     const mistake = hideSecretsIn(lockstep?.mistake);
     const interrupted = options.signal?.aborted === true;
@@ -140,7 +151,7 @@ async function runAndJudge<Reason>(
         },
       }),
       ...(report.answers && { answers: report.answers }),
-      ...(recorded.calls && { calls: recorded.calls }),
+      ...(calls && { calls: { ...fieldsOf(calls), ...(isExact && { isExact }) } }),
       ...(judgedWithSecrets.length > 0 && { judgedWithSecrets }),
       ...(writer.madeWith && { madeWith: writer.madeWith }),
       plan,
@@ -155,6 +166,12 @@ async function runAndJudge<Reason>(
     writer.close();
   }
 }
+
+const fieldsOf = ({ count, hash, breakpoints }: NonNullable<RunToReview['calls']>) => ({
+  count,
+  hash,
+  ...(breakpoints && { breakpoints }),
+});
 
 /** Makes the one run of a probe, which needs only a verdict and a history. */
 export const probeOf =
@@ -259,7 +276,7 @@ async function runPhases(test: Test, options: LiveOptions, writer: RunWriter) {
   const { history, elapsedMs, mismatches, coverage, takeovers, isOutOfMemory, isStoppedByChecker, calls } = run;
   if (calls !== undefined) options.onCalls?.(calls);
   return {
-    calls: calls && { count: calls.count, hash: calls.hash },
+    calls: calls && { count: calls.count, hash: calls.hash, breakpoints: calls.breakpoints, traps: calls.traps },
     history,
     report,
     elapsedMs,

@@ -8,6 +8,7 @@
  * | failed in lockstep processes that were used before | it runs again in new processes |
  * | had a violation, an error or a doubt in threads that were used before | it runs again in new threads |
  * | failed there with unchanged programs, and not in new threads | a third run shows whether the second one counts |
+ * | failed with breakpoints in unchanged programs | a control without them confirms it, or the run is made without them (`replay/breakpoints.ts`) |
  * | failed with unchanged programs | a replay shows whether it is exact, and leaves the verdict as it is |
  *
  * Before its first run, a target whose users may meet also gets a probe (`clients/mixed-users.ts`).
@@ -17,9 +18,10 @@ import type { Op } from '../../histories/op.ts';
 import { kindOfRun } from '../core/run-kind.ts';
 import { targetOfPlan } from '../definitions/loading/loaded.ts';
 import type { TestPlan } from '../plan/plan.ts';
-import { resolve } from '../plan/test.ts';
+import { resolve, type Test } from '../plan/test.ts';
 import { withMixedUsers } from './clients/mixed-users.ts';
-import { probeOf, type RunToReview, runOnce } from './one-run.ts';
+import { probeOf, type Reviewed, type RunToReview, runOnce } from './one-run.ts';
+import { confirmedWithoutBreakpoints } from './replay/breakpoints.ts';
 import { areSameCalls } from './replay/calls.ts';
 import { runAndCompare } from './replay/exact-run.ts';
 import { optionsOfRepeat } from './replay/lockstep-run.ts';
@@ -49,10 +51,22 @@ async function untilOneCounts(plan: TestPlan, first: LiveOptions): Promise<TestR
     options.abandon?.throwIfAborted();
     const startedAt = performance.now();
     const test = await withMixedUsers(resolve(plan, options.target ?? (await targetOfPlan(plan))), probeOf(options));
-    const outcome = await runOnce(test, options, { plan, startedAt, review: (run) => nextOptions(run, options) });
+    const outcome = await runOnce(test, options, { plan, startedAt, review: (run) => review(test, run, options) });
     if (!('discarded' in outcome)) return outcome;
     options = outcome.discarded;
   }
+}
+
+async function review(test: Test, run: RunToReview, options: LiveOptions): Promise<Reviewed<LiveOptions>> {
+  const discarded = await nextOptions(run, options);
+  if (discarded !== undefined) return { discarded };
+  if (decidesNothing(options) || options.listing || options.signals) return run;
+  return confirmedWithoutBreakpoints(run, options, async (live) => {
+    const attempt = { plan: test.plan, startedAt: performance.now(), review: async (own: RunToReview) => own };
+    const outcome = await runOnce(test, live, attempt);
+    if ('discarded' in outcome) throw new Error('a run without a review was discarded');
+    return outcome;
+  });
 }
 
 /** The options of the run that replaces this one, or undefined if this one counts. */

@@ -69,7 +69,7 @@ export interface RunOptions {
 /** The default of `warn`. */
 export const warnByNode = (text: string): void => process.emitWarning(text);
 
-export interface LiveOptions extends RunOptions, Pick<DeployRequest, 'onThreadReuse' | 'inTurn' | 'folders'> {
+export interface LiveOptions extends RunOptions, Pick<DeployRequest, 'onThreadReuse' | 'inTurn' | 'folders' | 'traps'> {
   /** @internal Asked when the cluster has stopped. If so, the run ends with `NodesHaveMet`, and nothing of it is stored. */
   isReplaced?(): boolean;
   /** @internal Called when the cluster has stopped. */

@@ -21,8 +21,20 @@ export const onlyOf = (places: readonly number[]): number | undefined => (places
 /** The numbers of the places that threads have passed while they were watched, and of those that had a stall. They ascend. */
 export type Places = { readonly reached: readonly number[]; readonly tried: readonly number[] };
 
-/** Begins the clause of a run in which some code got no breakpoints. */
-export const UNTRIED_LOCKS = 'stalls at the locks and atomic instructions of';
+/** The programs and libraries that have run while locks were watched, by the names of their files. */
+export type Breakpoints = {
+  /** Those whose locks had breakpoints. */
+  readonly files: readonly string[];
+  /** Those without breakpoints, each with a clause that says why. */
+  readonly missed: readonly { readonly file: string; readonly because: string }[];
+};
+
+/** For "Not tried". */
+export const missedClauses = (missed: Breakpoints['missed']): readonly string[] =>
+  [...Map.groupBy(missed, ({ because }) => because)].map(
+    ([because, all]) =>
+      `stalls at the locks and atomic instructions of ${all.map(({ file }) => file).join(', ')}, because ${because}`,
+  );
 
 export interface Passage {
   readonly node: NodeId;

@@ -4,7 +4,6 @@
  */
 
 import type { Op } from '../../../histories/op.ts';
-import { UNTRIED_LOCKS } from '../../../nemesis/stalls/threads.ts';
 import { kindOfRun } from '../../core/run-kind.ts';
 import { mayContain } from '../../episodes/serial/race-list.ts';
 import { isComplete } from '../../episodes/verdict.ts';
@@ -13,6 +12,7 @@ import type { Failure, HitRate } from '../../plan/reproduction/reproduction.ts';
 import { failuresOf } from '../../runner/bug/failure.ts';
 import { isSameSymptom, type Symptom, TOLERANCES } from '../../runner/bug/symptom.ts';
 import { OWN_PARTS } from '../../runner/ending/failed-part.ts';
+import { untriedLocksIn } from '../../runner/replay/breakpoints.ts';
 import { areSameCalls, type Calls } from '../../runner/replay/calls.ts';
 import { notValid, type Repeats, type TestResult } from '../../runner/result.ts';
 import { withAnyVictim } from '../../runner/verdict/missed-leader.ts';
@@ -40,7 +40,7 @@ export interface Sought {
   readonly calls?: Calls | undefined;
 }
 
-export interface Replaying extends Omit<NearbyOptions, 'hitRate' | 'isSought'> {
+export interface Replaying extends Omit<NearbyOptions, 'hitRate' | 'isSought' | 'untriedIn'> {
   /** Which violation is the failure. With `own`, the caller sorts the others into bugs, because they may be accepted. */
   readonly symptom: 'any' | 'own';
   /** Tries no other schedules and seeds. */
@@ -101,7 +101,7 @@ export async function replayFailure(sought: Sought, options: Replaying): Promise
   const mayBeOther = symptom === 'own' && repeatsOnlyBySeed(plan) && !provingFailure(result, sought);
   if (failure !== undefined && !mayBeOther) return { ...seen, failure };
   if (failure !== undefined && (isExact || mostHits === 1)) return { ...seen, doubt: HIDDEN };
-  const gap = excused ?? gapIn(result) ?? untriedLocksIn(result);
+  const gap = excused ?? gapIn(result) ?? untriedLocksIn(result, sought);
   if (gap !== undefined) return { ...seen, doubt: gap };
   if (isTimed) return { ...seen, doubt: counts.passed > 0 ? undefined : doubtOf(result, sought) };
   if (isExact) {
@@ -119,15 +119,6 @@ export async function replayFailure(sought: Sought, options: Replaying): Promise
 function excusedFailureIn({ checkers }: TestResult): string | undefined {
   const verdict = checkers[OWN_PARTS];
   return verdict?.valid === 'unknown' && verdict.evidence?.afterwards !== undefined ? verdict.because : undefined;
-}
-
-/** The reasons that lie in this machine: objdump, and errors such as ENOSPC in the cache. */
-const OF_MACHINE = /because objdump|\(E[A-Z]+\)$/;
-
-/** The failure may need a stall at a lock. A program that never gets breakpoints did not have them then, either. */
-function untriedLocksIn({ tested }: TestResult): string | undefined {
-  const clause = tested?.notReached.find((one) => one.startsWith(UNTRIED_LOCKS) && OF_MACHINE.test(one));
-  return clause && `Its run had no ${clause}.`;
 }
 
 async function runOnce(plan: TestPlan, { run, onInvalid }: Replaying): Promise<ExactRun | undefined> {
@@ -173,6 +164,7 @@ async function searchSeeds(sought: Sought, exact: ExactRun, options: Replaying):
   const { passing, ...searched } = await searchOtherSeeds(sought.plan, sought.failure, {
     ...options,
     hitRate: sought.hitRate,
+    untriedIn: (result) => untriedLocksIn(result, sought),
     isSought: (result) => soughtIn(result, sought, options) !== undefined && hits.add(result.seed).size >= mostHits,
   });
   if (searched.found !== undefined && symptom === 'any')

@@ -291,7 +291,10 @@ async function runAgain(
         show(at.runs === 0 ? 'trying all orders of its statements' : 'searching near it', at);
       };
       const { failure, hitRate } = sought;
-      return replayAndStore({ plan, failure, hitRate }, { ...options, target, isExact, onSearch, onRun: onRepeated });
+      return replayAndStore(
+        { plan, failure, hitRate, calls },
+        { ...options, target, isExact, onSearch, onRun: onRepeated },
+      );
     }
     const repeats = { ...options, target, isExact, runs, onRun: onResult };
     const result = await (realFailure === undefined

@@ -2,7 +2,8 @@
  * What a result says about the system calls of unchanged programs. Such a program can read what the simulation does not
  * control, such as the random numbers of the processor. So a failure is exact only if a second run has made the same calls.
  */
-import { boolean, object, optional, text, whole } from '../../../histories/shape.ts';
+import { boolean, listOf, object, optional, text, whole } from '../../../histories/shape.ts';
+import type { Breakpoints } from '../../../nemesis/stalls/threads.ts';
 import { type Json, objectOf } from '../../core/json.ts';
 import { count, number } from '../../core/wording.ts';
 
@@ -16,22 +17,34 @@ export type Calls = {
   readonly isExact?: boolean;
   /** Where the replay first differed, as a clause. */
   readonly difference?: string;
+  /** Missing if the nemesis `stall` has watched no locks. */
+  readonly breakpoints?: Breakpoints;
 };
 
-export const areCalls = object({ count: whole, hash: text, isExact: optional(boolean), difference: optional(text) });
+export const areCalls = object({
+  count: whole,
+  hash: text,
+  isExact: optional(boolean),
+  difference: optional(text),
+  breakpoints: optional(object({ files: listOf(text), missed: listOf(object({ file: text, because: text })) })),
+});
 
 /** The field `calls` of stored results, or of the finding in a file. */
 export function callsIn(holder: Json | undefined): Calls | undefined {
-  const { count, hash, isExact, difference } = objectOf(objectOf(holder).calls);
-  return areCalls({ count, hash, isExact, difference }) ? (objectOf(holder).calls as unknown as Calls) : undefined;
+  const { count, hash, isExact, difference, breakpoints } = objectOf(objectOf(holder).calls);
+  return areCalls({ count, hash, isExact, difference, breakpoints })
+    ? (objectOf(holder).calls as unknown as Calls)
+    : undefined;
 }
 
-export const areSameCalls = (one: Calls, other: Calls): boolean => one.hash === other.hash && one.count === other.count;
+type Hashed = Pick<Calls, 'count' | 'hash'>;
+
+export const areSameCalls = (one: Hashed, other: Hashed): boolean => one.hash === other.hash && one.count === other.count;
 
 export const notExact = (calls: Calls, difference: string): Calls => ({ ...calls, isExact: false, difference });
 
 /** For two runs of which only the hashes are left. */
-export const hashDifference = (first: Calls, second: Calls): string =>
+export const hashDifference = (first: Hashed, second: Hashed): string =>
   first.count === second.count
     ? `two runs made ${count(first.count, 'system calls')} with different data`
     : `one run made ${count(first.count, 'system calls')}, and another one ${number(second.count)}`;

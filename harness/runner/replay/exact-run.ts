@@ -46,6 +46,8 @@ async function compared(
   if (known !== undefined) return notExact(calls, known.difference ?? 'an earlier replay differed');
   const earlier = firstCalls ?? stored;
   if (earlier !== undefined && areSameCalls(earlier, calls)) return { ...calls, isExact: true };
+  // The control of a run with breakpoints was its replay.
+  if (calls.isExact && firstCalls === undefined) return calls;
   // A hash does not say where two runs part.
   const comparison = await replay();
   return firstCalls === undefined

@@ -30,6 +30,8 @@ export interface NearbyOptions extends Trying {
   readonly hitRate?: HitRate | undefined;
   /** Whether an invalid run ends the search. Default: each one does. */
   isSought?(result: TestResult): boolean;
+  /** Why this run could not have shown the failure. */
+  untriedIn?(result: TestResult): string | undefined;
 }
 
 export interface Found {
@@ -135,7 +137,10 @@ export class Tries {
   #count({ plan, result }: Found, part: Part): void {
     const own = result.checkers[this.#failure.checker];
     const item = result.checklist?.find(({ name }) => name === this.#failure.checker);
-    const gap = gapIn(result) ?? (item?.state === 'undecided' && own?.valid === 'unknown' ? own.because : undefined);
+    const gap =
+      gapIn(result) ??
+      this.#options.untriedIn?.(result) ??
+      (item?.state === 'undecided' && own?.valid === 'unknown' ? own.because : undefined);
     if (gap !== undefined) this.doubt ??= `A run with seed ${plan.seed} may still have the failure. ${gap}`;
     if (result.valid !== true) return;
     this.passed++;

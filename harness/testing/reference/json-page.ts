@@ -56,7 +56,7 @@ const CHECK: Fields = {
 };
 
 const CALLS =
-  'For unchanged programs in the simulation: the `count` and `hash` of their system calls, and for a failure `isExact` and the first `difference` of its replay';
+  'For unchanged programs in the simulation: the `count` and `hash` of their system calls, and for a failure `isExact` and the first `difference` of its replay. After stalls at locks, `breakpoints` has the `files` that had some, and those that were `missed`';
 
 const REPLAY: Fields = {
   original: 'The folder of the run that was repeated',

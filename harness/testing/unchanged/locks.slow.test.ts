@@ -3,11 +3,20 @@ import { cpSync, existsSync, globSync, mkdirSync, readFileSync, rmSync, symlinkS
 import { join } from 'node:path';
 import { execa, execaSync } from 'execa';
 import { afterEach, describe, expect, type TestContext, test, vi } from 'vitest';
+import { faultsIn } from '../../../histories/faults.ts';
+import { stallIn } from '../../../nemesis/stalls/stall.ts';
 import { kindOfPlace } from '../../../nemesis/stalls/threads.ts';
+import { findTarget } from '../../definitions/loading/loaded.ts';
+import type { Traps } from '../../environments/environment.ts';
 import { canExecute } from '../../environments/executables.ts';
 import { binariesObstacle, findCompiler } from '../../environments/launch/server-command.ts';
 import { disassemblerObstacle } from '../../environments/sim/binaries/sites/disassembly.ts';
 import { sitesOf } from '../../environments/sim/binaries/sites/sites.ts';
+import { DEFAULTS } from '../../plan/plan.ts';
+import { planOf } from '../../plan/plan-of.ts';
+import { planIn } from '../../plan/stored-plan.ts';
+import { runTest } from '../../runner/run.ts';
+import type { LiveOptions } from '../../runner/run-options.ts';
 import { root } from '../built.ts';
 import { Sandbox, type StoredResult } from '../cli.ts';
 import { reasonToSkip } from '../optional.ts';
@@ -17,12 +26,17 @@ const LOAD = '--env sim --seed 1 --concurrency 8 --key-count 2 --ops-per-key 100
 const C = `${findCompiler()} -std=gnu23 -O2 -pthread`;
 const LIBRARY = `${C} -shared -fPIC -s -Dmain=serve_store -o libstore.so registers.c`;
 const LAUNCHER = `${C} -Wl,-rpath,$ORIGIN -o server launcher.c`;
+const SELF_CHECKS = '-Wl,--wrap=pthread_mutex_lock -o server registers.c self-checks.c';
 const GO = 'go build -o server';
+
+function skipWithout(skip: TestContext['skip'], isPresent: boolean, reason: string): void {
+  skip(reasonToSkip('servers', isPresent ? undefined : reason) !== undefined, reason);
+}
 
 async function build({ skip }: TestContext, ...commands: readonly string[]): Promise<void> {
   cpSync(join(root, 'harness/testing/unchanged/races'), sandbox.path(), { recursive: true });
   for (const [program = '', ...words] of commands.map((command) => command.split(' '))) {
-    skip(!canExecute(program), `${program} is not on the PATH`);
+    skipWithout(skip, canExecute(program), `${program} is not on the PATH`);
     await execa(program, words, { cwd: sandbox.path(), env: { CGO_ENABLED: '0' } });
   }
 }
@@ -47,7 +61,10 @@ describe.skipIf(reasonToSkip('servers', binariesObstacle() ?? disassemblerObstac
     ['Go, stripped and movable', ['early-ack'], [`${GO} -ldflags=-s -buildmode=pie applier.go wire.go`]],
   ] as const)('find the races of %s, and pass its twin', async ([, flaws, commands], context) => {
     await build(context, ...commands);
-    for (const flaw of flaws) expect([flaw, (await run(flaw, 40)).code]).toEqual([flaw, 1]);
+    for (const flaw of flaws) {
+      const { code, result } = await run(flaw, 40);
+      expect([flaw, code, result.calls?.isExact]).toEqual([flaw, 1, true]);
+    }
     const { code, result } = await run('none', 4);
     expect([code, triedLocks(result).length > 2]).toEqual([0, true]);
   });
@@ -92,12 +109,34 @@ describe.skipIf(reasonToSkip('servers', binariesObstacle() ?? disassemblerObstac
     expect(result.tested?.places?.reached).toEqual(expect.arrayContaining(within));
   });
 
+  // 0.6.0 has written the plan, and has given these numbers to the places of fixed-places.c.
+  test.for([
+    [301_832_875, 'before sendto'],
+    [524_558_203, 'after sendto'],
+    [749_033_730, 'before waking'],
+    [694_547_462, 'after waking'],
+  ] as const)('leave the place %i of a stored plan %s', async ([place, where], context) => {
+    await build(context, `${C} -no-pie -Wl,--section-start=.fixed=0x10000000 -o server registers.c fixed-places.c`);
+    const target = await findTarget(sandbox.path('target.yaml'), sandbox.path());
+    const stored = readFileSync(sandbox.path('plan-of-0.6.0.json'), 'utf8').replace(/place=\d+/, `place=${place}`);
+    const stalls = new Set<string>();
+    const { valid } = await runTest(planIn(JSON.parse(stored), 'the plan', target), {
+      store: null,
+      target,
+      onHistory(history) {
+        for (const stall of faultsIn(history).flatMap(({ event }) => stallIn(event) ?? []))
+          stalls.add(`${stall.form} ${stall.place} ${stall.where.slice(0, where.length)}`);
+      },
+    });
+    expect([valid, [...stalls]]).toEqual([true, [`late ${place} ${where}`]]);
+  });
+
   test('are left out of Node.js, which copies its code', () => {
-    expect(sitesOf(process.execPath)).toHaveLength(0);
+    expect(() => sitesOf(process.execPath)).toThrow('it contains Node.js');
   });
 
   test('leave the tables of a static OpenSSL alone', async (context) => {
-    context.skip(!existsSync('/usr/include/openssl/ec.h'), 'libssl-dev is not installed');
+    skipWithout(context.skip, existsSync('/usr/include/openssl/ec.h'), 'libssl-dev is not installed');
     await build(context, `${C} -s -o server registers.c with-openssl.c -l:libcrypto.a`);
     const { code, result } = await run('none', 5);
     expect([code, triedLocks(result).length > 20]).toEqual([0, true]);
@@ -109,11 +148,82 @@ describe.skipIf(reasonToSkip('servers', binariesObstacle() ?? disassemblerObstac
     expect([code, triedLocks(result).length > 2]).toEqual([0, true]);
   });
 
-  test('are left out of a program that reads all its code', async (context) => {
-    await build(context, `${C} -DCHECKSUM -o server registers.c introspection.c`);
-    const { code, result } = await run('none', 2);
+  test.for(['CHECKSUM', 'COPY', 'LATE'])('blame no program that can see them: %s', async (check, context) => {
+    await build(context, `${C} -D${check} ${SELF_CHECKS}`);
+    const { code, result } = await run('none', 3);
     expect([code, triedLocks(result)]).toEqual([0, []]);
-    expect(result.tested?.notReached.join()).toMatch(/instructions of server, because it seems to read its own code/);
+    expect(result.tested?.notReached.join()).toMatch(/instructions of server, because .* seems to read its own code/);
+  });
+
+  test('let no replay pass in a new build that can see them', async (context) => {
+    await build(context, `${C} ${SELF_CHECKS}`);
+    const failed = (await run('split-cas', 20)).result;
+    expect([failed.valid, failed.calls?.isExact]).toEqual([false, true]);
+    await build(context, `${C} -DCHECKSUM ${SELF_CHECKS}`);
+    const { code, out } = await sandbox.run(`replay ${failed.run} --exact`);
+    expect([code, out.replaceAll(/\s+/g, ' ')]).toEqual([2, expect.stringContaining('read its own code')]);
+  });
+
+  test.for([
+    ['C with a mapped file', `${C} -Wl,--wrap=pthread_mutex_unlock -o server registers.c mapped-counter.c`],
+    ['C with tables and patches', `${C} -o server registers.c introspection.c`],
+    ['Go', `${GO} applier.go wire.go`],
+  ] as const)('give the same calls in a control without breakpoints: %s', async ([, command], context) => {
+    await build(context, command);
+    const target = await findTarget(sandbox.path('target.yaml'), sandbox.path());
+    for (const [nemesis, recording] of [['stall:brief', undefined], ['stall:brief', 'each'], ['stall:late+kill+brief', undefined]] as const) {
+      const plan = planOf({ ...DEFAULTS, target, nodes: 1, settings: { flaw: 'none' }, nemesis, timeLimitSeconds: 4, seed: 1 });
+      let traps: Traps | undefined;
+      const options: LiveOptions = { store: null, target, isTrial: true };
+      const first = await runTest(plan, { ...options, traps: recording, onCalls: (calls) => (traps = calls.traps) } as LiveOptions);
+      const control = await runTest(plan, { ...options, traps } as LiveOptions);
+      expect(locksIn(first.tested?.places?.tried)).not.toEqual([]);
+      expect(traps?.flat().length).toBeGreaterThan(0);
+      expect([control.calls, control.tested?.places]).toEqual([first.calls, first.tested?.places]);
+    }
+  });
+
+  test.for([
+    ['never waits', 'ticker', 'never waited', './ticker'],
+    [
+      'is on the disk of its node',
+      'copy',
+      'on the disk of a node',
+      'cp server /data/copy && cd /data && exec ./copy "$@"',
+    ],
+  ] as const)('are named as not tried in a program that %s', async ([, file, because, start], context) => {
+    sandbox.write('ticker.c', 'int main(void) {}');
+    await build(context, `${C} -o server registers.c`, `${C} -o ticker ticker.c`);
+    const ticks =
+      file === 'ticker' ? `(while sleep 0.2; do ${start}; done) &\ncd /data\nexec "$folder/server" "$@"` : start;
+    sandbox.write('start.sh', `folder=$(dirname "$0")\ncd "$folder"\n${ticks}\n`);
+    const target = readFileSync(sandbox.path('target.yaml'), 'utf8');
+    sandbox.write('target.yaml', target.replace('{{folder}}/server', 'sh {{folder}}/start.sh'));
+    const { code, result } = await run('none', 2);
+    expect([code, result.calls?.breakpoints?.missed]).toEqual([
+      0,
+      expect.arrayContaining([{ file, because: expect.stringContaining(because) }]),
+    ]);
+    expect(result.tested?.notReached.join()).toContain(because);
+  });
+
+  test('that a new build lacks let no replay pass, unless the failure has done without them', async (context) => {
+    const bare = '-s -nostdlib -shared';
+    sandbox.write('bare.s', '.text\nret\n.section .note.GNU-stack\n');
+    const withHelper = `-Wl,-rpath,$ORIGIN,--no-as-needed -L. -lbare`;
+    await build(context, `${C} ${bare} -o libbare.so bare.s`, `${C} -o server registers.c ${withHelper}`);
+    const failed = (await run('split-cas', 3)).result;
+    expect([failed.valid, failed.calls?.breakpoints?.missed.map(({ file }) => file)]).toEqual([false, ['libbare.so']]);
+    sandbox.write('repaired.c', readFileSync(sandbox.path('registers.c'), 'utf8').replace('splits ||', ''));
+    await build(context, `${C} -o server repaired.c ${withHelper}`);
+    expect((await sandbox.run(`replay ${failed.run} --exact`)).code).toBe(0);
+    await build(
+      context,
+      `${C} -s -o server registers.c ${withHelper}`,
+      'objcopy --rename-section .eh_frame=.other server',
+    );
+    const { code, out } = await sandbox.run(`replay ${failed.run}`);
+    expect([code, out.replaceAll(/\s+/g, ' ')]).toEqual([2, expect.stringContaining('server, because it has neither')]);
   });
 
   test('come after stat and open on the disk of the node', async (context) => {

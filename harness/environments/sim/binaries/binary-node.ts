@@ -250,6 +250,12 @@ export class BinaryNode {
       case 'spun':
         this.#options.stalls.hasSpun = true;
         return;
+      case 'traps':
+        this.#options.stalls.record(this.system, bytes);
+        return;
+      case 'restless':
+        this.#options.stalls.sites.noteRestless(this.system, values[0]);
+        return;
       case 'gap':
         this.system.gap(`${callName(values[1])} ${textOf(note)}`, callName(values[1]));
         return;

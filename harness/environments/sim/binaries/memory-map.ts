@@ -24,7 +24,7 @@ export function memoryMap(system: System, randomDevice: string): string {
   const regions: Region[] = [];
   const library = realpathSync(randomDevice);
   for (const { start, end, access, offset: position, path: real } of realRegions(realMap(system))) {
-    const own = real === STORE ? system.tree.inSlot(Math.floor(position / LIMITS.fileSize)) : undefined;
+    const own = fileOfNode(system, { path: real, offset: position });
     const file = own?.path ?? (real === library ? RANDOM_DEVICE : system.paths.shown(real));
     const [path, last] = [end === STACK.end ? '[stack]' : file, regions.at(-1)];
     // Kernels differ in which neighbours they join.
@@ -45,6 +45,15 @@ export const mappedFiles = (system: System): readonly Region[] => mappedFilesIn(
 /** The same for the text of any /proc/PID/maps. */
 export const mappedFilesIn = (map: string): readonly Region[] =>
   realRegions(map).filter(({ path }) => path.startsWith('/') && path !== STORE);
+
+/** Also those that show files of the node, with their paths there. */
+export const allMappedFiles = (system: System): readonly (Region & { readonly isOfNode: boolean })[] =>
+  realRegions(realMap(system))
+    .filter(({ path }) => path.startsWith('/'))
+    .map((one) => ({ ...one, path: fileOfNode(system, one)?.path ?? one.path, isOfNode: one.path === STORE }));
+
+const fileOfNode = ({ tree }: System, { path, offset }: Pick<Region, 'path' | 'offset'>): Inode | undefined =>
+  path === STORE ? tree.inSlot(Math.floor(offset / LIMITS.fileSize)) : undefined;
 
 const realRegions = (map: string): readonly Region[] =>
   [...map.matchAll(LINE)]

@@ -1,4 +1,6 @@
 /** What the nodes with unchanged programs share in one run: the compiled layer, the trace of calls, and the gaps. */
+
+import { missedClauses } from '../../../../nemesis/stalls/threads.ts';
 import type { NodeId } from '../../../../targets/runtime.ts';
 import type { Service } from '../../../../targets/target.ts';
 import type { DeployRequest } from '../../environment.ts';
@@ -17,10 +19,13 @@ const SHOWN_GAPS = 10;
 /** Each start has other numbers for its processes, so that none takes an old lock file for its own. */
 const IDS = { perStart: 65_536, starts: 60, first: 100 } as const;
 
-type Request = Pick<DeployRequest, 'onPartFailure' | 'folders' | 'onMachine' | 'onStall' | 'onPlace' | 'listing'>;
+type Request = Pick<
+  DeployRequest,
+  'onPartFailure' | 'folders' | 'onMachine' | 'onStall' | 'onPlace' | 'traps' | 'listing'
+>;
 
 export class RunBinaries {
-  readonly calls = new RecordedCalls();
+  readonly calls: RecordedCalls;
   readonly paths: HostPaths;
   readonly stalls: RunStalls;
   readonly folders: RunFolders;
@@ -39,6 +44,7 @@ export class RunBinaries {
   constructor(service: Pick<Service, 'folder' | 'worksWithout'>, directory: string, request: Request) {
     this.paths = new HostPaths(service.folder);
     this.stalls = new RunStalls(request);
+    this.calls = new RecordedCalls(this.stalls.sites, this.stalls.traps);
     this.#request = request;
     this.#worksWithout = service.worksWithout ?? [];
     this.#directory = directory;
@@ -92,7 +98,7 @@ export class RunBinaries {
     );
     const shown = [...new Set([...first, ...all])].slice(0, SHOWN_GAPS).map((what) => `${what} is not simulated`);
     const more = all.length > SHOWN_GAPS ? ['more calls that are not simulated'] : [];
-    return [...shown, ...more, ...this.stalls.sites.notReached];
+    return [...shown, ...more, ...missedClauses(this.calls.breakpoints?.missed ?? [])];
   }
 
   #noteLoaded({ realPath, path }: Inode): void {

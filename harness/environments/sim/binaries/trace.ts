@@ -2,8 +2,9 @@
 import { createHash } from 'node:crypto';
 import type { NodeId } from '../../../../targets/runtime.ts';
 import { NS_PER_S } from '../../../core/time.ts';
-import type { CallTrace } from '../../environment.ts';
+import type { CallTrace, Traps } from '../../environment.ts';
 import { callName } from './call-names.ts';
+import type { LoadedSites } from './sites/loaded-sites.ts';
 
 /** The number of a call, its thread, and a hash of all calls of the node so far: their times, results and written bytes. */
 const ENTRY_SIZE = 8;
@@ -17,6 +18,21 @@ export class RecordedCalls implements CallTrace {
   readonly #later = createHash('sha256');
   /** One value for each turn. */
   readonly #turns = { ends: [] as number[], timesNs: [] as number[], nodes: [] as NodeId[] };
+  readonly #sites: LoadedSites;
+  readonly #traps: Traps;
+
+  constructor(sites: LoadedSites, traps: Traps) {
+    this.#sites = sites;
+    this.#traps = traps;
+  }
+
+  get breakpoints(): CallTrace['breakpoints'] {
+    return this.#sites.breakpoints;
+  }
+
+  get traps(): CallTrace['traps'] {
+    return this.#sites.hasSent ? this.#traps : undefined;
+  }
 
   add(node: NodeId, timeNs: number, entries: Buffer): void {
     this.count += entries.length / ENTRY_SIZE;

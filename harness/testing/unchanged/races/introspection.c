@@ -1,4 +1,4 @@
-/* Link it with registers.c. Each answer aborts the server if it can see a breakpoint. With CHECKSUM, it reads all its code. */
+/* Link it with registers.c. Each answer aborts the server if it can see a breakpoint. */
 #include <setjmp.h>
 #include <signal.h>
 #include <stdio.h>
@@ -65,23 +65,8 @@ static void check_patch(void) {
   } else if (calls > 50) expect(patched() == 2);
 }
 
-#ifdef CHECKSUM
-static void check_sum(void) {
-  extern const char _start[], etext[];
-  static long first;
-  long sum = 0;
-  for (const char *byte = _start; byte < etext; byte++) sum += *byte;
-  expect(!first || sum == first);
-  first = sum;
-}
-#endif
-
 ssize_t send(int peer, const void *bytes, size_t size, int flags) {
-#ifdef CHECKSUM
-  check_sum();
-#else
   check_patch();
-#endif
   const char *tables[] = {after_return(), after_abort(1), after_call()};
   for (int i = 0; i < 3; i++) expect(!memcmp(tables[i], "\xf0\xff\0\xc3", 4));
   check_signals();

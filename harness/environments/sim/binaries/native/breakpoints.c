@@ -23,17 +23,17 @@ static struct group {
   struct site *sites_end;
 } groups[MAX_GROUPS];
 static long site_count, group_count, watch_number;
-static bool are_sites_known, are_set, has_waited;
+static bool are_sites_known, are_set, has_waited, is_told_restless;
 
 /* The program never runs while its code is writable. */
-static void protect_code(long start, long end, int protection) {
+void protect_code(long start, long end, int protection) {
   long error = REAL(mprotect, start, end - start, PROT_READ | protection);
   if (error) give_up("cannot get breakpoints on this machine (error %)", -error);
 }
 
 static void set_all(bool is_wanted) {
   struct site *site = sites;
-  for (const struct group *group = groups; group < groups + group_count; group++) {
+  for (const struct group *group = groups; !node->repeats_traps && group < groups + group_count; group++) {
     protect_code(group->start, group->end, PROT_WRITE);
     for (; site < group->sites_end; site++) {
       *site->code = is_wanted && is_site_watched(site->key) ? INT3 : site->real_byte;
@@ -65,7 +65,7 @@ static void forget_sites(void) {
 /* A library may check its own code when it is loaded, as those for FIPS do. So breakpoints come after the next wait. */
 void note_new_code(void) {
   forget_sites();
-  has_waited = false;
+  has_waited = is_told_restless = false;
 }
 
 void note_wait(void) { has_waited = true; }
@@ -95,6 +95,12 @@ static struct site *site_at(long address) {
   return site_count && (long)site->code == address ? site : nullptr;
 }
 
+/* Returns -1 if there is no site. */
+int step_at(long address) {
+  const struct site *site = site_at(address);
+  return site ? site->step : -1;
+}
+
 /* Makes a copy of the code at `address` what it would be without breakpoints. */
 void hide_breakpoints(uint8_t *copy, long address, long size) {
   for (long i = 0; are_set && i < size; i++) {
@@ -106,8 +112,10 @@ void hide_breakpoints(uint8_t *copy, long address, long size) {
 /* Just before `self` goes on with its own code. */
 void update_breakpoints(void) {
   long passed = self->passed_site;
-  bool is_wanted = has_waited && node->watched_kinds >> AT_LOCK & 1;
+  bool is_watched = node->watched_kinds >> AT_LOCK & 1, is_wanted = is_watched && has_waited;
   self->passed_site = 0;
+  if (is_watched && !has_waited && !is_told_restless) tell(NOTE_RESTLESS, VALUES(self->process->id), nullptr, 0);
+  is_told_restless |= is_watched;
   if (!is_wanted && !are_set) return;
   if (!are_sites_known) ask(CALL_SITES, VALUES(-1));
   are_sites_known = true;
@@ -130,6 +138,7 @@ bool pass_breakpoint(const siginfo_t *info) {
   struct site *site = is_int3 ? site_at(self->registers[REG_RIP] - 1) : nullptr;
   if (!site) return false;
   self->passed_site = --self->registers[REG_RIP];
+  record_trap(self->passed_site);
   long wait_ns = pass_site(site->key, site->step);
   if (wait_ns <= 0) site->credit = MIN(site->credit + CREDIT, MOST_CREDIT);
   else site->credit -= wait_ns > NEVER_DUE_NS ? COST_IF_NEVER_DUE : COST_IF_DUE_LATER;

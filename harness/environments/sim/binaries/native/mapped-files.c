@@ -73,6 +73,8 @@ void hold_mappings(void) {
   for (int i = 0; i < mapping_count; i++) mappings[i].file->references++;
 }
 
+bool has_dirty_pages(void) { return dirty_count; }
+
 void tell_dirty_pages(void) {
   for (int i = 0; i < dirty_count; i++) {
     const struct mapping *mapping = mapping_at(dirty[i]);

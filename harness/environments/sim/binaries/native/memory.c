@@ -42,7 +42,7 @@ long map(long address, long size, int protection, int flags, struct object *file
   if (flags & MAP_32BIT) return gap("with MAP_32BIT", 0, ENOMEM);
   if (file && offset + size > 1L << SLOT_BITS) return gap("for % bytes of a file", offset + size, ENOMEM);
   if (is_fixed) spare_range(address, size);
-  if (file && !file->slot && protection & PROT_EXEC) note_new_code();
+  if (file && protection & PROT_EXEC && !(file->slot && flags & MAP_SHARED)) note_new_code();
   long fd = file ? file->fd : -1, position = file ? (file->slot << SLOT_BITS) + offset : offset;
   flags = (flags & ~(MAP_LOCKED | MAP_POPULATE)) | MAP_NORESERVE;
   long start = is_fixed ? REAL(mmap, address, size, protection, flags, fd, position)

@@ -92,12 +92,6 @@ export class CodeFile {
     return this.#sections.some(({ name }) => /^\.(?:note\.)?go[.p]/.test(name));
   }
 
-  /** Where linkers put the symbol `etext`. */
-  get codeEnd(): number | undefined {
-    const last = this.#segments.findLast(({ isCode }) => isCode);
-    return last && last.address + last.size;
-  }
-
   /** From an address to the end of its segment. Empty if the file has nothing there. */
   from(address: number): Buffer {
     const segment = this.#segments.find((one) => holds(one, address));

@@ -1,7 +1,10 @@
-/** Gives the native layer the sites of the program and of its own libraries, when a process first needs them. */
+/**
+ * Gives the native layer the sites of the program and of its own libraries, when a process first needs them. All such code
+ * that has run while locks were watched either gets its breakpoints, or is listed with the reason why it has none.
+ */
 import { basename, dirname } from 'node:path';
-import { UNTRIED_LOCKS } from '../../../../../nemesis/stalls/threads.ts';
-import { mappedFiles } from '../memory-map.ts';
+import type { Breakpoints } from '../../../../../nemesis/stalls/threads.ts';
+import { allMappedFiles } from '../memory-map.ts';
 import { LIMITS } from '../protocol.ts';
 import type { System } from '../system.ts';
 import { CannotDisassemble } from './disassembly.ts';
@@ -12,39 +15,82 @@ const SYSTEM_FOLDER = /^(?:\/usr)?\/lib(?:64)?(?:\/x86_64-linux-\w+)?$/;
 const RUNTIME = /^(?:ld|lib(?:c|m|pthread|stdc\+\+|c\+\+|gcc_s|atomic|jvm|coreclr|clrjit|python[\d.]*))[.-]/;
 /** Many builds of Python have the runtime in the program, and .NET maps its assemblies as code. */
 const INTERPRETED = /^python[\d.]*t?$|\.dll$/;
+/** The library that the simulation preloads. */
+const OWN_LIBRARY = 'randomDevice';
+const isRuntime = (name: string): boolean => RUNTIME.test(name) || INTERPRETED.test(name) || name === OWN_LIBRARY;
+
+const BECAUSE = {
+  seen: 'the program computes something else with breakpoints, so it seems to read its own code',
+  onDisk: 'its code is on the disk of a node',
+  writable: 'its code is writable',
+  restless: 'it never waited, and breakpoints come after the first wait',
+};
 
 export class LoadedSites {
-  /** The files that got no breakpoints, by the reason. */
-  readonly #missed = new Map<string, Set<string>>();
-  readonly #records = new Map<string, Buffer>();
+  /** Whether some process has got a site. */
+  hasSent = false;
+  readonly #areSeen: boolean;
+  readonly #files = new Set<string>();
+  /** The reason by the name of the file. */
+  readonly #missed = new Map<string, string>();
+  /** The programs of the processes that had not waited yet. An `exec` replaces the entry, so a shell that starts a server leaves none. */
+  readonly #restless = new Map<number, string>();
+  /** The programs that have asked for their sites. */
+  readonly #programs = new Set<string>();
+  readonly #records = new Map<string, Buffer | string>();
 
-  /** Clauses for the summary. */
-  get notReached(): readonly string[] {
-    return [...this.#missed].map(([reason, names]) => `${UNTRIED_LOCKS} ${[...names].join(', ')}, because ${reason}`);
+  /** `areSeen`: an earlier run has shown that the program sees its breakpoints, so it gets none. */
+  constructor(areSeen: boolean) {
+    this.#areSeen = areSeen;
+  }
+
+  /** Undefined if no process has run while locks were watched. */
+  get breakpoints(): Breakpoints | undefined {
+    if (this.#programs.size + this.#restless.size === 0) return undefined;
+    const restless = [...this.#restless.values()].filter((name) => !this.#programs.has(name) && !isRuntime(name));
+    const missed = new Map([...restless.map((name) => [name, BECAUSE.restless] as const), ...this.#missed]);
+    return { files: [...this.#files], missed: [...missed].map(([file, because]) => ({ file, because })) };
+  }
+
+  noteRestless(system: System, processId: number): void {
+    this.#restless.set(processId, programOf(system, processId));
   }
 
   /** For the process that has made the present call. */
-  send(system: System): void {
-    for (const { start, end, offset, access, path } of mappedFiles(system)) {
-      const isOfRuntime = [RUNTIME, INTERPRETED].some((names) => names.test(basename(path)));
-      if (access !== 'r-xp' || SYSTEM_FOLDER.test(dirname(path)) || isOfRuntime) continue;
-      const all = this.#records.getOrInsertComputed(path, () => this.#read(path));
+  send(system: System, processId: number): void {
+    this.#programs.add(programOf(system, processId));
+    for (const { start, end, offset, access, path, isOfNode } of allMappedFiles(system)) {
+      const name = basename(path);
+      if (!access.endsWith('xp') || SYSTEM_FOLDER.test(dirname(path)) || isRuntime(name)) continue;
+      const obstacle = isOfNode ? BECAUSE.onDisk : access === 'r-xp' ? undefined : BECAUSE.writable;
+      const all = obstacle ?? this.#recordsOf(path);
+      if (typeof all === 'string') {
+        this.#missed.set(name, all);
+        continue;
+      }
+      this.#files.add(name);
       const records = all.subarray(firstFrom(all, offset), firstFrom(all, offset + end - start));
+      this.hasSent ||= records.length > 0;
       for (let at = 0; at < records.length; at += LIMITS.chunk)
         system.channel.send('addSites', [start, end, offset], records.subarray(at, at + LIMITS.chunk));
     }
   }
 
-  #read(path: string): Buffer {
-    try {
-      return sitesOf(path);
-    } catch (error) {
-      if (!(error instanceof CannotDisassemble)) throw error;
-      this.#missed.getOrInsert(error.message, new Set()).add(basename(path));
-      return Buffer.alloc(0);
-    }
+  /** Or the reason why the file gets none. */
+  #recordsOf(path: string): Buffer | string {
+    return this.#records.getOrInsertComputed(path, () => {
+      try {
+        const records = sitesOf(path);
+        return this.#areSeen && records.length > 0 ? BECAUSE.seen : records;
+      } catch (error) {
+        if (error instanceof CannotDisassemble) return error.message;
+        throw error;
+      }
+    });
   }
 }
+
+const programOf = ({ processes }: System, id: number): string => processes.all.get(id)?.program?.name ?? 'a program';
 
 function firstFrom(records: Buffer, offset: number): number {
   let at = 0;

@@ -3,7 +3,7 @@
  * instructions. Only functions whose bytes can hold one are disassembled, and the result is cached by the file's content.
  */
 import { hash } from 'node:crypto';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { contentHash } from '../../../program-file.ts';
 import { cached } from '../../server/cache.ts';
@@ -18,7 +18,7 @@ export const ACTIONS = ['an atomic instruction', LOCK, 'a channel operation', 's
 /** `struct site_record` in native/protocol.h. */
 export const RECORD = { size: 16, keyAt: 4, stepAt: 8, bytesAt: 9 } as const;
 /** Increase it if a file gets other records. */
-const VERSION = '3';
+const VERSION = '4';
 const KEYS = 2 ** 30;
 
 /** An `xchg` with memory is atomic without the prefix. */
@@ -54,23 +54,27 @@ const OF_NODE = 'napi_module_register';
 export function sitesOf(path: string): Buffer {
   try {
     const inputs = [VERSION, contentHash(path).digest()];
-    const fill = (folder: string): void => writeFileSync(join(folder, 'sites'), recordsIn(new CodeFile(path), folder));
-    return readFileSync(join(cached({ name: 'sites', inputs }, fill), 'sites'));
+    const entry = cached({ name: 'sites', inputs }, (folder) => {
+      const found = recordsIn(new CodeFile(path), folder);
+      writeFileSync(join(folder, typeof found === 'string' ? 'reason' : 'sites'), found);
+    });
+    if (existsSync(join(entry, 'reason'))) throw new CannotDisassemble(readFileSync(join(entry, 'reason'), 'utf8'));
+    return readFileSync(join(entry, 'sites'));
   } catch (error) {
     if (!(error instanceof RangeError || Object(error).syscall)) throw error;
     throw new CannotDisassemble(`its code cannot be read (${Object(error).code ?? 'damaged file'})`);
   }
 }
 
-function recordsIn(file: CodeFile, folder: string): Buffer {
-  const { own, callees } = functionsOf(file);
-  const { codeEnd = -1 } = file;
+/** Or the reason why the file has none on any machine. */
+function recordsIn(file: CodeFile, folder: string): Buffer | string {
+  const found = functionsOf(file);
+  if (typeof found === 'string') return found;
+  const { own, callees } = found;
   const records = new Map<number, Buffer>();
   const unnamedLocks = new Set<number>();
   const add = (functions: readonly CodeFunction[]): void => {
     for (const [code, instructions] of reachableCode(file, functions, folder)) {
-      if (instructions.some(({ operand, text }) => operand === codeEnd || text.includes(`$0x${codeEnd.toString(16)},`)))
-        throw new CannotDisassemble('it seems to read its own code, which breakpoints would change');
       if (!callees.has(code.start) && instructions.some(({ text }) => ATOMIC.test(text) && FIRST_ARGUMENT.test(text)))
         unnamedLocks.add(code.start);
       // With a name, the key stays the same when other functions change.
@@ -78,7 +82,7 @@ function recordsIn(file: CodeFile, folder: string): Buffer {
         records.set(address, recordOf(file, { address, step, name: `${code.name ?? code.start} ${index}` }));
     }
   };
-  const wanted = new Set([...callees.keys(), codeEnd]);
+  const wanted = new Set(callees.keys());
   add(own.filter((one) => mayBeAtomic(codeOf(file, one)) || mayUse(codeOf(file, one), one.start, wanted)));
   // Two calls of one lock function can have the same depth of the stack, so each needs a site of its own.
   for (const start of unnamedLocks) callees.set(start, ACTIONS.indexOf(LOCK));
@@ -96,11 +100,11 @@ function recordOf(file: CodeFile, site: { address: number; step: number; name: s
 }
 
 /** `callees` has the index in ACTIONS for the address of a function, a stub or a slot. */
-function functionsOf(file: CodeFile): { own: readonly CodeFunction[]; callees: Map<number, number> } {
+function functionsOf(file: CodeFile): { own: readonly CodeFunction[]; callees: Map<number, number> } | string {
   const ofGo = goFunctions(file);
   const all = [...ofGo, ...file.functions()];
-  if (all.length === 0) throw new CannotDisassemble('it has neither symbols nor an unwind table');
-  if (all.some(({ name }) => name === OF_NODE)) return { own: [], callees: new Map() };
+  if (all.length === 0) return 'it has neither symbols nor an unwind table';
+  if (all.some(({ name }) => name === OF_NODE)) return 'it contains Node.js, which copies its code';
   const callees = new Map<number, number>();
   for (const [address, name] of [...file.imports, ...all.map(({ start, name }) => [start, name] as const)]) {
     const action = name === undefined ? -1 : CALLEES.findIndex((names) => names.some((one) => one.test(name)));
@@ -110,8 +114,7 @@ function functionsOf(file: CodeFile): { own: readonly CodeFunction[]; callees: M
   // Some assembly functions of the runtime have no package.
   for (const { start, name } of ofGo) if (!name?.includes('.')) byStart.delete(start);
   const isGo = all.some(({ name }) => name === 'runtime.main');
-  if (file.isOfGo && !isGo)
-    throw new CannotDisassemble('it is stripped, and its release of Go is older than 1.18 or too new');
+  if (file.isOfGo && !isGo) return 'it is stripped, and its release of Go is older than 1.18 or too new';
   return { own: [...byStart.values()].filter(({ name = '' }) => !(isGo && OF_GO.test(name))), callees };
 }
 
@@ -122,8 +125,6 @@ const OPERAND = { mask: 0xc7, relative: 0x05 } as const;
 const LOCKABLE = new Set(Buffer.from('00010809101118192021282930318081838687f6f7feff0f', 'hex'));
 const isPrefix = (byte: number): boolean => byte >> 4 === 4 || (byte >= 0x64 && byte <= 0x67);
 const isExchange = (byte: number): boolean => byte >> 1 === 0x86 >> 1;
-/** The byte before the number of a `mov` or `cmp`, which is how code at fixed addresses names one. */
-const mayTakeNumber = (byte: number): boolean => byte >> 3 === 0xb8 >> 3 || byte >> 3 === 0xf8 >> 3 || byte === 0x3d;
 const FIRST_REGISTER_OPERAND = 0xc0;
 
 function codeOf(file: CodeFile, { start, end }: CodeFunction): DataView {
@@ -150,7 +151,6 @@ function mayUse(code: DataView, start: number, addresses: ReadonlySet<number>): 
     const byte = code.getUint8(at);
     const isRelative = byte === BYTE.call || byte === BYTE.jump || (byte & OPERAND.mask) === OPERAND.relative;
     if (isRelative && addresses.has(start + at + 5 + code.getInt32(at + 1, true))) return true;
-    if (mayTakeNumber(byte) && addresses.has(code.getInt32(at + 1, true))) return true;
   }
   return false;
 }
