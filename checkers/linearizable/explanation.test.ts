@@ -42,6 +42,17 @@ test('says why the value of a compare-and-set cannot be read after a write that 
   );
 });
 
+test('names the key of an unexplained operation apart from its values', async () => {
+  // Each answer has an order of its own, but both together have none.
+  const result = await refute([
+    ['write', { key: 0, value: 1 }, { key: 0, value: 1 }, 0, 3],
+    ['write', { key: 0, value: 2 }, { key: 0, value: 2 }, 0, 3],
+    ['read', { key: 0 }, { key: 0, value: 1 }, 4, 6],
+    ['cas', { key: 0, from: 1, to: 3 }, { key: 0, from: 1, to: 3, applied: false }, 7, 8],
+  ]);
+  expect(result.because).toMatch(/explains "cas 1 to 3 -> not applied" by client 3 \(operation \d+, key 0,/);
+});
+
 test('does not delete a legal write to explain a violation', async () => {
   // Without the second write of 1, the read of 1 would also look stale. Only the read of 5 is wrong.
   const result = await refute([write(1, 0), write(2, 2), write(1, 4), read(1, 6), read(5, 8)]);

@@ -6,6 +6,8 @@
 import type { Json } from '../../harness/core/json.ts';
 import { type Clock, clockOf } from '../../harness/core/time.ts';
 import type { Operation, Vocabulary } from '../../histories/op.ts';
+import type { Keyed } from '../../histories/vocabularies.ts';
+import { isBuiltIn } from '../models/index.ts';
 import type { Model } from '../models/model.ts';
 import type { CoreProgress } from './core.ts';
 import type { Limits } from './limits.ts';
@@ -141,7 +143,12 @@ function describeBlocked<V extends Vocabulary, S>(
     const [from, to] = [blocked.callTime, blocked.returnTime].map((time) => `${clock.instant(time)} ${clock.unit}`);
     where.push(`called at ${from}`, `returned at ${to}`);
   }
-  return `No legal order of the operations explains ${textOf(blocked, model)} by client ${blocked.process} (${where.join(', ')}).`;
+  // In `read 0 -> 26`, the key looks like a value. Only a model of ours is known to describe an operation without its key.
+  const input: Keyed = Object(blocked.input);
+  const isKeyed = Boolean(key) && input.key !== undefined && isBuiltIn(model);
+  const keyless = { ...blocked, input: { ...input, key: undefined } } as unknown as Operation<V>;
+  const text = isKeyed ? `"${textOf(keyless, model)}"` : textOf(blocked, model);
+  return `No legal order of the operations explains ${text} by client ${blocked.process} (${where.join(', ')}).`;
 }
 
 function describeStates<V extends Vocabulary, S>(
