@@ -39,7 +39,8 @@ export function callsIn(holder: Json | undefined): Calls | undefined {
 
 type Hashed = Pick<Calls, 'count' | 'hash'>;
 
-export const areSameCalls = (one: Hashed, other: Hashed): boolean => one.hash === other.hash && one.count === other.count;
+export const areSameCalls = (one: Hashed, other: Hashed): boolean =>
+  one.hash === other.hash && one.count === other.count;
 
 export const notExact = (calls: Calls, difference: string): Calls => ({ ...calls, isExact: false, difference });
 

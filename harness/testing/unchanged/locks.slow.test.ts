@@ -12,7 +12,7 @@ import { canExecute } from '../../environments/executables.ts';
 import { binariesObstacle, findCompiler } from '../../environments/launch/server-command.ts';
 import { disassemblerObstacle } from '../../environments/sim/binaries/sites/disassembly.ts';
 import { sitesOf } from '../../environments/sim/binaries/sites/sites.ts';
-import { DEFAULTS } from '../../plan/plan.ts';
+import { DEFAULTS, type TestPlan } from '../../plan/plan.ts';
 import { planOf } from '../../plan/plan-of.ts';
 import { planIn } from '../../plan/stored-plan.ts';
 import { runTest } from '../../runner/run.ts';
@@ -45,6 +45,18 @@ const run = (flaw: string, seconds: number, nemesis = 'stall:brief') =>
   sandbox.json(`test --target target.yaml ${LOAD} --flaw ${flaw} --nemesis ${nemesis} --time-limit ${seconds}`);
 const locksIn = (places: readonly number[] = []) => places.filter((place) => kindOfPlace(place) === 'lock');
 const triedLocks = ({ tested }: StoredResult) => locksIn(tested?.places?.tried);
+
+const SHORT = { ...DEFAULTS, timeLimitSeconds: 4, seed: 1 };
+
+async function expectSameControl(plan: TestPlan, more: Pick<LiveOptions, 'target' | 'traps'>): Promise<void> {
+  let traps: Traps | undefined;
+  const options: LiveOptions = { store: null, isTrial: true, onCalls: (calls) => (traps = calls.traps), ...more };
+  const first = await runTest(plan, options);
+  expect([locksIn(first.tested?.places?.tried).length, traps?.flat().length ?? 0]).not.toContain(0);
+  const control: LiveOptions = { ...options, traps };
+  const { calls, tested } = await runTest(plan, control);
+  expect([calls, tested?.places]).toEqual([first.calls, first.tested?.places]);
+}
 
 afterEach(() => void vi.unstubAllEnvs());
 
@@ -171,16 +183,17 @@ describe.skipIf(reasonToSkip('servers', binariesObstacle() ?? disassemblerObstac
   ] as const)('give the same calls in a control without breakpoints: %s', async ([, command], context) => {
     await build(context, command);
     const target = await findTarget(sandbox.path('target.yaml'), sandbox.path());
-    for (const [nemesis, recording] of [['stall:brief', undefined], ['stall:brief', 'each'], ['stall:late+kill+brief', undefined]] as const) {
-      const plan = planOf({ ...DEFAULTS, target, nodes: 1, settings: { flaw: 'none' }, nemesis, timeLimitSeconds: 4, seed: 1 });
-      let traps: Traps | undefined;
-      const options: LiveOptions = { store: null, target, isTrial: true };
-      const first = await runTest(plan, { ...options, traps: recording, onCalls: (calls) => (traps = calls.traps) } as LiveOptions);
-      const control = await runTest(plan, { ...options, traps } as LiveOptions);
-      expect(locksIn(first.tested?.places?.tried)).not.toEqual([]);
-      expect(traps?.flat().length).toBeGreaterThan(0);
-      expect([control.calls, control.tested?.places]).toEqual([first.calls, first.tested?.places]);
-    }
+    const plan = (nemesis: string) => planOf({ ...SHORT, target, nodes: 1, settings: { flaw: 'none' }, nemesis });
+    await expectSameControl(plan('stall:brief'), { target });
+    await expectSameControl(plan('stall:brief'), { target, traps: 'each' });
+    await expectSameControl(plan('stall:late+kill+brief'), { target });
+  });
+
+  // Only a large server has so many places that they share the entries of a node.
+  test('give the same calls in a control without breakpoints: etcd', async ({ skip }) => {
+    skipWithout(skip, canExecute('etcd'), 'etcd is not on the PATH');
+    const target = await findTarget('etcd', sandbox.path());
+    await expectSameControl(planOf({ ...SHORT, target, env: 'sim', rate: 50, nemesis: 'stall:brief' }), { target });
   });
 
   test.for([

@@ -1,11 +1,12 @@
 /** From a race between two locks to its line and its repair, with the mistake `split-cas` of examples/threaded-server. */
-import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { cpSync, readdirSync, readFileSync, realpathSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { execa } from 'execa';
 import { describe, expect, test } from 'vitest';
 import type { RunRecord } from '../../campaign/record.ts';
 import type { Totals } from '../../campaign/totals.ts';
+import type { TestPlan } from '../../plan/plan.ts';
 import type { HitRate } from '../../plan/reproduction/reproduction.ts';
 import { axeFindings, hasChromium, launchChromium, openReport } from '../browser.ts';
 import { root } from '../built.ts';
@@ -27,7 +28,7 @@ async function build(flags: string, source = SOURCE) {
 
 const shrink = async (run: string) =>
   (
-    await sandbox.json<{ stalledThread: string; replay: string; file: string; hitRate: HitRate }>(
+    await sandbox.json<{ stalledThread: string; plan: TestPlan; file: string; hitRate: HitRate }>(
       `shrink ${run} --effort 1`,
     )
   ).result;
@@ -38,24 +39,24 @@ describe.skipIf(reasonWithoutPython())('a race between two locks', () => {
     const { code, out } = await sandbox.run(TEST, { isExplained: true });
     expect(code).toBe(1);
     expect(out).toMatch(/^ {2}> (?:89|79) \| +pthread_mutex_(?:un)?lock\(&log_lock\); \/\* password="\*{3}"/m);
-    const { stalledThread, hitRate, replay } = await shrink(sandbox.path('store/latest'));
+    const run = realpathSync(sandbox.path('store/latest'));
+    const { stalledThread, hitRate, plan } = await shrink(run);
     expect(stalledThread).toMatch(WINDOW);
     expect(stalledThread).toMatch(
       /Line \d+ is `pthread_mutex_\w+\(&log_lock\);.*`\. It was overtaken by .*(?:write|cas) /,
     );
     expect(hitRate.stalledIn).toContain('compare_and_set');
     // A test may name any place, so only its own shrinking confirms one.
-    const flags = `${replay.replace(/^.*? test /, 'test ')} --store ${sandbox.path('aimed')}`;
-    expect((await sandbox.run(flags, { isExplained: true })).out).toContain('The likeliest stall');
+    const flags = TEST.replace('stall:brief', plan.nemesis).replace('--seed 1', `--seed ${plan.seed}`);
+    expect(await sandbox.run(flags, { isExplained: true })).toMatchObject({
+      code: 1,
+      out: expect.stringContaining('The likeliest stall'),
+    });
     if (!hasChromium) return;
 
-    expect((await sandbox.run(`report ${sandbox.path('store/latest')}`)).code).toBe(0);
+    expect((await sandbox.run(`report ${run}`)).code).toBe(0);
     await using browser = await launchChromium();
-    const { page, complaints } = await openReport(
-      browser,
-      pathToFileURL(sandbox.path('store/latest/report.html')).href,
-      {},
-    );
+    const { page, complaints } = await openReport(browser, pathToFileURL(join(run, 'report.html')).href, {});
     expect(await page.locator('.thread h2').first().textContent()).toMatch(/^The stall that causes it/);
     expect(await page.locator('.thread mark').textContent()).toContain('(&log_lock)');
     expect(await page.locator('.thread strong').first().textContent()).toMatch(/by client \d+, part of the violation/);

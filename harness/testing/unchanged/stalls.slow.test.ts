@@ -1,5 +1,5 @@
 /** Stalls find the races of examples/threaded-server, name their lines, and repeat in each language. */
-import { appendFileSync, cpSync, readFileSync } from 'node:fs';
+import { appendFileSync, cpSync, globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { execa, execaSync } from 'execa';
 import { describe, expect, test } from 'vitest';
@@ -104,7 +104,8 @@ describe.skipIf(reasonWithoutPython())('stall', () => {
     const flags = '--env sim --setting mistake=split-cas --seed 2 --runs 2 --jobs 1 --effort 1';
     const night = await sandbox.run(`campaign --target target.yaml ${flags} --store ${sandbox.path('store')}`);
     expect(inOneLine(night)).toMatch(/stands still for .* in (?:compare_and_set \(server\.c:89|put \(server\.c:79)\)/);
-    expect(inOneLine(night)).toMatch(/Replay npx harness test .*stall:brief\+place=\d+/);
+    const [summary = ''] = globSync(sandbox.path('store/campaigns/[0-9]*/summary.json'));
+    expect(JSON.parse(readFileSync(summary, 'utf8')).bugs[0].replay).toMatch(/stall:brief\+place=\d+/);
     expect(night.code).toBe(1);
     const next = flags.replace('--seed 2 --runs 2', '--seed 3 --runs 1');
     expect((await sandbox.run(`campaign --target target.yaml ${next} --store ${sandbox.path('store')}`)).code).toBe(1);
