@@ -60,7 +60,7 @@ async function untilOneCounts(plan: TestPlan, first: LiveOptions): Promise<TestR
 async function review(test: Test, run: RunToReview, options: LiveOptions): Promise<Reviewed<LiveOptions>> {
   const discarded = await nextOptions(run, options);
   if (discarded !== undefined) return { discarded };
-  if (decidesNothing(options) || options.listing || options.signals) return run;
+  if (decidesNothing(options) || options.listing || options.signals || options.snapshot) return run;
   return confirmedWithoutBreakpoints(run, options, async (live) => {
     const attempt = { plan: test.plan, startedAt: performance.now(), review: async (own: RunToReview) => own };
     const outcome = await runOnce(test, live, attempt);
