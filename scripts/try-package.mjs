@@ -83,7 +83,7 @@ try {
   commands();
   if (process.argv.includes('--real-time')) inRealTime();
   rmSync(path.join(project, 'node_modules'), { recursive: true });
-  run(documented('docs/install.md', 'npm install --save-dev --omit=optional', folder));
+  run(documented('docs/2-basics/install.md', 'npm install --save-dev --omit=optional', folder));
   types();
   withoutOptionalPackages();
   if (process.argv.includes('--git')) fromGit();
@@ -93,14 +93,14 @@ try {
 
 function install() {
   const packed = JSON.parse(
-    run([...documented('docs/install.md', 'npm pack', root), '--json', '--pack-destination', folder], { cwd: root }),
+    run([...documented('docs/2-basics/install.md', 'npm pack', root), '--json', '--pack-destination', folder], { cwd: root }),
   );
   const [{ filename, size, unpackedSize, entryCount }] = Object.values(packed);
   console.log(`  ${filename}: ${megabytes(size)}, unpacked ${megabytes(unpackedSize)} in ${entryCount} files`);
   mkdirSync(project);
   for (const [file, text] of Object.entries(FILES)) writeFileSync(path.join(project, file), text);
   cpSync(path.join(root, 'examples/http-kv'), path.join(project, 'kv'), { recursive: true });
-  run(documented('docs/install.md', `npm install --save-dev ${CLONE}`, folder));
+  run(documented('docs/2-basics/install.md', `npm install --save-dev ${CLONE}`, folder));
 }
 
 /** The words of the command in a document that begins like this, with `clone` in place of the example's path. */
@@ -161,7 +161,7 @@ function types(cwd = project) {
 
 function commands() {
   // `init` creates a target and a test, and the test passes.
-  run(documented('docs/install.md', 'npx consistency-harness init', root).toSpliced(1, 0, '--no-install'));
+  run(documented('docs/2-basics/install.md', 'npx consistency-harness init', root).toSpliced(1, 0, '--no-install'));
   run(['npx', '--no-install', 'harness', 'test', '--nemesis', 'partition']);
   // Use several worker threads.
   run(['npx', '--no-install', 'harness', 'bugs', 'raft', '--bug', 'log-not-synced', '--jobs', '2']);

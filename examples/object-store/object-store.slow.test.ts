@@ -1,4 +1,4 @@
-/** Tests what docs/test-an-object-store.md says: the mistakes that show, the meaning of answers, prefix and secrets. */
+/** Tests what docs/3-systems/object-store.md says: the mistakes that show, the meaning of answers, prefix and secrets. */
 import { once } from 'node:events';
 import { createServer, type RequestListener } from 'node:http';
 import type { AddressInfo } from 'node:net';

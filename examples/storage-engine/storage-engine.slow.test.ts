@@ -1,4 +1,4 @@
-/** Tests what docs/test-a-storage-engine.md says beside its transcripts: the lost file, and the verdicts of both nights. */
+/** Tests what docs/3-systems/storage-engine.md says beside its transcripts: the lost file, and both nights. */
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
 import { Sandbox } from '../../harness/testing/cli.ts';

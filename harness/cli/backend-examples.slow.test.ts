@@ -1,4 +1,4 @@
-/** Runs examples/payments and examples/jobs on the real servers in the simulation, as docs/test-a-backend.md does. */
+/** Runs examples/payments and examples/jobs on the real servers in the simulation, as docs/3-systems/backend.md does. */
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, test } from 'vitest';
@@ -50,7 +50,7 @@ describe.skipIf(withoutPostgres)(withoutPostgres ?? 'payments', () => {
     expect(
       new Set(statements.filter(({ source }) => source[0]?.line === insert).map(({ client }) => client)).size,
     ).toBe(2);
-    for (const line of [select, insert]) expect(read('docs/node-services.md')).toContain(`api.mjs:${line}`);
+    for (const line of [select, insert]) expect(read('docs/2-basics/simulation.md')).toContain(`api.mjs:${line}`);
   });
 
   test('the repaired API passes', () => expectSeedsToPass('payments/repaired/target.yaml'));

@@ -1,4 +1,4 @@
-/** The help, the shell completion and the version. Also checks that docs/nightly.md uses existing flags. */
+/** The help, the shell completion and the version. Also checks that docs/1-start/3-run-every-night.md uses existing flags. */
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { nemesisNames, shapesOf } from '../../nemesis/index.ts';
@@ -42,8 +42,8 @@ test('the help of harness test begins with target, nemesis and workload', async 
 
 const all = commands.flatMap((command) => [command, ...(command.subcommands ?? [])]);
 
-test('docs/nightly.md uses existing flags', () => {
-  const document = readFileSync(new URL('../../docs/nightly.md', import.meta.url), 'utf8');
+test('docs/1-start/3-run-every-night.md uses existing flags', () => {
+  const document = readFileSync(new URL('../../docs/1-start/3-run-every-night.md', import.meta.url), 'utf8');
   const lines = [...document.matchAll(/npx harness (campaign merge|\w+)([^|`#\n]*)/g)];
   expect(lines.length).toBeGreaterThan(5);
   for (const [, name, words = ''] of lines) {

@@ -1,6 +1,6 @@
 /**
  * What an operating system or a processor cannot do, with advice that works there. The functions take the platform as a
- * value, so that one machine can test them all. docs/install.md has the table.
+ * value, so that one machine can test them all. docs/2-basics/install.md has the table.
  */
 import { readFileSync } from 'node:fs';
 

@@ -1,7 +1,7 @@
 /**
  * The workloads that users choose for their own targets, exported by the package as `workloads`. Each is a function
  * with options, such as `workloads.bank({ accounts: 5 })`. To add one, create a file in this folder, export it here,
- * and add a row to docs/workloads.md.
+ * and add a row to docs/2-basics/workloads.md.
  */
 export { type BankOptions, bank } from './bank.ts';
 export { type ConsensusOptions, consensus } from './consensus.ts';

@@ -1,5 +1,5 @@
 /**
- * Injects power failures and disk faults; docs/faults.md says what each one means. Synced data survives a power failure,
+ * Injects power failures and disk faults; docs/2-basics/faults.md says what each one means. Synced data survives a power failure,
  * so any number of nodes may fail at the same time. Plain `disk` does not make syncs fail or fill disks, because only
  * targets that handle these errors can survive them. `disk:corrupt`, which damages synced data, is in corrupt.ts.
  * Victims may follow a shape, or stand alone: `disk:torn-write+n1+n3`, `disk:primaries`.

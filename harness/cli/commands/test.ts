@@ -57,7 +57,7 @@ export const test: Command = {
     ['--nemesis all --test-count 100', 'Run 100 seeds with all nemeses'],
     ['--nemesis partition:majorities-ring,kill --nodes 7', 'Combine two nemeses; the partition has a chosen shape'],
     ['--bug answered-before-replication --time-limit 5', 'Plant a bug and see how it is found'],
-    ['--target ./my-target.yaml --env local', 'Test your own system; see docs/test-a-service.md'],
+    ['--target ./my-target.yaml --env local', 'Test your own system; see docs/1-start/1-test-a-cluster.md'],
     ['--seed 42 --json', 'Print the result as JSON'],
   ],
   async run({ values }, session) {

@@ -71,7 +71,7 @@ function exampleOf({ name, services, servers }: Translation): readonly string[] 
   const rule =
     databases.length === 0
       ? [
-          '    # A query needs PostgreSQL. Without it, a rule is a function in a TypeScript file: see docs/workloads.md.',
+          '    # A query needs PostgreSQL. Without it, a rule is a function in a TypeScript file: see docs/2-basics/workloads.md.',
         ]
       : databases.length > 1
         ? [`    database: ${databases[0]}          # Or ${databases.slice(1).join(', ')}.`]

@@ -1,4 +1,4 @@
-/** Reads and checks a line of effects (docs/lockstep-protocol.md). */
+/** Reads and checks a line of effects (docs/reference/wrapper-and-lockstep.md). */
 import * as shape from '../../../histories/shape.ts';
 import type { InvariantStatement, NodeId } from '../../../targets/runtime.ts';
 import { excerptOf } from '../../core/errors.ts';

@@ -1,5 +1,5 @@
 /**
- * Checks the files in examples/ci with the schemas of the systems that read them, and the plan in docs/nightly.md.
+ * Checks the files in examples/ci with the schemas of the systems that read them, and the plan in docs/1-start/3-run-every-night.md.
  * `harness/cli/ci-files.slow.test.ts` runs their commands.
  */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -160,8 +160,8 @@ test('no script contains an expression, and all files use the same version of an
   expect(new Set([...used].map((name) => name.split('@')[0])).size).toBe(used.size);
 });
 
-test('the plan in docs/nightly.md can be drawn', () => {
-  const document = readFileSync(new URL('../../../docs/nightly.md', import.meta.url), 'utf8');
+test('the plan in docs/1-start/3-run-every-night.md can be drawn', () => {
+  const document = readFileSync(new URL('../../../docs/1-start/3-run-every-night.md', import.meta.url), 'utf8');
   const plan = blocksOf(document).find(({ attributes }) => attributes.get('check') === 'plan');
   const { request, locationOf } = parsePlanFile('campaign.yaml', plan?.text ?? '');
   expect(request.entries.flatMap((entry, i) => entriesOf(entry, locationOf(i))).length).toBeGreaterThan(2);

@@ -1,4 +1,4 @@
-/** Cases for services: what docs/faults.md says about each fault, seen from an ordinary Node.js program. */
+/** Cases for services: what docs/2-basics/faults.md says about each fault, seen from an ordinary Node.js program. */
 import { fileURLToPath } from 'node:url';
 import { expect } from 'vitest';
 import type { EventFilter, FaultKind, LostWrites, PowerFailure } from '../../../nemesis/faults.ts';

@@ -48,27 +48,22 @@ describe.skipIf(withoutCompiler)(withoutCompiler ?? 'with a C compiler', () => {
 const withoutPostgres = reasonWithout('postgres');
 describe.skipIf(withoutPostgres)(withoutPostgres ?? 'with PostgreSQL', () => {
   testGeneratedParts([
-    ['docs/node-services.md', ['select id from payments', 'api.mjs:13']],
-    ['docs/races.md', ['race 1 of 2', 'accounts.balance', 'close and close']],
+    ['docs/2-basics/simulation.md', ['select id from payments', 'api.mjs:13']],
+    ['docs/3-systems/backend.md', ['race 1 of 2', 'accounts.balance', 'close and close', 'idempotency-key']],
   ]);
 });
 
 testGeneratedParts([
   ['README.md', ['Stale read', 'Cause', 'loses the write to snapshot.tmp']],
-  ['docs/test-a-service.md', ['request: GET /kv/{{key}}', 'Stale read']],
-  ['docs/write-a-wrapper.md', ['request: POST /invoke', 'bin/client {{listen}}']],
-  ['docs/test-a-sql-database.md', ['sqlClient(pg)']],
-  ['docs/test-a-library.md', ['python3 -B node.py']],
-  ['docs/etcd.md', ['Lost change', 'from revision 57 -> [key-4=319@60']],
-  ['docs/test-a-backend.md', ['idempotency-key']],
-  ['docs/test-a-protocol.md', ['decodeMessage: decode', 'Why it happened']],
-  ['docs/check-a-history.md', ['anna,write', 'Stale read', '(line 6)']],
-  ['docs/histories.md', ['"type":"invoke"']],
-  ['docs/transactions.md', ['Write skew (G2-item)', 'fit into no order']],
-  ['docs/reading-a-failure.md', ['read -> null', '7*', 'n1 answers null']],
-  ['docs/runs.md', ['After         2 operations', 'Not tried']],
-  ['docs/faults.md', ['Faults        partition', 'isolate-leader, kill-leader']],
-  ['docs/test-a-storage-engine.md', ['engine.put(key, value)', 'crash points seen', 'snapshot.tmp']],
-  ['docs/zones.md', ['Zone p50']],
-  ['docs/write-a-client.md', ['open: (', 'VALID  all']],
+  ['docs/1-start/1-test-a-cluster.md', ['request: GET /kv/{{key}}', 'Stale read']],
+  ['docs/2-basics/clients.md', ['request: POST /invoke', 'bin/client {{listen}}', 'open: (', 'VALID  all']],
+  ['docs/3-systems/sql-database.md', ['sqlClient(pg)', 'Write skew (G2-item)', 'fit into no order']],
+  ['docs/3-systems/library.md', ['python3 -B node.py']],
+  ['docs/2-basics/workloads.md', ['Lost change', 'from revision 57 -> [key-4=319@60']],
+  ['docs/3-systems/protocol.md', ['decodeMessage: decode', 'Why it happened']],
+  ['docs/4-histories/check-a-history.md', ['anna,write', 'Stale read', '(line 6)', '"type":"invoke"']],
+  ['docs/1-start/2-read-a-failure.md', ['read -> null', '7*', 'n1 answers null']],
+  ['docs/2-basics/verdicts-and-runs.md', ['After         2 operations', 'Not tried']],
+  ['docs/2-basics/faults.md', ['Faults        partition', 'isolate-leader, kill-leader', 'Zone p50']],
+  ['docs/3-systems/storage-engine.md', ['engine.put(key, value)', 'crash points seen', 'snapshot.tmp']],
 ]);

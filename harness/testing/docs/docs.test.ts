@@ -40,16 +40,13 @@ describe('links', () => {
   });
 });
 
-test('README.md leads to every page', () => {
-  const pages = documents.filter(({ path }) => /^docs\/[^/]+$/.test(path)).map(({ path }) => path);
-  expect(pages.filter((path) => !read('README.md').includes(`(${path}`))).toEqual([]);
-});
-
-test('the list of tutorials leads to every tutorial', () => {
-  const list = read('docs/tutorials/README.md');
-  const names = documents.flatMap(({ path }) => /^docs\/tutorials\/(?!README)(.+)$/.exec(path)?.[1] ?? []);
+test.each([
+  ['docs/README.md', /^docs\/(?!README|tutorials\/|reference\/)(.+)$/],
+  ['docs/tutorials/README.md', /^docs\/tutorials\/(?!README)(.+)$/],
+])('%s leads to each of its pages', (list, page) => {
+  const names = documents.flatMap(({ path }) => page.exec(path)?.[1] ?? []);
   expect(names).not.toEqual([]);
-  expect(names.filter((name) => !list.includes(`(${name})`))).toEqual([]);
+  expect(names.filter((name) => !read(list).includes(`(${name})`))).toEqual([]);
 });
 
 test('README.md stays short', () => {

@@ -57,11 +57,11 @@ export async function faultsPage(): Promise<string> {
 function pageOf(programs: readonly Target[], maelstrom: Target): string {
   return page(
     'Faults by environment',
-    'These tables say which faults each environment can inject, and [Choose the faults](../faults.md) explains them. A row such as `disk` applies to all shapes of that nemesis, except those with their own row, such as `disk:corrupt`.',
+    'These tables say which faults each environment can inject, and [Choose the faults](../2-basics/faults.md) explains them. A row such as `disk` applies to all shapes of that nemesis, except those with their own row, such as `disk:corrupt`.',
     '## Programs with commands and ports',
     tableFor(programs),
     [
-      '- The column `sim` is for [Node.js programs](../node-services.md) with PostgreSQL and Redis. Power failures and disk errors do not hit these two databases. [Unchanged servers in the simulation](../binaries.md) also support `disk:corrupt`, and only they support `stall`.',
+      '- The column `sim` is for [Node.js programs](../2-basics/simulation.md) with PostgreSQL and Redis. Power failures and disk errors do not hit these two databases. [Unchanged servers in the simulation](../binaries.md) also support `disk:corrupt`, and only they support `stall`.',
       '- `upgrade` and `outside` need the field of that name in the target file. `upgrade` also works with `--upgrade-to`.',
       '- `operator` needs the field `operator`. It removes and adds members in `local`, `docker` and `ssh`, and for unchanged servers in the simulation, but not for simulated Node.js programs.',
       '- `clock` over SSH needs `--ssh-set-clocks`.',
@@ -71,7 +71,7 @@ function pageOf(programs: readonly Target[], maelstrom: Target): string {
     "## Nodes that speak Maelstrom's protocol",
     tableFor([maelstrom]),
     '## What a machine may lack',
-    "Outside of the simulation, network, clock and disk faults also depend on [the machine and its network](../environments.md#processes): `npx harness doctor` lists what works. `partition:SHAPE+clients` works only in the simulation and with Maelstrom's protocol.",
+    "Outside of the simulation, network, clock and disk faults also depend on [the machine and its network](../2-basics/environments.md#processes): `npx harness doctor` lists what works. `partition:SHAPE+clients` works only in the simulation and with Maelstrom's protocol.",
   );
 }
 

@@ -44,7 +44,7 @@ export function targetFilesPage(schema: JsonSchema): string {
   const shown = new Shown();
   return page(
     'Target files',
-    'A target file is YAML, JSON, or a module whose default export is `defineTarget({ ... })`. Only a module can have functions. [Describe a system](../describe-a-system.md) writes one step by step. Other pages explain [commands](systems.md#commands), [placeholders](systems.md#placeholders) and [statuses](../test-a-service.md#which-answers-mean-what).',
+    'A target file is YAML, JSON, or a module whose default export is `defineTarget({ ... })`. Only a module can have functions. [Describe a system](../1-start/1-test-a-cluster.md) writes one step by step. Other pages explain [commands](systems.md#commands), [placeholders](systems.md#placeholders) and [statuses](../test-a-service.md#which-answers-mean-what).',
     `Editors complete and check the fields with the [JSON Schema](target.schema.json). Give its path from the target file, in JSON under the key \`$schema\`, and in YAML in the first line:`,
     `    # yaml-language-server: $schema=${SCHEMA}`,
     'The schema checks names and types. The harness checks more when it loads the file, such as placeholders, and fields that exclude each other.',
@@ -71,7 +71,7 @@ export function configurationPage(surface: Item): string {
     'Its keys are [flags](commands.md), as `time-limit` or `timeLimit`, and the settings of the target. A switch is `true` or `false`. Paths begin at the folder of the file. A typed flag overrides the file, and an unknown key is refused. `$import` names other files, which are read first.',
     table(['key', '', 'commands'], rows),
     ...sectionsOf(surface.at('campaign files'), 'Campaign files', new Shown()),
-    '`harness campaign FILE` reads a campaign file in YAML or JSON ([example](../nightly.md)). Names can be one name or a list. From `nodes` to `op-timeout`, a value can be a number, a list such as `[3, 5]`, or a range such as `3..7`.',
+    '`harness campaign FILE` reads a campaign file in YAML or JSON ([example](../1-start/3-run-every-night.md)). Names can be one name or a list. From `nodes` to `op-timeout`, a value can be a number, a list such as `[3, 5]`, or a range such as `3..7`.',
   );
 }
 

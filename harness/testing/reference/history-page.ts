@@ -8,7 +8,7 @@ import { code, codes, page, type Row, table } from '../docs/markdown.ts';
 
 const FORMATS: { readonly [format in HistoryFormat]: readonly string[] } = {
   jsonl: [
-    'The format of the harness: [one event on each line](../histories.md#logs-of-events). It supports every model and checker.',
+    'The format of the harness: [one event on each line](../4-histories/check-a-history.md#logs-of-events). It supports every model and checker.',
   ],
   edn: [
     "Jepsen's history.edn: `{:process 0, :type :invoke, :f :write, :value 1}`, one after another or in a vector. `test.jepsen` and `results.edn` are refused, and the message names the file to use.",
@@ -52,7 +52,7 @@ const EVENTS = [
 
 const COLUMNS: { readonly [role in Role]: string } = {
   event:
-    'Makes the file a [log of events](../histories.md#logs-of-events). It is found by its words, under any name: `invoke`, `call`, `start` or `request` for a call, and `return`, `end`, `response` or a status for an answer. With other words, name the column: the first event is then a call.',
+    'Makes the file a [log of events](../4-histories/check-a-history.md#logs-of-events). It is found by its words, under any name: `invoke`, `call`, `start` or `request` for a call, and `return`, `end`, `response` or a status for an answer. With other words, name the column: the first event is then a call.',
   time: 'In a log: the time of the event, also as `ts`, `timestamp` or `time_ns`. Without it, the order of the lines counts.',
   id: 'In a log: pairs a call with its answer. Each client may count its own. Without it, the client pairs them.',
   op: '`read` or `get`; `write`, `put` or `set`; `cas`, `delete`, `append`, `enqueue`, `dequeue`, `push`, `pop`, `add`, `remove`, `contains`, `incr`, `decr`, `size`.',
@@ -258,7 +258,7 @@ const assumeTable = (rows: readonly Row[]): string =>
 export const historyPage = (): string =>
   page(
     'History files',
-    'What `harness check` reads. [Histories of other tools](../histories.md) says how they are judged.',
+    'What `harness check` reads. [Histories of other tools](../4-histories/check-a-history.md) says how they are judged.',
     '## Values of --format',
     ...Object.entries(FORMATS).flatMap(([format, paragraphs]) => [`### ${format}`, ...paragraphs]),
     '## Processes and times',

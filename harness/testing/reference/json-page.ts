@@ -17,7 +17,7 @@ const INTERRUPTED = 'True if the user ended the command early';
 const WALL = 'The duration in real time';
 
 const STANDSTILL =
-  'For a standstill: [its `loop`, and the status of its `nodes`](explanations.md#the-loop-of-a-standstill)';
+  'For a standstill: [its `loop`, and the status of its `nodes`](runs.md#the-loop-of-a-standstill)';
 
 const CAUSE: Fields = {
   cause: 'Why the violation happened, in one sentence, if a cause was found',
@@ -134,7 +134,7 @@ const OUTPUTS: { readonly [output: string]: Fields } = {
     stalledThread:
       'For these programs: sentences about the one place whose stalls cause the failure, with its callers, its line of source and the operations that overtook the thread',
     lastStall:
-      'If stalls remain, but no such place is confirmed: the same for [the likeliest stall](explanations.md#stalled-threads) of the original run',
+      'If stalls remain, but no such place is confirmed: the same for [the likeliest stall](runs.md#stalled-threads) of the original run',
     hitRate:
       'For these programs: the `hits` among so many `runs` with other seeds. After a confirmed stall, `stalledIn` lists its function and callers',
     file: 'The file of the reproduction',
@@ -159,12 +159,12 @@ const OUTPUTS: { readonly [output: string]: Fields } = {
     around: 'Faults, leader changes and crashes in that time',
     stall: 'If the cluster made no progress: the last state of its `nodes`, and the `cuts` of links',
     standstill: STANDSTILL,
-    activity: 'With `--node`, in place of the explanation: [the list of that node](explanations.md#the-list-of-a-node)',
+    activity: 'With `--node`, in place of the explanation: [the list of that node](runs.md#the-list-of-a-node)',
     next: 'Commands to go on with',
     missing: 'A sentence for each file of the run that cannot be read',
     affected: 'All operations that the violation affects, if the checker can list them',
     diskLoss:
-      'The [power failure that fits the violation best](explanations.md#what-a-disk-has-lost), in the stored run',
+      'The [power failure that fits the violation best](runs.md#what-a-disk-has-lost), in the stored run',
     extent: 'The size, time and place of the violation',
     ...CAUSE,
   },

@@ -52,7 +52,7 @@ function workloadOptions({ members }: Item): readonly string[] {
   const types = [...members].filter(([name]) => /^type \w+Options$/.test(name));
   return [
     `## ${WORKLOAD_OPTIONS}`,
-    'The options of the [ready workloads](../workloads.md#ready-to-use), as in `workloads.bank({ accounts: 5 })`.',
+    'The options of the [ready workloads](../2-basics/workloads.md#ready-to-use), as in `workloads.bank({ accounts: 5 })`.',
     ...types.flatMap(([name, type]) => [
       `### ${name.replace('type ', '')}`,
       table(['field', 'type', ''], fieldRows(type)),
