@@ -4,6 +4,8 @@ minutes: 60
 entries:
   - target: ./target.yaml
     nemesis: [partition, kill, pause]
+    # A server that is not a Node.js program runs as real processes, unless you add this line:
+    # env: sim
   # A test cluster that is already running. The job must set the variable TOKEN.
   # - target: ./target.yaml
   #   env: existing

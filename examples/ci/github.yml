@@ -28,6 +28,8 @@ jobs:
           node-version: 26
           cache: npm
       - run: npm ci
+      # Build your server here, in both jobs, because the harness only starts it. Set up its toolchain first.
+      # - run: make
       # For services that use postgres or redis. The harness starts its own servers.
       - run: sudo apt-get update && sudo apt-get install --yes gcc libc6-dev postgresql redis-server nftables
       # Real processes of your programs need network namespaces, which Ubuntu restricts.
@@ -60,6 +62,8 @@ jobs:
           node-version: 26
           cache: npm
       - run: npm ci
+      # Build your server here, in both jobs, because the harness only starts it. Set up its toolchain first.
+      # - run: make
       # The merge may repeat a failing run.
       - run: sudo apt-get update && sudo apt-get install --yes gcc libc6-dev postgresql redis-server nftables
       # Real processes of your programs need network namespaces, which Ubuntu restricts.

@@ -26,6 +26,8 @@ hunt:
     # For services that use postgres or redis. The harness starts its own servers.
     - apt-get update && DEBIAN_FRONTEND=noninteractive apt-get install --yes gcc libc6-dev postgresql redis-server
     - npm ci
+    # Build your server here, in both jobs, because the harness only starts it. Install its toolchain first.
+    # - make
     - npx --no-install consistency-harness campaign campaign.yaml --minutes 60 --extra-minutes 20 --seed "$CI_PIPELINE_ID" --shard "$CI_NODE_INDEX/$CI_NODE_TOTAL" --store "shards/$CI_NODE_INDEX"
   artifacts:
     when: always
@@ -49,6 +51,8 @@ result:
     # The merge may repeat a failing run.
     - apt-get update && DEBIAN_FRONTEND=noninteractive apt-get install --yes gcc libc6-dev postgresql redis-server
     - npm ci
+    # Build your server here, in both jobs, because the harness only starts it. Install its toolchain first.
+    # - make
     - npx --no-install consistency-harness campaign merge shards --extra-minutes 20 --junit junit.xml
   # A link on the page of the job. Without GitLab Pages, download the artifacts and open the file there.
   after_script:

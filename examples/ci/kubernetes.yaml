@@ -4,6 +4,10 @@
 #
 #   RUN apt-get update && DEBIAN_FRONTEND=noninteractive apt-get install --yes gcc libc6-dev postgresql redis-server
 #
+# Build your server in the image, because the harness only starts it:
+#
+#   RUN make
+#
 # A pod usually has no network namespaces, so your programs run only with `env: sim`. To run them as real processes,
 # which can then call real hosts, add HARNESS_ALLOW_OPEN_NETWORK with the value '1' to `env`.
 #

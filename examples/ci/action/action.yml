@@ -3,6 +3,7 @@
 #
 #   - run: sudo apt-get update && sudo apt-get install --yes gcc libc6-dev postgresql redis-server nftables
 #   - run: sudo sysctl --ignore --write kernel.apparmor_restrict_unprivileged_userns=0
+#   - run: make # builds your server, which the harness only starts
 #   - uses: ./node_modules/consistency-harness/examples/ci/action
 #     with:
 #       target: ./target.yaml
