@@ -54,7 +54,7 @@ describe.skipIf(withoutPostgres)(withoutPostgres ?? 'with PostgreSQL', () => {
 });
 
 testGeneratedParts([
-  ['README.md', ['Stale read', 'Cause', 'loses the write to snapshot.tmp']],
+  ['README.md', ['Stale read', 'Cause', 'client 3 read', 'loses the write to snapshot.tmp']],
   ['docs/1-start/1-test-a-cluster.md', ['request: GET /kv/{{key}}', 'Stale read']],
   ['docs/2-basics/clients.md', ['request: POST /invoke', 'bin/client {{listen}}', 'open: (', 'VALID  all']],
   ['docs/3-systems/sql-database.md', ['sqlClient(pg)', 'Write skew (G2-item)', 'fit into no order']],
@@ -62,7 +62,7 @@ testGeneratedParts([
   ['docs/2-basics/workloads.md', ['Lost change', 'from revision 57 -> [key-4=319@60']],
   ['docs/3-systems/protocol.md', ['decodeMessage: decode', 'Why it happened']],
   ['docs/4-histories/check-a-history.md', ['anna,write', 'Stale read', '(line 6)', '"type":"invoke"']],
-  ['docs/1-start/2-read-a-failure.md', ['read -> null', '7*', 'n1 answers null']],
+  ['docs/1-start/2-read-a-failure.md', ['2*', 'n2 answers null', '404 Not Found']],
   ['docs/2-basics/verdicts-and-runs.md', ['After         2 operations', 'Not tried']],
   ['docs/2-basics/faults.md', ['Faults        partition', 'isolate-leader, kill-leader', 'Zone p50']],
   ['docs/3-systems/storage-engine.md', ['engine.put(key, value)', 'crash points seen', 'snapshot.tmp']],
