@@ -84,7 +84,7 @@ export async function snapshotOfRun(
     return { snapshot, isSameRun: false, evidence: `it differs from the stored run from ${instant(differsNs)} on` };
   if (calls !== undefined) return { snapshot, ...byCalls(calls, result) };
   if (history.length > 0)
-    return { snapshot, isSameRun: true, evidence: 'until then, it is the same as the stored run' };
+    return { snapshot, isSameRun: true, evidence: 'until then, it has the history of the stored run' };
   const isSameRun = (result?.valid ?? 'none') === storedVerdict(run.results) && !result?.operations;
   return { snapshot, isSameRun, evidence: `its start ends ${isSameRun ? 'as' : 'otherwise than'} in the stored run` };
 }

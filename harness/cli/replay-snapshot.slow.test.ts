@@ -1,6 +1,6 @@
 /** `harness replay --files` and `--stacks`, for each kind of simulated system. */
 import { execFileSync, spawnSync } from 'node:child_process';
-import { readdirSync, readFileSync, readlinkSync, statSync, writeFileSync } from 'node:fs';
+import { appendFileSync, readdirSync, readFileSync, readlinkSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { openRun } from '../../histories/index.ts';
@@ -63,6 +63,19 @@ describe('the files of a protocol', () => {
     expectRefusal(await sandbox.run(`replay ${run} --files --at 999`), 'the end of the run');
   });
 
+  test('include those of a twin', async () => {
+    const { run } = (
+      await sandbox.json(
+        'test --nemesis traitor:twins --nemesis-interval 0.3 --nodes 3 --time-limit 1 --rate 20 --seed 1',
+      )
+    ).result;
+    const namesAt = async (second: number) => readdirSync((await take(`${run} --files --at ${second}`)).folder);
+    expect([await namesAt(0.01), await namesAt(0.9)]).toEqual([
+      ['n1', 'n2', 'n3'],
+      ['n1', 'n1.twin', 'n2', 'n3'],
+    ]);
+  });
+
   test('are not passed off as those of another run, and bad requests are refused', async () => {
     const { run } = (await sandbox.json('test --seed 1 --time-limit 2')).result;
     expect((await take(`${run} --files --at 0.5-1.000 --node n2`)).nodes).toMatchObject([
@@ -119,6 +132,73 @@ test('a Node.js service has its unsynced writes before a power failure, and has 
   const before = await take(`${run} --files --at ${(after.atSeconds - 0.001).toFixed(3)}`);
   expect(textIn(before, 'n1/log')).toMatch(/^synced\n(?:\d+ \d+\n)+$/);
   expect(statSync(pathIn(before, 'n1/log')).mode & 0o777).toBe(0o600);
+});
+
+describe('a Node.js service', () => {
+  /** Each start of a node adds a line to the file `starts`, and then runs `code`. */
+  async function runWith(code: string, nemesis = 'none'): Promise<void> {
+    sandbox.write(
+      'server.mjs',
+      `import * as fs from 'node:fs';
+      import { createServer } from 'node:http';
+      const [{ NODE }, values] = [process.env, new Map()];
+      fs.appendFileSync('starts', 'start\\n');
+      ${code}
+      createServer(({ method, url }, response) => {
+        const [, key, value] = url.split('/');
+        if (method === 'PUT') values.set(key, value);
+        response.writeHead(values.has(key) || key === 'ready' ? 200 : 404).end(values.get(key));
+      }).listen(8080);`,
+    );
+    const target = {
+      name: 'starts',
+      nodes: [2, 2],
+      ports: 8080,
+      contacts: ['n1'],
+      environment: { NODE: '{{node}}' },
+      local: { command: 'node {{folder}}/server.mjs' },
+      ready: { http: '/ready' },
+      scenarios: { blink: ['kill:n2', 'heal all'] },
+      operations: { read: { request: 'GET /{{key}}', absent: 404 }, write: { request: 'PUT /{{key}}/{{value}}' } },
+    };
+    sandbox.write('target.json', JSON.stringify(target));
+    await sandbox.run(
+      `test --target target.json --nemesis ${nemesis} --nemesis-interval 0.3 --time-limit 1 --rate 20 --seed 1`,
+    );
+  }
+
+  test('has its files after a start that has failed', async () => {
+    await runWith("if (NODE === 'n2') throw new Error('no');");
+    const taken = await take('latest --files');
+    expect([taken.nodes[1]?.state, textIn(taken, 'n2/starts')]).toEqual(['down', 'start\n']);
+  });
+
+  test('has the files that nodes share, even before they meet there, and the folder tells of changed code', async () => {
+    await runWith(`fs.writeFileSync('/tmp/by-' + NODE, NODE);
+      setTimeout(() => fs.readFileSync('/tmp/by-n1'), 800);`);
+    const taken = await take('latest --files --at 0.5');
+    expect([textIn(taken, 'n2.outside/tmp/by-n1'), readdirSync(taken.folder)]).toEqual([
+      'n1',
+      ['n1', 'n1.outside', 'n2', 'n2.outside'],
+    ]);
+    appendFileSync(sandbox.path('server.mjs'), "fs.writeFileSync('new', '');");
+    expect(textIn(await take('latest --files --at 0.5'), 'CHANGED.txt')).toContain('server.mjs');
+  });
+
+  test('that restarts in the millisecond of its crash has the files that the crash has left', async () => {
+    await runWith('', 'blink');
+    const states = openRun('latest', sandbox.path('store')).states() ?? [];
+    const ofNode = states.filter(({ node }) => node === 'n2');
+    const [downS, upS] = ofNode
+      .slice(ofNode.findIndex(({ up, time }) => !up && time > 0))
+      .map(({ time }) => time / 1e9);
+    expect(upS?.toFixed(3)).toBe(downS?.toFixed(3));
+    const [at, later] = [0, 0.1].map((more) => `latest --files --at ${(Number(downS) + more).toFixed(3)}`);
+    expect([textIn(await take(`${at}`), 'n2/starts'), textIn(await take(`${later}`), 'n2/starts')]).toEqual([
+      'start\n',
+      'start\nstart\n',
+    ]);
+  });
 });
 
 describe.skipIf(!canRun)('an unchanged program', () => {

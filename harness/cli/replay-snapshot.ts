@@ -71,14 +71,17 @@ export const replaySnapshot = (input: Input, session: Session): Promise<number> 
     const { snapshot, isSameRun, evidence } = replayed;
     if (given && given.fromNs > snapshot.timeNs) throw beyondTheEnd(snapshot.timeNs, given.seconds);
     const groups = groupedStacks(snapshot.nodes);
+    const changed = changesBetween(subject.stored, { plan, madeWith: madeWith(plan, target) });
     const { folder, written } = inNewFolder(out, (folder) => {
+      // Changed code can make the same history, and still write other files.
+      if (changed.length > 0)
+        folder.addText('CHANGED.txt', `All this is from a replay after these changes:\n${changed.join('\n')}\n`);
       if (!isSameRun)
         folder.addText('ANOTHER-RUN.txt', `All this is from another run than the one that was named: ${evidence}.\n`);
       const written = snapshot.nodes.map((node, at) => writeNode(folder, node, groups[at] ?? [], wantsFiles));
       return { folder: folder.path, written };
     });
     const atSeconds = given?.toNs === snapshot.timeNs ? given.seconds : Number(nsToSeconds(snapshot.timeNs).toFixed(3));
-    const changed = changesBetween(subject.stored, { plan, madeWith: madeWith(plan, target) });
     const when = given
       ? `${atSeconds} s`
       : `${instant(snapshot.timeNs)}, just before the ${hasViolation(subject) ? 'violation' : 'end of the run'}`;

@@ -21,7 +21,8 @@ export interface Snapshot {
 }
 
 export interface NodeSnapshot {
-  readonly node: NodeId;
+  /** The second copy of `n1` is `n1.twin`. */
+  readonly node: string;
   readonly state: 'running' | 'paused' | 'down';
   readonly files: DiskFiles;
   /** Those of unchanged programs. */

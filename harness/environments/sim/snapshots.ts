@@ -42,14 +42,18 @@ export class Snapshots {
   #take(timeNs: number): void {
     this.#isTaken = true;
     const hosts = [...this.#cluster.hosts.values()].filter(({ id }) => this.#request.nodes.includes(id));
-    this.#request.onTaken({ timeNs, nodes: hosts.map((host) => this.#snapshotOf(host)) });
+    const nodes = hosts.flatMap((host) => [
+      this.#snapshotOf(host, host.id),
+      ...(host.copy ? [this.#snapshotOf(host.copy, `${host.id}.twin`)] : []),
+    ]);
+    this.#request.onTaken({ timeNs, nodes });
   }
 
-  #snapshotOf(host: NodeHost): NodeSnapshot {
+  #snapshotOf(host: NodeHost, node: string): NodeSnapshot {
     const found = host.up ? this.#found.get(host) : undefined;
-    if (found !== undefined) return { node: host.id, state: 'down', files: found, processes: [] };
+    if (found !== undefined) return { node, state: 'down', files: found, processes: [] };
     return {
-      node: host.id,
+      node,
       state: !host.up ? 'down' : host.paused ? 'paused' : 'running',
       files: this.#request.wantsFiles ? this.#cluster.filesOf(host) : new Map(),
       processes: host.incarnation?.node?.stacks?.() ?? [],
