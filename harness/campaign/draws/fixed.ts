@@ -16,7 +16,7 @@ import { entriesOf, withAllMinutes } from './entries.ts';
 import { drawInterval } from './faults.ts';
 import { withRoomForScenario, withStepLimit } from './length.ts';
 import { type DrawnPlan, Mix } from './mix.ts';
-import { drawPlan } from './plan.ts';
+import { drawPlan, withClientForEachNode } from './plan.ts';
 import type { Profile } from './profile.ts';
 import { drawRun } from './runs.ts';
 
@@ -86,7 +86,7 @@ export class FixedDraws {
 
   #draw(seed: number, number: number): DrawnPlan {
     const { plan, profile, allTrials } = this.#drawFreely(seed, number);
-    const { nemesis, nemesisIntervalSeconds, zones } = this.#fixed;
+    const { nemesis, nemesisIntervalSeconds, zones, concurrency } = this.#fixed;
     const intervals = profile.amounts?.nemesisIntervalSeconds ?? this.entry.nemesisIntervalSeconds;
     const options: PlanOptions = {
       ...plan,
@@ -105,7 +105,8 @@ export class FixedDraws {
     // The settings that were drawn may be right only for this number of nodes.
     const variant = this.#target.variants.length > 0 ? { nodes: [options.nodes] } : {};
     const context = { entry: this.entry, target: this.#target, variant };
-    const changed = planOf(nemesis === undefined ? options : { ...withRoomForScenario(options, context), nemesis });
+    const sized = nemesis === undefined ? options : { ...withRoomForScenario(options, context), nemesis };
+    const changed = planOf(concurrency === undefined ? withClientForEachNode(sized, this.#target) : sized);
     return {
       plan: withStepLimit(changed, this.entry, this.#target, profile),
       profile,

@@ -15,6 +15,7 @@ import { kindOfRun } from '../../core/run-kind.ts';
 import { targetNamed, workloadOf } from '../../definitions/names.ts';
 import { DEFAULTS, defaultsFor, type PlanOptions, type TestPlan } from '../../plan/plan.ts';
 import { planOf, usesUpgradeTo } from '../../plan/plan-of.ts';
+import { hasOwnNodes } from '../../runner/clients/contacts.ts';
 import { allowsReaders } from '../../workloads/workload.ts';
 import { type Amount, type Amounts, drawAmount, type Entry, isFixed } from '../entry.ts';
 import { mayDraw } from './allowed.ts';
@@ -115,13 +116,20 @@ function attemptPlan(entry: Entry, target: Target, profile: Profile, random: Ran
     failFast: true,
     seed: random.int(2 ** 31),
   };
-  if (Number(drawn.concurrency) > (variant.mostClients ?? Infinity))
+  const sized = episodes === undefined ? withRoomForScenario(drawn, { entry, target, variant }) : drawn;
+  const options = isFixed(entry, 'clients') ? sized : withClientForEachNode(sized, target);
+  if (Number(options.concurrency) > (variant.mostClients ?? Infinity))
     throw new UserError(`these settings allow at most ${variant.mostClients} clients`);
-  if (episodes === undefined)
-    return withStepLimit(planOf(withRoomForScenario(drawn, { entry, target, variant })), entry, target, profile);
+  if (episodes === undefined) return withStepLimit(planOf(options), entry, target, profile);
   // Without rules, episodes make no kills, and a nemesis without an effect would make the run unknown.
   const hasKills = !workload.serial?.decides && mayDraw(entry, variant, KILL);
-  return planOf({ ...drawn, ...UNUSED_BY_EPISODES, nemesis: hasKills ? KILL : DEFAULTS.nemesis, episodes });
+  return planOf({ ...options, ...UNUSED_BY_EPISODES, nemesis: hasKills ? KILL : DEFAULTS.nemesis, episodes });
+}
+
+/** Raises a drawn number of clients. A node that no client asks would pass even if it never served again. */
+export function withClientForEachNode(drawn: PlanOptions, target: Target): PlanOptions {
+  const fewest = hasOwnNodes({ target }) ? (target.contacts?.length ?? drawn.nodes) : 1;
+  return { ...drawn, concurrency: String(Math.max(Number(drawn.concurrency), fewest)) };
 }
 
 /** These keep their defaults, and so stay out of the replay line. */

@@ -56,4 +56,8 @@ export const contactsOf = ({ plan, target }: ContactContext): readonly NodeId[] 
 export const clientsFindLeader = ({ target }: { readonly target: Target }): boolean =>
   !isService(target) && target.file === undefined && isBuiltIn(target.name);
 
+/** Whether each contact needs a client of its own, or else is never asked. Clients that look for the leader have no such node. */
+export const hasOwnNodes = (context: { readonly target: Target }): boolean =>
+  !clientsFindLeader(context) && !context.target.followsLeader;
+
 export const isPrimary = (cluster: Cluster, node: NodeId): boolean => cluster.status(node)?.primary === true;
