@@ -179,6 +179,13 @@ test('leader changes are those of the stored states, also in a run that is not s
     expect((await runAndReport(plan, { store: null })).tested).toEqual(result.tested);
   }));
 
+test('a single node has no leader changes to count', async () => {
+  const plan = planWith({ nodes: 1, nemesis: 'kill:primaries', timeLimitSeconds: 3, rate: 20 });
+  const { tested = expect.unreachable() } = await runAndReport(plan, { store: null });
+  expect(Object.keys(tested.faults)).toEqual(['kill:primaries']);
+  expect(testedRows(tested).join()).not.toMatch(/leader change|leads/);
+});
+
 test('the versions that nodes report are stored once, and shown in the report', () =>
   withStore(async (store) => {
     const writer = RunWriter.create(planWith(), store, () => undefined, harnessVersions());

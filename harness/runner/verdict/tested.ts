@@ -26,7 +26,7 @@ import { nemesesOf } from '../../definitions/names.ts';
 import { LOSS_BOUND } from '../../definitions/promises/lost-seconds.ts';
 import { nodeNames, type TestPlan } from '../../plan/plan.ts';
 import type { Test } from '../../plan/test.ts';
-import { clientsFindLeader, contactOf, contactsOf } from '../clients/contacts.ts';
+import { contactOf, contactsOf, hasOwnNodes } from '../clients/contacts.ts';
 import { type AllowedLosses, type TrialCounts, trialCounts, trialsAndWarningsIn } from '../trials/trial-counts.ts';
 import type { Takeover } from '../watchers/leader-changes.ts';
 import { callCounts, standInAdvice, unansweredCalls } from './outside-calls.ts';
@@ -37,7 +37,7 @@ type Verdicts = { readonly [checker: string]: Verdict };
 export interface Tested {
   /** By the full name of the nemesis. */
   readonly faults: { readonly [nemesis: string]: InjectedFaults };
-  /** How often another node became the leader, from the first fault on. Left out if no node reported that it leads. */
+  /** How often another node became the leader, from the first fault on. Left out for a single node, and if no node reported that it leads. */
   readonly leaderChanges?: number;
   /** Left out if it was not measured, as in a reproduction. */
   readonly served?: Served;
@@ -107,14 +107,14 @@ interface Observed extends Pick<Tested, 'sometimes'> {
 
 export function testedBy(test: Test, history: readonly Op[], verdicts: Verdicts, observed: Observed): Tested {
   const { takeovers, notReached = [], unknownHosts = [] } = observed;
-  const leaderChanges = takeovers?.length;
+  const leaderChanges = (test.target.replicas ?? nodeNames(test.plan)).length > 1 ? takeovers?.length : undefined;
   const untried = (observed.untriedPromises ?? []).map(
     ({ promise, because }) => [promise, `the promise ${promise}, because ${because}`] as const,
   );
   const faults = injectedFaults(history, test);
   const [served, episodes] = [servedIn(verdicts, history), triedIn(history)];
   const isBlind =
-    leaderChanges === undefined &&
+    takeovers === undefined &&
     Object.keys(faults).some(
       (name) =>
         aimsAtLeader(name) ||
@@ -152,10 +152,10 @@ export function testedBy(test: Test, history: readonly Op[], verdicts: Verdicts,
   };
 }
 
-/** Only a node that clients ask has to serve again. Clients that look for the leader have no node of their own. */
+/** Only a node that clients ask has to serve again. */
 function unaskedNodes(test: Test, history: readonly Op[]): readonly string[] {
-  const [{ plan, target }, contacts, healed] = [test, contactsOf(test), healedAt(history)];
-  if (clientsFindLeader(test) || target.followsLeader || plan.reproduction !== undefined) return [];
+  const [{ plan }, contacts, healed] = [test, contactsOf(test), healedAt(history)];
+  if (!hasOwnNodes(test) || plan.reproduction !== undefined) return [];
   if (healed === undefined || !isRecoveryOver(history)) return [];
   const asked = new Set(
     history.slice(healed + 1).flatMap((op) => {
