@@ -55,10 +55,12 @@ export function expectedFields(where: 'worker' | 'clients'): Variables {
 const OF_MACHINE = /^(?:_|PATH|HOME|PWD|TMPDIR|USER|LOGNAME|SHELL|HOSTNAME|HARNESS_\w+)$/;
 /** Node.js and packages read these by themselves. They count only if the source of the target names them. */
 const OF_TOOLS = /^(?:CI|LANG|TZ|\w*COLOR\w*|TERM\w*|(?:NODE(?!_ENV)|UV|LC|XDG|GITHUB|npm)_\w+|\w+_(?:proxy|PROXY))$/;
+/** The same for the certificates that a machine trusts. Its administrator sets them, and other machines have other ones. */
+const OF_TRUST = /(?:^|_)(?:SSL_CERT_(?:FILE|DIR)|SSL_ROOTS_FILE_PATH|CA_BUNDLE|CA_CERTS(?:_FILE)?|CAINFO)$/;
 /** The simulated network has no proxy, and the size of the thread pool would change the run of a seed. */
 const NOT_SIMULATED = /^(?:\w+_proxy|UV_THREADPOOL_SIZE)$/i;
 
-export const isOfTools = (name: string): boolean => OF_TOOLS.test(name);
+export const isOfTools = (name: string): boolean => OF_TOOLS.test(name) || OF_TRUST.test(name);
 
 /**
  * Carries the values that come from stored files to workers and nodes, as JSON. They are never set under their own

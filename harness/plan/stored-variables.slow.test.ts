@@ -80,3 +80,16 @@ test('HARNESS_UNSET leaves out a stored variable and a secret', async () => {
   vi.stubEnv('HARNESS_UNSET', 'READS,LOGIN');
   expect(await seenInReplay({ READS: 'any', LOGIN: '{{secret.LOGIN}}' })).toBe('default');
 });
+
+test.each([
+  ['', {}],
+  ['const { SSL_CERT_FILE } = process.env;', { SSL_CERT_FILE: '{{secret.SSL_CERT_FILE}}' }],
+])('the certificates of the machine are recorded only if the file names their variable: %j', async (top, named) => {
+  const names = ['GRPC_DEFAULT_SSL_ROOTS_FILE_PATH', 'SSL_CERT_FILE', 'AWS_CA_BUNDLE', 'PGSSLMODE', 'NEVER_SET'];
+  writeTarget(`import 'reader';\n${top}`);
+  sandbox.write('node_modules/reader/index.js', names.map((name) => `process.env.${name};`).join(''));
+  for (const name of names.slice(0, 3)) vi.stubEnv(name, '/etc/ssl/company.pem');
+  vi.stubEnv('PGSSLMODE', 'require');
+  const { location } = await loadTargetFile('./target.mjs', sandbox.path());
+  expect(storedVariables(location)).toEqual({ variables: { PGSSLMODE: 'require', ...named } });
+});
