@@ -3,7 +3,7 @@ import { isUtf8 } from 'node:buffer';
 import { parseJson } from './input.ts';
 import { isObject, type Json } from './json.ts';
 import { HIDDEN, namesPassword, withoutPasswords } from './passwords.ts';
-import { hideSecrets } from './secrets.ts';
+import { hideSecrets, longestSecret } from './secrets.ts';
 import { count } from './wording.ts';
 
 /** What a message or a write has in it. */
@@ -41,6 +41,36 @@ export function textIn(bytes: Uint8Array): string | undefined {
 }
 
 const bytesText = (bytes: Uint8Array): string => plainText(textIn(bytes) ?? `(${count(bytes.length, 'bytes')})`);
+
+/** Enough for a password with the name of its field. */
+const PASSWORD_BYTES = 200;
+const NEWLINE = 10;
+
+/**
+ * For the pieces of one stream or body that are shown one by one. A secret is recognized only as a whole, so a piece that
+ * has only a part of one is replaced by its size. Each line of a secret is hidden by itself.
+ */
+export function withoutCutSecrets(pieces: readonly Uint8Array[]): readonly Uint8Array[] {
+  if (pieces.length < 2) return pieces;
+  // In a URL, a character can take three bytes.
+  const [all, reach] = [Buffer.concat(pieces), PASSWORD_BYTES + 3 * longestSecret()];
+  const isShown = pieces.map((piece) => textIn(piece) !== undefined);
+  let end = 0;
+  const endsWithin = pieces.map(({ length }, at) => {
+    end += length;
+    if (end === all.length || all[end - 1] === NEWLINE || !(isShown[at] || isShown[at + 1])) return false;
+    const [before, after] = [
+      all.toString('utf8', Math.max(0, end - reach), end),
+      all.toString('utf8', end, end + reach),
+    ];
+    return plainText(before) + plainText(after) !== plainText(before + after);
+  });
+  return pieces.map((piece, at) =>
+    isShown[at] && (endsWithin[at] || endsWithin[at - 1])
+      ? Buffer.from(`(${count(piece.length, 'bytes')} with a part of a secret)`)
+      : piece,
+  );
+}
 
 /** Fields for JSON, also with one value in each line. Otherwise the text, or the size of binary data. */
 export function contentIn(bytes: Uint8Array, name?: string): Contents {

@@ -25,6 +25,10 @@ class Secrets {
   #forms: (readonly [text: string, placeholder: string])[] = [];
   #pattern: RegExp | undefined;
 
+  get longest(): number {
+    return this.#forms[0]?.[0].length ?? 0;
+  }
+
   add(variable: string, value: string): void {
     if (this.values.get(variable) === value) return;
     this.values.set(variable, value);
@@ -64,6 +68,9 @@ export const addSecret = (variable: string, value: string): void => secrets.add(
 export const knownSecrets = (): { readonly [variable: string]: string } => Object.fromEntries(secrets.values);
 
 export const hasSecrets = (): boolean => secrets.values.size > 0 || !tokens.isEmpty;
+
+/** The length of the longest text that `hideSecrets` looks for, before any escaping. */
+export const longestSecret = (): number => Math.max(secrets.longest, tokens.longest);
 
 /** Whether a secret or a token is hidden in this plain data. */
 export const hasPlaceholder = (data: object): boolean => PLACEHOLDER.test(stringifyJson(data));

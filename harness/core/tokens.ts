@@ -21,6 +21,8 @@ class Tokens {
   /** The lengths of the spellings with each beginning, the longest first. */
   readonly #lengths = new Map<string, readonly number[]>();
   #runs = 0;
+  /** The length of the longest spelling so far. */
+  longest = 0;
 
   get isEmpty(): boolean {
     return this.#placeholders.size === 0;
@@ -37,6 +39,7 @@ class Tokens {
       this.#placeholders.delete(text);
       this.#placeholders.set(text, placeholder);
       this.#index(text);
+      this.longest = Math.max(this.longest, text.length);
     }
   }
 

@@ -12,7 +12,7 @@ export interface Request {
   readonly isGrpc: boolean;
 }
 
-/** A whole message of gRPC, or a piece of any other body. */
+/** A whole message of gRPC. Any other body is divided only after a line or a whole value of JSON. */
 export interface Body {
   readonly size: number;
   /** Undefined if it is too large to be kept. */
@@ -49,8 +49,6 @@ const FRAMES = 'DATA HEADERS PRIORITY RST_STREAM SETTINGS PUSH_PROMISE PING GOAW
 );
 const [END_STREAM, END_HEADERS, PADDED, PRIORITY] = [0x1, 0x4, 0x8, 0x20];
 const [FRAME_HEADER_BYTES, GRPC_HEADER_BYTES, PRIORITY_BYTES] = [9, 5, 5];
-/** A sender fills frames of this size as long as it has more data. */
-const FULL_FRAME_BYTES = 16_384;
 /** Of a larger message or body, only the size is kept. */
 export const MAX_BODY_BYTES = 2 ** 20;
 /** Frames may be under way when the other side ends their stream, so the last ones that have ended stay known. */
@@ -222,7 +220,7 @@ export class Http2Side {
     const data = unpadded(frame);
     const isEnd = (frame.flags & END_STREAM) !== 0;
     const reader = this.#isServer ? stream?.answerBodies : stream?.requestBodies;
-    const bodies = reader?.add(data, isEnd || frame.payload.length < FULL_FRAME_BYTES) ?? [];
+    const bodies = reader?.add(data, isEnd) ?? [];
     if (data.length + bodies.length > 0) {
       const part = this.#partOf(frame.stream, piece);
       for (const body of bodies) part.bodies.push(body);
@@ -282,11 +280,21 @@ class Bodies {
     this.#encoding = encoding;
   }
 
-  /** Returns what is complete. `isLast`: the sender has no more data for now. */
-  add(data: Buffer, isLast: boolean): readonly Body[] {
+  /** Returns what is complete. */
+  add(data: Buffer, isEnd: boolean): readonly Body[] {
     if (this.#grpcType !== undefined) return this.#messagesIn(data, this.#grpcType);
     this.#keep(data);
-    return isLast && this.#size > 0 ? [{ size: this.#size, bytes: this.#taken() }] : [];
+    const last = data.toString('latin1', data.length - 1);
+    const isWhole = isEnd || last === '\n' || ((last === '}' || last === ']') && this.#isJson());
+    return isWhole && this.#size > 0 ? [{ size: this.#size, bytes: this.#taken() }] : [];
+  }
+
+  #isJson(): boolean {
+    try {
+      return JSON.parse(joined(this.#pieces).toString()) !== undefined;
+    } catch {
+      return false;
+    }
   }
 
   #messagesIn(data: Buffer, grpcType: string): readonly Body[] {

@@ -54,6 +54,7 @@ const head = (stream: number) => headers(stream, { ':status': '200', ...GRPC });
 const trailers = (stream: number, more = {}) => headers(stream, { 'grpc-status': '0', ...more }, 1);
 const message = (text: string) => grpcMessage(Buffer.from(text));
 const data = (stream: number, ...payload: readonly Uint8Array[]) => frame(TYPE.data, 0, stream, ...payload);
+const lastData = (stream: number, text: string) => frame(TYPE.data, 1, stream, Buffer.from(text));
 /** The three headers of the last call, by their places in the table. */
 const again = (stream: number) => frame(TYPE.headers, 4, stream, Buffer.of(0xc0, 0xbf, 0xbe));
 
@@ -151,12 +152,24 @@ test('other traffic has its method, path, status and body, and no passwords', ()
     data(1, Buffer.from('{"secret":1,"a":2}')),
   ];
   expect(link.client(...request)).toBe('PUT /kv/17?password=*** secret="***" a=2');
-  const piece = link.piece('server', Buffer.concat([headers(1, { ':status': '409' }), data(1, Buffer.from('taken'))]));
+  const piece = link.piece('server', Buffer.concat([headers(1, { ':status': '409' }), lastData(1, 'taken')]));
   expect(piece && [http2Name(piece), callsIn(piece, undefined)[0]?.text]).toEqual(['PUT /kv/# 409', 'taken']);
   link.client(call(3, 'Put'));
-  expect(link.server(headers(3, { ':status': '503' }), data(3, Buffer.from('no upstream')))).toBe(
-    'KV/Put 503 no upstream',
+  expect(link.server(headers(3, { ':status': '503' }), lastData(3, 'no upstream'))).toBe('KV/Put 503 no upstream');
+});
+
+test('a body is shown in whole lines or values of JSON, so no frame has half a password', () => {
+  const { client, server } = opened();
+  client(headers(1, { ':method': 'GET', ':path': '/w' }));
+  server(headers(1, { ':status': '200' }));
+  const texts = ['password=open', 'sesame a\n', '{"secret":"a}', 'b"}', 'password='].map((text) =>
+    server(data(1, Buffer.from(text))),
   );
+  expect([...texts, server(lastData(1, 'sesame'))].map((text) => text?.replace('GET /w 200', '').trim())).toEqual([
+    ...['', 'password=*** a'],
+    ...['', 'secret="***"'],
+    ...['', 'password=***'],
+  ]);
 });
 
 test('an upgrade from HTTP/1 is followed', () => {

@@ -3,6 +3,7 @@
  * of several segments is one arrow. Segments of TCP itself, and encrypted ones, keep their names.
  */
 
+import { withoutCutSecrets } from '../../../core/contents.ts';
 import { decodeSegment } from '../../../environments/sim/os/tcp-segment.ts';
 import { isDatagram } from '../../../environments/sim/os/udp.ts';
 import { callsIn, isControl } from '../../../environments/wire/http2-text.ts';
@@ -87,8 +88,9 @@ function carriedBy(all: readonly TracedMessage[], drawn: ReadonlySet<TracedMessa
     const isCaller = [...streams.keys()].find((one) => one === key || one === back) === key;
     const conversation = isCaller ? read(forth, other) : read(other, forth);
     const messages = conversation ? statementsIn(conversation, forth, isCaller) : messagesIn(forth, other);
-    for (const [at, { payload, copies }] of own.entries()) {
-      const text = conversation ? undefined : textOf(payload);
+    const shown = conversation ? [] : withoutCutSecrets(forth);
+    for (const [at, { copies }] of own.entries()) {
+      const text = shown[at] && textOf(shown[at]);
       const whole = messages.find(({ first, last }) => first <= at && at <= last);
       const one = whole ?? (text ? { text } : undefined);
       if (one !== undefined) for (const copy of copies) carried.set(copy, one);

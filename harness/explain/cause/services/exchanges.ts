@@ -4,7 +4,9 @@
  */
 
 import type { DecodeCall } from '../../../../targets/target.ts';
+import { withoutCutSecrets } from '../../../core/contents.ts';
 import type { ServiceRecord } from '../../../environments/service-records.ts';
+import { EMPTY } from '../../../environments/sim/os/tcp-segment.ts';
 import { bytesOf, type End, endsOf, type Read, type RequestKey, type Written } from './connections.ts';
 import { StatementExchanges } from './databases/statement-exchanges.ts';
 import type { Exchange } from './exchange.ts';
@@ -96,8 +98,8 @@ function plainMessages(sender: End, receiver: End): readonly Exchange[] {
     // A client sends its next message when it has an answer. The reads in between are parts of one message.
     const isAnsweredBetween = (one: Read, next: Read): boolean =>
       receiver.writes.some(({ order }) => order > one.order && order < next.order);
-    return joined(receiver.reads, (one, next) => !isAnsweredBetween(one, next)).map(({ last, bytes }) => {
-      return { ...shared, text: bytesText(bytes), sent: undefined, received: last, handler: last.requests[0] };
+    return joined(receiver.reads, (one, next) => !isAnsweredBetween(one, next)).map(({ last, text }) => {
+      return { ...shared, text, sent: undefined, received: last, handler: last.requests[0] };
     });
   }
   const isSameCall = (one: Written, next: Written): boolean =>
@@ -105,12 +107,12 @@ function plainMessages(sender: End, receiver: End): readonly Exchange[] {
   const messages = joined(sender.writes, isSameCall);
   const [messageEnds, readEnds] = [endOffsets(messages), endOffsets(receiver.reads)];
   const reads = messageEnds.map((end) => receiver.reads[readEnds.findIndex((readEnd) => readEnd >= end)]);
-  return messages.map(({ last, bytes }, at) => {
+  return messages.map(({ last, text }, at) => {
     const received = reads[at];
     const isAlone = reads[at - 1] !== received && reads[at + 1] !== received;
     return {
       ...shared,
-      text: bytesText(bytes),
+      text,
       sent: last,
       received,
       handler: isAlone ? received?.requests[0] : undefined,
@@ -121,14 +123,15 @@ function plainMessages(sender: End, receiver: End): readonly Exchange[] {
 function joined<Chunk extends { readonly bytes: Uint8Array }>(
   chunks: readonly Chunk[],
   belongTogether: (one: Chunk, next: Chunk) => boolean,
-): readonly { readonly last: Chunk; readonly bytes: Uint8Array }[] {
+): readonly { readonly last: Chunk; readonly bytes: Uint8Array; readonly text: string }[] {
   const groups: { last: Chunk; bytes: Uint8Array }[] = [];
   for (const chunk of chunks) {
     const group = groups.at(-1);
     if (group === undefined || !belongTogether(group.last, chunk)) groups.push({ last: chunk, bytes: chunk.bytes });
     else Object.assign(group, { last: chunk, bytes: Buffer.concat([group.bytes, chunk.bytes]) });
   }
-  return groups;
+  const shown = withoutCutSecrets(bytesOf(groups));
+  return groups.map((group, at) => ({ ...group, text: bytesText(shown[at] ?? EMPTY) }));
 }
 
 function endOffsets(chunks: readonly { readonly bytes: Uint8Array }[]): readonly number[] {
