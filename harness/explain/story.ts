@@ -21,6 +21,7 @@ import { count, duration, HARNESS, joinNames, number, printable, shellWord } fro
 import { foundIn } from '../old-formats/verdicts.ts';
 import { callsIn, exactText } from '../runner/replay/calls.ts';
 import { START } from '../runner/result.ts';
+import { faultCount } from '../runner/verdict/tested.ts';
 import { isStalled } from '../runner/watchers/last-statuses.ts';
 import { isStandstill } from './activity/loop.ts';
 import { focusOf, type Told } from './activity/outline.ts';
@@ -31,15 +32,7 @@ import { clusterEventsIn, toldFaults, type Window } from './faults.ts';
 import { filesStep, stacksStep } from './snapshot-step.ts';
 import { stallOf } from './stall.ts';
 import { type RunRecords, readRecords } from './stored-run.ts';
-import {
-  numberOf,
-  type StoredVerdict,
-  scalarOf,
-  storedReplay,
-  storedVerdict,
-  textOf,
-  toldVerdicts,
-} from './stored-verdicts.ts';
+import { type StoredVerdict, scalarOf, storedReplay, storedVerdict, textOf, toldVerdicts } from './stored-verdicts.ts';
 import type { NextStep, Story, WitnessOperation } from './story-data.ts';
 import type { Explanation } from './telling.ts';
 import { explanationOf } from './violation.ts';
@@ -305,18 +298,13 @@ function operationSummary({ history }: RunRecords, tested: Json | undefined): re
   if (history.length === 0) return [];
   const attempts = attemptsOf(history);
   const of = (outcome: string): number => attempts.filter((attempt) => attempt.outcome === outcome).length;
-  const faults = faultCount(history, tested);
+  const { faults: stored } = objectOf(tested);
+  // Stored results may lack these figures.
+  const faults = stored === undefined ? outcomesIn(history).filter(beginsFault).length : faultCount(objectOf(stored));
   const outcomes = `${number(of('ok'))} succeeded, ${number(of('fail'))} failed, ${number(of('info'))} had an unknown outcome`;
   return [
     `Clients invoked ${count(attempts.length, 'operations')} in ${duration(nsToMs(history.at(-1)?.time ?? 0))}: ${outcomes}. ${faults === 0 ? 'There were no faults.' : `The nemesis injected ${count(faults, 'faults')}.`}`,
   ];
-}
-
-/** The sum of the line `Faults`, in which a partition that moves is one fault. Stored results may lack its figures. */
-function faultCount(history: RunRecords['history'], tested: Json | undefined): number {
-  const { faults } = objectOf(tested);
-  if (faults === undefined) return outcomesIn(history).filter(beginsFault).length;
-  return Object.values(objectOf(faults)).reduce<number>((sum, one) => sum + (numberOf(objectOf(one).times) ?? 0), 0);
 }
 
 /** The plan in one line: `raft, workload register, environment sim, seed 3`. Reads the fields as they are stored. */

@@ -28,6 +28,7 @@ import { checklistOf, undecided } from '../runner/verdict/checklist.ts';
 import { firstWith } from '../runner/verdict/decide.ts';
 import { measuresOf } from '../runner/verdict/limits.ts';
 import { withAnyVictim } from '../runner/verdict/missed-leader.ts';
+import { faultCount } from '../runner/verdict/tested.ts';
 import type { Situations } from '../runner/watchers/coverage.ts';
 import { isCutShort, type UnstoredRun } from './kept-runs.ts';
 import { WorkerDied, Workers } from './workers.ts';
@@ -216,7 +217,7 @@ function queue(): <T>(work: () => Promise<T>) => Promise<T> {
 }
 
 export function outcomeOf(result: TestResult): RunOutcome {
-  const { valid, checkers, operations, ops, nemesis, situations = {}, faults = 0, virtualMs, wallMs } = result;
+  const { valid, checkers, operations, ops, nemesis, situations = {}, virtualMs, wallMs } = result;
   const problems = Object.fromEntries(notValid(checkers));
   const levels = heldLevels(checkers.consistency);
   const measures = measuresOf({ ...result, availability: checkers.availability });
@@ -232,7 +233,7 @@ export function outcomeOf(result: TestResult): RunOutcome {
     measures,
     nemesis,
     situations,
-    faults,
+    faults: faultCount(result.tested?.faults),
     virtualMs,
     wallMs,
   };

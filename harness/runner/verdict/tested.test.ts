@@ -9,8 +9,10 @@ import { resolve } from '../../plan/test.ts';
 import { reportedTested } from '../../report/html/tested.ts';
 import { summary } from '../../report/summary.ts';
 import { durationRows, testedRows, weakTestWarning } from '../../report/tested.ts';
+import { outcomeOf } from '../../search/run-pool.ts';
 import { canvas } from '../../testing/report.ts';
 import { planWith, withStore } from '../../testing/runner.ts';
+import { runTest } from '../run.ts';
 import { RunWriter } from '../storing/run-writer.ts';
 import { addTested, testedBy } from './tested.ts';
 
@@ -223,4 +225,14 @@ test('says what a run has served, also without a verdict of stats', () => {
     invoked: 2,
     succeeded: 1,
   });
+});
+
+test('campaigns and short runs count faults as the line Faults does', async () => {
+  const result = await runTest(
+    planWith({ nemesis: 'partition,clock', nemesisIntervalSeconds: 1, timeLimitSeconds: 10, rate: 2 }),
+    { store: null },
+  );
+  const times = Object.values(result.tested?.faults ?? {}).reduce((sum, one) => sum + one.times, 0);
+  expect(times).toBeGreaterThan(0);
+  expect(outcomeOf({ ...result, faults: 1_000 }).faults).toBe(times);
 });

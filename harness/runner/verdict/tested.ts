@@ -18,7 +18,7 @@ import { PROBE_FAULT, probePause } from '../../../nemesis/scenarios/probe.ts';
 import { withSteps } from '../../../nemesis/scenarios/scenario.ts';
 import { STALL } from '../../../nemesis/stalls/stall.ts';
 import type { Places } from '../../../nemesis/stalls/threads.ts';
-import { type Json, numbersIn } from '../../core/json.ts';
+import { type Json, type JsonObject, numbersIn } from '../../core/json.ts';
 import { merged } from '../../core/lists.ts';
 import { kindOfRun } from '../../core/run-kind.ts';
 import { joinNames } from '../../core/wording.ts';
@@ -230,6 +230,10 @@ export function isMadeUpFor({ warning, served, trials }: Tested, others: readonl
   if (warning === undefined || served === undefined || others.length === 0) return false;
   return warningOf(others.reduce(addServed, served), trials).warning === undefined;
 }
+
+/** The sum of the line `Faults`, and so the number of faults in all texts. A partition that moves is one fault. */
+export const faultCount = (faults: Tested['faults'] | JsonObject = {}): number =>
+  Object.values(faults).reduce((sum, one) => sum + (numbersIn(one).times ?? 0), 0);
 
 const NO_FAULTS: InjectedFaults = { times: 0, effects: {}, powerFailures: 0, powerFailuresWithLoss: 0, writesLost: 0 };
 
