@@ -1,5 +1,5 @@
 /**
- * Replays the run that a failure is told by and the original one, and keeps their activity for the page and for `inspect`.
+ * Replays the run that a failure is told by and a small original one, and keeps their activity for the page and for `inspect`.
  * It has the contents of the messages, which a run does not store.
  */
 import type { OpenedRun } from '../../../histories/index.ts';
@@ -20,8 +20,11 @@ interface FailedRun extends Targeted {
   readonly checker: string | undefined;
 }
 
-/** Beside a shrunk run, a larger original one is not worth the time and the memory of its replay. */
-const MOST_MESSAGES = 200_000;
+/**
+ * The user waits for the summary, so beside a shrunk run only a small original one is replayed: 1,500 messages of Raft
+ * take 0.3 s, and 52,000 take 3 s. `inspect --node --original` keeps the activity of a larger one.
+ */
+const MOST_MESSAGES = 3_000;
 
 /** Returns whether it has written a file. A backend takes seconds to start, so only `inspect --node` replays it. */
 export async function keepActivity(failed: FailedRun, { signal, warn }: SearchContext): Promise<boolean> {

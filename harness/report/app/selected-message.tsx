@@ -87,6 +87,11 @@ function Contents({ log, at, number }: { readonly log: MessageLog; readonly at: 
     <>
       <p class="muted">This page does not have its contents. This command lists what {node} sent and read then:</p>
       <Command line={`${reported.command} ${flags.join(' ')}`} what="the command that lists the message" />
+      {reported.causeOf === 'shrunk' && reported.original === undefined && (
+        <p class="muted">
+          Without --from and --to, it adds the contents of the last messages before the violation to this page.
+        </p>
+      )}
     </>
   );
 }
