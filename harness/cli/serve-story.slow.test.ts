@@ -2,7 +2,7 @@
  * The terminal, the list and the reports tell one story: a test is one thing, an address keeps its place, and numbers
  * agree. One store, made by the commands, and one Chromium. Skipped without it, unless HARNESS_REQUIRE lists `browser`.
  */
-import { cpSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { execa } from 'execa';
@@ -121,6 +121,20 @@ describe.skipIf(!hasChromium)('one story in Chromium', () => {
     await page.locator('.runs .what a').click();
     await page.getByRole('link', { name: nameOf(result.firstRun.keptRuns[0]) }).click();
     await expect.poll(() => text('h1')).toMatch(/^UNKNOWN/);
+
+    // A kill leaves the results of the later run alone, or none.
+    const file = join(result.run, 'results.json');
+    const { firstRun: _, shortRuns: _short, ...own } = JSON.parse(readFileSync(file, 'utf8'));
+    writeFileSync(file, JSON.stringify(own));
+    const rows = async (): Promise<readonly string[]> => {
+      await page.goto(`${served.server.origin}/?target=chosen`);
+      await page.waitForSelector('.runs');
+      return [await text('.runs .outcome'), await text('.runs .seed')];
+    };
+    await expect.poll(rows).toEqual(['INVALID', '7']);
+    expect(await text('.runs .found')).toContain(`In its later run, with seed ${result.plan.seed}.`);
+    rmSync(file);
+    await expect.poll(rows).toEqual(['UNKNOWN', '7']);
   });
 
   test('the progress of a test goes on through its short runs, in the seventh tab', async () => {

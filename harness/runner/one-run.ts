@@ -82,6 +82,7 @@ async function runAndJudge<Reason>(
   // Searches make thousands of runs that are not stored, and would hash the same files for each.
   const versions = options.store === null ? undefined : madeWith(plan, test.target);
   const writer = RunWriter.create(plan, options.store, warn, versions, test);
+  if (options.firstRun !== undefined) writer.addFirstRun(options.firstRun);
   try {
     const recorded = await recordRun(
       test,

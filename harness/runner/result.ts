@@ -9,7 +9,7 @@ import type { Net } from '../environments/maelstrom/net.ts';
 import type { TestPlan } from '../plan/plan.ts';
 import type { Failure, HitRate, Mismatch } from '../plan/reproduction/reproduction.ts';
 import type { Calls } from './replay/calls.ts';
-import type { DeploymentStep } from './run-options.ts';
+import type { DeploymentStep, FirstRun } from './run-options.ts';
 import type { Tested } from './verdict/tested.ts';
 import type { Situations } from './watchers/coverage.ts';
 
@@ -68,7 +68,7 @@ export interface TestResult {
   readonly net?: Net;
   /** Situations that the run reached. Only the simulation reports them. */
   readonly situations?: Situations;
-  /** Number of faults that were started or changed. */
+  /** How often a lasting fault was started or changed. `tested.faults` has the number of faults that summaries print. */
   readonly faults?: number;
   /** Number of client operations that were invoked. */
   readonly operations: number;
@@ -123,15 +123,6 @@ export interface Nearby {
   /** Set if the last of these runs failed. The result is then the one of that run, and `file` is its reproduction. */
   readonly foundBy?: 'schedule' | 'seed';
   readonly file?: string | undefined;
-}
-
-interface FirstRun {
-  /** The seed of the test. */
-  readonly seed: number;
-  /** The nemesis of the test. */
-  readonly nemesis: string;
-  /** The folders of the earlier runs of the test that stay in the store, because they could not decide. */
-  readonly keptRuns: readonly string[];
 }
 
 export interface EpisodeRun {

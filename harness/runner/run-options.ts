@@ -5,6 +5,15 @@ import type { Target } from '../../targets/target.ts';
 import type { Breakpoint, CallTrace, ClusterObserver, DeployRequest, RunStep } from '../environments/environment.ts';
 import type { Calls } from './replay/calls.ts';
 
+export interface FirstRun {
+  /** The seed of the test. */
+  readonly seed: number;
+  /** The nemesis of the test. */
+  readonly nemesis: string;
+  /** The folders of the earlier runs of the test that stay in the store, because they could not decide. */
+  readonly keptRuns: readonly string[];
+}
+
 /** The options of `runTest`. */
 export interface RunOptions {
   /** The folder of recorded runs; null stores nothing. */
@@ -15,6 +24,8 @@ export interface RunOptions {
   readonly signal?: AbortSignal;
   /** @internal A valid run gets no results.json, because more has to pass. The caller stores the verdict afterwards. */
   readonly holdsBackValid?: boolean | undefined;
+  /** @internal For a later run of a test. Until the test has ended, `keptRuns` has all of its earlier runs. */
+  readonly firstRun?: FirstRun | undefined;
   /** For runs of a search. An abort ends a simulated run at once, without healing: the run rejects with the reason. */
   readonly abandon?: AbortSignal | undefined;
   /** The command line that repeats the run, if the plan alone does not determine it. */

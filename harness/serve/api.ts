@@ -42,6 +42,8 @@ export interface RunRow extends RunRef {
   readonly firstRun?: { readonly nemesis: string; readonly seed: string; readonly keptRuns: readonly RunRef[] };
   /** Then also which run it is, such as `short run 2`. */
   readonly laterRun?: string;
+  /** Set for any other later run: the earlier runs of its test, one of which stands for it in the list. */
+  readonly follows?: readonly RunRef[];
   /**
    * The first checker that is not valid, and its reason in the run that tells the cause. For an unreadable run, `because`
    * says why it cannot be read.

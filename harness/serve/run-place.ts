@@ -14,6 +14,7 @@ import {
   reportFile,
   resultsFile,
   statesFile,
+  testFile,
 } from '../../histories/runs/run-directory.ts';
 import { CAMPAIGNS, SUMMARY } from '../campaign/journal.ts';
 import type { RunRef } from './api.ts';
@@ -25,6 +26,7 @@ const PLAIN_NAME = /^\w[\w.=+-]{0,200}$/;
 export const RUN_FILES: readonly string[] = [
   planFile,
   resultsFile,
+  testFile,
   historyFile,
   statesFile,
   mergedLogFile,

@@ -34,7 +34,10 @@ export function runPage(index: StoreIndex, query: URLSearchParams): RunPage {
   index.refresh();
   // A test is one row, which links to its other runs.
   const earlier = new Set(index.runs.flatMap(({ row }) => row?.firstRun?.keptRuns.map(runText) ?? []));
-  const runs = index.runs.filter((run) => !earlier.has(runText(run)));
+  const stored = new Set(index.runs.map(runText));
+  const runs = index.runs.filter(
+    (run) => !earlier.has(runText(run)) && !run.row?.follows?.some((ref) => stored.has(runText(ref))),
+  );
   const filters = filtersOf(query);
   const isMatch = ({ row }: IndexedRun): boolean => row !== undefined && matches(row, filters);
   // Without filters the list needs only names, so the first page is available before the runs have been read.

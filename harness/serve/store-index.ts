@@ -7,10 +7,11 @@ import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { setImmediate as eventLoopTurn } from 'node:timers/promises';
 import { latestName } from '../../histories/runs/latest.ts';
-import { causeFile } from '../../histories/runs/run-directory.ts';
+import { readTestFile } from '../../histories/runs/opened-run.ts';
+import { causeFile, testFile } from '../../histories/runs/run-directory.ts';
 import { type OpenedRun, openRun, planFile, resultsFile } from '../../histories/store.ts';
 import { CAMPAIGNS } from '../campaign/journal.ts';
-import { UserError } from '../core/errors.ts';
+import { UserError, unlessRefused } from '../core/errors.ts';
 import { type Json, objectOf } from '../core/json.ts';
 import { causeOfStory } from '../explain/cause/stored-cause.ts';
 import { numberOf, storedVerdict, storedVerdicts, textOf } from '../explain/stored-verdicts.ts';
@@ -178,7 +179,7 @@ function foldersIn(path: string): readonly string[] {
 }
 
 function stampOf(directory: string): string {
-  return [planFile, resultsFile, causeFile]
+  return [planFile, resultsFile, testFile, causeFile]
     .map((file) => {
       try {
         const stat = statSync(join(directory, file), { throwIfNoEntry: false });
@@ -254,16 +255,19 @@ export function rowOf(run: OpenedRun): RunRow {
     ...optionalField('timeLimitSeconds', numberOf(plan.timeLimitSeconds)),
     ...optionalField('operations', numberOf(operations)),
     ...(interrupted === true ? { isInterrupted: true } : {}),
-    ...testFields(results),
+    ...testFields(run),
     ...optionalField('checker', blamed && shortened(blamed.checker)),
     ...optionalField('because', text(cause?.symptom ?? blamed?.because)),
   };
 }
 
-function testFields(results: Json | undefined): Pick<RunRow, 'testText' | 'firstRun' | 'laterRun'> {
-  const runs = storedTestRuns(results);
-  const { firstRun } = runs;
+function testFields({ path, results }: OpenedRun): Pick<RunRow, 'testText' | 'firstRun' | 'laterRun' | 'follows'> {
+  const [runs, valid] = [storedTestRuns(results), storedVerdict(results)];
+  const begun = storedTestRuns(unlessRefused(() => readTestFile(path))).firstRun;
+  // A violation is the result of its test, also if that was killed before it ended.
+  const firstRun = runs.firstRun ?? (valid === false ? begun : undefined);
   return {
+    ...(begun && !firstRun && { follows: begun.keptRuns.map(refAt) }),
     ...optionalField('testText', text(testText(results))),
     ...(firstRun && {
       firstRun: {
@@ -271,7 +275,7 @@ function testFields(results: Json | undefined): Pick<RunRow, 'testText' | 'first
         seed: String(firstRun.seed),
         keptRuns: firstRun.keptRuns.map(refAt),
       },
-      laterRun: laterRunName(runs, storedVerdict(results)),
+      laterRun: runs.firstRun ? laterRunName(runs, valid) : 'later run',
     }),
   };
 }

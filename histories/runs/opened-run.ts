@@ -24,6 +24,7 @@ import {
   planFile,
   resultsFile,
   statesFile,
+  testFile,
 } from './run-directory.ts';
 
 /** Format version of plan.json and results.json. Increase it for changes that older or newer versions cannot read. */
@@ -283,6 +284,8 @@ export function removeCause(run: string): void {
     throw storeError(cause, 'write', file);
   }
 }
+
+export const readTestFile = (run: string): Json | undefined => readJsonIfExists(join(run, testFile));
 
 /** Replaces the results of a run, when later runs have added to its verdict. */
 export function writeResults(run: string, results: Json): void {

@@ -19,6 +19,8 @@ export const historyFile = 'history.jsonl';
 export const planFile = 'plan.json';
 /** The file of a run with its verdicts. */
 export const resultsFile = 'results.json';
+/** The file of a later run of a test. It names the earlier runs from the start, so a killed test has it, too. */
+export const testFile = 'test.json';
 export const statesFile = 'states.jsonl';
 /** The file of a run with its report for browsers. */
 export const reportFile = 'report.html';

@@ -11,7 +11,7 @@ import { causeFields } from '../../explain/cause/steps.ts';
 import { type TestPlan, withFabric } from '../../plan/plan.ts';
 import { targetIn } from '../../plan/test.ts';
 import type { TestResult } from '../../runner/result.ts';
-import type { RunOptions } from '../../runner/run-options.ts';
+import type { FirstRun, RunOptions } from '../../runner/run-options.ts';
 import { asInterrupted, asUnfinished } from '../../runner/verdict/completion.ts';
 import { discard, keepByRepeating, keepOrDrop } from '../../search/kept-runs.ts';
 import { CI_FLAGS, CiOutputs } from '../ci-outputs.ts';
@@ -96,7 +96,7 @@ export function refuseLargeSeed(seed: number, testCount: number): void {
   throw new UserError(`--seed ${seed} is too large for ${testCount} consecutive seeds: choose a smaller one`);
 }
 
-interface OneRun extends Pick<RunOptions, 'console'> {
+interface OneRun extends Pick<RunOptions, 'console' | 'firstRun'> {
   readonly plan: TestPlan;
   readonly store: string;
   readonly replay: string;
@@ -143,10 +143,15 @@ export async function runOne(run: OneRun, session: Session): Promise<number> {
 /** A later run has another seed or nemesis than the user has asked for. */
 function withFirstRun(shown: TestResult, earlier: readonly [TestResult, TestResult]): TestResult {
   const [{ plan }] = earlier;
-  if (shown.plan === plan) return shown;
-  const kept = earlier.flatMap(({ valid, run }) => (valid === true || run === null || run === shown.run ? [] : run));
-  return { ...shown, firstRun: { seed: plan.seed, nemesis: plan.nemesis, keptRuns: [...new Set(kept)] } };
+  const kept = earlier.filter(({ valid, run }) => valid !== true && run !== shown.run);
+  return shown.plan === plan ? shown : { ...shown, firstRun: firstRunOf(plan, kept) };
 }
+
+const firstRunOf = ({ seed, nemesis }: TestPlan, earlier: readonly TestResult[]): FirstRun => ({
+  seed,
+  nemesis,
+  keptRuns: [...new Set(earlier.flatMap(({ run }) => run ?? []))],
+});
 
 function runAndStore(run: OneRun, session: Session, stage: Stage, signal = session.io.interrupted): Promise<HeldRun> {
   const { plan, store, replay } = run;
@@ -156,6 +161,7 @@ function runAndStore(run: OneRun, session: Session, stage: Stage, signal = sessi
       store,
       replay,
       console: run.console,
+      firstRun: run.firstRun,
       signal,
       warn: (text) => session.warn(text),
       onStep: stepList(session),
@@ -175,8 +181,9 @@ async function withEpisodes(first: TestResult, run: OneRun, session: Session): P
   const plan = episodePlanAfter({ plan: run.plan, target: short.target }, short.given);
   if (plan === undefined) return first;
   const [replay, keeping] = [short.replayOf(plan), { store, warn: (text: string) => session.warn(text) }];
+  const firstRun = firstRunOf(run.plan, [first]);
   try {
-    const { result: second } = await runAndStore({ ...run, plan, replay }, session, stagesOf(run).episodes);
+    const { result: second } = await runAndStore({ ...run, plan, replay, firstRun }, session, stagesOf(run).episodes);
     const isShown = second.interrupted ? second.valid === false : episodesOverturn(second, first);
     if (isShown) keepOrDrop(first, keeping);
     else discard(second, keeping);
@@ -222,8 +229,9 @@ async function withShortRuns(
   const { plan, replay } = failure;
   // The run is short, so an interruption waits until it is stored.
   const storing = { step: `storing short run ${shortRuns.runs}`, from: 1, to: 1 };
+  const firstRun = firstRunOf(run.plan, [main, soFar]);
   const repeat = async () =>
-    (await runAndStore({ ...run, plan, replay }, session, storing, new AbortController().signal)).result;
+    (await runAndStore({ ...run, plan, replay, firstRun }, session, storing, new AbortController().signal)).result;
   const stored = await keepByRepeating(failure, keeping, repeat);
   keepOrDrop(soFar, keeping);
   return { ...stored, shortRuns, ...(soFar.episodeRun && { episodeRun: soFar.episodeRun }) };

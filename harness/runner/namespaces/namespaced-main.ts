@@ -21,7 +21,7 @@ if (currentNamespaces() === undefined) {
   process.on('message', () => interruption.abort()).on('disconnect', () => process.exit(137));
 }
 await waitForPermission();
-const { plan, store, replay, watchedLogs, endsTrialsAt, trying, holdsBackValid, wants } = JSON.parse(
+const { plan, store, replay, watchedLogs, endsTrialsAt, trying, holdsBackValid, firstRun, wants } = JSON.parse(
   process.argv[2] ?? '',
 ) as NamespacedRequest;
 try {
@@ -35,6 +35,7 @@ try {
     endsTrialsAt,
     ...trying,
     holdsBackValid,
+    firstRun,
     ...(wants.history && { onHistory: (history) => void send({ history }) }),
     ...(wants.traffic && { onTraffic: (traffic) => void send({ traffic }) }),
   });

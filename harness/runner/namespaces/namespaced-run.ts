@@ -37,6 +37,7 @@ export interface NamespacedRequest {
   /** How a search makes its runs. */
   readonly trying: Pick<RunOptions, 'isTrial' | 'judging'>;
   readonly holdsBackValid: boolean | undefined;
+  readonly firstRun: RunOptions['firstRun'];
 }
 
 /**
@@ -137,6 +138,7 @@ async function runInProcess(
     endsTrialsAt: options.endsTrialsAt,
     trying: { isTrial: options.isTrial ?? false, judging: options.judging ?? {} },
     holdsBackValid: options.holdsBackValid,
+    firstRun: options.firstRun,
     wants,
   };
   let outcome: NamespacedMessage | undefined;

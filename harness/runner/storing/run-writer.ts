@@ -18,7 +18,7 @@ import { writeConnections } from '../../../histories/runs/connections.ts';
 import { mergedLines } from '../../../histories/runs/merged-log.ts';
 import { writeNodeEvents } from '../../../histories/runs/node-events.ts';
 import { placesOf } from '../../../histories/runs/places.ts';
-import { mergedLogFile } from '../../../histories/runs/run-directory.ts';
+import { mergedLogFile, testFile } from '../../../histories/runs/run-directory.ts';
 import { writeStalls } from '../../../histories/runs/stalls.ts';
 import { NodeLog } from '../../../histories/runs/writers.ts';
 import { encodeState, FINISHED, type NodeState, type StateChange } from '../../../histories/states.ts';
@@ -45,7 +45,7 @@ import { longestRttMs } from '../../environments/zones.ts';
 import { nodeNames, type TestPlan } from '../../plan/plan.ts';
 import type { Test } from '../../plan/test.ts';
 import type { TestResult } from '../result.ts';
-import type { RunOptions } from '../run-options.ts';
+import type { FirstRun, RunOptions } from '../run-options.ts';
 import { CallRecorder } from './call-recorder.ts';
 import { ConnectionRecorder } from './connection-recorder.ts';
 import { HiddenEvents } from './hidden-run.ts';
@@ -116,6 +116,10 @@ export class RunWriter {
     if (madeWith === undefined) return;
     this.#plan = { ...this.#plan, madeWith: { ...madeWith, [field]: { ...madeWith[field], [name]: version } } };
     this.#tryTo(() => this.#directory?.writeJson('plan.json', this.#plan as unknown as Json));
+  }
+
+  addFirstRun(firstRun: FirstRun): void {
+    this.#tryTo(() => this.#directory?.writeJson(testFile, { firstRun } as unknown as Json));
   }
 
   /** Adds the variables that the clients have read during the run. */
