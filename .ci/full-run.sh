@@ -59,7 +59,7 @@ part_processes() {
     --nemesis partition,pause,kill,clock --time-limit 30
   step 'PostgreSQL: real processes' harness_test --env local --nodes 3 --target postgres --replication sync \
     --nemesis kill:primaries@10 --time-limit 40
-  # The safe settings of docs/found.md, "Broken connections".
+  # The systems of docs/found.md, "Safe settings".
   local broken='--env local --rate 20 --time-limit 30 --nemesis connection@1' power=crash:power+all@5
   step 'etcd: broken connections' harness_test $broken,$power --target etcd --nodes 3 --failover 0
   step 'ZooKeeper: broken connections' harness_test $broken --target zookeeper --nodes 3

@@ -12,7 +12,9 @@ test('all that the last release offered is still there, apart from the breaks in
   const intended = new Set(readFileSync(new URL('breaks.txt', import.meta.url), 'utf8').split('\n'));
   const released = readFileSync(fixtureOf(LAST_RELEASE, 'surface.txt'), 'utf8');
   const breaks = breaksSince(parseSurface(released), parseSurface(today));
-  expect(breaks.filter((one) => !intended.has(one))).toEqual([]);
+  const advice = 'Undo each break, or list it in breaks.txt and add its step to docs/upgrade.md';
+  const unlisted = breaks.filter((one) => !intended.has(one));
+  expect(unlisted, advice).toEqual([]);
 });
 
 test('the text form loses nothing', () => {
