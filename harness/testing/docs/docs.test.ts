@@ -6,7 +6,7 @@ import { isSource, isTest, ROOT, repository, type TextFile } from '../tidy/sourc
 import { anchorOf } from './markdown.ts';
 
 const isDocument = ({ path }: TextFile): boolean =>
-  /^(?:[^/]+|docs\/.+|[^/]+\/README|harness\/environments\/README)\.md$/.test(path);
+  /^(?:[^/]+|docs\/.+|[^/]+\/README|harness\/(?:environments|testing)\/README)\.md$/.test(path);
 const files = repository();
 const documents = files.filter(isDocument);
 const read = (name: string): string => readFileSync(`${ROOT}${name}`, 'utf8');
