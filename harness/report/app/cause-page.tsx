@@ -110,7 +110,7 @@ export function CausePage({ report, cause }: CausePageProps) {
         {looks.map(({ what, command }) => (
           <div key={what}>
             <p class="muted">{what}:</p>
-            <Command line={command} what="the command that stops there" label="Copy command" />
+            <Command line={command} what="the command" label="Copy command" />
           </div>
         ))}
       </main>
