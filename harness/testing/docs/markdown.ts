@@ -35,20 +35,31 @@ export function page(title: string, ...blocks: readonly string[]): string {
   return `${all.filter((block) => block !== '').join('\n\n')}\n`;
 }
 
+/** Joins the rows that differ only in their first cell. */
+export const merged = (rows: readonly Row[]): readonly Row[] =>
+  [...Map.groupBy(rows, (row) => String(row.slice(1))).values()].map((equal) => {
+    return [equal.map(([name]) => name).join(', '), ...(equal[0] ?? []).slice(1)];
+  });
+
+/** A list of names is replaced by its exceptions if that saves more than this many names. */
+const LONG_LIST = 12;
+
 /** Remembers where each row was shown first, so that later tables can refer to it. */
 export class Shown {
-  readonly #places = new Map<string, string>();
+  readonly #rows = new Map<string, { readonly place: string; readonly name: string }>();
 
-  /** Returns the table of the new rows, and a line for those of each earlier place. `place` is a link. */
+  /** Returns the table of the new rows, and a sentence for those of each earlier place. `place` is a link. */
   table(place: string, head: Row, rows: readonly Row[]): string {
-    const earlier = new Map<string, string[]>();
-    const fresh = rows.filter((row) => {
-      const first = this.#places.get(String(row)) ?? place;
-      this.#places.set(String(row), first);
-      if (first !== place) earlier.set(first, [...(earlier.get(first) ?? []), row[0] ?? '']);
-      return first === place;
+    const firstOf = (row: Row) => this.#rows.getOrInsert(String(row), { place, name: row[0] ?? '' });
+    const byPlace = Map.groupBy(rows.map(firstOf), (first) => first.place);
+    byPlace.delete(place);
+    const sentences = [...byPlace].map(([earlier, same]) => {
+      const others = [...this.#rows.values()].filter((one) => one.place === earlier && !same.includes(one));
+      const isMost = others.length > 0 && same.length > others.length + LONG_LIST;
+      const names = (isMost ? others : same).map(({ name }) => name).join(', ');
+      return isMost ? `Everything in ${earlier} applies here too, except ${names}.` : `As in ${earlier}: ${names}.`;
     });
-    const lines = [...earlier].map(([first, names]) => `As in ${first}: ${names.join(', ')}.`);
-    return [table(head, fresh), ...lines].filter((block) => block !== '').join('\n\n');
+    const fresh = rows.filter((row) => firstOf(row).place === place);
+    return [table(head, merged(fresh)), sentences.join(' ')].filter((block) => block !== '').join('\n\n');
   }
 }

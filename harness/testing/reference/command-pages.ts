@@ -1,16 +1,17 @@
 /** The pages of the reference about commands and flags, and about the built-in targets. */
 
-import { settingText } from '../../cli/catalogue.ts';
+import type { Setting } from '../../../targets/settings.ts';
 import type { Command } from '../../cli/command.ts';
 import { usageOf } from '../../cli/help.ts';
 import { EXIT, INTERRUPTED } from '../../cli/io.ts';
 import { commands } from '../../cli/main.ts';
 import { targetNamed, targets, workloadNames } from '../../definitions/names.ts';
-import { describeVariant } from '../../plan/replay-line.ts';
-import { claimPlan } from '../../search/trial.ts';
 import { code, codes, linkTo, page, Shown, sentence, table } from '../docs/markdown.ts';
 
-export const allCommands: readonly Command[] = commands.flatMap((one) => [one, ...(one.subcommands ?? [])]);
+/** `test` and `check` come first, because the other commands take their flags from these. */
+export const allCommands: readonly Command[] = [
+  ...new Set([...commands.filter(({ name }) => name === 'test' || name === 'check'), ...commands]),
+].flatMap((one) => [one, ...(one.subcommands ?? [])]);
 
 const EXIT_CODES: { readonly [name in keyof typeof EXIT]: string } = {
   valid: 'Valid, a campaign in which only accepted bugs failed, or another command that did what was asked.',
@@ -20,6 +21,8 @@ const EXIT_CODES: { readonly [name in keyof typeof EXIT]: string } = {
   crash: 'The harness has crashed: please report it.',
 };
 
+const EVERYWHERE = ['json', 'no-color'].filter((flag) => allCommands.every(({ flags }) => flag in flags));
+
 export function commandsPage(): string {
   const shown = new Shown();
   const exits = [
@@ -28,11 +31,9 @@ export function commandsPage(): string {
   ];
   return page(
     'Commands and flags',
-    'Each command takes `--help`, which shows its common flags, and `--help --verbose`, which shows all. `harness --version` prints the version, and `harness completion` a script that completes words in the shell.',
-    table(
-      ['command', ''],
-      allCommands.map(({ name, summary }) => [linkTo(name), sentence(summary)]),
-    ),
+    'Each command takes `--help`, which shows its common flags, and `--help --verbose`, which shows all flags and examples. `harness --version` prints the version, and `harness completion` a script that completes words in the shell.',
+    `All commands take ${codes(EVERYWHERE.map((flag) => `--${flag}`))}. In a campaign, a list of numbers looks like \`3,5\`, and a range like \`3..7\`.`,
+    allCommands.map(({ name }) => linkTo(name)).join(', '),
     ...allCommands.flatMap((command) => commandSection(command, shown)),
     '## Exit codes',
     table(['code', ''], exits),
@@ -40,55 +41,57 @@ export function commandsPage(): string {
 }
 
 function commandSection(command: Command, shown: Shown): readonly string[] {
-  const { name, positional, flags, examples, takesSettings } = command;
+  const { name, summary, positional, flags, takesSettings } = command;
   const isBuiltIn = (flag: string): boolean => Object.values(targets).some(({ settings }) => flag in settings);
   const rows = Object.entries(flags)
     .filter(([flag, { isTargetSetting }]) => !(isTargetSetting && isBuiltIn(flag)))
-    .map(([flag, { describe, isSwitch, isTargetSetting, fallback = '' }]) => [
-      code(`${flag.length === 1 && !isTargetSetting ? '-' : '--'}${flag}`),
-      sentence(describe),
-      isSwitch ? 'off' : String(fallback),
-    ]);
+    .filter(([flag]) => name === 'test' || !EVERYWHERE.includes(flag))
+    .map(([flag, { describe, isSwitch, isTargetSetting, fallback = isSwitch ? 'off' : undefined }]) => {
+      const about = sentence(describe.replace(/: a number, a list .*/, ' (number, list or range)'));
+      const label = code(`${flag.length === 1 && !isTargetSetting ? '-' : '--'}${flag}`);
+      return [label, fallback === undefined ? about : `${about} Default: ${fallback}.`];
+    });
   const hasSettings = takesSettings || Object.values(flags).some(({ isTargetSetting }) => isTargetSetting);
-  const lines = examples.map(([line, purpose]) => `# ${purpose}\n${`harness ${name} ${line}`.trim()}`);
   return [
     `## ${name}`,
-    `    harness ${usageOf(command)} [options]`,
+    sentence(summary),
+    `    harness ${usageOf(command)}`,
     positional === undefined ? '' : `${code(positional.name)}: ${sentence(positional.describe)}`,
-    shown.table(linkTo(name), ['flag', '', 'default'], rows),
+    shown.table(linkTo(name), ['flag', ''], rows),
     hasSettings ? 'Each [setting of the target](built-in-targets.md) is a flag, too.' : '',
-    `\`\`\`sh\n${lines.join('\n')}\n\`\`\``,
   ];
 }
 
 export function builtInPage(): string {
+  const shown = new Shown();
   const names = Object.keys(targets);
   return page(
     'Built-in targets',
-    'Settings are flags. `harness bugs` has to find each planted bug, and `harness verdicts` tests the claims. Campaigns count the situations that runs reach, and name those that never came up. [Built-in targets](../targets.md) has the background.',
+    'This page lists the workloads and settings of the [built-in targets](../3-systems/built-in-targets.md). Each setting is a flag. The harness prints the details of a target:',
+    table(
+      ['command', 'prints'],
+      [
+        ['`harness list targets raft`', 'What each setting means.'],
+        ['`harness list bugs raft`', 'Each planted bug, with the rule that it breaks.'],
+        ['`harness list claims raft`', 'Each claim, and whether it holds or is violated.'],
+        ['`harness list --target raft`', 'All of these, and what its workloads and its own nemeses do.'],
+      ],
+    ),
+    'Campaigns count the situations that runs reach, such as a split vote. In the [library](library.md), `targets.raft.situations` has a sentence about each one.',
     names.map((name) => linkTo(name)).join(', '),
-    ...names.flatMap(targetSection),
+    ...names.flatMap((name) => {
+      const target = targetNamed(name);
+      const rows = Object.entries(target.settings).map(([flag, setting]) => [code(`--${flag}`), valuesOf(setting)]);
+      return [
+        `## ${name}`,
+        `${sentence(target.summary)} Workloads: ${codes(workloadNames(target))}.`,
+        shown.table(linkTo(name), ['setting', 'values, default first'], rows),
+      ];
+    }),
   );
 }
 
-function targetSection(name: string): readonly string[] {
-  const target = targetNamed(name);
-  const settings = Object.entries(target.settings).map(([flag, setting]) => {
-    return [code(`--${flag}`), sentence(settingText(setting)), String(setting.fallback)];
-  });
-  const bugs = target.bugs.map((bug) => [code(bug.name), sentence(bug.rule)]);
-  const claims = target.claims.map((claim) => {
-    const variant = describeVariant(claimPlan(name, claim, 1)).replace(`${name}, `, '');
-    return [code(claim.name), sentence(claim.claim), variant, claim.expect.verdict];
-  });
-  const situations = Object.entries(target.situations).map(([situation, about]) => [situation, sentence(about)]);
-  const titled = (title: string, text: string): string => (text === '' ? '' : `### ${title} ${name}\n\n${text}`);
-  return [
-    `## ${name}`,
-    `${sentence(target.summary)} Workloads: ${codes(workloadNames(target))}.`,
-    table(['setting', '', 'default'], settings),
-    titled('Bugs of', table(['bug', 'the rule that it breaks'], bugs)),
-    titled('Claims about', table(['claim', '', 'variant', ''], claims)),
-    titled('Situations in', table(['situation', ''], situations)),
-  ];
+function valuesOf(setting: Setting): string {
+  if (setting.kind !== 'choice') return `${setting.fallback} (${setting.low} to ${setting.high})`;
+  return codes([...new Set([setting.fallback, ...setting.values])]);
 }

@@ -13,7 +13,7 @@ import { environments } from '../../environments/index.ts';
 import { NEVER_FOR_SERVICES } from '../../environments/sim/services/service-cluster.ts';
 import { defaultsFor, type PlanOptions } from '../../plan/plan.ts';
 import { planOf } from '../../plan/plan-of.ts';
-import { code, codes, page, type Row, table } from '../docs/markdown.ts';
+import { code, codes, merged, page, type Row, table } from '../docs/markdown.ts';
 
 const SAMPLES = {
   store: {
@@ -57,11 +57,11 @@ export async function faultsPage(): Promise<string> {
 function pageOf(programs: readonly Target[], maelstrom: Target): string {
   return page(
     'Faults by environment',
-    'These tables say which faults each environment can inject, and [Choose the faults](../2-basics/faults.md) explains them. A row such as `disk` applies to all shapes of that nemesis, except those with their own row, such as `disk:corrupt`.',
+    'These tables say which faults each environment can inject, and [Choose the faults](../2-basics/faults.md) explains them. A name such as `disk` stands for all shapes of that nemesis, except those that another row names, such as `disk:corrupt`.',
     '## Programs with commands and ports',
     tableFor(programs),
     [
-      '- The column `sim` is for [Node.js programs](../2-basics/simulation.md) with PostgreSQL and Redis. Power failures and disk errors do not hit these two databases. [Unchanged servers in the simulation](../binaries.md) also support `disk:corrupt`, and only they support `stall`.',
+      '- The column `sim` is for Node.js programs with PostgreSQL and Redis. Power failures and disk errors do not hit these two databases. [Unchanged servers in the simulation](../2-basics/simulation.md) also support `disk:corrupt`, and only they support `stall`.',
       '- `upgrade` and `outside` need the field of that name in the target file. `upgrade` also works with `--upgrade-to`.',
       '- `operator` needs the field `operator`. It removes and adds members in `local`, `docker` and `ssh`, and for unchanged servers in the simulation, but not for simulated Node.js programs.',
       '- `clock` over SSH needs `--ssh-set-clocks`.',
@@ -92,7 +92,7 @@ function tableFor(samples: readonly Target[]): string {
     }
     return [...byCells].map(([cells, shapes]) => [codes(shapes), ...cells.split(',')]);
   });
-  return table(['`--nemesis`', ...columns.map(code)], rows);
+  return table(['`--nemesis`', ...columns.map(code)], merged(rows));
 }
 
 function accepts(target: Target, env: string, nemesis: string): boolean {

@@ -5,7 +5,7 @@
 import { z } from 'zod';
 import { definitionSchema } from '../../definitions/fields/schema.ts';
 import { maelstromSchema } from '../../definitions/maelstrom/maelstrom-file.ts';
-import { code, codes, linkTo, page, Shown, sentence, table } from '../docs/markdown.ts';
+import { code, codes, linkTo, merged, page, Shown, sentence, table } from '../docs/markdown.ts';
 import {
   addFields,
   alternativesOf,
@@ -41,10 +41,13 @@ const SCHEMA = './node_modules/consistency-harness/docs/reference/target.schema.
 export function targetFilesPage(schema: JsonSchema): string {
   const [definition, maelstrom] = [new Item(), new Item()];
   for (const [i, item] of [definition, maelstrom].entries()) addFields(item, alternativesOf(schema)[i] ?? false);
+  for (const options of [definition.at('bugs').at('[]').at('hunt'), definition.at('claims').at('[]').at('options')]) {
+    for (const field of options.members.values()) field.about = 'See the [options of `run`](library.md#options-of-run)';
+  }
   const shown = new Shown();
   return page(
     'Target files',
-    'A target file is YAML, JSON, or a module whose default export is `defineTarget({ ... })`. Only a module can have functions. [Describe a system](../1-start/1-test-a-cluster.md) writes one step by step. Other pages explain [commands](systems.md#commands), [placeholders](systems.md#placeholders) and [statuses](../test-a-service.md#which-answers-mean-what).',
+    'A target file is YAML, JSON, or a module whose default export is `defineTarget({ ... })`. Only a module can have functions. [The first guide](../1-start/1-test-a-cluster.md) writes one step by step. Other pages explain [commands](systems.md#commands), [placeholders](systems.md#placeholders) and [statuses](../1-start/1-test-a-cluster.md#which-answers-mean-what).',
     `Editors complete and check the fields with the [JSON Schema](target.schema.json). Give its path from the target file, in JSON under the key \`$schema\`, and in YAML in the first line:`,
     `    # yaml-language-server: $schema=${SCHEMA}`,
     'The schema checks names and types. The harness checks more when it loads the file, such as placeholders, and fields that exclude each other.',
@@ -53,6 +56,8 @@ export function targetFilesPage(schema: JsonSchema): string {
   );
 }
 
+const AS_FLAGS = 'See the [flags of the same name](commands.md#campaign)';
+
 export function configurationPage(surface: Item): string {
   const readers = new Map<string, string[]>();
   for (const { name, flags } of allCommands.filter((command) => 'config' in command.flags)) {
@@ -60,18 +65,20 @@ export function configurationPage(surface: Item): string {
       if (isConfigurable !== false && !isTargetSetting) readers.set(flag, [...(readers.get(flag) ?? []), name]);
     }
   }
-  const rows = [...readers].map(([flag, names]) => {
-    const describe = allCommands.find(({ name }) => name === names[0])?.flags[flag]?.describe;
-    return [code(flag), sentence(describe), names.join(', ')];
-  });
+  const keys = [...readers].map(([flag, names]) => [code(flag), names.join(', ')]);
+  const campaign = surface.at('campaign files');
+  const flags = allCommands.find(({ name }) => name === 'campaign')?.flags;
+  for (const [name, field] of campaign.at('entries').at('[]').members) {
+    if (field.about !== '' && flags?.[name]?.describe.startsWith(field.about)) field.about = AS_FLAGS;
+  }
   return page(
     'Configuration and campaign files',
     '## Configuration files',
     'Commands read the nearest `harness.config.json` (or `.yaml`, `.yml`, `.js`, `.mjs`, `.cjs`, `.ts`, `.mts`), from the working directory up to the folder with `package.json`. `--config` names another file, and `--no-config` ignores it.',
     'Its keys are [flags](commands.md), as `time-limit` or `timeLimit`, and the settings of the target. A switch is `true` or `false`. Paths begin at the folder of the file. A typed flag overrides the file, and an unknown key is refused. `$import` names other files, which are read first.',
-    table(['key', '', 'commands'], rows),
-    ...sectionsOf(surface.at('campaign files'), 'Campaign files', new Shown()),
-    '`harness campaign FILE` reads a campaign file in YAML or JSON ([example](../1-start/3-run-every-night.md)). Names can be one name or a list. From `nodes` to `op-timeout`, a value can be a number, a list such as `[3, 5]`, or a range such as `3..7`.',
+    table(['keys', 'the commands that read them'], merged(keys)),
+    ...sectionsOf(campaign, 'Campaign files', new Shown()),
+    '`harness campaign FILE` reads a campaign file in YAML or JSON ([example](../1-start/3-run-every-night.md)). Names can be one name or a list. In the row of `nodes`, a value can be a number, a list such as `[3, 5]`, or a range such as `3..7`.',
   );
 }
 
@@ -84,15 +91,19 @@ function objectIn(item: Item, path: string): { readonly item: Item; readonly pat
   return element && objectIn(element, `${path}${item.type.includes('object') ? '.NAME' : '[]'}`);
 }
 
-/** One table for each object. Breadth first, so that a shared field is described where its path is shortest. */
+const contentOf = (item: Item): string => String(fieldsOf(item).map(([name, one]) => [name, typeOf(one), one.about]));
+
+/** One table for each distinct object. Breadth first, so that a shared field is described at its shortest path. */
 function sectionsOf(root: Item, title: string, shown: Shown): readonly string[] {
   const open = [{ item: root, path: '', order: '' }];
+  const paths = new Map<string, string>();
   const sections: { readonly order: string; readonly text: string }[] = [];
   for (const { item, path, order } of open) {
     const rows = fieldsOf(item).map(([name, field], i) => {
       const inner = objectIn(field, path === '' ? name : `${path}.${name}`);
-      if (inner !== undefined) open.push({ ...inner, order: `${order}${String(i).padStart(3, '0')}` });
-      const label = inner === undefined ? code(name) : linkTo(inner.path, code(name));
+      const first = inner && paths.getOrInsert(contentOf(inner.item), inner.path);
+      if (inner && first === inner.path) open.push({ ...inner, order: `${order}${String(i).padStart(3, '0')}` });
+      const label = first === undefined ? code(name) : linkTo(first, code(name));
       return [label, `${typeOf(field)}${field.isRequired ? ' (required)' : ''}`, sentence(field.about)];
     });
     const heading = path === '' ? `## ${title}` : `### ${path}`;

@@ -113,33 +113,33 @@ const AMBIGUOUS: readonly Row[] = [
   ],
   [
     'last-line',
-    'a violation, and a last line of a table or log without a line break, whose last cell may be the start of a longer one',
+    'a last line without a line break, whose last cell may be incomplete',
     '`whole`; `cut`, `cut-2` and so on: it ended like another cell; `lost`: its outcome is unknown',
   ],
   [
     'blank-condition',
-    'writes that expect null, `-` or 0 beside writes that expect other values, and some rows without that field',
+    'writes that expect null, `-` or 0 beside writes that expect other values',
     '`none`: such a write has no condition; `condition`',
   ],
   [
     'fillers',
-    'a 0, false or nil in the answer of a cas or a delete, unless the plain writes and all rows of that operation have the same',
+    'a 0, false or nil in the answer of a cas or a delete',
     '`unused`: it only fills the field; `answers`: it says what the operation found',
   ],
   [
     'silent-cas',
-    'a cas without an answer, in a file of Porcupine or beside operations that say `ok`, or with a nil that the plain writes lack',
-    '`refused`, `applied`; beside such operations also `unknown`',
+    'a cas without an answer',
+    '`refused`, `applied`; beside operations that say `ok`, also `unknown`',
   ],
   [
     'cas-result',
-    'a cas that answers a number or another value, if no cas has the status `mismatch`',
-    '`flag`: it says whether the cas was applied; `found`: it is the value that the cas found, which is the default for a column `previous`. A history that is valid with the default needs no choice, unless it has `previous` beside a status',
+    'a cas that answers a number or another value',
+    '`flag`: it says whether the cas was applied; `found`: it is the value that the cas found, which is the default for a column `previous`',
   ],
   ['flag', 'only a few reads and writes, all with `Ok: false`', '`cas`: only a cas sets `Ok`; `failure`'],
   [
     'taken',
-    'an answer that nobody wrote: any text, or, if values are also removed, `false` or a number up to 0',
+    'an answer that nobody wrote',
     '`value`; `empty:WORD`: that word means nothing was there (write `_` for a comma or `=`); `empty`: so do usual words such as `empty` and -1, and 0 from a register with deletes',
   ],
   [
@@ -258,7 +258,7 @@ const assumeTable = (rows: readonly Row[]): string =>
 export const historyPage = (): string =>
   page(
     'History files',
-    'What `harness check` reads. [Histories of other tools](../4-histories/check-a-history.md) says how they are judged.',
+    'This page lists what `harness check` reads. [The guide](../4-histories/check-a-history.md) says how such files are judged.',
     '## Values of --format',
     ...Object.entries(FORMATS).flatMap(([format, paragraphs]) => [`### ${format}`, ...paragraphs]),
     '## Processes and times',
@@ -270,7 +270,7 @@ export const historyPage = (): string =>
       roles.map((role) => [code(role), codes(namesOf(role)), COLUMNS[role]]),
     ),
     '## Values of --assume',
-    'Each of these meanings is judged. If the verdicts differ, the result is unknown until you choose with `--assume NAME=MEANING`:',
+    'If a file leaves one of these open, each meaning is judged. If the verdicts differ, the result is unknown until you choose with `--assume NAME=MEANING`:',
     assumeTable(AMBIGUOUS),
     'These parts may mean anything, so the result is always unknown until you choose:',
     assumeTable(NOT_UNDERSTOOD),

@@ -3,9 +3,9 @@
  * only some runs have. The result of a run is described by its types, all else here.
  */
 
-import { code, codes, linkTo, page, sentence, table } from '../docs/markdown.ts';
+import { code, codes, linkTo, page, type Row, Shown, sentence } from '../docs/markdown.ts';
 import type { Item } from '../releases/surface.ts';
-import { fieldRows } from './library-page.ts';
+import { fieldsOf } from './library-page.ts';
 
 type Fields = { readonly [field: string]: string };
 
@@ -16,8 +16,7 @@ const OF_FILE: Fields = { source: SOURCE, valid: `For a history file: ${VALID}` 
 const INTERRUPTED = 'True if the user ended the command early';
 const WALL = 'The duration in real time';
 
-const STANDSTILL =
-  'For a standstill: [its `loop`, and the status of its `nodes`](runs.md#the-loop-of-a-standstill)';
+const STANDSTILL = 'For a standstill: [its `loop`, and the status of its `nodes`](runs.md#the-loop-of-a-standstill)';
 
 const CAUSE: Fields = {
   cause: 'Why the violation happened, in one sentence, if a cause was found',
@@ -163,8 +162,7 @@ const OUTPUTS: { readonly [output: string]: Fields } = {
     next: 'Commands to go on with',
     missing: 'A sentence for each file of the run that cannot be read',
     affected: 'All operations that the violation affects, if the checker can list them',
-    diskLoss:
-      'The [power failure that fits the violation best](runs.md#what-a-disk-has-lost), in the stored run',
+    diskLoss: 'The [power failure that fits the violation best](runs.md#what-a-disk-has-lost), in the stored run',
     extent: 'The size, time and place of the violation',
     ...CAUSE,
   },
@@ -215,14 +213,14 @@ const OUTPUTS: { readonly [output: string]: Fields } = {
   },
   doctor: {
     ok: 'False if something is wrong; the exit code is then 1',
-    node: 'The version of Node.js, with `name`, `ok`, and `detail` or `reason`',
-    checker: 'Whether the checker works, in the same form',
-    environments: 'Which environments work, in the same form',
-    systems: 'Which real systems are installed, in the same form',
-    databases: 'Which database servers can run in the simulation, in the same form',
-    layer: 'Whether unchanged servers can run in the simulation, in the same form',
-    disassembler: 'Whether their threads can stall at locks and atomic instructions, in the same form',
-    hosts: 'Whether each machine of `--hosts` can be used, in the same form',
+    node: 'The version of Node.js, with `name`, `ok`, and `detail` or `reason`. The checks below have the same form',
+    checker: 'Whether the checker works',
+    environments: 'Which environments work',
+    systems: 'Which real systems are installed',
+    databases: 'Which database servers can run in the simulation',
+    layer: 'Whether unchanged servers can run in the simulation',
+    disassembler: 'Whether their threads can stall at locks and atomic instructions',
+    hosts: 'Whether each machine of `--hosts` can be used',
   },
   clean: {
     removed: 'The stored runs that were removed, or without `--runs` what killed runs had left',
@@ -250,27 +248,36 @@ export function jsonPage(printed: Item, surface: Item): string {
     const { members } = output.members.get('type Diagnosis') ?? output;
     seen.set(SAME[name] ?? name, new Map([...(seen.get(SAME[name] ?? name) ?? []), ...members]));
   }
+  const shown = new Shown();
+  const section = (name: string, rows: readonly Row[]): readonly string[] => [
+    `## ${name}`,
+    WITH_RESULT.has(name) ? 'It prints the fields of a [TestResult](#testresult), and these:' : '',
+    shown.table(linkTo(name), ['field', ''], rows),
+  ];
+  const rowsOf = (type: string) => fieldsOf(typeNamed(type)).map(([name, { about }]) => [code(name), sentence(about)]);
+  // A plan repeats most options of `run`.
+  shown.table('[the options of `run`](library.md#options-of-run)', [], rowsOf('TestOptions'));
   const sections = [...seen].flatMap(([name, fields]) => {
     const described = OUTPUTS[name] ?? {};
     const others = [...fields.keys()].filter((field) => !(WITH_RESULT.has(name) && result.members.has(field)));
     const rows = [...new Set([...Object.keys(described), ...others])].map((field) => {
-      const about = sentence(described[field]);
-      return [code(field), about, about.includes('](#') ? '' : innerFields(fields.get(field))];
+      return [code(field), withInnerFields(sentence(described[field]), fields.get(field))];
     });
-    const lead = WITH_RESULT.has(name) ? 'The fields of a [TestResult](#testresult), and these:' : '';
-    return [`## ${name}`, lead, table(['field', '', 'has'], rows)];
+    return section(name, rows);
   });
   return page(
     'The output of --json',
     'With `--json` a command prints one object on the standard output. Names end with their unit. A field that does not apply is left out or null, and [later versions may add fields](../stability.md). `campaign merge` prints the same as `campaign`, and `maelstrom test` the same as `test`.',
     [...seen.keys(), ...TYPES].map((name) => linkTo(name)).join(', '),
     ...sections,
-    ...TYPES.flatMap((name) => [`## ${name}`, table(['field', 'type', ''], fieldRows(typeNamed(name)))]),
+    ...TYPES.flatMap((name) => section(name, rowsOf(name))),
   );
 }
 
-function innerFields(item: Item | undefined): string {
+/** Adds the names that the description lacks, unless it links to them. */
+function withInnerFields(about: string, item: Item | undefined): string {
   const element = item?.members.get('[]');
-  if (element === undefined) return codes([...(item?.members.keys() ?? [])]);
-  return element.members.size === 0 ? '' : `each: ${innerFields(element)}`;
+  const names = [...((element ?? item)?.members.keys() ?? [])].filter((name) => !about.includes(code(name)));
+  if (names.length === 0 || about.includes('](#')) return about;
+  return `${about} ${element ? 'Each' : 'It'}${about.includes('`') ? ' also' : ''} has ${codes(names)}.`;
 }

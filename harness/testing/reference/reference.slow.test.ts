@@ -9,7 +9,7 @@ import * as library from '../../index.ts';
 import { OPTIONS } from '../../library/library.ts';
 import { Sandbox } from '../cli.ts';
 import { blocksOf } from '../docs/blocks.ts';
-import { code, page, table, UNDESCRIBED } from '../docs/markdown.ts';
+import { page, table, UNDESCRIBED } from '../docs/markdown.ts';
 import { type Item, parseSurface } from '../releases/surface.ts';
 import { declaredSurface } from '../releases/today.ts';
 import { ROOT, repository } from '../tidy/source.ts';
@@ -46,7 +46,7 @@ const files = {
   'README.md': page(
     'Reference',
     table(['names and fields'], [...links, ['[The JSON Schema of target files](target.schema.json)']]),
-    table(['exact rules and thresholds'], written),
+    table(['exact meanings and formats'], written),
   ),
   'target.schema.json': `${JSON.stringify(schema, null, 2)}\n`,
 };
@@ -63,7 +63,8 @@ describe('the reference', () => {
   const namesIn = ({ members }: Item): string[] => [...members.keys()].filter((name) => !/^["([]/.test(name));
   const allNamesIn = (item: Item): string[] => [...namesIn(item), ...[...item.members.values()].flatMap(allNamesIn)];
   const flags = [...surface.at('commands').members.values()].flatMap(namesIn);
-  const exported = Object.keys(ENTRIES).flatMap((entry) => namesIn(surface.at(entry)));
+  const entries = [...Object.keys(ENTRIES).map((entry) => surface.at(entry)), surface.at('library').at('generators')];
+  const types = entries.flatMap(({ members }) => [...members].filter(([name]) => name.startsWith('type ')));
   const values = [library, checkers, histories, library.generators].flatMap((module) => Object.keys(module));
   const doubts = repository()
     .filter(({ path, text }) => path.startsWith('histories/') && text.includes('meanings'))
@@ -80,13 +81,19 @@ describe('the reference', () => {
       [...printed.members.values()].flatMap(namesIn).filter((name) => !name.startsWith('type ')),
       pages['json.md'],
     ],
-    ['export', [...exported.map((name) => name.replace('type ', '')), ...values], pages['library.md']],
+    ['exported value', values, pages['library.md']],
     ['option of run', OPTIONS, pages['library.md']],
   ])('has a row for every %s', (_what, names, text) => {
     expect(names.length).toBeGreaterThan(5);
-    expect(
-      names.filter((name) => !text.includes(`\n| ${code(name)} |`) && !text.includes(`\n| [${code(name)}]`)),
-    ).toEqual([]);
+    const rows = new Set(text.match(/^\| [^|]+/gm)?.flatMap((cell) => cell.match(/(?<=`)[^`(]+/g) ?? []));
+    expect(names.filter((name) => !rows.has(name))).toEqual([]);
+  });
+
+  test('names every exported type, and each has a comment for editors', () => {
+    const listed = new Set(pages['library.md'].match(/^Types: .+/gm)?.flatMap((line) => line.split('`')));
+    expect(types.length).toBeGreaterThan(100);
+    const lacking = types.filter(([name, { about }]) => about === '' || !listed.has(name.slice('type '.length)));
+    expect(lacking.map(([name]) => name)).toEqual([]);
   });
 });
 

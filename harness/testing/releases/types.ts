@@ -52,6 +52,7 @@ class TypeWalk {
       const { name, flags } = exported;
       if (names?.includes(name) === false) continue;
       const symbol = flags & ts.SymbolFlags.Alias ? checker.getAliasedSymbol(exported) : exported;
+      if (!isPublic(symbol, checker)) continue;
       if (symbol.flags & ts.SymbolFlags.Type) {
         this.#describe(item.at(`type ${name}`), [symbol]);
         this.#open.push([item.at(`type ${name}`), [checker.getDeclaredTypeOfSymbol(symbol)]]);
