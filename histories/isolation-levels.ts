@@ -27,7 +27,7 @@ const IMPLIED = {
 /** The name of an isolation level, such as `serializable`. */
 export type LevelName = keyof typeof IMPLIED;
 
-/** All levels. Each one comes after those that it implies. */
+/** All isolation levels. Each one comes after those that it implies. */
 export const levelNames = Object.keys(IMPLIED) as readonly LevelName[];
 
 /** Whether a history that satisfies `level` also satisfies `other`. */

@@ -44,7 +44,7 @@ export interface Faults {
 /** A kind of faults, such as `network`. */
 export type FaultKind = keyof Faults;
 
-/** For the optional faults. A plan that needs one is refused where it is missing. */
+/** Returns optional faults, which must exist. A plan that needs them is refused where they are missing. */
 export function offered<T>(faults: T | undefined): T {
   if (faults === undefined) throw new Error('only the simulation has this fault');
   return faults;

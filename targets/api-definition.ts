@@ -174,7 +174,7 @@ export interface RuleContext<R extends ApiRequests = ApiRequests> extends StandI
 interface StandInCalls {
   /** The calls to stand-ins that took effect, in their order: `mail`, and the names of the answers under `outside`. */
   readonly calls: { readonly [name: string]: RecordedCall[] };
-  /** Also those that a fault has refused, and those that an idempotency key has repeated. */
+  /** The calls to stand-ins, also those that a fault has refused or that an idempotency key has repeated. */
   readonly allCalls: { readonly [name: string]: RecordedCall[] };
 }
 

@@ -78,7 +78,10 @@ export const connectTo = ({ host, port, tls }: Endpoint, onOpen?: () => void): S
 /** @internal Set while the harness checks a real node, so that its requests share no connection with the clients. */
 export const ownAgents = new AsyncLocalStorage<{ readonly http: http.Agent; readonly https: https.Agent }>();
 
-/** Rejects with `DidNotHappen` if the request was never sent, and with another error if the outcome is unknown. */
+/**
+ * Sends one HTTP request. Rejects with `DidNotHappen` if the request was never sent, and with another error if the
+ * outcome is unknown.
+ */
 export function exchange(request: ExchangeRequest & Destination): Promise<ExchangeAnswer> {
   const { url, method = 'GET', timeoutMs: requestedMs, tls, auth } = request;
   const timeoutMs = Math.max(1, Math.ceil(requestedMs));

@@ -69,7 +69,7 @@ export interface IsolationOptions {
 
 const OUT_OF_TIME = 'The time limit was reached before the check was complete. Raise --time-limit.';
 
-/** Never throws because of the history. */
+/** Judges a history of transactions at each isolation level. Never throws because of the history. */
 export function checkTransactions(history: readonly Op[], options: IsolationOptions = {}): IsolationResult {
   const deadlineMs = performance.now() + (options.timeLimitMs ?? Number.POSITIVE_INFINITY);
   const [first, second] = ordersOf(history);

@@ -45,7 +45,7 @@ export const leasesWith = (options: StoreOptions): MvccChecker => ({
   }),
 });
 
-/** For a store that only the clients of the history use. */
+/** The checker `leases`, for a store that only the clients of the history use. */
 export const leases = leasesWith({});
 
 interface Renewals {

@@ -35,7 +35,7 @@ export const revisionsWith = (options: StoreOptions): MvccChecker => ({
   }),
 });
 
-/** For a store that only the clients of the history use. */
+/** The checker `revisions`, for a store that only the clients of the history use. */
 export const revisions = revisionsWith({});
 
 /** Searches for an execution that gives all answers. */

@@ -68,8 +68,8 @@ export async function huntBug(
 }
 
 /**
- * Returns the results in the order of the bugs. After an abort, bugs that were not found may have fewer runs than
- * `maxRuns`.
+ * Hunts several bugs. Returns the results in the order of the bugs. After an abort, bugs that were not found may have
+ * fewer runs than `maxRuns`.
  */
 export async function huntBugs(bugs: readonly HuntTarget[], options: HuntsOptions): Promise<readonly HuntedBug[]> {
   const hunts = bugs.map((bug) => new Hunt(bug, options));

@@ -59,7 +59,7 @@ interface TrialOptions extends SeedsOptions {
   onRun?(begun: { readonly claim: string; readonly seed: number; readonly over: number }): void;
 }
 
-/** Returns the results in the order of the claims. After an abort, a claim without all its runs is unknown or violated. */
+/** Tests claims, and returns the results in their order. After an abort, an unfinished one is unknown or violated. */
 export async function tryClaims(claims: readonly TargetClaim[], options: TrialOptions): Promise<readonly TriedClaim[]> {
   const planFor = ({ target, claim }: TargetClaim, seed: number) => claimPlan(target, claim, seed);
   const judged = await runSeeds(claims, planFor, options, {

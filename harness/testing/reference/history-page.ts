@@ -126,11 +126,7 @@ const AMBIGUOUS: readonly Row[] = [
     'a 0, false or nil in the answer of a cas or a delete',
     '`unused`: it only fills the field; `answers`: it says what the operation found',
   ],
-  [
-    'silent-cas',
-    'a cas without an answer',
-    '`refused`, `applied`; beside operations that say `ok`, also `unknown`',
-  ],
+  ['silent-cas', 'a cas without an answer', '`refused`, `applied`; beside operations that say `ok`, also `unknown`'],
   [
     'cas-result',
     'a cas that answers a number or another value',

@@ -30,7 +30,7 @@ const FLAGS = new Map(
 
 /** The exports whose whole comment is shown. The others have their first sentence. */
 const MAIN =
-  /^(?:run|search|replay|expectValid|check|visualize|ask|sqlClient|modelFor|DidNotHappen|openRun|phases|sequence|mix|any)$/;
+  /^(?:run|search|replay|expectValid|check|visualize|ask|sqlClient|modelFor|exchange|DidNotHappen|openRun|phases|sequence|mix|any)$/;
 
 export function libraryPage(surface: Item): string {
   const shown = new Shown();
@@ -66,7 +66,9 @@ const WORKLOAD_OPTIONS = 'Options of workloads';
 function workloadOptions({ members }: Item): readonly string[] {
   const rows = [...members]
     .filter(([name]) => /^type \w+Options$/.test(name))
-    .flatMap(([name, type]) => fieldsOf(type).map(([field, { about }]) => [code(name.slice('type '.length)), code(field), sentence(about)]));
+    .flatMap(([name, type]) =>
+      fieldsOf(type).map(([field, { about }]) => [code(name.slice('type '.length)), code(field), sentence(about)]),
+    );
   return [
     `## ${WORKLOAD_OPTIONS}`,
     'These are the options of the [ready workloads](../2-basics/workloads.md), as in `workloads.bank({ accounts: 5 })`. Each workload also takes `name`, which replaces its usual name.',
