@@ -212,8 +212,12 @@ export interface CallTrace {
   firstDifference(replay: CallTrace): string | undefined;
 }
 
-/** @internal The traps at the breakpoints of a run, for each boot of a node. */
-export type Traps = readonly (readonly Uint8Array[])[];
+/** @internal The traps at the breakpoints of a run. */
+export interface Traps {
+  readonly ofBoots: readonly (readonly Uint8Array[])[];
+  /** The run that repeats them has the breakpoints in its code all the same. It needs a record of each trap. */
+  readonly changesCode?: boolean;
+}
 
 /** Where a run stops under the inspector of Node.js: at the next event of the node, or of any node, from this time on. */
 export interface Breakpoint {

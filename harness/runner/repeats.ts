@@ -8,7 +8,7 @@
  * | failed in lockstep processes that were used before | it runs again in new processes |
  * | had a violation, an error or a doubt in threads that were used before | it runs again in new threads |
  * | failed there with unchanged programs, and not in new threads | a third run shows whether the second one counts |
- * | failed with breakpoints in unchanged programs | a control without them confirms it, or the run is made without them (`replay/breakpoints.ts`) |
+ * | failed with breakpoints in unchanged programs | a control without them confirms it; if the program reads them, the run is made without them (`replay/breakpoints.ts`) |
  * | failed with unchanged programs | a replay shows whether it is exact, and leaves the verdict as it is |
  *
  * Before its first run, a target whose users may meet also gets a probe (`clients/mixed-users.ts`).

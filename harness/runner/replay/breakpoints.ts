@@ -1,7 +1,8 @@
 /**
  * Keeps the breakpoints of the nemesis `stall` out of verdicts. A program that reads or copies its own code can see them, so
  * a failure counts only if a control has it, too. The control stalls the same threads at the same instructions, and changes
- * no byte of the code. This file also says when a replay lacks breakpoints that its failure may need.
+ * no byte of the code. A failure is taken back only if the changed bytes alone make the difference, and is unknown otherwise.
+ * This file also says when a replay lacks breakpoints that its failure may need.
  */
 import { placesIn } from '../../../nemesis/stalls/stall.ts';
 import { kindOfPlace, missedClauses } from '../../../nemesis/stalls/threads.ts';
@@ -53,14 +54,16 @@ export async function confirmedWithoutBreakpoints(
       ...more,
     }).catch((error: unknown) => (signal?.aborted && !abandon?.aborted ? undefined : Promise.reject(error)));
 
+  let hasOtherFailure = false;
   /** Undefined if the control neither has the failure nor makes the same calls. */
-  const controlled = async (some: Traps | undefined): Promise<Confirmed | undefined> => {
+  const controlled = async (some: Traps): Promise<Confirmed | undefined> => {
     const control = signal?.aborted ? undefined : await again({ traps: some });
     if (control === undefined) return doubted(INTERRUPTED);
     const fails = failsAs(control.checkers, failure, TOLERANCES.replay);
     const isExact = fails && isSame(control.calls);
     if (isExact) repeated.add(calls.hash);
     if (fails || isSame(control.calls)) return { judged, isExact };
+    hasOtherFailure ||= control.valid === false;
     const gap = control.checkers.simulation;
     return gap?.valid === 'unknown' ? doubted(`the run without them could not be judged. ${gap.because}`) : undefined;
   };
@@ -70,13 +73,22 @@ export async function confirmedWithoutBreakpoints(
   let each: Traps | undefined;
   const replay = await again({ traps: 'each', onCalls: (trace) => (each = trace.traps) });
   if (replay === undefined) return doubted(INTERRUPTED);
-  if (!isSame(replay.calls)) return doubted(NOT_REPEATED);
-  return (await controlled(each)) ?? { discarded: { ...options, traps: 'none' } };
+  if (each === undefined || !isSame(replay.calls)) return doubted(NOT_REPEATED);
+  const thorough = await controlled(each);
+  if (thorough !== undefined) return thorough;
+  if (hasOtherFailure) return doubted(OTHER_FAILURE);
+  // This run differs from that control only in the bytes of the breakpoints. If it is the first run again, the program reads them.
+  const withBytes = await again({ traps: { ...each, changesCode: true } });
+  if (withBytes === undefined) return doubted(INTERRUPTED);
+  return isSame(withBytes.calls) ? { discarded: { ...options, traps: 'none' } } : doubted(UNFAITHFUL);
 }
 
 const INTERRUPTED = 'it was interrupted before a run without them could confirm that: run it again.';
 const NOT_REPEATED =
   'not with the same stalls without them. The program does not repeat its runs, so either can be chance: try other seeds.';
+const OTHER_FAILURE = 'in another way without them. The system probably has a bug: try other seeds.';
+const UNFAITHFUL =
+  'the harness could not repeat its stalls without them. The failure is probably a bug of the system: read the history, or try other seeds.';
 
 /**
  * Why this run has not tried the recorded failure: code that had breakpoints then has none now. A file that is not listed any

@@ -52,10 +52,13 @@ async function expectSameControl(plan: TestPlan, more: Pick<LiveOptions, 'target
   let traps: Traps | undefined;
   const options: LiveOptions = { store: null, isTrial: true, onCalls: (calls) => (traps = calls.traps), ...more };
   const first = await runTest(plan, options);
-  expect([locksIn(first.tested?.places?.tried).length, traps?.flat().length ?? 0]).not.toContain(0);
-  const control: LiveOptions = { ...options, traps };
-  const { calls, tested } = await runTest(plan, control);
-  expect([calls, tested?.places]).toEqual([first.calls, first.tested?.places]);
+  expect([locksIn(first.tested?.places?.tried).length, traps?.ofBoots.flat().length ?? 0]).not.toContain(0);
+  const { ofBoots = [] } = traps ?? {};
+  for (const changesCode of more.traps === 'each' ? [false, true] : [false]) {
+    const control: LiveOptions = { ...options, traps: { ofBoots, changesCode } };
+    const { calls, tested } = await runTest(plan, control);
+    expect([calls, tested?.places]).toEqual([first.calls, first.tested?.places]);
+  }
 }
 
 afterEach(() => void vi.unstubAllEnvs());
@@ -165,6 +168,15 @@ describe.skipIf(reasonToSkip('servers', binariesObstacle() ?? disassemblerObstac
     const { code, result } = await run('none', 3);
     expect([code, triedLocks(result)]).toEqual([0, []]);
     expect(result.tested?.notReached.join()).toMatch(/instructions of server, because .* seems to read its own code/);
+  });
+
+  test('take no failure back because of a control that the program can notice', async (context) => {
+    await build(context, `${C} -DSTEPS ${SELF_CHECKS}`);
+    const { code, result } = await run('split-cas', 20);
+    expect([code, result.checkers.simulation]).toMatchObject([
+      2,
+      { because: expect.stringContaining('could not repeat its stalls') },
+    ]);
   });
 
   test('let no replay pass in a new build that can see them', async (context) => {

@@ -19,9 +19,9 @@ export class RecordedCalls implements CallTrace {
   /** One value for each turn. */
   readonly #turns = { ends: [] as number[], timesNs: [] as number[], nodes: [] as NodeId[] };
   readonly #sites: LoadedSites;
-  readonly #traps: Traps;
+  readonly #traps: Traps['ofBoots'];
 
-  constructor(sites: LoadedSites, traps: Traps) {
+  constructor(sites: LoadedSites, traps: Traps['ofBoots']) {
     this.#sites = sites;
     this.#traps = traps;
   }
@@ -31,7 +31,7 @@ export class RecordedCalls implements CallTrace {
   }
 
   get traps(): CallTrace['traps'] {
-    return this.#sites.hasSent ? this.#traps : undefined;
+    return this.#sites.hasSent ? { ofBoots: this.#traps } : undefined;
   }
 
   add(node: NodeId, timeNs: number, entries: Buffer): void {

@@ -1,7 +1,7 @@
 /*
  * Link it with registers.c and -Wl,--wrap=pthread_mutex_lock. The server is correct, but uses its own code as data.
  * CHECKSUM: it compares a sum before each lock. LATE: it does so only when it is 50 ms late, which needs a stall.
- * COPY: it runs a copy of a function.
+ * COPY: it runs a copy of a function. STEPS: it reads no code, but notices the single steps of a control.
  */
 #include <pthread.h>
 #include <stdlib.h>
@@ -38,6 +38,9 @@ int __wrap_pthread_mutex_lock(pthread_mutex_t *lock) {
   if (sum() != first_sum) abort();
 #elif defined(COPY)
   ((typeof(&count))memcpy(copy, count, 5))(&counter);
+#elif defined(STEPS)
+  enum { TRAP_FLAG = 0x100 };
+  if (__builtin_ia32_readeflags_u64() & TRAP_FLAG) sched_yield();
 #elif defined(LATE)
   long before_ms = now_ms();
   count(&counter);

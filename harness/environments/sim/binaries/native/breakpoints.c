@@ -33,7 +33,8 @@ void protect_code(long start, long end, int protection) {
 
 static void set_all(bool is_wanted) {
   struct site *site = sites;
-  for (const struct group *group = groups; !node->repeats_traps && group < groups + group_count; group++) {
+  bool changes_code = !node->repeats_traps || node->changes_code;
+  for (const struct group *group = groups; changes_code && group < groups + group_count; group++) {
     protect_code(group->start, group->end, PROT_WRITE);
     for (; site < group->sites_end; site++) {
       *site->code = is_wanted && is_site_watched(site->key) ? INT3 : site->real_byte;
@@ -132,15 +133,20 @@ void update_breakpoints(void) {
   }
 }
 
-/* Returns false for any other trap, such as an int3 of the program itself. */
-bool pass_breakpoint(const siginfo_t *info) {
-  bool is_int3 = are_set && info->si_signo == SIGTRAP && info->si_code == SI_KERNEL;
-  struct site *site = is_int3 ? site_at(self->registers[REG_RIP] - 1) : nullptr;
-  if (!site) return false;
-  self->passed_site = --self->registers[REG_RIP];
-  record_trap(self->passed_site);
+/* The thread stands at this site, which gets its real byte back when it goes on. */
+void arrive_at_site(long address) {
+  struct site *site = site_at(address);
+  self->passed_site = address;
   long wait_ns = pass_site(site->key, site->step);
   if (wait_ns <= 0) site->credit = MIN(site->credit + CREDIT, MOST_CREDIT);
   else site->credit -= wait_ns > NEVER_DUE_NS ? COST_IF_NEVER_DUE : COST_IF_DUE_LATER;
+}
+
+/* Returns false for any other trap, such as an int3 of the program itself. */
+bool pass_breakpoint(const siginfo_t *info) {
+  bool is_int3 = are_set && info->si_signo == SIGTRAP && info->si_code == SI_KERNEL;
+  if (!is_int3 || !site_at(self->registers[REG_RIP] - 1)) return false;
+  record_trap(--self->registers[REG_RIP]);
+  arrive_at_site(self->registers[REG_RIP]);
   return true;
 }

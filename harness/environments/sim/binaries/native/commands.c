@@ -107,7 +107,10 @@ static long carry_out(const struct message *command) {
   case DO_ADD_SITES:
     add_sites(values[0], values[1], values[2], (struct site_record *)bytes, command->size / sizeof(struct site_record));
     break;
-  case DO_REPEAT_TRAPS: add_traps((struct trap *)bytes, command->size / sizeof(struct trap)); break;
+  case DO_REPEAT_TRAPS:
+    node->changes_code = values[0];
+    add_traps((struct trap *)bytes, command->size / sizeof(struct trap));
+    break;
   case DO_RECORD_EACH_TRAP: node->records_each_trap = true; break;
   case DO_SYNCED:
     if (values[0] < 0) finish_async_sync(values[0], values[1]);

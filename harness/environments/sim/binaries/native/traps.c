@@ -5,6 +5,8 @@
  * A slice is what runs between two traps of another kind. Most traps in it only report a place, which can be done
  * anywhere in the slice. Where the thread has to stand still, it is led there from trap to trap: the page of the next
  * site cannot be executed, and within that page the thread takes single steps.
+ *
+ * A program can notice these steps, too. So they can also be taken with the breakpoints in place, which tests them.
  */
 #include "layer.h"
 
@@ -85,6 +87,11 @@ bool ends_at_trap(void) {
   self->registers[REG_EFL] &= ~TRAP_FLAG;
   self->ms_without_call = 0;
   bool is_reached = has_arrived;
+  if (is_reached && node->changes_code) {
+    arrive_at_site(awaited->address);
+    /* With and without the breakpoints, only the record says whether the place is reported. */
+    self->place.id = 0;
+  }
   if (!is_reached) node->trap_count = 0;
   else if (awaited->place) repeat_site(awaited->place, step_at(awaited->address));
   awaited = nullptr;
