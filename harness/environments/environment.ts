@@ -354,6 +354,12 @@ export interface Cluster {
 export interface ClientPrograms {
   /** Opens a client that sends its operations to the program of its node. */
   open(opening: ClientOpening): AnyClient;
+  /** Call this when the time for recovery begins. A program whose requests go on failing is then restarted. */
+  beginRecovery(seconds: number): void;
+  /** How long restarts have kept requests waiting. The cluster gets this time on top. */
+  readonly lostNs: number;
+  /** What the summary has to say about the drivers. */
+  readonly notes: Pick<ClusterReport, 'notReached' | 'warnings'>;
   /** Resolves when each request has its answer, also those that have timed out, or when a program has failed. */
   settle(): Promise<void>;
 }

@@ -294,7 +294,7 @@ export class LiveRun {
       if (this.#failure !== undefined) throw this.#failure.error;
       const report = this.#cluster.report();
       return {
-        ...report,
+        ...withNotes(report, this.#cluster.clientPrograms?.notes),
         durations: this.#deployment.durations.durations,
         nodes: lastStatuses(this.#cluster),
         // They only explain a failure, so a machine that is lost by now must not cost the verdict.
@@ -386,6 +386,7 @@ export class LiveRun {
       interpreter: this.#interpreter,
       nemeses: this.#nemeses,
       recovery: this.#watchers.recovery,
+      clientPrograms: this.#cluster.clientPrograms,
       readBack: this.#watchers.readBack,
       checks: this.#watchers.checks,
       companion: this.#companion,

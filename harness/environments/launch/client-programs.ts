@@ -8,6 +8,7 @@ import type { NodeId, Timer, Timers } from '../../../targets/runtime.ts';
 import {
   type Addresses,
   type AnyClient,
+  DidNotHappen,
   type Endpoint,
   type ExchangeAnswer,
   type ExchangeRequest,
@@ -19,6 +20,7 @@ import {
 import { StartFailure } from '../../core/errors.ts';
 import { msToNs, nsToMs } from '../../core/time.ts';
 import type { ClientOpening, ClientPrograms, DeployRequest, RunClock } from '../environment.ts';
+import { ClientRecovery } from './client-recovery.ts';
 import { INQUIRY_TIMEOUT_MS, START_TIMEOUT_S } from './supervisor.ts';
 
 /** The name of a program in logs, faults and routes. */
@@ -51,6 +53,8 @@ export interface ClientSite {
   readonly timers: Timers;
   /** `ended` gets a clause about the end of the process, with its last output. */
   start(process: ServiceProcess, ended: (how: string) => void): unknown;
+  /** Resolves when the process is gone, and `start` may follow. Its `ended` is not called. */
+  kill(): Promise<unknown>;
   resume(): unknown;
 }
 
@@ -73,6 +77,9 @@ export class RunningClients implements ClientPrograms {
   readonly #parts: Parts;
   readonly #open = new Set<OpenRequest>();
   readonly #failed = Promise.withResolvers<void>();
+  /** The requests for these nodes wait. */
+  readonly #restarts = new Map<NodeId, Promise<void>>();
+  #recovery: ClientRecovery | undefined;
   #phase: 'starting' | 'serving' | 'over' = 'starting';
   #startFailure: StartFailure | undefined;
 
@@ -82,25 +89,29 @@ export class RunningClients implements ClientPrograms {
 
   /** Call this when the cluster is ready, because many drivers connect at once. Throws StartFailure. */
   async start(): Promise<void> {
-    const { service, addresses, sites } = this.#parts;
-    const route = (to: NodeId, port: number): Endpoint => addresses.route('client', to, port);
-    for (const site of sites) {
-      const { node, listen, directory } = site;
-      const process = service.clientProgram?.process({ node, nodes: addresses.nodes, listen, directory, route });
-      if (process !== undefined) await site.start(process, (how) => this.#fail(site, how));
-    }
+    const { sites } = this.#parts;
+    for (const site of sites) await this.#launch(site);
     await Promise.all(sites.map((site) => this.#awaitListening(site)));
     if (this.#startFailure !== undefined) throw this.#startFailure;
+    if (this.#phase === 'over') throw new StartFailure('the start was interrupted');
     this.#phase = 'serving';
+  }
+
+  async #launch(site: ClientSite): Promise<void> {
+    const { service, addresses } = this.#parts;
+    const { node, listen, directory } = site;
+    const route = (to: NodeId, port: number): Endpoint => addresses.route('client', to, port);
+    const process = service.clientProgram?.process({ node, nodes: addresses.nodes, listen, directory, route });
+    if (process !== undefined && this.#phase !== 'over') await site.start(process, (how) => this.#fail(site, how));
   }
 
   async #awaitListening(site: ClientSite): Promise<void> {
     const { service, clock, request } = this.#parts;
     const [seconds, sinceNs] = [service.startsWithinSeconds ?? START_TIMEOUT_S, clock.now()];
-    while (this.#phase === 'starting') {
+    while (this.#phase !== 'over') {
       const problem = await service.connectionProblem?.(site.listen, INQUIRY_TIMEOUT_MS);
       if (problem === undefined) return;
-      if (request.signal?.aborted) throw new StartFailure('the start was interrupted');
+      if (request.signal?.aborted) return this.close();
       if (nsToMs(clock.now() - sinceNs) > 1000 * seconds)
         this.#fail(site, `after ${seconds} s it ${problem}: let it listen on {{listen}}`);
       await new Promise<void>((resolve) => void clock.at(clock.now() + msToNs(READY_POLL_MS), resolve));
@@ -118,14 +129,60 @@ export class RunningClients implements ClientPrograms {
     const send = (request: ExchangeRequest) => this.#send(request);
     const client = service.httpClient?.({ node, nodes: addresses.nodes, timeoutMs, route: this.route, send });
     if (client === undefined) throw new Error('a client program needs the client of a wrapper');
-    return client;
+    return {
+      invoke: async (invocation) => {
+        try {
+          const output = await client.invoke(invocation);
+          this.#recovery?.served(node, invocation.f, client.answeredBy);
+          return output;
+        } catch (error) {
+          if (this.#recovery?.failed(node, invocation.f, error instanceof DidNotHappen))
+            this.#restarts.set(node, this.#restart(node));
+          throw error;
+        }
+      },
+      get answeredBy() {
+        return client.answeredBy;
+      },
+      close: () => client.close(),
+    };
+  }
+
+  beginRecovery(seconds: number): void {
+    this.#recovery = new ClientRecovery(this.#parts.clock, seconds);
+  }
+
+  get lostNs(): number {
+    return this.#recovery?.lostNs ?? 0;
+  }
+
+  get notes(): ClientPrograms['notes'] {
+    return this.#recovery?.notes ?? {};
+  }
+
+  /** The open requests end first, because one may be about to succeed, or may show that the program hangs. */
+  async #restart(node: NodeId): Promise<void> {
+    const site = this.#parts.sites.find((one) => one.node === node);
+    if (site === undefined) return;
+    try {
+      await this.#settled([...this.#open].filter((one) => one.site === site));
+      if (this.#phase === 'over') return;
+      await site.kill();
+      await this.#launch(site);
+      await this.#awaitListening(site);
+    } catch (error) {
+      this.#fail(site, `it could not be restarted (${error instanceof Error ? error.message : String(error)})`);
+    } finally {
+      this.#recovery?.restarted(node);
+    }
   }
 
   /** The request stays open after its timeout, to see whether the program answers at all. */
-  #send(request: ExchangeRequest): Promise<ExchangeAnswer> {
+  async #send(request: ExchangeRequest): Promise<ExchangeAnswer> {
     const { url, headers, timeoutMs } = request;
     const site = this.#parts.sites.find(({ listen }) => url.startsWith(`http://${hostAndPort(listen)}/`));
     if (site === undefined) throw new Error(`no client program listens at ${url}`);
+    if (this.#restarts.has(site.node)) await this.#restarts.get(site.node);
     const [result, end] = [Promise.withResolvers<ExchangeAnswer>(), Promise.withResolvers<void>()];
     const open = { site, sentNs: this.#parts.clock.now(), settled: end.promise };
     this.#open.add(open);
@@ -158,9 +215,13 @@ export class RunningClients implements ClientPrograms {
   }
 
   async settle(): Promise<void> {
-    if (this.#open.size === 0) return;
-    await Promise.all(this.#parts.sites.map((site) => site.resume()));
-    await Promise.race([this.#failed.promise, Promise.all([...this.#open].map(({ settled }) => settled))]);
+    if (this.#open.size > 0) await Promise.all(this.#parts.sites.map((site) => site.resume()));
+    await Promise.all(this.#restarts.values());
+    await this.#settled([...this.#open]);
+  }
+
+  #settled(requests: readonly OpenRequest[]): Promise<unknown> {
+    return Promise.race([this.#failed.promise, Promise.all(requests.map(({ settled }) => settled))]);
   }
 
   /** Call this before the programs are ended. */

@@ -37,7 +37,10 @@ export async function clientSites(
       directory: deployment.directory(name),
       timers: cluster.hostOf(name).timers,
       resume: () => offered(cluster.faults.pause).resume(name),
+      kill: async () => machines.get(name)?.kill(),
       start(process, ended) {
+        const earlier = machines.get(name);
+        if (earlier !== undefined) return earlier.start();
         const installation = { processes: [process] };
         const machine = new ServiceMachine({
           ...machineSetupOf(deployment, name),

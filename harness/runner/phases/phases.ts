@@ -4,7 +4,7 @@ import type { Invocation, Op } from '../../../histories/op.ts';
 import { CodeMistake } from '../../core/errors.ts';
 import { kindOfRun } from '../../core/run-kind.ts';
 import { secondsToNs } from '../../core/time.ts';
-import type { RunClock } from '../../environments/environment.ts';
+import type { ClientPrograms, RunClock } from '../../environments/environment.ts';
 import type { Generator } from '../../generators/generator.ts';
 import { clients } from '../../generators/threads.ts';
 import { growingTimeLimit, stagger, timeLimit } from '../../generators/timing.ts';
@@ -31,6 +31,7 @@ export interface RunContext {
   readonly interpreter: Interpreter;
   readonly nemeses: NemesisLoop;
   readonly recovery: Recovery;
+  readonly clientPrograms?: Pick<ClientPrograms, 'beginRecovery' | 'lostNs'> | undefined;
   readonly readBack: ReadBack | undefined;
   readonly checks?: TrialChecks | undefined;
   readonly companion: Companion | undefined;
@@ -96,7 +97,7 @@ export async function healAndRecover(context: RunContext, outcomes: PromiseSettl
 
 /** Runs the end of the workload, and then checks the keys of the load. */
 async function recover(context: RunContext): Promise<void> {
-  const { plan, workload, clock, interpreter, recorder, recovery } = context;
+  const { plan, workload, clock, interpreter, recorder, recovery, clientPrograms } = context;
   const lack = lackOfEnding(workload);
   if (lack !== undefined) throw new CodeMistake(`${targetNameIn(plan)}: ${lack}`);
   const { history } = recorder;
@@ -106,10 +107,12 @@ async function recover(context: RunContext): Promise<void> {
   };
   // One request for a slow key may take the whole time, and must not use up that of the others.
   const limitNs = (): number =>
-    secondsToNs(plan.recoverySeconds * (recovery.waitsForKeys ? 2 : 1) + (workload.quietSeconds ?? 0));
+    secondsToNs(plan.recoverySeconds * (recovery.waitsForKeys ? 2 : 1) + (workload.quietSeconds ?? 0)) +
+    (clientPrograms?.lostNs ?? 0);
   const lasting = context.lasting();
   const options = { ...context.load, history, lasting, hasWaitedInVain: context.checks?.hasWaitedInVain };
   recovery.begin(clock.now());
+  clientPrograms?.beginRecovery(plan.recoverySeconds);
   await send(growingTimeLimit(limitNs, workload.finalGenerator(options)));
   const unchecked = await checkKeys({
     plan,

@@ -45,6 +45,25 @@ describe.skipIf(reasonWithoutPython()).for(['sim', 'local --fabric proxy'])('wit
     expect(result.checkers.liveness?.valid).toBe(false);
   });
 
+  test('a driver that stays stuck is restarted, and the cluster is not blamed', async () => {
+    const { result } = await sandbox.json(line('--flaw stays-stuck --nemesis kill:n2 --recovery 3'));
+    expect([result.valid, result.tested?.warnings?.['restarted-client']]).toEqual([
+      true,
+      expect.stringContaining('n2'),
+    ]);
+    expect(CLIENTS.map((name) => logOf(name).match(/started/g)?.length)).toEqual([1, 2]);
+  });
+
+  test.for([
+    ['fails-over --node-flaw stays-out', ['the recovery of n2']],
+    ['names-nothing', ['the recovery of n1 and n2']],
+    ['none', []],
+  ] as const)('the summary names the nodes that a driver may have avoided: %s', async ([flaw, clauses]) => {
+    const { result } = await sandbox.json(line(`--flaw ${flaw} --nemesis kill:n2`));
+    const named = result.tested?.notReached.flatMap((clause) => /^the recovery of [^,]+/.exec(clause) ?? []);
+    expect([result.valid, named]).toEqual([true, clauses]);
+  });
+
   test('the history has the node that the program names', async () => {
     expect((await sandbox.run(line('--flaw names-node', { seconds: 1 }))).code).toBe(0);
     expect(new Set(history().flatMap((op) => (op.type === 'ok' ? [op.node] : [])))).toEqual(new Set(['n1']));

@@ -11,9 +11,23 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 host, port, address = sys.argv[1:]
 flaw = os.environ['FLAW']
 counter = itertools.count()
+has_failed = False
 
 
 def call(line, seconds):
+    global has_failed
+    if flaw == 'stays-stuck' and has_failed:
+        raise ConnectionError('the driver has given up')
+    try:
+        return call_at(address, line, seconds)
+    except OSError:
+        has_failed = True
+        if flaw != 'fails-over':
+            raise
+        return call_at(os.environ['FIRST'], line, seconds)
+
+
+def call_at(address, line, seconds):
     node_host, node_port = address.split(':')
     with socket.create_connection((node_host, int(node_port)), seconds) as node:
         node.sendall(line.encode() + b'\n')
@@ -45,8 +59,9 @@ class Handler(BaseHTTPRequestHandler):
         except OSError as error:
             status, body = 500, str(error)
         self.send_response(status)
-        if flaw == 'names-node':
-            self.send_header('Answered-By', os.environ['FIRST'])
+        if flaw != 'names-nothing':
+            is_first = flaw == 'names-node' or (flaw == 'fails-over' and has_failed)
+            self.send_header('Answered-By', os.environ['FIRST'] if is_first else address)
         self.end_headers()
         self.wfile.write(json.dumps(body).encode())
 

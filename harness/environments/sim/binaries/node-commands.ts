@@ -81,6 +81,10 @@ export class NodeCommands {
     this.#send('SIGTERM', this.#node.system.processes.running);
   }
 
+  kill(): void {
+    this.#send('SIGKILL', this.#node.system.processes.running);
+  }
+
   /** Spares the processes that have children. A shell around the server would end at once, and the node with it. */
   signal(name: NodeJS.Signals): void {
     const { running } = this.#node.system.processes;

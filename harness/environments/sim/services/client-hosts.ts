@@ -21,7 +21,7 @@ interface Parts {
 
 export class ClientHosts {
   readonly #parts: Parts;
-  readonly #running: NodeCommands[] = [];
+  readonly #running = new Map<string, NodeCommands>();
 
   constructor(parts: Parts) {
     this.#parts = parts;
@@ -43,34 +43,41 @@ export class ClientHosts {
       },
       probe: (times) => new HttpSession(system, name).probe(name, CLIENT_PORT, times),
     };
+    const boot = (): NodeCommands =>
+      binaries.boot({
+        userName: 'harness',
+        network: {
+          hostOf: () => system,
+          hostNamed: (one) => addresses.find(one),
+          addressOf: (one) => addresses.of(one),
+        },
+        hosts: Object.fromEntries([...nodes, name].map((one) => [one, addresses.of(one)])),
+        random: runtime.random.fork('programs'),
+      });
+    let onKilled: (() => void) | undefined;
     return {
       node,
       listen,
       directory: DIRECTORY,
       timers: runtime.timers,
       resume: () => host.resume(),
+      kill: () =>
+        new Promise<void>((resolve) => {
+          onKilled = resolve;
+          this.#running.get(name)?.kill();
+        }),
       start: (process, ended) => {
-        const commands = binaries.boot({
-          userName: 'harness',
-          network: {
-            hostOf: () => system,
-            hostNamed: (one) => addresses.find(one),
-            addressOf: (one) => addresses.of(one),
-          },
-          hosts: Object.fromEntries([...nodes, name].map((one) => [one, addresses.of(one)])),
-          random: runtime.random.fork('programs'),
-        });
-        this.#running.push(commands);
-        commands.start(process, {
+        onKilled = undefined;
+        this.#running.getOrInsertComputed(name, boot).start(process, {
           mayBeDaemon: false,
           print: (line) => runtime.log(line),
-          ended: ({ how, output }) => ended(`it ended unexpectedly (${how}): ${output}`),
+          ended: ({ how, output }) => (onKilled ? onKilled() : ended(`it ended unexpectedly (${how}): ${output}`)),
         });
       },
     };
   }
 
   async end(): Promise<void> {
-    await Promise.all(this.#running.map((commands) => commands.end()));
+    await Promise.all(this.#running.values().map((commands) => commands.end()));
   }
 }
