@@ -1,6 +1,6 @@
 /** A client program in Python, in the simulation and as a real process: which faults reach it, and whose its failures are. */
 import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import type { Op } from '../../../histories/op.ts';
 import { root } from '../built.ts';
@@ -28,6 +28,26 @@ describe.skipIf(reasonWithoutPython()).for(['sim', 'local --fabric proxy'])('wit
     expect(logOf('n1', 'n2', 'n3')).toMatch(/version 2/);
     expect(logOf('n1', 'n2', 'n3')).toMatch(/takes a snapshot/);
     for (const name of [...CLIENTS, 'client-n3']) expect(logOf(name).match(/started/g)).toHaveLength(1);
+  });
+
+  test.for(['mutex', 'leadership-lease'])('it carries the workload %s', async (workload) => {
+    const { result } = await sandbox.json(line(`--workload ${workload} --nemesis pause:clients`, { seconds: 3 }));
+    expect(result.valid).toBe(true);
+  });
+
+  test('it follows the leader, and carries transfers and changes of members', async () => {
+    const text = readFileSync(TARGET, 'utf8')
+      .replaceAll('{{folder}}', dirname(TARGET))
+      .replace('[snapshot]', '[transfer, changeMembers]');
+    sandbox.write('led.yaml', `${text}followsLeader: true\nstatus: { http: /, role: body.role, primary: leader }\n`);
+    const words = line('--nemesis operator:transfer,operator:remove+n2', { nodes: 3, seconds: 5 });
+    const { result } = await sandbox.json(words.replace(TARGET, sandbox.path('led.yaml')));
+    expect([result.checkers.linearizable?.valid, result.checkers.liveness?.valid]).toEqual([true, true]);
+    expect(new Set(history().flatMap((op) => (op.type === 'ok' && op.process !== 'nemesis' ? [op.node] : [])))).toEqual(
+      new Set(['n1']),
+    );
+    const carried = logOf(...CLIENTS, 'client-n3').match(/(?<=carries )\w+/g);
+    expect(new Set(carried)).toEqual(new Set(['transfer', 'removeMember', 'addMember']));
   });
 
   test('faults of clients reach it', async () => {

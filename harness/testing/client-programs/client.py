@@ -37,6 +37,33 @@ def call_at(address, line, seconds):
         return json.loads(answer)
 
 
+def perform(f, value, seconds):
+    def ask(f, key, *values):
+        return call(json.dumps([f, key, *values]), seconds)
+
+    match f:
+        case 'read':
+            return {'value': ask(f, value['key'], None)}
+        case 'cas':
+            return {'applied': ask(f, value['key'], value['to'], value['from'])}
+        case 'acquire':
+            return {'acquired': ask('cas', value['key'], value['owner'], None)}
+        case 'release':
+            return {'released': ask('cas', value['key'], None, value['owner'])}
+        case 'members':
+            return {'members': ask('read', f, None) or ['n1', 'n2', 'n3']}
+        case 'write':
+            ask(f, value['key'], value['value'])
+        case 'snapshot':
+            call(f, seconds)
+        case 'addMember' | 'removeMember':
+            others = [node for node in perform('members', {}, seconds)['members'] if node != value['node']]
+            ask('write', 'members', others + [value['node']] if f == 'addMember' else others)
+    if 'node' in value:
+        print('carries', f, flush=True)
+    return {}
+
+
 class Handler(BaseHTTPRequestHandler):
     def do_POST(self):
         op = json.loads(self.rfile.read(int(self.headers['content-length'])))
@@ -51,9 +78,7 @@ class Handler(BaseHTTPRequestHandler):
         if flaw == 'logs-defect' and count == 5:
             print('WARNING: DATA RACE', flush=True)
         try:
-            line = f if f == 'snapshot' else json.dumps([f, value['key'], value.get('value')])
-            result = call(line, op['timeoutMs'] / 1000)
-            status, body = 200, {'value': result} if f == 'read' else {}
+            status, body = 200, perform(f, value, op['timeoutMs'] / 1000)
         except ConnectionRefusedError:
             status, body = 503, 'refused'
         except OSError as error:

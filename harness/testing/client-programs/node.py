@@ -17,7 +17,12 @@ def address_of(text):
     return host, int(port)
 
 
-def perform(f, key, value):
+def perform(f, key, value, expected=None):
+    if f == 'cas':
+        is_applied = perform('read', key, None) == expected
+        if is_applied:
+            perform('write', key, value)
+        return is_applied
     if f == 'write':
         with open(f'{key}.{value}.new', 'w') as file:
             json.dump(value, file)
@@ -35,6 +40,11 @@ class Handler(socketserver.StreamRequestHandler):
             if line == b'snapshot\n':
                 print('takes a snapshot', flush=True)
                 self.wfile.write(b'null\n')
+            elif line.startswith(b'GET '):
+                while self.rfile.readline().strip():
+                    pass
+                role = json.dumps({'role': 'leader' if own == first else 'follower'})
+                self.wfile.write(f'HTTP/1.0 200 OK\r\nContent-Length: {len(role)}\r\n\r\n{role}'.encode())
             elif not line.endswith(b'\n') or (flaw == 'stays-out' and is_restart):
                 return
             elif own == first:

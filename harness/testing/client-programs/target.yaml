@@ -9,7 +9,7 @@ local:
 upgrade:
   local:
     command: python3 -B {{folder}}/node.py {{address}} {{first}} {{settings.node-flaw}} 2
-workloads: [rw-register]
+workloads: [rw-register, mutex, leadership-lease]
 wrapper:
   command: python3 -B {{folder}}/client.py {{listen.host}} {{listen.port}} {{address}}
   environment: { FLAW: "{{settings.flaw}}", FIRST: "{{first}}" }
