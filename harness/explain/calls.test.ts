@@ -52,3 +52,11 @@ test('on a connection that clients share, an answer is told only if no other one
   expect(textsOf(one)).toEqual(['n2 answers client 1: KV/Get OK (value 11).']);
   expect(textsOf(one, other)).toEqual([]);
 });
+
+test('the answer to the last call that arrived is told only if it is an error', () => {
+  const asked = [call(11, 'n2 n1', 'Kv/Save ABORTED'), call(12, 'n1 n2', 'Kv/Save', { value: 47 })];
+  const other = call(14, 'n2 n1', 'Kv/Beat UNAVAILABLE');
+  const stepsWith = (answer: string) => textsOf(...asked, other, call(15, 'n2 n1', answer)).slice(1);
+  expect(stepsWith('Kv/Save UNAVAILABLE')).toEqual(['n2 answers n1: Kv/Save UNAVAILABLE.']);
+  expect([...stepsWith('Kv/Save OK'), ...stepsWith('Kv/Save reply')]).toEqual([]);
+});

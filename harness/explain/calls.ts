@@ -32,8 +32,8 @@ interface Near extends Window {
 const [MAX_FIELDS_LENGTH, MAX_LENGTH] = [80, 160];
 
 /**
- * What the nodes have answered to the operations, the last call of another node that has reached the suspect, and one
- * that has not. Of those, it prefers a call with a value that the wrong operation has missed.
+ * What the nodes have answered to the operations, the last call of another node that has reached the suspect, its
+ * refusal, and a call that has not arrived. Of those, it prefers one with a value that the wrong operation has missed.
  */
 export function callSteps(segments: readonly CallSegment[], { fromNs, toNs, nodes, suspect, operations }: Near) {
   const values = operations.flatMap(valuesOf);
@@ -65,6 +65,8 @@ export function callSteps(segments: readonly CallSegment[], { fromNs, toNs, node
   const lastOnes = callsIn(heard.toSorted((a, b) => a.endNs - b.endNs).slice(-LAST_SEGMENTS));
   const last = lastOnes.findLast(hasBody);
   if (last) steps.push(stepOf(last, `${last.segment.from} sends to ${last.segment.to}`));
+  const refusal = last && refusalOf(last, segments, toNs);
+  if (refusal) steps.push(stepOf(refusal, `${refusal.segment.from} answers ${refusal.segment.to}`));
   const dropped = inner.filter(({ sentNs, fate }) => sentNs >= fromNs && (fate === 'cut' || fate === 'loss'));
   const lostOnes = callsIn(dropped);
   const missed = missedIn(lostOnes, operations);
@@ -80,6 +82,15 @@ const LAST_SEGMENTS = 1_000;
 
 const callsIn = (segments: readonly CallSegment[]): readonly Call[] =>
   segments.flatMap((segment) => segment.calls().map((one) => ({ ...one, segment })));
+
+/** The next answer to that method, if it is an error. Without it, the reader would think that the call has had its effect. */
+function refusalOf({ name, segment: asked }: Call, segments: readonly CallSegment[], toNs: number): Call | undefined {
+  const back = segments.filter(
+    ({ from, to, sentNs }) => from === asked.to && to === asked.from && sentNs >= asked.endNs && sentNs <= toNs,
+  );
+  const answer = callsIn(back.slice(0, LAST_SEGMENTS)).find((one) => one.name?.startsWith(`${name} `));
+  return / (?:OK|reply|[123]\d\d)$/.test(answer?.name ?? '') ? undefined : answer;
+}
 
 function missedIn(calls: readonly Call[], [wrong, ...others]: readonly Attempt[]): Call | undefined {
   const seen = wrong === undefined ? [] : valuesOf(wrong);
