@@ -251,11 +251,7 @@ function ScrolledDiagram({ cause, step }: { readonly cause: ReportedCause; reado
       <StateLegend shown={signsOf(layout)} />
       {messages.length > 0 && (
         <MessagePanel lines={selected && messageLines({ ...selected, content: undefined })} onStep={selectNext}>
-          {selected?.content === undefined ? (
-            <p class="empty">No contents of it were recorded.</p>
-          ) : (
-            <pre>{selected.content}</pre>
-          )}
+          {selected?.content !== undefined && <pre>{selected.content}</pre>}
         </MessagePanel>
       )}
     </div>
