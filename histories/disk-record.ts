@@ -8,7 +8,7 @@ import { isObject, type Json } from '../harness/core/json.ts';
 export type DiskLoss = DiskRecord & {
   /** When the power failure was decided. */
   readonly timeNs: number;
-  /** When it had happened. Missing in the runs of 0.6.0. */
+  /** When it had happened, if the run has recorded that. */
   readonly doneNs?: number;
   /** The number of kills and power failures among which it was chosen. */
   readonly crashes: number;

@@ -6,7 +6,7 @@ import { isObject } from './json.ts';
 import { changedVariables } from './variables.ts';
 
 /** The same as in package.json. */
-export const PACKAGE_VERSION = '0.6.0';
+export const PACKAGE_VERSION = '0.7.0';
 
 /** Increase this number when a seed gives another run than before. simulation-version.slow.test.ts notices that. */
 export const SIMULATION_VERSION = 21;

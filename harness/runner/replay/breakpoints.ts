@@ -101,7 +101,7 @@ export function untriedLocksIn(
   const { files = [], missed = [] } = calls?.breakpoints ?? {};
   const [places, needed] = [placesIn(recorded.plan.nemesis), recorded.calls?.breakpoints?.files];
   if (places.length > 0 && !places.some((place) => kindOfPlace(place) === 'lock')) return undefined;
-  // A run of 0.6.0 has calls and had no breakpoints. Without calls, and for a lock without a list, any file may be needed.
+  // Calls without a list had no breakpoints. Without calls, and for a lock without a list, any file may be needed.
   if (needed === undefined && recorded.calls !== undefined && places.length === 0) return undefined;
   const isRenamed = needed?.some((name) => !files.includes(name) && !missed.some(({ file }) => file === name)) ?? true;
   const [clause] = missedClauses(missed.filter(({ file }) => isRenamed || needed?.includes(file)));

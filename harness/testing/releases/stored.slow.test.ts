@@ -62,7 +62,7 @@ test('shrink and debug repeat a run of the first release', async () => {
 
 describe.each(releasesWith('project'))('stored by %s', (release) => {
   const runs = listRuns(fixtureOf(release, 'project/store')).map(({ path }) => openRun(path));
-  // Until the next release, the package has the version of the latest one.
+  // Between two releases, the package has the version of the latest one.
   const { madeWith } = jsonIn(`${runs[0]?.path}/plan.json`);
   const isOlder = madeWith?.package !== PACKAGE_VERSION;
   const hasOtherRuns = madeWith !== undefined && madeWith.simulation !== SIMULATION_VERSION;
