@@ -148,11 +148,16 @@ export const findingName = (checker: string, place: number): string =>
 export const UNNAMED_KIND = 'violation';
 
 /** The kind for a name that a user has chosen: `log matching` gives `log-matching`, and `longestGapMs` `longest-gap-ms`. */
-export function kindNamed(name: string): string {
+export const kindNamed = (name: string): string => joined(name, /[\p{L}\p{N}]+/gu);
+
+/** The same for an invariant or an assertion, whose name can be a formula: `used <= limit` gives `used-<=-limit`. */
+export const kindStated = (name: string): string => joined(name, /[\p{L}\p{N}]+|[\p{Sm}!&*/%^]+/gu);
+
+function joined(name: string, word: RegExp): string {
   const words = name
     .replaceAll(/(\p{Ll})(\p{Lu})/gu, '$1 $2')
     .toLowerCase()
-    .match(/[\p{L}\p{N}]+/gu);
+    .match(word);
   return words?.join('-') ?? UNNAMED_KIND;
 }
 

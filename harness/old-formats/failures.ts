@@ -4,9 +4,10 @@
  * - Up to 0.2, `shape` had the name of an invariant, or the beginning of the sentence without its numbers.
  * - Up to 0.4, only the sentence had the error of a node.
  * - Up to 0.5, only the sentence had the names of its functions.
+ * - Up to 0.6, only the sentence had the symbols in the name of an invariant or an assertion.
  */
 import type { Kind } from '../../checkers/kinds.ts';
-import { kindNamed, UNNAMED_KIND } from '../../histories/finding.ts';
+import { kindNamed, kindStated, UNNAMED_KIND } from '../../histories/finding.ts';
 import { harnessVersions, isMadeWith } from '../core/versions.ts';
 import { siteIn } from '../plan/reproduction/printed-error.ts';
 import type { Failure } from '../plan/reproduction/reproduction.ts';
@@ -16,7 +17,7 @@ export function presentFailure(stored: Failure, madeWith: unknown): Failure {
   const { checker, shape, because, site } = stored;
   const hasKinds = isMadeWith(madeWith) && !/^0\.[12]\./.test(madeWith.package);
   // An old shape can be one word, which looks like a kind.
-  const isKind = shape === kindNamed(shape) && (hasKinds || !beginsWithShape(stored));
+  const isKind = shape === kindStated(shape) && (hasKinds || !beginsWithShape(stored));
   const output = because.replaceAll(AROUND_OUTPUT, '');
   // A sentence that was edited by hand has no output. Without a site, its replay matches any crash.
   const hasOutput = checker === 'logs' || (checker === 'nodes' && (isKind || output !== because));
@@ -24,7 +25,7 @@ export function presentFailure(stored: Failure, madeWith: unknown): Failure {
   const fits = site === undefined || site.frames.join() === printed?.frames.join();
   return {
     ...stored,
-    shape: isKind ? shape : kindOfOldShape(stored),
+    shape: withSymbols({ checker, because, shape: isKind ? shape : kindOfOldShape(stored) }),
     ...(printed && fits && { site: { ...printed, ...site } }),
   };
 }
@@ -35,6 +36,22 @@ export function presentReplay<T extends Failure & { readonly earlier: { readonly
   // Such a run says nothing about the file of that bug.
   const ofMissedRun = 'isOfMissedRun' in stored && { earlier: { ...earlier, name: `${earlier.name}-again` } };
   return { key: `${race} ${because}`, ...stored, ...presentFailure(stored, harnessVersions()), ...ofMissedRun };
+}
+
+/** Where the sentence has the name. The values of an assertion follow its name as JSON. */
+const BEFORE_NAME = new Map([
+  ['invariants', /invariant "/],
+  ['assertions', /reported a false assertion: /],
+]);
+const AFTER_NAME = /"(?: at |, at |: )| (?=[({["\d])|$/g;
+
+function withSymbols({ checker, shape, because }: Failure): string {
+  const start = BEFORE_NAME.get(checker)?.exec(because);
+  if (!start) return shape;
+  const [rest = ''] = because.slice(start.index + start[0].length).split('\n', 1);
+  const names = Array.from(rest.matchAll(AFTER_NAME), ({ index }) => rest.slice(0, index));
+  const name = names.find((one) => kindNamed(one) === shape);
+  return name === undefined ? shape : kindStated(name);
 }
 
 /** Words that tell no kind stay, such as "read fits nowhere". */

@@ -1,4 +1,5 @@
 /** Converts the findings in the files of bugs and in the history of campaigns. */
+import { kindNamed } from '../../histories/finding.ts';
 import { type Condition, ruleOf } from '../campaign/bugs/condition.ts';
 import type { Identity } from '../campaign/bugs/identity.ts';
 import type { StoredFinding } from '../campaign/bugs/stored-finding.ts';
@@ -9,13 +10,14 @@ import { beginsWithShape, presentFailure } from './failures.ts';
 
 /**
  * Up to 0.5.0, the identity of a finding lost the kind if the sentence began with it, as
- * `lost: order 1` does. Its failure still has that kind, and the functions of a crash.
+ * `lost: order 1` does. Its failure still has that kind, and the functions of a crash. Up to 0.6.0, it lost the symbols.
  */
 export function presentFinding<T extends StoredFinding>(stored: T): T {
   // Each release that has stored findings had kinds.
   const failure = presentFailure(stored.failure, harnessVersions());
-  const hasLostKind = stored.identity.kind === unnamedKindOf(failure) && beginsWithShape(failure);
   const { kind, site, functions } = symptomOf(failure);
+  const hasLostSymbols = failure.shape !== stored.failure.shape && stored.identity.kind === kindNamed(kind);
+  const hasLostKind = hasLostSymbols || (stored.identity.kind === unnamedKindOf(failure) && beginsWithShape(failure));
   const hasItsSite = site === stored.identity.site;
   return {
     ...stored,

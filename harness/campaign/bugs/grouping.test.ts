@@ -2,7 +2,10 @@ import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { DELAY, POWER, RESTART, withRestart } from '../../../nemesis/decisions/fault-class.ts';
 import { targetNamed } from '../../definitions/names.ts';
+import { presentCondition, presentFinding } from '../../old-formats/findings.ts';
+import { failureOf as firstFailure } from '../../runner/bug/failure.ts';
 import { symptomOf } from '../../runner/bug/symptom.ts';
+import { brokenInvariants } from '../../runner/verdict/cluster-verdicts.ts';
 import { type Condition, type Facts, lacksOf, namedOf, proposal, widened } from './condition.ts';
 import { groupsOf } from './grouping.ts';
 import type { KnownBug } from './known-bugs.ts';
@@ -196,4 +199,40 @@ test('a proposal covers all its runs, and a widened condition those of both', as
       expect(lacks(widened(one.when, other.when), [...one.runs, ...other.runs])).toEqual([]);
     }),
   );
+});
+
+function broken(invariant: string) {
+  const invariants = brokenInvariants([{ invariant, message: 'it is 7', timeNs: 1, step: 1, node: 'n1' }]);
+  return (invariants && firstFailure({ invariants })) ?? expect.unreachable();
+}
+
+test.each([
+  ['used <= limit', 'used >= limit'],
+  ['a == b', 'a != b'],
+  ['ready', '!ready'],
+  ['a * b ≤ c', 'a / b ≤ c'],
+])('accepting the invariant %s does not hide %s', (one, other) => {
+  const [first, second] = [seen([], { failure: broken(one) }), seen([], { failure: broken(other) })];
+  expect(groups([first, second], fileOf(first, [], {}))).toBe('1 accepted, 1 red');
+});
+
+test.each([
+  ['invariants', broken('used <= limit').because],
+  ['invariants', 'Broken invariant "used <= limit": it is > 7.'],
+  ['assertions', 'n1 reported a false assertion: used <= limit'],
+  ['assertions', 'n1 reported a false assertion: used <= limit {"used":7} (the first of 2 such lines)'],
+])('a stored acceptance without symbols covers only its own rule: %s, %s', (checker, because) => {
+  const run = (shape: string) => seen([], { failure: { checker, shape, because } });
+  const stored = fileOf(run('used-limit'), [], {});
+  const read = presentFinding(stored);
+  const when = stored.when && presentCondition(stored.when, { identity: { kind: 'used-limit' } }, read.identity);
+  expect(presentFinding(read)).toEqual(read);
+  expect(groups([run('used-<=-limit'), run('used->=-limit')], { ...read, when })).toBe('1 accepted, 1 red');
+});
+
+test('a further rule without symbols still covers one invariant', () => {
+  const file = fileOf(seen([]), [], { also: [{ rule: 'invariants: used-limit' }] });
+  const run = (...names: string[]) => seen([], { later: names.map(broken) });
+  expect(groups([run('used <= limit')], file)).toBe('1 accepted');
+  expect(groups([run('used <= limit', 'used >= limit')], file)).toBe('1 accepted, 1 red');
 });

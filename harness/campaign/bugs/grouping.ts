@@ -11,6 +11,7 @@
  * it has missed as another bug.
  */
 
+import { kindNamed } from '../../../histories/finding.ts';
 import { kindOfRun } from '../../core/run-kind.ts';
 import { joinNames } from '../../core/wording.ts';
 import { targetNameIn } from '../../plan/test.ts';
@@ -201,7 +202,9 @@ class Candidate {
     const present = (named: Named): Named => {
       if (shown.some((one) => hasRuleAndPlace(named, one))) return named;
       const twins = place === before ? alike.filter(hasItsRule).flatMap(({ later }) => later.map(symptomOf)) : shown;
-      const twin = twins.find((one) => hasRuleAndPlace(named, one, TOLERANCES.knownBug));
+      // A rule without the symbols of its invariant stands for the first one that has its words.
+      const kindsOf = (one: Symptom) => [one, { ...one, kind: kindNamed(one.kind) }];
+      const twin = twins.find((one) => kindsOf(one).some((form) => hasRuleAndPlace(named, form, TOLERANCES.knownBug)));
       return twin === undefined ? named : namedOf(twin);
     };
     return {

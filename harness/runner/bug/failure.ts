@@ -1,7 +1,14 @@
 /** Reads the failures of a run from its verdicts. `symptom.ts` compares them. */
 
 import type { Verdict } from '../../../checkers/checker.ts';
-import { type Finding, isFinding, kindNamed, UNNAMED_KIND, withOthers } from '../../../histories/finding.ts';
+import {
+  type Finding,
+  isFinding,
+  kindNamed,
+  kindStated,
+  UNNAMED_KIND,
+  withOthers,
+} from '../../../histories/finding.ts';
 import { objectOf } from '../../core/json.ts';
 import { printable } from '../../core/wording.ts';
 import type { Failure } from '../../plan/reproduction/reproduction.ts';
@@ -89,7 +96,7 @@ function laterFailures({ checker, shape }: Failure, verdict: Verdict | undefined
   if (checker === 'invariants')
     return verdict.witness.map(objectOf).map(({ invariant, message }) => ({
       checker,
-      shape: kindNamed(String(invariant)),
+      shape: kindStated(String(invariant)),
       because: printable(`Broken invariant "${invariant}": ${message}.`),
     }));
   return verdict.witness.slice(1).flatMap((witnessed, at) => {
@@ -99,7 +106,7 @@ function laterFailures({ checker, shape }: Failure, verdict: Verdict | undefined
     if (checker !== 'logs' && checker !== 'assertions') return [];
     return {
       checker,
-      shape: kindNamed(String(invariant)),
+      shape: (checker === 'logs' ? kindNamed : kindStated)(String(invariant)),
       because: verdict.finding?.details[at] ?? verdict.because,
       ...site,
     };

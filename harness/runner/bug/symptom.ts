@@ -4,7 +4,7 @@
  */
 
 import { GENERAL_KIND } from '../../../checkers/kinds.ts';
-import { kindNamed, UNNAMED_KIND } from '../../../histories/finding.ts';
+import { kindStated, UNNAMED_KIND } from '../../../histories/finding.ts';
 import type { Failure } from '../../plan/reproduction/reproduction.ts';
 
 export interface Symptom {
@@ -121,7 +121,7 @@ const SAME_AS = new Map([
 
 /** Undefined if the checker could not name the kind, or a stored file does not say it. */
 export const preciseKindOf = ({ shape }: Pick<Failure, 'shape'>): string | undefined =>
-  shape === GENERAL_KIND || shape !== kindNamed(shape) ? undefined : (SAME_AS.get(shape) ?? shape);
+  shape === GENERAL_KIND || shape !== kindStated(shape) ? undefined : (SAME_AS.get(shape) ?? shape);
 
 export const unnamedKindOf = ({ checker }: Pick<Failure, 'checker'>): string =>
   checker === 'linearizable' ? GENERAL_KIND : UNNAMED_KIND;

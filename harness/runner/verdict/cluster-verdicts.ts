@@ -2,7 +2,7 @@
 import type { Verdict } from '../../../checkers/checker.ts';
 import { titleOfInvariant } from '../../../checkers/kinds.ts';
 import { at, invalid, type Violation } from '../../../checkers/violation.ts';
-import { kindNamed } from '../../../histories/finding.ts';
+import { kindStated } from '../../../histories/finding.ts';
 import type { Op } from '../../../histories/op.ts';
 import type { Json } from '../../core/json.ts';
 import { printable } from '../../core/wording.ts';
@@ -14,7 +14,7 @@ import type { Verdicts } from '../result.ts';
 /** `recorded` is the failure of a reproduction. */
 export function clusterVerdicts(report: ClusterReport, recorded?: Failure): Verdicts {
   const { violations, crashes, counts, logs, sparedFile } = report;
-  const wantedKind = recorded?.checker === 'invariants' ? kindNamed(recorded.shape) : undefined;
+  const wantedKind = recorded?.checker === 'invariants' ? kindStated(recorded.shape) : undefined;
   return {
     invariants: brokenInvariants(violations, wantedKind) ?? { valid: true, evidence: { steps: counts.events ?? 0 } },
     nodes: failedNodes(crashes) ?? { valid: true },
@@ -48,12 +48,12 @@ export function beforeLostNode(
  * invariant that was added since then may break earlier, and the recorded failure would look repaired.
  */
 export function brokenInvariants(violations: ClusterReport['violations'], wantedKind?: string): Violation | undefined {
-  const shown = violations.find(({ invariant }) => kindNamed(invariant) === wantedKind) ?? violations[0];
+  const shown = violations.find(({ invariant }) => kindStated(invariant) === wantedKind) ?? violations[0];
   if (shown === undefined) return undefined;
   const { invariant, message, timeNs, step, node, nodes = [], facts } = shown;
   const position = violations.indexOf(shown);
   const texts = violations.map((one) => `${one.invariant}: ${one.message}`);
-  const kind = kindNamed(invariant);
+  const kind = kindStated(invariant);
   const title = titleOfInvariant(kind);
   const headline =
     title === undefined

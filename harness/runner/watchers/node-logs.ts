@@ -11,7 +11,7 @@ import { pipeline } from 'node:stream/promises';
 import type { Verdict } from '../../../checkers/checker.ts';
 import type { NamedVerdict } from '../../../checkers/verdict.ts';
 import { invalid } from '../../../checkers/violation.ts';
-import { kindNamed } from '../../../histories/finding.ts';
+import { kindNamed, kindStated } from '../../../histories/finding.ts';
 import type { NodeId } from '../../../targets/runtime.ts';
 import type { LogRules, Program, Service } from '../../../targets/target.ts';
 import { filesBelow } from '../../core/files-below.ts';
@@ -88,8 +88,8 @@ export class NodeLogs implements Watcher {
   readonly #clients: NodeLogsOptions['clients'];
   readonly #folder: string | undefined;
   readonly #temporary: string | undefined;
-  readonly #defects = new Findings();
-  readonly #broken = new Findings();
+  readonly #defects = new Findings(kindNamed);
+  readonly #broken = new Findings(kindStated);
   /** Names of the assertions that were evaluated. */
   readonly #evaluated = new Set<string>();
   /** How often each assertion held that has to hold at least once. */
@@ -269,7 +269,12 @@ async function* withoutSecrets(chunks: AsyncIterable<string>): AsyncGenerator<st
 /** The first finding of each invariant. */
 class Findings {
   readonly #first = new Map<string, { readonly finding: Finding; readonly timeNs: number }>();
+  readonly #kindOf: (invariant: string) => string;
   count = 0;
+
+  constructor(kindOf: (invariant: string) => string) {
+    this.#kindOf = kindOf;
+  }
 
   add(finding: Finding, timeNs: number): void {
     this.count++;
@@ -287,7 +292,7 @@ class Findings {
     const times = this.count === 1 ? '' : ` (the first of ${this.count} such lines)`;
     const details = others.map(({ node, message }) => `Also, ${node} ${describe(message)}`);
     return {
-      ...invalid(kindNamed(first.invariant), `${first.node} ${describe(first.message)}${times}`, {
+      ...invalid(this.#kindOf(first.invariant), `${first.node} ${describe(first.message)}${times}`, {
         nodes: [first.node],
         details,
         ...(Number.isFinite(loggedNs) && { facts: { loggedNs } }),
