@@ -204,7 +204,10 @@ export interface AnyWorkload {
   readonly mixed?: AnyWorkload;
   companion?(host: CompanionHost): Companion;
   /** Changes or replaces one of the checkers that the runner adds to every workload, such as `liveness`. */
-  adjust?(checker: AnyChecker, options: Pick<JudgingOptions, 'nodes' | 'recoverySeconds' | 'reproduction'>): AnyChecker;
+  adjust?(
+    checker: AnyChecker,
+    options: Pick<JudgingOptions, 'nodes' | 'recoverySeconds' | 'reproduction'> & Pick<LoadOptions, 'contactOf'>,
+  ): AnyChecker;
   /**
    * The load: operations for client threads, without an end and without delays. The runner adds the rate, the time
    * limit and the nemesis.

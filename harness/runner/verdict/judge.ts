@@ -214,8 +214,9 @@ function checkersOf(test: Test, bounds: Omit<CheckingOptions, 'only'>): readonly
 /** The checkers that the runner adds to each workload. `isAdjusted`: the workload has changed or replaced this one. */
 export function addedCheckers(test: Test): readonly { readonly checker: AnyChecker; readonly isAdjusted: boolean }[] {
   const { plan, workload } = test;
+  const options = { ...plan, contactOf: (process: number) => contactOf(test, process) };
   return (plan.reproduction === undefined ? generalCheckers(test) : reproductionCheckers(test)).map((general) => {
-    const checker = workload.adjust?.(general, plan) ?? general;
+    const checker = workload.adjust?.(general, options) ?? general;
     return { checker, isAdjusted: checker !== general };
   });
 }

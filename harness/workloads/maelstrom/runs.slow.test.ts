@@ -55,20 +55,22 @@ function memory(name: Name): (body: Body) => Body {
 }
 
 /** What a node does instead of serving a request. */
-type Role = (node: string) => 'refuses' | 'silent' | undefined;
+type Role = (node: string, nowMs: number) => 'refuses' | 'silent' | undefined;
 
 async function run(name: Name, options: Partial<PlanOptions>, roleOf: Role = () => undefined) {
   const workload = maelstromWorkloads[name];
   const serve = memory(name);
+  let startMs: number | undefined;
   const target = targetOf({
     name: 'memory',
     workloads: [workload],
     settings: maelstromSettings,
     start: () => ({ status: () => ({ role: 'node', primary: false }) }),
-    open({ runtime: { timers, random }, node, timeoutMs }) {
+    open({ runtime: { clock, timers, random }, node, timeoutMs }) {
       const wait = (ms: number) => new Promise<void>((done) => timers.after(ms, done));
       const request = async (body: Body): Promise<Body> => {
-        const role = roleOf(node);
+        startMs ??= clock.wall();
+        const role = roleOf(node, clock.wall() - startMs);
         await wait(role === 'silent' ? timeoutMs : random.float());
         if (role === 'silent') throw new Error('no answer');
         const answer = role === 'refuses' ? { type: 'error', code: 11 } : serve(body);
@@ -112,6 +114,17 @@ describe.each(NAMES)('%s', (name) => {
 
   test.skipIf(name === 'echo')('is valid if followers answer 11', async () => {
     expect((await run(name, {}, (node) => (node === 'n2' ? undefined : 'refuses'))).problems).toEqual({});
+  });
+
+  test.skipIf(name === 'echo')('demands that each node serves again, and waits for a slow one', async () => {
+    const options = { nemesis: 'partition', nemesisIntervalSeconds: 1 };
+    const failing = (role: ReturnType<Role>, untilMs: number) =>
+      run(name, options, (node, nowMs) => (node !== 'n2' && nowMs > 2_500 && nowMs < untilMs ? role : undefined));
+    expect((await failing('refuses', 20_000)).problems).toEqual({});
+    // These nodes have taken writes, so they may have fenced themselves.
+    expect((await failing('refuses', Infinity)).checkers.liveness?.valid).toBe('unknown');
+    // The last polls wait for the silent nodes, and their late successes look like a slow recovery.
+    expect((await failing('silent', Infinity)).checkers.liveness?.valid).toBe(name === 'kafka' && 'unknown');
   });
 });
 

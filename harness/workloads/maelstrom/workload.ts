@@ -5,24 +5,25 @@
 
 import type { AnyChecker, Checker, Item, Verdict } from '../../../checkers/checker.ts';
 import { QUIET_SECONDS } from '../../../checkers/contents/settled.ts';
-import { withEveryKind } from '../../../checkers/each-kind.ts';
+import { functionOf, withEveryKind } from '../../../checkers/each-kind.ts';
 import { mostFrequentError } from '../../../checkers/exceptions.ts';
 import { healedAt, healingText, nemesisBites } from '../../../checkers/nemesis.ts';
 import { okFraction } from '../../../checkers/ok-fraction.ts';
+import { Servers } from '../../../checkers/servers.ts';
 import { doubtAboutKeys, uncheckedIn } from '../../../checkers/unserved-keys.ts';
 import { at, invalid, operationAt, shownWithCulprit, withMore } from '../../../checkers/violation.ts';
-import type { Invocation, Output, Vocabulary } from '../../../histories/op.ts';
+import type { Invocation, Op, Output, Vocabulary } from '../../../histories/op.ts';
 import { traitsOf } from '../../../nemesis/index.ts';
 import type { Settings } from '../../../targets/settings.ts';
 import type { Json } from '../../core/json.ts';
 import { msToNs, secondsToNs } from '../../core/time.ts';
-import { repeat } from '../../generators/basic.ts';
-import { sequence } from '../../generators/composition.ts';
+import { from, repeat } from '../../generators/basic.ts';
+import { phases, sequence } from '../../generators/composition.ts';
 import type { Generator, GeneratorContext } from '../../generators/generator.ts';
 import { clients, eachThread } from '../../generators/threads.ts';
 import { delay, limit, sleep, untilOk } from '../../generators/timing.ts';
 import { RETRY_DELAY_MS, retryUntilOk } from '../ending.ts';
-import type { AnyWorkload, Workload } from '../workload.ts';
+import type { AnyWorkload, FinalOptions, LoadOptions, Workload } from '../workload.ts';
 import { type Body, isUnanswered, isUnavailable, malformationIn, type Request } from './requests.ts';
 import { settingOf } from './settings.ts';
 
@@ -39,7 +40,7 @@ interface Parts<V extends Vocabulary>
   extends Workload<V>,
     Partial<Pick<MaelstromWorkload, 'setup' | 'timeoutSeconds'>> {
   invoke(request: Request, invocation: Invocation<V>): Promise<Output<V>>;
-  /** Whether each node has to answer at the end. Otherwise it is enough that some client is served. */
+  /** Whether each node has to answer at the end, even one that has never served. */
   readonly needsEveryNode?: boolean;
 }
 
@@ -55,8 +56,9 @@ export function maelstromWorkload<V extends Vocabulary>(parts: Parts<V>): Maelst
       ...workload.checkers(options),
       okFraction(Number(settingOf(options.settings, 'availability'))),
     ],
-    adjust(checker, { nodes }) {
-      if (checker.name === 'liveness') return withFollowers(checker, nodes, needsEveryNode);
+    finalGenerator: (options) => phases<Invocation>(workload.finalGenerator(options), untilPeersServe(options)),
+    adjust(checker, options) {
+      if (checker.name === 'liveness') return withFollowers(checker, options, needsEveryNode);
       return checker.name === 'nemesis' ? withSilentNodes(checker) : checker;
     },
   };
@@ -95,14 +97,45 @@ const answers: Checker = {
   },
 };
 
-/** A follower may refuse its clients for ever, with error 11. So only silence shows that a cluster did not recover. */
-function withFollowers(liveness: AnyChecker, nodes: number, needsEveryNode: boolean): AnyChecker {
+type Contacts = Pick<LoadOptions, 'nodes' | 'contactOf'>;
+
+/** The requests after the healing to nodes that had served their kind side by side with others, and have served nothing since. */
+function owedRequests(history: readonly Op[], { contactOf }: Contacts): readonly Op[] {
+  const healed = healedAt(history);
+  if (contactOf === undefined || healed === undefined) return [];
+  const contactIn = ({ process }: Op): string => contactOf(Number(process));
+  const [served, open] = [new Set<string>(), new Map<Op['process'], Op>()];
+  for (const op of history.slice(healed + 1)) {
+    if (op.type === 'invoke') open.set(op.process, op);
+    else if (open.has(op.process) && (op.type === 'ok' || malformationIn(op) !== undefined)) served.add(contactIn(op));
+  }
+  const unserved = [...open.values()].filter((op) => !served.has(contactIn(op))).sort((a, b) => a.index - b.index);
+  if (unserved.length === 0) return [];
+  const servers = new Servers(functionOf, contactOf);
+  for (const op of history.slice(0, healed)) servers.record(op);
+  return unserved.filter((op) => servers.isPeer(contactIn(op), op));
+}
+
+/** The end of a workload gives up on a node early, because it may be a follower. Any other gets the whole time for recovery. */
+const untilPeersServe = (options: FinalOptions): Generator<Invocation> =>
+  clients(
+    deferred(({ threads }) => {
+      const owed = owedRequests(options.history ?? [], options);
+      const last = new Map(owed.map(({ process, f, value }) => [Number(process) % threads.length, { f, value }]));
+      return eachThread(retryUntilOk(from<Invocation>((_, thread) => last.get(Number(thread)) ?? null)));
+    }),
+  );
+
+/** A follower may refuse its clients for ever, with error 11. A node that has served beside others is no follower. */
+function withFollowers(liveness: AnyChecker, contacts: Contacts, needsEveryNode: boolean): AnyChecker {
+  const withReason = (verdict: Verdict): Verdict => stricter(verdict, 'demands no success after healing');
   return {
     ...liveness,
     async check(history, signal) {
       const verdict = await liveness.check(history, signal);
       const { evidence } = verdict;
       if (verdict.valid === true || evidence === undefined) return verdict;
+      if (owedRequests(history, contacts).length > 0) return withReason(verdict);
       const end = history.slice(healedAt(history));
       const isSilent = end.some(isUnanswered);
       const isServed = Number(evidence.succeeded) > 0 || end.some((op) => malformationIn(op) !== undefined);
@@ -117,8 +150,7 @@ function withFollowers(liveness: AnyChecker, nodes: number, needsEveryNode: bool
       if (isServed && !(needsEveryNode && isSilent))
         return withEveryKind({ valid: true, evidence: withGaps }, history, {});
       if (verdict.valid !== false) return verdict;
-      if (isServed || (isSilent && Number(evidence.clients) >= nodes))
-        return stricter(verdict, 'demands no success after healing');
+      if (isServed || (isSilent && Number(evidence.clients) >= contacts.nodes)) return withReason(verdict);
       const because = `No request succeeded after ${healingText(history)}, but the nodes that were asked may be followers.${mostFrequentError(end)}`;
       return { valid: 'unknown', because, evidence };
     },
