@@ -12,6 +12,7 @@ import { type CheckOptions, checkEvents, checkOperations, type LinearizabilityRe
 import type { Core } from './linearizable/core.ts';
 import { assertModel, isBuiltIn } from './models/index.ts';
 import type { Model } from './models/model.ts';
+import { doubtAboutAnswers } from './observed.ts';
 
 /** Recorded events, or operations that are already paired. */
 export type CheckableHistory<V extends Vocabulary> = readonly Op<V>[] | readonly Operation<V>[];
@@ -39,7 +40,13 @@ export async function checkWithCore<V extends Vocabulary, S>(
       core,
     });
   };
-  return isPaired(history) ? check(history) : checkEvents(history, operationsOf(history), check);
+  const paired = isPaired(history) ? history : operationsOf(history);
+  const result = await (isPaired(history) ? check(history) : checkEvents(history, paired, check));
+  // The checker has already asked an own model for evidence.
+  if (result.valid !== true || !isBuiltIn(model)) return result;
+  const because = doubtAboutAnswers(paired as readonly Operation[]);
+  const { linearizations: _, ...report } = result;
+  return because === undefined ? result : { ...report, valid: 'unknown', because, progress: [], nothingToJudge: true };
 }
 
 /** Built-in models compare values with `===`, but the search compares states by their contents. */

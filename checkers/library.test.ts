@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs';
 import { afterEach, describe, expect, test, vi } from 'vitest';
 import type { Json } from '../harness/core/json.ts';
 import type { Op } from '../histories/op.ts';
+import { operationsOf } from '../histories/operations.ts';
 import type { RegisterOps } from '../histories/vocabularies.ts';
 import { check as checkInBrowser, loadCore } from './browser.ts';
 import { check, checkTransactions, linearizable, models } from './index.ts';
@@ -33,7 +34,19 @@ describe('check', () => {
   test('judges events in Node', async () => {
     const result = await check(stale, models['cas-register']);
     expect(result).toMatchObject({ valid: false, witness: { operations: [{ id: 0 }, { id: 2 }, { id: 4 }] } });
-    expect(await check(stale.slice(0, 4), models['cas-register'])).toMatchObject({ valid: true, operations: 2 });
+    const fresh = stale.toSpliced(2, 2).map((op, index) => ({ ...op, index }));
+    expect(await check(fresh, models['cas-register'])).toMatchObject({ valid: true, operations: 2 });
+  });
+
+  test.each([
+    [0, 'No operation completed'],
+    [1, 'No operation completed'],
+    [4, 'Nothing was observed'],
+    [5, 'Nothing was observed'],
+  ])('does not pass the first %i events, in which no operation returned a value', async (length, reason) => {
+    const expected = { valid: 'unknown', nothingToJudge: true, because: expect.stringContaining(reason) };
+    for (const history of [stale.slice(0, length), operationsOf(stale.slice(0, length))])
+      expect(await check(history, models['cas-register'])).toMatchObject(expected);
   });
 
   test('refuses events that cannot be paired', async () => {

@@ -121,7 +121,7 @@ export type LinearizabilityResult = CheckReport &
         readonly valid: 'unknown';
         readonly because: string;
         readonly progress: readonly PartProgress[];
-        /** Set if the history is legal, but your model could have refused none of its answers. */
+        /** Set if the history is legal, but the model could have refused none of its answers. */
         readonly nothingToJudge?: true;
       }
   );

@@ -241,8 +241,9 @@ test('does not take an answer in the next file for a call that timed out', async
 });
 
 test.each([
-  [{ found: true }, true],
-  [{ existed: 1 }, true],
+  // A write without an answer is legal, and observes nothing.
+  [{ found: true }, 'unknown'],
+  [{ existed: 1 }, 'unknown'],
   [{ found: true, existed: true }, false],
 ])('the library tells the answers of a register from the fields of a program in %j', async (more, valid) => {
   const events = eventsOf([[0, 'write', 1, 1]], (value) => ({ value, ...more }));

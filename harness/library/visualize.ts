@@ -2,7 +2,6 @@
 import { check, type LibraryOptions, type LinearizabilityResult } from '../../checkers/index.ts';
 import { type AnyModel, isBuiltIn } from '../../checkers/models/index.ts';
 import type { Model } from '../../checkers/models/model.ts';
-import { withOutcomes } from '../../checkers/observed.ts';
 import type { Op, Vocabulary } from '../../histories/op.ts';
 import { UserError } from '../core/errors.ts';
 
@@ -21,13 +20,10 @@ export async function visualize<V extends Vocabulary, S>(
   model: Model<V, S>,
   { title = 'history', ...options }: VisualizeOptions = {},
 ): Promise<LinearizabilityResult & { readonly html: string }> {
-  const checked = await check(history, model, options);
+  const result = await check(history, model, options);
   // Op<V> is always an Op, but the compiler cannot see this through the mapped union.
   const events = history as unknown as readonly Op[];
   assertDrawable(events);
-  // The checker has already asked an own model for evidence.
-  const counted = isBuiltIn(model) ? withOutcomes(checked, events) : checked;
-  const result = counted.valid === checked.valid ? checked : { ...counted, progress: [] };
   const { judgedFileOf } = await import('../actions/check/judged-file.ts');
   const { fileHtml } = await import('../report/html/file.ts');
   const { valid, algorithm, operations, elapsedMs } = result;

@@ -43,7 +43,8 @@ export async function problemOfLibrary(truth: Truth, random: Random): Promise<st
         value: hasDates ? withDates(Object(value)) : value,
       };
     });
-  const { valid } = await check(events as Op[], modelFor(model));
+  const result = await check(events as Op[], modelFor(model));
+  const valid = 'nothingToJudge' in result || result.valid;
   if (valid === truth.isLegal || (valid === 'unknown' && RANKS.indexOf(rankOf) >= 3)) return undefined;
   return `${valid} from the library\n${events.map((event) => JSON.stringify(event)).join('\n')}`;
 }
