@@ -129,7 +129,7 @@ function periodsOf(ends: readonly End[], faults: readonly Fault[]): readonly Per
   const groups = new Map<string, End[]>();
   for (const end of ends) {
     const near = [nextAfter(end, faults), ...activeAt(end, faults)];
-    addTo(groups, near.map((fault) => fault?.event.index).join(), end);
+    addTo(groups, near.map((fault) => fault && `${fault.event.index} ${fault.fromNs}`).join(), end);
   }
   return Array.from(groups.values(), (group) => periodOf(group, faults));
 }
@@ -148,12 +148,16 @@ function periodOf(ends: readonly End[], faults: readonly Fault[]): Period {
   };
 }
 
-const nextAfter = ({ index }: End, faults: readonly Fault[]): Fault | undefined =>
-  faults.find(({ event }) => event.index > index);
+/** The event of a strike is its decision, which can be much earlier. */
+const isAfter = ({ event, isStrike, fromNs }: Fault, { index, time }: Instant): boolean =>
+  isStrike ? fromNs > time : event.index > index;
+
+const nextAfter = (end: End, faults: readonly Fault[]): Fault | undefined =>
+  faults.find((fault) => isAfter(fault, end));
 
 /** Only those that had certainly taken effect, and had not begun to end. */
-const activeAt = ({ index, time }: Instant, faults: readonly Fault[]): readonly Fault[] =>
-  faults.filter(({ lasts, event, endingNs }) => lasts && event.index <= index && time < endingNs);
+const activeAt = (instant: Instant, faults: readonly Fault[]): readonly Fault[] =>
+  faults.filter((fault) => fault.lasts && !isAfter(fault, instant) && instant.time < fault.endingNs);
 
 const nearFault = ({ event, text, decidedNs, fromNs }: Fault) => ({
   nemesis: event.nemesis,
@@ -229,7 +233,7 @@ function faultsUntil({ index, time }: Instant, faults: readonly Fault[]): Extent
   const activeFaults = activeAt({ index, time }, faults).map(nearFault);
   const instant = { fromNs: time, toNs: time, nodes: [] };
   if (activeFaults.length > 0) return { ...instant, activeFaults, sentences: faultTexts({ toNs: time, activeFaults }) };
-  const last = faults.findLast(({ event }) => event.index <= index);
+  const last = faults.findLast((fault) => !isAfter(fault, { index, time }));
   if (last === undefined) return undefined;
   const span = last.lasts ? `${at(last.fromNs)} to ${at(Math.min(last.toNs, time))}` : `at ${at(last.fromNs)}`;
   return { ...instant, sentences: [`Last fault before: ${nearFault(last).text} (${span}).`] };

@@ -16,9 +16,12 @@ import { reasonWithout } from '../sim/server/servers.ts';
 import { SILENT_FAULTS } from './silent-faults.ts';
 
 const sandbox = new Sandbox();
-beforeEach(() => cpSync(import.meta.dirname, sandbox.path(), { recursive: true }));
+beforeEach(() => {
+  for (const folder of [import.meta.dirname, join(root, 'examples/chain')])
+    cpSync(folder, sandbox.path(), { recursive: true });
+});
 
-const CHAIN = 'test --target chain.yaml --seed 1 --time-limit 3 --rate 100 --key-count 1';
+const CHAIN = 'test --target target.yaml --seed 1 --time-limit 3 --rate 100 --key-count 1';
 const inOneLine = ({ out }: { out: string }) => out.replaceAll(/\s+/g, ' ');
 const change = (file: string, from: string | RegExp, to: string) =>
   sandbox.write(file, readFileSync(sandbox.path(file), 'utf8').replace(from, to));
@@ -36,6 +39,14 @@ describe('a chain of two Node.js services', () => {
     );
   });
 
+  test('tells a break by its own time, and not by that of its decision', async () => {
+    const { result } = await sandbox.json(`${CHAIN} --mistake yes --nemesis connection@0.2 --no-shrink`);
+    const { linearizable } = result.checkers;
+    const told = linearizable?.valid === false ? linearizable.finding?.extent?.sentences.join(' ') : '';
+    const [, returned, broke] = /returned at ([\d.]+) s.*Last fault before: .*\(at ([\d.]+) s\)/.exec(told ?? '') ?? [];
+    expect(Number(broke), told).toBeLessThanOrEqual(Number(returned));
+  });
+
   test.for(['connection@0.1', 'connection:drop@0.5', 'all'])('passes %s without it', async (nemesis) => {
     const { code, result } = await sandbox.json(`${CHAIN} --nemesis ${nemesis} --nemesis-interval 0.3`);
     expect(result.nemesis[nemesis === 'all' ? 'connection' : nemesis.replace(/@.*/, '')]?.bites).toBeGreaterThan(0);
@@ -44,7 +55,7 @@ describe('a chain of two Node.js services', () => {
 
   test('is found by the first runs of a campaign', async () => {
     const { code, out, err } = await sandbox.run(
-      `campaign --target chain.yaml --setting mistake=yes --runs 3 --seed 1 --jobs 1 --store ${sandbox.path('store')}`,
+      `campaign --target target.yaml --setting mistake=yes --runs 3 --seed 1 --jobs 1 --store ${sandbox.path('store')}`,
     );
     expect([code, inOneLine({ out })], err).toEqual([
       1,
@@ -56,7 +67,7 @@ describe('a chain of two Node.js services', () => {
     const line = 'promises: { survivesBrokenConnections: false }';
     const stuck = await sandbox.json(`${CHAIN} --mistake gives-up --nemesis connection:now@0.5 --recovery 5`);
     expect(stuck.result.checkers.liveness).toMatchObject({ valid: false, because: expect.stringContaining(line) });
-    change('chain.yaml', 'survivesRestart: false', 'survivesRestart: false, survivesBrokenConnections: false');
+    change('target.yaml', 'survivesRestart: false', 'survivesRestart: false, survivesBrokenConnections: false');
     const { code, result } = await sandbox.json(`${CHAIN} --mistake gives-up --nemesis all --nemesis-interval 0.3`);
     expect([code, result.nemesis.connection]).toEqual([0, undefined]);
     expect(result.tested?.notTried).toContain('connection');
@@ -69,14 +80,14 @@ describe('a chain of two Node.js services', () => {
   });
 
   test('keeps its own scenario of this name', async () => {
-    appendFileSync(sandbox.path('chain.yaml'), 'scenarios: { connection: [pause:n2, wait 0.2, heal pause] }\n');
+    appendFileSync(sandbox.path('target.yaml'), 'scenarios: { connection: [pause:n2, wait 0.2, heal pause] }\n');
     const { code, result } = await sandbox.json(`${CHAIN} --nemesis connection@0.5`);
     expect([code, Object.keys(result.tested?.faults ?? {})]).toEqual([0, ['pause:n2', 'connection']]);
   });
 
   test('can have the fault in a scenario', async () => {
     const steps = '[connection:reset+before+n1+n2, wait 0.5, heal connection]';
-    appendFileSync(sandbox.path('chain.yaml'), `scenarios: { flaky: ${steps} }\n`);
+    appendFileSync(sandbox.path('target.yaml'), `scenarios: { flaky: ${steps} }\n`);
     expect((await sandbox.json(`${CHAIN} --mistake yes --nemesis flaky@0.2`)).code).toBe(1);
   });
 });

@@ -16,7 +16,7 @@ const noDisks = reasonToSkip('disk', await findDiskObstacle());
 const sandbox = new Sandbox();
 beforeAll(build, 300_000);
 
-async function testChain(typed: string, file = 'chain.yaml') {
+async function testChain(typed: string, file = '../../../examples/chain/target.yaml') {
   const options = `--env local --seed 1 --time-limit 5 --rate 100 --key-count 1 --no-shrink --json ${typed}`;
   const words = ['test', '--target', join(import.meta.dirname, file), ...options.split(' ')];
   const command = [join(root, 'bin/harness.js'), ...words];
@@ -64,12 +64,12 @@ test('a search that ends after its first run names the trials that it has not re
 }, 300_000);
 
 test('all does without the fault where it is not possible, but its name is refused', async () => {
-  cpSync(import.meta.dirname, sandbox.path(), { recursive: true });
+  cpSync(join(root, 'examples/chain'), sandbox.path(), { recursive: true });
   const more =
     'sharesAddresses: true\nvariants: [{ workloads: [rw-register], settings: {}, faults: [pause, connection] }]\n';
-  sandbox.write('chain.yaml', readFileSync(sandbox.path('chain.yaml'), 'utf8') + more);
+  sandbox.write('target.yaml', readFileSync(sandbox.path('target.yaml'), 'utf8') + more);
   const line =
-    'test --target chain.yaml --env local --fabric proxy --seed 1 --time-limit 4 --nemesis-interval 0.3 --nemesis';
+    'test --target target.yaml --env local --fabric proxy --seed 1 --time-limit 4 --nemesis-interval 0.3 --nemesis';
   const { code, result } = await sandbox.json(`${line} all`);
   expect([code, result.tested?.notTried]).toEqual([0, expect.arrayContaining(['connection'])]);
   const { code: refused, err } = await sandbox.run(`${line} connection`);

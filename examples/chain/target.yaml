@@ -1,3 +1,4 @@
+# A write that a broken connection loses: npx harness test --target examples/chain/target.yaml --mistake yes --nemesis connection@0.2
 name: chain
 nodes: [2, 2]
 ports: { http: 8080, link: 8081 }
