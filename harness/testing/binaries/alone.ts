@@ -18,7 +18,7 @@ export function compileInto(folder: string, source: string, ...flags: readonly s
 
 /** The node starts again for each command, after a kill or after the power failure before it in the list. */
 export async function runAlone(
-  steps: readonly (readonly [string, ...string[]] | 'power failure')[],
+  steps: readonly (readonly [string, ...string[]] | 'power failure' | 'failing syncs')[],
   { seed = 1, folder = '/', lists = false } = {},
 ) {
   const [systems, random] = [new HostSystems(['n1']), randomOf(seed)];
@@ -41,6 +41,10 @@ export async function runAlone(
   for (const command of steps) {
     if (command === 'power failure') {
       await cluster.faults.disk?.loseUnsynced('n1');
+      continue;
+    }
+    if (command === 'failing syncs') {
+      await cluster.faults.disk?.failSync('n1', 1);
       continue;
     }
     await cluster.faults.process?.start('n1');

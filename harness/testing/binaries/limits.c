@@ -115,6 +115,16 @@ static void measure_sleeps(void) {
   }
 }
 
+static void move_sectors(void) {
+  alignas(4096) static char bytes[1024];
+  int fd = open("direct", O_RDWR | O_CREAT | O_DIRECT, 0600);
+  long cases[][2] = {{1024, 0}, {512, 512}, {100, 0}, {512, 100}, {0, 100}, {100, 2048}};
+  for (long (*one)[2] = cases; one < cases + sizeof cases / sizeof *cases; one++) {
+    long written = pwrite(fd, bytes, (*one)[0], (*one)[1]);
+    printf("%ld %ld\n", written, pread(fd, bytes, (*one)[0], (*one)[1]));
+  }
+}
+
 int main(int count, char **words) {
   const char *what = count > 1 ? words[1] : "";
   pthread_t other;
@@ -130,6 +140,7 @@ int main(int count, char **words) {
   if (!strcmp(what, "ranges")) sync_ranges();
   if (!strcmp(what, "measure")) measure_loop();
   if (!strcmp(what, "sleeps") && !sleep(1)) measure_sleeps();
+  if (!strcmp(what, "direct")) move_sectors();
   if (!strcmp(what, "aio")) sync_with_aio();
   if (!strcmp(what, "ioctl") && !isatty(1)) ioctl(1, FIOQSIZE, &number);
   if (!strcmp(what, "take-turns") && !pthread_create(&other, NULL, take_turns, NULL)) take_turns(NULL);

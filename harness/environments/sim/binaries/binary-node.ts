@@ -17,6 +17,7 @@ import { FileLocks } from './file-locks.ts';
 import { FileTree } from './file-tree.ts';
 import { type MachineOptions, mountMachineFiles } from './machine-files.ts';
 import { Objects } from './objects.ts';
+import { syncDisk } from './open-file.ts';
 import { type Command, Processes } from './processes.ts';
 import { type Note, textOf } from './protocol.ts';
 import { Internet } from './sockets/internet.ts';
@@ -238,7 +239,8 @@ export class BinaryNode {
         objects.at(values[0]).wrote(values[1], bytes);
         return;
       case 'sync':
-        objects.at(values[0]).sync(values[1], { start: values[2], end: values[3] });
+        if (values[0] < 0) syncDisk(this.system, values[1]);
+        else objects.at(values[0]).sync(values[1], { start: values[2], end: values[3] });
         return;
       case 'consumed':
       case 'closed':

@@ -146,6 +146,21 @@ describe.skipIf(binariesObstacle())('a node with unchanged programs', () => {
     expect(lines).toEqual(['new new old new', 'new old old']);
   });
 
+  it.each([
+    ['sync', 'exit code 0'],
+    ['sync -f .', 'exit code 1'],
+  ])('makes all files durable with "%s", unless the disk fails', async (sync, end) => {
+    const write = (text: string) => sh(`mkdir -p in; echo ${text} >>in/a; echo ${text} >>b; ${sync} 2>/dev/null`);
+    const read = ['power failure', sh('echo $(cat in/a b)')] as const;
+    const { lines, ends } = await runAlone([write('1'), ...read, 'failing syncs', write('2'), ...read]);
+    expect([lines, ends[0], ends[2]]).toEqual([['1 1', '1 1'], 'exit code 0', end]);
+  });
+
+  it('moves only whole sectors with O_DIRECT', async () => {
+    const { lines } = await runAlone([[limits, 'direct']]);
+    expect(lines).toEqual(['1024 1024', '512 512', '-1 -1', '-1 -1', '0 0', '-1 0']);
+  });
+
   it('syncs only the pages of an msync, or of a write with O_DSYNC', async () => {
     const read = sh('tr -cd a-zA-Z <pages; echo');
     const { lines } = await runAlone([[limits, 'ranges'], read, 'power failure', read]);

@@ -1,6 +1,7 @@
 /** An open file, directory or device. The native layer reads and writes regular files itself. */
 import { NoSpace } from '../../../../targets/runtime.ts';
 import type { ByteRange } from '../os/file-data.ts';
+import { ROOT } from '../os/file-system.ts';
 import type { Answer, Call } from './call.ts';
 import type { Inode } from './inode.ts';
 import { errorOf, fail, O, S } from './linux.ts';
@@ -17,6 +18,22 @@ function contentOf({ tree }: System, inode: Inode, flags: number) {
   if (inode.realPath !== undefined) return { state: STATE.readsHere, realPath: inode.realPath };
   const access = (mayRead(flags) ? STATE.readsHere : 0) | (mayWrite(flags) ? STATE.writesHere : 0);
   return { state: access | (inode.isOwn ? STATE.isOnDisk : 0), value: tree.slotOf(inode) };
+}
+
+const resultOf = (error?: Error): number => (error ? errorOf(error instanceof NoSpace ? 'ENOSPC' : 'EIO') : 0);
+
+function finishSync({ channel, wake }: System, thread: number, result: number): void {
+  channel.send('synced', [thread, result]);
+  wake();
+}
+
+/** `sync` and `syncfs` take the time, and meet the faults, of the sync of a directory. So they do for real processes. */
+export function syncDisk(system: System, thread: number): void {
+  const { incarnation, files } = system.host;
+  system.later(() => {
+    const all = { ...files.file(ROOT), makeDurable: (upTo: number) => files.syncAll(upTo) };
+    incarnation.sync(all, (error) => finishSync(system, thread, resultOf(error)));
+  });
 }
 
 export class OpenFile extends OpenObject {
@@ -70,15 +87,10 @@ export class OpenFile extends OpenObject {
   }
 
   override sync(thread: number, range: ByteRange): void {
-    const { host, later, wake } = this.#system;
+    const { host, later } = this.#system;
     const { number, type } = this.inode;
-    const finish = (error?: Error): void => {
-      this.channel.send('synced', [
-        thread,
-        type === S.CHR ? errorOf('EINVAL') : error ? errorOf(error instanceof NoSpace ? 'ENOSPC' : 'EIO') : 0,
-      ]);
-      wake();
-    };
+    const finish = (error?: Error): void =>
+      finishSync(this.#system, thread, type === S.CHR ? errorOf('EINVAL') : resultOf(error));
     // The range of `fsync` begins before the file, because it includes the inode.
     const data = range.start < 0 ? undefined : range;
     later(() => (number === undefined ? finish() : host.incarnation.sync(host.files.file(number, data), finish)));

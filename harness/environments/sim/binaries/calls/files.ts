@@ -16,17 +16,13 @@ const RANGE = { READ: 0, WRITE: 1, UNLOCK: 2 } as const;
 const ZEROS = new Uint8Array(16 * PAGE);
 
 export function fileCalls(system: System): CallTable {
-  const { objects, tree, host } = system;
+  const { objects, tree } = system;
   const resize = (inode: Inode, size: number): 0 => {
     if (size < 0 || inode.type !== S.REG) fail('EINVAL');
     tree.resize(inode, size);
     return 0;
   };
   const hint = (call: Call): 0 => objects.of(call, OpenFile, 'ESPIPE') && 0;
-  const syncAll = (): 0 => {
-    system.later(() => host.files.syncAll());
-    return 0;
-  };
   return {
     truncate: withPaths([0], (call) => {
       const inode = inodeOf(system, call);
@@ -46,8 +42,6 @@ export function fileCalls(system: System): CallTable {
     },
     flock: (call) => lockFile(system, call),
     refused: () => takeRoom(system),
-    sync: syncAll,
-    syncfs: syncAll,
     // These only make later calls faster. sync_file_range(2) promises no durability.
     fadvise64: hint,
     readahead: hint,

@@ -44,10 +44,10 @@ void resize(long slot, long size) {
   node->sizes[slot] = size;
 }
 
-/* Syncs whole pages. The one before the file stands for its inode. DO_SYNCED comes with the id. */
+/* Syncs whole pages. The one before the file stands for its inode, and no file for all. DO_SYNCED comes with the id. */
 void begin_sync(const struct object *file, long id, long start, long end) {
   tell_dirty_pages();
-  tell(NOTE_SYNC, VALUES(index_of(file), id, start & -PAGE, ROUND_UP(end, PAGE)), nullptr, 0);
+  tell(NOTE_SYNC, VALUES(file ? index_of(file) : -1, id, start & -PAGE, ROUND_UP(end, PAGE)), nullptr, 0);
 }
 
 /* Only this thread waits for the disk, so another one can answer a client too early. */
@@ -68,6 +68,14 @@ static long sync_from(int fd, long start) {
 
 long sys_fsync(int fd) { return sync_from(fd, -PAGE); }
 long sys_fdatasync(int fd) { return sync_from(fd, 0); }
+
+long sys_syncfs(int fd) {
+  bool is_open = object_at(fd) && !(object_at(fd)->flags & O_PATH);
+  return is_open || self->call.hold != NOT_HELD ? sync_file(nullptr, 0, 0) : -EBADF;
+}
+
+/* As on Linux, it reports no error. */
+long sys_sync() { return sync_file(nullptr, 0, 0) == BLOCKS ? BLOCKS : 0; }
 
 long sys_lseek(int fd, long offset, int whence) {
   struct object *file = object_at(fd);

@@ -34,6 +34,8 @@ static const any_function CALLS[CALL_COUNT] = {
     /* files.c */
     CALL(fsync),
     CALL(fdatasync),
+    CALL(syncfs),
+    CALL(sync),
     CALL(lseek),
     /* async-io.c */
     CALL(io_setup),

@@ -1,7 +1,7 @@
 /* All forms of read and write. The bytes pass through the chunk of the node, so each kind of object has one form. */
 #include "layer.h"
 
-enum { MAX_PARTS = 1024, AT_OFFSET = -1 };
+enum { MAX_PARTS = 1024, AT_OFFSET = -1, SECTOR_SIZE = 512 };
 
 struct transfer {
   int fd;
@@ -40,6 +40,14 @@ static bool copy_parts(const struct transfer *transfer, long size, bool to_chunk
     done += length;
   }
   return true;
+}
+
+/* O_DIRECT moves whole sectors, as on ext4 and XFS. Which addresses a buffer may have depends on the device. */
+static bool is_unaligned(const struct transfer *transfer, const struct object *file, long size, bool writes) {
+  if (!(file->flags & O_DIRECT) || !(file->state & IS_ON_DISK) || size <= 0) return false;
+  long start = transfer->position < 0 ? file->offset : transfer->position, end = node->sizes[file->slot];
+  if (writes && file->flags & O_APPEND) start = end;
+  return (start | size) % SECTOR_SIZE && (writes ? file->state & WRITES_HERE : file->state & READS_HERE && start < end);
 }
 
 static long position_of(const struct transfer *transfer) {
@@ -101,6 +109,7 @@ static long read_bytes(struct transfer *transfer, struct object *object, long to
 static long read_all(struct transfer *transfer) {
   struct object *object = object_at(transfer->fd);
   long size = size_of(transfer, object);
+  if (object && is_unaligned(transfer, object, size, false)) return -EINVAL;
   if (size >= 0)
     size = read_bytes(transfer, object, self->call.progress + size_before_rights(object, size - self->call.progress));
   if (size < 0) return size;
@@ -120,6 +129,7 @@ static long write_all(const struct transfer *transfer) {
   if (self->call.hold != NOT_HELD) return synced_if_asked(object);
   long total = size_of(transfer, object), *done = &self->call.progress;
   if (total < 0) return total;
+  if (is_unaligned(transfer, object, total, true)) return -EINVAL;
   do {
     if (*done && object->type == STREAM && !(object->state & WRITES_HERE)) break;
     long size = MIN(total - *done, CHUNK_SIZE);
