@@ -105,11 +105,14 @@ test.each(['sim', 'local'])('in %s, no secret and no token is in any file or out
   }
 });
 
-test('a broken rule stays a violation without results, because it has seen the real values', async () => {
+test('a broken rule of a service is named without results, but proves nothing', async () => {
   writeTarget(FAULTY);
   expect((await harness(`${TEST} --no-shrink`, 'Qx7Zw-long-random-value')).code).toBe(1);
   expect(stored('history.jsonl')).toContain('{{secret.PASSWORD}}');
-  expect(await checkWithoutResults()).toMatchObject({ code: 1, finding: { kind: 'nobody-gets-more-rights' } });
+  expect(await checkWithoutResults()).toMatchObject({
+    code: 2,
+    because: expect.stringMatching(/nobody gets more rights.*may have caused this/i),
+  });
 });
 
 test('`check` says that an edited rule keeps its verdict from the run', async () => {
@@ -258,10 +261,13 @@ test('`check` names the missing results if a history with hidden values has no v
   expect(await checkWithoutResults()).toMatchObject({ code: 2, because: expect.stringMatching(/no stored verdicts/) });
 });
 
-test('`check` finds a violation without results if no answer has the secret', async () => {
+test('`check` has only the doubt about the harness without results, if no answer has the secret', async () => {
   // JSON.stringify refuses such a number.
   expect((await testIds(() => '9007199254740993', { parse: 'BigInt' })).code).toBe(1);
-  expect(await checkWithoutResults()).toMatchObject({ code: 1, checkers: { linearizable: { valid: false } } });
+  expect(await checkWithoutResults()).toMatchObject({
+    code: 2,
+    checkers: { linearizable: { because: expect.stringMatching(/handed out twice.*may have caused this/) } },
+  });
 });
 
 /** A workload whose checker reaches its limit in the test, and decides if `harness check` gives it more time. */

@@ -6,9 +6,10 @@
 import { join } from 'node:path';
 import type { Item, Verdict } from '../../../checkers/checker.ts';
 import type { LinearizableOptions } from '../../../checkers/linearizable/index.ts';
+import { unknown } from '../../../checkers/unknown.ts';
 import { type OpenedRun, planFile } from '../../../histories/index.ts';
 import type { Op } from '../../../histories/op.ts';
-import type { Target } from '../../../targets/target.ts';
+import { isService, type Target } from '../../../targets/target.ts';
 import { UserError } from '../../core/errors.ts';
 import { type Json, objectOf } from '../../core/json.ts';
 import { kindOfRun } from '../../core/run-kind.ts';
@@ -41,6 +42,10 @@ const NO_RESULTS =
   'The run has no stored verdicts, and its history does not show whether a node crashed, an invariant or an assertion ' +
   'broke, a log had a forbidden line, or the harness itself failed. Repeat the test, or check only the history with ' +
   '--model, --level or --checker.';
+
+const MAY_BE_CAUSED =
+  'But the run has no stored verdicts, so a failure of the harness or of a host may have caused this. Repeat the test, ' +
+  'or check only the history with --model, --level or --checker.';
 
 const CUT_HISTORY =
   'The stored history has fewer operations than the run had, as after a full disk, so the checkers keep their stored ' +
@@ -83,7 +88,9 @@ export async function rejudgeRun(run: OpenedRun, options: LinearizableOptions, c
   // The default checkers may be stricter than those of the run, or more lenient, so a guess decides nothing.
   const all = isGuess || isCut ? kept : merged(stored, again);
   const withDoubts = withDoubtOnHiddenValues(all, { history, stored, ofWorkload: ofWorkload(test) });
-  const known = { valid: judged.valid, checkers: withDoubts };
+  // Only the results tell whether a proxy, a disk, a machine or the simulation of a service has failed.
+  const hasOwnParts = isService(test.target) || !kindOfRun(test.plan).hasVirtualTime;
+  const known = { valid: judged.valid, checkers: hasResults || !hasOwnParts ? withDoubts : unproven(withDoubts) };
   const lack = hasResults ? isCut && CUT_HISTORY : NO_RESULTS;
   const { checkers } = lack ? withDoubt(known, 'results', lack) : known;
   // A reason from the history, such as the place of an endless loop, comes before the missing results.
@@ -162,6 +169,14 @@ function sharedNames(results: Json | undefined): readonly string[] {
   const ofHarness = [...namesOf('check'), ...(namesOf('promise').length > 0 ? Object.values(PROMISE_CHECKERS) : [])];
   return namesOf('checker').filter((name) => ofHarness.includes(name));
 }
+
+const unproven = (verdicts: Verdicts): Verdicts =>
+  Object.fromEntries(
+    Object.entries(verdicts).map(([name, verdict]) => [
+      name,
+      verdict.valid === false ? unknown(`${verdict.because.split('\n', 1)[0]} ${MAY_BE_CAUSED}`) : verdict,
+    ]),
+  );
 
 const without = (verdicts: Verdicts, names: readonly Json[]): Verdicts =>
   Object.fromEntries(Object.entries(verdicts).filter(([name]) => !names.includes(name)));
