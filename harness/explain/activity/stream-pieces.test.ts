@@ -91,3 +91,11 @@ test('all other pieces are shown, without headers and the sizes of chunks', () =
     '404 No',
   ]);
 });
+
+test.each([
+  ['GET /a HTTP/1.1\r\nCookie: id=1\r\n\r\n', 'GET /a'],
+  [`${CHUNKED}0\r\n\r\n`, '200 OK'],
+])('the first message of a connection shows no headers, wherever it is cut: %j', (text, start) => {
+  for (let at = 1; at < text.length; at++)
+    expect(listed([text.slice(0, at), text.slice(at)], [0, 0, 1]).findLast(Boolean), `at ${at}`).toBe(start);
+});

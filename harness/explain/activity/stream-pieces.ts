@@ -19,6 +19,7 @@ export function streamPieces(
   packets: readonly Pick<Packet, 'message' | 'from' | 'to' | 'body'>[],
 ): ReadonlyMap<number, readonly Piece[]> {
   const [found, flows, bodies] = [new Map<number, readonly Piece[]>(), new Map<string, Flow>(), [] as Piece[][]];
+  const segments: { message: number; flow: Flow; sequence: number; data: Buffer }[] = [];
   for (const { message, from, to, body } of packets) {
     const bytes = Buffer.from(body, 'latin1');
     if (isDatagram(bytes)) continue;
@@ -28,8 +29,11 @@ export function streamPieces(
     if (type === 'SYN') for (const one of [key, `${to}:${toPort} ${from}:${fromPort}`]) flows.delete(one);
     if (type !== 'DATA') continue;
     const flow = flows.getOrInsertComputed(key, () => new Flow(bodies));
-    found.set(message, flow.read(sequence, Buffer.from(payload)));
+    const data = Buffer.from(payload);
+    flow.foresee(sequence, data);
+    segments.push({ message, flow, sequence, data });
   }
+  for (const { message, flow, sequence, data } of segments) found.set(message, flow.read(sequence, data));
   for (const pieces of bodies) {
     const shown = withoutCutSecrets(pieces.map(({ bytes }) => bytes));
     for (const [at, piece] of pieces.entries()) piece.bytes = shown[at] ?? EMPTY;
@@ -38,6 +42,7 @@ export function streamPieces(
 }
 
 const HTTP_START = /^(?:([A-Z-]+ \S+) HTTP\/1\.\d|HTTP\/1\.\d [^\r]+)\r\n/;
+const LONGEST_FIRST_LINE = 8_192;
 
 class Flow {
   readonly #bodies: Piece[][];
@@ -48,6 +53,9 @@ class Flow {
   /** The pieces of the present body, and those of the present segment. */
   #body: Piece[] = [];
   #pieces: Piece[] = [];
+  /** The first bytes tell the protocol. A segment can end within them. */
+  #beginning = '';
+  #foreseen = -1;
 
   /** Adds the pieces of each body to `bodies`. */
   constructor(bodies: Piece[][]) {
@@ -55,12 +63,21 @@ class Flow {
     bodies.push(this.#body);
   }
 
+  /** Call this for all segments before the first `read`. */
+  foresee(sequence: number, data: Buffer): void {
+    if (sequence <= this.#foreseen || this.#beginning.length >= LONGEST_FIRST_LINE) return;
+    this.#foreseen = sequence;
+    this.#beginning += data.toString('latin1');
+  }
+
   read(sequence: number, data: Buffer): readonly Piece[] {
     return this.#bySequence.getOrInsertComputed(sequence, () => {
       this.#pieces = [];
-      const [start, request] = HTTP_START.exec(data.toString('latin1')) ?? [];
+      const text = this.#bySequence.size === 0 ? this.#beginning : data.toString('latin1');
+      const [start, request] = HTTP_START.exec(text) ?? [];
       // Only its request tells that an answer to HEAD has no body, so the parser begins anew.
-      if (start !== undefined) this.#parser = this.#newParser(request !== undefined);
+      const beginsAnew = request === undefined ? start !== undefined : this.#parser === undefined;
+      if (beginsAnew) this.#parser = this.#newParser(request !== undefined);
       if (this.#parser === undefined) this.#add({ bytes: data });
       else this.#parser.execute(data);
       return this.#pieces;
