@@ -93,7 +93,9 @@ try {
 
 function install() {
   const packed = JSON.parse(
-    run([...documented('docs/2-basics/install.md', 'npm pack', root), '--json', '--pack-destination', folder], { cwd: root }),
+    run([...documented('docs/2-basics/install.md', 'npm pack', root), '--json', '--pack-destination', folder], {
+      cwd: root,
+    }),
   );
   const [{ filename, size, unpackedSize, entryCount }] = Object.values(packed);
   console.log(`  ${filename}: ${megabytes(size)}, unpacked ${megabytes(unpackedSize)} in ${entryCount} files`);

@@ -31,7 +31,15 @@ export interface Source extends TextFile {
 }
 
 /** Folders without sources of this repository: dependencies, build output and recorded runs. */
-const SKIPPED = new Set(['node_modules', 'dist', '.git', 'store', 'coverage', '.ci/results', 'examples/grpc-store/bin']);
+const SKIPPED = new Set([
+  'node_modules',
+  'dist',
+  '.git',
+  'store',
+  'coverage',
+  '.ci/results',
+  'examples/grpc-store/bin',
+]);
 const TEXT = /\.(?:ts|tsx|mts|js|mjs|cjs|css|html|json|jsonl|md|yml|yaml|edn|log|txt|sh)$|^[^.]+$|^\.ci\/run$/;
 
 /** Reads all text files of the repository. */
