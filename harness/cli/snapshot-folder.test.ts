@@ -71,7 +71,7 @@ test('puts other files beside the directory, and lets links find them', () => {
   ]);
 });
 
-test('lets each link lead to the same file as on the node, and none out of the folder', () => {
+test('lets each link lead to the same file as on the node, and none out of the folder', async () => {
   const links = ['/data/a', '/data/d/b', '/tmp/c'];
   const names = fc.array(fc.constantFrom('..', '..', '.', 'a', 'b', 'c', 'd', 'f', 'data', 'tmp'), {
     minLength: 1,
@@ -105,7 +105,7 @@ test('lets each link lead to the same file as on the node, and none out of the f
       if (found?.path.endsWith('/f')) expect(readFileSync(place, 'utf8')).toBe(found.path);
     }
   });
-  fc.assert(property, {
+  await fc.assert(property, {
     numRuns: 150,
     examples: [[['.', '../a/..', '../data/a/../..']], [['d/b/../f', '/tmp', '/data/a']]],
   });

@@ -118,11 +118,11 @@ const KINDS = {
 const NAMES = Object.keys(KINDS) as (keyof typeof KINDS)[];
 
 // Any pair of kinds, in either order, meets in a list of up to 40 steps, and each height cuts at another place.
-test('at any height, a screen cuts by the kind of step, and has no empty table', () => {
+test('at any height, a screen cuts by the kind of step, and has no empty table', async () => {
   const drawn = fc.record({ name: fc.constantFrom(...NAMES), words: fc.nat(50) });
   const screens = fc.constantFrom(stepParts, causeParts);
   const rankOf = (name: keyof typeof KINDS): number => NAMES.indexOf(name === 'fault' ? 'operation' : name);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(drawn, { maxLength: 40, size: 'max' }), fc.nat(29), screens, (all, used, partsOf) => {
       const steps = all.map(({ name, words }, at) => ({
         timeMs: at,
