@@ -27,7 +27,7 @@ const [SHOWN_IDS, SHOWN_CALLERS] = [12, 2];
 
 type Member = Stack & { readonly process: number; readonly program: string };
 
-/** The groups of each node. Those that can explain a standstill come first, and then the large ones. */
+/** The groups of each node. Those that can explain a standstill come first. */
 export function groupedStacks(nodes: readonly NodeSnapshot[]): readonly (readonly StackGroup[])[] {
   const keyOf = ({ program, kind, state, callers, creator }: Member): string =>
     JSON.stringify([program, kind, state, callers, creator]);
@@ -41,9 +41,7 @@ export function groupedStacks(nodes: readonly NodeSnapshot[]): readonly (readonl
   const addresses = groups.flat().flatMap(([one]) => [one?.callers ?? [], one?.creator ? [one.creator] : []]);
   const named = symbolized(addresses).values();
   return groups.map((own) =>
-    own
-      .flatMap((same) => groupOf(same, named.next().value ?? [], named.next().value?.[0]))
-      .sort((one, other) => rankOf(one) - rankOf(other) || other.ids.length - one.ids.length),
+    own.flatMap((same) => groupOf(same, named.next().value ?? [], named.next().value?.[0])).sort(byInterest),
   );
 }
 
@@ -71,6 +69,12 @@ function rankOf(group: StackGroup): number {
   return waitsForLock(group) ? RANK.atLock : UNUSUAL_STATE.test(state) ? RANK.unusual : RANK.idle;
 }
 
+/** At locks, the few that deadlock come before the many that queue behind them. Otherwise large groups come first. */
+export function byInterest(one: StackGroup, other: StackGroup): number {
+  const smallFirst = one.ids.length - other.ids.length;
+  return rankOf(one) - rankOf(other) || (rankOf(one) === RANK.atLock ? smallFirst : -smallFirst);
+}
+
 const sizeOf = ({ ids, kind }: StackGroup): string => count(ids.length, `${kind}s`);
 
 /** The lines for the screen. They leave out the groups that only run a standard library, unless there are no others. */
@@ -84,8 +88,9 @@ function groupLines(group: StackGroup, width: number): readonly string[] {
   const state = group.kind === 'thread' && group.state === 'in futex' && waitsForLock(group) ? 'lock' : group.state;
   const [innermost = '', ...callers] = ownFrames(group.frames).map(frameText);
   const shown = rankOf(group) < RANK.idle ? callers.slice(0, SHOWN_CALLERS) : [];
-  const lines = [printable(`${sizeOf(group)} [${state}] ${innermost}`), ...shown.map((caller) => `    from ${caller}`)];
-  return lines.map((line) => cutTo(width, line));
+  const head = `${sizeOf(group)} [${state}]`;
+  const first = head.length + innermost.length < width ? [`${head} ${innermost}`] : [head, `    in ${innermost}`];
+  return [...first, ...shown.map((caller) => `    from ${caller}`)].map((line) => cutTo(width, printable(line)));
 }
 
 /** As Go prints a stack: each function, with its whole path below it. */
