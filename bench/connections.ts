@@ -1,6 +1,6 @@
 /**
  * `npm run bench connections [-- SET...]`: searches small systems for mistakes of reconnecting and retrying.
- * docs/benchmarks.md has the method and the options.
+ * bench/README.md has the method and the options.
  */
 import { PROGRAMS, SETS } from './connections/rows.ts';
 import { runBenchmark } from './disks/run.ts';

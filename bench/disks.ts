@@ -1,6 +1,6 @@
 /**
  * `npm run bench disks [-- SET...]`: searches stores and storage engines for data that a crash loses.
- * docs/benchmarks.md has the method and the options.
+ * bench/README.md has the method and the options.
  */
 import { SETS, SOURCES } from './disks/rows.ts';
 import { runBenchmark } from './disks/run.ts';

@@ -1,6 +1,6 @@
 /**
  * `npm run bench races [-- SET...]`: searches unchanged servers for races between their threads. It saves a row after
- * each run, so the same command goes on where it stopped. docs/benchmarks.md has the method and the options.
+ * each run, so the same command goes on where it stopped. bench/README.md has the method and the options.
  */
 import { mkdirSync } from 'node:fs';
 import { basename, join, resolve } from 'node:path';

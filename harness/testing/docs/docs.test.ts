@@ -53,6 +53,11 @@ test('README.md stays short', () => {
   expect(read('README.md').split('\n').length).toBeLessThan(125);
 });
 
+test('the manual stays short', () => {
+  const pages = documents.filter(({ path }) => path.startsWith('docs/'));
+  expect(pages.flatMap(({ text }) => text.match(/\S+/g) ?? []).length).toBeLessThanOrEqual(110_000);
+});
+
 test('the source has each message that docs/troubleshooting.md quotes', () => {
   const lines = files.filter((file) => isSource(file) && !isTest(file.path)).flatMap(({ text }) => text.split('\n'));
   const source = lines.filter((line) => !/^\s*(?:\/\/|\/?\*)/.test(line)).join('\n');
