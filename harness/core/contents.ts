@@ -1,5 +1,6 @@
 /** Turns what nodes send, write and report into JSON, without secrets and passwords. It shortens no text. */
 import { isUtf8 } from 'node:buffer';
+import { stripVTControlCharacters } from 'node:util';
 import { parseJson } from './input.ts';
 import { isObject, type Json } from './json.ts';
 import { HIDDEN, namesPassword, withoutPasswords } from './passwords.ts';
@@ -14,6 +15,9 @@ export interface Contents {
 }
 
 export const plainText = (text: string): string => withoutPasswords(hideSecrets(text));
+
+/** What a node has written for a terminal. The colour codes go first, because one may stand between a password and its name. */
+export const plainOutput = (text: string): string => plainText(stripVTControlCharacters(text));
 
 const MAX_DEPTH = 64;
 

@@ -1,7 +1,7 @@
 /** The rules of a node's list and of a loop, on steps that the test makes. */
 import { expect, test } from 'vitest';
 import { contentIn, plainData } from '../../core/contents.ts';
-import type { Json } from '../../core/json.ts';
+import type { Json, JsonObject } from '../../core/json.ts';
 import { msToNs } from '../../core/time.ts';
 import { type Activity, type ActivityStep, type Entry, inOrder } from './activity.ts';
 import { Arrivals } from './arrivals.ts';
@@ -33,19 +33,47 @@ const times = <T>(length: number, make: (at: number) => T): T[] => Array.from({ 
 
 test.each<[string, Entry[], number[]]>([
   ['equal steps', times(9, () => beat({ round: 1 })), [1, 8]],
-  ['a counter', times(9, (round) => beat({ round })), [1, 1, 7]],
-  ['another field that changes', times(9, (round) => beat({ round, term: round < 5 ? 1 : 2 })), [1, 1, 3, 1, 3]],
-  ['a counter that falls', times(9, (round) => beat({ round: round % 5 })), [1, 1, 3, 1, 3]],
+  ['a counter', times(9, (round) => beat({ round })), [1, 1, 6, 1]],
+  ['a counter that stops', times(9, (round) => beat({ round: Math.min(round, 5) })), [1, 1, 3, 1, 3]],
+  ['another field that changes', times(9, (round) => beat({ round, term: round < 5 ? 1 : 2 })), [1, 1, 2, 1, 1, 2, 1]],
+  ['a counter that falls', times(9, (round) => beat({ round: round % 5 })), [1, 1, 2, 1, 1, 2, 1]],
   ['a second copy', times(9, (at) => beat({}, at === 4 ? { copy: 2 } : {})), [1, 3, 1, 4]],
   ['another sender', times(9, (at) => beat({}, at === 4 ? { peer: 'n3' } : {})), [1, 3, 1, 4]],
   ['the wrong answer', times(9, (at) => beat({}, at === 4 ? { isWitness: true } : {})), [1, 3, 1, 4]],
   ['a restart', times(9, (at) => (at === 4 ? { kind: 'start' } : beat({}))), [1, 3, 1, 1, 3]],
   ['equal statements', times(3, () => ({ kind: 'query', text: 'GET a' })), [1, 1, 1]],
   ['a few writes', times(5, (term) => ({ kind: 'write', fields: { term } })), [1, 1, 1, 1, 1]],
-  ['endless writes', times(50, (term) => ({ kind: 'write', fields: { term } })), [1, 1, 48]],
+  ['endless writes', times(50, (term) => ({ kind: 'write', fields: { term } })), [1, 1, 47, 1]],
 ])('folds only repetitions: %s', (_, entries, sizes) => {
   const { rows } = listOf(activityOf(entries.map((entry, at) => step(at, 'n1', entry))), { node: 'n1' });
   expect(rows.map(({ steps }) => steps.length)).toEqual(sizes);
+});
+
+test('the last call of a series is shown with its answer, although all answers are equal', () => {
+  const calls = times(6, (term) => [
+    step(10 * term, 'n1', beat({ term }, { name: 'Raft/Vote' })),
+    step(10 * term + 1, 'n1', { kind: 'out', peer: 'n2', name: 'Raft/Vote OK' }),
+  ]);
+  const { rows } = listOf(activityOf(...calls), { node: 'n1' });
+  expect(rows.slice(-3).flatMap((row) => linesOf(row).map(({ text }) => text))).toEqual([
+    '7 repetitions: Raft/Vote OK, Raft/Vote',
+    'Raft/Vote term=5',
+    'Raft/Vote OK',
+  ]);
+});
+
+test.each<[JsonObject, string[]]>([
+  [{ role: 'node', primary: false }, []],
+  [{ role: 'up' }, []],
+  [{ role: 'down' }, ['n1: node', 'n2: down']],
+  [{ role: 'node', paused: true }, ['n1: node', 'n2: node (paused)']],
+  [{ role: 'node', term: 2 }, ['n1: node', 'n2: node term=2']],
+])('the nodes of a standstill are listed only if a status says something: %j', (status, lines) => {
+  const nodes = [
+    { node: 'n1', status: { role: 'node' } },
+    { node: 'n2', status },
+  ];
+  expect(standstillSections({ of: 'original', atNs: END_NS, nodes })[2].lines).toEqual(lines);
 });
 
 test('the list ends at the violation, and without one it begins at the start', () => {
@@ -53,6 +81,16 @@ test('the list ends at the violation, and without one it begins at the start', (
   const list = (focusNs?: number) => listOf({ ...all, focusNs }, { node: 'n1', rows: 10 });
   expect(list(msToNs(2_000))).toMatchObject({ fromNs: msToNs(1_991), toNs: msToNs(2_000), status: { left: 1_010 } });
   expect(list()).toMatchObject({ fromNs: 0, toNs: msToNs(9) });
+});
+
+test.each<[Partial<Entry>, string]>([
+  [{ name: 'Log/Push ABORTED', fields: { 'grpc-message': 'a conflict' } }, 'Log/Push ABORTED "a conflict"'],
+  [{ name: 'PUT /log 409', text: 'a conflict' }, 'PUT /log 409 "a conflict"'],
+  [{ name: 'PUT /log 200', text: 'a body' }, 'PUT /log 200'],
+])('a refusal before a standstill keeps its text: %j', (answer, text) => {
+  const loop = loopIn(activityOf([step(9_000, 'n1', { kind: 'out', peer: 'n2', ...answer })]));
+  const [{ lines }] = standstillSections({ of: 'original', atNs: END_NS, nodes: [], loop });
+  expect(lines.at(-1)).toBe(`The last messages outside of this: n1 sent ${text} at 9.000 s.`);
 });
 
 test('marks late and overtaken messages, and further copies', () => {
@@ -138,6 +176,7 @@ test('the short form begins with the replica that is behind, and ends with clien
   const sections = standstillSections({ of: 'shrunk', atNs: END_NS, nodes, loop, behind: ['n4'] }, true);
   expect(sections.map(({ lines }) => lines.map((line) => line.split(':')[0]))).toEqual([
     ['n2 -> n4', 'n4 -> n2', 'n3 -> n2', 'n1 sends nothing.', 'n2 -> clients', 'n2 -> n1'],
+    [],
     ['n4', 'n2', 'n3', 'n1'],
   ]);
 });

@@ -87,6 +87,16 @@ export interface Standstill {
   readonly nodes: readonly { readonly node: string; readonly status: JsonObject }[];
   /** Missing if the messages are not known, as those of real nodes. */
   readonly loop?: Loop;
+  /** From the logs of the stored run, also if all else is about its shrunk run. Missing if there are none. */
+  readonly warnings?: Warnings;
+}
+
+/** The warnings and errors that nodes keep logging. */
+export interface Warnings {
+  /** They are counted from here to the end of the run. */
+  readonly fromNs: number;
+  /** `text` is the last line of its kind. */
+  readonly kinds: readonly { readonly nodes: readonly string[]; readonly count: number; readonly text: string }[];
 }
 
 export interface Loop extends Pick<Activity, 'source'> {
@@ -100,7 +110,10 @@ export interface Loop extends Pick<Activity, 'source'> {
   /** The nodes that sent nothing in that time. */
   readonly silent: readonly string[];
   /** The last message to another node that each node sent and does not repeat. It got stuck after that. */
-  readonly lastOthers: readonly Pick<LoopMessage, 'timeNs' | 'from' | 'name'>[];
+  readonly lastOthers: readonly (Pick<LoopMessage, 'timeNs' | 'from' | 'name'> & {
+    /** The text of an error of gRPC or HTTP/2. Its status alone does not say which check has refused the call. */
+    readonly error?: string;
+  })[];
 }
 
 export interface LoopMessage extends Pick<Entry, 'name' | 'fields' | 'lost'> {

@@ -89,13 +89,13 @@ function folded(
   nodes: readonly string[],
   isPinned?: ListRequest['isPinned'],
 ): readonly Row[] {
-  const repetitions = new Repetitions(nodes);
+  const likenesses = likenessesOf(steps, nodes);
   const beforeViolation = steps[steps.findIndex((step) => has(step, 'broken')) - 1];
   const changing = new Set<ActivityStep>();
   // If a new write is shown, the end of its sync is, too.
   let openSync: Likeness = 'equal';
   const repeats = (step: ActivityStep): boolean => {
-    const likeness = repetitions.add(step);
+    const likeness = likenesses.get(step) ?? 'new';
     const ended = has(step, 'synced') ? openSync : 'equal';
     if (has(step, 'synced')) openSync = 'equal';
     if (has(step, 'sync') && openSync !== 'new' && likeness !== 'equal') openSync = likeness;
@@ -125,16 +125,51 @@ const DIGITS = /\d+/g;
 /** `counting`: it differs only in numbers that grow, and have grown before. */
 type Likeness = 'new' | 'equal' | 'counting';
 
+/**
+ * The last step of a series that counts is new, too, and so is the answer to it. Of the elections of the terms 12 to 15,
+ * that of term 15 has decided.
+ */
+function likenessesOf(steps: readonly ActivityStep[], nodes: readonly string[]): ReadonlyMap<ActivityStep, Likeness> {
+  const repetitions = new Repetitions(nodes);
+  const likenesses = new Map(steps.map((step) => [step, repetitions.add(step)]));
+  let calls: readonly Entry[] = [];
+  for (const step of steps) {
+    const open = calls.filter((call) => !step.entries.some((entry) => answers(entry, call)));
+    const isLast = repetitions.lastCounting.has(step);
+    if (isLast || open.length < calls.length) likenesses.set(step, 'new');
+    calls = isLast ? [...open, ...step.entries.filter(isCall)].slice(-MAX_OPEN_CALLS) : open;
+  }
+  return likenesses;
+}
+
+/** Most messages of other protocols get no answer that is known as one. */
+const MAX_OPEN_CALLS = 8;
+
+const isCall = ({ kind, name }: Entry): boolean => (kind === 'in' || kind === 'out') && name !== undefined;
+
+/** In gRPC and HTTP/2, the name of an answer is that of its call and a status. */
+const answers = ({ kind, peer, name }: Entry, call: Entry): boolean =>
+  kind !== call.kind && peer === call.peer && name?.startsWith(`${call.name} `) === true;
+
+interface Series {
+  readonly numbers: readonly bigint[];
+  readonly grew: readonly boolean[];
+  readonly lastCounting: ActivityStep | undefined;
+}
+
 /** Compares each step with the last one of the same shape since the start of the node. */
 class Repetitions {
   readonly #nodes: readonly string[];
-  readonly #last = new Map<string, { readonly numbers: readonly bigint[]; readonly grew: readonly boolean[] }>();
+  readonly #last = new Map<string, Series>();
+  /** Of each series so far. A new step of the same shape begins another one. */
+  readonly lastCounting = new Set<ActivityStep>();
 
   constructor(nodes: readonly string[]) {
     this.#nodes = nodes;
   }
 
-  add({ entries }: ActivityStep): Likeness {
+  add(step: ActivityStep): Likeness {
+    const { entries } = step;
     if (entries.some(({ kind }) => kind === 'start')) this.#last.clear();
     if (entries.some(({ kind, isWitness }) => isWitness || NEVER_FOLDED.includes(kind))) return 'new';
     const content = stringifyJson(entries.map(({ fields, text }) => [fields, text]));
@@ -145,10 +180,14 @@ class Repetitions {
     const numbers = (content.match(DIGITS) ?? []).map(BigInt);
     const last = this.#last.get(shape);
     const grows = numbers.map((value, at) => value > (last?.numbers[at] ?? value));
-    this.#last.set(shape, { numbers, grew: grows.map((now, at) => now || last?.grew[at] === true) });
-    if (last === undefined) return 'new';
-    const changed = [...numbers.keys()].filter((at) => numbers[at] !== last.numbers[at]);
-    if (changed.length === 0) return 'equal';
-    return changed.every((at) => grows[at] && last.grew[at]) ? 'counting' : 'new';
+    const changed = [...numbers.keys()].filter((at) => numbers[at] !== last?.numbers[at]);
+    if (last !== undefined && changed.length === 0) return 'equal';
+    const isCounting = last !== undefined && changed.every((at) => grows[at] && last.grew[at]);
+    const grew = grows.map((now, at) => now || last?.grew[at] === true);
+    this.#last.set(shape, { numbers, grew, lastCounting: isCounting ? step : undefined });
+    if (!isCounting) return 'new';
+    if (last.lastCounting !== undefined) this.lastCounting.delete(last.lastCounting);
+    this.lastCounting.add(step);
+    return 'counting';
   }
 }

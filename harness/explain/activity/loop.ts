@@ -91,7 +91,10 @@ function lastOtherOf(from: string, activity: Activity, kinds: readonly (readonly
   const step = steps.findLast(
     ({ node, timeNs, entries }) => node === from && timeNs <= focusNs && entries.some(isOther),
   );
-  return step === undefined ? [] : [{ timeNs: step.timeNs, from, name: step.entries.findLast(isOther)?.name }];
+  if (step === undefined) return [];
+  const { name, fields, text } = step.entries.findLast(isOther) ?? {};
+  const error = objectOf(fields)['grpc-message'] ?? (/ [45]\d\d$/.test(name ?? '') ? text : undefined);
+  return [{ timeNs: step.timeNs, from, name, ...(typeof error === 'string' && error !== '' && { error }) }];
 }
 
 /** A granted vote and a refused one are two kinds. */

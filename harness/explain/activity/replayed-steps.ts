@@ -1,6 +1,6 @@
 /** Turns the events that a replay has recorded into steps, and decodes their messages. */
 import type { Program, Service } from '../../../targets/target.ts';
-import { contentIn, namedContent, plainData, plainText } from '../../core/contents.ts';
+import { contentIn, namedContent, plainData, plainOutput, plainText } from '../../core/contents.ts';
 import type { JsonObject } from '../../core/json.ts';
 import { count } from '../../core/wording.ts';
 import type { CausalEvent } from '../../environments/causality.ts';
@@ -46,7 +46,7 @@ export function replayedSteps(recorder: ActivityRecorder, program: Program | Ser
       ...event.sent.flatMap(sent),
       ...changeIn(event),
       ...(event.violations ?? []).map(({ invariant }): Entry => ({ kind: 'breaks', name: invariant })),
-      ...(event.error === undefined ? [] : [{ kind: 'fails', text: plainText(event.error) } as const]),
+      ...(event.error === undefined ? [] : [{ kind: 'fails', text: plainOutput(event.error) } as const]),
     ]);
   });
   const within = others.filter(({ timeNs }) => timeNs >= recorder.fromNs && timeNs <= recorder.toNs);
@@ -89,7 +89,7 @@ function triggerOf({ trigger, timerMs, syncError }: CausalEvent): readonly Entry
 
 const effectsOf = ({ logs, writes, syncs = [], statements = [] }: CausalEvent): readonly Entry[] => [
   ...logs.map(
-    ({ event, detail }): Entry => ({ kind: 'log', text: plainText(event), fields: detail && plainData(detail) }),
+    ({ event, detail }): Entry => ({ kind: 'log', text: plainOutput(event), fields: detail && plainData(detail) }),
   ),
   ...writes.map(({ file, bytes }): Entry => ({ kind: 'write', ...contentIn(bytes, file) })),
   ...syncs.map((name): Entry => ({ kind: 'sync', name })),

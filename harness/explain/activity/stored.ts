@@ -6,7 +6,7 @@ import { readConnections } from '../../../histories/runs/connections.ts';
 import { readMergedLog } from '../../../histories/runs/merged-log.ts';
 import { nodesWithEvents, readNodeEvents } from '../../../histories/runs/node-events.ts';
 import { nodesIn } from '../../../histories/states.ts';
-import { contentIn, plainText } from '../../core/contents.ts';
+import { contentIn, plainOutput } from '../../core/contents.ts';
 import { unlessRefused, warnIfRefused } from '../../core/errors.ts';
 import { parseJson } from '../../core/input.ts';
 import { objectOf } from '../../core/json.ts';
@@ -16,6 +16,7 @@ import { isControlName } from '../../environments/wire/http2-text.ts';
 import { presentPlan } from '../../old-formats/plans.ts';
 import type { CallSegment } from '../calls.ts';
 import { connectionActivity } from '../connections.ts';
+import { repeatedWarnings } from '../log-lines.ts';
 import type { RunRecords } from '../stored-run.ts';
 import { objectsOf, textOf } from '../stored-verdicts.ts';
 import { instant } from '../telling.ts';
@@ -72,7 +73,7 @@ export function storedActivity(run: OpenedRun, told: Told, records: RunRecords, 
   const { lines: all = [], gaps = [] } = attempt(() => readMergedLog(run.path)) ?? {};
   const lines = all
     .filter((line) => line.node === (node ?? line.node))
-    .map((line) => ({ ...line, text: plainText(line.text) }));
+    .map((line) => ({ ...line, text: plainOutput(line.text) }));
   if (lines.some(({ isUntimed }) => isUntimed))
     notes.push('Lines of the log without a time have that of the line before.');
   const outline = storedOutline(run, told, records, log);
@@ -110,9 +111,13 @@ const MESSAGES_BEFORE_STANDSTILL = 10_000;
 /** That of the kept replay. Without one, the statuses are those at the end of the run. */
 export function storedStandstill(run: OpenedRun, told: Told, records: RunRecords): Standstill {
   const kept = keptPart(toldSubject(run, told.checker), 'standstill');
-  if (kept?.of === 'shrunk') return kept;
+  const standstill = kept ?? recordedStandstill(run, told, records);
+  const lines = unlessRefused(() => readMergedLog(run.path))?.lines ?? [];
+  const warnings = repeatedWarnings(lines, records.history, nodesIn(records.states));
+  if (standstill.of === 'shrunk') return { ...standstill, ...(warnings && { warnings }) };
   return {
-    ...(kept ?? recordedStandstill(run, told, records)),
+    ...standstill,
+    ...(warnings && { warnings }),
     ...(told.behind && { behind: told.behind }),
     ...(run.plan.reproduction !== undefined && { isReproduction: true }),
   };

@@ -120,7 +120,7 @@ export interface Section {
 }
 
 /** `isShort`: one line for each name of a message, the most telling first, and one for all nodes with the same status. */
-export function standstillSections(standstill: Standstill, isShort = false): [Section, Section] {
+export function standstillSections(standstill: Standstill, isShort = false): [Section, Section, Section] {
   const { of, isReproduction, atNs, nodes, loop } = standstill;
   const placeOf = (node: string): number => placeIn(standstill, [node]);
   const sorted = nodes.toSorted((a, b) => placeOf(a.node) - placeOf(b.node));
@@ -136,8 +136,22 @@ export function standstillSections(standstill: Standstill, isShort = false): [Se
         ? loopLines(loop, standstill, isShort).map(oneLine)
         : ['Unknown: the messages of that time were not recorded.'],
     },
-    { heading: `Nodes at ${instant(atNs)}`, lines: statuses },
+    warningSection(standstill),
+    {
+      heading: `Nodes at ${instant(atNs)}`,
+      lines: nodes.some(({ status }) => isTelling(statusText(status))) ? statuses : [],
+    },
   ];
+}
+
+/** A running node of a target without `status` has only one of these words. A table of such nodes is left out. */
+export const isTelling = (status: string): boolean => status !== 'node' && status !== 'up';
+
+function warningSection({ of, warnings: { fromNs, kinds } = { fromNs: 0, kinds: [] } }: Standstill): Section {
+  return {
+    heading: `Warnings that repeat ${of === 'shrunk' ? 'in the original run' : `since ${instant(fromNs)}`}`,
+    lines: kinds.map(({ nodes, count: times, text }) => oneLine(`${nodes.join()} (${number(times)} times): ${text}`)),
+  };
 }
 
 const PLACE = { behind: 0, running: 1, outside: 2 } as const;
@@ -155,7 +169,7 @@ function loopLines(
   standstill: Standstill,
   isShort: boolean,
 ): readonly string[] {
-  const last = lastOthers.map(({ from, name = 'a message', timeNs }) => `${from} sent ${name} at ${instant(timeNs)}`);
+  const last = lastOthers.map(sentText);
   const before = isShort || last.length === 0 ? [] : [`The last messages outside of this: ${last.join(', ')}.`];
   if (messages.length + others === 0) return [`Nothing is sent for ${duration(nsToMs(toNs - fromNs))}.`, ...before];
   const placeOf = ({ from, to, lost }: LoopMessage): number =>
@@ -177,6 +191,9 @@ function loopLines(
     ...(source === 'store' && !isShort ? ['This is from the stored messages, which may lack their fields.'] : []),
   ];
 }
+
+const sentText = ({ from, name = 'a message', error, timeNs }: Loop['lastOthers'][number]): string =>
+  `${from} sent ${entryText({ name, fields: error }, false)} at ${instant(timeNs)}`;
 
 function loopLine(all: readonly LoopMessage[]): string {
   const names = (of: (one: LoopMessage) => readonly string[]) => [...new Set(all.flatMap(of))].sort();

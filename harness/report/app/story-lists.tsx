@@ -3,7 +3,7 @@
  * witness.
  */
 import type { ComponentChildren } from 'preact';
-import { standstillSections } from '../../explain/activity/words.ts';
+import { isTelling, standstillSections } from '../../explain/activity/words.ts';
 import type { Story, WitnessOperation } from '../../explain/story.ts';
 import { cutLines } from '../../explain/telling.ts';
 import { Command } from './parts.tsx';
@@ -30,7 +30,8 @@ export function Around({ around, moment = (timeNs) => <span class="number">{inst
 }
 
 export function Stalled({ stall, standstill }: Pick<Story, 'stall' | 'standstill'>) {
-  const nodes = { heading: 'Nodes at the end', lines: stall?.nodes.map(({ node, text }) => `${node}: ${text}`) ?? [] };
+  const statuses = stall?.nodes.some(({ text }) => isTelling(text)) ? stall.nodes : [];
+  const nodes = { heading: 'Nodes at the end', lines: statuses.map(({ node, text }) => `${node}: ${text}`) };
   const lists = [
     ...(standstill ? standstillSections(standstill) : [nodes]),
     { heading: 'Links that were cut', lines: stall && standstill?.of !== 'shrunk' ? cutLines(stall) : [] },

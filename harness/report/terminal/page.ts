@@ -4,6 +4,7 @@
  */
 
 import { printable } from '../../core/wording.ts';
+import { isTelling } from '../../explain/activity/words.ts';
 import type { Cause } from '../../explain/cause/steps.ts';
 import { isOfShrunkRun } from '../../explain/cause/stored-cause.ts';
 import { storyOfCause } from '../../explain/cause/told-run.ts';
@@ -152,7 +153,7 @@ function stallSections({ stall, standstill }: Story, canvas: Canvas): readonly s
   // The cuts are those of the original run.
   if (stall === undefined || standstill?.of === 'shrunk') return [loop ?? ''];
   const indent = Math.max(0, ...stall.nodes.map(({ node }) => node.length)) + 4;
-  const nodes = stall.nodes.map(
+  const nodes = (stall.nodes.some(({ text }) => isTelling(text)) ? stall.nodes : []).map(
     ({ node, text }) => `${`  ${node}`.padEnd(indent)}${paragraph(text, canvas.width, indent).trimStart()}`,
   );
   const cuts = cutLines(stall).map((text) => paragraph(text, canvas.width, 2));
