@@ -173,6 +173,12 @@ describe.skipIf(binariesObstacle())('a node with unchanged programs', () => {
     expect([ends[0], ...lines]).toEqual(['exit code 0', 'AbCDe', 'ACD']);
   });
 
+  it('is in the root cgroup, and has no mount with limits', async () => {
+    const files = ['self/cgroup', 'thread-self/cgroup', 'self/mountinfo'].map((name) => `/proc/${name}`);
+    const { lines, ends } = await runAlone([['cat', ...files]]);
+    expect([...ends, ...lines]).toEqual(['exit code 0', '0::/', '0::/', '1 0 0:1 / / rw - ext4 /dev/root rw']);
+  });
+
   it('lists its memory without the layer', async () => {
     const { lines } = await runAlone([['cat', '/proc/self/maps']]);
     expect(lines).toContainEqual(expect.stringMatching(/ r-xp .*\/libc/));

@@ -92,7 +92,7 @@ const OPTIONAL = new RegExp(
   `^/(?:${[
     'sys|dev',
     'proc/(?:sys|cgroups|pressure|config.gz|device-tree|version_signature|vz|xen|net/if_inet6|net/ipv6_route)',
-    'proc/\\d+/(?:cgroup|cpuset|coredump_filter|attr|io|ns|numa_maps|fd|task/\\d+$)',
+    'proc/\\d+/(?:cpuset|coredump_filter|attr|io|ns|numa_maps|fd|task/\\d+$)',
   ].join('|')})(?:/|$)`,
 );
 

@@ -156,6 +156,8 @@ function folderOf(machine: Machine, process: Process, thread: number): Inode {
   ];
   const ids = `\t${user}`.repeat(4);
   return listed((call) => ({
+    // The root group has no limits. No file system of cgroups is mounted, so programs find no other files to read.
+    cgroup: () => '0::/\n',
     cmdline: () => Buffer.from(`${process.words.join('\0')}\0`, 'latin1').toString(),
     comm: () =>
       Object.assign(textFile(`${name}\n`), {
