@@ -622,7 +622,7 @@ export interface Wrapper extends Omit<HttpRequest, 'body'> {
   /** The actions of the nemesis `operator` that this request carries, too: `transfer`, `snapshot`, `changeMembers`. */
   readonly operator?: readonly ('transfer' | 'snapshot' | 'changeMembers')[] | undefined;
   /**
-   * Starts the wrapper as a client program, which calls the cluster with your own driver. One copy runs for each node, on a
+   * Starts the wrapper as a client program, which calls the cluster with your own driver. One copy runs for each contact, on a
    * machine of the clients. It listens on `{{listen}}`, which is `{{listen.host}}:{{listen.port}}`, and has the placeholders of
    * its node, such as `{{address}}` and `{{addresses}}`. The body of its requests also has `node` and `timeoutMs`.
    */

@@ -4,7 +4,9 @@ import type { NodeId } from '../../../targets/runtime.ts';
 import { type Endpoint, hostAndPort, type Service } from '../../../targets/target.ts';
 import { contactsIn, nodesNamed, serviceNamed } from '../../placeholders/named-services.ts';
 import { fill, portsOf, wordsOf } from '../../placeholders/placeholders.ts';
+import { chosenWorkload, nameOfEntry } from '../promises/chosen-workloads.ts';
 import { type ServiceOptions, serviceOf } from '../services/service.ts';
+import { rulesOf } from './answers.ts';
 
 /** The placeholders that a client program has beside those of its node. */
 export const LISTEN: { readonly [name: string]: (listen: Endpoint) => string } = {
@@ -33,15 +35,29 @@ export function clientPartOf(definition: AnyDefinition, node?: NodeId, listen?: 
   };
 }
 
-/** Without named services, every node has a program, because the operator and `whoLeads` also ask nodes that are no contacts. */
+/** The nodes of named services that have a program. Their ports and placeholders differ. */
 export const servedServices = (definition: AnyDefinition): readonly NodeId[] | undefined =>
   definition.services && contactsIn(definition);
 
-export function clientProgramIn(definition: AnyDefinition, options: ServiceOptions): Pick<Service, 'clientProgram'> {
+/** Undefined for all nodes. The operator and `whoLeads` also ask nodes that are no contacts. */
+function servedNodes(definition: AnyDefinition, workload: string | undefined): readonly NodeId[] | undefined {
+  const { wrapper, workloads = [] } = definition;
+  const named = workloads.filter((entry) => nameOfEntry(entry) === workload);
+  const asksWhoLeads = (named.length > 0 ? named : workloads).some(
+    (entry) => rulesOf(chosenWorkload(entry))?.shapes?.whoLeads !== undefined,
+  );
+  return asksWhoLeads || wrapper?.operator?.length ? undefined : contactsIn(definition);
+}
+
+export function clientProgramIn(
+  definition: AnyDefinition,
+  options: ServiceOptions,
+  workload: string | undefined,
+): Pick<Service, 'clientProgram'> {
   if (definition.wrapper?.command === undefined) return {};
   return {
     clientProgram: {
-      only: servedServices(definition),
+      only: servedNodes(definition, workload),
       process({ node, nodes, listen, directory, route }) {
         const part = clientPartOf(definition, node, listen);
         const [service] = serviceNamed(definition, node) ?? [];

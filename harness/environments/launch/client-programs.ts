@@ -1,5 +1,5 @@
 /**
- * The programs of `wrapper.command` in every environment: their start, the requests to them, and their failure. Each node has
+ * The programs of `wrapper.command` in every environment: their start, the requests to them, and their failure. Each contact has
  * one, on a machine of the clients. No fault lies between the harness and a program, so a request without an answer is a
  * failure of the client. It must not look like a cluster that does not serve.
  */
@@ -79,6 +79,8 @@ export class RunningClients implements ClientPrograms {
   readonly #failed = Promise.withResolvers<void>();
   /** The requests for these nodes wait. */
   readonly #restarts = new Map<NodeId, Promise<void>>();
+  /** The programs that have answered a request since their start. */
+  readonly #answering = new Set<ClientSite>();
   #recovery: ClientRecovery | undefined;
   #phase: 'starting' | 'serving' | 'over' = 'starting';
   #startFailure: StartFailure | undefined;
@@ -100,6 +102,7 @@ export class RunningClients implements ClientPrograms {
   async #launch(site: ClientSite): Promise<void> {
     const { service, addresses } = this.#parts;
     const { node, listen, directory } = site;
+    this.#answering.delete(site);
     const route = (to: NodeId, port: number): Endpoint => addresses.route('client', to, port);
     const process = service.clientProgram?.process({ node, nodes: addresses.nodes, listen, directory, route });
     if (process !== undefined && this.#phase !== 'over') await site.start(process, (how) => this.#fail(site, how));
@@ -186,11 +189,12 @@ export class RunningClients implements ClientPrograms {
     const [result, end] = [Promise.withResolvers<ExchangeAnswer>(), Promise.withResolvers<void>()];
     const open = { site, sentNs: this.#parts.clock.now(), settled: end.promise };
     this.#open.add(open);
+    const overdue = this.#answering.has(site) ? HANGS : CONNECTS_LATE;
     // In single seconds, so that a pause of the program counts as one at most.
     const waitFor = (seconds: number): void => {
       if (this.#phase === 'over') return;
       if (seconds > 0) timer = site.timers.after(1000, () => waitFor(seconds - 1));
-      else this.#fail(site, HANGS);
+      else this.#fail(site, overdue);
     };
     let timer: Timer = site.timers.after(timeoutMs, () => {
       result.reject(new Error(`no answer within ${timeoutMs} ms`));
@@ -201,6 +205,7 @@ export class RunningClients implements ClientPrograms {
       (answer) => {
         timer.cancel();
         this.#open.delete(open);
+        this.#answering.add(site);
         result.resolve(answer);
         end.resolve();
       },
@@ -244,3 +249,4 @@ export class RunningClients implements ClientPrograms {
 }
 
 const HANGS = `it had not answered a request ${OVERDUE_SECONDS} s after its timeoutMs, so it hangs, or calls its driver without a deadline`;
+const CONNECTS_LATE = `it had not answered one of its first requests ${OVERDUE_SECONDS} s after its timeoutMs. If its driver waits for the cluster, connect before you listen. Give each other call a deadline`;

@@ -1,5 +1,5 @@
 /** A client program in Python, in the simulation and as a real process: which faults reach it, and whose its failures are. */
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import type { Op } from '../../../histories/op.ts';
@@ -50,6 +50,26 @@ describe.skipIf(reasonWithoutPython()).for(['sim', 'local --fabric proxy'])('wit
     expect(new Set(carried)).toEqual(new Set(['transfer', 'removeMember', 'addMember']));
   });
 
+  test.for([
+    ['rw-register', '[]', [true, false]],
+    ['rw-register', '[snapshot]', [true, true]],
+    ['leadership', '[]', [true, true]],
+  ] as const)(
+    'a node that is no contact has one only if it is asked: %s, operator %s',
+    async ([name, actions, has]) => {
+      const text = readFileSync(TARGET, 'utf8')
+        .replaceAll('{{folder}}', dirname(TARGET))
+        .replace('[rw-register,', '[rw-register, leadership,')
+        .replace('  operator: [snapshot]\n', actions === '[]' ? '' : '$&');
+      sandbox.write('contacts.yaml', `${text}contacts: [n1]\n`);
+      const words = line(`--workload ${name} --recovery 1`, { seconds: 1 });
+      const { code } = await sandbox.run(words.replace(TARGET, sandbox.path('contacts.yaml')));
+      // The program does not know `whoLeads`.
+      if (name === 'rw-register') expect(code).toBe(0);
+      expect(CLIENTS.map((one) => existsSync(sandbox.path('store/latest/nodes', `${one}.log`)))).toEqual(has);
+    },
+  );
+
   test('faults of clients reach it', async () => {
     const ofNetwork = env === 'sim' ? ',partition:one+clients' : '';
     const nemeses = `pause:clients,clock:bump-clients,connection:clients${ofNetwork}`;
@@ -93,6 +113,7 @@ describe.skipIf(reasonWithoutPython()).for(['sim', 'local --fabric proxy'])('wit
     ['crashes', /ended unexpectedly \(exit code 3\).*out of order/],
     ['drops', /did not answer a request/],
     ['logs-defect', /logged a defect: .*DATA RACE/],
+    ['connects-late', /connect before you listen/],
     ['hangs', /so it hangs/],
     ['hangs-once', /so it hangs/],
   ] as const)('a program that %s makes the run unknown', async ([flaw, why]) => {

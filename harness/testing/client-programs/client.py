@@ -73,6 +73,8 @@ class Handler(BaseHTTPRequestHandler):
             os._exit(3)
         if (flaw == 'hangs' and count >= 5) or (flaw == 'hangs-once' and count == 5):
             time.sleep(3600)
+        if flaw == 'connects-late' and count == 0:
+            time.sleep(30)
         if flaw == 'drops' and count >= 5:
             return
         if flaw == 'logs-defect' and count == 5:

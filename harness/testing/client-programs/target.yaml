@@ -3,7 +3,7 @@ nodes: 2
 ports: 7000
 settings:
   node-flaw: [none, stays-out]
-  flaw: [none, names-node, names-nothing, fails-over, stays-stuck, crashes, hangs, hangs-once, drops, logs-defect, ends, deaf]
+  flaw: [none, names-node, names-nothing, fails-over, stays-stuck, crashes, hangs, hangs-once, connects-late, drops, logs-defect, ends, deaf]
 local:
   command: python3 -B {{folder}}/node.py {{address}} {{first}} {{settings.node-flaw}} 1
 upgrade:
