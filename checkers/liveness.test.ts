@@ -42,6 +42,18 @@ const cases: readonly [name: string, valid: boolean | 'unknown', because: string
     [healed, ...attempt(0, 'ok'), ...attempt(1, 'info'), ...attempt(6, 'info'), over],
   ],
   [
+    'one kind of operation fails for every client',
+    false,
+    'did not recover for read: none of 2 attempts by 2 clients succeeded in the 8.0 s after the load ended, although write did.',
+    [healed, ...attempt(0, 'ok', 'write'), ...attempt(0, 'info'), ...attempt(1, 'info'), over],
+  ],
+  [
+    'each kind of operation fails for another client',
+    false,
+    'for 2 of 2 clients: client 0 (read), client 1 (write) never succeeded',
+    [healed, ...attempt(0, 'ok', 'write'), ...attempt(0, 'info'), ...attempt(1, 'info', 'write'), over],
+  ],
+  [
     'no client succeeds after a fault',
     false,
     'in the 8.0 s after all faults were healed.',

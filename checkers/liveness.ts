@@ -326,13 +326,26 @@ function verdictOf(attempts: readonly Attempts[], seconds: number, { isOver, end
     return { ...withMore(invalid('no-recovery', because, { details }), errorOf(unserved).trim()), evidence };
   }
   if (hanging.length > 0) {
-    const because =
-      `The cluster did not recover for ${threadsOf(hanging).length} of ${clients} clients: ${listed(hanging)} ` +
-      `never succeeded in the ${seconds.toFixed(1)} s after ${healing}.`;
+    const because = unservedText(attempts, `in the ${seconds.toFixed(1)} s after ${healing}`);
     return { ...withMore(invalid('clients-not-served', because), errorOf(hanging).trim()), evidence };
   }
   return unknown(
     `After ${healing}, every request of ${threadsOf(refused).length} of ${clients} clients was refused: ${listed(refused)}.${errorOf(refused)}`,
+  );
+}
+
+/** "8 of 8 clients" would read as if nothing worked, so kinds of operations that fail for everybody are named as such. */
+function unservedText(attempts: readonly Attempts[], when: string): string {
+  const kindsOf = (some: readonly Attempts[]): readonly string[] => [...new Set(some.map(({ f }) => f))];
+  const hanging = attempts.filter(isHanging);
+  const [kinds, served] = [kindsOf(hanging), kindsOf(attempts.filter(({ succeeded }) => succeeded > 0))];
+  const [affected, clients] = [threadsOf(hanging).length, threadsOf(attempts).length];
+  if (clients === 1 || affected < clients || kinds.some((kind) => served.includes(kind)))
+    return `The cluster did not recover for ${affected} of ${clients} clients: ${listed(hanging)} never succeeded ${when}.`;
+  const tried = attempts.reduce((total, one) => total + (kinds.includes(one.f) ? one.tried : 0), 0);
+  return (
+    `The cluster did not recover for ${joinNames(kinds)}: none of ${tried} attempts by ${clients} clients ` +
+    `succeeded ${when}, although ${joinNames(served)} did.`
   );
 }
 

@@ -2,6 +2,7 @@
 import type { Fate } from '../../histories/codecs/messages.ts';
 import type { Contents } from '../core/contents.ts';
 import { OBSERVER } from '../environments/sim/cluster.ts';
+import { isHealthCheck } from './activity/health-checks.ts';
 import type { Attempt } from './attempts.ts';
 import { contentText, type Field, fieldsOf, isOpaque } from './cause/content.ts';
 import { shortened } from './cause/services/protocols.ts';
@@ -63,14 +64,14 @@ export function callSteps(segments: readonly CallSegment[], { fromNs, toNs, node
   );
   const heard = suspect ? inner.filter(({ fate, endNs }) => fate === 'delivered' && endNs <= toNs) : [];
   const lastOnes = callsIn(heard.toSorted((a, b) => a.endNs - b.endNs).slice(-LAST_SEGMENTS));
-  const last = lastOnes.findLast(hasBody);
+  const last = lastOnes.findLast(isTelling) ?? lastOnes.findLast(hasBody);
   if (last) steps.push(stepOf(last, `${last.segment.from} sends to ${last.segment.to}`));
   const refusal = last && refusalOf(last, segments, toNs);
   if (refusal) steps.push(stepOf(refusal, `${refusal.segment.from} answers ${refusal.segment.to}`));
   const dropped = inner.filter(({ sentNs, fate }) => sentNs >= fromNs && (fate === 'cut' || fate === 'loss'));
   const lostOnes = callsIn(dropped);
   const missed = missedIn(lostOnes, operations);
-  const lost = missed ?? lostOnes.find(hasBody) ?? lostOnes[0];
+  const lost = missed ?? lostOnes.find(isTelling) ?? lostOnes.find(hasBody) ?? lostOnes[0];
   if (lost === undefined) return steps;
   const { from, to, fate } = lost.segment;
   const step = stepOf(lost, `${from} sends to ${to}, but ${fate === 'cut' ? 'a partition drops it' : 'it is lost'}`);
@@ -115,6 +116,8 @@ function textOf({ name = '', fields, text }: Contents, values: readonly string[]
 }
 
 const hasBody = ({ fields, text }: Contents): boolean => (fields ?? text) !== undefined;
+
+const isTelling = (call: Contents): boolean => hasBody(call) && !isHealthCheck(call);
 
 /** Clients may share a connection, so an answer counts only if no other one fits. An empty one tells nothing new. */
 function answerTo(

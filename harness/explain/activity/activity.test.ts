@@ -155,6 +155,43 @@ test('a segment with a part of a call does not make its fields vary', () => {
   expect(messages).toMatchObject([{ fields: { index: 4 }, growing: ['term'], varying: [] }]);
 });
 
+const ANSWERED = 'health checks of gRPC, which are answered.';
+
+test.each<[string, Partial<Entry> | undefined, number, string[]]>([
+  ['come last', {}, 100, ['n3 -> n1: Log/Fence', `Also ${ANSWERED}`]],
+  [
+    'leave room for the last other call',
+    {},
+    1,
+    ['n3 sends nothing.', `Only ${ANSWERED}`, 'Last: n3 sent Log/Fence at 0.002 s.'],
+  ],
+  [
+    'are told without an answer',
+    undefined,
+    100,
+    ['n2 sends nothing.', 'n1 -> n2: Health/Check', 'n3 -> n1: Log/Fence'],
+  ],
+  ...[{ name: 'Health/Check UNAVAILABLE' }, { fields: { status: 'NOT_SERVING' } }, { lost: 'loss' as const }].map(
+    (answer): [string, Partial<Entry>, number, string[]] => [
+      `are told with ${JSON.stringify(answer)}`,
+      answer,
+      100,
+      ['n1 -> n2: Health/Check', 'n2 -> n1: ', 'n3 -> n1: Log/Fence'],
+    ],
+  ),
+])('health checks %s', (_, answer, calls, starts) => {
+  const sends = (length: number, ms: number, from: string, entry: Omit<Entry, 'kind'>) =>
+    times(length, (at) => step(100 * at + ms, from, { kind: 'out', ...entry }));
+  const activity = activityOf(
+    sends(100, 0, 'n1', { peer: 'n2', name: 'Health/Check' }),
+    sends(answer ? 100 : 0, 1, 'n2', { peer: 'n1', name: 'Health/Check OK', ...answer }),
+    sends(calls, 2, 'n3', { peer: 'n1', name: 'Log/Fence' }),
+  );
+  const [{ lines }] = standstillSections({ of: 'original', atNs: END_NS, nodes: [], loop: loopIn(activity) }, true);
+  expect(lines.toSorted()).toEqual(starts.toSorted().map((start) => expect.stringContaining(start)));
+  if (calls > 1 && starts.length === 2) expect(lines.at(-1)).toContain(ANSWERED);
+});
+
 test('a cluster may also send nothing', () => {
   const [{ lines }] = standstillSections({ of: 'original', atNs: END_NS, nodes: [], loop: loopIn(activityOf()) });
   expect(lines).toEqual(['Nothing is sent for 6.7 s.']);

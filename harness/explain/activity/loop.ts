@@ -8,6 +8,7 @@ import { isObject, type Json, type JsonObject, objectOf, stringifyJson } from '.
 import { NS_PER_S, nsToMs } from '../../core/time.ts';
 import { PROGRESS_CHECKERS } from '../../runner/watchers/last-statuses.ts';
 import type { Activity, Entry, Loop, LoopMessage, Standstill } from './activity.ts';
+import { isHealthCheck } from './health-checks.ts';
 import { statusAt } from './list.ts';
 import { flatStatus, type Told } from './outline.ts';
 
@@ -86,8 +87,8 @@ export function loopIn(activity: Activity): Loop {
 function lastOtherOf(from: string, activity: Activity, kinds: readonly (readonly Seen[])[]): Loop['lastOthers'] {
   const { nodes, steps, focusNs = activity.endNs } = activity;
   const repeated = kinds.flatMap(([first]) => (first?.from === from ? [first.entry.name] : []));
-  const isOther = ({ kind, name, peer = '' }: Entry) =>
-    kind === 'out' && nodes.includes(peer) && !repeated.includes(name);
+  const isOther = ({ kind, name, fields, peer = '' }: Entry) =>
+    kind === 'out' && nodes.includes(peer) && !repeated.includes(name) && !isHealthCheck({ name, fields });
   const step = steps.findLast(
     ({ node, timeNs, entries }) => node === from && timeNs <= focusNs && entries.some(isOther),
   );

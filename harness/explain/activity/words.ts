@@ -4,6 +4,7 @@ import { nsToMs, nsToSeconds } from '../../core/time.ts';
 import { count, duration, joinNames, number, printable } from '../../core/wording.ts';
 import { instant } from '../telling.ts';
 import type { Entry, Loop, LoopMessage, Standstill } from './activity.ts';
+import { successfulChecksIn } from './health-checks.ts';
 import type { NodeList, Row } from './list.ts';
 
 export interface Line {
@@ -165,13 +166,15 @@ function placeIn({ nodes, behind = [] }: Standstill, hosts: readonly string[]): 
 }
 
 function loopLines(
-  { source, fromNs, toNs, messages, others, silent, lastOthers }: Loop,
+  { source, fromNs, toNs, messages: repeated, others, silent, lastOthers }: Loop,
   standstill: Standstill,
   isShort: boolean,
 ): readonly string[] {
+  const checks = successfulChecksIn(repeated);
+  const messages = repeated.filter((one) => !checks.has(one));
   const last = lastOthers.map(sentText);
   const before = isShort || last.length === 0 ? [] : [`The last messages outside of this: ${last.join(', ')}.`];
-  if (messages.length + others === 0) return [`Nothing is sent for ${duration(nsToMs(toNs - fromNs))}.`, ...before];
+  if (repeated.length + others === 0) return [`Nothing is sent for ${duration(nsToMs(toNs - fromNs))}.`, ...before];
   const placeOf = ({ from, to, lost }: LoopMessage): number =>
     lost === 'cut' ? PLACE.outside : placeIn(standstill, [from, to]);
   const groups = Map.groupBy(messages, (one) =>
@@ -183,9 +186,14 @@ function loopLines(
     lines.unshift({ text, place: Math.min(...silent.map((node) => placeIn(standstill, [node]))) });
   }
   if (isShort) lines.sort((a, b) => a.place - b.place);
-  const isOthersTold = others > 0 && (!isShort || messages.length === 0);
+  const isOthersTold = others > 0 && (!isShort || repeated.length === 0);
+  const hasOnlyChecks = checks.size > 0 && messages.length === 0;
+  // Then the last other messages are the best clue, such as a retry with a long backoff.
+  const latest = isShort && hasOnlyChecks ? lastOthers.toSorted((a, b) => b.timeNs - a.timeNs) : [];
   return [
     ...lines.map(({ text }) => text),
+    ...(checks.size > 0 ? [`${hasOnlyChecks ? 'Only' : 'Also'} health checks of gRPC, which are answered.`] : []),
+    ...latest.map((one) => `Last: ${sentText(one)}.`),
     ...(isOthersTold ? [`${count(others, 'messages')} of kinds that do not repeat.`] : []),
     ...before,
     ...(source === 'store' && !isShort ? ['This is from the stored messages, which may lack their fields.'] : []),

@@ -291,6 +291,31 @@ test('a cluster that does not recover gets few quotes, with the error that goes 
   expect(texts.at(-1)).toBe('No recovery.');
 });
 
+test.each([
+  ['while reads begin to fail', 3.5],
+  ['just before reads begin to fail', 5],
+])('a cluster that does not recover keeps the faults %s, although writes go on', (_name, failsAt) => {
+  const both = (from: number, to: number, nemesis: string, node: string): Event[] => [
+    ...fault(from, `start-${nemesis}`, nemesis, { nemesis, nodes: [node] }),
+    ...fault(to, `stop-${nemesis}`, nemesis, { nemesis, nodes: [node] }),
+  ];
+  const failed = (at: number): Event[] =>
+    read(at, at + 0.2).map((event) => (event.type === 'ok' ? { ...event, type: 'fail' } : event));
+  const history = historyOf([
+    ...[both(1, 1.5, 'pause', 'n3'), both(3, 4, 'pause', 'n1'), both(3, 4.5, 'kill', 'n2')].flat(),
+    ...[both(6, 7, 'pause', 'n2'), both(8, 9, 'kill', 'n3')].flat(),
+    { time: 10 * S, process: 'nemesis', type: 'info', f: 'heal-all', value: { phase: 'done' } },
+    ...[read(2, 2.1), failed(failsAt), write(11, 11.1), failed(12)].flat(),
+  ]);
+  const story = { verdict: false, checker: 'liveness', headline: 'No recovery.', witness: [] };
+  const cause = observedCause({ story, history, states: started, lines: [logs(11, 'n3', '[ERROR] no snapshot')] });
+  const faults = cause?.steps.filter(({ kind }) => kind === 'fault').map(({ text }) => text);
+  expect(faults).toEqual(['n1 is paused.', 'n2 is killed.', 'n3 is killed.']);
+  const screen = fit(stepParts(cause ?? expect.unreachable(), canvas(80)), { width: 80, used: 24 });
+  expect(screen).toMatch(/n1 is paused.*n2 is killed.*No recovery/s);
+  expect(screen).not.toContain('n3 is killed');
+});
+
 test('a write that only the former leader finds is lost', () => {
   const events = [...partition, ...write(3, 3.1, 'n1'), ...read(4, 4.1, 'n2'), ...read(5, 5.1, 'n1', 9, 2)];
   expect(causeFrom(events, failover)?.symptom).toMatch(/^Lost write.*only a former leader/);

@@ -20,6 +20,7 @@ import { faultsOfTrial } from '../../runner/trials/blame.ts';
 import { NOT_READY } from '../../runner/trials/readiness.ts';
 import { lossOf } from '../../runner/verdict/lost-write.ts';
 import { type Reign, Reigns, roleText } from '../../runner/verdict/reigns.ts';
+import { faultsAtServiceEnd } from '../../runner/verdict/service-end.ts';
 import { type Attempt, attemptsOf } from '../attempts.ts';
 import { type CallSegment, callSteps } from '../calls.ts';
 import { connectionSteps } from '../connections.ts';
@@ -170,9 +171,11 @@ function causeInLogs(run: Run): Cause | undefined {
     ({ node, time }) => story.kind === NOT_READY && node === named[0] && time <= timeNs,
   );
   const states = run.states.map((state) => (state === stuck ? { ...state, role: 'not ready' } : state));
+  const lasting = run.faults.filter(({ event }) => !lastingStallIn(event));
+  const atServiceEnd = story.checker === 'liveness' ? faultsAtServiceEnd(history, lasting) : [];
   return causeOf(
     { ...run, states, suspect },
-    [...clusterSteps({ ...run, span, suspect, seen, lossesNs: [] }), ...quoted, violation],
+    [...clusterSteps({ ...run, span, suspect, seen, lossesNs: [], atServiceEnd }), ...quoted, violation],
     seen,
     timeNs,
   );
@@ -314,11 +317,13 @@ interface Surroundings extends Pick<Run, 'states' | 'story' | 'nodes' | 'suspect
   readonly lossesNs: readonly number[];
   /** The earlier operation that the wrong answer contradicts, such as a lost write. */
   readonly missed?: Attempt | undefined;
+  /** For a cluster that does not recover. */
+  readonly atServiceEnd?: readonly ToldFault[];
 }
 
 /** The faults around the operations, each from its beginning, and the elections and crashes that followed them. */
 function clusterSteps(surroundings: Surroundings): readonly ObservedStep[] {
-  const { span, seen, faults, reigns, lossesNs, missed, story, nodes } = surroundings;
+  const { span, seen, faults, reigns, lossesNs, missed, story, nodes, atServiceEnd = [] } = surroundings;
   const begun = faults.filter(({ fromNs }) => fromNs <= span.toNs);
   const during = begun.filter(({ toNs }) => toNs >= span.fromNs);
   const explaining = seen.timesNs.flatMap((timeNs) => faultAt(timeNs, surroundings) ?? []);
@@ -328,7 +333,13 @@ function clusterSteps(surroundings: Surroundings): readonly ObservedStep[] {
     ({ event }) => losing.length === 0 || traitsOf(event.nemesis).stopsNodes,
   );
   const first = missed === undefined ? [] : faultsOfWrite(missed, during);
-  const near = [...first, ...explaining, ...losing, ...others.slice(first.length > 1 ? -1 : -MAX_FAULTS)];
+  const near = [
+    ...atServiceEnd,
+    ...first,
+    ...explaining,
+    ...losing,
+    ...others.slice(first.length > 1 ? -1 : -MAX_FAULTS),
+  ];
   const fitting = begun.filter(({ decidedNs }) => decidedNs === story.diskLoss?.timeNs);
   // Beside the power failure that fits, the earlier crashes of a single node would only distract.
   const isEarlier = ({ toNs }: ToldFault): boolean =>

@@ -8,6 +8,7 @@ import { setElements } from '../../../checkers/contents/set.ts';
 import { isolation, levelSentences } from '../../../checkers/isolation/index.ts';
 import { linearizable } from '../../../checkers/linearizable/index.ts';
 import { casRegister } from '../../../checkers/models/registers.ts';
+import { invalid } from '../../../checkers/violation.ts';
 import { isFinding } from '../../../histories/finding.ts';
 import type { Op } from '../../../histories/op.ts';
 import { withExtents } from './extent.ts';
@@ -225,5 +226,23 @@ test.each([
   expect(found).toMatchObject({
     kind: 'unwritten-value',
     headline: `Client 50 read 466 from key 0, which nobody had written${end}`,
+  });
+});
+
+test('a standstill names the faults at which the service ended, beside the last one', async () => {
+  const failed = (seconds: number): Line[] =>
+    read(seconds, 'n1', []).map((line) => (line.type === 'ok' ? { ...line, type: 'fail' } : line));
+  const stuck = { name: 'liveness', summary: '', check: async () => invalid('no-recovery', 'No recovery.') };
+  const [found] = await judge(
+    [stuck],
+    [read(1, 'n1', []), kill(3, 4, 'n1'), failed(5), kill(8, 9, 'n2'), ending, failed(21)],
+  );
+  expect(found).toMatchObject({
+    extent: {
+      sentences: [
+        'Faults around the end of service: n1 is killed (3.500 s to 4.000 s).',
+        'Last fault before: n2 is killed (8.500 s to 9.000 s).',
+      ],
+    },
   });
 });

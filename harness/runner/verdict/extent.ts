@@ -11,6 +11,7 @@ import { byInjection, type ToldFault as Fault, faultsWithSentences } from '../..
 import { addTo } from '../../core/lists.ts';
 import { count, joinNames, number } from '../../core/wording.ts';
 import type { Verdicts } from '../result.ts';
+import { faultsAtServiceEnd } from './service-end.ts';
 
 export function withExtents(verdicts: Verdicts, history: readonly Op[], cluster?: readonly string[]): Verdicts {
   const all = Object.values(verdicts);
@@ -221,11 +222,17 @@ function aroundFailure(
   history: readonly Op[],
   faults: readonly Fault[],
 ): Extent | undefined {
-  const time = ['no-recovery', 'clients-not-served', 'keys-not-served'].includes(kind) ? history.at(-1)?.time : timeNs;
+  const isStandstill = ['no-recovery', 'clients-not-served', 'keys-not-served'].includes(kind);
+  const time = isStandstill ? history.at(-1)?.time : timeNs;
   if (time === undefined) return undefined;
   // A node can fail while the fault is injected, before its outcome is recorded.
   if (faults.some(({ decidedNs, fromNs }) => decidedNs < time && time < fromNs)) return undefined;
-  return faultsUntil({ index: history.findLast((op) => op.time <= time)?.index ?? -1, time }, faults);
+  const extent = faultsUntil({ index: history.findLast((op) => op.time <= time)?.index ?? -1, time }, faults);
+  const atEnd = isStandstill ? faultsAtServiceEnd(history, faults) : [];
+  if (extent === undefined || atEnd.every((fault) => fault === faults.at(-1))) return extent;
+  const sentence = `Faults around the end of service: ${atEnd.map((fault) => withSpan(fault, time)).join('; ')}.`;
+  const isLastTold = extent.activeFaults === undefined && atEnd.at(-1) === faults.at(-1);
+  return { ...extent, sentences: [sentence, ...(isLastTold ? [] : extent.sentences)] };
 }
 
 /** The faults that were active at an instant, or else the last one. A later fault cannot have to do with it. */
@@ -235,6 +242,10 @@ function faultsUntil({ index, time }: Instant, faults: readonly Fault[]): Extent
   if (activeFaults.length > 0) return { ...instant, activeFaults, sentences: faultTexts({ toNs: time, activeFaults }) };
   const last = faults.findLast((fault) => !isAfter(fault, { index, time }));
   if (last === undefined) return undefined;
-  const span = last.lasts ? `${at(last.fromNs)} to ${at(Math.min(last.toNs, time))}` : `at ${at(last.fromNs)}`;
-  return { ...instant, sentences: [`Last fault before: ${nearFault(last).text} (${span}).`] };
+  return { ...instant, sentences: [`Last fault before: ${withSpan(last, time)}.`] };
+}
+
+function withSpan(fault: Fault, untilNs: number): string {
+  const { lasts, fromNs, toNs } = fault;
+  return `${nearFault(fault).text} (${lasts ? `${at(fromNs)} to ${at(Math.min(toNs, untilNs))}` : `at ${at(fromNs)}`})`;
 }
