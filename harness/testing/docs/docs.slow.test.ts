@@ -62,7 +62,7 @@ testGeneratedParts([
   ['docs/2-basics/workloads.md', ['Lost change', 'from revision 57 -> [key-4=319@60']],
   ['docs/3-systems/protocol.md', ['decodeMessage: decode', 'Why it happened']],
   ['docs/4-histories/check-a-history.md', ['anna,write', 'Stale read', '(line 6)', '"type":"invoke"']],
-  ['docs/1-start/2-read-a-failure.md', ['2*', 'n2 answers null', '404 Not Found']],
+  ['docs/1-start/2-read-a-failure.md', ['2*', 'n2 answers null', 'to c0    404']],
   ['docs/2-basics/verdicts-and-runs.md', ['After         2 operations', 'Not tried']],
   ['docs/2-basics/faults.md', ['Faults        partition', 'isolate-leader, kill-leader', 'Zone p50']],
   ['docs/3-systems/storage-engine.md', ['engine.put(key, value)', 'crash points seen', 'snapshot.tmp']],
