@@ -37,7 +37,10 @@ export function exactNumber(text: string): number | bigint {
 /** Returns ` (did you mean raft?)`, or an empty text if no known name is similar enough. */
 export function didYouMean(name: string, known: readonly string[]): string {
   if (known.length === 0) return '';
-  const best = closest(name, known);
+  // Two swapped letters count as two changes, but `prots` is more likely `ports` than `proto`.
+  const lettersOf = (word: string): string => [...word].sort().join('');
+  const swapped = known.find((one) => distance(name, one) === 2 && lettersOf(one) === lettersOf(name));
+  const best = swapped ?? closest(name, known);
   const changes = distance(name, best);
   // At least one letter has to stay. Otherwise every name of two letters would match every other one.
   return changes <= Math.max(2, name.length / 3) && changes < name.length ? ` (did you mean ${best}?)` : '';
