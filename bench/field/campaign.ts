@@ -190,8 +190,8 @@ export function failingFlags(bug: Kinds, store: string): readonly string[] | und
 /** The flags of a printed `harness test`, of which none has a space. */
 export const flagsIn = (replay: string): string[] =>
   replay
+    .replace(/^.*?harness test /, '')
     .split(' ')
-    .slice('npx --no-install harness test'.split(' ').length)
     .map((word) => word.replace(/^'(.*)'$/, '$1'));
 
 export function harness(words: string[], { project, programs, store, harness = HARNESS }: Place, timeout: number) {
