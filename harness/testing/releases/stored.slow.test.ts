@@ -92,7 +92,8 @@ describe.each(releasesWith('project'))('stored by %s', (release) => {
       const { activity } = await harness(`inspect ${run} --node ${node}`);
       expect(activity.steps).toContainEqual(expect.objectContaining({ node }));
       // Until the next release, this version can repeat the runs of the latest one.
-      if (isOlder) expect(activity.notes.join()).toContain(isSimulated ? 'Since the run' : 'Not recorded');
+      const note = hasBinary ? 'Not listed' : isSimulated ? 'Since the run' : 'Not recorded';
+      if (isOlder) expect(activity.notes.join()).toContain(note);
     });
 
     test('export, report and serve show it', async () => {
