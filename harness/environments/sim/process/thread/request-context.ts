@@ -279,9 +279,12 @@ function frameOf(site: NodeJS.CallSite): readonly Frame[] {
   const [name, line, column] = [site.getFileName() ?? '', site.getLineNumber(), site.getColumnNumber()];
   if (line === null || column === null) return [];
   const file = pathOf(name);
-  // Without its map, a line of compiled TypeScript would be wrong. JavaScript is mapped later, from its files.
+  // JavaScript is mapped later, from its files.
   if (!isTypeScript(file)) return [{ file, line, column, isMapped: false }];
-  const entry = findSourceMap(name)?.findEntry(line - 1, column - 1);
-  if (entry === undefined || !('originalLine' in entry)) return [];
+  const map = findSourceMap(name);
+  // Type stripping keeps each position, and makes no map.
+  if (map === undefined) return [{ file, line, column, isMapped: true }];
+  const entry = map.findEntry(line - 1, column - 1);
+  if (!('originalLine' in entry)) return [];
   return [{ file, line: entry.originalLine + 1, column: entry.originalColumn + 1, isMapped: true }];
 }
