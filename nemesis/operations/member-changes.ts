@@ -26,6 +26,7 @@ interface Change {
 }
 
 const PAUSE_MS = 200;
+/** etcd refuses changes for 5 s after a member was down, so a change is retried for several times as long. */
 const LIMIT_MS = 20_000;
 /** At the end of a run, several nodes may have to return. etcd accepts one in 5 s. */
 const RESTORE_LIMIT_MS = 120_000;

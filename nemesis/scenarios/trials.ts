@@ -16,6 +16,7 @@ import { type Trial, trialsFor } from './trial-list.ts';
 
 export const TRIALS = 'trials';
 export const NO_PROBE = 'no-probe';
+/** A trial that aims at a race may miss it, so it comes so many more times after the others. */
 const REPEATS = 3;
 
 /** A target may have its own nemesis of this name. */

@@ -20,6 +20,7 @@ import {
   reapedBy,
 } from './process-tree.ts';
 
+/** A child that ends within about two looks may have run a program unseen, so it counts as one, too. */
 const POLL_MS = 10;
 /** A wrapper, such as a shell, ends within this time after its server. */
 const WRAPPER_MS = 5_000;

@@ -46,6 +46,7 @@ interface ServiceOptions extends MachineOptions {
 }
 
 const END_POLL_MS = 20;
+/** A node that restarts during a drift keeps a true monotonic clock this long, so that its start script can finish. */
 const DRIFT_DELAY_MS = 1000;
 const DAEMON_POLL_MS = 50;
 /** Time limit from the end of the first process until its daemon listens. */

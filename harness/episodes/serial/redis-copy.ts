@@ -13,6 +13,7 @@ const MAX_KEYS = 20_000;
 /** Looking at this many takes about as long as an episode. */
 const KEYS_PER_EPISODE = 2_000;
 const BUCKETS = 128;
+/** A key may expire by itself, so one that ends within this time can be missing without a race. */
 const SOON_MS = 1_000;
 
 /** Returns the time, and the keys in buckets. Of a bucket whose digest is still that in ARGV, it returns nothing. */

@@ -15,6 +15,7 @@ export interface Schedule {
   readonly endings: readonly Ending[];
 }
 
+/** An edit may slow a cluster by any amount, so the waits double from at most this to the whole time for recovery. */
 const LONGEST_FIRST_WAIT_MS = 500;
 const FEWEST_WAITS = 7;
 

@@ -20,6 +20,7 @@ import { DEVICE, MOUNT } from '../../real/mounts.ts';
 import { tryCommand } from '../netns.ts';
 import { WITH_FFI, withFilter } from './sync-launch.ts';
 
+/** A disk counts as failed from its last answered ping, because it may have caused any later crash of a node. */
 const PING_MS = 50;
 /** Counted and not timed, so that a machine that was suspended does not lose its disks. */
 const MAX_MISSED_PINGS = 600;

@@ -8,6 +8,7 @@
  */
 import type { ByteRange, FileData } from './file-data.ts';
 
+/** The default of the mount option `commit` in ext4(5). Names and truncations are durable after this time. */
 const COMMIT_MS = 5_000;
 /** With this range, `makeDurable` stores only truncations. */
 const NO_BYTES: ByteRange = { start: 0, end: 0 };
