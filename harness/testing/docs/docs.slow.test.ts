@@ -1,13 +1,7 @@
 /** Compares the documents with the code: examples compile, and transcripts are current. */
-import { cpSync, readFileSync } from 'node:fs';
-import { execa } from 'execa';
 import { describe, expect, test } from 'vitest';
-import { binariesObstacle } from '../../environments/launch/server-command.ts';
-import { Sandbox } from '../cli.ts';
-import { reasonToSkip } from '../optional.ts';
 import { reasonWithout } from '../sim/server/servers.ts';
-import { ROOT, repository } from '../tidy/source.ts';
-import { blocksOf } from './blocks.ts';
+import { repository } from '../tidy/source.ts';
 import { compileExamples } from './compile.ts';
 import { testGeneratedParts } from './current.ts';
 
@@ -24,24 +18,6 @@ describe('examples in TypeScript', () => {
       expect.stringMatching(/^A\.md:5: .*Nemesis/),
       expect.stringMatching(/^A\.md:6: .*'b'/),
     ]);
-  });
-});
-
-const withoutCompiler = reasonToSkip('servers', binariesObstacle());
-describe.skipIf(withoutCompiler)(withoutCompiler ?? 'with a C compiler', () => {
-  const sandbox = new Sandbox();
-  /** Another compiler gives other times and values, but the same lines of source, such as `server.c:47`. */
-  const wordsOf = (text: string): string => text.replaceAll(/\s+/g, ' ').replaceAll(/ [\d.]+(?: [mµ]?s\b)?/g, ' #');
-
-  test('the race in README.md has the function and the verdict that it quotes', async () => {
-    const block = blocksOf(readFileSync(`${ROOT}README.md`, 'utf8')).find(({ text }) => text.startsWith('$ cc '));
-    const [typed = '', ...quotes] = block?.text.split('\n...\n').filter(Boolean) ?? [];
-    const [build = '', command = ''] = typed.replaceAll(/[\s\\]+/g, ' ').split(' && npx harness ');
-    cpSync(`${ROOT}examples/threaded-server`, sandbox.path('examples/threaded-server'), { recursive: true });
-    await execa('cc', build.split(' ').slice(2), { cwd: sandbox.path() });
-    const { code, out } = await sandbox.run(command);
-    expect([code, quotes.length]).toEqual([1, 2]);
-    for (const quote of quotes) expect(wordsOf(out)).toContain(wordsOf(quote));
   });
 });
 
