@@ -149,7 +149,7 @@ function roundOf(name: string, trial: Trial | undefined, families: NemesisFamili
   const [ready, readBack] = [`wait for ${READY}`, `wait for ${READ_BACK}`];
   const leavesFaults = parse([...steps, ready]).at(-1)?.phase === 'stop';
   const all = [
-    ...[ready, 'wait for 5 writes', 'wait 0.3'],
+    ...[ready, 'wait for 5 writes', 'wait 0.3', 'wait for leader within 2'],
     ...steps,
     ...(leavesFaults ? ['heal all'] : []),
     ...(probes && probesAtOnce ? PROBE : []),
