@@ -42,11 +42,11 @@ export function log(options: LogOptions = {}): Workload<LogOps> {
     losses: lossesOfLogs,
     generator: () => producersAndConsumers(count),
     quietSeconds: quietSeconds * count,
-    finalGenerator: ({ history = [], lasting = history, hasWaitedInVain }) =>
+    finalGenerator: ({ history = [], lasting = history }) =>
       clients(
         phases(
           eachThread(retryUntilOk(finalAppends(count))),
-          ...partitions.map((key) => readToTheEnd(key, quietSeconds, hasWaitedInVain ? [] : lasting)),
+          ...partitions.map((key) => readToTheEnd(key, quietSeconds, lasting)),
         ),
       ),
     finalKeys: {

@@ -52,11 +52,11 @@ export function set(options: SetOptions = {}): Workload<GrowOnlySetOps> {
         },
       }),
     quietSeconds,
-    finalGenerator: ({ history = [], lasting = history, hasWaitedInVain }) =>
+    finalGenerator: ({ history = [], lasting = history }) =>
       clients(
         phases(
           eachThread(retryUntilOk(finalAdds)),
-          sequence(sleep(secondsToNs(quietSeconds)), eachThread(readUntilComplete(hasWaitedInVain ? [] : lasting))),
+          sequence(sleep(secondsToNs(quietSeconds)), eachThread(readUntilComplete(lasting))),
         ),
       ),
     checkers({ bounds }): readonly Checker<GrowOnlySetOps>[] {

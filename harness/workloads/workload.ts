@@ -48,7 +48,7 @@ export interface LoadOptions extends WorkloadOptions, Partial<Pick<RunValues, Op
 export interface FinalOptions extends LoadOptions {
   /** The history so far. It grows while the generator runs. */
   readonly history?: readonly Op[];
-  /** @internal The same, in which only the operations that no power failure may have undone have succeeded. */
+  /** @internal The writes that final reads wait for: none that a power failure may have undone, and none after `hasWaitedInVain`. */
   readonly lasting?: readonly Op[];
   /** @internal A trial has already given missing data the whole time for recovery. */
   readonly hasWaitedInVain?: boolean | undefined;

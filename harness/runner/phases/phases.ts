@@ -109,8 +109,9 @@ async function recover(context: RunContext): Promise<void> {
   const limitNs = (): number =>
     secondsToNs(plan.recoverySeconds * (recovery.waitsForKeys ? 2 : 1) + (workload.quietSeconds ?? 0)) +
     (clientPrograms?.lostNs ?? 0);
-  const lasting = context.lasting();
-  const options = { ...context.load, history, lasting, hasWaitedInVain: context.checks?.hasWaitedInVain };
+  const hasWaitedInVain = context.checks?.hasWaitedInVain;
+  const lasting = hasWaitedInVain ? [] : context.lasting();
+  const options = { ...context.load, history, lasting, hasWaitedInVain };
   recovery.begin(clock.now());
   clientPrograms?.beginRecovery(plan.recoverySeconds);
   await send(growingTimeLimit(limitNs, workload.finalGenerator(options)));
