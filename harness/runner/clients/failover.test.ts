@@ -163,3 +163,16 @@ test.each([
   const values = recorder.history.filter(({ type }) => type === 'invoke').map(({ value }) => value);
   expect(values).toEqual(Array.from({ length: 100 + visits }, (_, value) => value));
 });
+
+test('clients return to a node that has refused only reads, if the others refuse writes', () => {
+  const failover = new Failover({ nodes: ['head', 'tail'], concurrency: 2, patienceNs: 100, retryNs: 10_000 });
+  failover.unanswered(0, 'read', 1);
+  failover.answered(1, 'read', 1, 2);
+  expect(failover.bestContact(0, 3)).toBe('tail');
+  failover.unanswered(1, 'write', 4);
+  expect(failover.bestContact(0, 5)).toBe('head');
+  // A node that refuses both stays avoided.
+  failover.unanswered(0, 'write', 6);
+  failover.unanswered(1, 'write', 7);
+  expect(failover.bestContact(0, 8)).toBe('tail');
+});

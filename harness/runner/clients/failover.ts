@@ -33,6 +33,13 @@ export function contactAfterFailover({ nodes, concurrency, zones }: Homes, proce
   return nearestFirst(nodes, thread, zones)[Math.floor(process / concurrency) % nodes.length] as NodeId;
 }
 
+interface Functions {
+  /** Those that a node has ever served. */
+  readonly served: Set<string>;
+  /** Those that it has left unanswered since its last success. */
+  readonly unanswered: Set<string>;
+}
+
 export class Failover {
   readonly patienceNs: number;
   readonly #options: FailoverOptions;
@@ -42,6 +49,7 @@ export class Failover {
   readonly #answeredAt = new Map<NodeId, number>();
   /** Nodes that do not answer, with the time of the last attempt. */
   readonly #silentSince = new Map<NodeId, number>();
+  readonly #functions = new Map<NodeId, Functions>();
   /** Nodes that clients do not contact now, whatever they answer. */
   readonly #avoided = new Set<NodeId>();
   /** The time of the latest invocation that was answered by any node. */
@@ -60,19 +68,35 @@ export class Failover {
   }
 
   /** Call this for each success. */
-  answered(process: number, invokedAtNs: number, nowNs: number): void {
+  answered(process: number, f: string, invokedAtNs: number, nowNs: number): void {
     const node = this.contactOf(process);
+    const { served, unanswered } = this.#functionsOf(node);
+    served.add(f);
+    if (unanswered.size > 0) unanswered.clear();
     this.#answeredAt.set(node, nowNs);
     this.#silentSince.delete(node);
     this.#latestServed = Math.max(this.#latestServed, invokedAtNs);
   }
 
   /** Call this for each operation that did not succeed, or that its client does not wait for any longer. */
-  unanswered(process: number, nowNs: number): void {
+  unanswered(process: number, f: string, nowNs: number): void {
     const node = this.contactOf(process);
     const answeredAt = this.#answeredAt.get(node) ?? Number.NEGATIVE_INFINITY;
+    const { served, unanswered } = this.#functionsOf(node);
+    unanswered.add(f);
     // A single refused operation says little while the node serves others.
     if (nowNs - answeredAt > this.patienceNs) this.#silentSince.set(node, nowNs);
+    else if (!served.has(f)) this.#returnFor(f);
+  }
+
+  /** Nodes may divide the functions, as the head and the tail of a chain do. A refused read then says nothing about writes. */
+  #returnFor(f: string): void {
+    for (const node of this.#silentSince.keys())
+      if (!this.#functionsOf(node).unanswered.has(f)) this.#silentSince.delete(node);
+  }
+
+  #functionsOf(node: NodeId): Functions {
+    return this.#functions.getOrInsertComputed(node, () => ({ served: new Set(), unanswered: new Set() }));
   }
 
   /**

@@ -366,7 +366,7 @@ export class Interpreter {
     for (let completion = this.#completions.shift(); completion !== undefined; completion = this.#completions.shift()) {
       const { call, outcome } = completion;
       if (outcome === undefined) {
-        this.#options.failover?.unanswered(call.process, this.#workers.time);
+        this.#options.failover?.unanswered(call.process, call.invocation.f, this.#workers.time);
         this.#release(call, 'info', true);
         continue;
       }
@@ -382,8 +382,8 @@ export class Interpreter {
           : { process, type, f, value: outcome.value ?? invocation.value, error: outcome.error, closes },
       );
       this.#openOperations--;
-      if (type === 'ok') this.#options.failover?.answered(process, invokedAtNs, this.#workers.time);
-      else this.#options.failover?.unanswered(process, this.#workers.time);
+      if (type === 'ok') this.#options.failover?.answered(process, f, invokedAtNs, this.#workers.time);
+      else this.#options.failover?.unanswered(process, f, this.#workers.time);
       const isReplaced = (type !== 'ok' && this.#needsNewClient(call)) || type === 'info';
       if (isReplaced || closes !== undefined) this.#closeClient(process);
       this.#release(call, type, isReplaced, outcome.type === 'ok' ? outcome.value : undefined);
