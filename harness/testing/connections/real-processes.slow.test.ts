@@ -16,8 +16,8 @@ const noDisks = reasonToSkip('disk', await findDiskObstacle());
 const sandbox = new Sandbox();
 beforeAll(build, 300_000);
 
-async function testChain(typed: string, file = '../../../examples/chain/target.yaml') {
-  const options = `--env local --seed 1 --time-limit 5 --rate 100 --key-count 1 --no-shrink --json ${typed}`;
+async function testChain(typed: string, file = '../../../examples/chain/target.yaml', rate = 100) {
+  const options = `--env local --seed 1 --time-limit 5 --rate ${rate} --key-count 1 --no-shrink --json ${typed}`;
   const words = ['test', '--target', join(import.meta.dirname, file), ...options.split(' ')];
   const command = [join(root, 'bin/harness.js'), ...words];
   const { exitCode, stdout, stderr } = await execa(process.execPath, command, { cwd: sandbox.path(), reject: false });
@@ -38,7 +38,7 @@ for (const [fabric, reason] of [
     test('passes if it sends them again', async () => {
       const { exitCode, result } = await testChain(`--fabric ${fabric} --nemesis connection@0.2`);
       expect(result.nemesis.connection.bites).toBeGreaterThan(0);
-      expect(exitCode).toBe(0);
+      expect(exitCode, JSON.stringify(result.checkers)).toBe(0);
     });
 
     test.for(SILENT_FAULTS)(
@@ -46,7 +46,8 @@ for (const [fabric, reason] of [
       async ({ nemesis, hint }, { skip }) => {
         skip(nemesis.startsWith('disk') && noDisks !== undefined, noDisks);
         const options = `--fabric ${fabric} --op-timeout 1 --nemesis ${nemesis}`;
-        const { result } = await testChain(`${options} --guard none --recovery 5`, 'worker.yaml');
+        // A busy worker nearly always has an answer without its ACK. It sends that again, and so learns of the loss.
+        const { result } = await testChain(`${options} --guard none --recovery 5`, 'worker.yaml', 10);
         expect(result.checkers.liveness?.because).toMatch(hint);
         for (const guard of ['keep-alive', 'heartbeat'])
           expect((await testChain(`${options} --guard ${guard}`, 'worker.yaml')).exitCode, guard).toBe(0);

@@ -46,7 +46,9 @@ test('the lease of a paused node gives a stale read', async () => {
 });
 
 test('Raft with a planted bug elects a leader without a committed entry', async () => {
-  expect(await readerOf('3-systems/built-in-targets').types('ungranted-vote-counted', 1)).toMatch(/A leader lacks a committed entry/);
+  expect(await readerOf('3-systems/built-in-targets').types('ungranted-vote-counted', 1)).toMatch(
+    /A leader lacks a committed entry/,
+  );
 });
 
 test.skipIf(!programFor('servers', ['python3']))('the library in Python loses a committed entry', async () => {
