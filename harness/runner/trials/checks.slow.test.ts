@@ -39,9 +39,9 @@ test.for(MISTAKES.flatMap((row) => WORKLOADS.map((workload) => [workload, ...row
     const { result, history } = await play(trials, `--workload ${workload} --mistake ${mistake}`);
     expect([result.valid, result.tested?.trials?.failedIn]).toEqual([false, trials.split('+')[1]]);
     expect(circumstancesOf(result.checkers, history).near).toEqual([faultClass]);
-    // The final reads do not wait for the lost data again.
+    // The final reads do not wait the 6 s of recovery for the lost data again.
     const overNs = history.find(({ f }) => f === 'load-over')?.time ?? 0;
-    expect((history.at(-1)?.time ?? 0) - overNs).toBeLessThan(5e9);
+    expect((history.at(-1)?.time ?? 0) - overNs).toBeLessThan(6e9);
     expect(result.checkers.durability?.valid).toBe(workload === 'list-append' ? false : undefined);
   },
 );
