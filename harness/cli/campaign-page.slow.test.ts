@@ -6,6 +6,7 @@ import { fileURLToPath, pathToFileURL } from 'node:url';
 import { expect, onTestFinished, test } from 'vitest';
 import type { CampaignPage } from '../report/campaign/page-data.ts';
 import type { RunPage } from '../serve/api.ts';
+import { readingKeyOf } from '../serve/guard.ts';
 import { serve } from '../serve/server.ts';
 import { axeFindings, hasChromium, launchChromium, openReport } from '../testing/browser.ts';
 import { expectRefusal, Sandbox } from '../testing/cli.ts';
@@ -174,7 +175,7 @@ test.skipIf(!hasChromium)('the page leads to the run, in a moved store and throu
 
   const server = await serve({ store, port: 0, starter: (path) => createStarter(path, thisProgram()) });
   onTestFinished(() => server.close());
-  await page.goto(`${server.origin}/trends?token=${server.token}`);
+  await page.goto(`${server.origin}/${server.token}/trends`);
   await page.getByRole('link', { name: 'Report of night', exact: true }).click();
-  expect(await openRun()).toBe(`${server.origin}/runs/${run}/report.html`);
+  expect(await openRun()).toBe(`${server.origin}/${readingKeyOf(server.token)}/runs/${run}/report.html`);
 });

@@ -3,10 +3,14 @@
  * report, keyboard use, and accessibility in light and dark mode. Skipped without Chromium, unless HARNESS_REQUIRE
  * lists `browser`.
  */
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import type { Page } from 'playwright-core';
-import { describe, expect, test } from 'vitest';
+import { describe, expect, onTestFinished, test } from 'vitest';
 import type { RunRef } from '../serve/api.ts';
+import { readingKeyOf } from '../serve/guard.ts';
 import { serve } from '../serve/server.ts';
 import { axeFindings, hasChromium } from '../testing/browser.ts';
 import { root } from '../testing/built.ts';
@@ -41,7 +45,7 @@ describe.skipIf(!hasChromium)('the page of harness serve in Chromium', () => {
     await page.getByLabel('Verdict').selectOption('invalid');
     await expect.poll(verdicts).toEqual(['invalid']);
     await page.getByLabel('Nemesis').selectOption('clock');
-    await expect.poll(() => page.url()).toBe(`${served.server.origin}/?verdict=invalid&nemesis=clock`);
+    await expect.poll(() => page.url()).toBe(`${served.base}/?verdict=invalid&nemesis=clock`);
     expect(await page.locator('.runs .bug').textContent()).toBe('stale-leader-serves-reads');
     const link = page.url();
     await page.getByRole('link', { name: 'Show all' }).click();
@@ -51,7 +55,7 @@ describe.skipIf(!hasChromium)('the page of harness serve in Chromium', () => {
     await page.goto(link);
     await expect.poll(verdicts).toEqual(['invalid']);
     expect(await page.getByLabel('Nemesis').inputValue()).toBe('clock');
-    await page.goto(`${served.server.origin}/?seed=9`);
+    await page.goto(`${served.base}/?seed=9`);
     await expect.poll(verdicts).toEqual(['unreadable']);
     expect(await page.locator('.runs .found').textContent()).toContain('expected JSON');
   });
@@ -67,10 +71,13 @@ describe.skipIf(!hasChromium)('the page of harness serve in Chromium', () => {
     await report.waitForSelector('#page[data-ready]');
     expect(await report.locator('h1').textContent()).toMatch(STALE_READ_HEADLINE);
     expect(await report.evaluate('self.origin')).toBe('null');
+    const seen = await report.evaluate('JSON.stringify([location, document.referrer, performance.getEntries()])');
+    expect(seen).toContain(readingKeyOf(served.server.token));
+    expect(seen).not.toContain(served.server.token);
     expect(served.errors).toEqual([]);
-    expect(
-      await report.evaluate(`fetch('${served.server.origin}/api/runs').then(() => 'answered', () => 'refused')`),
-    ).toBe('refused');
+    expect(await report.evaluate(`fetch('${served.base}/api/runs').then(() => 'answered', () => 'refused')`)).toBe(
+      'refused',
+    );
     served.errors.length = 0;
   });
 
@@ -92,8 +99,6 @@ describe.skipIf(!hasChromium)('the page of harness serve in Chromium', () => {
 
   test('starts a run, shows its progress, and adds it to the list', async () => {
     await open('/');
-    // The token is removed from the address and from the browser's history.
-    expect(page.url()).toBe(`${served.server.origin}/`);
     await page.getByRole('link', { name: 'Start a run' }).click();
     await page.getByLabel('Time limit in seconds').fill('x');
     await page.getByRole('button', { name: 'Start', exact: true }).click();
@@ -121,7 +126,7 @@ describe.skipIf(!hasChromium)('the page of harness serve in Chromium', () => {
   test('cancels a run, and shows new runs of other processes', async () => {
     await open('/');
     page = await page.context().newPage();
-    await page.goto(`${served.server.origin}/start?time-limit=100000`);
+    await page.goto(`${served.base}/start?time-limit=100000`);
     await page.getByRole('button', { name: 'Start', exact: true }).click();
     await page.getByRole('progressbar').waitFor({ timeout: 60_000 });
     await page.getByRole('button', { name: 'Cancel' }).click();
@@ -133,51 +138,50 @@ describe.skipIf(!hasChromium)('the page of harness serve in Chromium', () => {
     await expect.poll(async () => (await verdicts()).length).toBe(before + 1);
   });
 
-  test('only shows runs with the cookie alone, and asks for the token once', async () => {
-    await open('/start');
-    const start = page.getByRole('button', { name: 'Start', exact: true });
-    await page.waitForSelector('form.start');
-    expect(await start.isDisabled()).toBe(true);
-    const field = page.getByLabel(/paste the address/);
-    await field.fill('something else');
-    await page.getByRole('button', { name: 'Use it' }).click();
-    await expect.poll(() => page.getByRole('alert').textContent()).toBe('This is not the token of this server.');
+  test('gives neither key to a server on another port', async () => {
+    const requests: string[] = [];
+    const other = createServer(({ rawHeaders }, response) => {
+      requests.push(rawHeaders.join('\n'));
+      response.end('other');
+    }).listen(0, '127.0.0.1');
+    onTestFinished(() => void other.close().closeAllConnections());
+    await once(other, 'listening');
+    const address = `http://127.0.0.1:${(other.address() as AddressInfo).port}/`;
+    await open('/');
+    for (const path of ['/', `/runs/${nameOf(good)}/report.html`]) {
+      await page.goto(served.base + path);
+      await Promise.all([page.waitForURL(address), page.evaluate(`location.href = '${address}'`)]);
+    }
+    const { token } = served.server;
+    expect(requests.length).toBeGreaterThanOrEqual(2);
+    expect(requests.join('\n')).not.toMatch(new RegExp(`cookie|${token}|${readingKeyOf(token)}`, 'i'));
     served.errors.length = 0;
-    await field.fill(`${served.server.origin}/?token=${served.server.token}`);
-    await page.getByRole('button', { name: 'Use it' }).click();
-    await expect.poll(() => start.isEnabled()).toBe(true);
-    await page.reload();
-    await expect.poll(() => start.isEnabled()).toBe(true);
   });
 
-  test('shows a file in a new tab and after a reload, and nothing to another browser', async () => {
+  test('shows a file in a new tab and after a reload, and nothing without the token', async () => {
     await open('/');
-    const address = `${served.server.origin}/runs/${nameOf(good)}/plan.json`;
+    const path = `/runs/${nameOf(good)}/plan.json`;
     const tab = await page.context().newPage();
-    expect([(await tab.goto(address))?.status(), (await tab.reload())?.status()]).toEqual([200, 200]);
-    await page.context().clearCookies();
-    expect((await tab.reload())?.status()).toBe(401);
+    expect([(await tab.goto(served.base + path))?.status(), (await tab.reload())?.status()]).toEqual([200, 200]);
+    expect((await tab.goto(served.server.origin + path))?.status()).toBe(401);
     expect(await tab.locator('body').textContent()).toContain('open the address that `harness serve` printed');
-    // The list asks the server again by itself, and is refused from now on.
-    await Promise.all([tab.close(), page.close()]);
+    await tab.close();
     served.errors.length = 0;
   });
 
-  test('after a restart, the new address in one tab also mends the others', async () => {
-    await open('/');
-    const other = await page.context().newPage();
-    await other.goto(`${served.server.origin}/start?time-limit=1`);
-    await other.waitForSelector('form.start');
+  test('after a restart, an old tab asks for the new address, which works beside it', async () => {
+    await open('/start?time-limit=1');
+    const start = (tab: Page) => tab.getByRole('button', { name: 'Start', exact: true }).click();
+    await page.waitForSelector('form.start');
     await served.restart((port) => serve({ store: store.path, port, starter: (path) => createStarter(path, program) }));
-    await other.getByText('The server has a new token').waitFor();
-    const start = other.getByRole('button', { name: 'Start', exact: true });
-    await start.click();
-    await other.getByText('this request needs the token').waitFor();
-    await page.goto(`${served.server.origin}/?token=${served.server.token}`);
-    await page.waitForSelector('.runs');
-    await expect.poll(() => other.locator('.problem').count(), { timeout: 30_000 }).toBe(0);
-    await start.click();
-    await other.getByText('The test has finished.').waitFor({ timeout: 60_000 });
+    await page.getByText('The server has a new token').waitFor();
+    await start(page);
+    await page.getByText('this request needs the token').waitFor();
+    const tab = await page.context().newPage();
+    await tab.goto(`${served.base}/start?time-limit=1`);
+    await start(tab);
+    await tab.getByText('The test has finished.').waitFor({ timeout: 60_000 });
+    expect(await tab.locator('.problem').count()).toBe(0);
     served.errors.length = 0;
   });
 
@@ -206,7 +210,7 @@ describe.skipIf(!hasChromium)('the page of harness serve in Chromium', () => {
     ];
     await open('/', { size, colorScheme });
     for (const [path, shown] of views) {
-      await page.goto(`${served.server.origin}${path}`);
+      await page.goto(`${served.base}${path}`);
       await page.waitForSelector(shown);
       expect([path, await axeFindings(page)]).toEqual([path, []]);
       expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(size.width);

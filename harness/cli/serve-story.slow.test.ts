@@ -99,14 +99,14 @@ describe.skipIf(!hasChromium)('one story in Chromium', () => {
     expect([await text('.runs .nemesis'), await text('.runs .seed')]).toEqual(['partition', '1']);
     const [, seed, later] = /seed (\d+), (short run \d+)/.exec(terminal) ?? [];
     expect(await text('.runs .found')).toContain(`In its ${later}, with seed ${seed}.`);
-    await page.goto(`${served.server.origin}/?seed=${seed}`);
+    await page.goto(`${served.base}/?seed=${seed}`);
     await expect.poll(() => text('.runs .outcome')).toBe('INVALID');
 
     const { valid = 0, unknown = 0 } = passed.shortRuns ?? {};
     expect(unknown).toBeGreaterThan(0);
     const sentence = `1 long run and ${count(valid, 'short runs')}; ${count(unknown, 'other runs')} could not be judged`;
     for (const path of ['/?target=quorum', `/run/${nameOf(passed.run)}`, reportOf(passed.run)]) {
-      await page.goto(`${served.server.origin}${path}`);
+      await page.goto(`${served.base}${path}`);
       await expect.poll(() => text('#page')).toContain(sentence);
     }
   });
@@ -127,7 +127,7 @@ describe.skipIf(!hasChromium)('one story in Chromium', () => {
     const { firstRun: _, shortRuns: _short, ...own } = JSON.parse(readFileSync(file, 'utf8'));
     writeFileSync(file, JSON.stringify(own));
     const rows = async (): Promise<readonly string[]> => {
-      await page.goto(`${served.server.origin}/?target=chosen`);
+      await page.goto(`${served.base}/?target=chosen`);
       await page.waitForSelector('.runs');
       return [await text('.runs .outcome'), await text('.runs .seed')];
     };
@@ -142,7 +142,7 @@ describe.skipIf(!hasChromium)('one story in Chromium', () => {
     const first = page;
     for (let tabs = 1; tabs < 7; tabs++) {
       page = await first.context().newPage();
-      await page.goto(`${served.server.origin}/run/${nameOf(failed)}`);
+      await page.goto(`${served.base}/run/${nameOf(failed)}`);
       await page.getByRole('heading', { name: 'Checkers' }).waitFor();
     }
     // The tab with the event stream.
@@ -176,7 +176,7 @@ describe.skipIf(!hasChromium)('one story in Chromium', () => {
     await expect.poll(() => text('h1')).toContain(symptom);
     expect(await text('[aria-labelledby=story]')).toContain(cause);
     expect(await text('.notice')).toMatch(/^This is the whole run/);
-    await page.goto(`${served.server.origin}${reportOf(failed)}`);
+    await page.goto(`${served.base}${reportOf(failed)}`);
     await expect.poll(() => text('header')).toContain(symptom);
     expect(await text('#page')).not.toContain(headline);
     await click('Whole run');
@@ -318,13 +318,13 @@ describe.skipIf(!hasChromium)('one story in Chromium', () => {
     await open(`${reportOf(passed.run)}#story`);
     const times = [...(await field('Faults').innerText()).matchAll(/(\d+) times|once/g)].map(([, n = 1]) => Number(n));
     expect(await text('main')).toContain(`injected ${times.reduce((sum, n) => sum + n)} faults`);
-    await page.goto(`${served.server.origin}/run/${nameOf(passed.run)}`);
+    await page.goto(`${served.base}/run/${nameOf(passed.run)}`);
     const messages = async (what: string) => Number((await field(`messages ${what}`).innerText()).replaceAll(',', ''));
     const begun = (await messages('sent')) + (await messages('duplicated')) + (await messages('retransmitted'));
     const inFlight = begun - (await messages('delivered')) - (await messages('dropped'));
     expect(inFlight).toBeGreaterThanOrEqual(0);
     expect(inFlight).toBeLessThan(await messages('retransmitted'));
-    await page.goto(`${served.server.origin}/compare?a=${nameOf(passed.run)}&b=${nameOf(failed)}`);
+    await page.goto(`${served.base}/compare?a=${nameOf(passed.run)}&b=${nameOf(failed)}`);
     await expect.poll(() => text('[aria-labelledby=counts]')).toContain('write, unknown');
     expect(await text('[aria-labelledby=counts]')).not.toMatch(/\binfo\b/);
   });
@@ -341,7 +341,7 @@ describe.skipIf(!hasChromium)('one story in Chromium', () => {
     // Two drawn runs, and the replay of the first night.
     await expect.poll(() => text('.finding summary .number')).toBe('3 runs');
     const [speed] = /[\d.,]+ times(?= on each core)/.exec(await field('Time').innerText()) ?? [];
-    await page.goto(`${served.server.origin}/trends`);
+    await page.goto(`${served.base}/trends`);
     await expect.poll(() => page.locator('table').first().locator('td').nth(1).innerText()).toBe('3');
     expect(await page.locator('.speeds').first().innerText()).toContain(` ${speed}`);
   });
@@ -377,7 +377,7 @@ describe.skipIf(!hasChromium)('one story in Chromium', () => {
       ['nemesis', 'partiton'],
       ['nodes', '0'],
     ]) {
-      await page.goto(`${served.server.origin}/start?target=raft&${name}=${value}`);
+      await page.goto(`${served.base}/start?target=raft&${name}=${value}`);
       await click('Start');
       await page.waitForSelector(`[name=${name}][aria-invalid=true]:focus`);
       for (const selector of ['[role=alert]', ':focus']) {
@@ -413,10 +413,10 @@ describe.skipIf(!hasChromium)('one story in Chromium', () => {
       return runs;
     });
     await open('/?limit=200');
-    for (const name of names) await page.waitForSelector(`.runs a[href="/run/${name}"]`);
+    for (const name of names) await page.waitForSelector(`.runs a[href$="/run/${name}"]`);
     expect(await text('.runs .outcome')).not.toContain('UNREADABLE');
     for (const name of names) {
-      await page.goto(`${served.server.origin}/runs/${name}/report.html#timeline&message=3`);
+      await page.goto(`${served.base}/runs/${name}/report.html#timeline&message=3`);
       await ready();
       await expect.poll(() => page.locator('.loading').count()).toBe(0);
       expect([name, await focused()]).toEqual([name, 'timeline']);

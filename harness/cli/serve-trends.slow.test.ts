@@ -60,7 +60,7 @@ describe.skipIf(!hasChromium)('trends in Chromium', () => {
     await page.getByRole('link', { name: 'night-2' }).focus();
     await page.keyboard.press('Enter');
     await expect.poll(course).toBe('Course of night-2');
-    expect(page.url()).toBe(`${served.server.origin}/trends?campaign=night-2%2F1of1`);
+    expect(page.url()).toBe(`${served.base}/trends?campaign=night-2%2F1of1`);
     await page.getByText('Show as a table').click();
     expect(await page.locator('details tbody tr').last().innerText()).toMatch(/^10 s\s+100\s+2\s+15$/);
     await page
@@ -73,7 +73,7 @@ describe.skipIf(!hasChromium)('trends in Chromium', () => {
     await expect.poll(course).toBe('Course of night-2');
     await page.reload();
     await expect.poll(course).toBe('Course of night-2');
-    await page.goto(`${served.server.origin}/trends?campaign=night-9%2F1of1`);
+    await page.goto(`${served.base}/trends?campaign=night-9%2F1of1`);
     await expect.poll(() => page.getByRole('alert').textContent()).toBe('This store has no campaign night-9/1of1.');
   });
 

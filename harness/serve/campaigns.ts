@@ -13,7 +13,7 @@ export function campaignPage(store: string, folder: string): string | undefined 
   return campaignHtml(openCampaign(directory).report, {
     report(run) {
       const ref = refAt(run);
-      return runDirectory(store, ref) === undefined ? null : `/runs/${runPath(ref)}/${reportFile}`;
+      return runDirectory(store, ref) === undefined ? null : `../../runs/${runPath(ref)}/${reportFile}`;
     },
     regression(path) {
       const file = basename(path);

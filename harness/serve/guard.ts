@@ -6,7 +6,7 @@
  */
 import { createHash, timingSafeEqual } from 'node:crypto';
 import type { MiddlewareHandler } from 'hono';
-import { getCookie, setCookie } from 'hono/cookie';
+import { getPath } from 'hono/utils/url';
 import type { ErrorBody } from './api.ts';
 
 /** Host names that DNS cannot redirect. Any port is accepted, because the port can be forwarded. */
@@ -91,32 +91,41 @@ export const requireOwnScript: MiddlewareHandler = async (context, next) => {
 
 const NO_TOKEN = 'this request needs the token: open the address that `harness serve` printed when it started';
 
+/** A token or its key for reading, as the first segment of a path. No route begins with a word of this length. */
+const KEY = /^\/([\w-]{24})(?:\/|$)/;
+
+/** The path that selects the route. */
+export const pathWithoutKey = (request: Request): string => getPath(request).replace(KEY, '/');
+
+export const keyIn = (request: Request): string => KEY.exec(getPath(request))?.[1] ?? '';
+
+/** Reads all that the token reads, and starts no run. */
+export const readingKeyOf = (token: string): string =>
+  createHash('sha256').update(token).digest('base64url').slice(0, token.length);
+
 /**
- * A request has the token in its header. To read, it may also have it in its address, and a browser then gets a cookie
- * for links, reloads and new tabs. Browsers send a cookie to each port of a host, so it has only a hash of the token,
- * which starts no run.
+ * A program has the token in a header, and a browser at the start of each path. A cookie would not do, because browsers
+ * send it to each port of a host, and so to the servers of other users. No `Referer` passes the path on.
  */
 export function requireToken(token: string): MiddlewareHandler {
-  const hash = createHash('sha256').update(token).digest('base64url');
+  const readingKey = readingKeyOf(token);
   return async (context, next) => {
     const { req } = context;
-    const url = new URL(req.url);
-    const cookie = `harness-${url.port}`;
-    const isReading = req.method === 'GET' || req.method === 'HEAD';
-    const isNavigation = req.header('sec-fetch-mode') === 'navigate';
-    const isInAddress = isReading && isEqualSecret(req.query('token') ?? '', token);
-    if (isInAddress && isNavigation) {
-      // A report has an opaque origin, so its links would not get a strict cookie.
-      setCookie(context, cookie, hash, { httpOnly: true, sameSite: 'Lax' });
-      url.searchParams.delete('token');
-      // Our page keeps the token to start runs. The script of a report must not see it.
-      if (url.pathname === '/') url.hash = `token=${token}`;
-      return context.redirect(url, 303);
-    }
-    const isInCookie = isReading && isEqualSecret(getCookie(context, cookie) ?? '', hash);
+    const key = keyIn(req.raw);
+    const mayRead = (req.method === 'GET' || req.method === 'HEAD') && isEqualSecret(key, readingKey);
     const isInHeader = isEqualSecret(req.header('authorization') ?? '', `Bearer ${token}`);
-    if (isInAddress || isInCookie || isInHeader) return next();
+    if (mayRead || isInHeader || isEqualSecret(key, token)) return next();
+    const isNavigation = req.header('sec-fetch-mode') === 'navigate';
     return isNavigation ? context.text(NO_TOKEN, 401) : context.json(errorBody(NO_TOKEN), 401);
+  };
+}
+
+/** The script of a report sees its own address, which therefore must not have the token. */
+export function withReadingKey(token: string): MiddlewareHandler {
+  return async (context, next) => {
+    if (!isEqualSecret(keyIn(context.req.raw), token)) return next();
+    const { pathname, search } = new URL(context.req.url);
+    return context.redirect(pathname.replace(/^\/[^/]+/, `/${readingKeyOf(token)}`) + search, 303);
   };
 }
 

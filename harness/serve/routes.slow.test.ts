@@ -14,6 +14,7 @@ import {
   TOKEN,
 } from '../testing/serve/serve.ts';
 import type { CampaignTrends, Comparison, Job, RunDetails, RunPage, RunRef, StartOptions } from './api.ts';
+import { readingKeyOf } from './guard.ts';
 
 const store = new TestStore();
 const SECRET = 'not of the store';
@@ -292,34 +293,34 @@ describe('the headers', () => {
 describe('the token', () => {
   const without = { Authorization: '' };
   const opening = { ...without, 'Sec-Fetch-Mode': 'navigate' };
-  const cookie = async () => (await get(`/?token=${TOKEN}`, opening)).headers.get('set-cookie')?.split(';')[0] ?? '';
+  const readingKey = readingKeyOf(TOKEN);
 
-  test('is demanded by each route', async () => {
+  test('is demanded by each route that has data', async () => {
     const routes = server.app.routes.filter(({ method }) => method === 'GET').map(({ path }) => path);
     expect(routes).toEqual(expect.arrayContaining(['/', '/api/events']));
     const files = ['plan.json', 'report.html'].map((file) => `/runs/${at(good, file)}`);
-    for (const path of [...routes, ...files, '/assets/app.mjs', '/nowhere', '/?token=', '/?token=other']) {
-      for (const headers of [without, opening, { ...without, Cookie: 'harness-7357=other' }])
-        expect([path, (await get(path, headers)).status]).toEqual([path, 401]);
+    for (const path of [...routes.filter((one) => one !== '/assets/:file'), ...files, '/nowhere']) {
+      for (const address of [path, `/${'x'.repeat(TOKEN.length)}${path}`, `/${TOKEN}x${path}`])
+        for (const headers of [without, opening])
+          expect([address, (await get(address, headers)).status]).toEqual([address, 401]);
     }
   });
 
-  test('leaves the address of a browser, and only our page gets it', async () => {
-    const report = `/runs/${at(good, 'report.html')}`;
-    const answers = [await get(`/?seed=1&token=${TOKEN}`, opening), await get(`${report}?token=${TOKEN}`, opening)];
-    expect(answers.map(({ headers }) => headers.get('location'))).toEqual([
-      `${ORIGIN}/?seed=1#token=${TOKEN}`,
-      `${ORIGIN}${report}`,
-    ]);
-    expect((await get(`${report}?token=${TOKEN}`, without)).status).toBe(200);
+  test('works at the start of a path, and gives no cookie', async () => {
+    for (const path of ['', '/', '/trends', '/api/runs']) {
+      const { status, headers } = await get(`/${TOKEN}${path}`, opening);
+      expect([path, status, headers.get('set-cookie')]).toEqual([path, 200, null]);
+    }
+    expect((await server.app.request(`${ORIGIN}/${TOKEN}/api/token`, posted({}, without))).status).toBe(200);
+    expect(await (await get(`/${TOKEN}/nowhere`, opening)).text()).toContain(`<a href="/${TOKEN}">`);
   });
 
-  test('gives a cookie that reads, and starts no run', async () => {
-    const headers = { ...without, Cookie: await cookie() };
-    expect(headers.Cookie).not.toContain(TOKEN);
-    expect((await get('/api/runs', headers)).status).toBe(200);
-    for (const path of ['/api/jobs', `/api/jobs?token=${TOKEN}`])
-      expect((await server.app.request(`${ORIGIN}${path}`, posted({}, headers))).status).toBe(401);
+  test('is not in the address of a report, whose key reads and starts no run', async () => {
+    const report = `/runs/${at(good, 'report.html')}`;
+    for (const path of [report, '/campaigns/a%20b/report.html?a=1'])
+      expect((await get(`/${TOKEN}${path}`, opening)).headers.get('location')).toBe(`/${readingKey}${path}`);
+    expect((await get(`/${readingKey}${report}`, opening)).status).toBe(200);
+    expect((await server.app.request(`${ORIGIN}/${readingKey}/api/token`, posted({}, without))).status).toBe(401);
   });
 });
 
@@ -329,7 +330,7 @@ describe('starting a run', () => {
   test.each<[why: string, status: number, headers: { readonly [name: string]: string }]>([
     ['no token', 401, { Authorization: '' }],
     ['another token', 401, { Authorization: 'Bearer something-else' }],
-    ['the token in another scheme', 401, { Authorization: 'Basic the-token-of-this-test' }],
+    ['the token in another scheme', 401, { Authorization: `Basic ${TOKEN}` }],
     ['a foreign page', 403, { Origin: 'https://example.org', 'Sec-Fetch-Site': 'cross-site' }],
     ['a page on another port', 403, { Origin: 'http://127.0.0.1:8080', 'Sec-Fetch-Site': 'same-site' }],
     ['a report, which has no origin', 403, { Origin: 'null', 'Sec-Fetch-Site': 'cross-site' }],

@@ -1,6 +1,6 @@
 /**
- * The HTTP routes of the server: the page, the files of runs, and the JSON API. Each request needs the token.
- * Only `run-place.ts` converts names from a URL into paths on the disk.
+ * The HTTP routes of the server: the page, the files of runs, and the JSON API. Each needs the token, but for the
+ * script and the style of the page. Only `run-place.ts` converts names from a URL into paths on the disk.
  */
 import { lstatSync, type Stats, statSync } from 'node:fs';
 import { open } from 'node:fs/promises';
@@ -35,12 +35,15 @@ import { campaignPage, withPages } from './campaigns.ts';
 import {
   errorBody,
   FILE_POLICY,
+  keyIn,
+  pathWithoutKey,
   REPORT_POLICY,
   requireLocalHost,
   requireOwnPage,
   requireOwnScript,
   requireToken,
   securityHeaders,
+  withReadingKey,
 } from './guard.ts';
 import type { JobQueue } from './jobs.ts';
 import type { PageFiles } from './page-files.ts';
@@ -74,8 +77,10 @@ const AS_TEXT = { type: 'text/plain; charset=utf-8', policy: FILE_POLICY };
 
 export function routesOf(served: ServerContext): Hono {
   const { store, token, index, jobs, events, page } = served;
-  const app = new Hono();
-  app.use(securityHeaders, requireLocalHost, requireToken(token), errorsAsPages);
+  const app = new Hono({ getPath: pathWithoutKey });
+  app.use(securityHeaders, requireLocalHost);
+  app.get('/assets/:file', (context) => page.asset(context, context.req.param('file')) ?? context.notFound());
+  app.use(requireToken(token), errorsAsPages);
   app.onError((error, context) => {
     if (error instanceof HTTPException) return context.json(errorBody(error.message), error.status);
     return context.json(errorBody(problemText(error, store)), error instanceof UserError ? 400 : 500);
@@ -83,7 +88,7 @@ export function routesOf(served: ServerContext): Hono {
   app.notFound((context) => context.json(errorBody('there is no page at this address'), 404));
 
   for (const view of VIEWS) app.get(view, (context) => page.document(context));
-  app.get('/assets/:file', (context) => page.asset(context, context.req.param('file')) ?? context.notFound());
+  app.on('GET', ['/runs/*', '/campaigns/*'], withReadingKey(token));
   app.get('/runs/:test/:name/:file{.+}', (context) => runFile(context, store));
   app.get('/campaigns/:name/report.html', (context) => {
     const html = campaignPage(store, context.req.param('name'));
@@ -145,7 +150,7 @@ const errorsAsPages: MiddlewareHandler = async (context, next) => {
       <main>
         <h1>This page cannot be shown</h1>
         <p>${error}</p>
-        <p><a href="/">All runs</a></p>
+        <p><a href="/${keyIn(context.req.raw)}">All runs</a></p>
       </main>
     </html>`;
   // Otherwise the new response would inherit the headers of the old one.

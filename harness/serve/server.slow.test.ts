@@ -172,7 +172,7 @@ describe('refuses the raw request', () => {
     ['with two hosts', 'Host: 127.0.0.1\r\nHost: harness.example\r\n'],
   ])('%s', async (_what, host) => {
     const { port, token } = await started();
-    const answer = await sent(port, `GET /api/runs?token=${token} HTTP/1.1\r\n${host}Connection: close\r\n\r\n`);
+    const answer = await sent(port, `GET /${token}/api/runs HTTP/1.1\r\n${host}Connection: close\r\n\r\n`);
     expect(answer).toMatch(/^HTTP\/1\.1 4\d\d /);
     expect(answer).not.toContain('raft-register');
   });

@@ -37,6 +37,7 @@ export interface RunningServer {
 }
 
 const HOST = '127.0.0.1';
+/** These are the 24 characters by which guard.ts finds a token in a path. */
 const TOKEN_BYTES = 18;
 /** How often the server looks for new runs while a page is open. */
 const REFRESH_INTERVAL_MS = 1_000;

@@ -58,7 +58,7 @@ test('prints its address, and exits with the code of the signal', async () => {
   ended.abort('SIGTERM');
   const { code, out, err } = await result;
   expect({ code, err }).toEqual({ code: 143, err: '' });
-  expect(out).toMatch(/^Store {9}\S+store\n\n {2}http:\/\/127\.0\.0\.1:\d+\/\?token=[\w-]{24}\n\n/);
+  expect(out).toMatch(/^Store {9}\S+store\n\n {2}http:\/\/127\.0\.0\.1:\d+\/[\w-]{24}\/\n\n/);
   expect(out.replaceAll('\n', ' ')).toContain('Press Ctrl-C to stop.');
 });
 
@@ -174,7 +174,7 @@ describe('as a process', () => {
     expect(response.status).toBe(202);
     const within = { timeout: 30_000, interval: 50 };
     await vi.waitFor(async () => {
-      const [job] = (await (await fetch(`${origin}/api/jobs?token=${token}`)).json()) as readonly Job[];
+      const [job] = (await (await fetch(`${origin}/${token}/api/jobs`)).json()) as readonly Job[];
       expect(job?.progress?.operations).toBeGreaterThan(100);
     }, within);
     server.kill(signal);

@@ -52,9 +52,9 @@ export const serve: Command = {
     const starter = (store: string) => createStarter(store, thisProgram(), targetFile);
     const running = await server.serve({ store: campaign?.store ?? storeOf(values), port, starter, targetFile });
     const { origin, token, store } = running;
-    const url = `${origin}/?token=${token}`;
+    const url = `${origin}/${token}/`;
     announce({ url, store }, session);
-    const report = campaign && `${origin}${campaign.address}?token=${token}`;
+    const report = campaign && `${origin}/${token}${campaign.address}`;
     if (report !== undefined) session.print(`\nThe report of the campaign:\n\n  ${report}`);
     session.printJson({ url, origin, token, store, port: running.port, ...(report && { report }) });
     try {

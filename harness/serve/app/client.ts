@@ -1,7 +1,4 @@
-/**
- * The client for the server's API, and its event stream. A cookie lets it read. Starting a run needs the token, which
- * the server puts behind the # of the first address, or which the user pastes. All tabs of this origin share it.
- */
+/** The client for the server's API, and its event stream. */
 import { Observable } from '../../report/app/store.ts';
 import type { ErrorBody, Job, JobRequest, ServerEvents } from '../api.ts';
 
@@ -10,27 +7,13 @@ class Refused extends Error {
   override readonly name = 'Refused';
 }
 
-const TOKEN_KEY = 'harness-token';
-const stored = (): string => localStorage.getItem(TOKEN_KEY) ?? '';
+/** The address of the page begins with the token, and each other address needs it there, too. */
+export const withToken = (path: string): string => `/${location.pathname.split('/')[1]}${path}`;
 
 export class Client {
-  /** Empty if the page has no token. */
-  readonly token: Observable<string>;
-
-  constructor() {
-    const [, fromUrl] = /^#token=([\w-]+)$/.exec(location.hash) ?? [];
-    this.token = new Observable(stored());
-    this.token.subscribe(() => localStorage.setItem(TOKEN_KEY, this.token.value));
-    addEventListener('storage', () => this.token.set(stored()));
-    if (fromUrl === undefined) return;
-    this.token.set(fromUrl);
-    // Removes the token from the URL, so that it is neither in the browser history nor in a copied link.
-    history.replaceState(undefined, '', location.pathname + location.search);
-  }
-
   /** The response is not validated, because the page and the server are built together. */
   async get<T>(path: string, signal?: AbortSignal): Promise<T> {
-    return (await answerOf(await reached(fetch(path, signal === undefined ? {} : { signal })))) as T;
+    return (await answerOf(await reached(fetch(withToken(path), signal === undefined ? {} : { signal })))) as T;
   }
 
   start(request: JobRequest): Promise<Job> {
@@ -41,22 +24,9 @@ export class Client {
     await this.#post(`/api/jobs/${encodeURIComponent(id)}/cancel`, {});
   }
 
-  /** Whether the server accepts this token. */
-  async check(token: string): Promise<boolean> {
-    const response = await reached(this.#send('/api/token', {}, token));
-    return response.ok;
-  }
-
   async #post(path: string, body: object): Promise<unknown> {
-    const response = await reached(this.#send(path, body, this.token.value));
-    // The token belongs to an earlier server at this address.
-    if (response.status === 401) this.token.set('');
-    return answerOf(response);
-  }
-
-  #send(path: string, body: object, token: string): Promise<Response> {
-    const headers = { 'Content-Type': 'application/json', Authorization: `Bearer ${token}` };
-    return fetch(path, { method: 'POST', headers, body: JSON.stringify(body) });
+    const request = { method: 'POST', headers: { 'Content-Type': 'application/json' }, body: JSON.stringify(body) };
+    return answerOf(await reached(fetch(withToken(path), request)));
   }
 }
 
@@ -86,15 +56,14 @@ export interface Live {
   readonly connection: Observable<'open' | 'lost' | 'refused'>;
 }
 
-const RECONNECT_MS = 2_000;
-
 /** What the tab with the event stream tells all tabs. */
 type News =
   | { readonly kind: 'store' }
   | { readonly kind: 'job'; readonly job: Job }
   | { readonly kind: Live['connection']['value'] };
 
-const SHARED = 'harness-events';
+/** Also names the lock and the channel, so that the tabs of an earlier server on this port have their own. */
+const EVENTS = withToken('/api/events');
 
 /**
  * A browser opens at most six connections to a server, and an event stream holds one. So only the tab that has the lock
@@ -119,9 +88,9 @@ export function listen(client: Client): Live {
     if (news.kind === 'store' || news.kind === 'open') live.version.set(live.version.value + 1);
     if (news.kind === 'open') readJobs();
   };
-  const tabs = new BroadcastChannel(SHARED);
+  const tabs = new BroadcastChannel(EVENTS);
   tabs.addEventListener('message', ({ data }) => take(data as News));
-  void navigator.locks.request(SHARED, () => {
+  void navigator.locks.request(EVENTS, () => {
     connect((news) => {
       take(news);
       tabs.postMessage(news);
@@ -133,16 +102,11 @@ export function listen(client: Client): Live {
 }
 
 function connect(tell: (news: News) => void): void {
-  const source = new EventSource('/api/events');
+  const source = new EventSource(EVENTS);
   source.addEventListener('store', () => tell({ kind: 'store' }));
   source.addEventListener('job', ({ data }) => tell({ kind: 'job', job: JSON.parse(data) as ServerEvents['job'] }));
   source.addEventListener('open', () => tell({ kind: 'open' }));
-  source.addEventListener('error', () => {
-    // After a refusal the browser gives up, but another tab may soon bring the new cookie.
-    const isRefused = source.readyState === EventSource.CLOSED;
-    tell({ kind: isRefused ? 'refused' : 'lost' });
-    if (isRefused) setTimeout(() => connect(tell), RECONNECT_MS);
-  });
+  source.addEventListener('error', () => tell({ kind: source.readyState === EventSource.CLOSED ? 'refused' : 'lost' }));
 }
 
 function withJob(jobs: readonly Job[], job: Job): readonly Job[] {

@@ -1,9 +1,8 @@
-/** The header of every view: navigation, connection status and the current run. Also the form for the token. */
-import { useId, useState } from 'preact/hooks';
+/** The header of every view: navigation, connection status and the current run. */
 import { useObservable } from '../../report/app/store.ts';
 import type { Job } from '../api.ts';
 import { usePage, type View } from './page.ts';
-import { Link, Problem, progressText } from './words.tsx';
+import { Link, progressText } from './words.tsx';
 
 const DISCONNECTED = {
   lost: 'The server does not respond.',
@@ -53,48 +52,5 @@ function RunningJob({ jobs }: { readonly jobs: readonly Job[] }) {
       A run is in progress: {progressText(running.progress)}
       {waiting > 0 && `, ${waiting} more in the queue`}. <Link to="/start">Show it</Link>
     </p>
-  );
-}
-
-/** Asks for the token and checks it with the server. */
-export function TokenField({ then }: { then?(): void }) {
-  const { client } = usePage();
-  const [typed, setTyped] = useState('');
-  const [problem, setProblem] = useState<string>();
-  const id = useId();
-  const check = async (): Promise<void> => {
-    // Users can paste the whole URL.
-    const token = typed.trim().replace(/^.*\?token=/, '');
-    try {
-      if (!(await client.check(token))) return setProblem('This is not the token of this server.');
-      client.token.set(token);
-      then?.();
-    } catch (error) {
-      setProblem(error instanceof Error ? error.message : String(error));
-    }
-  };
-  return (
-    <form
-      class="token"
-      onSubmit={(event) => {
-        event.preventDefault();
-        void check();
-      }}
-    >
-      <label for={id}>
-        To start runs, paste the address that <code>harness serve</code> printed, or the token in it
-      </label>
-      <div class="toolbar">
-        <input
-          id={id}
-          type="password"
-          autocomplete="off"
-          value={typed}
-          onInput={(event) => setTyped(event.currentTarget.value)}
-        />
-        <button type="submit">Use it</button>
-      </div>
-      {problem !== undefined && <Problem>{problem}</Problem>}
-    </form>
   );
 }

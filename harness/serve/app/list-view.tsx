@@ -13,6 +13,7 @@ import {
   runPath,
   runText,
 } from '../api.ts';
+import { withToken } from './client.ts';
 import { compareAddress, go, runAddress, useAnswer, usePage, withQuery } from './page.ts';
 import { Badge, count, Link, number, Problem, remarksOn, Started, titleOf } from './words.tsx';
 
@@ -45,7 +46,7 @@ function Campaigns({ campaigns = [] }: RunPage) {
     <nav class="latest" aria-label="Latest campaigns">
       Latest campaigns:
       {campaigns.map((folder) => (
-        <a key={folder} href={campaignAddress(folder)}>
+        <a key={folder} href={withToken(campaignAddress(folder))}>
           {folder}
         </a>
       ))}

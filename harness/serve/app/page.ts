@@ -4,7 +4,7 @@ import { useContext, useEffect, useState } from 'preact/hooks';
 import { Observable, useObservable } from '../../report/app/store.ts';
 import type { Scheme } from '../../report/app/theme.ts';
 import { type RunRef, runPath, runText } from '../api.ts';
-import type { Client, Live } from './client.ts';
+import { type Client, type Live, withToken } from './client.ts';
 
 export interface Page {
   readonly address: Address;
@@ -84,7 +84,7 @@ export function addressOfPage(): Address {
 
 /** Shows another view without loading the document again. `isSamePlace` keeps the scroll position. */
 export function go(address: Address, to: string, { isSamePlace = false } = {}): void {
-  history.pushState(undefined, '', to);
+  history.pushState(undefined, '', withToken(to));
   address.set(viewAt(location));
   if (!isSamePlace) scrollTo(0, 0);
 }
@@ -102,7 +102,7 @@ export function withQuery(query: URLSearchParams, changes: { readonly [name: str
 
 export const runAddress = (ref: RunRef): string => `/run/${runPath(ref)}`;
 export const reportAddress = (ref: RunRef): string => fileAddress(ref, 'report.html');
-export const fileAddress = (ref: RunRef, file: string): string => `/runs/${runPath(ref)}/${file}`;
+export const fileAddress = (ref: RunRef, file: string): string => withToken(`/runs/${runPath(ref)}/${file}`);
 export const compareAddress = (a: RunRef, b: RunRef): string =>
   `/compare?${new URLSearchParams({ a: runText(a), b: runText(b) })}`;
 /** The trends, with the course of this campaign. */
@@ -110,7 +110,7 @@ export const trendsAddress = (campaign: string): string => `/trends?${new URLSea
 
 function viewAt({ pathname, search }: { readonly pathname: string; readonly search: string }): View {
   const query = new URLSearchParams(search);
-  const [, first = '', ...rest] = pathname.split('/').map(decoded);
+  const [, _token, first = '', ...rest] = pathname.split('/').map(decoded);
   const [test = '', name = ''] = rest;
   if (first === '' && rest.length === 0) return { kind: 'list', query };
   if (first === 'run' && rest.length === 2) return { kind: 'run', ref: { test, name } };

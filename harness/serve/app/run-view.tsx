@@ -1,10 +1,9 @@
 /** The view of one run: its verdict and story, the verdicts of all checkers, numbers, the plan and the files. */
-import { useRef, useState } from 'preact/hooks';
+import { useRef } from 'preact/hooks';
 import { wordsOf } from '../../core/wording.ts';
 import { Command } from '../../report/app/parts.tsx';
 import { useObservable } from '../../report/app/store.ts';
 import { EVENT_WORDS, type RunDetails, type RunRef, runPath, runText } from '../api.ts';
-import { TokenField } from './header.tsx';
 import { fileAddress, go, reportAddress, runAddress, useAnswer, usePage, useRefusal } from './page.ts';
 import { StoryText } from './story-text.tsx';
 import { Badge, duration, Link, number, Problem, remarksOn, Started, titleOf } from './words.tsx';
@@ -95,13 +94,10 @@ function Details({ run }: { readonly run: RunDetails }) {
 
 function Actions({ run }: { readonly run: RunRef }) {
   const { client, address, marked } = usePage();
-  const token = useObservable(client.token);
   const [problem, setProblem] = useRefusal();
-  const [needsToken, setNeedsToken] = useState(false);
   const { test, name } = run;
   const replay = async (): Promise<void> => {
     setProblem(undefined);
-    if (client.token.value === '') return setNeedsToken(true);
     try {
       await client.start({ kind: 'replay', run: { test, name } });
       go(address, '/start');
@@ -126,7 +122,6 @@ function Actions({ run }: { readonly run: RunRef }) {
           Compare with another run
         </button>
       </div>
-      {needsToken && token === '' && <TokenField then={() => void replay()} />}
       {problem !== undefined && <Problem>{problem}</Problem>}
     </>
   );

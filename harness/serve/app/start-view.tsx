@@ -5,13 +5,11 @@
 import { useId, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { useObservable } from '../../report/app/store.ts';
 import type { Job, NamedOption, SettingOption, StartOptions, TargetOption } from '../api.ts';
-import { TokenField } from './header.tsx';
 import { reportAddress, runAddress, useAnswer, usePage, useRefusal } from './page.ts';
 import { Badge, Link, Problem, progressText } from './words.tsx';
 
 export function StartView({ query }: { readonly query: URLSearchParams }) {
   const { client } = usePage();
-  const token = useObservable(client.token);
   const { data, problem } = useAnswer<StartOptions>('/api/options');
   const [refused, setRefused] = useRefusal();
   const start = async (options: { readonly [flag: string]: string | true }): Promise<void> => {
@@ -26,11 +24,8 @@ export function StartView({ query }: { readonly query: URLSearchParams }) {
     <>
       <section aria-labelledby="start">
         <h1 id="start">Start a run</h1>
-        {token === '' && <TokenField />}
         {problem !== undefined && <Problem>{problem}</Problem>}
-        {data !== undefined && (
-          <StartForm options={data} query={query} isAllowed={token !== ''} refused={refused} start={start} />
-        )}
+        {data !== undefined && <StartForm options={data} query={query} refused={refused} start={start} />}
       </section>
       <JobList />
     </>
@@ -43,7 +38,6 @@ type Chosen = { readonly [flag: string]: string };
 interface StartFormProps {
   readonly options: StartOptions;
   readonly query: URLSearchParams;
-  readonly isAllowed: boolean;
   /** Why the server has not started the run. */
   readonly refused: string | undefined;
   start(options: { readonly [flag: string]: string | true }): Promise<void>;
@@ -65,7 +59,7 @@ function markField(form: HTMLFormElement | null, error = ''): (() => void) | und
   return () => field.removeAttribute('aria-invalid');
 }
 
-function StartForm({ options, query, isAllowed, refused, start }: StartFormProps) {
+function StartForm({ options, query, refused, start }: StartFormProps) {
   const form = useRef<HTMLFormElement>(null);
   useLayoutEffect(() => markField(form.current, refused), [refused]);
   const [chosen, setChosen] = useState<Chosen>(() => Object.fromEntries(query));
@@ -115,7 +109,7 @@ function StartForm({ options, query, isAllowed, refused, start }: StartFormProps
         </div>
       </details>
       <p>
-        <button type="submit" class="primary" disabled={!isAllowed || isSending}>
+        <button type="submit" class="primary" disabled={isSending}>
           Start
         </button>
       </p>
@@ -347,9 +341,8 @@ function Progress({ job: { state, progress } }: { readonly job: Job }) {
 
 function Cancel({ job: { id, state, isCancelling } }: { readonly job: Job }) {
   const { client } = usePage();
-  const token = useObservable(client.token);
   const [problem, setProblem] = useRefusal();
-  if ((state !== 'queued' && state !== 'running') || token === '') return null;
+  if (state !== 'queued' && state !== 'running') return null;
   const cancel = (): void => {
     client.cancel(id).catch((error: unknown) => setProblem(error instanceof Error ? error.message : String(error)));
   };

@@ -9,6 +9,7 @@ import { axisLook, keepWidth, widthOf } from '../../report/app/plot-frame.ts';
 import { Observable, useObservable } from '../../report/app/store.ts';
 import { type Palette, palette } from '../../report/app/theme.ts';
 import type { Campaign, CampaignCourse, CampaignTrends, RunRef } from '../api.ts';
+import { withToken } from './client.ts';
 import { go, runAddress, trendsAddress, useAnswer, usePage } from './page.ts';
 import { duration, Link, number, Problem } from './words.tsx';
 
@@ -33,7 +34,7 @@ export function TrendsView({ chosen }: { readonly chosen: string | undefined }) 
         )}
         {shown?.report !== undefined && (
           <p>
-            <a href={shown.report}>Open the report of {nameOf(shown)}</a>
+            <a href={withToken(shown.report)}>Open the report of {nameOf(shown)}</a>
           </p>
         )}
         {data?.remarks.map((remark) => (
@@ -342,7 +343,7 @@ function CampaignTable({ campaigns, shown }: CampaignTableProps) {
                   {campaign.report !== undefined && (
                     <>
                       {' · '}
-                      <a href={campaign.report} aria-label={`Report of ${nameOf(campaign)}`}>
+                      <a href={withToken(campaign.report)} aria-label={`Report of ${nameOf(campaign)}`}>
                         report
                       </a>
                     </>

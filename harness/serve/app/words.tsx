@@ -2,6 +2,7 @@
 import type { ComponentChildren } from 'preact';
 import { count } from '../../core/wording.ts';
 import type { JobProgress, RunRow, RunVerdict } from '../api.ts';
+import { withToken } from './client.ts';
 import { go, usePage } from './page.ts';
 
 export { count, duration, number } from '../../core/wording.ts';
@@ -67,7 +68,7 @@ export function Link({ to, children, class: look, isCurrent = false, isSamePlace
     go(address, to, { isSamePlace });
   };
   return (
-    <a href={to} onClick={follow} class={look ?? ''} aria-current={isCurrent ? 'page' : undefined}>
+    <a href={withToken(to)} onClick={follow} class={look ?? ''} aria-current={isCurrent ? 'page' : undefined}>
       {children}
     </a>
   );

@@ -50,16 +50,18 @@ export class ServedPage {
     return this.#server;
   }
 
-  /** Only the path `/` also allows starting runs. */
+  /** What each address of the page begins with. */
+  get base(): string {
+    return `${this.server.origin}/${this.server.token}`;
+  }
+
   async open(path: string, { size = DESK, colorScheme = 'light' }: View = {}): Promise<Page> {
     if (this.#browser === undefined) throw new Error('the browser has not started');
-    const { origin, token } = this.server;
+    const { origin } = this.server;
     this.#context = await this.#browser.newContext({ viewport: size, colorScheme, bypassCSP: false });
     this.errors = collectPageErrors(this.#context, (url) => url.startsWith(origin));
     const page = await this.#context.newPage();
-    const address = new URL(path, origin);
-    address.searchParams.set('token', token);
-    await page.goto(address.href);
+    await page.goto(this.base + path);
     await page.waitForSelector('#page[data-ready] h1');
     return page;
   }

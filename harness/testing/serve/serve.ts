@@ -17,7 +17,7 @@ import type { PageFiles } from '../../serve/page-files.ts';
 import { Events, routesOf } from '../../serve/routes.ts';
 import { StoreIndex } from '../../serve/store-index.ts';
 
-export const TOKEN = 'the-token-of-this-test';
+export const TOKEN = 'the-token-of-these-tests';
 export const ORIGIN = 'http://127.0.0.1:7357';
 
 /** A temporary store that is deleted after the tests of a file. `outside` is for files that must not be served. */
