@@ -21,6 +21,16 @@ beforeEach(async () => {
   await once(provider.listen(0, '127.0.0.1'), 'listening');
   onTestFinished(() => void provider.close());
   sandbox.write(
+    'call.mjs',
+    `import { once } from 'node:events';
+    import { connect, createServer } from 'node:net';
+    await fetch('http://127.0.0.1:${(provider.address() as AddressInfo).port}').catch(() => {});
+    const own = createServer().listen(0, '127.0.0.1');
+    await once(own, 'listening');
+    await once(connect(own.address().port, '127.0.0.1'), 'connect');
+    process.exit();`,
+  );
+  sandbox.write(
     'api.mjs',
     `import { createServer } from 'node:http';
     await fetch('http://127.0.0.1:${(provider.address() as AddressInfo).port}').catch(() => {});
@@ -74,6 +84,59 @@ test.each([
   const { exitCode, all } = await withoutNamespaces(typed);
   expect(all.replaceAll(/\s+/g, ' ')).toMatch(REFUSAL);
   expect([exitCode, calls]).toEqual([code, 0]);
+});
+
+const ECHO = `import { createInterface } from 'node:readline';
+for await (const line of createInterface({ input: process.stdin })) {
+  const { src, dest, body: { type, msg_id, echo } } = JSON.parse(line);
+  console.log(JSON.stringify({ src: dest, dest: src, body: { type: type + '_ok', in_reply_to: msg_id, echo } }));
+}`;
+const afterCall = (program: string) => ['sh', '-c', `node ${sandbox.path('call.mjs')} && exec ${program}`];
+
+describe.each([
+  [
+    'a Maelstrom node',
+    '--env local',
+    () => ({
+      protocol: 'maelstrom',
+      workloads: ['echo'],
+      command: afterCall(`node ${sandbox.write('echo.mjs', ECHO)}`),
+    }),
+  ],
+  [
+    'a program in lockstep',
+    '--env sim',
+    () => ({
+      nodes: [1, 1],
+      workloads: ['rw-register'],
+      lockstep: { command: afterCall(`python3 ${join(root, 'harness/testing/lockstep-node.py')}`) },
+    }),
+  ],
+])('%s', (_, env, fields) => {
+  const line = (): string => {
+    sandbox.write('piped.json', JSON.stringify({ name: 'piped', ...fields() }));
+    return `test --target ./piped.json ${env} --nodes 1 --nemesis none --time-limit 1 --rate 20 --seed 1`;
+  };
+
+  test('reaches only its own loopback device', async ({ skip }) => {
+    skip((await missing('rootless')) !== undefined);
+    const { exitCode, all } = await harness(line());
+    expect([exitCode, calls], all).toEqual([0, 0]);
+  });
+
+  test.each([
+    ['the variable allows it', () => harness(line(), ALLOWED)],
+    ['the machine has no namespaces', () => withoutNamespaces(line())],
+  ])('calls the host if %s', async (_why, run) => {
+    const { exitCode, all } = await run();
+    expect([exitCode, calls > 0], all).toEqual([0, true]);
+  });
+});
+
+test('an isolated Maelstrom node without its interpreter is told so', async () => {
+  chmodSync(sandbox.write('node.sh', '#!/bin/sh\r\n'), 0o755);
+  const { all } = await harness('maelstrom test --env local -w echo --bin node.sh --node-count 1 --time-limit 1');
+  expect(all.replaceAll(/\s+/g, ' ')).toContain('correct its first line');
 });
 
 /** A colleague's campaign, whose runs all fail, because the store forgets each write. */

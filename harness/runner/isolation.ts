@@ -6,6 +6,7 @@ import { AsyncLocalStorage } from 'node:async_hooks';
 import { kindOfRun } from '../core/run-kind.ts';
 import { ANY_FABRIC } from '../environments/environment.ts';
 import { ENVIRONMENT_OPTIONS } from '../environments/options.ts';
+import { variableOpensNetwork } from '../environments/own-network.ts';
 import type { TestPlan } from '../plan/plan.ts';
 
 /** The options that turn isolation off. */
@@ -23,9 +24,7 @@ const ofUser = new AsyncLocalStorage<Openings>();
 export const allowing = <T>(openings: Openings, work: () => T): T => ofUser.run(openings, work);
 
 const allowed = (): Openings =>
-  process.env.HARNESS_ALLOW_OPEN_NETWORK === '1'
-    ? { fabric: 'proxy', openNetwork: true, sshOpenPorts: true }
-    : (ofUser.getStore() ?? {});
+  variableOpensNetwork() ? { fabric: 'proxy', openNetwork: true, sshOpenPorts: true } : (ofUser.getStore() ?? {});
 
 /** Behind proxies, nodes have the network of this machine. Only built-in targets are known to call no real host. */
 export const mayUseProxies = ({ targetFile, inProgram }: TestPlan): boolean =>

@@ -10,6 +10,7 @@ import { join } from 'node:path';
 import { codeOf } from '../../../histories/runs/json-file.ts';
 import { excerptOf } from '../../core/errors.ts';
 import { temporaryFolder } from '../machine-errors.ts';
+import { inOwnNetwork } from '../own-network.ts';
 import { addProcessorMs, processorMsOf } from '../sim/process/thread-time.ts';
 
 export interface Launch {
@@ -60,7 +61,7 @@ export class LockstepProcess {
 
   constructor({ command, folder, environment, stepSeconds }: Launch) {
     const { own, ofChild } = openDescriptors();
-    const child = spawn('/bin/sh', ['-c', GUARD, 'lockstep', ...command], {
+    const child = spawn('/bin/sh', ['-c', GUARD, 'lockstep', ...inOwnNetwork(command)], {
       cwd: folder,
       env: { ...process.env, ...environment },
       stdio: [...ofChild, own.errors, own.status],

@@ -8,6 +8,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Writable } from 'node:stream';
 import type { Launch } from '../launch/project.ts';
+import { inOwnNetwork } from '../own-network.ts';
 import type { Incarnation } from '../sim/host.ts';
 import type { Launcher, NodeProcess, ProcessListener } from './node.ts';
 import type { RealTimeScheduler } from './real-time.ts';
@@ -44,7 +45,7 @@ export class RealProcesses implements Launcher {
 
   start(incarnation: Incarnation, listener: ProcessListener): NodeProcess {
     const { command, environment, workingDirectory } = this.#program;
-    const [file, ...words] = command;
+    const [file = '', ...words] = inOwnNetwork(command);
     const cwd = workingDirectory ?? join(this.#folder, incarnation.host.id);
     const temporary = join(this.#folder, `${incarnation.host.id}.tmp`);
     for (const folder of [cwd, temporary]) mkdirSync(folder, { recursive: true });
