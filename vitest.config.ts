@@ -61,7 +61,7 @@ const sharing = [
 const alone = [
   'harness/{core/secrets,runner/storing/hidden-run,runner/verdict/outside-calls,workloads/api/answer-tokens}',
   'harness/definitions/{clients/api,user-code/user-code}',
-  'harness/explain/activity/stream-pieces',
+  'harness/{explain/activity/stream-pieces,runner/watchers/node-logs}',
   // Otherwise their tests with containers are skipped.
   ...(process.env.HARNESS_REQUIRE?.includes('docker') ? ['harness/**/*-docker', 'harness/environments/docker/*'] : []),
 ].map((name) => `${name}.test.ts`);

@@ -279,7 +279,7 @@ export class LiveRun {
       const { lostMachines } = this.#cluster;
       return parts.trusted({ ...withNotes(report, notes), lostMachines, watched: all.items() }, all);
     } finally {
-      await logs.hideSecrets(this.#cluster.nodes).finally(() => logs.discard());
+      await logs.store().finally(() => logs.discard());
     }
   }
 

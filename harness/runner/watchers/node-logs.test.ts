@@ -1,19 +1,21 @@
 /** Which lines of node logs make a run invalid, and which assertions count as reached. */
-import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempDisposableSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import type { Service } from '../../../targets/target.ts';
+import { addSecret } from '../../core/secrets.ts';
 import { NodeLogs } from './node-logs.ts';
 
 const program = { kind: 'service', logs: ['log'] } as const satisfies Partial<Service> as unknown as Service;
 
-function logsWith(rules: { forbidden?: string[]; allowed?: string[] } = {}) {
+function logsWith(rules: { forbidden?: string[]; allowed?: string[] } = {}, stored?: string) {
   const reached: string[] = [];
   const logs = new NodeLogs({
     rules: { forbidden: [], allowed: [], ...rules },
     program,
     plan: { env: 'sim' },
-    stored: undefined,
+    stored,
     reached: (situation) => reached.push(situation),
   });
   return { logs, reached };
@@ -109,4 +111,19 @@ test.each([
   expect(logs.errors()).toEqual(text === undefined ? [once] : [{ node: 'n1', text, count: 3 }, once]);
   expect(logs.verdicts()).toEqual({});
   logs.discard();
+});
+
+test('a log file with a secret is judged as it is, and is never in the store like that', async () => {
+  using store = mkdtempDisposableSync(join(tmpdir(), 'stored-logs-'));
+  addSecret('KEY', 'Xk9mP2qLr7Tb');
+  const { logs } = logsWith({ forbidden: ['key Xk9m'] }, store.path);
+  const folder = join(logs.folder ?? '', 'n1', 'log');
+  mkdirSync(folder, { recursive: true });
+  writeFileSync(join(folder, 'out'), 'é key Xk9mP2qLr7Tb\n');
+  await logs.readFiles(['n1']);
+  expect([logs.verdicts().logs?.valid, readdirSync(store.path)]).toEqual([false, []]);
+  await logs.store();
+  logs.discard();
+  expect(readFileSync(join(store.path, 'n1/log/out'), 'utf8')).toBe('é key {{secret.KEY}}\n');
+  expect(existsSync(folder)).toBe(false);
 });

@@ -3,9 +3,9 @@
  * that the system reports about itself and that were false; those that hold count as reached situations. Assertions are
  * JSON lines in the format of the Antithesis SDKs, which write it outside of Antithesis, too.
  */
-import { createReadStream, createWriteStream, existsSync, mkdtempSync, renameSync, rmSync } from 'node:fs';
+import { createReadStream, createWriteStream, existsSync, mkdirSync, mkdtempSync, renameSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join, relative } from 'node:path';
+import { dirname, join, relative } from 'node:path';
 import { createInterface } from 'node:readline';
 import { pipeline } from 'node:stream/promises';
 import type { Verdict } from '../../../checkers/checker.ts';
@@ -88,6 +88,7 @@ export class NodeLogs implements Watcher {
   readonly #clients: NodeLogsOptions['clients'];
   readonly #folder: string | undefined;
   readonly #temporary: string | undefined;
+  readonly #stored: string | undefined;
   readonly #defects = new Findings(kindNamed);
   readonly #broken = new Findings(kindStated);
   /** Names of the assertions that were evaluated. */
@@ -112,9 +113,11 @@ export class NodeLogs implements Watcher {
     this.#lastLines = keepsLastLines ? new Map() : undefined;
     this.#watchedLogs = watchedLogs;
     this.#folder = stored;
+    this.#stored = stored;
     const entries = program.kind === 'service' ? (program.logs ?? []) : [];
     this.entries = new LogEntries(entries, plan);
-    if (stored === undefined && entries.length > 0) {
+    // Files with secrets wait outside of the store, because the run can be killed before it has hidden them.
+    if ((stored === undefined || hasSecrets()) && entries.length > 0) {
       this.#temporary = mkdtempSync(join(tmpdir(), 'harness-logs-'));
       this.#folder = this.#temporary;
     }
@@ -187,13 +190,21 @@ export class NodeLogs implements Watcher {
     }
   }
 
-  /** Rewrites the log files without the secrets in them. Call it after `readFiles`. */
-  async hideSecrets(nodes: readonly NodeId[]): Promise<void> {
-    if (!hasSecrets()) return;
-    for (const { path } of this.#files(nodes)) {
-      const hidden = `${path}.hidden`;
-      await pipeline(createReadStream(path, 'latin1'), withoutSecrets, createWriteStream(hidden, 'latin1'));
-      renameSync(hidden, path);
+  /** Writes the log files to the stored run, without the secrets in them. Call it after `readFiles`. */
+  async store(): Promise<void> {
+    const [folder, stored] = [this.#folder, this.#stored];
+    if (folder === undefined || stored === undefined || !existsSync(folder)) return;
+    if (folder === stored && !hasSecrets()) return;
+    // The files beside the folders of the nodes have their output, which the run's writer hides.
+    for (const file of filesBelow(folder).filter((one) => dirname(one) !== '.')) {
+      const hidden = join(stored, `${file}.hidden`);
+      mkdirSync(dirname(hidden), { recursive: true });
+      await pipeline(
+        createReadStream(join(folder, file), 'latin1'),
+        withoutSecrets,
+        createWriteStream(hidden, 'latin1'),
+      );
+      renameSync(hidden, join(stored, file));
     }
   }
 
@@ -204,7 +215,7 @@ export class NodeLogs implements Watcher {
     });
   }
 
-  /** Deletes the log files, unless the run is stored. */
+  /** Deletes the log files that are outside of the store. */
   discard(): void {
     if (this.#temporary !== undefined) rmSync(this.#temporary, { recursive: true, force: true });
   }
