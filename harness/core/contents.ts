@@ -76,6 +76,16 @@ export function withoutCutSecrets(pieces: readonly Uint8Array[]): readonly Uint8
   );
 }
 
+/** Where to cut a line that has become too long. What follows waits for more, because it may be the start of a secret. */
+export function cutBesideSecrets(line: string): number {
+  const reach = 3 * longestSecret();
+  for (let at = line.length - reach; at > reach; at--) {
+    const [before, after] = [line.slice(at - reach, at), line.slice(at, at + reach)];
+    if (hideSecrets(before) + hideSecrets(after) === hideSecrets(before + after)) return at;
+  }
+  return line.length;
+}
+
 /** Fields for JSON, also with one value in each line. Otherwise the text, or the size of binary data. */
 export function contentIn(bytes: Uint8Array, name?: string): Contents {
   const text = textIn(bytes)?.trim() ?? '';

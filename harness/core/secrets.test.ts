@@ -31,9 +31,19 @@ test.each([
   expect(hideSecrets(`got ${text}, twice: ${text}`)).toBe(`got ${HIDDEN}, twice: ${HIDDEN}`);
 });
 
-test.each(['a:', 'ab:', 'abc:'])('a password is hidden in the base64 of %s and it', (user) => {
-  read(VALUE);
-  expect(hideSecrets(Buffer.from(user + VALUE).toString('base64'))).toMatch(/^.{2,6}\{\{secret.TOKEN\}\}.{0,4}$/);
+test.each(['a:', 'ab:', 'abc:'])('no bit of a password is left in the base64 of %s and it', (user) => {
+  // The two values differ in their first and their last byte.
+  const [one, other] = [VALUE, `!${VALUE.slice(1, -1)}~`].map((value) =>
+    hideSecrets(Buffer.from(user + read(value)).toString('base64')),
+  );
+  expect(one).toMatch(/^.{2,6}\{\{secret.TOKEN\}\}={0,2}$/);
+  expect(other).toBe(one);
+});
+
+test('control characters are hidden as JSON writes them, and four bytes in base64', () => {
+  const json = JSON.stringify(read('ab\tcd\ref\fgh\bij\nkl'));
+  expect([json, JSON.stringify(json)].map(hideSecrets)).toEqual([`"${HIDDEN}"`, `"\\"${HIDDEN}\\""`]);
+  expect(hideSecrets(`pin ${btoa(read('4711'))}`)).toBe(`pin ${HIDDEN}`);
 });
 
 test('no part is left if a text was cut off, or is shortened later', () => {
@@ -140,10 +150,11 @@ test('a very short value is hidden only as a whole word', () => {
   expect(hideSecrets('ok, a token, is=ok')).toBe('{{secret.SHORT}}, a token, is={{secret.SHORT}}');
 });
 
-test('a long number is hidden in an answer, and stays where a checker computes with it', () => {
+test('a long number is hidden in a result, and stays in the figures of the run', () => {
   read('73910482', 'PIN');
-  expect(hideSecretsIn({ value: 73910482, body: { pin: 73910482, other: 173910482 } })).toEqual({
-    value: 73910482,
+  expect(hideSecretsIn({ timeNs: 73910482, value: 73910482, body: { pin: 73910482, other: 173910482 } })).toEqual({
+    timeNs: 73910482,
+    value: '{{secret.PIN}}',
     body: { pin: '{{secret.PIN}}', other: 173910482 },
   });
 });
@@ -154,4 +165,15 @@ test('the value of an invocation can be sent again', () => {
   const value = { role: 'admin', passedOn: `key ${VALUE}` };
   expect(hideReversibly(value)).toEqual({ role: 'admin', passedOn: `key ${HIDDEN}` });
   expect(revealSecretsIn(hideReversibly(value))).toEqual(value);
+});
+
+test('a short secret that is no ordinary word is hidden in names and invocations, also if it is encoded', () => {
+  const short = read('k7/p"Q2', 'BRIEF');
+  expect(hideSecretsIn({ [short]: 1 })).toEqual({ '{{secret.BRIEF}}': 1 });
+  const value = [short, btoa(short), Buffer.from(short).toString('hex'), encodeURIComponent(short), 'k7/p\\"Q2'];
+  expect(hideReversibly(value)).toEqual(
+    ['', '.base64', '.hex', '.url', '.json'].map((end) => `{{secret.BRIEF${end}}}`),
+  );
+  expect(revealSecretsIn(hideReversibly(value))).toEqual(value);
+  expect(hideReversibly('k7/p&quot;Q2')).toBe('{{secret.BRIEF}}');
 });

@@ -1,6 +1,6 @@
 /** Turns the events that a replay has recorded into steps, and decodes their messages. */
 import type { Program, Service } from '../../../targets/target.ts';
-import { contentIn, namedContent, plainData, plainOutput, plainText } from '../../core/contents.ts';
+import { contentIn, namedContent, plainData, plainOutput, plainText, withoutCutSecrets } from '../../core/contents.ts';
 import type { JsonObject } from '../../core/json.ts';
 import { count } from '../../core/wording.ts';
 import type { CausalEvent } from '../../environments/causality.ts';
@@ -38,11 +38,12 @@ export function replayedSteps(recorder: ActivityRecorder, program: Program | Ser
     return statusChange(before, now);
   };
   const earlier = [...recorder.earlier.values()].map((event) => stepOf(event, changeIn(event)));
+  const written = shownWrites(recorder.events.map(({ event }) => event));
   const steps = recorder.events.map(({ event, arrival }) => {
     const received = arrival ? contentsOf(arrival.sent).map((one) => recorder.arrivals.entryOf(arrival, one)) : [];
     return stepOf(event, [
       ...(received.length > 0 ? received : triggerOf(event)),
-      ...effectsOf(event),
+      ...effectsOf(event, written),
       ...event.sent.flatMap(sent),
       ...changeIn(event),
       ...(event.violations ?? []).map(({ invariant }): Entry => ({ kind: 'breaks', name: invariant })),
@@ -87,11 +88,31 @@ function triggerOf({ trigger, timerMs, syncError }: CausalEvent): readonly Entry
   }
 }
 
-const effectsOf = ({ logs, writes, syncs = [], statements = [] }: CausalEvent): readonly Entry[] => [
+type Write = CausalEvent['writes'][number];
+
+/** A secret can span several writes to a file. */
+export function shownWrites(
+  events: readonly Pick<CausalEvent, 'host' | 'writes'>[],
+): ReadonlyMap<Write, Uint8Array | undefined> {
+  const all = events.flatMap(({ host, writes }) => writes.map((write) => ({ write, file: `${host} ${write.file}` })));
+  return new Map(
+    Map.groupBy(all, ({ file }) => file)
+      .values()
+      .flatMap((ofFile) => {
+        const shown = withoutCutSecrets(ofFile.map(({ write }) => write.bytes));
+        return ofFile.map(({ write }, at) => [write, shown[at]] as const);
+      }),
+  );
+}
+
+const effectsOf = (
+  { logs, writes, syncs = [], statements = [] }: CausalEvent,
+  written: ReturnType<typeof shownWrites>,
+): readonly Entry[] => [
   ...logs.map(
     ({ event, detail }): Entry => ({ kind: 'log', text: plainOutput(event), fields: detail && plainData(detail) }),
   ),
-  ...writes.map(({ file, bytes }): Entry => ({ kind: 'write', ...contentIn(bytes, file) })),
+  ...writes.map((write): Entry => ({ kind: 'write', ...contentIn(written.get(write) ?? write.bytes, write.file) })),
   ...syncs.map((name): Entry => ({ kind: 'sync', name })),
   ...[...Map.groupBy(statements, ({ name }) => name)].map(([name, all]): Entry => {
     const stated = all.map(({ key, value }) => ({ key, value }));

@@ -1,13 +1,14 @@
 /** Wherever the network or a program divides a secret, no list, arrow or exchange shows a part of it. */
 import { expect, test } from 'vitest';
-import { contentIn } from '../../core/contents.ts';
-import { addSecret } from '../../core/secrets.ts';
+import { contentIn, cutBesideSecrets } from '../../core/contents.ts';
+import { addSecret, hideSecrets } from '../../core/secrets.ts';
 import { tokens } from '../../core/tokens.ts';
 import type { ServiceRecord } from '../../environments/service-records.ts';
 import { encode, HEADER_SIZE } from '../../environments/sim/os/tcp-segment.ts';
 import { serviceArrows } from '../cause/services/arrows.ts';
 import { exchangesOf } from '../cause/services/exchanges.ts';
 import type { TracedMessage } from '../cause/trace.ts';
+import { shownWrites } from './replayed-steps.ts';
 import { streamPieces } from './stream-pieces.ts';
 import { contentsText } from './words.ts';
 
@@ -47,6 +48,11 @@ function exchanged(texts: readonly string[]): readonly string[] {
   return exchangesOf(records).map(({ text }) => text);
 }
 
+function written(texts: readonly string[]): unknown {
+  const events = texts.map((text) => ({ host: 'n1', writes: [{ file: 'log', bytes: Buffer.from(text) }] }));
+  return [...shownWrites(events).values()].map((bytes) => bytes && contentIn(bytes));
+}
+
 const chunk = (text: string): string => `${text.length.toString(16)}\r\n${text}\r\n`;
 const CHUNKED = 'HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n';
 
@@ -63,11 +69,21 @@ test.each([`key ${SECRET} end`, `key ${TOKEN} end`, '{"password":"QWZ XJV","a":1
         listed([CHUNKED + parts.map(chunk).join('')]),
         drawn(parts),
         exchanged(parts),
+        written(parts),
       ];
       expect(JSON.stringify(shown), parts.join('|')).not.toMatch(/[QWZXJV]/);
     }
   },
 );
+
+test('a line that is too long is not cut within a secret', () => {
+  const whole = `${'.'.repeat(300)}${SECRET}${'.'.repeat(300)}`;
+  for (let length = 290; length < whole.length; length++) {
+    const at = cutBesideSecrets(whole.slice(0, length));
+    expect(at).toBeGreaterThan(100);
+    expect(hideSecrets(whole.slice(0, at)) + hideSecrets(whole.slice(at))).toBe(hideSecrets(whole));
+  }
+});
 
 test('all other pieces are shown, without headers and the sizes of chunks', () => {
   expect(listed(['set a', `auth ${SECRET}`, 'get a'])).toEqual(['set a', 'auth {{secret.KEY}}', 'get a']);

@@ -28,3 +28,12 @@ test('only what the system has said is hidden in an event', () => {
     error: 'answered 409: {{secret.ANSWERED}}',
   });
 });
+
+test('a number that a client returns is hidden, unless the run has written it', () => {
+  addSecret('PIN', '73910482');
+  const events = new HiddenEvents([]);
+  const read = { index: 0, time: 0, process: 0, type: 'ok', f: 'read', value: [1, 73910482] } as Op;
+  expect(events.hide(read).value).toEqual([1, '{{secret.PIN}}']);
+  events.note({ ...read, type: 'invoke' } as Op);
+  expect(events.hide(read)).toBe(read);
+});

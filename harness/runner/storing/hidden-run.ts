@@ -36,9 +36,9 @@ export class HiddenEvents {
   }
 
   #noteTexts(value: Json | undefined): void {
-    if (typeof value === 'string' && hideSecrets(value) !== value && hideReversibly(value) === value)
-      this.#own.add(value);
     if (typeof value === 'object' && value !== null) for (const one of Object.values(value)) this.#noteTexts(one);
+    const text = ['string', 'number', 'bigint'].includes(typeof value) ? String(value) : '';
+    if (text !== '' && hideSecrets(text) !== text && hideReversibly(text) === text) this.#own.add(text);
   }
 
   hide(op: Op): Op {
@@ -51,7 +51,7 @@ export class HiddenEvents {
 
   #valueOf({ process, type, value }: Op): Json {
     // Reproductions are made from stored invocations. Other outcomes than `ok` repeat the invocation.
-    if (process !== 'nemesis') return type === 'ok' ? hideSecretsIn(value, this.#own) : hideReversibly(value);
+    if (process !== 'nemesis') return type === 'ok' ? hideSecretsIn({ value }, this.#own).value : hideReversibly(value);
     const hidden = hideSecretsIn(value, this.#own);
     if (hidden === value || typeof value !== 'object' || value === null || Array.isArray(value)) return hidden;
     return { ...Object(hidden), ...Object.fromEntries(Object.entries(value).filter(([name]) => OWN_FIELDS.has(name))) };

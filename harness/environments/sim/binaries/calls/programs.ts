@@ -1,6 +1,7 @@
 /** Loads programs and scripts: for `execve`, and for the start of a command, which also gets its standard streams. */
 import { basename, dirname } from 'node:path';
 import { StringDecoder } from 'node:string_decoder';
+import { cutBesideSecrets } from '../../../../core/contents.ts';
 import { type Answer, type Call, type CallTable, withPaths } from '../call.ts';
 import { type Elf, elfOf, firstStack } from '../elf.ts';
 import { PROGRAMS } from '../host-paths.ts';
@@ -42,7 +43,10 @@ class Output extends OpenObject {
 
   override sent(bytes: Buffer): void {
     const lines = (this.#rest + this.#decoder.write(bytes)).split(/\r?\n/);
-    this.#rest = (lines.at(-1)?.length ?? 0) < MAX_LINE ? (lines.pop() ?? '') : '';
+    const last = lines.pop() ?? '';
+    const cut = last.length < MAX_LINE ? 0 : cutBesideSecrets(last);
+    if (cut > 0) lines.push(last.slice(0, cut));
+    this.#rest = last.slice(cut);
     for (const line of lines) this.#print(line);
   }
 
