@@ -96,7 +96,7 @@ const afterCall = (program: string) => ['sh', '-c', `node ${sandbox.path('call.m
 describe.each([
   [
     'a Maelstrom node',
-    '--env local',
+    'local',
     () => ({
       protocol: 'maelstrom',
       workloads: ['echo'],
@@ -105,17 +105,19 @@ describe.each([
   ],
   [
     'a program in lockstep',
-    '--env sim',
+    'sim',
     () => ({
       nodes: [1, 1],
       workloads: ['rw-register'],
-      lockstep: { command: afterCall(`python3 ${join(root, 'harness/testing/lockstep-node.py')}`) },
+      lockstep: { command: afterCall(`env FLAW=none python3 ${join(root, 'harness/testing/lockstep-node.py')}`) },
     }),
   ],
 ])('%s', (_, env, fields) => {
   const line = (): string => {
     sandbox.write('piped.json', JSON.stringify({ name: 'piped', ...fields() }));
-    return `test --target ./piped.json ${env} --nodes 1 --nemesis none --time-limit 1 --rate 20 --seed 1`;
+    // After a typed `--env local`, the whole command runs in namespaces.
+    sandbox.write('env.json', JSON.stringify({ env }));
+    return `test --target ./piped.json --config env.json --nodes 1 --nemesis none --time-limit 1 --rate 20 --seed 1`;
   };
 
   test('reaches only its own loopback device', async ({ skip }) => {
