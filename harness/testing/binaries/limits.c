@@ -12,6 +12,7 @@
 #include <sys/mman.h>
 #include <sys/random.h>
 #include <sys/syscall.h>
+#include <sys/uio.h>
 #include <time.h>
 #include <unistd.h>
 #include <x86intrin.h>
@@ -122,6 +123,14 @@ static void move_sectors(void) {
   for (long (*one)[2] = cases; one < cases + sizeof cases / sizeof *cases; one++) {
     long written = pwrite(fd, bytes, (*one)[0], (*one)[1]);
     printf("%ld %ld\n", written, pread(fd, bytes, (*one)[0], (*one)[1]));
+  }
+  struct iovec buffers[][2] = {{{bytes + 512, 512}, {bytes, 512}},
+                               {{bytes + 16, 512}},
+                               {{bytes, 512}, {bytes + 8, 512}},
+                               {{bytes, 256}, {bytes + 512, 256}}};
+  for (size_t i = 0; i < sizeof buffers / sizeof *buffers; i++) {
+    long written = pwritev(fd, buffers[i], 2, 0);
+    printf("%ld %ld\n", written, preadv(fd, buffers[i], 2, 0));
   }
 }
 

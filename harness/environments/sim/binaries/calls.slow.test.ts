@@ -156,9 +156,10 @@ describe.skipIf(binariesObstacle())('a node with unchanged programs', () => {
     expect([lines, ends[0], ends[2]]).toEqual([['1 1', '1 1'], 'exit code 0', end]);
   });
 
-  it('moves only whole sectors with O_DIRECT', async () => {
+  it('moves only whole sectors with O_DIRECT, and only with aligned buffers', async () => {
     const { lines } = await runAlone([[limits, 'direct']]);
-    expect(lines).toEqual(['1024 1024', '512 512', '-1 -1', '-1 -1', '0 0', '-1 0']);
+    expect(lines.slice(0, 6)).toEqual(['1024 1024', '512 512', '-1 -1', '-1 -1', '0 0', '-1 0']);
+    expect(lines.slice(6)).toEqual(['1024 1024', '-1 -1', '-1 -1', '-1 -1']);
   });
 
   it('syncs only the pages of an msync, or of a write with O_DSYNC', async () => {

@@ -8,14 +8,14 @@ static sigjmp_buf before_fault;
 
 static void on_fault(int number) { siglongjmp(before_fault, number); }
 
-static const char *try_store(volatile char *address) {
+static const char *try_access(volatile char *address, int stores) {
   signal(SIGSEGV, on_fault);
   signal(SIGBUS, on_fault);
   const char *result;
   switch (sigsetjmp(before_fault, 1)) {
   case 0:
-    *address = '!';
-    result = "stored";
+    if (stores) *address = '!';
+    result = stores ? "stored" : *address ? "loaded" : "loaded zero";
     break;
   case SIGBUS: result = "SIGBUS"; break;
   default: result = "SIGSEGV";
@@ -24,6 +24,9 @@ static const char *try_store(volatile char *address) {
   signal(SIGBUS, SIG_DFL);
   return result;
 }
+
+static const char *try_store(char *address) { return try_access(address, 1); }
+static const char *try_load(char *address) { return try_access(address, 0); }
 
 static char *map(int fd, int pages, int flags) { return (char *)MUST(mmap(NULL, pages * PAGE, RW, flags, fd, 0)); }
 
@@ -63,6 +66,46 @@ static void changing_size(void) {
   strcpy(memory + 63 * PAGE, "far");
   SHOW_TEXT(pread(fd, text, 4, 63 * PAGE));
   SHOW_STRING((char *)MUST(mmap(NULL, PAGE, PROT_READ, MAP_SHARED, fd, 63 * PAGE)));
+}
+
+static void behind_end_of(int fd, int protection, int flags) {
+  MUST(ftruncate(fd, 1));
+  char *memory = (char *)MUST(mmap(NULL, 3 * PAGE, protection, flags, fd, 0));
+  MUST(madvise(memory, 3 * PAGE, MADV_DONTFORK));
+  SHOW_STRING(try_load(memory + PAGE - 1));
+  SHOW_STRING(try_load(memory + PAGE));
+  SHOW_STRING(try_store(memory + PAGE));
+  SHOW(write(file_with("copy", ""), memory + PAGE, 1));
+  show_end(CHILD(MUST(pwrite(fd, "grown", 5, PAGE))));
+  SHOW(write(file_with("copy", ""), memory + PAGE, 1));
+  SHOW_STRING(try_load(memory + PAGE));
+  SHOW_STRING(try_store(memory + PAGE));
+  SHOW_STRING(try_load(memory + 2 * PAGE));
+  memory = (char *)MUST(mremap(memory, 3 * PAGE, 64 * PAGE, MREMAP_MAYMOVE));
+  SHOW_STRING(try_load(memory + PAGE));
+  SHOW_STRING(try_load(memory + 63 * PAGE));
+  SHOW(mprotect(memory, 64 * PAGE, RW));
+  SHOW_STRING(try_load(memory + 2 * PAGE));
+  SHOW_STRING(try_store(memory + PAGE));
+  show_end(CHILD(MUST(ftruncate(fd, PAGE))));
+  SHOW_STRING(try_load(memory + PAGE));
+  SHOW(ftruncate(fd, 0));
+  SHOW_STRING(try_load(memory));
+  SHOW(munmap(memory, 64 * PAGE));
+}
+
+static void behind_the_end(void) {
+  int fd = file_with("end", "");
+  behind_end_of(fd, RW, MAP_SHARED);
+  behind_end_of(fd, RW, MAP_PRIVATE);
+  behind_end_of(fd, PROT_READ, MAP_SHARED);
+  behind_end_of(fd, PROT_NONE, MAP_SHARED);
+  behind_end_of(MUST(memfd_create("end", 0)), RW, MAP_SHARED);
+  volatile char *memory = map(fd, 3, MAP_SHARED);
+  show_end(CHILD(_exit(*memory)));
+  SHOW(mmap((char *)memory + PAGE, PAGE, RW, MAP_PRIVATE | MAP_ANONYMOUS | MAP_FIXED, -1, 0) == memory + PAGE);
+  SHOW_STRING(try_store((char *)memory + PAGE));
+  SHOW_STRING(try_load((char *)memory + 2 * PAGE));
 }
 
 static void parts(void) {
@@ -160,6 +203,7 @@ static void listed(void) {
 int main(void) {
   RUN(shared_and_private);
   RUN(changing_size);
+  RUN(behind_the_end);
   RUN(parts);
   RUN(refusals);
   RUN(without_disk);

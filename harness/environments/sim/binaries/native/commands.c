@@ -64,7 +64,11 @@ static long change_object(const struct message *command) {
   case DO_COUNT: tell(NOTE_REPLY, VALUES(object->references), nullptr, 0); break;
   case DO_DROP: release(object); break;
   case DO_FEED: feed(object, node->payload, command->size); break;
-  case DO_FETCH: reply(node->chunk, read_file(object, values[2], values[1])); break;
+  case DO_FETCH:
+    /* The file may be /proc/self/maps. */
+    if (!object->slot) lift_ends_of_files();
+    reply(node->chunk, read_file(object, values[2], values[1]));
+    break;
   case DO_TIMEOUTS: memcpy(object->timeouts_ns, values + 1, sizeof object->timeouts_ns); break;
   case DO_JOIN:
     object->peer = node->objects + values[1];

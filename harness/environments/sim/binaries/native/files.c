@@ -18,10 +18,15 @@ long read_file(struct object *file, long size, long position) {
   return size;
 }
 
+static void set_size(long slot, long size) {
+  node->resizes += ROUND_UP(size, PAGE) != ROUND_UP(node->sizes[slot], PAGE);
+  node->sizes[slot] = size;
+}
+
 void store(long slot, long position, const char *bytes, long size) {
   if (REAL(pwrite64, STORE_FD, bytes, size, slot * SLOT_SIZE + position) != size)
     give_up("has more data than fits into the memory of this machine", 0);
-  node->sizes[slot] = MAX(node->sizes[slot], position + size);
+  set_size(slot, MAX(node->sizes[slot], position + size));
 }
 
 long write_file(struct object *file, long size, long position) {
@@ -41,7 +46,7 @@ long write_file(struct object *file, long size, long position) {
 void resize(long slot, long size) {
   long kept = MIN(size, node->sizes[slot]);
   REAL(fallocate, STORE_FD, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, slot * SLOT_SIZE + kept, SLOT_SIZE - kept);
-  node->sizes[slot] = size;
+  set_size(slot, size);
 }
 
 /* Syncs whole pages. The one before the file stands for its inode, and no file for all. DO_SYNCED comes with the id. */

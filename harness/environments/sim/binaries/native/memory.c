@@ -50,7 +50,7 @@ long map(long address, long size, int protection, int flags, struct object *file
   if (start < 0) return start;
   long end = start + ROUND_UP(size, PAGE);
   if (is_fixed) remove_mappings(start, end);
-  if (file && file->slot) add_mapping((struct mapping){start, end, offset, protection, flags & MAP_SHARED, file});
+  if (file && file->slot) add_mapping((struct mapping){start, end, offset, protection, flags & MAP_SHARED, file, 0});
   return start;
 }
 
@@ -100,6 +100,7 @@ long sys_mremap(long address, long size, long new_size, int flags, long wanted) 
   if (flags & ~(MREMAP_MAYMOVE | MREMAP_FIXED)) return gap("with the flags %", flags, EINVAL);
   spare_range(address, size);
   if (flags & MREMAP_FIXED) spare_range(wanted, new_size);
+  if (mapping_at(address)) lift_ends_of_files();
   long start = is_outside(address, size) ? -EFAULT : remap(address, size, new_size, flags, wanted);
   if (start < 0) return start;
   const struct mapping *found = mapping_at(address);

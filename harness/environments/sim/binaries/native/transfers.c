@@ -42,12 +42,18 @@ static bool copy_parts(const struct transfer *transfer, long size, bool to_chunk
   return true;
 }
 
-/* O_DIRECT moves whole sectors, as on ext4 and XFS. Which addresses a buffer may have depends on the device. */
+/*
+ * O_DIRECT moves whole sectors, as on ext4 and XFS. Each buffer must be aligned to a sector, too, which is the default
+ * of Linux for a device (queue/dma_alignment).
+ */
 static bool is_unaligned(const struct transfer *transfer, const struct object *file, long size, bool writes) {
   if (!(file->flags & O_DIRECT) || !(file->state & IS_ON_DISK) || size <= 0) return false;
   long start = transfer->position < 0 ? file->offset : transfer->position, end = node->sizes[file->slot];
   if (writes && file->flags & O_APPEND) start = end;
-  return (start | size) % SECTOR_SIZE && (writes ? file->state & WRITES_HERE : file->state & READS_HERE && start < end);
+  size_t bits = start;
+  for (const struct iovec *part = transfer->parts; part < transfer->parts + transfer->count; part++)
+    if (part->iov_len) bits |= (size_t)part->iov_base | part->iov_len;
+  return bits % SECTOR_SIZE && (writes ? file->state & WRITES_HERE : file->state & READS_HERE && start < end);
 }
 
 static long position_of(const struct transfer *transfer) {
