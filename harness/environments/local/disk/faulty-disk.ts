@@ -6,8 +6,10 @@
 import type { FileSystem } from '../../../../targets/target.ts';
 import type { Random } from '../../../core/random.ts';
 import { type CrashKind, type CrashLoss, DiskWithFaults } from '../../disk-faults.ts';
+import type { ByteRange } from '../../sim/os/file-data.ts';
 import type { LogFiles } from '../../sim/os/log-files.ts';
 import { DiskFiles, FileError } from './files.ts';
+import { SyncRanges } from './sync-range.ts';
 import { DiskWatch } from './watch.ts';
 
 /** A signal stops the other threads of a process only when the one that got it has run. */
@@ -15,6 +17,7 @@ const STOP_MS = 100;
 
 export class FaultyDisk extends DiskWithFaults {
   readonly watch = new DiskWatch();
+  readonly syncRanges = new SyncRanges();
   readonly files: DiskFiles;
   readonly fileSystem: FileSystem | undefined;
   /** Called when a process offers the descriptor that gets its calls of `sync` and `syncfs`. */
@@ -33,8 +36,8 @@ export class FaultyDisk extends DiskWithFaults {
   }
 
   /** Syncs a file or a directory. */
-  async sync(inode: number, { onlyData = false } = {}): Promise<void> {
-    const file = this.files.beginSync(inode, { onlyData });
+  async sync(inode: number, range?: ByteRange): Promise<void> {
+    const file = this.files.beginSync(inode, range);
     const delayMs = this.#isOff ? 0 : this.takeDelayMs();
     if (delayMs > 0) await this.#wait((resume) => setTimeout(resume, delayMs));
     while (this.#holdsSyncs) await this.#held();
@@ -46,8 +49,8 @@ export class FaultyDisk extends DiskWithFaults {
   }
 
   /** Ends a write with O_DSYNC or O_SYNC. Most kernels also send a sync, which meets the other faults. */
-  async writeThrough(inode: number): Promise<void> {
-    const file = this.files.beginSync(inode, { onlyData: true });
+  async writeThrough(inode: number, pages: ByteRange): Promise<void> {
+    const file = this.files.beginSync(inode, pages);
     while (this.#holdsSyncs) await this.#held();
     file.makeDurable(file.lastWrite);
   }

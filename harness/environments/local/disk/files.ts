@@ -9,7 +9,7 @@ import type { FileSystem } from '../../../../targets/target.ts';
 import type { Random } from '../../../core/random.ts';
 import type { CrashKind, CrashLoss, SyncedFile } from '../../disk-faults.ts';
 import type { FileChange, FileEntry, FilePermissions } from '../../sim/os/file-changes.ts';
-import { ALL_DATA } from '../../sim/os/file-data.ts';
+import type { ByteRange } from '../../sim/os/file-data.ts';
 import { HostFiles } from '../../sim/os/file-system.ts';
 import type { LogFiles } from '../../sim/os/log-files.ts';
 import { SparseBuffer } from '../../sim/sparse-buffer.ts';
@@ -216,10 +216,10 @@ export class DiskFiles {
     this.#host.closed(number);
   }
 
-  /** Begins a sync of what was written until now. */
-  beginSync(number: number, { onlyData = false } = {}): SyncedFile {
+  /** Begins a sync of what was written until now. Without a range, it includes the attributes. */
+  beginSync(number: number, range?: ByteRange): SyncedFile {
     this.find(number);
-    return this.#host.file(number, onlyData ? ALL_DATA : undefined);
+    return this.#host.file(number, range);
   }
 
   get unsynced(): HostFiles['unsynced'] {

@@ -131,11 +131,14 @@ const OPERATIONS: { readonly [operation: number]: Operation } = {
     return files.find(inode).content.copy(position, position + u32(body, 16));
   },
   // WRITE
-  16(disk, { inode, body }) {
-    const size = u32(body, 16);
-    disk.use((all) => all.write(inode, u64(body, 8), body.subarray(40, 40 + size)));
+  16(disk, { inode, thread, body }) {
+    const [start, size] = [u64(body, 8), u32(body, 16)];
+    disk.use((all) => all.write(inode, start, body.subarray(40, 40 + size)));
     const reply = new Struct(8).u32(size).bytes;
-    return (u32(body, 32) & files.O_DSYNC) === 0 ? reply : disk.writeThrough(inode).then(() => reply);
+    if ((u32(body, 32) & files.O_DSYNC) === 0) return reply;
+    return disk
+      .writeThrough(inode, disk.syncRanges.wroteThrough(thread, { start, end: start + size }))
+      .then(() => reply);
   },
   // STATFS
   17: ({ isFull }) => statistics(isFull),
@@ -152,8 +155,11 @@ const OPERATIONS: { readonly [operation: number]: Operation } = {
     return EMPTY;
   },
   // FSYNC and FSYNCDIR
-  20: (disk, { inode, body }) =>
-    disk.sync(inode, { onlyData: (u32(body, 8) & FUSE_FSYNC_FDATASYNC) !== 0 }).then(() => EMPTY),
+  async 20(disk, request) {
+    const onlyData = (u32(request.body, 8) & FUSE_FSYNC_FDATASYNC) !== 0;
+    await disk.sync(request.inode, await disk.syncRanges.of(request, { onlyData }));
+    return EMPTY;
+  },
   30: (disk, { inode }) => disk.sync(inode).then(() => EMPTY),
   [INIT]: (_, { body }) => greeting(body),
   // READDIR

@@ -29,6 +29,17 @@ print(eval(sys.argv[2]), ctypes.get_errno(), flush=True)
 if sys.argv[1] == 'mapped':
     os.kill(os.getpid(), signal.SIGKILL)`;
 
+/** Writes `a`, `b` and `c` into three pages without a sync, and maps the last two. */
+const PAGES = `import ctypes, mmap, os, sys
+RWF_DSYNC = 2
+file = os.open('pages', os.O_RDWR | os.O_CREAT | os.O_TRUNC)
+os.ftruncate(file, 3 * 4096)
+os.fsync(file)
+for page in range(3): os.pwrite(file, b'abc'[page:page + 1], page * 4096)
+mapped = mmap.mmap(file, 2 * 4096, offset=4096)
+opened = lambda flags: os.open('pages', os.O_RDWR | flags)
+exec(sys.argv[1])`;
+
 describe.skipIf(reason !== undefined || !hasPrograms)('calls that FUSE does not pass on', () => {
   beforeAll(build, 300_000);
 
@@ -57,6 +68,26 @@ describe.skipIf(reason !== undefined || !hasPrograms)('calls that FUSE does not 
       expect(await run('sh', '-c', 'ls /proc/$$/fd; env')).not.toMatch(/^\d\d$|HARNESS_VARIABLES/m);
       await disk.failSync('n1', 1);
       await expect(run('sync', '-f', '.')).rejects.toThrow('Input/output error');
+    }));
+
+  test('msync and a write with O_DSYNC or O_SYNC store only their own pages', () =>
+    withNode({ environment: local, command: ['sh', '-c', 'echo ready; exec sleep 1000'] }, async (cluster) => {
+      const calls = [
+        ['mapped.flush(0, 1)', 'b'],
+        ['mapped[4097] = ord("X"); mapped.flush(4096, 4096)', 'cX'],
+        ['mapped.flush()', 'bc'],
+        ['os.pwrite(opened(os.O_DSYNC), b"X", 4097)', 'bX'],
+        ['mapped[2] = ord("Y"); os.pwrite(opened(os.O_SYNC), b"X", 4097)', 'bXY'],
+        ['ctypes.CDLL(None).pwritev2(file, (ctypes.c_char_p * 2)(b"X", 1), 1, ctypes.c_long(1), RWF_DSYNC)', 'aX'],
+        ['os.write(opened(os.O_DSYNC | os.O_APPEND), bytes(3 << 20) + b"X")', 'X'],
+        ['os.pwrite(opened(os.O_DSYNC), b"X", 4097); os.fdatasync(file)', 'abXc'],
+        ['mapped.flush(0, 1); os.fsync(file)', 'abc'],
+      ] as const;
+      for (const [call, kept] of calls) {
+        await cluster.run?.('n1', ['python3', '-ISc', PAGES, call]);
+        await faultsOf(cluster, 'disk').loseUnsynced('n1');
+        expect([call, await cluster.run?.('n1', ['sh', '-c', 'tr -cd a-zA-Z <pages'])]).toEqual([call, kept]);
+      }
     }));
 
   test.each([
