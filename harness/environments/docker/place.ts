@@ -11,8 +11,7 @@ import { OF_THE_READER } from '../log-path.ts';
 import { userFileClosure } from '../real/closure.ts';
 import type { RunEntry } from '../real/leftovers.ts';
 import { AbsentEntry, type LogSource } from '../real/log-copies.ts';
-import { MachineClock } from '../real/machine.ts';
-import { NewProgramWatch } from '../real/new-programs.ts';
+import { nodeClock } from '../real/machine.ts';
 import { PROGRAM_PORT } from '../real/programs.ts';
 import { parseTcpTable } from '../real/reach.ts';
 import type { DeploymentBase, MachineSetup } from '../real/site.ts';
@@ -108,9 +107,7 @@ export function machineSetupOf(deployment: ContainerDeployment, id: NodeId): Mac
   return {
     id,
     runClock: base.clock,
-    clock: clocks.ok
-      ? new MachineClock(clocks.methodFor(holder), '', new NewProgramWatch(id, base.request.onPartFailure))
-      : undefined,
+    clock: clocks.ok ? nodeClock(clocks.methodFor(holder), '', id, base) : undefined,
     disk,
     log: (line) => base.request.log(id, line),
     logSource: logSourceOf(deployment, id),

@@ -253,6 +253,7 @@ print(before <= float(os.read(back, 99)) <= time.monotonic())`;
         },
       },
       '',
+      { onMissed: (why) => expect.unreachable(why) },
     );
     function forkBefore(instant: () => bigint): bigint {
       parent.stdin.write('x');
@@ -267,6 +268,35 @@ print(before <= float(os.read(back, 99)) <= time.monotonic())`;
     clock.include(withDescendants([pid]));
     parent.stdin.write('x');
     expect(String(await once(parent.stdout, 'data'))).toMatch(/^True/);
+  },
+);
+
+test.skipIf(methods[0]?.missing !== undefined || !canExecute('python3'))(
+  'CLOCK_BOOTTIME and CLOCK_MONOTONIC_RAW drift with the monotonic clock and never go backward, and CLOCK_TAI jumps',
+  async () => {
+    // It reads both clocks until its input ends. A gap is the largest of several, because a late reading only shrinks it.
+    const reader = `import select, time
+def gaps():
+    pairs = [(time.CLOCK_BOOTTIME, time.CLOCK_MONOTONIC), (time.CLOCK_MONOTONIC_RAW, time.CLOCK_MONOTONIC), (time.CLOCK_TAI, time.CLOCK_REALTIME)]
+    return [max(time.clock_gettime(one) - time.clock_gettime(other) for _ in range(20)) for one, other in pairs]
+first, last, backward = gaps(), {time.CLOCK_BOOTTIME: 0, time.CLOCK_MONOTONIC_RAW: 0}, 0
+print(flush=True)
+while not select.select([0], [], [], 0)[0]:
+    for clock in [*last] * 100:
+        now = time.clock_gettime_ns(clock)
+        backward += now < last[clock]
+        last[clock] = now
+print(backward, [abs(now - then) < 0.1 for now, then in zip(gaps(), first)])`;
+    const asked = spawn('python3', ['-ISc', reader], { stdio: ['pipe', 'pipe', 'inherit'] });
+    onTestFinished(() => void asked.kill('SIGKILL'));
+    await once(asked.stdout, 'data');
+    const control = vdso.control(asked.pid ?? 0, '');
+    onTestFinished(() => control.close());
+    control.bump(HOUR_MS);
+    for (let i = 0; i < 2_000; i++) control.driftMonotonic(i % 2 === 0 ? 900_000 : -900_000);
+    await sleep(700);
+    asked.stdin.end();
+    expect(String(await once(asked.stdout, 'data'))).toBe('0 [True, True, True]\n');
   },
 );
 

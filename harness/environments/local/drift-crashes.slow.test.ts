@@ -20,9 +20,9 @@ class Handler(http.server.BaseHTTPRequestHandler):
         values[self.path] = self.rfile.read(int(self.headers['content-length']))
         self.do_GET()
 def lead():
-    return max(time.monotonic() - time.clock_gettime(time.CLOCK_BOOTTIME) for _ in range(5))
+    return max(time.monotonic() - float(open('/proc/uptime').read().split()[0]) for _ in range(5))
 def watch():
-    while abs(lead() - first) < 0.02:
+    while abs(lead() - first) < 0.04:
         time.sleep(0.01)
     ${act}
 first = lead()

@@ -1,5 +1,9 @@
 /** Clock faults of a real service: they mean what conformance/clocks.ts says, or the report names their limits. */
-import { beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
+import { spawnSync } from 'node:child_process';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import type { PartFailure } from '../../core/own-parts.ts';
 import { randomOf } from '../../core/random.ts';
 import { build } from '../../testing/built.ts';
@@ -9,6 +13,19 @@ import { vdsoObstacle } from './clock.ts';
 import { local } from './index.ts';
 
 beforeAll(build, 300_000);
+const folder = mkdtempSync(join(tmpdir(), 'clocks-'));
+afterAll(() => rmSync(folder, { recursive: true }));
+
+/** A 32-bit program, which needs no library. It prints `ran`, and waits for the end of its descriptor 3. */
+const OLD_SOURCE = `.globl _start
+_start: mov $4, %eax; mov $1, %ebx; mov $text, %ecx; mov $4, %edx; int $0x80
+  mov $3, %eax; mov $3, %ebx; mov %esp, %ecx; int $0x80
+  mov $1, %eax; xor %ebx, %ebx; int $0x80
+text: .ascii "ran\\n"
+`;
+const OLD_PROGRAM = join(folder, 'old');
+spawnSync('cc', ['-m32', '-nostdlib', '-static', '-xassembler', '-o', OLD_PROGRAM, '-'], { input: OLD_SOURCE });
+const runsOldPrograms = spawnSync(OLD_PROGRAM).status === 0;
 
 /** Prints how far its monotonic clock is ahead of the uptime of the kernel, in milliseconds. */
 const PRINTING = `
@@ -43,7 +60,7 @@ test.skipIf(reasonToSkip('local', await vdsoObstacle()) !== undefined)(
       await clock.reset('n1');
       await until((all) => all.length > 20 && all.slice(-20).every((ms) => ms < trueMs + 30));
       expect(cluster.report()).toMatchObject({
-        notReached: [expect.stringContaining('the kernel'), expect.stringContaining('CLOCK_BOOTTIME')],
+        notReached: [expect.stringContaining('the kernel')],
       });
     } finally {
       await cluster.stop();
@@ -149,6 +166,47 @@ time.sleep(1000)`;
     await run();
     await vi.waitUntil(() => cluster.report().crashes.length > 0, 30_000);
     expect(gaps).toMatchObject([{ gap: 'passed' }]);
+  });
+
+  describe.runIf(runsOldPrograms).each([
+    ['in the same process', (program: string) => `exec ${program}`],
+    ['in a child', (program: string) => `${program} & :`],
+  ])('%s', (_name, script) => {
+    test.each(['before', 'during'])(
+      'that starts %s a bump and cannot get it makes the fault ineffective',
+      async (when) => {
+        const { cluster, clock, run } = await deploy(script(OLD_PROGRAM));
+        if (when === 'before') await run();
+        await clock.bump('n1', 5_000);
+        if (when === 'during') await run();
+        const missed = await vi.waitUntil(() => cluster.takeIneffectiveFaults?.()[0], 30_000);
+        expect(missed).toMatch(/^A clock fault of n1 did not take effect: the clock of old .* no 64-bit program/);
+      },
+    );
+
+    test('does not matter between two faults, whatever it is', async () => {
+      const { cluster, clock, run } = await deploy(script(OLD_PROGRAM));
+      await clock.drift('n1', 1_000);
+      await clock.reset('n1');
+      await run();
+      await clock.reset('n1');
+      expect(cluster.takeIneffectiveFaults?.()).toEqual([]);
+    });
+  });
+
+  test.each([
+    ['a child', (program: string) => `${program} & :`],
+    ['a grandchild', (program: string) => `(${program}; :) & :`],
+  ])('in %s gets the present bump without a further fault, and loses it at the reset', async (_name, script) => {
+    const hours = `Math.round((Date.now() - ${Date.now()}) / 36e5)`;
+    const program = `${process.execPath} -e 'setInterval(() => console.log("ran", ${hours}, seen ||= ${hours} > 0), 20); var seen'`;
+    const { cluster, clock, run, logged } = await deploy(script(program));
+    await clock.bump('n1', 3_600_000);
+    await run();
+    await logged(/: ran 1 true/);
+    await clock.reset('n1');
+    await logged(/: ran 0 true/);
+    expect(cluster.takeIneffectiveFaults?.()).toEqual([]);
   });
 
   test('is no gap if it ran before the drift, or during a bump', async () => {

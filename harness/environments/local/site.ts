@@ -18,8 +18,7 @@ import { type Child, type ChildSetup, ForkedChild, type StartedChild } from '../
 import type { Fabric } from '../real/fabric.ts';
 import type { RunEntry } from '../real/leftovers.ts';
 import { AbsentEntry } from '../real/log-copies.ts';
-import { MachineClock } from '../real/machine.ts';
-import { NewProgramWatch } from '../real/new-programs.ts';
+import { nodeClock } from '../real/machine.ts';
 import type { NodeSetup } from '../real/node/messages.ts';
 import { MARK_VARIABLE, NodeProcesses } from '../real/processes.ts';
 import { nodeEntryPoint } from '../real/programs.ts';
@@ -74,9 +73,7 @@ export function machineSetupOf(deployment: LocalDeployment, id: NodeId): Machine
   return {
     id,
     runClock: deployment.clock,
-    clock: clockChoice.ok
-      ? new MachineClock(clockChoice.method, `${directory}-clock`, new NewProgramWatch(id, request.onPartFailure))
-      : undefined,
+    clock: clockChoice.ok ? nodeClock(clockChoice.method, `${directory}-clock`, id, deployment) : undefined,
     disk,
     log: (line) => request.log(id, line),
     logSource: {

@@ -27,6 +27,8 @@ export interface ClockControl {
   reset(): void;
   /** Applies the clock to the next process of the node. */
   attach(pid: number): void;
+  /** Gives another process the same wall clock, in one step. Throws if it cannot be set. */
+  copyFor(pid: number): ClockControl;
   /** Releases the process. Its clock keeps the last offset. */
   close(): void;
 }
@@ -53,8 +55,13 @@ export function driftTogether([first, ...others]: readonly ClockControl[], ppm: 
 export interface ClockMethod {
   /** Environment variables with which the process must be started. `file` is a file that only this clock uses. */
   environment(file: string): { readonly [name: string]: string };
-  /** Controls the clock of a process. The offset begins at 0. */
-  control(pid: number, file: string): ClockControl;
+  /**
+   * Controls the clock of a process. The offset begins at 0. Throws if that clock cannot be set, and calls `onLost` with
+   * such an error if it happens with a later program of the process.
+   */
+  control(pid: number, file: string, onLost?: (error: unknown) => void): ClockControl;
+  /** Whether a child of the process needs a control of its own. */
+  readonly isPerProcess?: true;
 }
 
 const STEP_MS = 10;
@@ -90,9 +97,15 @@ export class OffsetClock implements ClockControl {
   #timer: NodeJS.Timeout | undefined;
   #writtenNs: number | undefined;
 
-  constructor(openWriter: OpenWriter, pid: number) {
+  constructor(openWriter: OpenWriter, pid: number, like?: OffsetClock) {
     this.#openWriter = openWriter;
+    if (like !== undefined)
+      [this.#baseMs, this.#rate, this.#sinceMs, this.#strobe] = [like.#baseMs, like.#rate, like.#sinceMs, like.#strobe];
     this.attach(pid);
+  }
+
+  copyFor(pid: number): OffsetClock {
+    return new OffsetClock(this.#openWriter, pid, this);
   }
 
   bump(deltaMs: number): void {

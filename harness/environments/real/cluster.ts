@@ -270,13 +270,9 @@ const HARMLESS_LEAD_MS = 1_000;
 /** What the clock faults of a service did not reach. The timers of a program follow its clock, so it has no such limits. */
 function clockLimits(machines: readonly Machine[]): Pick<ClusterReport, 'notReached' | 'recoveryDoubts'> {
   if (!machines.some(({ clock }) => clock?.disturbed.wall)) return {};
-  const hasDrifted = machines.some(({ clock }) => clock?.disturbed.monotonic);
   const wasAhead = machines.some(({ clock }) => clock !== undefined && clock.disturbed.aheadMs >= HARMLESS_LEAD_MS);
   return {
-    notReached: [
-      'clock faults do not reach the kernel, which ends waits and timers by the true clock',
-      ...(hasDrifted ? ['CLOCK_BOOTTIME and CLOCK_MONOTONIC_RAW do not drift'] : []),
-    ],
+    notReached: ['clock faults do not reach the kernel, which ends waits and timers by the true clock'],
     ...(wasAhead && {
       recoveryDoubts: [
         'The clock faults may be to blame and not the system. The kernel keeps the true time, so a wait until a ' +

@@ -11,12 +11,13 @@ import type { NodeId } from '../../../targets/runtime.ts';
 import type { NodeStatus } from '../../../targets/target.ts';
 import { MissingHost } from '../../core/errors.ts';
 import type { CrashKind } from '../disk-faults.ts';
-import type { RunClock } from '../environment.ts';
+import type { DeployRequest, RunClock } from '../environment.ts';
 import { type AwaitedNode, settleAfterDamage } from '../launch/readiness.ts';
 import type { Child } from './child.ts';
 import { type ClockControl, type ClockMethod, driftTogether } from './clock-control.ts';
 import type { WatchedDisk } from './disk-events.ts';
-import type { NewProgramWatch } from './new-programs.ts';
+import { NewProgramWatch } from './new-programs.ts';
+import { allPids, parentOf } from './process-tree.ts';
 import type { ProcessControl } from './reach.ts';
 
 export interface Crash {
@@ -332,6 +333,15 @@ export function findMachine(machines: ReadonlyMap<NodeId, Machine>, id: NodeId):
   return machine;
 }
 
+/** While the wall clock is wrong, a new child gets it within this time. */
+const CHILD_POLL_MS = 50;
+
+interface ClockWatchers {
+  readonly newPrograms?: NewProgramWatch;
+  /** Gets the reason why a wrong clock has not reached one of the processes. */
+  onMissed(why: string): void;
+}
+
 /**
  * The clocks of one node's machine. They survive restarts: a new process gets the same wrong time. Processes are
  * modified only when there is an offset to apply. The monotonic clock of a program drifts in its runtime, not here.
@@ -340,23 +350,27 @@ export class MachineClock {
   readonly #method: ClockMethod;
   readonly #file: string;
   readonly #newPrograms: NewProgramWatch | undefined;
-  #controls: readonly ClockControl[] = [];
+  readonly #onMissed: (why: string) => void;
+  readonly #controls = new Map<number, ClockControl>();
+  #childPoll: NodeJS.Timeout | undefined;
+  /** All processes of this machine at the last look for children. */
+  #seen: ReadonlySet<number> = new Set();
   #pids: readonly number[] = [];
   #bumpMs = 0;
   #ppm = 0;
   /** The last change of the rate of the monotonic clock since the node started. */
   #lastRate: { readonly ppm: number; readonly atNs: bigint } | undefined;
   #hasBeenWrong = false;
-  #hasDrifted = false;
   #mostAheadMs = 0;
   #strobe: readonly [deltaMs: number, periodMs: number] | undefined;
   /** Offset accumulated by drift until the last change of rate, and the time of that change. */
   #driftedMs = 0;
   #sinceMs = 0;
 
-  constructor(method: ClockMethod, directory: string, newPrograms?: NewProgramWatch) {
+  constructor(method: ClockMethod, directory: string, { newPrograms, onMissed }: ClockWatchers) {
     this.#method = method;
     this.#newPrograms = newPrograms;
+    this.#onMissed = onMissed;
     this.#file = join(directory, 'clock');
   }
 
@@ -391,29 +405,27 @@ export class MachineClock {
   }
 
   #applyWallClock(pids: readonly number[]): void {
-    this.#closeControls();
     this.#pids = pids;
-    this.#keepDrift(this.#ppm);
-    const offsetMs = this.#bumpMs + this.#driftedMs;
-    if (offsetMs === 0 && this.#ppm === 0 && this.#strobe === undefined) return;
-    for (const control of this.#openControls()) {
-      if (offsetMs !== 0) control.bump(offsetMs);
-      if (this.#ppm !== 0) control.drift(this.#ppm);
-      if (this.#strobe !== undefined) control.strobe(...this.#strobe);
-    }
+    this.#releaseAllExcept(new Set(pids));
+    if (this.error() !== undefined) this.#openControls();
   }
 
   detach(): void {
     this.#newPrograms?.found([]);
     this.#newPrograms?.stop();
-    this.#closeControls();
-    this.#pids = [];
+    this.#endChildPoll();
+    this.#releaseAllExcept(new Set());
     this.#lastRate = undefined;
   }
 
-  #closeControls(): void {
-    for (const control of this.#controls) control.close();
-    this.#controls = [];
+  /** The id of a process that has ended may go to a stranger, so it is forgotten. */
+  #releaseAllExcept(kept: ReadonlySet<number>): void {
+    this.#pids = this.#pids.filter((pid) => kept.has(pid));
+    for (const [pid, control] of this.#controls) {
+      if (kept.has(pid)) continue;
+      control.close();
+      this.#controls.delete(pid);
+    }
   }
 
   /** Difference from true time; undefined if the clock is right. */
@@ -426,37 +438,39 @@ export class MachineClock {
   bump(deltaMs: number): void {
     this.#keepDrift(this.#ppm);
     this.#bumpMs += deltaMs;
-    for (const control of this.#openControls()) control.bump(deltaMs);
+    this.#change((control) => control.bump(deltaMs));
   }
 
   drift(ppm: number): void {
     this.#keepDrift(ppm);
-    for (const control of this.#openControls()) control.drift(ppm);
+    this.#change((control) => control.drift(ppm));
   }
 
   driftMonotonic(ppm: number): void {
     if (ppm === 0 && (this.#lastRate?.ppm ?? 0) === 0) return;
-    this.#hasDrifted = true;
     const atNs = driftTogether(this.#openControls(), ppm);
     this.#lastRate = { ppm, atNs };
     this.#newPrograms?.drifted(this.#pids, ppm, atNs);
   }
 
-  /** Which clocks have been wrong during the run, and how far the wall clock has been ahead. */
-  get disturbed(): { readonly wall: boolean; readonly monotonic: boolean; readonly aheadMs: number } {
-    return { wall: this.#hasBeenWrong, monotonic: this.#hasDrifted, aheadMs: this.#mostAheadMs };
+  /** Whether the wall clock has been wrong during the run, and how far it has been ahead. */
+  get disturbed(): { readonly wall: boolean; readonly aheadMs: number } {
+    return { wall: this.#hasBeenWrong, aheadMs: this.#mostAheadMs };
   }
 
   strobe(deltaMs: number, periodMs: number): void {
     this.#strobe = [deltaMs, periodMs];
-    for (const control of this.#openControls()) control.strobe(deltaMs, periodMs);
+    this.#change((control) => control.strobe(deltaMs, periodMs));
   }
 
   reset(): void {
     this.#keepDrift(0);
     [this.#bumpMs, this.#ppm, this.#strobe, this.#driftedMs] = [0, 0, undefined, 0];
     // Processes without a control have true time.
-    for (const control of this.#controls) control.reset();
+    for (const control of this.#controls.values()) control.reset();
+    // A fork of the last moment has a copy of the wrong clock.
+    if (this.#childPoll !== undefined) this.#reachChildren();
+    this.#endChildPoll();
   }
 
   #keepDrift(next: number): void {
@@ -472,23 +486,70 @@ export class MachineClock {
     this.#mostAheadMs = Math.max(this.#mostAheadMs, this.#bumpMs + this.#driftedMs + Math.max(0, strobeMs));
   }
 
-  #openControls(): readonly ClockControl[] {
-    this.#hasBeenWrong = true;
-    this.#noteLead();
-    if (this.#controls.length === 0) this.#controls = this.#pids.flatMap((pid, i) => this.#control(pid, i === 0));
-    return this.#controls;
+  /** A control that is opened afterwards begins with the changed clock. */
+  #change(act: (control: ClockControl) => void): void {
+    for (const control of this.#controls.values()) act(control);
+    this.#openControls();
   }
 
-  /** Only the first process of a node must have a clock that can be set. */
-  #control(pid: number, isRequired: boolean): readonly ClockControl[] {
+  #openControls(): readonly ClockControl[] {
+    this.#hasBeenWrong = true;
+    this.#keepDrift(this.#ppm);
+    for (const pid of this.#pids) this.#reach(pid);
+    if (this.#method.isPerProcess && this.#controls.size > 0 && this.error() !== undefined)
+      this.#childPoll ??= setInterval(() => this.#reachChildren(), CHILD_POLL_MS).unref();
+    return [...this.#controls.values()];
+  }
+
+  /** A fault hits all processes of its node, so each one that keeps the true time is reported. */
+  #reach(pid: number): void {
+    if (this.#controls.has(pid)) return;
+    const [other] = this.#controls.values();
     try {
-      return [this.#method.control(pid, this.#file)];
+      this.#controls.set(pid, other?.copyFor(pid) ?? this.#firstControl(pid));
     } catch (error) {
-      if (isRequired) throw error;
-      return [];
+      this.#missed(error);
     }
   }
+
+  #firstControl(pid: number): ClockControl {
+    const control = this.#method.control(pid, this.#file, (error) => this.#missed(error));
+    control.bump(this.#bumpMs + this.#driftedMs);
+    if (this.#ppm !== 0) control.drift(this.#ppm);
+    if (this.#strobe !== undefined) control.strobe(...this.#strobe);
+    return control;
+  }
+
+  #missed(error: unknown): void {
+    if (this.error() !== undefined) this.#onMissed(error instanceof Error ? error.message : String(error));
+  }
+
+  /** It leaves the monotonic clock alone, which would jump in a new program. See new-programs.ts. */
+  #reachChildren(): void {
+    const present = allPids();
+    for (const pid of present) if (!this.#seen.has(pid) && this.#controls.has(parentOf(pid) ?? 0)) this.#reach(pid);
+    this.#seen = present;
+    this.#releaseAllExcept(present);
+  }
+
+  #endChildPoll(): void {
+    clearInterval(this.#childPoll);
+    this.#childPoll = undefined;
+    this.#seen = new Set();
+  }
 }
+
+/** For a node whose processes are on this machine. */
+export const nodeClock = (
+  method: ClockMethod,
+  directory: string,
+  id: NodeId,
+  { request, ineffectiveFaults }: { readonly request: DeployRequest; readonly ineffectiveFaults: string[] },
+): MachineClock =>
+  new MachineClock(method, directory, {
+    newPrograms: new NewProgramWatch(id, request.onPartFailure),
+    onMissed: (why) => ineffectiveFaults.push(`A clock fault of ${id} did not take effect: ${why}.`),
+  });
 
 type ChangeableClock = Pick<MachineClock, 'bump' | 'drift' | 'strobe' | 'reset'>;
 

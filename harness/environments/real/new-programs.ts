@@ -3,7 +3,6 @@
  * true time, and the harness cannot change it in time. So the clock jumps, or differs between two processes of the node,
  * which no real machine allows.
  */
-import { readFileSync } from 'node:fs';
 import type { NodeId } from '../../../targets/runtime.ts';
 import type { OnPartFailure } from '../../core/own-parts.ts';
 import { printable } from '../../core/wording.ts';
@@ -16,6 +15,7 @@ import {
   ignoresChildren,
   isPlainFork,
   lastPid,
+  nameOf,
   parentOf,
   reapedBy,
 } from './process-tree.ts';
@@ -182,13 +182,5 @@ export class NewProgramWatch {
     for (const { effort } of this.#followed.values()) effort.close();
     this.#followed.clear();
     this.#layouts.clear();
-  }
-}
-
-function nameOf(pid: number): string {
-  try {
-    return readFileSync(`/proc/${pid}/comm`, 'utf8').trim();
-  } catch {
-    return `process ${pid}`;
   }
 }

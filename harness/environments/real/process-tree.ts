@@ -11,6 +11,14 @@ export const allPids = (): ReadonlySet<number> => new Set(readdirSync('/proc').m
 
 export const parentOf = (pid: number): number | undefined => numberAt(pid, PARENT);
 
+export function nameOf(pid: number): string {
+  try {
+    return readFileSync(`/proc/${pid}/comm`, 'utf8').trim();
+  } catch {
+    return `process ${pid}`;
+  }
+}
+
 /** A number that grows each time that the process has waited for the end of a child: the page faults of such children. */
 export const reapedBy = (pid: number): number | undefined => numberAt(pid, FAULTS_OF_CHILDREN);
 

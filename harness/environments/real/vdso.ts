@@ -2,50 +2,44 @@
  * Shifts the clocks of any process on x86-64 Linux by changing its own copy of the vDSO, the library through which
  * programs read the time. New functions are written to the unused end of the mapping, and each old function starts with
  * a jump to its replacement. The new functions add an offset to the time of the kernel: a number for the wall clock, and
- * a slope (monotonic-slope.ts) for the monotonic one. It needs no privilege beyond owning the process. It does not reach
+ * a slope (monotonic-slope.ts) for the monotonic ones. It needs no privilege beyond owning the process. It does not reach
  * programs that avoid the vDSO, nor the kernel, which measures timeouts and deadlines with the true clocks.
  */
 import { closeSync, openSync, readFileSync, readSync, writeSync } from 'node:fs';
 import { UserError } from '../../core/errors.ts';
+import { printable } from '../../core/wording.ts';
 import { followExecs } from './clock-after-exec.ts';
 import { type ClockMethod, type ClockWriter, type Instant, OffsetClock } from './clock-control.ts';
 import { decodeSlope, encodeSlope, nextSlope, SLOPE_BYTES, SLOPE_FIELDS } from './monotonic-slope.ts';
+import { nameOf } from './process-tree.ts';
 
 export const vdso: ClockMethod = {
   environment: () => ({}),
-  control: (pid) => new OffsetClock((of) => followExecs(of, () => openWriter(of)), pid),
+  control: (pid, _file, onLost = () => undefined) =>
+    new OffsetClock((of) => followExecs(of, () => openWriter(of), onLost), pid),
+  isPerProcess: true,
 };
 
-function openWriter(pid: number): ClockWriter | undefined {
-  const memory = openMemory(pid);
-  if (memory === undefined) return undefined;
+/** Also throws if the process has ended. */
+function openWriter(pid: number): ClockWriter {
+  let opened: number | undefined;
   try {
+    const memory = openSync(`/proc/${pid}/mem`, 'r+');
+    opened = memory;
     const at = patch(pid, memory);
-    if (at === undefined) {
-      closeSync(memory);
-      return undefined;
-    }
     return {
       write: (offsetNs) => writeOffset(memory, at + OFFSET, offsetNs),
       driftMonotonic: (ppm, instant = process.hrtime.bigint) => writeSlope(memory, at, ppm, instant),
       release: () => closeSync(memory),
     };
   } catch (error) {
-    closeSync(memory);
-    if (isGone(error)) return undefined;
-    throw error;
+    if (opened !== undefined) closeSync(opened);
+    throw error instanceof UserError ? error : refusal(pid, `its memory may not be written (${codeOf(error)})`);
   }
 }
 
-/** Returns undefined if the process has ended. */
-function openMemory(pid: number): number | undefined {
-  try {
-    return openSync(`/proc/${pid}/mem`, 'r+');
-  } catch (error) {
-    if (isGone(error)) return undefined;
-    throw new UserError(`the clock of process ${pid} cannot be set: its memory may not be written (${codeOf(error)})`);
-  }
-}
+const refusal = (pid: number, why: string): UserError =>
+  new UserError(`the clock of ${printable(nameOf(pid))} (process ${pid}) cannot be set: ${why}`);
 
 function writeOffset(memory: number, at: number, offsetNs: number): boolean {
   const bytes = Buffer.alloc(8);
@@ -95,16 +89,14 @@ const CODE = 128;
 const CACHE_LINE = 64;
 
 /**
- * Patches the vDSO and returns the address of the new part. Returns undefined if the process has ended. A process that
- * was patched before keeps its functions and its offset.
+ * Patches the vDSO and returns the address of the new part. A process that was patched before keeps its functions and
+ * its offset.
  */
-function patch(pid: number, memory: number): number | undefined {
+function patch(pid: number, memory: number): number {
   const refuse = (why: string): never => {
-    throw new UserError(`the clock of process ${pid} cannot be set: ${why}`);
+    throw refusal(pid, why);
   };
   const maps = readFileSync(`/proc/${pid}/maps`, 'latin1');
-  // The maps of a process are empty between its end and its removal.
-  if (maps === '') return undefined;
   const range = /^([0-9a-f]+)-([0-9a-f]+) .*\[vdso\]$/m.exec(maps);
   if (range === null) return refuse('it has no vDSO');
   const [base, end] = [Number.parseInt(range[1] ?? '', 16), Number.parseInt(range[2] ?? '', 16)];
@@ -164,12 +156,18 @@ const FUNCTIONS: readonly string[] = [
   '74 >monotonic', // je
   '83 ff 06', // cmp edi, 6: CLOCK_MONOTONIC_COARSE, which gets the precise time
   '74 >monotonic', // je
+  '83 ff 04', // cmp edi, 4: CLOCK_MONOTONIC_RAW
+  '74 >other_monotonic', // je
+  '83 ff 07', // cmp edi, 7: CLOCK_BOOTTIME
+  '74 >other_monotonic', // je
   'b8 e4 00 00 00', // mov eax, 228
   '0f 05', // syscall
   '85 c0', // test eax, eax
   '75 >clock_gettime_out', // jnz: an error
   '85 ff', // test edi, edi: CLOCK_REALTIME
   '74 >shift', // jz
+  '83 ff 0b', // cmp edi, 11: CLOCK_TAI
+  '74 >shift', // je
   '83 ff 05', // cmp edi, 5: CLOCK_REALTIME_COARSE
   '75 >clock_gettime_out', // jne: all other clocks stay as they are
   'shift:',
@@ -182,14 +180,55 @@ const FUNCTIONS: readonly string[] = [
   'c3', // ret
 
   'monotonic:',
-  '4c 8b 05 >>sequence', // mov r8, [sequence]
-  'bf 01 00 00 00', // mov edi, 1
+  'e8 >>error', // call
+  '4c 01 c8', // add rax, r9
+  'store:',
+  '31 d2', // xor edx, edx
+  'b9 00 ca 9a 3b', // mov ecx, 1000000000
+  '48 f7 f1', // div rcx
+  '48 89 06', // mov [rsi], rax
+  '48 89 56 08', // mov [rsi + 8], rdx
+  '31 c0', // xor eax, eax
+  'c3', // ret
+
+  // These get the error of CLOCK_MONOTONIC, which is read at another instant. A reading plus an earlier error is not
+  // below the clock at the start of the call, and one plus a later error is not above it at the end. The loop waits
+  // until one value is both, so that a slow clock never goes backward.
+  'other_monotonic:',
+  '53', // push rbx
+  '41 54', // push r12
+  '89 fb', // mov ebx, edi
+  '49 bc ff ff ff ff ff ff ff 7f', // mov r12, the largest number
+  'e8 >>error', // call
+  'again:',
+  '50', // push rax
+  '89 df', // mov edi, ebx
+  'e8 >>read', // call
+  '49 89 c2', // mov r10, rax
+  '58', // pop rax
+  '4c 01 d0', // add rax, r10
+  '4c 39 e0', // cmp rax, r12
+  '4c 0f 4c e0', // cmovl r12, rax
+  'e8 >>error', // call
+  '49 01 c2', // add r10, rax
+  '4d 39 e2', // cmp r10, r12
+  '7c >again', // jl
+  '4c 89 e0', // mov rax, r12
+  '41 5c', // pop r12
+  '5b', // pop rbx
+  'eb >store', // jmp
+
+  'read:', // Puts the true nanoseconds of the clock edi into rax.
   'b8 e4 00 00 00', // mov eax, 228
   '0f 05', // syscall
-  '85 c0', // test eax, eax
-  '75 >clock_gettime_out', // jnz
   '48 69 06 00 ca 9a 3b', // imul rax, [rsi], 1000000000
   '48 03 46 08', // add rax, [rsi + 8]
+  'c3', // ret
+
+  'error:', // Puts the true CLOCK_MONOTONIC into r9, and its error into rax.
+  '4c 8b 05 >>sequence', // mov r8, [sequence]
+  'bf 01 00 00 00', // mov edi, 1
+  'e8 >>read', // call
   '49 89 c1', // mov r9, rax
   '48 3b 05 >>untilNs', // cmp rax, [untilNs]
   '48 0f 4f 05 >>untilNs', // cmovg rax, [untilNs]
@@ -198,16 +237,9 @@ const FUNCTIONS: readonly string[] = [
   '48 0f ac d0 20', // shrd rax, rdx, 32
   '48 03 05 >>offsetNs', // add rax, [offsetNs]
   '4c 3b 05 >>sequence', // cmp r8, [sequence]
-  '75 >monotonic', // jne: the slope has changed meanwhile
+  '75 >error', // jne: the slope has changed meanwhile
   '41 f6 c0 01', // test r8b, 1
-  '75 >monotonic', // jnz: it is being changed
-  '4c 01 c8', // add rax, r9
-  '31 d2', // xor edx, edx
-  'b9 00 ca 9a 3b', // mov ecx, 1000000000
-  '48 f7 f1', // div rcx
-  '48 89 06', // mov [rsi], rax
-  '48 89 56 08', // mov [rsi + 8], rdx
-  '31 c0', // xor eax, eax
+  '75 >error', // jnz: it is being changed
   'c3', // ret
 
   'gettimeofday:', // (rdi: struct timeval *, rsi: struct timezone *)
@@ -265,7 +297,7 @@ const FUNCTION = 2;
 
 function parseVdso(image: Buffer): Vdso | { readonly refused: string } {
   if (image.readUInt32BE(0) !== 0x7f454c46 || image[4] !== 2 || image.readUInt16LE(18) !== 62) {
-    return { refused: 'the vDSO is no ELF file for x86-64' };
+    return { refused: 'it is no 64-bit program for x86-64' };
   }
   const segments = segmentsOf(image);
   const load = segments.find(({ type }) => type === LOAD);

@@ -43,7 +43,9 @@ const WHOLE_MACHINE = Number.NaN;
 export class HostClock extends MachineClock {
   constructor(channel: Channel, onFailure: (why: string) => void) {
     const writer = new DateWriter(channel, onFailure);
-    super({ environment: () => ({}), control: () => new OffsetClock(() => writer, WHOLE_MACHINE) }, '');
+    super({ environment: () => ({}), control: () => new OffsetClock(() => writer, WHOLE_MACHINE) }, '', {
+      onMissed: onFailure,
+    });
     super.attach([WHOLE_MACHINE]);
   }
 
