@@ -34,8 +34,10 @@ export interface LivenessOptions extends KindOptions {
   readonly concurrency: number;
   /** Time after which a client gives up a request. Default: 5. */
   readonly opTimeoutSeconds?: number;
-  /** @internal With this, each key of the load must be served within `recoverySeconds`. */
+  /** @internal With this, each key of the load must be served within `keyRecoverySeconds`. */
   readonly keysOf?: KeysOf | undefined;
+  /** @internal Default: `recoverySeconds`. */
+  readonly keyRecoverySeconds?: number | undefined;
   /** @internal With this, a node that has served reads beside others must do so again within `recoverySeconds`. */
   readonly askedNodes?: AskedNodes | undefined;
   /** @internal */
@@ -84,7 +86,13 @@ export const liveness = ({
     const ofClients = attemptsAfter(history.slice(healed + 1), counting);
     const spanNs = (history.at(-1)?.time ?? 0) - (history[healed]?.time ?? 0);
     // Not among the parameters, because the declarations leave out internal fields.
-    const { keysOf, askedNodes, recoverySeconds = 0, endsTooSoon = false } = internal;
+    const {
+      keysOf,
+      askedNodes,
+      recoverySeconds = 0,
+      keyRecoverySeconds = recoverySeconds,
+      endsTooSoon = false,
+    } = internal;
     const isOver = isRecoveryOver(history) && !endsTooSoon;
     const onClients = verdictOf(ofClients, nsToSeconds(spanNs), {
       isOver,
@@ -93,7 +101,8 @@ export const liveness = ({
     });
     const recoveryNs = secondsToNs(recoverySeconds);
     const hadTurns = isOver && uncheckedIn(history).late.length === 0;
-    const unserved = keysOf && hadTurns ? unservedKeys(history, { healed, keysOf, recoveryNs }) : [];
+    const unserved =
+      keysOf && hadTurns ? unservedKeys(history, { healed, keysOf, recoveryNs: secondsToNs(keyRecoverySeconds) }) : [];
     const isRefusalInDoubt = onClients.valid === 'unknown' && isOver && !hadDamage(history);
     const stuck =
       askedNodes && isRefusalInDoubt ? stuckNodes(history, { ...askedNodes, healed, recoveryNs, kindOf }) : [];

@@ -108,11 +108,11 @@ const LONGEST_RETRY_TTL_MS = 2_000;
 export const finalTtlMs = (ttlMs: number, attempt: number): number =>
   Math.max(ttlMs, Math.min(ttlMs * 2 ** ((attempt - 1) % TTL_STEPS), LONGEST_RETRY_TTL_MS));
 
-/** For resources that the function `write` locks for a TTL, and that the function `read` reads, if there is one. */
+/** For resources that the function `write`, or `acquire`, locks for a TTL, and that the function `read` reads, if there is one. */
 export function leasedKeys(write: string, read?: string): FinalKeys {
   return {
     hasLeases: true,
-    keysOf: keyIn('resource', { reads: read === undefined ? [] : [read], writes: [write] }),
+    keysOf: keyIn('resource', { reads: read === undefined ? [] : [read], writes: [write, 'acquire'] }),
     read: (resource) => (read === undefined ? undefined : { f: read, value: { resource } }),
     write: (resource, { last, owner, attempt }) => ({
       f: write,

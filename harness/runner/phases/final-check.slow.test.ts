@@ -19,7 +19,7 @@ import { registers } from '../../workloads/ready.ts';
 import type { AnyWorkload } from '../../workloads/workload.ts';
 import { failureOf } from '../bug/failure.ts';
 import { runTest } from '../run.ts';
-import { demandedKeys } from './final-check.ts';
+import { finalKeysOf } from './final-check.ts';
 
 type Habit =
   | 'none'
@@ -214,6 +214,42 @@ describe.each(ROWS)('$name', (row) => {
   });
 });
 
+/** Locks of one node. With `isStuck`, the first lease is never given back. */
+function leases(isStuck: boolean): Target {
+  const held = new Map<string, { owner: string; token: number; untilMs: number }>();
+  let token = 0;
+  return targetOf({
+    name: 'leases',
+    workloads: ['exclusive-lock'],
+    nodes: [1, 1],
+    start: () => ({}),
+    open: ({ timers, clock }) => ({
+      async invoke({ f, value }: Invocation) {
+        const { resource, owner, ttlMs } = Object(value);
+        await new Promise<void>((resolve) => void timers.after(1, resolve));
+        const [lease, nowMs] = [held.get(resource), clock.wall()];
+        if (isStuck && resource === held.keys().next().value) throw new DidNotHappen('taken');
+        const holder = lease !== undefined && lease.untilMs > nowMs ? lease : undefined;
+        if (holder?.owner !== (f === 'release' || f === 'renew' ? owner : undefined)) throw new DidNotHappen('taken');
+        const next = { owner, token: holder?.token ?? ++token, untilMs: f === 'release' ? 0 : nowMs + ttlMs };
+        held.set(resource, next);
+        return f === 'release' ? {} : { token: next.token, waitedMs: 0 };
+      },
+    }),
+  });
+}
+
+test.each([2_000, 10_000, 120_000])(
+  'a stuck lock with a TTL of %i ms does not pass, and its twin does',
+  async (ttlMs) => {
+    const runWith = (target: Target) =>
+      runOn(target, planFor(target, { nemesis: 'none', keyCount: 8, concurrency: '2', settings: { 'ttl-ms': ttlMs } }));
+    expect((await runWith(leases(true))).because).toMatch(/every write of key lock-\d was refused/);
+    const { because, checkers } = await runWith(leases(false));
+    expect([because, checkers.liveness?.evidence?.unseen]).toEqual(['', undefined]);
+  },
+);
+
 const { generator } = registers();
 test.each([
   ['a built-in object', workloads.registers(), [true, true]],
@@ -223,6 +259,6 @@ test.each([
 ])('the final reads and writes of %s in a definition', (_, workload, expected) => {
   const value = { ...notebook('correct'), workloads: [workload] };
   const target = checkedTarget({ file: 'a test', value, lineOf: () => undefined }, process.cwd());
-  const keys = demandedKeys({ plan: planFor(target), workload: workloadOf(target) });
+  const keys = finalKeysOf(workloadOf(target));
   expect([keys?.read, keys?.write].map(Boolean)).toEqual(expected);
 });

@@ -46,7 +46,7 @@ interface Run {
 }
 
 /** Undefined if the workload has no keys. With only `readsOf`, the text of a read stands for its key. */
-function finalKeysOf(workload: AnyWorkload): FinalKeys | undefined {
+export function finalKeysOf(workload: AnyWorkload): FinalKeys | undefined {
   const [finalKeys, { readsOf, readsAllAtEnd }] = [fittingKeys(workload), workload];
   if (readsOf === undefined || finalKeys !== undefined) return finalKeys;
   return {
@@ -59,11 +59,11 @@ function finalKeysOf(workload: AnyWorkload): FinalKeys | undefined {
   };
 }
 
-/** The keys that must be served within the time for recovery. Undefined if the run does not demand that. */
-export function demandedKeys({ plan, workload }: Pick<Run, 'plan' | 'workload'>): FinalKeys | undefined {
-  const keys = finalKeysOf(workload);
-  const mayStayTaken = keys?.hasLeases && ttlOf(plan.settings) * LEASES_PER_RECOVERY > plan.recoverySeconds * 1_000;
-  return mayStayTaken ? undefined : keys;
+/** The time within which each key must be served. A correct system keeps a lock until its lease ends. */
+export function keyRecoverySeconds({ plan, workload }: Pick<Run, 'plan' | 'workload'>): number {
+  const leasesSeconds = (ttlOf(plan.settings) * LEASES_PER_RECOVERY) / 1_000;
+  const mayStayTaken = finalKeysOf(workload)?.hasLeases && leasesSeconds > plan.recoverySeconds;
+  return mayStayTaken ? leasesSeconds : plan.recoverySeconds;
 }
 
 /** Returns a test for operations on the keys that the load has written. Call that only after the healing. */
@@ -130,10 +130,10 @@ class FinalCheck {
 
   /** Resolves with the keys that have still no successful write, if one was tried in vain. */
   async write(): Promise<readonly string[]> {
-    const [{ plan, history }, { keysOf, afterWrites, mayWrite }] = [this.#run, this.#keys];
+    const [{ history }, { keysOf, afterWrites, mayWrite }] = [this.#run, this.#keys];
     const wanted = [...this.#written.keys()];
     if (wanted.length === 0) return [];
-    const isAllowed = demandedKeys(this.#run) !== undefined && mayWrite?.(history) !== false;
+    const isAllowed = mayWrite?.(history) !== false;
     const writes = isAllowed ? this.#writesOf(spread(wanted)) : [];
     const { failed, left, isLate } = await this.#sweep(writes);
     if (isLate) this.late.push(`a last write to ${left.length} of ${wanted.length} keys`);
@@ -142,7 +142,7 @@ class FinalCheck {
       const others = unservedKeys(history, {
         healed: this.#healed,
         keysOf,
-        recoveryNs: secondsToNs(plan.recoverySeconds),
+        recoveryNs: secondsToNs(keyRecoverySeconds(this.#run)),
       });
       await this.#sweep(this.#writesOf(others.flatMap(({ key, isStuck }) => (isStuck ? [key] : []))));
     }
@@ -176,9 +176,10 @@ class FinalCheck {
     const chosen = all
       .map((one) => ({ ...one, threads: this.#threadsFor(one.operation(1, '')) }))
       .filter(({ threads }) => threads.length > 0);
+    const recoverySeconds = keyRecoverySeconds(this.#run);
     const sweep = new KeySweep(chosen, {
-      untilNs: nowNs() + secondsToNs(2 * plan.recoverySeconds + plan.timeLimitSeconds),
-      recoveryNs: secondsToNs(plan.recoverySeconds),
+      untilNs: nowNs() + secondsToNs(2 * recoverySeconds + plan.timeLimitSeconds),
+      recoveryNs: secondsToNs(recoverySeconds),
       timeoutNs: () => secondsToNs(recovery.timeoutSeconds),
       isImpatient: (process) => recovery.isImpatient(process),
       slowNs: secondsToNs(recoveryTimeoutSeconds(plan.opTimeoutSeconds) * SLOW_SHARE),

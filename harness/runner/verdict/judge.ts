@@ -51,7 +51,7 @@ import { clientsFindLeader, contactOf, homeOf } from '../clients/contacts.ts';
 import { CLIENT_PROGRAM, OWN_PARTS, verdictOnPart } from '../ending/failed-part.ts';
 import { punctual } from '../ending/overtime.ts';
 import { demandedNemeses } from '../faults/impossible.ts';
-import { demandedKeys } from '../phases/final-check.ts';
+import { finalKeysOf, keyRecoverySeconds } from '../phases/final-check.ts';
 import { LossBound, lossOffer } from '../promises/loss-bound.ts';
 import { type NemesisCounts, type OpCounts, START, type Verdicts } from '../result.ts';
 import type { CheckingOptions } from '../run-options.ts';
@@ -337,7 +337,8 @@ function livenessOf(test: Test): AnyChecker {
   return liveness({
     ...plan,
     kindOf: workload.kindOf,
-    keysOf: demandedKeys(test)?.keysOf,
+    keysOf: finalKeysOf(workload)?.keysOf,
+    keyRecoverySeconds: keyRecoverySeconds(test),
     askedNodes: mustEachServe && reads ? { reads, contactOf: (process) => contactOf(test, process) } : undefined,
     endsTooSoon: hasShortRecovery(plan),
   });
