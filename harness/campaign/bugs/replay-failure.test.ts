@@ -18,3 +18,30 @@ test.each([
   const replay = await replayFailure({ plan, failure }, { symptom: 'own', run } as never);
   expect([replay.passed, replay.doubt !== undefined]).toEqual([4, hasDoubt]);
 });
+
+const UNKNOWN_RUNS = {
+  missed: { checker: 'nemesis', state: 'nothing to judge', because: 'No fault had an effect.' },
+  undecided: { checker: 'linearizable', state: 'undecided', because: 'The check ran out of time.' },
+};
+
+test.each([
+  [[], undefined],
+  [['missed', 'missed'], undefined],
+  [['missed', 'missed', 'missed'], UNKNOWN_RUNS.missed.because],
+  [['missed', 'missed', 'missed', 'missed'], UNKNOWN_RUNS.missed.because],
+  [['undecided'], UNKNOWN_RUNS.undecided.because],
+] as const)('five runs of real processes, of which these are unknown: %j', async (unknown, doubt) => {
+  const plan = { ...simulated, env: 'local' } as const;
+  const failure = { checker: 'linearizable', shape: 'stale-read', because: 'Stale read.' };
+  const left = unknown.map((kind) => UNKNOWN_RUNS[kind]);
+  const run = async () => {
+    const passed = { ...result, plan, interrupted: false, valid: true, checkers: {} };
+    const next = left.shift();
+    if (next === undefined) return passed;
+    const { checker: name, state, because } = next;
+    const checkers = { [name]: { valid: 'unknown', because } };
+    return { ...passed, valid: 'unknown', checkers, checklist: [{ name, state }] };
+  };
+  const replay = await replayFailure({ plan, failure }, { symptom: 'any', run } as never);
+  expect([replay.passed, replay.doubt]).toEqual([5 - unknown.length, doubt]);
+});

@@ -26,6 +26,7 @@ import {
   type Searched,
   searchNearby,
   searchOtherSeeds,
+  undecidedIn,
 } from '../../search/repair/index.ts';
 import { isIdle, outcomeOf } from '../../search/run-pool.ts';
 
@@ -72,6 +73,9 @@ const WITHOUT_EXACT = 'Replay it without --exact, which also tries other schedul
 export const hitRateOf = ({ plan, hitRate }: Partial<Pick<KnownRun, 'plan' | 'hitRate'>>): HitRate | undefined =>
   plan?.reproduction?.hitRate ?? hitRate;
 
+/** Some runs of real processes are unknown by chance, as when a fault misses. If most are, the few others may have tried little. */
+export const haveMostPassed = ({ runs, passed }: Omit<Repeats, 'failure'>): boolean => 2 * passed > runs;
+
 export async function replayFailure(sought: Sought, options: Replaying): Promise<Replay> {
   const { plan } = sought;
   const { symptom, isExact = false, mostHits = 1, signal } = options;
@@ -82,6 +86,7 @@ export async function replayFailure(sought: Sought, options: Replaying): Promise
   let last: ExactRun | undefined;
   let failure: Failure | undefined;
   let excused: string | undefined;
+  let firstDoubt: string | undefined;
   do {
     last = await runOnce(plan, options);
     if (last === undefined || isCutShort(last.result)) break;
@@ -90,7 +95,8 @@ export async function replayFailure(sought: Sought, options: Replaying): Promise
     if (result.valid === true) counts.passed++;
     if (result.valid === false) counts.failed++;
     failure ??= soughtIn(result, sought, options);
-    excused ??= excusedFailureIn(result);
+    excused ??= excusedFailureIn(result) ?? (isTimed ? undecidedIn(result, sought.failure) : undefined);
+    firstDoubt ??= doubtOf(result, sought);
   } while (counts.runs < wanted && !signal?.aborted && (failure === undefined || symptom === 'any'));
 
   const seen = { counts, passed: counts.passed };
@@ -103,7 +109,7 @@ export async function replayFailure(sought: Sought, options: Replaying): Promise
   if (failure !== undefined && (isExact || mostHits === 1)) return { ...seen, doubt: HIDDEN };
   const gap = excused ?? gapIn(result) ?? untriedLocksIn(result, sought);
   if (gap !== undefined) return { ...seen, doubt: gap };
-  if (isTimed) return { ...seen, doubt: counts.passed > 0 ? undefined : doubtOf(result, sought) };
+  if (isTimed) return { ...seen, doubt: haveMostPassed(counts) ? undefined : firstDoubt };
   if (isExact) {
     const doubt = result.valid === false ? HIDDEN : exactDoubt(result, WITHOUT_EXACT);
     return { ...seen, doubt: doubt ?? doubtOf(result, sought) };

@@ -23,7 +23,7 @@ import { INTERRUPTED } from '../../search/repair/index.ts';
 import type { FailedReplay } from '../failed-replays.ts';
 import { type Storing, storedRun } from './examine.ts';
 import type { KnownBug } from './known-bugs.ts';
-import { provingFailure, type Replay, type Replaying, replayFailure } from './replay-failure.ts';
+import { haveMostPassed, provingFailure, type Replay, type Replaying, replayFailure } from './replay-failure.ts';
 import { factsOf, type Sighting } from './sighting.ts';
 
 export interface Replayed extends Pick<Replay, 'failure' | 'doubt' | 'passed'> {
@@ -79,7 +79,8 @@ export async function replayBug(bug: KnownBug, options: ReplayOptions): Promise<
   const { passed, counts, nearby } = replay;
   const isCutShort = replay.doubt === INTERRUPTED;
   // The time limit is an end that the user wants, so the tries until then count.
-  const hasTried = counts?.passed !== 0 && passed > 0 && (nearby === undefined || passed > 1);
+  const hasTried =
+    (counts === undefined || haveMostPassed(counts)) && passed > 0 && (nearby === undefined || passed > 1);
   const doubt = !isCutShort || options.signal.aborted ? replay.doubt : hasTried ? undefined : OUT_OF_TIME;
   const sightings: Sighting[] = [];
   for (const result of invalid) {

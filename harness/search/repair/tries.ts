@@ -135,12 +135,7 @@ export class Tries {
   }
 
   #count({ plan, result }: Found, part: Part): void {
-    const own = result.checkers[this.#failure.checker];
-    const item = result.checklist?.find(({ name }) => name === this.#failure.checker);
-    const gap =
-      gapIn(result) ??
-      this.#options.untriedIn?.(result) ??
-      (item?.state === 'undecided' && own?.valid === 'unknown' ? own.because : undefined);
+    const gap = gapIn(result) ?? this.#options.untriedIn?.(result) ?? undecidedIn(result, this.#failure);
     if (gap !== undefined) this.doubt ??= `A run with seed ${plan.seed} may still have the failure. ${gap}`;
     if (result.valid !== true) return;
     this.passed++;
@@ -165,6 +160,12 @@ export class Tries {
   #runHere(plan: TestPlan): Promise<TestResult | undefined> {
     return tryRun(plan, this.#options, { ...this.#judging(plan), isTrial: false });
   }
+}
+
+/** Why the checker of this failure could not decide, although it had something to judge. */
+export function undecidedIn({ checkers, checklist }: TestResult, { checker }: Failure): string | undefined {
+  const [own, item] = [checkers[checker], checklist?.find(({ name }) => name === checker)];
+  return item?.state === 'undecided' && own?.valid === 'unknown' ? own.because : undefined;
 }
 
 /** Why the simulation could not start or judge these unchanged programs. */
