@@ -82,6 +82,16 @@ describe.skipIf(missing)(missing ?? 'rules', () => {
     expectRefusal(await sandbox.run(commandFor([JSON.stringify(query)], { user })), 'shop.mjs:', 'rule "r0"', message);
   });
 
+  test('get all digits of large numbers, also in lists', async () => {
+    const differs = (value: string, expected: string) =>
+      `async ({ sql }) => (await sql('select ${value} as n')).filter(({ n }) => String(n) !== '${expected}')`;
+    await expectSaid([
+      [differs('9007199254740993::bigint', '9007199254740993')],
+      [differs('array[[9007199254740993, 1.5], [null, 2.0]]::numeric[]', '9007199254740993,1.5,,2')],
+      [differs('array[9007199254740993]::numeric[]', '9007199254740992'), /^false: /],
+    ]);
+  });
+
   test('do not take a column from the outer query unnoticed', async () => {
     const wrong = (column: string) => new RegExp(`^unknown: .*have no column ${column}, .*write TABLE.${column} if`);
     const outer = (column: string) => `the column ${column}, which a subquery takes from the outer query`;

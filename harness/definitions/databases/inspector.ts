@@ -264,12 +264,20 @@ async function parseTreeOf(db: Client, run: () => Promise<unknown>): Promise<Jso
 /** By the number of the type: bigint and numeric, json and jsonb. */
 const EXACT_TYPES = [20, 1700];
 const JSON_TYPES = [114, 3802];
+/** `pg` would round the elements of numeric[], so they are split as those of text[]. */
+const [NUMERIC_LIST, TEXT_LIST]: [number, number] = [1231, 1009];
+
+function exactly(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(exactly);
+  const isNumber = typeof value === 'string' && /^-?\d{1,300}(?:\.\d+)?$/.test(value);
+  return isNumber ? exactNumber(value.replace(/\.0+$/, '')) : value;
+}
 
 /** Rows are stored as JSON. So times and bytes stay the text that the server has sent, and large numbers stay exact. */
 function typesOf(db: Client): CustomTypesConfig {
   const parserOf = (type: number) => (text: string) => {
-    if (EXACT_TYPES.includes(type))
-      return /^-?\d{1,300}(?:\.\d+)?$/.test(text) ? exactNumber(text.replace(/\.0+$/, '')) : text;
+    if (EXACT_TYPES.includes(type)) return exactly(text);
+    if (type === NUMERIC_LIST) return exactly(db.getTypeParser(TEXT_LIST)(text));
     if (JSON_TYPES.includes(type)) return parseJson(text);
     const value: unknown = db.getTypeParser(type)(text);
     if (Array.isArray(value)) return parseJson(stringifyJson(value));
