@@ -15,14 +15,21 @@ const NOT_FILES = /^\/(?:proc|sys|dev(?!\/shm\/))(?:\/|$)/;
 
 export class RealFiles {
   readonly #stamps = new Map<string, string>();
+  #hasUnknown = false;
 
   /** The first stamp of a file counts. */
   add(path: string, stamp: string): void {
     if (!this.#stamps.has(path)) this.#stamps.set(path, stamp);
   }
 
+  /** For a file that a database server has just read. Without a path, it always counts as changed. */
+  note(path: string | undefined): void {
+    if (path === undefined) this.#hasUnknown = true;
+    else if (!NOT_FILES.test(path)) this.add(path, stampOf(path));
+  }
+
   get haveChanged(): boolean {
-    return [...this.#stamps].some(([path, stamp]) => stampOf(path) !== stamp);
+    return this.#hasUnknown || [...this.#stamps].some(([path, stamp]) => stampOf(path) !== stamp);
   }
 }
 

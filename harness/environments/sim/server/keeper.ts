@@ -55,6 +55,8 @@ const KINDS = [
   /** id: connection with so much data that the keeper reads no more. */
   'held',
   'printed',
+  /** bytes: absolute path of a file that the server reads, or none if it cannot tell what it reads. */
+  'opens',
   /** bytes: what the server does, as a clause. */
   'unsupported',
   /** first: deadline on the monotonic clock in ns, or -1. This kind and all later ones end a turn. */

@@ -15,7 +15,7 @@ import { type NodeFiles, RealDirectory, type SavedDirectory, templateOf, userFor
 import { Keeper } from './keeper.ts';
 import { type NativePrograms, nativePrograms } from './native-programs.ts';
 import { type ServerProgram, serverProgram } from './programs.ts';
-import { SimulatedServer, TURN_LIMIT_MS } from './simulated-server.ts';
+import { type ServerOptions, SimulatedServer, TURN_LIMIT_MS } from './simulated-server.ts';
 
 /** What a node needs of each of its processes. */
 export interface NodeProcess {
@@ -57,6 +57,7 @@ interface Options {
   /** The entries of `logs`. */
   readonly logs?: readonly string[] | undefined;
   readonly onLogPath?: OnLogPath | undefined;
+  readonly onRead?: ServerOptions['onRead'];
   /** Undefined for the address of a client, or of the harness. */
   nodeAt?(address: string): NodeId | undefined;
 }
@@ -133,6 +134,7 @@ export class RunServers {
         random,
         answered: (connection, bytes) => hash.update(`${connection} ${bytes.length} `).update(bytes),
         afterTurn: () => logs?.look(),
+        onRead: (path) => this.#options.onRead?.(path),
         gateFor(address, pipes) {
           const from = nodeAt?.(address);
           return from === undefined ? undefined : gate?.open({ from, server: node, protocol }, pipes);

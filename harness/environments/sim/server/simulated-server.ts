@@ -52,6 +52,8 @@ export interface ServerOptions {
   readonly random: Random;
   answered(connection: number, bytes: Uint8Array): void;
   afterTurn?(): void;
+  /** The server has read this real file outside of its directory. Undefined if nobody knows which. */
+  onRead?(path: string | undefined): void;
   /** Undefined if the connections from this address have no gate. */
   gateFor(address: string, pipes: Pipes): GateConnection | undefined;
 }
@@ -293,6 +295,10 @@ export class SimulatedServer {
         return;
       case 'printed':
         this.#print(bytes.toString());
+        return;
+      case 'opens':
+        if (!`${bytes}/`.startsWith(`${this.#options.keeper.directory}/`))
+          this.#options.onRead?.(`${bytes}` || undefined);
         return;
       case 'unsupported':
         this.#fail(`${bytes}, which cannot be simulated`, ADVICE);

@@ -1,8 +1,9 @@
 /** The databases of `once` services are kept for later runs, and no run can tell. */
-import { mkdirSync, readFileSync } from 'node:fs';
+import { chmodSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { describe, expect, test } from 'vitest';
+import { describe, expect, onTestFinished, test } from 'vitest';
 import { run } from '../../../library/library.ts';
 import { Sandbox } from '../../../testing/cli.ts';
 import { fingerprint } from '../../../testing/sim/process/fingerprint.ts';
@@ -75,6 +76,23 @@ describe.skipIf(reasonWithout('postgres', 'redis-server'))('kept migrations', ()
     expect(await brokenBy({ settings: { row: 'bad' } })).toBe(false);
     sandbox.write('sql/2.sql', "insert into rows (name) values ('bad')");
     expect(await brokenBy({})).toBe(false);
+  });
+
+  test.each([
+    "copy rows (name) from 'FILE'",
+    "copy rows (name) from program 'cat FILE'",
+    "select lo_import('FILE', 70000); insert into rows (name) select convert_from(lo_get(70000), 'utf8')",
+  ])('are made again if the file has changed that the server reads for %s', async (sql) => {
+    // The server may run as another user.
+    const folder = mkdtempSync(join(tmpdir(), 'harness-seed-'));
+    onTestFinished(() => rmSync(folder, { recursive: true }));
+    chmodSync(folder, 0o755);
+    const file = project({ sql: sql.replace('FILE', join(folder, 'rows.txt')) });
+    const holdsWith = async (row: string) => {
+      writeFileSync(join(folder, 'rows.txt'), row, { mode: 0o644 });
+      return (await brief(file)).checkers['rule:no-bad-row']?.valid;
+    };
+    expect([await holdsWith('good'), await holdsWith('bad')]).toEqual([true, false]);
   });
 
   /** What `migrate` has drawn in the stored runs of two seeds. */

@@ -203,6 +203,7 @@ export class ServiceCluster extends SimCluster {
       nodeAt,
       logs: logPaths,
       onLogPath: request.onLogPath,
+      onRead: (path) => realFiles?.note(path),
     });
     const founders = binaries && (program.founders?.(nodes) ?? nodes);
     const service = new SimulatedService({

@@ -1,4 +1,4 @@
-/* What a server learns from its machine: clocks, devices and System V shared memory. */
+/* What a server learns from its machine: clocks, devices, files and System V shared memory. */
 #include "library.h"
 
 #include <stdarg.h>
@@ -30,9 +30,23 @@ REPLACES time_t time(time_t *copy) {
   return now.tv_sec;
 }
 
-/* For PostgreSQL without OpenSSL. */
+/* Kept migrations depend on these files, such as that of COPY FROM. Relative paths begin in the server's own directory. */
+static void tell_read(const char *path) {
+  if (!takes_turns || path[0] != '/') return;
+  bool fits = strlen(path) <= sizeof((struct note){}).text;
+  tell((struct header){.kind = OPENS}, fits ? path : nullptr, -1);
+}
+
+/* Nobody sees which files the program of COPY FROM PROGRAM reads. */
+REPLACES FILE *popen(const char *command, const char *mode) {
+  if (takes_turns) tell((struct header){.kind = OPENS}, nullptr, -1);
+  return REAL(popen)(command, mode);
+}
+
 REPLACES int open(const char *path, int flags, ...) {
+  /* For PostgreSQL without OpenSSL. */
   if (is_random_device(path)) return open_random_device();
+  if ((flags & O_ACCMODE) == O_RDONLY) tell_read(path);
   va_list rest;
   va_start(rest, flags);
   int mode = va_arg(rest, int);
@@ -44,6 +58,7 @@ REPLACES FILE *fopen(const char *path, const char *mode) {
   if (is_random_device(path)) return fdopen(open_random_device(), "r");
   /* Redis and Valkey would read the time from the processor if they found its features here. */
   if (strcmp(path, "/proc/cpuinfo") == 0) path = "/dev/null";
+  if (mode[0] == 'r') tell_read(path);
   return REAL(fopen)(path, mode);
 }
 
