@@ -381,6 +381,8 @@ export interface Target {
   readonly hasBinaries?: true;
   /** Only for targets of users: what no run of their local commands can try, in short clauses. */
   blindSpots?(settings: Settings): readonly string[];
+  /** @internal A tool such as nodemon in the local commands. With `isSimulated`, only in those of unchanged programs. */
+  watcher?(isSimulated: boolean): string | undefined;
   /** Only for targets of users: hashes of the files that the local commands name. */
   commandHashes?(settings: Settings): { readonly [file: string]: string };
 }

@@ -69,3 +69,13 @@ test('a workload without an ending is refused where it would run, and a campaign
   expect(() => planOf({ ...options, workload: 'endless' })).toThrow(sentence);
   expect(() => entriesOf({ env: ['local'] }, () => '', options.target)).toThrow(sentence);
 });
+
+test('refuses a watcher wherever it would run itself', () => {
+  const watched = [process.execPath, '--watch', 'server.js'];
+  const service = { operations, services: { api: { command: watched, port: 8080 } } };
+  const store = { ...STORE, local: { command: watched } };
+  expect(() => planOf(optionsWith(store))).toThrow('kv.yaml:9: local: node --watch keeps running');
+  expect(() => planOf(optionsWith(service))).toThrow('kv.yaml:9: services: node --watch keeps running');
+  expect(planOf(optionsWith(store, { env: 'sim' })).env).toBe('sim');
+  expect(recordedPlanOf(optionsWith(store)).env).toBe('local');
+});

@@ -4,6 +4,7 @@
  */
 import type { Promises, Target } from '../../targets/target.ts';
 import { UserError } from '../core/errors.ts';
+import { kindOfRun } from '../core/run-kind.ts';
 import { joinNames } from '../core/wording.ts';
 import type { AnyWorkload } from '../workloads/workload.ts';
 import { promisesIn, type Targeted } from './test.ts';
@@ -13,6 +14,7 @@ const CHECKED = ['risingTerms', 'oneLeaderPerTerm', 'majorityServes'] as const s
 export function refuseUndecidable(targeted: Targeted, workload: AnyWorkload): void {
   const { plan, target } = targeted;
   refuseWithoutEnding(target, workload);
+  refuseWatcher(targeted);
   const made = CHECKED.filter((promise) => promisesIn(targeted)[promise]);
   const [first] = made.flatMap((promise) => target.uncheckable?.[promise] ?? []);
   if (first === undefined || plan.bug !== null) return;
@@ -30,6 +32,16 @@ export function refuseUndecidable(targeted: Targeted, workload: AnyWorkload): vo
 export function refuseWithoutEnding(target: Target, workload: AnyWorkload): void {
   const lack = lackOfEnding(workload);
   if (lack !== undefined) throw refusal(target, ['workloads', target.workloads.indexOf(workload)], lack);
+}
+
+/** Only the simulation of Node.js leaves a watcher out. */
+function refuseWatcher({ plan, target }: Targeted): void {
+  const { nodes, hasRealPrograms, hasVirtualTime } = kindOfRun(plan);
+  if (!hasRealPrograms || (nodes !== 'commands' && nodes !== 'simulated')) return;
+  const watcher = target.watcher?.(hasVirtualTime);
+  if (watcher === undefined) return;
+  const text = `${watcher} keeps running when its program ends, so it would hide a crash: name the program itself in the command, as in "node server.js"`;
+  throw refusal(target, [target.services === undefined ? 'local' : 'services'], text);
 }
 
 const refusal = (target: Target, path: readonly (string | number)[], text: string): UserError =>

@@ -33,7 +33,7 @@ import { StartFailure } from '../../core/errors.ts';
 import { canExecute } from '../../environments/executables.ts';
 import { asUser } from '../../environments/launch/as-user.ts';
 import { clusterContext, nodeContext } from '../../environments/launch/contexts.ts';
-import { nodeStepsOf } from '../../environments/launch/node-steps.ts';
+import { nodeStepsOf, watcherOf } from '../../environments/launch/node-steps.ts';
 import { inProject, type Launch, PACKAGE_MANAGERS } from '../../environments/launch/project.ts';
 import { termFields } from '../../environments/term-fields.ts';
 import {
@@ -272,6 +272,16 @@ export function simulationObstacle(definition: AnyDefinition, folder: string): s
 }
 
 const MAX_SHOWN_WORDS = 4;
+
+/** A tool such as nodemon in the commands of the nodes. */
+export function watcherOfNodes(definition: AnyDefinition, folder: string): string | undefined {
+  const { name, local } = definition;
+  const commands = local === undefined ? [] : [local.command, ...Object.values(local.nodes ?? {})];
+  return commands
+    .flatMap((some) => commandsOf(name, some))
+    .map(([, command]) => watcherOf(writtenLaunch(definition, wordsOf(command), folder)))
+    .find((watcher) => watcher !== undefined);
+}
 
 /** A local command before the run, when `{{folder}}` is the only placeholder with a value. */
 export function writtenLaunch(

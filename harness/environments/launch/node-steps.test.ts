@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
-import { nodeStepsOf } from './node-steps.ts';
+import { nodeStepsOf, watcherOf } from './node-steps.ts';
 import { shellWords } from './shell-words.ts';
 
 const folder = realpathSync(mkdtempSync(join(tmpdir(), 'harness-steps-')));
@@ -74,4 +74,22 @@ test.each([
   const env = { A: '1 2', EMPTY: '' };
   const printed = execFileSync('/bin/sh', ['-c', `printf '%s\\0' ${text}`], { env, encoding: 'utf8' });
   expect(shellWords(`printf ${text}`, env).slice(1)).toEqual(printed.split('\0').slice(0, -1));
+});
+
+test.each([
+  ['nodemon app.js', 'nodemon'],
+  ['rm -rf dist/* && make && PORT=1 npx nodemon app.js', 'nodemon'],
+  ['sh -c "make && exec tsnd a.ts"', 'tsnd'],
+  ['dotenv -- tsx watch a.ts', 'tsx watch'],
+  ['node --watch app.js', 'node --watch'],
+  ['node --watch-path=src app.js', 'node --watch'],
+  ['nest start --watch', 'nest start --watch'],
+  ['nodemon --exitcrash app.js', undefined],
+  ['node app.js --watch nodemon', undefined],
+  ['tsx a.ts watch', undefined],
+  ['npm install nodemon && nest start', undefined],
+  ['etcdctl --watch', undefined],
+])('the watcher of the script "%s" is %s', (dev, expected) => {
+  writeFileSync(join(folder, 'package.json'), JSON.stringify({ scripts: { start: 'npm run dev', dev } }));
+  expect(watcherOf({ command: ['npm', 'start'], environment: {}, workingDirectory: folder })).toBe(expected);
 });

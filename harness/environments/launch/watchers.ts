@@ -4,8 +4,19 @@
  */
 import { existsSync, readFileSync } from 'node:fs';
 import { extname, resolve } from 'node:path';
+import type { NodeCommand } from './node-command.ts';
 
 export const isWatcher = (name: string): boolean => /^(?:nodemon|ts-node-dev|tsnd)$/.test(name);
+
+/** The name of the tool or option that keeps this command running after its program has crashed. */
+export function watcherIn(name: string, words: readonly string[], node: NodeCommand | undefined): string | undefined {
+  if (isWatcher(name)) return words.includes('--exitcrash') ? undefined : name;
+  if (name === 'nest' && words[0] === 'start')
+    return words.some((word) => /^(?:-w|--watch)$/.test(word)) ? 'nest start --watch' : undefined;
+  if (name === 'tsx' && words[0] === 'watch') return 'tsx watch';
+  const options = node === undefined ? [] : words.slice(0, words.length - node.parameters.length);
+  return options.some((word) => /^--watch(?:-path)?(?:=|$)/.test(word)) ? `${name} --watch` : undefined;
+}
 
 export interface Watched {
   /** Text for a shell, such as `node` or `npm run build && node`. */
