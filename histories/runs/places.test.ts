@@ -14,6 +14,15 @@ test.each([
   ['a copy in a worktree', 'repo/worktrees/fix', './target.ts', RUN, 'regressions', '.'],
   ['a copy with an absolute path', 'repo/worktrees/fix', 'CWD/target.ts', RUN, 'regressions', '.'],
   ['a copy that a worktree has checked out', 'repo', './target.ts', RUN, 'worktrees/fix/regressions', 'worktrees/fix'],
+  ['the same with an absolute path', 'repo', 'CWD/target.ts', RUN, 'worktrees/fix/regressions', 'worktrees/fix'],
+  [
+    'the same with a path that goes up',
+    'repo/packages/a',
+    '../../target.ts',
+    `../../${RUN}`,
+    '../../worktrees/fix/regressions',
+    '../../worktrees/fix',
+  ],
   ['a copy in a package', 'repo/packages/a', './target.ts', RUN, 'regressions', '.'],
   ['a copy in a package, with an absolute path', 'repo/packages/a', 'CWD/target.ts', RUN, 'regressions', '.'],
   ['a copy in another package', 'repo/packages/a', './target.ts', RUN, '../b/regressions', '../b'],
@@ -30,7 +39,8 @@ test.each([
   const top = mkdtempSync(join(tmpdir(), 'places-'));
   onTestFinished(() => rmSync(top, { recursive: true }));
   const targets = [...CHECKOUTS, ...PACKAGES].map((folder) => join(top, folder, 'target.ts'));
-  for (const file of [...targets, ...CHECKOUTS.map((folder) => join(top, folder, '.git'))]) {
+  const plans = now.endsWith(RUN) ? [join(top, start, now, 'plan.json')] : [];
+  for (const file of [...targets, ...plans, ...CHECKOUTS.map((folder) => join(top, folder, '.git'))]) {
     mkdirSync(dirname(file), { recursive: true });
     writeFileSync(file, '');
   }

@@ -4,6 +4,7 @@
  */
 import { existsSync } from 'node:fs';
 import { dirname, isAbsolute, join, relative, resolve, sep } from 'node:path';
+import { planFile } from './run-directory.ts';
 
 /** Paths of a file that do not depend on the working directory. */
 export interface Places {
@@ -60,7 +61,7 @@ export function filesNamed(named: Named, from: { holder: string; cwd: string }):
 /**
  * The files that `fromFile` may mean. A copy from `store/kv/1` to `regressions` makes it point two folders too high, where
  * an outer checkout or package can have a file of the same name. So nearer files come first, unless the other two paths
- * confirm it.
+ * confirm it. An absolute path fits from everywhere, so only a stored run, which is not committed, can confirm another checkout.
  */
 function seenFrom(folder: string, { path, fromProject }: Named, fromFile: string): string[] {
   const exact = resolve(folder, fromFile);
@@ -68,7 +69,8 @@ function seenFrom(folder: string, { path, fromProject }: Named, fromFile: string
   const root = rootAbove(folder);
   const workingDirectories = foldersAbove(folder).filter((one) => rootAbove(one) === root);
   const fitsPath = workingDirectories.some((one) => resolve(one, path) === exact);
-  if (fitsPath && pathInProject(exact) === fromProject) return [exact];
+  const mayBeMeant = rootAbove(dirname(exact)) === root || existsSync(join(folder, planFile));
+  if (fitsPath && mayBeMeant && pathInProject(exact) === fromProject) return [exact];
   return withFewerParents(fromFile).map((one) => resolve(folder, one));
 }
 
