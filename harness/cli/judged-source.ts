@@ -7,10 +7,10 @@ import type { LinearizableOptions } from '../../checkers/linearizable/index.ts';
 import { checkerNames } from '../../checkers/table.ts';
 import type { Facts } from '../../histories/codecs/decoded.ts';
 import { assertFits, historyFormats } from '../../histories/index.ts';
-import { judgeFile, withNotes } from '../actions/check/judge-history.ts';
+import { withoutHiddenVerdict } from '../actions/check/hidden-values.ts';
+import { judgeFile } from '../actions/check/judge-history.ts';
 import type { Choices, FileToJudge, Judgement } from '../actions/check/judgement.ts';
 import { UserError } from '../core/errors.ts';
-import { hasPlaceholder } from '../core/secrets.ts';
 import { number } from '../core/wording.ts';
 import { judgeHistory } from '../runner/verdict/judge.ts';
 import {
@@ -162,7 +162,8 @@ async function judgeSource(
     const beside: Facts = choices.isMapped ? { beginsEmpty: true } : await factsBeside(source.name);
     const notes = [...(source.facts?.notes ?? []), ...(beside.notes ?? [])];
     const facts = { ...source.facts, ...beside, notes };
-    return withPlaceholderNote(await judgeFile({ ...source, ...choices, fitting: source.model, facts, judging }));
+    const judged = await judgeFile({ ...source, ...choices, fitting: source.model, facts, judging });
+    return withoutHiddenVerdict(judged, source.history);
   }
   const { model, nil, levels, initial, checkers, options = {} } = choices;
   if (nil !== undefined)
@@ -185,20 +186,12 @@ async function judgeSource(
   const name = source.run.historyPath;
   if (model === undefined || isAsFile) {
     const facts = factsOfRun(source.run.plan);
-    return withPlaceholderNote(await judgeFile({ ...choices, name, history, isNilSeen: true, facts, judging }));
+    return withoutHiddenVerdict(
+      await judgeFile({ ...choices, name, history, isNilSeen: true, facts, judging }),
+      history,
+    );
   }
   // The start state of the objects is that of the model.
   assertFits(history, model, name);
-  return withPlaceholderNote({ source: name, ...(await judgeHistory(history, { ...judging, model })) });
-}
-
-const HIDDEN_VALUES =
-  'This check compares the placeholders of secrets and tokens, so the violation may not exist in the real values. ' +
-  'The verdict of harness test is based on the real values.';
-
-/** For a check of the history alone. */
-function withPlaceholderNote(judged: Judgement): Judgement {
-  const { finding, witness: _, checkers: _checkers, isolation: _isolation, ...rest } = judged;
-  if (judged.valid !== false || !hasPlaceholder({ because: judged.because, finding })) return judged;
-  return withNotes({ ...rest, valid: 'unknown' }, [HIDDEN_VALUES]);
+  return withoutHiddenVerdict({ source: name, ...(await judgeHistory(history, { ...judging, model })) }, history);
 }

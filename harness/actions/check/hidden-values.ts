@@ -7,10 +7,11 @@
 import { mayBeNamed, type Validity, type Verdict } from '../../../checkers/checker.ts';
 import { unknown } from '../../../checkers/unknown.ts';
 import type { Op } from '../../../histories/op.ts';
-import { objectOf } from '../../core/json.ts';
+import { type Json, objectOf } from '../../core/json.ts';
 import { hasPlaceholder } from '../../core/secrets.ts';
 import type { Verdicts } from '../../runner/result.ts';
 import { checkerOfRule, isRuleEvent } from '../../workloads/api/rule-event.ts';
+import type { Judgement } from './judgement.ts';
 
 const MAY_NOT_EXIST =
   'The stored history hides secrets or tokens, so this violation may not exist in the real values. Repeat the test.';
@@ -43,3 +44,25 @@ export function withDoubtOnHiddenValues(judged: Verdicts, { history, stored, ofW
 
 const doubted = (verdict: Verdict): Verdict =>
   unknown(verdict.valid === false ? `${verdict.because.split('\n', 1)[0]} ${MAY_NOT_EXIST}` : MAY_BE_MISSED);
+
+const HIDDEN_VALUES =
+  'This check compares the placeholders of secrets and tokens, and the real values may give another verdict. ' +
+  'The verdict of harness test is based on the real values.';
+
+/** For a check of the history alone, which has no stored verdict to repeat. */
+export function withoutHiddenVerdict(judged: Judgement, history: readonly Op[]): Judgement {
+  const isHidden = ({ process, value }: Op): boolean => process !== 'nemesis' && hidesValue(value);
+  if (judged.valid === 'unknown' || !history.some(isHidden)) return judged;
+  const { finding: _finding, witness: _witness, checkers: _checkers, isolation: _isolation, ...rest } = judged;
+  const because = judged.valid ? 'No violation was found, but the history hides some values.' : judged.because;
+  return { ...rest, valid: 'unknown', ...(because && { because }), notes: [...(judged.notes ?? []), HIDDEN_VALUES] };
+}
+
+/** It looks at each event of each file, so it makes no JSON of them. */
+function hidesValue(value: Json | undefined): boolean {
+  if (typeof value === 'string') return value.includes('{{') && hasPlaceholder([value]);
+  if (typeof value !== 'object' || value === null) return false;
+  if (Array.isArray(value)) return value.some(hidesValue);
+  for (const name in value) if (hidesValue(name) || hidesValue(objectOf(value)[name])) return true;
+  return false;
+}
