@@ -10,7 +10,7 @@ import {
   type Finding,
   type FindingOperation,
   isFinding,
-  kindNamed,
+  kindStated,
   UNNAMED_KIND,
 } from '../histories/finding.ts';
 import type { Op, Vocabulary } from '../histories/op.ts';
@@ -121,7 +121,7 @@ export function withFinding<V extends Vocabulary>(given: Invalid, history: reado
   const found = indexes.map((index) => operationAt(history, index));
   const unknown = ops === undefined ? [] : indexes.filter((_, place) => found[place] === undefined);
   const distinct = new Map(found.filter((one) => one !== undefined).map((one) => [one.id, one]));
-  const { finding } = invalid(kind === undefined ? UNNAMED_KIND : kindNamed(String(kind)), because, {
+  const { finding } = invalid(kind === undefined ? UNNAMED_KIND : kindStated(String(kind)), because, {
     operations: shownWithCulprit(
       found.map((one) => one && distinct.get(one.id)),
       ({ text }) => text,

@@ -150,7 +150,7 @@ export const UNNAMED_KIND = 'violation';
 /** The kind for a name that a user has chosen: `log matching` gives `log-matching`, and `longestGapMs` `longest-gap-ms`. */
 export const kindNamed = (name: string): string => joined(name, /[\p{L}\p{N}]+/gu);
 
-/** The same for an invariant or an assertion, whose name can be a formula: `used <= limit` gives `used-<=-limit`. */
+/** The same for an invariant, an assertion or the `kind` of a checker, which can be a formula: `used <= limit` gives `used-<=-limit`. */
 export const kindStated = (name: string): string => joined(name, /[\p{L}\p{N}]+|[\p{Sm}!&*/%^]+/gu);
 
 function joined(name: string, word: RegExp): string {

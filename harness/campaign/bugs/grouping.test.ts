@@ -1,14 +1,16 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { withFinding } from '../../../checkers/violation.ts';
 import { DELAY, POWER, RESTART, withRestart } from '../../../nemesis/decisions/fault-class.ts';
 import { targetNamed } from '../../definitions/names.ts';
 import { presentCondition, presentFinding } from '../../old-formats/findings.ts';
-import { failureOf as firstFailure } from '../../runner/bug/failure.ts';
-import { symptomOf } from '../../runner/bug/symptom.ts';
+import { failsAs, failureOf as firstFailure } from '../../runner/bug/failure.ts';
+import { symptomOf, TOLERANCES } from '../../runner/bug/symptom.ts';
 import { brokenInvariants } from '../../runner/verdict/cluster-verdicts.ts';
 import { type Condition, type Facts, lacksOf, namedOf, proposal, widened } from './condition.ts';
 import { groupsOf } from './grouping.ts';
 import type { KnownBug } from './known-bugs.ts';
+import { provingFailure } from './replay-failure.ts';
 import type { Sighting } from './sighting.ts';
 
 const failureOf = (shape: string) => ({ checker: 'linearizable', shape, because: 'It is wrong.' });
@@ -235,4 +237,23 @@ test('a further rule without symbols still covers one invariant', () => {
   const run = (...names: string[]) => seen([], { later: names.map(broken) });
   expect(groups([run('used <= limit')], file)).toBe('1 accepted');
   expect(groups([run('used <= limit', 'used >= limit')], file)).toBe('1 accepted, 1 red');
+});
+
+const ofChecker = (kind: string) => ({ orders: withFinding({ valid: false, kind, because: 'It is wrong.' }, []) });
+const withKind = (kind: string, more: Partial<Sighting> = {}) =>
+  seen([], { failure: firstFailure(ofChecker(kind)) ?? expect.unreachable(), ...more });
+
+test('accepting the kind of a checker does not hide one with another symbol', () => {
+  const [first, second] = [withKind('paid < due'), withKind('paid > due')];
+  expect(groups([first, second], fileOf(first, [], {}))).toBe('1 accepted, 1 red');
+  expect(failsAs(ofChecker('paid > due'), first.failure, TOLERANCES.replay)).toBe(false);
+});
+
+test.each([{}, undefined])('a stored kind gets its symbols from its replay, with the condition %j', (when) => {
+  const file = fileOf(withKind('paid due'), [], when);
+  expect(failsAs(ofChecker('paid < due'), file.failure, TOLERANCES.replay)).toBe(true);
+  const plan = { ...file.plan, reproduction: {} } as Sighting['plan'];
+  expect(provingFailure({ plan, checkers: ofChecker('paid < due') }, file)?.shape).toBe('paid-<-due');
+  const runs = [withKind('paid > due'), withKind('paid < due', { proves: file }), withKind('paid < due')];
+  expect(groups(runs, file)).toBe('1 red, 2 accepted');
 });

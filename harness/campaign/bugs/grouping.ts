@@ -15,7 +15,14 @@ import { kindNamed } from '../../../histories/finding.ts';
 import { kindOfRun } from '../../core/run-kind.ts';
 import { joinNames } from '../../core/wording.ts';
 import { targetNameIn } from '../../plan/test.ts';
-import { isSameSymptom, type Symptom, symptomKey, symptomOf, TOLERANCES } from '../../runner/bug/symptom.ts';
+import {
+  isSameSymptom,
+  lacksSymbols,
+  type Symptom,
+  symptomKey,
+  symptomOf,
+  TOLERANCES,
+} from '../../runner/bug/symptom.ts';
 import {
   beginsWith,
   type Condition,
@@ -26,6 +33,7 @@ import {
   type Named,
   namedOf,
   placeOf,
+  ruleOf,
 } from './condition.ts';
 import { type ChosenSettings, needsOf, systemOf } from './identity.ts';
 import type { KnownBug } from './known-bugs.ts';
@@ -207,8 +215,10 @@ class Candidate {
       const twin = twins.find((one) => kindsOf(one).some((form) => hasRuleAndPlace(named, form, TOLERANCES.knownBug)));
       return twin === undefined ? named : namedOf(twin);
     };
+    const hasLostSymbols = stated.rule === ruleOf(this.bug.identity) && lacksSymbols(this.bug.identity, this.symptom);
     return {
       ...stated,
+      ...(hasLostSymbols && { rule: ruleOf({ ...this.bug.identity, kind: this.symptom.kind }) }),
       ...(stated.place === before && place !== undefined && { place }),
       ...(callers && { callers: stay ? callers : (witness?.callers ?? []).slice(0, callers.length) }),
       ...(also && { also: also.map(present) }),

@@ -10,7 +10,7 @@ import { isComplete } from '../../episodes/verdict.ts';
 import { repeatsOnlyBySeed, type TestPlan } from '../../plan/plan.ts';
 import type { Failure, HitRate } from '../../plan/reproduction/reproduction.ts';
 import { failuresOf } from '../../runner/bug/failure.ts';
-import { isSameSymptom, type Symptom, TOLERANCES } from '../../runner/bug/symptom.ts';
+import { isSameSymptom, lacksSymbols, type Symptom, symptomOf, TOLERANCES } from '../../runner/bug/symptom.ts';
 import { OWN_PARTS } from '../../runner/ending/failed-part.ts';
 import { untriedLocksIn } from '../../runner/replay/breakpoints.ts';
 import { areSameCalls, type Calls } from '../../runner/replay/calls.ts';
@@ -204,7 +204,8 @@ const soughtIn = (run: Run, sought: Sought, { symptom }: Replaying): Failure | u
 function withSymptomOf({ checkers }: Run, { identity, failure }: KnownRun): Failure | undefined {
   const like = (wanted: Symptom | Failure) =>
     failuresOf(checkers).find((one) => isSameSymptom(wanted, one, TOLERANCES.knownBug));
-  return (identity && like(identity)) ?? like(failure);
+  const withSymbols = () => failuresOf(checkers).find((one) => lacksSymbols(symptomOf(failure), symptomOf(one)));
+  return (identity && like(identity)) ?? like(failure) ?? withSymbols();
 }
 
 /** The failure by which a run proves that the bug is still there. A whole test with another seed or other calls may have hit another bug. */

@@ -14,7 +14,14 @@ import type { Failure } from '../../plan/reproduction/reproduction.ts';
 import { planOfRun } from '../../plan/stored-plan.ts';
 import { targetIn, targetNameIn } from '../../plan/test.ts';
 import { failuresByTime, failuresOf } from '../../runner/bug/failure.ts';
-import { isSameSymptom, type Symptom, symptomKey, symptomOf, TOLERANCES } from '../../runner/bug/symptom.ts';
+import {
+  isSameSymptom,
+  lacksSymbols,
+  type Symptom,
+  symptomKey,
+  symptomOf,
+  TOLERANCES,
+} from '../../runner/bug/symptom.ts';
 import { callsIn } from '../../runner/replay/calls.ts';
 import type { TestResult } from '../../runner/result.ts';
 import { tryRun } from '../../runner/run.ts';
@@ -140,7 +147,7 @@ function sightingOf(result: InvalidRun, bug: KnownBug | undefined): Sighting {
 /** A replay stands for the runs of its bug, also if its file has another kind or crash than these. */
 function provenSymptom({ identity, failure: recorded }: KnownBug, failure: Failure): Symptom {
   const { checker, kind, site, functions } = identity;
-  if (checker !== failure.checker) return symptomOf(failure);
+  if (checker !== failure.checker || lacksSymbols(identity, symptomOf(failure))) return symptomOf(failure);
   return { ...symptomOf(failure), kind, ...(site && site !== symptomOf(recorded).site && { site, functions }) };
 }
 

@@ -4,7 +4,7 @@
  */
 
 import { GENERAL_KIND } from '../../../checkers/kinds.ts';
-import { kindStated, UNNAMED_KIND } from '../../../histories/finding.ts';
+import { kindNamed, kindStated, UNNAMED_KIND } from '../../../histories/finding.ts';
 import type { Failure } from '../../plan/reproduction/reproduction.ts';
 
 export interface Symptom {
@@ -62,7 +62,7 @@ export function isSameSymptom(sought: Symptom | Failure, shown: Symptom | Failur
   const hasItsKind =
     kinds === 'missed write'
       ? groupedKindOf(wanted) === groupedKindOf(found)
-      : wanted.kind === found.kind || lacksKind(sought) || lacksKind(shown);
+      : wanted.kind === found.kind || lacksSymbols(wanted, found) || lacksKind(sought) || lacksKind(shown);
   const hasOtherFunctions = wanted.functions && found.functions && wanted.functions.join() !== found.functions.join();
   if (needsFunctions && hasOtherFunctions && wanted.site !== found.site) return false;
   return (
@@ -73,6 +73,16 @@ export function isSameSymptom(sought: Symptom | Failure, shown: Symptom | Failur
     agree(wanted.site, found.site, SITE_PARTS[site])
   );
 }
+
+/**
+ * Whether `stored` has the kind of `shown` without its symbols. A file may have lost those of a user's checker, and only its
+ * replay can tell them. The readers restore those of invariants and assertions.
+ */
+export const lacksSymbols = (stored: Symptom, shown: Symptom): boolean =>
+  stored.checker === shown.checker &&
+  stored.kind !== shown.kind &&
+  stored.kind === kindNamed(shown.kind) &&
+  !['invariants', 'assertions'].includes(shown.checker);
 
 /** `violation` is a kind: the only one of a checker that names none. */
 const lacksKind = (one: Symptom | Failure): boolean =>

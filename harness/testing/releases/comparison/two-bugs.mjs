@@ -1,9 +1,9 @@
-// A target with the bugs that bugs.json names: two kinds of one checker, and two crashes with one assertion.
+// A target with the bugs that bugs.json names: several kinds of one checker, and two crashes with one assertion.
 import { readFileSync } from 'node:fs';
 import { defineTarget, generators as g } from 'consistency-harness';
 
 const bugs = JSON.parse(readFileSync('bugs.json', 'utf8'))[process.env.EARLIER ? 'earlier' : 'now'];
-const kind = ['duplicate', 'lost'].find((one) => bugs.includes(one));
+const kind = ['duplicate', 'lost', 'paid < due', 'paid > due'].find((one) => bugs.includes(one));
 const check = async () => (kind ? { valid: false, kind, because: `${kind}: order 1` } : { valid: true });
 const pings = g.repeat({ f: 'ping', value: null });
 
