@@ -12,7 +12,7 @@ import type { JsonObject } from '../core/json.ts';
 import { randomOf } from '../core/random.ts';
 import { nsToSeconds } from '../core/time.ts';
 import type { TestPlan } from '../plan/plan.ts';
-import { type Failure, type Size, sizeOf } from '../plan/reproduction/reproduction.ts';
+import { type Failure, type HitRate, type Size, sizeOf } from '../plan/reproduction/reproduction.ts';
 import { planIn } from '../plan/stored-plan.ts';
 import { resolve } from '../plan/test.ts';
 import { failsAs, failureLike, findingOf, provenAtNs } from '../runner/bug/failure.ts';
@@ -39,7 +39,7 @@ interface SeededOptions extends Trying {
   /** Whether the present code has made the original run. */
   readonly isFresh: boolean;
   /** The result of an earlier search, from which this one goes on. */
-  readonly earlier?: TestPlan | undefined;
+  readonly earlier?: { readonly plan: TestPlan; readonly hitRate?: HitRate | undefined } | undefined;
   onRun?(best: SeededRun, progress: { readonly runs: number; readonly spent: number }): void;
 }
 
@@ -49,6 +49,8 @@ export interface ShrunkSeeded {
   readonly cost: number;
   /** The budget or the signal has ended the search. */
   readonly cutShort: boolean;
+  /** The plan has a place of the original test, and no control has shown that its stalls cause the failure. */
+  readonly isUnconfirmed: boolean;
 }
 
 /** A cut that leaves more of the load is not worth two more runs. */
@@ -67,13 +69,14 @@ export async function shrinkSeeded(original: SeededRun, options: SeededOptions):
   const search = new SeededSearch(original, options);
   // If a seed does not repeat its run, a smaller plan would only fail less often.
   if (original.calls?.isExact === false) return search.result;
-  if (earlier === undefined || !(await search.fails(earlier))) await search.cutEnd();
+  if (earlier === undefined || !(await search.fails(earlier.plan))) await search.cutEnd();
   if (search.best === original && !isFresh && !(await search.fails(original.plan))) return undefined;
   if (!(await search.findsStall(original.plan))) while (await search.findsShortPlan());
   if (search.best === original) return search.result;
   await search.verify();
   const isWorse = search.best.calls?.isExact === false && isFresh && original.calls?.isExact === true;
-  return { ...search.result, ...(isWorse && { smallest: original }) };
+  if (isWorse) search.best = original;
+  return search.result;
 }
 
 /** Takes the stalls in the order of suspicion. */
@@ -98,6 +101,7 @@ class SeededSearch {
   #passes = 0;
   #cost = 0;
   #isCutShort = false;
+  #confirmedPlace: number | undefined;
 
   constructor(original: SeededRun, options: SeededOptions) {
     this.best = original;
@@ -105,7 +109,8 @@ class SeededSearch {
   }
 
   get result(): ShrunkSeeded {
-    return { smallest: this.best, runs: this.#runs, cost: this.#cost, cutShort: this.#isCutShort };
+    const isUnconfirmed = placesIn(this.best.plan.nemesis).some((place) => place !== this.#confirmedPlace);
+    return { smallest: this.best, runs: this.#runs, cost: this.#cost, cutShort: this.#isCutShort, isUnconfirmed };
   }
 
   /**
@@ -129,7 +134,11 @@ class SeededSearch {
     const original = this.best;
     const { plan, checkers } = original;
     // An earlier search has confirmed its place. One that the test itself names has had no control.
-    if (placesIn(plan.nemesis).length === 1 && plan.nemesis !== tested.nemesis) return this.#hasStall;
+    const places = placesIn(plan.nemesis);
+    if (places.length === 1 && plan.nemesis !== tested.nemesis && !this.#options.earlier?.hitRate?.isUnconfirmed) {
+      [this.#confirmedPlace] = places;
+      return this.#hasStall;
+    }
     const ranked = suspectedStalls(this.#faults, witnessOf(findingOf(checkers, this.#options.failure)));
     const others = plan.nemesis.split(',').filter((entry) => !isStall(entry));
     for (const [tried, trial] of placeTrials(ranked.flatMap(({ event }) => lastingStallIn(event) ?? [])).entries()) {
@@ -152,6 +161,7 @@ class SeededSearch {
         return control === 'fails once';
       }
       if (others.length > 0 && (await failsWith([stall.alone], 0)) && !this.#hasStall) this.best = aimed;
+      this.#confirmedPlace = stall.place;
       // The run still ends at its violation. Other seeds search more places, and need the whole time for that.
       if (plan.timeLimitSeconds > seconds)
         await this.fails({ ...this.best.plan, timeLimitSeconds: plan.timeLimitSeconds });

@@ -54,16 +54,17 @@ export async function shrinkToFile(search: CauseSearch, context: SearchContext):
       budget: SHRINKING_SHARE * budget,
       isFresh: search.failure !== undefined,
       // The file of a test has the run itself, whose end is still to be cut.
-      earlier: earlier?.calls?.hash === original.calls?.hash ? undefined : earlier?.plan,
+      earlier: earlier?.calls?.hash === original.calls?.hash ? undefined : earlier,
       onRun: (best, { runs, spent }) =>
         progress?.update({ pass: 'time and faults', runs, spent: SHRINKING_SHARE * spent, size: sizeOfRun(best) }),
     });
     if (shrunk === undefined) return undefined;
-    const { smallest, runs, cost, cutShort } = shrunk;
+    const { smallest, runs, cost, cutShort, isUnconfirmed } = shrunk;
     // If the rest of the effort allows too few runs to count, the measurement makes only its fewest.
     const isEnough = (budget - cost) * runs >= HITS.fewest * cost;
     const limits = { budget: isEnough ? budget - cost : 0, runCost: 0 };
-    const hitRate = await hitRateNear(smallest.plan, failure, { target, signal: measuring, ...limits });
+    const measured = await hitRateNear(smallest.plan, failure, { target, signal: measuring, ...limits });
+    const hitRate = { ...measured, ...(isUnconfirmed && { isUnconfirmed }) };
     const interrupted = context.signal?.aborted === true;
     // The file of a test has no measured rate that an interrupted search could spoil.
     if (interrupted && earlier?.hitRate?.runs) return undefined;

@@ -55,7 +55,13 @@ const isFinding = object({
   beside: optional(text),
   isSuccessor: optional(boolean),
   hitRate: optional(
-    object({ of: (value) => value === 'seed', hits: whole, runs: whole, stalledIn: optional(listOf(text)) }),
+    object({
+      of: (value) => value === 'seed',
+      hits: whole,
+      runs: whole,
+      stalledIn: optional(listOf(text)),
+      isUnconfirmed: optional(boolean),
+    }),
   ),
   calls: optional(areCalls),
 });

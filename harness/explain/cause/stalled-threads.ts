@@ -22,8 +22,8 @@ export interface StalledThreads {
   readonly stacks: Stacks;
   /** The entries of `--nemesis` that shrinking has left. */
   readonly needed: readonly string[];
-  /** The file of a test that was not shrunk has the nemesis of that test, which may name a place, too. */
-  readonly isShrunk: boolean;
+  /** Whether their place has had a control. Otherwise it is that of the test, which may name one, too. */
+  readonly isConfirmed: boolean;
 }
 
 /** The one stall that the report of a failure shows. */
@@ -61,10 +61,11 @@ const MAX_OVERTAKERS = 8;
 
 export function stalledThreadsOf(run: OpenedRun): StalledThreads {
   const { nemesis, finding } = unlessRefused(() => reproductionOf(run)) ?? {};
+  const { runs, isUnconfirmed } = objectOf(objectOf(finding).hitRate);
   return {
     stacks: unlessRefused(() => readStalls(run.path)) ?? [],
     needed: String(nemesis).split(','),
-    isShrunk: Number(objectOf(objectOf(finding).hitRate).runs) > 0,
+    isConfirmed: Number(runs) > 0 && !isUnconfirmed,
   };
 }
 
@@ -83,7 +84,7 @@ export function suspectOf<One extends Fault>(evidence: Evidence<One>): Suspect<O
   const sentence = `A thread of ${stall.node} stands still${length}${place} ${stall.where}.`;
   const thread = {
     sentence,
-    isConfirmed: needed !== undefined && threads?.isShrunk === true,
+    isConfirmed: needed !== undefined && threads?.isConfirmed === true,
     frames: frames.map(shownFrame),
   };
   return { fault, thread: { ...thread, ...overtakersOf(fault, evidence) } };

@@ -76,6 +76,8 @@ export interface HitRate {
   readonly runs: number;
   /** For a confirmed stall: its function, and then its callers. Most seeds had their stalls there, and those of a replay do, too. */
   readonly stalledIn?: readonly string[];
+  /** The place of the stalls is only that of the original test. No control has shown that they cause the failure. */
+  readonly isUnconfirmed?: true;
 }
 
 /** The fields of a plan that shrinking changes. */

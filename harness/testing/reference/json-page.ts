@@ -135,7 +135,7 @@ const OUTPUTS: { readonly [output: string]: Fields } = {
     lastStall:
       'If stalls remain, but no such place is confirmed: the same for [the likeliest stall](runs.md#stalled-threads) of the original run',
     hitRate:
-      'For these programs: the `hits` among so many `runs` with other seeds. After a confirmed stall, `stalledIn` lists its function and callers',
+      'For these programs: the `hits` among so many `runs` with other seeds. After a confirmed stall, `stalledIn` lists its function and callers. `isUnconfirmed` marks a place that only the test has named',
     file: 'The file of the reproduction',
     run: 'For real processes: the folder of the shrunk run',
     replay: 'The command that repeats it',
