@@ -72,6 +72,8 @@ export const finalValue = (thread: Thread, attempt: number): number =>
 /** The same for the writes that follow `finalGenerator`. Each has another `serial`. */
 export const rewrittenValue = (serial: number): number => 2 * FIRST_FINAL_VALUE + serial;
 
+export const isRewritten = (value: unknown): boolean => typeof value === 'number' && value >= rewrittenValue(0);
+
 /**
  * Returns a function that passes the new events of a growing history to `onEvent`. The history must have the operations
  * of this vocabulary.

@@ -12,6 +12,8 @@ export interface FinalKeys {
   readonly lacksRead?: true;
   /** A write that a correct system accepts sooner or later, whatever the key holds. Undefined if there is none. */
   write?(key: Key, rewrite: Rewrite): Invocation | undefined;
+  /** Only so many keys get that write, first those whose last write of the load has not succeeded. Default: all. */
+  readonly mostWrites?: number;
   /** Whether this history allows such writes. Default: true. */
   mayWrite?(history: readonly Op[]): boolean;
   /** A write may hold its key for the setting `ttl-ms`. */

@@ -33,7 +33,7 @@ const readOf = (key: Key): Invocation => ({ f: 'txn', value: [['r', key, null]] 
 const readsOf = (txn: Invocation): readonly Invocation[] => stepsOf(txn).map(([, key]) => readOf(key));
 
 /** Each transaction has one step, so that it has no conflict. Reads are left only if `lastTransactions` ran out of time. */
-const keysOfTransactions = (write: string): FinalKeys => ({
+export const keysOfTransactions = (write: string): FinalKeys => ({
   keysOf(txn) {
     const steps = stepsOf(txn);
     const written = steps.filter(([f]) => f !== 'r').map(([, key]) => key);

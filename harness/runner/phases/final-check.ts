@@ -133,8 +133,9 @@ class FinalCheck {
     const [{ history }, { keysOf, afterWrites, mayWrite }] = [this.#run, this.#keys];
     const wanted = [...this.#written.keys()];
     if (wanted.length === 0) return [];
+    const chosen = this.#chosenAmong(spread(wanted));
     const isAllowed = mayWrite?.(history) !== false;
-    const writes = isAllowed ? this.#writesOf(spread(wanted)) : [];
+    const writes = isAllowed ? this.#writesOf(chosen) : [];
     const { failed, left, isLate } = await this.#sweep(writes);
     if (isLate) this.late.push(`a last write to ${left.length} of ${wanted.length} keys`);
     if (isAllowed && !isLate && failed.length === 0) {
@@ -150,8 +151,17 @@ class FinalCheck {
       await this.#run.sendEnding(afterWrites(this.#run.lasting ?? history));
     if (failed.length > 0) return [...new Set([...failed, ...left])].map(String);
     if (left.length > 0 && !isLate) this.leftOut.push(`a last write to ${keysText(left)}`);
-    if (writes.length < wanted.length) this.leftOut.push('a last write to the keys of the load');
+    if (writes.length < chosen.length) this.leftOut.push('a last write to the keys of the load');
+    else if (chosen.length < wanted.length) this.leftOut.push('a last write to keys outside of a sample');
     return [];
+  }
+
+  /** A write that has locked its key for good has no success, and neither has a later one. */
+  #chosenAmong(keys: readonly Key[]): readonly Key[] {
+    const { mostWrites = Infinity } = this.#keys;
+    if (keys.length <= mostWrites) return keys;
+    const rankOf = (key: Key): number => ['info', 'fail', 'ok'].indexOf(String(this.#written.get(key)?.outcome));
+    return keys.toSorted((a, b) => rankOf(a) - rankOf(b)).slice(0, mostWrites);
   }
 
   #writesOf(keys: readonly Key[]): readonly Omit<SweptKey, 'threads'>[] {
@@ -199,6 +209,7 @@ interface Swept {
 
 interface Written {
   readonly last: Op;
+  readonly outcome: Op['type'];
   /** Whether a read has succeeded after the healing. */
   isRead: boolean;
 }
@@ -212,7 +223,8 @@ function writtenKeys(history: readonly Op[], healed: number, { keysOf }: FinalKe
     const call = calls.get(op.process);
     if (call === undefined || call === op) continue;
     const { read = [], write = [] } = keysOf(call);
-    for (const key of call.index < healed ? write : []) written.set(key, { last: call, isRead: false });
+    for (const key of call.index < healed ? write : [])
+      written.set(key, { last: call, outcome: op.type, isRead: false });
     for (const key of op.type === 'ok' && call.index > healed ? read : []) {
       const state = written.get(key);
       if (state !== undefined) state.isRead = true;

@@ -2,6 +2,7 @@
  * The workload `kafka`: clients send records to logs, poll them, and commit what they got. The generator holds the keys and
  * positions of each consumer, so a poll in the history says where it began.
  */
+import type { Checker } from '../../../checkers/checker.ts';
 import {
   type ConsumerOps,
   committedOffsets,
@@ -20,14 +21,21 @@ import { phases } from '../../generators/composition.ts';
 import type { ClientEvent, Generator, Thread } from '../../generators/generator.ts';
 import { clients, eachThread } from '../../generators/threads.ts';
 import { limit, nothing, sleep } from '../../generators/timing.ts';
-import { follow, RETRY_DELAY_MS, retryUntilOk } from '../ending.ts';
+import { follow, isRewritten, RETRY_DELAY_MS, retryUntilOk } from '../ending.ts';
+import { keyIn } from '../final-keys.ts';
 import type { FinalOptions, WorkloadOptions } from '../workload.ts';
 import { kafkaLogs } from './kafka-anomalies.ts';
 import { drawKey, type KeyPool, keyPoolOf } from './key-pool.ts';
 import { ask, listOf, MalformedAnswer, mapOf, type Request, tupleOf, whole } from './requests.ts';
-import { deferred, maelstromWorkload, stricter } from './workload.ts';
+import { beforeRewrites, deferred, FINAL_KEYS, maelstromWorkload, stricter } from './workload.ts';
 
 type KafkaOp = Invocation<ConsumerOps>;
+
+const commits: Checker<ConsumerOps> = {
+  ...committedOffsets,
+  check: async (history, signal) =>
+    stricter(await committedOffsets.check(history, signal), 'does not check committed offsets'),
+};
 
 export const kafka = maelstromWorkload<ConsumerOps>({
   name: 'kafka',
@@ -36,14 +44,13 @@ export const kafka = maelstromWorkload<ConsumerOps>({
   quietSeconds: QUIET_SECONDS,
   generator: producersAndConsumers,
   finalGenerator: readAllLogs,
-  checkers: () => [
-    kafkaLogs,
-    {
-      ...committedOffsets,
-      check: async (history, signal) =>
-        stricter(await committedOffsets.check(history, signal), 'does not check committed offsets'),
-    },
-  ],
+  finalKeys: {
+    keysOf: keyIn('key', { writes: ['send'] }),
+    write: (key, { value }) => ({ f: 'send', value: { key, msg: value } }),
+    mostWrites: FINAL_KEYS,
+  },
+  checkers: () =>
+    [kafkaLogs, commits].map((one) => beforeRewrites(one, (op) => op.f === 'send' && isRewritten(op.value.msg))),
   async invoke(request, { f, value }) {
     if (f === 'poll') return pollAndCommit(request, value.offsets);
     if (f === 'send') {

@@ -30,6 +30,7 @@ export const linKv = maelstromWorkload<RegisterOps>({
   finalKeys: {
     keysOf: keyIn('key', { reads: ['read'], writes: ['write', 'cas'] }),
     read: (key) => ({ f: 'read', value: { key } }),
+    write: (key, { value }) => ({ f: 'write', value: { key, value } }),
   },
   checkers: ({ bounds }) => [withErrorsAsAnswers(bounds)],
   async invoke(request, { f, value }) {

@@ -55,7 +55,7 @@ function memory(name: Name): (body: Body) => Body {
 }
 
 /** What a node does instead of serving a request. */
-type Role = (node: string, nowMs: number) => 'refuses' | 'silent' | undefined;
+type Role = (node: string, nowMs: number, body: Body) => 'refuses' | 'silent' | undefined;
 
 async function run(name: Name, options: Partial<PlanOptions>, roleOf: Role = () => undefined) {
   const workload = maelstromWorkloads[name];
@@ -70,7 +70,7 @@ async function run(name: Name, options: Partial<PlanOptions>, roleOf: Role = () 
       const wait = (ms: number) => new Promise<void>((done) => timers.after(ms, done));
       const request = async (body: Body): Promise<Body> => {
         startMs ??= clock.wall();
-        const role = roleOf(node, clock.wall() - startMs);
+        const role = roleOf(node, clock.wall() - startMs, body);
         await wait(role === 'silent' ? timeoutMs : random.float());
         if (role === 'silent') throw new Error('no answer');
         const answer = role === 'refuses' ? { type: 'error', code: 11 } : serve(body);
@@ -137,6 +137,42 @@ test.each<[string, Name, Role, string | boolean]>([
   const { liveness } = (await run(name, {}, roleOf)).checkers;
   expect(liveness?.valid === false ? liveness.finding?.kind : liveness?.valid).toBe(expected);
   if (liveness?.valid === false) expect(liveness.because).toContain('stricter than Maelstrom');
+});
+
+const writtenKeys = ({ type, key, txn = [] }: Body): readonly unknown[] =>
+  type === 'write' || type === 'cas' || type === 'send'
+    ? [key]
+    : (txn as readonly [string, number][]).flatMap(([f, one]) => (f === 'r' ? [] : one));
+
+describe.each(['lin-kv', 'kafka', 'txn-list-append', 'txn-rw-register'] as const)('an old key of %s', (name) => {
+  const options = { nemesis: 'partition', nemesisIntervalSeconds: 1, keyCount: 1, opsPerKey: 10, recoverySeconds: 8 };
+  const lockedUntil = (untilMs: number, fromMs = 2_500, more: Partial<PlanOptions> = {}) =>
+    run(name, { ...options, settings: { 'max-writes-per-key': 4 }, ...more }, (_node, nowMs, body) =>
+      nowMs >= fromMs && nowMs < untilMs && writtenKeys(body).map(String).includes('0') ? 'silent' : undefined,
+    );
+
+  test('must take a write again, and may be slow', async () => {
+    expect((await lockedUntil(Infinity)).problems).toEqual({
+      liveness: expect.objectContaining({ valid: 'unknown', because: expect.stringMatching(/key 0\b/i) }),
+    });
+    expect((await lockedUntil(name === 'kafka' ? 17_000 : 7_000)).problems).toEqual({});
+  });
+
+  test('need not take it from a follower that serves reads', async () => {
+    const { problems } = await run(name, options, (node, _nowMs, body) =>
+      node !== 'n2' && writtenKeys(body).length > 0 ? 'refuses' : undefined,
+    );
+    expect(problems).toEqual({});
+  });
+
+  test.skipIf(name === 'lin-kv')('is among the sample if its last write has no answer', async () => {
+    const many = { rate: 200, opTimeoutSeconds: 0.1, settings: { 'max-writes-per-key': 1 } };
+    const { problems, ops } = await run(name, { ...options, ...many }, (_node, _nowMs, body) =>
+      writtenKeys(body).map(String).includes('101') ? 'silent' : undefined,
+    );
+    expect((ops.txn ?? ops.send)?.invoke).toBeGreaterThan(200);
+    expect(problems.liveness?.because).toMatch(/key 101\b/i);
+  });
 });
 
 test('the figures of a workload have limits', async () => {

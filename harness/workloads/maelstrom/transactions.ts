@@ -14,15 +14,22 @@ import { phases } from '../../generators/composition.ts';
 import type { Generator } from '../../generators/generator.ts';
 import { clients, eachThread } from '../../generators/threads.ts';
 import { nothing, sleep, until } from '../../generators/timing.ts';
+import { isRewritten } from '../ending.ts';
+import type { FinalKeys } from '../final-keys.ts';
+import { keysOfTransactions } from '../transactions.ts';
 import type { FinalOptions, JudgingOptions, WorkloadOptions } from '../workload.ts';
 import { drawKey, type KeyPool, keyPoolOf } from './key-pool.ts';
 import { ask, exactly, type Form, listOf, orNull, tupleOf, whole } from './requests.ts';
 import { settingOf } from './settings.ts';
-import { deferred, maelstromWorkload, stricter } from './workload.ts';
+import { beforeRewrites, deferred, FINAL_KEYS, maelstromWorkload, stricter } from './workload.ts';
 
 type Steps = TransactionOps['txn']['input'];
 type Txn = Invocation<TransactionOps>;
 type Write = 'append' | 'w';
+
+/** `finalGenerator` has read its own sample. */
+const writesOf = ({ read: _, ...keys }: FinalKeys): FinalKeys => keys;
+const isRewrite = ({ value }: Op<TransactionOps>): boolean => value.some(([f, , one]) => f !== 'r' && isRewritten(one));
 
 const transactions = (name: string, summary: string, write: Write, found: Form) =>
   maelstromWorkload<TransactionOps>({
@@ -33,7 +40,8 @@ const transactions = (name: string, summary: string, write: Write, found: Form) 
     quietSeconds: QUIET_SECONDS,
     generator: (options) => drawTransactions(write, options),
     finalGenerator: readUntilSettled,
-    checkers: (options) => [isolationOf(write, options), replicated],
+    finalKeys: { ...writesOf(keysOfTransactions(write)), mostWrites: FINAL_KEYS },
+    checkers: (options) => [isolationOf(write, options), beforeRewrites(replicated, isRewrite)],
     async invoke(request, { value: txn }) {
       const steps = txn.map(([f, key, value]) =>
         tupleOf(exactly(f), exactly(key), f === 'r' ? found : exactly(Number(value))),
@@ -96,8 +104,6 @@ const replicated: Checker<TransactionOps> = {
     stricter(await finalValues.check(history, signal), 'lets nodes pass weak models without replicating anything'),
 };
 
-/** A run has thousands of keys, so the end reads a sample, from all times of the run. */
-const FINAL_KEYS = 64;
 const ROUND_GAP_NS = secondsToNs(1);
 
 /** Every client reads the keys. Those that differ are read again, until they agree or the nodes have had their time. */

@@ -10,7 +10,7 @@ import { mostFrequentError } from '../../../checkers/exceptions.ts';
 import { healedAt, healingText, nemesisBites } from '../../../checkers/nemesis.ts';
 import { okFraction } from '../../../checkers/ok-fraction.ts';
 import { Servers } from '../../../checkers/servers.ts';
-import { doubtAboutKeys, uncheckedIn } from '../../../checkers/unserved-keys.ts';
+import { doubtAboutKeys, keysText, uncheckedIn } from '../../../checkers/unserved-keys.ts';
 import { at, invalid, operationAt, shownWithCulprit, withMore } from '../../../checkers/violation.ts';
 import type { Invocation, Op, Output, Vocabulary } from '../../../histories/op.ts';
 import { traitsOf } from '../../../nemesis/index.ts';
@@ -67,6 +67,21 @@ export function maelstromWorkload<V extends Vocabulary>(parts: Parts<V>): Maelst
 /** Adds to a violation why the user may have seen the same program pass. `reason` is a clause about Maelstrom. */
 export const stricter = (verdict: Verdict, reason: string): Verdict =>
   verdict.valid === false ? withMore(verdict, `This is stricter than Maelstrom, which ${reason}.`) : verdict;
+
+/** A run has thousands of keys, so the end reads and writes only samples of this size, from all times of the run. */
+export const FINAL_KEYS = 64;
+
+/** For a checker of the final reads, which count only if nodes had a quiet time after all writes that it sees. */
+export const beforeRewrites = <V extends Vocabulary>(
+  checker: Checker<V>,
+  isRewrite: (op: Op<V>) => boolean,
+): Checker<V> => ({
+  ...checker,
+  check(history, signal) {
+    const first = history.findIndex((op) => op.process !== 'nemesis' && isRewrite(op));
+    return checker.check(first < 0 ? history : history.slice(0, first), signal);
+  },
+});
 
 export const withEvidence = (verdict: Verdict, more: Verdict['evidence']): Verdict => ({
   ...verdict,
@@ -140,13 +155,14 @@ function withFollowers(liveness: AnyChecker, contacts: Contacts, needsEveryNode:
       const isSilent = end.some(isUnanswered);
       const isServed = Number(evidence.succeeded) > 0 || end.some((op) => malformationIn(op) !== undefined);
       // Only one node was asked for the keys of the load, and it may have become a follower since.
-      const { reads, leftOut } = uncheckedIn(history);
+      const { reads, writes, leftOut } = uncheckedIn(history);
       const last = end.findLast(({ type, process }) => (type === 'fail' || type === 'info') && process !== 'nemesis');
-      if (isServed && reads.length > 0 && !(last && isUnavailable(last)))
+      if (isServed && reads.length + writes.length > 0 && !(last && isUnavailable(last)))
         return { valid: 'unknown', because: verdict.because, evidence };
       const doubt = doubtAboutKeys(history);
       if (isServed && doubt !== undefined) return { valid: 'unknown', because: doubt, evidence };
-      const withGaps = { ...evidence, ...(leftOut.length > 0 && { unseen: leftOut }) };
+      const unseen = [...leftOut, ...(writes.length > 0 ? [`a last write to ${keysText(writes)}`] : [])];
+      const withGaps = { ...evidence, ...(unseen.length > 0 && { unseen }) };
       if (isServed && !(needsEveryNode && isSilent))
         return withEveryKind({ valid: true, evidence: withGaps }, history, {});
       if (verdict.valid !== false) return verdict;
