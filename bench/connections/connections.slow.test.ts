@@ -37,10 +37,10 @@ test('a mirror that stays on a dropped connection does not recover, although the
 });
 
 test.each([
-  ['1', ['n2 and n3, which no client asked at the end (raise --concurrency to 3)']],
+  ['1', ['the recovery of n2 and n3, which no client saw working (raise --concurrency to 3)']],
   ['3', []],
 ])('with %s clients, the summary names the mirrors that nobody asked', async (concurrency, clauses) => {
-  const options = { ...optionsOf('ok', 'none'), timeLimitSeconds: 1, concurrency };
+  const options = { ...optionsOf('ok', 'pause@0.3'), timeLimitSeconds: 1, concurrency };
   const { result } = await tinyRun(join(ROOT, PROGRAMS, 'mirror.yaml'), options);
-  expect(result.tested?.notReached.filter((clause) => clause.includes('no client asked'))).toEqual(clauses);
+  expect(result.tested?.notReached.filter((clause) => clause.includes('no client saw'))).toEqual(clauses);
 });

@@ -33,7 +33,7 @@ import type { Choice, MadeChoice } from './choice.ts';
 import type { Gate } from './gate/gate.ts';
 import type { Traffic } from './gate/traffic.ts';
 import type { HalfOpenEnd, WhichEnds } from './half-open.ts';
-import type { OnLogPath } from './log-path.ts';
+import type { OnNodeLogPath } from './log-path.ts';
 import type { EnvironmentOptions, GivenOptions } from './options.ts';
 import type { ServiceRecord } from './service-records.ts';
 import type { CodeAddress, SnapshotRequest } from './snapshot.ts';
@@ -108,7 +108,7 @@ export interface DeployRequest extends GivenOptions {
   /** @internal Receives each line of these files when it is written, if the environment sees that. */
   readonly onFileLine?: ((node: NodeId, line: string) => void) | undefined;
   /** @internal Receives what became of each entry of `logs` and of each link in it, maybe many times. */
-  readonly onLogPath?: OnLogPath | undefined;
+  readonly onLogPath?: OnNodeLogPath | undefined;
   /** Wraps each slow part of the deployment, so that the caller can show progress. */
   readonly step?: RunStep | undefined;
   /** Receives the version of each program that the service requires, or the id of each of its images. */
@@ -359,7 +359,7 @@ export interface ClientPrograms {
   /** How long restarts have kept requests waiting. The cluster gets this time on top. */
   readonly lostNs: number;
   /** What the summary has to say about the drivers. */
-  readonly notes: Pick<ClusterReport, 'notReached' | 'warnings'>;
+  readonly notes: Pick<ClusterReport, 'warnings'>;
   /** Resolves when each request has its answer, also those that have timed out, or when a program has failed. */
   settle(): Promise<void>;
 }

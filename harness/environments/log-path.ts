@@ -39,6 +39,8 @@ export type OnInnerLink = (link: InnerLink) => void;
  */
 export type OnLogPath = (path: string, state: 'read' | 'unread' | 'erased') => void;
 
+export type OnNodeLogPath = (node: string, ...report: Parameters<OnLogPath>) => void;
+
 /** With a number, it names a folder of a node in the stored run, for lines that its files no longer have. */
 export const LOST_LINES = 'lost-lines-';
 

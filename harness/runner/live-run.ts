@@ -124,7 +124,7 @@ export class LiveRun {
     const companion = this.#openCompanion();
     this.#companion = companion;
     const failover = script === undefined && !hasEpisodes(plan) ? failoverOf(test) : undefined;
-    const clients = { test, cluster, atLeader: leaderClientsOf(test, cluster), companion, progress };
+    const clients = { test, cluster, atLeader: leaderClientsOf(test, cluster), companion, noteServer: all.noteServer };
     this.#interpreter = new Interpreter({
       clock,
       recorder: this.#recorder,
@@ -403,6 +403,7 @@ export class LiveRun {
       ...this.#watchers.promises.phases(() => context),
       endLoad: () => this.#endLoad(),
       hasFailed: () => this.#hasFailed(),
+      isPending: this.#watchers.all.isPending,
       latenessMs: () => Math.round(nsToMs(this.#latenessNs)),
       enter: (phase) => {
         this.#latenessNs = 0;

@@ -2,6 +2,8 @@
  * Systems whose failure a missing call or the fate of a log file could hide, each with a correct twin. Their test is
  * hidden-failures.slow.test.ts, and the comparison with the last release has them as rows.
  */
+import { IDLE_NODES } from './idle-nodes.ts';
+
 export interface HiddenFailure {
   readonly name: string;
   readonly files: { readonly [name: string]: string };
@@ -164,7 +166,7 @@ const DESIGNS: readonly Design[] = [
   },
 ];
 
-export const HIDDEN_FAILURES: readonly HiddenFailure[] = DESIGNS.flatMap((design) =>
+const OF_DESIGNS: readonly HiddenFailure[] = DESIGNS.flatMap((design) =>
   [true, false].map((isFaulty) => {
     const { name, flags, script, fate = 'emptied', logs = ['sdk.jsonl'], worksWithout, code = 1, says } = design;
     const lines = `${assertion('always', 'the books balance', !isFaulty)}\n${assertion('sometimes', 'it rains', false)}\n`;
@@ -186,3 +188,5 @@ export const HIDDEN_FAILURES: readonly HiddenFailure[] = DESIGNS.flatMap((design
     };
   }),
 );
+
+export const HIDDEN_FAILURES: readonly HiddenFailure[] = [...OF_DESIGNS, ...IDLE_NODES];

@@ -136,7 +136,7 @@ export class RunningClients implements ClientPrograms {
       invoke: async (invocation) => {
         try {
           const output = await client.invoke(invocation);
-          this.#recovery?.served(node, invocation.f, client.answeredBy);
+          this.#recovery?.served(node, invocation.f);
           return output;
         } catch (error) {
           if (this.#recovery?.failed(node, invocation.f, error instanceof DidNotHappen))

@@ -1,7 +1,7 @@
 /**
  * Keeps the driver of a client program out of the verdict on the recovery. A driver can stay stuck, or wait a minute before it
  * connects again, so a program whose requests go on failing is restarted, as a client in TypeScript is opened anew.
- * A driver can also avoid a node that never serves again, which the summary then names. `client-programs.ts` makes the restart.
+ * `client-programs.ts` makes the restart.
  */
 import type { NodeId } from '../../../targets/runtime.ts';
 import { nsToSeconds, secondsToNs } from '../../core/time.ts';
@@ -35,7 +35,6 @@ export class ClientRecovery {
   readonly #begunNs: number;
   readonly #stuckNs: number;
   readonly #programs = new Map<NodeId, OfProgram>();
-  readonly #haveAnswered = new Set<NodeId | undefined>();
 
   constructor(clock: Pick<RunClock, 'now'>, seconds: number) {
     this.#clock = clock;
@@ -44,10 +43,9 @@ export class ClientRecovery {
   }
 
   /** `node` is that of the program. */
-  served(node: NodeId, f: string, answeredBy: NodeId | undefined): void {
+  served(node: NodeId, f: string): void {
     const { servedNs, restart } = this.#of(node);
     servedNs.set(f, this.#clock.now()).set(REFUSALS, this.#clock.now());
-    this.#haveAnswered.add(answeredBy);
     if (restart?.untilNs !== undefined && (restart.kind === f || restart.kind === REFUSALS)) restart.hasHelped = true;
   }
 
@@ -70,17 +68,10 @@ export class ClientRecovery {
   }
 
   get notes(): ClientPrograms['notes'] {
-    const nodesWith = (has: (program: OfProgram) => boolean): readonly NodeId[] =>
-      [...this.#programs].flatMap(([node, program]) => (has(program) ? node : [])).sort();
-    const unseen = nodesWith(({ servedNs }) => servedNs.size > 0).filter((node) => !this.#haveAnswered.has(node));
-    const helped = nodesWith(({ restart }) => restart?.hasHelped === true);
+    const helped = [...this.#programs].flatMap(([node, { restart }]) => (restart?.hasHelped ? node : [])).sort();
     const seconds = nsToSeconds(this.#stuckNs);
-    const ofUnseen = `the recovery of ${joinNames(unseen)}, which no header Answered-By has named after the healing`;
     const ofHelped = `the client program of ${joinNames(helped)} was served only after a restart, ${seconds} s or more after the healing. Either the cluster was slow to recover, or the driver does not connect again in time.`;
-    return {
-      notReached: unseen.length > 0 ? [ofUnseen] : [],
-      warnings: helped.length > 0 ? { 'restarted-client': ofHelped } : {},
-    };
+    return { warnings: helped.length > 0 ? { 'restarted-client': ofHelped } : {} };
   }
 
   #of(node: NodeId): OfProgram {

@@ -5,6 +5,9 @@
 import type { NodeId } from '../../../targets/runtime.ts';
 import type { NodeStatus } from '../../../targets/target.ts';
 
+/** What a simulated node shows while its polls get no answer. */
+export const NO_STATUS: NodeStatus = { role: 'node', primary: false };
+
 export interface StatusControl {
   /** A reproduction may have lost some replicas. */
   readonly nodes: readonly NodeId[];

@@ -197,11 +197,12 @@ const foundersOf = ({ founders }: Service, { request: { nodes } }: DeploymentBas
 
 function logCopiesOf(
   { logs: paths = [] }: Service,
-  { logFolder, onPartFailure, onLogPath }: DeployRequest,
+  { logFolder, onPartFailure, onLogPath: report }: DeployRequest,
   { id, log, logSource, disk }: MachineSetup,
 ): LogCopies | undefined {
   if (paths.length === 0 || logFolder === undefined) return undefined;
   const onFailure = (why: string) => onPartFailure?.({ part: `the copy of the log files of ${id}`, why });
+  const onLogPath = report?.bind(undefined, id);
   const takeLogLines = disk?.takeLogLines.bind(disk);
   return new LogCopies({ ...logSource, paths, stored: join(logFolder, id), takeLogLines, log, onFailure, onLogPath });
 }

@@ -301,7 +301,7 @@ while True: data, peer = udp.recvfrom(99); print("got", data.decode())'`;
         prepare: () => ({ ...prepare, command: ['sh', '-c', 'cp "$0" copied && ln -s logs linked', `${folder}/link`] }),
       },
       logFolder,
-      onLogPath: (path, state) => reported.add(`${path} ${state}`),
+      onLogPath: (_node, path, state) => reported.add(`${path} ${state}`),
     });
     await stop();
     expect([...reported]).toEqual(['logs read', 'linked read', 'logs/e f read']);

@@ -52,6 +52,12 @@ function recordedOf({ plan: { reproduction } }: ContactContext, process: number)
 /** The nodes that clients contact. */
 export const contactsOf = ({ plan, target }: ContactContext): readonly NodeId[] => target.contacts ?? nodeNames(plan);
 
+/** The nodes that run the user's code for the whole run, by their service. */
+export const replicaGroups = (services: Target['services'], nodes: readonly NodeId[]): readonly (readonly NodeId[])[] =>
+  services?.flatMap((one) =>
+    one.use === undefined && one.role !== 'once' ? [one.nodes.filter((node) => nodes.includes(node))] : [],
+  ) ?? [nodes];
+
 /** The clients of the built-in protocols need no help to be served: any contact will do. */
 export const clientsFindLeader = ({ target }: { readonly target: Target }): boolean =>
   !isService(target) && target.file === undefined && isBuiltIn(target.name);

@@ -24,7 +24,8 @@ interface ClientContext {
   /** Set if the target has `followsLeader`. */
   readonly atLeader?: LeaderClients | undefined;
   readonly companion?: Companion | undefined;
-  readonly progress?: { noteServer(process: number, node: NodeId): void } | undefined;
+  /** Told which node an operation has reached, before its end is recorded. */
+  noteServer?(process: number, node: NodeId): void;
 }
 
 interface ClientChoice {
@@ -50,7 +51,7 @@ export function openClient(context: ClientContext, process: number, choice: Clie
 const clientName = memoized((process: number) => interned(`c${process}`));
 
 function openAtNode(
-  { test, cluster, atLeader, companion, progress }: ClientContext,
+  { test, cluster, atLeader, companion, noteServer }: ClientContext,
   process: number,
   { timeoutSeconds, movedTo }: ClientChoice,
 ): AnyClient {
@@ -86,7 +87,7 @@ function openAtNode(
         return await (companion?.invoke(client, invocation) ?? invokeIsolated(cluster.isolation, client, invocation));
       } finally {
         const server = client.answeredBy ?? (atLeader && opening.node);
-        if (server) progress?.noteServer(process, server);
+        if (server) noteServer?.(process, server);
         await host?.resumed?.();
       }
     },

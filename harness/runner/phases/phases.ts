@@ -44,6 +44,8 @@ export interface RunContext {
   readonly interrupted: Promise<void>;
   /** A violation is certain, and the run has --fail-fast; or a node has failed that must not. */
   hasFailed(): boolean;
+  /** See `Watcher.isPending`. */
+  isPending(): boolean;
   /** Whether a majority owes a write. Set if a scenario tests the promise that it serves. */
   readonly isSilent?: (() => boolean) | undefined;
   /** Set if the run has a final probe, which resumes the load. */
@@ -95,7 +97,7 @@ export async function healAndRecover(context: RunContext, outcomes: PromiseSettl
   if (checks !== undefined) await checks.checkLast(() => isInterrupted() || hasFailed());
 }
 
-/** Runs the end of the workload, and then checks the keys of the load. */
+/** Runs the end of the workload, checks the keys of the load, and then waits for the nodes that have not recovered yet. */
 async function recover(context: RunContext): Promise<void> {
   const { plan, workload, clock, interpreter, recorder, recovery, clientPrograms } = context;
   const lack = lackOfEnding(workload);
@@ -127,6 +129,7 @@ async function recover(context: RunContext): Promise<void> {
     send,
     sendEnding: (ending) => send(growingTimeLimit(limitNs, ending)),
   });
+  while (!isStopped() && context.isPending()) await waitUntil(context, clock.now() + LOOK_NS);
   if (isStopped()) return;
   if (unchecked !== undefined) recorder.record({ process: 'nemesis', type: 'info', ...uncheckedKeys(unchecked) });
   recordRecoveryOver(context);

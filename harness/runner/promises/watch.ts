@@ -4,6 +4,7 @@ import type { NamedVerdict } from '../../../checkers/verdict.ts';
 import { isBroken } from '../../../checkers/verdict.ts';
 import { fieldsIn } from '../../../histories/faults.ts';
 import type { Op } from '../../../histories/op.ts';
+import type { NodeId } from '../../../targets/runtime.ts';
 import { msToNs, nsToMs } from '../../core/time.ts';
 import { hasEpisodes } from '../../plan/plan.ts';
 import { promisesIn, type Test } from '../../plan/test.ts';
@@ -68,6 +69,10 @@ export class PromiseWatch implements Watcher {
     this.progress?.record(op);
     this.#deployment.terms?.record(op);
     this.#majority?.record(op, this.progress);
+  }
+
+  noteServer(process: number, node: NodeId): void {
+    this.progress?.noteServer(process, node);
   }
 
   tick(): void {

@@ -55,6 +55,7 @@ import { finalKeysOf, keyRecoverySeconds } from '../phases/final-check.ts';
 import { LossBound, lossOffer } from '../promises/loss-bound.ts';
 import { type NemesisCounts, type OpCounts, START, type Verdicts } from '../result.ts';
 import type { CheckingOptions } from '../run-options.ts';
+import { NODE_STATUS } from '../watchers/working-nodes.ts';
 import { checkedBy, checklistOf, NOT_TRIED, ofHarness } from './checklist.ts';
 import { beforeLostNode, clusterVerdicts, hasLostNode } from './cluster-verdicts.ts';
 import { firstWith } from './decide.ts';
@@ -143,7 +144,9 @@ async function judgeTrusted(
   const found = [
     ...ofHarness(breakdown?.verdicts ?? {}),
     ...watched.filter(
-      (one) => !(isViolated && one.name === TRIALS) && (wanted !== undefined || !repeatsLiveness(one, verdicts)),
+      (one) =>
+        !(isViolated && [TRIALS, NODE_STATUS].includes(one.name)) &&
+        (wanted !== undefined || !repeatsLiveness(one, verdicts)),
     ),
     ...withHints(verdicts, { test, history, report, offer }),
     ...(only === undefined ? lossBound.items(ofWorkload) : []),

@@ -14,7 +14,7 @@ import { canvas } from '../../testing/report.ts';
 import { planWith, withStore } from '../../testing/runner.ts';
 import { runTest } from '../run.ts';
 import { RunWriter } from '../storing/run-writer.ts';
-import { addTested, testedBy } from './tested.ts';
+import { addTested, testedBy, UNSEEN_NODES } from './tested.ts';
 
 type Outcome = readonly [f: string, bites: number, detail?: Json];
 
@@ -34,6 +34,13 @@ test('a rule on an empty table is listed as not tried, in a series only if the t
   ]);
   expect(addTested(withUnseen('rule a', 'rule b'), withUnseen('rule b')).unseen).toEqual(['rule b']);
   expect(addTested(withUnseen('rule a'), withUnseen())).not.toHaveProperty('unseen');
+});
+
+test('a series lists unseen nodes only if each run has them', () => {
+  const withUnseen = (nodes: string) =>
+    testedBy(resolve(planWith({})), [], {}, { notReached: [`${UNSEEN_NODES}${nodes}`] });
+  expect(addTested(withUnseen('n2'), withUnseen('n2')).notReached).toEqual([`${UNSEEN_NODES}n2`]);
+  expect(addTested(withUnseen('n2'), withUnseen('n1')).notReached).toEqual([]);
 });
 
 test('a single node gets no advice that needs others', () => {

@@ -4,7 +4,6 @@
  */
 
 import type { Verdict } from '../../../checkers/checker.ts';
-import { healedAt, isRecoveryOver } from '../../../checkers/nemesis.ts';
 import { countsUnderLoad } from '../../../checkers/stats.ts';
 import { failedIn, type TriedEpisodes, triedIn } from '../../../histories/episodes.ts';
 import { beginsFault, fieldsIn, outcomesIn } from '../../../histories/faults.ts';
@@ -21,12 +20,10 @@ import type { Places } from '../../../nemesis/stalls/threads.ts';
 import { type Json, type JsonObject, numbersIn } from '../../core/json.ts';
 import { merged } from '../../core/lists.ts';
 import { kindOfRun } from '../../core/run-kind.ts';
-import { joinNames } from '../../core/wording.ts';
 import { nemesesOf } from '../../definitions/names.ts';
 import { LOSS_BOUND } from '../../definitions/promises/lost-seconds.ts';
 import { nodeNames, type TestPlan } from '../../plan/plan.ts';
 import type { Test } from '../../plan/test.ts';
-import { contactOf, contactsOf, hasOwnNodes } from '../clients/contacts.ts';
 import { type AllowedLosses, type TrialCounts, trialCounts, trialsAndWarningsIn } from '../trials/trial-counts.ts';
 import type { Takeover } from '../watchers/leader-changes.ts';
 import { callCounts, standInAdvice, unansweredCalls } from './outside-calls.ts';
@@ -128,7 +125,6 @@ export function testedBy(test: Test, history: readonly Op[], verdicts: Verdicts,
     ...(served && { served }),
     notTried: notTried(test, faults),
     notReached: [
-      ...unaskedNodes(test, history),
       ...unknownHosts.map((host) => `calls to ${host}, a host that the run does not have (${standInAdvice(host)})`),
       ...unansweredCalls(history),
       ...notReached,
@@ -150,23 +146,6 @@ export function testedBy(test: Test, history: readonly Op[], verdicts: Verdicts,
     ...warningOf(served, trials),
     ...gentleFaultsOf(test.plan),
   };
-}
-
-/** Only a node that clients ask has to serve again. */
-function unaskedNodes(test: Test, history: readonly Op[]): readonly string[] {
-  const [{ plan }, contacts, healed] = [test, contactsOf(test), healedAt(history)];
-  if (!hasOwnNodes(test) || plan.reproduction !== undefined) return [];
-  if (healed === undefined || !isRecoveryOver(history)) return [];
-  const asked = new Set(
-    history.slice(healed + 1).flatMap((op) => {
-      if (op.process === 'nemesis') return [];
-      return op.type === 'invoke' ? contactOf(test, op.process) : ('node' in op && op.node) || [];
-    }),
-  );
-  const unasked = contacts.filter((node) => !asked.has(node));
-  if (unasked.length === 0) return [];
-  const advice = plan.concurrency < contacts.length ? ` (raise --concurrency to ${contacts.length})` : '';
-  return [`${joinNames(unasked)}, which no client asked at the end${advice}`];
 }
 
 function lossesIn(verdicts: Verdicts): Pick<Tested, 'losses'> {
@@ -202,6 +181,9 @@ function answersIn(value: Json | undefined): Pick<Tested, 'answers'> {
 
 const textsIn = (value: Json | undefined): readonly string[] =>
   Array.isArray(value) ? value.filter((one) => typeof one === 'string') : [];
+
+/** The beginning of the clause about the nodes that nobody has seen working after the faults. */
+export const UNSEEN_NODES = 'the recovery of ';
 
 const ONE_NODE = 'several nodes, because the target has nodes: 1 and does not connect them (--nodes sets their number)';
 
@@ -310,7 +292,10 @@ export function addTested(a: Tested, b: Tested): Tested {
     faults: merged([a.faults, b.faults], addFaults),
     ...(served && { served }),
     notTried: [...new Set([...a.notTried, ...b.notTried])].filter((name) => isMissedBy(a, name) && isMissedBy(b, name)),
-    notReached: [...new Set([...a.notReached, ...b.notReached])],
+    // The followers of one run lead in another.
+    notReached: [...new Set([...a.notReached, ...b.notReached])].filter(
+      (clause) => !clause.startsWith(UNSEEN_NODES) || [a, b].every(({ notReached }) => notReached.includes(clause)),
+    ),
     ...trialsAndWarningsIn([a, b]),
     ...unseenOf((a.unseen ?? []).filter((one) => b.unseen?.includes(one))),
     ...((a.answers ?? b.answers) && { answers: merged([a.answers ?? {}, b.answers ?? {}], addCounts) }),

@@ -14,6 +14,7 @@ import { drawsProbe } from '../promises/drawn-probe.ts';
 import { PromiseWatch } from '../promises/watch.ts';
 import { checksTrials, TrialChecks } from '../trials/checks.ts';
 import { allOf, type WatchedRun, type Watcher } from './watcher.ts';
+import { WorkingNodes } from './working-nodes.ts';
 
 /** The watchers that have a name here also steer the clients or the phases. */
 export interface Watchers {
@@ -31,8 +32,21 @@ export function watchersOf(run: WatchedRun, deployment: Deployment): Watchers {
   const readBack = readBackOf(test, cluster);
   const checks = checksTrials(test) ? new TrialChecks(run) : undefined;
   const promises = new PromiseWatch(deployment, { ...run, recovery, readBack, checks });
+  // A reproduction ends at a fixed time, and only the probes of majorities test the followers of a built-in protocol.
+  const nodes = test.plan.reproduction || clientsFindLeader(test) ? undefined : new WorkingNodes(run, recovery);
   // A watcher may ask those before it about the event that it takes.
-  const all = allOf([coverage, script?.turns, logs, restartRules, leaders, recovery, readBack, promises, checks]);
+  const all = allOf([
+    coverage,
+    script?.turns,
+    logs,
+    restartRules,
+    leaders,
+    recovery,
+    readBack,
+    promises,
+    checks,
+    nodes,
+  ]);
   return { all, recovery, readBack, promises, checks };
 }
 

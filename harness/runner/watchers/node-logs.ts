@@ -66,6 +66,8 @@ interface NodeLogsOptions {
   readonly rules: LogRules;
   readonly program: Program | Service;
   readonly plan: LogPlan;
+  /** See `replicaGroups`. */
+  readonly replicas?: readonly (readonly NodeId[])[];
   /** The folder of the stored run for log files. Undefined without a store. */
   readonly stored: string | undefined;
   /** Called with the name of an assertion whenever it holds. */
@@ -103,6 +105,7 @@ export class NodeLogs implements Watcher {
     rules: { forbidden, allowed },
     program,
     plan,
+    replicas,
     stored,
     reached,
     watchedLogs = [],
@@ -115,7 +118,7 @@ export class NodeLogs implements Watcher {
     this.#folder = stored;
     this.#stored = stored;
     const entries = program.kind === 'service' ? (program.logs ?? []) : [];
-    this.entries = new LogEntries(entries, plan);
+    this.entries = new LogEntries(entries, plan, replicas);
     // Files with secrets wait outside of the store, because the run can be killed before it has hidden them.
     if ((stored === undefined || hasSecrets()) && entries.length > 0) {
       this.#temporary = mkdtempSync(join(tmpdir(), 'harness-logs-'));
@@ -169,7 +172,7 @@ export class NodeLogs implements Watcher {
     const sometimes = [...this.#sometimes].map(([name, times]) => [hideSecrets(name), times] as const);
     return {
       loggedErrors: this.errors(),
-      notReached: this.entries.outOfReach,
+      notReached: this.entries.notReached,
       ...(this.#lastLines && { lastLines: Object.fromEntries(printed.map(([node, lines]) => [node, shownOf(lines)])) }),
       ...(sometimes.length > 0 && { sometimes: Object.fromEntries(sometimes) }),
     };

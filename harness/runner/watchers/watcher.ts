@@ -2,6 +2,7 @@
 import type { NamedVerdict } from '../../../checkers/verdict.ts';
 import { isBroken } from '../../../checkers/verdict.ts';
 import type { Op } from '../../../histories/op.ts';
+import type { NodeId } from '../../../targets/runtime.ts';
 import type { Cluster, ClusterReport } from '../../environments/environment.ts';
 import type { Test } from '../../plan/test.ts';
 import type { Interpreter } from '../clients/interpreter.ts';
@@ -22,8 +23,12 @@ type NoteName =
 export interface Watcher {
   /** Takes each event of the history. */
   record?(op: Op): void;
+  /** Takes the node that an operation has reached, if its client knows it, before the end of that operation. */
+  noteServer?(process: number, node: NodeId): void;
   /** The run calls this once in each second of its clock. */
   tick?(): void;
+  /** Whether the recovery has to go on for it, although the clients are done. It must limit that time itself. */
+  isPending?(): boolean;
   /** The run calls this when the cluster has stopped, before it takes the final items. */
   conclude?(cluster: Cluster): Notes | Promise<Notes>;
   /** Returns its items of the checklist, as they are now. */
@@ -58,6 +63,10 @@ export function allOf(list: readonly (Watcher | undefined)[]): Required<Watcher>
     record(op) {
       for (const one of watchers) one.record?.(op);
     },
+    noteServer(process, node) {
+      for (const one of watchers) one.noteServer?.(process, node);
+    },
+    isPending: () => watchers.some((one) => one.isPending?.()),
     tick() {
       for (const one of watchers) one.tick?.();
     },

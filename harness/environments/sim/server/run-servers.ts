@@ -8,7 +8,7 @@ import type { Random } from '../../../core/random.ts';
 import { FollowedLogs } from '../../followed-logs.ts';
 import type { Gate } from '../../gate/gate.ts';
 import type { ServerStep } from '../../launch/server-command.ts';
-import { copyOf, LogPaths, type OnLogPath } from '../../log-path.ts';
+import { copyOf, LogPaths, type OnNodeLogPath } from '../../log-path.ts';
 import type { DiskFiles } from '../../snapshot.ts';
 import type { HostEnvironment, SystemEvent } from '../os/process-host.ts';
 import { type NodeFiles, RealDirectory, type SavedDirectory, templateOf, userFor } from './folders.ts';
@@ -56,7 +56,7 @@ interface Options {
   readonly gate?: Gate | undefined;
   /** The entries of `logs`. */
   readonly logs?: readonly string[] | undefined;
-  readonly onLogPath?: OnLogPath | undefined;
+  readonly onLogPath?: OnNodeLogPath | undefined;
   readonly onRead?: ServerOptions['onRead'];
   /** Undefined for the address of a client, or of the harness. */
   nodeAt?(address: string): NodeId | undefined;
@@ -157,7 +157,7 @@ export class RunServers {
       if (saved !== undefined) directory.restore(saved.directory);
       else for (const template of templates) directory.copyFrom(template);
       directory.write(files.files);
-      const home = { node, keeper, directory, logs: this.#follow(directory) };
+      const home = { node, keeper, directory, logs: this.#follow(node, directory) };
       this.#homes.set(`${node}/${name}`, home);
       return home;
     } catch (error) {
@@ -166,12 +166,12 @@ export class RunServers {
     }
   }
 
-  #follow({ path: directory }: RealDirectory): FollowedLogs | undefined {
+  #follow(node: NodeId, { path: directory }: RealDirectory): FollowedLogs | undefined {
     const { logs: entries = [], onLogPath } = this.#options;
     if (entries.length === 0) return undefined;
     // The keeper removes its folder even if the harness is killed.
     const scratch = join(directory, '../followed');
-    return new FollowedLogs({ directory, entries, scratch, onFound: (entry) => onLogPath?.(entry, 'read') });
+    return new FollowedLogs({ directory, entries, scratch, onFound: (entry) => onLogPath?.(node, entry, 'read') });
   }
 
   shutDown(): void {
@@ -200,7 +200,7 @@ export class RunServers {
   }
 
   /** Copies these paths of each server's directory to the folder of its node, and the lines that they have lost. */
-  copyLogs(entries: readonly string[], folder: string, onLogPath: OnLogPath | undefined): void {
+  copyLogs(entries: readonly string[], folder: string, onLogPath: OnNodeLogPath | undefined): void {
     for (const { node, directory, logs } of this.#homes.values()) {
       logs?.look();
       logs?.finish(join(folder, node));
@@ -209,7 +209,7 @@ export class RunServers {
         if (!existsSync(join(directory.path, path))) continue;
         const { source, options } = copyOf(directory.path, path, paths.onLink);
         cpSync(source, join(folder, node, path), options);
-        onLogPath?.(path, 'read');
+        onLogPath?.(node, path, 'read');
       }
     }
   }

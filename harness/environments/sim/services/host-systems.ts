@@ -18,7 +18,7 @@ interface WatchedLogs {
   /** In the directory of each node. */
   readonly paths: readonly string[];
   onLine(node: NodeId, line: string): void;
-  onFound(path: string): void;
+  onFound(node: NodeId, path: string): void;
 }
 
 export class HostSystems {
@@ -63,7 +63,7 @@ export class HostSystems {
     const files = new LogFiles(
       paths.map((path) => `${DIRECTORY}/${path}`),
       (line) => onLine(host, line),
-      { onFound: (path) => onFound(path.slice(`${DIRECTORY}/`.length)) },
+      { onFound: (path) => onFound(host, path.slice(`${DIRECTORY}/`.length)) },
     );
     this.#logFiles.get(host)?.flush();
     this.#logFiles.set(host, files);

@@ -186,7 +186,7 @@ export class ServiceCluster extends SimCluster {
         request.onFileLine && {
           paths: logPaths,
           onLine: request.onFileLine,
-          onFound: (path) => request.onLogPath?.(path, 'read'),
+          onFound: (node, path) => request.onLogPath?.(node, path, 'read'),
         },
       binaries && program.checksOverHttp ? new SegmentPool() : undefined,
       program.fileSystem,
@@ -575,7 +575,7 @@ export class ServiceCluster extends SimCluster {
       for (const path of paths) {
         const real = realPathIn(image, `${DIRECTORY}/${path}`);
         if (real === undefined) continue;
-        onLogPath?.(path, 'read');
+        onLogPath?.(node, path, 'read');
         for (const link of linksBelow(image, real))
           paths.onLink({ directory: DIRECTORY, entry: path, folder: real, ...link });
         for (const [file, content] of filesBelow(image, real)) {

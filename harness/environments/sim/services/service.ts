@@ -9,6 +9,7 @@ import type { NodeStatus, RunningNode, Service, ServiceContext, ServiceProcess }
 import { StartFailure } from '../../../core/errors.ts';
 import { type NodeStep, nodeStepsOf, type Step } from '../../launch/node-steps.ts';
 import { nodeVariables } from '../../launch/node-variables.ts';
+import { NO_STATUS } from '../../launch/status-polls.ts';
 import type { ProcessRecord, ServiceRecord } from '../../service-records.ts';
 import { HOME } from '../../snapshot.ts';
 import type { NodeCommands } from '../binaries/node-commands.ts';
@@ -103,8 +104,6 @@ export function commandsOn(host: Host | undefined): NodeCommands | undefined {
   const running = host?.incarnation?.node;
   return running !== undefined && isServiceNode(running) ? running.commands() : undefined;
 }
-
-const NO_STATUS: NodeStatus = { role: 'node', primary: false };
 
 const AS_UNCHANGED = 'To simulate it as an unchanged server instead, add "unchangedServer: true" to the target';
 

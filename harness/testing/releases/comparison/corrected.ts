@@ -51,6 +51,31 @@ export const CORRECTED: readonly Correction[] = [
     rows: ['identity: the accepted kind'],
   },
   {
+    because: 'A node that serves no client has to answer its status again.',
+    differences: ['exit 0 -> 2'],
+    rows: ['node outside of contacts', 'follower', 'real follower'].map((node) => `hidden: idle ${node}, faulty`),
+  },
+  {
+    because: 'The recovery waits for a service that keeps crashing.',
+    differences: ['exit 0 -> 1'],
+    rows: ['hidden: idle worker that keeps crashing, faulty'],
+  },
+  {
+    because: 'An entry of logs with the name of one node leaves its replicas unread.',
+    differences: ['exit 0 -> 2'],
+    rows: ['hidden: idle log of one node, faulty'],
+  },
+  {
+    because: "The end of Maelstrom's workloads writes to old keys.",
+    differences: ['exit 0 -> 2'],
+    rows: ['new locked key: faulty'],
+  },
+  {
+    because: 'The kind of a checker keeps its symbols.',
+    differences: ['exit 0 -> 1'],
+    rows: ['new identity: a kind with another symbol'],
+  },
+  {
     because: 'The entries of a stream are compared.',
     differences: ['exit 0 -> 1'],
     rows: ['new backend: a lost update in a stream'],

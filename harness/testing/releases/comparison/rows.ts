@@ -38,6 +38,7 @@ const KINDS: readonly (readonly [kind: string, path: string, (tree: string, path
     ['built-in', 'targets', builtIn],
     ['planted', 'histories/regressions', plantedBugs],
     ['identity', 'harness/testing/releases/comparison/two-bugs.mjs', identities],
+    ['locked key', 'harness/testing/releases/comparison/locked-key.mjs', lockedKeys],
     ['short recovery', 'harness/testing/search/short-recovery', shortRecoveries],
     ['pair', 'harness/testing/pairs', pairs],
     ['choice', 'harness/testing/choices', choices],
@@ -263,9 +264,20 @@ function identities(_tree: string, path: string): Rows {
   return [
     { name: 'the accepted kind', ...night, ...bugs(['duplicate'], ['duplicate']) },
     { name: 'another kind', ...night, ...bugs(['duplicate'], ['lost']) },
+    { name: 'a kind with another symbol', ...night, ...bugs(['paid < due'], ['paid > due']) },
     { name: 'both crashes repaired', ...replay, ...bugs(['full', 'empty'], []) },
     { name: 'the other crash repaired', ...replay, ...bugs(['full', 'empty'], ['full']) },
   ];
+}
+
+function lockedKeys(_tree: string, path: string): Rows {
+  const flags = '-w lin-kv --node-count 1 --time-limit 3 --rate 50 --ops-per-key 10 --recovery 4';
+  return Object.entries({ correct: '', faulty: ' -- locks' }).map(([name, argument]) => ({
+    name,
+    words: wordsOf(`maelstrom ${TEST} --bin ${path} ${flags}${argument}`),
+    copies: [path],
+    mayBeUnknown: argument !== '',
+  }));
 }
 
 function shortRecoveries(tree: string, folder: string): Rows {
