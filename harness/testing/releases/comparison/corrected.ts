@@ -71,8 +71,8 @@ export const CORRECTED: readonly Correction[] = [
     rows: ['new locked key: faulty'],
   },
   {
-    because: 'The kind of a checker keeps its symbols.',
-    differences: ['exit 0 -> 1'],
+    because: 'The kind of a checker keeps its symbols, so this bug is no longer the accepted one.',
+    differences: ['exit 0 -> 1', 'lost bugs[].identity.settings', 'lost bugs[].covers'],
     rows: ['new identity: a kind with another symbol'],
   },
   {

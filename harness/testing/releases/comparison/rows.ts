@@ -271,7 +271,7 @@ function identities(_tree: string, path: string): Rows {
 }
 
 function lockedKeys(_tree: string, path: string): Rows {
-  const flags = '-w lin-kv --node-count 1 --time-limit 3 --rate 50 --ops-per-key 10 --recovery 4';
+  const flags = '-w lin-kv --node-count 1 --time-limit 3 --rate 200 --recovery 4';
   return Object.entries({ correct: '', faulty: ' -- locks' }).map(([name, argument]) => ({
     name,
     words: wordsOf(`maelstrom ${TEST} --bin ${path} ${flags}${argument}`),
