@@ -132,10 +132,12 @@ export function endingText(result: TestResult, canvas: Canvas, cause?: Cause): s
   );
 }
 
-/** The beginning of a reason, which can be as long as a stack trace. */
+/** The beginning of a reason, which can be as long as a stack trace. It ends with a whole sentence if one fits. */
 export function reminder(text: string): string {
   const [line = ''] = printable(text).split('\n', 1);
-  return line.length > LONGEST_REMINDER ? `${line.slice(0, LONGEST_REMINDER).replace(/ \S*$/, '')} ...` : line;
+  if (line.length <= LONGEST_REMINDER) return line;
+  const start = line.slice(0, LONGEST_REMINDER);
+  return `${/^.*[^.]\.(?= [A-Z])/.exec(start)?.[0] ?? start.replace(/ \S*$/, '')} ...`;
 }
 
 const passedText = (result: TestResult): string =>

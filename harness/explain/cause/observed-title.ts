@@ -72,7 +72,7 @@ function newLeader({ culprit, others, reigns }: Evidence): Observation | undefin
 function lostWrite({ loss, others }: Evidence): Observation | undefined {
   if (loss === undefined) return undefined;
   return {
-    kind: 'Lost write',
+    ...(loss.isShown && { kind: 'Lost write' }),
     symptom: loss.headline,
     operations: others.filter(({ attempt }) => attempt.id === loss.writeId),
     reigns: loss.reign === undefined ? [] : [loss.reign],

@@ -21,6 +21,7 @@ import type { Test } from '../../plan/test.ts';
 import type { Verdicts } from '../result.ts';
 import { NOT_TRIED } from '../verdict/checklist.ts';
 import { gapsOf } from '../verdict/disk-loss.ts';
+import { showsLoss } from '../verdict/lost-write.ts';
 import { lostSecondsIn } from './loss-bound.ts';
 
 /** The name of each promise's checker. */
@@ -199,10 +200,11 @@ export function withHintAtPromises(
     return withAdvice(verdict, `The target promises to lose only the last ${seconds} s, and only at a power failure.`);
   if (target.promises?.[field] !== undefined) return verdict;
   // A queue that repeats a value has lost none, and without the promise a campaign would no longer test these faults.
-  const advice =
-    name === 'total-queue' && verdict.finding.kind === 'duplicate-element'
-      ? 'if the queue may deliver a value again, give its workload the option redelivers: true'
-      : `if the system may lose data then, add promises: { ${field}: false } to the target`;
+  const isRepeat = name === 'total-queue' && verdict.finding.kind === 'duplicate-element';
+  if (!isRepeat && !showsLoss(verdict.finding, history, nodes)) return verdict;
+  const advice = isRepeat
+    ? 'if the queue may deliver a value again, give its workload the option redelivers: true'
+    : `if the system may lose data then, add promises: { ${field}: false } to the target`;
   const hint = `All nodes ${what} in between: ${advice}.`;
   return withAdvice(verdict, hint);
 }

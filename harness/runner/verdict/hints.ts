@@ -2,14 +2,17 @@
 import type { Verdict } from '../../../checkers/checker.ts';
 import type { NamedVerdict } from '../../../checkers/verdict.ts';
 import { withAdvice } from '../../../checkers/violation.ts';
+import { isFinding } from '../../../histories/finding.ts';
 import type { Op } from '../../../histories/op.ts';
 import { kindOfRun } from '../../core/run-kind.ts';
 import { printable } from '../../core/wording.ts';
 import type { ClusterReport } from '../../environments/environment.ts';
+import { nodeNames } from '../../plan/plan.ts';
 import type { Test } from '../../plan/test.ts';
 import { withBrokenBound } from '../promises/loss-bound.ts';
 import { withHintAtPromises } from '../promises/verdict.ts';
 import { withStandstill } from '../watchers/standstill.ts';
+import { showsLoss } from './lost-write.ts';
 import { standInAdvice } from './outside-calls.ts';
 
 interface Run {
@@ -30,7 +33,9 @@ export function withHints(
     if (verdict.valid === true) return one;
     if (one === firstViolation) {
       const ofBound = kind === 'checker' ? withBrokenBound(test, verdict, history) : undefined;
-      verdict = offer ? withAdvice(verdict, offer) : (ofBound ?? withHintAtPromises(test, one, history));
+      const finding = verdict.valid === false ? verdict.finding : undefined;
+      const isOffered = offer && (!isFinding(finding) || showsLoss(finding, history, nodeNames(test.plan)));
+      verdict = isOffered ? withAdvice(verdict, offer) : (ofBound ?? withHintAtPromises(test, one, history));
     }
     if (one === firstViolation && kind === 'checker') verdict = withHintAtNodes(test, verdict);
     if (kind === 'check' && name === 'liveness') {
