@@ -4,7 +4,7 @@
  */
 import { type OpenedRun, planFile } from '../../histories/index.ts';
 import { nodesIn } from '../../histories/states.ts';
-import { UserError, warnIfRefused } from '../core/errors.ts';
+import { UserError, unlessRefused, warnIfRefused } from '../core/errors.ts';
 import type { JsonObject } from '../core/json.ts';
 import { kindOfRun } from '../core/run-kind.ts';
 import { changesSince } from '../core/versions.ts';
@@ -43,9 +43,9 @@ export async function nodeListOfRun(opened: OpenedRun, request: NodeRequest): Pr
   const [first, original] = [toldSubject(run, told.checker), { run, checker: told.checker }];
   const subjects = [...(first.shrunk && !request.isOriginal ? [first] : []), original];
   const notes: string[] = [];
-  // A replay of unchanged programs takes seconds, and adds mostly binary data.
+  // A replay of unchanged programs takes seconds, and adds mostly binary data, unless they speak HTTP/1.
   const { replaysBy } = kindOfRun(run.plan);
-  const replays = replaysBy === 'script' || (replaysBy === 'seed' && request.isVerbose);
+  const replays = replaysBy === 'script' || (replaysBy === 'seed' && (request.isVerbose || speaksHttp1(run)));
   for (const subject of replays ? subjects : []) {
     const activity = await replayedActivity(subject, told, request, notes).catch((error: unknown) => {
       if (!(error instanceof UserError)) throw error;
@@ -54,6 +54,12 @@ export async function nodeListOfRun(opened: OpenedRun, request: NodeRequest): Pr
     if (activity) return checkedList(activity, request, notes, run);
   }
   return checkedList(storedActivity(run, told, readRecords(run), request.node), request, notes);
+}
+
+/** A GET alone may be the health check of a server with another protocol. The calls of HTTP/2 are stored. */
+function speaksHttp1(run: OpenedRun): boolean {
+  const log = unlessRefused(() => run.messages());
+  return log !== undefined && !log.bodies && log.names.some((name) => /^(?:POST|PUT|PATCH|DELETE) \//.test(name));
 }
 
 /** For a reproduction, or the file of a bug that a campaign has found. */

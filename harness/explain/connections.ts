@@ -16,13 +16,30 @@ function connectionText({ kind, from, to, server, untilNs }: ConnectionEvent): s
   return isServer ? `${server} ${verb} a connection from ${to}` : `${from} ${verb} a connection to ${server}`;
 }
 
-/** Each event is in the lists of both ends. */
-export const connectionActivity = (events: readonly ConnectionEvent[], nodes: readonly string[]): ActivityStep[] =>
-  events.flatMap((event) =>
-    nodes
-      .filter((node) => node === event.from || node === event.to)
-      .map((node) => ({ timeNs: event.timeNs, node, entries: [{ kind: 'tcp', text: connectionText(event) }] })),
-  );
+/** A pool opens a connection for each request that hangs, so a partition has hundreds of equal events. */
+const BURST_NS = 250_000_000;
+
+/** Each event is in the lists of both ends. Equal events that follow each other closely are one step. */
+export function connectionActivity(events: readonly ConnectionEvent[], nodes: readonly string[]): ActivityStep[] {
+  const bursts: { readonly first: ConnectionEvent; count: number }[] = [];
+  const latest = new Map<string, (typeof bursts)[number]>();
+  for (const event of events) {
+    const link = [event.kind, event.from, event.to, event.server].join();
+    let burst = latest.get(link);
+    if (burst === undefined || event.timeNs - burst.first.timeNs > BURST_NS) {
+      burst = { first: event, count: 0 };
+      latest.set(link, burst);
+      bursts.push(burst);
+    }
+    burst.count++;
+  }
+  return bursts.flatMap(({ first, count }) => {
+    const text = `${connectionText(first)}${count === 1 ? '' : ` (${number(count)} such connections)`}`;
+    return nodes
+      .filter((node) => node === first.from || node === first.to)
+      .map((node): ActivityStep => ({ timeNs: first.timeNs, node, entries: [{ kind: 'tcp', text }] }));
+  });
+}
 
 interface Near extends Window {
   readonly nodes: readonly string[];

@@ -53,19 +53,33 @@ interface Near extends Window {
   readonly nodes: readonly string[];
   /** The node with the wrong answer. */
   readonly answeredBy?: string | undefined;
+  /** When the wrong operation began, and its key. */
+  readonly asked?: { readonly fromNs: number; readonly key: string | undefined } | undefined;
   /** When the node with the wrong answer last went down, if that was in the window. */
   readonly outage?: { readonly node: string; readonly time: number } | undefined;
 }
 
-/** One step for each chosen kind, at its first line in the window, if possible of the node with the wrong answer, and the last lines after the outage. */
+/** The last line that the answering node has logged about the key of the wrong operation, while that was under way. */
+function lineAbout(near: readonly LogLine[], { answeredBy, asked }: Pick<Near, 'answeredBy' | 'asked'>) {
+  const key = asked?.key?.replaceAll(/^"|"$/g, '');
+  if (asked === undefined || !key) return undefined;
+  // The key is no part of a time, an address or another number.
+  const word = new RegExp(String.raw`(?<![\w.]|\d:)${RegExp.escape(key)}(?!\w|[.:]\d)`);
+  return near.findLast(
+    (line) => line.node === (answeredBy ?? line.node) && line.timeNs >= asked.fromNs && word.test(startOf(line)),
+  );
+}
+
+/** One step for each chosen kind, at its line about the wrong answer or else its first in the window, and the last lines after the outage. */
 export function logSteps(
   lines: readonly LogLine[],
-  { fromNs, toNs, calmUntilNs, nodes, answeredBy, outage }: Near,
+  { fromNs, toNs, calmUntilNs, nodes, answeredBy, asked, outage }: Near,
 ): readonly (LogLine & { readonly kind?: 'log' })[] {
   const known = lines.filter(({ timeNs, isUntimed, text }) => !isUntimed && timeNs <= toNs && !SAYS_NOTHING.test(text));
   const kinds = [...Map.groupBy(known, kindOfLine).values()].flatMap((all) => {
     const near = all.filter(({ timeNs }) => timeNs >= fromNs);
-    const first = near.find(({ node }) => node === answeredBy) ?? near[0];
+    const about = lineAbout(near, { answeredBy, asked });
+    const first = about ?? near.find(({ node }) => node === answeredBy) ?? near[0];
     if (first === undefined) return [];
     const [level, isNew] = [levelOf(first), near.length === all.length];
     // An error that an earlier fault has caused may go on, such as a snapshot that a node cannot install.
@@ -73,7 +87,8 @@ export function logSteps(
     const writers = [...new Set(near.map(({ node }) => node))].sort();
     // All nodes complain about a peer that is gone. What only one of them says tells more.
     const isOwn = writers.length === 1;
-    const score = level + Number(isNew) + Number(isOwn) + Number(isOwn && nodes.includes(first.node));
+    const score =
+      level + Number(isNew) + Number(isOwn) + Number(isOwn && nodes.includes(first.node)) + Number(first === about);
     return [{ first, count: near.length, writers, level, score }];
   });
   kinds.sort((a, b) => b.score - a.score || b.level - a.level || b.first.timeNs - a.first.timeNs);
@@ -89,7 +104,9 @@ export function logSteps(
     const more =
       count === 1 ? '' : ` (${number(count)} such lines${writers.length > 1 ? `, on ${joinNames(writers)}` : ''})`;
     const step = { timeNs, node, text: `${node} logs "${shownLine(text, MAX_QUOTE_LENGTH)}"${more}.` };
-    return levelOf(first) === PLAIN ? { ...step, kind: 'log' } : step;
+    return levelOf(first) === PLAIN && lineAbout([first], { answeredBy, asked }) === undefined
+      ? { ...step, kind: 'log' }
+      : step;
   });
 }
 

@@ -9,9 +9,10 @@ import type { LogLine } from '../../../histories/runs/merged-log.ts';
 import type { StateChange } from '../../../histories/states.ts';
 import { stepParts } from '../../report/cause.ts';
 import { fit } from '../../report/screen.ts';
-import { withLostWrite } from '../../runner/verdict/lost-write.ts';
+import { showsLoss, withLostWrite } from '../../runner/verdict/lost-write.ts';
 import { expectObserved } from '../../testing/explain/observed.ts';
 import { canvas } from '../../testing/report.ts';
+import { logSteps } from '../log-lines.ts';
 import { observedCause } from './observed.ts';
 
 const S = 1e9;
@@ -146,7 +147,10 @@ const outage = [
 const restarts = [0, 2.05, 3.05].flatMap((at) => nodes.map((node) => silent(at, node, at !== 2.05)));
 
 test('a power failure comes before its end, and the write that it has lost is called so', () => {
-  const cause = causeFrom([...write(1, 1.1), ...outage, ...read(9, 9.1)], restarts);
+  const cause = causeFrom(
+    [...write(1, 1.1), ...outage, ...read(9, 9.1), ...read(10, 10.1, undefined, null, 2)],
+    restarts,
+  );
   expect(cause?.cause).toMatch(/^Lost write: write 9 on key 4 was confirmed, but after n1 and n2 were down, /);
   expect(cause?.texts).toEqual([
     'Client 1 sends write 9 on key 4. It returns ok.',
@@ -316,6 +320,28 @@ test.each([
   expect(screen).not.toContain('n3 is killed');
 });
 
+test.each([
+  ['once', [], false],
+  ['again, while a fault may cut it off', [...partition, ...read(10, 10.1, 'n2', null, 2)], false],
+  ['again, without a fault', read(10, 10.1, 'n2', null, 2), true],
+  ['and all others, too', [...partition, ...read(10, 10.1, 'n1', null, 2)], true],
+])('after an outage, a node misses a write %s', async (_name, later, isLost) => {
+  const history = historyOf([...write(1.5, 1.6), ...outage, ...read(9, 9.1, 'n2'), ...later]);
+  const checkers: readonly AnyChecker[] = [linearizable(casRegister)];
+  const { verdicts } = await checkAll(checkers, history, new AbortController().signal);
+  const { linearizable: verdict } = withLostWrite(verdicts, { history, states: restarts });
+  const finding = (verdict?.valid === false && verdict.finding) || expect.unreachable();
+  expect(finding.headline).toMatch(isLost ? /^Lost write/ : /^Stale read: .* were down, a read returns null\.$/);
+  expect(showsLoss(finding, history, nodes)).toBe(isLost);
+});
+
+test('of equal lines, the steps quote the one about the wrong answer', () => {
+  const lines = [4, 1, 3].map((key, at) => logs(4 + at / 10, 'n3', `00:00:01 read ${key}: no answer from 10.0.0.1`));
+  const asked = { fromNs: 4 * S, key: '1' };
+  const near = { fromNs: 0, toNs: 5 * S, calmUntilNs: 0, nodes: ['n3'], answeredBy: 'n3', asked };
+  expect(logSteps(lines, near).map(({ text }) => text)).toEqual([expect.stringContaining('read 1:')]);
+});
+
 test('a write that only the former leader finds is lost', () => {
   const events = [...partition, ...write(3, 3.1, 'n1'), ...read(4, 4.1, 'n2'), ...read(5, 5.1, 'n1', 9, 2)];
   expect(causeFrom(events, failover)?.symptom).toMatch(/^Lost write.*only a former leader/);
@@ -324,7 +350,9 @@ test('a write that only the former leader finds is lost', () => {
 test('a leader whose term has fallen in an outage is not blamed for the loss', () => {
   const leaders = [reports(0.5, 'n1', 'leader', { term: 3 }), reports(5, 'n2', 'leader', { term: 1 })];
   const states = [...restarts, ...leaders].sort((a, b) => a.time - b.time);
-  expect(causeFrom([...write(1, 1.1, 'n1'), ...outage, ...read(9, 9.1, 'n2')], states)?.cause).toMatch(/^Lost write/);
+  expect(causeFrom([...write(1, 1.1, 'n1'), ...outage, ...read(9, 9.1, 'n2')], states)?.cause).toMatch(
+    /^Stale read: write 9 .* were down/,
+  );
 });
 
 test('the steps of a replica that is left behind begin with its last fault, and not with the probe', () => {

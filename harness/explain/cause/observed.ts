@@ -115,7 +115,7 @@ export function observedCause(recorded: Recorded): Cause | undefined {
       run,
       span,
       [...witness, last].flatMap(({ node }) => node ?? []),
-      wrong?.node,
+      wrong && { node: wrong.node, fromNs: wrong.fromNs, key: key === undefined ? undefined : String(key) },
     ),
   ];
   const times = [
@@ -195,9 +195,10 @@ function quotes(
   { lines = [], messages, connections, history, faults, states, nodes: all }: Run,
   span: Surroundings['span'],
   nodes: readonly string[],
-  answeredBy?: string,
+  asked?: { readonly node: string | undefined; readonly fromNs: number; readonly key: string | undefined },
 ): readonly ObservedStep[] {
   if (messages !== undefined) return [];
+  const answeredBy = asked?.node;
   const fromNs = faults.findLast(({ decidedNs }) => decidedNs <= span.fromNs)?.decidedNs ?? history[0]?.time ?? 0;
   const outage = states.findLast(
     ({ node, up, time }) => node === answeredBy && !up && time >= fromNs && time < span.toNs,
@@ -209,6 +210,7 @@ function quotes(
       calmUntilNs: faults[0]?.decidedNs ?? fromNs,
       nodes,
       answeredBy,
+      asked,
       outage,
     }),
     ...connectionSteps(connections?.events ?? [], { fromNs, toNs: span.toNs, nodes: all, suspect: nodes.at(-1) }),
