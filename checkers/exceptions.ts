@@ -4,6 +4,7 @@
  * operations that nothing caught. An answer that the client did not understand makes it `unknown`, too.
  */
 
+import { headOfAnswer, withoutAdvice, withoutForm } from '../harness/core/answer-errors.ts';
 import { UNEXPLAINED } from '../harness/core/errors.ts';
 import { type Json, stringifyJson } from '../harness/core/json.ts';
 import { addTo } from '../harness/core/lists.ts';
@@ -49,11 +50,11 @@ function verdictOnAnswers(groups: readonly Group[]): Verdict {
   if (first === undefined) return { valid: true };
   const count = unexplained.reduce((sum, group) => sum + group.count, 0);
   const answers = count === 1 ? '1 answer was' : `${count} answers were`;
-  const because = `${answers} not understood, and not checked. A ${first.f} was${first.example.slice(UNEXPLAINED.length)}.`;
+  const because = `${answers} not understood, and not checked. A ${first.f} was${withoutForm(first.example).slice(UNEXPLAINED.length)}.`;
   return { valid: 'unknown', because };
 }
 
-const MOST_QUOTED = 200;
+const MOST_QUOTED = 300;
 
 /** A sentence that quotes the most frequent error of these events, with a space before it. Empty if there is no error. */
 export function mostFrequentError<V extends Vocabulary>(events: readonly Op<V>[]): string {
@@ -67,7 +68,10 @@ export function mostFrequentError<V extends Vocabulary>(events: readonly Op<V>[]
   if (example === undefined) return '';
   const times = most.length === 1 ? 'once' : `${most.length} times`;
   const details = most.every((text) => text === example) ? '' : ', with different numbers or names';
-  return ` The most frequent error (${times}${details}): ${JSON.stringify(example.slice(0, MOST_QUOTED))}.`;
+  const quoted = withoutForm(withoutAdvice(example)).slice(0, MOST_QUOTED);
+  // Escapes would make a body in JSON hard to read.
+  const text = headOfAnswer(quoted) === undefined ? JSON.stringify(quoted) : `"${quoted}"`;
+  return ` The most frequent error (${times}${details}): ${text}.`;
 }
 
 type Group = {

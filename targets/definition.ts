@@ -611,7 +611,7 @@ export interface Operations {
    * `rw-register`: a removal is then a write of null.
    */
   readonly remove?: HttpRequest | undefined;
-  /** Changes `{{key}}` from `{{from}}` (null: it has no value) to `{{to}}`. The workload `register` needs it. */
+  /** Changes `{{key}}` from `{{from}}` (null: it has no value) to `{{to}}`. A cas that never creates a key may refuse null. The workload `register` needs it. */
   readonly cas?: CasRequest | undefined;
 }
 

@@ -28,7 +28,7 @@ test.each([
   ],
   ['field', true, { value: 'body.value', absent: 'empty' }, false, /^$/],
   ['field', false, { value: 'body.value', absent: 'empty' }, true, /^$/],
-  ['status', true, {}, 'unknown', /A read was answered 404, .* add it to operations.read.absent if/],
+  ['status', true, {}, 'unknown', /A read was answered 404 to GET \S+, .* add the status to operations.read.absent if/],
   ['body', false, { absent: [404, 'empty'] }, true, /^$/],
   ['gzip', true, {}, false, /^$/],
   ['gzip', false, {}, true, /^$/],

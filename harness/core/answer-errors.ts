@@ -10,18 +10,29 @@ export interface QuotedAnswer {
   readonly text?: string;
   /** The form of a body that is too long to quote, such as `{id, state: paid}`. */
   readonly form?: string | undefined;
+  /** The request, if the status says that it may be wrong. Named requests have none. */
+  readonly request?: string | undefined;
 }
 
 const FORM = '... of the form ';
 
-export const answerError = ({ status, text = '', form }: QuotedAnswer): string =>
-  `answered ${status}${text === '' ? '' : `: ${text}`}${form === undefined ? '' : FORM + form}`;
+export const answerError = ({ status, text = '', form, request }: QuotedAnswer): string =>
+  `answered ${status}${request === undefined ? '' : ` to ${request}`}${text === '' ? '' : `: ${text}`}${form === undefined ? '' : FORM + form}`;
 
 export const unexplainedAnswer = (answer: QuotedAnswer, problem: string): Error =>
   new Error(`${UNEXPLAINED} ${answerError(answer)}, but ${problem}`);
 
 /** The problem of an answer that no list of the target file has. */
 export const NOT_LISTED = 'the target file does not list';
+
+/** Ends the error of a cas from null that was rejected with a status which no list has. */
+export const NO_KEY = ', as by a store whose cas cannot create a key';
+
+/** For people. The form of a body only tells answers apart. */
+export const withoutForm = (error: string): string => error.replace(/\.\.\. of the form .*?(?=, but |$)/, '...');
+
+/** For a short quotation, which has no room for the advice. */
+export const withoutAdvice = (error: string): string => error.split(`, but ${NOT_LISTED} `, 1)[0] ?? error;
 
 const HEAD = new RegExp(`^(?:${UNEXPLAINED} )?answered (\\d{3})\\b`);
 

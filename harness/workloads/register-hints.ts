@@ -1,31 +1,58 @@
-/** Recognizes violations of registers that come from how a client handles a key without a value. */
+/** Allows for the ways in which stores and their clients handle a key without a value. */
 
 import type { Checker } from '../../checkers/checker.ts';
 import type { ReadWriteOps } from '../../checkers/models/registers.ts';
 import { unknown } from '../../checkers/unknown.ts';
 import type { Op } from '../../histories/op.ts';
 import type { RegisterKey, RegisterOps } from '../../histories/vocabularies.ts';
+import { NO_KEY } from '../core/answer-errors.ts';
+import { objectOf, stringifyJson } from '../core/json.ts';
+
+const isFromNull = ({ f, value }: Op): boolean => f === 'cas' && objectOf(value).from === null;
+
+/** Whether a cas from null was applied. If its answer was lost, a later operation may have found its value. */
+function hasCreated(history: readonly Op[]): boolean {
+  const sent = new Set<string>();
+  return history.some((op) => {
+    if (op.f !== 'cas' && op.f !== 'read') return false;
+    const { key = null, from, to = null, value, applied } = objectOf(op.value);
+    if (isFromNull(op) && op.type === 'invoke') sent.add(stringifyJson([key, to]));
+    if (op.type !== 'ok') return false;
+    const found = op.f === 'read' ? value : applied === true ? from : undefined;
+    if (found === null) return op.f === 'cas';
+    return found !== undefined && sent.size > 0 && sent.has(stringifyJson([key, found]));
+  });
+}
 
 /**
- * A client with the obvious "update where the value is `from`" never applies a `cas` from null, because no row has that
- * value. The system then looks wrong.
+ * The cas of many stores cannot create a key: "update where the value is `from`" finds no row. So the refusals of a cas from
+ * null say nothing about the value, unless the store has shown that it can apply one. They still must have had no effect.
  */
-export function withHintAtNull(checker: Checker<RegisterOps>): Checker<RegisterOps> {
+export function withoutIdleRefusals(history: readonly Op[]): readonly Op[] {
+  const isRefusal = (op: Op): boolean => op.type === 'ok' && isFromNull(op);
+  if (!history.some(isRefusal) || hasCreated(history)) return history;
+  return history.map((op) => (isRefusal(op) ? ({ ...op, type: 'fail' } as Op) : op));
+}
+
+const NEVER_CREATED = 'cas from null, which never created a key, so its refusals were not judged';
+
+/** Judges a history without such refusals, and names that gap. */
+export function withOptionalCreation(checker: Checker<RegisterOps>): Checker<RegisterOps> {
   return {
     ...checker,
     async check(history, signal) {
-      const verdict = await checker.check(history, signal);
-      if (verdict.valid !== false) return verdict;
-      const fromNull = history.flatMap((op) =>
-        op.type === 'ok' && op.f === 'cas' && op.value.from === null ? [op.value] : [],
-      );
-      if (fromNull.length === 0 || fromNull.some(({ applied }) => applied)) return verdict;
-      const refused = new Set<unknown>(fromNull);
-      const others = history.map((op) => (refused.has(op.value) ? { ...op, type: 'fail' as const } : op));
-      // The hint would mislead if the history is also wrong without these answers.
-      if ((await checker.check(others as typeof history, signal)).valid !== true) return verdict;
-      const hint = 'No cas from null was ever applied: check that your client takes null as "the key has no value".';
-      return { ...verdict, because: `${verdict.because} ${hint}` };
+      const events = history as readonly Op[];
+      const verdict = await checker.check(withoutIdleRefusals(events) as typeof history, signal);
+      if (verdict.valid !== true) return verdict;
+      const ends = events.filter((op) => op.type !== 'invoke' && isFromNull(op));
+      if (ends.length === 0) return verdict;
+      if (!hasCreated(events)) return { ...verdict, evidence: { ...verdict.evidence, unseen: [NEVER_CREATED] } };
+      const [error] = ends.flatMap((op) => ('error' in op && op.error?.endsWith(NO_KEY) ? op.error : []));
+      if (error === undefined) return verdict;
+      const because =
+        `A cas from null was ${error.slice(0, -NO_KEY.length)}, although another one has created its key. Add the ` +
+        'status to operations.cas.refused if the key had a value, or else to unknown.';
+      return { ...verdict, ...unknown(because) };
     },
   };
 }

@@ -20,7 +20,7 @@ import { nothing } from '../generators/timing.ts';
 import { hasWorked, retryAllSteps, retryIf, retryUntilOk } from './ending.ts';
 import { withKeys } from './final-keys.ts';
 import type { Forms, Inputs } from './forms.ts';
-import { withHintAtEmpty, withHintAtNull } from './register-hints.ts';
+import { withHintAtEmpty, withOptionalCreation, withoutIdleRefusals } from './register-hints.ts';
 import type { Workload, WorkloadOptions } from './workload.ts';
 
 export interface RegistersOptions {
@@ -63,12 +63,13 @@ const casRegisters = (name: string): Workload<RegisterOps> => ({
   },
   model: casRegister.name,
   comparesAndSets: true,
+  forModel: withoutIdleRefusals,
   losses: lossesOfModel(casRegister),
   independent: { reads: ['read'] },
   ...registerKeys,
   generator: (options) => rotating<RegisterOps>(options, registerKey),
   finalGenerator: ({ history = [] }) => finalRegisters<RegisterOps>(hasWorked(history, 'cas') ? finalSwap : nothing),
-  checkers: ({ bounds }) => [withHintAtEmpty(withHintAtNull(linearizable(casRegister, bounds)))],
+  checkers: ({ bounds }) => [withHintAtEmpty(withOptionalCreation(linearizable(casRegister, bounds)))],
 });
 
 const readWriteRegisters = (name: string, removals: boolean): Workload<ReadWriteOps> => ({

@@ -141,6 +141,8 @@ export interface AnyWorkload {
   readonly summary: string;
   /** The name of the model that each object has to follow, if there is one. `--fail-fast` checks it during the run. */
   readonly model?: string;
+  /** @internal The history as its checker gives it to the model, for those that ask the model themselves. */
+  forModel?(history: readonly Op[]): readonly Op[];
   /**
    * Set if no operation depends on an earlier one of the same client. Then a client may leave an operation that is not
    * answered, and new clients may send one at any time (`TestPlan.failoverSeconds`). `reads` are the operations that change

@@ -2,8 +2,10 @@
 import type { Answers, BodyTest, ValueTest } from '../../../targets/definition.ts';
 import { at, type ExchangeAnswer } from '../../../targets/exchange.ts';
 import { DidNotHappen } from '../../../targets/target.ts';
-import { answerError, isOutage, NOT_LISTED, unexplainedAnswer } from '../../core/answer-errors.ts';
+import { answerError, isOutage, NOT_LISTED, type QuotedAnswer, unexplainedAnswer } from '../../core/answer-errors.ts';
+import { shortened } from '../../core/errors.ts';
 import type { Json } from '../../core/json.ts';
+import { hideSecrets } from '../../core/secrets.ts';
 import { quoted } from '../../workloads/api/answer-forms.ts';
 import { kindOfPage } from '../../workloads/api/pages.ts';
 import { meaningOf, patternsOf, valueAt } from '../services/questions.ts';
@@ -13,6 +15,8 @@ export interface HttpAnswer extends ExchangeAnswer {
   readonly hasGraphQlErrors?: boolean;
   /** The path of this answer, if the request itself was answered with 301, 302 or 303. */
   readonly redirectedTo?: string;
+  /** The request, if errors should quote it. */
+  readonly request?: string;
 }
 
 /** Whether an answer, or one of a batch, has a list `errors` that is not empty. */
@@ -80,12 +84,21 @@ export function throwUnlessOk(
   if (meaning === 'unknown' || isOutage(answer.status)) throw new Error(describe(answer));
   const page = answer.redirectedTo === undefined ? '' : ` of the page ${kindOfPage(answer.redirectedTo)}`;
   const what = `${isSuccess(answer) ? 'answer' : 'status'}${page}`;
-  throw unexplained(answer, `${NOT_LISTED} this ${what}: add it to ${fields}`);
+  const advice = answer.request === undefined ? 'add it' : 'correct that request, or add the status';
+  throw unexplained(answer, `${NOT_LISTED} this ${what}: ${advice} to ${fields}`);
 }
 
 const isSuccess = ({ status }: ExchangeAnswer): boolean => status >= 200 && status < 300;
 
-export const unexplained = (answer: ExchangeAnswer, problem: string): Error =>
-  unexplainedAnswer(quoted(answer), problem);
+export const unexplained = (answer: HttpAnswer, problem: string): Error => unexplainedAnswer(quote(answer), problem);
 
-const describe = (answer: ExchangeAnswer): string => answerError(quoted(answer));
+export const describe = (answer: HttpAnswer): string => answerError(quote(answer));
+
+/** A server often says only at the end of a long sentence what is wrong with a request. */
+const MAX_COMPLAINT = 160;
+
+function quote(answer: HttpAnswer): QuotedAnswer {
+  const { status, text, request } = answer;
+  if (request === undefined) return quoted(answer);
+  return { status, request, text: shortened(hideSecrets(text).trim().replaceAll(/\s+/g, ' '), MAX_COMPLAINT) };
+}

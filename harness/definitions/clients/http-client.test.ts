@@ -68,6 +68,22 @@ const write = (value: number | null) => ({ f: 'write', value: { key: 1, value } 
 const cas = (from: number | null, to: number) => ({ f: 'cas', value: { key: 1, from, to } }) as const;
 
 describe('requests', () => {
+  test('are quoted with the whole complaint if the server rejects them', async () => {
+    const error = 'json: cannot unmarshal number into Go struct field .data of type string, and that is all';
+    answer = [400, JSON.stringify({ error })];
+    const operations = { ...OPERATIONS, write: { request: 'PUT /kv/{{key}}', body: { data: '{{value}}' } } };
+    expect(await invoke(write(7), operations)).toContain(
+      `answered 400 to PUT /kv/1 {"data":7}: {"error":"${error}"}, but the target file does not list this status: correct that request`,
+    );
+    expect(await invoke(write(7))).toMatch(/^fail: answered 400 to PUT \/kv\/1 7: /);
+  });
+
+  test.each([400, 404])('with a cas from null may be rejected with %i', async (status) => {
+    answer = [status, ''];
+    expect(await invoke(cas(null, 2))).toMatch(/^fail: answered .* cannot create a key$/);
+    expect(await invoke(cas(1, 2))).toMatch(/^info: unexplained/);
+  });
+
   test('contain the values of the operation, escaped in the path, and as text or JSON in the body', async () => {
     await invoke(read('a/b c'));
     expect(received).toMatchObject({ line: 'GET /kv/a%2Fb%20c', body: '' });
@@ -178,14 +194,14 @@ describe('answers to changes', () => {
   test.each<[Invocation<RegisterOps>, number, unknown]>([
     [write(7), 200, { key: 1, value: 7 }],
     [write(7), 204, { key: 1, value: 7 }],
-    [write(7), 409, 'fail: answered 409'],
+    [write(7), 409, 'fail: answered 409 to PUT /kv/1 7'],
     [write(7), 503, 'fail: answered 503'],
     [write(7), 500, 'info: answered 500'],
     [write(7), 302, expect.stringMatching(/^info: unexplained: answered 302, .* operations.write.ok if/)],
     [write(7), 307, 'info: redirected more than 5 times'],
     [cas(1, 2), 200, { key: 1, from: 1, to: 2, applied: true }],
     [cas(1, 2), 412, { key: 1, from: 1, to: 2, applied: false }],
-    [cas(1, 2), 404, expect.stringMatching(/^info: unexplained: answered 404, .* operations.cas.refused if/)],
+    [cas(1, 2), 404, expect.stringMatching(/^info: unexplained: answered 404 to POST .* operations.cas.refused if/)],
     [cas(1, 2), 429, 'info: answered 429'],
   ])('%j with status %d', async (invocation, status, expected) => {
     answer = [status, ''];

@@ -11,15 +11,16 @@ import type { CasRequest, HttpRequest, Operations, ReadRequest } from '../../../
 import type { ExchangeAnswer } from '../../../targets/exchange.ts';
 import type { NodeId } from '../../../targets/runtime.ts';
 import { type Addresses, type Client, DidNotHappen } from '../../../targets/target.ts';
+import { isOutage, NO_KEY } from '../../core/answer-errors.ts';
 import { exactNumber } from '../../core/input.ts';
 import type { Json } from '../../core/json.ts';
 import { operationValues } from '../../placeholders/placeholders.ts';
 import { describedWorkloads } from '../../workloads/described.ts';
 import type { AnyWorkload } from '../../workloads/workload.ts';
 import { patternsOf, valueAt } from '../services/questions.ts';
-import { meaningOfAnswer, throwUnlessOk, unexplained } from './http-answers.ts';
+import { describe, type HttpAnswer, meaningOfAnswer, throwUnlessOk, unexplained } from './http-answers.ts';
 import type { Values } from './http-body.ts';
-import { HttpSender, type SenderOptions } from './http-sender.ts';
+import { HttpSender, requestText, type SenderOptions } from './http-sender.ts';
 
 /** The operations that each workload needs. Only these workloads work with a client that consists of HTTP requests. */
 export const NEEDED_OPERATIONS: { readonly [workload: string]: readonly (keyof Operations)[] | undefined } = {
@@ -79,9 +80,16 @@ export class HttpClient implements Client<RegisterOps> {
   /** Nothing to close: `node:http` keeps connections for later requests. */
   close(): void {}
 
+  async #send(request: HttpRequest, values: Values): Promise<HttpAnswer> {
+    const answer = await this.#sender.send(request, values);
+    const { status } = answer;
+    const mayBeWrong = status >= 400 && !isOutage(status);
+    return mayBeWrong ? { ...answer, request: requestText(request, values) } : answer;
+  }
+
   async #read(request: ReadRequest, values: Values): Promise<RegisterValue> {
     try {
-      const answer = await this.#sender.send(request, values);
+      const answer = await this.#send(request, values);
       const { ok = '2xx', absent, fail, unknown } = request;
       const meaning = meaningOfAnswer(answer, { absent, fail, ok, unknown });
       if (meaning === 'absent') return null;
@@ -95,7 +103,7 @@ export class HttpClient implements Client<RegisterOps> {
   }
 
   async #change(name: keyof Operations, request: HttpRequest, values: Values): Promise<void> {
-    const answer = await this.#sender.send(request, values);
+    const answer = await this.#send(request, values);
     const { ok = '2xx', fail, unknown } = request;
     throwUnlessOk(
       answer,
@@ -105,17 +113,23 @@ export class HttpClient implements Client<RegisterOps> {
   }
 
   async #cas(request: CasRequest, values: Values): Promise<boolean> {
-    const answer = await this.#sender.send(request, values);
+    const answer = await this.#send(request, values);
     const { ok = '2xx', refused, fail, unknown, applied } = request;
     const meaning = meaningOfAnswer(answer, { refused, fail, ok, unknown });
     if (meaning === 'refused') return false;
-    throwUnlessOk(answer, meaning, 'operations.cas.refused if the value was another one, or else to unknown');
+    // The checker accepts this only from a store that never applies a cas from null.
+    if (meaning === undefined && values.from === null && REJECTS_NULL.includes(answer.status))
+      throw new DidNotHappen(describe(answer) + NO_KEY);
+    throwUnlessOk(answer, meaning, 'operations.cas.refused if the key had another value or none, or else to unknown');
     if (applied === undefined) return true;
     const isApplied = valueAt(answer, applied);
     if (typeof isApplied === 'boolean') return isApplied;
     throw unexplained(answer, `${applied} is neither true nor false: correct operations.cas.applied`);
   }
 }
+
+/** Bad Request, Not Found, Gone and Unprocessable Content. */
+const REJECTS_NULL = [400, 404, 410, 422];
 
 /** Reads under `fail` are not checked, so that advice for Not Found or Gone would hide lost data again. */
 const orNotServing = ({ status }: ExchangeAnswer): string =>

@@ -6,6 +6,8 @@ import type { CasRequest, Deployment, HttpRequest, ReadRequest } from '../../../
 import { type ExchangeAnswer, exchange, requestTo } from '../../../targets/exchange.ts';
 import type { NodeId } from '../../../targets/runtime.ts';
 import { type Addresses, type ClientOptions, DidNotHappen, hostAndPort } from '../../../targets/target.ts';
+import { shortened } from '../../core/errors.ts';
+import { withoutPasswords } from '../../core/passwords.ts';
 import { secretsIn, secretValue } from '../../core/secret-variables.ts';
 import { hideSecrets } from '../../core/secrets.ts';
 import { fill, portNamed, portsOf } from '../../placeholders/placeholders.ts';
@@ -117,6 +119,16 @@ export class HttpSender {
 function withSecretsOf({ request, headers = {}, body }: HttpRequest, values: Values): Values {
   const secrets = secretsIn([request, headers, body]).map((name) => [name, secretValue(name)]);
   return { ...values, ...Object.fromEntries(secrets) };
+}
+
+const MAX_QUOTED_REQUEST = 120;
+
+/** `PUT /kv/3 {"data":7}`, for errors. It has no headers and no secrets. */
+export function requestText({ request, headers = {}, body }: HttpRequest, given: Values): string {
+  const values = { ...given, ...Object.fromEntries(secretsIn([request, body]).map((name) => [name, '***'])) };
+  const content = body === undefined ? [] : textOf(bodyOf(body, values, headers));
+  const text = [request.split(' ', 1), pathOf(request, values), content].flat().join(' ');
+  return shortened(withoutPasswords(hideSecrets(text)).replaceAll(/\s+/g, ' ').trim(), MAX_QUOTED_REQUEST);
 }
 
 /** `request` is the method and the path. */

@@ -331,11 +331,31 @@ describe('systems that deliver late', () => {
   });
 });
 
-test('a client that never applies a cas from null gets a hint', async () => {
-  const store = new Registers();
-  const answer: Store['answer'] = (f, input) => (input.from === null ? { applied: false } : store.answer(f, input));
-  const { valid, because } = await runOn({ answer }, { opsPerKey: 3 });
-  expect([valid, because]).toEqual([false, expect.stringContaining('No cas from null was ever applied')]);
+describe.each([false, true])('a cas from null, with failFast %s', (failFast) => {
+  const runWith = (isRefused: (input: Fields) => boolean) => {
+    const store = new Registers();
+    const answer: Store['answer'] = (f, input) =>
+      f === 'cas' && isRefused(input) ? { applied: false } : store.answer(f, input);
+    return runOn({ answer }, { opsPerKey: 6, timeLimitSeconds: 10, failFast });
+  };
+
+  test('need never be applied, and is then named as not tried', async () => {
+    const { valid, history, tested } = await runWith(({ from }) => from === null);
+    expect([valid, tested?.unseen]).toEqual([true, [expect.stringMatching(/^cas from null/)]]);
+    expect(history.length).toBeGreaterThan(800);
+  });
+
+  test('is judged if it works', async () => {
+    const { valid, tested } = await runWith(() => false);
+    expect([valid, tested?.unseen]).toEqual([true, undefined]);
+  });
+
+  test.each<[string, (input: Fields) => boolean]>([
+    ['works only at times', ({ from, key }) => from === null && Number(key) % 2 === 0],
+    ['never works, beside another wrong refusal', ({ from, key }) => from === null || Number(key) % 2 === 0],
+  ])('is no excuse if it %s', async (_name, isRefused) => {
+    expect((await runWith(isRefused)).valid).toBe(false);
+  });
 });
 
 test('NaN from a client does not reach a checker', async () => {

@@ -60,7 +60,9 @@ export class FailFast {
     // Searches for planted bugs make most early stops, and tests show that these checkers never take a violation back.
     const isProof = !kindOfRun(plan).hasRealPrograms && plan.targetFile === undefined && isBuiltIn(plan.target);
     this.#checks = [
-      ...(workload.model !== undefined && others.length < all.length ? [modelCheck(modelFor(workload.model))] : []),
+      ...(workload.model !== undefined && others.length < all.length
+        ? [modelCheck(modelFor(workload.model), workload)]
+        : []),
       ...(others.length > 0
         ? [
             checkersCheck(
@@ -116,13 +118,13 @@ export class FailFast {
 const hasGrown = ({ length }: readonly Op[], { judgedLength, growth }: Check): boolean =>
   length > judgedLength * (1 + growth);
 
-const modelCheck = (model: AnyModel): Check => ({
+const modelCheck = (model: AnyModel, { forModel }: Test['workload']): Check => ({
   growth: GROWTH.model,
   isProof: true,
   judgedLength: 0,
   async isViolatedBy(history) {
     const options = { maxRounds: ROUNDS, explain: false, timeLimitMs: TIME_LIMIT_MS };
-    return (await checkLinearizable(operationsOf(history), model, options)).valid === false;
+    return (await checkLinearizable(operationsOf(forModel?.(history) ?? history), model, options)).valid === false;
   },
 });
 

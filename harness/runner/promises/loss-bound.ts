@@ -71,7 +71,7 @@ export class LossBound {
     this.#failures = failuresIn(run, history, seconds);
     if (!this.hasFailures) return;
     if (workload.losses !== undefined) {
-      this.#lossy = new LossyHistory(history, this.#failures, workload.losses, bounds);
+      this.#lossy = new LossyHistory(workload.forModel?.(history) ?? history, this.#failures, workload.losses, bounds);
       return;
     }
     const answered = operationsOf(history).filter(({ outcome }) => outcome === 'ok');
