@@ -1,9 +1,9 @@
 import { createHash } from 'node:crypto';
-import { mkdtempSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
+import { chmodSync, mkdtempSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
-import { codeHash } from '../definitions/loading/code-hash.ts';
+import { codeHash, commandHashes } from '../definitions/loading/code-hash.ts';
 import { nodeCommandOf } from './launch/node-command.ts';
 import { contentHash, interpreterLine } from './program-file.ts';
 
@@ -46,4 +46,21 @@ it.runIf(process.platform === 'linux')('reads a large file once', () => {
   const [first, before] = [codeHash(path), bytesRead()];
   expect(codeHash(path)).toBe(first);
   expect(bytesRead() - before).toBeLessThan(2 ** 20);
+});
+
+it.each([
+  "sh -c 'exec {{folder}}/built -id $(({{index}} - 1)) >{{folder}}/out.js'",
+  'bash -c "cd {{ folder }} && ./built"',
+  'env A=1 {{folder}}/built',
+  './start.sh',
+  'sh {{folder}}/start.sh',
+])('notices a new build behind %s', (command) => {
+  fileWith('start.sh', '#!/bin/sh\nexec "$(dirname "$0")/built" "$@"\n');
+  const hashesWith = (name: string, content: string) => {
+    chmodSync(fileWith(name, content), 0o755);
+    return commandHashes({ name: 'it', ports: 80, local: { command } }, folder, {});
+  };
+  const before = hashesWith('built', 'old');
+  expect(hashesWith('out.js', command)).toEqual(before);
+  expect(hashesWith('built', 'new one').built).not.toBe(before.built);
 });

@@ -20,6 +20,7 @@ const LISTS = {
 
 test.each([
   ['{{node}} {{index}} of {{count}}', 'n2 2 of 3'],
+  ['--member {{index0}}', '--member 1'],
   ['{{host}} {{port}} {{address}}', 'n2 80 n2:80'],
   ['{{port.client}} {{port.peer}} {{address.peer}}', '80 90 n2:90'],
   ['{{peers}}', 'n2>n1:81,n2>n3:81'],

@@ -70,6 +70,7 @@ const membersOf = ({ members, nodes }: ServiceContext): readonly NodeId[] => mem
 const NODE_PLACEHOLDERS: { readonly [name: string]: Resolver } = {
   node: ({ node }) => node,
   index: ({ node, numbered }) => String(numbered.indexOf(node) + 1),
+  index0: ({ node, numbered }) => String(numbered.indexOf(node)),
 };
 
 /**

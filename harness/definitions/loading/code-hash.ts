@@ -28,7 +28,7 @@ export function commandHashes(definition: AnyDefinition, folder: string, setting
 /** The same for a command that runs in the folder. A word can list several files, as a class path does. */
 export function hashesOfWords(words: readonly string[], folder: string): Versions {
   const paths = words.flatMap((word) => word.split(':')).map((word) => resolve(folder, word));
-  const files = paths.filter((path) => existsSync(path) && statSync(path).isFile());
+  const files = paths.filter(isFile);
   return Object.fromEntries(files.map((file) => [relative(folder, file), codeHash(file)]));
 }
 
@@ -52,6 +52,8 @@ export function commandFiles(
     for (const path of [program, ...words.map((word) => word.replace(/^-[\w-]+=/, ''))].filter(isAbsolute)) {
       files.set(relative(folder, path) || '.', sourceOf(path));
     }
+    for (const [name, file] of startedThrough(program, wordsOf(command).slice(1), { folder, withValues }))
+      files.set(name, file);
     const found = nodeStepsOf(writtenLaunch(part, [first, ...words], folder));
     for (const step of 'steps' in found ? found.steps : []) {
       if ('server' in step || step.workingDirectory === undefined) continue;
@@ -65,13 +67,64 @@ export function commandFiles(
   return [...files].flatMap(([name, file]) => (file === undefined ? [] : [[name, file] as const]));
 }
 
+const SHELL = /(?:^|\/)(?:a|ba|da|k|z)?sh$/;
+/** Programs that only start the rest of their arguments. */
+const STARTER = /(?:^|\/)(?:exec|env|nice|nohup|setsid|stdbuf|taskset)$/;
+const MAX_SCRIPT_BYTES = 2 ** 16;
+
+interface Place {
+  readonly folder: string;
+  withValues(word: string): string;
+}
+
+/**
+ * The programs behind `sh -c`, `env` or a shell script. It runs no shell, so it finds only paths that are written out, or
+ * that follow one variable, as in `$(dirname "$0")/bin/server`. `words` still have their placeholders.
+ */
+function startedThrough(program: string, words: readonly string[], { folder, withValues }: Place) {
+  const isShell = [program, ...words].some((word) => SHELL.test(word));
+  const scripts = [program, ...words.map(withValues)].filter((path) => isAbsolute(path) && isScript(path));
+  const texts = [
+    ...(isShell || STARTER.test(program) ? [{ text: [program, ...words].join(' '), base: folder }] : []),
+    ...scripts.map((path) => ({ text: readFileSync(path, 'utf8').replaceAll(/^\s*#.*/gm, ''), base: dirname(path) })),
+  ];
+  return texts.flatMap(({ text, base }) => {
+    // What a command writes to is no code.
+    const plain = fill(text, (name) => `{{${name}}}`).replaceAll(/>+\s*\S+|["']/g, '');
+    const tokens = plain.split(/[\s;&|(`<]+/).map(withValues);
+    return tokens.flatMap((token, at): (readonly [string, string])[] => {
+      const path = token.replace(/^[\w-]+=/, '').replace(/^(?:\$\{?\w+\}?|.*\))+\//, './');
+      if (path === program || /^\/(?:proc|sys|dev|etc)\//.test(path)) return [];
+      if (!path.includes('/')) {
+        const before = tokens.slice(0, at).findLast((one) => !/^-|=/.test(one)) ?? '';
+        const file = STARTER.test(before) ? candidatePaths(path, process.env.PATH ?? '').find(isExecutable) : undefined;
+        return file === undefined ? [] : [[path, file]];
+      }
+      const file = resolve(base, path);
+      const isCode = isFile(file) && (isExecutable(file) || CODE.includes(extname(file)));
+      return isCode ? [[relative(folder, file), file]] : [];
+    });
+  });
+}
+
+function isFile(path: string): boolean {
+  return existsSync(path) && statSync(path).isFile();
+}
+
+function isScript(path: string): boolean {
+  if (!isFile(path) || statSync(path).size > MAX_SCRIPT_BYTES || codeHash(path) === UNREADABLE) return false;
+  return extname(path) === '.sh' || /^#!.*[ /](?:a|ba|da|k|z)?sh\b/.test(readFileSync(path, 'latin1'));
+}
+
+const UNREADABLE = 'unreadable';
+
 export function codeHash(file: string): string {
   try {
     return hashOf(realpathSync(file)).digest('hex').slice(0, 16);
   } catch (error) {
     if (codeOf(error) === undefined) throw error;
     // A program may be executable and not readable. That is no reason to refuse the run.
-    return 'unreadable';
+    return UNREADABLE;
   }
 }
 
@@ -85,6 +138,7 @@ function hashOf(file: string): Hash {
 
 /** The imports of these languages are not followed. The files of the same language in the folder stand for them. */
 const OTHER_SCRIPTS = ['.py', '.rb', '.php', '.lua', '.go'];
+const CODE = [...TARGET_FILES.code, ...OTHER_SCRIPTS, '.jar'];
 
 function partsOf(file: string): readonly string[] {
   const [folder, extension] = [dirname(file), extname(file)];
