@@ -68,8 +68,9 @@ describe.skipIf(!canRun)('a failure of an unchanged program', () => {
     const { report } = gatherReport(openRun(path));
     expect(report.story.exact).toMatch(/^Exact: yes/);
     const list = (await sandbox.json<object>(`inspect ${path} --node n2`)).result;
-    for (const told of [story.steps, report.cause?.steps, list])
+    for (const told of [story.steps, report.cause?.steps])
       expect(JSON.stringify(told)).toMatch(/is held up.*the first node is silent/);
+    expect(JSON.stringify(list)).toMatch(/"GET \/0".*"lost":"cut".*the first node is silent/);
     expectRefusal(await sandbox.run(`debug ${path}`), '--stacks');
 
     expect(story.next.find(({ kind }) => kind === 'debug')?.command).toMatch(/ replay .* --stacks$/);
@@ -141,8 +142,15 @@ describe.skipIf(!canRun)('a failure of an unchanged program', () => {
     const { result } = await sandbox.json(`test ${PLAN} ${FAULTS}`, { isExplained: true });
     const { finding } = JSON.parse(readFileSync(join(result.run, 'reproduction.json'), 'utf8'));
     expect(finding).toMatchObject({ calls: { ...result.calls, isExact: true }, hitRate: { runs: 0 } });
-    const { before, after } = (await sandbox.json<ShrunkFile>(`shrink ${result.run}`)).result;
+    const { before, after, file, run } = (await sandbox.json<ShrunkFile & { run: string }>(`shrink ${result.run}`))
+      .result;
     expect(after.seconds).toBeLessThan(before.seconds / 2);
+    expect(run).not.toBe(result.run);
+    expect((await sandbox.json(`inspect latest --store ${dirname(dirname(result.run))}`)).result).toMatchObject({
+      run,
+      verdict: false,
+    });
+    expect(readFileSync(join(run, 'reproduction.json'), 'utf8')).toBe(readFileSync(file, 'utf8'));
   });
 
   test('has a smaller file, which is tried with other seeds after a fix', async () => {
@@ -223,10 +231,10 @@ describe.skipIf(!canRun)('a failure of an unchanged program', () => {
     expect((await sandbox.run(`replay ${file} --bisect`)).code).toBe(1);
   });
 
-  test('is a lost write also in the runs of shrinking, which are not stored', async () => {
+  test('is told with its outage also in the runs of shrinking, which are not stored', async () => {
     build('-DREPAIRED');
     const { file } = await shrunk('--nemesis kill:all --nemesis-interval 1 --workload rw-register');
-    expect(readFileSync(file, 'utf8')).toMatch(/Lost write.*n1 and n2 were down/);
+    expect(readFileSync(file, 'utf8')).toMatch(/was confirmed, but after n1 and n2 were down/);
   });
 
   test('is not suspected after a gap if a fault only had no effect', async () => {

@@ -129,10 +129,10 @@ export function realShrinkReport(
 /** The same for unchanged programs in the simulation. */
 export function seededShrinkReport(
   original: TestPlan,
-  shrunk: ShrunkFile & { readonly replay: string },
+  shrunk: ShrunkFile & { readonly replay: string; readonly run?: string | null },
   canvas: Canvas,
 ): string {
-  const { plan, before, after, failure, hitRate = NEVER_HIT, replay } = shrunk;
+  const { plan, before, after, failure, hitRate = NEVER_HIT, replay, run } = shrunk;
   const size = ({ operations, faults, seconds }: Size, { nemesis, seed }: TestPlan): string =>
     `${count(operations, 'operations')} and ${count(faults, 'faults')} in ${seconds.toFixed(1)} s, nemesis ${nemesis}, seed ${seed}`;
   return [
@@ -144,6 +144,7 @@ export function seededShrinkReport(
     ...(shrunk.lastStall === undefined ? [] : [labelled('Likely stall', shrunk.lastStall, canvas)]),
     ...exactLines(shrunk, canvas),
     labelled('Other seeds', `${number(hitRate.hits)} of ${number(hitRate.runs)} fail`, canvas),
+    ...(run ? [labelledPath('Stored', run, canvas)] : []),
     labelledCommand('Replay', replay, canvas),
   ].join('\n');
 }

@@ -4,13 +4,14 @@
  * nemeses and time.
  */
 
+import { dirname, resolve } from 'node:path';
 import { failedIn } from '../../../histories/episodes.ts';
 import { type OpenedRun, openRun } from '../../../histories/index.ts';
 import { reproductionPath } from '../../../histories/runs/opened-run.ts';
 import { explainRun } from '../../actions/explain.ts';
-import { addReport } from '../../actions/test.ts';
-import { shrinkToFile } from '../../campaign/bugs/seeded-file.ts';
-import { UserError } from '../../core/errors.ts';
+import { addReport, runAndReport } from '../../actions/test.ts';
+import { type ShrunkFile, shrinkToFile, storeSeededFile } from '../../campaign/bugs/seeded-file.ts';
+import { UserError, unlessRefused, warnIfRefused } from '../../core/errors.ts';
 import { unknownName } from '../../core/input.ts';
 import type { Json } from '../../core/json.ts';
 import { objectOf } from '../../core/json.ts';
@@ -27,6 +28,7 @@ import { causeText } from '../../report/cause.ts';
 import { paragraph } from '../../report/layout.ts';
 import { realShrinkReport, seededShrinkReport, shrinkParts, shrinkReport } from '../../report/reproduction.ts';
 import { leftOut } from '../../report/screen.ts';
+import { callsIn } from '../../runner/replay/calls.ts';
 import { START } from '../../runner/result.ts';
 import { runTest } from '../../runner/run.ts';
 import { MOST_PLANS, shrinkRealRun } from '../../search/real-runs.ts';
@@ -96,7 +98,8 @@ export const shrink: Command = {
       throw new UserError('--runs is for real processes under random load: use --effort');
     if (remark !== undefined) session.warn(remark);
     const failed = { run, plan, target: targetIn(plan), checker: values.text('checker') };
-    if (repeatsOnlyBySeed(plan)) return shrinkUnchangedPrograms({ ...failed, effort, shrinks: 'always' }, session);
+    if (repeatsOnlyBySeed(plan))
+      return shrinkUnchangedPrograms({ ...failed, effort, shrinks: 'always' }, values, session);
     const longer = `Search longer: ${shrinkCommand(failed)} --effort ${Math.min(4 * effort, MAX_EFFORT)}`;
     const goOn = effort < MAX_EFFORT ? longer : 'Try another seed.';
     const { shrunk, cause, doubt } = await explainRun(
@@ -116,12 +119,13 @@ export const shrink: Command = {
   },
 };
 
-async function shrinkUnchangedPrograms(search: CauseSearch, session: Session): Promise<number> {
+async function shrinkUnchangedPrograms(search: CauseSearch, values: Values, session: Session): Promise<number> {
   const shrunk = await shrinkToFile(search, searchContextOf(session));
   if (shrunk === undefined) return reportNoFailure(session, search.run.path);
   const { plan, before, after, runs, cutShort, interrupted, calls, hitRate, file } = shrunk;
   const replay = replayLineOf(file);
-  session.print(seededShrinkReport(search.plan, { ...shrunk, replay }, session));
+  const run = await storeShorterRun(shrunk, search, values, session);
+  session.print(seededShrinkReport(search.plan, { ...shrunk, replay, run }, session));
   session.printJson({
     plan,
     before,
@@ -134,10 +138,33 @@ async function shrinkUnchangedPrograms(search: CauseSearch, session: Session): P
     stalledThread: shrunk.stalledThread,
     lastStall: shrunk.lastStall,
     file,
+    run,
     replay,
   } as unknown as Json);
   return EXIT.valid;
 }
+
+/**
+ * The shorter run has another seed or other options, so it gets its own folder, which `latest` then names. That folder has
+ * the reproduction, too. Null if the original run stays the one to read.
+ */
+async function storeShorterRun(shrunk: ShrunkFile, search: CauseSearch, values: Values, session: Session) {
+  const { plan, calls, interrupted } = shrunk;
+  if (interrupted || calls?.isExact === false || calls?.hash === callsIn(search.run.results)?.hash) return null;
+  const warn = (text: string): void => session.warn(text);
+  const { path } = search.run;
+  // A run that was named by its path may be in another store, which then also gets this one.
+  const own = values.has('store') ? undefined : dirname(dirname(resolve(path)));
+  const isInStore = own !== undefined && own !== resolve(storeOf(values)) && hasRuns(own);
+  const store = isInStore ? own : warnIfRefused(() => writableStoreOf(values), warn);
+  if (store === undefined) return null;
+  const replay = replayLineWithConfig(plan, values);
+  const { run } = await runAndReport(plan, { store, warn, replay, signal: session.io.interrupted });
+  if (run !== null) storeSeededFile(reproductionPath(run, 0), shrunk, search);
+  return run;
+}
+
+const hasRuns = (store: string): boolean => unlessRefused(() => openRun('latest', store)) !== undefined;
 
 async function shrinkRealProcesses(
   { run, plan, remark }: { readonly run: OpenedRun; readonly plan: TestPlan; readonly remark: string | undefined },
