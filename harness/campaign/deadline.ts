@@ -99,7 +99,9 @@ export class Deadline implements Overtime {
       this.#searchMs > 0 && `${duration(this.#searchMs)} of search`,
       `up to ${duration(this.#afterMs)} for shrinking and reports`,
     ];
-    return `ends within ${duration(this.totalMs)}, by ${end} UTC: ${phases.filter(Boolean).join(', ')}`;
+    const latest = `ends within ${duration(this.totalMs)}, by ${end} UTC: ${phases.filter(Boolean).join(', ')}`;
+    if (this.#searchMs === 0) return latest;
+    return `usually takes little more than its ${duration(this.#searchMs)} of search; at worst, it ${latest}`;
   }
 }
 

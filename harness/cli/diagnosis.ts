@@ -116,14 +116,18 @@ export function diagnosisReport(findings: Findings, canvas: Canvas): string {
   return [
     ...[node, checker].map((finding) => line(finding, canvas)),
     '',
-    bold('Environments'),
+    `${bold('Environments')} (you need only the one that you use)`,
     ...environments.map((finding) => line(finding, canvas)),
     '',
-    bold('Services'),
+    `${bold('Services')} (optional: only to test or use these systems)`,
     ...systems.map((finding) => line(finding, canvas)),
     ...(databases === undefined
       ? []
-      : ['', bold('Databases in the simulation'), ...databases.map((finding) => line(finding, canvas))]),
+      : [
+          '',
+          `${bold('Databases in the simulation')} (optional)`,
+          ...databases.map((finding) => line(finding, canvas)),
+        ]),
     ...(layer === undefined ? [] : ['', bold('Unchanged servers in the simulation'), line(layer, canvas)]),
     ...(disassembler === undefined ? [] : [line(disassembler, canvas)]),
     ...(hosts === undefined ? [] : ['', bold('Hosts'), ...hosts.map((finding) => line(finding, canvas))]),

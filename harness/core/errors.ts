@@ -75,6 +75,13 @@ export class StartFailure extends UserError {
   }
 }
 
+/** The arguments of a StartFailure. The first line of the error has the reason, which its output would repeat. */
+export function crashAtStart({ node, error }: { readonly node: string; readonly error: string }) {
+  const [headline = '', ...output] = error.split('\n');
+  const others = output.filter((line) => !headline.endsWith(`: ${line}`)).map((line) => `${node}: ${line}`);
+  return [`node ${node} crashed during its start: ${headline}`, others] as const;
+}
+
 /**
  * The client in a user's target file broke its contract before any operation succeeded. In a series this affects only
  * one run.

@@ -177,7 +177,7 @@ test('a campaign says when it ends, and prints a bug when it finds it', async ()
   plant(`return 'lost'`);
   const { err } = await stored(`${CAMPAIGN} --nemesis none --runs 2 --minutes 10 --extra-minutes 5`);
   expect(err).toMatch(
-    /^campaign \S+ ends within 15 min.*\nfound a new bug of tiny: (?:.*\n)?.*lost\n {2}npx --no-install harness test (?:.*\\\n)*.*\nshrinking/,
+    /^campaign \S+ usually .* ends within 15 min.*\nfound a new bug of tiny: (?:.*\n)?.*lost\n {2}npx --no-install harness test (?:.*\\\n)*.*\nshrinking/,
   );
 });
 

@@ -24,8 +24,8 @@ describe('harness doctor', () => {
     const services = Object.values<Target>(targets).filter(isService);
     expect(result.systems.map(({ name }) => name)).toEqual(services.map(({ name }) => name));
     const { out } = await sandbox.run('doctor');
-    expect(out).toMatch(/works {2}node .*\n +works {2}checker .*\n\nEnvironments\n +works {2}sim /);
-    expect(out).toMatch(/\nServices\n +(?:works|fails) {2}etcd /);
+    expect(out).toMatch(/works {2}node .*\n +works {2}checker .*\n\nEnvironments .*\n +works {2}sim /);
+    expect(out).toMatch(/\nServices \(optional.*\n +(?:works|fails) {2}etcd /);
   });
 
   test('names the package to install for a missing service', async () => {

@@ -6,7 +6,7 @@
 import { stripVTControlCharacters } from 'node:util';
 import type { NodeId } from '../../../targets/runtime.ts';
 import type { Inquiry, NodeStatus, Service, ServiceStart } from '../../../targets/target.ts';
-import { StartFailure } from '../../core/errors.ts';
+import { crashAtStart, StartFailure } from '../../core/errors.ts';
 import type { DeployRequest } from '../environment.ts';
 import { reasonIn, remedyFor } from './failure-reason.ts';
 import { pollStatuses, type StatusControl } from './status-polls.ts';
@@ -328,16 +328,18 @@ export class Supervisor {
     const { node, error } = crash;
     const remedy = this.#replicas.has(node) ? 'give its service once: true' : 'put it into local.prepare';
     const hasEndedWell = this.#ends.get(node)?.isFailure === false;
-    const message = hasEndedWell
-      ? `node ${node} ended during its start (${error}): it has to keep running; if it is meant to end, as a migration is, ${remedy}`
-      : `node ${node} crashed during its start: ${error}`;
+    const [message, details] = hasEndedWell
+      ? [
+          `node ${node} ended during its start (${error}): it has to keep running; if it is meant to end, as a migration is, ${remedy}`,
+        ]
+      : crashAtStart(crash);
     // The last end may be that of another process of the node.
     const own = this.#ends.get(node)?.headline;
     const [headline] = (own !== undefined && error.startsWith(own) ? own : error).split('\n');
     const isExplained = !hasEndedWell && this.#reasonOf(node) !== undefined;
     const failure = isExplained
       ? this.#failureOf(crash, control, ...this.#explained(node, `node ${node} crashed during its start: ${headline}`))
-      : this.#failureOf(crash, control, message);
+      : this.#failureOf(crash, control, message, details ?? []);
     failure.node = node;
     throw failure;
   }

@@ -7,7 +7,7 @@ import { existsSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import type { DiskState, LostWrites } from '../../../nemesis/faults.ts';
 import type { NodeStatus } from '../../../targets/target.ts';
-import { REBUILD, StartFailure, UserError } from '../../core/errors.ts';
+import { crashAtStart, REBUILD, StartFailure, UserError } from '../../core/errors.ts';
 import { AS_REQUESTED } from '../../core/wording.ts';
 import type { DeployRequest } from '../environment.ts';
 import type { Child, ChildSetup } from './child.ts';
@@ -70,7 +70,7 @@ export const programSoftware: NodeSoftware = {
 };
 
 function throwIfCrashed([crash]: readonly Crash[]): void {
-  if (crash !== undefined) throw new StartFailure(`node ${crash.node} crashed during its start: ${crash.error}`);
+  if (crash !== undefined) throw new StartFailure(...crashAtStart(crash));
 }
 
 interface ProgramOptions extends MachineOptions {

@@ -182,7 +182,7 @@ export class RunWriter {
     for (const [node, last] of output.length === 0 ? this.#lastLines : []) {
       if (failure.node !== undefined && node !== failure.node) continue;
       // The message already quotes a process that ended unexpectedly.
-      if (last.every((line) => message.includes(line))) continue;
+      if (last.every((line) => message.includes(line.replace(/^\d+\.\d+ /, '')))) continue;
       // The process of a named service has the name of its node.
       details.push(...last.map((line) => (line.startsWith(`${node}:`) ? line : `${node}: ${line}`)));
     }

@@ -18,7 +18,7 @@ import {
   type Service,
   type ServiceStart,
 } from '../../../../targets/target.ts';
-import { StartFailure } from '../../../core/errors.ts';
+import { crashAtStart, StartFailure } from '../../../core/errors.ts';
 import { NS_PER_MS } from '../../../core/time.ts';
 import { printable } from '../../../core/wording.ts';
 import type { CallTrace, ClientOpening, ClusterReport, DeployRequest, Readiness } from '../../environment.ts';
@@ -374,7 +374,7 @@ export class ServiceCluster extends SimCluster {
       const servers = this.#servers.save();
       const { crashes, undecided = [], unknownHosts = [] } = this.report();
       const [crash] = crashes;
-      if (crash !== undefined) throw new StartFailure(`node ${crash.node} crashed during its start: ${crash.error}`);
+      if (crash !== undefined) throw new StartFailure(...crashAtStart(crash));
       const once = services.flatMap(({ role, nodes }) => (role === 'once' ? nodes : []));
       const files = new Map(once.map((node) => [node, this.#systems.filesOf(node)?.image() ?? []]));
       const names = services.map(({ name }) => name);
