@@ -39,7 +39,8 @@ export interface Loss extends Turn {
 const NO_NODES =
   'The client does not say which node answered: give it the field answeredBy to see the nodes that lack it.';
 
-const TOO_FEW_READS = 'The run has too few later reads to tell whether the write is still there.';
+const TOO_FEW_READS =
+  'Too few reads followed to tell whether the write is still there. A test without --fail-fast reads on after the faults.';
 
 /** For runs of real processes. The steps of a simulated run show what became of a write. */
 export function withLostWrite(verdicts: Verdicts, records: Records): Verdicts {
