@@ -450,7 +450,7 @@ describe('after healing', () => {
     ['sold out in the recovery', ({ name, ms }) => name === 'order' && ms > 2_005 && 409, true, ''],
     ['everything fails', ({ isAfter }) => isAfter && 503, false, 'did not recover'],
     ...Object.keys(SHOP).flatMap((name): Case[] => [
-      [`${name} fails`, only(name, 500), false, `(${name})`],
+      [`${name} fails`, only(name, 500), false, `did not recover for ${name}:`],
       [`${name} is refused`, only(name, 409), 'unknown', `(${name})`],
     ]),
     [
@@ -463,7 +463,7 @@ describe('after healing', () => {
       'sold out, and the next step fails',
       (seen) => (seen.name === 'order' && seen.orders >= 12 ? 409 : only('ship', 500)(seen)),
       false,
-      '(ship)',
+      'did not recover for ship:',
     ],
   ])('%s', async (_what, statusOf, valid, because) => {
     const recoverySeconds = valid === true ? 30 : 6;
