@@ -9,7 +9,7 @@ import { changedVariables } from './variables.ts';
 export const PACKAGE_VERSION = '0.7.0';
 
 /** Increase this number when a seed gives another run than before. simulation-version.slow.test.ts notices that. */
-export const SIMULATION_VERSION = 22;
+export const SIMULATION_VERSION = 23;
 
 export type Versions = { readonly [name: string]: string };
 
