@@ -611,7 +611,7 @@ export interface Operations {
    * `rw-register`: a removal is then a write of null.
    */
   readonly remove?: HttpRequest | undefined;
-  /** Changes `{{key}}` from `{{from}}` (null: it has no value) to `{{to}}`. A cas that never creates a key may refuse null. The workload `register` needs it. */
+  /** Changes `{{key}}` from `{{from}}` (null: it has no value) to `{{to}}`. The workload `register` needs it. */
   readonly cas?: CasRequest | undefined;
 }
 
@@ -662,4 +662,6 @@ export interface CasRequest extends HttpRequest {
   readonly refused?: Answers | undefined;
   /** Where the answer says whether the value was swapped, such as `body.swapped`, if the status does not say it. */
   readonly applied?: string | undefined;
+  /** Set it to false if the request cannot create a key. A cas from null is then not sent. Default: true. */
+  readonly creates?: boolean | undefined;
 }

@@ -25,9 +25,6 @@ export const unexplainedAnswer = (answer: QuotedAnswer, problem: string): Error 
 /** The problem of an answer that no list of the target file has. */
 export const NOT_LISTED = 'the target file does not list';
 
-/** Ends the error of a cas from null that was rejected with a status which no list has. */
-export const NO_KEY = ', as by a store whose cas cannot create a key';
-
 /** For people. The form of a body only tells answers apart. */
 export const withoutForm = (error: string): string => error.replace(/\.\.\. of the form .*?(?=, but |$)/, '...');
 

@@ -5,7 +5,6 @@ import type { ReadWriteOps } from '../../checkers/models/registers.ts';
 import { unknown } from '../../checkers/unknown.ts';
 import type { Op } from '../../histories/op.ts';
 import type { RegisterKey, RegisterOps } from '../../histories/vocabularies.ts';
-import { NO_KEY } from '../core/answer-errors.ts';
 import { objectOf, stringifyJson } from '../core/json.ts';
 
 const isFromNull = ({ f, value }: Op): boolean => f === 'cas' && objectOf(value).from === null;
@@ -24,35 +23,44 @@ function hasCreated(history: readonly Op[]): boolean {
   });
 }
 
-/**
- * The cas of many stores cannot create a key: "update where the value is `from`" finds no row. So the refusals of a cas from
- * null say nothing about the value, unless the store has shown that it can apply one. They still must have had no effect.
- */
-export function withoutIdleRefusals(history: readonly Op[]): readonly Op[] {
-  const isRefusal = (op: Op): boolean => op.type === 'ok' && isFromNull(op);
-  if (!history.some(isRefusal) || hasCreated(history)) return history;
-  return history.map((op) => (isRefusal(op) ? ({ ...op, type: 'fail' } as Op) : op));
+const isRefusalOfNull = (op: Op): boolean => op.type === 'ok' && isFromNull(op) && objectOf(op.value).applied === false;
+
+/** No race explains such a refusal, because the store cannot have seen any value of the key. */
+function refusesNewKey(history: readonly Op[]): boolean {
+  /** The writes and swaps that were sent for each key, and not refused. */
+  const changes = new Map<unknown, number>();
+  return history.some((op) => {
+    const { key, applied } = objectOf(op.value);
+    const sent = op.type === 'invoke' && op.f !== 'read' ? 1 : 0;
+    changes.set(key, (changes.get(key) ?? 0) + (applied === false ? -1 : sent));
+    return isRefusalOfNull(op) && changes.get(key) === 0;
+  });
 }
 
-const NEVER_CREATED = 'cas from null, which never created a key, so its refusals were not judged';
+/**
+ * The cas of many stores cannot create a key: "update where the value is `from`" finds no row. If a store behaves like that,
+ * its refusals of a cas from null say nothing about the value. They still must have had no effect.
+ */
+export function withoutIdleRefusals(history: readonly Op[]): readonly Op[] {
+  if (!refusesNewKey(history) || hasCreated(history)) return history;
+  return history.map((op) => (isRefusalOfNull(op) ? ({ ...op, type: 'fail' } as Op) : op));
+}
 
-/** Judges a history without such refusals, and names that gap. */
-export function withOptionalCreation(checker: Checker<RegisterOps>): Checker<RegisterOps> {
+const NEVER_CREATED =
+  'A cas from null was refused although its key had no value, and none has created a key. If your cas cannot do that, ' +
+  'add creates: false to operations.cas, or let your client report it as failed.';
+
+/** Only the user knows whether the store should create keys. So the run is invalid only if it is wrong in either case. */
+export function withHintAtNull(checker: Checker<RegisterOps>): Checker<RegisterOps> {
   return {
     ...checker,
     async check(history, signal) {
-      const events = history as readonly Op[];
-      const verdict = await checker.check(withoutIdleRefusals(events) as typeof history, signal);
-      if (verdict.valid !== true) return verdict;
-      const ends = events.filter((op) => op.type !== 'invoke' && isFromNull(op));
-      if (ends.length === 0) return verdict;
-      if (!hasCreated(events)) return { ...verdict, evidence: { ...verdict.evidence, unseen: [NEVER_CREATED] } };
-      const [error] = ends.flatMap((op) => ('error' in op && op.error?.endsWith(NO_KEY) ? op.error : []));
-      if (error === undefined) return verdict;
-      const because =
-        `A cas from null was ${error.slice(0, -NO_KEY.length)}, although another one has created its key. Add the ` +
-        'status to operations.cas.refused if the key had a value, or else to unknown.';
-      return { ...verdict, ...unknown(because) };
+      const verdict = await checker.check(history, signal);
+      if (verdict.valid !== false) return verdict;
+      const others = withoutIdleRefusals(history as readonly Op[]) as typeof history;
+      if (others === history) return verdict;
+      const rest = await checker.check(others, signal);
+      return rest.valid === true ? { ...rest, ...unknown(NEVER_CREATED) } : rest;
     },
   };
 }

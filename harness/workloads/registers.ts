@@ -20,7 +20,7 @@ import { nothing } from '../generators/timing.ts';
 import { hasWorked, retryAllSteps, retryIf, retryUntilOk } from './ending.ts';
 import { withKeys } from './final-keys.ts';
 import type { Forms, Inputs } from './forms.ts';
-import { withHintAtEmpty, withOptionalCreation, withoutIdleRefusals } from './register-hints.ts';
+import { withHintAtEmpty, withHintAtNull, withoutIdleRefusals } from './register-hints.ts';
 import type { Workload, WorkloadOptions } from './workload.ts';
 
 export interface RegistersOptions {
@@ -69,7 +69,7 @@ const casRegisters = (name: string): Workload<RegisterOps> => ({
   ...registerKeys,
   generator: (options) => rotating<RegisterOps>(options, registerKey),
   finalGenerator: ({ history = [] }) => finalRegisters<RegisterOps>(hasWorked(history, 'cas') ? finalSwap : nothing),
-  checkers: ({ bounds }) => [withHintAtEmpty(withOptionalCreation(linearizable(casRegister, bounds)))],
+  checkers: ({ bounds }) => [withHintAtEmpty(withHintAtNull(linearizable(casRegister, bounds)))],
 });
 
 const readWriteRegisters = (name: string, removals: boolean): Workload<ReadWriteOps> => ({

@@ -92,7 +92,7 @@ const isSuccess = ({ status }: ExchangeAnswer): boolean => status >= 200 && stat
 
 export const unexplained = (answer: HttpAnswer, problem: string): Error => unexplainedAnswer(quote(answer), problem);
 
-export const describe = (answer: HttpAnswer): string => answerError(quote(answer));
+const describe = (answer: HttpAnswer): string => answerError(quote(answer));
 
 /** A server often says only at the end of a long sentence what is wrong with a request. */
 const MAX_COMPLAINT = 160;

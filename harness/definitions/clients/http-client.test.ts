@@ -78,10 +78,12 @@ describe('requests', () => {
     expect(await invoke(write(7))).toMatch(/^fail: answered 400 to PUT \/kv\/1 7: /);
   });
 
-  test.each([400, 404])('with a cas from null may be rejected with %i', async (status) => {
-    answer = [status, ''];
-    expect(await invoke(cas(null, 2))).toMatch(/^fail: answered .* cannot create a key$/);
-    expect(await invoke(cas(1, 2))).toMatch(/^info: unexplained/);
+  test('with a cas from null are left out if the store creates no key, and advice says so', async () => {
+    answer = [404, ''];
+    expect(await invoke(cas(null, 2))).toMatch(/^info: unexplained.* creates: false/);
+    const operations = { ...OPERATIONS, cas: { request: 'POST /kv/{{key}}', creates: false } };
+    expect(await invoke(cas(null, 2), operations)).toMatch(/^fail: not sent/);
+    expect(await invoke(cas(1, 2), operations)).toMatch(/^info: unexplained.* to unknown$/);
   });
 
   test('contain the values of the operation, escaped in the path, and as text or JSON in the body', async () => {

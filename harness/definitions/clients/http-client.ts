@@ -11,14 +11,14 @@ import type { CasRequest, HttpRequest, Operations, ReadRequest } from '../../../
 import type { ExchangeAnswer } from '../../../targets/exchange.ts';
 import type { NodeId } from '../../../targets/runtime.ts';
 import { type Addresses, type Client, DidNotHappen } from '../../../targets/target.ts';
-import { isOutage, NO_KEY } from '../../core/answer-errors.ts';
+import { isOutage } from '../../core/answer-errors.ts';
 import { exactNumber } from '../../core/input.ts';
 import type { Json } from '../../core/json.ts';
 import { operationValues } from '../../placeholders/placeholders.ts';
 import { describedWorkloads } from '../../workloads/described.ts';
 import type { AnyWorkload } from '../../workloads/workload.ts';
 import { patternsOf, valueAt } from '../services/questions.ts';
-import { describe, type HttpAnswer, meaningOfAnswer, throwUnlessOk, unexplained } from './http-answers.ts';
+import { type HttpAnswer, meaningOfAnswer, throwUnlessOk, unexplained } from './http-answers.ts';
 import type { Values } from './http-body.ts';
 import { HttpSender, requestText, type SenderOptions } from './http-sender.ts';
 
@@ -113,23 +113,21 @@ export class HttpClient implements Client<RegisterOps> {
   }
 
   async #cas(request: CasRequest, values: Values): Promise<boolean> {
+    if (request.creates === false && values.from === null)
+      throw new DidNotHappen('not sent, because cas creates no key');
     const answer = await this.#send(request, values);
     const { ok = '2xx', refused, fail, unknown, applied } = request;
     const meaning = meaningOfAnswer(answer, { refused, fail, ok, unknown });
     if (meaning === 'refused') return false;
-    // The checker accepts this only from a store that never applies a cas from null.
-    if (meaning === undefined && values.from === null && REJECTS_NULL.includes(answer.status))
-      throw new DidNotHappen(describe(answer) + NO_KEY);
-    throwUnlessOk(answer, meaning, 'operations.cas.refused if the key had another value or none, or else to unknown');
+    const orNoKey =
+      values.from === null ? '. If your cas cannot create a key, add creates: false to operations.cas' : '';
+    throwUnlessOk(answer, meaning, `operations.cas.refused if the value was another one, or else to unknown${orNoKey}`);
     if (applied === undefined) return true;
     const isApplied = valueAt(answer, applied);
     if (typeof isApplied === 'boolean') return isApplied;
     throw unexplained(answer, `${applied} is neither true nor false: correct operations.cas.applied`);
   }
 }
-
-/** Bad Request, Not Found, Gone and Unprocessable Content. */
-const REJECTS_NULL = [400, 404, 410, 422];
 
 /** Reads under `fail` are not checked, so that advice for Not Found or Gone would hide lost data again. */
 const orNotServing = ({ status }: ExchangeAnswer): string =>

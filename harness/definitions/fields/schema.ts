@@ -204,7 +204,12 @@ const operationsSchema = strictFields({
   read: strictFields({ ...request, value: inBody.optional(), absent: absent.optional() }),
   write: strictFields(request),
   remove: strictFields(request).optional(),
-  cas: strictFields({ ...request, refused: answers.optional(), applied: inBody.optional() }).optional(),
+  cas: strictFields({
+    ...request,
+    refused: answers.optional(),
+    applied: inBody.optional(),
+    creates: z.boolean().optional(),
+  }).optional(),
 });
 
 const environment = byName(

@@ -339,15 +339,14 @@ describe.each([false, true])('a cas from null, with failFast %s', (failFast) => 
     return runOn({ answer }, { opsPerKey: 6, timeLimitSeconds: 10, failFast });
   };
 
-  test('need never be applied, and is then named as not tried', async () => {
-    const { valid, history, tested } = await runWith(({ from }) => from === null);
-    expect([valid, tested?.unseen]).toEqual([true, [expect.stringMatching(/^cas from null/)]]);
+  test('that is never applied makes the run unknown', async () => {
+    const { valid, history, because } = await runWith(({ from }) => from === null);
+    expect([valid, because]).toEqual(['unknown', expect.stringContaining('creates: false')]);
     expect(history.length).toBeGreaterThan(800);
   });
 
   test('is judged if it works', async () => {
-    const { valid, tested } = await runWith(() => false);
-    expect([valid, tested?.unseen]).toEqual([true, undefined]);
+    expect((await runWith(() => false)).valid).toBe(true);
   });
 
   test.each<[string, (input: Fields) => boolean]>([
