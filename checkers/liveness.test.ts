@@ -42,6 +42,12 @@ const cases: readonly [name: string, valid: boolean | 'unknown', because: string
     [healed, ...attempt(0, 'ok'), ...attempt(1, 'info'), ...attempt(6, 'info'), over],
   ],
   [
+    'another client repeats the only attempt of a client',
+    'unknown',
+    'each was tried only once',
+    [healed, ...attempt(1, 'info'), [1_600, 0, 'invoke', 'read'], [1_700, 0, 'ok', 'read'], over],
+  ],
+  [
     'one kind of operation fails for every client',
     false,
     'did not recover for read: none of 2 attempts by 2 clients succeeded in the 8.0 s after the load ended, although write did.',

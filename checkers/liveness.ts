@@ -115,7 +115,7 @@ export const liveness = ({
     }
     const hanging = attempts.filter(isHanging);
     if (hanging.length > 0 && hanging.every((one) => wasGivenUp(one, attempts))) {
-      return inDoubt(verdict, 'But each was tried only once, and its client was served afterwards.');
+      return inDoubt(verdict, 'But each was tried only once, and later requests were served.');
     }
     const lateNs = (history[healed]?.time ?? 0) + spanNs * LATE_SHARE;
     if (isCatchingUp(attempts, lateNs)) {
@@ -220,11 +220,11 @@ function withUnchecked(verdict: Verdict, history: readonly Op[], attempts: reado
   return { valid: 'unknown', because: because + mostFrequentError(attempts.flatMap(({ errors }) => errors)), evidence };
 }
 
-/** Whether the client did not repeat its only attempt, although the cluster served it later. */
-const wasGivenUp = ({ thread, tried, errors: [error] }: Attempts, all: readonly Attempts[]): boolean =>
+/** Whether the client did not repeat its only attempt, although the cluster later served that client or that kind. */
+const wasGivenUp = ({ thread, f, tried, errors: [error] }: Attempts, all: readonly Attempts[]): boolean =>
   tried === 1 &&
   error !== undefined &&
-  all.some((other) => other.thread === thread && (other.firstSuccessNs ?? 0) > error.time);
+  all.some((other) => (other.thread === thread || other.f === f) && (other.firstSuccessNs ?? 0) > error.time);
 
 /** Whether several clients had their first success so late: the cluster is overloaded, and works off its clients. */
 const isCatchingUp = (attempts: readonly Attempts[], lateNs: number): boolean =>
