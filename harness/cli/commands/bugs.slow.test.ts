@@ -16,6 +16,7 @@ describe('harness bugs', () => {
     const { code, result } = await sandbox.json<Hunt>('bugs raft --bug log-not-synced');
     expect(code).toBe(0);
     expect(result).toEqual({
+      valid: true,
       bugs: [
         {
           name: 'log-not-synced',
