@@ -2,9 +2,10 @@
 import { existsSync, mkdirSync, mkdtempDisposableSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { describe, expect, test } from 'vitest';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import type { Service } from '../../../targets/target.ts';
 import { addSecret } from '../../core/secrets.ts';
+import { removeLeftovers } from '../../environments/real/leftovers.ts';
 import { NodeLogs } from './node-logs.ts';
 
 const program = { kind: 'service', logs: ['log'] } as const satisfies Partial<Service> as unknown as Service;
@@ -126,4 +127,17 @@ test('a log file with a secret is judged as it is, and is never in the store lik
   logs.discard();
   expect(readFileSync(join(store.path, 'n1/log/out'), 'utf8')).toBe('é key {{secret.KEY}}\n');
   expect(existsSync(folder)).toBe(false);
+});
+
+test('the log files of a killed run are removed with its other leftovers', async () => {
+  using temporary = mkdtempDisposableSync(join(tmpdir(), 'killed-logs-'));
+  vi.stubEnv('TMPDIR', temporary.path);
+  onTestFinished(() => void vi.unstubAllEnvs());
+  const { folder = '' } = logsWith().logs;
+  writeFileSync(join(folder, 'out'), 'a secret');
+  expect(await removeLeftovers()).toEqual([]);
+  const entry = JSON.parse(readFileSync(`${folder}.json`, 'utf8'));
+  writeFileSync(`${folder}.json`, JSON.stringify({ ...entry, owner: { ...entry.owner, started: 'earlier@1' } }));
+  expect(await removeLeftovers()).toMatchObject([{ what: folder }]);
+  expect(readdirSync(temporary.path)).toEqual([]);
 });

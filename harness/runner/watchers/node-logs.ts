@@ -3,8 +3,8 @@
  * that the system reports about itself and that were false; those that hold count as reached situations. Assertions are
  * JSON lines in the format of the Antithesis SDKs, which write it outside of Antithesis, too.
  */
-import { createReadStream, createWriteStream, existsSync, mkdirSync, mkdtempSync, renameSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { randomUUID } from 'node:crypto';
+import { createReadStream, createWriteStream, existsSync, mkdirSync, renameSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import { createInterface } from 'node:readline';
 import { pipeline } from 'node:stream/promises';
@@ -19,6 +19,7 @@ import type { Json } from '../../core/json.ts';
 import { hasSecrets, hideReversibly, hideSecrets } from '../../core/secrets.ts';
 import type { Cluster, LoggedError } from '../../environments/environment.ts';
 import { errorIn, reasonIn } from '../../environments/launch/failure-reason.ts';
+import { RunEntry } from '../../environments/real/leftovers.ts';
 import { ofHarness } from '../verdict/checklist.ts';
 import { LogEntries, type LogPlan } from './log-entries.ts';
 import type { Notes, Watcher } from './watcher.ts';
@@ -89,7 +90,8 @@ export class NodeLogs implements Watcher {
   readonly #watchedLogs: readonly string[];
   readonly #clients: NodeLogsOptions['clients'];
   readonly #folder: string | undefined;
-  readonly #temporary: string | undefined;
+  /** If the run is killed, its folder is removed with the other leftovers. */
+  readonly #temporary: RunEntry | undefined;
   readonly #stored: string | undefined;
   readonly #defects = new Findings(kindNamed);
   readonly #broken = new Findings(kindStated);
@@ -121,8 +123,8 @@ export class NodeLogs implements Watcher {
     this.entries = new LogEntries(entries, plan, replicas);
     // Files with secrets wait outside of the store, because the run can be killed before it has hidden them.
     if ((stored === undefined || hasSecrets()) && entries.length > 0) {
-      this.#temporary = mkdtempSync(join(tmpdir(), 'harness-logs-'));
-      this.#folder = this.#temporary;
+      this.#temporary = new RunEntry(randomUUID());
+      this.#folder = this.#temporary.folder;
     }
     this.#forbidden = [...DEFECTS, ...forbidden.map((pattern) => new RegExp(pattern))];
     this.#allowed = allowed.map((pattern) => new RegExp(pattern));
@@ -220,7 +222,7 @@ export class NodeLogs implements Watcher {
 
   /** Deletes the log files that are outside of the store. */
   discard(): void {
-    if (this.#temporary !== undefined) rmSync(this.#temporary, { recursive: true, force: true });
+    this.#temporary?.close();
   }
 
   #assertion(node: NodeId, text: string, timeNs: number): void {
