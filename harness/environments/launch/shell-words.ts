@@ -21,6 +21,16 @@ export function commandsIn(script: string): readonly string[] {
   return commands.map((command) => command.trim()).filter((command) => command !== '');
 }
 
+const KEYWORDS = /^(?:(?:then|else|do|\{)\s+)+/;
+
+/** Each command that a script may run, whatever joins them. The file of a redirection counts as one, and patterns stay text. */
+export function possibleCommandsIn(script: string): readonly string[] {
+  const joined = script.replaceAll(PART, (part) =>
+    /^['"\\]|^\$\{/.test(part) ? part : part.replaceAll(/[|;&<>()`\n]+/g, ' && ').replaceAll(/[*~#]/g, '\\$&'),
+  );
+  return commandsIn(joined).map((command) => command.replace(KEYWORDS, ''));
+}
+
 /** The words of one command, with the values of its variables. */
 export function shellWords(command: string, variables: Variables): readonly string[] {
   const words: string[] = [];
