@@ -48,7 +48,7 @@ export class FaultyDisk extends DiskWithFaults {
     await this.watch.hold?.ended;
   }
 
-  /** Ends a write with O_DSYNC or O_SYNC. Most kernels also send a sync, which meets the other faults. */
+  /** Ends a write with O_DSYNC or O_SYNC if no sync may follow. Only a sync meets the other faults. */
   async writeThrough(inode: number, pages: ByteRange): Promise<void> {
     const file = this.files.beginSync(inode, pages);
     while (this.#holdsSyncs) await this.#held();

@@ -135,10 +135,12 @@ const OPERATIONS: { readonly [operation: number]: Operation } = {
     const [start, size] = [u64(body, 8), u32(body, 16)];
     disk.use((all) => all.write(inode, start, body.subarray(40, 40 + size)));
     const reply = new Struct(8).u32(size).bytes;
-    if ((u32(body, 32) & files.O_DSYNC) === 0) return reply;
-    return disk
-      .writeThrough(inode, disk.syncRanges.wroteThrough(thread, { start, end: start + size }))
-      .then(() => reply);
+    const flags = u32(body, 32);
+    if ((flags & files.O_DSYNC) === 0) return reply;
+    const pages = disk.syncRanges.wroteThrough(thread, { start, end: start + size });
+    // Only a write with O_DIRECT can be asynchronous.
+    const getsSync = disk.syncRanges.syncsAfterWrites && (flags & files.O_DIRECT) === 0;
+    return getsSync ? reply : disk.writeThrough(inode, pages).then(() => reply);
   },
   // STATFS
   17: ({ isFull }) => statistics(isFull),

@@ -70,7 +70,7 @@ describe.skipIf(reason !== undefined || !hasPrograms)('calls that FUSE does not 
       await expect(run('sync', '-f', '.')).rejects.toThrow('Input/output error');
     }));
 
-  test('msync and a write with O_DSYNC or O_SYNC store only their own pages', () =>
+  test('msync and a write with O_DSYNC or O_SYNC store only their own pages, and none if they fail', () =>
     withNode({ environment: local, command: ['sh', '-c', 'echo ready; exec sleep 1000'] }, async (cluster) => {
       const calls = [
         ['mapped.flush(0, 1)', 'b'],
@@ -88,6 +88,11 @@ describe.skipIf(reason !== undefined || !hasPrograms)('calls that FUSE does not 
         await faultsOf(cluster, 'disk').loseUnsynced('n1');
         expect([call, await cluster.run?.('n1', ['sh', '-c', 'tr -cd a-zA-Z <pages'])]).toEqual([call, kept]);
       }
+      const failing = 'import os; os.pwrite(os.open("pages", os.O_RDWR | os.O_DSYNC), b"Z", 1)';
+      await faultsOf(cluster, 'disk').failSync('n1', 1);
+      await expect(cluster.run?.('n1', ['python3', '-ISc', failing])).rejects.toThrow('Input/output error');
+      await faultsOf(cluster, 'disk').loseUnsynced('n1');
+      expect(await cluster.run?.('n1', ['sh', '-c', 'tr -cd a-zA-Z <pages'])).toBe('abc');
     }));
 
   test.each([

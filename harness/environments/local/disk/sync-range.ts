@@ -28,6 +28,9 @@ export class SyncRanges {
   /** The list of mappings can wait for a page of this disk, so it must not take all threads that read the device. */
   #lastMaps: Promise<unknown> = Promise.resolve();
 
+  /** Whether this kernel has shown that it sends a sync after such a write. Not all do, and none after an asynchronous one. */
+  syncsAfterWrites = false;
+
   /** Returns the pages of the write. A large one comes in several requests. */
   wroteThrough(thread: number, { start, end }: ByteRange): ByteRange {
     const before = this.#written.get(thread);
@@ -42,7 +45,10 @@ export class SyncRanges {
     this.#written.delete(caller.thread);
     if (calls === undefined || (!onlyData && written === undefined)) return whole;
     const [call = -1, start = 0, length = 0] = await callOf(caller.thread);
-    if (written !== undefined && calls.writes.includes(call)) return wholePages(written);
+    if (written !== undefined && calls.writes.includes(call)) {
+      this.syncsAfterWrites = true;
+      return wholePages(written);
+    }
     return call === calls.msync ? this.#mappedAt(caller, { start, end: start + length }) : whole;
   }
 
