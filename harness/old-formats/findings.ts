@@ -4,7 +4,7 @@ import { type Condition, ruleOf } from '../campaign/bugs/condition.ts';
 import type { Identity } from '../campaign/bugs/identity.ts';
 import type { StoredFinding } from '../campaign/bugs/stored-finding.ts';
 import { type Json, objectOf } from '../core/json.ts';
-import { harnessVersions } from '../core/versions.ts';
+import { harnessVersions, isMadeWith } from '../core/versions.ts';
 import { symptomOf, unnamedKindOf } from '../runner/bug/symptom.ts';
 import { beginsWithShape, presentFailure } from './failures.ts';
 
@@ -25,6 +25,10 @@ export function presentFinding<T extends StoredFinding>(stored: T): T {
     identity: { ...stored.identity, ...(hasLostKind && { kind }), ...(hasItsSite && functions && { functions }) },
   };
 }
+
+/** Up to 0.6, the kind of a user's checker lost its symbols, and no sentence has them. Only a replay can tell them. */
+export const mayLackSymbols = (madeWith: unknown): boolean =>
+  !isMadeWith(madeWith) || /^0\.[1-6]\./.test(madeWith.package);
 
 /** If `presentFinding` has restored the kind of `identity`, the rule of the condition gets it, too. */
 export function presentCondition(condition: Condition, storedFinding: Json | undefined, identity: Identity): Condition {

@@ -11,7 +11,7 @@ import { openReproduction } from '../../../histories/runs/opened-run.ts';
 import { excerptOf, UserError, unlessRefused } from '../../core/errors.ts';
 import { objectOf } from '../../core/json.ts';
 import type { Versions } from '../../core/versions.ts';
-import { presentCondition, presentFinding } from '../../old-formats/findings.ts';
+import { mayLackSymbols, presentCondition, presentFinding } from '../../old-formats/findings.ts';
 import { neededSettings, untriedSettings } from '../../plan/drawn-settings.ts';
 import type { TestPlan } from '../../plan/plan.ts';
 import { planIn } from '../../plan/stored-plan.ts';
@@ -41,7 +41,11 @@ export function writeBugFile(file: string, bug: BugFile): void {
   storeReproduction(file, { plan: whole, target: targetIn(plan) }, answers);
 }
 
-export type ReadBugFile = BugFile & { readonly target: string; readonly file: string };
+export type ReadBugFile = BugFile & {
+  readonly target: string;
+  readonly file: string;
+  readonly mayLackSymbols?: boolean;
+};
 
 /** Loads its target file. Throws UserError. */
 export async function readBugFile(file: string, cwd: string, purpose: Purpose = 'replay'): Promise<ReadBugFile> {
@@ -55,7 +59,7 @@ export async function readBugFile(file: string, cwd: string, purpose: Purpose = 
   const { assertApplicable } = await import('../../search/applicable.ts');
   if (plan.reproduction !== undefined) await assertApplicable({ plan, target: targetIn(plan) }, file);
   const rest = { target: targetNameIn(plan), plan, accepted, file, answers: answers as Versions | undefined };
-  const bug = { ...findingIn(stored, plan, file), ...rest };
+  const bug = { ...findingIn(stored, plan, file), ...rest, mayLackSymbols: mayLackSymbols(stored.madeWith) };
   if (stored.when !== undefined) return { ...bug, when: conditionIn(stored, bug) };
   // It must not pass for a file without a condition, which may accept more.
   const misnamed = Object.keys(stored).find((field) => field !== 'settings' && 'rule' in objectOf(stored[field]));

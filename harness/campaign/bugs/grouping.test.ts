@@ -2,8 +2,9 @@ import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { withFinding } from '../../../checkers/violation.ts';
 import { DELAY, POWER, RESTART, withRestart } from '../../../nemesis/decisions/fault-class.ts';
+import { harnessVersions } from '../../core/versions.ts';
 import { targetNamed } from '../../definitions/names.ts';
-import { presentCondition, presentFinding } from '../../old-formats/findings.ts';
+import { mayLackSymbols, presentCondition, presentFinding } from '../../old-formats/findings.ts';
 import { failsAs, failureOf as firstFailure } from '../../runner/bug/failure.ts';
 import { symptomOf, TOLERANCES } from '../../runner/bug/symptom.ts';
 import { brokenInvariants } from '../../runner/verdict/cluster-verdicts.ts';
@@ -250,10 +251,16 @@ test('accepting the kind of a checker does not hide one with another symbol', ()
 });
 
 test.each([{}, undefined])('a stored kind gets its symbols from its replay, with the condition %j', (when) => {
-  const file = fileOf(withKind('paid due'), [], when);
+  const madeWith = { ...harnessVersions(), package: '0.6.0' };
+  const file = { ...fileOf(withKind('paid due'), [], when), mayLackSymbols: mayLackSymbols(madeWith) };
   expect(failsAs(ofChecker('paid < due'), file.failure, TOLERANCES.replay)).toBe(true);
   const plan = { ...file.plan, reproduction: {} } as Sighting['plan'];
   expect(provingFailure({ plan, checkers: ofChecker('paid < due') }, file)?.shape).toBe('paid-<-due');
   const runs = [withKind('paid > due'), withKind('paid < due', { proves: file }), withKind('paid < due')];
   expect(groups(runs, file)).toBe('1 red, 2 accepted');
+});
+
+test.each([{}, undefined])('a file of this release keeps its kind, with the condition %j', (when) => {
+  const file = { ...fileOf(withKind('ready'), [], when), mayLackSymbols: mayLackSymbols(harnessVersions()) };
+  expect(groups([withKind('!ready', { proves: file }), withKind('!ready')], file)).toBe('2 red');
 });

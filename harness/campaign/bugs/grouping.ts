@@ -215,10 +215,11 @@ class Candidate {
       const twin = twins.find((one) => kindsOf(one).some((form) => hasRuleAndPlace(named, form, TOLERANCES.knownBug)));
       return twin === undefined ? named : namedOf(twin);
     };
-    const hasLostSymbols = stated.rule === ruleOf(this.bug.identity) && lacksSymbols(this.bug.identity, this.symptom);
+    const { identity, mayLackSymbols } = this.bug;
+    const hasLostSymbols = mayLackSymbols && stated.rule === ruleOf(identity) && lacksSymbols(identity, this.symptom);
     return {
       ...stated,
-      ...(hasLostSymbols && { rule: ruleOf({ ...this.bug.identity, kind: this.symptom.kind }) }),
+      ...(hasLostSymbols && { rule: ruleOf({ ...identity, kind: this.symptom.kind }) }),
       ...(stated.place === before && place !== undefined && { place }),
       ...(callers && { callers: stay ? callers : (witness?.callers ?? []).slice(0, callers.length) }),
       ...(also && { also: also.map(present) }),

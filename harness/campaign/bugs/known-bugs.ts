@@ -28,6 +28,8 @@ export interface KnownBug extends StoredFinding {
   readonly file: string | null;
   readonly accepted: string | null;
   readonly when?: Condition | undefined;
+  /** Only then may its acceptance move to the kind of its replay, as from `paid-due` to `paid-<-due`. */
+  readonly mayLackSymbols?: boolean;
   /** What the latest campaign that tested it has recorded. */
   readonly latest?: BugRow | undefined;
 }
