@@ -4,7 +4,7 @@ import { basename, dirname, isAbsolute, join, relative, resolve } from 'node:pat
 import { type JsonObject, type OpenedRun, planFile } from '../../histories/index.ts';
 import { writeFileAtomically } from '../../histories/runs/json-file.ts';
 import { DEFAULT_STORE } from '../../histories/runs/opened-run.ts';
-import { filesNamed, type Places, placesOf } from '../../histories/runs/places.ts';
+import { filesNamed, isOtherVersion, type Places, placesOf } from '../../histories/runs/places.ts';
 import type { Target } from '../../targets/target.ts';
 import { UserError } from '../core/errors.ts';
 import type { Versions } from '../core/versions.ts';
@@ -112,6 +112,8 @@ async function load(plan: JsonObject, origin: Origin): Promise<OwnTarget> {
     own = target;
     break;
   }
+  if (own === undefined && isOtherVersion(asTyped, origin))
+    refuse(new UserError(`this worktree lacks it, and ${asTyped} belongs to the main checkout: add it to this one`));
   own ??= await loadAt(asTyped);
   refuseForeignVariables(plan, holder, own.location ?? asTyped);
   const path = own.file?.path;

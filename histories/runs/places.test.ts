@@ -52,3 +52,24 @@ test.each([
     expect(found).toBe(join(first, expected, 'target.ts'));
   }
 });
+
+test.each([
+  ['a worktree', 'worktrees', 'inner', 'regressions', false],
+  ['a user in the main checkout', 'worktrees', '.', 'regressions', true],
+  ['a stored run', 'worktrees', 'inner', RUN, true],
+  ['a submodule', 'modules', 'inner', 'regressions', true],
+])('without a target of its own, %s (%s, from %s, in %s) gets the outer one: %s', (_, kind, cwd, folder, isFound) => {
+  const top = mkdtempSync(join(tmpdir(), 'places-'));
+  onTestFinished(() => rmSync(top, { recursive: true }));
+  for (const one of ['.git', 'inner/regressions', `inner/${RUN}`]) mkdirSync(join(top, one), { recursive: true });
+  for (const file of ['target.ts', `inner/${RUN}/plan.json`]) writeFileSync(join(top, file), '');
+  writeFileSync(join(top, 'inner/.git'), `gitdir: ${top}/.git/${kind}/inner\n`);
+  const [target, from] = [
+    join(top, 'target.ts'),
+    { holder: join(top, 'inner', folder, 'bug.json'), cwd: join(top, cwd) },
+  ];
+  for (const path of ['./target.ts', target]) {
+    const named = { path, ...placesOf(target, join(top, RUN, 'bug.json')) };
+    expect(filesNamed(named, from)).toEqual(isFound ? [target] : []);
+  }
+});

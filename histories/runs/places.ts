@@ -2,7 +2,7 @@
  * Finds a file that a stored plan names. The plan has the path as it was typed, which fits only the working directory of
  * that day. Since then the reproduction may have been copied into a folder of tests, and the project may have moved.
  */
-import { existsSync } from 'node:fs';
+import { existsSync, readFileSync, statSync } from 'node:fs';
 import { dirname, isAbsolute, join, relative, resolve, sep } from 'node:path';
 import { planFile } from './run-directory.ts';
 
@@ -55,7 +55,22 @@ export function filesNamed(named: Named, from: { holder: string; cwd: string }):
     ...(isAbsolute(path) ? [...above(folder, endings), asTyped] : [asTyped, ...above(folder, endings)]),
     ...above(from.cwd, endings),
   ];
-  return [...new Set(candidates)].filter((candidate) => existsSync(candidate));
+  return [...new Set(candidates)].filter((candidate) => existsSync(candidate) && !isOtherVersion(candidate, from));
+}
+
+/**
+ * Whether a committed file in a worktree would get this file from the main checkout, which has other code. A stored run may
+ * mean that, and so may a user who works there.
+ */
+export function isOtherVersion(file: string, { holder, cwd }: { holder: string; cwd: string }): boolean {
+  const folder = dirname(resolve(holder));
+  const root = rootAbove(folder);
+  if (root === undefined || rootAbove(resolve(cwd)) !== root || existsSync(join(folder, planFile))) return false;
+  const link = join(root, '.git');
+  if (!statSync(link, { throwIfNoEntry: false })?.isFile()) return false;
+  // See gitrepository-layout(5). A submodule has `modules` there, and may use the files around it.
+  const [, main] = /^gitdir: (.+)\/\.git\/worktrees\/[^/\n]+$/m.exec(readFileSync(link, 'utf8')) ?? [];
+  return main !== undefined && rootAbove(dirname(file)) === resolve(root, main);
 }
 
 /**
