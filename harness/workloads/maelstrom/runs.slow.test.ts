@@ -158,6 +158,17 @@ describe.each(['lin-kv', 'kafka', 'txn-list-append', 'txn-rw-register'] as const
     expect((await lockedUntil(name === 'kafka' ? 17_000 : 7_000)).problems).toEqual({});
   });
 
+  test('must not be refused for ever, unless it belongs to another shard', async () => {
+    const withKeys = (refuses: (node: string, nowMs: number, key: number) => boolean) =>
+      run(name, { ...options, settings: { 'max-writes-per-key': 4 } }, (node, nowMs, body) =>
+        writtenKeys(body).some((key, at) => at === 0 && refuses(node, nowMs, Number(key))) ? 'refuses' : undefined,
+      );
+    expect((await withKeys((_node, nowMs, key) => nowMs >= 2_500 && key === 0)).problems).toEqual({
+      liveness: expect.objectContaining({ valid: 'unknown', because: expect.stringMatching(/key 0\b/i) }),
+    });
+    expect((await withKeys((node, _nowMs, key) => node !== `n${1 + (key % 3)}`)).problems).toEqual({});
+  });
+
   test('need not take it from a follower that serves reads', async () => {
     const { problems } = await run(name, options, (node, _nowMs, body) =>
       node !== 'n2' && writtenKeys(body).length > 0 ? 'refuses' : undefined,

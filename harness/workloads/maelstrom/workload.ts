@@ -10,7 +10,7 @@ import { mostFrequentError } from '../../../checkers/exceptions.ts';
 import { healedAt, healingText, nemesisBites } from '../../../checkers/nemesis.ts';
 import { okFraction } from '../../../checkers/ok-fraction.ts';
 import { Servers } from '../../../checkers/servers.ts';
-import { doubtAboutKeys, keysText, uncheckedIn } from '../../../checkers/unserved-keys.ts';
+import { doubtAboutKeys, type KeysOf, keysText, uncheckedIn, unservedKeys } from '../../../checkers/unserved-keys.ts';
 import { at, invalid, operationAt, shownWithCulprit, withMore } from '../../../checkers/violation.ts';
 import type { Invocation, Op, Output, Vocabulary } from '../../../histories/op.ts';
 import { traitsOf } from '../../../nemesis/index.ts';
@@ -47,7 +47,7 @@ interface Parts<V extends Vocabulary>
 export const TIMEOUT_SECONDS = 5;
 
 export function maelstromWorkload<V extends Vocabulary>(parts: Parts<V>): MaelstromWorkload {
-  const { needsEveryNode = false, ...workload } = parts;
+  const { needsEveryNode: _, ...workload } = parts;
   return {
     timeoutSeconds: () => TIMEOUT_SECONDS,
     ...workload,
@@ -58,7 +58,7 @@ export function maelstromWorkload<V extends Vocabulary>(parts: Parts<V>): Maelst
     ],
     finalGenerator: (options) => phases<Invocation>(workload.finalGenerator(options), untilPeersServe(options)),
     adjust(checker, options) {
-      if (checker.name === 'liveness') return withFollowers(checker, options, needsEveryNode);
+      if (checker.name === 'liveness') return withFollowers(checker, options, parts);
       return checker.name === 'nemesis' ? withSilentNodes(checker) : checker;
     },
   };
@@ -141,8 +141,26 @@ const untilPeersServe = (options: FinalOptions): Generator<Invocation> =>
     }),
   );
 
+/** Whether a key of the load was refused by all nodes, or by one that has served any key beside others. That is no follower. */
+function isKeyOwed(history: readonly Op[], { nodes, contactOf }: Contacts, keysOf: KeysOf | undefined): boolean {
+  const healed = healedAt(history);
+  if (contactOf === undefined || keysOf === undefined || healed === undefined) return false;
+  const servers = new Servers(functionOf, contactOf);
+  for (const op of history.slice(0, healed)) servers.record(op);
+  return unservedKeys(history, { healed, keysOf, recoveryNs: 0 }).some(({ attempts }) => {
+    const asked = new Map(attempts.map(({ call }) => [contactOf(Number(call.process)), call]));
+    const isOwed = ([node, call]: readonly [string, Op]) =>
+      servers.isPeer(node, call) && !servers.isSelective(node, call);
+    return asked.size >= nodes || asked.entries().some(isOwed);
+  });
+}
+
 /** A follower may refuse its clients for ever, with error 11. A node that has served beside others is no follower. */
-function withFollowers(liveness: AnyChecker, contacts: Contacts, needsEveryNode: boolean): AnyChecker {
+function withFollowers(
+  liveness: AnyChecker,
+  contacts: Contacts,
+  { needsEveryNode, finalKeys }: Pick<Parts<Vocabulary>, 'needsEveryNode' | 'finalKeys'>,
+): AnyChecker {
   const withReason = (verdict: Verdict): Verdict => stricter(verdict, 'demands no success after healing');
   return {
     ...liveness,
@@ -154,10 +172,11 @@ function withFollowers(liveness: AnyChecker, contacts: Contacts, needsEveryNode:
       const end = history.slice(healedAt(history));
       const isSilent = end.some(isUnanswered);
       const isServed = Number(evidence.succeeded) > 0 || end.some((op) => malformationIn(op) !== undefined);
-      // Only one node was asked for the keys of the load, and it may have become a follower since.
+      // Only the nodes that had served were asked for the keys of the load, and they may have become followers since.
       const { reads, writes, leftOut } = uncheckedIn(history);
       const last = end.findLast(({ type, process }) => (type === 'fail' || type === 'info') && process !== 'nemesis');
-      if (isServed && reads.length + writes.length > 0 && !(last && isUnavailable(last)))
+      const isOfFollower = () => last && isUnavailable(last) && !isKeyOwed(history, contacts, finalKeys?.keysOf);
+      if (isServed && reads.length + writes.length > 0 && !isOfFollower())
         return { valid: 'unknown', because: verdict.because, evidence };
       const doubt = doubtAboutKeys(history);
       if (isServed && doubt !== undefined) return { valid: 'unknown', because: doubt, evidence };
