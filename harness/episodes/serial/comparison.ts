@@ -10,7 +10,7 @@ import type { Raced } from '../race.ts';
 import type { Stage } from '../stage.ts';
 import { Unreadable } from './copy.ts';
 import type { Fact } from './facts.ts';
-import { isSameEntry, withEntries } from './ignore.ts';
+import { isSameEntry, listsOf, withEntries } from './ignore.ts';
 import { type Difference, type Nearest, type Order, ordersFor, SerialModel, statusesOf } from './model.ts';
 import { type Answer, type Outcome, unknownTables } from './outcome.ts';
 import { type Delays, type Host, Incomparable, type Observed, Player, type Prepared } from './player.ts';
@@ -322,13 +322,30 @@ export class Comparison {
         throw error;
       });
       if (!this.#isNew(first)) return;
-      if (lasting().length === 0) throw new Incomparable('one differed from the serial orders, but not again');
+      if (lasting().length === 0) this.#giveUpOn(first);
       if (!this.#isNew(repeats.at(-1) ?? first, lasting())) return;
     }
     const last = repeats.at(-1) ?? first;
     this.#player.spent = spent;
     this.freeStarts += this.#host.freshStarts.count - starts;
     this.#races.add(last, { order: this.#nearestTo(last).order, differences: lasting() }, repeats.length + 1);
+  }
+
+  /**
+   * A race that needs luck or a first use does not come again. Nor does the data of a correct service that samples its audit
+   * rows or updates `last_seen` once a minute, so only a status leaves the run undecided.
+   */
+  #giveUpOn(first: Observed): never {
+    const entries = this.#nearestTo(first).differences.flatMap(({ allowedBy }) => allowedBy);
+    const [statuses] = listsOf(
+      withEntries(
+        {},
+        entries.filter(({ list }) => list === 'statuses'),
+      ),
+    );
+    if (this.#check.decides && statuses !== undefined)
+      this.#undecided ??= `an episode of ${first.group.name} gave a status that no serial order gives, but not again: if that is harmless, add { ${statuses} } to ignore`;
+    throw new Incomparable('one differed from the serial orders, but not again');
   }
 
   /** A statement more or less, as after a miss in a cache, can lead to another order. */

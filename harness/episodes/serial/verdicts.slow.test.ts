@@ -58,7 +58,7 @@ async function run(
 const obstacle = reasonWithout('postgres') ?? reasonWithout('redis-server');
 describe.skipIf(obstacle)(obstacle ?? 'without rules', () => {
   const plain = Object.entries(CASES).filter(
-    ([, { safeAt, isWide, fields = {} }]) => !safeAt && !isWide && !('rules' in fields),
+    ([, { safeAt, isWide, showsOnce, fields = {} }]) => !safeAt && !isWide && !showsOnce && !('rules' in fields),
   );
 
   test.each(plain.filter(([, { needs }]) => !needs))('%s', async (name, expected) => {
@@ -115,6 +115,18 @@ describe.skipIf(obstacle)(obstacle ?? 'without rules', () => {
     const { episodes, doubt: found } = result.tested?.episodes?.serial ?? {};
     expect([code, found]).toEqual(doubt === undefined ? [0, undefined] : [2, expect.stringContaining(doubt)]);
     expect(episodes).toBeGreaterThan(0);
+  });
+
+  test.each([
+    [{}, 2, expect.stringContaining('add { statuses: ["mark.500"] } to ignore')],
+    [{ statuses: ['mark.500'] }, 0, undefined],
+  ])('a status that does not come again, with ignore %j, exits with %i', async (ignore, expected, doubt) => {
+    const file = sandbox.write(
+      'once.json',
+      JSON.stringify({ ...targetOf('an error that only the first race gives'), ignore }),
+    );
+    const { code, result } = await sandbox.json(`test --target ${file} --episodes 20`);
+    expect([code, result.tested?.episodes?.serial?.doubt]).toEqual([expected, doubt]);
   });
 
   const isolated = Object.entries(CASES).flatMap(([name, one]) =>

@@ -13,6 +13,7 @@ export interface Case {
   error?: string;
   hasRedis?: boolean;
   isWide?: boolean;
+  showsOnce?: boolean;
   replicas?: number;
   request?: object;
   fields?: object;

@@ -6,6 +6,7 @@ const open = async ({ sql }) => ({ id: await sql('insert into wallets default va
 const backend = (races, routes, rest) => ({ races, routes: { open, ...routes }, ...rest });
 const correct = (routes, rest) => backend([], routes, rest);
 const hasRedis = true;
+let conflicts = 0;
 
 const balanceOf = (sql, id) => sql('select balance from wallets where id = $1', id);
 const addPayment = async (sql, id) => ({
@@ -493,6 +494,18 @@ const CORRECT = {
     },
     { needs: { fields: ['wallets.mistakes'] } },
   ),
+  'an error that only the first race gives': backend(
+    [],
+    { mark: (tools) => mark(tools).catch(() => (conflicts++ === 0 ? [500] : undefined)) },
+    { showsOnce: true, replicas: 1 },
+  ),
+  'an audit of a sample': correct({
+    async top(tools) {
+      await top(tools);
+      await top(tools);
+      if (Math.random() < 0.02) await tools.sql('insert into notes (wallet) values ($1)', tools.id);
+    },
+  }),
   'a listed error': correct({ mark }, { request: { unknown: 500 } }),
   'a loser that is told to try again': correct(
     { mark: (tools) => mark(tools).catch(() => [503]) },
