@@ -90,7 +90,7 @@ const SETUPS: { readonly [example: string]: Setup } = {
   'report latest --out failure.html': FAILING,
   serve: { ...FAILING, flags: '--port PORT', waits: true, prints: /:\d+\/[\w-]{24}\// },
   'serve --store nightly --port 0': { waits: true, prints: /:\d+\/[\w-]{24}\// },
-  'campaign --minutes 10': { flags: CAMPAIGN },
+  'campaign --minutes 10': { flags: CAMPAIGN, exits: [2], prints: /9 targets had no run/ },
   'campaign --minutes 10 --target raft --nodes 5': { flags: CAMPAIGN },
   'campaign --runs 2000 --plant-random': { flags: CAMPAIGN, exits: [0, 1], prints: /planted/i },
   'campaign campaign.yaml --seed 7 --shard 2/4': { flags: '--jobs 1' },
