@@ -84,7 +84,7 @@ describe('a service that is stopped while it imports CommonJS', () => {
 
   async function loading(later: string) {
     const files = {
-      'slow.cjs': "process._rawDebug('loading'); Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0);",
+      'slow.cjs': 'Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0);',
       'main.mjs': `import './slow.cjs'; ${later}`,
     };
     const target = writeProject(sandbox.path(), { local: { command: 'node {{folder}}/main.mjs' }, files });
@@ -93,7 +93,7 @@ describe('a service that is stopped while it imports CommonJS', () => {
     command.stderr.on('data', (text) => {
       printed += text;
     });
-    await expect.poll(() => printed, PATIENCE).toContain('loading');
+    await expect.poll(() => printed, PATIENCE).toContain('the cluster is still starting');
     return { command };
   }
 
