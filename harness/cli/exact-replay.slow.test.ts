@@ -151,6 +151,8 @@ describe.skipIf(!canRun)('a failure of an unchanged program', () => {
       verdict: false,
     });
     expect(readFileSync(join(run, 'reproduction.json'), 'utf8')).toBe(readFileSync(file, 'utf8'));
+    const { next } = (await sandbox.json<Story>(`inspect ${run}`)).result;
+    expect(next.map(({ kind }) => kind)).not.toContain('shrink');
   });
 
   test('has a smaller file, which is tried with other seeds after a fix', async () => {

@@ -9,9 +9,9 @@ import { levelSentences } from '../../checkers/isolation/index.ts';
 import { beginsFault, isHealing, outcomesIn } from '../../histories/faults.ts';
 import type { OpenedRun } from '../../histories/index.ts';
 import { nodesWithEvents } from '../../histories/runs/node-events.ts';
-import { hasReproduction } from '../../histories/runs/opened-run.ts';
+import { hasReproduction, reproductionOf } from '../../histories/runs/opened-run.ts';
 import { nodesIn } from '../../histories/states.ts';
-import { UserError, warnIfRefused } from '../core/errors.ts';
+import { UserError, unlessRefused, warnIfRefused } from '../core/errors.ts';
 import { didYouMean } from '../core/input.ts';
 import { type Json, type JsonObject, objectOf } from '../core/json.ts';
 import { otherOptions } from '../core/options.ts';
@@ -162,7 +162,7 @@ function nextSteps(
   const isReproduction = run.plan.reproduction !== undefined;
   // Shrinking needs runs that repeat exactly, so it works in the simulation only. A reproduction has been shrunk
   // already.
-  const canShrink = isBad && kindOfRun(run.plan).hasVirtualTime && !isReproduction;
+  const canShrink = isBad && kindOfRun(run.plan).hasVirtualTime && !isReproduction && !hasMeasuredSeeds(run);
   const page = { what: 'Open the report in a browser', command: `${HARNESS} report ${path}` };
   // The target is an object in a test program, so no command line can run it.
   if (replay?.startsWith('run(')) return [page];
@@ -183,6 +183,12 @@ function nextSteps(
       command: `${HARNESS} inspect ${path} --checker ${shellWord(checker)}`,
     })),
   ];
+}
+
+/** The last step of shrinking a run of unchanged programs is to count the other seeds that fail. */
+function hasMeasuredSeeds(run: OpenedRun): boolean {
+  const { finding } = objectOf(unlessRefused(() => reproductionOf(run)));
+  return Number(objectOf(objectOf(finding).hitRate).runs) > 0;
 }
 
 /** Names a node only if the run shows that it gave the wrong answer, or broke the invariant. */

@@ -135,9 +135,16 @@ export function seededShrinkReport(
   const { plan, before, after, failure, hitRate = NEVER_HIT, replay, run } = shrunk;
   const size = ({ operations, faults, seconds }: Size, { nemesis, seed }: TestPlan): string =>
     `${count(operations, 'operations')} and ${count(faults, 'faults')} in ${seconds.toFixed(1)} s, nemesis ${nemesis}, seed ${seed}`;
+  const [first, last] = [size(before, original), size(after, plan)];
+  const [longer, shorter] = [original, plan].map(({ timeLimitSeconds }) => `${number(timeLimitSeconds)} s`);
   return [
-    labelled('Before', size(before, original), canvas),
-    labelled('After', size(after, plan), canvas),
+    labelled('Before', first, canvas),
+    labelled('After', last === first ? 'the same run, because no shorter one was found' : last, canvas),
+    labelled(
+      'Time limit',
+      `${shorter} for each try of a replay${shorter === longer ? '' : `, down from ${longer}`}`,
+      canvas,
+    ),
     runsLine(shrunk, canvas),
     labelled('Fails as', printable(`${failure.checker}: ${failure.because.split('\n', 1)}`), canvas),
     ...(shrunk.stalledThread === undefined ? [] : [labelled('Cause', shrunk.stalledThread, canvas)]),

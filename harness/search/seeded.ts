@@ -24,6 +24,7 @@ import { tryRun } from '../runner/run.ts';
 import type { RunOptions, Trying } from '../runner/run-options.ts';
 import { suspectedTrials } from '../runner/trials/blame.ts';
 import { nemesisNames, trialAlone, withoutUnusedUpgrade } from './real-runs.ts';
+import { hasEnoughHits, hitRateNear } from './repair/index.ts';
 import { costOf } from './search.ts';
 import { toReproductionPlan } from './shrink.ts';
 
@@ -55,6 +56,8 @@ export interface ShrunkSeeded {
 
 /** A cut that leaves more of the load is not worth two more runs. */
 const WORTHWHILE_SHARE = 0.8;
+/** After a rebuild, a failure can come later than any of the measured ones. */
+const SPARE_SECONDS = 1;
 const SEEDS_OF_SHORT_PLAN = 12;
 /** The length of a run at one place, the trials that are made whatever the effort is, and the runs that must fail and pass. */
 const STALLS = { seconds: 20, sureTrials: 5, hits: 3, controls: 2 };
@@ -77,6 +80,35 @@ export async function shrinkSeeded(original: SeededRun, options: SeededOptions):
   const isWorse = search.best.calls?.isExact === false && isFresh && original.calls?.isExact === true;
   if (isWorse) search.best = original;
   return search.result;
+}
+
+/**
+ * Measures how often other seeds fail, and cuts the time limit to what their failures have needed. A failing run ends at its
+ * violation, but after a fix each try of a replay runs to the limit. The rate is always measured with the limit that stays.
+ */
+export async function withMeasuredLimit(
+  run: SeededRun,
+  options: SeededOptions,
+): Promise<{ readonly run: SeededRun; readonly hitRate: HitRate }> {
+  const { plan, history } = run;
+  const { target, failure, signal, budget } = options;
+  let latest = loadSecondsOf(history);
+  const onHit = (hit: readonly Op[]): void => {
+    latest = Math.max(latest, loadSecondsOf(hit));
+  };
+  const measuring = { target, signal, budget, runCost: 0 };
+  const whole = { run, hitRate: await hitRateNear(plan, failure, { ...measuring, onHit }) };
+  const timeLimitSeconds = Math.ceil(latest + SPARE_SECONDS);
+  // Some tries of a stall at one place search all places, and need the whole time for that.
+  const mayCut = hasEnoughHits(whole.hitRate) && placesIn(plan.nemesis).length === 0 && run.calls?.isExact !== false;
+  if (!mayCut || timeLimitSeconds > WORTHWHILE_SHARE * plan.timeLimitSeconds) return whole;
+  const search = new SeededSearch(run, options);
+  if (!(await search.fails({ ...plan, timeLimitSeconds }))) return whole;
+  await search.verify();
+  if (search.best.calls?.isExact !== run.calls?.isExact && search.best.calls?.isExact !== true) return whole;
+  const hitRate = await hitRateNear(search.best.plan, failure, measuring);
+  const isAsFrequent = hitRate.hits * whole.hitRate.runs >= whole.hitRate.hits * hitRate.runs;
+  return hasEnoughHits(hitRate) && isAsFrequent ? { run: search.best, hitRate } : whole;
 }
 
 /** Takes the stalls in the order of suspicion. */

@@ -18,8 +18,8 @@ import { circumstancesOf } from '../../runner/bug/circumstances.ts';
 import { failureLike } from '../../runner/bug/failure.ts';
 import { symptomOf } from '../../runner/bug/symptom.ts';
 import { callsIn } from '../../runner/replay/calls.ts';
-import { HITS, hitRateNear, NEVER_HIT } from '../../search/repair/index.ts';
-import { type SeededRun, shrinkSeeded, sizeOfSeeded } from '../../search/seeded.ts';
+import { HITS, NEVER_HIT } from '../../search/repair/index.ts';
+import { type SeededRun, shrinkSeeded, sizeOfSeeded, withMeasuredLimit } from '../../search/seeded.ts';
 import { findingIn } from './bug-file.ts';
 import { factsOf, type SeededFile } from './sighting.ts';
 import { findingFields } from './stored-finding.ts';
@@ -59,11 +59,16 @@ export async function shrinkToFile(search: CauseSearch, context: SearchContext):
         progress?.update({ pass: 'time and faults', runs, spent: SHRINKING_SHARE * spent, size: sizeOfRun(best) }),
     });
     if (shrunk === undefined) return undefined;
-    const { smallest, runs, cost, cutShort, isUnconfirmed } = shrunk;
+    const { runs, cost, cutShort, isUnconfirmed } = shrunk;
     // If the rest of the effort allows too few runs to count, the measurement makes only its fewest.
     const isEnough = (budget - cost) * runs >= HITS.fewest * cost;
-    const limits = { budget: isEnough ? budget - cost : 0, runCost: 0 };
-    const measured = await hitRateNear(smallest.plan, failure, { target, signal: measuring, ...limits });
+    const { run: smallest, hitRate: measured } = await withMeasuredLimit(shrunk.smallest, {
+      target,
+      failure,
+      signal: measuring,
+      budget: isEnough ? budget - cost : 0,
+      isFresh: true,
+    });
     const hitRate = { ...measured, ...(isUnconfirmed && { isUnconfirmed }) };
     const interrupted = context.signal?.aborted === true;
     // The file of a test has no measured rate that an interrupted search could spoil.

@@ -3,6 +3,7 @@
  * number of its passes: if one of 200 runs had the failure, 400 passes prove little.
  */
 
+import type { Op } from '../../../histories/op.ts';
 import { kindOfRun } from '../../core/run-kind.ts';
 import type { TestPlan } from '../../plan/plan.ts';
 import type { Failure, HitRate } from '../../plan/reproduction/reproduction.ts';
@@ -22,6 +23,7 @@ export interface Measuring extends Trying {
   readonly anyOf?: number;
   /** A user waits for the explanation, so a source gets only `BRIEF_BUDGET` for each hit. */
   readonly isBrief?: boolean;
+  onHit?(history: readonly Op[]): void;
 }
 
 /** With fewer hits, the rate is mostly chance. */
@@ -46,11 +48,14 @@ export async function measureHitRate(
     const hasTime = () =>
       isBrief ? events < (hits + 1) * BRIEF_BUDGET : events < options.budget || runs < RUNS.fewest;
     while (hits < limit.hits && runs < limit.runs && hasTime()) {
-      const { result, cost } = await judged(planAt(runs), failure, options);
+      const { result, cost, history } = await judged(planAt(runs), failure, options);
       if (result === undefined) break;
       runs++;
       events += cost;
-      if (failsAs(result.checkers, failure, TOLERANCES.hit)) hits++;
+      if (failsAs(result.checkers, failure, TOLERANCES.hit)) {
+        hits++;
+        options.onHit?.(history);
+      }
       // Each run that may later count as a pass must count here, or the rate would be too high.
       if ((kindOfRun(result.plan).replaysBy === 'seed' ? withAnyVictim(result) : result).valid === true) passes++;
     }
@@ -63,8 +68,12 @@ export async function measureHitRate(
 /** Most runs near a standstill recover at once, so only the others get the whole time for recovery. */
 async function judged(plan: TestPlan, failure: Failure, options: Measuring) {
   let cost = 0;
+  let history: readonly Op[] = [];
+  const onHistory = (recorded: readonly Op[]): void => {
+    history = recorded;
+  };
   const run = async (one: TestPlan) => {
-    const result = await tryCandidate(one, options, { isTrial: true, judging: checkingOnly(failure) });
+    const result = await tryCandidate(one, options, { isTrial: true, judging: checkingOnly(failure), onHistory });
     if (result !== undefined) cost += costOf(options.target, result) + options.runCost;
     return result;
   };
@@ -72,7 +81,7 @@ async function judged(plan: TestPlan, failure: Failure, options: Measuring) {
   const [short] = whole ? shortRecoveries(whole).map((seconds) => withRecovery(whole, seconds)) : [];
   const early = short && (await run(short));
   const result = early?.valid === true ? early : await run(plan);
-  return { result, cost };
+  return { result, cost, history };
 }
 
 export const hasEnoughHits = ({ hits }: HitRate): boolean => hits >= HITS.fewest;
