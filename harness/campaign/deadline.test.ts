@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { scriptedPlan } from '../testing/reproduction.ts';
 import type { KnownBug } from './bugs/known-bugs.ts';
 import type { Campaign } from './campaign.ts';
-import { Deadline } from './deadline.ts';
+import { Deadline, type ReplayPhase } from './deadline.ts';
 
 const campaign = { entries: [], minutes: 1 } as unknown as Campaign;
 const bug = { plan: scriptedPlan() } as KnownBug;
@@ -20,4 +20,17 @@ test.each([
 test.each([undefined, 0.5, 1, 20])('with %s extra minutes, the last runs end before the printed limit', (minutes) => {
   const deadline = new Deadline({ searchMs: 60_000, extraMs: minutes && minutes * 60_000 }, campaign, []);
   expect(deadline.cutoffMs).toBeLessThan(deadline.totalMs);
+});
+
+test('replays get half of the extra time before the search, and afterwards all that is left', () => {
+  const deadline = new Deadline({ searchMs: 0, extraMs: 600_000 }, campaign, [bug]);
+  const minutesOf = (phase: ReplayPhase) => Math.round(deadline.replayMs(bug, [bug], phase) / 60_000);
+  expect([minutesOf('before the search'), minutesOf('after the search')]).toEqual([5, 9]);
+});
+
+test.each([
+  [10_000, 2],
+  [100_000, 4],
+])('replays of %i ms that one extra minute has ended need %i', (ms, minutes) => {
+  expect(new Deadline({ searchMs: 60_000, extraMs: 60_000 }, campaign, [bug]).extraMinutesFor(ms)).toBe(minutes);
 });

@@ -1,6 +1,6 @@
 /**
  * When a campaign will have ended, with its replays and its shrinking. `--minutes` is the time of the search alone. Time that
- * one phase does not use goes to the next one.
+ * one phase does not use goes to the next one, and replays get what shrinking does not need.
  */
 
 import { kindOfRun } from '../core/run-kind.ts';
@@ -19,6 +19,8 @@ export interface Allowance {
   /** For all beside the search, if the user has set it. */
   readonly extraMs: number | undefined;
 }
+
+export type ReplayPhase = 'before the search' | 'after the search';
 
 const MINUTE = 60_000;
 const RUN_MS = 100;
@@ -69,12 +71,16 @@ export class Deadline implements Overtime {
     return this.leftMs + 2 * this.graceMs;
   }
 
-  /** The part of one bug in the time that is left for it and the later ones. */
-  replayMs(bug: KnownBug, later: readonly KnownBug[]): number {
-    return (
-      (this.#leftOf(this.#replaysMs) * replayMsOf(bug)) /
-      later.reduce((sum, one) => sum + replayMsOf(one), replayMsOf(bug))
-    );
+  /** The part of one bug in the time that is left for its replay. `open` has it and the later ones. */
+  replayMs(bug: KnownBug, open: readonly KnownBug[], when: ReplayPhase): number {
+    const leftMs = when === 'before the search' ? this.#leftOf(this.#replaysMs) : this.leftMs;
+    return (leftMs * replayMsOf(bug)) / open.reduce((sum, one) => sum + replayMsOf(one), 0);
+  }
+
+  /** The value of --extra-minutes that gives the replays this time, even if shrinking needs its half. */
+  extraMinutesFor(replaysMs: number): number | undefined {
+    if (this.totalMs === Infinity) return undefined;
+    return Math.max(Math.ceil((2 * replaysMs) / MINUTE), Math.floor((2 * this.#replaysMs) / MINUTE) + 1);
   }
 
   /** Half of the reserve is for the pages of single runs, and the rest for the summary. */
@@ -105,7 +111,7 @@ export class Deadline implements Overtime {
   }
 }
 
-function replayMsOf({ plan }: KnownBug): number {
+export function replayMsOf({ plan }: KnownBug): number {
   if (plan === undefined) return RUN_MS;
   if (hasEpisodes(plan)) return 3 * MINUTE;
   if (!kindOfRun(plan).hasRealPrograms) return MINUTE;

@@ -14,7 +14,8 @@ import { type Watched, watchedBy } from './bugs/condition.ts';
 import { examine } from './bugs/examine.ts';
 import { acceptedAmong, type Group, groupsOf, type Knowledge } from './bugs/grouping.ts';
 import { isOpen, type KnownBug, type KnownBugs, knownBugs } from './bugs/known-bugs.ts';
-import { carriedSighting, failedReplayOf, type Replayed, replayBug } from './bugs/replays.ts';
+import { carriedSighting, failedReplayOf, type Replayed } from './bugs/replays.ts';
+import { distinctBugs, SharedReplays } from './bugs/shared-replays.ts';
 import { drawnSightings, type Sighting } from './bugs/sighting.ts';
 import { type TrackedBug, trackBugs } from './bugs/states.ts';
 import { type TriageOptions, triage } from './bugs/triage.ts';
@@ -28,7 +29,7 @@ import {
   type StoredCampaign,
   toStoredCampaign,
 } from './database.ts';
-import { type Allowance, Deadline, within } from './deadline.ts';
+import { type Allowance, Deadline, type ReplayPhase, replayMsOf, within } from './deadline.ts';
 import { distinctReplays, type FailedReplay, writeFailedReplays } from './failed-replays.ts';
 import {
   type Finding,
@@ -88,6 +89,7 @@ export class NightOfCampaign {
   readonly #history: History;
   readonly #known: KnownBugs;
   readonly #replays = new Map<KnownBug, Replayed>();
+  readonly #shared = new SharedReplays();
   readonly #sightings: Sighting[];
   /** The findings that `newsIn` has returned. */
   readonly #told = new Set<string>();
@@ -105,7 +107,7 @@ export class NightOfCampaign {
     this.#failedReplays = failedReplays;
     this.#sightings = failedReplays.flatMap((replay) => carriedSighting(replay, this.#known.known) ?? []);
     this.#hasLostRun = this.#sightings.length < failedReplays.length;
-    this.deadline = new Deadline(options.allowance, campaign, options.skipsReplays ? [] : this.#toReplay);
+    this.deadline = new Deadline(options.allowance, campaign, options.skipsReplays ? [] : distinctBugs(this.#toReplay));
   }
 
   /** What the drawn runs need to know, after the replays. */
@@ -141,18 +143,26 @@ export class NightOfCampaign {
 
   async replayKnownBugs(): Promise<void> {
     const pool = runPool(this.#options.jobs);
-    await this.#replay(pool).finally(() => pool.close());
+    await this.#replay(this.#toReplay, pool, 'before the search').finally(() => pool.close());
   }
 
-  async #replay(pool: RunPool): Promise<void> {
+  /** If no failure has to be shrunk, the replays that the time has ended go on in the rest of the extra time. */
+  async finishReplays({ records }: Pick<DrawnRuns, 'records'>): Promise<void> {
+    if (this.deadline.leftMs === 0 || !this.#replays.values().some(({ isCutShort }) => isCutShort)) return;
+    const groups = groupsOf([...this.#sightings, ...drawnSightings(records)], this.#knowledge);
+    if (groups.some(({ isAccepted }) => !isAccepted)) return;
+    const pool = runPool(this.#options.jobs);
+    await this.#replay(this.#shared.reopen(this.#replays), pool, 'after the search').finally(() => pool.close());
+  }
+
+  async #replay(bugs: readonly KnownBug[], pool: RunPool, phase: ReplayPhase): Promise<void> {
     const { signal, onReplay, replaysDirectory, warn } = this.#options;
-    const bugs = this.#toReplay;
     for (const [at, bug] of bugs.entries()) {
       if (signal.aborted) return;
       onReplay(bug);
 
-      const until = within(this.deadline.replayMs(bug, bugs.slice(at + 1)), signal);
-      const replayed = await replayBug(bug, { ...this.#options, until, pool, known: this.#known.known });
+      const until = within(this.deadline.replayMs(bug, this.#shared.openAmong(bug, bugs.slice(at + 1)), phase), signal);
+      const replayed = await this.#shared.of(bug, { ...this.#options, until, pool, known: this.#known.known });
       for (const one of replayed.sightings) {
         const all = distinctReplays([...this.#failedReplays, failedReplayOf(one, bug)]);
         if (one.run === null || all.some(({ run }) => run === one.run)) this.#sightings.push(one);
@@ -258,6 +268,7 @@ export class NightOfCampaign {
       groups,
       records,
       tonight: { name, atMs, seed, commit },
+      neededMinutes: deadline.extraMinutesFor(this.#shared.neededMs(replayMsOf)),
       takenNames: [...regressions.bugs, ...earlier.flatMap(({ bugs = [] }) => bugs)],
       nightBefore(target) {
         const before = earlier.findLast(({ targets, testedTargets = targets.map((row) => row.target) }) =>

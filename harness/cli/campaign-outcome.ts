@@ -198,6 +198,11 @@ export async function finishCampaign(
     ...(mostKept === undefined ? [] : [`--most-kept ${mostKept}`]),
     ...(extraMs === undefined ? [] : [`--extra-minutes ${extraMs / 60_000}`]),
   ].join(' ');
+  await withHeartbeat(
+    'replaying',
+    session,
+    withOvertime(night.deadline, () => night.finishReplays(finished)),
+  );
   const { rest, ...result } = await withHeartbeat(
     'shrinking',
     session,

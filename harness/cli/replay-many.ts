@@ -8,7 +8,8 @@ import { readRegressions } from '../campaign/bugs/bug-file.ts';
 import { watchedBy } from '../campaign/bugs/condition.ts';
 import { groupsOf } from '../campaign/bugs/grouping.ts';
 import type { KnownBug } from '../campaign/bugs/known-bugs.ts';
-import { type Replayed, type ReplayOptions, replayBug } from '../campaign/bugs/replays.ts';
+import type { Replayed, ReplayOptions } from '../campaign/bugs/replays.ts';
+import { SharedReplays } from '../campaign/bugs/shared-replays.ts';
 import { trackBugs } from '../campaign/bugs/states.ts';
 import { triage } from '../campaign/bugs/triage.ts';
 import { storeBug } from '../campaign/findings.ts';
@@ -97,13 +98,13 @@ async function replayAll(
   session: Session,
 ): Promise<readonly Bug[]> {
   const [replays, progress] = [new Map<KnownBug, Replayed>(), new Progress(session)];
-  const show = triesProgress(progress, session);
+  const [show, shared] = [triesProgress(progress, session), new SharedReplays()];
   try {
     for (const bug of known) {
       const onProgress = ({ runs = 0, spent = 0 }): void =>
         show(`replaying ${printable(bug.name)}`, { runs, spent: (replays.size + spent) / known.length });
       onProgress({});
-      if (!options.signal.aborted) replays.set(bug, await replayBug(bug, { ...options, known, onProgress }));
+      if (!options.signal.aborted) replays.set(bug, await shared.of(bug, { ...options, known, onProgress }));
     }
   } finally {
     progress.end();

@@ -25,8 +25,8 @@ import {
 import { callsIn } from '../../runner/replay/calls.ts';
 import type { TestResult } from '../../runner/result.ts';
 import { tryRun } from '../../runner/run.ts';
-import { discard } from '../../search/kept-runs.ts';
-import { INTERRUPTED } from '../../search/repair/index.ts';
+import { discard, isCutShort as isUnfinished } from '../../search/kept-runs.ts';
+import { type Found, INTERRUPTED } from '../../search/repair/index.ts';
 import type { FailedReplay } from '../failed-replays.ts';
 import { type Storing, storedRun } from './examine.ts';
 import type { KnownBug } from './known-bugs.ts';
@@ -45,13 +45,22 @@ export interface ReplayOptions extends Storing, Pick<Replaying, 'isExact' | 'poo
   readonly known?: readonly KnownBug[];
   /** Aborts with `signal`, and when the time for this replay is over. */
   readonly until?: AbortSignal;
+  /** Those of an earlier replay that the time has ended. They are not made again, and this replay adds its own. */
+  readonly made?: MadeRuns;
 }
 
-export const OUT_OF_TIME = 'The time for replays was over: raise --extra-minutes.';
+export interface MadeRuns {
+  /** Of the recorded plan, if it has no reproduction. */
+  readonly recorded: TestResult[];
+  readonly near: Found[][];
+}
+
+export const OUT_OF_TIME = 'The time for replays was over.';
 
 export async function replayBug(bug: KnownBug, options: ReplayOptions): Promise<Replayed> {
   const { plan } = bug;
-  const { store, until: signal = options.signal, warn, watchedLogs, tries: runs } = options;
+  const { store, until: signal = options.signal, warn, watchedLogs, tries: runs, made } = options;
+  const earlier = [...(made?.recorded ?? [])];
   const invalid: TestResult[] = [];
   let replay: Replay;
   try {
@@ -60,6 +69,8 @@ export async function replayBug(bug: KnownBug, options: ReplayOptions): Promise<
     const run: Replaying['run'] = async (one, onHistory) => {
       // A run of unchanged programs takes seconds, and its file has the calls to compare with.
       if (kindOfRun(one).replaysBy === 'script') return tryRun(one, { target, signal }, { onHistory, watchedLogs });
+      const isRecorded = one === plan && one.reproduction === undefined;
+      if (isRecorded && earlier.length > 0) return earlier.shift();
       const result = await runKeepingEpisodes(one, {
         store,
         signal,
@@ -69,6 +80,7 @@ export async function replayBug(bug: KnownBug, options: ReplayOptions): Promise<
         ...(one.reproduction && { onHistory }),
       });
       if (result.valid !== false) discard(result, options);
+      if (isRecorded && !isUnfinished(result)) made?.recorded.push(result);
       return result;
     };
     const onInvalid = (result: TestResult): void => {
@@ -77,7 +89,17 @@ export async function replayBug(bug: KnownBug, options: ReplayOptions): Promise<
     };
     replay = await replayFailure(
       { ...bug, plan },
-      { ...options, symptom: 'own', target, signal, runs, run, onInvalid, mostHits: mostHitsOf(bug, options) },
+      {
+        ...options,
+        symptom: 'own',
+        target,
+        signal,
+        runs,
+        run,
+        onInvalid,
+        madeNear: made?.near,
+        mostHits: mostHitsOf(bug, options),
+      },
     );
   } catch (error) {
     if (!(error instanceof UserError)) throw error;

@@ -37,6 +37,8 @@ export interface Evidence extends Knowledge {
   readonly tonight: Night | null;
   /** Those of bugs that this campaign does not test are not given again. */
   readonly takenNames: readonly { readonly name: string }[];
+  /** The value of --extra-minutes with which all replays would have ended. */
+  readonly neededMinutes?: number | undefined;
   /** The latest earlier night that tested a target. */
   nightBefore(target: string): Night | null;
 }
@@ -142,8 +144,14 @@ function failingState(known: KnownBug | undefined, tonight: Night | null): BugSt
 
 const WITHOUT_PLAN = 'A failing run of this campaign has no plan, and may belong to it.';
 
-const replayOf = (known: KnownBug, { replays }: Evidence): Replayed =>
-  replays.get(known) ?? { passed: 0, doubt: 'It was not replayed.', isCutShort: true, sightings: [] };
+const outOfTime = ({ neededMinutes }: Evidence): string =>
+  `The time for replays was over: raise --extra-minutes${neededMinutes === undefined ? '' : ` to ${neededMinutes}`}.`;
+
+function replayOf(known: KnownBug, evidence: Evidence): Replayed {
+  const replay = evidence.replays.get(known);
+  if (replay === undefined) return { passed: 0, doubt: 'It was not replayed.', isCutShort: true, sightings: [] };
+  return replay.doubt === OUT_OF_TIME ? { ...replay, doubt: outOfTime(evidence) } : replay;
+}
 
 function notFailing(known: KnownBug, evidence: Evidence): TrackedBug {
   const [replay, { records }] = [replayOf(known, evidence), evidence];
@@ -152,7 +160,7 @@ function notFailing(known: KnownBug, evidence: Evidence): TrackedBug {
   const hidden = replay.passed === 0 ? HIDDEN : undefined;
   const doubt = replay.doubt ?? hidden ?? (records.some(mayBeOwn) ? WITHOUT_PLAN : undefined);
   const notes = [
-    doubt ?? (replay.isCutShort ? OUT_OF_TIME : []),
+    doubt ?? (replay.isCutShort ? outOfTime(evidence) : []),
     known.accepted === null
       ? []
       : 'Its file still accepts it: after a fix, set accepted to null, and keep the file as a test.',

@@ -19,4 +19,4 @@ export {
   searchNearby,
   searchOtherSeeds,
 } from './nearby.ts';
-export { gapIn, type NearbyOptions, undecidedIn } from './tries.ts';
+export { type Found, gapIn, type NearbyOptions, undecidedIn } from './tries.ts';

@@ -30,6 +30,8 @@ export interface NearbyOptions extends Trying {
   readonly hitRate?: HitRate | undefined;
   /** Whether an invalid run ends the search. Default: each one does. */
   isSought?(result: TestResult): boolean;
+  /** The runs of each part of an earlier search of this failure. They count without being made again, and new ones are added. */
+  readonly madeNear?: Found[][] | undefined;
   /** Why this run could not have shown the failure. */
   untriedIn?(result: TestResult): string | undefined;
 }
@@ -67,6 +69,7 @@ export class Tries {
   readonly #failure: Failure;
   readonly #options: NearbyOptions;
   readonly #runs = { schedule: 0, seed: 0 };
+  #parts = 0;
   #foundBy: Part | undefined;
 
   constructor(failure: Failure, options: NearbyOptions) {
@@ -98,33 +101,17 @@ export class Tries {
 
   /** Returns the first run that ends the search. `most` replaces the limit of runs. */
   async among(part: Part, planAt: PlanAt, most?: number): Promise<Found | undefined> {
-    const { target, signal, onProgress, pool = sameThreadPool } = this.#options;
-    const first = planAt(0);
+    const { target, onProgress } = this.#options;
     const { runs: usual, fewest, events: mostEvents } = this.#limitOf(part);
     const count = most ?? usual;
-    // A worker finds a target file by its path from the working directory.
-    const staysHere = first.inProgram || (first.targetFile && resolve(first.targetFile.path) !== target.location);
-    const options = { ...this.#judging(first), keepsResult: true, ...(staysHere && { target }) };
-    function* tasks() {
-      for (let index = 0; index < count; index++) yield { plan: planAt(index), options };
-    }
     let [runs, events] = [0, 0];
-    // The engine does not get the count, because the first runs often find the failure, or show that workers do not pay.
-    for await (const finished of runMany(tasks(), { pool, signal })) {
-      const [{ plan }, outcome] = [finished.task, outcomeOrThrow(finished)];
-      // Only new threads of a service decide that a run has failed.
-      const isTrial = outcome.valid === false && options.isTrial && reusesProcesses(target);
-      const judged = isTrial ? await this.#runHere(plan) : outcome.result;
-      if (judged === undefined) {
-        this.doubt ??= doubtIn(outcome)?.because;
-        break;
-      }
-      const result = withAnyVictim(judged);
+    for await (const { plan, result } of this.#judged(planAt, count)) {
       this.#runs[part]++;
       runs++;
       events += costOf(target, result);
       const spent = Math.max(runs / count, Math.min(runs / fewest, events / mostEvents));
-      onProgress?.({ runs: this.#runs.schedule + this.#runs.seed, spent: (spent + Number(part === 'seed')) / 2 });
+      const ofAll = this.#runs.schedule === 0 ? spent : (spent + Number(part === 'seed')) / 2;
+      onProgress?.({ runs: this.#runs.schedule + this.#runs.seed, spent: ofAll });
       if (result.valid === false && (await this.#endsAt({ plan, result }, part))) return { plan, result };
       this.#count({ plan, result }, part);
       if (spent >= 1 || this.doubt !== undefined) break;
@@ -132,6 +119,36 @@ export class Tries {
       await afterEvents();
     }
     return undefined;
+  }
+
+  /** Begins with the runs that an earlier search has made. */
+  async *#judged(planAt: PlanAt, count: number): AsyncGenerator<Found> {
+    const { target, signal, pool = sameThreadPool, madeNear } = this.#options;
+    const made = madeNear?.[this.#parts] ?? [];
+    if (madeNear) madeNear[this.#parts++] = made;
+    yield* [...made];
+    const first = planAt(0);
+    // A worker finds a target file by its path from the working directory.
+    const staysHere = first.inProgram || (first.targetFile && resolve(first.targetFile.path) !== target.location);
+    const options = { ...this.#judging(first), keepsResult: true, ...(staysHere && { target }) };
+    function* tasks(from: number) {
+      for (let index = from; index < count; index++) yield { plan: planAt(index), options };
+    }
+    // The engine does not get the count, because the first runs often find the failure, or show that workers do not pay.
+    for await (const finished of runMany(tasks(made.length), { pool, signal })) {
+      const [{ plan }, outcome] = [finished.task, outcomeOrThrow(finished)];
+      // Only new threads of a service decide that a run has failed.
+      const isTrial = outcome.valid === false && options.isTrial && reusesProcesses(target);
+      const judged = isTrial ? await this.#runHere(plan) : outcome.result;
+      if (judged === undefined) {
+        this.doubt ??= doubtIn(outcome)?.because;
+        return;
+      }
+      const found = { plan, result: withAnyVictim(judged) };
+      // After an abort, the engine skips the runs that had not ended, so later ones have no place in this order.
+      if (!signal?.aborted) made.push(found);
+      yield found;
+    }
   }
 
   #count({ plan, result }: Found, part: Part): void {
