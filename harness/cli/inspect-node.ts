@@ -22,7 +22,10 @@ const OF_NODE = { group: 'One node:', isConfigurable: false } as const;
 
 export const NODE_FLAGS = {
   node: { ...OF_NODE, describe: 'List the messages, timers, writes and logs of this node; --verbose folds nothing' },
-  from: { ...OF_NODE, describe: 'Begin the list at this second of the run; default: 60 to 120 rows before its end' },
+  from: {
+    ...OF_NODE,
+    describe: 'Begin the list at this second of the run; default: at the operations of the violation, if they are near',
+  },
   to: { ...OF_NODE, describe: 'End the list at this second; default: at the violation' },
   original: { ...OF_NODE, describe: 'List the original run, and not the shrunk one', isSwitch: true },
 } as const satisfies Flags;

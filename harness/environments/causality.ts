@@ -70,6 +70,8 @@ export type { LostChange };
 export interface FileWrite {
   readonly file: string;
   readonly bytes: Uint8Array;
+  /** Set in place of the bytes for unchanged programs. */
+  readonly place?: { readonly position: number; readonly size: number };
 }
 
 export interface LogEntry {

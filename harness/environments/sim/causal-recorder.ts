@@ -71,6 +71,11 @@ export class CausalRecorder {
     if (this.#needsContents(host)) this.#current(host).writes.push({ file, bytes: bytes.slice() });
   }
 
+  /** The files of unchanged programs are large and mostly binary, so only the place of a write is kept. */
+  wroteAt(host: NamedHost, file: string, place: NonNullable<FileWrite['place']>): void {
+    if (this.#needsContents(host)) this.#current(host).writes.push({ file, bytes: new Uint8Array(), place });
+  }
+
   logged(host: NamedHost, entry: LogEntry): void {
     if (this.#needsContents(host)) this.#current(host).logs.push(copyOf(entry));
   }

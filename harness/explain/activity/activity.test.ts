@@ -49,6 +49,16 @@ test.each<[string, Entry[], number[]]>([
   expect(rows.map(({ steps }) => steps.length)).toEqual(sizes);
 });
 
+test.each([
+  ['near', 400, 400],
+  ['too far', 100, 440],
+])('where the list begins if an operation of the violation is %s', (_, witnessMs, fromMs) => {
+  const steps = times(500, (at) =>
+    step(at, 'n1', beat({}, { name: `call${at}`, ...(at === witnessMs && { isWitness: true }) })),
+  );
+  expect(listOf(activityOf(steps), { node: 'n1' }).fromNs).toBe(msToNs(fromMs));
+});
+
 test('the last call of a series is shown with its answer, although all answers are equal', () => {
   const calls = times(6, (term) => [
     step(10 * term, 'n1', beat({ term }, { name: 'Raft/Vote' })),

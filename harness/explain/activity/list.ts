@@ -30,6 +30,8 @@ export interface NodeList extends Pick<Activity, 'of' | 'source' | 'fromNs' | 't
 /** All that is left in a shrunk run may matter. */
 const DEFAULT_ROWS = { original: 60, shrunk: 120 };
 const FIRST_REACH = 500;
+/** The list gets at most so many times its rows to include the operations of the violation. */
+const WITNESS_REACH = 4;
 
 export const stepsOf = ({ steps, fromNs, toNs }: Activity, node: string): readonly ActivityStep[] =>
   steps.filter((step) => (step.node ?? node) === node && step.timeNs >= fromNs && step.timeNs <= toNs);
@@ -50,9 +52,18 @@ export function listOf(activity: Activity, request: ListRequest): NodeList {
     else if (rows.length > most) fromNs = rows.at(-most)?.steps[0]?.timeNs ?? fromNs;
     break;
   }
+  if ((request.fromNs ?? request.toNs) === undefined && !isFromStart)
+    fromNs = Math.min(fromNs, witnessFromNs(steps, activity.nodes, WITNESS_REACH * most));
   const within = steps.filter(({ timeNs }) => timeNs >= fromNs && timeNs <= toNs);
   const rows = folded(within, activity.nodes, request.isPinned);
   return { node, of, source, fromNs, toNs, endNs, notes, status: statusAt(activity, node, fromNs), rows };
+}
+
+/** The mistake behind a stale read is often in the write that it has missed, so the list goes back to that if it can. */
+function witnessFromNs(steps: readonly ActivityStep[], nodes: readonly string[], mostRows: number): number {
+  const rows = folded(steps.slice(-4 * FIRST_REACH), nodes).slice(-mostRows);
+  const first = rows.flatMap((row) => row.steps).find(({ entries }) => entries.some(({ isWitness }) => isWitness));
+  return first?.timeNs ?? Number.POSITIVE_INFINITY;
 }
 
 export const endOf = ({ fromNs = 0, toNs }: ListRequest, { focusNs, endNs }: Activity): number =>

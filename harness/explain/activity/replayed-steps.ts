@@ -112,7 +112,11 @@ const effectsOf = (
   ...logs.map(
     ({ event, detail }): Entry => ({ kind: 'log', text: plainOutput(event), fields: detail && plainData(detail) }),
   ),
-  ...writes.map((write): Entry => ({ kind: 'write', ...contentIn(written.get(write) ?? write.bytes, write.file) })),
+  ...writes.map((write): Entry => {
+    const { file, bytes, place } = write;
+    if (place === undefined) return { kind: 'write', ...contentIn(written.get(write) ?? bytes, file) };
+    return { kind: 'write', name: plainText(file), text: `${count(place.size, 'bytes')} at byte ${place.position}` };
+  }),
   ...syncs.map((name): Entry => ({ kind: 'sync', name })),
   ...[...Map.groupBy(statements, ({ name }) => name)].map(([name, all]): Entry => {
     const stated = all.map(({ key, value }) => ({ key, value }));

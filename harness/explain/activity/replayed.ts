@@ -8,7 +8,7 @@ import { UserError, unlessRefused } from '../../core/errors.ts';
 import type { Json } from '../../core/json.ts';
 import { NS_PER_MS, NS_PER_S } from '../../core/time.ts';
 import { tokens } from '../../core/tokens.ts';
-import { nodeNames, type TestPlan } from '../../plan/plan.ts';
+import { nodeNames, repeatsOnlyBySeed, type TestPlan } from '../../plan/plan.ts';
 import { tryRun } from '../../runner/run.ts';
 import type { Trying } from '../../runner/run-options.ts';
 import { checkingOnly } from '../../search/search.ts';
@@ -22,7 +22,7 @@ import { isStandstill, standstillIn } from './loop.ts';
 import { focusOf, type Told, violationSteps, withFaults } from './outline.ts';
 import { ActivityRecorder, type Wanted } from './recorder.ts';
 import { replayedSteps } from './replayed-steps.ts';
-import { SERVICE_NOTE } from './services.ts';
+import { SERVICE_NOTE, UNCHANGED_NOTE } from './services.ts';
 
 export interface Replay extends Trying {
   readonly plan: TestPlan;
@@ -101,7 +101,8 @@ function resultOf(replay: Replay, { of, recorder, history, told }: Recording): R
   const steps = inOrder(withFaults(own, history, nodes), violationSteps(told, focusNs));
   const isUndecoded = own.some(({ entries }) => entries.some(({ kind, fields }) => kind === 'in' && !fields));
   const advice = 'Messages that are no JSON have fields only if decodeMessage of the target reads them.';
-  const notes = program.kind === 'service' ? [SERVICE_NOTE] : isUndecoded ? [advice] : [];
+  const ofService = repeatsOnlyBySeed(replay.plan) ? UNCHANGED_NOTE : SERVICE_NOTE;
+  const notes = program.kind === 'service' ? [ofService] : isUndecoded ? [advice] : [];
   const [fromNs, toNs] = [recorder.fromNs, Math.min(recorder.toNs, endNs)];
   const activity: Activity = { of, source: 'replay', nodes, steps, fromNs, toNs, endNs, focusNs, notes };
   return isStandstill(told) && !replay.wanted

@@ -13,8 +13,9 @@ import type { Content } from './arrivals.ts';
 import type { ActivityRecorder, Packet } from './recorder.ts';
 import { streamPieces } from './stream-pieces.ts';
 
-export const SERVICE_NOTE =
-  'Not listed: HTTP headers, the acknowledgements of TCP, encrypted data, the contents of files, and file calls outside of requests. File calls after the first await of a request may be missing, too.';
+const NOT_LISTED = 'Not listed: HTTP headers, the acknowledgements of TCP, encrypted data, the contents of files';
+export const SERVICE_NOTE = `${NOT_LISTED}, and file calls outside of requests. File calls after the first await of a request may be missing, too.`;
+export const UNCHANGED_NOTE = `${NOT_LISTED}, and file calls other than writes and syncs.`;
 
 export function serviceActivity({ records, packets, toNs }: ActivityRecorder, { decodeCall }: Service) {
   const statements = exchangesOf(records).filter(({ statement }) => statement !== undefined);

@@ -29,7 +29,10 @@ export const listTitle = ({ node, of, fromNs, toNs }: NodeList): string =>
 
 export const listSentences = ({ notes, status, rows }: NodeList): readonly string[] => [
   ...notes.map(oneLine),
-  ...(status === undefined ? [] : [`Status before: ${statusText(status)}`]),
+  // A node that reports no status has the role `node`.
+  ...(status === undefined || statusText(status) === 'node'
+    ? []
+    : [`Status at the start of the list: ${statusText(status)}`]),
   ...(rows.length === 0 ? ['Nothing is recorded of the node in this time.'] : []),
 ];
 

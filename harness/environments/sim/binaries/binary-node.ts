@@ -122,7 +122,10 @@ export class BinaryNode {
       const timeMs = wallMs();
       later(() => {
         files.apply(change, timeMs);
-        incarnation.host.usedFile('write', files.nameOf(change));
+        const [{ host }, name] = [incarnation, files.nameOf(change)];
+        if (change[0] === 'write' && name !== undefined && !incarnation.retired)
+          host.context.causes?.wroteAt(host, name, { position: change[2], size: change[3].length });
+        host.usedFile('write', name);
       });
     };
     const processes = new Processes(channel);

@@ -93,7 +93,11 @@ export class OpenFile extends OpenObject {
       finishSync(this.#system, thread, type === S.CHR ? errorOf('EINVAL') : resultOf(error));
     // The range of `fsync` begins before the file, because it includes the inode.
     const data = range.start < 0 ? undefined : range;
-    later(() => (number === undefined ? finish() : host.incarnation.sync(host.files.file(number, data), finish)));
+    later(() => {
+      if (number === undefined) return finish();
+      const file = host.files.file(number, data);
+      host.incarnation.sync(file, finish, file.name);
+    });
   }
 
   override closed(processId: number): void {

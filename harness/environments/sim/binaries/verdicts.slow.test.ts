@@ -104,3 +104,23 @@ describe.skipIf(without('etcd'))('real etcd in the simulation', () => {
     expect(checkers.linearizable?.valid).toBe(false);
   });
 });
+
+test.skipIf(without('python3'))('the list of a node has the writes and syncs of its files in their order', async () => {
+  sandbox.write('registers.py', readFileSync(join(TESTING, 'unchanged/registers.py'), 'utf8'));
+  const target = {
+    name: 'registers',
+    nodes: 1,
+    ports: 8080,
+    local: { command: 'python3 -IS {{folder}}/registers.py' },
+    environment: { HOST: '{{host}}', PORT: '{{port}}' },
+    operations: {
+      read: { request: 'GET /{{key}}', absent: 404, value: 'body.value' },
+      write: { request: 'PUT /{{key}}', body: { value: '{{value}}' } },
+    },
+  };
+  sandbox.write('target.json', JSON.stringify(target));
+  const { result } = await sandbox.json('test --target target.json --env sim --time-limit 0.5 --seed 1');
+  const { out } = await sandbox.run(`inspect ${result.run} --node n1 --from 0 --verbose`);
+  expect(out).toMatch(/write +(\S+) \d+ bytes at byte \d+\n.*sync +\1\n/);
+  expect(out).not.toMatch(/await|Status/);
+});
