@@ -3,6 +3,7 @@ import { randomOf } from '../../core/random.ts';
 import { msToNs } from '../../core/time.ts';
 import { TcpStack } from '../../environments/sim/os/tcp.ts';
 import type { ConnectionListener } from '../../environments/sim/os/tcp-connection.ts';
+import { encode, HEADER_SIZE, type SegmentType } from '../../environments/sim/os/tcp-segment.ts';
 import { Scheduler, scheduleAt } from '../../environments/sim/scheduler.ts';
 import { connectionActivity, connectionSteps } from '../../explain/connections.ts';
 import { ConnectionRecorder } from './connection-recorder.ts';
@@ -49,6 +50,26 @@ test('tells each event of a connection once, however many segments it has', () =
     'n1 sends to n2:80, but that is held up, and never arrives',
     'n1 resets a connection to n2:80',
   ]);
+});
+
+test.each([
+  [['n1'], ['opened', 'closed', 'reset']],
+  [
+    ['n1', 'n2'],
+    ['opened', 'closed'],
+  ],
+])('tells a reset only if one end was still open, after a FIN of %j', (closing, kinds) => {
+  const recorder = new ConnectionRecorder();
+  const send = (from: string, type: SegmentType): void => {
+    const [to, fromPort, toPort] = from === 'n1' ? ['n2', 40_000, 80] : ['n1', 80, 40_000];
+    const segment = { type, fromPort, toPort, sequence: 0, acknowledged: 0, window: 0, payload: new Uint8Array() };
+    recorder.sent(0, 0, from, to, encode(segment, new Uint8Array(HEADER_SIZE)));
+  };
+  send('n1', 'SYN');
+  send('n2', 'SYN-ACK');
+  for (const node of closing) send(node, 'FIN');
+  send('n2', 'RST');
+  expect(recorder.log().events.map(({ kind }) => kind)).toEqual(kinds);
 });
 
 test('the steps have only the trouble between nodes before the violation', () => {

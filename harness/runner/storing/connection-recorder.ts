@@ -21,6 +21,7 @@ interface Flow {
   readonly pending: Map<number, number>;
   nextSequence: number;
   hold?: Hold;
+  hasSentFin?: true;
 }
 
 interface Connection {
@@ -68,7 +69,10 @@ export class ConnectionRecorder {
     const { state, out, back } = connection;
     const flow = key === outKey ? out : back;
     if (type === 'RST') {
-      this.#add({ timeNs, kind: state === 'connecting' && flow === back ? 'refused' : 'reset', ...flow.ends });
+      // The simulation has no TIME_WAIT, so it answers a late segment of a finished connection, which Linux would ignore.
+      const isFinished = out.hasSentFin && back.hasSentFin;
+      if (!isFinished)
+        this.#add({ timeNs, kind: state === 'connecting' && flow === back ? 'refused' : 'reset', ...flow.ends });
       this.#forget(key, connection);
       return;
     }
@@ -76,6 +80,7 @@ export class ConnectionRecorder {
       connection.state = 'open';
       this.#add({ timeNs, kind: 'opened', ...out.ends });
     }
+    if (type === 'FIN') flow.hasSentFin = true;
     if (type === 'FIN' && state === 'open') {
       connection.state = 'closed';
       this.#add({ timeNs, kind: 'closed', ...flow.ends });
