@@ -3,7 +3,9 @@
  * only in a terminal. If the program that started this process sets the progress variable, it gets lines of JSON
  * instead.
  */
+
 import { SingleBar } from 'cli-progress';
+import { count } from '../core/wording.ts';
 import type { TestResult } from '../runner/result.ts';
 import type { OnStep, RunProgress, StartProgress } from '../runner/run-options.ts';
 import { AS_LINES, PROGRESS_VARIABLE, progressLine } from '../serve/progress-lines.ts';
@@ -114,11 +116,11 @@ const TRIES_INTERVAL_MS = 10_000;
 export function triesProgress(progress: Progress, { io, isJson }: Session) {
   let dueMs = performance.now() + TRIES_INTERVAL_MS;
   return (doing: string, { runs, spent }: { readonly runs: number; readonly spent: number }): void => {
-    const text = runs === 0 ? doing : `${doing}: ${runs.toLocaleString('en-US')} runs`;
+    const text = runs === 0 ? doing : `${doing}: ${count(runs, 'runs')}`;
     progress.update(text, spent, 1);
     if (io.bar !== undefined || isJson || performance.now() < dueMs) return;
     dueMs = performance.now() + TRIES_INTERVAL_MS;
-    io.stderr.write(`${text}, ${Math.floor(100 * spent)} %\n`);
+    io.stderr.write(`${text}, ${Math.floor(100 * spent)} % done\n`);
   };
 }
 

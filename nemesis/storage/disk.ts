@@ -207,7 +207,7 @@ function diskNemesis(name: string, summary: string, kinds: typeof KINDS, spec?: 
     needs: NEEDS,
     ...(kinds.some((kind) => SHAPES_OF_SERVICES.includes(kind)) && { needsService: true }),
     bites: 'power failures and disturbed syncs',
-    bitesBesidePower: 'syncs disturbed',
+    bitesBesidePower: 'syncs slowed or failed',
     next: inTurns(name, draw, ['fault', 'nodes', 'restarts']),
     invoke: (faults, op) => (isStop(op) ? faultOf(op).end(faults, op) : faultOf(op).begin(faults, op)),
     async heal(faults, nodes) {

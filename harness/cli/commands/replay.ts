@@ -51,7 +51,7 @@ import { Progress, runProgress, startProgress, triesProgress } from '../progress
 import { JOBS_FLAG, jobsOf } from '../shared-flags.ts';
 
 const MAX_RUNS = 10_000;
-const SEARCHING = 'the exact schedule did not reproduce it; searching near it (--exact skips this)';
+const SEARCHING = 'the exact schedule did not reproduce it; trying variations of it (--exact skips this)';
 
 const OF_INSTANT = { group: 'One instant of a simulated run:', isConfigurable: false } as const;
 const INSTANT_FLAGS = {
@@ -288,7 +288,7 @@ async function runAgain(
         // Without a terminal there is no progress bar, and no prompt that needs the last row.
         if (isSilent) session.io.stderr.write(`${SEARCHING}\n`);
         isSilent = false;
-        show(at.runs === 0 ? 'trying all orders of its statements' : 'searching near it', at);
+        show(at.runs === 0 ? 'trying all orders of its statements' : 'trying variations of the run', at);
       };
       const { failure, hitRate } = sought;
       return replayAndStore(

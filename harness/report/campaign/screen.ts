@@ -49,7 +49,7 @@ export function campaignParts(report: CampaignReport, canvas: Canvas): Parts {
   return [
     headline(report, canvas),
     '',
-    rowsPart(RANK.tested, 'lines', tested, canvas, 2),
+    listPart(RANK.tested, 'lines', rowLines(tested, canvas), canvas, 2),
     rowsPart(RANK.tested, 'lines on episodes and their gaps', episodes, canvas),
     listPart(RANK.warning, 'warnings', warnings, canvas),
     ...untested.gaps.map((rows) => rowsPart(RANK.tested, UNTESTED_LINES, safe(rows), canvas, 1)),

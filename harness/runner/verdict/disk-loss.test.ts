@@ -181,7 +181,9 @@ test('a failed node is told by the crashes since it last served, as an estimate'
   const reordered = 'write data, write head, power keep-last';
   const loss = new Store(`${reordered}, put 1, ${reordered}, ${HARMLESS}`).told({ hasFailed: true });
   expect(loss?.timeNs).toBe(msToNs(7));
-  expect(loss?.sentences.at(-1)).toBe('This crash fits best of 2, but the cause may lie elsewhere.');
+  expect(loss?.sentences.at(-1)).toBe(
+    'Of 2 crashes before the violation, this is the likeliest cause, but that is a guess.',
+  );
 });
 
 test('nothing is told of a crash that the value has survived, or of a write under way on a replica', () => {

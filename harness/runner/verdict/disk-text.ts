@@ -127,6 +127,7 @@ function othersText({ files, moreFiles = 0 }: DiskRecord, told: FileRecord | und
 }
 
 function choiceText({ crashes, isBetween }: Choice): string | undefined {
-  if (crashes > 1) return `This crash fits best of ${number(crashes)}, but the cause may lie elsewhere.`;
+  if (crashes > 1)
+    return `Of ${number(crashes)} crashes before the violation, this is the likeliest cause, but that is a guess.`;
   return isBetween ? undefined : 'The cause may lie elsewhere.';
 }

@@ -79,7 +79,7 @@ test.each<readonly [string, readonly Outcome[], string, string]>([
   [
     'disk',
     [powerFailure(0), powerFailure(4), ...slowDisk],
-    'disk 3 times (2 power failures, 4 writes lost in 1 of them, 5 syncs disturbed)',
+    'disk 3 times (2 power failures, 4 writes lost in 1 of them, 5 syncs slowed or failed)',
     'partition, pause, kill, clock, packet',
   ],
   [
@@ -88,10 +88,15 @@ test.each<readonly [string, readonly Outcome[], string, string]>([
       ['start-disk', 0],
       ['stop-disk', 2, { writesLost: 1 }],
     ],
-    'disk once (1 power failure, 1 write lost, 2 syncs disturbed)',
+    'disk once (1 power failure, 1 write lost, 2 syncs slowed or failed)',
     'partition, pause, kill, clock, packet',
   ],
-  ['disk', slowDisk, 'disk once (5 syncs disturbed)', 'partition, pause, kill, clock, packet, disk:lose-unsynced'],
+  [
+    'disk',
+    slowDisk,
+    'disk once (5 syncs slowed or failed)',
+    'partition, pause, kill, clock, packet, disk:lose-unsynced',
+  ],
   [
     'partition',
     [

@@ -27,6 +27,7 @@ export function ListView({ query }: { readonly query: URLSearchParams }) {
     <section aria-labelledby="runs">
       <h1 id="runs">Runs</h1>
       {problem !== undefined && <Problem>{problem}</Problem>}
+      {data === undefined && problem === undefined && <p class="loading">Reading the runs.</p>}
       {data !== undefined && (
         <>
           <Campaigns {...data} />
