@@ -101,9 +101,9 @@ export function VerdictWord({ valid }: { readonly valid: Validity | 'none' }) {
 
 /** Only `harness serve` has a list. It sends a report from such a path, in a sandbox without an origin. */
 export function ListLink() {
-  const isServed =
-    location.protocol === 'http:' && origin === 'null' && /^\/(?:runs|campaigns)\//.test(location.pathname);
-  return isServed ? <a href="/">All runs</a> : null;
+  const [list] = /^\/[\w-]+\/(?=runs\/|campaigns\/)/.exec(location.pathname) ?? [];
+  const isServed = location.protocol === 'http:' && origin === 'null' && list !== undefined;
+  return isServed ? <a href={list}>All runs</a> : null;
 }
 
 /** Switches between the light and the dark scheme. */
