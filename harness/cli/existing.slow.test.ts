@@ -79,9 +79,11 @@ describe.skipIf(!canExecute('openssl'))('with TLS', () => {
   beforeEach(() => void sandbox.write('target.yaml', TARGET));
 
   test('operations, ready and status use the certificates, and the replay line repeats the run', async () => {
-    const { code, result } = await sandbox.json(`test ${existing(`https://127.0.0.1:${await secure()}`)} ${SHORT}`);
+    const listener = vi.fn(store());
+    const address = `https://127.0.0.1:${await secure(listener)}`;
+    const { code, result } = await sandbox.json(`test ${existing(address)} ${SHORT}`);
     expect({ code, valid: result.valid }).toEqual({ code: 0, valid: true });
-    expect(readFileSync(join(result.run, 'results.json'), 'utf8')).toMatch(/"leaderChanges": ?0/);
+    expect(listener.mock.calls.map(([{ url }]) => url)).toContainEqual(expect.stringMatching(/^\/role/));
     expect(await sandbox.run(result.replay.replace('npx --no-install harness ', ''))).toMatchObject({ code: 0 });
     expectHidden();
   });
