@@ -106,7 +106,7 @@ describe.skipIf(reason).for([
     expect((await night(`${campaign} 2`)).told).toEqual([1, 'still failing, accepted', 'still failing']);
     await harness(`accept ${second} --reason known`);
     writeTarget('deposit');
-    expect((await night(`${campaign} 3`)).told).toEqual([0, 'repaired, accepted', 'still failing, accepted']);
+    expect((await night(`${campaign} 3`)).told).toEqual([0, 'passed, accepted', 'still failing, accepted']);
     expect((await harness(`replay ${join(found.run, 'reproduction.json')}`)).exitCode).toBe(0);
   });
 

@@ -123,7 +123,7 @@ rules:
 
   test.each([
     ['right', true, undefined],
-    ['single', false, '(refund)'],
+    ['single', false, 'did not recover for refund:'],
     ['logout', 'unknown', 'pay and refund had succeeded before'],
   ])('the mode %s is %s', async (mode, valid, because) => {
     sandbox.write('api.mjs', PAYMENTS);

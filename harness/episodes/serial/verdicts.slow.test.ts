@@ -80,7 +80,10 @@ describe.skipIf(obstacle)(obstacle ?? 'without rules', () => {
       const { code, result } = await sandbox.json(testOf(targetOf(name), lines));
       expect([first.code, code], JSON.stringify([lines, result.tested?.episodes?.serial?.offered])).toEqual([1, 0]);
       const { ignore } = parse(ending === 'yaml' ? lines : `{${lines}}`);
-      expect(ignore, lines).toEqual({ ...needs, tables: ['stock', ...(needs?.tables ?? [])] });
+      // A request can take longer in a race than in each serial order, so some seeds also need its duration.
+      const fields = ignore.fields?.filter((field: string) => field !== 'notes.took') ?? [];
+      const tables = ['stock', ...(needs?.tables ?? [])];
+      expect({ ...ignore, fields }, lines).toEqual({ fields: [], ...needs, tables });
     });
   }
 
