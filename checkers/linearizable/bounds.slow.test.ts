@@ -37,7 +37,7 @@ describe('the verdict is unknown', () => {
   ] as const)('when %s of a model does not return', async (_method, reason, method) => {
     const { partition: _, ...whole } = casRegister;
     const endless: Model<RegisterOps, RegisterValue> = { ...whole, name: 'endless', ...method };
-    const result = await checkLinearizable(easy, endless, { timeLimitMs: 20 });
+    const result = await checkLinearizable(easy, endless, { timeLimitMs: 1_000 });
     expect(result).toMatchObject({ valid: 'unknown', because: expect.stringMatching(reason) });
     // The core still works after the interruption.
     expect(await checkLinearizable(easy, casRegister, { algorithm: 'jit' })).toMatchObject({ valid: true });
