@@ -18,7 +18,8 @@ async function replay(
 }
 
 describe.each([
-  ['kill-loses-write', '--exact'],
+  // Its only read meets the connection that the power failure has left half open, so the search has to repeat that read.
+  ['kill-loses-write', ''],
   // Only the search near its script tears a write.
   ['kill-tears-write', ''],
   ['torn-at-any-byte', '--exact'],
