@@ -18,8 +18,7 @@ async function replay(
 }
 
 describe.each([
-  // Its only read meets the connection that the power failure has left half open, so the search has to repeat that read.
-  ['kill-loses-write', ''],
+  ['kill-loses-write', '--exact'],
   // Only the search near its script tears a write.
   ['kill-tears-write', ''],
   ['torn-at-any-byte', '--exact'],

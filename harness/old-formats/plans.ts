@@ -22,8 +22,30 @@ export function presentPlan(stored: JsonObject, own?: Target): JsonObject {
   if (!kindOfRun(plan).hasVirtualTime) return plan;
   const chosen = drawsChoices === true ? plan : withoutChoices(plan);
   if (own === undefined || !isService(own)) return chosen;
-  if (faultsVersion === undefined) return withPowerFailures(chosen);
-  return wholeSectors === true ? chosen : withWholeSectors(chosen);
+  if (faultsVersion === undefined) return withRepeatedReads(withPowerFailures(chosen));
+  return withRepeatedReads(wholeSectors === true ? chosen : withWholeSectors(chosen));
+}
+
+/**
+ * Up to 0.6.0, clients lost their connections in a power failure. Today their next request meets the reset, so the first
+ * read of each client after that is sent twice.
+ */
+function withRepeatedReads(plan: JsonObject): JsonObject {
+  const { reproduction } = plan;
+  if (!isObject(reproduction) || !Array.isArray(reproduction.faults) || !Array.isArray(reproduction.operations))
+    return plan;
+  const failuresMs = reproduction.faults
+    .map(objectOf)
+    .flatMap(({ f, atMs }) => (f === 'start-disk' ? Number(atMs) : []));
+  const lastMs = new Map<Json | undefined, number>();
+  const operations = reproduction.operations.flatMap((operation: Json) => {
+    const { f, client, atMs } = objectOf(operation);
+    const [sinceMs = Infinity, nowMs] = [lastMs.get(client), Number(atMs)];
+    lastMs.set(client, nowMs);
+    const meetsReset = failuresMs.some((ms) => ms >= sinceMs && ms <= nowMs);
+    return f === 'read' && meetsReset ? [operation, operation] : [operation];
+  });
+  return { ...plan, reproduction: { ...reproduction, operations } };
 }
 
 /** Up to 0.5.0, the simulation drew no choices. */
