@@ -111,7 +111,7 @@ describe.each([
       stderr: 'interrupted: stopping cleanly and keeping the results; press Ctrl-C again to quit immediately\n',
     });
     // No operation ran after the heal, so liveness is unknown. The other verdicts are known.
-    expect(stdout).toMatch(/^UNKNOWN {2}\d of \d checkers passed, interrupted after [^\n]+ of\s/);
+    expect(stdout).toMatch(/^UNKNOWN {2}\d+ of \d+ checkers passed, interrupted after [^\n]+ of\s/);
     expect(stdout).toMatch(
       /\nReport\s+\S+report\.html(?:\n.+)*\nReplay {8}npx --no-install harness test --seed 7 [\s\S]+\nExplain\s/,
     );

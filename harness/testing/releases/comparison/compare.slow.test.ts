@@ -97,7 +97,7 @@ test("reads each of today's tables, and no row names the checkout", async () => 
   const rows = await rowsOfBoth(resolve(root), resolve(root));
   const kinds = new Set(rows.filter(({ words }) => words.length > 0).map(({ name }) => name.split(':')[0]));
   expect([...kinds].join()).toBe(
-    'history,format,killed run,own model,system,readiness,backend,lockstep,built-in,planted,identity,short recovery,pair,choice,disk error,hidden,threads,example',
+    'history,format,killed run,own model,system,readiness,backend,lockstep,built-in,planted,identity,locked key,short recovery,pair,choice,disk error,hidden,threads,example',
   );
   expect(rows.filter(({ words, files }) => JSON.stringify([words, files]).includes(`${root}dist`))).toEqual([]);
 });
